@@ -15,12 +15,11 @@ Record Make(RecordKind kind, Payload payload) {
   record.kind = kind;
   record.instance = {Epoch(0x01020304), NodeId(0x05060708),
                      Seq(0x1112131415161718)};
-  const bool is_mark = kind == RecordKind::kSnapshotBegin ||
-                       kind == RecordKind::kSnapshotEntries ||
-                       kind == RecordKind::kSnapshotEnd ||
-                       kind == RecordKind::kCollected ||
-                       kind == RecordKind::kNote ||
-                       kind == RecordKind::kMembers;
+  const bool is_mark =
+      kind == RecordKind::kSnapshotBegin ||
+      kind == RecordKind::kSnapshotEntries ||
+      kind == RecordKind::kSnapshotEnd || kind == RecordKind::kCollected ||
+      kind == RecordKind::kNote || kind == RecordKind::kMembers;
   if (kind != RecordKind::kApplied && !is_mark) {
     for (size_t i = 0; i < record.digest.bytes.size(); ++i) {
       record.digest.bytes[i] = static_cast<uint8_t>(0xE0 + i);
