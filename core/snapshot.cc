@@ -11,7 +11,7 @@ namespace {
 
 // Of the byte behind the positions.
 constexpr int kIsDoubtful = 1;
-constexpr int kIsSilent = 2;
+constexpr int kAbstains = 2;
 constexpr int kHasNote = 4;
 
 }  // namespace
@@ -25,10 +25,10 @@ Payload EncodeSnapshotHeader(const SnapshotHeader& header) {
   }
   // Earlier versions know no such byte, and have no such snapshots.
   const int flags = (header.is_doubtful ? kIsDoubtful : 0) |
-                    (header.silent.empty() ? 0 : kIsSilent) |
+                    (header.abstains_to.empty() ? 0 : kAbstains) |
                     (header.note.has_value() ? kHasNote : 0);
   if (flags != 0) AppendU8(bytes, static_cast<uint8_t>(flags));
-  for (const Seq seq : header.silent) AppendU64(bytes, seq.value());
+  for (const Seq seq : header.abstains_to) AppendU64(bytes, seq.value());
   absl::StrAppend(&bytes, header.note.bytes());
   return Payload(std::move(bytes));
 }
@@ -49,9 +49,9 @@ absl::StatusOr<SnapshotHeader> DecodeSnapshotHeader(const Record& record,
     const int flags = reader.ReadU8();
     header.is_doubtful = (flags & kIsDoubtful) != 0;
     in_order =
-        in_order && flags > 0 && flags <= (kIsDoubtful | kIsSilent | kHasNote);
-    for (int origin = 0; (flags & kIsSilent) != 0 && origin < nodes; ++origin) {
-      header.silent.emplace_back(reader.ReadU64());
+        in_order && flags > 0 && flags <= (kIsDoubtful | kAbstains | kHasNote);
+    for (int origin = 0; (flags & kAbstains) != 0 && origin < nodes; ++origin) {
+      header.abstains_to.emplace_back(reader.ReadU64());
     }
     if (reader.ok() && (flags & kHasNote) != 0) {
       header.note = Payload(std::string(reader.ReadBytes(reader.remaining())));

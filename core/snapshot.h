@@ -47,7 +47,7 @@ struct SnapshotHeader {
   bool is_doubtful = false;
   // By origin: up to there the node may have voted and does not know for what
   // (transfer/vote_recovery.h). Empty: it knows all.
-  std::vector<Seq> silent;
+  std::vector<Seq> abstains_to;
   // See Replicator::WriteNote.
   Payload note;
 };

@@ -26,7 +26,7 @@ namespace distdb {
 
 class Claim {
  public:
-  enum class Verdict : uint8_t {
+  enum class Ruling : uint8_t {
     kHolds,    // It is the peer.
     kUnclear,  // It may come again in a moment.
     kRefused,  // Another one is, and lives.
@@ -55,16 +55,16 @@ class Claim {
 
   // `process` comes in the peer's name. Unless it holds, ask the linked one for
   // a sign of life.
-  Verdict Judge(uint64_t process, const Signs& signs, Time now) {
+  Ruling Judge(uint64_t process, const Signs& signs, Time now) {
     if (!linked_ || process == process_ || IsDead(signs, now)) {
-      return Verdict::kHolds;
+      return Ruling::kHolds;
     }
     const bool lives = Lives(signs, now);
     if (asked_ == kNever || signs.answered > asked_) asked_ = now;
     if (silent_since_ == kNever || signs.heard > silent_since_) {
       silent_since_ = now;
     }
-    return lives ? Verdict::kRefused : Verdict::kUnclear;
+    return lives ? Ruling::kRefused : Ruling::kUnclear;
   }
 
   Notice NoticeFor(const Signs& signs, Time now) const {

@@ -31,13 +31,13 @@ absl::Status Claims::Check(const Handshake& theirs, const Claim::Signs& signs,
   }
   const uint32_t id = theirs.node.value() + 1;
   switch (peers_[theirs.node.value()].Judge(theirs.process, signs, now)) {
-    case Claim::Verdict::kHolds:
+    case Claim::Ruling::kHolds:
       return absl::OkStatus();
-    case Claim::Verdict::kUnclear:
+    case Claim::Ruling::kUnclear:
       return absl::UnavailableError(
           absl::StrCat("another process is linked as node-", id,
                        ", and asked for a sign of life"));
-    case Claim::Verdict::kRefused:
+    case Claim::Ruling::kRefused:
       break;
   }
   return absl::AlreadyExistsError(absl::StrCat(

@@ -146,7 +146,7 @@ TEST_F(PeerLinksTest, ANameWithoutAnAnswerHoldsUpNobody) {
   options.handshake_timeout = 50 * kMillisecond;
   options.look_up = [ended](const std::string& host) {
     if (host == "slow.example") ended.wait();
-    return Resolver::Answer(std::vector<std::string>{"127.0.0.1"});
+    return Resolver::Addresses(std::vector<std::string>{"127.0.0.1"});
   };
   Start(0);
   Start(1);
@@ -172,7 +172,7 @@ TEST_F(PeerLinksTest, ANameIsLookedUpAgainWhenItsNodeIsLost) {
   PeerLinksOptions options = OptionsFor(1);
   options.peers[0].host = "moves.example";
   options.look_up = [&asked](const std::string&) {
-    return Resolver::Answer(
+    return Resolver::Addresses(
         std::vector<std::string>{asked++ % 2 == 0 ? "127.0.0.2" : "127.0.0.1"});
   };
   Start(0);

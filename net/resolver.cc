@@ -35,7 +35,7 @@ void Resolver::LookUp(const std::string& host, Done done) {
   entry->second.push_back(std::move(done));
   if (!is_new) return;
   // Its resolver may end before the answer is there, or before it is told.
-  const auto tell = [link = link_, host](const Answer& answer) {
+  const auto tell = [link = link_, host](const Addresses& answer) {
     const std::lock_guard<std::mutex> lock(link->mutex);
     if (link->resolver == nullptr) return;
     link->resolver->loop_->Post([link, host, answer] {
@@ -58,13 +58,13 @@ void Resolver::LookUp(const std::string& host, Done done) {
 void Resolver::Locate(const Endpoint& endpoint, Located go) {
   if (IsIpAddress(endpoint.host)) return go(endpoint);
   LookUp(endpoint.host, [this, port = endpoint.port,
-                         go = std::move(go)](const Answer& answer) {
+                         go = std::move(go)](const Addresses& answer) {
     if (!answer.ok()) return go(answer.status());
     go(Endpoint{(*answer)[located_++ % answer->size()], port});
   });
 }
 
-void Resolver::Tell(const std::string& host, const Answer& answer) {
+void Resolver::Tell(const std::string& host, const Addresses& answer) {
   // A function that is called here may ask for the same name again.
   auto told = waiting_.extract(host);
   for (const Done& done : told.mapped()) done(answer);

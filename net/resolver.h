@@ -32,9 +32,9 @@ inline constexpr size_t kLookupsMax = 128;
 class Resolver {
  public:
   // The addresses of a host, one or more, or why there are none.
-  using Answer = absl::StatusOr<std::vector<std::string>>;
-  using Ask = std::function<Answer(const std::string& host)>;
-  using Done = std::function<void(const Answer& answer)>;
+  using Addresses = absl::StatusOr<std::vector<std::string>>;
+  using Ask = std::function<Addresses(const std::string& host)>;
+  using Done = std::function<void(const Addresses& answer)>;
 
   // `loop` outlives it. `ask` is called on other threads, also after the end of
   // this.
@@ -60,7 +60,7 @@ class Resolver {
   // What the threads know of it.
   struct Link;
 
-  void Tell(const std::string& host, const Answer& answer);
+  void Tell(const std::string& host, const Addresses& answer);
 
   EventLoop* loop_;
   Ask ask_;

@@ -29,10 +29,10 @@ TEST_F(ResolverTest, ANameWithoutAnAnswerHoldsUpNoOtherAndNotTheLoop) {
   const std::shared_future<void> ended = end.get_future().share();
   Resolver resolver(loop_.get(), [ended](const std::string& host) {
     if (host == "slow") ended.wait();
-    return Resolver::Answer(std::vector<std::string>{"address of " + host});
+    return Resolver::Addresses(std::vector<std::string>{"address of " + host});
   });
   std::vector<std::string> told;
-  const auto tell = [&](const Resolver::Answer& answer) {
+  const auto tell = [&](const Resolver::Addresses& answer) {
     told.push_back(answer->front());
   };
   resolver.LookUp("slow", tell);
@@ -54,7 +54,7 @@ TEST_F(ResolverTest, ItsEndWaitsForNobodyAndNobodyIsTold) {
     Resolver resolver(loop_.get(), [&asked, ended](const std::string&) {
       asked.set_value();
       ended.wait();
-      return Resolver::Answer(absl::UnavailableError("late"));
+      return Resolver::Addresses(absl::UnavailableError("late"));
     });
     resolver.LookUp("slow", [](const auto&) { ADD_FAILURE(); });
     asked.get_future().wait();
@@ -68,11 +68,11 @@ TEST_F(ResolverTest, TooManyNamesAtOnceAreRefused) {
   const std::shared_future<void> ended = end.get_future().share();
   Resolver resolver(loop_.get(), [ended](const std::string&) {
     ended.wait();
-    return Resolver::Answer(std::vector<std::string>{"127.0.0.1"});
+    return Resolver::Addresses(std::vector<std::string>{"127.0.0.1"});
   });
   absl::Status last;
   for (size_t i = 0; i <= kLookupsMax; ++i) {
-    resolver.LookUp(std::to_string(i), [&](const Resolver::Answer& answer) {
+    resolver.LookUp(std::to_string(i), [&](const Resolver::Addresses& answer) {
       last.Update(answer.status());
     });
   }

@@ -164,8 +164,8 @@ absl::Status Engine::RecoverBase(absl::Span<const Record> records,
           RetainedCharge(delivered[IdOf(origin, first)].archived.bytes));
     }
     stream.Restore(first, position);
-    if (!header->silent.empty())
-      stream.abstains_to = header->silent[origin.value()];
+    if (!header->abstains_to.empty())
+      stream.abstains_to = header->abstains_to[origin.value()];
     for (Seq seq = first; seq < low; ++seq) {
       const auto& [archived, is_renewed] = delivered[IdOf(origin, seq)];
       stream.Advance();

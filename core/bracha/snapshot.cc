@@ -16,7 +16,7 @@ void Engine::MaybeBeginSnapshot(Effects& effects) {
   BeginSkip();
   SnapshotHeader header{.positions = {},
                         .is_doubtful = snapshots_.is_doubtful(),
-                        .silent = {},
+                        .abstains_to = {},
                         .note = next_note_};
   for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
     const Stream& stream = StreamOf(origin);
@@ -35,12 +35,12 @@ void Engine::MaybeBeginSnapshot(Effects& effects) {
     }
     header.positions.push_back({stream.floor(), low, position});
   }
-  const bool is_silent = std::any_of(
+  const bool abstains = std::any_of(
       streams_.begin(), streams_.end(),
       [](const Stream& stream) { return stream.abstains_to >= stream.low(); });
-  if (is_silent) {
+  if (abstains) {
     for (const Stream& stream : streams_) {
-      header.silent.push_back(stream.abstains_to);
+      header.abstains_to.push_back(stream.abstains_to);
     }
   }
   snapshots_.Begin(EncodeSnapshotHeader(header), effects);

@@ -87,7 +87,7 @@ struct Reader {
 };
 
 // Once all up to `index` is applied, reads up to `ticket` may be served.
-struct Answer {
+struct ReadPermit {
   uint64_t ticket = 0;
   Index index = 0;
 
@@ -102,7 +102,7 @@ struct OwnReads {
   uint64_t ticket = 0;  // The last one for which the leader was asked.
   bool is_wanted = false;
   uint64_t readable = 0;
-  std::vector<Answer> answers;
+  std::vector<ReadPermit> answers;
   Time sent_at;
 
   template <typename Archive>

@@ -160,11 +160,11 @@ void Engine::NoteAnswer(uint64_t ticket, Index index) {
 }
 
 void Engine::FindReadable() {
-  for (const Answer& answer : reads_.answers) {
+  for (const ReadPermit& answer : reads_.answers) {
     if (answer.index > applied_) continue;
     reads_.readable = std::max(reads_.readable, answer.ticket);
   }
-  std::erase_if(reads_.answers, [&](const Answer& answer) {
+  std::erase_if(reads_.answers, [&](const ReadPermit& answer) {
     return answer.ticket <= reads_.readable;
   });
 }

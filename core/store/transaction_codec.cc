@@ -29,7 +29,7 @@ constexpr bool Contains(uint8_t set, Enumerator enumerator) {
 }
 
 // What a kind of operation has beside its key.
-struct Shape {
+struct Operands {
   bool has_value = false;
   bool value_is_key = false;
   bool has_number = false;
@@ -47,7 +47,7 @@ struct Shape {
   }
 };
 
-constexpr Shape ShapeOf(OperationKind kind) {
+constexpr Operands OperandsOf(OperationKind kind) {
   using Condition = OperationCondition;
   switch (kind) {
     case OperationKind::kGet:
@@ -100,33 +100,33 @@ constexpr bool HasMilliseconds(Expiry::Kind kind) {
 }
 
 // Of what stands in the byte of options.
-const char* WhatIsWrong(const Shape& shape, OperationCondition condition,
+const char* WhatIsWrong(const Operands& operands, OperationCondition condition,
                         Expiry::Kind expiry, bool returns_old) {
-  if (!shape.is_known) return "an unknown kind of operation";
-  if (!Contains(shape.conditions, condition)) {
+  if (!operands.is_known) return "an unknown kind of operation";
+  if (!Contains(operands.conditions, condition)) {
     return "a condition that the operation does not have";
   }
-  if (!Contains(shape.expiries, expiry)) {
+  if (!Contains(operands.expiries, expiry)) {
     return "an expiry that the operation does not have";
   }
-  if (returns_old && !shape.may_return_old) {
+  if (returns_old && !operands.may_return_old) {
     return "an operation that cannot return the old value";
   }
   return nullptr;
 }
 
 size_t EncodedBytes(const Operation& operation) {
-  const Shape shape = ShapeOf(operation.kind);
+  const Operands operands = OperandsOf(operation.kind);
   return kOperationBytesMin + operation.key.size() +
-         (shape.has_value ? 4 + operation.value.size() : 0) +
-         (shape.has_number ? 8 : 0) +
+         (operands.has_value ? 4 + operation.value.size() : 0) +
+         (operands.has_number ? 8 : 0) +
          (HasMilliseconds(operation.expiry.kind) ? 8 : 0);
 }
 
 void AppendOperation(std::string& out, const Operation& operation) {
   DISTDB_CHECK(WhatIsWrong(operation, kValueBytesCeiling) == nullptr,
                "the caller asks first");
-  const Shape shape = ShapeOf(operation.kind);
+  const Operands operands = OperandsOf(operation.kind);
   AppendU8(out, static_cast<uint8_t>(operation.kind));
   AppendU8(out,
            static_cast<uint8_t>(static_cast<uint8_t>(operation.condition) |
@@ -134,8 +134,9 @@ void AppendOperation(std::string& out, const Operation& operation) {
                                     << kExpiryShift |
                                 (operation.returns_old ? kReturnsOld : 0)));
   AppendSized(out, operation.key);
-  if (shape.has_value) AppendSized(out, operation.value);
-  if (shape.has_number) AppendU64(out, static_cast<uint64_t>(operation.number));
+  if (operands.has_value) AppendSized(out, operation.value);
+  if (operands.has_number)
+    AppendU64(out, static_cast<uint64_t>(operation.number));
   if (HasMilliseconds(operation.expiry.kind)) {
     AppendU64(out, static_cast<uint64_t>(operation.expiry.milliseconds));
   }
@@ -148,27 +149,27 @@ ParseProblem ParseOperation(ByteReader& reader, size_t value_bytes_max,
   operation.kind = static_cast<OperationKind>(reader.ReadU8());
   const uint8_t options = reader.ReadU8();
   if (!reader.ok()) return {"fewer operations than counted", offset};
-  const Shape shape = ShapeOf(operation.kind);
+  const Operands operands = OperandsOf(operation.kind);
   operation.condition =
       static_cast<OperationCondition>(options & kConditionBits);
   operation.expiry.kind =
       static_cast<Expiry::Kind>((options & kExpiryBits) >> kExpiryShift);
   operation.returns_old = (options & kReturnsOld) != 0;
-  const char* wrong = WhatIsWrong(shape, operation.condition,
+  const char* wrong = WhatIsWrong(operands, operation.condition,
                                   operation.expiry.kind, operation.returns_old);
   if (options >= 2 * kReturnsOld) wrong = "an unknown option";
   if (wrong != nullptr) return {wrong, offset};
   operation.key =
-      ReadSized(reader, shape.has_key ? kKeyBytesMax : 0,
+      ReadSized(reader, operands.has_key ? kKeyBytesMax : 0,
                 "a key beyond its limit", "a key that is cut off", problem);
   if (problem.what != nullptr) return problem;
-  if (shape.has_value) {
-    operation.value = ReadSized(reader, shape.ValueBytesMax(value_bytes_max),
+  if (operands.has_value) {
+    operation.value = ReadSized(reader, operands.ValueBytesMax(value_bytes_max),
                                 "a value beyond its limit",
                                 "a value that is cut off", problem);
     if (problem.what != nullptr) return problem;
   }
-  if (shape.has_number) {
+  if (operands.has_number) {
     operation.number = static_cast<int64_t>(reader.ReadU64());
   }
   if (HasMilliseconds(operation.expiry.kind)) {
@@ -181,20 +182,20 @@ ParseProblem ParseOperation(ByteReader& reader, size_t value_bytes_max,
 }  // namespace
 
 const char* WhatIsWrong(const Operation& operation, size_t value_bytes_max) {
-  const Shape shape = ShapeOf(operation.kind);
+  const Operands operands = OperandsOf(operation.kind);
   const Expiry& expiry = operation.expiry;
-  if (const char* wrong = WhatIsWrong(shape, operation.condition, expiry.kind,
-                                      operation.returns_old)) {
+  if (const char* wrong = WhatIsWrong(operands, operation.condition,
+                                      expiry.kind, operation.returns_old)) {
     return wrong;
   }
-  if (operation.key.size() > (shape.has_key ? kKeyBytesMax : 0)) {
+  if (operation.key.size() > (operands.has_key ? kKeyBytesMax : 0)) {
     return "a key beyond its limit";
   }
-  if (operation.value.size() > shape.ValueBytesMax(value_bytes_max)) {
+  if (operation.value.size() > operands.ValueBytesMax(value_bytes_max)) {
     return "a value beyond its limit";
   }
   const bool has_more =
-      (operation.number != 0 && !shape.has_number) ||
+      (operation.number != 0 && !operands.has_number) ||
       (expiry.milliseconds != 0 && !HasMilliseconds(expiry.kind));
   return has_more ? "a number that the operation does not have" : nullptr;
 }

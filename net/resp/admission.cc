@@ -17,14 +17,14 @@ size_t Admission::MaxFrom(const std::string& network) const {
   return std::max(limits_.clients_max / 5 * 4, size_t{1});
 }
 
-Verdict Admission::Judge(const std::string& network) const {
+Vacancy Admission::Judge(const std::string& network) const {
   const auto found = networks_.find(network);
   if (found != networks_.end() && found->second.clients >= MaxFrom(network) &&
       found->second.clients < limits_.clients_max) {
-    return Verdict::kAddressIsFull;
+    return Vacancy::kAddressIsFull;
   }
   const bool is_full = clients_ >= limits_.clients_max && strangers_ == 0;
-  return is_full ? Verdict::kFull : Verdict::kWelcome;
+  return is_full ? Vacancy::kFull : Vacancy::kWelcome;
 }
 
 std::optional<ClientId> Admission::GivesWay() const {

@@ -6,7 +6,7 @@
 // node full of them: a newcomer gets the place of one. The address that has the
 // most strangers loses the one that has connected first.
 //
-//   if (admission.Judge(network) == Verdict::kWelcome) {
+//   if (admission.Judge(network) == Vacancy::kWelcome) {
 //     if (admission.GivesWay().has_value()) …   // close it
 //     admission.Enter(id, network);
 //   }
@@ -37,14 +37,14 @@ struct AdmissionLimits {
   std::optional<size_t> per_address_max;
 };
 
-enum class Verdict : uint8_t { kWelcome, kAddressIsFull, kFull };
+enum class Vacancy : uint8_t { kWelcome, kAddressIsFull, kFull };
 
 class Admission {
  public:
   explicit Admission(const AdmissionLimits& limits) : limits_(limits) {}
 
   // Whether another one is taken in from `network` (network.h).
-  Verdict Judge(const std::string& network) const;
+  Vacancy Judge(const std::string& network) const;
   // The client that has to be closed before another one enters.
   std::optional<ClientId> GivesWay() const;
 

@@ -31,13 +31,13 @@ TEST(NetworkTest, OneMachineIsOneAddress) {
 TEST(AdmissionTest, OneAddressLeavesAFifthToOthers) {
   Admission admission({.clients_max = 100});
   for (int i = 0; i < 80; ++i) {
-    ASSERT_EQ(admission.Judge(kApp), Verdict::kWelcome) << i;
+    ASSERT_EQ(admission.Judge(kApp), Vacancy::kWelcome) << i;
     admission.Enter(kApp);
   }
-  EXPECT_EQ(admission.Judge(kApp), Verdict::kAddressIsFull);
-  EXPECT_EQ(admission.Judge(kOther), Verdict::kWelcome);
+  EXPECT_EQ(admission.Judge(kApp), Vacancy::kAddressIsFull);
+  EXPECT_EQ(admission.Judge(kOther), Vacancy::kWelcome);
   admission.Leave(ClientId(1), kApp);
-  EXPECT_EQ(admission.Judge(kApp), Verdict::kWelcome);
+  EXPECT_EQ(admission.Judge(kApp), Vacancy::kWelcome);
 }
 
 TEST(AdmissionTest, ThisMachineIsLimitedOnlyWhereThatIsSaid) {
@@ -48,10 +48,10 @@ TEST(AdmissionTest, ThisMachineIsLimitedOnlyWhereThatIsSaid) {
       free.Enter(here);
       limited.Enter(here);
     }
-    EXPECT_EQ(free.Judge(here), Verdict::kWelcome);
-    EXPECT_EQ(limited.Judge(here), Verdict::kAddressIsFull);
+    EXPECT_EQ(free.Judge(here), Vacancy::kWelcome);
+    EXPECT_EQ(limited.Judge(here), Vacancy::kAddressIsFull);
     free.Enter(here);
-    EXPECT_EQ(free.Judge(here), Verdict::kFull);
+    EXPECT_EQ(free.Judge(here), Vacancy::kFull);
   }
 }
 
@@ -86,10 +86,10 @@ TEST(AdmissionTest, UsersStayAndStrangersMakeRoomWhereAllPlacesAreTaken) {
   for (int i = 0; i < 4; ++i) admission.Enter(kApp);
   admission.Enter(kOther);
   admission.BecomeStranger(ClientId(5), kOther, Time(0));
-  EXPECT_EQ(admission.Judge(kApp), Verdict::kWelcome);
+  EXPECT_EQ(admission.Judge(kApp), Vacancy::kWelcome);
   EXPECT_EQ(admission.GivesWay(), ClientId(5));
   admission.BecomeKnown(ClientId(5), kOther);
-  EXPECT_EQ(admission.Judge(kApp), Verdict::kFull);
+  EXPECT_EQ(admission.Judge(kApp), Vacancy::kFull);
 }
 
 // The i-th guess of a password.

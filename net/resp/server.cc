@@ -193,11 +193,11 @@ void Server::Accept(UniqueFd socket) {
 }
 
 std::string Server::RefusalOf(const std::string& network) {
-  const Verdict verdict = admission_.Judge(network);
+  const Vacancy verdict = admission_.Judge(network);
   std::string refusal;
-  if (verdict == Verdict::kWelcome) return refusal;
+  if (verdict == Vacancy::kWelcome) return refusal;
   ++stats_.refused_connections;
-  if (verdict == Verdict::kFull) {
+  if (verdict == Vacancy::kFull) {
     AppendError("ERR max number of clients reached", refusal);
     return refusal;
   }

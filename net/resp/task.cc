@@ -34,9 +34,9 @@ std::string KeyAfter(std::string key) {
   return key;
 }
 
-class Answer : public Task {
+class FixedReply : public Task {
  public:
-  explicit Answer(std::string text) : Task(Access::kNone) {
+  explicit FixedReply(std::string text) : Task(Access::kNone) {
     reply() = std::move(text);
   }
   void Start(std::vector<PartRequest>& /*requests*/) override { Finish(); }
@@ -228,7 +228,7 @@ void AppendStatus(const absl::Status& status, std::string& out) {
 }
 
 TaskPtr MakeAnswer(std::string reply) {
-  return std::make_unique<Answer>(std::move(reply));
+  return std::make_unique<FixedReply>(std::move(reply));
 }
 
 TaskPtr MakeError(absl::string_view text) {

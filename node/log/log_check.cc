@@ -70,7 +70,7 @@ absl::Status LogCheck::Read() {
   return status;
 }
 
-std::optional<LogCheck::Verdict> LogCheck::End(Time now,
+std::optional<LogCheck::Finding> LogCheck::End(Time now,
                                                const absl::Status& status) {
   const uint64_t all =
       log_.bytes() + log_.segments() * uint64_t{kSegmentHeaderBytes};
@@ -90,7 +90,7 @@ std::optional<LogCheck::Verdict> LogCheck::End(Time now,
   const auto still = log_.FindSynced(number);
   const bool is_there = still.has_value() && still->header.number == number;
   if (!is_there || (!status.ok() && !IsDamage(status))) return std::nullopt;
-  return Verdict{number, path_, status};
+  return Finding{number, path_, status};
 }
 
 }  // namespace distdb

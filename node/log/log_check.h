@@ -5,7 +5,7 @@
 //   if (now >= check.due()) {
 //     check.Begin(now);
 //     … absl::Status status = check.Read(), on another thread
-//     const std::optional<LogCheck::Verdict> verdict = check.End(now, status);
+//     const std::optional<LogCheck::Finding> finding = check.End(now, status);
 //   }
 //
 // It reads what is complete and on disk, a piece at a time and at a steady rate,
@@ -33,7 +33,7 @@ namespace distdb {
 class LogCheck {
  public:
   // What became of a segment.
-  struct Verdict {
+  struct Finding {
     uint64_t segment = 0;
     std::string path;
     absl::Status status;  // OK: it is whole. Else it says what is damaged.
@@ -52,7 +52,7 @@ class LogCheck {
   bool sees_disk() const { return sees_disk_; }
   // With what Read returned. Not set: the segment goes on, is no longer needed,
   // or could not be opened, which says nothing about it.
-  std::optional<Verdict> End(Time now, const absl::Status& status);
+  std::optional<Finding> End(Time now, const absl::Status& status);
 
  private:
   const SegmentedLog& log_;

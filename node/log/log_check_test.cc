@@ -66,24 +66,24 @@ class LogCheckTest : public ::testing::Test {
     WriteFile(PathOf(segment), bytes);
   }
 
-  // The verdict on the next segment.
-  LogCheck::Verdict Next() {
+  // The finding on the next segment.
+  LogCheck::Finding Next() {
     for (int piece = 0; piece < 1000; ++piece) {
       now_ = check_->due();
       check_->Begin(now_);
       EXPECT_EQ(check_->due(), kNever);
       const absl::Status status = check_->Read();
-      if (const auto verdict = check_->End(now_, status)) return *verdict;
+      if (const auto finding = check_->End(now_, status)) return *finding;
     }
     ADD_FAILURE() << "there is no end to it";
     return {};
   }
   // Those of one pass that are damaged.
-  std::vector<LogCheck::Verdict> FindDamaged() {
-    std::vector<LogCheck::Verdict> damaged;
+  std::vector<LogCheck::Finding> FindDamaged() {
+    std::vector<LogCheck::Finding> damaged;
     for (size_t i = log_->segments(); i > 0; --i) {
-      LogCheck::Verdict verdict = Next();
-      if (!verdict.status.ok()) damaged.push_back(std::move(verdict));
+      LogCheck::Finding finding = Next();
+      if (!finding.status.ok()) damaged.push_back(std::move(finding));
     }
     return damaged;
   }
@@ -109,7 +109,7 @@ TEST_F(LogCheckTest, AFlippedBitIsFoundInAnyPlaceOfAnySegment) {
   for (const uint64_t segment : {1, 3, 5}) {
     for (const size_t at : {0, 30, 59, 60, 70, 10'000}) {
       Flip(segment, at);
-      const std::vector<LogCheck::Verdict> damaged = FindDamaged();
+      const std::vector<LogCheck::Finding> damaged = FindDamaged();
       ASSERT_EQ(damaged.size(), 1u) << segment << ", byte " << at;
       EXPECT_EQ(damaged[0].segment, segment);
       EXPECT_EQ(damaged[0].path, PathOf(segment));
@@ -121,7 +121,7 @@ TEST_F(LogCheckTest, AFlippedBitIsFoundInAnyPlaceOfAnySegment) {
 
 TEST_F(LogCheckTest, ItSaysWhichByte) {
   Flip(2, 30'000);
-  const std::vector<LogCheck::Verdict> damaged = FindDamaged();
+  const std::vector<LogCheck::Finding> damaged = FindDamaged();
   ASSERT_EQ(damaged.size(), 1u);
   // Frames of 10,069 bytes each behind a header of 60.
   EXPECT_THAT(std::string(damaged[0].status.message()),
@@ -131,7 +131,7 @@ TEST_F(LogCheckTest, ItSaysWhichByte) {
 TEST_F(LogCheckTest, AFileThatIsGoneOrCutIsDamage) {
   std::filesystem::resize_file(PathOf(2), 40'000);
   std::filesystem::remove(PathOf(3));
-  const std::vector<LogCheck::Verdict> damaged = FindDamaged();
+  const std::vector<LogCheck::Finding> damaged = FindDamaged();
   ASSERT_EQ(damaged.size(), 2u);
   EXPECT_EQ(damaged[0].segment, 2u);
   EXPECT_EQ(damaged[1].segment, 3u);
@@ -163,8 +163,8 @@ TEST_F(LogCheckTest, WhatIsWrittenOrRemovedMeanwhileIsNoDamage) {
     }
     const absl::Status read = check_->Read();
     if (i % 3 != 0) Sync();
-    const std::optional<LogCheck::Verdict> verdict = check_->End(now_, read);
-    EXPECT_TRUE(!verdict.has_value() || verdict->status.ok()) << i;
+    const std::optional<LogCheck::Finding> finding = check_->End(now_, read);
+    EXPECT_TRUE(!finding.has_value() || finding->status.ok()) << i;
   }
 }
 

@@ -42,20 +42,20 @@ void LogCare::OnRead(const absl::Status& status) {
                                 "system's memory (O_DIRECT), so damage on the "
                                 "disk may be found late"));
   }
-  const std::optional<LogCheck::Verdict> verdict =
+  const std::optional<LogCheck::Finding> finding =
       check_.End(EventLoop::ReadClock(), status);
-  if (!verdict.has_value()) return;
-  if (!verdict->status.ok()) return OnDamaged(*verdict);
-  if (damaged_.erase(verdict->segment) == 0) return;
+  if (!finding.has_value()) return;
+  if (!finding->status.ok()) return OnDamaged(*finding);
+  if (damaged_.erase(finding->segment) == 0) return;
   narrator_.Info("log_mended",
-                 absl::StrCat(verdict->path, ": reads back whole again"));
+                 absl::StrCat(finding->path, ": reads back whole again"));
 }
 
-void LogCare::OnDamaged(const LogCheck::Verdict& verdict) {
+void LogCare::OnDamaged(const LogCheck::Finding& finding) {
   const std::string what =
-      absl::StrCat(verdict.path, ": ", verdict.status.message());
+      absl::StrCat(finding.path, ": ", finding.status.message());
   const auto [found, is_new] =
-      damaged_.try_emplace(verdict.segment, Damage{verdict.path});
+      damaged_.try_emplace(finding.segment, Damage{finding.path});
   Damage& damage = found->second;
   if (is_new) {
     // Of no record there is none yet.
@@ -77,7 +77,7 @@ void LogCare::OnDamaged(const LogCheck::Verdict& verdict) {
     damage.passes = std::min(2 * damage.passes, kPassesMax);
     damage.left = damage.passes;
   }
-  driver_.Mend(verdict.segment, what);
+  driver_.Mend(finding.segment, what);
 }
 
 void LogCare::Review() {

@@ -55,7 +55,7 @@ class LogCare {
   };
 
   void OnRead(const absl::Status& status);
-  void OnDamaged(const LogCheck::Verdict& verdict);
+  void OnDamaged(const LogCheck::Finding& finding);
   // Drops what is mended, and says what is not yet.
   void Review();
 

@@ -68,7 +68,7 @@ void AddTransaction(const Transaction& transaction, Fields& fields) {
   for (const Guard& guard : transaction.guards) fields.Word("guard", guard.key);
 }
 
-struct Deeds {
+struct ActionWriter {
   Writer& writer;
   Fields& action;
 
@@ -246,7 +246,7 @@ void WriteActions(Writer& writer) {
       }
       action.Message("say", SayOf(writer, *say, to));
     } else {
-      std::visit(Deeds{writer, action}, actions[i].body);
+      std::visit(ActionWriter{writer, action}, actions[i].body);
     }
     writer.Line("action", action);
   }

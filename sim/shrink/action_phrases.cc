@@ -40,7 +40,7 @@ std::string RecordOf(const std::optional<NodeId>& node,
                       node.has_value() ? Of(*node) : "anyone", In(instance));
 }
 
-struct DeedPhrase {
+struct ActionPhrase {
   ValueNames& names;
 
   std::string operator()(const Ask& ask) const {
@@ -92,7 +92,7 @@ struct DeedPhrase {
 }  // namespace
 
 std::string Phrase(const Action& action, ValueNames& names) {
-  const std::string body = std::visit(DeedPhrase{names}, action.body);
+  const std::string body = std::visit(ActionPhrase{names}, action.body);
   if (!action.when.after.has_value()) {
     return absl::StrCat(At(action.when.at), " ", body);
   }
