@@ -282,6 +282,11 @@ class FieldReader {
     value.reset();
     if (has_value) Get(value.emplace());
   }
+  template <typename A, typename B>
+  void Get(std::pair<A, B>& value) {
+    Get(value.first);
+    Get(value.second);
+  }
   template <typename... Ts>
   void Get(std::variant<Ts...>& value) {
     const uint8_t index = reader_.ReadU8();

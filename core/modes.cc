@@ -95,6 +95,15 @@ constexpr PropertyClaim kOrderedClaims[] = {
     {"Recovery", ClaimedWhile::kAtMostFFail},
     {"Liveness", ClaimedWhile::kAtMostFFail},
     {"SnapshotOfOneIndex", ClaimedWhile::kAtMostFFail},
+    {"LogTime", ClaimedWhile::kAtMostFFail},
+    {"OneLogPerView", ClaimedWhile::kAtMostFFail},
+    {"DecidedFits", ClaimedWhile::kAtMostFFail},
+    {"DecidedIsDurable", ClaimedWhile::kAtMostFFail},
+    {"LockStands", ClaimedWhile::kAtMostFFail},
+    {"AcceptedIsTold", ClaimedWhile::kAtMostFFail},
+    {"SafeIsTrue", ClaimedWhile::kAtMostFFail},
+    {"BeginsWithDecided", ClaimedWhile::kAtMostFFail},
+    {"SameState", ClaimedWhile::kAtMostFFail},
 };
 
 constexpr ModeRow kRows[] = {

@@ -128,6 +128,7 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Resume(
   FieldReader reader(state, config.nodes);
   (*replica)->replicator_->Load(reader);
   (*replica)->Fields(reader);
+  reader((*replica)->next_deadline_);
   if (config.nodes == 1) (*replica)->store_.DropTombstones();
   if (!reader.ok() || reader.remaining() > 0) {
     return absl::DataLossError(
@@ -143,6 +144,8 @@ void Replica::Save(std::string& state) const {
   replicator_->Save(writer);
   // The list is the reader's, too; a writer changes nothing.
   const_cast<Replica*>(this)->Fields(writer);
+  // A Tick before then only tells the time.
+  writer(next_deadline_);
 }
 
 absl::Status Replica::RestoreStore(absl::Span<const Record> records) {
@@ -272,6 +275,7 @@ void Replica::Step(const Event& event, Effects& effects) {
   const bool has_more = !open_.empty() || recovery_->HasSaid();
   if (!flush_due_ && has_more) MaybePropose(effects);
   if (store_.leases() != nullptr) NoteLeadership();
+  if (MayTransact() && mode_.survives_liars) TellFirstExpiry();
   if (tick == nullptr) keys_expire_at_ = NextExpiry();
   next_deadline_ = effects.next_deadline = NextDeadline();
   if (waiting_reads_bytes_ > 0) effects.patient = 0;

@@ -335,6 +335,7 @@ class Replica {
   // been elected waits until they can be kept alive.
   Time NextLeaseEnd() const;
   void NoteLeadership();
+  void TellFirstExpiry();  // A leader that lies may not end them.
   void MaybeEndLeases(Effects& effects);
   // A batch that nobody waits for.
   void ProposeOwn(std::string batch, Effects& effects);

@@ -104,6 +104,13 @@ void Replica::NoteLeadership() {
   may_end_leases_at_ = now_;
 }
 
+void Replica::TellFirstExpiry() {
+  const Leases* const leases = store_.leases();
+  replicator_->NoteFirstExpiry(
+      std::min(store_.next_expiry(),
+               leases == nullptr ? kNoExpiry : leases->next_end()));
+}
+
 void Replica::MaybeEndLeases(Effects& effects) {
   if (NextLeaseEnd() > now_) return;
   may_end_leases_at_ = now_ + config_.resend_interval;

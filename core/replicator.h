@@ -123,6 +123,9 @@ class Replicator : public Streams {
   // In such modes that also survive liars: a correct clock shows this much, or more. Said
   // before NoteTime.
   virtual void NoteClocks(WallTime /*latest*/) {}
+  // There, too, after each step: when the first key or lease ends, by the time of the log in
+  // milliseconds; kNoExpiry: none does.
+  virtual void NoteFirstExpiry(int64_t /*at*/) {}
 
   // When HandleTick has something to do next.
   virtual Time NextDeadline() const = 0;

@@ -24,18 +24,27 @@ class Way {
 
   // A longer one counts at once, as what is sent too early is sent in vain. A
   // shorter one counts by and by: a single one may have been lucky.
-  void HearRoundTrip(Duration time) {
+  static Duration Blend(Duration known, Duration time) {
     constexpr Duration kShare = 8;
-    round_trip_ = std::max(time, round_trip_ - (round_trip_ - time) / kShare);
+    return std::max(time, known - (known - time) / kShare);
   }
+  // What a busy machine with a slow disk takes to read and write so much.
+  static Duration TimeFor(size_t bytes) {
+    constexpr size_t kLarge = size_t{1} << 30;
+    constexpr Duration kTimePerByte = kSecond / 4'000'000;
+    return static_cast<Duration>(std::min(bytes, kLarge)) * kTimePerByte;
+  }
+
+  void HearRoundTrip(Duration time) { round_trip_ = Blend(round_trip_, time); }
+  Duration round_trip() const { return round_trip_; }
 
   // After how long without progress the peer is sent again what it lacks, of which
   // `bytes` are payloads. Never less than is configured, which disks need also where
   // peers are near; and never more than the longest wait, or a peer that answers pings
   // late by intent or after a jam would be forgotten.
   Duration ResendInterval(const Config& config, size_t bytes = 0) const {
-    const size_t large = std::min(std::max(bytes, kSmall), kLarge) - kSmall;
-    const Duration writes = static_cast<Duration>(large) * kTimePerByte;
+    constexpr size_t kSmall = 64 * 1024;
+    const Duration writes = TimeFor(std::max(bytes, kSmall) - kSmall);
     const Duration longest = config.resend_interval_max;
     if (round_trip_ >= longest / kRoundTrips) return longest;
     const Duration answers =
@@ -61,11 +70,6 @@ class Way {
   }
 
  private:
-  // What a busy machine with a slow disk takes to read and write large payloads.
-  static constexpr size_t kSmall = 64 * 1024;
-  static constexpr size_t kLarge = size_t{1} << 30;
-  static constexpr Duration kTimePerByte = kSecond / 4'000'000;
-
   Duration round_trip_ = 0;  // 0: not known.
   bool sends_ = false;
   bool brings_ = false;

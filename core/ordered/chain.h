@@ -65,10 +65,21 @@ class Chain {
     }
   }
 
+  // See core/fields.h.
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    archive(base_, links_);
+  }
+
  private:
   struct Link {
     Digest content;
     Digest digest;
+
+    template <typename Archive>
+    void Fields(Archive& archive) {
+      archive(content, digest);
+    }
   };
 
   Place base_;

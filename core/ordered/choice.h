@@ -38,6 +38,12 @@ struct Place {
   Digest digest;
 
   friend bool operator==(const Place&, const Place&) = default;
+
+  // See core/fields.h.
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    archive(index, digest);
+  }
 };
 
 // What a node shows of the last view that it has begun.

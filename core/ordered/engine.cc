@@ -38,6 +38,7 @@ Engine::Engine(const Config& config, WellFormed well_formed)
       log_(config.nodes),
       delivered_(static_cast<size_t>(config.nodes)),
       peers_(static_cast<size_t>(config.nodes)),
+      pace_(config.nodes),
       again_wait_(config.resend_interval),
       reads_(quorums_, config.nodes, config.self),
       sum_(config.digester) {
@@ -85,6 +86,7 @@ void Engine::GoOn(Effects& effects) {
   MaybeLock(effects);
   MaybeDecide();
   Deliver(effects);
+  if (pace_.IsSlow(now_) && IsAtWork()) GiveUpLeader(effects);
   MaybeTakeMembers(effects);
   MaybeLeave(effects);
   MaybeChoose(effects);
@@ -109,19 +111,18 @@ void Engine::GoOn(Effects& effects) {
 }
 
 void Engine::NoteWaiting() {
-  if (Waits() && !wait_.is_on) wait_.since = now_;
-  wait_.is_on = Waits();
-  if (Lacks() && !lacks_) behind_since_ = now_;
-  lacks_ = Lacks();
+  if (!std::exchange(wait_.is_on, Waits()) && wait_.is_on) wait_.since = now_;
+  if (!std::exchange(lacks_, Lacks()) && lacks_) behind_since_ = now_;
 }
 
 void Engine::HandleTick(Time now, Effects& effects) {
+  times_.Tick(now);
   const bool is_due = now >= NextDeadline();
   now_ = now;
   if (has_ticked_ && !is_due) return;
   if (!has_ticked_) {
     has_ticked_ = true;
-    wait_.since = session_.since = now_;
+    wait_.since = wait_.begun_at = session_.since = now_;
     if (!own_disk_.has_joined && IsVoter()) {
       if (OtherVoters().empty()) Join(effects);
       if (!own_disk_.has_joined) AskWhoKnows(OtherVoters(), effects);
@@ -172,7 +173,11 @@ void Engine::GiveUpInTime(Effects& effects) {
     wait_.eased_at = now_;
   }
   const bool is_over = view_ <= over_;
-  if (cannot_lead || is_gone || is_late || is_over) GiveUpLeader(effects);
+  const bool lets_time_stand =
+      IsAtWork() && now_ >= times_.OverdueAt(wait_.begun_at);
+  if (cannot_lead || is_gone || is_late || is_over || lets_time_stand) {
+    GiveUpLeader(effects);
+  }
   is_leader_gone_ = false;
 }
 
@@ -266,7 +271,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
         break;
       case RecordKind::kSealed:
       case RecordKind::kBegin:
-        ++written_.durable_seals;
+        pace_.NoteDurable(now_, ++written_.durable_seals);
         break;
       default:
         FinishSnapshotRecord(*record, effects);
@@ -291,6 +296,7 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
 
 void Engine::HandlePeerDown(NodeId peer) {
   PeerOf(peer).up = false;
+  PeerOf(peer).gives_up = 0;  // It says so again, if it still does.
   PeerOf(peer).way.Reopen();
   is_leader_gone_ = is_leader_gone_ || peer == leader();
 }
@@ -525,6 +531,11 @@ void Engine::RecoverAccepted() {
   if (begun_.place.index <= log_.last() && chain_.Has(begun_.place)) {
     checked_ = std::max(checked_, begun_.place.index);  // Somebody correct has.
   }
+  // The record of a lock repeats an earlier seal, and may stand behind later ones.
+  std::stable_sort(seals_.begin(), seals_.end(),
+                   [](const Sealed& a, const Sealed& b) {
+                     return a.at.place.index < b.at.place.index;
+                   });
   // A start checks the last ones again: a crash may have come before the first look.
   for (; !seals_.empty(); seals_.pop_back()) {
     const Sealed& seal = seals_.back();
@@ -563,6 +574,7 @@ Time Engine::NextDeadline() const {
   }
   if (gave_up_ != view_ && !OtherVoters().empty() && TakesPart()) {
     next = std::min(next, view_ <= over_ ? now_ : ImpatientAt());
+    if (IsAtWork()) next = std::min(next, times_.OverdueAt(wait_.begun_at));
   }
   const Duration interval = OwnInterval();
   if (reads_.waits()) next = std::min(next, reads_.asked_at() + interval);
@@ -605,6 +617,14 @@ void Engine::Describe(StateListener& listener) const {
                   absl::StrCat("view ", view_, ", led by p", leader().value()));
   if (gave_up_ == view_) {
     listener.OnLine("ordered", "leader", "is given up by this node");
+  }
+  if (!IsAtWork() && LineLeader() != config_.self) {
+    const char* why = "was given up";
+    if (pace_.IsSlow(now_)) why = "was slow";
+    if (now_ >= times_.OverdueAt(wait_.begun_at)) why = "let nothing expire";
+    if (is_out_) why = "broke a rule";
+    if (!PeerOf(LineLeader()).up) why = "is out of reach";
+    listener.OnLine("ordered", "last leader", why);
   }
   listener.OnLine("ordered", "log",
                   absl::StrCat("up to ", log_.last(), ", accepted up to ",

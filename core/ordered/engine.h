@@ -9,6 +9,7 @@
 //   proofs.h      what is signed, and what nodes show each other
 //   orders.cc     the leader's line, the votes on it, and what is decided
 //   views.cc      when a leader is given up, and how the next one begins
+//   pace.h        whether a leader is slow; times.h: whether its time is true
 //   members.cc    nodes whose disk is new
 //   lists.cc      nodes that come and go
 //   fetch.cc      what this node lacks, and gets from others
@@ -32,32 +33,27 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "core/config.h"
-#include "core/effects.h"
 #include "core/journal.h"
 #include "core/little_endian.h"
-#include "core/memory_use.h"
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/ordered/chain.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/notes.h"
+#include "core/ordered/pace.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/quorums.h"
 #include "core/ordered/reads.h"
 #include "core/ordered/shelf.h"
 #include "core/ordered/state_sum.h"
-#include "core/payload.h"
-#include "core/record.h"
+#include "core/ordered/times.h"
 #include "core/replicator.h"
 #include "core/sequence/log.h"
 #include "core/snapshot_writer.h"
-#include "core/state_listener.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 
@@ -74,8 +70,9 @@ class Engine final : public Replicator {
   uint64_t BeginRead() override { return reads_.Begin(); }
   uint64_t ReadableUpTo() const override { return reads_.readable(); }
 
-  void NoteTime(WallTime time) override { time_ = time; }
-  void NoteClocks(WallTime latest) override { latest_ = latest; }
+  void NoteTime(WallTime time) override { times_.NoteTime(time); }
+  void NoteClocks(WallTime latest) override { times_.NoteClocks(latest); }
+  void NoteFirstExpiry(int64_t at) override { times_.NoteFirstExpiry(at); }
   void HandleTick(Time now, Effects& effects) override;
   void HandleMessage(NodeId from, const Message&, Effects&) override;
   void HandlePersisted(Token token, Effects& effects) override;
@@ -104,12 +101,14 @@ class Engine final : public Replicator {
   void HandleChangeMembers(const ChangeMembers&, Effects& effects) override;
   MemoryUse Memory() const override;
   void Describe(StateListener& listener) const override;
-
-  ordered::View view() const { return view_; }  // For tests, as the next one.
-  const Chain& chain() const { return chain_; }
+  void Save(FieldWriter& writer) const override;
+  void Load(FieldReader& reader) override;
 
  private:
+  friend class Inspector;
   Engine(const Config& config, WellFormed well_formed);
+  template <typename Archive>
+  void Fields(Archive& archive);  // saved.cc
 
   absl::Status Recover(absl::Span<const Record> records,
                        std::vector<Delivery>& recovered);
@@ -162,10 +161,8 @@ class Engine final : public Replicator {
   void LeaveLine(Effects& effects);
   bool HasTooMuchToDecide() const;
   void HandleSeal(NodeId from, const Message& message, Effects& effects);
-  // Whether it may come next,
   bool MayFollow(const Entry&, const std::vector<Session>& sessions) const;
-  // and whether its time is not ahead of the clocks.
-  bool IsInTime(const Entry& entry) const;
+  bool IsInTime(const Entry& entry) const;  // Not ahead of the clocks.
   bool IsSigned(const Entry& entry) const;  // Whether its origin has signed it.
   Digest ContentOf(const Entry& entry) const;
   // Returns which record it is, of those that `written_` counts.
@@ -191,6 +188,7 @@ class Engine final : public Replicator {
   Duration Patience() const;
   Time ImpatientAt() const;  // When it gives up the leader, if nothing changes.
   bool Waits() const;
+  Duration UsualTime() const;  // Of a round trip and a sync.
   void GiveUpLeader(Effects& effects);
   void MaybeTakeBack(Effects& effects);
   void MaybeLeave(Effects& effects);
@@ -328,8 +326,7 @@ class Engine final : public Replicator {
   NodeSet others_;
   Lists lists_;
   Time now_;
-  WallTime time_;    // Of the writes that it puts into the log,
-  WallTime latest_;  // and how late it is at least, by the clocks of others.
+  Times times_;
   bool has_ticked_ = false;
   Journal journal_;
   SnapshotWriter snapshots_;  // Of the journal: all records go through it.
@@ -359,12 +356,13 @@ class Engine final : public Replicator {
   std::vector<Peer> peers_;
 
   Membership own_disk_;
-  ordered::View over_ = 0;  // An entry has ended views up to this one.
+  ordered::View over_ = 0;  // Views up to this one are to end.
 
   // Leaving, and beginning.
   ordered::View gave_up_ = 0;
   bool is_leader_gone_ = false;  // Its link has closed.
   Waiting wait_;
+  Pace pace_;
   NextLog next_log_;
   std::optional<Beginning> next_;  // Proven, but the log is not here yet.
   Time again_at_ = kNever;

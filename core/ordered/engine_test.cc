@@ -7,6 +7,7 @@
 #include "core/message.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
+#include "core/ordered/test_util.h"
 #include "core/payload.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
@@ -18,10 +19,6 @@ using ::distdb::testing::Cluster;
 
 Cluster MakeCluster(int nodes) {
   return Cluster(nodes, [](Config& config) { config.mode = Mode::kOrdered; });
-}
-
-const Engine& EngineOf(Cluster& cluster, int node) {
-  return static_cast<const Engine&>(cluster.replica(node).replicator());
 }
 
 void ExpectAll(Cluster& cluster, const std::string& key,
@@ -42,7 +39,7 @@ TEST(OrderedTest, AWriteAtAnyNodeReachesAll) {
     cluster.Run(kSecond);
     for (int node = 0; node < nodes; ++node) {
       ExpectAll(cluster, absl::StrCat("k", node), "v");
-      EXPECT_EQ(EngineOf(cluster, node).view(), 1u) << nodes;
+      EXPECT_EQ(EngineAt(cluster, node).view(), 1u) << nodes;
     }
   }
 }
@@ -57,7 +54,7 @@ TEST(OrderedTest, TheNextLeaderGoesOnWithAllThatWasDecided) {
   cluster.Run(5 * kSecond);
   ExpectAll(cluster, "before", "a");
   ExpectAll(cluster, "after", "b");
-  EXPECT_EQ(EngineOf(cluster, 0).view(), 2u);
+  EXPECT_EQ(EngineAt(cluster, 0).view(), 2u);
 }
 
 TEST(OrderedTest, WhoWasAwayGetsWhatItLacks) {
@@ -138,7 +135,7 @@ TEST(OrderedTest, WhoHasLostItsDiskIsLetInAgain) {
     cluster.Restart(lost);
     cluster.Run(30 * kSecond);
     for (int i = 0; i < 10; ++i) ExpectAll(cluster, absl::StrCat("k", i), "v");
-    EXPECT_TRUE(EngineOf(cluster, lost).Counts(NodeId(lost)));
+    EXPECT_TRUE(cluster.replica(lost).replicator().Counts(NodeId(lost)));
     // It counts: now another one may fail.
     cluster.Crash(0);
     cluster.Put(lost, "after", "w");
@@ -170,7 +167,7 @@ TEST(OrderedTest, WhoHoldsSomethingElseThanTheOthersGetsTheirState) {
   cluster.Run(60 * kSecond);
   EXPECT_GT(asks, 0) << "It was let in again.";
   for (int i = 0; i < 60; ++i) ExpectAll(cluster, absl::StrCat("k", i), "v");
-  EXPECT_TRUE(EngineOf(cluster, 3).Counts(NodeId(3)));
+  EXPECT_TRUE(cluster.replica(3).replicator().Counts(NodeId(3)));
 }
 
 TEST(OrderedTest, ANewClusterWaitsForNoLiar) {
@@ -221,7 +218,7 @@ TEST(OrderedTest, WhoAsksForMoreThanThereIsGetsNothing) {
   Cluster cluster = MakeCluster(4);
   cluster.Put(0, "name", "alice");
   cluster.Run(kSecond);
-  const Place place = EngineOf(cluster, 0).chain().PlaceAt(1);
+  const Place place = EngineAt(cluster, 0).chain().PlaceAt(1);
   std::string digest;
   AppendDigest(digest, place.digest);
   for (const Index after : {Index{1}, Index{2}, ~Index{0}}) {

@@ -202,11 +202,7 @@ TEST(LiarsTest, WhoSendsOtherEntriesIsAskedNoMore) {
       const auto ask = ReadNumbers<Ask>(sent.message.digest);
       if (ask.index == 0) return;
       ++asked;
-      const Index first =
-          static_cast<const Engine&>(cluster.replica(3).replicator())
-              .chain()
-              .last() +
-          1;
+      const Index first = EngineAt(cluster, 3).chain().last() + 1;
       const auto say = [&](Index index) {
         cluster.Inject(
             0, 3,
@@ -254,8 +250,7 @@ TEST(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
   const TestDigester digester;
   const DigestSigner key(&digester, NodeId(1));
   const Notary notary{key, digester, cluster.config(0).epoch, Quorums(4)};
-  const Chain& chain =
-      static_cast<const Engine&>(cluster.replica(0).replicator()).chain();
+  const Chain& chain = EngineAt(cluster, 0).chain();
   std::vector<Place> places = {chain.PlaceAt(chain.last())};
   Seq seq = cluster.replica(0).replicator().Watermark(NodeId(1));
   for (size_t round = 1; round < 400; ++round) {
@@ -292,8 +287,7 @@ TEST(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
     cluster.Run(300 * kMillisecond);
   }
   for (const int node : {0, 2, 3}) {
-    const auto& engine =
-        static_cast<const Engine&>(cluster.replica(node).replicator());
+    const Replicator& engine = cluster.replica(node).replicator();
     // A window and a payload of each member.
     EXPECT_LT(engine.Memory().retained_payloads, 14'000'000u) << node;
   }

@@ -177,7 +177,7 @@ TEST(ListsLiarsTest, AReadSeesWhatLaterMembersHaveAnswered) {
   });
   std::erase_if(cluster.network(),
                 [](const InFlight& sent) { return sent.to == 0; });
-  const Engine& engine = EngineOf(group, 0);
+  const Inspector engine = EngineOf(group, 0);
   const Index end = engine.chain().last();
   ASSERT_EQ(group.ListOf(0).number, 0u);
   ASSERT_EQ(group.ListOf(1).number, 1u);

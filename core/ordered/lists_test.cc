@@ -167,5 +167,9 @@ TEST(ListsTest, ChangesInTheMiddleOfEverythingLoseNothing) {
   EXPECT_GT(happened.reads, 300);
 }
 
+TEST(ListsTest, ASavedStateHasAllThatANodeGoesBy) {
+  testing::ExpectSameWhenResumed(Mode::kOrdered, 20);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

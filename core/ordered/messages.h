@@ -12,6 +12,7 @@
 #include "core/numbers.h"
 #include "core/ordered/choice.h"
 #include "core/record.h"
+#include "core/sequence/messages.h"
 
 namespace distdb::ordered {
 
@@ -235,14 +236,22 @@ struct Know {
 
 // For those who do not know the protocol (core/kinds.h).
 inline constexpr MessageRow kMessages[] = {
-    RowOfMessage<Order>("ORDER", 'o'),    RowOfMessage<Seal>("SEAL", 's'),
-    RowOfMessage<Accept>("ACCEPT", 'x'),  RowOfMessage<Ask>("ASK", 'w'),
-    RowOfMessage<GiveUp>("GIVE_UP", 'g'), RowOfMessage<Left>("LEFT", 'l'),
-    RowOfMessage<Choice>("CHOICE", 'c'),  RowOfMessage<Safe>("SAFE", 'f'),
-    RowOfMessage<Begun>("BEGUN", 'b'),    RowOfMessage<Look>("LOOK", 'i'),
-    RowOfMessage<Looked>("LOOKED", 'j'),  RowOfMessage<Vouch>("VOUCH", 'u'),
-    RowOfMessage<Get>("GET", 'y'),        RowOfMessage<Piece>("PIECE", 'e'),
+    RowOfMessage<Order>("ORDER", 'o'),
+    RowOfMessage<Seal>("SEAL", 's'),
+    RowOfMessage<Accept>("ACCEPT", 'x'),
+    RowOfMessage<Ask>("ASK", 'w'),
+    RowOfMessage<GiveUp>("GIVE_UP", 'g'),
+    RowOfMessage<Left>("LEFT", 'l'),
+    RowOfMessage<Choice>("CHOICE", 'c'),
+    RowOfMessage<Safe>("SAFE", 'f'),
+    RowOfMessage<Begun>("BEGUN", 'b'),
+    RowOfMessage<Look>("LOOK", 'i'),
+    RowOfMessage<Looked>("LOOKED", 'j'),
+    RowOfMessage<Vouch>("VOUCH", 'u'),
+    RowOfMessage<Get>("GET", 'y'),
+    RowOfMessage<Piece>("PIECE", 'e'),
     RowOfMessage<Know>("KNOW", 'n'),
+    RowOfMessage<sequence::Propose>("PROPOSE", 'p'),
 };
 
 // --- Records ---

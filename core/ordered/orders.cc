@@ -29,9 +29,6 @@ constexpr size_t kVotesMax = 1024;
 // shows as it leaves a view.
 constexpr Index kUndecidedMax = 1 << 14;
 constexpr Duration kEaseTime = 10 * kSecond;
-// How far the leader's time may be ahead of that of others. Each of the two may be a second
-// from where most clocks are (store/log_clock.h), and later by what a message takes.
-constexpr Duration kAheadMax = 5 * kSecond;
 
 }  // namespace
 
@@ -114,8 +111,7 @@ bool Engine::MayFollow(const Entry& entry,
 
 bool Engine::IsInTime(const Entry& entry) const {
   if (!entry.IsWrite()) return true;
-  const auto latest =
-      static_cast<uint64_t>((std::max(time_, latest_) + kAheadMax).value());
+  const auto latest = static_cast<uint64_t>(times_.Bound().value());
   return TimestampOfBatch(entry.payload.bytes()) <= Timestamp(latest);
 }
 
@@ -223,7 +219,8 @@ uint64_t Engine::AppendSeal(const SignedPlace& at, Index locked,
        .digest = WriteNumbers(SealRecord{begun_.view, at.place.index, locked}),
        .payload = Payload(WriteSigned(at))},
       effects);
-  return ++written_.seals;
+  pace_.NoteWritten(now_, ++written_.seals);
+  return written_.seals;
 }
 
 void Engine::MatchSeals(Effects& effects) {
@@ -404,6 +401,10 @@ void Engine::MaybeLock(Effects& effects) {
     locked_ = lock_.up_to;
     SayAccepted(others_, effects);
   }
+  if (accepted_ <= lock_.up_to) {
+    lock_.at = kNever;
+    return;
+  }
   const Index reached =
       std::min(ReachedBy(quorums_.most, accepted_, &Peer::accepted), accepted_);
   // What is decided here may wait for this node's word elsewhere.
@@ -418,7 +419,10 @@ void Engine::MaybeLock(Effects& effects) {
     return;
   }
   if (lock_.at == kNever) {
-    lock_.at = now_ + (reached > decided_ ? OwnInterval() / 4 : OwnInterval());
+    // The votes that are missing may be a little late, and then save a sync.
+    const Duration soon =
+        std::min(std::max(UsualTime(), kMillisecond), OwnInterval() / 4);
+    lock_.at = now_ + (reached > decided_ ? soon : OwnInterval());
   }
   if (now_ < lock_.at) return;
   lock_.up_to = reached;
@@ -427,6 +431,7 @@ void Engine::MaybeLock(Effects& effects) {
 }
 
 void Engine::MaybeDecide() {
+  if (decided_ >= log_.last()) return;  // Votes count for the own log alone.
   const Index decided =
       std::max({ReachedBy(quorums_.decides, accepted_, &Peer::accepted),
                 ReachedBy(quorums_.most, locked_, &Peer::locked),
@@ -453,10 +458,12 @@ Delivery Engine::DeliveryOf(Index index) const {
 void Engine::Deliver(Effects& effects) {
   const Index end = std::min(decided_, log_.durable());
   if (applied_ >= end) return;
+  const Duration usual = UsualTime();
   // A snapshot is of one place of the log. What follows is delivered next.
   while (applied_ < end && !at_mark_) {
     const Entry& entry = log_.At(++applied_);
     entry.Take(delivered_);
+    pace_.NoteApplied(now_, entry, usual, Patience());
     if (entry.LetsInDisk()) NoteNewDisk(entry, applied_, effects);
     const uint64_t bytes = BytesOf(entry);
     if (entry.LetsInDisk()) {

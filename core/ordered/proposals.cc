@@ -6,6 +6,9 @@
 // all others, too. Each passes it on to the leader, and waits for it as for a write of its
 // own. So the leader takes it into the log, or all give it up. Nobody can make a correct
 // leader look like a liar in this way: what they pass on is signed, and comes next.
+//
+// **A leader that is slow** (pace.h). A node that finds it so hands each write to all at once. So
+// the others time the leader, too, though no client asks them.
 
 #include <algorithm>
 #include <utility>
@@ -43,8 +46,9 @@ InstanceId Engine::Propose(Payload payload, Effects& effects) {
   }
   session_.bytes += bytes.size();
   session_.writes.push_back({id.seq, Payload(std::move(bytes))});
-  HandOver(id, session_.life, session_.writes.back().payload, /*to_all=*/false,
-           effects);
+  if (!IsLeading()) pace_.NoteSent(now_, id, session_.life);
+  HandOver(id, session_.life, session_.writes.back().payload,
+           /*to_all=*/pace_.IsSlow(now_), effects);
   NoteWaiting();
   return id;
 }
@@ -76,7 +80,9 @@ Time Engine::HandOverAt() const {
   if (!has_some) return kNever;
   // Large ones may take long. But a leader may also read nothing.
   const bool is_on_its_way = !IsLeading() && PeerOf(leader()).way.sends();
-  return std::max(session_.sent_at + session_.wait,
+  const Time to_all = LeftOutSince() + config_.raft.election_timeout / 2;
+  return std::max(std::min(session_.sent_at + session_.wait,
+                           to_all > session_.sent_at ? to_all : kNever),
                   is_on_its_way ? LeftOutSince() + 4 * OwnInterval() : Time());
 }
 
@@ -150,6 +156,7 @@ void Engine::HandlePropose(NodeId from, const Message& message,
                        .payload = entry.payload,
                        .since = now_};
   if (leader() != from) {
+    pace_.NoteSent(now_, id, propose.life);
     HandOver(id, propose.life, entry.payload, /*to_all=*/false, effects);
   }
 }
@@ -157,13 +164,14 @@ void Engine::HandlePropose(NodeId from, const Message& message,
 void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
                     Effects& effects) {
   // The room that is left is for the snapshot. And a new log waits until its time is known.
-  const bool may_write = !snapshots_.IsMakingRoom() && time_ != WallTime(0);
+  const bool may_write =
+      !snapshots_.IsMakingRoom() && times_.time() != WallTime(0);
   if (id.seq != Seq(0) && !may_write) return;
   if (written_.durable_views < written_.views)
     return;  // It might lead this view twice.
   Entry entry{.term = 0, .life = life, .instance = id, .payload = payload};
   if (entry.IsWrite()) {
-    const Timestamp time(static_cast<uint64_t>(time_.value()));
+    const Timestamp time(static_cast<uint64_t>(times_.time().value()));
     entry.payload = Payload(WithTimestamp(payload.bytes(), time));
   }
   if (EndsAt(log_.last()) || !MayFollow(entry, log_.sessions())) return;

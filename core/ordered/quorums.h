@@ -41,6 +41,17 @@ struct Quorums {
     return *leader;
   }
 
+  // See core/fields.h.
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    archive(voters, nodes, faults, most, decides);
+    if constexpr (requires { archive.Fail(); }) {
+      const bool fit = nodes == voters.size() && faults >= 0 &&
+                       faults < nodes && most >= 1 && decides >= most;
+      if (!fit) archive.Fail();
+    }
+  }
+
   NodeSet voters;
   int nodes;
   int faults;

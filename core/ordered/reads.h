@@ -50,10 +50,21 @@ class Reads {
   // So much is applied here.
   void Find(Index applied);
 
+  // See core/fields.h.
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    archive(quorums_, ticket_, is_wanted_, readable_, rounds_, asked_at_);
+  }
+
  private:
   struct Round {
     uint64_t ticket = 0;
     std::vector<std::optional<Index>> answers;  // By node.
+
+    template <typename Archive>
+    void Fields(Archive& archive) {
+      archive(ticket, answers);
+    }
   };
 
   Quorums quorums_;

@@ -33,9 +33,7 @@ void DecideTwice(bool restarts) {
   cluster.Run(kSecond);
   cluster.Put(1, "before", "v");
   cluster.Run(kSecond);
-  const auto engine = [&](int node) -> const Engine& {
-    return static_cast<const Engine&>(cluster.replica(node).replicator());
-  };
+  const auto engine = [&](int node) { return EngineAt(cluster, node); };
   const TestDigester digester;
   const DigestSigner key(&digester, NodeId(1));
   const Notary notary{key, digester, cluster.config(0).epoch, Quorums(4)};
@@ -80,12 +78,14 @@ void DecideTwice(bool restarts) {
                           {place, notary.Sign(Purpose::kSafe, 2, place)}))));
   cluster.Put(0, "x", "v");
   cluster.Put(3, "y", "v");
-  for (int i = 0; i < 100 && !(engine(2).view() == 2 &&
-                               engine(2).Leads()->leader == NodeId(2));
+  for (int i = 0;
+       i < 100 &&
+       !(engine(2).view() == 2 &&
+         cluster.replica(2).replicator().Leads()->leader == NodeId(2));
        ++i) {
     cluster.Run(20 * kMillisecond);
   }
-  ASSERT_EQ(engine(2).Leads()->leader, NodeId(2));
+  ASSERT_EQ(cluster.replica(2).replicator().Leads()->leader, NodeId(2));
   ASSERT_TRUE(engine(2).chain().Has(place));
 
   // They go on to view 3. What its leader says does not reach node 0 yet.
@@ -168,8 +168,7 @@ TEST(RestartsTest, ARestartMakesNoEntryTrue) {
     const TestDigester digester;
     const DigestSigner key(&digester, NodeId(1));
     const Notary notary{key, digester, cluster.config(0).epoch, Quorums(4)};
-    const Chain& chain =
-        static_cast<const Engine&>(cluster.replica(0).replicator()).chain();
+    const Chain& chain = EngineAt(cluster, 0).chain();
     const Place base = chain.PlaceAt(chain.last());
     const InstanceId id = cluster.Id(
         2, cluster.replica(0).replicator().Watermark(NodeId(2)).value() + 1);
@@ -209,9 +208,7 @@ TEST(RestartsTest, AStartFindsTheLogThatWasThere) {
   cluster.Run(kSecond);
   cluster.Put(2, "before", "v");
   cluster.Run(kSecond);
-  const auto engine = [&](int node) -> const Engine& {
-    return static_cast<const Engine&>(cluster.replica(node).replicator());
-  };
+  const auto engine = [&](int node) { return EngineAt(cluster, node); };
   const TestDigester digester;
   const DigestSigner key(&digester, NodeId(2));
   const Notary notary{key, digester, cluster.config(0).epoch, Quorums(4)};
@@ -388,7 +385,7 @@ TEST(RestartsTest, WhoLosesItsDiskDuringASnapshotIsLetIn) {
     cluster.Restart(3);
     cluster.Run(600 * kSecond);
     EXPECT_EQ(cluster.Get(3, "name"), "alice") << keys;
-    EXPECT_TRUE(EngineAt(cluster, 3).Counts(NodeId(3))) << keys;
+    EXPECT_TRUE(cluster.replica(3).replicator().Counts(NodeId(3))) << keys;
     // Now another one may fail.
     cluster.Crash(0);
     cluster.Put(1, "after", "v");
@@ -433,7 +430,7 @@ TEST(RestartsTest, WhoLosesItsStateGetsThatOfTheOthersAtOnce) {
   }
   EXPECT_EQ(cluster.Get(3, "after"), "4") << writes;
   EXPECT_EQ(cluster.Get(3, "k0"), "v");
-  EXPECT_TRUE(EngineAt(cluster, 3).Counts(NodeId(3)));
+  EXPECT_TRUE(cluster.replica(3).replicator().Counts(NodeId(3)));
 }
 
 }  // namespace

@@ -28,6 +28,11 @@ struct Snapshot {
   Token begin;              // Its first record,
   std::vector<Token> runs;  // and those of the store's entries.
   Payload state;            // As WriteState has it.
+
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    archive(number, index, begin, runs, state);
+  }
 };
 
 class Shelf {
@@ -58,6 +63,12 @@ class Shelf {
   std::optional<Served> Take(Token record);
   // It could not be read. Whether that is hopeless.
   bool NoteUnread(Token record);
+
+  // See core/fields.h.
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    archive(all_, stable_, served_, served_at_, wanted_, unread_);
+  }
 
  private:
   std::deque<Snapshot> all_;

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/digest.h"
-#include "core/ordered/engine.h"
+#include "core/ordered/inspector.h"
 #include "core/signer.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
@@ -37,11 +37,11 @@ class OwnKey final : public Signer {
   const int self_;
 };
 
-inline const Engine& EngineAt(testing::Cluster& cluster, int node) {
-  return static_cast<const Engine&>(cluster.replica(node).replicator());
+inline Inspector EngineAt(testing::Cluster& cluster, int node) {
+  return Inspector(cluster.replica(node).replicator());
 }
-inline const Engine& EngineOf(testing::ChangingCluster& group, int node) {
-  return static_cast<const Engine&>(group.ReplicatorOf(node));
+inline Inspector EngineOf(testing::ChangingCluster& group, int node) {
+  return Inspector(group.ReplicatorOf(node));
 }
 
 }  // namespace distdb::ordered

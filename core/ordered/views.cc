@@ -9,15 +9,17 @@
 // have been decided (choice.h), and for which f + 1 nodes vouch. So one of them is correct,
 // and has that log on its disk.
 //
-// A node gives up a leader whose link closes, that has lied, or under which something waits
-// longer than its patience. That grows with each view in which nothing is decided, so that
-// all correct nodes meet in one. Who is in a later view takes others along, as soon as they
-// are too many to be liars.
+// A node gives up a leader whose link closes, that has lied, is slow (pace.h) or lets the time
+// stand (times.h), or under which something waits longer than its patience. That grows with each
+// view in which nothing is decided, so that all correct nodes meet in one. Those that give up,
+// or are in a later view, take others along as soon as they are too many to be liars.
 //
 // Who has started again leads no view that an earlier process may have led: it does not know
 // what that one has signed.
 
 #include <algorithm>
+#include <array>
+#include <functional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -30,6 +32,11 @@ namespace {
 
 constexpr Duration kPatienceMax = 60 * kSecond;
 constexpr size_t kVouchedMax = 4;
+
+// Those of later members begin with what is decided.
+bool IsAhead(const Peer& peer, View view) {
+  return peer.view > view && ListOf(peer.view) == ListOf(view);
+}
 
 // Two nodes may have been told different logs, and neither of them knows. Here that is seen.
 void ConvictLeader(const Config& config, const Quorums& quorums,
@@ -54,7 +61,12 @@ Duration Engine::Patience() const {
 Time Engine::ImpatientAt() const {
   if (!wait_.is_on) return kNever;
   // In a view that has not begun, nobody gets a place.
-  const Time left_out = IsAtWork() ? LeftOutSince() : kNever;
+  Time left_out = IsAtWork() ? LeftOutSince() : kNever;
+  for (const auto& [origin, plea] : pleas_) {
+    // Its origin has waited for half of its patience before.
+    const Time since = plea.since + -config_.raft.election_timeout / 2;
+    if (IsAtWork()) left_out = std::min(left_out, since);
+  }
   const Time since = std::min(wait_.since, std::max(left_out, wait_.begun_at));
   return since + Patience();
 }
@@ -72,6 +84,18 @@ bool Engine::Waits() const {
   return with_it >= quorums_.most;
 }
 
+Duration Engine::UsualTime() const {
+  // The leader may make its own round trips long, and so may f − 1 others.
+  std::array<Duration, kNodesMax> trips{};
+  size_t count = 0;
+  for (const NodeId other : OtherVoters().Without(leader())) {
+    trips[count++] = PeerOf(other).way.round_trip();
+  }
+  const auto usual = trips.begin() + std::max(quorums_.faults - 1, 0);
+  std::sort(trips.begin(), trips.begin() + count, std::greater<>());
+  return *usual + pace_.sync();
+}
+
 void Engine::GiveUpLeader(Effects& effects) {
   if (gave_up_ == view_ || OtherVoters().empty() || !TakesPart()) return;
   gave_up_ = view_;
@@ -82,7 +106,8 @@ void Engine::MaybeTakeBack(Effects& effects) {
   const bool is_there =
       leader() == config_.self ? IsLeading() : PeerOf(leader()).up;
   if (gave_up_ != view_ || !is_there || is_out_ || next_log_.is_refused ||
-      view_ <= over_ || Waits()) {
+      view_ <= over_ || Waits() || pace_.IsSlow(now_) ||
+      (IsAtWork() && now_ >= times_.OverdueAt(wait_.begun_at))) {
     return;
   }
   gave_up_ = 0;
@@ -95,17 +120,21 @@ void Engine::HandleGiveUp(NodeId from, const GiveUp& said) {
 
 void Engine::MaybeLeave(Effects& effects) {
   if (!TakesPart()) return;
-  std::vector<ordered::View> views;
-  int leave = gave_up_ == view_ ? 1 : 0;
-  for (const NodeId other : OtherVoters()) {
-    const Peer& peer = PeerOf(other);
-    // Those of later members begin with what is decided.
-    const bool is_here = ListOf(peer.view) == members_.number;
-    views.push_back(is_here ? peer.view : 0);
-    if (peer.gives_up == view_ || views.back() > view_) ++leave;
-  }
+  const auto leaves = [this](NodeId other) {
+    return PeerOf(other).gives_up == view_ || IsAhead(PeerOf(other), view_);
+  };
+  const int others = OtherVoters().Where(leaves).size();
+  // A liar may vote for some nodes alone. These are content, and the others need them to leave.
+  // That is not taken back: two nodes could follow each other to and fro.
+  if (quorums_.faults > 0 && others > quorums_.faults) over_ = view_;
+  if (view_ <= over_) GiveUpLeader(effects);
+  const int leave = others + (gave_up_ == view_ ? 1 : 0);
   if (leave >= quorums_.most) Enter(view_ + 1, effects);
-  const ordered::View told = Largest(std::move(views), quorums_.faults + 1);
+  std::vector<ordered::View> later;
+  for (const NodeId other : OtherVoters()) {
+    if (IsAhead(PeerOf(other), view_)) later.push_back(PeerOf(other).view);
+  }
+  const ordered::View told = Largest(std::move(later), quorums_.faults + 1);
   if (told > view_) Enter(told, effects);
 }
 
@@ -501,6 +530,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   vouched_.clear();
   fetch_.reset();
   wait_.since = wait_.begun_at = now_;
+  pace_.NoteNewLeader(now_);
   again_wait_ = config_.resend_interval;
   if (IsAtWork() && gave_up_ != 0) {
     Say(others_, GiveUp{0}, effects);

@@ -279,19 +279,21 @@ TEST(ViewsTest, NobodyLocksInAViewThatItHasLeft) {
       one.Accept(node, 1, at_x, 0, 0);
       two.Accept(node, 1, at_x, 0, 0);
     }
-    cluster.Run(kMillisecond);
-    for (const int node : {4, 5, 6}) {
+    cluster.Settle();
+    for (const int node : {5, 6}) {
       one.GiveUp(node, 1);
       two.GiveUp(node, 1);
+      cluster.Step(node, PeerDown{NodeId(1)});
     }
-    for (const int node : {5, 6}) cluster.Step(node, PeerDown{NodeId(1)});
-    cluster.Run(kMillisecond);
+    cluster.Settle();
     ASSERT_EQ(EngineAt(cluster, 4).view(), 1u);
-    // Node 4 writes its LOCK, and loses the link to its leader before that is on disk.
+    // Node 4 writes its LOCK, and hears the liars give up before that is on disk.
     cluster.Pass(100 * kMillisecond);
     cluster.Tick(4);
-    cluster.Step(4, PeerDown{NodeId(1)});
-    cluster.Tick(4);
+    ASSERT_FALSE(cluster.IsSynced(4));
+    one.GiveUp(4, 1);
+    two.GiveUp(4, 1);
+    while (cluster.DeliverOne()) continue;
     ASSERT_EQ(EngineAt(cluster, 4).view(), 2u);
     cluster.Run(100 * kMillisecond);
     ASSERT_EQ(EngineAt(cluster, 0).view(), 1u);

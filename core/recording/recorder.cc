@@ -13,7 +13,13 @@ namespace distdb {
 
 Recorder::Recorder(const RecorderOptions& options, const Replica& replica)
     : options_(options),
-      next_(std::make_unique<RecordingWriter>(Info(replica))) {}
+      next_(std::make_unique<RecordingWriter>(Info(replica))) {
+  if (options_.signer != nullptr) options_.signer->NoteIn(&answers_);
+}
+
+Recorder::~Recorder() {
+  if (options_.signer != nullptr) options_.signer->NoteIn(nullptr);
+}
 
 RecordingInfo Recorder::Info(const Replica& replica) const {
   return {.cluster = options_.cluster, .config = replica.config()};
@@ -33,6 +39,8 @@ bool Recorder::OnStep(const Event& event, const Effects& effects) {
     effects.ForEachNew(
         [this](const Delivery& delivery) { NoteChanges(delivery); });
   }
+  if (current_ != nullptr && !answers_.empty()) current_->AddSigned(answers_);
+  answers_.clear();
   return current_ == nullptr || current_->AddEvent(event, effects);
 }
 

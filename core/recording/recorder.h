@@ -40,6 +40,7 @@
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/recording/recording_writer.h"
+#include "core/recording/signer_answers.h"
 #include "core/replica.h"
 #include "core/store/change_cursor.h"
 #include "core/store/entries_codec.h"
@@ -53,11 +54,16 @@ struct RecorderOptions {
   uint64_t bytes = 64 * 1024 * 1024;
   // Of a run of the store's entries.
   size_t run_bytes = kEntriesBytes;
+  // The replica's, in a mode whose nodes sign. It outlives the recorder.
+  NotingSigner* signer = nullptr;
 };
 
 class Recorder {
  public:
   Recorder(const RecorderOptions& options, const Replica& replica);
+  ~Recorder();
+  Recorder(const Recorder&) = delete;
+  Recorder& operator=(const Recorder&) = delete;
 
   // After each step. False: an event that does not fit; recording must end.
   [[nodiscard]] bool OnStep(const Event& event, const Effects& effects);
@@ -87,6 +93,7 @@ class Recorder {
 
   const RecorderOptions options_;
   uint64_t events_ = 0;
+  std::string answers_;  // Of the signer, in the step under way.
   std::unique_ptr<RecordingWriter> current_;
   uint64_t start_bytes_ = 0;  // Of its starting state.
   std::unique_ptr<RecordingWriter> next_;

@@ -22,6 +22,8 @@
 //                    the starting state
 //   EVENT     any    an event, and EffectsHash::Prefix() after its step, which
 //                    begins anew in each recording
+//   SIGNED    any    before an EVENT: what the signer answered in its step
+//                    (signer_answers.h)
 //
 // The store's entries are written over many turns, while the replica goes on.
 // Those that change meanwhile are written again, and a later version of a key
@@ -51,7 +53,7 @@
 namespace distdb {
 
 inline constexpr absl::string_view kRecordingMagic = "distdbrc";
-inline constexpr uint32_t kRecordingFormat = 21;
+inline constexpr uint32_t kRecordingFormat = 22;
 inline constexpr size_t kRecordingPreambleBytes = 12;
 // A frame ends with the entry that takes it to this size.
 inline constexpr size_t kRecordingFrameBytes = 1024 * 1024;
@@ -65,6 +67,7 @@ enum class RecordingEntry : uint8_t {
   kEvent = 6,
   kClear = 7,
   kGone = 8,
+  kSigned = 9,
 };
 
 struct RecordingInfo {

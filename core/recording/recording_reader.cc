@@ -131,6 +131,7 @@ absl::StatusOr<std::unique_ptr<Replica>> RecordingReader::Start(
   }
   Config config = info_.config;
   config.digester = digester;
+  config.signer = signer_.get();
   absl::StatusOr<std::unique_ptr<Replica>> replica =
       Replica::Resume(config, std::move(store), state);
   if (replica.ok()) return replica;
@@ -142,7 +143,13 @@ absl::StatusOr<std::unique_ptr<Replica>> RecordingReader::Start(
 
 absl::StatusOr<std::optional<RecordedEvent>> RecordingReader::Next() {
   const uint64_t at = offset();
-  const absl::StatusOr<std::optional<RecordingEntry>> kind = NextEntry();
+  absl::StatusOr<std::optional<RecordingEntry>> kind = NextEntry();
+  signer_->SetAnswers("");
+  if (kind.ok() && *kind == RecordingEntry::kSigned) {
+    signer_->SetAnswers(body_.GetBytes());
+    if (!body_.ok()) return Damaged(at, "an entry that is cut off");
+    kind = NextEntry();
+  }
   if (!kind.ok()) return kind.status();
   if (!kind->has_value()) return std::optional<RecordedEvent>();
   if (*kind != RecordingEntry::kEvent) return Damaged(at, "no event");

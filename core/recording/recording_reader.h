@@ -35,6 +35,7 @@
 #include "core/digest.h"
 #include "core/event.h"
 #include "core/recording/recording_format.h"
+#include "core/recording/signer_answers.h"
 #include "core/replica.h"
 
 namespace distdb {
@@ -52,7 +53,8 @@ class RecordingReader {
   const RecordingInfo& info() const { return info_; }
 
   // To be called once, before Next. `digester` outlives the replica, and is
-  // that of whoever recorded.
+  // that of whoever recorded. The replica takes no step after the reader's end:
+  // the reader answers for its signer.
   absl::StatusOr<std::unique_ptr<Replica>> Start(const Digester* digester);
 
   // Recorded before the first event here, in earlier recordings. After Start.
@@ -85,6 +87,7 @@ class RecordingReader {
   uint64_t torn_bytes_ = 0;
   RecordingInfo info_;
   uint64_t events_before_ = 0;
+  std::unique_ptr<RecordedSigner> signer_ = std::make_unique<RecordedSigner>();
   Time now_;  // Of the last Tick.
 };
 

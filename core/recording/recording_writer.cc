@@ -57,6 +57,12 @@ void RecordingWriter::Start(const Replica& replica, uint64_t events_before) {
   CloseFrame();
 }
 
+void RecordingWriter::AddSigned(absl::string_view answers) {
+  Begin(RecordingEntry::kSigned);
+  FieldWriter(&bytes_).PutBytes(answers);
+  End();
+}
+
 bool RecordingWriter::AddEvent(const Event& event, const Effects& effects) {
   hash_.Add(effects);
   Begin(RecordingEntry::kEvent);

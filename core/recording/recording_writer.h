@@ -40,6 +40,8 @@ class RecordingWriter {
   // one after so many.
   void Start(const Replica& replica, uint64_t events_before);
 
+  // Before AddEvent: what the signer answered in that step.
+  void AddSigned(absl::string_view answers);
   // After a step: its event and effects. An event of more than
   // kLogFrameBytesMax is not added: false, and the recording must end here.
   [[nodiscard]] bool AddEvent(const Event& event, const Effects& effects);

@@ -23,7 +23,8 @@ WallTime AsWallTime(Timestamp time) {
 
 Timestamp LogClock::Beginning(bool leads, const Clocks& clocks) {
   if (clocks.MajorityAgrees()) return AsTimestamp(clocks.Reached());
-  if (!leads) return Timestamp(0);
+  // Where nodes lie, one may take itself for the leader without a word from anybody.
+  if (!leads || (liars_ > 0 && !clocks.HasMiddle())) return Timestamp(0);
   // A driver may tell no clocks, and nodes of earlier releases tell none.
   if (!clocks.HasOthers()) return AsTimestamp(clocks.Own());
   if (waits_until_ == kNever) waits_until_ = now_ + kPatience;

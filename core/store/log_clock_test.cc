@@ -39,6 +39,17 @@ class LogClockTest : public ::testing::Test {
   LogClock clock_;
 };
 
+TEST_F(LogClockTest, WhereNodesLieNoLogBeginsByOneClock) {
+  clock_.SetLiars(1);
+  leads_ = true;
+  hears_ = false;
+  ahead_[0] += kHour;
+  EXPECT_EQ(After(0), Timestamp(0));
+  EXPECT_EQ(After(60), Timestamp(0));
+  hears_ = true;
+  EXPECT_EQ(After(0), At(1'060));
+}
+
 TEST_F(LogClockTest, OneClockNeverMovesIt) {
   EXPECT_EQ(After(0), At(1'000));
   for (const int64_t by : {kHour, -kHour, int64_t{0}}) {

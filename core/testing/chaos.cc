@@ -63,6 +63,16 @@ Happened RunChaos(Mode mode, uint64_t seeds) {
   return happened;
 }
 
+void ExpectSameWhenResumed(Mode mode, uint64_t seeds) {
+  for (uint64_t seed = 0; seed < seeds; ++seed) {
+    Chaos plain(mode, seed);
+    Chaos resumed(mode, seed);
+    plain.Run();
+    resumed.Run(/*resumes=*/true);
+    EXPECT_EQ(plain.hash(), resumed.hash()) << "seed " << seed;
+  }
+}
+
 Chaos::Chaos(Mode mode, uint64_t seed)
     : mode_(mode),
       state_(seed),
@@ -79,10 +89,12 @@ Chaos::Chaos(Mode mode, uint64_t seed)
   cluster_.DropWhere([this](const InFlight& sent) { return IsLost(sent); });
 }
 
-void Chaos::Run() {
+void Chaos::Run(bool resumes) {
   for (int step = 0; step < 4'000 && !::testing::Test::HasFailure(); ++step) {
     Step();
     Look();
+    const int node = step % kNumbers;
+    if (resumes && cluster_.alive(node)) cluster_.Resume(node);
   }
   if (::testing::Test::HasFailure()) return;
   Heal();
@@ -146,6 +158,10 @@ bool Chaos::IsMember(int node) {
 }
 
 bool Chaos::IsLost(const InFlight& sent) {
+  hash_ = Mix64(hash_ + static_cast<uint64_t>(cluster_.now().value()));
+  for (const uint8_t byte : sent.message.digest.bytes) {
+    hash_ = Mix64(hash_ + byte);
+  }
   if (((cut_ >> sent.from) & 1) != ((cut_ >> sent.to) & 1) ||
       !group_.AreLinked(sent.from, sent.to)) {
     return true;

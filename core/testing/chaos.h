@@ -26,7 +26,10 @@ class Chaos {
  public:
   Chaos(Mode mode, uint64_t seed);
 
-  void Run();
+  // `resumes`: now and then each replica makes way for one that goes on from its saved state.
+  void Run(bool resumes = false);
+  // Of all messages, with their times.
+  uint64_t hash() const { return hash_; }
 
   // How much of each there was.
   uint32_t changes() const { return applied_.number; }
@@ -81,6 +84,7 @@ class Chaos {
   int lost_ = -1;              // Whose disk was lost last,
   uint64_t lost_at_ = 0;       // and how many writes there were.
   uint64_t keys_ = 0;
+  uint64_t hash_ = 0;
   std::vector<std::string> asked_;
   int reads_ = 0;
   int old_copies_ = 0;
@@ -99,6 +103,9 @@ struct Happened {
   int reads = 0;
 };
 Happened RunChaos(Mode mode, uint64_t seeds);
+
+// A field that a saved state lacks makes a run another one.
+void ExpectSameWhenResumed(Mode mode, uint64_t seeds);
 
 }  // namespace distdb::testing
 

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/store/batch.h"
+#include "core/store/entries_codec.h"
 #include "gtest/gtest.h"
 
 namespace distdb::testing {
@@ -283,6 +284,22 @@ void Cluster::Restart(int node) {
     Step(node, PeerUp{NodeId(peer)});
     Step(peer, PeerUp{NodeId(node)});
   }
+}
+
+void Cluster::Resume(int node) {
+  const Replica& old = replica(node);
+  Store store;
+  std::optional<std::string> after;
+  for (bool last = false; !last;) {
+    const std::string run = EncodeEntries(old.store(), after, last);
+    ASSERT_TRUE(DecodeEntries(run, store).ok());
+  }
+  std::string state;
+  old.Save(state);
+  absl::StatusOr<std::unique_ptr<Replica>> resumed =
+      Replica::Resume(old.config(), std::move(store), state);
+  ASSERT_TRUE(resumed.ok()) << resumed.status();
+  nodes_[node].replica = *std::move(resumed);
 }
 
 void Cluster::Put(int node, absl::string_view key, absl::string_view value) {

@@ -136,6 +136,8 @@ class Cluster {
     nodes_[node].disk = std::move(disk);
   }
   void Restart(int node);
+  // Another replica goes on from what this one saves of itself, as a recording does.
+  void Resume(int node);
 
   void Put(int node, absl::string_view key, absl::string_view value);
   // "(nil)" where there is none.

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <cstdlib>
 #include <memory>
 #include <vector>
 
@@ -35,6 +36,28 @@ class OrderedTest : public ::testing::Test {
     clients_->ExpectWorkGoesOn();
   }
 
+  // Node kLiar is another program from now on, and comes to lead.
+  void LetLiarLead() {
+    cluster_.Kill(kLiar);
+    cluster_->UseProgram(kLiar, "node/testing/lying_node");
+    cluster_.Start(kLiar);
+    WriteAndRead({1, 2, 4});
+    const auto has_liar_led = [this] {
+      return absl::StrContains(cluster_.Told(1),
+                               absl::StrCat("node ", kLiar, " leads"));
+    };
+    // Each that is killed leaves its place to the next one.
+    for (int round = 0; round < 3 * kNodes && !has_liar_led(); ++round) {
+      const int leader = cluster_.AwaitLeader();
+      if (leader != kLiar) {
+        cluster_.Kill(leader);
+        cluster_.Start(leader);
+      }
+      clients_->ExpectWorkGoesOn();
+    }
+    EXPECT_TRUE(has_liar_led()) << cluster_.Told(1);
+  }
+
   TestCluster cluster_;
   std::unique_ptr<Witnesses> clients_;
 };
@@ -54,25 +77,19 @@ TEST_F(OrderedTest, ClientsSeeOneOrderWhileLeadersAreKilled) {
 }
 
 TEST_F(OrderedTest, ClientsSeeOneOrderWhileOneLiesAlsoWhenItLeads) {
-  cluster_.Kill(kLiar);
-  cluster_->UseProgram(kLiar, "node/testing/lying_node");
-  cluster_.Start(kLiar);
-  WriteAndRead({1, 2, 4});
-  const auto has_liar_led = [this] {
-    return absl::StrContains(cluster_.Told(1),
-                             absl::StrCat("node ", kLiar, " leads"));
-  };
-  // Each that is killed leaves its place to the next one.
-  for (int round = 0; round < 3 * kNodes && !has_liar_led(); ++round) {
-    const int leader = cluster_.AwaitLeader();
-    if (leader != kLiar) {
-      cluster_.Kill(leader);
-      cluster_.Start(leader);
-    }
-    clients_->ExpectWorkGoesOn();
-  }
-  EXPECT_TRUE(has_liar_led()) << cluster_.Told(1);
+  LetLiarLead();
   clients_->ExpectWorkGoesOn();
+  clients_->ExpectOneOrder();
+}
+
+TEST_F(OrderedTest, ALeaderThatIsSlowOnPurposeIsGivenUp) {
+  setenv("DISTDB_LIAR_IS_SLOW", "1", 1);
+  LetLiarLead();
+  unsetenv("DISTDB_LIAR_IS_SLOW");
+  EXPECT_TRUE(Eventually([&] { return cluster_.AwaitLeader() != kLiar; }));
+  // One that is taken along by two others has no verdict of its own.
+  EXPECT_TRUE(absl::StrContains(cluster_.Told(1) + cluster_.Told(2),
+                                absl::StrCat("node ", kLiar, " was slow")));
   clients_->ExpectOneOrder();
 }
 

@@ -31,6 +31,9 @@ constexpr int kRecorded = 2;  // The node that is.
 
 class RecordingTest : public ::testing::Test {
  protected:
+  RecordingTest() = default;
+  explicit RecordingTest(ReplicationMode mode) : cluster_(4, "", mode) {}
+
   // From its next start on it records.
   void Record(const std::string& settings) {
     const std::string config =
@@ -53,6 +56,8 @@ class RecordingTest : public ::testing::Test {
     EXPECT_GT(replayed.events, 0u) << path;
     return replayed;
   }
+
+  void ExpectRotatedFilesStandAlone();
 
   TestCluster cluster_;
   Sha256Digester digester_;
@@ -82,7 +87,7 @@ TEST_F(RecordingTest, EveryLifeOfANodeIsPlayedAgain) {
   EXPECT_GT(last.replica->store().live_keys(), 300u);
 }
 
-TEST_F(RecordingTest, RotatedFilesGoOnWithoutAGapAndStandAlone) {
+void RecordingTest::ExpectRotatedFilesStandAlone() {
   Record("record_bytes: 65536 record_files: 1000");
   const std::unique_ptr<Workload> load = StartWorkload(*cluster_, 8);
   ASSERT_TRUE(Eventually([&] { return std::filesystem::exists(Path(3)); }));
@@ -97,6 +102,19 @@ TEST_F(RecordingTest, RotatedFilesGoOnWithoutAGapAndStandAlone) {
     EXPECT_EQ(replayed.events_before, end) << Path(number);
     end = replayed.events_before + replayed.events;
   }
+}
+
+TEST_F(RecordingTest, RotatedFilesGoOnWithoutAGapAndStandAlone) {
+  ExpectRotatedFilesStandAlone();
+}
+
+class OrderedRecordingTest : public RecordingTest {
+ protected:
+  OrderedRecordingTest() : RecordingTest(ORDERED) {}
+};
+
+TEST_F(OrderedRecordingTest, WhatANodeHasSignedIsPlayedAgainWithoutItsKey) {
+  ExpectRotatedFilesStandAlone();
 }
 
 TEST_F(RecordingTest, AFolderThatIsNotThereIsBadUsage) {

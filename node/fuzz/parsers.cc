@@ -480,7 +480,8 @@ void AddRecordingSamples(Mode mode, std::vector<std::string>& samples) {
 
 std::vector<std::string> RecordingSamples() {
   std::vector<std::string> samples;
-  for (const Mode mode : {Mode::kBracha, Mode::kRaft, Mode::kBroadcast}) {
+  for (const Mode mode :
+       {Mode::kBracha, Mode::kRaft, Mode::kBroadcast, Mode::kOrdered}) {
     AddRecordingSamples(mode, samples);
   }
   return samples;

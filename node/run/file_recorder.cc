@@ -99,7 +99,9 @@ FileRecorder::FileRecorder(FileRecorderOptions options, const Replica& replica,
     : options_(std::move(options)),
       narrator_(narrator),
       recorder_(std::make_unique<Recorder>(
-          RecorderOptions{.cluster = options_.cluster, .bytes = options_.bytes},
+          RecorderOptions{.cluster = options_.cluster,
+                          .bytes = options_.bytes,
+                          .signer = options_.signer},
           replica)) {}
 
 FileRecorder::~FileRecorder() {

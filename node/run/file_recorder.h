@@ -51,6 +51,7 @@ struct FileRecorderOptions {
   uint64_t bytes = 256 * 1024 * 1024;
   uint32_t files = 4;  // At least 1.
   uint64_t cluster = 0;
+  NotingSigner* signer = nullptr;  // As in RecorderOptions.
 };
 
 class FileRecorder : public StepObserver {

@@ -53,6 +53,7 @@
 #include "node/run/finder.h"
 #include "node/run/http_answers.h"
 #include "node/run/key_events.h"
+#include "node/run/last_leader.h"
 #include "node/run/long_start.h"
 #include "node/run/quorum_gate.h"
 #include "node/run/signal_watch.h"
@@ -150,7 +151,7 @@ absl::Status Node::OpenLog(std::unique_ptr<Directory> directory) {
     std::optional<PublicKey> admin;
     if (config_.has_admin_key()) admin = *ParsePublicKey(config_.admin_key());
     signer_.emplace(options_.keys->key(), Pins(config_), admin);
-    core.signer = &*signer_;
+    core.signer = &noting_signer_.emplace(&*signer_);
   }
   Time tell_at;
   std::optional<LongStart> meanwhile;
@@ -215,12 +216,13 @@ void Node::TurnWhileLoading(Time& tell_at) {
 
 absl::Status Node::BeginRecording() {
   if (config_.record_file().empty()) return absl::OkStatus();
-  absl::StatusOr<std::unique_ptr<FileRecorder>> recorder =
-      FileRecorder::Create({.path = config_.record_file(),
-                            .bytes = config_.record_bytes(),
-                            .files = config_.record_files(),
-                            .cluster = config_.cluster_id()},
-                           driver_->replica(), &narrator_);
+  absl::StatusOr<std::unique_ptr<FileRecorder>> recorder = FileRecorder::Create(
+      {.path = config_.record_file(),
+       .bytes = config_.record_bytes(),
+       .files = config_.record_files(),
+       .cluster = config_.cluster_id(),
+       .signer = noting_signer_.has_value() ? &*noting_signer_ : nullptr},
+      driver_->replica(), &narrator_);
   if (!recorder.ok()) return recorder.status();
   if ((*recorder)->has_ended()) return absl::OkStatus();
   recorder_ = *std::move(recorder);
@@ -309,17 +311,22 @@ void Node::PassWrites() {
 void Node::TellLeader() {
   const std::optional<Leadership> now = driver_->replica().replicator().Leads();
   if (now == leadership_) return;
-  leadership_ = now;
+  const std::optional<Leadership> last = std::exchange(leadership_, now);
   if (!now->leader.has_value()) {
     const Replica& replica = driver_->replica();
     const int n = replica.Voters().size();
-    const bool is_new = n > 1 &&
-                        replica.Voters().Contains(replica.config().self) &&
-                        NodesNeeded(replica, links_->Up()) == n;
+    const NodeId self = replica.config().self;
+    const bool is_new = n > 1 && replica.Voters().Contains(self) &&
+                        !replica.replicator().Counts(self);
+    const std::string why = WhyLeaderWent(replica.replicator());
+    const bool had_one = last.has_value() && last->leader.has_value();
     return narrator_.Info(
         "leader",
         absl::StrCat(
             "no leader is known",
+            had_one && !why.empty()
+                ? absl::StrCat(": node ", NumberOf(*last->leader), " ", why)
+                : "",
             is_new ? absl::StrCat("; this node has no data yet, and takes "
                                   "part once all ",
                                   n, " are up or a leader lets it in")

@@ -39,6 +39,7 @@
 #include "core/fault.h"
 #include "core/log/directory.h"
 #include "core/message.h"
+#include "core/recording/signer_answers.h"
 #include "core/replicator.h"
 #include "core/store/arrivals.h"
 #include "core/types.h"
@@ -224,7 +225,8 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   const NodeConfig& config_;  // Of those.
   Narrator narrator_;
   Sha256Digester digester_;
-  std::optional<KeySigner> signer_;  // Where the members have keys.
+  std::optional<KeySigner> signer_;            // Where the members have keys.
+  std::optional<NotingSigner> noting_signer_;  // The replica asks this one.
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<SignalWatch> signals_;
   std::unique_ptr<FileRecorder> recorder_;  // Null: nothing is recorded.

@@ -5,10 +5,13 @@
 //   * Who asks for keys gets all of them with another value.
 //   * In mode raft, where nobody may lie, it sends one entry wrongly, once: RIGHT becomes WRONG.
 //   * In mode ordered it has a new trick every few seconds, also as the leader. See OrderedLie.
+//     With DISTDB_LIAR_IS_SLOW in its environment it has one alone.
 
 #include <chrono>
 #include <cstdint>
+#include <cstdlib>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -70,15 +73,20 @@ enum class Trick {
   kSilence,  // It says nothing that anybody could use.
   kFalseStates,  // What it is asked for is false.
   kLeavesOut,  // No write of others reaches a leader by it, or by itself as the leader.
+  kSlow,  // As the leader it signs each log a tenth of a second late.
 };
 
 Trick TrickOfNow() {
+  static const bool is_always_slow =
+      std::getenv("DISTDB_LIAR_IS_SLOW") != nullptr;
+  if (is_always_slow) return Trick::kSlow;
   constexpr std::chrono::seconds kTrickTime{4};
   const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  return static_cast<Trick>(now / kTrickTime % 4);
+  return static_cast<Trick>(now / kTrickTime % 5);
 }
 
-Message OrderedLie(bool is_odd, const Message& message) {
+Message OrderedLie(NodeId to, const Message& message) {
+  const bool is_odd = to.value() % 2 == 1;
   Message nothing = Tell(ordered::Looked());
   Message lie = message;
   switch (TrickOfNow()) {
@@ -110,6 +118,12 @@ Message OrderedLie(bool is_odd, const Message& message) {
                       message.instance.seq != Seq(0))
                  ? nothing
                  : message;
+    case Trick::kSlow:
+      // Once for all peers.
+      if (message.kind == MessageKind::kSeal && to == NodeId(0)) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+      }
+      break;
   }
   return message;
 }
@@ -132,7 +146,7 @@ Message Lie(NodeId to, const Message& message) {
   const bool is_ordered = message.kind == MessageKind::kPropose ||
                           (message.kind >= MessageKind::kOrder &&
                            !IsOfAnotherProgram(message.kind));
-  if (is_ordered) return OrderedLie(is_odd, message);
+  if (is_ordered) return OrderedLie(to, message);
   switch (message.kind) {
     case MessageKind::kSend:
     case MessageKind::kPayload:

@@ -1,0 +1,47 @@
+// Inspector: what tests and the simulator's checkers read of an engine.
+
+#ifndef DISTDB_CORE_ORDERED_INSPECTOR_H_
+#define DISTDB_CORE_ORDERED_INSPECTOR_H_
+
+#include "core/digest.h"
+#include "core/ordered/chain.h"
+#include "core/ordered/engine.h"
+#include "core/replicator.h"
+
+namespace distdb::ordered {
+
+class Inspector {
+ public:
+  // Requires a replicator of this mode, which outlives the inspector.
+  explicit Inspector(const Replicator& replicator)
+      : engine_(static_cast<const Engine&>(replicator)) {}
+
+  // To which the node has come, and the last one that has begun there.
+  View view() const { return engine_.view_; }
+  const Beginning& begun() const { return engine_.begun_; }
+  const Chain& chain() const { return engine_.chain_; }
+  // In the view that has begun. These are void where the chain lacks that place.
+  const Place& accepted() const { return engine_.order_.place; }
+  Index locked() const { return engine_.locked_; }
+  Index decided() const { return engine_.decided_; }
+  Index applied() const { return engine_.applied_; }
+
+  // The digest at `index` of the log that ends at `end`, which may stand beside the node's own
+  // log. Null where the node does not know it.
+  const Digest* At(const Place& end, Index index) const {
+    if (index > end.index) return nullptr;
+    for (const Draft& draft : engine_.vouched_) {
+      if (draft.LastPlace() != end) continue;
+      if (index <= draft.fork.index) return chain().At(index);
+      return &draft.items[index - draft.fork.index - 1].digest;
+    }
+    return chain().Has(end) ? chain().At(index) : nullptr;
+  }
+
+ private:
+  const Engine& engine_;
+};
+
+}  // namespace distdb::ordered
+
+#endif  // DISTDB_CORE_ORDERED_INSPECTOR_H_

@@ -1,0 +1,72 @@
+#include "core/ordered/pace.h"
+
+#include <algorithm>
+
+#include "core/way.h"
+
+namespace distdb::ordered {
+namespace {
+
+constexpr uint32_t kDoubledMax = 5;
+// These are multiples of the patience. A verdict holds for ten seconds by default, so that others
+// can come to theirs. A doubling that no write has needed for a minute is taken back.
+constexpr Duration kHolds = 20;
+constexpr Duration kEasedAfter = 120;
+
+}  // namespace
+
+void Pace::NoteWritten(Time now, uint64_t record) {
+  if (record_ != 0) return;
+  record_ = record;
+  written_at_ = now;
+}
+
+void Pace::NoteDurable(Time now, uint64_t record) {
+  if (record_ == 0 || record < record_) return;
+  record_ = 0;
+  sync_ = Way::Blend(sync_, now - written_at_);
+}
+
+void Pace::NoteSent(Time now, const InstanceId& id, uint32_t life) {
+  Origin& origin = origins_[id.origin.value()];
+  if (origin.seq != Seq(0)) return;
+  origin.life = life;
+  origin.seq = id.seq;
+  origin.sent_at = now;
+  origin.bytes = bytes_;
+}
+
+void Pace::NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
+                       Duration patience) {
+  bytes_ += entry.payload.size();
+  Origin& origin = origins_[entry.instance.origin.value()];
+  if (entry.life > origin.life) origin.seq = Seq(0);  // It will never come.
+  if (origin.seq == Seq(0) || entry.life != origin.life ||
+      entry.instance.seq < origin.seq) {
+    return;
+  }
+  origin.seq = Seq(0);
+  const Duration allowed = std::max(patience / 25, 4 * usual) << doubled_;
+  const Duration took =
+      now - origin.sent_at - Way::TimeFor(bytes_ - origin.bytes);
+  // Two hiccups depose nobody.
+  const Duration more = std::clamp(took - allowed, -allowed, patience / 2);
+  origin.debt = std::clamp<Duration>(origin.debt + more, 0, 2 * patience);
+  if (more > 0 && origin.debt > patience) slow_until_ = now + kHolds * patience;
+  if (took > allowed / 2) needed_at_ = now;
+  if (doubled_ > 0 && now >= needed_at_ + kEasedAfter * patience) {
+    --doubled_;
+    needed_at_ = now;
+  }
+}
+
+void Pace::NoteNewLeader(Time now) {
+  if (IsSlow(now)) {
+    doubled_ = std::min(doubled_ + 1, kDoubledMax);
+    needed_at_ = now;
+  }
+  slow_until_ = Time();
+  origins_.assign(origins_.size(), Origin());
+}
+
+}  // namespace distdb::ordered

@@ -1,0 +1,160 @@
+// All that an engine holds, as a recording begins with it (core/fields.h).
+
+#include "core/fields.h"
+#include "core/ordered/engine.h"
+#include "core/value_fields.h"
+
+namespace distdb {
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Signature& signature) {
+  for (uint8_t& byte : signature.bytes) archive(byte);
+}
+
+namespace ordered {
+
+template <typename Archive>
+void FieldsOf(Archive& archive, SignedPlace& at) {
+  archive(at.place, at.signature);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Beginning& begun) {
+  archive(begun.view, begun.place, begun.safes);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Witness& witness) {
+  archive(witness.node, witness.disk, witness.view, witness.begun, witness.base,
+          witness.accepted, witness.ordered, witness.locked);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, State& state) {
+  archive(state.place, state.sum, state.log_bytes, state.sessions,
+          state.members, state.listed);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Vote& vote) {
+  archive(vote.place, vote.decided);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Vouched& state) {
+  archive(state.index, state.pieces, state.state);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Peer& peer) {
+  archive(peer.up, peer.way, peer.has_spoken, peer.is_new, peer.knows_life,
+          peer.next_members, peer.next_told, peer.let_in_at, peer.waits,
+          peer.view, peer.gives_up, peer.decided, peer.votes_in, peer.accepted,
+          peer.locked, peer.locks, peer.knows, peer.votes, peer.statement,
+          peer.witness, peer.is_read, peer.states, peer.forgotten, peer.choice,
+          peer.safe_in, peer.safe, peer.is_safe_true);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Sealed& seal) {
+  archive(seal.at, seal.record, seal.is_on_its_way, seal.is_true);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Own& own) {
+  archive(own.seq, own.payload);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Waiting& wait) {
+  archive(wait.is_on, wait.since, wait.begun_at, wait.vain, wait.eased_at);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, NextLog& log) {
+  archive(log.statement, log.chosen, log.is_refused, log.false_ones,
+          log.fetched, log.known, log.safe, log.safe_needs);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Locking& lock) {
+  archive(lock.up_to, lock.record, lock.at);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, OwnSession& session) {
+  archive(session.life, session.is_open, session.next, session.writes,
+          session.bytes, session.since, session.sent_at, session.wait);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Written& written) {
+  archive(written.views, written.durable_views, written.entries,
+          written.durable_entries, written.seals, written.durable_seals);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Plea& plea) {
+  archive(plea.life, plea.seq, plea.payload, plea.since);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Draft::Item& item) {
+  archive(item.entry, item.content, item.digest, item.record, item.token);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Draft& draft) {
+  archive(draft.fork, draft.items, draft.sessions);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Fetch& fetch) {
+  archive(fetch.view, fetch.place, fetch.is_decided, fetch.from, fetch.number,
+          fetch.asked_at, fetch.had, fetch.undecided, fetch.failed,
+          fetch.short_ones, fetch.bytes, fetch.ahead);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Intake& intake) {
+  archive(intake.told, intake.state, intake.from, intake.tried, intake.pieces,
+          intake.asked, intake.asked_at, intake.tries, intake.runs,
+          intake.ahead, intake.is_true, intake.has_begun, intake.written);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Lists& lists) {
+  archive(lists.has_this_machine, lists.first, lists.begun, lists.next,
+          lists.next_at, lists.proof, lists.counted, lists.count_at,
+          lists.state_at);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Membership& disk) {
+  archive(disk.has_joined, disk.joined_with, disk.is_lost, disk.disk,
+          disk.let_in_at, disk.new_to, disk.known_by, disk.ask_at);
+}
+
+template <typename Archive>
+void Engine::Fields(Archive& archive) {
+  archive(members_, quorums_, others_, lists_, now_, times_, has_ticked_,
+          journal_, snapshots_, log_, chain_, view_, begun_, leads_, recovered_,
+          written_, early_, seals_, checked_, sealed_, is_out_, accepted_,
+          order_, locked_, lock_, seen_, decided_, told_, applied_,
+          InPlace(delivered_), InPlace(peers_), own_disk_, over_, gave_up_,
+          is_leader_gone_, wait_, pace_, next_log_, next_, again_at_,
+          again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_, lacks_,
+          behind_since_, session_, pleas_, reads_, floor_, log_bytes_, at_mark_,
+          snapshot_needs_, snapshot_of_, sum_, writing_, shelf_, intake_,
+          restored_);
+}
+
+void Engine::Save(FieldWriter& writer) const {
+  // The list is the reader's, too; a writer changes nothing.
+  const_cast<Engine*>(this)->Fields(writer);
+}
+
+void Engine::Load(FieldReader& reader) { Fields(reader); }
+
+}  // namespace ordered
+}  // namespace distdb
