@@ -79,7 +79,7 @@ class AdversaryTest : public ::testing::Test {
       AdversaryName name, FaultName counter, Look look,
       Prepare prepare = [](Plan&) {}) {
     RunOptions options;
-    options.mode = Mode::kBracha;
+    options.mode = mode_;
     options.liars_above_f = 0;
     uint64_t shown = 0;
     uint64_t struck = 0;
@@ -100,6 +100,8 @@ class AdversaryTest : public ::testing::Test {
     EXPECT_GT(struck, kSeeds / 3);
     return shown;
   }
+
+  Mode mode_ = Mode::kBracha;
 };
 
 // Whether two different messages of this kind were heard in one instance from
@@ -303,6 +305,38 @@ TEST_F(AdversaryTest, TwinsContradictEachOther) {
       CountRuns(AdversaryName::kTwins, FaultName::kTwins,
                 [](const Plan&, const Victims& victims) {
                   return HeardBoth(victims, MessageKind::kSend);
+                });
+  EXPECT_GT(runs, kSeeds / 2);
+}
+
+class TraitorsTest : public AdversaryTest {
+ protected:
+  TraitorsTest() { mode_ = Mode::kOrdered; }
+
+  uint64_t CountProven(AdversaryName name, FaultName counter, FaultKind by) {
+    return CountRuns(name, counter, [by](const Plan&, const Victims& victims) {
+      return victims.faults.contains(by);
+    });
+  }
+};
+
+TEST_F(TraitorsTest, OneThatLeadsSignsTwoLogs) {
+  EXPECT_GT(CountProven(AdversaryName::kEquivocation, FaultName::kTwins,
+                        FaultKind::kConflictingSend),
+            0u);
+}
+
+TEST_F(TraitorsTest, OneThatLeadsWritesInTheNameOfOthers) {
+  EXPECT_GT(CountProven(AdversaryName::kForgery, FaultName::kForgery,
+                        FaultKind::kMalformedPayload),
+            0u);
+}
+
+TEST_F(TraitorsTest, TheyVoteForWhatEachNodeHas) {
+  const uint64_t runs =
+      CountRuns(AdversaryName::kDoubleVotes, FaultName::kDoubleVote,
+                [](const Plan&, const Victims& victims) {
+                  return HeardBoth(victims, MessageKind::kAccept);
                 });
   EXPECT_GT(runs, kSeeds / 2);
 }

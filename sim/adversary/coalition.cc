@@ -9,6 +9,8 @@
 #include "sim/adversary/other_story.h"
 #include "sim/adversary/replay.h"
 #include "sim/adversary/storyteller.h"
+#include "sim/adversary/traitors.h"
+#include "sim/adversary/twins.h"
 
 namespace distdb::sim {
 
@@ -23,6 +25,26 @@ Coalition::Coalition(const Plan* plan, Chooser* chooser,
     : stage_(plan, chooser, digester, faults), schemes_(&stage_) {
   if (plan->liars.empty() || !plan->liars_improvise) return;
   const AdversarySet& has = plan->adversaries;
+  if (plan->HasTraitors()) {
+    players_ = std::make_unique<Traitors>(&stage_);
+    played_ = plan->liars;
+  } else {
+    AddLiesOfStreams();
+  }
+  if (has.Has(AdversaryName::kReplay)) Add<Replay>();
+  if (has.Has(AdversaryName::kFlood)) Add<Flood>();
+  if (has.Has(AdversaryName::kMutation)) Add<Mutation>();
+  if (const auto twin = plan->Twin()) {
+    players_ = std::make_unique<Twins>(&stage_, *twin);
+    played_ = NodeSet::Of(*twin);
+  }
+  if (has.Has(AdversaryName::kScheduler)) scheduler_.emplace(&stage_);
+}
+
+Coalition::~Coalition() = default;
+
+void Coalition::AddLiesOfStreams() {
+  const AdversarySet& has = stage_.plan().adversaries;
   // These four are how a liar seems to take part; what of it is a lie depends
   // on the adversaries.
   Storyteller* storyteller = Add<Storyteller>(&schemes_);
@@ -33,27 +55,18 @@ Coalition::Coalition(const Plan* plan, Chooser* chooser,
   if (has.Has(AdversaryName::kFalseDeliveries)) {
     Add<FalseDeliveries>(&schemes_);
   }
-  if (has.Has(AdversaryName::kReplay)) Add<Replay>();
-  if (has.Has(AdversaryName::kFlood)) Add<Flood>();
-  if (has.Has(AdversaryName::kMutation)) Add<Mutation>();
-  if (const auto twin = plan->Twin()) twins_.emplace(&stage_, *twin);
-  if (has.Has(AdversaryName::kScheduler)) scheduler_.emplace(&stage_);
-}
-
-Coalition::~Coalition() = default;
-
-bool Coalition::IsTwin(NodeId liar) const {
-  return twins_.has_value() && twins_->self() == liar;
 }
 
 void Coalition::HandleTurn(Time now, NodeId liar) {
-  if (IsTwin(liar)) return twins_->HandleTurn(now);
+  if (played_.Contains(liar)) players_->HandleTurn(now, liar);
+  if (!stage_.liars().Contains(liar)) return;
   for (const auto& adversary : adversaries_) adversary->HandleTurn(liar);
 }
 
 void Coalition::HandleMessage(Time now, NodeId liar, NodeId from,
                               const Message& message) {
-  if (IsTwin(liar)) return twins_->HandleMessage(now, from, message);
+  if (played_.Contains(liar)) players_->HandleMessage(now, liar, from, message);
+  if (!stage_.liars().Contains(liar)) return;
   // A question about the store is about no instance.
   if (message.kind == MessageKind::kCompare ||
       message.kind == MessageKind::kCompared) {
@@ -68,22 +81,23 @@ void Coalition::HandleMessage(Time now, NodeId liar, NodeId from,
 
 void Coalition::HandlePeerUp(Time now, NodeId liar, NodeId peer,
                              uint64_t channel) {
-  if (IsTwin(liar)) return twins_->HandlePeerUp(now, peer);
+  if (played_.Contains(liar)) players_->HandlePeerUp(now, liar, peer);
+  if (!stage_.liars().Contains(liar)) return;
   for (const auto& adversary : adversaries_) {
     adversary->HandlePeerUp(liar, peer, channel);
   }
 }
 
 void Coalition::HandlePeerDown(Time now, NodeId liar, NodeId peer) {
-  if (IsTwin(liar)) twins_->HandlePeerDown(now, peer);
+  if (played_.Contains(liar)) players_->HandlePeerDown(now, liar, peer);
 }
 
 void Coalition::HandleWake(Time now) {
-  if (twins_.has_value()) twins_->HandleWake(now);
+  if (players_ != nullptr) players_->HandleWake(now);
 }
 
 Time Coalition::wake_at() const {
-  return twins_.has_value() ? twins_->wake_at() : kNever;
+  return players_ != nullptr ? players_->wake_at() : kNever;
 }
 
 DelayPicker* Coalition::delay_picker() {

@@ -19,10 +19,10 @@
 #include "core/message.h"
 #include "core/types.h"
 #include "sim/adversary/adversary.h"
+#include "sim/adversary/players.h"
 #include "sim/adversary/scheduler.h"
 #include "sim/adversary/schemes.h"
 #include "sim/adversary/stage.h"
-#include "sim/adversary/twins.h"
 #include "sim/choice/choice.h"
 #include "sim/observe/fault_counters.h"
 #include "sim/plan/plan.h"
@@ -56,13 +56,15 @@ class Coalition {
  private:
   template <typename T, typename... Arguments>
   T* Add(Arguments... arguments);
-  bool IsTwin(NodeId liar) const;
+  // Those that speak of instances, as modes without a leader do.
+  void AddLiesOfStreams();
 
   Stage stage_;
   Schemes schemes_;
   std::vector<std::unique_ptr<Adversary>> adversaries_;
-  Adversary* answers_ = nullptr;  // One of them.
-  std::optional<Twins> twins_;
+  Adversary* answers_ = nullptr;      // One of them.
+  std::unique_ptr<Players> players_;  // Null: no liar runs a replica.
+  NodeSet played_;
   std::optional<Scheduler> scheduler_;
 };
 

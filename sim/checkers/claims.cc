@@ -41,6 +41,12 @@ bool IsOfLeaders(Property property) {
   }
 }
 
+// Whether ordered_invariants.h says it.
+bool IsOfViews(Property property) {
+  return property >= Property::kOneLogPerView &&
+         property <= Property::kSameState;
+}
+
 // Whether its checker looks at keys and their values.
 bool IsOfKeys(Property property) {
   switch (property) {
@@ -80,6 +86,7 @@ absl::Status CheckClaim(Mode mode, Property property) {
     lacks = "does not tell which payloads it keeps";
   }
   if (IsOfLeaders(property) && mode != Mode::kRaft) lacks = "has no leader";
+  if (IsOfViews(property) && mode != Mode::kOrdered) lacks = "has no views";
   const bool is_of_one_log = property == Property::kSnapshotOfOneIndex ||
                              property == Property::kLogTime ||
                              property == Property::kTrueHistory;

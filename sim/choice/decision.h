@@ -165,6 +165,9 @@ enum class Decision : uint16_t {
   kSchedulerHalf = 249,
   kSchedulerVictim = 250,
   kFloodEpoch = 251,
+  kTrick = 252,
+  kTrickVictim = 253,
+  kTrickWay = 254,
 
   // Whom the liveness phase leaves out, once per run.
   kLeftOutCount = 260,

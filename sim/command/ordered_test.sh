@@ -7,5 +7,7 @@ for nodes in 1 2 4 5 7; do
   echo "== $nodes nodes"
   "$sim" fuzz --mode=ordered --nodes=$nodes --liars=f --seeds=300
 done
+echo "== two nodes do not give up and take that back in turn, for ever"
+"$sim" replay --mode=ordered --seed=14016 | tail -1
 echo "== clusters of any size"
 "$sim" fuzz --mode=ordered --seeds=2500 --first_seed=1000

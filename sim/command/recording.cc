@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <bit>
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
@@ -57,6 +58,36 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
   return absl::NotFoundError(
       absl::StrCat(std::strerror(errno == 0 ? EIO : errno),
                    "; give a file that `distdb serve --record=FILE` wrote"));
+}
+
+// Where members come and go, a configuration has all numbers that there may be. Only those up to
+// the last one in use get a lane.
+int NumbersInUse(absl::string_view recording, const Digester& digester) {
+  const Replica* replica = nullptr;
+  NodeSet used;
+  const auto note = [&] {
+    used = used | replica->Members();
+    if (const Members* const last = replica->replicator().LastMembers()) {
+      used = used | last->All();
+    }
+  };
+  Play(recording,
+       {.digester = &digester,
+        .on_start =
+            [&](const RecordingInfo& info, uint64_t, const Replica& started) {
+              replica = &started;
+              used = MembersOf(info.config).With(info.config.self);
+              note();
+            },
+        .on_step =
+            [&](uint64_t, const Event& event, const Effects&) {
+              if (const auto* up = std::get_if<PeerUp>(&event))
+                used.Insert(up->peer);
+              if (const auto* got = std::get_if<Receive>(&event))
+                used.Insert(got->from);
+              note();
+            }});
+  return std::bit_width(used.bits());
 }
 
 std::string DescribeRecording(const RecordingInfo& info, uint64_t before) {
@@ -126,8 +157,10 @@ int ReplayRecording(const Flags& flags) {
       *bytes,
       {.digester = &digester,
        .on_start =
-           [&](const RecordingInfo& info, uint64_t before,
-               const Replica& replica) {
+           [&](RecordingInfo info, uint64_t before, const Replica& replica) {
+             if (NumbersAtFirst(info.config) < info.config.nodes) {
+               info.config.nodes = NumbersInUse(*bytes, digester);
+             }
              whose = DescribeRecording(info, before);
              Print(whose);
              std::fputs(TellMissing(focus, info.config.nodes).c_str(), stderr);

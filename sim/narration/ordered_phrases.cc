@@ -40,7 +40,10 @@ std::string Rest(const Message& message, ValueNames& names) {
     case MessageKind::kAccept: {
       const auto accept = ReadNumbers<ordered::Accept>(numbers);
       return absl::StrCat(" up to ", accept.index, ViewPhrase(accept.view),
-                          ", decided up to ", accept.decided);
+                          ", decided up to ", accept.decided,
+                          accept.locked > accept.decided
+                              ? absl::StrCat(", locked up to ", accept.locked)
+                              : "");
     }
     case MessageKind::kAsk: {
       const auto ask = ReadNumbers<ordered::Ask>(numbers);
@@ -88,6 +91,7 @@ std::string Rest(const Message& message, ValueNames& names) {
 }  // namespace
 
 bool IsOfModeOrdered(MessageKind kind) {
+  if (kind == MessageKind::kPropose) return false;  // Mode raft has it, too.
   return std::any_of(std::begin(ordered::kMessages),
                      std::end(ordered::kMessages),
                      [&](const MessageRow& row) { return row.kind == kind; });

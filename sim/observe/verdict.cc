@@ -99,6 +99,22 @@ absl::string_view PropertyName(Property property) {
       return "LogTime";
     case Property::kTrueHistory:
       return "TrueHistory";
+    case Property::kOneLogPerView:
+      return "OneLogPerView";
+    case Property::kDecidedFits:
+      return "DecidedFits";
+    case Property::kDecidedIsDurable:
+      return "DecidedIsDurable";
+    case Property::kLockStands:
+      return "LockStands";
+    case Property::kAcceptedIsTold:
+      return "AcceptedIsTold";
+    case Property::kSafeIsTrue:
+      return "SafeIsTrue";
+    case Property::kBeginsWithDecided:
+      return "BeginsWithDecided";
+    case Property::kSameState:
+      return "SameState";
   }
   const size_t own = static_cast<size_t>(property) - kFirstOwn;
   return own < OwnNames().size() ? absl::string_view(OwnNames()[own]) : "?";

@@ -47,6 +47,15 @@ enum class Property : uint8_t {
   kSnapshotOfOneIndex = 36,  // checkers/snapshot_of_one_index.h
   kLogTime = 37,             // checkers/log_time.h
   kTrueHistory = 38,         // checkers/true_history.h
+  // Of mode ordered (checkers/ordered_invariants.h).
+  kOneLogPerView = 40,
+  kDecidedFits = 41,
+  kDecidedIsDurable = 42,
+  kLockStands = 43,
+  kAcceptedIsTold = 44,
+  kSafeIsTrue = 45,
+  kBeginsWithDecided = 46,
+  kSameState = 47,
 };
 
 inline constexpr Property kAllProperties[] = {Property::kAgreement,
@@ -77,7 +86,15 @@ inline constexpr Property kAllProperties[] = {Property::kAgreement,
                                               Property::kCommitsOwnTermOnly,
                                               Property::kSnapshotOfOneIndex,
                                               Property::kLogTime,
-                                              Property::kTrueHistory};
+                                              Property::kTrueHistory,
+                                              Property::kOneLogPerView,
+                                              Property::kDecidedFits,
+                                              Property::kDecidedIsDurable,
+                                              Property::kLockStands,
+                                              Property::kAcceptedIsTold,
+                                              Property::kSafeIsTrue,
+                                              Property::kBeginsWithDecided,
+                                              Property::kSameState};
 
 // "Agreement", …: what `FAIL … property=` prints.
 absl::string_view PropertyName(Property property);

@@ -102,7 +102,10 @@ class PlanDrawer : private Drawer {
     static constexpr int kWithLeader[] = {3, 3, 5, 3, 3, 4, 5, 3,
                                           3, 1, 5, 3, 2, 6, 3, 7};
     const size_t which = size % std::size(kSmall);
-    if (HasLeader()) return kWithLeader[which];
+    // It takes four nodes to survive a liar.
+    if (HasLeader() && !RowOf(plan.config.mode).survives_liars) {
+      return kWithLeader[which];
+    }
     return size < kSmallOnes ? kSmall[which]
                              : static_cast<int>(8 + size - kSmallOnes);
   }

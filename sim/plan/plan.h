@@ -139,11 +139,15 @@ struct Plan {
   NodeSet Honest() const {
     return NodeSet(Replicas().bits() & ~amnesiacs.bits());
   }
+  // Whether all liars run replicas, and lead (adversary/traitors.h).
+  bool HasTraitors() const {
+    return liars_improvise && config.mode == Mode::kOrdered;
+  }
   // Who is played by twins, each a replica of its own (adversary/twins.h).
   std::optional<NodeId> Twin() const {
     const bool has_twins =
         liars_improvise && adversaries.Has(AdversaryName::kTwins);
-    if (!has_twins || liars.empty()) return std::nullopt;
+    if (!has_twins || liars.empty() || HasTraitors()) return std::nullopt;
     return *liars.begin();
   }
   // Who runs a replica at all: the honest and the amnesiacs.

@@ -16,6 +16,7 @@
 #include "sim/checkers/memory_bound.h"
 #include "sim/checkers/model_linearizability.h"
 #include "sim/checkers/no_false_conviction.h"
+#include "sim/checkers/ordered_invariants.h"
 #include "sim/checkers/own_property.h"
 #include "sim/checkers/payloads_kept.h"
 #include "sim/checkers/raft_invariants.h"
@@ -152,13 +153,20 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
   add_state(Property::kElectionSafety, [&] {
     return std::make_unique<RaftInvariants>(population, verdict);
   });
+  // All eight of them.
+  add_state(Property::kOneLogPerView, [&] {
+    return std::make_unique<OrderedInvariants>(population, verdict);
+  });
   add_state(Property::kSnapshotOfOneIndex, [&] {
     return std::make_unique<SnapshotOfOneIndex>(population, verdict);
   });
   add_state(Property::kLogTime, [&] {
     // Correct clocks are within 6 s of true time (plan/draw_nodes.cc), and the log is
-    // within a second of one of them.
-    return std::make_unique<LogTime>(population, verdict, 14 * kSecond);
+    // within a second of one of them. Leaders that lie gain five more (core/ordered/times.h).
+    const bool may_lie = plan.Honest() != NodeSet::FirstN(plan.nodes()) &&
+                         RowOf(plan.config.mode).survives_liars;
+    return std::make_unique<LogTime>(population, verdict,
+                                     (may_lie ? 19 : 14) * kSecond);
   });
   add_state(Property::kTrueHistory,
             [&] { return std::make_unique<TrueHistory>(population, verdict); });

@@ -76,6 +76,7 @@ void Workers::Serve(size_t index, int pipe) {
        seed += workers_.size()) {
     alarm(kSeedSecondsMax);
     const SeedReport report = run_one_(seed);
+    alarm(0);  // The pipe may be full, while another worker has a long seed.
     // Smaller than PIPE_BUF, so it is written whole or not at all.
     if (write(pipe, &report, sizeof(report)) != sizeof(report)) _exit(1);
   }

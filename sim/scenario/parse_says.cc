@@ -61,13 +61,15 @@ void ReadSay(const Place& here, const Text::Say& text, const When& when,
   if (text.has_own_kind()) {
     message.kind =
         reader.Take(here, "own_kind", -1, ReadMessageKind(text.own_kind()));
-    message.digest = reader.Take(here, "numbers", -1,
-                                 ReadNumbersOf(message.kind, text.numbers()));
   } else if (reader.ok() &&
              (!text.has_kind() || text.kind() == scenario::ANY)) {
     reader.Fail(here.Error("kind", "say which message: SEND, ECHO, READY, …"));
   } else {
     message.kind = MessageKind{static_cast<uint8_t>(text.kind())};
+  }
+  if (reader.ok() && text.has_numbers()) {
+    message.digest = reader.Take(here, "numbers", -1,
+                                 ReadNumbersOf(message.kind, text.numbers()));
   }
   if (NamesInstance(message.kind)) {
     message.instance = text.odd_instance() ? reader.ClaimedInstance(here)

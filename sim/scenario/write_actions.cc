@@ -207,11 +207,11 @@ Fields SayOf(const Writer& writer, const Say& say, NodeSet to) {
   fields.Nodes("to", to);
   if (IsOfAnotherProgram(message.kind)) {
     fields.Word("own_kind", MessageKindName(message.kind));
-    const std::string numbers = WriteNumbersOf(message);
-    if (!numbers.empty()) fields.Word("numbers", numbers);
   } else {
     fields.Symbol("kind", MessageKindName(message.kind));
   }
+  const std::string numbers = WriteNumbersOf(message);
+  if (!numbers.empty()) fields.Word("numbers", numbers);
   const bool names_instance = NamesInstance(message.kind);
   if (names_instance || message.instance != InstanceId()) {
     fields.Instance(message.instance);

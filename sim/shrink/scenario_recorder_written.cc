@@ -12,6 +12,21 @@
 #include "sim/world/stand_in_digester.h"
 
 namespace distdb::sim {
+namespace {
+
+// A lie may have an empty payload where its kind has none, or bytes between its numbers. Nobody
+// reads these, and a file has no word for them.
+void KeepWhatCounts(Message& message) {
+  if (NumbersOf(message.kind).size() == 0) return;
+  if (!CarriesPayload(message.kind)) message.payload = Payload();
+  Digest named;
+  for (const NumberField& field : NumbersOf(message.kind)) {
+    field.Write(field.Read(message.digest), named);
+  }
+  message.digest = named;
+}
+
+}  // namespace
 
 Duration ScenarioRecorder::CalmDelay() const {
   // Less than any lie took, so that each can be said later than it was, and
@@ -108,6 +123,7 @@ void ScenarioRecorder::AddLies(Duration calm_delay, Scenario& scenario) {
     if (!lie.arrived) continue;
     Say say = lie.say;
     Message& message = say.message;
+    KeepWhatCounts(message);
     const InstanceId id = message.instance;
     const Digest digest = CarriesPayload(message.kind)
                               ? digester.Compute(id, message.payload.bytes())

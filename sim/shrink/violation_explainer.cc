@@ -58,6 +58,22 @@ std::string PropertyPhrase(Property property) {
     case Property::kTrueHistory:
       return "every node has the revisions, older versions and leases that the "
              "log gives it";
+    case Property::kOneLogPerView:
+      return "the logs that a node accepts or signs in one view fit each other";
+    case Property::kDecidedFits:
+      return "no two entries of one index ever get enough votes";
+    case Property::kDecidedIsDurable:
+      return "a decided entry has enough votes, and these are on disk";
+    case Property::kLockStands:
+      return "most nodes have accepted what a node locks";
+    case Property::kAcceptedIsTold:
+      return "a node that leaves a view shows all its votes there";
+    case Property::kSafeIsTrue:
+      return "a log that is called safe has all that earlier views can decide";
+    case Property::kBeginsWithDecided:
+      return "a view begins with all that earlier ones can decide";
+    case Property::kSameState:
+      return "all nodes hold the same after one entry";
     case Property::kLiveness:
       return "every request is answered, and after the healing every one "
              "succeeds";

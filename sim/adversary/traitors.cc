@@ -1,0 +1,148 @@
+#include "sim/adversary/traitors.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace distdb::sim {
+
+Traitors::Traitors(Stage* stage) : stage_(*stage), tricks_(stage, 0) {
+  const AdversarySet& has = stage_.plan().adversaries;
+  const bool has_two_faces =
+      has.Has(AdversaryName::kEquivocation) || has.Has(AdversaryName::kTwins);
+  for (const NodeId liar : stage_.plan().liars) {
+    Traitor& traitor =
+        traitors_.try_emplace(liar, stage_.digester(), liar).first->second;
+    traitor.faces.emplace_back(stage_, liar, &traitor.signer);
+    if (has_two_faces)
+      traitor.faces.emplace_back(stage_, liar, &traitor.signer);
+  }
+}
+
+void Traitors::Begin(Time now) {
+  if (std::exchange(has_begun_, true)) return;
+  for (auto& [liar, traitor] : traitors_) {
+    // Without the clocks of others it would not begin a log.
+    for (Puppet& face : traitor.faces) face.ShiftClocks(now, 0);
+    for (const NodeId other : stage_.plan().liars.Without(liar)) {
+      StepAll(now, liar, PeerUp{other});
+    }
+  }
+}
+
+Time Traitors::RoundEnds() const {
+  if (round_ + 1 >= kRounds) return kNever;
+  const Duration length = stage_.plan().heal_at.value() / Duration{kRounds};
+  return Time(length * static_cast<Duration>(round_ + 1));
+}
+
+Time Traitors::wake_at() const {
+  Time next = RoundEnds();
+  for (const auto& [liar, traitor] : traitors_) {
+    for (const Puppet& face : traitor.faces) {
+      next = std::min(next, face.deadline());
+    }
+  }
+  return next;
+}
+
+void Traitors::HandleWake(Time now) {
+  Begin(now);
+  while (now >= RoundEnds()) tricks_ = Tricks(&stage_, ++round_);
+  for (auto& [liar, traitor] : traitors_) {
+    for (Puppet& face : traitor.faces) face.Wake(now);
+  }
+  Pass(now);
+}
+
+void Traitors::HandleTurn(Time now, NodeId liar) {
+  Begin(now);
+  ++requests_;
+  size_t number = 0;
+  for (Puppet& face : traitors_.at(liar).faces) {
+    face.Write(now, number++, requests_);
+  }
+  Pass(now);
+}
+
+void Traitors::HandleMessage(Time now, NodeId liar, NodeId from,
+                             const Message& message) {
+  if (!stage_.plan().Replicas().Contains(from)) return;
+  Begin(now);
+  if (const auto answer = tricks_.Flatter(liar, from, message)) {
+    Say(liar, from, *answer);
+  }
+  const std::optional<Message> heard = tricks_.Hear(message);
+  if (!heard.has_value()) return;
+  const bool is_write = message.kind == MessageKind::kPropose;
+  // So the logs of two faces differ as soon as both sides write.
+  const bool is_for_one = tricks_.Has(Trick::kDeafFaces) ||
+                          (is_write && tricks_.Has(Trick::kTwoFaces));
+  std::deque<Puppet>& faces = traitors_.at(liar).faces;
+  for (size_t i = 0; i < faces.size(); ++i) {
+    if (is_for_one && i != tricks_.FaceFor(from)) continue;
+    if (is_write && tricks_.Has(Trick::kFalseClock) &&
+        faces[i].replica().replicator().Leads()->leader == liar) {
+      stage_.Count(FaultName::kFalseClock);
+      faces[i].ShiftClocks(now, 4 * kSecond);
+    }
+    faces[i].Step(now, Receive{from, *heard});
+  }
+  Pass(now);
+}
+
+void Traitors::HandlePeerUp(Time now, NodeId liar, NodeId peer) {
+  if (!stage_.plan().Replicas().Contains(peer)) return;
+  Begin(now);
+  traitors_.at(liar).channels.Insert(peer);
+  StepAll(now, liar, PeerUp{peer});
+  Pass(now);
+}
+
+void Traitors::HandlePeerDown(Time now, NodeId liar, NodeId peer) {
+  NodeSet& channels = traitors_.at(liar).channels;
+  if (!channels.Contains(peer)) return;
+  channels.Erase(peer);
+  StepAll(now, liar, PeerDown{peer});
+  Pass(now);
+}
+
+void Traitors::StepAll(Time now, NodeId liar, const Event& event) {
+  for (Puppet& face : traitors_.at(liar).faces) face.Step(now, event);
+}
+
+void Traitors::Pass(Time now) {
+  for (bool has_said = true; std::exchange(has_said, false);) {
+    for (auto& [liar, traitor] : traitors_) {
+      for (size_t face = 0; face < traitor.faces.size(); ++face) {
+        for (const Envelope& envelope : traitor.faces[face].TakeSaid()) {
+          has_said = true;
+          Pass(now, liar, face, envelope);
+        }
+      }
+    }
+  }
+}
+
+void Traitors::Pass(Time now, NodeId liar, size_t face,
+                    const Envelope& envelope) {
+  const Traitor& traitor = traitors_.at(liar);
+  for (const NodeId to : envelope.to) {
+    if (const auto other = traitors_.find(to); other != traitors_.end()) {
+      other->second.faces[face].Step(now, Receive{liar, envelope.message});
+      continue;
+    }
+    if (!traitor.channels.Contains(to) || tricks_.FaceFor(to) != face) continue;
+    if (face == 1) stage_.Count(FaultName::kTwins);
+    for (const Message& message :
+         tricks_.Say(traitor.faces[face].replica(), to, envelope.message)) {
+      Say(liar, to, message);
+    }
+  }
+}
+
+void Traitors::Say(NodeId liar, NodeId to, const Message& message) {
+  stage_.SayAfter(tricks_.Delay(), liar, to, message);
+}
+
+}  // namespace distdb::sim
