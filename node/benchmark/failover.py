@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""How long writes stand still when the leader of mode raft goes: three real nodes, again and again.
+"""How long writes stand still when the leader goes: real nodes, again and again.
 
-  ./bazelw run //node/benchmark:failover -- [--times=100] [--election_timeout=500ms]
+  ./bazelw run //node/benchmark:failover -- [--mode=raft] [--times=100] [--election_timeout=500ms]
 
 A client writes at a node that does not lead, one write after the other. The gap is the longest time
 between two of its answers. In one half of the rounds the leader's process is killed, in the other
@@ -21,7 +21,7 @@ from pathlib import Path
 
 from cluster import Client, Cluster, wait_until
 
-NODES = 3
+NODES = {'raft': 3, 'ordered': 4}
 
 
 class Writer:
@@ -65,7 +65,7 @@ def one_gap(cluster: Cluster, number: int, kills: bool) -> tuple[float, list[str
     wait_until(lambda: cluster.leader() is not None, 'all nodes are up and one leads')
     leader = cluster.leader()
     assert leader is not None
-    writer = Writer(cluster.ports[(leader + 1) % NODES], f'round-{number}')
+    writer = Writer(cluster.ports[(leader - 1) % cluster.nodes], f'round-{number}')
     try:
         writer.await_answers(50)
         cluster.signal(leader, signal.SIGKILL if kills else signal.SIGSTOP)
@@ -91,6 +91,7 @@ def show(name: str, gaps: list[float]) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('--mode', default='raft', choices=list(NODES))
     parser.add_argument('--times', type=int, default=100, help='how many leaders go, of each kind')
     parser.add_argument('--election_timeout', default='', help='as `serve` takes it')
     parser.add_argument('--distdb', default='node/distdb', help='the program')
@@ -103,7 +104,7 @@ def main() -> int:
     killed: list[float] = []
     stopped: list[float] = []
     answered: list[str] = []
-    with Cluster(os.path.abspath(args.distdb), 'raft', NODES, flags) as cluster:
+    with Cluster(os.path.abspath(args.distdb), args.mode, NODES[args.mode], flags) as cluster:
         cluster.start_all()
         try:
             for number in range(2 * args.times):
