@@ -47,7 +47,7 @@ class Pace {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(InPlace(origins_), bytes_, record_, written_at_, sync_, slow_until_,
+    archive(InPlace{origins_}, bytes_, record_, written_at_, sync_, slow_until_,
             doubled_, needed_at_);
   }
 

@@ -141,7 +141,7 @@ void Engine::Fields(Archive& archive) {
           journal_, snapshots_, log_, chain_, view_, begun_, leads_, recovered_,
           written_, early_, seals_, checked_, sealed_, is_out_, accepted_,
           order_, locked_, lock_, seen_, decided_, told_, applied_,
-          InPlace(delivered_), InPlace(peers_), own_disk_, over_, gave_up_,
+          InPlace{delivered_}, InPlace{peers_}, own_disk_, over_, gave_up_,
           is_leader_gone_, wait_, pace_, next_log_, next_, again_at_,
           again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_, lacks_,
           behind_since_, session_, pleas_, reads_, floor_, log_bytes_, at_mark_,
