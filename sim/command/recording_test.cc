@@ -148,6 +148,25 @@ TEST(ReplayRecording, LanesShowTheEventsThatAreAskedFor) {
   EXPECT_THAT(some.out, HasSubstr("shown: events 8 to 9 of 11"));
 }
 
+TEST(ReplayRecording, NumbersThatNoMemberHasGetNoLane) {
+  const Sha256Digester digester;
+  Config config;
+  config.mode = Mode::kRaft;
+  config.nodes = kNodesMax;
+  config.members = NodeSet::FirstN(3);
+  config.digester = &digester;
+  const absl::StatusOr<std::unique_ptr<Replica>> replica =
+      Replica::Create(config, {});
+  ASSERT_TRUE(replica.ok()) << replica.status();
+  Recorder recorder({}, **replica);
+  while (recorder.Advance(**replica) != Recorder::Progress::kTurned) continue;
+  const std::string bytes(recorder.current()->Bytes());
+  const Ran ran = Replay(WriteFile("recording", bytes), "--lanes");
+  EXPECT_EQ(ran.exit_code, 0) << ran.err;
+  EXPECT_THAT(ran.out, HasSubstr("node 1 (p0) of 3 (raft"));
+  EXPECT_EQ(ran.out.find("p3"), std::string::npos) << ran.out;
+}
+
 TEST(ReplayRecording, APageAndADiagramAreWrittenToo) {
   const std::string path = WriteFile("recording", Recording());
   const std::string html = Temporary("recording.html");
