@@ -57,9 +57,14 @@ void Engine::BeginDraft(Index fork) {
 }
 
 Draft* Engine::DraftOf(const Place& place) {
-  if (draft_.has_value() && draft_->LastPlace() == place) return &*draft_;
+  // The own log may have been cut since. Then the draft goes on behind another one.
+  const auto ends_there = [&](const Draft& draft) {
+    return draft.LastPlace() == place &&
+           (draft.fork.index < chain_.base() || chain_.Has(draft.fork));
+  };
+  if (draft_.has_value() && ends_there(*draft_)) return &*draft_;
   for (Draft& draft : vouched_) {
-    if (draft.LastPlace() == place) return &draft;
+    if (ends_there(draft)) return &draft;
   }
   return nullptr;
 }
@@ -239,6 +244,8 @@ void Engine::TakeDraft(Draft draft, Index same) {
 
 void Engine::Adopt(Effects& effects) {
   draft_->Forget(decided_);
+  // While it came, another log may have been decided.
+  if (!chain_.Has(draft_->fork)) return draft_.reset();
   Index index = draft_->fork.index;
   for (Draft::Item& item : draft_->items) {
     ++index;

@@ -246,8 +246,11 @@ void Engine::MaybeChoose(Effects& effects) {
   // So many are needed whatever they say.
   const int doubt = quorums_.nodes - static_cast<int>(witnesses.size());
   if (doubt + quorums_.faults - 1 >= quorums_.decides) return;
+  // The state of a later view may have replaced the log with which its own began.
+  const Index own =
+      std::min(std::max(decided_, begun_.place.index), chain_.last());
   std::vector<std::pair<Place, NodeId>> places = {
-      {chain_.PlaceAt(std::max(decided_, begun_.place.index)), config_.self}};
+      {chain_.PlaceAt(own), config_.self}};
   for (const Witness& witness : witnesses) {
     places.emplace_back(witness.LastPlace(), witness.node);
     places.emplace_back(witness.begun, witness.node);

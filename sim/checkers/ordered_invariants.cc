@@ -30,6 +30,7 @@ void OrderedInvariants::OnState(Time at, NodeId id, const Event& event,
   const ordered::Inspector& engine = step.engine;
   Node& node = nodes_[id.value()];
   NoteDisk(node, event, effects);
+  CheckChain(step);
   for (const Envelope& each : effects.send) {
     NoteMessage(step, each.message);
     if (each.message.kind != MessageKind::kLeft) continue;
@@ -146,9 +147,14 @@ void OrderedInvariants::NoteLocked(const Step& step, View view, Index index) {
 
 void OrderedInvariants::Count(const Step& step, View view, const Place& end,
                               NodeSet Tally::*as) {
+  // The node may have cut that log in this very step.
+  const Digest* digest = &end.digest;
   for (Index index = end.index; index > 0; --index) {
-    const Digest* const digest =
-        index == end.index ? &end.digest : step.engine.At(end, index);
+    if (index < end.index) {
+      const auto before = before_.find(*digest);
+      digest = before != before_.end() ? &before->second
+                                       : step.engine.At(end, index);
+    }
     if (digest == nullptr) return;
     // More votes change nothing there. And who was lied to may go over to that log.
     const auto chosen = chosen_.find(index);
@@ -202,6 +208,19 @@ void OrderedInvariants::Choose(const Step& step, View view,
     if (log->second >= place.index) continue;
     Say(property, step,
         absl::StrCat(what, ", and a log for view ", later, " lacks it"));
+  }
+}
+
+void OrderedInvariants::CheckChain(const Step& step) {
+  const ordered::Chain& chain = step.engine.chain();
+  for (Index index = chain.last(); index > chain.base(); --index) {
+    const Digest& before = *chain.At(index - 1);
+    const auto [known, is_new] = before_.try_emplace(*chain.At(index), before);
+    if (is_new) continue;
+    if (known->second == before) return;
+    return Say(Property::kDecidedFits, step,
+               absl::StrCat("has entry ", index,
+                            " behind another log than its digest covers"));
   }
 }
 

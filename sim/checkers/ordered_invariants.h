@@ -101,6 +101,8 @@ class OrderedInvariants final : public StateChecker {
   // Counts the node for the log that ends there, in all of its entries.
   void Count(const Step& step, View view, const Place& end, NodeSet Tally::*as);
   void Choose(const Step& step, View view, const Place& place);
+  // No log is put together of two.
+  void CheckChain(const Step& step);
   void CheckDecided(const Step& step);
   void CheckStatement(const Step& step, View view, const Payload& statement);
   // `property`: SafeIsTrue or BeginsWithDecided.
@@ -114,6 +116,8 @@ class OrderedInvariants final : public StateChecker {
   std::vector<Node> nodes_;
   std::map<std::pair<View, Index>, std::vector<Tally>> tallies_;
   std::map<Index, Chosen> chosen_;
+  // By the digest of a log, that of the log without its last entry.
+  std::map<Digest, Digest> before_;
   // By view and property, the shortest log that was called safe, or has begun it.
   std::map<std::pair<View, Property>, Index> first_logs_;
   std::map<Index, uint64_t> checksums_;  // Of the store after each entry.
