@@ -61,7 +61,8 @@ std::string PropertyPhrase(Property property) {
     case Property::kOneLogPerView:
       return "the logs that a node accepts or signs in one view fit each other";
     case Property::kDecidedFits:
-      return "no two entries of one index ever get enough votes";
+      return "no two entries of one index ever get enough votes, and no log is "
+             "made of two";
     case Property::kDecidedIsDurable:
       return "a decided entry has enough votes, and these are on disk";
     case Property::kLockStands:
