@@ -135,15 +135,14 @@ std::string CompareHistory(const Store& store, const PlainRevisions& plain,
   }
   for (uint64_t revision = std::max(first, moment.compacted);
        revision <= moment.now; ++revision) {
-    std::string wrong =
-        CompareKeys(store, plain.copies().at(revision), revision);
+    std::string wrong = CompareKeys(store, plain.KeysAt(revision), revision);
     const auto events = plain.events().find(revision);
     if (wrong.empty() && events != plain.events().end()) {
       wrong = CompareEvents(store, events->second, revision);
     }
     if (!wrong.empty()) return wrong;
   }
-  return CompareLeases(store, moment, plain.copies().at(moment.now));
+  return CompareLeases(store, moment, plain.KeysAt(moment.now));
 }
 
 }  // namespace distdb::sim

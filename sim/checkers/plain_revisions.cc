@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <utility>
 #include <variant>
 
@@ -39,24 +40,44 @@ void PlainRevisions::HasFlushed() {
 
 void PlainRevisions::EndWrite(const PlainKeys& keys) {
   if (now_ == 0 || !has_changed_) return;
-  const auto find = [](const PlainKeys& in, const std::string& key) {
-    const auto found = in.find(key);
-    return found == in.end() ? std::nullopt : std::optional(found->second);
-  };
   std::vector<Event>& events = events_[now_];
   for (const std::string& key : touched_) {
-    events.push_back({.key = key,
-                      .before = has_flushed_
-                                    ? std::nullopt
-                                    : find(copies_.rbegin()->second, key),
-                      .after = find(keys, key)});
+    Event& event = events.emplace_back(Event{.key = key});
+    const auto before = versions_.find(key);
+    if (before != versions_.end() && !has_flushed_) {
+      event.before = before->second.rbegin()->second;
+    }
+    const auto after = keys.find(key);
+    if (after != keys.end()) event.after = after->second;
   }
-  copies_[now_] = keys;
+  Keep(keys);
   touched_.clear();
   has_changed_ = has_flushed_ = false;
-  if (keeps_all_) return;
-  copies_.erase(copies_.begin(), copies_.lower_bound(compacted_));
-  events_.erase(events_.begin(), events_.lower_bound(compacted_));
+}
+
+void PlainRevisions::Keep(const PlainKeys& keys) {
+  kept_ = now_;
+  for (auto& [key, versions] : versions_) {
+    const bool was_there = versions.rbegin()->second.has_value();
+    if (was_there && !keys.contains(key)) versions[now_].reset();
+  }
+  for (const auto& [key, is] : keys) {
+    auto& versions = versions_[key];
+    if (versions.empty() || versions.rbegin()->second != is) {
+      versions[now_] = is;
+    }
+  }
+}
+
+PlainKeys PlainRevisions::KeysAt(uint64_t revision) const {
+  PlainKeys keys;
+  for (const auto& [key, versions] : versions_) {
+    const auto later = versions.upper_bound(revision);
+    if (later == versions.begin()) continue;
+    const std::optional<PlainKey>& was = std::prev(later)->second;
+    if (was.has_value()) keys.emplace(key, *was);
+  }
+  return keys;
 }
 
 // Carries out one request.
@@ -157,6 +178,7 @@ class PlainRevisions::Etcd {
   }
 
   etcd::RangeAnswer Do(const etcd::Range& range) {
+    PlainKeys older;
     const PlainKeys* keys = &keys_;
     if (range.revision > 0) {
       const auto revision = static_cast<uint64_t>(range.revision);
@@ -164,8 +186,9 @@ class PlainRevisions::Etcd {
       if (revision < revisions_.compacted_) RefuseCompacted();
       if (refusal_.has_value()) return {};
       // Of now, all that this write has not changed yet.
-      const auto copy = revisions_.copies_.find(revision);
-      keys = copy == revisions_.copies_.end() ? &before_ : &copy->second;
+      older =
+          revision > revisions_.kept_ ? before_ : revisions_.KeysAt(revision);
+      keys = &older;
     }
     std::vector<etcd::KeyValue> all = Select(*keys, range.keys);
     etcd::RangeAnswer answer{.count = static_cast<int64_t>(all.size())};
@@ -345,7 +368,7 @@ class PlainRevisions::Etcd {
       revisions_.EndWrite(keys_);
       revisions_.BeginWrite();
       revisions_.now_ = revisions_.compacted_ = restore.revision;
-      revisions_.copies_[restore.revision] = keys_;
+      revisions_.Keep(keys_);
     }
     for (const etcd::LeaseGrant& grant : restore.leases) {
       revisions_.leases_.insert(
@@ -386,7 +409,7 @@ etcd::Answer PlainRevisions::Do(const etcd::Request& request, uint64_t position,
                     .mod_revision = is.version,
                     .version = 1};
     }
-    copies_[now_] = keys;
+    Keep(keys);
   }
   Etcd etcd(position, time, &keys, this);
   etcd::Answer answer;

@@ -1,5 +1,5 @@
 // What writes do to revisions and leases, and how requests of etcd's API are answered, in the
-// plainest way: with a copy of all keys for each revision.
+// plainest way: it keeps all that a key has ever been.
 //
 //   revisions.BeginWrite();
 //   …                          // changes `keys`, and tells each change
@@ -29,6 +29,8 @@ struct PlainKey {
   uint64_t version = 0;
   std::optional<int64_t> expires_at;  // In milliseconds.
   Lineage lineage = {};               // Where there are revisions.
+
+  friend bool operator==(const PlainKey&, const PlainKey&) = default;
 };
 using PlainKeys = std::map<std::string, PlainKey, std::less<>>;
 
@@ -49,14 +51,12 @@ class PlainRevisions {
   uint64_t now() const { return now_; }
   uint64_t compacted() const { return compacted_; }
   const std::map<int64_t, Lease>& leases() const { return leases_; }
-  // From the last compaction on, or from the first one on where that is kept.
-  const std::map<uint64_t, PlainKeys>& copies() const { return copies_; }
-  // Of the same revisions, in the order in which the write came to its keys.
+  // All keys as they were then, also where that is compacted.
+  PlainKeys KeysAt(uint64_t revision) const;
+  // By revision, in the order in which the write came to its keys.
   const std::map<uint64_t, std::vector<Event>>& events() const {
     return events_;
   }
-  // From now on, also what is compacted stays.
-  void KeepAll() { keeps_all_ = true; }
 
   void BeginWrite() { has_changed_ = false; }
   // `key` has got a value, its new lease with it.
@@ -75,13 +75,16 @@ class PlainRevisions {
   class Etcd;
 
   void Touch(const std::string& key);
+  // These are the keys of this revision.
+  void Keep(const PlainKeys& keys);
 
   uint64_t now_ = 0;
   uint64_t compacted_ = 0;
   std::map<int64_t, Lease> leases_;
-  std::map<uint64_t, PlainKeys> copies_;
+  // By key and revision: what the key has become. Not set: it went.
+  std::map<std::string, std::map<uint64_t, std::optional<PlainKey>>> versions_;
+  uint64_t kept_ = 0;  // The last revision that `versions_` has.
   std::map<uint64_t, std::vector<Event>> events_;
-  bool keeps_all_ = false;
   // Of the write under way.
   bool has_changed_ = false;
   bool has_flushed_ = false;

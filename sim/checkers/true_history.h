@@ -35,9 +35,7 @@ class TrueHistory final : public StateChecker {
  public:
   TrueHistory(const Population& population, Verdict* verdict)
       : StateChecker(population, verdict),
-        nodes_(static_cast<size_t>(population.nodes)) {
-    log_.revisions().KeepAll();
-  }
+        nodes_(static_cast<size_t>(population.nodes)) {}
 
   void OnState(Time at, NodeId node, const Event& event, const Effects& effects,
                const Replica& replica) override;
