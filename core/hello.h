@@ -20,7 +20,7 @@ struct Hello {
     kDecidesEarly,  // "I decide on ECHOs alone" (bracha/quorum.h).
     kKeepsNoMore,  // "Of the stream of `origin` I keep nothing up to `number`, and
                    // enough members have it" (transfer/floors.h).
-    kLife,         // "I am this process" (LifeOf).
+    kProcess,      // "I am this process" (ProcessNumber).
     kOfLaterVersion  // It may be anything; for this one it asks.
   };
 
@@ -31,13 +31,13 @@ struct Hello {
 
 // A process that speaks, as a number. One that has started without any record also asks
 // by it what it has said before (transfer/vote_recovery.h).
-inline constexpr Seq kLivesBegin{uint64_t{1} << 62};
-constexpr Seq LifeOf(uint64_t process, bool has_nothing) {
+inline constexpr Seq kProcessesBegin{uint64_t{1} << 62};
+constexpr Seq ProcessNumber(uint64_t process, bool has_nothing) {
   const uint64_t number = 2 * process + (has_nothing ? 1 : 0);
-  return kLivesBegin + number % kLivesBegin.value();
+  return kProcessesBegin + number % kProcessesBegin.value();
 }
-constexpr bool HasNothing(Seq life) {
-  return life >= kLivesBegin && life.value() % 2 == 1;
+constexpr bool HasNothing(Seq process) {
+  return process >= kProcessesBegin && process.value() % 2 == 1;
 }
 
 namespace hello_internal {
@@ -47,7 +47,7 @@ inline constexpr Seq kKeepsNoMore{uint64_t{1} << 61};
 constexpr Hello ReadHello(const Message& message) {
   using Meaning = Hello::Meaning;
   const auto& [epoch, origin, seq] = message.instance;
-  if (seq >= kLivesBegin) return {Meaning::kLife, origin, seq};
+  if (seq >= kProcessesBegin) return {Meaning::kProcess, origin, seq};
   if (seq >= hello_internal::kKeepsNoMore) {
     return {Meaning::kKeepsNoMore, origin,
             Seq(seq - hello_internal::kKeepsNoMore)};
@@ -60,7 +60,7 @@ constexpr Hello ReadHello(const Message& message) {
 
 inline Message Tell(const Hello& hello) {
   Seq seq{static_cast<uint64_t>(hello.meaning)};
-  if (hello.meaning == Hello::Meaning::kLife) seq = hello.number;
+  if (hello.meaning == Hello::Meaning::kProcess) seq = hello.number;
   if (hello.meaning == Hello::Meaning::kKeepsNoMore) {
     seq = hello_internal::kKeepsNoMore + hello.number.value();
   }

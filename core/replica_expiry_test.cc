@@ -139,7 +139,7 @@ TEST_P(ReplicaExpiryTest, NodesOfAnEarlierReleaseGetNoSuchWrite) {
   }
   cluster_.DropWhere([](const InFlight& sent) {
     return sent.from == 3 && sent.message.kind == MessageKind::kHello &&
-           sent.message.instance.seq >= kLivesBegin;
+           sent.message.instance.seq >= kProcessesBegin;
   });
   cluster_.Restart(3);
   cluster_.Run(2 * kSecond);

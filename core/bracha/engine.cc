@@ -27,7 +27,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
     const Config& config, WellFormed well_formed,
     absl::Span<const Record> records, std::vector<Delivery>& recovered) {
   std::unique_ptr<Engine> engine(new Engine(config, well_formed));
-  engine->life_ = LifeOf(config.raft.process, records.empty());
+  engine->process_ = ProcessNumber(config.raft.process, records.empty());
   absl::Status status = engine->RecoverAll(records, recovered);
   if (!status.ok()) return status;
   return engine;
@@ -168,7 +168,7 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   NoteEarly();
   state.Disarm();
   state.Arm(now_, WaitFor(state));
-  SayLife(peer, effects);
+  SayProcess(peer, effects);
 }
 
 void Engine::HandleTransit(const Transit& transit) {

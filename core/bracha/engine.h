@@ -165,7 +165,7 @@ class Engine final : public Replicator {
   void Fields(Archive& archive) {
     archive(now_, resumed_, totals_, InPlace{streams_}, InPlace{peers_},
             next_own_, own_collected_, journal_, snapshots_, pull_at_, tell_at_,
-            loads_, skip_, skip_snapshot_, life_, next_note_, note_,
+            loads_, skip_, skip_snapshot_, process_, next_note_, note_,
             decides_early_, has_ready_, renewal_);
   }
 
@@ -279,7 +279,7 @@ class Engine final : public Replicator {
   void NoteEarly();
   void SayEarly(NodeSet to, Effects& effects) const;
   // Which process speaks (core/hello.h).
-  void SayLife(NodeId to, Effects& effects) const;
+  void SayProcess(NodeId to, Effects& effects) const;
   void HandleWatermark(NodeId from, const InstanceId& id, Effects& effects);
   // Tells `peer` if what it lacks of the stream is not here any more. Returns whether
   // it is so.
@@ -367,7 +367,7 @@ class Engine final : public Replicator {
   StreamTotals totals_;
   std::vector<Stream> streams_;  // By origin.
   std::vector<Peer> peers_;      // By node; the own one is not used.
-  Seq life_;                     // See hello.h.
+  Seq process_;                  // See hello.h.
   Seq next_own_{1};
   // So far 2f + 1 members have collected the own stream.
   uint64_t own_collected_ = 0;

@@ -58,7 +58,7 @@ TEST(EngineTest, NodesLearnOfEachOthersReleaseThoughTheirFirstWordsAreLost) {
       4, [](Config& config) { config.bracha.early = Early::kWhereMostDo; });
   cluster.DropWhere([](const InFlight& sent) {
     return sent.message.kind == MessageKind::kHello &&
-           sent.message.instance.seq >= kLivesBegin;
+           sent.message.instance.seq >= kProcessesBegin;
   });
   for (int node = 0; node < 4; ++node) cluster.Crash(node);
   for (int node = 0; node < 4; ++node) cluster.Restart(node);

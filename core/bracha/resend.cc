@@ -20,7 +20,7 @@ void Engine::HandleHello(NodeId from, const Hello& hello, Effects& effects) {
     peers_[from.value()].HearEarly();
     return NoteEarly();
   }
-  if (hello.meaning == Hello::Meaning::kLife) {
+  if (hello.meaning == Hello::Meaning::kProcess) {
     peers_[from.value()].HearProcess(hello.number);
     const bool did = decides_early_;
     NoteEarly();
@@ -33,7 +33,7 @@ void Engine::HandleHello(NodeId from, const Hello& hello, Effects& effects) {
   Peer& state = peers_[from.value()];
   if (state.HearHello(now_, config_.watermark_interval)) {
     // A plain one may ask for that.
-    if (hello.meaning == Hello::Meaning::kAsks) SayLife(from, effects);
+    if (hello.meaning == Hello::Meaning::kAsks) SayProcess(from, effects);
     TellWatermarks(effects);
   }
 }
@@ -51,9 +51,9 @@ void Engine::NoteEarly() {
   has_ready_ = !decides_early_ || !are_all_early || quorums_.f != 1;
 }
 
-void Engine::SayLife(NodeId to, Effects& effects) const {
-  effects.send.push_back(
-      {NodeSet::Of(to), Tell(Hello{Hello::Meaning::kLife, NodeId(0), life_})});
+void Engine::SayProcess(NodeId to, Effects& effects) const {
+  effects.send.push_back({NodeSet::Of(to), Tell(Hello{Hello::Meaning::kProcess,
+                                                      NodeId(0), process_})});
 }
 
 void Engine::SayEarly(NodeSet to, Effects& effects) const {

@@ -291,12 +291,11 @@ TEST(ResendTest, AHelloOfANewLifeIsAnsweredToItsSenderAlone) {
     ++(sent.to == 3 ? to_sender : to_others);
     return true;
   });
-  for (uint64_t life = 0; life < 1'000; ++life) {
-    cluster.Step(
-        0,
-        Receive{NodeId(3),
-                {.kind = MessageKind::kHello,
-                 .instance = {Epoch(0), NodeId(0), kLivesBegin + 2 * life}}});
+  for (uint64_t process = 0; process < 1'000; ++process) {
+    cluster.Step(0, Receive{NodeId(3),
+                            {.kind = MessageKind::kHello,
+                             .instance = {Epoch(0), NodeId(0),
+                                          kProcessesBegin + 2 * process}}});
   }
   EXPECT_GE(to_sender, 1'000u) << "it may not have heard the last answer";
   EXPECT_EQ(to_others, 0u);

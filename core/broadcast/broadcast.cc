@@ -42,7 +42,7 @@ absl::StatusOr<std::unique_ptr<Broadcast>> Broadcast::Create(
     absl::Span<const Record> records, std::vector<Delivery>& recovered) {
   std::unique_ptr<Broadcast> broadcast(new Broadcast(config, well_formed));
   if (broadcast->MaySkip()) {
-    broadcast->life_ = LifeOf(config.raft.process, records.empty());
+    broadcast->process_ = ProcessNumber(config.raft.process, records.empty());
   }
   absl::Status status = broadcast->RecoverSnapshot(records);
   if (!status.ok()) return status;
@@ -100,7 +100,7 @@ void Broadcast::HandleMessage(NodeId from, const Message& message,
   DISTDB_CHECK(others_.Contains(from), "a channel is that of another member");
   const InstanceId& id = message.instance;
   if (message.kind == MessageKind::kHello) {
-    if (ReadHello(message).meaning == Hello::Meaning::kLife) {
+    if (ReadHello(message).meaning == Hello::Meaning::kProcess) {
       strangers_.Erase(from);
     }
     for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
@@ -302,8 +302,9 @@ void Broadcast::HandlePeerUp(NodeId peer, Effects& effects) {
   DISTDB_CHECK(others_.Contains(peer), "a channel is that of another member");
   peers_[peer.value()].up = true;
   syncs_[peer.value()].assign(syncs_.size(), Sync());
-  effects.send.push_back({NodeSet::Of(peer), Tell(Hello{Hello::Meaning::kLife,
-                                                        NodeId(0), life_})});
+  effects.send.push_back(
+      {NodeSet::Of(peer),
+       Tell(Hello{Hello::Meaning::kProcess, NodeId(0), process_})});
 }
 
 void Broadcast::HandlePeerDown(NodeId peer) {

@@ -120,8 +120,8 @@ class Broadcast final : public Replicator {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(now_, streams_, peers_, strangers_, syncs_, next_own_, journal_,
-            held_bytes_, tell_at_, snapshots_, snapshot_needs_, life_, own_end_,
-            goes_on_at_, skip_, skip_snapshot_);
+            held_bytes_, tell_at_, snapshots_, snapshot_needs_, process_,
+            own_end_, goes_on_at_, skip_, skip_snapshot_);
   }
 
  private:
@@ -227,7 +227,7 @@ class Broadcast final : public Replicator {
   SnapshotWriter snapshots_;  // Of the journal: all records go through it.
   // A start from the last one begun needs the records from here on.
   Token snapshot_needs_;
-  Seq life_;  // See hello.h.
+  Seq process_;  // See hello.h.
   // This node proposes nothing until it has its own stream up to here, or until
   // then.
   Seq own_end_;

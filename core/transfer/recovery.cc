@@ -28,7 +28,7 @@ Recovery::Recovery(const Config& config, const Bounds& bounds, Streams& streams,
 void Recovery::Start(bool has_records) {
   DoubtWhatMayBeDecided();
   if (config_.nodes > 1 && streams_.MaySkip()) {
-    recall_.Start(LifeOf(config_.raft.process, !has_records),
+    recall_.Start(ProcessNumber(config_.raft.process, !has_records),
                   /*has_written=*/streams_.NextOwn() > Seq(1));
   }
   if (streams_.IsDoubtful()) transfer_.DoubtAll();
@@ -80,7 +80,7 @@ void Recovery::HandleHello(NodeId from, const Hello& hello, Effects& effects) {
   if (hello.meaning == Hello::Meaning::kAsksWhoKnows) {
     server_.NoteLack(from, now_);
   }
-  if (hello.meaning == Hello::Meaning::kLife && HasNothing(hello.number)) {
+  if (hello.meaning == Hello::Meaning::kProcess && HasNothing(hello.number)) {
     server_.AnswerVoteRecovery(from, hello.number, Seq(1), now_, horizon_,
                                streams_, effects);
   }

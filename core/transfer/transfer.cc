@@ -204,7 +204,7 @@ void Transfer::HandleHello(NodeId from, const Hello& hello, Effects& effects) {
         {NodeSet::Of(from), Tell(Hello{Meaning::kKnowsCompare})});
   }
   // Earlier versions say no such thing.
-  if (hello.meaning != Meaning::kLife &&
+  if (hello.meaning != Meaning::kProcess &&
       hello.meaning != Meaning::kKnowsCompare &&
       hello.meaning != Meaning::kAsksToo) {
     return;

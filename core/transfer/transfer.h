@@ -91,7 +91,7 @@ class Transfer {
   void HandleTick(Time now, WallTime wall_now, const Store& store,
                   Streams& streams, Effects& effects) {
     now_ = now;
-    // No answer to a question of an earlier life may pass for one of this life.
+    // No answer to a question of an earlier process may pass for one of this process.
     if (inquiry_.number == Seq(0) && wall_now > WallTime(0)) {
       inquiry_.number =
           Seq(static_cast<uint64_t>(wall_now.value() / kMillisecond));

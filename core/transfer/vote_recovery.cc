@@ -82,9 +82,9 @@ void VoteRecovery::Act(WallTime wall_now, Streams& streams, Effects& effects) {
     told_ = others_;
   }
   if (first_ == Seq(0)) {
-    // No answer to an earlier life may pass for one to this life.
-    const auto life = static_cast<uint64_t>(wall_now.value() / kMillisecond);
-    number_ = std::max(number_, kRecallsBegin + life);
+    // No answer to an earlier process may pass for one to this process.
+    const auto started = static_cast<uint64_t>(wall_now.value() / kMillisecond);
+    number_ = std::max(number_, kRecallsBegin + started);
     AskFrom(streams.Watermark(config_.self) + 1);
   } else if (IsAnswered(streams)) {
     Conclude(streams);

@@ -40,8 +40,11 @@ class WorldRecorder : public Observer {
   // `world` outlives the recorder.
   WorldRecorder(const World* world, const Plan& plan, uint64_t bytes,
                 Tamper tamper = nullptr)
-      : world_(world), lives_(plan.nodes()), bytes_(bytes), tamper_(tamper) {
-    for (size_t i = 0; i < lives_.size(); ++i) {
+      : world_(world),
+        recorders_(plan.nodes()),
+        bytes_(bytes),
+        tamper_(tamper) {
+    for (size_t i = 0; i < recorders_.size(); ++i) {
       clocks_.push_back(
           {.clock = NodeClock(plan.drift_ppm[i], plan.wall_offset[i],
                               plan.turn_time[i])});
@@ -52,7 +55,7 @@ class WorldRecorder : public Observer {
     clocks_[node.value()].clock.Begin(at);
     clocks_[node.value()].owed = OwedTick();
     const Replica& replica = *world_->replica(node);
-    Recorder& recorder = lives_[node.value()].emplace(
+    Recorder& recorder = recorders_[node.value()].emplace(
         RecorderOptions{.cluster = 1, .bytes = bytes_, .run_bytes = 100},
         replica);
     while (recorder.Advance(replica) != Recorder::Progress::kTurned) continue;
@@ -61,7 +64,7 @@ class WorldRecorder : public Observer {
 
   void OnStep(Time at, NodeId node, const Event& event,
               const Effects& effects) override {
-    std::optional<Recorder>& recorder = lives_[node.value()];
+    std::optional<Recorder>& recorder = recorders_[node.value()];
     if (!recorder.has_value()) return;
     // The world tells nobody of a Tick that only told the time.
     Clock& clock = clocks_[node.value()];
@@ -107,7 +110,7 @@ class WorldRecorder : public Observer {
 
   void OnCrash(Time, NodeId node, Token) override {
     Finish(node);
-    lives_[node.value()].reset();
+    recorders_[node.value()].reset();
   }
 
   std::vector<std::string> Recordings() {
@@ -133,7 +136,7 @@ class WorldRecorder : public Observer {
   };
 
   const World* world_;
-  std::vector<std::optional<Recorder>> lives_;
+  std::vector<std::optional<Recorder>> recorders_;
   std::vector<Clock> clocks_;
   const uint64_t bytes_;
   const Tamper tamper_;

@@ -67,7 +67,7 @@ ByteLog::ByteLog(NodeId node, const Options& options)
     : identity_{.cluster = kCluster, .node = node, .epoch = Epoch(1)},
       options_(options) {}
 
-// --- A life ---
+// --- A process ---
 
 absl::StatusOr<SegmentedLog::Opened> ByteLog::Open() const {
   return SegmentedLog::Open(folder_->NewDirectory(), identity_,
@@ -189,7 +189,7 @@ size_t ByteLog::CanSurvive(size_t wanted) const {
   return wanted < commit ? 0 : wanted;
 }
 
-void ByteLog::EndLife(const LifeEnd& end, DrawBelow draw) {
+void ByteLog::EndProcess(const ProcessEnd& end, DrawBelow draw) {
   const std::shared_ptr<Content> last = Last();
   const bool is_process = end.kind == Crash::Kind::kProcess;
   const bool is_failure = end.kind == Crash::Kind::kFailedFsync;
@@ -211,11 +211,11 @@ void ByteLog::EndLife(const LifeEnd& end, DrawBelow draw) {
   if (end.kind == Crash::Kind::kPowerCut) {
     folder_->CutPower(options_.tears, draw);
   } else {
-    folder_->EndLife();
+    folder_->EndProcess();
   }
 }
 
-void ByteLog::Settle(const LifeEnd& end, Content& last, DrawBelow draw) {
+void ByteLog::Settle(const ProcessEnd& end, Content& last, DrawBelow draw) {
   const std::vector<uint64_t> frames = FramesIn(last.memory);
   // A planted bug may have put fewer there than there should be.
   const size_t count = frames.size() - 1;
@@ -235,7 +235,7 @@ void ByteLog::Settle(const LifeEnd& end, Content& last, DrawBelow draw) {
              is_power_cut ? last.disk : last.memory, draw);
 }
 
-// --- Between lives ---
+// --- Between processes ---
 
 bool ByteLog::Strike(Damage damage, DrawBelow draw) {
   log_ = nullptr;

@@ -4,10 +4,10 @@
 //   ByteLog log(NodeId(2), {});
 //   log.Start({}, 0);
 //   log.Write(records, {}); log.BeginSync(); log.EndSync();
-//   log.EndLife({.at_risk = 3, .survivors = 1, .tail = Damage::kTorn}, draw);
+//   log.EndProcess({.at_risk = 3, .survivors = 1, .tail = Damage::kTorn}, draw);
 //   log.Start(records that must be there, 0);   // else an error: an alarm
 //
-// A real node begins to sync as soon as it has written. So where a life ends,
+// A real node begins to sync as soon as it has written. So where a process ends,
 // the files may be further than the caller had asked for, as long as nobody has
 // been told.
 
@@ -38,8 +38,8 @@ enum class Damage : uint8_t {
   kMisdirected,  // A record's bytes land elsewhere; their place holds zeros.
 };
 
-// What the end of a life leaves of the log.
-struct LifeEnd {
+// What the end of a process leaves of the log.
+struct ProcessEnd {
   Crash::Kind kind = Crash::Kind::kPowerCut;
   // So many records are written and not synced; the first `survivors` of them
   // are found again, and `tail` is what became of the next one.
@@ -86,7 +86,7 @@ class ByteLog {
   // How many of the records at risk can survive where `wanted` are to: a segment
   // has a name only when its first commit is on disk.
   size_t CanSurvive(size_t wanted) const;
-  void EndLife(const LifeEnd& end, DrawBelow draw);
+  void EndProcess(const ProcessEnd& end, DrawBelow draw);
 
   // Strikes what is synced: kBitFlip or kMisdirected. Returns whether a node
   // must refuse the log; else it may, or must find all of it.
@@ -103,14 +103,14 @@ class ByteLog {
   // The file of the last segment.
   std::shared_ptr<Content> Last() const;
   // What is at risk gets to the disk, or is lost.
-  static void Settle(const LifeEnd& end, Content& last, DrawBelow draw);
+  static void Settle(const ProcessEnd& end, Content& last, DrawBelow draw);
 
   const LogIdentity identity_;
   const Options options_;
   std::unique_ptr<Folder> folder_ = std::make_unique<Folder>();
-  std::unique_ptr<SegmentedLog> log_;  // Null between lives.
+  std::unique_ptr<SegmentedLog> log_;  // Null between processes.
   bool is_syncing_ = false;
-  // So many records were gone when this life began: the log's own numbers are
+  // So many records were gone when this process began: the log's own numbers are
   // less by that.
   uint64_t gone_ = 0;
 };

@@ -58,14 +58,14 @@ ByteLog SixRecords(const ByteLog::Options& options = {.tears = true}) {
 
 TEST(ByteLogTest, WhatIsWrittenComesBackAndTheLogGoesOn) {
   ByteLog log = SixRecords();
-  log.EndLife({.at_risk = 2, .survivors = 1}, Draws{1});
+  log.EndProcess({.at_risk = 2, .survivors = 1}, Draws{1});
   EXPECT_TRUE(absl::IsInternal(log.Start(Records(1, 6), 0))) << "one is gone";
   ASSERT_TRUE(log.Start(Records(1, 5), 0).ok());
   Commit(log, 6, 7);
   const absl::StatusOr<Record> loaded = log.Load(Token(3));
   ASSERT_TRUE(loaded.ok()) << loaded.status();
   EXPECT_EQ(*loaded, Records(3, 3)[0]);
-  log.EndLife({.kind = Kind::kProcess}, Draws{1});
+  log.EndProcess({.kind = Kind::kProcess}, Draws{1});
   EXPECT_TRUE(log.Start(Records(1, 7), 0).ok());
 }
 
@@ -76,11 +76,11 @@ TEST(ByteLogTest, WhatIsNotSyncedIsCutExactlyWhateverItLooksLike) {
       for (size_t survivors = 0; survivors <= 2; ++survivors) {
         for (uint64_t seed = 0; seed < 50; ++seed) {
           ByteLog log = SixRecords();
-          log.EndLife({.kind = kind,
-                       .at_risk = 2,
-                       .survivors = survivors,
-                       .tail = tail},
-                      Draws{seed});
+          log.EndProcess({.kind = kind,
+                          .at_risk = 2,
+                          .survivors = survivors,
+                          .tail = tail},
+                         Draws{seed});
           const absl::Status read = log.Start(Records(1, 4 + survivors), 0);
           ASSERT_TRUE(read.ok()) << read;
         }
@@ -96,7 +96,7 @@ TEST(ByteLogTest, AFileGetsItsNameWithAllOfItsFirstCommit) {
   ASSERT_TRUE(log.Write(Records(4, 6), {}).ok());
   EXPECT_EQ(log.CanSurvive(2), 0u);
   EXPECT_EQ(log.CanSurvive(3), 3u);
-  log.EndLife({.at_risk = 3, .survivors = 3}, Draws{1});
+  log.EndProcess({.at_risk = 3, .survivors = 3}, Draws{1});
   EXPECT_TRUE(log.Start(Records(1, 6), 0).ok());
 }
 
@@ -105,8 +105,8 @@ TEST(ByteLogTest, DamageToWhatIsSyncedIsRefused) {
     int refused = 0;
     for (uint64_t seed = 0; seed < 300; ++seed) {
       ByteLog log = SixRecords({.segment_bytes = 200});
-      log.EndLife({.kind = Kind::kProcess, .at_risk = 2, .survivors = 2},
-                  Draws{1});
+      log.EndProcess({.kind = Kind::kProcess, .at_risk = 2, .survivors = 2},
+                     Draws{1});
       ASSERT_TRUE(log.Start(Records(1, 6), 0).ok());
       const bool must_refuse = log.Strike(damage, Draws{seed});
       const absl::Status read = log.Start(Records(1, 6), 0);

@@ -67,18 +67,18 @@ size_t Disk::CanSurvive(size_t wanted) const {
   return bytes_ == nullptr ? wanted : bytes_->CanSurvive(wanted);
 }
 
-Token Disk::EndLife(Crash::Kind kind, size_t survivors, Damage tail,
-                    DrawBelow draw) {
+Token Disk::EndProcess(Crash::Kind kind, size_t survivors, Damage tail,
+                       DrawBelow draw) {
   DISTDB_CHECK(survivors <= AtRisk(), "what was not written cannot survive");
   const size_t kept = FirstAfter(durable_) + survivors;
   const bool loses = kept < records_.size();
   const Token first_lost = loses ? records_[kept].token : Token(0);
   if (bytes_ != nullptr) {
-    bytes_->EndLife({.kind = kind,
-                     .at_risk = AtRisk(),
-                     .survivors = survivors,
-                     .tail = tail},
-                    draw);
+    bytes_->EndProcess({.kind = kind,
+                        .at_risk = AtRisk(),
+                        .survivors = survivors,
+                        .tail = tail},
+                       draw);
   }
   Truncate(kept);
   return first_lost;

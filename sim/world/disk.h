@@ -18,7 +18,7 @@
 //
 // Invariants:
 //   1. Tokens ascend, by one except after what was refused; a replica never
-//      hands over a token twice. A new life numbers its records from 1, as the
+//      hands over a token twice. A new process numbers its records from 1, as the
 //      log of a real node does.
 //   2. durable <= covered <= written <= last.
 
@@ -79,8 +79,8 @@ class Disk {
   // all of them where only the process was struck. They are durable now, because
   // a node that starts syncs its log first. `tail` says what the other ones look
   // like in the bytes. Returns the first token that was lost, or 0.
-  Token EndLife(Crash::Kind kind, size_t survivors, Damage tail,
-                DrawBelow draw);
+  Token EndProcess(Crash::Kind kind, size_t survivors, Damage tail,
+                   DrawBelow draw);
   // The replica needs no record with a token below `before` any more. From now
   // on Find does not find these records, and a start does not read them. Returns
   // whether some of them had not been discarded before. Requires
@@ -88,7 +88,7 @@ class Disk {
   bool Discard(Token before);
   // The first `count` records are left: for disks that forget. None is left
   // where some had been discarded, because a replica needs the snapshot that
-  // took their place. Between lives.
+  // took their place. Between processes.
   void Forget(size_t count);
 
   // From now on, and before any record, keeps bytes, too.
@@ -96,7 +96,7 @@ class Disk {
     bytes_ = std::make_unique<ByteLog>(node, options);
   }
   bool keeps_bytes() const { return bytes_ != nullptr; }
-  // Between lives: damages bytes that had been synced, and reads the log.
+  // Between processes: damages bytes that had been synced, and reads the log.
   // Returns true if the reader refuses it; an empty disk then replaces this one.
   // Returns false if it does not, and has read all. An error if it should have
   // decided otherwise, or has read something else.

@@ -24,7 +24,7 @@ DiskFaults::DiskFaults(RunState* run)
     : run_(*run),
       slow_fsyncs_(&run->plan.slow_fsyncs),
       read_failures_(&run->plan.read_failures),
-      lives_(static_cast<size_t>(run->plan.nodes())) {}
+      processes_(static_cast<size_t>(run->plan.nodes())) {}
 
 About DiskFaults::AboutLast(Decision decision, NodeId node, const Disk& disk) {
   About about{.decision = decision, .from = node};
@@ -60,7 +60,8 @@ Duration DiskFaults::FsyncTime(NodeId node, const Disk& disk, Token covered) {
                       plan.fsync_jitter);
   }
   // Of the slow ones that it covers, the last to end decides.
-  std::map<Token, const SlowFsync*>& slow = lives_[node.value()].slow_fsyncs;
+  std::map<Token, const SlowFsync*>& slow =
+      processes_[node.value()].slow_fsyncs;
   std::optional<Duration> longest;
   while (!slow.empty() && slow.begin()->first <= covered) {
     const SlowFsync& rule = *slow.begin()->second;
@@ -85,7 +86,7 @@ void DiskFaults::NoteSlowFsyncs(NodeId node, absl::Span<const Record> records) {
     const SlowFsync* slow =
         slow_fsyncs_.Find(Concerns<SlowFsync>(node, record));
     if (slow == nullptr) continue;
-    lives_[node.value()].slow_fsyncs[record.token] = slow;
+    processes_[node.value()].slow_fsyncs[record.token] = slow;
   }
 }
 
@@ -102,7 +103,7 @@ Duration DiskFaults::CrashMoment(NodeId node, const Disk& disk, Duration time) {
 // --- Reads ---
 
 bool DiskFaults::ReadFails(NodeId node, const Record& record) {
-  std::set<Token>& unreadable = lives_[node.value()].unreadable;
+  std::set<Token>& unreadable = processes_[node.value()].unreadable;
   if (!unreadable.contains(record.token)) {
     if (run_.healed || !IsStruck(node, record)) return false;
     if (run_.plan.amnesiacs.Contains(node)) unreadable.insert(record.token);
@@ -127,15 +128,15 @@ bool DiskFaults::IsStruck(NodeId node, const Record& record) {
 
 // --- Crashes ---
 
-Token DiskFaults::EndLife(const Crash& crash, uint64_t number, Disk& disk) {
+Token DiskFaults::EndProcess(const Crash& crash, uint64_t number, Disk& disk) {
   if (disk.HasAppended()) run_.Count(FaultName::kLostBuffer);
   const uint64_t survivors = disk.CanSurvive(Survivors(crash, number, disk));
   const bool loses = survivors < disk.AtRisk();
   if (loses) run_.Count(FaultName::kLostRecords);
   const Damage tail = loses ? TailDamage(crash.node, number) : Damage::kNone;
-  lives_[crash.node.value()] = Life();
-  return disk.EndLife(crash.kind, survivors, tail,
-                      [&](uint64_t n) { return DrawPlace(crash.node, n); });
+  processes_[crash.node.value()] = Process();
+  return disk.EndProcess(crash.kind, survivors, tail,
+                         [&](uint64_t n) { return DrawPlace(crash.node, n); });
 }
 
 uint64_t DiskFaults::Survivors(const Crash& crash, uint64_t number,

@@ -50,16 +50,16 @@ class DiskFaults {
   // Whether `record` cannot be read back.
   bool ReadFails(NodeId node, const Record& record);
 
-  // A crash, the `number`-th of its node, ends a life. Decides what that leaves
-  // on the disk, and returns what Disk::EndLife does.
-  Token EndLife(const Crash& crash, uint64_t number, Disk& disk);
+  // A crash, the `number`-th of its node, ends a process. Decides what that leaves
+  // on the disk, and returns what Disk::EndProcess does.
+  Token EndProcess(const Crash& crash, uint64_t number, Disk& disk);
   // The disk of a node that is down forgets. An error where its reader went
   // wrong.
   absl::Status Lose(const LoseDisk& lost, Disk& disk);
 
  private:
   // What one process knows of its disk.
-  struct Life {
+  struct Process {
     // Records whose fsync the plan makes slow.
     std::map<Token, const SlowFsync*> slow_fsyncs;
     // Records that the disk will not read back.
@@ -77,7 +77,7 @@ class DiskFaults {
   RunState& run_;
   Strikes<SlowFsync> slow_fsyncs_;
   Strikes<ReadFailure> read_failures_;
-  std::vector<Life> lives_;  // By node.
+  std::vector<Process> processes_;  // By node.
 };
 
 }  // namespace distdb::sim

@@ -52,7 +52,7 @@ TEST(DiskFaultsTest, APowerCutKeepsWhatItIsToldAndACrashOfTheProcessAll) {
         .node = kNode,
         .keeps = 1,
         .kind = is_power_cut ? Crash::Kind::kPowerCut : Crash::Kind::kProcess};
-    EXPECT_EQ(faults.EndLife(crash, 0, disk), Token(is_power_cut ? 2 : 0));
+    EXPECT_EQ(faults.EndProcess(crash, 0, disk), Token(is_power_cut ? 2 : 0));
     EXPECT_EQ(disk.records().size(), is_power_cut ? 1u : 3u);
     EXPECT_EQ(run.state.faults[FaultName::kLostRecords],
               is_power_cut ? 1u : 0u);
@@ -73,7 +73,7 @@ TEST(DiskFaultsTest, WhatAnAmnesiacCannotReadStaysSoUntilItsLifeEnds) {
   run.state.healed = true;
   EXPECT_TRUE(faults.ReadFails(kNode, Echo(1)));
   Disk disk = DiskWith(1);
-  faults.EndLife({.node = kNode}, 0, disk);
+  faults.EndProcess({.node = kNode}, 0, disk);
   EXPECT_FALSE(faults.ReadFails(kNode, Echo(1)));
 }
 
@@ -81,7 +81,7 @@ TEST(DiskFaultsTest, ADiskForgetsAllOrKeepsAPrefix) {
   BareRun run;
   DiskFaults faults(&run.state);
   Disk disk = DiskWith(3);
-  faults.EndLife({.node = kNode, .keeps = 3}, 0, disk);
+  faults.EndProcess({.node = kNode, .keeps = 3}, 0, disk);
   EXPECT_TRUE(faults.Lose({.node = kNode, .keeps = 2}, disk).ok());
   EXPECT_EQ(disk.records().size(), 2u);
   EXPECT_TRUE(faults.Lose({.node = kNode}, disk).ok());

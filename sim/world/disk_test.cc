@@ -23,8 +23,8 @@ std::vector<Record> Records(uint64_t first, uint64_t last) {
 uint64_t DrawZero(uint64_t) { return 0; }
 
 Token CrashOf(Disk& disk, size_t survivors) {
-  return disk.EndLife(Crash::Kind::kPowerCut, survivors, Damage::kNone,
-                      DrawZero);
+  return disk.EndProcess(Crash::Kind::kPowerCut, survivors, Damage::kNone,
+                         DrawZero);
 }
 
 void Sync(Disk& disk) {
@@ -66,7 +66,7 @@ TEST(DiskTest, APowerCutKeepsWhatIsDurableAndAnyPrefixOfWhatIsWritten) {
     EXPECT_EQ(disk.records().size(), 2 + survivors);
     EXPECT_EQ(disk.durable(), Token(2) + survivors);
     EXPECT_FALSE(disk.IsSyncing());
-    // The next life goes on after what is there.
+    // The next process goes on after what is there.
     disk.Append(Records(3 + survivors, 3 + survivors));
   }
 }
@@ -198,7 +198,7 @@ class LifeInFiles {
     const Kind kind = std::array{Kind::kPowerCut, Kind::kProcess,
                                  Kind::kFailedFsync}[Draw(3)];
     const size_t at_risk = disk_.AtRisk();
-    disk_.EndLife(
+    disk_.EndProcess(
         kind,
         kind == Kind::kProcess ? at_risk : disk_.CanSurvive(Draw(at_risk + 1)),
         static_cast<Damage>(Draw(4)), [this](uint64_t n) { return Draw(n); });
@@ -214,9 +214,9 @@ class LifeInFiles {
 TEST(DiskTest, InFilesAllIsThereThatTheRecordsSayWhateverHappens) {
   for (uint64_t seed = 0; seed < 400 && !testing::Test::HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
-    LifeInFiles life(seed * 1'000'000);
+    LifeInFiles process(seed * 1'000'000);
     for (int i = 0; i < 300 && !testing::Test::HasFailure(); ++i) {
-      life.DoSomething();
+      process.DoSomething();
     }
   }
 }

@@ -253,14 +253,14 @@ absl::Status Folder::Sync(Content& content) {
   return works ? absl::OkStatus() : Broken();
 }
 
-void Folder::EndLife() {
+void Folder::EndProcess() {
   is_syncing_ = false;
   is_stopped_ = false;
   syncs_left_ = kUnlimited;
 }
 
 void Folder::CutPower(bool tears, DrawBelow draw) {
-  EndLife();
+  EndProcess();
   for (const Change& change : unsynced_names_) {
     if (draw(2) == 0) Apply(change, disk_names_);
   }

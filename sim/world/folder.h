@@ -95,7 +95,7 @@ class Folder {
     is_syncing_ = true;
   }
   void EndSync() { is_syncing_ = false; }
-  // After so many more syncs all of them fail, until the next life.
+  // After so many more syncs all of them fail, until the next process.
   void FailSyncAfter(uint64_t syncs) { syncs_left_ = syncs; }
   // The power goes in the next sync: from now on none does anything.
   void StopSyncs() { is_stopped_ = true; }
@@ -105,7 +105,7 @@ class Folder {
   void MakeRoom() { capacity_ = kUnlimited; }
 
   // The process ends. What it has written stays in memory.
-  void EndLife();
+  void EndProcess();
   // The same, and the memory is lost. `tears`: writes may be there in part.
   void CutPower(bool tears, DrawBelow draw);
 

@@ -85,7 +85,7 @@ TEST(FolderTest, WhatAFailedSyncLeftIsReadAndNeverGetsToTheDisk) {
   ASSERT_TRUE(file->Write(3, "two").ok());
   folder.FailSyncAfter(0);
   EXPECT_FALSE(file->Sync().ok());
-  folder.EndLife();
+  folder.EndProcess();
   EXPECT_EQ(Read(folder, "a"), "onetwo");
   EXPECT_FALSE(file->IsOnDisk(3, "two"));
   EXPECT_TRUE(file->Sync().ok());

@@ -44,9 +44,9 @@ struct Host {
   // By peer: when this node is to hear what its clock shows. Empty: at once.
   std::vector<Time> hears_clock_at = {};
 
-  // Counts starts and crashes: what was meant for an earlier life is ignored.
+  // Counts starts and crashes: what was meant for an earlier process is ignored.
   uint64_t incarnation = 0;
-  // How often each decision about its own life was made.
+  // How often each decision about it was made.
   uint64_t crashes = 0;
   uint64_t loads = 0;
 };

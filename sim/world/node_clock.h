@@ -1,7 +1,7 @@
 // NodeClock: what time it is at one node, and when it is to have its next Tick.
 //
 // A node has two clocks, which drift alike. The monotonic one begins anew, at
-// one second, with each life of the node. The wall clock may be off, and jump.
+// one second, with each start of the node. The wall clock may be off, and jump.
 //
 // Its loop takes turns, each of which lasts `turn_time`. All that comes up in one
 // turn comes at one time, for the node.
@@ -29,7 +29,7 @@ class NodeClock {
   NodeClock(int64_t drift_ppm, Duration wall_offset, Duration turn_time)
       : drift_(drift_ppm), wall_offset_(wall_offset), turn_time_(turn_time) {}
 
-  // A life of the node begins. It has not asked for a Tick yet.
+  // The node starts. It has not asked for a Tick yet.
   void Begin(Time now) {
     began_ = now.value();
     turn_began_ = now;

@@ -186,7 +186,8 @@ void Nodes::Apply(const Crash& crash) {
     run_.Count(FaultName::kPowerCut);
   }
   LetDiskRest(host);
-  const Token lost_from = disk_faults_.EndLife(crash, host.crashes, host.disk);
+  const Token lost_from =
+      disk_faults_.EndProcess(crash, host.crashes, host.disk);
   ++host.crashes;
   host.replica.reset();
   host.held.Clear([this](const HeldMessage& held) {

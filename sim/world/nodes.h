@@ -89,7 +89,7 @@ class Nodes {
     Handle(node, HostOf(node), event);
   }
 
-  // Whether `entry` was meant for the life in which its node is now.
+  // Whether `entry` was meant for the process that runs at its node now.
   bool IsCurrent(const Agenda::Entry& entry) const {
     return HostOf(entry.node).incarnation == entry.number;
   }
@@ -125,7 +125,7 @@ class Nodes {
     return const_cast<Nodes*>(this)->HostOf(node);
   }
 
-  // Lives (nodes.cc).
+  // Starts and crashes (nodes.cc).
   bool MayCrash(NodeId node) const;
   // Not given: a power cut or a crash of the process, drawn.
   void CrashByChance(NodeId node, std::optional<Crash::Kind> kind = {});

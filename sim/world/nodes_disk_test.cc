@@ -159,7 +159,7 @@ TEST(NodesDiskTest, AnAmnesiacStartsWithNothingAndTheOthersHold) {
   At(plan, 10 * kMillisecond, Put(0, 1));
   At(plan, 100 * kMillisecond, LoseDisk{NodeId(0)});
   At(plan, 110 * kMillisecond, Restart{NodeId(0)});
-  // Its second life says something else in an instance of the first.
+  // Its second process says something else in an instance of the first.
   At(plan, 111 * kMillisecond, Put(0, 2, "other"));
   Log log;
   const RunResult result = Play(plan, log);
