@@ -44,6 +44,13 @@ class PageTest(unittest.TestCase):
                                       'distdb_instances_behind{node="2"}': arguments[0]})""",
                                     behind, leader))
 
+    def test_it_draws_members_whose_numbers_have_gaps(self) -> None:
+        self.browser.open(self.cluster.url(1) + '/')
+        self.await_that(lambda: self.browser.text('#summary'))
+        self.assertEqual(self.browser.run("""
+            drawCluster({node: 5, members: [2, 4, 5].map((node) => ({node, up: true}))});
+            return document.querySelectorAll('#cluster line').length"""), 2)
+
     def test_it_shows_the_cluster_while_a_node_is_killed(self) -> None:
         self.browser.open(self.cluster.url(1) + '/')
         self.await_that(lambda: self.browser.text('#summary').startswith('4 of 4 nodes up'))

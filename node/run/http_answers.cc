@@ -363,7 +363,7 @@ std::string StatusJson(const NodeView& view) {
   }
   json += ",\"members\":[";
   for (const MemberView& member : view.members) {
-    absl::StrAppend(&json, member.id == NodeId(0) ? "" : ",",
+    absl::StrAppend(&json, json.back() == '[' ? "" : ",",
                     "{\"node\":", NumberOf(member.id), ",\"client_address\":");
     AppendJsonString(member.client_address, json);
     absl::StrAppend(

@@ -207,6 +207,15 @@ TEST(HttpAnswersTest, EachFieldOfTheStatusIsExplained) {
               Not(ContainsRegex("# HELP [a-z_]+ \n")));
 }
 
+TEST(HttpAnswersTest, StatusIsJsonAfterTheFirstNodeHasGone) {
+  NodeView view = ViewOf(4);
+  view.members.erase(view.members.begin());
+  view.self = view.members.front().id;
+  view.members.front().self = true;
+  EXPECT_THAT(StatusJson(view), HasSubstr("\"members\":[{\"node\":2,"));
+  EXPECT_THAT(StatusJson(view), HasSubstr("},{\"node\":3,"));
+}
+
 TEST(HttpAnswersTest, InstancesSayWhenTheyReachedWhichPhase) {
   NodeView view = ViewOf(4);
   EXPECT_EQ(InstancesJson(view, Time(kSecond)), "{\"instances\":[]}\n");
