@@ -47,7 +47,8 @@ std::string AwaitedPath(const std::string& dir, uint32_t id) {
 std::string AddressOn(const std::string& host, const std::string& like, int up,
                       std::set<std::string>& taken) {
   absl::StatusOr<Endpoint> address = ParseEndpoint(like);
-  if (!address.ok()) return "";  // They find each other.
+  if (!address.ok()) return "";         // They find each other.
+  if (address->port == 0) return like;  // Any that is free.
   if (host.empty()) {
     address->port = static_cast<uint16_t>(address->port + up);
   } else {
@@ -85,7 +86,11 @@ absl::StatusOr<Member> DraftNode(const std::string& dir, uint32_t id,
                                  const std::string& host,
                                  std::vector<Member> members) {
   const absl::StatusOr<NodeConfig> draft = ReadConfig(DraftedConfig(dir, id));
-  if (draft.ok()) return FindMember(*draft, id);
+  if (draft.ok()) {
+    const Member& drafted = FindMember(*draft, id);
+    const absl::StatusOr<Endpoint> at = ParseEndpoint(drafted.peer_address());
+    if (host.empty() || !at.ok() || at->host == host) return drafted;
+  }
   absl::StatusOr<NodeConfig> config = AnyConfigIn(dir, id);
   if (!config.ok()) return config.status();
   const Member like = FindMember(*config, config->node_id());

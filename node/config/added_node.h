@@ -4,7 +4,7 @@
 //   DraftNode   DIR/node-4.coming/                   until the cluster has agreed
 //   PlaceNode   DIR/node-4.textproto, DIR/node-4/    what an earlier machine had gets ".old"
 //
-// Whoever is interrupted goes on with the same key.
+// Whoever is interrupted goes on with the same key, unless another machine is named.
 
 #ifndef DISTDB_NODE_CONFIG_ADDED_NODE_H_
 #define DISTDB_NODE_CONFIG_ADDED_NODE_H_

@@ -31,13 +31,15 @@ using ::testing::HasSubstr;
 
 class EtcdGrpcTest : public ::testing::Test {
  protected:
+  // `told`: what that node has told.
+  void Connect(int node, const std::string& told) {
+    clients_[node - 1] =
+        std::make_unique<GrpcTestClient>(std::make_unique<PlainStream>(
+            StartConnect(HttpEndpoint(told)).value()));
+  }
   GrpcTestClient& ClientOf(int node) {
-    std::unique_ptr<GrpcTestClient>& client = clients_[node - 1];
-    if (client == nullptr) {
-      client = std::make_unique<GrpcTestClient>(std::make_unique<PlainStream>(
-          StartConnect(HttpEndpoint(cluster_.Told(node))).value()));
-    }
-    return *client;
+    if (clients_[node - 1] == nullptr) Connect(node, cluster_.Told(node));
+    return *clients_[node - 1];
   }
 
   // The code of the status. Where it is 0, `answer` is what was answered.
@@ -81,7 +83,7 @@ class EtcdGrpcTest : public ::testing::Test {
   TestCluster cluster_{3, "http_address: \"127.0.0.1:0\"", RAFT};
 
  private:
-  std::unique_ptr<GrpcTestClient> clients_[3];
+  std::unique_ptr<GrpcTestClient> clients_[4];
   size_t heard_ = 0;
 };
 
@@ -162,10 +164,32 @@ TEST_F(EtcdGrpcTest, AMemberMayBeToldToLeadAndToGo) {
   ASSERT_EQ(left.members_size(), 2);
   EXPECT_EQ(left.members(1).id(), 2);
   EXPECT_NE(Ask(1, "Cluster/MemberRemove", remove, left), 0);
-  EXPECT_THAT(why_, HasSubstr("node 3 is no member"));
+  EXPECT_EQ(why_, "etcdserver: member not found");
   pb::MemberAddResponse added;
   EXPECT_NE(Ask(1, "Cluster/MemberAdd", pb::MemberAddRequest(), added), 0);
   EXPECT_THAT(why_, HasSubstr("distdb members add"));
+}
+
+TEST_F(EtcdGrpcTest, AnObserverIsALearnerThatIsNeverPromoted) {
+  Put(1, "a", "1");
+  Program add({DistdbPath(), "members", "add", "--observer",
+               "--dir=" + cluster_.NodeDir(1) + "/..",
+               "--addr=" + ToString(cluster_->endpoint(1))});
+  ASSERT_TRUE(Eventually([&] { return !add.Out().empty(); })) << add.Err();
+  Program observer({DistdbPath(), "serve", cluster_.ConfigFlag(4)});
+  ASSERT_EQ(add.Wait().code, 0) << add.Err();
+  pb::MemberPromoteRequest promote;
+  promote.set_id(4);
+  pb::MemberPromoteResponse promoted;
+  EXPECT_EQ(Ask(1, "Cluster/MemberPromote", promote, promoted), 9);
+  EXPECT_THAT(why_, HasSubstr("`distdb members remove 4`"));
+  Connect(4, observer.Err());
+  for (const int node : {1, 4}) {
+    pb::StatusResponse status;
+    ASSERT_EQ(Ask(node, "Maintenance/Status", pb::StatusRequest(), status), 0)
+        << why_;
+    EXPECT_EQ(status.islearner(), node == 4);
+  }
 }
 
 TEST_F(EtcdGrpcTest, OneStreamHasManyWatches) {
@@ -230,7 +254,7 @@ TEST_F(EtcdGrpcTest, WhatThereIsNotIsRefusedWithTheReason) {
   EXPECT_EQ(Ask(1, "Maintenance/Downgrade", request, answer), 12);
   EXPECT_THAT(why_, HasSubstr("`distdb status`"));
   EXPECT_EQ(Ask(1, "Cluster/MemberUpdate", request, answer), 12);
-  EXPECT_THAT(why_, HasSubstr("members come and go"));
+  EXPECT_THAT(why_, HasSubstr("`distdb members` changes"));
   EXPECT_EQ(Ask(1, "Other/Thing", request, answer), 12);
   EXPECT_THAT(why_, HasSubstr("unknown method /etcdserverpb.Other/Thing"));
   EXPECT_EQ(Ask(1, "KV/Put", request, answer), 3);

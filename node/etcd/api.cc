@@ -69,6 +69,8 @@ class Hash {
 };
 
 // Null: it is none.
+constexpr absl::string_view kNoMember = "etcdserver: member not found";
+
 const EtcdStatus::Member* MemberOf(const EtcdStatus& status, uint64_t id) {
   for (const EtcdStatus::Member& member : status.members) {
     if (member.id == id) return &member;
@@ -392,6 +394,8 @@ void EtcdApi::Status(uint64_t id, const Proto&, const User*) {
   response->set_raftterm(status.term);
   response->set_raftindex(static_cast<uint64_t>(response->header().revision()));
   response->set_raftappliedindex(response->raftindex());
+  const EtcdStatus::Member* const own = MemberOf(status, options_.member);
+  response->set_islearner(own != nullptr && own->is_learner);
   if (status.leader == 0) response->add_errors("etcdserver: no leader");
   options_.answer(id, std::move(response));
 }
@@ -492,6 +496,10 @@ void EtcdApi::ChangeMembers(uint64_t id, const User* user,
 void EtcdApi::MemberRemove(uint64_t id, const Proto& request,
                            const User* user) {
   const uint64_t node = As<pb::MemberRemoveRequest>(request).id();
+  // Clients that ask twice know by these words that it has gone.
+  if (MemberOf(options_.status(), node) == nullptr) {
+    return Refuse(id, absl::NotFoundError(kNoMember));
+  }
   ChangeMembers<pb::MemberRemoveResponse>(
       id, user, {"REMOVE", absl::StrCat(node), "YES"},
       [node](const EtcdStatus& status) {
@@ -502,8 +510,15 @@ void EtcdApi::MemberRemove(uint64_t id, const Proto& request,
 void EtcdApi::MemberPromote(uint64_t id, const Proto& request,
                             const User* user) {
   const uint64_t node = As<pb::MemberPromoteRequest>(request).id();
-  if (MemberOf(options_.status(), node) == nullptr) {
-    return Refuse(id, absl::NotFoundError("etcdserver: member not found"));
+  const EtcdStatus now = options_.status();
+  const EtcdStatus::Member* const asked = MemberOf(now, node);
+  if (asked == nullptr) return Refuse(id, absl::NotFoundError(kNoMember));
+  if (asked->observes) {
+    return Refuse(
+        id, absl::FailedPreconditionError(absl::StrCat(
+                "node ", node,
+                " observes, and never counts: use `distdb members remove ",
+                node, "`, and then `distdb members add`")));
   }
   // Each counts by itself, once it has the data.
   ChangeMembers<pb::MemberPromoteResponse>(

@@ -44,6 +44,7 @@ struct EtcdStatus {
     uint64_t id = 0;
     std::string url;  // Empty: it is not known.
     bool is_learner = false;
+    bool observes = false;  // It stays a learner.
   };
   std::vector<Member> members;
 };

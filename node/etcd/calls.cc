@@ -218,7 +218,8 @@ constexpr Reason kReasons[] = {
      "`distdb status` and `distdb backup` look after a node, and GET /status "
      "tells of it"},
     {"cluster/",
-     "members come and go in mode raft; here another machine can take the "
+     "`distdb members` changes the members in the modes raft and ordered; in "
+     "the others another machine can take the "
      "place of a dead one, as the manual of the node says"},
     {"election/", "a key that a transaction creates can stand for a leader"},
     {"lock/", "a key that a transaction creates can stand for a lock"},

@@ -179,7 +179,8 @@ absl::Status Node::OpenHttp() {
                        .url = member.self
                                   ? http_url_
                                   : links_->Stats(member.id).vitals.http_url,
-                       .is_learner = member.listens});
+                       .is_learner = member.listens,
+                       .observes = member.observes});
                 }
                 if (!view.leadership.has_value()) return status;
                 status.term = view.leadership->term;
