@@ -255,6 +255,18 @@ absl::StatusOr<std::string> DatabaseClient::Members(
   return absl::FailedPreconditionError(why);
 }
 
+void DatabaseClient::AddNode(const Endpoint& node) {
+  std::vector<Endpoint>& nodes = access_.nodes;
+  if (std::find(nodes.begin(), nodes.end(), node) == nodes.end())
+    nodes.push_back(node);
+}
+
+void DatabaseClient::Reconnect() {
+  absl::StatusOr<DatabaseClient> next =
+      ConnectFrom(access_, at_, access_.nodes.size());
+  if (next.ok()) *this = *std::move(next);
+}
+
 absl::StatusOr<std::string> DatabaseClient::Nodes() {
   absl::StatusOr<RespValue> answer = Call({"DISTDB.NODES"});
   if (!answer.ok()) return answer.status();

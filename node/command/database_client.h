@@ -95,6 +95,11 @@ class DatabaseClient {
   // a node fails.
   absl::StatusOr<std::string> Members(std::vector<std::string> words);
 
+  // That node is asked, too, once those before it have failed.
+  void AddNode(const Endpoint& node);
+  // Connects anew, also to the node that was asked last. Where none answers, nothing changes.
+  void Reconnect();
+
   // Lines for people, each ended by '\n'.
   absl::StatusOr<std::string> Nodes();
   absl::StatusOr<std::string> Status();

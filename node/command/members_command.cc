@@ -9,6 +9,7 @@
 #include <cstring>
 #include <fstream>
 #include <map>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -111,6 +112,29 @@ Listing ReadListing(absl::string_view text) {
   return listing;
 }
 
+// The members of that cluster. After a failure the next call has another connection.
+absl::StatusOr<Listing> Look(DatabaseClient& client, uint64_t cluster_id) {
+  const absl::StatusOr<std::string> text = client.Members({});
+  if (!text.ok()) {
+    client.Reconnect();
+    return text.status();
+  }
+  Listing listing = ReadListing(*text);
+  if (listing.cluster_id == cluster_id) return listing;
+  return absl::FailedPreconditionError(
+      "a node of another cluster has answered; give the command again, with "
+      "--addr of a node that stays");
+}
+
+// The node that was asked may be the one that goes. Then the others tell the rest.
+void AskOthersToo(DatabaseClient& client, const Listing& listing) {
+  for (const auto& [id, member] : listing.members) {
+    const absl::StatusOr<Endpoint> address =
+        ParseEndpoint(member.client_address);
+    if (address.ok() && member.state == "up") client.AddNode(*address);
+  }
+}
+
 // Says each thing once.
 class Teller {
  public:
@@ -136,25 +160,27 @@ absl::Status Ask(DatabaseClient& client,
 
 // Asks for a change, and again while it has come to nothing, until `is_done`.
 template <typename IsDone>
-absl::Status Change(DatabaseClient& client,
+absl::Status Change(DatabaseClient& client, uint64_t cluster_id,
                     const std::vector<std::string>& words, IsDone is_done) {
   Teller teller;
   absl::Time ask_at = absl::InfinitePast();
   while (true) {
     absl::Status status;
-    const absl::StatusOr<std::string> text = client.Members({});
-    if (text.ok()) {
-      if (is_done(ReadListing(*text))) return absl::OkStatus();
+    const absl::StatusOr<Listing> listing = Look(client, cluster_id);
+    if (listing.ok()) {
+      if (is_done(*listing)) return absl::OkStatus();
       if (absl::Now() >= ask_at) {
         status = Ask(client, words);
         ask_at = absl::Now() + kAskAgain;
       }
     } else {
-      status = text.status();
+      status = listing.status();
     }
     if (!status.ok() && !absl::IsUnavailable(status) &&
         !absl::IsDeadlineExceeded(status)) {
-      return status;
+      // What was asked for earlier may have come about since the last look.
+      const absl::StatusOr<Listing> now = Look(client, cluster_id);
+      return now.ok() && is_done(*now) ? absl::OkStatus() : status;
     }
     if (!status.ok()) teller.Tell(absl::StrCat("Waits: ", status.message()));
     absl::SleepFor(kLook);
@@ -162,14 +188,13 @@ absl::Status Change(DatabaseClient& client,
 }
 
 // Until the machine with that key has its data.
-absl::StatusOr<Listed> AwaitNode(DatabaseClient& client, uint32_t id,
-                                 const std::string& key) {
+absl::StatusOr<Listed> AwaitNode(DatabaseClient& client, uint64_t cluster_id,
+                                 uint32_t id, const std::string& key) {
   Teller teller;
   while (true) {
-    const absl::StatusOr<std::string> text = client.Members({});
-    if (text.ok()) {
-      const Listing listing = ReadListing(*text);
-      const Listed* const listed = listing.Find(id, key);
+    const absl::StatusOr<Listing> listing = Look(client, cluster_id);
+    if (listing.ok()) {
+      const Listed* const listed = listing->Find(id, key);
       if (listed == nullptr) {
         return absl::AbortedError(
             absl::StrCat("somebody has removed node ", id, " again"));
@@ -178,9 +203,11 @@ absl::StatusOr<Listed> AwaitNode(DatabaseClient& client, uint32_t id,
       teller.Tell(listed->state == "filling" || listed->state == "up"
                       ? absl::StrCat("Node ", id, " gets its data.")
                       : absl::StrCat("Node ", id, " is expected."));
-    } else if (!absl::IsUnavailable(text.status()) &&
-               !absl::IsDeadlineExceeded(text.status())) {
-      return text.status();
+    } else if (absl::IsUnavailable(listing.status()) ||
+               absl::IsDeadlineExceeded(listing.status())) {
+      teller.Tell(absl::StrCat("Waits: ", listing.status().message()));
+    } else {
+      return listing.status();
     }
     absl::SleepFor(kLook);
   }
@@ -214,14 +241,22 @@ std::vector<Member> OthersIn(const Listing& listing, uint32_t but) {
 // Clients that talk TLS know the nodes by their certificates in DIR/ca.pem.
 absl::Status TrustNode(const std::string& dir, uint32_t id) {
   const std::string path = dir + "/ca.pem";
-  std::fstream file(path, std::ios::in | std::ios::out | std::ios::ate);
-  if (!file) return absl::OkStatus();
+  std::ifstream old(path);
+  if (!old) return absl::OkStatus();
+  std::stringstream trusted;
+  trusted << old.rdbuf();
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
   if (!config.ok()) return config.status();
   const absl::StatusOr<std::string> certificate = CertificateFor(*config);
   if (!certificate.ok()) return certificate.status();
-  file << *certificate << std::flush;
-  if (!file) return absl::UnavailableError("cannot write " + path);
+  // Only the last of a node's certificates is the same each time.
+  const std::string last =
+      certificate->substr(certificate->rfind("-----BEGIN"));
+  if (!absl::StrContains(trusted.str(), last)) {
+    std::ofstream file(path, std::ios::app);
+    file << *certificate << std::flush;
+    if (!file) return absl::UnavailableError("cannot write " + path);
+  }
   std::fprintf(stderr,
                "%s has the certificate of node %u, too: give it to clients "
                "that talk TLS.\n",
@@ -229,8 +264,8 @@ absl::Status TrustNode(const std::string& dir, uint32_t id) {
   return absl::OkStatus();
 }
 
-// The machine that is to be node `id` becomes a member, and gets its files. Where it is
-// refused, nothing has changed.
+// The machine that is to be node `id` becomes a member, and gets a draft of its files. Where it
+// is refused, nothing has changed.
 absl::Status Enlist(DatabaseClient& client, const std::string& dir, uint32_t id,
                     const std::string& verb, const Listing& listing) {
   const std::string host = absl::GetFlag(FLAGS_host);
@@ -239,16 +274,25 @@ absl::Status Enlist(DatabaseClient& client, const std::string& dir, uint32_t id,
   if (!added.ok()) return added.status();
   const std::string& key = added->public_key();
   absl::Status status =
-      Change(client,
+      Change(client, listing.cluster_id,
              Sure({verb, absl::StrCat(id), key, added->peer_address(),
                    added->client_address()}),
              [&](const Listing& now) { return now.Find(id, key) != nullptr; });
-  if (!status.ok()) {
-    DropDraft(dir, id);
-    return status;
-  }
-  status = PlaceNode(dir, id);
-  return status.ok() ? TrustNode(dir, id) : status;
+  if (!status.ok()) DropDraft(dir, id);
+  return status;
+}
+
+// Whether --host names another machine.
+bool IsElsewhere(const Listed& listed) {
+  const std::string host = absl::GetFlag(FLAGS_host);
+  return !host.empty() &&
+         ParseEndpoint(listed.peer_address).value_or(Endpoint()).host != host;
+}
+
+// The member whose command was interrupted after the cluster had agreed; else null.
+const Listed* Interrupted(const std::string& dir, uint32_t id,
+                          const Listing& listing) {
+  return IsAwaited(dir, id) ? listing.Find(id, PublicKeyIn(dir, id)) : nullptr;
 }
 
 // `verb`: of DISTDB.MEMBERS.
@@ -256,9 +300,11 @@ absl::Status BringIn(DatabaseClient& client, const std::string& dir,
                      uint32_t id, const std::string& verb,
                      const Listing& listing) {
   // One that was interrupted goes on.
-  const Listed* listed =
-      HasDraft(dir, id) ? nullptr : listing.Find(id, PublicKeyIn(dir, id));
-  if (listed != nullptr && !IsAwaited(dir, id)) listed = nullptr;
+  const Listed* listed = Interrupted(dir, id, listing);
+  // A machine that never came may be replaced like any other.
+  if (listed != nullptr && verb == "REPLACE" && IsElsewhere(*listed)) {
+    listed = nullptr;
+  }
   if (listed != nullptr && verb != "REPLACE" &&
       listed->observes != (verb == "OBSERVE")) {
     return absl::FailedPreconditionError(absl::StrCat(
@@ -267,17 +313,16 @@ absl::Status BringIn(DatabaseClient& client, const std::string& dir,
                          : "as one that counts: leave --observer out",
         ", or take it back: distdb members remove ", id));
   }
-  const std::string host = absl::GetFlag(FLAGS_host);
-  if (listed != nullptr && !host.empty() &&
-      ParseEndpoint(listed->peer_address).value_or(Endpoint()).host != host) {
+  if (listed != nullptr && IsElsewhere(*listed)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "node ", id, " is expected at ", listed->peer_address,
         "; leave --host out, or take it back: distdb members remove ", id));
   }
-  if (listed == nullptr) {
-    absl::Status status = Enlist(client, dir, id, verb, listing);
-    if (!status.ok()) return status;
-  }
+  absl::Status status;
+  if (listed == nullptr) status = Enlist(client, dir, id, verb, listing);
+  if (status.ok()) status = PlaceNode(dir, id);
+  if (status.ok()) status = TrustNode(dir, id);
+  if (!status.ok()) return status;
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
   if (!config.ok()) return config.status();
   const Member& member = FindMember(*config, id);
@@ -293,17 +338,19 @@ absl::Status BringIn(DatabaseClient& client, const std::string& dir,
                           .c_str());
   std::fflush(stdout);
   const absl::StatusOr<Listed> come =
-      AwaitNode(client, id, member.public_key());
+      AwaitNode(client, listing.cluster_id, id, member.public_key());
   if (!come.ok()) return come.status();
-  EndAwaiting(dir, id);
   std::fprintf(stderr, "Node %u is a member, and %s.\n", id,
                come->observes ? "observes" : "counts");
+  // Whoever has not read that gives the command again, and means no further node.
+  EndAwaiting(dir, id);
   return absl::OkStatus();
 }
 
-absl::Status Remove(DatabaseClient& client, uint32_t id) {
+absl::Status Remove(DatabaseClient& client, uint64_t cluster_id, uint32_t id) {
   absl::Status status = Change(
-      client, Sure({"REMOVE", absl::StrCat(id)}), [id](const Listing& listing) {
+      client, cluster_id, Sure({"REMOVE", absl::StrCat(id)}),
+      [id](const Listing& listing) {
         return !listing.members.empty() && listing.members.count(id) == 0;
       });
   if (status.ok()) std::fprintf(stderr, "Node %u has gone.\n", id);
@@ -326,14 +373,16 @@ absl::StatusOr<uint32_t> ReadNumber(const std::vector<std::string>& arguments,
 uint32_t NumberToAdd(const std::string& dir, const Listing& listing) {
   uint32_t free = 0;
   for (uint32_t id = kNodesMax; id > 0; --id) {
-    const auto found = listing.members.find(id);
-    if (found == listing.members.end()) {
+    if (listing.members.count(id) == 0) {
       if (HasDraft(dir, id)) return id;
       free = id;
-    } else if (IsAwaited(dir, id) &&
-               found->second.key == PublicKeyIn(dir, id)) {
-      return id;
     }
+    const Listed* const listed = Interrupted(dir, id, listing);
+    if (listed == nullptr) continue;
+    // It may have come while no command waited, and now another node is meant.
+    const bool is_meant = !IsElsewhere(*listed) &&
+                          listed->observes == absl::GetFlag(FLAGS_observer);
+    if (is_meant || !listed->HasCome()) return id;
   }
   return free;
 }
@@ -411,7 +460,7 @@ int RunMembers(const std::vector<std::string>& arguments) {
     if (!number.ok()) return Fail(kExitBadUsage, number.status());
     id = *number;
   }
-  absl::StatusOr<DatabaseClient> client = ConnectAsAsked(dir);
+  absl::StatusOr<DatabaseClient> client = ConnectAsAsked(dir, id);
   if (!client.ok()) return FailToConnect(client.status());
   const absl::StatusOr<std::string> text = client->Members({});
   if (!text.ok()) return Fail(kExitFailed, text.status());
@@ -423,8 +472,9 @@ int RunMembers(const std::vector<std::string>& arguments) {
   if (id != 0 && listing.members.count(id) == 0) {
     return Fail(kExitFailed, absl::StrCat("node ", id, " is no member"));
   }
+  if (id != 0) AskOthersToo(*client, listing);
   if (verb != "remove") return ReplaceOrAdd(*client, dir, id, listing);
-  const absl::Status status = Remove(*client, id);
+  const absl::Status status = Remove(*client, listing.cluster_id, id);
   if (status.ok() && !dir.empty()) DropDraft(dir, id);  // It never came.
   return status.ok() ? kExitDone : Fail(kExitFailed, status);
 }
@@ -434,11 +484,14 @@ int RunLead(const std::vector<std::string>& arguments) {
   if (!id.ok()) return Fail(kExitBadUsage, id.status());
   absl::StatusOr<DatabaseClient> client = ConnectAsAsked();
   if (!client.ok()) return FailToConnect(client.status());
+  const absl::StatusOr<std::string> text = client->Members({});
+  if (!text.ok()) return Fail(kExitFailed, text.status());
   const absl::Status status =
-      Change(*client, {"LEAD", absl::StrCat(*id)}, [&](const Listing& listing) {
-        const auto found = listing.members.find(*id);
-        return found != listing.members.end() && found->second.leads;
-      });
+      Change(*client, ReadListing(*text).cluster_id,
+             {"LEAD", absl::StrCat(*id)}, [&](const Listing& listing) {
+               const auto found = listing.members.find(*id);
+               return found != listing.members.end() && found->second.leads;
+             });
   return status.ok() ? kExitDone : Fail(kExitFailed, status);
 }
 

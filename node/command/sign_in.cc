@@ -75,9 +75,11 @@ std::string FileIn(const std::string& dir, const std::string& name) {
 }
 
 // Of the nodes whose configurations are there.
-std::vector<std::string> ClientAddressesIn(const std::string& dir) {
+std::vector<std::string> ClientAddressesIn(const std::string& dir,
+                                           uint32_t last) {
   std::vector<std::string> addresses;
-  for (uint32_t id = 1; id <= kNodesMax; ++id) {
+  for (uint32_t i = 0; i < kNodesMax; ++i) {
+    const uint32_t id = (last + i) % kNodesMax + 1;
     const absl::StatusOr<NodeConfig> config =
         LoadNodeConfig(ConfigPath(dir, id));
     if (!config.ok()) continue;
@@ -104,11 +106,12 @@ absl::StatusOr<std::string> ReadPasswordFile() {
   return ReadPassword(ResolvePath(absl::GetFlag(FLAGS_password_file)));
 }
 
-absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir) {
+absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
+                                              uint32_t last) {
   DatabaseClient::Access access;
   std::vector<std::string> addresses = absl::GetFlag(FLAGS_addr);
   if (!dir.empty() && addresses == std::vector<std::string>{kFirstNode}) {
-    const std::vector<std::string> found = ClientAddressesIn(dir);
+    const std::vector<std::string> found = ClientAddressesIn(dir, last);
     if (!found.empty()) addresses = found;
   }
   for (const std::string& text : addresses) {

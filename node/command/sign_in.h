@@ -3,6 +3,7 @@
 #ifndef DISTDB_NODE_COMMAND_SIGN_IN_H_
 #define DISTDB_NODE_COMMAND_SIGN_IN_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -24,8 +25,10 @@ absl::StatusOr<std::string> ReadPasswordFile();
 std::string PasswordOfEnvironment();
 
 // InvalidArgument names a flag that is wrong. `dir`: the folder of a cluster's files, which
-// say what no flag does; may be empty.
-absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir = "");
+// say what no flag does; may be empty. Of the nodes there, the one of the number `last` is asked
+// last: it is about to go, or its machine is dead and takes seconds to say nothing.
+absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir = "",
+                                              uint32_t last = 0);
 
 // Tells why that failed, and returns the exit code.
 int FailToConnect(const absl::Status& status);

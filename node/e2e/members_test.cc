@@ -39,12 +39,13 @@ std::set<std::string> FilesIn(const std::string& folder) {
 // A cluster that begins with one node.
 class MembersTest : public ::testing::Test {
  protected:
-  explicit MembersTest(const std::string& mode = "raft", int nodes = 1) {
+  explicit MembersTest(const std::string& mode = "raft", int nodes = 1,
+                       const std::string& flag = "--client_tls=false") {
     for (base_ = 20'000; reserved_.empty(); base_ += 10) Reserve();
     base_ -= 10;
     const Finished made =
         Run({"init", absl::StrCat("--nodes=", nodes), "--mode=" + mode,
-             absl::StrCat("--base_port=", base_), Dir()});
+             absl::StrCat("--base_port=", base_), Dir(), flag});
     EXPECT_EQ(made.exit.code, 0) << made.err;
     for (int id = 1; id <= nodes; ++id) Start(id);
     EXPECT_TRUE(Eventually([&] {
@@ -108,20 +109,29 @@ class MembersTest : public ::testing::Test {
   // started again.
   void BringIn(int id, std::vector<std::string> words,
                const std::string& does = "counts") {
+    ASSERT_NO_FATAL_FAILURE(Interrupt(words));
     words.insert(words.begin(), "members");
     words.push_back(Dir());
-    {
-      Program killed(Words(words));
-      ASSERT_TRUE(Eventually([&] {
-        return absl::StrContains(killed.Err(), "is expected");
-      })) << killed.Err();
-      killed.Signal(SIGKILL);
-      killed.Wait();
-    }
     Start(id);
     const Finished done = Run(words);
     EXPECT_EQ(done.exit.code, 0) << done.err;
     EXPECT_THAT(done.err, HasSubstr("is a member, and " + does));
+  }
+
+  // The command is killed as soon as it has asked.
+  void Interrupt(std::vector<std::string> words) {
+    words.insert(words.begin(), "members");
+    words.push_back(Dir());
+    Program killed(Words(words));
+    ASSERT_TRUE(Eventually([&] {
+      return absl::StrContains(killed.Err(), "is expected");
+    })) << killed.Err();
+    killed.Signal(SIGKILL);
+    killed.Wait();
+  }
+
+  std::string Path(const std::string& name) const {
+    return absl::StrCat(dir_.path(), "/cluster/", name);
   }
 
   void ExpectHolds(int id, const std::vector<std::string>& keys) {
@@ -201,14 +211,7 @@ TEST_F(MembersTest, TheFirstNodeFindsTheOthersWithoutItsLog) {
 TEST_F(MembersTest, WhatWasInterruptedAndIsDoneIsNotDoneAgain) {
   for (int id = 2; id <= 3; ++id) BringIn(id, {"add"});
   Kill(3);
-  {
-    Program killed(Words({"members", "replace", "3", Dir()}));
-    ASSERT_TRUE(Eventually([&] {
-      return absl::StrContains(killed.Err(), "is expected");
-    })) << killed.Err();
-    killed.Signal(SIGKILL);
-    killed.Wait();
-  }
+  Interrupt({"replace", "3"});
   Start(3);
   const std::string asked = "--addr=" + ToString(EndpointOf(1));
   ASSERT_TRUE(Eventually([&] {
@@ -218,6 +221,39 @@ TEST_F(MembersTest, WhatWasInterruptedAndIsDoneIsNotDoneAgain) {
   const Finished again = Run({"members", "replace", "3", "--yes", Dir()});
   EXPECT_EQ(again.exit.code, 0) << again.err;
   EXPECT_EQ(Run({"members", asked}).out, before);
+}
+
+TEST_F(MembersTest, ACommandThatWasKilledBetweenTwoFilesKeepsTheKey) {
+  Interrupt({"add"});
+  // The configuration is in its place, and the key is not yet.
+  std::filesystem::rename(Path("node-2"), Path("node-2.coming"));
+  BringIn(2, {"add"});
+}
+
+TEST_F(MembersTest, ANodeThatCameWhileNoCommandWaitedHoldsUpNoOther) {
+  Interrupt({"add"});
+  Start(2);
+  ASSERT_TRUE(Eventually([&] {
+    return absl::StrContains(Run({"members", Dir()}).out, "change: none");
+  }));
+  BringIn(3, {"add", "--observer"}, "observes");
+}
+
+TEST_F(MembersTest, AMachineThatNeverCameIsReplacedByAnother) {
+  for (int id = 2; id <= 3; ++id) BringIn(id, {"add"});
+  Kill(3);
+  Interrupt({"replace", "3", "--host=127.0.0.2"});
+  BringIn(3, {"replace", "3", "--host=127.0.0.3"});
+}
+
+TEST_F(MembersTest, ACommandThatWaitsGoesOnWhenItsNodeStartsAgain) {
+  Program add(Words({"members", "add", Dir()}));
+  ASSERT_TRUE(
+      Eventually([&] { return absl::StrContains(add.Err(), "is expected"); }));
+  Kill(1);
+  Start(1);
+  Start(2);
+  EXPECT_EQ(add.Wait().code, 0) << add.Err();
 }
 
 TEST_F(MembersTest, AnObserverIsNotCountedAndMayBeReplaced) {
@@ -273,10 +309,50 @@ TEST_F(MembersTest, WhatCannotBeDoneIsRefusedWithTheReason) {
   EXPECT_THAT(word.err, HasSubstr("use add, replace or remove"));
 }
 
+class TlsMembersTest : public MembersTest {
+ protected:
+  TlsMembersTest() : MembersTest("raft", 1, "--client_tls") {}
+};
+
+TEST_F(TlsMembersTest, ACommandThatGoesOnWritesTheCertificateOnce) {
+  std::filesystem::copy_file(Path("ca.pem"), Path("ca.before"));
+  Interrupt({"add"});
+  // As if it had been killed before it wrote that file.
+  std::filesystem::rename(Path("ca.before"), Path("ca.pem"));
+  Interrupt({"add"});
+  const auto size = std::filesystem::file_size(Path("ca.pem"));
+  BringIn(2, {"add"});
+  EXPECT_EQ(std::filesystem::file_size(Path("ca.pem")), size);
+  const Finished asked =
+      Run({"members", Dir(), "--addr=" + ToString(EndpointOf(2))});
+  EXPECT_EQ(asked.exit.code, 0) << asked.err;
+}
+
 class OrderedMembersTest : public MembersTest {
  protected:
   OrderedMembersTest() : MembersTest("ordered", 4) {}
 };
+
+TEST_F(OrderedMembersTest, TheNodeThatGoesMayBeTheOneThatIsAsked) {
+  const std::string asked = "--addr=" + ToString(EndpointOf(4));
+  ASSERT_TRUE(Eventually([&] {
+    return absl::StrContains(Run({"status", asked}).out,
+                             "4 of 4 nodes up; 1 more may fail");
+  }));
+  const Finished removed =
+      Run({"members", "remove", "4", "--yes", Dir(), asked});
+  EXPECT_EQ(removed.exit.code, 0) << removed.err;
+}
+
+TEST_F(OrderedMembersTest, ANodeWhoseLogHasItsRemovalDoesNotStartAgain) {
+  BringIn(5, {"add", "--observer"}, "observes");
+  const Finished removed = Run({"members", "remove", "5", Dir()});
+  EXPECT_EQ(removed.exit.code, 0) << removed.err;
+  EXPECT_EQ(nodes_[5]->Wait().code, 2) << nodes_[5]->Err();
+  Start(5);
+  EXPECT_EQ(nodes_[5]->Wait().code, 2) << nodes_[5]->Err();
+  EXPECT_THAT(nodes_[5]->Err(), HasSubstr("removed from the cluster"));
+}
 
 TEST_F(OrderedMembersTest, OnlyTheOperatorsKeyChangesThem) {
   Workload load(Endpoints(), /*writers=*/3);

@@ -98,9 +98,9 @@ absl::Status CheckReleases(const MembersView& view, NodeId changed) {
   const NodeSet old = Minus(others, view.know);
   if (old.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat(Names(old),
-                   " runs a release whose members do not "
-                   "change: upgrade it first"));
+      absl::StrCat(Names(old), old.size() == 1 ? " runs" : " run",
+                   " a release whose members do not change: upgrade ",
+                   old.size() == 1 ? "it" : "them", " first"));
 }
 
 // Why the members cannot change now, whatever is asked for.

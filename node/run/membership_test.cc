@@ -94,6 +94,9 @@ TEST_F(MembershipTest, NothingBeginsThatTooFewWouldEnd) {
   EXPECT_THAT(Refusal({"REMOVE", "1"}), HasSubstr("start it first"));
   know_.Erase(NodeId(1));
   EXPECT_THAT(Refusal({"REMOVE", "4"}), HasSubstr("node 2 runs a release"));
+  know_.Erase(NodeId(2));
+  EXPECT_THAT(Refusal({"REMOVE", "4"}),
+              HasSubstr("nodes 2 and 3 run a release"));
   know_ = up_;
   EXPECT_EQ(Next({"REMOVE", "4"}).voters, NodeSet::FirstN(3));
   list_.number = 1;

@@ -98,8 +98,11 @@ absl::Status Node::HasGone() const {
   const bool is_listed =
       absl::c_any_of(applied.machines,
                      [&](const auto& each) { return each.second.key == own; });
-  // One that has only just come still reads what the log says of the time before.
-  if (applied.number == 0 || !has_counted_ || is_listed) {
+  // One that has only just come still reads what the log says of the time before. One that
+  // starts again has not counted yet, and finds its key among those that have gone.
+  const bool was_listed =
+      has_counted_ || absl::c_linear_search(applied.gone, own);
+  if (applied.number == 0 || !was_listed || is_listed) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(absl::StrCat(
