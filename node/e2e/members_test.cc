@@ -354,6 +354,20 @@ TEST_F(OrderedMembersTest, ANodeWhoseLogHasItsRemovalDoesNotStartAgain) {
   EXPECT_THAT(nodes_[5]->Err(), HasSubstr("removed from the cluster"));
 }
 
+TEST_F(OrderedMembersTest, AMachineThatWritesWhileItIsReplacedIsNoLiar) {
+  Workload load({EndpointOf(4)}, /*writers=*/8);
+  for (int round = 0; round < 3; ++round) {
+    ASSERT_TRUE(load.AwaitAnswered(100));
+    Interrupt({"replace", "4", "--yes"});
+    EXPECT_EQ(nodes_[4]->Wait().code, 2);
+    BringIn(4, {"replace", "4"});
+  }
+  for (int id = 1; id <= 3; ++id) {
+    EXPECT_THAT(Run({"status", "--addr=" + ToString(EndpointOf(id))}).out,
+                HasSubstr("faults_proven: 0"));
+  }
+}
+
 TEST_F(OrderedMembersTest, OnlyTheOperatorsKeyChangesThem) {
   Workload load(Endpoints(), /*writers=*/3);
   ASSERT_TRUE(load.AwaitAnswered(100));

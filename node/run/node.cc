@@ -458,6 +458,9 @@ void Node::OnPeersChanged() {
 }
 
 void Node::OnMessage(NodeId from, Message message) {
+  // An earlier message of this turn may have given that number to another machine. What the old
+  // one has signed would then be taken for a lie.
+  FollowMembers();
   if (replaced_.Contains(from)) return;
   driver_->Handle(Receive{from, std::move(message)});
 }
