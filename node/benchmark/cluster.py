@@ -24,7 +24,7 @@ def connect(port: int, tls: ssl.SSLContext | None = None,
             host: str = '127.0.0.1') -> socket.socket:
     connection = socket.create_connection((host, port), PATIENCE)
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    return tls.wrap_socket(connection, server_hostname='127.0.0.1') if tls else connection
+    return tls.wrap_socket(connection, server_hostname=host) if tls else connection
 
 
 class Client:

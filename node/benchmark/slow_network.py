@@ -52,7 +52,9 @@ class Network:
         self.machines = machines
         self.wires: list[subprocess.Popen[bytes]] = []
         self.folder = tempfile.TemporaryDirectory(prefix='distdb-wires-')
-        run('mount -t tmpfs tmpfs /run/netns', may_fail=not os.path.isdir('/run/netns'))
+        # The names of the machines end with this process, too.
+        os.makedirs('/run/netns', exist_ok=True)
+        run('mount -t tmpfs tmpfs /run/netns')
         run('ip link set lo up')
         run('ip link add peers type bridge')
         run('ip link set peers up')
@@ -76,6 +78,14 @@ class Network:
     def on(self, machine: int) -> list[str]:
         """What a command begins with that runs on that machine."""
         return ['ip', 'netns', 'exec', f'm{machine}']
+
+    def join(self) -> None:
+        """From now on this process reaches the machines at their lines, too."""
+        run(f'ip addr add {PEERS}254/24 dev peers')
+
+    def plug(self, machine: int, is_in: bool) -> None:
+        """A machine whose line is out falls silent: nobody is told that its connections end."""
+        run(f'ip link set line{machine} {"master peers" if is_in else "nomaster"}')
 
     def can(self, line: Line) -> bool:
         """Whether this machine can delay and lose packets, where the line does."""
