@@ -279,6 +279,7 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   NodeSet replaced_;
   bool has_counted_ = false;                    // In the eyes of the others.
   std::map<NodeId, ToldMembers> told_members_;  // By who has told it.
+  uint32_t told_list_ = 0;  // The last one that it has told to all.
   bool is_leaving_ =
       false;  // It has gone, and tells the others before it ends.
   NodeSet says_it_has_gone_;  // Who does.

@@ -241,6 +241,11 @@ void Node::TalkToMembers() {
   finder_->discovery().SetMembers(MembersOf(config_), ConfiguredPeers(config_),
                                   options_.keys);
   OnPeersChanged();
+  // A peer that is behind may not know the machine that leads now, and so stay behind.
+  const Members& applied = *driver_->replica().replicator().AppliedMembers();
+  if (std::exchange(told_list_, applied.number) != applied.number) {
+    links_->TellRecords(links_->Up(), TellMembers(applied));
+  }
   // It is told once it holds.
   if (lists_.first != lists_.second) return;
   narrator_.Info("members",
