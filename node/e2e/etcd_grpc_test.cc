@@ -172,12 +172,13 @@ TEST_F(EtcdGrpcTest, AMemberMayBeToldToLeadAndToGo) {
 
 TEST_F(EtcdGrpcTest, AnObserverIsALearnerThatIsNeverPromoted) {
   Put(1, "a", "1");
-  Program add({DistdbPath(), "members", "add", "--observer",
+  // Nobody has reserved its ports, and at 127.0.0.1 a connection may have them.
+  Program add({DistdbPath(), "members", "add", "--observer", "--host=127.0.0.4",
                "--dir=" + cluster_.NodeDir(1) + "/..",
                "--addr=" + ToString(cluster_->endpoint(1))});
   ASSERT_TRUE(Eventually([&] { return !add.Out().empty(); })) << add.Err();
   Program observer({DistdbPath(), "serve", cluster_.ConfigFlag(4)});
-  ASSERT_EQ(add.Wait().code, 0) << add.Err();
+  ASSERT_EQ(add.Wait().code, 0) << add.Err() << observer.Err();
   pb::MemberPromoteRequest promote;
   promote.set_id(4);
   pb::MemberPromoteResponse promoted;

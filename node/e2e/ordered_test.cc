@@ -87,9 +87,14 @@ TEST_F(OrderedTest, ALeaderThatIsSlowOnPurposeIsGivenUp) {
   LetLiarLead();
   unsetenv("DISTDB_LIAR_IS_SLOW");
   EXPECT_TRUE(Eventually([&] { return cluster_.AwaitLeader() != kLiar; }));
-  // One that is taken along by two others has no verdict of its own.
-  EXPECT_TRUE(absl::StrContains(cluster_.Told(1) + cluster_.Told(2),
-                                absl::StrCat("node ", kLiar, " was slow")));
+  // One that is taken along by two others has no verdict of its own, and the liar may be one of
+  // those two.
+  const auto told = [this] {
+    return cluster_.Told(1) + cluster_.Told(2) + cluster_.Told(4);
+  };
+  EXPECT_TRUE(Eventually([&] {
+    return absl::StrContains(told(), absl::StrCat("node ", kLiar, " was slow"));
+  })) << told();
   clients_->ExpectOneOrder();
 }
 
