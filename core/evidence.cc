@@ -1,6 +1,7 @@
 #include "core/evidence.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/check.h"
 
@@ -30,6 +31,12 @@ bool Evidence::Note(const Fault& fault) {
 
 void Evidence::Sift(std::vector<Fault>& faults) {
   std::erase_if(faults, [this](const Fault& fault) { return !Note(fault); });
+}
+
+void Evidence::Forget(NodeId node) {
+  for (const FaultKind kind : kAllFaultKinds) {
+    proofs_ -= std::exchange(accounts_[IndexOf(node, kind)], {}).proofs.size();
+  }
 }
 
 uint64_t Evidence::Count(NodeId node) const {

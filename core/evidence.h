@@ -34,6 +34,9 @@ class Evidence {
   // that each names a member and a kind that there is.
   void Sift(std::vector<Fault>& faults);
 
+  // Another machine has the number of `node`, or none.
+  void Forget(NodeId node);
+
   // How often `node` has been proven to do this.
   uint64_t Count(NodeId node, FaultKind kind) const {
     return accounts_[IndexOf(node, kind)].count;

@@ -80,6 +80,9 @@ constexpr PropertyClaim kRaftClaims[] = {
     {"SnapshotOfOneIndex", ClaimedWhile::kAtMostFFail},
     {"LogTime", ClaimedWhile::kAtMostFFail},
     {"TrueHistory", ClaimedWhile::kAtMostFFail},
+    {"OneListPerNumber", ClaimedWhile::kAtMostFFail},
+    {"ChangesEnd", ClaimedWhile::kAtMostFFail},
+    {"ConfigurationIsInLog", ClaimedWhile::kAtMostFFail},
 };
 
 // As mode raft, though some nodes lie.
@@ -104,6 +107,8 @@ constexpr PropertyClaim kOrderedClaims[] = {
     {"SafeIsTrue", ClaimedWhile::kAtMostFFail},
     {"BeginsWithDecided", ClaimedWhile::kAtMostFFail},
     {"SameState", ClaimedWhile::kAtMostFFail},
+    {"OneListPerNumber", ClaimedWhile::kAtMostFFail},
+    {"ChangesEnd", ClaimedWhile::kAtMostFFail},
 };
 
 constexpr ModeRow kRows[] = {

@@ -198,7 +198,9 @@ void Replica::Step(const Event& event, Effects& effects) {
   }
   if (const auto* clock = std::get_if<PeerClock>(&event)) {
     if (members_.Contains(clock->peer)) {
-      clocks_.Hear(clock->peer, clock->wall_now);
+      // Any number of the others may have false clocks.
+      if (Voters().Contains(clock->peer))
+        clocks_.Hear(clock->peer, clock->wall_now);
       CompareStates(*clock, effects);
     }
     KeepTime();
@@ -361,9 +363,19 @@ NodeSet Replica::Voters() const {
 }
 
 void Replica::NoteMembers() {
-  if (members_ == Members()) return;
+  const distdb::Members* const list = replicator_->AppliedMembers();
+  const uint32_t number = list == nullptr ? 0 : list->number;
+  const uint32_t before = std::exchange(list_, number);
+  if (members_ == Members() && number == before) return;
+  // What is proven of a machine says nothing of the next one. Of several lists at once nobody
+  // knows whom they have changed.
+  for (const NodeId node : members_) {
+    const bool is_other = number == before + 1 && node == list->changed &&
+                          (list->is_new_machine || !list->All().Contains(node));
+    if (is_other || number > before + 1) evidence_.Forget(node);
+  }
   members_ = Members();
-  clocks_.SetMembers(members_);
+  clocks_.SetMembers(Voters().With(config_.self));
   log_clock_.SetLiars(mode_.Liars(Voters().size()));
 }
 

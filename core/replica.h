@@ -214,7 +214,7 @@ class Replica {
   // fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(clock_, evidence_, now_, wall_now_, open_, in_flight_,
+    archive(clock_, evidence_, list_, now_, wall_now_, open_, in_flight_,
             waiting_bytes_, writes_in_flight_, flush_due_, pending_reads_,
             waiting_reads_bytes_, readable_, may_lack_all_, expire_at_,
             refuse_at_, store_, clocks_, log_clock_, keys_expire_at_,
@@ -373,6 +373,7 @@ class Replica {
   Time refuse_at_ = kNever;
   Time next_deadline_;  // As the last step has told; at first: at once.
   NodeSet members_;
+  uint32_t list_ = 0;  // Of members, the last one that was noted.
   Clocks clocks_;
   LogClock log_clock_;
   Time keys_expire_at_ = kNever;  // As NextExpiry said last.

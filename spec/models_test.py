@@ -26,8 +26,9 @@ WITHOUT_SCENARIO = {
 }
 
 # No scenario plants the wrong rules of these modules.
-MODULES_WITHOUT_SCENARIO = {'Amnesia', 'Ordered', 'OrderedMembers', 'Raft', 'RaftSessions',
-                            'Transfer'}
+MODULES_WITHOUT_SCENARIO = {'Amnesia', 'Ordered', 'OrderedMembers', 'OrderedSnapshots',
+                            'OrderedTimes', 'PassOver', 'Raft', 'RaftMembers', 'RaftSessions',
+                            'SkippedLast', 'StreamEnd', 'Transfer'}
 
 
 class TableTest(unittest.TestCase):

@@ -5,8 +5,9 @@
     tlc --list                 the models, what each is expected to show, and what it is about
 
 models.csv has the counts that TLC must give; of a counterexample only its length. The seconds were
-taken when a row was entered, on two cores that were shared with other work; for mode raft they are
-CPU time, without the start of the JVM.
+taken when a row was entered, on two cores that were shared with other work; for Raft and
+RaftSessions they are CPU time without the start of the JVM, and for RaftMembers, OrderedSnapshots
+and OrderedTimes with it.
 
 Exit code 0: as expected, which for a `wrong_` model is the stated violation; 1: not as expected;
 2: bad usage, or there is no TLC. (Bazel then skips the tests of //spec, and says so.)

@@ -57,6 +57,11 @@ Notary Engine::notary() const {
   return notary;
 }
 
+Quorums Engine::Vouchers() const {
+  // Most of an old list may have gone since. The files of a new machine name later ones.
+  return lists_.is_ahead ? FirstQuorums(config_) : quorums_;
+}
+
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
     const Config& config, WellFormed well_formed,
     absl::Span<const Record> records, std::vector<Delivery>& recovered) {
@@ -89,9 +94,14 @@ void Engine::GoOn(Effects& effects) {
   if (pace_.IsSlow(now_) && IsAtWork()) GiveUpLeader(effects);
   MaybeTakeMembers(effects);
   MaybeLeave(effects);
-  MaybeChoose(effects);
-  MaybeJudge(effects);
-  MaybeBegin(effects);
+  // A new view would have it fetch another log, and drop the one that it needs.
+  const bool fetches_end = fetch_.has_value() && lists_.proof.has_value() &&
+                           fetch_->place == lists_.proof->place;
+  if (!fetches_end) {
+    MaybeChoose(effects);
+    MaybeJudge(effects);
+    MaybeBegin(effects);
+  }
   MaybeTakeBack(effects);
   std::erase_if(pleas_, [&](const auto& plea) {
     const Session& session = log_.SessionOf(plea.first);
@@ -338,7 +348,7 @@ void Engine::SayAgain(NodeSet to, Effects& effects) {
   SayAccepted(to, effects);
   if (!IsLeading() || sealed_ == begun_.place.index) return;
   const Place place = chain_.PlaceAt(sealed_);
-  Say(to, Seal{view_, sealed_}, effects,
+  Say(to & quorums_.voters, Seal{view_, sealed_}, effects,
       WriteSigned({place, notary().Sign(Purpose::kOrder, view_, place)}));
 }
 

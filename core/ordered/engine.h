@@ -240,12 +240,13 @@ class Engine final : public Replicator {
   bool EndsAt(Index index) const;  // With a list that has yet to hold.
   bool MayList(const Entry& entry) const;
   void OrderMembers(const Entry& entry, Effects& effects);
+  bool MayChangeTo(const Members& next);
+  void PleadForMembers(const Entry& entry, bool of_listener, Effects& effects);
   void AskToCount(Effects& effects);
   int HowManyHaveLaterMembers() const;
 
   // fetch.cc
-  // Whether it has the log up to there, in its own or in a draft.
-  bool Holds(const Place& place);
+  bool Holds(const Place& place);      // That log, as its own or in a draft.
   Draft* DraftOf(const Place& place);  // Null: no draft has it.
   // Gets it from that node, or from others after a while.
   void Want(ordered::View view, const Place& place, bool is_decided,
@@ -306,6 +307,7 @@ class Engine final : public Replicator {
   void HandleVouch(NodeId from, const Message& message, Effects& effects);
   // Whether somebody has vouched for a state that this node lacks.
   bool IsStateTold() const;
+  Quorums Vouchers() const;  // Those whose word for a state counts.
   NodeSet WhoVouches(const Vouched& state, bool has_pieces) const;
   // The last one for which enough nodes vouch; null: there is none.
   const Vouched* FindState() const;
@@ -390,7 +392,7 @@ class Engine final : public Replicator {
   Snapshot writing_;
   Shelf shelf_;
   std::optional<Intake> intake_;
-  Index restored_ = 0;  // Up to there the state has come from others.
+  Index restored_ = 0;  // So much came from others, perhaps of later views.
 };
 
 }  // namespace distdb::ordered

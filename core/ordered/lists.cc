@@ -11,6 +11,8 @@
 // another one. That a machine counts which has listened, it signs itself: so nobody lets one
 // count that was never started. The leader waits until it has the data.
 //
+// All voters hear of a change that is asked for. They give up a leader that leaves it out.
+//
 // A new machine that takes the place of another one is let in as after a lost disk (members.cc).
 //
 // **Nobody is left behind.** Whoever knows that the next list is decided signs that. With f + 1 of
@@ -28,10 +30,22 @@
 namespace distdb::ordered {
 namespace {
 
+constexpr uint32_t kDoubledMax = 12;
+// A change that nobody has asked for again within so long is not wanted any more.
+constexpr Duration kAskedFor = 5 * kSecond;
+// A listener may be so far behind as it begins to count.
+constexpr Duration kLagMax = kSecond;
+
 // Of the machine before a new one.
 void NoteLife(const std::vector<Session>& sessions, Members& next) {
   if (!next.is_new_machine) return;
   next.lives[next.changed] = sessions[next.changed.value()].life;
+}
+
+// A peer that has not spoken of the next list is noted with an earlier end, or with the empty log.
+// A liar could name such a place, and have that peer counted with it.
+bool MayBeEnd(const Lists& lists, const Place& place) {
+  return place.index > lists.first.place.index;
 }
 
 }  // namespace
@@ -47,6 +61,10 @@ void Engine::SetMembers(const Members& members, const Place& place) {
                                config_.signer->Sign(text));
   quorums_ = Quorums(members.voters);
   others_ = members.All().Without(config_.self);
+  lists_.is_ahead =
+      !MembersOf(config_).Contains(config_.self) &&
+      !(lists_.has_this_machine && members.All().Contains(config_.self));
+  if (lists_.is_ahead) others_ = others_ | MembersOf(config_);
   lists_.first = {
       .view = FirstViewOf(members.number), .place = place, .safes = {}};
   if (lists_.proof.has_value() && lists_.proof->view == lists_.first.view) {
@@ -58,6 +76,7 @@ void Engine::SetMembers(const Members& members, const Place& place) {
   lists_.proof.reset();
   lists_.next.reset();
   lists_.counted = place.index;
+  lists_.given_up = 0;
   reads_.SetQuorums(quorums_);
 }
 
@@ -106,7 +125,7 @@ void Engine::SayEnd(NodeSet to, Effects& effects) const {
 
 void Engine::HearOfEnd(NodeId from, const SignedPlace& at, Effects& effects) {
   const ordered::View view = FirstViewOf(members_.number + 1);
-  if (!quorums_.voters.Contains(from) ||
+  if (!quorums_.voters.Contains(from) || !MayBeEnd(lists_, at.place) ||
       !notary().Verify(from, Purpose::kSafe, view, at.place, at.signature)) {
     return;
   }
@@ -137,7 +156,7 @@ bool Engine::ProvesNextMembers(const Beginning& begun) const {
            notary().Verify(other, Purpose::kSafe, begun.view, begun.place,
                            its->second);
   });
-  return say_so.size() > quorums_.faults;
+  return MayBeEnd(lists_, begun.place) && say_so.size() > quorums_.faults;
 }
 
 void Engine::HearOfNextMembers(const Beginning& begun, NodeId from,
@@ -150,6 +169,7 @@ void Engine::HearOfNextMembers(const Beginning& begun, NodeId from,
     return;
   }
   next_.reset();  // What came after that view is in there, too.
+  restored_ = std::max(restored_, place.index);
   if (fetch_.has_value() && fetch_->place == place) return;
   Want(begun_.view, place, /*is_decided=*/true, from, effects);
 }
@@ -236,25 +256,38 @@ void Engine::HandleChangeMembers(const ChangeMembers& change,
       .life = 0,
       .instance = {config_.epoch, change.next.changed, Seq(0)},
       .payload = Payload(WriteMembers(change.next) + change.signature)};
-  if (leader() == config_.self) return OrderMembers(entry, effects);
-  effects.send.push_back(
-      {NodeSet::Of(leader()), Tell(sequence::Propose{view_, /*life=*/0},
-                                   entry.instance, entry.payload)});
+  if (leader() != config_.self) {
+    effects.send.push_back(
+        {OtherVoters(), Tell(sequence::Propose{view_, /*life=*/0},
+                             entry.instance, entry.payload)});
+  }
+  OrderMembers(entry, effects);
 }
 
 void Engine::OrderMembers(const Entry& entry, Effects& effects) {
-  const bool may_order = IsLeading() && !snapshots_.IsMakingRoom() &&
-                         written_.durable_views == written_.views;
-  if (!may_order || EndsAt(log_.last()) || !MayList(entry) ||
+  if (!TakesPart() || !IsAtWork() || EndsAt(log_.last()) || !MayList(entry) ||
       !IsSigned(entry)) {
     return;
   }
   const Members next = *ReadMembers(BodyOf(entry.payload.bytes()));
+  if (!MayChangeTo(next)) return;
+  if (leader() != config_.self) {
+    return PleadForMembers(entry, OnlyLetsCount(members_, next), effects);
+  }
+  const bool may_order = IsLeading() && !snapshots_.IsMakingRoom() &&
+                         written_.durable_views == written_.views;
+  if (may_order) OrderNext(entry, effects);
+}
+
+bool Engine::MayChangeTo(const Members& next) {
   if (OnlyLetsCount(members_, next)) {
-    // So much was decided a moment ago.
-    const Index had = std::exchange(lists_.counted, decided_);
+    // A listener has to reach what was decided a moment ago. Who was late tries again.
     const Peer& listener = PeerOf(next.changed);
-    if (!listener.up || listener.decided < had) return;
+    if (listener.decided >= lists_.counted && now_ > lists_.count_at) {
+      lists_.counted = decided_;
+      lists_.count_at = now_ + kLagMax;
+    }
+    if (!listener.up || listener.decided < lists_.counted) return false;
   }
   // Nothing begins that too few could go on with: most have to know the members that hold.
   const auto is_there = [&](NodeId node) {
@@ -263,9 +296,31 @@ void Engine::OrderMembers(const Entry& entry, Effects& effects) {
     return node == config_.self || (peer.up && !peer.is_new &&
                                     peer.decided >= lists_.first.place.index);
   };
-  if (next.voters.Where(is_there).size() >= Quorums(next.voters).most) {
-    OrderNext(entry, effects);
+  return next.voters.Where(is_there).size() >= Quorums(next.voters).most;
+}
+
+// Who wants the change asks again and again, so this needs no timer.
+void Engine::PleadForMembers(const Entry& entry, bool of_listener,
+                             Effects& effects) {
+  const bool is_new =
+      now_ >= std::exchange(lists_.asked_last, now_) + kAskedFor;
+  // Each leader has its time from the first request in its view.
+  if (is_new || lists_.asked_at <= wait_.begun_at) lists_.asked_at = now_;
+  const Duration waited = now_ - lists_.asked_at;
+  // A listener that lies could have one correct leader after the other given up.
+  const Duration patience = Patience() << (of_listener ? lists_.given_up : 0);
+  if (waited >= 2 * patience && over_ < view_) {
+    over_ = view_;
+    // It may only have been slow.
+    uint32_t& doubled = of_listener ? lists_.given_up : wait_.vain;
+    doubled = std::min(doubled + 1, kDoubledMax);
+    GiveUpLeader(effects);
   }
+  if (waited < patience) return;
+  // It may have been kept from the leader.
+  effects.send.push_back(
+      {NodeSet::Of(leader()), Tell(sequence::Propose{view_, /*life=*/0},
+                                   entry.instance, entry.payload)});
 }
 
 void Engine::AskToCount(Effects& effects) {

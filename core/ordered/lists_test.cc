@@ -4,6 +4,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/config.h"
 #include "core/event.h"
+#include "core/ordered/messages.h"
+#include "core/replica.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/chaos.h"
 #include "gtest/gtest.h"
@@ -75,6 +77,40 @@ TEST(ListsTest, AnotherMachineTakesThePlaceOfADeadOne) {
 }
 
 // They are of large states, and take long.
+TEST(ListsTest, ANewMachineCountsForNobodyBeforeItHasTheList) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  ASSERT_TRUE(group.CanWrite(0));
+  group.Stop(2);
+  group.Replace(0, 2);
+  cluster.Run(kSecond);
+  ASSERT_EQ(group.ListOf(0).number, 1u);
+  cluster.DropWhere([&](const testing::InFlight& sent) {
+    return sent.to == 2 || !group.AreLinked(sent.from, sent.to);
+  });
+  group.Start(2);
+  cluster.Run(kSecond);
+  EXPECT_FALSE(group.ReplicatorOf(0).Counts(NodeId(2)));
+}
+
+TEST(ListsTest, WhatIsProvenOfALiarGoesWithItsMachine) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  ASSERT_TRUE(group.CanWrite(0));
+  for (const NodeId liar : {NodeId(2), NodeId(3)}) {
+    const InstanceId id{cluster.config(0).epoch, liar, Seq(1)};
+    cluster.Step(0, Receive{liar, Tell(Accept{}, id, Payload("no digest"))});
+    ASSERT_EQ(cluster.replica(0).evidence().Count(liar), 1u);
+  }
+  group.Stop(2);
+  group.Replace(0, 2);
+  cluster.Run(kSecond);
+  ASSERT_EQ(group.ListOf(0).number, 1u);
+  ASSERT_TRUE(group.CanWrite(0));
+  EXPECT_EQ(cluster.replica(0).evidence().Count(NodeId(2)), 0u);
+  EXPECT_EQ(cluster.replica(0).evidence().Count(NodeId(3)), 1u);
+}
+
 TEST(ListsTest, AMachineComesWhileAllWriteSnapshots) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();

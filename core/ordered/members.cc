@@ -5,6 +5,7 @@
 //
 //   n − f do not, itself among them   It is new, and takes part.
 //   f + 1 do                          It has lost its disk, and asks to be let in.
+//   n − f answer, and neither holds   After a long time it does the same.
 //
 // It is let in by an entry of the log that opens its session, and which the others decide without
 // it. There they begin a snapshot, from which the node takes the state. And that entry ends the
@@ -103,7 +104,13 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   own_disk_.new_to.Erase(from);
   peer.knows_life = std::max(peer.knows_life, know.life);
   own_disk_.known_by.Insert(from);
-  if (own_disk_.known_by.size() <= quorums_.faults) return;
+  // With another node down, neither kind of answer may ever be enough. Where the others decide
+  // without this node, it does no harm to be let in.
+  const bool is_undecided =
+      (own_disk_.known_by | own_disk_.new_to).size() >=
+          quorums_.nodes - quorums_.faults &&
+      applied_ > 0 && now_ >= session_.since + 4 * config_.resend_interval_max;
+  if (own_disk_.known_by.size() <= quorums_.faults && !is_undecided) return;
   if (!own_disk_.is_lost) own_disk_.ask_at = now_ + config_.resend_interval_max;
   const bool was_lost = std::exchange(own_disk_.is_lost, true);
   // Of the last session that somebody correct knows.

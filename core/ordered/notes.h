@@ -249,16 +249,22 @@ struct Lists {
   static constexpr size_t kKept = 16;
 
   bool has_this_machine = true;  // And no earlier one of its number.
-  Beginning first;               // Of the first view of those that hold.
+  bool is_ahead = false;  // This machine has come later than these members.
+  Beginning first;        // Of the first view of those that hold.
   // By number, how the time of the last ones began, with what proves it.
   std::map<uint32_t, Beginning> begun;
   // The next ones, once it is decided who they are, by this entry; and the same of them.
   std::optional<Members> next;
   Index next_at = 0;
   std::optional<Beginning> proof;
-  Index counted = 0;  // Who listens and has so much may count.
-  Time count_at;      // When that is looked at.
-  Time state_at;      // When this node last began a snapshot for who comes.
+  Index counted = 0;      // Who listens and has so much may count.
+  Time count_at;          // When that is looked at.
+  Time asked_at;          // Since when the next list is asked for,
+  Time asked_last;        // and when it was last.
+  uint32_t given_up = 0;  // So many leaders were given up for a listener.
+  Time state_at;   // Since when this node is asked for a state that it lacks,
+  Time wanted_at;  // and when it was last.
+  uint32_t states = 0;  // So many snapshots it has written for that.
 };
 
 // Whether this node takes part, or has lost what it knew (members.cc).

@@ -56,7 +56,8 @@ void Engine::SealLine(Effects& effects) {
   sealed_ = log_.last();
   const Place place = chain_.PlaceAt(sealed_);
   const SignedPlace at{place, notary().Sign(Purpose::kOrder, view_, place)};
-  Say(others_, Seal{view_, sealed_}, effects, WriteSigned(at));
+  // Not to those without a vote: a sole voter may sign another log after a crash.
+  Say(OtherVoters(), Seal{view_, sealed_}, effects, WriteSigned(at));
   seals_.push_back({.at = at, .is_true = true});
 }
 
@@ -329,9 +330,17 @@ void Engine::HandleAccept(NodeId from, const Message& message,
   const Place place{accept.index, ReadDigest(reader)};
   if (!reader.ok() || reader.remaining() > 0) return Blame(from, effects);
   Peer& peer = PeerOf(from);
+  // A voter repeats itself until it has heard that all have as much.
+  const bool is_repeated =
+      accept.index <= accept.decided && accept.decided == peer.decided;
+  if (!IsVoter() && quorums_.voters.Contains(from) && is_repeated &&
+      accept.decided <= applied_) {
+    told_ = 0;
+  }
   peer.decided = std::max(peer.decided, accept.decided);
-  if (quorums_.voters.Contains(from)) {
-    // Not as one that only listened.
+  // Not as one that only listened, or that still reads what came before it.
+  if (quorums_.voters.Contains(from) &&
+      ListOf(accept.view) >= members_.number) {
     if (ListOf(accept.view) == members_.number) peer.has_spoken = true;
     peer.is_new = false;
   }

@@ -142,7 +142,12 @@ void Engine::HandlePropose(NodeId from, const Message& message,
   const bool is_known =
       known != pleas_.end() && known->second.life == propose.life &&
       known->second.seq == id.seq && known->second.payload == entry.payload;
-  if (!is_known && !IsSigned(entry)) return Blame(from, effects);
+  if (!is_known && !IsSigned(entry)) {
+    // Under another list its origin may have had another key, or been a member still.
+    if (IsVoter() && ListOf(propose.term) == members_.number)
+      Blame(from, effects);
+    return;
+  }
   if (IsLeading()) return TakeIn(id, propose.life, entry.payload, effects);
   // The first one that a liar names so is enough. And what an earlier process has said would
   // take turns with this for ever, where both are on their way.

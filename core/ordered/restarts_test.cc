@@ -394,6 +394,33 @@ TEST(RestartsTest, WhoLosesItsDiskDuringASnapshotIsLetIn) {
   }
 }
 
+// Nodes may have snapshots of other places only, so that nobody can believe one.
+TEST(RestartsTest, WhoAsksLongForAStateGetsOneOfTheSamePlaceFromAll) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  cluster.Put(0, "name", "alice");
+  cluster.Run(kSecond);
+  std::map<int, Index> vouched;
+  cluster.EditSent([&](InFlight& sent) {
+    if (sent.message.kind != MessageKind::kVouch) return;
+    vouched[sent.from] = ReadNumbers<Vouch>(sent.message.digest).index;
+  });
+  const auto ask_for = [&](int seconds) {
+    const InstanceId id{cluster.config(3).epoch, NodeId(3), Seq(1)};
+    for (int i = 0; i < seconds; ++i) {
+      for (const int node : {0, 1}) {
+        cluster.Step(node, Receive{NodeId(3), Tell(ordered::Get(), id)});
+      }
+      cluster.Run(kSecond);
+    }
+  };
+  ask_for(5);
+  EXPECT_TRUE(vouched.empty()) << "a snapshot is dear";
+  ask_for(60);
+  EXPECT_GT(vouched[0], 0u);
+  EXPECT_EQ(vouched[0], vouched[1]);
+}
+
 // All others tell node 3 once of the same state, which is not its own: it takes theirs.
 TEST(RestartsTest, WhoLosesItsStateGetsThatOfTheOthersAtOnce) {
   Cluster cluster(4, [](Config& config) {

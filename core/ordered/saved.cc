@@ -124,9 +124,10 @@ void FieldsOf(Archive& archive, Intake& intake) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Lists& lists) {
-  archive(lists.has_this_machine, lists.first, lists.begun, lists.next,
-          lists.next_at, lists.proof, lists.counted, lists.count_at,
-          lists.state_at);
+  archive(lists.has_this_machine, lists.is_ahead, lists.first, lists.begun,
+          lists.next, lists.next_at, lists.proof, lists.counted, lists.count_at,
+          lists.asked_at, lists.given_up, lists.asked_last, lists.states,
+          lists.wanted_at, lists.state_at);
 }
 
 template <typename Archive>

@@ -5,7 +5,8 @@
 // follows the log, so it is no bound: five seconds more with each write would be hours in a minute.
 // The bound goes by a steady time, which follows the log no faster than the node's own clock runs,
 // and a hundredth. Once in ten minutes it takes over a later time that others have decided, as a
-// node must that was away. So liars gain some seconds, and then less than 2%.
+// node must that was away. So liars gain a hundredth, and in ten minutes five seconds for each
+// correct node: 3.5% with four nodes (spec/OrderedTimes.tla).
 //
 // A leader could also make the time stand, so that no lock ever ends. It is given up once
 // this node has known for ten seconds that something is over.

@@ -27,6 +27,7 @@ namespace {
 
 // A node is asked so often for a piece.
 constexpr int kTries = 4;
+constexpr uint32_t kDoubledMax = 6;
 
 }  // namespace
 
@@ -36,12 +37,17 @@ void Engine::SayVouches(NodeSet to, Effects& effects) {
   std::deque<Snapshot> snapshots = shelf_.all();
   // Its disk may have been full when the members changed. And where all have snapshots of other
   // places, nobody can believe one: soon they have some of the same, if nobody writes.
+  const Duration long_time = 4 * config_.resend_interval_max;
+  const bool is_first =
+      now_ >= std::exchange(lists_.wanted_at, now_) + long_time;
+  if (is_first) lists_.state_at = now_;
   const Index last = snapshots.empty() ? 0 : snapshots.back().index;
   const bool lacks_members = last < lists_.first.place.index;
-  const bool is_time =
-      last < applied_ &&
-      now_ >= lists_.state_at + 4 * config_.resend_interval_max;
-  if (members_.number > 0 && (lacks_members || is_time)) {
+  // A liar may ask for ever.
+  const Duration wait = long_time << std::min(lists_.states, kDoubledMax);
+  const bool is_time = last < applied_ && now_ >= lists_.state_at + wait;
+  if (is_time) ++lists_.states;
+  if (lacks_members || is_time) {
     lists_.state_at = now_;
     at_mark_ = MayBeginSnapshot(/*soon=*/true);
   }
@@ -62,8 +68,8 @@ void Engine::FindStable(Effects& effects) {
       for (const Vouched& other : peer.states) {
         const bool contradicts =
             other.index == own.index && other.state != own.state;
-        if (contradicts &&
-            WhoVouches(other, /*has_pieces=*/false).size() > quorums_.faults) {
+        if (contradicts && WhoVouches(other, /*has_pieces=*/false).size() >
+                               Vouchers().faults) {
           return LoseState(effects);
         }
       }
@@ -145,7 +151,7 @@ bool Engine::IsStateTold() const {
 
 NodeSet Engine::WhoVouches(const Vouched& state, bool has_pieces) const {
   NodeSet nodes;
-  for (const NodeId other : OtherVoters()) {
+  for (const NodeId other : Vouchers().voters.Without(config_.self)) {
     for (const Vouched& each : PeerOf(other).states) {
       const bool is_same =
           each.index == state.index && each.state == state.state;
@@ -161,7 +167,7 @@ const Vouched* Engine::FindState() const {
     for (const Vouched& each : peer.states) {
       if (each.index <= decided_ || each.pieces == 0 ||
           (best != nullptr && each.index <= best->index) ||
-          WhoVouches(each, /*has_pieces=*/false).size() <= quorums_.faults) {
+          WhoVouches(each, /*has_pieces=*/false).size() <= Vouchers().faults) {
         continue;
       }
       best = &each;

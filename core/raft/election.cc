@@ -140,6 +140,10 @@ void Engine::StepDown() {
   leader_.reset();
   readers_.clear();
   transfer_.reset();
+  // Its heir may need as long to win as this node did.
+  while (heir_.has_value() && Patience(0) < patience_ && failed_ < kFailedMax) {
+    ++failed_;
+  }
   heir_.reset();
   WaitForLeader();
 }
@@ -322,6 +326,8 @@ void Engine::HandleVoted(NodeId from, const Voted& voted, Effects& effects) {
       voted.disk != 0 && voted.disk < log_.SessionOf(from).disk;
   if (is_gone) return;
   votes_.Insert(from);
+  // A node that votes counts. A new leader needs to know that before its first heartbeat.
+  uncounted_.Erase(from);
   MaybeWin(effects);
 }
 

@@ -251,7 +251,8 @@ void Engine::AppendRecord(Record record, Effects& effects) {
 }
 
 bool Engine::IsDiskStuck() const {
-  if (members_.others().empty()) return false;  // Nobody could do better.
+  // Nobody could do better.
+  if (members_.voters() == NodeSet::Of(config_.self)) return false;
   return journal_.size() > 0 &&
          now_ - disk_since_ >=
              std::max(patience_, config_.raft.election_timeout);
@@ -362,6 +363,12 @@ Time Engine::NextDeadline() const {
   Time next = journal_.NextDeadline();
   if (IsLeader()) {
     next = std::min(next, speak_at_);
+    const bool has_to_tend = heir_.has_value() ||
+                             !members_.last().listeners.empty() ||
+                             !members_.voters().Contains(config_.self);
+    if (has_to_tend && TakesPart()) {
+      next = std::min(next, told_commit_.at + config_.raft.heartbeat_interval);
+    }
     for (const NodeId other : members_.others()) {
       const Peer& peer = peers_[other.value()];
       if (peer.up && peer.match < log_.last() && !peer.way.sends()) {

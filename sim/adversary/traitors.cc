@@ -61,6 +61,8 @@ void Traitors::HandleTurn(Time now, NodeId liar) {
   size_t number = 0;
   for (Puppet& face : traitors_.at(liar).faces) {
     face.Write(now, number++, requests_);
+    if (const auto list = tricks_.ForgeList(face.replica()))
+      face.Step(now, *list);
   }
   Pass(now);
 }

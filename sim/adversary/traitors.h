@@ -51,6 +51,10 @@ class Traitors final : public Players {
     bool Verify(NodeId, absl::string_view, const Signature&) const override {
       return true;
     }
+    bool VerifyBy(absl::string_view, absl::string_view,
+                  const Signature&) const override {
+      return true;
+    }
 
    private:
     const DigestSigner key_;

@@ -6,8 +6,10 @@
 #include <utility>
 
 #include "core/digest_signer.h"
+#include "core/members.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
+#include "sim/plan/changes.h"
 
 namespace distdb::sim {
 namespace {
@@ -52,7 +54,8 @@ Place Shortened(const ordered::Chain& chain, Index index, Index by) {
 
 }  // namespace
 
-Tricks::Tricks(Stage* stage, uint64_t round) : stage_(stage) {
+Tricks::Tricks(Stage* stage, uint64_t round)
+    : stage_(stage), members_change_(HasChanges(stage->plan())) {
   static_assert(std::size(kPlayedBy) == decltype(on_)().size());
   About about{.decision = Decision::kTrick, .occurrence = round};
   for (size_t i = 0; i < on_.size(); ++i) {
@@ -130,6 +133,27 @@ std::optional<Message> Tricks::Flatter(NodeId liar, NodeId from,
   return Tell(accept, stage_->IdOf(liar, Seq(accept.view)), message.payload);
 }
 
+std::optional<ChangeMembers> Tricks::ForgeList(const Replica& replica) const {
+  Members next = *replica.replicator().LastMembers();
+  if (!members_change_ || !Has(Trick::kForges) ||
+      !next.voters.Contains(victim_)) {
+    return std::nullopt;
+  }
+  stage_->Count(FaultName::kForgery);
+  // The first list names no machines.
+  for (const NodeId node : next.All()) next.machines.try_emplace(node);
+  ++next.number;
+  next.changed = victim_;
+  next.is_new_machine = false;
+  next.voters.Erase(victim_);
+  next.gone.push_back(next.machines.extract(victim_).mapped().key);
+  const Config& config = replica.config();
+  std::string signature;
+  ordered::AppendSignature(signature, config.signer->Sign(OperatorsText(
+                                          config.epoch, WriteMembers(next))));
+  return ChangeMembers{std::move(next), std::move(signature)};
+}
+
 std::vector<Message> Tricks::Say(const Replica& replica, NodeId to,
                                  const Message& message) {
   const MessageKind kind = message.kind;
@@ -149,6 +173,15 @@ std::vector<Message> Tricks::Say(const Replica& replica, NodeId to,
   }
   if (Has(Trick::kFalseViews) && kind == MessageKind::kLeft) {
     BeginFalsely(replica, said);
+  }
+  if (Has(Trick::kFalseViews) && members_change_ &&
+      kind == MessageKind::kSeal) {
+    const auto seal = ReadNumbers<ordered::Seal>(message.digest);
+    ByteReader reader(message.payload.bytes());
+    const View view = ordered::FirstViewOf(ordered::ListOf(seal.view) + 1);
+    const Place signed_now{seal.index, ordered::ReadDigest(reader)};
+    const Place place = way_ % 2 == 0 ? signed_now : Place();
+    said.push_back(SafeOf(replica.config().self, view, place));
   }
   if (Has(Trick::kBoasts)) Boast(said);
   return said;

@@ -17,6 +17,9 @@
 //   false views    false deliveries  chooses a log that lacks entries, and says that views have
 //                                    begun, by the words of liars alone or of an earlier view
 //
+// Where the members change, a liar that forges also proposes a list without the victim. One that
+// plays false views says that the next members may begin with its log, or with the empty one.
+//
 // Liars sign with their own keys, and with no others.
 
 #ifndef DISTDB_SIM_ADVERSARY_TRICKS_H_
@@ -28,6 +31,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/event.h"
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/ordered/inspector.h"
@@ -70,6 +74,8 @@ class Tricks {
   // What the liar answers, beside its replica.
   std::optional<Message> Flatter(NodeId liar, NodeId from,
                                  const Message& message) const;
+  // A change that the operator has not asked for, and the liar has signed.
+  std::optional<ChangeMembers> ForgeList(const Replica& replica) const;
   // What it says to that node in place of what `replica` has said.
   std::vector<Message> Say(const Replica& replica, NodeId to,
                            const Message& message);
@@ -88,6 +94,7 @@ class Tricks {
   void BeginFalsely(const Replica& replica, std::vector<Message>& said) const;
 
   Stage* stage_;
+  bool members_change_;
   std::bitset<static_cast<size_t>(Trick::kFalseViews) + 1> on_;
   NodeSet second_;  // The side.
   NodeId victim_;

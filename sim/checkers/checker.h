@@ -35,6 +35,12 @@ struct Population {
   int nodes = 0;
   NodeSet correct;
   NodeSet honest;
+  // Where the members change: those that vote first. Empty: all vote, always.
+  NodeSet first = {};
+
+  NodeSet FirstVoters() const {
+    return first.empty() ? NodeSet::FirstN(nodes) : first;
+  }
 };
 
 // What of a step can bear on a property, as bits.

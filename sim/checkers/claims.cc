@@ -35,6 +35,7 @@ bool IsOfLeaders(Property property) {
     case Property::kStateMachineSafety:
     case Property::kLeaderCompleteness:
     case Property::kCommitsOwnTermOnly:
+    case Property::kConfigurationIsInLog:
       return true;
     default:
       return false;
@@ -92,6 +93,11 @@ absl::Status CheckClaim(Mode mode, Property property) {
                              property == Property::kTrueHistory;
   if (is_of_one_log && FindClaim(row, property) == nullptr) {
     lacks = "has no one order of all writes";
+  }
+  const bool is_of_members = property == Property::kOneListPerNumber ||
+                             property == Property::kChangesEnd;
+  if (is_of_members && FindClaim(row, property) == nullptr) {
+    lacks = "has members that stay";
   }
   if (row.clients != nullptr && IsOfKeys(property)) {
     lacks = "has clients that ask for no keys";

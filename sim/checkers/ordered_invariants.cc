@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "core/members.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/replica.h"
@@ -24,6 +25,8 @@ Digest DigestIn(const Message& message) {
 void OrderedInvariants::OnState(Time at, NodeId id, const Event& event,
                                 const Effects& effects,
                                 const Replica& replica) {
+  const Members& members = *replica.replicator().AppliedMembers();
+  if (members.number > 0) quorums_.try_emplace(members.number, members.voters);
   if (!population().honest.Contains(id)) return;
   // Only this mode claims these properties.
   const Step step{at, id, replica, ordered::Inspector(replica.replicator())};
@@ -45,6 +48,16 @@ void OrderedInvariants::OnState(Time at, NodeId id, const Event& event,
     NoteAccepted(step, begun.view, engine.accepted());
     NoteLocked(step, begun.view, engine.locked());
   }
+  // Who votes alone may decide a list and go on in one step, without a word.
+  const uint32_t list = ordered::ListOf(begun.view);
+  if (list > 0 && begun.view == ordered::FirstViewOf(list)) {
+    const View before = std::max(node.begun, ordered::FirstViewOf(list - 1));
+    const ordered::Quorums* const quorums = QuorumsOf(step, before);
+    if (ordered::ListOf(before) < list && quorums != nullptr &&
+        quorums->nodes == 1) {
+      NoteAccepted(step, before, begun.place);
+    }
+  }
   if (std::exchange(node.begun, begun.view) != begun.view) {
     CheckFirstLog(step, Property::kBeginsWithDecided, begun.view, begun.place);
   }
@@ -57,6 +70,14 @@ void OrderedInvariants::OnCrash(Time, NodeId id, Token) {
   node.pending.clear();
   node.begun = 0;
   node.decided = node.applied = 0;
+}
+
+const ordered::Quorums* OrderedInvariants::QuorumsOf(const Step& step,
+                                                     View view) const {
+  const auto found = quorums_.find(ordered::ListOf(view));
+  const bool votes =
+      found != quorums_.end() && found->second.voters.Contains(step.node);
+  return votes ? &found->second : nullptr;
 }
 
 void OrderedInvariants::NoteDisk(Node& node, const Event& event,
@@ -93,7 +114,8 @@ void OrderedInvariants::NoteMessage(const Step& step, const Message& message) {
   } else if (message.kind == MessageKind::kSeal) {
     // Others only pass on what the leader has signed.
     const auto seal = ReadNumbers<ordered::Seal>(numbers);
-    if (quorums_.LeaderOf(seal.view) != step.node) return;
+    const ordered::Quorums* const quorums = QuorumsOf(step, seal.view);
+    if (quorums == nullptr || quorums->LeaderOf(seal.view) != step.node) return;
     Count(step, seal.view, {seal.index, DigestIn(message)}, &Tally::signers);
   } else if (message.kind == MessageKind::kLeft) {
     CheckStatement(step, ReadNumbers<ordered::Left>(numbers).view,
@@ -117,7 +139,7 @@ void OrderedInvariants::NoteMessage(const Step& step, const Message& message) {
 void OrderedInvariants::NoteAccepted(const Step& step, View view,
                                      const Place& place) {
   Node& node = nodes_[step.node.value()];
-  if (place.index == 0) return;
+  if (place.index == 0 || QuorumsOf(step, view) == nullptr) return;
   if (node.accepted.view == view && node.accepted.place == place) return;
   Count(step, view, place, &Tally::accepters);
   if (!node.accepted.IsBefore(view, place.index)) return;
@@ -147,6 +169,11 @@ void OrderedInvariants::NoteLocked(const Step& step, View view, Index index) {
 
 void OrderedInvariants::Count(const Step& step, View view, const Place& end,
                               NodeSet Tally::*as) {
+  const ordered::Quorums* const quorums = QuorumsOf(step, view);
+  if (quorums == nullptr) return;
+  // They may say anything.
+  const int faulty =
+      quorums->nodes - (quorums->voters & population().honest).size();
   // The node may have cut that log in this very step.
   const Digest* digest = &end.digest;
   for (Index index = end.index; index > 0; --index) {
@@ -177,14 +204,14 @@ void OrderedInvariants::Count(const Step& step, View view, const Place& end,
     if ((tally->*as).Contains(step.node)) return;
     (tally->*as).Insert(step.node);
     if (as == &Tally::lockers &&
-        tally->accepters.size() + faulty_ < quorums_.most) {
+        tally->accepters.size() + faulty < quorums->most) {
       Say(Property::kLockStands, step,
           absl::StrCat("locks entry ", index, " in view ", view,
                        ", which only ", Describe(tally->accepters),
                        " of the honest nodes have accepted"));
     }
-    if (tally->accepters.size() + faulty_ >= quorums_.decides ||
-        tally->lockers.size() + faulty_ >= quorums_.most) {
+    if (tally->accepters.size() + faulty >= quorums->decides ||
+        tally->lockers.size() + faulty >= quorums->most) {
       Choose(step, view, {index, *digest});
     }
   }
@@ -246,10 +273,10 @@ void OrderedInvariants::CheckStatement(const Step& step, View view,
                                        const Payload& statement) {
   Node& node = nodes_[step.node.value()];
   if (std::exchange(node.statement, statement) == statement) return;
-  const Config& config = step.replica.config();
+  // It has gone on to the next members in this very step.
+  if (ordered::ListOf(view) != ordered::ListOf(step.engine.view())) return;
   const std::optional<ordered::Witness> witness = ordered::ReadStatement(
-      {*config.signer, *config.digester, config.epoch, quorums_}, step.node,
-      view, statement.bytes());
+      step.engine.notary(), step.node, view, statement.bytes());
   if (!witness.has_value()) {
     return Say(Property::kAcceptedIsTold, step,
                absl::StrCat("comes to view ", view,

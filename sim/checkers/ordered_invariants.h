@@ -15,7 +15,7 @@
 //   BeginsWithDecided  so has the log with which a view begins
 //   SameState          after one entry all nodes hold the same, and vouch for the same
 //
-// Members do not change in simulated runs.
+// The votes of a view are counted by the list of members to which that view belongs.
 
 #ifndef DISTDB_SIM_CHECKERS_ORDERED_INVARIANTS_H_
 #define DISTDB_SIM_CHECKERS_ORDERED_INVARIANTS_H_
@@ -37,8 +37,7 @@ class OrderedInvariants final : public StateChecker {
  public:
   OrderedInvariants(const Population& population, Verdict* verdict)
       : StateChecker(population, verdict),
-        quorums_(population.nodes),
-        faulty_(population.nodes - population.honest.size()),
+        quorums_{{0, ordered::Quorums(population.FirstVoters())}},
         nodes_(static_cast<size_t>(population.nodes)) {}
 
   void OnState(Time at, NodeId node, const Event& event, const Effects& effects,
@@ -94,6 +93,8 @@ class OrderedInvariants final : public StateChecker {
     Payload statement;
   };
 
+  // Null where the node has no vote in that view.
+  const ordered::Quorums* QuorumsOf(const Step& step, View view) const;
   void NoteDisk(Node& node, const Event& event, const Effects& effects);
   void NoteMessage(const Step& step, const Message& message);
   void NoteAccepted(const Step& step, View view, const Place& place);
@@ -111,8 +112,7 @@ class OrderedInvariants final : public StateChecker {
   void CheckState(const Step& step);
   void Say(Property property, const Step& step, const std::string& what);
 
-  const ordered::Quorums quorums_;
-  const int faulty_;  // They may say anything.
+  std::map<uint32_t, ordered::Quorums> quorums_;  // By the number of the list.
   std::vector<Node> nodes_;
   std::map<std::pair<View, Index>, std::vector<Tally>> tallies_;
   std::map<Index, Chosen> chosen_;

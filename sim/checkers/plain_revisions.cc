@@ -49,8 +49,10 @@ void PlainRevisions::EndWrite(const PlainKeys& keys) {
     }
     const auto after = keys.find(key);
     if (after != keys.end()) event.after = after->second;
+    versions_[key][now_] = event.after;
   }
-  Keep(keys);
+  kept_ = now_;
+  if (has_flushed_) Keep(keys);
   touched_.clear();
   has_changed_ = has_flushed_ = false;
 }

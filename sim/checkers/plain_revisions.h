@@ -75,7 +75,7 @@ class PlainRevisions {
   class Etcd;
 
   void Touch(const std::string& key);
-  // These are the keys of this revision.
+  // These are all keys of this revision, whatever the write has told.
   void Keep(const PlainKeys& keys);
 
   uint64_t now_ = 0;

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "core/members.h"
 #include "core/replica.h"
 #include "sim/observe/describe.h"
 
@@ -23,13 +25,15 @@ void RaftInvariants::OnState(Time at, NodeId node, const Event& event,
   }
   // Only this mode claims these properties.
   const auto& engine = static_cast<const raft::Engine&>(replica.replicator());
-  if (effects.restored.has_value() || disk.has_started) {
-    NoteSnapshot(disk, engine);
-  }
+  const bool has_other_log = effects.restored.has_value() || disk.has_started;
+  if (has_other_log) NoteSnapshot(disk, engine);
   // Two leaders of a term also make different entries of it.
   CheckLeader(at, engine, node);
   for (const Record& record : effects.persist) NoteRecord(at, node, record);
   CheckCommitted(at, engine, node);
+  if (population().first.empty()) return;
+  voters_[node.value()] = VotersOf(engine);
+  if (has_other_log || !effects.persist.empty()) CheckMembers(at, engine, node);
 }
 
 void RaftInvariants::OnStart(Time, NodeId node, absl::Span<const Record>) {
@@ -136,12 +140,17 @@ void RaftInvariants::CheckCommitted(Time at, const raft::Engine& engine,
                               " of term ", term, ", and others that of term ",
                               committed_[index - 1].term));
     }
-    const int disks = OnDisks(index, term);
-    if (disks <= population().nodes / 2) {
+    const NodeSet disks = OnDisks(index, term);
+    const auto is_most_of = [disks](NodeSet voters) {
+      return (disks & voters).size() > voters.size() / 2;
+    };
+    // The step may have added a list, before it has committed or after.
+    const NodeSet voters = VotersOf(engine);
+    if (!is_most_of(voters) && !is_most_of(voters_[node.value()])) {
       return Say(Property::kCommittedIsDurable, at, NodeSet::Of(node),
                  absl::StrCat(Describe(node), " commits entry ", index,
-                              ", which is on ", disks, " of ",
-                              population().nodes, " disks"));
+                              ", which is on ", (disks & voters).size(), " of ",
+                              voters.size(), " disks"));
     }
     if (committed_.size() < index) committed_.resize(index);
     committed_[index - 1] = {term, engine.term()};
@@ -149,16 +158,36 @@ void RaftInvariants::CheckCommitted(Time at, const raft::Engine& engine,
   looked_at = commit;
 }
 
-int RaftInvariants::OnDisks(Index index, Term term) const {
-  int count = 0;
-  for (const NodeId node : NodeSet::FirstN(population().nodes)) {
+void RaftInvariants::CheckMembers(Time at, const raft::Engine& engine,
+                                  NodeId node) {
+  const raft::Log& log = engine.log();
+  Index index = log.last();
+  const Index applied = std::max(engine.applied(), log.base());
+  while (index > applied && !log.At(index).ListsMembers()) --index;
+  const std::optional<Members> listed =
+      index > applied ? ReadMembers(log.At(index).payload.bytes())
+                      : *engine.AppliedMembers();
+  if (listed == *engine.LastMembers()) return;
+  Say(Property::kConfigurationIsInLog, at, NodeSet::Of(node),
+      absl::StrCat(Describe(node), " counts by a list ",
+                   engine.LastMembers()->number,
+                   " that is not the last one of its log"));
+}
+
+NodeSet RaftInvariants::VotersOf(const raft::Engine& engine) const {
+  // The files of a new machine are no list.
+  const Members& last = *engine.LastMembers();
+  return last.number == 0 ? population().FirstVoters() : last.voters;
+}
+
+NodeSet RaftInvariants::OnDisks(Index index, Term term) const {
+  return NodeSet::FirstN(population().nodes).Where([&](NodeId node) {
     const std::vector<Term>& terms = disks_[node.value()].terms;
     // Who is to lose its disk may have had it there, and said so.
     const bool may_have_had = !population().honest.Contains(node);
     const Term held = index <= terms.size() ? terms[index - 1] : 0;
-    if (may_have_had || held == term || held == kUnseen) ++count;
-  }
-  return count;
+    return may_have_had || held == term || held == kUnseen;
+  });
 }
 
 void RaftInvariants::Say(Property property, Time at, NodeSet nodes,

@@ -5,12 +5,13 @@
 //   LogMatching          ∀ (i, t): at most one entry ever has this index and term,
 //                          and one term stands before it
 //   CommittedIsDurable   what a node takes for committed is on the disks of a
-//                          majority
+//                          majority of its voters
 //   StateMachineSafety   no two nodes ever take different entries for committed at
 //                          one index
 //   LeaderCompleteness   who begins to lead has all that was committed in earlier
 //                          terms
 //   CommitsOwnTermOnly   a leader counts only entries of its own term
+//   ConfigurationIsInLog a node counts by the last list of members in its log
 //
 // Together with LogMatching, logs are equal up to any entry that they share.
 
@@ -35,7 +36,8 @@ class RaftInvariants final : public StateChecker {
   RaftInvariants(const Population& population, Verdict* verdict)
       : StateChecker(population, verdict),
         disks_(static_cast<size_t>(population.nodes)),
-        looked_at_(static_cast<size_t>(population.nodes)) {}
+        looked_at_(disks_.size()),
+        voters_(disks_.size(), population.FirstVoters()) {}
 
   void OnState(Time at, NodeId node, const Event& event, const Effects& effects,
                const Replica& replica) override;
@@ -82,7 +84,9 @@ class RaftInvariants final : public StateChecker {
   static void NoteDurable(Disk& disk, Token token);
   void CheckLeader(Time at, const raft::Engine& engine, NodeId node);
   void CheckCommitted(Time at, const raft::Engine& engine, NodeId node);
-  int OnDisks(Index index, Term term) const;
+  void CheckMembers(Time at, const raft::Engine& engine, NodeId node);
+  NodeSet VotersOf(const raft::Engine& engine) const;
+  NodeSet OnDisks(Index index, Term term) const;
   void Say(Property property, Time at, NodeSet nodes, std::string what);
 
   std::map<Term, NodeId> leaders_;
@@ -91,6 +95,7 @@ class RaftInvariants final : public StateChecker {
   std::vector<Committed> committed_;
   std::vector<Disk> disks_;       // By node.
   std::vector<Index> looked_at_;  // Up to where each node's were compared.
+  std::vector<NodeSet> voters_;   // By which each node counted before its step.
 };
 
 }  // namespace distdb::sim

@@ -27,6 +27,11 @@ std::optional<std::string> Recovery::Lacks(NodeId node,
           ForgottenByAny(population().honest.With(node), find_replica_))) {
     return "it holds another store";
   }
+  // Else one less may fail, for ever.
+  const Replicator& replicator = replica->replicator();
+  if (replicator.Leads().has_value() && !replicator.Counts(node)) {
+    return "it has not been let in again";
+  }
   return std::nullopt;
 }
 

@@ -281,6 +281,19 @@ enum class Decision : uint16_t {
   kEtcdRequest = 359,
   kEtcdLate = 360,
 
+  // How the members change.
+  kChange = 370,
+  kChangeCount = 371,
+  kChangedNode = 372,
+  kChangeAtOnce = 373,
+  kChangeTime = 374,
+  kNewMachineTime = 375,
+  kHandOverCount = 376,
+  kHandOverNode = 377,
+  kHandOverTime = 378,
+  kChangeCut = 379,
+  kChangeCutLength = 380,
+
   // Disks, networks, joins and clocks, continued.
   kWriteWait = 170,
   kDiskWriteWait = 171,

@@ -269,6 +269,17 @@ constexpr Named kNames[] = {
     {Decision::kEtcdNode, "etcd_node"},
     {Decision::kEtcdRequest, "etcd_request"},
     {Decision::kEtcdLate, "etcd_late"},
+    {Decision::kChange, "change"},
+    {Decision::kChangeCount, "change_count"},
+    {Decision::kChangedNode, "changed_node"},
+    {Decision::kChangeAtOnce, "change_at_once"},
+    {Decision::kChangeTime, "change_time"},
+    {Decision::kNewMachineTime, "new_machine_time"},
+    {Decision::kHandOverCount, "hand_over_count"},
+    {Decision::kHandOverNode, "hand_over_node"},
+    {Decision::kHandOverTime, "hand_over_time"},
+    {Decision::kChangeCut, "change_cut"},
+    {Decision::kChangeCutLength, "change_cut_length"},
     {Decision::kCall, "call"},
 };
 

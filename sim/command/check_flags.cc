@@ -94,6 +94,12 @@ constexpr FlagRule kRules[] = {
      },
      "replay: --from, --to, --instance and --node choose what is shown; give "
      "--lanes, --transcript, --mermaid=FILE or --html=FILE, too"},
+    {[](const Flags& flags) {
+       return flags.run.changes &&
+              !(flags.traces.empty() && flags.trace.empty());
+     },
+     "--changes: traces for TLC know no members that change; leave one of the "
+     "two out"},
     {[](const Flags& flags) { return EndsBeforeItBegins(flags.views.focus); },
      "replay: --to lies before --from; give one that does not"},
 };
@@ -147,6 +153,11 @@ absl::Status CheckLiars(const RunOptions& options) {
 absl::Status CheckClaimsOf(const RunOptions& options) {
   // Of the modes that seeds draw the default can be held to most.
   const Mode mode = options.mode.value_or(Config().mode);
+  if (options.changes && !CheckClaim(mode, Property::kChangesEnd).ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--changes: in mode ", RowOf(mode).name,
+                     " the members stay; give --mode=raft or --mode=ordered"));
+  }
   for (const Property property : options.claims) {
     const absl::Status status = CheckClaim(mode, property);
     if (status.ok()) continue;
@@ -174,6 +185,8 @@ absl::Status CheckFiles(const Flags& flags) {
 
 absl::Status CheckTogether(const Flags& flags) {
   absl::Status status = CheckLiars(flags.run);
+  // A scenario has a mode of its own.
+  if (status.ok() && flags.run.changes) status = CheckFiles(flags);
   if (status.ok()) status = CheckClaimsOf(flags.run);
   if (!status.ok()) return status;
   for (const FlagRule& rule : kRules) {

@@ -59,6 +59,7 @@ bool Hunt(const MutantInfo& mutant, const Flags& flags) {
 RunOptions OptionsFor(const MutantInfo& mutant, RunOptions options) {
   const ModeRow* mode = FindMode(mutant.mode);
   if (mode != nullptr && !options.mode.has_value()) options.mode = mode->mode;
+  if (mutant.needs == "changes") options.changes = true;
   return options;
 }
 

@@ -15,3 +15,18 @@ echo "== who has lost the log with which its view began can still lead"
 "$sim" replay --mode=ordered --seed=35535 | tail -1
 echo "== clusters of any size"
 "$sim" fuzz --mode=ordered --seeds=2500 --first_seed=1000
+echo "== members that change"
+"$sim" fuzz --mode=ordered --changes --seeds=100 --nodes=1
+"$sim" fuzz --mode=ordered --changes --seeds=400 --first_seed=101
+while read -r seed bug property; do
+  echo "== seed $seed holds, and shows $bug"
+  "$sim" replay --mode=ordered --changes --seed="$seed" | tail -1
+  result=$("$sim" replay --mode=ordered --changes --seed="$seed" --mutant="$bug" | tail -1) || true
+  [[ $result == *"violated:$property" ]]
+done <<SEEDS
+4703 ordered_end_makes_way Totality
+SEEDS
+echo "== a node that too few know, and too few take for new, is let in"
+"$sim" replay --mode=ordered --changes --seed=5346 | tail -1
+echo "== a log that a later view has decided convicts no earlier leader"
+"$sim" replay --mode=ordered --changes --seed=2769 | tail -1

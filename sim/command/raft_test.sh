@@ -9,3 +9,9 @@ for nodes in 1 2 3 5; do
 done
 echo "== clusters of any size"
 "$sim" fuzz --mode=raft --seeds=3000 --first_seed=1000
+echo "== members that change"
+"$sim" fuzz --mode=raft --changes --seeds=500 --first_seed=101
+echo "== a leader goes on or hands over, though disks and links are slower than its time-out"
+for seed in 1486 2246 6060; do
+  "$sim" replay --mode=raft --changes --seed=$seed | tail -1
+done

@@ -20,6 +20,8 @@ namespace {
 using Names = std::set<std::string>;
 using Reasons = std::map<std::string, std::string>;
 
+constexpr char kNotBuilt[] = "of a design for the members of mode bracha";
+
 const Reasons kOnlyInTheSpecification = {
     {"TypeOK", "the compiler checks types"},
     {"ReadyConsistent",
@@ -43,6 +45,19 @@ const Reasons kOnlyInTheSpecification = {
     {"BestIsAll", "a lemma about the choice of a log: core/ordered/choice.h"},
     {"ListsAreDecided", "a lemma behind DecidedFits where members change"},
     {"FurtherStateIsHarmless", "a lemma about the choice of a log"},
+    {"AppliedOnlyGrows", "a part of SameState, as a property of steps"},
+    {"CanCatchUp", "a part of Totality: others keep what a node lacks"},
+    {"CatchUpByAsking", "the same, where snapshots are of other places"},
+    {"NotFarAhead", "a part of LogTime"},
+    {"NeverGoesBack", "a part of LogTime"},
+    {"EndsOrIsGivenUp", "a part of LogTime"},
+    {"KeyLasts", "does not hold: it shows a limit of mode ordered"},
+    {"OneJumpInAPause", "does not hold: it shows a limit of mode ordered"},
+    {"EndHasAll", kNotBuilt},
+    {"Follows", kNotBuilt},
+    {"OneEpochPerPlace", kNotBuilt},
+    {"PassesOnce", kNotBuilt},
+    {"SuccessorWrites", kNotBuilt},
 };
 
 const Reasons kOnlyInTheCode = {
@@ -52,7 +67,8 @@ const Reasons kOnlyInTheCode = {
     {"SnapshotOfOneIndex", "the specification has no values"},
     {"LogTime", "the specification has no clocks"},
     {"TrueHistory", "the specification has no values"},
-    {"SameState", "the specification has no values"},
+    {"OneListPerNumber", "there it is ListsAreDecided, and LeaderCompleteness"},
+    {"ChangesEnd", "no module shows that a change comes to its end"},
     {"OneLogPerView", "there it is OneLine, and a guard of Accept"},
     {"DecidedIsDurable", "there a vote is durable as it is cast"},
     {"LockStands", "there it is the guard of an action"},

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 OUTSIDE = "this changes more than the body of one function"
-WORDS = ("bug", "breaks", "what", "mode", "elusive", "seed")
+WORDS = ("bug", "breaks", "what", "mode", "needs", "elusive", "seed")
 
 
 class Refused(Exception):
@@ -109,7 +109,8 @@ def read_table(path: str) -> list[Bug]:
             bug.words[word] = text
         else:
             raise Refused(f"{path}:{number}: expected `bug: NAME`, lines for what, breaks, mode, "
-                          "elusive, seed, or `@@ FILE` and lines with a space, - or + in front")
+                          "needs, elusive, seed, or `@@ FILE` and lines with a space, - or + in "
+                          "front")
     return bugs
 
 
@@ -125,6 +126,8 @@ def read_tables(paths: list[str]) -> list[Bug]:
             raise Refused(f"{bug.where}: {bug.name} has no line {(missing + ['`@@ FILE`'])[0]}")
         if not re.fullmatch("[0-9]{1,18}", bug.words.get("seed", "0")):
             raise Refused(f"{bug.where}: the seed of {bug.name} is no number")
+        if bug.words.get("needs", "changes") != "changes":
+            raise Refused(f"{bug.where}: all that a bug can need is `changes`")
         bugs[bug.number] = bug
     return list(bugs.values())
 

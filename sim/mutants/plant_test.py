@@ -88,7 +88,7 @@ class PlantTest(unittest.TestCase):
             (["-void Sum::Add(int number) {\n+void Sum::Add(int) {\n"],
              "4: this changes more than the body of one function"),
             (["- sum_ += number;\nsum_ -= number;\n"],
-             "6: expected `bug: NAME`, lines for what, breaks, mode, elusive, seed, or `@@ "
+             "6: expected `bug: NAME`, lines for what, breaks, mode, needs, elusive, seed, or `@@ "
              "FILE` and lines with a space, - or + in front"),
         ):
             with self.subTest(places=places):

@@ -42,6 +42,8 @@ absl::string_view HappeningKindName(Kind kind) {
                                                  "round trip",
                                                  "on the way",
                                                  "peer's clock",
+                                                 "change",
+                                                 "let lead",
                                                  "start",
                                                  "restart",
                                                  "join",
@@ -60,6 +62,8 @@ absl::string_view HappeningKindName(Kind kind) {
                                                  "partition",
                                                  "partition ends",
                                                  "faults end"};
+  static_assert(std::variant_size_v<Event> ==
+                static_cast<size_t>(Kind::kStart));
   static_assert(std::size(kNames) == static_cast<size_t>(Kind::kHeal) + 1);
   return kNames[static_cast<size_t>(kind)];
 }
@@ -159,6 +163,10 @@ void Chronicle::Describe(const Event& event, NodeId node,
   } else if (const auto* clock = std::get_if<PeerClock>(&event)) {
     text =
         absl::StrCat("is told what time it is at ", sim::Describe(clock->peer));
+  } else if (const auto* change = std::get_if<ChangeMembers>(&event)) {
+    text = absl::StrCat("is asked for ", ListPhrase(change->next));
+  } else if (const auto* heir = std::get_if<LetLead>(&event)) {
+    text = absl::StrCat("is asked to let ", sim::Describe(heir->node), " lead");
   } else {
     text = "ticks";
   }

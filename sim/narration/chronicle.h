@@ -53,6 +53,8 @@ struct Happening {
     kRoundTrip,
     kTransit,
     kPeerClock,
+    kChangeMembers,
+    kLetLead,
     // Not a step.
     kStart,
     kRestart,

@@ -254,6 +254,10 @@ void Lanes::OnStep(Time at, NodeId node, const Event& event,
     Mark(at, node, absl::StrCat("?", phrase.substr(0, phrase.find(' '))),
          Color::kGood, absl::StrCat("client: ", phrase));
   }
+  if (const auto* change = std::get_if<ChangeMembers>(&event)) {
+    Mark(at, node, absl::StrCat("?list ", change->next.number), Color::kGood,
+         absl::StrCat("operator: ", ListPhrase(change->next)));
+  }
   for (const Fault& fault : effects.faults) {
     if (!focus.Shows(fault.instance)) continue;
     Mark(at, node, absl::StrCat("convicts ", Describe(fault.node)), Color::kBad,

@@ -157,6 +157,8 @@ class Diagram {
       case Kind::kReply:
         if (!IsInInstance(happening)) return;
         return Note(happening, happening.text);
+      case Kind::kChangeMembers:
+      case Kind::kLetLead:
       case Kind::kPersistFailed:
       case Kind::kLoadFailed:
       case Kind::kPause:

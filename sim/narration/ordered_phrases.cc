@@ -19,7 +19,8 @@ std::string OrderPhrase(const Message& message, ValueNames& names) {
   const auto order = ReadNumbers<ordered::Order>(message.digest);
   const InstanceId& id = message.instance;
   const std::string what =
-      id.seq == Seq(0)
+      id.seq == Seq(0) && order.life == 0 ? "a list of members"
+      : id.seq == Seq(0)
           ? absl::StrCat("session ", order.life, " of ", Describe(id.origin))
           : absl::StrCat(Describe(id.origin), ":", id.seq.value(), " = ",
                          names.Name(id, message.payload));

@@ -357,6 +357,17 @@ std::string ReplyPhrase(const Reply& reply) {
   return absl::StrJoin(entries, ", ");
 }
 
+std::string ListPhrase(const Members& list) {
+  const NodeId node = list.changed;
+  const char* const change = !list.All().Contains(node)      ? " goes"
+                             : list.listeners.Contains(node) ? " listens"
+                             : list.observers.Contains(node) ? " observes"
+                             : list.is_new_machine ? " is a new machine"
+                                                   : " counts";
+  return absl::StrCat("list ", list.number, " (", Describe(node), change, "; ",
+                      NodeNames(list.voters), " vote)");
+}
+
 std::string IncidentPhrase(Incident incident, Duration by) {
   switch (incident) {
     case Incident::kPause:

@@ -9,6 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "core/command.h"
+#include "core/members.h"
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/record.h"
@@ -55,6 +56,9 @@ std::string ReplyPhrase(const Reply& reply);
 // What a node does, or is done to it, behind its name: "pauses", "has no room
 // on its disk".
 std::string IncidentPhrase(Incident incident, Duration by);
+
+// "list 2 (p3 goes; p0 p1 p2 vote)".
+std::string ListPhrase(const Members& list);
 
 }  // namespace distdb::sim
 

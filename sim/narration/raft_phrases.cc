@@ -30,7 +30,8 @@ std::string ContentPhrase(const Message& message, uint32_t life,
     return absl::StrCat(Describe(id.origin), ":", id.seq.value(), " = ",
                         names.Name(id, message.payload));
   }
-  if (life == 0) return "empty";
+  if (life == 0)
+    return message.payload.size() == 0 ? "empty" : "a list of members";
   return absl::StrCat("session ", life, " of ", Describe(id.origin));
 }
 

@@ -23,6 +23,8 @@ bool HasFaults(const Plan& plan) {
     const bool is_ordinary = std::holds_alternative<Ask>(action.body) ||
                              std::holds_alternative<Say>(action.body) ||
                              std::holds_alternative<Equivocate>(action.body) ||
+                             std::holds_alternative<Change>(action.body) ||
+                             std::holds_alternative<HandOver>(action.body) ||
                              std::holds_alternative<Join>(action.body) ||
                              std::holds_alternative<Restart>(action.body);
     if (!is_ordinary) return true;
@@ -95,6 +97,7 @@ void Transcript::OnStep(Time at, NodeId node, const Event& event,
   TellDisk(at, node, event, is_shown && focus_.disks);
   ledger_.OnStep(node, event, effects);
   TellLeader(at, node, is_shown);
+  TellMembers(at, node, event, is_shown);
   TellWritten(at, node, effects, is_shown && focus_.disks);
   if (!is_shown) return;
   for (const Fault& fault : effects.faults) {
@@ -127,6 +130,32 @@ void Transcript::TellLeader(Time at, NodeId node, bool is_shown) {
   if (leads == led || !is_shown) return;
   Line(at, absl::StrCat(Describe(node), leads ? " leads in term " : " gives up",
                         leads ? absl::StrCat(known->term) : ""));
+}
+
+void Transcript::TellMembers(Time at, NodeId node, const Event& event,
+                             bool is_shown) {
+  const auto* change = std::get_if<ChangeMembers>(&event);
+  if (is_shown && change != nullptr) {
+    const std::string list = ListPhrase(change->next);
+    if (lists_.insert(list).second) {
+      Line(at, absl::StrCat("operator asks ", Describe(node), " for ", list));
+    } else {
+      ++repeats_;
+    }
+  }
+  if (is_shown && std::holds_alternative<LetLead>(event)) {
+    Line(at, absl::StrCat("operator asks ", Describe(node), " to lead"));
+  }
+  const Replica* replica =
+      replicas_ == nullptr ? nullptr : replicas_->replica(node);
+  const Members* last =
+      replica == nullptr ? nullptr : replica->replicator().LastMembers();
+  if (last == nullptr) return;
+  const uint32_t before =
+      std::exchange(hosts_[node.value()].list, last->number);
+  if (before == last->number || !is_shown) return;
+  Line(at, absl::StrCat(Describe(node), " counts by ",
+                        last->number == 0 ? "its files" : ListPhrase(*last)));
 }
 
 void Transcript::TellDisk(Time at, NodeId node, const Event& event,
@@ -263,6 +292,10 @@ std::string Transcript::Remark(const Transmission& transmission,
       (!CarriesNumbers(message.kind) || message.instance.seq != Seq(0));
   if (CarriesPayload(message.kind) && IsOfAnotherProgram(message.kind)) {
     return absl::StrCat("   [", Excerpt(message.payload.bytes()), "]");
+  }
+  if (message.kind == MessageKind::kSnapshot ||
+      message.kind == MessageKind::kPart) {
+    return absl::StrCat("   [", message.payload.size(), " bytes]");
   }
   if (CarriesPayload(message.kind) && is_write) {
     return absl::StrCat("   [", ContentPhrase(message), "]");

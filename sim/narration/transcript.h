@@ -26,6 +26,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -79,6 +80,7 @@ class Transcript : public Observer {
   // What is known of a node.
   struct Host {
     bool leads = false;
+    uint32_t list = 0;     // The last one of its log.
     uint64_t log_end = 0;  // The last entry that it has written.
     Token kept_from;       // Earlier records are gone.
   };
@@ -95,6 +97,7 @@ class Transcript : public Observer {
   // for them.
   void ForgetHeartbeats();
   void TellLeader(Time at, NodeId node, bool is_shown);
+  void TellMembers(Time at, NodeId node, const Event& event, bool is_shown);
   // What the disk says; and what it is told.
   void TellDisk(Time at, NodeId node, const Event& event, bool is_shown);
   void TellWritten(Time at, NodeId node, const Effects& effects, bool is_shown);
@@ -120,6 +123,7 @@ class Transcript : public Observer {
   // Worth a line only if something follows.
   std::optional<Time> healed_;
   std::map<Said, uint64_t> said_;
+  std::set<std::string> lists_;  // That the operator has asked for.
   uint64_t repeats_ = 0;
 };
 

@@ -101,7 +101,8 @@ namespace distdb::sim {
   X(kFullShare, "full share",                                                  \
     "a write is refused, as its origin's share of what is kept is full")       \
   X(kHungDisk, "hung disk", "an fsync hangs")                                  \
-  X(kBridge, "bridge", "only one other node can reach a node, for good")
+  X(kBridge, "bridge", "only one other node can reach a node, for good")           \
+  X(kMembersChange, "members change", "a new list of members is applied")
 // clang-format on
 
 enum class FaultName : uint8_t {

@@ -115,6 +115,12 @@ absl::string_view PropertyName(Property property) {
       return "BeginsWithDecided";
     case Property::kSameState:
       return "SameState";
+    case Property::kOneListPerNumber:
+      return "OneListPerNumber";
+    case Property::kChangesEnd:
+      return "ChangesEnd";
+    case Property::kConfigurationIsInLog:
+      return "ConfigurationIsInLog";
   }
   const size_t own = static_cast<size_t>(property) - kFirstOwn;
   return own < OwnNames().size() ? absl::string_view(OwnNames()[own]) : "?";

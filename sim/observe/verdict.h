@@ -56,6 +56,10 @@ enum class Property : uint8_t {
   kSafeIsTrue = 45,
   kBeginsWithDecided = 46,
   kSameState = 47,
+  // Where members change (checkers/member_invariants.h).
+  kOneListPerNumber = 50,
+  kChangesEnd = 51,
+  kConfigurationIsInLog = 52,  // checkers/raft_invariants.h
 };
 
 inline constexpr Property kAllProperties[] = {Property::kAgreement,
@@ -94,7 +98,10 @@ inline constexpr Property kAllProperties[] = {Property::kAgreement,
                                               Property::kAcceptedIsTold,
                                               Property::kSafeIsTrue,
                                               Property::kBeginsWithDecided,
-                                              Property::kSameState};
+                                              Property::kSameState,
+                                              Property::kOneListPerNumber,
+                                              Property::kChangesEnd,
+                                              Property::kConfigurationIsInLog};
 
 // "Agreement", …: what `FAIL … property=` prints.
 absl::string_view PropertyName(Property property);

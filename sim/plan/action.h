@@ -124,6 +124,8 @@ struct LoseDisk {
     kLiedFsync,  // Fsyncs that it called complete were not: any prefix is left.
     kBitFlip,    // What was synced is damaged. A node that notices does not
     kMisdirected,  // start, and gets an empty disk. Needs DiskPlan::bytes.
+    // It is lost with its machine. The next one has another key, and waits for its Change.
+    kNewMachine,
   };
   NodeId node;
   How how = How::kAll;
@@ -132,9 +134,22 @@ struct LoseDisk {
   std::optional<uint64_t> keeps = {};
 };
 
+// The operator changes the members, and asks until that is done (world/operator.h).
+struct Change {
+  enum class What : uint8_t { kAdd, kObserve, kReplace, kRemove };
+  What what = What::kAdd;
+  NodeId node;
+  // It does not wait until the changes before it are done.
+  bool at_once = false;
+};
+// The operator asks this node, once, to lead.
+struct HandOver {
+  NodeId node;
+};
+
 using ActionBody =
     std::variant<Ask, Crash, Restart, Join, Say, Equivocate, Partition,
-                 FullDisk, ClockJump, Pause, LoseDisk>;
+                 FullDisk, ClockJump, Pause, LoseDisk, Change, HandOver>;
 
 struct Action {
   When when;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "core/modes.h"
 #include "sim/observe/describe.h"
+#include "sim/plan/changes.h"
 #include "sim/plan/run_options.h"
 
 namespace distdb::sim {
@@ -62,10 +63,20 @@ std::string DescribeCore(const Plan& plan) {
     absl::StrAppend(&text, ", without ", Describe(out.node), " (",
                     kHows[static_cast<size_t>(out.how)], ")");
   }
-  const int faulty =
-      plan.nodes() - plan.Correct().size() + plan.false_clocks.size();
-  if (faulty > FaultBudget(plan.config)) {
-    absl::StrAppend(&text, "; ", faulty, " faulty nodes are more than f");
+  if (const std::optional<NodeSet> voters = FindTooFaulty(plan)) {
+    absl::StrAppend(&text, "; ", (*voters & FaultyOf(plan)).size(),
+                    " faulty nodes are more than f");
+  }
+  return text + "\n";
+}
+
+std::string DescribeChanges(const Plan& plan) {
+  if (!HasChanges(plan)) return "";
+  std::string text =
+      absl::StrCat("members: at first ", Describe(MembersOf(plan.config)));
+  for (const Change& change : ChangesOf(plan)) {
+    absl::StrAppend(&text, change.at_once ? ", and at once " : "; then ",
+                    ChangePhrase(change));
   }
   return text + "\n";
 }
@@ -212,9 +223,10 @@ std::string DescribeTime(Duration time) {
 std::string DescribePlan(const Plan& plan) {
   const Config& config = plan.config;
   const ActionCounts counts = CountActions(plan);
+  const int first = MembersOf(config).size();
   return absl::StrCat(
-      "cluster: ", RowOf(config.mode).name, ", ", plan.nodes(),
-      " nodes, f = ", FaultBudget(plan.config), ", quorums ",
+      "cluster: ", RowOf(config.mode).name, ", ", first,
+      " nodes, f = ", RowOf(config.mode).faults_max(first), ", quorums ",
       QuorumPolicyName(config.bracha.quorum_policy), ", window ", config.window,
       " of ", config.window_bytes_max, " bytes", ", kept ",
       config.retained_bytes_max, " bytes, in memory ",
@@ -228,13 +240,14 @@ std::string DescribePlan(const Plan& plan) {
       "liars: ", Describe(plan.liars), ", dead: ", Describe(plan.dead),
       ", amnesiacs: ", Describe(plan.amnesiacs),
       ", false clocks: ", Describe(plan.false_clocks),
-      "; join later: ", Describe(plan.joiners), "\n", DescribeAdversaries(plan),
-      DescribeCore(plan), "clients: ", counts.requests, " requests",
-      DescribeLoad(plan.load), "; liars: ", counts.lies,
-      " instances; faults end at ", DescribeTime(plan.heal_at.value()), "\n",
-      DescribeNetwork(plan, counts), DescribeDisk(plan, counts),
-      DescribeCrashes(plan, counts), DescribeClocks(plan, counts),
-      DescribePauses(plan, counts), DescribeRareEvents(plan));
+      "; join later: ", Describe(plan.joiners), "\n", DescribeChanges(plan),
+      DescribeAdversaries(plan), DescribeCore(plan),
+      "clients: ", counts.requests, " requests", DescribeLoad(plan.load),
+      "; liars: ", counts.lies, " instances; faults end at ",
+      DescribeTime(plan.heal_at.value()), "\n", DescribeNetwork(plan, counts),
+      DescribeDisk(plan, counts), DescribeCrashes(plan, counts),
+      DescribeClocks(plan, counts), DescribePauses(plan, counts),
+      DescribeRareEvents(plan));
 }
 
 }  // namespace distdb::sim

@@ -77,6 +77,11 @@ struct Drawer {
 void DrawAdversaries(Drawer& draw);
 // How much memory a node may use. Before all that depends on it.
 void DrawBudgets(Drawer& draw);
+// Who comes and goes. It adds numbers, so it comes after who fails and before all that is drawn
+// for each node.
+void DrawChanges(Drawer& draw);
+// When the machines of these changes start, who is cut off meanwhile, and who is asked to lead.
+void DrawAroundChanges(Drawer& draw);
 // Each needs what the ones before it have drawn, and `active`.
 void DrawNetwork(Drawer& draw);
 void DrawDisk(Drawer& draw);

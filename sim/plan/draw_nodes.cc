@@ -132,7 +132,8 @@ void DrawJoins(Drawer& draw) {
   const auto count = static_cast<uint64_t>(
       draw.OneOf(Decision::kJoinCount, {0, 0, 0, 0, 1, 2}));
   draw.plan.joiners =
-      draw.Pick(Decision::kWhoJoins, draw.plan.Correct(), count);
+      draw.Pick(Decision::kWhoJoins,
+                draw.plan.Correct() & MembersOf(draw.plan.config), count);
   for (const NodeId node : draw.plan.joiners) {
     const uint64_t at = draw.ChooseFor(Decision::kJoinTime, node,
                                        static_cast<uint64_t>(draw.active));

@@ -24,6 +24,7 @@ class PlanDrawer : private Drawer {
     DrawNewNodes();
     DrawShares();
     DrawTimes();
+    if (options_.changes) DrawChanges(*this);
     DrawNetwork(*this);
     plan.network.by_priority = options_.schedule == Schedule::kPct;
     DrawDisk(*this);
@@ -38,6 +39,7 @@ class PlanDrawer : private Drawer {
     is_quiet = HasLeader() && Choose(Decision::kIsQuiet, 4) == 3;
     if (is_quiet) MakeQuiet();
     DrawLeaders(*this);
+    if (options_.changes) DrawAroundChanges(*this);
     if (options_.rare_events) DrawRareEvents();
     DrawTimeOut(*this);
     DrawRequests(*this, options_);

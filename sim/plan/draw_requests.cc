@@ -527,7 +527,7 @@ class RequestDrawer {
     std::vector<std::pair<Time, NodeId>> asked;
     for (size_t i = 0; i + 1 < plan_.actions.size(); ++i) {
       const LoseDisk* lost = std::get_if<LoseDisk>(&plan_.actions[i].body);
-      if (lost == nullptr) continue;
+      if (lost == nullptr || lost->how == LoseDisk::How::kNewMachine) continue;
       // The next action starts it again.
       asked.emplace_back(plan_.actions[i + 1].when.at, lost->node);
     }

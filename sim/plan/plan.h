@@ -59,6 +59,8 @@ struct Plan {
   // Members that have a Join among the actions, or start at the healing: until
   // then they are not there. They are correct.
   NodeSet joiners;
+  // Numbers that are no members once all changes are done (changes.h).
+  NodeSet outsiders;
 
   // Whom the healing leaves out; what remains of the correct nodes is the core
   // that must get along alone.
@@ -124,7 +126,7 @@ struct Plan {
   int nodes() const { return config.nodes; }
   // Who must hold the properties to the end: the core of the liveness phase.
   NodeSet Correct() const {
-    NodeSet correct(Honest().bits() & ~dead.bits());
+    NodeSet correct(Honest().bits() & ~(dead | outsiders).bits());
     for (const LeftOut& out : left_out) correct.Erase(out.node);
     return correct;
   }
@@ -132,7 +134,8 @@ struct Plan {
   // says how it comes back.
   NodeSet Returning() const {
     const bool is_known = config.mode == Mode::kRaft || config.bracha.transfers;
-    return is_known ? Correct() | amnesiacs : Correct();
+    const NodeSet back(amnesiacs.bits() & ~outsiders.bits());
+    return is_known ? Correct() | back : Correct();
   }
   // Who follows the protocol as long as it is up: the correct, the dead and
   // those left out.

@@ -48,6 +48,8 @@ struct RunOptions {
   std::string mutant;
   // Properties that runs are held to although their mode does not claim them.
   std::vector<Property> claims;
+  // The members change, in a mode that claims ChangesEnd. `nodes` are there first.
+  bool changes = false;
 };
 
 // How many liars the options give a cluster that survives `f`; nothing: drawn.

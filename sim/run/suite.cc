@@ -13,6 +13,7 @@
 #include "sim/checkers/last_write_wins.h"
 #include "sim/checkers/linearizability.h"
 #include "sim/checkers/log_time.h"
+#include "sim/checkers/member_invariants.h"
 #include "sim/checkers/memory_bound.h"
 #include "sim/checkers/model_linearizability.h"
 #include "sim/checkers/no_false_conviction.h"
@@ -29,6 +30,7 @@
 #include "sim/checkers/validity.h"
 #include "sim/checkers/window_respected.h"
 #include "sim/plan/answers_pulls.h"
+#include "sim/plan/changes.h"
 
 namespace distdb::sim {
 namespace {
@@ -44,9 +46,11 @@ Duration LongestMessage(const Plan& plan) {
 }  // namespace
 
 CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
-  const Population population{.nodes = plan.nodes(),
-                              .correct = plan.Correct(),
-                              .honest = plan.Honest()};
+  const Population population{
+      .nodes = plan.nodes(),
+      .correct = plan.Correct(),
+      .honest = plan.Honest(),
+      .first = HasChanges(plan) ? MembersOf(plan.config) : NodeSet()};
   const auto find_replica = [world](NodeId node) {
     return world->replica(node);
   };
@@ -149,7 +153,14 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
           return world->FindRecord(node, token);
         });
   });
-  // All six of them.
+  if (HasChanges(plan)) {
+    // Both of them.
+    add_state(Property::kChangesEnd, [&] {
+      return std::make_unique<MemberInvariants>(population, verdict, plan,
+                                                find_replica);
+    });
+  }
+  // All seven of them.
   add_state(Property::kElectionSafety, [&] {
     return std::make_unique<RaftInvariants>(population, verdict);
   });

@@ -19,6 +19,7 @@
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
 #include "gtest/gtest.h"
+#include "sim/plan/changes.h"
 #include "sim/run/run.h"
 #include "sim/world/check_handler.h"
 
@@ -180,6 +181,33 @@ TEST(SwarmTest, WhatBefallsLeadersStrikesInATwentiethOfTheirSeeds) {
   }
 }
 
+TEST(SwarmTest, WhereMembersChangeEachKindOfChangeIsDrawnAndListsAreApplied) {
+  InstallThrowingCheckHandler();
+  constexpr uint64_t kSeeds = 100;
+  for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
+    const RunOptions options{.mode = mode, .changes = true};
+    std::map<Change::What, uint64_t> drawn;
+    uint64_t at_once = 0;
+    uint64_t lists = 0;
+    for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+      const Plan plan = PlanOfSeed(seed, options);
+      EXPECT_FALSE(FindWrongChange(plan).has_value()) << "seed " << seed;
+      EXPECT_FALSE(FindTooFaulty(plan).has_value()) << "seed " << seed;
+      for (const Change& change : ChangesOf(plan)) {
+        ++drawn[change.what];
+        at_once += change.at_once ? 1 : 0;
+      }
+      const RunResult result = RunSeed(seed, options);
+      EXPECT_FALSE(result.violation.has_value()) << "seed " << seed;
+      lists += result.faults[FaultName::kMembersChange];
+    }
+    EXPECT_EQ(drawn.size(), 4u);
+    for (const auto& [what, count] : drawn) EXPECT_GE(count * 20, kSeeds);
+    EXPECT_GE(at_once * 5, kSeeds);
+    EXPECT_GE(lists, 3 * kSeeds);
+  }
+}
+
 // In this one it lacks entries and stands whenever it may without having asked before.
 TEST(SwarmTest, WhoCannotWinAnElectionLeavesItToOthers) {
   const RunOptions options{.mode = Mode::kRaft, .nodes = 4};
@@ -213,7 +241,7 @@ TEST(SwarmTest, EveryFaultStrikesInATwentiethOfTheSeedsAndMostDeliver) {
   }
   for (size_t i = 0; i < kFaultNames; ++i) {
     const auto fault = static_cast<FaultName>(i);
-    if (NeedsLeader(fault)) continue;
+    if (NeedsLeader(fault) || fault == FaultName::kMembersChange) continue;
     // Mostly what is kept for who is away makes room before a write is refused.
     // And a flipped bit needs scrubs, and that few others fail.
     const uint64_t often = fault == FaultName::kFullShare    ? 1'000

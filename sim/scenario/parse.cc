@@ -207,6 +207,7 @@ void ReadCluster(const Place& place, const scenario::Scenario& text,
   for (const NodeSetting& setting : kNodeSettings) {
     (plan.*setting.values).resize(n);
   }
+  plan.config.members = reader.Nodes(place, "members", "all", reader.all());
   plan.liars = reader.Nodes(place, "liars", "", NodeSet());
   plan.liars_improvise = text.liars_improvise();
   ReadImprovisation(place, text, reader);

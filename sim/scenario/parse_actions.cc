@@ -1,11 +1,14 @@
 // Actions of a scenario file: what happens, and when.
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sim/checkers/claims.h"
 #include "sim/observe/describe.h"
+#include "sim/plan/changes.h"
 #include "sim/scenario/reader.h"
 
 namespace distdb::sim {
@@ -109,7 +112,11 @@ ActionBody ReadFault(const Place& place, const Text& text, Reader& reader) {
     case Text::kLoseDisk: {
       const NodeId node = honest("lose_disk");
       reader.plan().amnesiacs.Insert(node);
-      return LoseDisk{.node = node, .keeps = text.lose_disk().keeps()};
+      return LoseDisk{.node = node,
+                      .how = text.lose_disk().new_machine()
+                                 ? LoseDisk::How::kNewMachine
+                                 : LoseDisk::How::kAll,
+                      .keeps = text.lose_disk().keeps()};
     }
     case Text::kJoin: {
       const NodeId node = honest("join");
@@ -148,6 +155,15 @@ void ReadAction(const Place& place, const Text& text, Reader& reader) {
       const NodeId by = ReadLiar(place.Child("equivocate"), reader);
       return actions.push_back({when, Equivocate{by}});
     }
+    case Text::kChange:
+      return actions.push_back(
+          {when, Change{.what = Change::What{static_cast<uint8_t>(
+                            text.change().what())},
+                        .node = reader.Node(place.Child("change"), "node"),
+                        .at_once = text.change().at_once()}});
+    case Text::kLead:
+      return actions.push_back(
+          {when, HandOver{reader.Honest(place.Child("lead"), "node")}});
     case Text::kPartition:
       CheckBeforeHealing(place, when, reader);
       return ReadPartition(place.Child("partition"), text.partition(), when,
@@ -174,13 +190,61 @@ void ReadAction(const Place& place, const Text& text, Reader& reader) {
   }
 }
 
+// After all actions, as they say who lies and who dies.
+void CheckChanges(const Place& place, const scenario::Scenario& text,
+                  Reader& reader) {
+  Plan& plan = reader.plan();
+  const NodeSet renewed = reader.ok() ? LastRoster(plan).renewed : NodeSet();
+  std::vector<int> changes;
+  for (int i = 0; reader.ok() && i < text.action_size(); ++i) {
+    if (text.action(i).has_change()) changes.push_back(i);
+    if (!text.action(i).lose_disk().new_machine()) continue;
+    const NodeId node =
+        reader.Node(place.Child("action", i).Child("lose_disk"), "node");
+    if (renewed.Contains(node)) continue;
+    reader.Fail(
+        place.Error("action", i,
+                    absl::StrCat("no `change` brings the new machine of ",
+                                 Describe(node), ": add a REPLACE")));
+  }
+  if (!reader.ok() || !HasChanges(plan)) return;
+  const auto fail = [&](size_t number, absl::string_view why) {
+    reader.Fail(changes.empty() ? place.Error("members", 0, why)
+                                : place.Error("action", changes[number], why));
+  };
+  if (!Claims(plan, Property::kChangesEnd)) {
+    return fail(0, "in this mode the members stay: take RAFT or ORDERED");
+  }
+  if (const std::optional<WrongChange> wrong = FindWrongChange(plan)) {
+    return fail(wrong->number, wrong->why);
+  }
+  if ((plan.liars & MembersOf(plan.config)) != plan.liars) {
+    return reader.Fail(place.Error(
+        "liars", 0, "liars are there first: name them in `members`"));
+  }
+  FindRolesOfChanges(plan);
+}
+
 }  // namespace
 
 void ReadActions(const Place& place, const scenario::Scenario& text,
                  Reader& reader) {
   for (int i = 0; reader.ok() && i < text.action_size(); ++i) {
-    ReadAction(place.Child("action", i), text.action(i), reader);
+    const Text& action = text.action(i);
+    ReadAction(place.Child("action", i), action, reader);
+    if (!reader.ok()) return;
+    if (action.has_lead() && reader.plan().config.mode != Mode::kRaft) {
+      reader.Fail(place.Error(
+          "action", i,
+          "only a node of mode RAFT is asked to lead: take that mode"));
+    }
+    if (action.has_change() && reader.plan().actions.back().when.after) {
+      reader.Fail(place.Error("action", i,
+                              "each change has to be done in the end: give it "
+                              "a time, such as \"10ms\""));
+    }
   }
+  CheckChanges(place, text, reader);
 }
 
 }  // namespace distdb::sim

@@ -12,6 +12,7 @@
 #include "net/codec/suggest.h"
 #include "sim/checkers/claims.h"
 #include "sim/observe/describe.h"
+#include "sim/plan/changes.h"
 #include "sim/scenario/reader.h"
 #include "sim/scenario/words.h"
 
@@ -139,14 +140,14 @@ void CheckBudget(const Place& place, Reader& reader) {
       reader.scenario.expect.violated.has_value()) {
     return;
   }
-  NodeSet faulty = plan.liars | plan.dead | plan.amnesiacs | plan.false_clocks;
-  for (const LeftOut& out : plan.left_out) faulty.Insert(out.node);
-  const int budget = FaultBudget(plan.config);
-  if (faulty.size() <= budget) return;
+  const std::optional<NodeSet> voters = FindTooFaulty(plan);
+  if (!voters.has_value()) return;
+  const NodeSet faulty = FaultyOf(plan) & *voters;
+  const int budget = RowOf(plan.config.mode).faults_max(voters->size());
   reader.Fail(place.Error(
       plan.liars.empty() ? "action" : "liars", 0,
       absl::StrCat(Describe(faulty), " lie, stay down or forget, and ",
-                   plan.nodes(), " nodes survive ", budget,
+                   voters->size(), " nodes survive ", budget,
                    " such: expect what is `violated`, "
                    "or take more nodes")));
 }

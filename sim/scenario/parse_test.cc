@@ -168,8 +168,52 @@ Bad After(const std::string& name, const std::string& text,
   return {name, absl::StrCat(kHead, text, "\nexpect {}"), message};
 }
 
+// Of three members in mode raft, from line 2 on.
+Bad Changes(const std::string& name, const std::vector<std::string>& changes,
+            const std::string& message) {
+  std::string text =
+      "name: \"x\" nodes: 4 members: [\"p0\", \"p1\", \"p2\"] mode: RAFT\n";
+  for (const std::string& change : changes) {
+    absl::StrAppend(&text, "action { when: \"1ms\" change { ", change,
+                    " } }\n");
+  }
+  return {name, text + "expect {}", message};
+}
+
 std::vector<Bad> BadClustersAndExpectations() {
   return {
+      After("ChangeInModeBracha",
+            "action { when: \"1ms\" change { what: REMOVE node: \"p1\" } }",
+            "file:5:1: in this mode the members stay: take RAFT or ORDERED"),
+      After("LeadInModeBracha",
+            "action { when: \"1ms\" lead { node: \"p1\" } }",
+            "file:5:1: only a node of mode RAFT is asked to lead: take that "
+            "mode"),
+      After(
+          "NewMachineWithoutChange",
+          "action { when: \"1ms\" lose_disk { node: \"p1\" new_machine: true } "
+          "}",
+          "file:5:1: no `change` brings the new machine of p1: add a REPLACE"),
+      After("ChangeThatMayNeverBegin",
+            "action { when: \"p1 leads\" change { node: \"p1\" } }",
+            "file:5:1: each change has to be done in the end: give it a time, "
+            "such as \"10ms\""),
+      Changes("AddsAMember", {"node: \"p1\""},
+              "file:2:1: p1 is a member already: leave it out of `members`"),
+      Changes("RemovesNoMember", {"what: REMOVE node: \"p3\""},
+              "file:2:1: p3 is no member then: changes are made in the order "
+              "of the file"),
+      Changes("TwoChangesOfANode",
+              {"node: \"p3\"", "what: REMOVE node: \"p3\" at_once: true"},
+              "file:3:1: p3 has another change under way: leave out `at_once`"),
+      Changes("RemovesAll",
+              {"what: REMOVE node: \"p0\"", "what: REMOVE node: \"p1\"",
+               "what: REMOVE node: \"p2\""},
+              "file:4:1: p2 is the last one that votes: add another one first"),
+      Changes("TooFewForAReplacement",
+              {"what: REMOVE node: \"p0\"", "what: REPLACE node: \"p1\""},
+              "file:2:1: {p1} lie, stay down or forget, and 2 nodes survive 0 "
+              "such: expect what is `violated`, or take more nodes"),
       {"UnknownField", "name: \"x\"\nnodez: 4",
        "file:2:1: there is no field \"nodez\" here; did you mean \"nodes\"?"},
       {"NotANumber", "name: \"x\"\nnodes: four",

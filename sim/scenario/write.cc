@@ -160,7 +160,7 @@ Fields ValueOf(const std::string& name, const Payload& payload) {
       return text;
     }
   }
-  text.Word("bytes", payload.bytes());
+  text.Bytes("bytes", payload.bytes());
   return text;
 }
 
@@ -185,6 +185,7 @@ void WriteCluster(Writer& writer) {
   head.Word("name", scenario.name);
   if (!scenario.intent.empty()) head.Sentence("intent", scenario.intent);
   head.Number("nodes", static_cast<uint64_t>(plan.nodes()));
+  if (!plan.config.members.empty()) head.Nodes("members", plan.config.members);
   AddMode(plan.config.mode, head);
   if (plan.config.bracha.quorum_policy == bracha::QuorumPolicy::kNMinus2F) {
     head.Symbol("quorum_policy", "N_MINUS_2F");

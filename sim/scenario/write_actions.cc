@@ -130,7 +130,18 @@ struct ActionWriter {
     Fields fields;
     fields.Node("node", lost.node);
     if (lost.keeps.value_or(0) > 0) fields.Number("keeps", *lost.keeps);
+    fields.Flag("new_machine", lost.how == LoseDisk::How::kNewMachine);
     action.Message("lose_disk", fields);
+  }
+
+  void operator()(const Change& change) {
+    static constexpr absl::string_view kWhats[] = {"ADD", "OBSERVE", "REPLACE",
+                                                   "REMOVE"};
+    Fields fields;
+    fields.Symbol("what", kWhats[static_cast<size_t>(change.what)]);
+    fields.Node("node", change.node);
+    fields.Flag("at_once", change.at_once);
+    action.Message("change", fields);
   }
 
   // Who calls knows all its receivers.
@@ -164,6 +175,7 @@ struct ActionWriter {
   }
 
   void operator()(const Restart& restart) { OfNode("restart", restart.node); }
+  void operator()(const HandOver& heir) { OfNode("lead", heir.node); }
   void operator()(const Join& join) { OfNode("join", join.node); }
   void operator()(const FullDisk& full) {
     OfNode(full.begins ? "fill_disk" : "make_room", full.node);

@@ -66,6 +66,19 @@ void Fields::Sentence(absl::string_view name, absl::string_view text) {
   Symbol(name, absl::StrCat(value, Quote(text)));
 }
 
+void Fields::Bytes(absl::string_view name, absl::string_view bytes) {
+  // Each may take four columns.
+  constexpr size_t kPerLine = 20;
+  std::string value;
+  if (Quote(bytes).size() > 4 * kPerLine + 2) {
+    for (; bytes.size() > kPerLine; bytes.remove_prefix(kPerLine)) {
+      absl::StrAppend(&value, Quote(bytes.substr(0, kPerLine)), "\n",
+                      std::string(name.size() + 4, ' '));
+    }
+  }
+  Symbol(name, absl::StrCat(value, Quote(bytes)));
+}
+
 void Fields::Symbol(absl::string_view name, absl::string_view value) {
   fields_.push_back({absl::StrCat(name, ": ", value), {}});
 }

@@ -29,6 +29,8 @@ class Fields {
   void Word(absl::string_view name, absl::string_view value);  // Quoted.
   // In several lines where it is long. Of a file, not of a message within it.
   void Sentence(absl::string_view name, absl::string_view text);
+  // The same for any bytes.
+  void Bytes(absl::string_view name, absl::string_view bytes);
   void Symbol(absl::string_view name, absl::string_view value);  // Bare.
   void Number(absl::string_view name, uint64_t value);
   void Flag(absl::string_view name, bool value);  // Only if it is true.

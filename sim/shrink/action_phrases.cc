@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/narration/phrases.h"
+#include "sim/plan/changes.h"
 #include "sim/scenario/words.h"
 
 namespace distdb::sim {
@@ -85,7 +86,17 @@ struct ActionPhrase {
     return absl::StrCat(Of(pause.node), pause.begins ? " pauses" : " goes on");
   }
   std::string operator()(const LoseDisk& lost) const {
+    if (lost.how == LoseDisk::How::kNewMachine) {
+      return absl::StrCat("the machine of ", Of(lost.node),
+                          " makes way for a new one");
+    }
     return absl::StrCat("the disk of ", Of(lost.node), " forgets");
+  }
+  std::string operator()(const Change& change) const {
+    return absl::StrCat("the operator is to ", ChangePhrase(change));
+  }
+  std::string operator()(const HandOver& heir) const {
+    return absl::StrCat(Of(heir.node), " is asked to lead");
   }
 };
 

@@ -9,8 +9,8 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "core/modes.h"
 #include "core/payload.h"
+#include "sim/plan/changes.h"
 #include "sim/plan/settings.h"
 #include "sim/world/stand_in_digester.h"
 
@@ -29,6 +29,16 @@ void FindRoles(Plan& plan) {
     }
     if (const Join* join = std::get_if<Join>(&action.body)) {
       plan.joiners.Insert(join->node);
+    }
+  }
+  FindRolesOfChanges(plan);
+  // No machine comes without its change.
+  const NodeSet renewed = LastRoster(plan).renewed;
+  for (Action& action : plan.actions) {
+    LoseDisk* lost = std::get_if<LoseDisk>(&action.body);
+    if (lost != nullptr && lost->how == LoseDisk::How::kNewMachine &&
+        !renewed.Contains(lost->node)) {
+      lost->how = LoseDisk::How::kAll;
     }
   }
 }
@@ -259,6 +269,7 @@ Scenario WithoutNode(const Scenario& scenario, NodeId node) {
   rename.Only(plan.rare_strikes);
   rename.Only(plan.channel_delays);
   rename.Only(plan.left_out);
+  plan.config.members = rename(plan.config.members);
   plan.liars = rename(plan.liars);
   plan.false_clocks = rename(plan.false_clocks);
   std::vector<Duration> delays;
@@ -371,9 +382,7 @@ size_t CountDecisive(const Plan& plan) {
 }
 
 bool IsWithinBudget(const Plan& plan) {
-  NodeSet faulty = plan.liars | plan.dead | plan.amnesiacs | plan.false_clocks;
-  for (const LeftOut& out : plan.left_out) faulty.Insert(out.node);
-  return faulty.size() <= FaultBudget(plan.config);
+  return !FindTooFaulty(plan).has_value();
 }
 
 }  // namespace distdb::sim

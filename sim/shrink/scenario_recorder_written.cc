@@ -60,7 +60,8 @@ void ScenarioRecorder::CopyActions(Plan& plan) const {
     if (LoseDisk* lost = std::get_if<LoseDisk>(&action.body)) {
       const auto kept = kept_.find(i);
       lost->keeps = kept == kept_.end() ? 0 : kept->second;
-      lost->how = LoseDisk::How::kAll;
+      if (lost->how != LoseDisk::How::kNewMachine)
+        lost->how = LoseDisk::How::kAll;
     }
     const Crash* crash = std::get_if<Crash>(&action.body);
     const bool is_watched = (crash != nullptr && !crash->for_good) ||

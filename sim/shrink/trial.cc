@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sim/plan/changes.h"
 #include "sim/scenario/run.h"
 #include "sim/shrink/edit.h"
 
@@ -52,6 +53,7 @@ bool Trial::Begin(const Scenario& scenario) {
 }
 
 bool Trial::Shows(const Scenario& scenario) {
+  if (FindWrongChange(scenario.plan).has_value()) return false;
   if (keeps_budget_ && !IsWithinBudget(scenario.plan)) return false;
   if (!Breaks(scenario)) return false;
   return !has_control_ || HoldsWithoutBlame(scenario);

@@ -75,6 +75,13 @@ std::string PropertyPhrase(Property property) {
       return "a view begins with all that earlier ones can decide";
     case Property::kSameState:
       return "all nodes hold the same after one entry";
+    case Property::kOneListPerNumber:
+      return "all nodes apply the same lists of members, and only those that "
+             "the operator has asked for";
+    case Property::kChangesEnd:
+      return "each change of the members is done in the end, at all of them";
+    case Property::kConfigurationIsInLog:
+      return "a node counts by the last list of members that its log has";
     case Property::kLiveness:
       return "every request is answered, and after the healing every one "
              "succeeds";

@@ -11,7 +11,7 @@ const LANE_AT = 0.22;    // Where in its column a lane stands: labels are right 
 // Kinds that are shown even if nothing is said or heard.
 const NOTABLE = new Set(['request', 'reply', 'crash', 'restart', 'join', 'start', 'partition',
   'partition ends', 'faults end', 'disk full', 'read failed', 'pause', 'goes on', 'disk fills',
-  'disk has room', 'clock jump', 'disk forgets', 'memory flips']);
+  'disk has room', 'clock jump', 'disk forgets', 'memory flips', 'change', 'let lead']);
 
 // What begins a span on a lane, and what ends some.
 const SPAN_BEGINS = {crash: 'downs', pause: 'pauses', 'disk fills': 'fulls'};

@@ -39,15 +39,20 @@ bool Channels::Close(NodeId node, NodeId peer, uint64_t channel) {
   return true;
 }
 
+bool Channels::HangUp(NodeId node, NodeId peer) {
+  const uint64_t channel = Of(node, peer);
+  if (channel == 0) return false;
+  open_[At(node, peer)] = 0;
+  const Duration delay =
+      TimeFor(Decision::kDisconnectDelay, peer, node, channel);
+  run_.agenda.Push(run_.now() + delay, Agenda::Kind::kDisconnect, peer, node,
+                   channel);
+  return true;
+}
+
 void Channels::CloseAll(NodeId node) {
   for (const NodeId peer : NodeSet::FirstN(run_.plan.nodes())) {
-    const uint64_t channel = Of(node, peer);
-    if (channel == 0) continue;
-    open_[At(node, peer)] = 0;
-    const Duration delay =
-        TimeFor(Decision::kDisconnectDelay, peer, node, channel);
-    run_.agenda.Push(run_.now() + delay, Agenda::Kind::kDisconnect, peer, node,
-                     channel);
+    HangUp(node, peer);
   }
 }
 

@@ -39,7 +39,9 @@ class Channels {
   // `node` notices that `channel` is gone. Returns false if it has noticed
   // already, or never had it.
   bool Close(NodeId node, NodeId peer, uint64_t channel);
-  // `node` has crashed: closes its ends, and its peers are to notice.
+  // Closes the end of `node`, and its peer is to notice. False: it was closed.
+  bool HangUp(NodeId node, NodeId peer);
+  // `node` has crashed: the same with all its peers.
   void CloseAll(NodeId node);
 
  private:

@@ -181,6 +181,7 @@ absl::Status DiskFaults::Lose(const LoseDisk& lost, Disk& disk) {
   }
   switch (lost.how) {
     case LoseDisk::How::kAll:
+    case LoseDisk::How::kNewMachine:
       disk.Forget(0);
       break;
     case LoseDisk::How::kLiedFsync:

@@ -22,6 +22,7 @@ Nodes::Nodes(const Surroundings& around)
       turns_(*around.turns),
       script_(*around.script),
       clients_(*around.clients),
+      machines_(*around.machines),
       disk_faults_(around.run),
       order_(run_.plan.nodes()),
       streams_(run_.plan.nodes()) {
@@ -135,6 +136,9 @@ void Nodes::Start(NodeId node) {
   const bool is_changed = host.incarnation > 1 && run_.plan.later.has_value();
   if (is_changed) Reconfigure(*run_.plan.later, config);
   if (host.lost_disk) config.raft.has_its_disk = false;
+  if (machines_.may_change()) {
+    machines_.Configure(node, !host.disk.kept().empty(), config);
+  }
   stepping_ = node;
   Recovered found;
   absl::StatusOr<std::unique_ptr<Replica>> replica =
@@ -152,6 +156,7 @@ void Nodes::Start(NodeId node) {
                                      replica.status().message()));
   }
   host.replica = *std::move(replica);
+  if (machines_.may_change()) machines_.Learn(node, host.replica->replicator());
   if (FindSnapshot(host.disk.kept()).has_value()) {
     run_.Count(FaultName::kSnapshotStart);
   }
@@ -246,6 +251,8 @@ void Nodes::Apply(const LoseDisk& lost) {
   HostOf(node).lost_disk = true;
   Apply(Crash{.node = node, .keeps = 0});
   TellIncident(node, Incident::kDiskForgets);
+  if (lost.how == LoseDisk::How::kNewMachine && machines_.may_change())
+    machines_.Renew(node);
   const absl::Status read = disk_faults_.Lose(lost, HostOf(node).disk);
   if (!read.ok()) ReportDisk(node, read.message());
 }

@@ -32,6 +32,7 @@
 #include "sim/world/clients.h"
 #include "sim/world/disk_faults.h"
 #include "sim/world/host.h"
+#include "sim/world/machines.h"
 #include "sim/world/one_order.h"
 #include "sim/world/run_state.h"
 #include "sim/world/script.h"
@@ -51,6 +52,7 @@ class Nodes {
     Turns* turns;
     Script* script;
     Clients* clients;
+    Machines* machines;
   };
   explicit Nodes(const Surroundings& around);
 
@@ -170,6 +172,7 @@ class Nodes {
   Turns& turns_;
   Script& script_;
   Clients& clients_;
+  Machines& machines_;
   DiskFaults disk_faults_;
   OneOrder order_;
   AllStreams streams_;

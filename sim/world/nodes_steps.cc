@@ -45,6 +45,8 @@ void Nodes::Handle(NodeId node, Host& host, const Event& event) {
       script_.HearLeader(node, known->term);
     }
   }
+  if (machines_.may_change())
+    machines_.HearStep(node, host.replica->replicator());
   turns_.BeginStep(node);
   CarryOut(node, host);
 }

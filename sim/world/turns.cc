@@ -33,6 +33,7 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
       return traffic_.ReceiverAt(entry.number);
     case Kind::kAction: {
       const ActionBody& body = run_.plan.actions[entry.number].body;
+      if (const auto* heir = std::get_if<HandOver>(&body)) return heir->node;
       const Ask* ask = std::get_if<Ask>(&body);
       return ask == nullptr ? kNobody : ask->node;
     }
@@ -46,6 +47,8 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kLoad:
     case Kind::kDisconnect:
     case Kind::kRequest:
+    case Kind::kCommand:
+    case Kind::kRelink:
       return entry.node;
     case Kind::kCrash:
     case Kind::kRestart:
@@ -56,6 +59,7 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kLook:
     case Kind::kTurn:
     case Kind::kTransit:
+    case Kind::kOperator:
       return kNobody;
   }
   return kNobody;

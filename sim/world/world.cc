@@ -42,12 +42,15 @@ World::World(const Plan& plan, Chooser* chooser, Verdict* verdict)
       script_(&run_),
       clients_(&run_),
       ending_(&run_, &clients_),
+      machines_(&run_),
+      operator_(&run_, &machines_),
       nodes_({.run = &run_,
               .channels = &channels_,
               .traffic = &traffic_,
               .turns = &turns_,
               .script = &script_,
-              .clients = &clients_}) {
+              .clients = &clients_,
+              .machines = &machines_}) {
   chooser->ExpectMessages(plan.nodes());
 }
 
@@ -80,7 +83,8 @@ void World::Run() {
       run_.agenda.Push(run_.plan.heal_at, Kind::kHeal);
     }
     for (const NodeId node : run_.plan.Replicas()) {
-      if (!run_.plan.joiners.Contains(node)) nodes_.Start(node);
+      if (!run_.plan.joiners.Contains(node) && MayStart(node))
+        nodes_.Start(node);
     }
     for (const NodeId a : all) {
       for (const NodeId b : all) {
@@ -148,6 +152,10 @@ void World::Handle(const Entry& entry) {
     case Kind::kHeal:
       return Heal();
     case Kind::kRequest:
+      if (without_files_.Contains(entry.node)) {
+        return run_.agenda.Push(run_.now() + 50 * kMillisecond, Kind::kRequest,
+                                entry.node, NodeId(), entry.number);
+      }
       if (nodes_.replica(entry.node) == nullptr) return;
       if (const std::optional<Request> request = clients_.Take(entry.number)) {
         nodes_.Step(entry.node, *request);
@@ -164,6 +172,13 @@ void World::Handle(const Entry& entry) {
       if (!traffic_.transits().Look(entry.node, entry.other)) return;
       TellTransit(entry.node, entry.other);
       return TellTransit(entry.other, entry.node);
+    case Kind::kOperator:
+      return GoOnWithChanges();
+    case Kind::kCommand:
+      return Command(entry.node, entry.number);
+    case Kind::kRelink:
+      if (machines_.IsCurrent(entry)) Relink(entry.node);
+      return;
   }
 }
 
@@ -172,6 +187,7 @@ void World::Handle(const Entry& entry) {
 void World::Connect(NodeId a, NodeId b) {
   const auto are_up = [&] { return nodes_.IsUp(a) && nodes_.IsUp(b); };
   if (!are_up() || channels_.IsOpen(a, b)) return;
+  if (machines_.may_change() && !machines_.AreLinked(a, b)) return;
   // An end that has not noticed yet that the former channel is gone.
   Disconnect(a, b, channels_.Of(a, b));
   Disconnect(b, a, channels_.Of(b, a));
@@ -188,6 +204,7 @@ void World::TellPeerUp(NodeId node, NodeId peer) {
   if (run_.plan.liars.Contains(node)) {
     return liars_.HandlePeerUp(node, peer, channel);
   }
+  if (machines_.may_change()) TellList(node, peer);
   nodes_.Step(node, PeerUp{peer});
   if (!run_.plan.network.tells_transit) return;
   const std::vector<Duration>& delay = run_.plan.network.link_delay;
@@ -211,6 +228,7 @@ void World::Disconnect(NodeId node, NodeId peer, uint64_t channel) {
 }
 
 void World::Start(NodeId node) {
+  if (!MayStart(node)) return;
   run_.Count(nodes_.HasStarted(node) ? FaultName::kRestart : FaultName::kJoin);
   nodes_.Start(node);
   for (const NodeId peer : NodeSet::FirstN(run_.plan.nodes()).Without(node)) {
@@ -248,6 +266,8 @@ void World::Perform(uint32_t action) {
         }
         SetPartition(partition);
       },
+      [&](const Change&) { operator_.Begin(action); },
+      [&](const HandOver& heir) { nodes_.Step(heir.node, LetLead{heir.node}); },
       // All else befalls a node.
       [&](const auto& incident) {
         if (!run_.healed) nodes_.Apply(incident);
@@ -263,7 +283,9 @@ void World::PerformAsk(const Ask& ask, uint32_t action) {
     return nodes_.StepNow(ask.node, request);
   }
   // The client tries again. After the healing only those are down who stay so.
-  if (run_.plan.ask_again_after == 0 || nodes_.HasDied(ask.node)) return;
+  const bool has_left = run_.healed && run_.plan.outsiders.Contains(ask.node);
+  if (run_.plan.ask_again_after == 0 || nodes_.HasDied(ask.node) || has_left)
+    return;
   run_.agenda.Push(run_.now() + run_.plan.ask_again_after, Kind::kAction,
                    NodeId(), NodeId(), action);
 }

@@ -23,8 +23,8 @@
 //   Nodes     replicas, disks, clocks     Liars     who lies, and what they say
 //   Channels  who is connected to whom    Turns     what waits for a busy node
 //   Traffic   messages under way          Ending    when the run is over
-//   Clients   who asks after the healing
-//   Audience  who watches
+//   Clients   who asks after the healing  Operator  who changes the members
+//   Audience  who watches                 Machines  who knows whose key
 //
 // A World is self-contained: any number of them may run in parallel threads.
 
@@ -50,7 +50,9 @@
 #include "sim/world/clients.h"
 #include "sim/world/ending.h"
 #include "sim/world/liars.h"
+#include "sim/world/machines.h"
 #include "sim/world/nodes.h"
+#include "sim/world/operator.h"
 #include "sim/world/run_state.h"
 #include "sim/world/script.h"
 #include "sim/world/traffic.h"
@@ -116,6 +118,13 @@ class World {
   void Start(NodeId node);
   void StartIfDown(NodeId node);
 
+  // Where members change (world_members.cc). False: its machine waits for its files.
+  bool MayStart(NodeId node);
+  void GoOnWithChanges();
+  void Command(NodeId node, uint32_t command);
+  void TellList(NodeId node, NodeId peer);
+  void Relink(NodeId node);
+
   // `action`: its index in the plan.
   void Perform(uint32_t action);
   void PerformAsk(const Ask& ask, uint32_t action);
@@ -131,7 +140,10 @@ class World {
   Script script_;
   Clients clients_;
   Ending ending_;
+  Machines machines_;
+  Operator operator_;
   Nodes nodes_;
+  NodeSet without_files_;  // They start once they have them.
   // What has arrived. It keeps its memory.
   Event received_ = Receive();
   bool is_over_ = false;

@@ -1,0 +1,86 @@
+#include "sim/checkers/member_invariants.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "core/replica.h"
+#include "sim/observe/describe.h"
+
+namespace distdb::sim {
+
+MemberInvariants::MemberInvariants(const Population& population,
+                                   Verdict* verdict, const Plan& plan,
+                                   FindReplica find_replica)
+    : StateChecker(population, verdict),
+      changes_(ChangesOf(plan)),
+      last_(LastRoster(plan)),
+      staying_(plan.Returning()),
+      find_replica_(std::move(find_replica)),
+      looked_at_(static_cast<size_t>(population.nodes)) {}
+
+void MemberInvariants::OnState(Time at, NodeId node, const Event&,
+                               const Effects&, const Replica& replica) {
+  const Members& list = *replica.replicator().AppliedMembers();
+  const uint32_t before = std::exchange(looked_at_[node.value()], list.number);
+  if (list.number == before || list.number == 0) return;
+  const std::string applies = absl::StrCat("applies list ", list.number);
+  if (lists_.emplace(list.number, list).first->second != list) {
+    Say(Property::kOneListPerNumber, at, node,
+        absl::StrCat(applies, ", and another one had this number before"));
+  } else if (!WasAskedFor(list)) {
+    Say(Property::kOneListPerNumber, at, node,
+        absl::StrCat(applies, ", whose change of ", Describe(list.changed),
+                     " the operator has not asked for"));
+  }
+}
+
+bool MemberInvariants::WasAskedFor(const Members& list) const {
+  const bool goes = !list.All().Contains(list.changed);
+  return std::any_of(changes_.begin(), changes_.end(), [&](const Change& each) {
+    return each.node == list.changed &&
+           goes == (each.what == Change::What::kRemove);
+  });
+}
+
+std::optional<std::pair<NodeId, std::string>> MemberInvariants::FindBehind()
+    const {
+  // A new machine makes one list, and one more where it comes to vote.
+  const size_t lists =
+      changes_.size() +
+      static_cast<size_t>(std::count_if(
+          changes_.begin(), changes_.end(),
+          [](const Change& each) { return each.what == Change::What::kAdd; }));
+  for (const NodeId node : staying_) {
+    const Replica* const replica = find_replica_(node);
+    if (replica == nullptr) return std::pair(node, "is down");
+    const Members& list = *replica->replicator().AppliedMembers();
+    if (list.number != lists || list.voters != last_.voters ||
+        list.observers != last_.observers) {
+      return std::pair(
+          node, absl::StrCat("has list ", list.number, " of ", lists,
+                             ", in which ", Describe(list.voters), " vote"));
+    }
+    if (list.voters.Contains(node) && !replica->replicator().Counts(node)) {
+      return std::pair(node, "is among the voters, and does not count");
+    }
+  }
+  return std::nullopt;
+}
+
+void MemberInvariants::Finish(Time at) {
+  const auto behind = FindBehind();
+  if (!behind.has_value()) return;
+  Say(Property::kChangesEnd, at, behind->first,
+      absl::StrCat(behind->second, " as the run ends"));
+}
+
+void MemberInvariants::Say(Property property, Time at, NodeId node,
+                           const std::string& what) {
+  Report({.property = property,
+          .at = at,
+          .nodes = NodeSet::Of(node),
+          .instance = std::nullopt,
+          .what = absl::StrCat(Describe(node), " ", what)});
+}
+
+}  // namespace distdb::sim

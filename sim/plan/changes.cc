@@ -1,0 +1,149 @@
+#include "sim/plan/changes.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "core/config.h"
+#include "core/modes.h"
+#include "sim/observe/describe.h"
+
+namespace distdb::sim {
+namespace {
+
+using What = Change::What;
+
+Roster FirstRoster(const Plan& plan) {
+  return {.voters = MembersOf(plan.config)};
+}
+
+NodeSet Minus(NodeSet all, NodeSet some) {
+  return NodeSet(all.bits() & ~some.bits());
+}
+
+// Empty: nothing.
+std::string WhatIsWrong(const Plan& plan, const Roster& roster,
+                        const Change& change) {
+  const bool comes = change.what == What::kAdd || change.what == What::kObserve;
+  if (comes == roster.All().Contains(change.node)) {
+    return comes
+               ? "is a member already: leave it out of `members`"
+               : "is no member then: changes are made in the order of the file";
+  }
+  if (change.what == What::kRemove) return "";
+  if (plan.liars.Contains(change.node))
+    return "lies, and no new machine does: take another node";
+  const auto is_it = [&](const LeftOut& out) {
+    return out.node == change.node;
+  };
+  if (plan.dead.Contains(change.node) ||
+      std::any_of(plan.left_out.begin(), plan.left_out.end(), is_it)) {
+    return "stays away for good: end its machine by `lose_disk { new_machine: "
+           "true }`";
+  }
+  if (roster.renewed.Contains(change.node)) {
+    return "has had its new machine, and a run has one for each number: take "
+           "another node";
+  }
+  return "";
+}
+
+}  // namespace
+
+std::vector<Change> ChangesOf(const Plan& plan) {
+  std::vector<Change> changes;
+  for (const Action& action : plan.actions) {
+    const Change* change = std::get_if<Change>(&action.body);
+    if (change != nullptr) changes.push_back(*change);
+  }
+  return changes;
+}
+
+bool HasChanges(const Plan& plan) {
+  return !plan.config.members.empty() || !ChangesOf(plan).empty();
+}
+
+void Roster::Apply(const Change& change) {
+  if (change.what == What::kRemove) {
+    voters.Erase(change.node);
+    observers.Erase(change.node);
+    return;
+  }
+  renewed.Insert(change.node);
+  if (change.what == What::kAdd) voters.Insert(change.node);
+  if (change.what == What::kObserve) observers.Insert(change.node);
+}
+
+Roster LastRoster(const Plan& plan) {
+  Roster roster = FirstRoster(plan);
+  for (const Change& change : ChangesOf(plan)) roster.Apply(change);
+  return roster;
+}
+
+void FindRolesOfChanges(Plan& plan) {
+  const Roster last = LastRoster(plan);
+  plan.outsiders = Minus(NodeSet::FirstN(plan.nodes()), last.All());
+  plan.amnesiacs = plan.amnesiacs | (last.renewed & MembersOf(plan.config));
+}
+
+std::optional<WrongChange> FindWrongChange(const Plan& plan) {
+  Roster roster = FirstRoster(plan);
+  NodeSet under_way;
+  NodeSet stay;  // However the changes under way overtake each other.
+  size_t number = 0;
+  for (const Change& change : ChangesOf(plan)) {
+    if (number == 0 || !change.at_once) {
+      under_way = NodeSet();
+      stay = roster.voters;
+    }
+    if (change.what == What::kRemove) stay.Erase(change.node);
+    std::string why = WhatIsWrong(plan, roster, change);
+    if (under_way.Contains(change.node))
+      why = "has another change under way: leave out `at_once`";
+    if (stay.empty()) why = "is the last one that votes: add another one first";
+    if (!why.empty()) {
+      return WrongChange{number, absl::StrCat(Describe(change.node), " ", why)};
+    }
+    under_way.Insert(change.node);
+    roster.Apply(change);
+    ++number;
+  }
+  return std::nullopt;
+}
+
+NodeSet FaultyOf(const Plan& plan) {
+  NodeSet faulty = plan.liars | plan.dead | plan.amnesiacs | plan.false_clocks;
+  for (const LeftOut& out : plan.left_out) faulty.Insert(out.node);
+  return faulty;
+}
+
+std::optional<NodeSet> FindTooFaulty(const Plan& plan) {
+  const NodeSet faulty = FaultyOf(plan);
+  const auto survives = [&](NodeSet voters) {
+    return !voters.empty() &&
+           (voters & faulty).size() <=
+               RowOf(plan.config.mode).faults_max(voters.size());
+  };
+  Roster roster = FirstRoster(plan);
+  // Of the changes under way, those come first that do harm.
+  Roster worst = roster;
+  for (const Change& change : ChangesOf(plan)) {
+    if (!survives(worst.voters)) break;
+    if (!change.at_once) worst = roster;
+    roster.Apply(change);
+    if (faulty.Contains(change.node) != (change.what == What::kRemove)) {
+      worst.Apply(change);
+    }
+  }
+  if (survives(worst.voters)) return std::nullopt;
+  return worst.voters;
+}
+
+std::string ChangePhrase(const Change& change) {
+  static constexpr const char* kVerbs[] = {"add ", "add the observer ",
+                                           "replace ", "remove "};
+  return absl::StrCat(kVerbs[static_cast<size_t>(change.what)],
+                      Describe(change.node));
+}
+
+}  // namespace distdb::sim

@@ -1,0 +1,139 @@
+// How the members change, in runs that ask for it.
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/config.h"
+#include "sim/plan/changes.h"
+#include "sim/plan/draw_faults.h"
+
+namespace distdb::sim {
+namespace {
+
+using What = Change::What;
+
+constexpr uint64_t kChangesMax = 5;
+
+// The plan keeps it if an operator could make it, and the cluster survives it.
+bool Try(Drawer& draw, Duration at, const Change& change) {
+  Plan plan = draw.plan;
+  plan.config.nodes =
+      std::max(plan.nodes(), static_cast<int>(change.node.value()) + 1);
+  plan.actions.push_back({{.at = Time(at), .after = {}}, change});
+  FindRolesOfChanges(plan);
+  if (FindWrongChange(plan) || FindTooFaulty(plan)) return false;
+  draw.plan = std::move(plan);
+  return true;
+}
+
+// `occurrence`: of the decisions.
+Change DrawChange(Drawer& draw, uint64_t occurrence) {
+  static constexpr What kWhats[] = {
+      What::kAdd,     What::kAdd,    What::kAdd,    What::kObserve,
+      What::kRemove,  What::kRemove, What::kRemove, What::kRemove,
+      What::kReplace, What::kReplace};
+  const What what =
+      kWhats[draw.Choose(Decision::kChange, std::size(kWhats), occurrence)];
+  NodeId node = draw.AnyNode(Decision::kChangedNode, occurrence);
+  // Who comes takes a number that has become free, or else the next one.
+  const bool comes = what == What::kAdd || what == What::kObserve;
+  if (comes && !draw.plan.outsiders.Contains(node) &&
+      draw.plan.nodes() < kNodesMax) {
+    node = NodeId(static_cast<uint32_t>(draw.plan.nodes()));
+  }
+  return {.what = what,
+          .node = node,
+          .at_once = draw.Choose(Decision::kChangeAtOnce, 2, occurrence) == 1};
+}
+
+// In half of the changes some nodes are cut off just before, for a few elections. If the leader
+// is among them, it has a list that the next one lacks.
+void DrawCut(Drawer& draw, Duration at, uint64_t occurrence) {
+  const NodeSet first = MembersOf(draw.plan.config);
+  const uint64_t sides = (uint64_t{1} << std::min(first.size(), 8)) - 1;
+  const NodeSet side(draw.Choose(Decision::kChangeCut, 2 * sides, occurrence));
+  if (side.empty() || side.bits() >= sides) return;
+  const Duration length =
+      draw.TimeBelow(Decision::kChangeCutLength, occurrence,
+                     8 * draw.plan.config.raft.election_timeout);
+  draw.Act(at, Partition{.side = side});
+  draw.Act(at + length, Partition{.side = side, .begins = false});
+}
+
+}  // namespace
+
+void DrawChanges(Drawer& draw) {
+  Plan& plan = draw.plan;
+  plan.config.members = draw.All();
+  // That one link would have to end at a node that stays.
+  for (LeftOut& out : plan.left_out) {
+    if (out.how == LeftOut::How::kOneLink) out.how = LeftOut::How::kCutOff;
+  }
+  const uint64_t count = 1 + draw.Choose(Decision::kChangeCount, kChangesMax);
+  const Duration share = draw.active / static_cast<Duration>(count);
+  Duration at = 0;
+  bool is_alone = false;  // The last one.
+  for (uint64_t i = 0, made = 0; made < count && i < 4 * count; ++i) {
+    Change change = DrawChange(draw, i);
+    // Two commands may run at a time. More could take away all whom a new machine knows.
+    change.at_once = change.at_once && is_alone;
+    const Duration later = draw.TimeBelow(
+        Decision::kChangeTime, i,
+        change.at_once ? std::min(share, plan.config.raft.election_timeout)
+                       : share);
+    if (!Try(draw, at + later, change)) continue;
+    at += later;
+    is_alone = !change.at_once;
+    ++made;
+  }
+  // Any number of observers may be faulty.
+  const Roster last = LastRoster(plan);
+  for (const NodeId observer : last.observers) {
+    if (draw.ChooseFor(Decision::kWhoseClockIsFalse, observer, 2) == 1 &&
+        !MembersOf(plan.config).Contains(observer)) {
+      plan.false_clocks.Insert(observer);
+    }
+  }
+  // Else the cluster would wait for all its first machines.
+  if (!plan.amnesiacs.empty()) plan.config.raft.has_its_disk = true;
+}
+
+void DrawAroundChanges(Drawer& draw) {
+  Plan& plan = draw.plan;
+  const NodeSet first = MembersOf(plan.config);
+  uint64_t number = 0;
+  for (const Action& action : std::vector<Action>(plan.actions)) {
+    const Change* change = std::get_if<Change>(&action.body);
+    if (change == nullptr) continue;
+    if (!change->at_once) DrawCut(draw, action.when.at.value(), number++);
+    if (change->what == What::kRemove) continue;
+    const NodeId node = change->node;
+    // An old machine ends before its command, or runs on for a while.
+    const Duration spread = draw.active / 4;
+    const Duration at =
+        std::clamp<Duration>(action.when.at.value() - spread +
+                                 static_cast<Duration>(draw.ChooseFor(
+                                     Decision::kNewMachineTime, node,
+                                     static_cast<uint64_t>(2 * spread))),
+                             1, draw.active - 2);
+    if (first.Contains(node)) {
+      draw.Act(at, LoseDisk{node, LoseDisk::How::kNewMachine});
+      draw.Act(at + 1, Restart{node});
+    } else {
+      plan.joiners.Insert(node);
+      draw.Act(at, Join{node});
+    }
+  }
+  if (plan.config.mode != Mode::kRaft) return;
+  const uint64_t count = draw.Choose(Decision::kHandOverCount, 4);
+  for (uint64_t i = 0; i < count; ++i) {
+    draw.Act(draw.TimeBelow(Decision::kHandOverTime, i, draw.active),
+             HandOver{draw.AnyNode(Decision::kHandOverNode, i)});
+  }
+}
+
+}  // namespace distdb::sim

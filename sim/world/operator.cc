@@ -1,0 +1,123 @@
+#include "sim/world/operator.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "core/digest_signer.h"
+
+namespace distdb::sim {
+namespace {
+
+using What = Change::What;
+
+// The first one behind `last`, round the table.
+NodeId NextOf(NodeSet nodes, NodeId last) {
+  const NodeSet later = nodes.Where([&](NodeId node) { return last < node; });
+  return *(later.empty() ? nodes : later).begin();
+}
+
+}  // namespace
+
+Operator::Operator(RunState* run, Machines* machines)
+    : run_(*run), machines_(*machines) {
+  const std::vector<Action>& actions = run_.plan.actions;
+  for (uint32_t i = 0; i < actions.size(); ++i) {
+    if (const Change* change = std::get_if<Change>(&actions[i].body)) {
+      commands_.push_back(
+          {.action = i, .change = *change, .asked = change->node});
+    }
+  }
+}
+
+void Operator::Begin(uint32_t action) {
+  for (Command& command : commands_) {
+    if (command.action == action) command.is_due = true;
+  }
+  if (std::exchange(is_at_work_, true)) return;
+  run_.agenda.Push(run_.now(), Agenda::Kind::kOperator);
+}
+
+bool Operator::Has(const Members& list, const Change& change) {
+  const auto machine = list.machines.find(change.node);
+  if (change.what == What::kRemove) return !list.All().Contains(change.node);
+  return machine != list.machines.end() &&
+         machine->second.key == Machines::NewKey(change.node);
+}
+
+bool Operator::IsMachineToCome(NodeId node) const {
+  const std::vector<Action>& actions = run_.plan.actions;
+  return !run_.healed &&
+         std::any_of(actions.begin(), actions.end(), [&](const Action& action) {
+           const LoseDisk* lost = std::get_if<LoseDisk>(&action.body);
+           return lost != nullptr && lost->node == node &&
+                  lost->how == LoseDisk::How::kNewMachine;
+         });
+}
+
+NodeSet Operator::GoOn(NodeSet up) {
+  const Members& latest = machines_.latest();
+  NodeSet needed;
+  bool are_done = true;
+  is_at_work_ = false;
+  for (uint32_t i = 0; i < commands_.size(); ++i) {
+    Command& command = commands_[i];
+    const Change& change = command.change;
+    if (command.is_done) continue;
+    if (!command.is_due || !(are_done || change.at_once)) break;
+    const bool brings_machine = change.what != What::kRemove;
+    if (!std::exchange(command.has_begun, true) && brings_machine) {
+      machines_.WriteFiles(change.node);
+    }
+    if (brings_machine && !IsMachineToCome(change.node)) {
+      needed.Insert(change.node);
+    }
+    command.is_done = Has(latest, change) &&
+                      !latest.listeners.Contains(change.node) &&
+                      (!brings_machine || machines_.HasArrived(change.node));
+    if (command.is_done) continue;
+    are_done = false;
+    is_at_work_ = true;
+    const NodeSet members = up & latest.All();
+    if (members.empty()) continue;
+    command.asked = NextOf(members, command.asked);
+    run_.agenda.Push(run_.now(), Agenda::Kind::kCommand, command.asked,
+                     NodeId(), i);
+  }
+  if (is_at_work_) {
+    // It is quick while there is something to meet, and spares the events later.
+    const Duration pause = run_.healed ? 50 * kMillisecond : 4 * kMillisecond;
+    run_.agenda.Push(run_.now() + pause, Agenda::Kind::kOperator);
+  }
+  return needed;
+}
+
+std::optional<ChangeMembers> Operator::Ask(uint32_t command,
+                                           const Members& last) const {
+  const Change& change = commands_[command].change;
+  const NodeId node = change.node;
+  if (commands_[command].is_done || Has(last, change)) return std::nullopt;
+  Members next = machines_.Named(last);
+  ++next.number;
+  next.changed = node;
+  next.is_new_machine = change.what != What::kRemove;
+  if (const auto old = next.machines.extract(node)) {
+    next.gone.push_back(old.mapped().key);
+  }
+  if (next.is_new_machine) next.machines[node].key = Machines::NewKey(node);
+  if (change.what == What::kAdd) next.listeners.Insert(node);
+  if (change.what == What::kObserve) next.observers.Insert(node);
+  if (change.what == What::kRemove) {
+    for (NodeSet* role : {&next.voters, &next.listeners, &next.observers}) {
+      role->Erase(node);
+    }
+  }
+  const Signature signature =
+      DigestSigner(run_.digester, kOperator)
+          .Sign(OperatorsText(run_.plan.config.epoch, WriteMembers(next)));
+  return ChangeMembers{std::move(next), std::string(signature.bytes.begin(),
+                                                    signature.bytes.end())};
+}
+
+}  // namespace distdb::sim
