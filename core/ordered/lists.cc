@@ -36,6 +36,10 @@ constexpr Duration kAskedFor = 5 * kSecond;
 // A listener may be so far behind as it begins to count.
 constexpr Duration kLagMax = kSecond;
 
+Message ProposalOf(View view, const Entry& list) {
+  return Tell(sequence::Propose{view, /*life=*/0}, list.instance, list.payload);
+}
+
 // Of the machine before a new one.
 void NoteLife(const std::vector<Session>& sessions, Members& next) {
   if (!next.is_new_machine) return;
@@ -257,9 +261,7 @@ void Engine::HandleChangeMembers(const ChangeMembers& change,
       .instance = {config_.epoch, change.next.changed, Seq(0)},
       .payload = Payload(WriteMembers(change.next) + change.signature)};
   if (leader() != config_.self) {
-    effects.send.push_back(
-        {OtherVoters(), Tell(sequence::Propose{view_, /*life=*/0},
-                             entry.instance, entry.payload)});
+    effects.send.push_back({OtherVoters(), ProposalOf(view_, entry)});
   }
   OrderMembers(entry, effects);
 }
@@ -318,9 +320,7 @@ void Engine::PleadForMembers(const Entry& entry, bool of_listener,
   }
   if (waited < patience) return;
   // It may have been kept from the leader.
-  effects.send.push_back(
-      {NodeSet::Of(leader()), Tell(sequence::Propose{view_, /*life=*/0},
-                                   entry.instance, entry.payload)});
+  effects.send.push_back({NodeSet::Of(leader()), ProposalOf(view_, entry)});
 }
 
 void Engine::AskToCount(Effects& effects) {
@@ -342,9 +342,7 @@ void Engine::AskToCount(Effects& effects) {
                     .instance = {config_.epoch, config_.self, Seq(0)},
                     .payload = Payload(std::move(list))};
   // It may not know yet who leads.
-  effects.send.push_back(
-      {OtherVoters(), Tell(sequence::Propose{view_, /*life=*/0}, entry.instance,
-                           entry.payload)});
+  effects.send.push_back({OtherVoters(), ProposalOf(view_, entry)});
 }
 
 int Engine::HowManyHaveLaterMembers() const {

@@ -68,9 +68,9 @@ class Hash {
   uint32_t hash_ = 2166136261U;
 };
 
-// Null: it is none.
 constexpr absl::string_view kNoMember = "etcdserver: member not found";
 
+// Null: it is none.
 const EtcdStatus::Member* MemberOf(const EtcdStatus& status, uint64_t id) {
   for (const EtcdStatus::Member& member : status.members) {
     if (member.id == id) return &member;

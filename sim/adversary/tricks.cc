@@ -134,11 +134,9 @@ std::optional<Message> Tricks::Flatter(NodeId liar, NodeId from,
 }
 
 std::optional<ChangeMembers> Tricks::ForgeList(const Replica& replica) const {
+  if (!members_change_ || !Has(Trick::kForges)) return std::nullopt;
   Members next = *replica.replicator().LastMembers();
-  if (!members_change_ || !Has(Trick::kForges) ||
-      !next.voters.Contains(victim_)) {
-    return std::nullopt;
-  }
+  if (!next.voters.Contains(victim_)) return std::nullopt;
   stage_->Count(FaultName::kForgery);
   // The first list names no machines.
   for (const NodeId node : next.All()) next.machines.try_emplace(node);
