@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -74,9 +75,9 @@ void Workers::Serve(size_t index, int pipe) {
   const uint64_t end = first_seed_ + seeds_;
   for (uint64_t seed = workers_[index].next_seed; seed < end;
        seed += workers_.size()) {
-    alarm(kSeedSecondsMax);
+    const itimerval limit{.it_value = {.tv_sec = kSeedSecondsMax}};
+    setitimer(ITIMER_VIRTUAL, &limit, nullptr);
     const SeedReport report = run_one_(seed);
-    alarm(0);  // The pipe may be full, while another worker has a long seed.
     // Smaller than PIPE_BUF, so it is written whole or not at all.
     if (write(pipe, &report, sizeof(report)) != sizeof(report)) _exit(1);
   }
@@ -119,7 +120,7 @@ void Workers::Bury(size_t index, std::vector<SeedReport>& reports) {
   close(worker.pipe);
   worker.pid = -1;
   if (worker.next_seed >= first_seed_ + seeds_) return;
-  const bool timed_out = WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM;
+  const bool timed_out = WIFSIGNALED(status) && WTERMSIG(status) == SIGVTALRM;
   reports.push_back({.seed = worker.next_seed,
                      .events = 0,
                      .failed = true,

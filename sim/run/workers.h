@@ -3,7 +3,7 @@
 // Seeds are dealt out in turn: job j of J runs first_seed + j, + J, + 2J, …; no
 // seed knows of another, so what is reported does not depend on J. A seed that
 // kills its process is reported as Crash, one that takes longer than
-// `kSeedSecondsMax` of real time as Hang, and its worker starts again with the
+// `kSeedSecondsMax` of processor time as Hang, and its worker starts again with the
 // next seed. Children never outlive this process.
 
 #ifndef DISTDB_SIM_RUN_WORKERS_H_
@@ -17,7 +17,8 @@
 
 namespace distdb::sim {
 
-// The real time that one seed may take, for seeds that never come back at all.
+// The processor time that one seed may take, for seeds that never come back at all. A machine
+// that is busy, or sleeps for a while, thus blames no seed.
 // (Loops of the world itself end by Plan::events_max.)
 inline constexpr unsigned kSeedSecondsMax = 120;
 

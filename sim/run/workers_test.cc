@@ -1,6 +1,7 @@
 #include "sim/run/workers.h"
 
 #include <signal.h>
+#include <sys/time.h>
 
 #include <map>
 #include <vector>
@@ -59,7 +60,14 @@ TEST(WorkersTest, ASeedThatKillsItsProcessIsACrashAndTheOthersGoOn) {
 
 TEST(WorkersTest, ASeedThatNeverEndsIsAHang) {
   const auto reports = RunAll(1, 3, 1, [](uint64_t seed) {
-    if (seed == 2) raise(SIGALRM);  // As its alarm would, minutes later.
+    itimerval left{};
+    getitimer(ITIMER_VIRTUAL, &left);
+    if (seed != 2 || left.it_value.tv_sec == 0) return Report(seed);
+    // It has nearly used up its time.
+    left.it_value = {.tv_sec = 0, .tv_usec = 1};
+    setitimer(ITIMER_VIRTUAL, &left, nullptr);
+    for (volatile bool goes_on = true; goes_on;) {
+    }
     return Report(seed);
   });
   ASSERT_EQ(reports.size(), 3u);
