@@ -24,9 +24,13 @@ namespace {
 //     that nobody reads may come at once, too.
 //   * A write that was never answered is only placed right before a read that
 //     sees it; of several of one value the first to be called.
+//
+// A *hasty* search turns back as soon as it would replace a value that is still to be read, and
+// that nobody writes again. So it is quick where each value is written once. But it may not get
+// as far as an order can.
 class Search {
  public:
-  explicit Search(absl::Span<const KeyOperation> history);
+  Search(absl::Span<const KeyOperation> history, bool is_hasty);
 
   std::optional<size_t> Run();
 
@@ -55,15 +59,17 @@ class Search {
   void PlaceCall(uint32_t call);
   void PlaceUnanswered(Unanswered& writes);
   void TakeBack(size_t placed);
-  void PlaceAllThatMay();
+  bool PlaceAllThatMay();  // False: a hasty search turns back.
   // Tries the calls from `choice.next` on. False: none is left.
   bool Decide(Choice& choice);
   // Notes where the search stands; false if it was there before.
   bool IsNew();
 
   absl::Span<const KeyOperation> history_;
+  const bool is_hasty_;
   Timeline timeline_;  // Without writes that were never answered.
   std::vector<uint32_t> reads_left_;  // By value: how many are not placed.
+  std::vector<uint32_t> writes_left_;
   std::map<uint32_t, Unanswered> unanswered_;
   // Calls that were placed, in order; 0 stands for an unanswered write, whose
   // value is then in `unanswered_placed_`.
@@ -74,7 +80,8 @@ class Search {
   absl::flat_hash_set<Fingerprint> seen_;  // not iterated
 };
 
-Search::Search(absl::Span<const KeyOperation> history) : history_(history) {
+Search::Search(absl::Span<const KeyOperation> history, bool is_hasty)
+    : history_(history), is_hasty_(is_hasty) {
   uint32_t value_max = 0;
   for (size_t i = 0; i < history.size(); ++i) {
     value_max = std::max(value_max, history[i].value);
@@ -93,7 +100,9 @@ Search::Search(absl::Span<const KeyOperation> history) : history_(history) {
               });
   }
   reads_left_.resize(size_t{value_max} + 1);
+  writes_left_.resize(reads_left_.size());
   for (const KeyOperation& operation : history) {
+    if (operation.writes) ++writes_left_[operation.value];
     if (!operation.writes && operation.answered != kNeverAnswered) {
       ++reads_left_[operation.value];
     }
@@ -106,13 +115,14 @@ void Search::PlaceCall(uint32_t call) {
   Mix(operation);
   placed_.push_back(call);
   value_ = history_[operation].value;
-  if (!history_[operation].writes) --reads_left_[value_];
+  --(history_[operation].writes ? writes_left_ : reads_left_)[value_];
 }
 
 void Search::PlaceUnanswered(Unanswered& writes) {
   const size_t operation = writes.operations[writes.used++];
   Mix(operation);
   value_ = history_[operation].value;
+  --writes_left_[value_];
   placed_.push_back(0);
   unanswered_placed_.push_back(value_);
 }
@@ -123,6 +133,7 @@ void Search::TakeBack(size_t placed) {
     placed_.pop_back();
     if (call == 0) {
       Unanswered& writes = unanswered_[unanswered_placed_.back()];
+      ++writes_left_[unanswered_placed_.back()];
       unanswered_placed_.pop_back();
       Mix(writes.operations[--writes.used]);
       continue;
@@ -131,11 +142,11 @@ void Search::TakeBack(size_t placed) {
     Mix(operation);
     timeline_.PutBack(call);
     const KeyOperation& taken = history_[operation];
-    if (!taken.writes) ++reads_left_[taken.value];
+    ++(taken.writes ? writes_left_ : reads_left_)[taken.value];
   }
 }
 
-void Search::PlaceAllThatMay() {
+bool Search::PlaceAllThatMay() {
   // Reads of the present value first: the writes end it.
   for (const bool writes : {false, true}) {
     uint32_t place = timeline_.first();
@@ -151,7 +162,10 @@ void Search::PlaceAllThatMay() {
       PlaceCall(place);
       place = timeline_.After(place);
     }
+    if (is_hasty_ && reads_left_[value_] > 0 && writes_left_[value_] == 0)
+      return false;
   }
+  return true;
 }
 
 bool Search::Decide(Choice& choice) {
@@ -187,14 +201,14 @@ std::optional<size_t> Search::Run() {
   size_t farthest = 0;
   size_t unexplained = 0;
   for (;;) {
-    PlaceAllThatMay();
+    const bool may_go_on = PlaceAllThatMay();
     const uint32_t answer = timeline_.FirstAnswer();
     if (answer == 0) return std::nullopt;
     if (answer > farthest) {
       farthest = answer;
       unexplained = timeline_.OperationAt(answer);
     }
-    if (IsNew()) {
+    if (may_go_on && IsNew()) {
       choices.push_back({timeline_.first(), placed_.size(), value_});
     }
     for (;;) {
@@ -210,7 +224,9 @@ std::optional<size_t> Search::Run() {
 }  // namespace
 
 std::optional<size_t> FindUnexplained(absl::Span<const KeyOperation> history) {
-  return Search(history).Run();
+  if (!Search(history, /*is_hasty=*/true).Run().has_value())
+    return std::nullopt;
+  return Search(history, /*is_hasty=*/false).Run();
 }
 
 }  // namespace distdb::history

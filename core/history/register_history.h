@@ -13,8 +13,8 @@
 // call, or never. A read that was never answered says nothing.
 //
 // The time it takes grows with the length, and exponentially only with the
-// number of writes that are under way at once and are read later. A million
-// operations are no trouble.
+// number of writes that are under way at once and are read later. Where there is an order,
+// only those count whose value is written more than once. A million operations are no trouble.
 //
 // Source: J. Wing, C. Gong, "Testing and verifying concurrent objects", JPDC
 // 1993; G. Lowe, "Testing for linearizability", CCPE 2017: what was reached once

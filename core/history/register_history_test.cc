@@ -149,5 +149,17 @@ TEST(RegisterHistoryTest, AHundredThousandOperationsTakeNoTime) {
   EXPECT_LT(core_seconds, kCoreSecondsMax);
 }
 
+// A search that tried the orders of these writes would not end.
+TEST(RegisterHistoryTest, ManyWritesAtOnceAreReadInTheOppositeOrder) {
+  constexpr uint32_t kWrites = 200;
+  History history;
+  for (uint32_t i = 1; i <= kWrites; ++i) {
+    history.push_back(Write(i, /*called=*/i, /*answered=*/10 * kWrites));
+    const uint64_t at = 4 * kWrites - 2 * i;
+    history.push_back(Read(i, at, at + 1));
+  }
+  EXPECT_EQ(FindUnexplained(history), std::nullopt);
+}
+
 }  // namespace
 }  // namespace distdb::history
