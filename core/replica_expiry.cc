@@ -113,12 +113,17 @@ void Replica::TellFirstExpiry() {
 
 void Replica::MaybeEndLeases(Effects& effects) {
   if (NextLeaseEnd() > now_) return;
+  // A new leader leaves clients some time. That runs from its election, also without a lease.
+  const Duration renewal =
+      etcd::kRenewalMs * kMillisecond - (now_ - may_end_leases_at_);
+  extends_leases_ = extends_leases_ && renewal >= kMillisecond;
+  if (NextLeaseEnd() > now_) return;
   may_end_leases_at_ = now_ + config_.resend_interval;
   if (!replicator_->Admission().ok() || !replicator_->HasRoom()) return;
   etcd::Request request = etcd::EndLeases();
   if (std::exchange(extends_leases_, false)) {
-    request = etcd::ExtendLeases{etcd::kRenewalMs};
-    may_end_leases_at_ = now_ + etcd::kRenewalMs * kMillisecond;
+    request = etcd::ExtendLeases{renewal / kMillisecond};
+    may_end_leases_at_ = now_ + renewal;
   }
   BatchBuilder builder;
   builder.Add(

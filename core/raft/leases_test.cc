@@ -97,5 +97,23 @@ TEST(LeasesTest, AnEarlierLeaderEndsNoLeasesThroughTheNextOne) {
       << "it has ended a second after the leader has changed, not five";
 }
 
+TEST(LeasesTest, TheFirstLeaseUnderAnOldLeaderEndsOnTime) {
+  Cluster cluster(3, [](Config& config) { config.mode = Mode::kRaft; });
+  cluster.Run(10 * kSecond);
+  const auto ask = [&](const etcd::Request& request) {
+    cluster.Step(
+        0, Request{ClientId(1), RequestId(1'000'000),
+                   Transaction{.guards = {},
+                               .operations = {etcd::AsOperation(request)}}});
+    cluster.Run(10 * kMillisecond);
+  };
+  ask(etcd::LeaseGrant{.id = 7, .ttl = 2});
+  ask(etcd::Put{.key = "lock", .value = "mine", .lease = 7});
+  cluster.Run(1'800 * kMillisecond);
+  EXPECT_EQ(cluster.Get(0, "lock"), "mine");
+  cluster.Run(400 * kMillisecond);
+  EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
+}
+
 }  // namespace
 }  // namespace distdb::raft

@@ -31,6 +31,7 @@ bool EndsLeases(const PlainBatch& batch) {
 void TrueHistory::OnState(Time at, NodeId node, const Event&,
                           const Effects& effects, const Replica& replica) {
   for (const Delivery& delivery : effects.delivered) Deliver(delivery);
+  NoteLeader(at, node, replica);
   if (log_.revisions().now() == 0 && replica.store().history() == nullptr) {
     return;
   }
@@ -74,8 +75,7 @@ void TrueHistory::Compare(Time at, NodeId id, const Replica& replica) {
   }
 }
 
-void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
-                              const Replica& replica) {
+void TrueHistory::NoteLeader(Time at, NodeId id, const Replica& replica) {
   Node& node = nodes_[id.value()];
   const std::optional<Leadership> known = replica.replicator().Leads();
   if (!known.has_value() || known->leader != id) {
@@ -87,6 +87,12 @@ void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
     node.leads = {known->term, at};
     node.overdue.reset();
   }
+}
+
+void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
+                              const Replica& replica) {
+  Node& node = nodes_[id.value()];
+  if (!node.leads.has_value()) return;
   const Leases* const leases = replica.store().leases();
   if (leases == nullptr || leases->next_end() > replica.LogTime()) {
     node.overdue.reset();
@@ -99,7 +105,7 @@ void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
   for (const Record& record : effects.persist) {
     if (record.kind != RecordKind::kEntry) continue;
     const auto entry = ReadNumbers<raft::EntryRecord>(record.digest);
-    if (entry.entry_term != known->term) continue;
+    if (entry.entry_term != node.leads->first) continue;
     ReadBatch(record.payload.bytes(), batch_);
     if (!EndsLeases(batch_)) continue;
     return Say(at, id,

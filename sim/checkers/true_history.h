@@ -61,6 +61,7 @@ class TrueHistory final : public StateChecker {
 
   void Deliver(const Delivery& delivery);
   void Compare(Time at, NodeId id, const Replica& replica);
+  void NoteLeader(Time at, NodeId id, const Replica& replica);
   void CheckLeases(Time at, NodeId id, const Effects& effects,
                    const Replica& replica);
   void Say(Time at, NodeId node, const std::string& what);
