@@ -83,32 +83,19 @@ int ChangingCluster::Leader() {
 }
 
 void ChangingCluster::Add(int node, int added) {
-  Members next = Next(node, added);
-  next.is_new_machine = true;
-  next.listeners.Insert(NodeId(added));
-  Bring(node, next);
+  Bring(node, added, Arrival::kListens);
 }
 
 void ChangingCluster::Observe(int node, int added) {
-  Members next = Next(node, added);
-  next.is_new_machine = true;
-  next.observers.Insert(NodeId(added));
-  Bring(node, next);
+  Bring(node, added, Arrival::kObserves);
 }
 
 void ChangingCluster::Remove(int node, int removed) {
-  Members next = Next(node, removed);
-  next.voters.Erase(NodeId(removed));
-  next.listeners.Erase(NodeId(removed));
-  next.observers.Erase(NodeId(removed));
-  next.machines.erase(NodeId(removed));
-  Ask(node, next);
+  Ask(node, ListWithout(NamedList(node), NodeId(removed)));
 }
 
 void ChangingCluster::Replace(int node, int replaced) {
-  Members next = Next(node, replaced);
-  next.is_new_machine = true;
-  Bring(node, next);
+  Bring(node, replaced, Arrival::kReplaces);
 }
 
 bool ChangingCluster::Knows(int node, int other) {
@@ -152,27 +139,22 @@ void ChangingCluster::ReplaceAgain() {
   }
 }
 
-Members ChangingCluster::Next(int node, int changed) {
-  Members next = ListOf(node);
-  if (next.number == 0) {
-    for (const NodeId member : next.voters) {
-      next.machines[member].key = Key::FirstOf(member);
-    }
+Members ChangingCluster::NamedList(int node) {
+  Members list = ListOf(node);
+  if (list.number > 0) return list;
+  for (const NodeId member : list.voters) {
+    list.machines[member].key = Key::FirstOf(member);
   }
-  ++next.number;
-  next.changed = NodeId(changed);
-  next.is_new_machine = false;
-  const auto old = next.machines.find(next.changed);
-  if (old != next.machines.end()) next.gone.push_back(old->second.key);
-  return next;
+  return list;
 }
 
-void ChangingCluster::Bring(int node, Members next) {
-  const std::string& key = key_of_[next.changed.value()]->name();
+void ChangingCluster::Bring(int node, int number, Arrival arrival) {
+  const std::string& key = key_of_[number]->name();
+  Members next =
+      ListWith(NamedList(node), NodeId(number), {.key = key}, arrival);
   const bool has_gone =
       std::find(next.gone.begin(), next.gone.end(), key) != next.gone.end();
   if (has_gone) return;  // That machine still runs, and will hear of it.
-  next.machines[next.changed].key = key;
   Ask(node, std::move(next));
 }
 

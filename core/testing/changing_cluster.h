@@ -12,6 +12,7 @@
 
 #include "core/config.h"
 #include "core/members.h"
+#include "core/next_members.h"
 #include "core/replicator.h"
 #include "core/signer.h"
 #include "core/testing/cluster.h"
@@ -63,9 +64,9 @@ class ChangingCluster {
   // Of one machine.
   class Key;
 
-  Members Next(int node, int changed);
+  Members NamedList(int node);  // With its machines, also the first list.
   // With the machine that runs under that number, or will.
-  void Bring(int node, Members next);
+  void Bring(int node, int number, Arrival arrival);
   void Ask(int node, Members next);
 
   const Mode mode_;

@@ -16,6 +16,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/modes.h"
+#include "core/next_members.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"
 #include "node/config/config.h"
@@ -282,16 +283,9 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
       next.machines[NodeId(member.id() - 1)] = MachineOf(member);
     }
   }
-  ++next.number;
-  next.changed = node;
-  next.is_new_machine = verb != "remove";
-  if (is_member) next.gone.push_back(next.machines[node].key);
   NodeSet out;
   if (verb == "remove") {
-    next.voters.Erase(node);
-    next.listeners.Erase(node);
-    next.observers.Erase(node);
-    next.machines.erase(node);
+    next = ListWithout(std::move(next), node);
     if (next.voters.empty()) {
       return absl::FailedPreconditionError("it is the only one");
     }
@@ -308,8 +302,6 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
       return absl::AlreadyExistsError(
           "that key is of a node that has gone; draw another one");
     }
-    if (verb == "add") next.listeners.Insert(node);
-    if (verb == "observe") next.observers.Insert(node);
     if (verb == "replace" && view.up.Contains(node) && !is_sure) {
       return absl::FailedPreconditionError(absl::StrCat(
           "node ", number,
@@ -317,7 +309,10 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
           "Better: add one, then remove this one; or add --yes"));
     }
     if (verb == "replace") out = NodeSet::Of(node);
-    next.machines[node] = *std::move(machine);
+    next = ListWith(std::move(next), node, *std::move(machine),
+                    verb == "add"       ? Arrival::kListens
+                    : verb == "observe" ? Arrival::kObserves
+                                        : Arrival::kReplaces);
   }
   absl::Status status = CheckRest(view, next, out, is_sure);
   if (!status.ok()) return status;

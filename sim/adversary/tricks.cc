@@ -7,6 +7,7 @@
 
 #include "core/digest_signer.h"
 #include "core/members.h"
+#include "core/next_members.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "sim/plan/changes.h"
@@ -140,11 +141,7 @@ std::optional<ChangeMembers> Tricks::ForgeList(const Replica& replica) const {
   stage_->Count(FaultName::kForgery);
   // The first list names no machines.
   for (const NodeId node : next.All()) next.machines.try_emplace(node);
-  ++next.number;
-  next.changed = victim_;
-  next.is_new_machine = false;
-  next.voters.Erase(victim_);
-  next.gone.push_back(next.machines.extract(victim_).mapped().key);
+  next = ListWithout(std::move(next), victim_);
   const Config& config = replica.config();
   std::string signature;
   ordered::AppendSignature(signature, config.signer->Sign(OperatorsText(

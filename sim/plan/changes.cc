@@ -17,10 +17,6 @@ Roster FirstRoster(const Plan& plan) {
   return {.voters = MembersOf(plan.config)};
 }
 
-NodeSet Minus(NodeSet all, NodeSet some) {
-  return NodeSet(all.bits() & ~some.bits());
-}
-
 // Empty: nothing.
 std::string WhatIsWrong(const Plan& plan, const Roster& roster,
                         const Change& change) {
@@ -82,7 +78,9 @@ Roster LastRoster(const Plan& plan) {
 
 void FindRolesOfChanges(Plan& plan) {
   const Roster last = LastRoster(plan);
-  plan.outsiders = Minus(NodeSet::FirstN(plan.nodes()), last.All());
+  plan.outsiders = NodeSet::FirstN(plan.nodes()).Where([&](NodeId node) {
+    return !last.All().Contains(node);
+  });
   plan.amnesiacs = plan.amnesiacs | (last.renewed & MembersOf(plan.config));
 }
 

@@ -1,0 +1,31 @@
+// The list of members that follows another one. Each function makes one change (members.h).
+
+#ifndef DISTDB_CORE_NEXT_MEMBERS_H_
+#define DISTDB_CORE_NEXT_MEMBERS_H_
+
+#include <cstdint>
+
+#include "core/members.h"
+#include "core/types.h"
+
+namespace distdb {
+
+// The first list names no machines. Put them into `last` before you call these functions.
+
+// The member `node` has gone.
+Members ListWithout(Members last, NodeId node);
+
+// `machine` has the number `node` from now on.
+enum class Arrival : uint8_t {
+  kListens,   // It is added, and votes once it has the data.
+  kObserves,  // It is added, and never votes.
+  kReplaces,  // It has the role of the machine that had this number.
+};
+Members ListWith(Members last, NodeId node, Machine machine, Arrival arrival);
+
+// The listener `node` votes.
+Members ListWithVoter(Members last, NodeId node);
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_NEXT_MEMBERS_H_
