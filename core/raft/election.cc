@@ -66,6 +66,10 @@ Duration Engine::Patience(Duration least) const {
   return std::min(first << failed_, std::max(first, kPatienceMax));
 }
 
+void Engine::RaisePatienceTo(Duration patience) {
+  while (Patience(0) < patience && failed_ < kFailedMax) ++failed_;
+}
+
 Duration Engine::Silence() const {
   const Duration least = config_.raft.election_timeout;
   return std::min(least << hasty_, std::max(least, kPatienceMax));
@@ -136,14 +140,16 @@ void Engine::StepDown() {
   // Perhaps votes take longer here than others wait, as they go to disk.
   if (role_ == Role::kCandidate) failed_ = std::min(failed_ + 1, kFailedMax);
   if (IsLeader()) uncounted_ = Uncounted();
+  // Its heir may need as long to win as this node did. It may also have stood too late.
+  const auto was_asked = [](const Peer& peer) { return peer.has_declined; };
+  if (heir_.has_value() ||
+      (IsLeader() && std::any_of(peers_.begin(), peers_.end(), was_asked))) {
+    RaisePatienceTo(patience_);
+  }
   role_ = Role::kFollower;
   leader_.reset();
   readers_.clear();
   transfer_.reset();
-  // Its heir may need as long to win as this node did.
-  while (heir_.has_value() && Patience(0) < patience_ && failed_ < kFailedMax) {
-    ++failed_;
-  }
   heir_.reset();
   WaitForLeader();
 }

@@ -172,8 +172,8 @@ class Engine final : public Replicator {
   void HurryAtFirst();
   // How long others may take, from `least` on.
   Duration Patience(Duration least) const;
-  // For so long a leader may be silent.
-  Duration Silence() const;
+  void RaisePatienceTo(Duration patience);  // Until it hears a leader.
+  Duration Silence() const;  // For so long a leader may be silent.
   // Whether this node has done its part, and its leader has not yet.
   bool IsLetDown() const;
   // A leader of this term has spoken.

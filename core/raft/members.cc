@@ -27,6 +27,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/next_members.h"
 #include "core/raft/engine.h"
 
 namespace distdb::raft {
@@ -105,13 +106,7 @@ void Engine::TendMembers(Effects& effects) {
     if (!peer.up || peer.disk == 0 || !Counts(listener) || peer.match < told) {
       continue;
     }
-    Members next = members_.last();
-    ++next.number;
-    next.changed = listener;
-    next.is_new_machine = false;
-    next.listeners.Erase(listener);
-    next.voters.Insert(listener);
-    return ChangeTo(next, effects);
+    return ChangeTo(ListWithVoter(members_.last(), listener), effects);
   }
 }
 
@@ -146,7 +141,9 @@ void Engine::HandleLetLead(NodeId node, Effects& effects) {
 
 void Engine::MaybeHandOver(Effects& effects) {
   if (!heir_.has_value() || PeerOf(heir_->node).match < log_.last()) return;
-  Say(NodeSet::Of(heir_->node), raft::Campaign{.node = heir_->node.value()},
+  Say(NodeSet::Of(heir_->node),
+      raft::Campaign{.node = heir_->node.value(),
+                     .patience = static_cast<uint64_t>(patience_)},
       effects);
 }
 
@@ -159,6 +156,8 @@ void Engine::HandleCampaign(NodeId from, const raft::Campaign& told,
   const bool is_heir = leader_ == from && NodeId(told.node) == config_.self;
   if (!is_heir || !TakesPart() || IsDiskStuck() || journal_.full()) return;
   wanted_in_ = term_ + 1;
+  // It has asked nobody first, so only its leader knows how long an election takes here.
+  RaisePatienceTo(static_cast<Duration>(told.patience));
   Campaign(effects);
 }
 

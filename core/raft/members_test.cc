@@ -1,7 +1,9 @@
 #include "core/members.h"
 
 #include <cstdint>
+#include <deque>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/config.h"
@@ -149,6 +151,36 @@ TEST(MembersTest, ChangesInTheMiddleOfEverythingLoseNothing) {
   EXPECT_GT(happened.changes, 300u);
   EXPECT_GT(happened.old_copies, 10);
   EXPECT_GT(happened.reads, 300);
+}
+
+TEST(MembersTest, WhoIsWantedLeadsThoughMessagesTakeLongerThanItsTimeOut) {
+  for (const int halves : {1, 2, 3}) {
+    Cluster cluster(2, [](Config& config) { config.mode = Mode::kRaft; });
+    const Duration delay = halves * cluster.config(0).raft.election_timeout / 2;
+    std::deque<std::pair<Time, testing::InFlight>> late;
+    cluster.DropWhere([&](const testing::InFlight& sent) {
+      late.emplace_back(cluster.now() + delay, sent);
+      return true;
+    });
+    const auto run = [&](Duration time) {
+      for (const Time end = cluster.now() + time; cluster.now() < end;) {
+        cluster.Run(10 * kMillisecond);
+        for (; !late.empty() && late.front().first <= cluster.now();
+             late.pop_front()) {
+          cluster.network().push_back(late.front().second);
+        }
+      }
+    };
+    const auto leads = [&] { return cluster.replica(0).replicator().Leads(); };
+    run(30 * kSecond);
+    const Leadership before = *leads();
+    ASSERT_TRUE(before.leader.has_value()) << halves;
+    const NodeId heir(1 - before.leader->value());
+    cluster.Step(0, LetLead{heir});
+    run(10 * kSecond);
+    EXPECT_EQ(leads()->leader, heir) << halves;
+    EXPECT_EQ(leads()->term, before.term + 1) << halves;
+  }
 }
 
 }  // namespace

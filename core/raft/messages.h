@@ -101,11 +101,14 @@ struct Campaign {
   static constexpr MessageKind kKind = MessageKind::kCampaign;
   Term term = 0;
   uint32_t node = 0;
+  uint64_t patience =
+      0;  // From a leader: so many nanoseconds it had for its own election.
 
   template <typename List>
   constexpr void Numbers(List& list) {
     list("term", term, 0);
     list("node", node, 12);
+    list("patience", patience, 16);
   }
 };
 
