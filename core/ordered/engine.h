@@ -99,6 +99,7 @@ class Engine final : public Replicator {
   const Members* AppliedMembers() const override { return &members_; }
   const Members* LastMembers() const override { return &members_; }
   void HandleChangeMembers(const ChangeMembers&, Effects& effects) override;
+  void HandleLetLead(NodeId node, Effects& effects) override;
   MemoryUse Memory() const override;
   void Describe(StateListener& listener) const override;
   void Save(FieldWriter& writer) const override;
@@ -249,15 +250,13 @@ class Engine final : public Replicator {
   bool Holds(const Place& place);      // That log, as its own or in a draft.
   Draft* DraftOf(const Place& place);  // Null: no draft has it.
   // Gets it from that node, or from others after a while.
-  void Want(ordered::View view, const Place& place, bool is_decided,
-            NodeId from, Effects& effects);
+  void Want(ordered::View, const Place&, Index decided, NodeId from, Effects&);
   void BeginDraft(Index fork);
   NodeId NextAfter(NodeId node) const;  // Another one than this one.
   void EndFetch(Effects& effects);  // It brings more than a correct node has.
   void AskAgain(Effects& effects);
   void HandleAsk(NodeId from, const Message& message, Effects& effects);
-  void HandleAnswer(NodeId from, const ordered::Order&, const Message&,
-                    Effects& effects);
+  void HandleAnswer(NodeId, const ordered::Order&, const Message&, Effects&);
   void TakeAnswers(Effects& effects);
   // That is known to have begun, though the log is not here yet; else 0.
   ordered::View LaterView() const;
@@ -363,6 +362,7 @@ class Engine final : public Replicator {
   // Leaving, and beginning.
   ordered::View gave_up_ = 0;
   bool is_leader_gone_ = false;  // Its link has closed.
+  Heir heir_;
   Waiting wait_;
   Pace pace_;
   NextLog next_log_;

@@ -39,11 +39,11 @@ Index DecidedElsewhere(const std::vector<Peer>& peers, NodeSet voters,
 
 }  // namespace
 
-void Engine::Want(ordered::View view, const Place& place, bool is_decided,
+void Engine::Want(ordered::View view, const Place& place, Index decided,
                   NodeId from, Effects& effects) {
   fetch_ = {.view = view,
             .place = place,
-            .is_decided = is_decided,
+            .decided = decided,
             .from = from == config_.self ? NextAfter(from) : from,
             .number = ++asks_};
   BeginDraft(decided_);
@@ -164,8 +164,8 @@ void Engine::HandleAnswer(NodeId from, const ordered::Order& order,
 
 void Engine::TakeAnswers(Effects& effects) {
   std::map<Index, Entry>& ahead = fetch_->ahead;
-  // What others have decided is in time.
-  const bool is_certain = fetch_->is_decided ||
+  // A correct node has accepted such a log, and so has found it to be in time.
+  const bool is_certain = fetch_->decided > 0 ||
                           (next_.has_value() && next_->place == fetch_->place);
   const Index decided =
       DecidedElsewhere(peers_, OtherVoters(), quorums_.faults);
@@ -252,7 +252,7 @@ void Engine::Adopt(Effects& effects) {
     if (index <= log_.last() && chain_.Has({index, item.digest})) continue;
     if (index <= log_.last()) {
       // What it has accepted stays, but where another log is decided.
-      if (index <= accepted_ && !fetch_->is_decided) break;
+      if (index <= accepted_ && index > fetch_->decided) break;
       // It has led a view that the others had left.
       if (index <= accepted_ || IsLeading()) LeaveLine(effects);
       accepted_ = std::min(accepted_, index - 1);
@@ -272,7 +272,7 @@ void Engine::Adopt(Effects& effects) {
     chain_.Append(item.content, item.digest);
     AppendLinked(std::move(item.entry), effects);
   }
-  if (fetch_->is_decided) decided_ = std::max(decided_, fetch_->place.index);
+  decided_ = std::max(decided_, fetch_->decided);
   draft_.reset();
 }
 
@@ -335,7 +335,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
   }
   struct Voters {
     NodeSet all;
-    NodeSet knowing;  // That it is decided.
+    std::vector<Index> decided;  // How much of it, as each says.
   };
   std::map<std::pair<Index, Digest>, Voters> places;
   for (const NodeId other : OtherVoters()) {
@@ -344,7 +344,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     for (const auto& [place, decided] : peer.votes) {
       Voters& voters = places[{place.index, place.digest}];
       voters.all.Insert(other);
-      if (decided == place.index) voters.knowing.Insert(other);
+      voters.decided.push_back(decided);
     }
   }
   std::optional<std::pair<Place, NodeId>> accepted;  // By somebody correct.
@@ -352,11 +352,13 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     const auto& [place, voters] = *named;
     const NodeSet nodes = voters.all;
     if (nodes.size() <= quorums_.faults) continue;
-    const bool is_decided = voters.knowing.size() > quorums_.faults ||
-                            nodes.size() >= quorums_.decides;
     const Place found{place.first, place.second};
-    if (is_decided) {
-      return Want(begun_.view, found, is_decided, *nodes.begin(), effects);
+    // While clients write without a pause, no vote is for a log that is decided to its end.
+    const Index decided = nodes.size() >= quorums_.decides
+                              ? found.index
+                              : Largest(voters.decided, quorums_.faults + 1);
+    if (decided > decided_) {
+      return Want(begun_.view, found, decided, *nodes.begin(), effects);
     }
     if (!accepted.has_value() && found.index > accepted_) {
       accepted = {found, *nodes.begin()};
@@ -367,13 +369,12 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     const SignedPlace& at = seals_.back().at;
     if (notary().Verify(LineLeader(), Purpose::kOrder, begun_.view, at.place,
                         at.signature)) {
-      return Want(begun_.view, at.place, /*is_decided=*/false, LineLeader(),
-                  effects);
+      return Want(begun_.view, at.place, /*decided=*/0, LineLeader(), effects);
     }
     seals_.pop_back();
   }
   if (accepted.has_value()) {
-    Want(begun_.view, accepted->first, /*is_decided=*/false, accepted->second,
+    Want(begun_.view, accepted->first, /*decided=*/0, accepted->second,
          effects);
   }
 }

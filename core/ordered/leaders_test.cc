@@ -198,5 +198,35 @@ TEST_F(LeadersTest, OneThatLetsKeysExpireStays) {
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
+TEST_F(LeadersTest, TheOperatorChoosesOneByTellingMoreThanFNodes) {
+  for (const uint32_t wanted : {0, 3, 2, 2, 1}) {
+    for (const int told : {0, 3}) cluster_.Step(told, LetLead{NodeId(wanted)});
+    EXPECT_GT(Write(100 * kMillisecond), 10u);
+    for (int node = 0; node < 4; ++node) {
+      EXPECT_EQ(cluster_.replica(node).replicator().Leads()->leader,
+                NodeId(wanted));
+    }
+  }
+  const View view = ViewOfAll();
+  Write(5 * kSecond);
+  EXPECT_EQ(ViewOfAll(), view);
+}
+
+TEST_F(LeadersTest, ASingleNodeChoosesNone) {
+  cluster_.Step(0, LetLead{NodeId(3)});
+  EXPECT_GT(Write(5 * kSecond), 500u);
+  // By now it has taken its word back.
+  cluster_.Step(2, LetLead{NodeId(3)});
+  Write(kSecond);
+  EXPECT_EQ(ViewOfAll(), 1u);
+}
+
+TEST_F(LeadersTest, WhereTheChosenOneIsDownTheNextOneLeads) {
+  cluster_.Crash(3);
+  for (int node = 0; node < 3; ++node) cluster_.Step(node, LetLead{NodeId(3)});
+  EXPECT_GT(Write(100 * kMillisecond), 10u);
+  EXPECT_EQ(ViewOfAll(), 4u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

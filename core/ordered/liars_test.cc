@@ -329,5 +329,45 @@ TEST(LiarsTest, OneNodeDoesNotEndAllViews) {
   }
 }
 
+// Node 1 leads. It signs another log for node 3, and then says nothing more to that node.
+TEST(LiarsTest, WhoWasLiedToCatchesUpThoughClientsNeverPause) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  cluster.DropWhere([](const InFlight& sent) {
+    if (sent.to != 3) return false;
+    if (sent.message.kind != MessageKind::kAccept) return sent.from == 1;
+    // Under load each vote is for more than is decided.
+    const auto accept = ReadNumbers<Accept>(sent.message.digest);
+    return sent.from == 1 || accept.decided >= accept.index;
+  });
+  const TestDigester digester;
+  const DigestSigner key(&digester, NodeId(1));
+  const Notary notary{key, digester, cluster.config(0).epoch, Quorums(4)};
+  const InstanceId id = cluster.Id(1, 0);
+  constexpr uint32_t kLife = 100;
+  std::string session(8, 'x');
+  AppendSignature(session, notary.Sign(Purpose::kWrite, kLife,
+                                       {0, digester.Compute(id, session)}));
+  const Chain& chain = EngineAt(cluster, 3).chain();
+  const Place place{chain.last() + 1, Extend(digester, *chain.At(chain.last()),
+                                             digester.Compute(id, session))};
+  cluster.Inject(
+      1, 3,
+      Tell(ordered::Order{.view = 1, .life = kLife, .index = place.index}, id,
+           Payload(session)));
+  cluster.Inject(1, 3,
+                 Tell(Seal{1, place.index}, cluster.Id(1, 1),
+                      Payload(WriteSigned(
+                          {place, notary.Sign(Purpose::kOrder, 1, place)}))));
+  cluster.Run(10 * kMillisecond);
+  ASSERT_EQ(EngineAt(cluster, 3).accepted(), place);
+  for (int i = 0; i < 100; ++i) {
+    cluster.Put(0, absl::StrCat("k", i), "v");
+    cluster.Run(20 * kMillisecond);
+  }
+  ASSERT_EQ(EngineAt(cluster, 0).view(), 1u);
+  EXPECT_GE(cluster.replica(3).replicator().Watermark(NodeId(0)), Seq(50));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -24,6 +24,7 @@
 #include <string>
 #include <utility>
 
+#include "core/next_members.h"
 #include "core/ordered/engine.h"
 #include "core/sequence/messages.h"
 
@@ -175,7 +176,7 @@ void Engine::HearOfNextMembers(const Beginning& begun, NodeId from,
   next_.reset();  // What came after that view is in there, too.
   restored_ = std::max(restored_, place.index);
   if (fetch_.has_value() && fetch_->place == place) return;
-  Want(begun_.view, place, /*is_decided=*/true, from, effects);
+  Want(begun_.view, place, /*decided=*/place.index, from, effects);
 }
 
 void Engine::MaybeTakeMembers(Effects& effects) {
@@ -232,6 +233,10 @@ void Engine::BeginMembers(Effects& effects) {
   own_disk_.ask_at = kNever;
   if (IsVoter() && !own_disk_.has_joined) {
     if (OtherVoters().empty()) return Join(effects);
+    // Liars that have gone would count beside those that stay.
+    own_disk_.known_by = own_disk_.known_by & quorums_.voters;
+    own_disk_.new_to = own_disk_.new_to & quorums_.voters;
+    session_.since = now_;  // These members get their time to answer.
     AskWhoKnows(OtherVoters(), effects);
   }
   if (leader() != config_.self && !PeerOf(leader()).up) GiveUpLeader(effects);
@@ -328,13 +333,7 @@ void Engine::AskToCount(Effects& effects) {
     return;
   }
   lists_.count_at = now_ + config_.resend_interval;
-  Members next = members_;
-  ++next.number;
-  next.changed = config_.self;
-  next.is_new_machine = false;
-  next.listeners.Erase(config_.self);
-  next.voters.Insert(config_.self);
-  std::string list = WriteMembers(next);
+  std::string list = WriteMembers(ListWithVoter(members_, config_.self));
   AppendSignature(list,
                   config_.signer->Sign(OperatorsText(config_.epoch, list)));
   const Entry entry{.term = 0,

@@ -207,5 +207,35 @@ TEST(ListsTest, ASavedStateHasAllThatANodeGoesBy) {
   testing::ExpectSameWhenResumed(Mode::kOrdered, 20);
 }
 
+// Under each list one member says falsely that the new machine has been there before.
+TEST(ListsTest, ALiarThatHasGoneDoesNotCountBesideTheNextOne) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  ASSERT_TRUE(group.CanWrite(0));
+  cluster.EditSent([](testing::InFlight& sent) {
+    // The new machine gets no true answer for now.
+    if (sent.to == 4 && sent.message.kind == MessageKind::kKnow) {
+      sent.message.digest = WriteNumbers(Know{Know::kIsNew, /*life=*/99});
+    }
+  });
+  group.Add(0, 4);
+  group.Start(4);
+  cluster.Run(2 * kSecond);
+  ASSERT_TRUE(group.ListOf(4).voters.Contains(NodeId(4)));
+  cluster.Step(
+      4, Receive{NodeId(0), Tell(Know{Know::kIsKnown, 0}, cluster.Id(0, 1))});
+  group.Remove(1, 0);
+  cluster.Run(2 * kSecond);
+  ASSERT_FALSE(group.ListOf(4).voters.Contains(NodeId(0)));
+  const uint64_t view = group.ReplicatorOf(2).Leads()->term;
+  cluster.Step(
+      4, Receive{NodeId(1), Tell(Know{Know::kIsKnown, 0}, cluster.Id(1, 1))});
+  cluster.EditSent(nullptr);
+  cluster.Run(2 * kSecond);
+  EXPECT_TRUE(group.ReplicatorOf(4).Counts(NodeId(4)));
+  EXPECT_EQ(group.ReplicatorOf(2).Leads()->term, view)
+      << "a lost disk ends the view";
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -101,8 +101,12 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
     if (is_new) Join(effects);
     return;
   }
+  // A later answer may name the session that this process has asked for meanwhile.
+  const bool is_first = !(own_disk_.known_by | own_disk_.new_to).Contains(from);
+  if (is_first || know.life != session_.life) {
+    peer.knows_life = std::max(peer.knows_life, know.life);
+  }
   own_disk_.new_to.Erase(from);
-  peer.knows_life = std::max(peer.knows_life, know.life);
   own_disk_.known_by.Insert(from);
   // With another node down, neither kind of answer may ever be enough. Where the others decide
   // without this node, it does no harm to be let in.
@@ -115,7 +119,8 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   const bool was_lost = std::exchange(own_disk_.is_lost, true);
   // Of the last session that somebody correct knows.
   std::vector<uint32_t> lives;
-  for (const Peer& each : peers_) lives.push_back(each.knows_life);
+  for (const NodeId other : OtherVoters())
+    lives.push_back(PeerOf(other).knows_life);
   const uint32_t told = Largest(std::move(lives), quorums_.faults + 1);
   if (!was_lost || told >= session_.life) {
     OpenAnew(std::max(session_.life, told + 1));

@@ -126,6 +126,12 @@ struct Waiting {
   Time eased_at;      // When that last changed.
 };
 
+// The node that the operator wants to lead. Other leaders are given up, for a while.
+struct Heir {
+  NodeId node;
+  Time until;
+};
+
 // With which log the next view begins.
 struct NextLog {
   std::string statement;          // What this node shows for it.
@@ -214,8 +220,8 @@ struct Draft {
 struct Fetch {
   View view = 0;
   Place place;  // Up to here.
-  // Enough nodes have accepted it: what this one has instead is void.
-  bool is_decided = false;
+  // So much of that log is known to be decided: what this node has instead is void.
+  Index decided = 0;
   NodeId from;
   uint32_t number = 0;
   Time asked_at;

@@ -460,5 +460,23 @@ TEST(RestartsTest, WhoLosesItsStateGetsThatOfTheOthersAtOnce) {
   EXPECT_TRUE(cluster.replica(3).replicator().Counts(NodeId(3)));
 }
 
+// Each further disk would have to wait twice as long.
+TEST(RestartsTest, WhoGetsItsDataSlowlyIsLetInOnce) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Put(0, "name", "alice");
+  cluster.Run(kSecond);
+  cluster.Crash(3);
+  cluster.LoseDisk(3);
+  cluster.DropWhere([](const InFlight& sent) {
+    return sent.to == 3 && sent.message.kind != MessageKind::kKnow;
+  });
+  cluster.Restart(3);
+  cluster.Run(40 * kSecond);
+  EXPECT_EQ(EngineAt(cluster, 0).view(), 2u);
+  cluster.DropWhere(nullptr);
+  cluster.Run(5 * kSecond);
+  EXPECT_TRUE(cluster.replica(3).replicator().Counts(NodeId(3)));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

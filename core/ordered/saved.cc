@@ -71,6 +71,11 @@ void FieldsOf(Archive& archive, Waiting& wait) {
 }
 
 template <typename Archive>
+void FieldsOf(Archive& archive, Heir& heir) {
+  archive(heir.node, heir.until);
+}
+
+template <typename Archive>
 void FieldsOf(Archive& archive, NextLog& log) {
   archive(log.statement, log.chosen, log.is_refused, log.false_ones,
           log.fetched, log.known, log.safe, log.safe_needs);
@@ -110,7 +115,7 @@ void FieldsOf(Archive& archive, Draft& draft) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Fetch& fetch) {
-  archive(fetch.view, fetch.place, fetch.is_decided, fetch.from, fetch.number,
+  archive(fetch.view, fetch.place, fetch.decided, fetch.from, fetch.number,
           fetch.asked_at, fetch.had, fetch.undecided, fetch.failed,
           fetch.short_ones, fetch.bytes, fetch.ahead);
 }
@@ -143,7 +148,7 @@ void Engine::Fields(Archive& archive) {
           written_, early_, seals_, checked_, sealed_, is_out_, accepted_,
           order_, locked_, lock_, seen_, decided_, told_, applied_,
           InPlace{delivered_}, InPlace{peers_}, own_disk_, over_, gave_up_,
-          is_leader_gone_, wait_, pace_, next_log_, next_, again_at_,
+          is_leader_gone_, heir_, wait_, pace_, next_log_, next_, again_at_,
           again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_, lacks_,
           behind_since_, session_, pleas_, reads_, floor_, log_bytes_, at_mark_,
           snapshot_needs_, snapshot_of_, sum_, writing_, shelf_, intake_,

@@ -14,6 +14,9 @@
 // view in which nothing is decided, so that all correct nodes meet in one. Those that give up,
 // or are in a later view, take others along as soon as they are too many to be liars.
 //
+// The operator may want another leader. Each node that is told so gives up one leader after the
+// other, until it is that node's turn. No member can ask this of the others.
+//
 // Who has started again leads no view that an earlier process may have led: it does not know
 // what that one has signed.
 
@@ -32,6 +35,8 @@ namespace {
 
 constexpr Duration kPatienceMax = 60 * kSecond;
 constexpr size_t kVouchedMax = 4;
+// So long the operator has to tell the other nodes, too, who is to lead.
+constexpr Duration kHeirTimeOuts = 4;
 
 // Those of later members begin with what is decided.
 bool IsAhead(const Peer& peer, View view) {
@@ -102,11 +107,17 @@ void Engine::GiveUpLeader(Effects& effects) {
   Say(others_, GiveUp{view_}, effects);
 }
 
+void Engine::HandleLetLead(NodeId node, Effects& effects) {
+  if (!quorums_.voters.Contains(node)) return;
+  heir_ = {node, now_ + kHeirTimeOuts * config_.raft.election_timeout};
+  GoOn(effects);
+}
+
 void Engine::MaybeTakeBack(Effects& effects) {
   const bool is_there =
       leader() == config_.self ? IsLeading() : PeerOf(leader()).up;
   if (gave_up_ != view_ || !is_there || is_out_ || next_log_.is_refused ||
-      view_ <= over_ || Waits() || pace_.IsSlow(now_) ||
+      view_ <= over_ || now_ < heir_.until || Waits() || pace_.IsSlow(now_) ||
       (IsAtWork() && now_ >= times_.OverdueAt(wait_.begun_at))) {
     return;
   }
@@ -127,7 +138,10 @@ void Engine::MaybeLeave(Effects& effects) {
   // A liar may vote for some nodes alone. These are content, and the others need them to leave.
   // That is not taken back: two nodes could follow each other to and fro.
   if (quorums_.faults > 0 && others > quorums_.faults) over_ = view_;
-  if (view_ <= over_) GiveUpLeader(effects);
+  if (heir_.node == leader() || !quorums_.voters.Contains(heir_.node)) {
+    heir_ = Heir();
+  }
+  if (view_ <= over_ || now_ < heir_.until) GiveUpLeader(effects);
   const int leave = others + (gave_up_ == view_ ? 1 : 0);
   if (leave >= quorums_.most) Enter(view_ + 1, effects);
   std::vector<ordered::View> later;
@@ -178,7 +192,9 @@ void Engine::Enter(ordered::View view, Effects& effects) {
         {others_, Tell(Left{view_}, Self(), Payload(next_log_.statement))});
   }
   const bool has_led = leader() == config_.self && view_ <= recovered_;
-  if (has_led || (leader() != config_.self && !PeerOf(leader()).up)) {
+  if (heir_.node == leader()) heir_ = Heir();
+  if (has_led || now_ < heir_.until ||
+      (leader() != config_.self && !PeerOf(leader()).up)) {
     GiveUpLeader(effects);
   }
 }
@@ -303,7 +319,7 @@ void Engine::MaybeChoose(Effects& effects) {
         .disk = [&](NodeId origin) { return log_.SessionOf(origin).disk; }};
     if (IsSafe(quorums_, witnesses, line)) {
       next_log_.fetched.push_back(place);
-      return Want(view_, place, /*is_decided=*/false, node, effects);
+      return Want(view_, place, /*decided=*/0, node, effects);
     }
   }
 }
@@ -359,7 +375,7 @@ void Engine::MaybeJudge(Effects& effects) {
                     ReadDigest(reader)};
   if (!Holds(place)) {
     if (fetch_.has_value() && fetch_->place == place) return;
-    return Want(view_, place, /*is_decided=*/false, leader(), effects);
+    return Want(view_, place, /*decided=*/0, leader(), effects);
   }
   if (IsTrueChoice(place, reader, effects)) return SaySafe(place, effects);
   next_log_.is_refused = true;
@@ -487,8 +503,8 @@ void Engine::MaybeBegin(Effects& effects) {
                          fetch_->place != next_->place;
   if (fetch_.has_value() && !is_urgent) return;
   // Who vouches for it has it.
-  Want(next_->view, next_->place, /*is_decided=*/false,
-       next_->safes.front().first, effects);
+  Want(next_->view, next_->place, /*decided=*/0, next_->safes.front().first,
+       effects);
 }
 
 void Engine::Begin(Beginning begun, Effects& effects) {
