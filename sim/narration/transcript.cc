@@ -143,8 +143,13 @@ void Transcript::TellMembers(Time at, NodeId node, const Event& event,
       ++repeats_;
     }
   }
-  if (is_shown && std::holds_alternative<LetLead>(event)) {
-    Line(at, absl::StrCat("operator asks ", Describe(node), " to lead"));
+  if (const auto* heir = std::get_if<LetLead>(&event);
+      is_shown && heir != nullptr) {
+    const std::string other =
+        heir->node == node ? ""
+                           : absl::StrCat("let ", Describe(heir->node), " ");
+    Line(at,
+         absl::StrCat("operator asks ", Describe(node), " to ", other, "lead"));
   }
   const Replica* replica =
       replicas_ == nullptr ? nullptr : replicas_->replica(node);

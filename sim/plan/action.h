@@ -142,9 +142,10 @@ struct Change {
   // It does not wait until the changes before it are done.
   bool at_once = false;
 };
-// The operator asks this node, once, to lead.
+// The operator asks a node, once, to let `node` lead.
 struct HandOver {
   NodeId node;
+  NodeId asked = node;
 };
 
 using ActionBody =

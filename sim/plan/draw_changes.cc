@@ -128,11 +128,17 @@ void DrawAroundChanges(Drawer& draw) {
       draw.Act(at, Join{node});
     }
   }
-  if (plan.config.mode != Mode::kRaft) return;
   const uint64_t count = draw.Choose(Decision::kHandOverCount, 4);
   for (uint64_t i = 0; i < count; ++i) {
-    draw.Act(draw.TimeBelow(Decision::kHandOverTime, i, draw.active),
-             HandOver{draw.AnyNode(Decision::kHandOverNode, i)});
+    const auto at = draw.TimeBelow(Decision::kHandOverTime, i, draw.active);
+    const NodeId heir = draw.AnyNode(Decision::kHandOverNode, i);
+    // Where nodes may lie, the operator tells each one. Some of them are down just then.
+    const NodeSet asked = plan.config.mode == Mode::kRaft
+                              ? NodeSet::Of(heir)
+                              : NodeSet::FirstN(plan.nodes());
+    for (const NodeId node : asked) {
+      if (!plan.liars.Contains(node)) draw.Act(at, HandOver{heir, node});
+    }
   }
 }
 

@@ -163,7 +163,10 @@ void ReadAction(const Place& place, const Text& text, Reader& reader) {
                         .at_once = text.change().at_once()}});
     case Text::kLead:
       return actions.push_back(
-          {when, HandOver{reader.Honest(place.Child("lead"), "node")}});
+          {when, HandOver{reader.Node(place.Child("lead"), "node"),
+                          reader.Honest(
+                              place.Child("lead"),
+                              text.lead().has_asked() ? "asked" : "node")}});
     case Text::kPartition:
       CheckBeforeHealing(place, when, reader);
       return ReadPartition(place.Child("partition"), text.partition(), when,

@@ -175,7 +175,12 @@ struct ActionWriter {
   }
 
   void operator()(const Restart& restart) { OfNode("restart", restart.node); }
-  void operator()(const HandOver& heir) { OfNode("lead", heir.node); }
+  void operator()(const HandOver& heir) {
+    Fields fields;
+    fields.Node("node", heir.node);
+    if (heir.asked != heir.node) fields.Node("asked", heir.asked);
+    action.Message("lead", fields);
+  }
   void operator()(const Join& join) { OfNode("join", join.node); }
   void operator()(const FullDisk& full) {
     OfNode(full.begins ? "fill_disk" : "make_room", full.node);

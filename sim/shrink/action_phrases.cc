@@ -96,7 +96,10 @@ struct ActionPhrase {
     return absl::StrCat("the operator is to ", ChangePhrase(change));
   }
   std::string operator()(const HandOver& heir) const {
-    return absl::StrCat(Of(heir.node), " is asked to lead");
+    if (heir.asked == heir.node)
+      return absl::StrCat(Of(heir.node), " is asked to lead");
+    return absl::StrCat(Of(heir.asked), " is asked to let ", Of(heir.node),
+                        " lead");
   }
 };
 

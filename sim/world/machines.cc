@@ -76,6 +76,31 @@ bool Machines::MayStart(NodeId node) const {
   return !IsNew(node) || !HostOf(node).new_files.voters.empty();
 }
 
+bool Machines::WouldStrand(NodeId going) const {
+  const Plan& plan = run_.plan;
+  NodeSet absent = (plan.liars | plan.dead).With(going);
+  for (const LeftOut& out : plan.left_out) absent.Insert(out.node);
+  const auto stays = [&](NodeId node, const std::string& key) {
+    const auto machine = latest_.machines.find(node);
+    return !absent.Contains(node) && machine != latest_.machines.end() &&
+           machine->second.key == key;
+  };
+  const auto is_stranded = [&](NodeId node) {
+    const Host& host = HostOf(node);
+    const Members& list =
+        host.last_files.number > 0 ? host.last_files : host.files;
+    if (!stays(node, host.key) || list.number == latest_.number ||
+        (IsNew(node) && !HasArrived(node))) {
+      return false;
+    }
+    const NodeSet known = list.voters.Without(node).Where([&](NodeId other) {
+      return stays(other, list.machines.at(other).key);
+    });
+    return known.size() <= RowOf(plan.config.mode).Liars(list.voters.size());
+  };
+  return !latest_.All().Where(is_stranded).empty();
+}
+
 void Machines::Configure(NodeId node, bool has_log, Config& config) {
   Host& host = HostOf(node);
   if (IsNew(node) && !std::exchange(host.has_started_anew, true)) {

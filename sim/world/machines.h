@@ -52,6 +52,9 @@ class Machines {
     return HostOf(node).has_started_anew && HostOf(node).last_files.number > 0;
   }
 
+  // Whether a member that is behind would know too few of the others, once this one has gone.
+  bool WouldStrand(NodeId going) const;
+
   // The node starts with `config`. `has_log`: its disk has records.
   void Configure(NodeId node, bool has_log, Config& config);
   // It has started, or a kRelink has come up: it knows the machines of its lists.

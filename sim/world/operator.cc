@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/digest_signer.h"
+#include "core/next_members.h"
 
 namespace distdb::sim {
 namespace {
@@ -80,7 +81,10 @@ NodeSet Operator::GoOn(NodeSet up) {
     are_done = false;
     is_at_work_ = true;
     const NodeSet members = up & latest.All();
+    const bool ends_machine =
+        change.what == What::kRemove || change.what == What::kReplace;
     if (members.empty()) continue;
+    if (ends_machine && machines_.WouldStrand(change.node)) continue;
     command.asked = NextOf(members, command.asked);
     run_.agenda.Push(run_.now(), Agenda::Kind::kCommand, command.asked,
                      NodeId(), i);
@@ -98,21 +102,14 @@ std::optional<ChangeMembers> Operator::Ask(uint32_t command,
   const Change& change = commands_[command].change;
   const NodeId node = change.node;
   if (commands_[command].is_done || Has(last, change)) return std::nullopt;
-  Members next = machines_.Named(last);
-  ++next.number;
-  next.changed = node;
-  next.is_new_machine = change.what != What::kRemove;
-  if (const auto old = next.machines.extract(node)) {
-    next.gone.push_back(old.mapped().key);
-  }
-  if (next.is_new_machine) next.machines[node].key = Machines::NewKey(node);
-  if (change.what == What::kAdd) next.listeners.Insert(node);
-  if (change.what == What::kObserve) next.observers.Insert(node);
-  if (change.what == What::kRemove) {
-    for (NodeSet* role : {&next.voters, &next.listeners, &next.observers}) {
-      role->Erase(node);
-    }
-  }
+  const Arrival arrival = change.what == What::kAdd       ? Arrival::kListens
+                          : change.what == What::kObserve ? Arrival::kObserves
+                                                          : Arrival::kReplaces;
+  const Members named = machines_.Named(last);
+  Members next =
+      change.what == What::kRemove
+          ? ListWithout(named, node)
+          : ListWith(named, node, {.key = Machines::NewKey(node)}, arrival);
   const Signature signature =
       DigestSigner(run_.digester, kOperator)
           .Sign(OperatorsText(run_.plan.config.epoch, WriteMembers(next)));

@@ -4,6 +4,9 @@
 // Change::at_once have begun. Until it is done it asks one node after the other for the list that
 // follows that node's last one. So two commands may give two leaders different lists of one
 // number. Nothing here is drawn: a scenario says all of it by its actions.
+//
+// The operator keeps to the manual (node/README.md): while a member is behind, enough of the
+// machines that it knows stay.
 
 #ifndef DISTDB_SIM_WORLD_OPERATOR_H_
 #define DISTDB_SIM_WORLD_OPERATOR_H_

@@ -33,7 +33,7 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
       return traffic_.ReceiverAt(entry.number);
     case Kind::kAction: {
       const ActionBody& body = run_.plan.actions[entry.number].body;
-      if (const auto* heir = std::get_if<HandOver>(&body)) return heir->node;
+      if (const auto* heir = std::get_if<HandOver>(&body)) return heir->asked;
       const Ask* ask = std::get_if<Ask>(&body);
       return ask == nullptr ? kNobody : ask->node;
     }

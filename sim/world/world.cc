@@ -267,7 +267,9 @@ void World::Perform(uint32_t action) {
         SetPartition(partition);
       },
       [&](const Change&) { operator_.Begin(action); },
-      [&](const HandOver& heir) { nodes_.Step(heir.node, LetLead{heir.node}); },
+      [&](const HandOver& heir) {
+        nodes_.Step(heir.asked, LetLead{heir.node});
+      },
       // All else befalls a node.
       [&](const auto& incident) {
         if (!run_.healed) nodes_.Apply(incident);
