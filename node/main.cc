@@ -133,8 +133,8 @@ std::vector<Subcommand> Subcommands() {
        "  distdb members replace 4 --dir=cluster      another machine in place "
        "of a dead one\n"
        "  distdb members remove 4"},
-      {"lead", "N", "Lets that node lead (mode raft).", ClientFlags(), 1, 1,
-       RunLead, "distdb lead 2"},
+      {"lead", "N", "Lets that node lead (modes raft and ordered).",
+       ClientFlags(), 1, 1, RunLead, "distdb lead 2"},
       {"nodes", "", "Prints one line per node, as the asked node sees it.",
        ClientFlags(), 0, 0, RunNodes, "distdb nodes --addr=127.0.0.1:7002"},
       {"status", "",

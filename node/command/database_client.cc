@@ -261,6 +261,13 @@ void DatabaseClient::AddNode(const Endpoint& node) {
     nodes.push_back(node);
 }
 
+absl::StatusOr<DatabaseClient> DatabaseClient::ConnectTo(
+    const Endpoint& node) const {
+  Access access = access_;
+  access.nodes = {node};
+  return Connect(std::move(access));
+}
+
 void DatabaseClient::Reconnect() {
   absl::StatusOr<DatabaseClient> next =
       ConnectFrom(access_, at_, access_.nodes.size());

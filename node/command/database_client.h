@@ -97,6 +97,8 @@ class DatabaseClient {
 
   // That node is asked, too, once those before it have failed.
   void AddNode(const Endpoint& node);
+  // Another client, of the same user, that asks this node alone.
+  absl::StatusOr<DatabaseClient> ConnectTo(const Endpoint& node) const;
   // Connects anew, also to the node that was asked last. Where none answers, nothing changes.
   void Reconnect();
 

@@ -26,6 +26,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "core/modes.h"
 #include "core/node_set.h"
 #include "net/socket.h"
 #include "net/unique_fd.h"
@@ -147,10 +148,45 @@ class Teller {
   std::string told_;
 };
 
-// Where the members may lie, the operator signs what he has asked for.
-absl::Status Ask(DatabaseClient& client,
+// Says `words` to each node that votes and is up. More than f have to hear them.
+absl::Status TellEach(const DatabaseClient& client, const Listing& listing,
+                      std::vector<std::string> words) {
+  words.emplace_back("HERE");
+  // A connection may take seconds, and a node does not wait so long for the others.
+  std::vector<DatabaseClient> nodes;
+  int voters = 0;
+  absl::Status why = absl::UnavailableError("their addresses are not known");
+  for (const auto& [id, member] : listing.members) {
+    if (member.listens || member.observes) continue;
+    ++voters;
+    const absl::StatusOr<Endpoint> address =
+        ParseEndpoint(member.client_address);
+    if (!address.ok() || member.state != "up") continue;
+    absl::StatusOr<DatabaseClient> node = client.ConnectTo(*address);
+    if (node.ok()) {
+      nodes.push_back(*std::move(node));
+    } else {
+      why = node.status();
+    }
+  }
+  int told = 0;
+  for (DatabaseClient& node : nodes) {
+    const absl::Status status = node.Members(words).status();
+    told += status.ok();
+    if (!status.ok()) why = status;
+  }
+  const int needed = RowOf(Mode::kOrdered).Liars(voters) + 1;
+  if (told >= needed) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(needed, " nodes have to be told, and ", told,
+                   " could be: ", why.message()));
+}
+
+// Where the members may lie, the operator signs a change, and tells each node who is to lead.
+absl::Status Ask(DatabaseClient& client, const Listing& listing,
                  const std::vector<std::string>& words) {
   const absl::StatusOr<std::string> answer = client.Members(words);
+  if (answer.ok() && *answer == "EACH") return TellEach(client, listing, words);
   if (!answer.ok() || !WantsSignature(*answer)) return answer.status();
   const absl::StatusOr<std::vector<std::string>> signed_words =
       SignProposal(ResolvePath(absl::GetFlag(FLAGS_dir)), words, *answer);
@@ -170,7 +206,7 @@ absl::Status Change(DatabaseClient& client, uint64_t cluster_id,
     if (listing.ok()) {
       if (is_done(*listing)) return absl::OkStatus();
       if (absl::Now() >= ask_at) {
-        status = Ask(client, words);
+        status = Ask(client, *listing, words);
         ask_at = absl::Now() + kAskAgain;
       }
     } else {

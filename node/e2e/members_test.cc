@@ -333,6 +333,24 @@ class OrderedMembersTest : public MembersTest {
   OrderedMembersTest() : MembersTest("ordered", 4) {}
 };
 
+TEST_F(OrderedMembersTest, AnyNodeMayBeToldToLead) {
+  ASSERT_TRUE(Eventually([&] {
+    return absl::StrContains(
+        Run({"status", "--addr=" + ToString(EndpointOf(1))}).out,
+        "4 of 4 nodes up; 1 more may fail");
+  }));
+  Workload load(Endpoints(), /*writers=*/3);
+  for (const int id : {1, 4, 3, 2}) {
+    const Finished done =
+        Run({"lead", absl::StrCat(id), "--addr=" + ToString(EndpointOf(1))});
+    EXPECT_EQ(done.exit.code, 0) << done.err;
+    EXPECT_THAT(Run({"members", Dir()}).out,
+                HasSubstr(absl::StrCat(id, " ", ToString(EndpointOf(id)),
+                                       " up leads")));
+    EXPECT_TRUE(load.AwaitAnswered(100));
+  }
+}
+
 TEST_F(OrderedMembersTest, TheNodeThatGoesMayBeTheOneThatIsAsked) {
   const std::string asked = "--addr=" + ToString(EndpointOf(4));
   ASSERT_TRUE(Eventually([&] {

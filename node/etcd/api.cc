@@ -461,6 +461,13 @@ void EtcdApi::ChangeMembers(uint64_t id, const User* user,
     const absl::StatusOr<std::string> asked =
         options_.backend->ChangeMembers(words);
     if (!asked.ok()) return Refuse(id, asked.status());
+    if (*asked == "EACH") {
+      return Refuse(
+          id,
+          absl::UnimplementedError(absl::StrCat(
+              "in this mode the operator tells each node: use `distdb lead ",
+              words[1], "`")));
+    }
     if (*asked != "OK") {
       return Refuse(id,
                     absl::UnimplementedError(absl::StrCat(

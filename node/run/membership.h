@@ -69,7 +69,8 @@ std::optional<ToldMembers> ReadToldMembers(
 void AddMembers(const ToldMembers& told, NodeConfig& config);
 
 // `words` stand behind the command's name, one or more of them. An error says why not, and
-// what to do first.
+// what to do first. Where members may lie, a node answers LEAD with "EACH": the operator then tells
+// each node, with HERE behind the number.
 absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
     const MembersView& view, const std::vector<std::string>& words);
 

@@ -280,7 +280,7 @@ absl::StatusOr<std::string> Node::ChangeMembers(
   const ModeRow& mode = RowOf(static_cast<Mode>(config_.mode()));
   const bool wants_lead =
       !words.empty() && absl::EqualsIgnoreCase(words[0], "lead");
-  if (wants_lead && (mode.survives_liars || !MayMembersChange(config_))) {
+  if (wants_lead && !MayMembersChange(config_)) {
     return absl::UnimplementedError("in this mode nobody is told to lead");
   }
   if (!MayMembersChange(config_)) return WhyMembersStay(config_);
@@ -303,10 +303,15 @@ absl::StatusOr<std::string> Node::ChangeMembers(
   absl::StatusOr<std::variant<distdb::ChangeMembers, LetLead>> request =
       ReadMembersRequest(ViewOfMembers(), words);
   if (!request.ok()) return request.status();
+  // No member may ask the others to give up their leader.
+  if (wants_lead && mode.survives_liars &&
+      !absl::EqualsIgnoreCase(words.back(), "here")) {
+    return "EACH";
+  }
   narrator_.Info("members",
                  absl::StrCat("asked to ", absl::AsciiStrToLower(words[0]),
                               " node ", words[1]));
-  if (mode.survives_liars) {
+  if (mode.survives_liars && !wants_lead) {
     return absl::StrCat("SIGN ",
                         absl::BytesToHexString(WriteMembers(
                             std::get<distdb::ChangeMembers>(*request).next)));
