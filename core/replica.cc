@@ -276,8 +276,7 @@ void Replica::Step(const Event& event, Effects& effects) {
   // wait for a Tick.
   const bool has_more = !open_.empty() || recovery_->HasSaid();
   if (!flush_due_ && has_more) MaybePropose(effects);
-  if (store_.leases() != nullptr || (tick != nullptr && MayTransact()))
-    NoteLeadership();
+  if (MayTransact()) NoteLeadership();
   if (MayTransact() && mode_.survives_liars) TellFirstExpiry();
   if (tick == nullptr) keys_expire_at_ = NextExpiry();
   next_deadline_ = effects.next_deadline = NextDeadline();

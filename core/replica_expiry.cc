@@ -90,7 +90,7 @@ Time Replica::NextLeaseEnd() const {
   }
   const Duration left =
       extends_leases_ ? 0 : Left(leases->next_end() - LogTime());
-  return std::max(now_ + left, may_end_leases_at_);
+  return std::max({now_ + left, may_end_leases_at_, may_expire_at_});
 }
 
 void Replica::NoteLeadership() {
@@ -118,8 +118,14 @@ void Replica::MaybeEndLeases(Effects& effects) {
       etcd::kRenewalMs * kMillisecond - (now_ - may_end_leases_at_);
   extends_leases_ = extends_leases_ && renewal >= kMillisecond;
   if (NextLeaseEnd() > now_) return;
+  if (!replicator_->Admission().ok() || !replicator_->HasRoom()) {
+    may_expire_at_ = now_ + config_.resend_interval;
+    // Clients cannot write here either, so their time stands still.
+    if (extends_leases_)
+      may_end_leases_at_ = may_end_leases_at_ + config_.resend_interval;
+    return;
+  }
   may_end_leases_at_ = now_ + config_.resend_interval;
-  if (!replicator_->Admission().ok() || !replicator_->HasRoom()) return;
   etcd::Request request = etcd::EndLeases();
   if (std::exchange(extends_leases_, false)) {
     request = etcd::ExtendLeases{renewal / kMillisecond};

@@ -134,7 +134,7 @@ std::vector<Subcommand> Subcommands() {
        "of a dead one\n"
        "  distdb members remove 4"},
       {"lead", "N", "Lets that node lead (modes raft and ordered).",
-       ClientFlags(), 1, 1, RunLead, "distdb lead 2"},
+       LeadFlags(), 1, 1, RunLead, "distdb lead 2 --dir=cluster"},
       {"nodes", "", "Prints one line per node, as the asked node sees it.",
        ClientFlags(), 0, 0, RunNodes, "distdb nodes --addr=127.0.0.1:7002"},
       {"status", "",

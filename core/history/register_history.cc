@@ -26,8 +26,8 @@ namespace {
 //     sees it; of several of one value the first to be called.
 //
 // A *hasty* search turns back as soon as it would replace a value that is still to be read, and
-// that nobody writes again. So it is quick where each value is written once. But it may not get
-// as far as an order can.
+// that nobody writes again. So it is quick where each value is written once. It finds an order
+// if there is one. If there is none, it may blame the wrong operation.
 class Search {
  public:
   Search(absl::Span<const KeyOperation> history, bool is_hasty);

@@ -164,7 +164,7 @@ void Engine::HandleAnswer(NodeId from, const ordered::Order& order,
 
 void Engine::TakeAnswers(Effects& effects) {
   std::map<Index, Entry>& ahead = fetch_->ahead;
-  // A correct node has accepted such a log, and so has found it to be in time.
+  // Where f + 1 nodes have accepted the log, a correct one has checked its times.
   const bool is_certain = fetch_->decided > 0 ||
                           (next_.has_value() && next_->place == fetch_->place);
   const Index decided =

@@ -35,8 +35,8 @@ namespace {
 
 constexpr Duration kPatienceMax = 60 * kSecond;
 constexpr size_t kVouchedMax = 4;
-// So long the operator has to tell the other nodes, too, who is to lead.
-constexpr Duration kHeirTimeOuts = 4;
+// A node keeps the operator's wish for so many time-outs. Meanwhile the others are told.
+constexpr int kHeirTimeOuts = 4;
 
 // Those of later members begin with what is decided.
 bool IsAhead(const Peer& peer, View view) {

@@ -140,10 +140,10 @@ void Engine::StepDown() {
   // Perhaps votes take longer here than others wait, as they go to disk.
   if (role_ == Role::kCandidate) failed_ = std::min(failed_ + 1, kFailedMax);
   if (IsLeader()) uncounted_ = Uncounted();
-  // Its heir may need as long to win as this node did. It may also have stood too late.
-  const auto was_asked = [](const Peer& peer) { return peer.has_declined; };
+  // An heir may need as long to win as this node did. So may one that was thought to decline.
+  const auto is_late = [](const Peer& peer) { return peer.has_declined; };
   if (heir_.has_value() ||
-      (IsLeader() && std::any_of(peers_.begin(), peers_.end(), was_asked))) {
+      (IsLeader() && std::any_of(peers_.begin(), peers_.end(), is_late))) {
     RaisePatienceTo(patience_);
   }
   role_ = Role::kFollower;

@@ -97,8 +97,10 @@ TEST(LeasesTest, AnEarlierLeaderEndsNoLeasesThroughTheNextOne) {
       << "it has ended a second after the leader has changed, not five";
 }
 
-TEST(LeasesTest, TheFirstLeaseUnderAnOldLeaderEndsOnTime) {
-  Cluster cluster(3, [](Config& config) { config.mode = Mode::kRaft; });
+void GrantTheFirstLeaseLate(Mode mode) {
+  Cluster cluster(4, [mode](Config& config) { config.mode = mode; });
+  cluster.Run(2 * kSecond);
+  for (int node = 0; node < 4; ++node) cluster.Step(node, LetLead{NodeId(3)});
   cluster.Run(10 * kSecond);
   const auto ask = [&](const etcd::Request& request) {
     cluster.Step(
@@ -113,6 +115,11 @@ TEST(LeasesTest, TheFirstLeaseUnderAnOldLeaderEndsOnTime) {
   EXPECT_EQ(cluster.Get(0, "lock"), "mine");
   cluster.Run(400 * kMillisecond);
   EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
+}
+
+TEST(LeasesTest, TheFirstLeaseUnderAnOldLeaderEndsOnTime) {
+  GrantTheFirstLeaseLate(Mode::kRaft);
+  GrantTheFirstLeaseLate(Mode::kOrdered);
 }
 
 }  // namespace

@@ -101,8 +101,8 @@ struct Campaign {
   static constexpr MessageKind kKind = MessageKind::kCampaign;
   Term term = 0;
   uint32_t node = 0;
-  uint64_t patience =
-      0;  // From a leader: so many nanoseconds it had for its own election.
+  // From a leader: the nanoseconds that it had for its own election.
+  uint64_t patience = 0;
 
   template <typename List>
   constexpr void Numbers(List& list) {

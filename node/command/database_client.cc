@@ -81,14 +81,15 @@ absl::StatusOr<std::vector<RespValue>> AskOnce(
 // it has to answer something.
 absl::StatusOr<RespClient> Enter(const DatabaseClient::Access& access,
                                  const Endpoint& node) {
-  absl::StatusOr<RespClient> client =
-      RespClient::Connect(node, kConnectTimeout, access.tls);
+  absl::StatusOr<RespClient> client = RespClient::Connect(
+      node, std::min(kConnectTimeout, access.wait_max), access.tls);
   if (!client.ok()) return client;
   const bool has_others = access.nodes.size() > 1;
   if (!access.password.empty()) {
     const absl::Status signed_in =
         AskOnce(*client, {{"AUTH", access.user, access.password}},
-                has_others ? kSignInTimeout : kCallTimeout)
+                std::min(has_others ? kSignInTimeout : kCallTimeout,
+                         access.wait_max))
             .status();
     if (!signed_in.ok()) return signed_in;
   } else if (has_others) {
@@ -262,8 +263,9 @@ void DatabaseClient::AddNode(const Endpoint& node) {
 }
 
 absl::StatusOr<DatabaseClient> DatabaseClient::ConnectTo(
-    const Endpoint& node) const {
+    const Endpoint& node, Duration wait_max) const {
   Access access = access_;
+  access.wait_max = wait_max;
   access.nodes = {node};
   return Connect(std::move(access));
 }
@@ -310,7 +312,7 @@ absl::StatusOr<std::vector<RespValue>> DatabaseClient::CallAll(
   const size_t others = access_.nodes.size() - 1;
   for (size_t asked = 0;; ++asked) {
     absl::StatusOr<std::vector<RespValue>> answers =
-        AskOnce(client_, requests, kCallTimeout);
+        AskOnce(client_, requests, std::min(kCallTimeout, access_.wait_max));
     if (answers.ok() || !HasFailed(answers.status())) return answers;
     if (repeat == Repeat::kIfNothingWasDone && !DidNothing(answers.status())) {
       return absl::Status(

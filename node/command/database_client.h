@@ -36,7 +36,8 @@ class DatabaseClient {
     std::vector<Endpoint> nodes;  // One or more.
     ClientTls tls;                // Null: in the clear.
     std::string user;
-    std::string password;  // Empty: it does not sign in.
+    std::string password;                // Empty: it does not sign in.
+    Duration wait_max = 3600 * kSecond;  // Shortens each wait for a node.
   };
   static absl::StatusOr<DatabaseClient> Connect(Access access);
   static absl::StatusOr<DatabaseClient> Connect(const Endpoint& endpoint) {
@@ -98,7 +99,8 @@ class DatabaseClient {
   // That node is asked, too, once those before it have failed.
   void AddNode(const Endpoint& node);
   // Another client, of the same user, that asks this node alone.
-  absl::StatusOr<DatabaseClient> ConnectTo(const Endpoint& node) const;
+  absl::StatusOr<DatabaseClient> ConnectTo(const Endpoint& node,
+                                           Duration wait_max) const;
   // Connects anew, also to the node that was asked last. Where none answers, nothing changes.
   void Reconnect();
 

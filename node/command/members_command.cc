@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <cstring>
 #include <fstream>
+#include <future>
 #include <map>
 #include <sstream>
 #include <string>
@@ -57,6 +58,8 @@ namespace {
 constexpr absl::Duration kLook = absl::Milliseconds(200);
 // A leader may have fallen silent with what it was asked.
 constexpr absl::Duration kAskAgain = absl::Seconds(2);
+// For a node that is told who is to lead.
+constexpr Duration kTellWait = 2 * kSecond;
 
 // A line of DISTDB.MEMBERS.
 struct Listed {
@@ -150,28 +153,26 @@ class Teller {
 
 // Says `words` to each node that votes and is up. More than f have to hear them.
 absl::Status TellEach(const DatabaseClient& client, const Listing& listing,
-                      std::vector<std::string> words) {
-  words.emplace_back("HERE");
-  // A connection may take seconds, and a node does not wait so long for the others.
-  std::vector<DatabaseClient> nodes;
+                      const std::vector<std::string>& words) {
+  const auto tell = [&](const Endpoint& address) {
+    absl::StatusOr<DatabaseClient> node = client.ConnectTo(address, kTellWait);
+    return node.ok() ? node->Members(words).status() : node.status();
+  };
+  // All at once: a node does not keep the wish while another one hangs.
+  std::vector<std::future<absl::Status>> answers;
   int voters = 0;
-  absl::Status why = absl::UnavailableError("their addresses are not known");
   for (const auto& [id, member] : listing.members) {
     if (member.listens || member.observes) continue;
     ++voters;
     const absl::StatusOr<Endpoint> address =
         ParseEndpoint(member.client_address);
     if (!address.ok() || member.state != "up") continue;
-    absl::StatusOr<DatabaseClient> node = client.ConnectTo(*address);
-    if (node.ok()) {
-      nodes.push_back(*std::move(node));
-    } else {
-      why = node.status();
-    }
+    answers.push_back(std::async(std::launch::async, tell, *address));
   }
   int told = 0;
-  for (DatabaseClient& node : nodes) {
-    const absl::Status status = node.Members(words).status();
+  absl::Status why = absl::UnavailableError("their addresses are not known");
+  for (std::future<absl::Status>& answer : answers) {
+    const absl::Status status = answer.get();
     told += status.ok();
     if (!status.ok()) why = status;
   }
@@ -186,11 +187,15 @@ absl::Status TellEach(const DatabaseClient& client, const Listing& listing,
 absl::Status Ask(DatabaseClient& client, const Listing& listing,
                  const std::vector<std::string>& words) {
   const absl::StatusOr<std::string> answer = client.Members(words);
-  if (answer.ok() && *answer == "EACH") return TellEach(client, listing, words);
-  if (!answer.ok() || !WantsSignature(*answer)) return answer.status();
+  if (!answer.ok()) return answer.status();
+  const bool tells_each = words[0] == "LEAD" && WantsEachTold(*answer);
+  if (!tells_each && !WantsSignature(*answer)) return absl::OkStatus();
+  const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
   const absl::StatusOr<std::vector<std::string>> signed_words =
-      SignProposal(ResolvePath(absl::GetFlag(FLAGS_dir)), words, *answer);
+      tells_each ? SignLead(dir, words, *answer)
+                 : SignProposal(dir, words, *answer);
   if (!signed_words.ok()) return signed_words.status();
+  if (tells_each) return TellEach(client, listing, *signed_words);
   return client.Members(*signed_words).status();
 }
 
@@ -206,7 +211,10 @@ absl::Status Change(DatabaseClient& client, uint64_t cluster_id,
     if (listing.ok()) {
       if (is_done(*listing)) return absl::OkStatus();
       if (absl::Now() >= ask_at) {
+        const bool is_again = ask_at != absl::InfinitePast();
         status = Ask(client, *listing, words);
+        if (status.ok() && is_again)
+          teller.Tell("Waits: the nodes have not done it yet.");
         ask_at = absl::Now() + kAskAgain;
       }
     } else {
@@ -473,6 +481,8 @@ std::vector<absl::string_view> MembersFlags() {
   return WithConnectFlags({"dir", "host", "observer", "yes"});
 }
 
+std::vector<absl::string_view> LeadFlags() { return WithConnectFlags({"dir"}); }
+
 int RunMembers(const std::vector<std::string>& arguments) {
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
   const std::string verb = arguments.empty() ? "" : arguments[0];
@@ -518,7 +528,8 @@ int RunMembers(const std::vector<std::string>& arguments) {
 int RunLead(const std::vector<std::string>& arguments) {
   const absl::StatusOr<uint32_t> id = ReadNumber(arguments, 0);
   if (!id.ok()) return Fail(kExitBadUsage, id.status());
-  absl::StatusOr<DatabaseClient> client = ConnectAsAsked();
+  absl::StatusOr<DatabaseClient> client =
+      ConnectAsAsked(ResolvePath(absl::GetFlag(FLAGS_dir)));
   if (!client.ok()) return FailToConnect(client.status());
   const absl::StatusOr<std::string> text = client->Members({});
   if (!text.ok()) return Fail(kExitFailed, text.status());

@@ -13,6 +13,7 @@
 namespace distdb {
 
 std::vector<absl::string_view> MembersFlags();
+std::vector<absl::string_view> LeadFlags();
 
 // Each takes its arguments and returns the exit code.
 int RunMembers(const std::vector<std::string>& arguments);

@@ -17,6 +17,7 @@
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/key_file.h"
+#include "node/run/membership.h"
 
 namespace distdb {
 namespace {
@@ -54,23 +55,13 @@ bool HasKeysOfFiles(const Members& next, const NodeConfig& config) {
   });
 }
 
-}  // namespace
-
-bool WantsSignature(absl::string_view answer) {
-  return absl::StartsWith(answer, kWantsSignature);
-}
-
-absl::StatusOr<std::vector<std::string>> SignProposal(
-    const std::string& dir, const std::vector<std::string>& asked,
-    absl::string_view answer) {
+absl::StatusOr<PrivateKey> ReadAdminKey(const std::string& dir) {
   if (dir.empty()) {
     return absl::InvalidArgumentError(
         "--dir is missing: in this mode only the key in its admin.pem changes "
-        "the members");
+        "the members, or who leads");
   }
-  const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
-  if (!config.ok()) return config.status();
-  const absl::StatusOr<PrivateKey> key = ReadKeyFile(AdminKeyPath(dir));
+  absl::StatusOr<PrivateKey> key = ReadKeyFile(AdminKeyPath(dir));
   if (absl::IsNotFound(key.status())) {
     return absl::NotFoundError(
         absl::StrCat(AdminKeyPath(dir),
@@ -82,7 +73,22 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
     return absl::InvalidArgumentError(
         absl::StrCat(AdminKeyPath(dir), " is damaged: put its copy back"));
   }
+  return key;
+}
+
+}  // namespace
+
+bool WantsSignature(absl::string_view answer) {
+  return absl::StartsWith(answer, kWantsSignature);
+}
+
+absl::StatusOr<std::vector<std::string>> SignProposal(
+    const std::string& dir, const std::vector<std::string>& asked,
+    absl::string_view answer) {
+  const absl::StatusOr<PrivateKey> key = ReadAdminKey(dir);
   if (!key.ok()) return key.status();
+  const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
+  if (!config.ok()) return config.status();
   absl::ConsumePrefix(&answer, kWantsSignature);
   const std::string list = absl::HexStringToBytes(answer);
   const std::optional<Members> next = ReadMembers(list);
@@ -96,6 +102,22 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
       key->Sign(OperatorsText(Epoch(config->epoch()), list));
   return std::vector<std::string>{"SIGNED", std::string(answer),
                                   absl::BytesToHexString(signature)};
+}
+
+bool WantsEachTold(absl::string_view answer) {
+  return absl::StartsWith(answer, kTellEach);
+}
+
+absl::StatusOr<std::vector<std::string>> SignLead(
+    const std::string& dir, std::vector<std::string> asked,
+    absl::string_view answer) {
+  const absl::StatusOr<PrivateKey> key = ReadAdminKey(dir);
+  if (!key.ok()) return key.status();
+  absl::ConsumePrefix(&answer, kTellEach);
+  const std::string signature = key->Sign(LeadText(asked[1], answer));
+  asked.emplace_back(answer);
+  asked.push_back(absl::BytesToHexString(signature));
+  return asked;
 }
 
 }  // namespace distdb

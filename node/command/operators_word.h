@@ -1,5 +1,5 @@
 // The operator's word for who belongs to a cluster, in modes whose members may lie: no node can
-// let another one in, or take one out.
+// let another one in, take one out, or choose the leader.
 //
 // A node proposes the next list. It is signed here once it is what was asked for, by the key in
 // DIR/admin.pem.
@@ -21,6 +21,12 @@ bool WantsSignature(absl::string_view answer);
 // What to say next. `asked`: the words to which that was the answer.
 absl::StatusOr<std::vector<std::string>> SignProposal(
     const std::string& dir, const std::vector<std::string>& asked,
+    absl::string_view answer);
+
+// The same where a node is to lead. The next words are for each node that votes.
+bool WantsEachTold(absl::string_view answer);
+absl::StatusOr<std::vector<std::string>> SignLead(
+    const std::string& dir, std::vector<std::string> asked,
     absl::string_view answer);
 
 }  // namespace distdb

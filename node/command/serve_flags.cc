@@ -66,9 +66,10 @@ ABSL_FLAG(absl::optional<distdb::Size>, segment_size, absl::nullopt,
 ABSL_FLAG(absl::optional<distdb::Size>, snapshot_log, absl::nullopt,
           "After so much log a snapshot is written, and takes its place; 64MiB "
           "unless told otherwise (file: snapshot_log_bytes).");
-ABSL_FLAG(absl::optional<absl::Duration>, election_timeout, absl::nullopt,
-          "Mode raft: who hears of no leader for so long asks to be elected; "
-          "500ms unless told otherwise (file: election_timeout_ms).");
+ABSL_FLAG(
+    absl::optional<absl::Duration>, election_timeout, absl::nullopt,
+    "Modes raft and ordered: a leader that is silent for so long is given up; "
+    "500ms unless told otherwise (file: election_timeout_ms).");
 
 ABSL_FLAG(
     bool, three_phases, false,

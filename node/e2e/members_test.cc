@@ -341,14 +341,25 @@ TEST_F(OrderedMembersTest, AnyNodeMayBeToldToLead) {
   }));
   Workload load(Endpoints(), /*writers=*/3);
   for (const int id : {1, 4, 3, 2}) {
-    const Finished done =
-        Run({"lead", absl::StrCat(id), "--addr=" + ToString(EndpointOf(1))});
+    const Finished done = Run(
+        {"lead", absl::StrCat(id), Dir(), "--addr=" + ToString(EndpointOf(1))});
     EXPECT_EQ(done.exit.code, 0) << done.err;
     EXPECT_THAT(Run({"members", Dir()}).out,
                 HasSubstr(absl::StrCat(id, " ", ToString(EndpointOf(id)),
                                        " up leads")));
     EXPECT_TRUE(load.AwaitAnswered(100));
   }
+  const std::string asked = "--addr=" + ToString(EndpointOf(1));
+  EXPECT_THAT(Run({"lead", "1", asked}).err,
+              HasSubstr("only the key in its admin.pem"));
+  Kill(3);
+  Kill(4);
+  ASSERT_TRUE(Eventually([&] {
+    return absl::StrContains(Run({"status", asked}).out, "nodes_up: 2");
+  }));
+  const Finished refused = Run({"lead", "1", Dir(), asked});
+  EXPECT_EQ(refused.exit.code, 1);
+  EXPECT_THAT(refused.err, HasSubstr("start nodes 3 and 4 first"));
 }
 
 TEST_F(OrderedMembersTest, TheNodeThatGoesMayBeTheOneThatIsAsked) {

@@ -461,7 +461,7 @@ void EtcdApi::ChangeMembers(uint64_t id, const User* user,
     const absl::StatusOr<std::string> asked =
         options_.backend->ChangeMembers(words);
     if (!asked.ok()) return Refuse(id, asked.status());
-    if (*asked == "EACH") {
+    if (words[0] == "LEAD" && *asked != "OK") {
       return Refuse(
           id,
           absl::UnimplementedError(absl::StrCat(
@@ -537,6 +537,10 @@ void EtcdApi::MemberPromote(uint64_t id, const Proto& request,
 
 void EtcdApi::MoveLeader(uint64_t id, const Proto& request, const User* user) {
   const uint64_t node = As<pb::MoveLeaderRequest>(request).targetid();
+  if (MemberOf(options_.status(), node) == nullptr) {
+    return Refuse(
+        id, absl::FailedPreconditionError("etcdserver: bad leader transferee"));
+  }
   ChangeMembers<pb::MoveLeaderResponse>(
       id, user, {"LEAD", absl::StrCat(node)},
       [node](const EtcdStatus& status) { return status.leader == node; });

@@ -272,6 +272,14 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
       return absl::FailedPreconditionError(
           absl::StrCat("node ", number, " is down or has yet to get its data"));
     }
+    const NodeSet away = Minus(view.applied.voters, view.up);
+    const ModeRow& mode = RowOf(static_cast<Mode>(view.config.mode()));
+    const int voters = view.applied.voters.size();
+    if (voters - away.size() < mode.nodes_needed(voters)) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("too few nodes are up for any node to lead: start ",
+                       Names(away), " first"));
+    }
     return LetLead{node};
   }
   if (absl::Status status = CheckMoment(view, node); !status.ok()) {
@@ -331,6 +339,33 @@ absl::StatusOr<ChangeMembers> ReadSignedMembers(
         "give a list and its signature, in hexadecimal digits");
   }
   return ChangeMembers{*next, signature};
+}
+
+std::string LeadText(absl::string_view number, absl::string_view view) {
+  return absl::StrCat("distdb lead ", number, " after view ", view);
+}
+
+absl::Status CheckSignedLead(const std::vector<std::string>& words,
+                             const Signer& signer, uint64_t view, int voters) {
+  uint64_t asked_in = 0;
+  const std::string bytes =
+      words.size() == 4 ? absl::HexStringToBytes(words[3]) : "";
+  if (bytes.size() != kSignatureBytes ||
+      !absl::SimpleAtoi(words[2], &asked_in)) {
+    return absl::InvalidArgumentError(
+        "give a view and a signature, as `distdb lead` does");
+  }
+  Signature signature;
+  absl::c_copy(bytes, signature.bytes.begin());
+  if (!signer.Verify(kOperator, LeadText(words[1], words[2]), signature)) {
+    return absl::PermissionDeniedError(kAnotherKey);
+  }
+  if (view < asked_in || view - asked_in >= static_cast<uint64_t>(voters)) {
+    return absl::UnavailableError(
+        absl::StrCat("that was asked in view ", asked_in,
+                     ", and this node is in view ", view));
+  }
+  return absl::OkStatus();
 }
 
 std::string ChangeUnderWay(const MembersView& view) {

@@ -29,6 +29,7 @@
 #include "core/event.h"
 #include "core/members.h"
 #include "core/node_set.h"
+#include "core/signer.h"
 #include "node/config/config.pb.h"
 
 namespace distdb {
@@ -69,14 +70,26 @@ std::optional<ToldMembers> ReadToldMembers(
 void AddMembers(const ToldMembers& told, NodeConfig& config);
 
 // `words` stand behind the command's name, one or more of them. An error says why not, and
-// what to do first. Where members may lie, a node answers LEAD with "EACH": the operator then tells
-// each node, with HERE behind the number.
+// what to do first.
 absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
     const MembersView& view, const std::vector<std::string>& words);
 
 // The same of what the operator has signed.
 absl::StatusOr<ChangeMembers> ReadSignedMembers(
     const std::vector<std::string>& words);
+
+inline constexpr absl::string_view kAnotherKey =
+    "that was signed by another key than the admin_key of this cluster: give "
+    "the --dir that has its admin.pem";
+
+// Where members may lie, a node answers "LEAD N" with kTellEach and its view. The operator signs
+// LeadText, and says "LEAD N VIEW SIGNATURE" to each node.
+inline constexpr absl::string_view kTellEach = "EACH ";
+std::string LeadText(absl::string_view number, absl::string_view view);
+// Whether the operator has signed these words. They hold until each of the `voters` has had its
+// turn to lead, so that a liar cannot use them later. `view`: the one that this node is in.
+absl::Status CheckSignedLead(const std::vector<std::string>& words,
+                             const Signer& signer, uint64_t view, int voters);
 
 // "none", or what it is.
 std::string ChangeUnderWay(const MembersView& view);

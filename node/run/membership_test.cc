@@ -5,7 +5,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/digest_signer.h"
+#include "core/testing/cluster.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "net/tls/keys.h"
@@ -149,6 +152,32 @@ TEST_F(MembershipTest, WordsThatSayNothingAreRefused) {
               HasSubstr("\"here\" is no HOST:PORT"));
   EXPECT_THAT(Refusal({"ADD", "5", config_.members(0).public_key(), "", ""}),
               HasSubstr("node 1 has that key"));
+}
+
+TEST(SignedLeadTest, HoldsForOneRoundOfLeadersAndForThatNodeAlone) {
+  const testing::TestDigester digester;
+  const DigestSigner node(&digester, NodeId(0));
+  const auto signed_by = [&](NodeId signer) {
+    const Signature signature =
+        DigestSigner(&digester, signer).Sign(LeadText("3", "10"));
+    return absl::BytesToHexString(
+        std::string(signature.bytes.begin(), signature.bytes.end()));
+  };
+  const std::string signature = signed_by(kOperator);
+  for (uint64_t view = 8; view < 16; ++view) {
+    EXPECT_EQ(
+        CheckSignedLead({"LEAD", "3", "10", signature}, node, view, 4).ok(),
+        view >= 10 && view < 14)
+        << view;
+  }
+  for (const std::vector<std::string>& words :
+       {std::vector<std::string>{"LEAD", "2", "10", signature},
+        {"LEAD", "3", "11", signature},
+        {"LEAD", "3", "10", signed_by(NodeId(1))},
+        {"LEAD", "3", "10", "00"},
+        {"LEAD", "3", "HERE"}}) {
+    EXPECT_FALSE(CheckSignedLead(words, node, 11, 4).ok()) << words[2];
+  }
 }
 
 }  // namespace

@@ -293,9 +293,7 @@ absl::StatusOr<std::string> Node::ChangeMembers(
     const std::string text =
         OperatorsText(Epoch(config_.epoch()), WriteMembers(change->next));
     if (!signer_->Verify(kOperator, text, signature)) {
-      return absl::PermissionDeniedError(
-          "that was signed by another key than the admin_key of this cluster: "
-          "give the --dir that has its admin.pem");
+      return absl::PermissionDeniedError(kAnotherKey);
     }
     driver_->Handle(*std::move(change));
     return "OK";
@@ -303,10 +301,13 @@ absl::StatusOr<std::string> Node::ChangeMembers(
   absl::StatusOr<std::variant<distdb::ChangeMembers, LetLead>> request =
       ReadMembersRequest(ViewOfMembers(), words);
   if (!request.ok()) return request.status();
-  // No member may ask the others to give up their leader.
-  if (wants_lead && mode.survives_liars &&
-      !absl::EqualsIgnoreCase(words.back(), "here")) {
-    return "EACH";
+  if (wants_lead && mode.survives_liars) {
+    const Replica& replica = driver_->replica();
+    const uint64_t view = replica.replicator().Leads()->term;
+    if (words.size() == 2) return absl::StrCat(kTellEach, view);
+    absl::Status status =
+        CheckSignedLead(words, *signer_, view, replica.Voters().size());
+    if (!status.ok()) return status;
   }
   narrator_.Info("members",
                  absl::StrCat("asked to ", absl::AsciiStrToLower(words[0]),
