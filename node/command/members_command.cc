@@ -78,6 +78,7 @@ struct Listed {
 
 struct Listing {
   uint64_t cluster_id = 0;
+  uint32_t number = 0;                 // Of the list.
   std::map<uint32_t, Listed> members;  // By number.
 
   // Null where another machine has that number, or none.
@@ -95,6 +96,11 @@ Listing ReadListing(absl::string_view text) {
     absl::string_view first = words[0];
     if (absl::ConsumePrefix(&first, "cluster=") &&
         !absl::SimpleHexAtoi(first, &listing.cluster_id)) {
+      continue;
+    }
+    absl::string_view second = words.size() > 1 ? words[1] : "";
+    if (absl::ConsumePrefix(&second, "list=") &&
+        absl::SimpleAtoi(second, &listing.number)) {
       continue;
     }
     uint32_t id = 0;
@@ -231,13 +237,17 @@ absl::Status Change(DatabaseClient& client, uint64_t cluster_id,
   }
 }
 
-// Until the machine with that key has its data.
+// Until the machine with that key has its data. No list before `named_by` says anything of it.
 absl::StatusOr<Listed> AwaitNode(DatabaseClient& client, uint64_t cluster_id,
-                                 uint32_t id, const std::string& key) {
+                                 uint32_t id, const std::string& key,
+                                 uint32_t named_by) {
   Teller teller;
   while (true) {
     const absl::StatusOr<Listing> listing = Look(client, cluster_id);
-    if (listing.ok()) {
+    if (listing.ok() && listing->number < named_by) {
+      // A node that starts has an earlier list, until it knows what is committed.
+      teller.Tell("Waits: the node that is asked is behind.");
+    } else if (listing.ok()) {
       const Listed* const listed = listing->Find(id, key);
       if (listed == nullptr) {
         return absl::AbortedError(
@@ -382,7 +392,8 @@ absl::Status BringIn(DatabaseClient& client, const std::string& dir,
                           .c_str());
   std::fflush(stdout);
   const absl::StatusOr<Listed> come =
-      AwaitNode(client, listing.cluster_id, id, member.public_key());
+      AwaitNode(client, listing.cluster_id, id, member.public_key(),
+                listing.number + (listed == nullptr ? 1 : 0));
   if (!come.ok()) return come.status();
   std::fprintf(stderr, "Node %u is a member, and %s.\n", id,
                come->observes ? "observes" : "counts");

@@ -122,7 +122,7 @@ TEST_F(MembershipTest, WhatCostsSafetyIsToBeMeant) {
 TEST_F(MembershipTest, TheKeyOfOneThatHasGoneComesBackNeverMore) {
   const std::string old = config_.members(3).public_key();
   list_ = Next({"REMOVE", "4"});
-  EXPECT_THAT(list_.gone, testing::ElementsAre(old));
+  EXPECT_THAT(list_.gone, ::testing::ElementsAre(old));
   EXPECT_THAT(Refusal({"ADD", "4", old, "", ""}),
               HasSubstr("of a node that has gone"));
 }

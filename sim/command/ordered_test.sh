@@ -24,7 +24,7 @@ while read -r seed bug property; do
   result=$("$sim" replay --mode=ordered --changes --seed="$seed" --mutant="$bug" | tail -1) || true
   [[ $result == *"violated:$property" ]]
 done <<SEEDS
-4703 ordered_end_makes_way Totality
+1660 ordered_end_makes_way Totality
 SEEDS
 echo "== a node that too few know, and too few take for new, is let in"
 "$sim" replay --mode=ordered --changes --seed=5346 | tail -1
