@@ -256,12 +256,10 @@ void Engine::Adopt(Effects& effects) {
       // It has led a view that the others had left.
       if (index <= accepted_ || IsLeading()) LeaveLine(effects);
       accepted_ = std::min(accepted_, index - 1);
+      locked_ = std::min(locked_, accepted_);
       checked_ = std::min(checked_, index - 1);
       // Others have accepted what is void now, too.
-      for (Peer& peer : peers_) {
-        peer.accepted = std::min(peer.accepted, index - 1);
-        peer.knows = std::min(peer.knows, index - 1);
-      }
+      for (Peer& peer : peers_) peer.UncountBehind(index - 1);
       // So is what its leader has signed of that.
       std::erase_if(seals_, [index](const Sealed& seal) {
         return seal.record != 0 && seal.at.place.index >= index;

@@ -80,6 +80,12 @@ struct Peer {
   Index locks = 0;  // As it says.
   Index knows = 0;  // To be decided, in the own log.
   std::deque<Vote> votes;
+  // The own log is another one behind `same`: what was counted there counts no more.
+  void UncountBehind(Index same) {
+    accepted = std::min(accepted, same);
+    locked = std::min(locked, same);
+    knows = std::min(knows, same);
+  }
 
   // What it has shown for `view`, and what that says once it is read.
   Payload statement;

@@ -93,7 +93,7 @@ void Engine::LoseState(Effects& effects) {
   intake_.reset();
   lists_.next.reset();
   for (Peer& peer : peers_) {
-    peer.accepted = peer.locked = peer.knows = 0;
+    peer.UncountBehind(0);
     peer.votes.clear();
   }
   delivered_.assign(peers_.size(), Session());
@@ -337,7 +337,7 @@ void Engine::Install(Effects& effects) {
     seals_.clear();
     // It may have known more to be decided. That comes again.
     decided_ = checked_ = sealed_ = restored_ = place.index;
-    for (Peer& peer : peers_) peer.accepted = peer.knows = 0;
+    for (Peer& peer : peers_) peer.UncountBehind(0);
   }
   log_.Trim(std::max(log_.base(), place.index));
   delivered_ = std::move(intake.state.sessions);

@@ -556,7 +556,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
     gave_up_ = 0;
   }
   for (Peer& peer : peers_) {
-    peer.accepted = peer.locked = peer.knows = 0;
+    peer.UncountBehind(0);
     if (peer.votes_in < begun_.view) peer.votes.clear();
     if (peer.ChoiceFor(view_) == nullptr || IsAtWork()) peer.choice.reset();
   }
