@@ -1,5 +1,6 @@
 // Leases live by the time of the log, and a new leader leaves time to keep them alive.
 
+#include <cstdint>
 #include <string>
 #include <variant>
 
@@ -15,6 +16,19 @@ namespace distdb::raft {
 namespace {
 
 using ::distdb::testing::Cluster;
+
+// A client of `node` puts the key "lock" with a new lease.
+void TakeLock(Cluster& cluster, int node, int64_t ttl) {
+  const auto ask = [&](const etcd::Request& request) {
+    cluster.Step(
+        node, Request{ClientId(1), RequestId(1'000'000),
+                      Transaction{.guards = {},
+                                  .operations = {etcd::AsOperation(request)}}});
+    cluster.Run(10 * kMillisecond);
+  };
+  ask(etcd::LeaseGrant{.id = 7, .ttl = ttl});
+  ask(etcd::Put{.key = "lock", .value = "mine", .lease = 7});
+}
 
 // core/etcd/apply.h: a lease lives on for five seconds after its leader has changed, "so that
 // it can be kept alive".
@@ -63,16 +77,7 @@ TEST(LeasesTest, AnEarlierLeaderEndsNoLeasesThroughTheNextOne) {
   const int old = LeaderOf(cluster);
   ASSERT_GE(old, 0);
   const int other = (old + 1) % 3;
-  const auto ask = [&](const etcd::Request& request) {
-    cluster.Step(
-        other,
-        Request{ClientId(1), RequestId(1'000'000),
-                Transaction{.guards = {},
-                            .operations = {etcd::AsOperation(request)}}});
-    cluster.Run(10 * kMillisecond);
-  };
-  ask(etcd::LeaseGrant{.id = 7, .ttl = 6});
-  ask(etcd::Put{.key = "lock", .value = "mine", .lease = 7});
+  TakeLock(cluster, other, /*ttl=*/6);
   cluster.Run(5'800 * kMillisecond);
   ASSERT_EQ(LeaderOf(cluster), old);
   // The leader is cut off just before the lease ends.
@@ -102,15 +107,7 @@ void GrantTheFirstLeaseLate(Mode mode) {
   cluster.Run(2 * kSecond);
   for (int node = 0; node < 4; ++node) cluster.Step(node, LetLead{NodeId(3)});
   cluster.Run(10 * kSecond);
-  const auto ask = [&](const etcd::Request& request) {
-    cluster.Step(
-        0, Request{ClientId(1), RequestId(1'000'000),
-                   Transaction{.guards = {},
-                               .operations = {etcd::AsOperation(request)}}});
-    cluster.Run(10 * kMillisecond);
-  };
-  ask(etcd::LeaseGrant{.id = 7, .ttl = 2});
-  ask(etcd::Put{.key = "lock", .value = "mine", .lease = 7});
+  TakeLock(cluster, 0, /*ttl=*/2);
   cluster.Run(1'800 * kMillisecond);
   EXPECT_EQ(cluster.Get(0, "lock"), "mine");
   cluster.Run(400 * kMillisecond);
