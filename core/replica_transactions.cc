@@ -37,9 +37,13 @@ void Replica::HandleTransaction(const Request& request,
 
 void Replica::KeepTime() {
   if (!MayTransact()) return;
+  // All whose clocks it knew may have gone. Members that can change do tell theirs, so a new log
+  // waits for one of them.
+  const bool awaits_clock =
+      list_ > 0 && !clocks_.IsAlone() && !clocks_.HasOthers();
   log_clock_.Tick(
       now_, Timestamp(static_cast<uint64_t>(store_.time()) * kMillisecond),
-      IsLeader(), clocks_);
+      IsLeader() && !awaits_clock, clocks_);
   if (mode_.survives_liars) {
     replicator_->NoteClocks(clocks_.LatestBut(mode_.Liars(Voters().size())));
   }
