@@ -208,6 +208,20 @@ std::vector<std::string> TellMembers(const Members& applied) {
   return records;
 }
 
+const ToldMembers* LatestTold(const std::map<NodeId, ToldMembers>& by_node,
+                              uint32_t own, int liars) {
+  const ToldMembers* latest = nullptr;
+  for (const auto& [node, told] : by_node) {
+    const auto agree = absl::c_count_if(
+        by_node,
+        [&, &told = told](const auto& each) { return each.second == told; });
+    if (agree > liars && told.list > (latest == nullptr ? own : latest->list)) {
+      latest = &told;
+    }
+  }
+  return latest;
+}
+
 void AddMembers(const ToldMembers& told, NodeConfig& config) {
   for (const auto& [id, member] : told.members) {
     const auto known = absl::c_find_if(

@@ -66,6 +66,10 @@ std::vector<std::string> TellMembers(const Members& applied);
 // Not set: these are other records.
 std::optional<ToldMembers> ReadToldMembers(
     const std::vector<std::string>& records);
+// The latest list behind list `own` that more nodes than `liars` have told; null: none. A node
+// that has gone may still tell an earlier one, which lacks the leader.
+const ToldMembers* LatestTold(const std::map<NodeId, ToldMembers>& by_node,
+                              uint32_t own, int liars);
 // Into `config`, beside those that are there.
 void AddMembers(const ToldMembers& told, NodeConfig& config);
 

@@ -1,9 +1,12 @@
 #include "node/run/membership.h"
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -139,6 +142,18 @@ TEST_F(MembershipTest, WhoWasAwayIsToldWhoHasCome) {
   EXPECT_EQ(config_.members(4).peer_address(), "10.0.0.5:7101");
   EXPECT_FALSE(ReadToldMembers({"an address record"}).has_value());
   EXPECT_FALSE(ReadToldMembers({"member 1 99 key "}).has_value());
+}
+
+TEST(LatestToldTest, IsTheLatestOnWhichEnoughAgreeWhoeverTellsIt) {
+  std::vector<uint32_t> lists = {2, 2, 5, 5, 9};
+  do {
+    std::map<NodeId, ToldMembers> told;
+    for (uint32_t i = 0; i < lists.size(); ++i) told[NodeId(i)].list = lists[i];
+    EXPECT_EQ(LatestTold(told, /*own=*/1, /*liars=*/0)->list, 9u);
+    EXPECT_EQ(LatestTold(told, /*own=*/1, /*liars=*/1)->list, 5u);
+    EXPECT_EQ(LatestTold(told, /*own=*/5, /*liars=*/1), nullptr);
+    EXPECT_EQ(LatestTold(told, /*own=*/1, /*liars=*/2), nullptr);
+  } while (absl::c_next_permutation(lists));
 }
 
 TEST_F(MembershipTest, WordsThatSayNothingAreRefused) {

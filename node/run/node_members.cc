@@ -113,16 +113,8 @@ absl::Status Node::HasGone() const {
 
 const ToldMembers* Node::LaterMembers() const {
   const ModeRow& mode = RowOf(static_cast<Mode>(config_.mode()));
-  for (const auto& [from, told] : told_members_) {
-    const auto agree = absl::c_count_if(
-        told_members_,
-        [&, &told = told](const auto& each) { return each.second == told; });
-    if (told.list > lists_.second &&
-        agree > mode.Liars(driver_->replica().Voters().size())) {
-      return &told;
-    }
-  }
-  return nullptr;
+  return LatestTold(told_members_, lists_.second,
+                    mode.Liars(driver_->replica().Voters().size()));
 }
 
 absl::Status Node::TakeMembers() {

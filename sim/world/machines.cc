@@ -122,16 +122,17 @@ void Machines::Configure(NodeId node, bool has_log, Config& config) {
 const Members* Machines::LaterList(const Host& host,
                                    const Members& last) const {
   const int liars = RowOf(run_.plan.config.mode).Liars(last.voters.size());
+  const Members* latest = &last;
   for (const auto& [peer, told] : host.told) {
     const auto is_same = [number = told.number](const auto& each) {
       return each.second.number == number;
     };
-    if (told.number > last.number &&
+    if (told.number > latest->number &&
         std::count_if(host.told.begin(), host.told.end(), is_same) > liars) {
-      return &told;
+      latest = &told;
     }
   }
-  return nullptr;
+  return latest == &last ? nullptr : latest;
 }
 
 void Machines::Learn(NodeId node, const Replicator& replicator) {
