@@ -20,6 +20,7 @@ Puppet::Puppet(const Stage& stage, NodeId self, const Signer* signer) {
   config.self = self;
   config.digester = stage.digester();
   config.signer = signer;
+  if (!MembersOf(config).Contains(self)) config.raft.has_its_disk = false;
   absl::StatusOr<std::unique_ptr<Replica>> replica =
       Replica::Create(config, {});
   DISTDB_CHECK(replica.ok(), "the configuration is that of all replicas");

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "sim/plan/changes.h"
+
 namespace distdb::sim {
 
 Traitors::Traitors(Stage* stage) : stage_(*stage), tricks_(stage, 0) {
@@ -11,8 +13,10 @@ Traitors::Traitors(Stage* stage) : stage_(*stage), tricks_(stage, 0) {
   const bool has_two_faces =
       has.Has(AdversaryName::kEquivocation) || has.Has(AdversaryName::kTwins);
   for (const NodeId liar : stage_.plan().liars) {
-    Traitor& traitor =
-        traitors_.try_emplace(liar, stage_.digester(), liar).first->second;
+    Traitor& traitor = traitors_
+                           .try_emplace(liar, stage_.digester(),
+                                        SignerOfLiar(stage_.plan(), liar))
+                           .first->second;
     traitor.faces.emplace_back(stage_, liar, &traitor.signer);
     if (has_two_faces)
       traitor.faces.emplace_back(stage_, liar, &traitor.signer);

@@ -92,7 +92,8 @@ Duration Tricks::Delay() const {
 Signature Tricks::Sign(NodeId liar, Purpose purpose, View view,
                        const Place& place) const {
   const Config& config = stage_->plan().config;
-  const DigestSigner signer(stage_->digester(), liar);
+  const DigestSigner signer(stage_->digester(),
+                            SignerOfLiar(stage_->plan(), liar));
   const ordered::Notary notary{signer, *stage_->digester(), config.epoch,
                                ordered::Quorums(config.nodes)};
   return notary.Sign(purpose, view, place);

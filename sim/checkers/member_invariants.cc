@@ -14,6 +14,7 @@ MemberInvariants::MemberInvariants(const Population& population,
     : StateChecker(population, verdict),
       changes_(ChangesOf(plan)),
       last_(LastRoster(plan)),
+      new_liars_(NewLiars(plan)),
       staying_(plan.Returning()),
       find_replica_(std::move(find_replica)),
       looked_at_(static_cast<size_t>(population.nodes)) {}
@@ -45,17 +46,19 @@ bool MemberInvariants::WasAskedFor(const Members& list) const {
 std::optional<std::pair<NodeId, std::string>> MemberInvariants::FindBehind()
     const {
   // A new machine makes one list, and one more where it comes to vote.
-  const size_t lists =
-      changes_.size() +
-      static_cast<size_t>(std::count_if(
-          changes_.begin(), changes_.end(),
-          [](const Change& each) { return each.what == Change::What::kAdd; }));
+  size_t lists = changes_.size();
+  size_t by_liars = 0;
+  for (const Change& change : changes_) {
+    if (change.what != Change::What::kAdd) continue;
+    ++(new_liars_.Contains(change.node) ? by_liars : lists);
+  }
   for (const NodeId node : staying_) {
     const Replica* const replica = find_replica_(node);
     if (replica == nullptr) return std::pair(node, "is down");
     const Members& list = *replica->replicator().AppliedMembers();
-    if (list.number != lists || list.voters != last_.voters ||
-        list.observers != last_.observers) {
+    const NodeSet voters = list.voters | (list.listeners & new_liars_);
+    if (list.number < lists || list.number > lists + by_liars ||
+        voters != last_.voters || list.observers != last_.observers) {
       return std::pair(
           node, absl::StrCat("has list ", list.number, " of ", lists,
                              ", in which ", Describe(list.voters), " vote"));

@@ -2,7 +2,8 @@
 //
 //   OneListPerNumber  all nodes apply the same list under one number, and each list makes a change
 //                       that the operator has asked for
-//   ChangesEnd        in the end each member that is up has the last list, and each voter counts
+//   ChangesEnd        in the end each member that is up has the last list, and each voter counts;
+//                       a liar that was added need never come to vote
 //
 // The checkers of each mode count votes by these lists.
 
@@ -45,6 +46,7 @@ class MemberInvariants final : public StateChecker {
 
   const std::vector<Change> changes_;
   const Roster last_;
+  const NodeSet new_liars_;
   const NodeSet staying_;
   const FindReplica find_replica_;
   std::map<uint32_t, Members> lists_;

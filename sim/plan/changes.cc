@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/config.h"
 #include "core/modes.h"
+#include "core/signer.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {
@@ -27,8 +28,8 @@ std::string WhatIsWrong(const Plan& plan, const Roster& roster,
                : "is no member then: changes are made in the order of the file";
   }
   if (change.what == What::kRemove) return "";
-  if (plan.liars.Contains(change.node))
-    return "lies, and no new machine does: take another node";
+  if ((plan.liars & MembersOf(plan.config)).Contains(change.node))
+    return "lies, and a liar has one machine: take another node";
   const auto is_it = [&](const LeftOut& out) {
     return out.node == change.node;
   };
@@ -74,6 +75,20 @@ Roster LastRoster(const Plan& plan) {
   Roster roster = FirstRoster(plan);
   for (const Change& change : ChangesOf(plan)) roster.Apply(change);
   return roster;
+}
+
+NodeId SignerOfNew(NodeId node) {
+  constexpr uint32_t kFirst = 100;
+  static_assert(kFirst > kOperator.value());
+  return NodeId(kFirst + node.value());
+}
+
+NodeSet NewLiars(const Plan& plan) {
+  return NodeSet(plan.liars.bits() & ~MembersOf(plan.config).bits());
+}
+
+NodeId SignerOfLiar(const Plan& plan, NodeId liar) {
+  return NewLiars(plan).Contains(liar) ? SignerOfNew(liar) : liar;
 }
 
 void FindRolesOfChanges(Plan& plan) {

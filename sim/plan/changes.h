@@ -32,6 +32,12 @@ struct Roster {
 // Once all changes are done.
 Roster LastRoster(const Plan& plan);
 
+// The number under which a machine signs that was not there first.
+NodeId SignerOfNew(NodeId node);
+// A liar has one machine: it is there first, or a change brings it.
+NodeSet NewLiars(const Plan& plan);
+NodeId SignerOfLiar(const Plan& plan, NodeId liar);
+
 // Sets Plan::outsiders, and counts each first member that gets a new machine as an amnesiac.
 void FindRolesOfChanges(Plan& plan);
 

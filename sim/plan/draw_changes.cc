@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/config.h"
+#include "core/modes.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/draw_faults.h"
 
@@ -19,8 +20,9 @@ using What = Change::What;
 constexpr uint64_t kChangesMax = 5;
 
 // The plan keeps it if an operator could make it, and the cluster survives it.
-bool Try(Drawer& draw, Duration at, const Change& change) {
+bool Try(Drawer& draw, Duration at, const Change& change, bool brings_liar) {
   Plan plan = draw.plan;
+  if (brings_liar) plan.liars.Insert(change.node);
   plan.config.nodes =
       std::max(plan.nodes(), static_cast<int>(change.node.value()) + 1);
   plan.actions.push_back({{.at = Time(at), .after = {}}, change});
@@ -50,6 +52,13 @@ Change DrawChange(Drawer& draw, uint64_t occurrence) {
           .at_once = draw.Choose(Decision::kChangeAtOnce, 2, occurrence) == 1};
 }
 
+// One in three of the machines that take a new number lies, where the cluster survives that.
+bool MayLie(Drawer& draw, const Change& change, uint64_t occurrence) {
+  return RowOf(draw.plan.config.mode).survives_liars &&
+         static_cast<int>(change.node.value()) == draw.plan.nodes() &&
+         draw.ChooseFor(Decision::kWhoLies, change.node, 3, occurrence) == 2;
+}
+
 // In half of the changes some nodes are cut off just before, for a few elections. If the leader
 // is among them, it has a list that the next one lacks.
 void DrawCut(Drawer& draw, Duration at, uint64_t occurrence) {
@@ -66,7 +75,7 @@ void DrawCut(Drawer& draw, Duration at, uint64_t occurrence) {
 
 }  // namespace
 
-void DrawChanges(Drawer& draw) {
+void DrawChanges(Drawer& draw, bool may_bring_liars) {
   Plan& plan = draw.plan;
   plan.config.members = draw.All();
   // That one link would have to end at a node that stays.
@@ -85,14 +94,17 @@ void DrawChanges(Drawer& draw) {
         Decision::kChangeTime, i,
         change.at_once ? std::min(share, plan.config.raft.election_timeout)
                        : share);
-    if (!Try(draw, at + later, change)) continue;
+    const bool brings_liar =
+        may_bring_liars && MayLie(draw, change, i) &&
+        Try(draw, at + later, change, /*brings_liar=*/true);
+    if (!brings_liar && !Try(draw, at + later, change, brings_liar)) continue;
     at += later;
     is_alone = !change.at_once;
     ++made;
   }
   // Any number of observers may be faulty.
   const Roster last = LastRoster(plan);
-  for (const NodeId observer : last.observers) {
+  for (const NodeId observer : last.observers& plan.Replicas()) {
     if (draw.ChooseFor(Decision::kWhoseClockIsFalse, observer, 2) == 1 &&
         !MembersOf(plan.config).Contains(observer)) {
       plan.false_clocks.Insert(observer);
@@ -110,8 +122,8 @@ void DrawAroundChanges(Drawer& draw) {
     const Change* change = std::get_if<Change>(&action.body);
     if (change == nullptr) continue;
     if (!change->at_once) DrawCut(draw, action.when.at.value(), number++);
-    if (change->what == What::kRemove) continue;
     const NodeId node = change->node;
+    if (change->what == What::kRemove || plan.liars.Contains(node)) continue;
     // An old machine ends before its command, or runs on for a while.
     const Duration spread = draw.active / 4;
     const Duration at =

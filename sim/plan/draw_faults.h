@@ -78,8 +78,8 @@ void DrawAdversaries(Drawer& draw);
 // How much memory a node may use. Before all that depends on it.
 void DrawBudgets(Drawer& draw);
 // Who comes and goes. It adds numbers, so it comes after who fails and before all that is drawn
-// for each node.
-void DrawChanges(Drawer& draw);
+// for each node. `may_bring_liars`: nobody has said how many liars there are.
+void DrawChanges(Drawer& draw, bool may_bring_liars);
 // When the machines of these changes start, who is cut off meanwhile, and who is asked to lead.
 void DrawAroundChanges(Drawer& draw);
 // Each needs what the ones before it have drawn, and `active`.

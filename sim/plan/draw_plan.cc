@@ -24,7 +24,10 @@ class PlanDrawer : private Drawer {
     DrawNewNodes();
     DrawShares();
     DrawTimes();
-    if (options_.changes) DrawChanges(*this);
+    if (options_.changes) {
+      DrawChanges(*this, !LiarsOf(options_, /*f=*/0).has_value());
+    }
+    DrawLinger();
     DrawNetwork(*this);
     plan.network.by_priority = options_.schedule == Schedule::kPct;
     DrawDisk(*this);
@@ -239,7 +242,10 @@ class PlanDrawer : private Drawer {
     // A run that breaks liveness resends until then, with n^2 messages a time.
     const auto n = static_cast<uint64_t>(plan.nodes());
     plan.events_max = 1'000'000 + 5'000 * n * n + 100 * n * n * writes;
-    // Whoever breaks its word may do so late, or speak again of what is old.
+  }
+
+  // Whoever breaks its word may do so late, or speak again of what is old.
+  void DrawLinger() {
     const bool may_lie = RowOf(plan.config.mode).survives_liars &&
                          !(plan.liars.empty() && plan.amnesiacs.empty());
     plan.linger = may_lie ? 1500 * kMillisecond : 0;

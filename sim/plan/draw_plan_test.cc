@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <variant>
 
 #include "core/bracha/quorum.h"
 #include "core/modes.h"
 #include "gtest/gtest.h"
+#include "sim/plan/changes.h"
 #include "sim/run/run.h"
 
 namespace distdb::sim {
@@ -42,6 +44,27 @@ TEST(DrawPlanTest, WhoeverFailsSharesOneBudget) {
   }
   EXPECT_EQ(sizes, (std::set<int>{4, 5, 6, 7, 8, 9, 10, 11, 12, 13}));
   EXPECT_GT(full, static_cast<int>(kSeeds) / 3);
+}
+
+TEST(DrawPlanTest, NewMachinesLieWhereTheClusterSurvivesIt) {
+  RunOptions options;
+  options.mode = Mode::kOrdered;
+  options.changes = true;
+  int voters = 0;
+  int observers = 0;
+  for (uint64_t seed = 0; seed < 200; ++seed) {
+    const Plan plan = PlanOfSeed(seed, options);
+    EXPECT_EQ(FindTooFaulty(plan), std::nullopt) << seed;
+    voters += (NewLiars(plan) & LastRoster(plan).voters).size();
+    observers += (NewLiars(plan) & LastRoster(plan).observers).size();
+  }
+  EXPECT_GT(voters, 10);
+  EXPECT_GT(observers, 10);
+
+  options.liars = 0;
+  for (uint64_t seed = 0; seed < 50; ++seed) {
+    EXPECT_TRUE(PlanOfSeed(seed, options).liars.empty()) << seed;
+  }
 }
 
 TEST(DrawPlanTest, WhatIsGivenIsNotDrawn) {

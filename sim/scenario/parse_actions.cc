@@ -221,10 +221,6 @@ void CheckChanges(const Place& place, const scenario::Scenario& text,
   if (const std::optional<WrongChange> wrong = FindWrongChange(plan)) {
     return fail(wrong->number, wrong->why);
   }
-  if ((plan.liars & MembersOf(plan.config)) != plan.liars) {
-    return reader.Fail(place.Error(
-        "liars", 0, "liars are there first: name them in `members`"));
-  }
   FindRolesOfChanges(plan);
 }
 

@@ -11,10 +11,7 @@
 namespace distdb::sim {
 namespace {
 
-// A key is the number under which its machine signs. That of a new machine is so much larger.
-constexpr uint32_t kNewMachines = 100;
-static_assert(kNewMachines > kOperator.value());
-
+// A key is the number under which its machine signs.
 NodeId SignerOf(absl::string_view key) {
   uint32_t number = 0;
   return absl::SimpleAtoi(key, &number) ? NodeId(number) : kNobody;
@@ -55,7 +52,7 @@ std::string Machines::FirstKey(NodeId node) {
 }
 
 std::string Machines::NewKey(NodeId node) {
-  return absl::StrCat(kNewMachines + node.value());
+  return absl::StrCat(SignerOfNew(node).value());
 }
 
 Members Machines::Named(Members members) const {

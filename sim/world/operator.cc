@@ -74,9 +74,12 @@ NodeSet Operator::GoOn(NodeSet up) {
     if (brings_machine && !IsMachineToCome(change.node)) {
       needed.Insert(change.node);
     }
-    command.is_done = Has(latest, change) &&
-                      !latest.listeners.Contains(change.node) &&
-                      (!brings_machine || machines_.HasArrived(change.node));
+    const bool has_come = !latest.listeners.Contains(change.node) &&
+                          machines_.HasArrived(change.node);
+    // Nobody waits for a liar to catch up.
+    command.is_done =
+        Has(latest, change) &&
+        (!brings_machine || has_come || run_.plan.liars.Contains(change.node));
     if (command.is_done) continue;
     are_done = false;
     is_at_work_ = true;
