@@ -7,7 +7,6 @@
 
 #include "absl/types/span.h"
 #include "core/etcd/apply.h"
-#include "core/history/transaction_history.h"
 #include "sim/checkers/plain_transactions.h"
 
 namespace distdb::sim {
@@ -199,7 +198,36 @@ bool Counts(const ClientRequest& request) {
   return TransactionOf(request) == nullptr || !is_answered || request.executed;
 }
 
+// Lets the write take effect just when it was applied. That only takes orders away.
+void Pin(const ClientRequest& request, KeysOperation& operation) {
+  const bool is_answered = operation.answered != kNeverAnswered;
+  if (request.applied == 0 && !is_answered) operation.changes = false;
+  if (operation.keys.empty() || request.applied < operation.called ||
+      request.applied > operation.answered) {
+    return;
+  }
+  operation.called = request.applied;
+  // Nobody has heard whether its guards held.
+  const Transaction* const transaction = TransactionOf(request);
+  if (is_answered || transaction == nullptr || transaction->guards.empty()) {
+    operation.answered = request.applied;
+  }
+}
+
 }  // namespace
+
+std::optional<size_t> FindUnexplainedRequest(
+    const std::vector<KeysOperation>& history,
+    const std::vector<const ClientRequest*>& requests, history::Execute execute,
+    uint64_t steps_max, bool* gives_up) {
+  std::vector<KeysOperation> pinned = history;
+  for (size_t i = 0; i < pinned.size(); ++i) Pin(*requests[i], pinned[i]);
+  bool fails = false;
+  if (!FindUnexplained(pinned, execute, steps_max, &fails) && !fails) {
+    return std::nullopt;
+  }
+  return FindUnexplained(history, execute, steps_max, gives_up);
+}
 
 KeySet KeysOfTransactions(const std::vector<const ClientRequest*>& requests) {
   KeySet keys = KeysOfEtcd(requests);
@@ -264,6 +292,8 @@ std::optional<size_t> FindUnexplainedTransaction(
     effects.push_back(std::move(effect));
     places.push_back(i);
   }
+  std::vector<const ClientRequest*> counted;
+  for (const Effect& effect : effects) counted.push_back(effect.request);
   Values values;
   const auto execute = [&](size_t i, absl::Span<uint64_t> stored) {
     const Effect& effect = effects[i];
@@ -280,7 +310,7 @@ std::optional<size_t> FindUnexplainedTransaction(
     return is_as_answered;
   };
   const std::optional<size_t> unexplained =
-      FindUnexplained(history, execute, steps_max, gives_up);
+      FindUnexplainedRequest(history, counted, execute, steps_max, gives_up);
   if (!unexplained.has_value()) return std::nullopt;
   return places[*unexplained];
 }

@@ -18,6 +18,7 @@
 
 #include "core/command.h"
 #include "core/history/register_history.h"
+#include "core/history/transaction_history.h"
 
 namespace distdb::sim {
 
@@ -32,7 +33,18 @@ struct ClientRequest {
   bool more = false;
   bool executed = false;  // Of a transaction.
   std::vector<Result> results;
+  // Of a write: when the first replica applied it. 0: none has, or that is not known.
+  uint64_t applied = 0;
 };
+
+// As history::FindUnexplained, where `history[i]` is what `requests[i]` does. With many requests
+// that were never answered that search has no end. So this one first tries the order in which
+// the replicas have applied the writes. That order is tested like any other: if it fails, the
+// search begins.
+std::optional<size_t> FindUnexplainedRequest(
+    const std::vector<history::KeysOperation>& history,
+    const std::vector<const ClientRequest*>& requests, history::Execute execute,
+    uint64_t steps_max, bool* gives_up);
 
 using KeySet = std::set<std::string, std::less<>>;
 

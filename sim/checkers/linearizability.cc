@@ -39,6 +39,33 @@ bool Covers(const List& list, const std::vector<KeyValue>& entries, bool more,
          (!more || (!entries.empty() && key <= entries.back().key));
 }
 
+// The transactions of a batch, and the mutations between them as one write each.
+std::vector<Command> CommandsOf(const Payload& payload) {
+  PlainBatch batch;
+  ReadBatch(payload.bytes(), batch);
+  std::vector<Command> commands;
+  size_t next = 0;
+  const auto add_write = [&](size_t end) {
+    Write write;
+    for (; next < end; ++next) {
+      const PlainMutation& mutation = batch.mutations[next];
+      write.mutations.push_back(
+          {mutation.deletes ? MutationKind::kDelete : MutationKind::kPut,
+           std::string(mutation.key), std::string(mutation.value),
+           Expiry{.kind = mutation.expires_at.has_value()
+                              ? Expiry::Kind::kAt
+                              : Expiry::Kind::kNone}});
+    }
+    if (!write.mutations.empty()) commands.push_back(std::move(write));
+  };
+  for (PlainTransaction& each : batch.transactions) {
+    add_write(each.place);
+    commands.push_back(std::move(each.transaction));
+  }
+  add_write(batch.mutations.size());
+  return commands;
+}
+
 // Numbers for the values of one key; 0: none.
 class Values {
  public:
@@ -55,14 +82,20 @@ class Values {
 // judged by itself, too.
 constexpr uint64_t kStepsMax = 20'000;
 
+uint32_t InterestsFor(const Population& population, Property property) {
+  if (property == Property::kLinearizability) {
+    return kInRequests | kInProposals | kInDeliveries;
+  }
+  return population.honest == NodeSet::FirstN(population.nodes)
+             ? kInRequests
+             : kInRequests | kInDeliveries;
+}
+
 }  // namespace
 
 Linearizability::Linearizability(const Population& population, Verdict* verdict,
                                  Property property, FindReplica find_replica)
-    : Checker(population, verdict,
-              population.honest == NodeSet::FirstN(population.nodes)
-                  ? kInRequests
-                  : kInRequests | kInDeliveries),
+    : Checker(population, verdict, InterestsFor(population, property)),
       property_(property),
       find_replica_(std::move(find_replica)),
       told_(static_cast<size_t>(population.nodes)) {}
@@ -70,12 +103,15 @@ Linearizability::Linearizability(const Population& population, Verdict* verdict,
 void Linearizability::OnStep(Time, NodeId node, const Event& event,
                              const Effects& effects) {
   if (!population().honest.Contains(node)) return;
+  const bool has_order = property_ == Property::kLinearizability;
   if (const Request* request = std::get_if<Request>(&event)) {
+    if (has_order) order_.Ask(node, asked_.size(), request->command);
     waiting_[{node, request->request}] = asked_.size();
     asked_.push_back({{.command = request->command, .called = ++moment_},
                       node,
                       request->request});
   }
+  if (has_order) order_.NoteProposals(node, effects);
   effects.ForEachNew(
       [this](const Delivery& delivery) { NoteDelivery(delivery); });
 }
@@ -89,33 +125,24 @@ void Linearizability::OnRecovered(Time, NodeId node,
 }
 
 void Linearizability::NoteDelivery(const Delivery& delivery) {
+  for (const size_t number : order_.Take(delivery.instance)) {
+    asked_[number].applied = ++moment_;
+  }
   if (population().honest.Contains(delivery.instance.origin) ||
       !delivered_.insert(delivery.instance).second) {
     return;
   }
-  PlainBatch batch;
-  ReadBatch(delivery.payload.bytes(), batch);
-  Write write;
-  for (const PlainMutation& mutation : batch.mutations) {
-    write.mutations.push_back(
-        {mutation.deletes ? MutationKind::kDelete : MutationKind::kPut,
-         std::string(mutation.key), std::string(mutation.value),
-         Expiry{.kind = mutation.expires_at.has_value()
-                            ? Expiry::Kind::kAt
-                            : Expiry::Kind::kNone}});
-  }
-  asked_.push_back({{.command = std::move(write), .called = ++moment_},
-                    delivery.instance.origin,
-                    RequestId()});
-  for (PlainTransaction& each : batch.transactions) {
+  for (Command& command : CommandsOf(delivery.payload)) {
+    ++moment_;
     asked_.push_back(
-        {{.command = std::move(each.transaction), .called = ++moment_},
+        {{.command = std::move(command), .called = moment_, .applied = moment_},
          delivery.instance.origin,
          RequestId()});
   }
 }
 
 void Linearizability::OnCrash(Time, NodeId node, Token) {
+  order_.Crash(node);
   waiting_.erase(waiting_.lower_bound({node, RequestId(0)}),
                  waiting_.lower_bound({node + 1, RequestId(0)}));
 }
@@ -130,11 +157,14 @@ void Linearizability::OnReply(Time, NodeId node, const Reply& reply) {
   }
   const auto found = waiting_.find({node, reply.request});
   if (found == waiting_.end()) return;
-  Asked& asked = asked_[found->second];
+  const size_t number = found->second;
+  Asked& asked = asked_[number];
   waiting_.erase(found);
   if (!reply.status.ok()) {
+    if (MayTakeEffect(reply.status)) return;
     // It had no effect, and never will.
-    if (!MayTakeEffect(reply.status)) asked.command = Write();
+    asked.command = Write();
+    order_.Refuse(node, number);
     return;
   }
   if (flipped_.Contains(node) &&
@@ -230,9 +260,14 @@ void Linearizability::Finish(Time at) {
   if (property_ == Property::kLinearizability) CheckTogether(at, histories);
 }
 
-void Linearizability::CheckTransactions(Time at) {
+std::vector<const ClientRequest*> Linearizability::Requests() const {
   std::vector<const ClientRequest*> requests;
   for (const Asked& asked : asked_) requests.push_back(&asked);
+  return requests;
+}
+
+void Linearizability::CheckTransactions(Time at) {
+  const std::vector<const ClientRequest*> requests = Requests();
   transacted_ = KeysOfTransactions(requests);
   if (transacted_.empty() || property_ != Property::kLinearizability) return;
   bool gives_up = false;
@@ -256,14 +291,15 @@ void Linearizability::CheckTogether(Time at, const Histories& histories) {
       transaction.keys.push_back(number);
       transaction.called = each.operation.called;
       transaction.answered = each.operation.answered;
+      transaction.changes = each.operation.writes;
       values[each.asked].push_back(each.operation.value);
     }
     ++number;
   }
   if (!has_several) return;
   bool gives_up = false;
-  const std::optional<size_t> unexplained = FindUnexplained(
-      transactions,
+  const std::optional<size_t> unexplained = FindUnexplainedRequest(
+      transactions, Requests(),
       [&](size_t i, absl::Span<uint64_t> stored) {
         if (!std::holds_alternative<Write>(asked_[i].command)) {
           return std::equal(stored.begin(), stored.end(), values[i].begin());

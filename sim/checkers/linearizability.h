@@ -19,7 +19,7 @@
 // keys existed is left to TrueReplies; so is that a node applies a request as a
 // whole.
 //
-// It looks once, at the end of the run.
+// It looks once, at the end of the run. The order of the deliveries is the first that it tries.
 
 #ifndef DISTDB_SIM_CHECKERS_LINEARIZABILITY_H_
 #define DISTDB_SIM_CHECKERS_LINEARIZABILITY_H_
@@ -36,6 +36,7 @@
 #include "core/history/register_history.h"
 #include "core/replica.h"
 #include "core/types.h"
+#include "sim/checkers/applied_order.h"
 #include "sim/checkers/batch_reader.h"
 #include "sim/checkers/checker.h"
 #include "sim/checkers/client_transactions.h"
@@ -76,8 +77,9 @@ class Linearizability : public Checker {
   };
   using Histories = std::map<std::string, std::vector<OfKey>>;
 
-  // Notes what a node wrote that is not honest, once.
+  // Notes when a write was applied first, and what it was if its node is not honest.
   void NoteDelivery(const Delivery& delivery);
+  std::vector<const ClientRequest*> Requests() const;
   Histories ByKey() const;
   // What transactions touch is judged by itself.
   void CheckTransactions(Time at);
@@ -95,6 +97,7 @@ class Linearizability : public Checker {
   // Those that are not answered yet.
   std::map<std::pair<NodeId, RequestId>, size_t> waiting_;
   std::set<InstanceId> delivered_;  // Of who is not honest.
+  AppliedOrder order_;              // Of asked_; not for NodeLinearizability.
   bool has_reads_ = false;
   KeySet transacted_;  // Keys, once the run is over.
   NodeSet flipped_;    // Whose memory is not as it was.
