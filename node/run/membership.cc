@@ -158,6 +158,17 @@ absl::Status CheckRest(const MembersView& view, const Members& next,
   return absl::OkStatus();
 }
 
+// Whether the operator has signed `text`. Requires kSignatureBytes in `bytes`.
+absl::Status CheckSignature(const Signer& signer, absl::string_view text,
+                            absl::string_view bytes) {
+  Signature signature;
+  absl::c_copy(bytes, signature.bytes.begin());
+  if (signer.Verify(kOperator, text, signature)) return absl::OkStatus();
+  return absl::PermissionDeniedError(
+      "that was signed by another key than the admin_key of this cluster: give "
+      "the --dir that has its admin.pem");
+}
+
 }  // namespace
 
 void TakeMembers(const Members& applied, const Members& last,
@@ -342,7 +353,7 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
 }
 
 absl::StatusOr<ChangeMembers> ReadSignedMembers(
-    const std::vector<std::string>& words) {
+    const std::vector<std::string>& words, const Signer& signer, Epoch epoch) {
   const std::optional<Members> next =
       words.size() == 3 ? ReadMembers(absl::HexStringToBytes(words[1]))
                         : std::nullopt;
@@ -352,6 +363,9 @@ absl::StatusOr<ChangeMembers> ReadSignedMembers(
     return absl::InvalidArgumentError(
         "give a list and its signature, in hexadecimal digits");
   }
+  absl::Status status = CheckSignature(
+      signer, OperatorsText(epoch, WriteMembers(*next)), signature);
+  if (!status.ok()) return status;
   return ChangeMembers{*next, signature};
 }
 
@@ -369,11 +383,9 @@ absl::Status CheckSignedLead(const std::vector<std::string>& words,
     return absl::InvalidArgumentError(
         "give a view and a signature, as `distdb lead` does");
   }
-  Signature signature;
-  absl::c_copy(bytes, signature.bytes.begin());
-  if (!signer.Verify(kOperator, LeadText(words[1], words[2]), signature)) {
-    return absl::PermissionDeniedError(kAnotherKey);
-  }
+  absl::Status status =
+      CheckSignature(signer, LeadText(words[1], words[2]), bytes);
+  if (!status.ok()) return status;
   if (view < asked_in || view - asked_in >= static_cast<uint64_t>(voters)) {
     return absl::UnavailableError(
         absl::StrCat("that was asked in view ", asked_in,

@@ -80,11 +80,7 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
 
 // The same of what the operator has signed.
 absl::StatusOr<ChangeMembers> ReadSignedMembers(
-    const std::vector<std::string>& words);
-
-inline constexpr absl::string_view kAnotherKey =
-    "that was signed by another key than the admin_key of this cluster: give "
-    "the --dir that has its admin.pem";
+    const std::vector<std::string>& words, const Signer& signer, Epoch epoch);
 
 // Where members may lie, a node answers "LEAD N" with kTellEach and its view. The operator signs
 // LeadText, and says "LEAD N VIEW SIGNATURE" to each node.

@@ -278,15 +278,9 @@ absl::StatusOr<std::string> Node::ChangeMembers(
   if (!MayMembersChange(config_)) return WhyMembersStay(config_);
   if (words.empty()) return MembersText(ViewOfMembers());
   if (mode.survives_liars && absl::EqualsIgnoreCase(words[0], "signed")) {
-    absl::StatusOr<distdb::ChangeMembers> change = ReadSignedMembers(words);
+    absl::StatusOr<distdb::ChangeMembers> change =
+        ReadSignedMembers(words, *signer_, Epoch(config_.epoch()));
     if (!change.ok()) return change.status();
-    Signature signature;
-    absl::c_copy(change->signature, signature.bytes.begin());
-    const std::string text =
-        OperatorsText(Epoch(config_.epoch()), WriteMembers(change->next));
-    if (!signer_->Verify(kOperator, text, signature)) {
-      return absl::PermissionDeniedError(kAnotherKey);
-    }
     driver_->Handle(*std::move(change));
     return "OK";
   }
