@@ -99,6 +99,7 @@ constexpr PropertyClaim kOrderedClaims[] = {
     {"Liveness", ClaimedWhile::kAtMostFFail},
     {"SnapshotOfOneIndex", ClaimedWhile::kAtMostFFail},
     {"LogTime", ClaimedWhile::kAtMostFFail},
+    {"TrueHistory", ClaimedWhile::kAtMostFFail},
     {"OneLogPerView", ClaimedWhile::kAtMostFFail},
     {"DecidedFits", ClaimedWhile::kAtMostFFail},
     {"DecidedIsDurable", ClaimedWhile::kAtMostFFail},

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/etcd/apply.h"
+#include "core/ordered/inspector.h"
 #include "core/raft/engine.h"
 #include "core/raft/messages.h"
 #include "core/replica.h"
@@ -24,6 +25,32 @@ bool EndsLeases(const PlainBatch& batch) {
   return batch.transactions.size() == 1 && batch.mutations.empty() &&
          batch.transactions[0].transaction.operations.size() == 1 &&
          batch.transactions[0].transaction.operations[0].value == request;
+}
+
+// Only these two modes claim the property.
+uint64_t AppliedAt(const Replica& replica) {
+  const Replicator& replicator = replica.replicator();
+  return replica.config().mode == Mode::kRaft
+             ? static_cast<const raft::Engine&>(replicator).applied()
+             : ordered::Inspector(replicator).applied();
+}
+
+// The batches for which the leader of `term` answers. In mode ordered it has to take what others
+// propose.
+std::vector<Payload> Written(const Effects& effects, const Replica& replica,
+                             uint64_t term) {
+  std::vector<Payload> written;
+  if (replica.config().mode != Mode::kRaft) {
+    for (const Proposal& own : effects.proposed) written.push_back(own.payload);
+    return written;
+  }
+  for (const Record& record : effects.persist) {
+    if (record.kind == RecordKind::kEntry &&
+        ReadNumbers<raft::EntryRecord>(record.digest).entry_term == term) {
+      written.push_back(record.payload);
+    }
+  }
+  return written;
 }
 
 }  // namespace
@@ -53,12 +80,11 @@ void TrueHistory::Deliver(const Delivery& delivery) {
 
 void TrueHistory::Compare(Time at, NodeId id, const Replica& replica) {
   Node& node = nodes_[id.value()];
-  // Only this mode claims the property.
-  const auto& engine = static_cast<const raft::Engine&>(replica.replicator());
+  const uint64_t applied = AppliedAt(replica);
   const KeyHistory* const history = replica.store().history();
   const uint64_t first = history == nullptr ? 0 : history->first();
-  if (node.applied == engine.applied() && node.first == first) return;
-  const auto after = moments_.upper_bound(engine.applied());
+  if (node.applied == applied && node.first == first) return;
+  const auto after = moments_.upper_bound(applied);
   const PlainMoment moment =
       after == moments_.begin() ? PlainMoment() : std::prev(after)->second;
   // What was compared before is looked at again where some of it may have gone.
@@ -67,11 +93,11 @@ void TrueHistory::Compare(Time at, NodeId id, const Replica& replica) {
   const std::string wrong =
       CompareHistory(replica.store(), log_.revisions(), moment,
                      is_longer ? node.moment.now : 0);
-  node.applied = engine.applied();
+  node.applied = applied;
   node.first = first;
   node.moment = moment;
   if (!wrong.empty()) {
-    Say(at, id, absl::StrCat("after entry ", engine.applied(), " ", wrong));
+    Say(at, id, absl::StrCat("after entry ", applied, " ", wrong));
   }
 }
 
@@ -102,11 +128,8 @@ void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
   // Clocks run up to 5% fast.
   const Duration led_for = at - node.leads->second;
   if (led_for >= kRenewal - kRenewal / 10) return;
-  for (const Record& record : effects.persist) {
-    if (record.kind != RecordKind::kEntry) continue;
-    const auto entry = ReadNumbers<raft::EntryRecord>(record.digest);
-    if (entry.entry_term != node.leads->first) continue;
-    ReadBatch(record.payload.bytes(), batch_);
+  for (const Payload& payload : Written(effects, replica, node.leads->first)) {
+    ReadBatch(payload.bytes(), batch_);
     if (!EndsLeases(batch_)) continue;
     return Say(at, id,
                absl::StrCat("ends leases ", led_for / kMillisecond,

@@ -10,7 +10,7 @@
 // So a client that watches one replica, and goes on at another one at the next revision,
 // hears of each change once and in order.
 //
-// In mode raft, once clients of etcd's API have asked for something.
+// In the modes with one log, once clients of etcd's API have asked for something.
 
 #ifndef DISTDB_SIM_CHECKERS_TRUE_HISTORY_H_
 #define DISTDB_SIM_CHECKERS_TRUE_HISTORY_H_
