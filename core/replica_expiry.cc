@@ -158,6 +158,7 @@ void Replica::MaybeExpire(Effects& effects) {
     keys_expire_at_ = NextExpiry();
     return;
   }
+  NoteLeadership();  // It may have come to lead in this very step.
   MaybeEndLeases(effects);
   const bool is_due = NextExpiry() <= now_;
   if (is_due && replicator_->Admission().ok() && replicator_->HasRoom()) {
