@@ -62,7 +62,8 @@ InstanceId Reader::ClaimedInstance(const Place& place) {
 InstanceId Reader::AnyInstance(const Place& place) {
   const InstanceId instance = ClaimedInstance(place);
   if (!ok() || instance.seq == Seq(0)) return instance;
-  return Instance(place, "instance");
+  return Take(place, "instance", -1,
+              ReadSoughtInstance(place.Text("instance"), plan().nodes()));
 }
 
 Duration Reader::Length(const Place& place, const std::string& field,

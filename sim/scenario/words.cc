@@ -90,7 +90,7 @@ absl::StatusOr<Condition> ReadCondition(
     condition.message = *kind;
   }
   if (!names_instance) return condition;
-  absl::StatusOr<InstanceId> instance = ReadInstance(words.back(), nodes);
+  absl::StatusOr<InstanceId> instance = ReadSoughtInstance(words.back(), nodes);
   if (!instance.ok()) return instance.status();
   condition.instance = *instance;
   return condition;
@@ -195,6 +195,14 @@ absl::StatusOr<InstanceId> ReadInstance(absl::string_view word, int nodes) {
                  kSeqMax);
   }
   return InstanceId{Epoch(1), *node, Seq(seq)};
+}
+
+absl::StatusOr<InstanceId> ReadSoughtInstance(absl::string_view word,
+                                              int nodes) {
+  absl::StatusOr<InstanceId> any = ReadAnyInstance(word);
+  const bool is_large = any.ok() && any->seq > Seq(kSeqMax) &&
+                        any->origin.value() < static_cast<uint32_t>(nodes);
+  return is_large ? any : ReadInstance(word, nodes);
 }
 
 absl::StatusOr<InstanceId> ReadAnyInstance(absl::string_view word) {

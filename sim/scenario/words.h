@@ -24,6 +24,9 @@ absl::StatusOr<NodeId> ReadNode(absl::string_view word, int nodes);
 
 // "0:1" or "p0:1", in epoch 1.
 absl::StatusOr<InstanceId> ReadInstance(absl::string_view word, int nodes);
+// The same, of messages that a scenario looks for. Their number may be a view, and so be large.
+absl::StatusOr<InstanceId> ReadSoughtInstance(absl::string_view word,
+                                              int nodes);
 
 // As a liar may name one: any numbers, also of no node and of no instance.
 absl::StatusOr<InstanceId> ReadAnyInstance(absl::string_view word);

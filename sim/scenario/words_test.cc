@@ -38,11 +38,19 @@ TEST(WordsTest, InstancesNameTheirOriginWithOrWithoutItsLetter) {
   }
 }
 
+TEST(WordsTest, AMessageMayBeSoughtByAViewOfLaterMembers) {
+  EXPECT_EQ(ReadSoughtInstance("2:1048577", 4)->seq, Seq(1'048'577));
+  EXPECT_FALSE(ReadInstance("2:1048577", 4).ok());
+  EXPECT_FALSE(ReadSoughtInstance("4:1048577", 4).ok());
+  EXPECT_FALSE(ReadSoughtInstance("2:0", 4).ok());
+}
+
 TEST(WordsTest, AMomentIsWrittenAsItIsRead) {
   for (const char* moment :
        {"5ms", "p2 delivered 0:1", "5ms after p2 stored ECHO 0:1",
         "p1 sent VOTE", "p1 sent VOTE 1:2", "p0 stored ENTRY", "p1 leads",
-        "1ms after p1 leads in term 2"}) {
+        "1ms after p1 leads in term 2", "p1 sent ACCEPT 1:1048577",
+        "p1 leads in term 1048577"}) {
     const absl::StatusOr<When> when = ReadWhen(moment, 3);
     ASSERT_TRUE(when.ok()) << when.status();
     EXPECT_EQ(WriteWhen(*when), moment);
