@@ -91,7 +91,9 @@ bool Machines::WouldStrand(NodeId going) const {
       return false;
     }
     const NodeSet known = list.voters.Without(node).Where([&](NodeId other) {
-      return stays(other, list.machines.at(other).key);
+      // One that has yet to lose its disk could not help it then.
+      return stays(other, list.machines.at(other).key) &&
+             !plan.amnesiacs.Contains(other);
     });
     return known.size() <= RowOf(plan.config.mode).Liars(list.voters.size());
   };
