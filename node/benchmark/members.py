@@ -210,7 +210,10 @@ class Operator:
 
     def lead(self, machine: Machine) -> None:
         self.say(f'let {machine} lead')
-        self.run('lead', str(machine.number), *self.site.access(self.leader()))
+        # Where members may lie, the operator signs it.
+        access = ([f'--dir={self.site.cluster}'] if self.mode == 'ordered'
+                  else self.site.access(self.leader()))
+        self.run('lead', str(machine.number), *access)
         wait_until(lambda: self.leader() is machine, f'{machine} leads')
         self.await_writes()
 
@@ -341,15 +344,14 @@ def change_members(operator: Operator, planted: str | None) -> None:
     if planted:
         operator.plant(planted)
         return
-    if operator.mode == 'raft':
-        operator.lead(operator.healthy()[2])
+    operator.lead(operator.healthy()[2])
     operator.remove(operator.leader())
     old = operator.healthy()
     for fate, strike, takes_leader in (('is up', None, True),
                                        ('is killed', Machine.kill, True),
                                        ('loses its power', Machine.lose_power, False),
                                        ('is up', None, False)):
-        if takes_leader and operator.mode == 'raft' and operator.leader() not in old:
+        if takes_leader and operator.leader() not in old:
             operator.lead(old[0])
         leader = operator.leader()
         machine = next((each for each in old if (each is leader) == takes_leader), old[0])
