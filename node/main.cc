@@ -132,7 +132,7 @@ std::vector<Subcommand> Subcommands() {
        "  distdb members add --dir=cluster --host=10.0.0.5\n"
        "  distdb members replace 4 --dir=cluster      another machine in place "
        "of a dead one\n"
-       "  distdb members remove 4"},
+       "  distdb members remove 4 --dir=cluster"},
       {"lead", "N", "Lets that node lead (modes raft and ordered).",
        LeadFlags(), 1, 1, RunLead, "distdb lead 2 --dir=cluster"},
       {"nodes", "", "Prints one line per node, as the asked node sees it.",

@@ -262,6 +262,20 @@ void DatabaseClient::AddNode(const Endpoint& node) {
     nodes.push_back(node);
 }
 
+std::vector<Endpoint> DatabaseClient::OtherNodes() const {
+  std::vector<Endpoint> others = access_.nodes;
+  std::erase(others, access_.nodes[at_]);
+  return others;
+}
+
+void DatabaseClient::TurnTo(const Endpoint& node) {
+  const std::vector<Endpoint>& nodes = access_.nodes;
+  const auto at = std::find(nodes.begin(), nodes.end(), node) - nodes.begin();
+  absl::StatusOr<DatabaseClient> next =
+      ConnectFrom(access_, static_cast<size_t>(at), 1);
+  if (next.ok()) *this = *std::move(next);
+}
+
 absl::StatusOr<DatabaseClient> DatabaseClient::ConnectTo(
     const Endpoint& node, Duration wait_max) const {
   Access access = access_;

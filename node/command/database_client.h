@@ -98,6 +98,10 @@ class DatabaseClient {
 
   // That node is asked, too, once those before it have failed.
   void AddNode(const Endpoint& node);
+  // All that may be asked, without the one that is asked now.
+  std::vector<Endpoint> OtherNodes() const;
+  // That one of them is asked from now on, if it can be.
+  void TurnTo(const Endpoint& node);
   // Another client, of the same user, that asks this node alone.
   absl::StatusOr<DatabaseClient> ConnectTo(const Endpoint& node,
                                            Duration wait_max) const;

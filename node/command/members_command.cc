@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/flags/declare.h"
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
@@ -50,7 +51,7 @@ ABSL_FLAG(
     bool, observer, false,
     "With add: the node has all data and serves reads, and never counts.");
 ABSL_FLAG(bool, yes, false,
-          "Do it though fewer nodes may fail then, or until it is done.");
+          "Go on, though fewer nodes may fail during the change or after it.");
 
 namespace distdb {
 namespace {
@@ -58,7 +59,7 @@ namespace {
 constexpr absl::Duration kLook = absl::Milliseconds(200);
 // A leader may have fallen silent with what it was asked.
 constexpr absl::Duration kAskAgain = absl::Seconds(2);
-// For a node that is told who is to lead.
+// For a node that is asked beside the first one.
 constexpr Duration kTellWait = 2 * kSecond;
 
 // A line of DISTDB.MEMBERS.
@@ -81,6 +82,10 @@ struct Listing {
   uint32_t number = 0;                 // Of the list.
   std::map<uint32_t, Listed> members;  // By number.
 
+  bool HasLeader() const {
+    return absl::c_any_of(members,
+                          [](const auto& each) { return each.second.leads; });
+  }
   // Null where another machine has that number, or none.
   const Listed* Find(uint32_t id, const std::string& key) const {
     const auto found = members.find(id);
@@ -120,6 +125,39 @@ Listing ReadListing(absl::string_view text) {
     }
   }
   return listing;
+}
+
+// The first answer of a command. A node that knows no leader may be far behind, so one of the
+// others that does is asked in its place.
+absl::StatusOr<std::string> FirstLook(DatabaseClient& client) {
+  absl::StatusOr<std::string> text = client.Members({});
+  if (!text.ok()) return text;
+  const Listing first = ReadListing(*text);
+  if (first.HasLeader()) return text;
+  for (const Endpoint& address : client.OtherNodes()) {
+    absl::StatusOr<DatabaseClient> other = client.ConnectTo(address, kTellWait);
+    if (!other.ok()) continue;
+    absl::StatusOr<std::string> told = other->Members({});
+    const Listing listing = ReadListing(told.value_or(""));
+    if (listing.cluster_id == first.cluster_id && listing.HasLeader()) {
+      client.TurnTo(address);
+      return told;
+    }
+  }
+  return text;
+}
+
+// Where `dir` has configurations, they have to be of the cluster that has answered.
+absl::Status CheckCluster(const std::string& dir, const Listing& listing) {
+  if (dir.empty()) return absl::OkStatus();
+  const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
+  if (!config.ok() || config->cluster_id() == listing.cluster_id) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat(dir,
+                   " has the files of another cluster than the one that was "
+                   "asked; mend --dir or --addr"));
 }
 
 // The members of that cluster. After a failure the next call has another connection.
@@ -472,12 +510,6 @@ int ReplaceOrAdd(DatabaseClient& client, const std::string& dir, uint32_t id,
   if (!lock.ok()) return Fail(kExitBadUsage, lock.status());
   const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
   if (!config.ok()) return Fail(kExitBadUsage, config.status());
-  if (config->cluster_id() != listing.cluster_id) {
-    return Fail(kExitBadUsage,
-                absl::StrCat(dir,
-                             " has the files of another cluster than the one "
-                             "that was asked; mend --dir or --addr"));
-  }
   const bool observes = absl::GetFlag(FLAGS_observer);
   const absl::Status status =
       id != 0 ? BringIn(client, dir, id, "REPLACE", listing)
@@ -519,13 +551,16 @@ int RunMembers(const std::vector<std::string>& arguments) {
   }
   absl::StatusOr<DatabaseClient> client = ConnectAsAsked(dir, id);
   if (!client.ok()) return FailToConnect(client.status());
-  const absl::StatusOr<std::string> text = client->Members({});
+  const absl::StatusOr<std::string> text = FirstLook(*client);
   if (!text.ok()) return Fail(kExitFailed, text.status());
+  const Listing listing = ReadListing(*text);
+  if (const absl::Status same = CheckCluster(dir, listing); !same.ok()) {
+    return Fail(kExitBadUsage, same);
+  }
   if (verb.empty()) {
     std::fwrite(text->data(), 1, text->size(), stdout);
     return kExitDone;
   }
-  const Listing listing = ReadListing(*text);
   if (id != 0 && listing.members.count(id) == 0) {
     return Fail(kExitFailed, absl::StrCat("node ", id, " is no member"));
   }
@@ -539,16 +574,20 @@ int RunMembers(const std::vector<std::string>& arguments) {
 int RunLead(const std::vector<std::string>& arguments) {
   const absl::StatusOr<uint32_t> id = ReadNumber(arguments, 0);
   if (!id.ok()) return Fail(kExitBadUsage, id.status());
-  absl::StatusOr<DatabaseClient> client =
-      ConnectAsAsked(ResolvePath(absl::GetFlag(FLAGS_dir)));
+  const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
+  absl::StatusOr<DatabaseClient> client = ConnectAsAsked(dir);
   if (!client.ok()) return FailToConnect(client.status());
-  const absl::StatusOr<std::string> text = client->Members({});
+  const absl::StatusOr<std::string> text = FirstLook(*client);
   if (!text.ok()) return Fail(kExitFailed, text.status());
+  const Listing listing = ReadListing(*text);
+  if (const absl::Status same = CheckCluster(dir, listing); !same.ok()) {
+    return Fail(kExitBadUsage, same);
+  }
   const absl::Status status =
-      Change(*client, ReadListing(*text).cluster_id,
-             {"LEAD", absl::StrCat(*id)}, [&](const Listing& listing) {
-               const auto found = listing.members.find(*id);
-               return found != listing.members.end() && found->second.leads;
+      Change(*client, listing.cluster_id, {"LEAD", absl::StrCat(*id)},
+             [&](const Listing& now) {
+               const auto found = now.members.find(*id);
+               return found != now.members.end() && found->second.leads;
              });
   return status.ok() ? kExitDone : Fail(kExitFailed, status);
 }

@@ -25,15 +25,11 @@
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 
-namespace {
-
-constexpr char kFirstNode[] = "127.0.0.1:7001";
-
-}  // namespace
-
-ABSL_FLAG(std::vector<std::string>, addr, {kFirstNode},
-          "The node to ask, or several with commas between them: the next one "
-          "is asked where one fails, unless a write may have been done.");
+ABSL_FLAG(
+    std::vector<std::string>, addr, {},
+    "The node to ask, or several with commas between them: the next one "
+    "is asked where one fails, unless a write may have been done. Without "
+    "it: those in --dir, if the command has that, or 127.0.0.1:7001.");
 ABSL_FLAG(std::string, user, "",
           "Sign in as this user; without it, and with a password, as default.");
 ABSL_FLAG(
@@ -46,6 +42,8 @@ ABSL_FLAG(std::string, tls_ca, "",
 
 namespace distdb {
 namespace {
+
+constexpr char kFirstNode[] = "127.0.0.1:7001";
 
 absl::StatusOr<std::string> ReadPassword(const std::string& path) {
   if (path.empty()) return "";
@@ -110,10 +108,9 @@ absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
                                               uint32_t last) {
   DatabaseClient::Access access;
   std::vector<std::string> addresses = absl::GetFlag(FLAGS_addr);
-  if (!dir.empty() && addresses == std::vector<std::string>{kFirstNode}) {
-    const std::vector<std::string> found = ClientAddressesIn(dir, last);
-    if (!found.empty()) addresses = found;
-  }
+  if (addresses.empty() && !dir.empty())
+    addresses = ClientAddressesIn(dir, last);
+  if (addresses.empty()) addresses = {kFirstNode};
   for (const std::string& text : addresses) {
     absl::StatusOr<Endpoint> endpoint =
         ParseEndpoint(absl::StripAsciiWhitespace(text));

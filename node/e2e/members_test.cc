@@ -48,9 +48,15 @@ class MembersTest : public ::testing::Test {
              absl::StrCat("--base_port=", base_), Dir(), flag});
     EXPECT_EQ(made.exit.code, 0) << made.err;
     for (int id = 1; id <= nodes; ++id) Start(id);
-    EXPECT_TRUE(Eventually([&] {
-      return Run({"members", Dir()}).exit.code == 0;
-    }));
+    for (int id = 1; id <= nodes; ++id) {
+      EXPECT_TRUE(Eventually([&] {
+        const std::string listed =
+            Run({"members", Dir(), "--addr=" + ToString(EndpointOf(id))}).out;
+        return absl::StrContains(listed, " leads ") &&
+               !absl::StrContains(listed, " down ") &&
+               !absl::StrContains(listed, " filling ");
+      }));
+    }
   }
 
   // Ports for all that may come.
@@ -94,11 +100,12 @@ class MembersTest : public ::testing::Test {
   }
 
   // As whoever mends a damaged log does.
-  void StartWithoutLog(int id) {
+  void StartWithoutLog(int id, bool keeps_members = true) {
     Kill(id);
     const std::string folder = absl::StrCat(dir_.path(), "/cluster/node-", id);
     for (const std::string& name : FilesIn(folder)) {
-      if (absl::StartsWith(name, "log")) {
+      if (absl::StartsWith(name, "log") ||
+          (!keeps_members && absl::StartsWith(name, "members"))) {
         std::filesystem::remove_all(absl::StrCat(folder, "/", name));
       }
     }
@@ -261,6 +268,8 @@ TEST_F(MembersTest, AnObserverIsNotCountedAndMayBeReplaced) {
   EXPECT_THAT(Run({"members", Dir()}).out, HasSubstr(" up observes "));
   const std::string asked = "--addr=" + ToString(EndpointOf(1));
   EXPECT_THAT(Run({"status", asked}).out, HasSubstr("1 of 1 node up;"));
+  EXPECT_THAT(Run({"status", "--json", asked}).out,
+              ::testing::ContainsRegex("\"nodes\": ?1,"));
   Kill(2);
   EXPECT_TRUE(Eventually([&] {
     return absl::StrContains(Run({"status", asked}).out,
@@ -295,6 +304,40 @@ TEST_F(MembersTest, AnyNodeMayBeToldToLead) {
     EXPECT_THAT(Run({"members", Dir()}).out,
                 HasSubstr(absl::StrCat(id, " ", ToString(EndpointOf(id)),
                                        " up leads")));
+  }
+}
+
+TEST_F(MembersTest, CommandsPassOverANodeThatKnowsOnlyMembersThatHaveGone) {
+  for (int id = 2; id <= 4; ++id) BringIn(id, {"add"});
+  ASSERT_EQ(Run({"members", "remove", "1", Dir()}).exit.code, 0);
+  nodes_[1]->Wait();
+  ASSERT_EQ(Run({"lead", "3", Dir()}).exit.code, 0);
+  StartWithoutLog(2, /*keeps_members=*/false);
+  const std::string second = "--addr=" + ToString(EndpointOf(2));
+  ASSERT_TRUE(Eventually([&] {
+    return absl::StrContains(Run({"members", second}).out, "list=0");
+  }));
+  EXPECT_THAT(Run({"members", Dir()}).out, HasSubstr("list=7"));
+  const Finished led = Run({"lead", "4", Dir()});
+  EXPECT_EQ(led.exit.code, 0) << led.err;
+}
+
+TEST_F(MembersTest, TheFolderOfAnotherClusterIsRefused) {
+  const std::string other = "--dir=" + dir_.path() + "/other";
+  ASSERT_EQ(
+      Run({"init", "--nodes=1", "--mode=raft", "--client_tls=false", other})
+          .exit.code,
+      0);
+  for (std::vector<std::string> words :
+       std::vector<std::vector<std::string>>{{"members"},
+                                             {"members", "add"},
+                                             {"members", "remove", "1"},
+                                             {"members", "replace", "1"},
+                                             {"lead", "1"}}) {
+    words.insert(words.end(), {other, "--addr=" + ToString(EndpointOf(1))});
+    const Finished refused = Run(words);
+    EXPECT_EQ(refused.exit.code, 2) << words[0] << " " << words[1];
+    EXPECT_THAT(refused.err, HasSubstr("the files of another cluster"));
   }
 }
 

@@ -58,9 +58,12 @@ absl::Status WhyMembersStay(const NodeConfig& config) {
         "configuration, and start the nodes again, one after the other");
   }
   return absl::UnimplementedError(
-      "in this mode members stay as they are. Another machine can take the "
-      "place of a dead one, with its key. For other changes back this cluster "
-      "up, and restore that into a new one");
+      "in this mode members stay as they are, and none of them leads. Another "
+      "machine can take the place of a dead one, with its key. For other "
+      "changes "
+      "back this cluster up, and restore that into a new one. Members can "
+      "change "
+      "where `distdb init` had --mode=ordered or --mode=raft");
 }
 
 }  // namespace
