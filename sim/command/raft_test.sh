@@ -11,7 +11,7 @@ echo "== clusters of any size"
 "$sim" fuzz --mode=raft --seeds=3000 --first_seed=1000
 echo "== members that change"
 "$sim" fuzz --mode=raft --changes --seeds=500 --first_seed=101
-echo "== a node without its disk finds the leader, though one that has gone tells it an earlier list"
+echo "== a node without its disk finds the leader, though one that has gone tells an old list"
 "$sim" replay --mode=raft --changes --seed=109255 | tail -1
 echo "== a leader goes on or hands over, though disks and links are slower than its time-out"
 for seed in 1486 2246 6060; do
