@@ -279,7 +279,13 @@ View Engine::LaterView() const { return next_.has_value() ? next_->view : 0; }
 void Engine::FindWhatIsLacking(Effects& effects) {
   behind_since_ = now_;
   if (intake_.has_value()) return GoOnWithIntake(effects);
-  if (IsStateTold()) Say(others_, Get(), effects);
+  const NodeSet lack_it = OtherVoters().Where(
+      [&](NodeId other) { return PeerOf(other).forgotten > log_.last(); });
+  const bool is_forgotten = lack_it.size() > quorums_.faults;
+  // A voter is let in anew, below. Any other node asks until the voters make a new state for it.
+  if (IsStateTold() || (is_forgotten && !IsVoter())) {
+    Say(others_, Get(), effects);
+  }
   for (const NodeId other : others_) {
     if (PeerOf(other).votes_in <= std::max(begun_.view, LaterView())) continue;
     Say(NodeSet::Of(other), Ask{.view = begun_.view}, effects,
@@ -309,10 +315,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     }
     if (++fetch_->failed > others_.size()) {
       // Perhaps nobody has it who is up. Or all have forgotten it, as this node had it once.
-      const NodeSet lack_it = OtherVoters().Where(
-          [&](NodeId other) { return PeerOf(other).forgotten > log_.last(); });
-      const bool is_gone =
-          lack_it.size() > quorums_.faults && FindState() == nullptr;
+      const bool is_gone = is_forgotten && FindState() == nullptr;
       if (is_gone && own_disk_.has_joined) LoseDisk(effects);
       fetch_.reset();
       draft_.reset();

@@ -175,7 +175,11 @@ void Engine::HearOfNextMembers(const Beginning& begun, NodeId from,
   }
   next_.reset();  // What came after that view is in there, too.
   restored_ = std::max(restored_, place.index);
-  if (fetch_.has_value() && fetch_->place == place) return;
+  if (fetch_.has_value() && fetch_->place == place) {
+    // It may have asked before it knew that. Then it would keep what it has accepted.
+    if (fetch_->view == begun_.view) fetch_->decided = place.index;
+    return;
+  }
   Want(begun_.view, place, /*decided=*/place.index, from, effects);
 }
 

@@ -134,7 +134,11 @@ void Engine::HandlePropose(NodeId from, const Message& message,
       (entry.IsWrite() && !well_formed_(body))) {
     return Blame(from, effects);
   }
-  if (entry.ListsMembers()) return OrderMembers(entry, effects);
+  if (entry.ListsMembers()) {
+    // What the leader passes on would go back to it, and so to and fro.
+    if (from != leader()) OrderMembers(entry, effects);
+    return;
+  }
   // What does not come next was there before, or comes again.
   const bool is_next = MayFollow(entry, log_.sessions());
   if (!is_next || IsTooSoon(entry)) return;

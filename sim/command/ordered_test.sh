@@ -29,5 +29,11 @@ done <<SEEDS
 SEEDS
 echo "== a node that too few know, and too few take for new, is let in"
 "$sim" replay --mode=ordered --changes --seed=5346 | tail -1
+echo "== a change does not go to and fro between a node and a leader that lies"
+"$sim" replay --mode=ordered --changes --seed=179704 | tail -1
+echo "== a node takes the decided end of a list for what it has accepted, though it asked before"
+"$sim" replay --mode=ordered --changes --seed=190736 | tail -1
+echo "== an observer that lacks what all have forgotten gets a new state"
+"$sim" replay --mode=ordered --changes --seed=219826 | tail -1
 echo "== a log that a later view has decided convicts no earlier leader"
 "$sim" replay --mode=ordered --changes --seed=2769 | tail -1
