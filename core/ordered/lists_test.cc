@@ -197,7 +197,7 @@ TEST(ListsTest, TheListIsThereAfterRestartsAndSnapshots) {
 }
 
 TEST(ListsTest, ChangesInTheMiddleOfEverythingLoseNothing) {
-  const testing::Happened happened = testing::RunChaos(Mode::kOrdered, 200);
+  const testing::Happened happened = testing::RunChaos(Mode::kOrdered, 300);
   EXPECT_GT(happened.changes, 300u);
   EXPECT_GT(happened.old_copies, 10);
   EXPECT_GT(happened.reads, 300);
