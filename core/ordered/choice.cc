@@ -101,4 +101,15 @@ bool IsSafe(const Quorums& quorums, absl::Span<const Witness> witnesses,
   return true;
 }
 
+std::vector<Witness> FindEnough(const Quorums& quorums,
+                                std::vector<Witness> witnesses,
+                                const Line& line) {
+  while (!witnesses.empty() && !IsSafe(quorums, witnesses, line)) {
+    std::erase_if(witnesses, [last = LastView(witnesses)](const Witness& each) {
+      return each.view == last;
+    });
+  }
+  return witnesses;
+}
+
 }  // namespace distdb::ordered

@@ -99,6 +99,12 @@ std::optional<TwoLogs> FindTwoLogs(absl::Span<const Witness> witnesses);
 bool IsSafe(const Quorums& quorums, absl::Span<const Witness> witnesses,
             const Line& line);
 
+// The witnesses by which that log is safe; none: it is not. Those of the latest views are left
+// out where the others are enough. So liars gain nothing by a view whose log they alone have.
+std::vector<Witness> FindEnough(const Quorums& quorums,
+                                std::vector<Witness> witnesses,
+                                const Line& line);
+
 }  // namespace distdb::ordered
 
 #endif  // DISTDB_CORE_ORDERED_CHOICE_H_

@@ -37,16 +37,27 @@ Witness Shows(uint32_t node, absl::string_view log, size_t decided = 0,
   return witness;
 }
 
-bool MayBeginWith(const std::string& log, int nodes,
-                  const std::vector<Witness>& witnesses) {
+Line LineOf(absl::string_view log) {
   std::vector<Digest> digests;
   for (size_t end = 0; end <= log.size(); ++end) {
-    digests.push_back(DigestOf(absl::string_view(log).substr(0, end)));
+    digests.push_back(DigestOf(log.substr(0, end)));
   }
-  return IsSafe(Quorums(nodes), witnesses,
-                {.forgotten = 0, .at = [&](Index index) -> const Digest* {
-                   return index < digests.size() ? &digests[index] : nullptr;
-                 }});
+  return {.forgotten = 0, .at = [digests](Index index) -> const Digest* {
+            return index < digests.size() ? &digests[index] : nullptr;
+          }};
+}
+
+bool MayBeginWith(const std::string& log, int nodes,
+                  const std::vector<Witness>& witnesses) {
+  return IsSafe(Quorums(nodes), witnesses, LineOf(log));
+}
+
+// What a node shows that has begun `view` with `log`.
+Witness HasBegun(uint32_t node, View view, absl::string_view log) {
+  Witness witness = Shows(node, "");
+  witness.view = view;
+  witness.begun = PlaceOf(log);
+  return witness;
 }
 
 TEST(ChoiceTest, WhatMayHaveBeenDecidedStays) {
@@ -99,6 +110,21 @@ TEST(ChoiceTest, LocksAreLookedAtWhereTheyDecide) {
                                       Shows(5, "", 0, 0)};
   EXPECT_FALSE(MayBeginWith("", 7, shown));
   EXPECT_TRUE(MayBeginWith("a", 7, shown));
+}
+
+TEST(ChoiceTest, LaterViewsAreLeftOutWhereTheOthersAreEnough) {
+  std::vector<Witness> shown = {HasBegun(5, 3, "x"), HasBegun(6, 2, "y")};
+  for (uint32_t node = 0; node < 4; ++node) shown.push_back(Shows(node, "a"));
+  EXPECT_TRUE(FindEnough(Quorums(7), shown, LineOf("a")).empty());
+  shown.push_back(Shows(4, "a"));
+  EXPECT_FALSE(MayBeginWith("a", 7, shown));
+  const std::vector<Witness> enough =
+      FindEnough(Quorums(7), shown, LineOf("a"));
+  EXPECT_EQ(enough.size(), 5u);
+  EXPECT_TRUE(MayBeginWith("a", 7, enough));
+  // The others still have their say.
+  EXPECT_TRUE(FindEnough(Quorums(7), shown, LineOf("")).empty());
+  EXPECT_EQ(FindEnough(Quorums(7), shown, LineOf("x")).size(), 7u);
 }
 
 TEST(ChoiceTest, WhoHasSignedTwoLogsIsFoundOut) {

@@ -204,7 +204,7 @@ class Engine final : public Replicator {
   Line LineTo(const Place& place);
   void MaybeChoose(Effects& effects);
   bool IsAllSigned(const Place& place);
-  void Choose(const Place& place, Effects& effects);
+  void Choose(const Place&, absl::Span<const Witness> witnesses, Effects&);
   void HandleChoice(NodeId from, const Message& message);
   void MaybeJudge(Effects& effects);
   // Whether the statements that `reader` has make that log safe, and all in it is signed.

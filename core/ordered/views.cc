@@ -286,13 +286,14 @@ void Engine::MaybeChoose(Effects& effects) {
     if (place.index < decided_ || is_false(place) || !Holds(place)) continue;
     Line line = LineTo(place);
     if (is_patient) line.verifiable = chain_.base();
-    if (!IsSafe(quorums_, witnesses, line)) continue;
+    const std::vector<Witness> enough = FindEnough(quorums_, witnesses, line);
+    if (enough.empty()) continue;
     if (!IsAllSigned(place)) {
       next_log_.false_ones.push_back(place);
       continue;
     }
     ConvictLeader(config_, quorums_, witnesses, effects);
-    return Choose(place, effects);
+    return Choose(place, enough, effects);
   }
   if (is_fetching) return;
   const size_t known = 2 * witnesses.size() + (is_patient ? 0 : 1);
@@ -317,7 +318,7 @@ void Engine::MaybeChoose(Effects& effects) {
         },
         // What it lets in is seen once it is here.
         .disk = [&](NodeId origin) { return log_.SessionOf(origin).disk; }};
-    if (IsSafe(quorums_, witnesses, line)) {
+    if (!FindEnough(quorums_, witnesses, line).empty()) {
       next_log_.fetched.push_back(place);
       return Want(view_, place, /*decided=*/0, node, effects);
     }
@@ -335,13 +336,13 @@ bool Engine::IsAllSigned(const Place& place) {
               [&](const Draft::Item& item) { return IsSigned(item.entry); }));
 }
 
-void Engine::Choose(const Place& place, Effects& effects) {
+void Engine::Choose(const Place& place, absl::Span<const Witness> witnesses,
+                    Effects& effects) {
   std::string payload =
       WriteSigned({place, notary().Sign(Purpose::kOrder, view_, place)});
-  for (const NodeId node : quorums_.voters) {
-    if (WitnessOf(node) == nullptr) continue;
-    const Payload& statement = PeerOf(node).statement;
-    AppendNumbers(payload, static_cast<uint8_t>(node.value()),
+  for (const Witness& witness : witnesses) {
+    const Payload& statement = PeerOf(witness.node).statement;
+    AppendNumbers(payload, static_cast<uint8_t>(witness.node.value()),
                   static_cast<uint32_t>(statement.size()));
     absl::StrAppend(&payload, statement.bytes());
   }

@@ -162,6 +162,31 @@ TEST(ViewsTest, AChoiceForALaterViewHidesNoOther) {
   }
 }
 
+// For so long node 2 of four tells the leader of each view, before anybody else does, that view 2
+// had begun, and how.
+void ClaimBeginning(Liar& liar, const Beginning& begun, const Place& base,
+                    Duration time) {
+  Cluster& cluster = liar.cluster;
+  std::map<int, View> told;  // To each node for the next view that it leads.
+  for (; time > 0; time -= 100 * kMillisecond) {
+    View last = 0;
+    for (const int node : {0, 1, 3}) {
+      last = std::max(last, EngineAt(cluster, node).view());
+    }
+    for (const int node : {0, 1, 3}) {
+      View next = std::max<View>(last, 3);
+      while (next % 4 != static_cast<View>(node)) ++next;
+      if (std::exchange(told[node], next) == next) continue;
+      cluster.Inject(2, node,
+                     Tell(Left{next}, cluster.Id(2, next),
+                          Payload(WriteStatement(
+                              liar.notary, next,
+                              {.disk = 1, .begun = begun, .base = base}))));
+    }
+    cluster.Run(100 * kMillisecond);
+  }
+}
+
 // Node 2 leads view 2. It shows node 0 a log that nobody else has, and node 0 vouches for it. All
 // others go on to view 3. Node 2 says there that view 2 had begun, and how.
 TEST(ViewsTest, WhoVouchesForALogKeepsIt) {
@@ -214,28 +239,42 @@ TEST(ViewsTest, WhoVouchesForALogKeepsIt) {
                   {NodeId(2), liar.notary.Sign(Purpose::kSafe, 2, place)}}};
     ASSERT_TRUE(begun.IsProven(liar.notary));
     cluster.Put(3, "after", "v");
-    std::map<int, View> told;  // To each node for the next view that it leads.
-    for (int i = 0; i < 36'000; ++i) {
-      View last = 0;
-      for (const int node : {0, 1, 3}) {
-        last = std::max(last, EngineAt(cluster, node).view());
-      }
-      for (const int node : {0, 1, 3}) {
-        View next = std::max<View>(last, 3);
-        while (next % 4 != static_cast<View>(node)) ++next;
-        if (!lies || told[node] == next) continue;
-        told[node] = next;
-        cluster.Inject(2, node,
-                       Tell(Left{next}, cluster.Id(2, next),
-                            Payload(WriteStatement(
-                                liar.notary, next,
-                                {.disk = 1, .begun = begun, .base = base}))));
-      }
-      cluster.Run(100 * kMillisecond);
+    if (lies) {
+      ClaimBeginning(liar, begun, base, 3'600 * kSecond);
+    } else {
+      cluster.Run(3'600 * kSecond);
     }
     EXPECT_EQ(cluster.Get(0, "after"), "v")
         << "after an hour, " << lies << ", in view "
         << EngineAt(cluster, 0).view();
+  }
+}
+
+// The same, where node 0 has that log no more. It may have started again, or have vouched for many
+// others since.
+TEST(ViewsTest, ALogThatALiarAloneHasStopsNoView) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  cluster.Put(0, "before", "v");
+  cluster.Run(kSecond);
+  Liar liar(cluster, 2);
+  const Place base = LastPlaceAt(cluster, 0);
+  const Place place = liar.Write(base, 0, 1, "name", "of node 2").second;
+  Beginning begun{.view = 2, .place = place, .safes = {}};
+  for (const int node : {0, 2}) {
+    begun.safes.emplace_back(
+        NodeId(node),
+        Liar(cluster, node).notary.Sign(Purpose::kSafe, 2, place));
+  }
+  ASSERT_TRUE(begun.IsProven(liar.notary));
+  cluster.Silence(2);
+  cluster.Crash(1);  // It leads view 1.
+  cluster.Restart(1);
+  cluster.Put(3, "after", "v");
+  ClaimBeginning(liar, begun, base, 10 * kSecond);
+  for (const int node : {0, 1, 3}) {
+    EXPECT_EQ(cluster.Get(node, "before"), "v");
+    EXPECT_EQ(cluster.Get(node, "after"), "v");
   }
 }
 
