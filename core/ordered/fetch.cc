@@ -8,6 +8,9 @@
 // accepted another log than its own; so somebody correct has that. If that one does not fit
 // its own and is decided, its leader has lied to it. Where others are in a later view, it asks
 // how that began.
+//
+// It asks the leader first. Only that one can also send what has come since. Without that, a
+// node would stay behind for as long as clients write.
 
 #include <algorithm>
 #include <map>
@@ -121,20 +124,25 @@ void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
   const Place place{ask.index, ReadDigest(reader)};
   if (!reader.ok() || !Holds(place)) return;
   const Draft* const draft = DraftOf(place);
-  const Index fork = draft != nullptr ? draft->fork.index : place.index;
+  // What the leader has ordered since did not fit there. It comes again, so that the next one does.
+  const bool goes_on = IsLeading() && ask.view == view_ && draft == nullptr &&
+                       place.index >= log_.base();
+  const Index last = goes_on ? log_.last() : place.index;
+  const Index fork = draft != nullptr ? draft->fork.index : last;
   size_t bytes = 0;
   // What is forgotten here was on the disks of all.
   const Index after = std::min(std::max(ask.after, log_.base()), place.index);
-  for (Index index = after + 1; index <= place.index && bytes < kAnswerBytes;
+  for (Index index = after + 1; index <= last && bytes < kAnswerBytes;
        ++index) {
     const Entry& entry =
         index <= fork ? log_.At(index) : draft->items[index - fork - 1].entry;
     bytes += entry.payload.size();
+    const uint32_t asked = index <= place.index ? ask.number : 0;
     effects.send.push_back(
         {NodeSet::Of(from), Tell(ordered::Order{.view = ask.view,
                                                 .life = entry.life,
                                                 .index = index,
-                                                .asked = ask.number},
+                                                .asked = asked},
                                  entry.instance, entry.payload)});
   }
   // With its leader's word it can be accepted.
@@ -358,11 +366,14 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     const Index decided = nodes.size() >= quorums_.decides
                               ? found.index
                               : Largest(voters.decided, quorums_.faults + 1);
+    const NodeId from = !is_out_ && nodes.Contains(LineLeader())
+                            ? LineLeader()
+                            : *nodes.begin();
     if (decided > decided_) {
-      return Want(begun_.view, found, decided, *nodes.begin(), effects);
+      return Want(begun_.view, found, decided, from, effects);
     }
     if (!accepted.has_value() && found.index > accepted_) {
-      accepted = {found, *nodes.begin()};
+      accepted = {found, from};
     }
   }
   // What the leader has signed, it has.

@@ -36,7 +36,9 @@ void Reads::Hear(NodeId from, const Looked& looked) {
   if (!quorums_.voters.Contains(from)) return;
   for (Round& round : rounds_) {
     if (round.ticket != looked.ticket) continue;
-    round.answers[from.value()] = looked.index;
+    // Each answer will do. While others write, a node that is behind never reaches the last one.
+    std::optional<Index>& answer = round.answers[from.value()];
+    answer = std::min(answer.value_or(looked.index), looked.index);
   }
 }
 

@@ -1,0 +1,86 @@
+// A node that is behind while clients write without a pause.
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/command.h"
+#include "core/config.h"
+#include "core/event.h"
+#include "core/ordered/test_util.h"
+#include "core/testing/cluster.h"
+#include "gtest/gtest.h"
+
+namespace distdb::ordered {
+namespace {
+
+using ::distdb::testing::Cluster;
+using ::distdb::testing::InFlight;
+
+constexpr int kFar = 3;
+
+class BehindTest : public ::testing::Test {
+ protected:
+  BehindTest()
+      : cluster_(4, [](Config& config) { config.mode = Mode::kOrdered; }) {
+    cluster_.Run(kSecond);
+    cluster_.DropWhere([this](const InFlight& sent) {
+      asks_ += sent.from == kFar && sent.message.kind == MessageKind::kAsk;
+      if (sent.to != kFar) return false;
+      const MessageKind kind = sent.message.kind;
+      const Duration delay = kind == MessageKind::kLooked ? 0 : delay_;
+      if (!is_cut_off_) late_.emplace(cluster_.now() + delay, sent);
+      return true;
+    });
+  }
+
+  // Node 0 gets a write in each millisecond, for so long.
+  void Write(Duration time) {
+    for (const Time end = cluster_.now() + time; cluster_.now() < end;) {
+      cluster_.Put(0, "key", absl::StrCat(++writes_));
+      cluster_.Run(kMillisecond);
+      while (!late_.empty() && late_.begin()->first <= cluster_.now()) {
+        cluster_.network().push_back(late_.extract(late_.begin()).mapped());
+      }
+    }
+  }
+
+  Cluster cluster_;
+  // Of what goes to the far node. Answers to its reads are not held up.
+  Duration delay_ = 0;
+  bool is_cut_off_ = false;
+  std::multimap<Time, InFlight> late_;
+  int writes_ = 0;
+  int asks_ = 0;
+};
+
+TEST_F(BehindTest, ItServesReads) {
+  delay_ = 5 * cluster_.config(kFar).resend_interval;
+  Write(2 * delay_);
+  const int before = writes_;
+  cluster_.Step(kFar,
+                Request{ClientId(2), RequestId(1), distdb::Get{.key = "key"}});
+  Write(2 * delay_);
+  ASSERT_EQ(cluster_.replies(kFar).size(), 1u);
+  const Reply& reply = cluster_.replies(kFar)[0];
+  ASSERT_TRUE(reply.status.ok()) << reply.status;
+  ASSERT_EQ(reply.entries.size(), 1u);
+  EXPECT_GE(std::stoi(reply.entries[0].value), before);
+}
+
+TEST_F(BehindTest, ItFollowsTheLeaderAgainAndAsksNoMore) {
+  delay_ = 5 * kMillisecond;
+  is_cut_off_ = true;
+  Write(100 * kMillisecond);
+  is_cut_off_ = false;
+  Write(200 * kMillisecond);
+  EXPECT_GT(std::exchange(asks_, 0), 0);
+  Write(200 * kMillisecond);
+  EXPECT_EQ(asks_, 0);
+  EXPECT_GE(EngineAt(cluster_, kFar).applied() + 10,
+            EngineAt(cluster_, 0).applied());
+}
+
+}  // namespace
+}  // namespace distdb::ordered
