@@ -9,11 +9,13 @@
 // its own and is decided, its leader has lied to it. Where others are in a later view, it asks
 // how that began.
 //
-// It asks the leader first. Only that one can also send what has come since. Without that, a
-// node would stay behind for as long as clients write.
+// What the leader orders meanwhile does not fit yet, and is dropped. So in the end it asks the
+// leader for the rest, and does not wait for that. Else it would stay behind while clients write.
 
 #include <algorithm>
+#include <deque>
 #include <map>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -38,6 +40,12 @@ Index DecidedElsewhere(const std::vector<Peer>& peers, NodeSet voters,
     decided.push_back(peers[voter.value()].decided);
   }
   return Largest(std::move(decided), faults + 1);
+}
+
+std::string BytesOf(const Digest& digest) {
+  std::string bytes;
+  AppendDigest(bytes, digest);
+  return bytes;
 }
 
 }  // namespace
@@ -88,14 +96,12 @@ void Engine::AskAgain(Effects& effects) {
   fetch_->asked_at = now_;
   fetch_->had = draft_->last();
   fetch_->bytes = 0;
-  std::string digest;
-  AppendDigest(digest, fetch_->place.digest);
   Say(NodeSet::Of(fetch_->from),
       Ask{.view = fetch_->view,
           .number = fetch_->number,
           .after = draft_->last(),
           .index = fetch_->place.index},
-      effects, std::move(digest));
+      effects, BytesOf(fetch_->place.digest));
 }
 
 void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
@@ -124,9 +130,9 @@ void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
   const Place place{ask.index, ReadDigest(reader)};
   if (!reader.ok() || !Holds(place)) return;
   const Draft* const draft = DraftOf(place);
-  // What the leader has ordered since did not fit there. It comes again, so that the next one does.
-  const bool goes_on = IsLeading() && ask.view == view_ && draft == nullptr &&
-                       place.index >= log_.base();
+  // Who has all that it names gets the rest from its leader, as the others have got it.
+  const bool goes_on = ask.after == ask.index && ask.after >= log_.base() &&
+                       IsLeading() && ask.view == view_ && draft == nullptr;
   const Index last = goes_on ? log_.last() : place.index;
   const Index fork = draft != nullptr ? draft->fork.index : last;
   size_t bytes = 0;
@@ -137,13 +143,13 @@ void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
     const Entry& entry =
         index <= fork ? log_.At(index) : draft->items[index - fork - 1].entry;
     bytes += entry.payload.size();
-    const uint32_t asked = index <= place.index ? ask.number : 0;
     effects.send.push_back(
-        {NodeSet::Of(from), Tell(ordered::Order{.view = ask.view,
-                                                .life = entry.life,
-                                                .index = index,
-                                                .asked = asked},
-                                 entry.instance, entry.payload)});
+        {NodeSet::Of(from),
+         Tell(ordered::Order{.view = ask.view,
+                             .life = entry.life,
+                             .index = index,
+                             .asked = goes_on ? 0 : ask.number},
+              entry.instance, entry.payload)});
   }
   // With its leader's word it can be accepted.
   if (ask.view != begun_.view || !order_.place.index) return;
@@ -213,9 +219,17 @@ void Engine::TakeAnswers(Effects& effects) {
     fetch_->short_ones = kShortOnesMax;
     return;
   }
-  if (fetch_->view == begun_.view) Adopt(effects);
+  const Place place = fetch_->place;
+  const bool is_of_line = fetch_->view == begun_.view;
+  if (is_of_line) Adopt(effects);
   fetch_.reset();
   fetch_wait_ = 0;
+  const std::deque<Vote>& its = PeerOf(LineLeader()).votes;
+  const bool has_more = !its.empty() && its.back().place.index > place.index;
+  if (!is_of_line || is_out_ || !has_more || log_.last() != place.index) return;
+  Say(NodeSet::Of(LineLeader()),
+      Ask{.view = begun_.view, .after = place.index, .index = place.index},
+      effects, BytesOf(place.digest));
 }
 
 void Engine::EndFetch(Effects& effects) {
@@ -366,14 +380,11 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     const Index decided = nodes.size() >= quorums_.decides
                               ? found.index
                               : Largest(voters.decided, quorums_.faults + 1);
-    const NodeId from = !is_out_ && nodes.Contains(LineLeader())
-                            ? LineLeader()
-                            : *nodes.begin();
     if (decided > decided_) {
-      return Want(begun_.view, found, decided, from, effects);
+      return Want(begun_.view, found, decided, *nodes.begin(), effects);
     }
     if (!accepted.has_value() && found.index > accepted_) {
-      accepted = {found, from};
+      accepted = {found, *nodes.begin()};
     }
   }
   // What the leader has signed, it has.
