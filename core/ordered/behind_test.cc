@@ -1,5 +1,6 @@
 // A node that is behind while clients write without a pause.
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
@@ -35,14 +36,20 @@ class BehindTest : public ::testing::Test {
     });
   }
 
-  // Node 0 gets a write in each millisecond, for so long.
-  void Write(Duration time) {
-    for (const Time end = cluster_.now() + time; cluster_.now() < end;) {
-      cluster_.Put(0, "key", absl::StrCat(++writes_));
+  void Wait(Duration time) {
+    for (; time > 0; time -= kMillisecond) {
       cluster_.Run(kMillisecond);
       while (!late_.empty() && late_.begin()->first <= cluster_.now()) {
         cluster_.network().push_back(late_.extract(late_.begin()).mapped());
       }
+    }
+  }
+
+  // Node 0 gets a write in each millisecond, for so long.
+  void Write(Duration time) {
+    for (; time > 0; time -= kMillisecond) {
+      cluster_.Put(0, "key", absl::StrCat(++writes_));
+      Wait(kMillisecond);
     }
   }
 
@@ -80,6 +87,36 @@ TEST_F(BehindTest, ItFollowsTheLeaderAgainAndAsksNoMore) {
   EXPECT_EQ(asks_, 0);
   EXPECT_GE(EngineAt(cluster_, kFar).applied() + 10,
             EngineAt(cluster_, 0).applied());
+}
+
+// Node 0 gets a question late, and answers it to the next process of the far node. Node 2 lies.
+TEST_F(BehindTest, ItTakesNoAnswerThatAnEarlierProcessHasAskedFor) {
+  const Request read{ClientId(2), RequestId(1), distdb::Get{.key = "key"}};
+  uint64_t ticket = 0;
+  cluster_.EditSent([&](InFlight& sent) {
+    if (sent.message.kind != MessageKind::kLook) return;
+    ticket = ReadNumbers<Look>(sent.message.digest).ticket;
+  });
+  const auto answer = [&](uint32_t node, uint64_t to) {
+    cluster_.Step(kFar, Receive{NodeId(node), Tell(Looked{to, /*index=*/0},
+                                                   cluster_.Id(node, 1))});
+  };
+  cluster_.Step(kFar, read);
+  cluster_.Run(kMillisecond);
+  const uint64_t earlier = ticket;
+  cluster_.Crash(kFar);
+  late_.clear();
+  cluster_.Restart(kFar);
+  Write(100 * kMillisecond);
+  Wait(100 * kMillisecond);
+  is_cut_off_ = true;
+  cluster_.Step(kFar, read);
+  cluster_.Run(kMillisecond);
+  answer(0, earlier);
+  answer(2, ticket);
+  EXPECT_TRUE(cluster_.replies(kFar).empty());
+  answer(0, ticket);
+  EXPECT_EQ(cluster_.replies(kFar).size(), 1u);
 }
 
 }  // namespace

@@ -26,6 +26,9 @@ Quorums FirstQuorums(const Config& config) {
   return quorums;
 }
 
+// Others may answer what an earlier process has asked. So each one has tickets of its own.
+uint64_t FirstTicket(const Config& config) { return config.raft.process << 32; }
+
 }  // namespace
 
 Engine::Engine(const Config& config, WellFormed well_formed)
@@ -154,9 +157,9 @@ void Engine::HandleTick(Time now, Effects& effects) {
   const bool is_overdue =
       reads_.waits() && now_ >= reads_.asked_at() + OwnInterval();
   if (reads_.is_wanted() || is_overdue) {
-    Say(others_,
-        reads_.Ask(now_, TakesPart() ? std::optional(seen_) : std::nullopt),
-        effects);
+    const Look look =
+        reads_.Ask(now_, TakesPart() ? std::optional(seen_) : std::nullopt);
+    Say(others_, Look{FirstTicket(config_) + look.ticket}, effects);
     FindReadable();
   }
   if (lacks_ && now_ >= behind_since_ + OwnInterval()) {
@@ -238,10 +241,12 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       Say(NodeSet::Of(from), Looked{ReadNumbers<Look>(numbers).ticket, seen_},
           effects);
       break;
-    case MessageKind::kLooked:
-      reads_.Hear(from, ReadNumbers<Looked>(numbers));
+    case MessageKind::kLooked: {
+      const auto looked = ReadNumbers<Looked>(numbers);
+      reads_.Hear(from, {looked.ticket - FirstTicket(config_), looked.index});
       FindReadable();
       break;
+    }
     case MessageKind::kVouch:
       HandleVouch(from, message, effects);
       break;

@@ -60,10 +60,8 @@ absl::Status WhyMembersStay(const NodeConfig& config) {
   return absl::UnimplementedError(
       "in this mode members stay as they are, and none of them leads. Another "
       "machine can take the place of a dead one, with its key. For other "
-      "changes "
-      "back this cluster up, and restore that into a new one. Members can "
-      "change "
-      "where `distdb init` had --mode=ordered or --mode=raft");
+      "changes back this cluster up, and restore that into a new one. Members "
+      "can change where `distdb init` had --mode=ordered or --mode=raft");
 }
 
 }  // namespace

@@ -104,7 +104,8 @@ void DrawChanges(Drawer& draw, bool may_bring_liars) {
   }
   // Any number of observers may be faulty.
   const Roster last = LastRoster(plan);
-  for (const NodeId observer : last.observers& plan.Replicas()) {
+  const NodeSet observers = last.observers & plan.Replicas();
+  for (const NodeId observer : observers) {
     if (draw.ChooseFor(Decision::kWhoseClockIsFalse, observer, 2) == 1 &&
         !MembersOf(plan.config).Contains(observer)) {
       plan.false_clocks.Insert(observer);

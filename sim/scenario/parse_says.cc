@@ -72,9 +72,10 @@ void ReadSay(const Place& here, const Text::Say& text, const When& when,
                                  ReadNumbersOf(message.kind, text.numbers()));
   }
   if (NamesInstance(message.kind)) {
-    message.instance = text.odd_instance() ? reader.ClaimedInstance(here)
-                       : Has(message.kind, message_traits::kMayBeZero)
-                           ? reader.AnyInstance(here)
+    const bool is_zero = Has(message.kind, message_traits::kMayBeZero) &&
+                         reader.ClaimedInstance(here).seq == Seq(0);
+    message.instance = text.odd_instance() || is_zero
+                           ? reader.ClaimedInstance(here)
                            : reader.Instance(here, "instance");
     message.instance.epoch = Epoch(text.epoch());
   } else if (text.has_instance()) {

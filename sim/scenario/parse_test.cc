@@ -287,6 +287,10 @@ std::vector<Bad> BadLies() {
       After("AnHonestNodeLies", "action { when: \"1ms\" say { by: \"p1\" } }",
             "file:5:28: p1 is no liar: name it in the scenario's "
             "`liars` first"),
+      After("NumberThatNoInstanceHas",
+            say + "kind: WATERMARK instance: \"0:1000001\" } }",
+            "file:6:41: \"0:1000001\": instances of a stream count from 1 to "
+            "1000000"),
       After("UnknownValue",
             say + "kind: SEND instance: \"0:1\" value: \"abd\" } }",
             "file:6:52: no value is called \"abd\"; did you mean "

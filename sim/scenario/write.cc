@@ -139,7 +139,7 @@ Fields ValueOf(const std::string& name, const Payload& payload) {
         if ((mutation.kind == MutationKind::kPut) != puts) continue;
         Fields write;
         write.Word("key", mutation.key);
-        if (puts) write.Word("value", mutation.value);
+        if (puts) write.Bytes("value", mutation.value);
         Expiry expiry;
         if (mutation.expires_at != kNoExpiry) {
           expiry = {Expiry::Kind::kAt, mutation.expires_at};

@@ -31,7 +31,7 @@ void AddMutations(const Write& write, Fields& fields) {
     const bool is_put = mutation.kind == MutationKind::kPut;
     Fields text;
     text.Word("key", mutation.key);
-    if (is_put) text.Word("value", mutation.value);
+    if (is_put) text.Bytes("value", mutation.value);
     AddExpiry(mutation.expiry, text);
     fields.Message(is_put ? "put" : "delete", text);
   }
@@ -53,7 +53,7 @@ void AddTransaction(const Transaction& transaction, Fields& fields) {
     Fields text;
     text.Symbol("kind", kOperations[static_cast<size_t>(operation.kind)]);
     text.Word("key", operation.key);
-    if (!operation.value.empty()) text.Word("value", operation.value);
+    if (!operation.value.empty()) text.Bytes("value", operation.value);
     if (operation.number != 0) {
       text.Symbol("number", absl::StrCat(operation.number));
     }
@@ -109,7 +109,7 @@ struct ActionWriter {
     const Mutation& mutation = write.mutations[0];
     fields.Word("key", mutation.key);
     const bool is_put = mutation.kind == MutationKind::kPut;
-    if (is_put) fields.Word("value", mutation.value);
+    if (is_put) fields.Bytes("value", mutation.value);
     AddExpiry(mutation.expiry, fields);
     action.Message(is_put ? "put" : "delete", fields);
   }

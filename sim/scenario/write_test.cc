@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "absl/strings/str_split.h"
 #include "google/protobuf/descriptor.h"
 #include "gtest/gtest.h"
 #include "sim/plan/settings.h"
@@ -199,6 +200,21 @@ void ExpectField(const google::protobuf::Descriptor* message,
     meant = static_cast<int64_t>(field->default_value_uint64());
   }
   EXPECT_EQ(meant, setting.get(empty)) << setting.name;
+}
+
+TEST(WriteScenarioTest, LongValuesAreWrittenOnShortLines) {
+  std::string value;
+  for (int i = 0; i < 200; ++i) value += "\\377";
+  const absl::StatusOr<Scenario> scenario = ParseScenario(
+      "long",
+      "name: \"long\" nodes: 4 action { when: \"1ms\" put { node: \"p0\" "
+      "key: \"k\" value: \"" +
+          value + "\" } } expect {}");
+  ASSERT_TRUE(scenario.ok()) << scenario.status();
+  const std::string text = WriteScenario(Again(*scenario));
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    EXPECT_LE(line.size(), 100u) << line;
+  }
 }
 
 TEST(WriteScenarioTest, EverySettingHasAFieldWithTheSameDefault) {
