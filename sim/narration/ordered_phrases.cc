@@ -49,6 +49,9 @@ std::string Rest(const Message& message, ValueNames& names) {
     case MessageKind::kAsk: {
       const auto ask = ReadNumbers<ordered::Ask>(numbers);
       if (ask.index == 0) return " how the view began";
+      if (ask.after == ask.index) {
+        return absl::StrCat(" for all behind ", ask.after);
+      }
       return absl::StrCat(" for ", ask.after + 1, " to ", ask.index);
     }
     case MessageKind::kLook:
