@@ -314,6 +314,28 @@ TEST(ListsLiarsTest, WhatARemovedNodeWantedIsForgotten) {
   }
 }
 
+// Node 1 leads. It leaves a change out, and sends it back to whoever hands it over.
+TEST(ListsLiarsTest, AChangeDoesNotGoToAndFro) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  ASSERT_TRUE(group.CanWrite(0, "before"));
+  ASSERT_EQ(group.Leader(), 1);
+  int handed = 0;
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.to != 1 || sent.message.kind != MessageKind::kPropose)
+      return false;
+    if (++handed < 1'000) cluster.Inject(1, sent.from, sent.message);
+    return true;
+  });
+  // By the second time the others have lost their patience, and hand it over themselves.
+  for (int i = 0; i < 2; ++i) {
+    group.Observe(0, 4);
+    cluster.Run(cluster.config(0).raft.election_timeout * 3 / 2);
+  }
+  EXPECT_GE(handed, 4);
+  EXPECT_LE(handed, 10);
+}
+
 // Node 4 is to come, and its machine has yet to be started.
 TEST(ListsLiarsTest, WhoHasNotComeDoesNotCount) {
   for (const bool lies : {false, true}) {

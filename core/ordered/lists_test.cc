@@ -158,6 +158,23 @@ TEST(ListsTest, AnObserverHasAllDataAndPassesWritesOn) {
   EXPECT_TRUE(group.CanWrite(0)) << "it does not count";
 }
 
+// The voters have no state that is later than the list, and have forgotten what came behind it.
+TEST(ListsTest, AnObserverThatHasLostItsDiskGetsANewState) {
+  ChangingCluster group(Mode::kOrdered, 5);
+  Cluster& cluster = group.cluster();
+  ASSERT_TRUE(group.CanWrite(0, "before"));
+  group.Observe(0, 5);
+  cluster.Run();
+  group.Start(5);
+  cluster.Run();
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(group.CanWrite(0, "after"));
+  cluster.Crash(5);
+  cluster.LoseDisk(5);
+  group.Start(5);
+  cluster.Run(60 * kSecond);
+  EXPECT_EQ(cluster.Get(5, "after"), "v");
+}
+
 TEST(ListsTest, WhoWasAwayForSeveralChangesFindsTheOthers) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();

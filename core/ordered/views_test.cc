@@ -378,6 +378,53 @@ TEST(ViewsTest, NobodyLocksInAViewThatItHasLeft) {
   }
 }
 
+// Of seven nodes 1 and 2 lie, and node 1 leads. Node 6 has an entry that three correct nodes lock.
+// Then it fetches another log, which the liars say that they have locked.
+TEST(ViewsTest, LocksCountForNoOtherLog) {
+  Cluster cluster(7, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  cluster.Put(0, "before", "v");
+  cluster.Run(kSecond);
+  Liar leader(cluster, 1);
+  Liar other(cluster, 2);
+  const Place base = LastPlaceAt(cluster, 0);
+  const auto locked = leader.Write(base, 0, 1, "name", "locked");
+  const auto first = leader.Write(base, 0, 1, "name", "false");
+  const auto second = leader.Write(first.second, 0, 2, "other", "false");
+  int locks = 0;
+  bool is_cut_off = false;
+  cluster.DropWhere([&](const InFlight& sent) {
+    const Message& message = sent.message;
+    if (sent.from == 6 && sent.to == 1 && message.kind == MessageKind::kAsk) {
+      const uint32_t number = ReadNumbers<Ask>(message.digest).number;
+      leader.Order(6, 1, first.first, first.second.index, number);
+      leader.Order(6, 1, second.first, second.second.index, number);
+    }
+    if (sent.from == 1 || sent.from == 2 || sent.to == 5) return true;
+    if (sent.to != 6) return false;
+    if (is_cut_off || message.kind != MessageKind::kAccept) return true;
+    locks += ReadNumbers<Accept>(message.digest).locked > base.index;
+    return false;
+  });
+  leader.Order(6, 1, locked.first, locked.second.index);
+  for (const int node : {0, 3, 4}) {
+    leader.Order(node, 1, locked.first, locked.second.index);
+    leader.Seal(node, 1, locked.second);
+    leader.Accept(node, 1, locked.second, 0, 0);
+    other.Accept(node, 1, locked.second, 0, 0);
+  }
+  cluster.Run(10 * kMillisecond);
+  ASSERT_GE(locks, 3);
+  is_cut_off = true;
+  leader.Seal(6, 1, second.second);
+  cluster.Run(100 * kMillisecond);
+  ASSERT_EQ(LastPlaceAt(cluster, 6), second.second);
+  leader.Accept(6, 1, second.second, 0, second.second.index);
+  other.Accept(6, 1, second.second, 0, second.second.index);
+  cluster.Run(10 * kMillisecond);
+  EXPECT_EQ(EngineAt(cluster, 6).decided(), base.index);
+}
+
 // Of six nodes node 1 lies, and leads view 1. Nodes 0, 2 and 3 get one entry, and decide it. Nodes
 // 4 and 5 get another one. Node 4 takes over the state of the others, which ends with that entry.
 TEST(ViewsTest, WhoWasLiedToDoesNotCallThatDecided) {

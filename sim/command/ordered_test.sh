@@ -25,7 +25,6 @@ while read -r seed bug property; do
   [[ $result == *"violated:$property" ]]
 done <<SEEDS
 1660 ordered_end_makes_way Totality
-39291 ordered_locks_outlive_log DecidedFits
 SEEDS
 echo "== a node that too few know, and too few take for new, is let in"
 "$sim" replay --mode=ordered --changes --seed=5346 | tail -1
