@@ -97,7 +97,7 @@ TEST_F(BehindTest, ItTakesNoAnswerThatAnEarlierProcessHasAskedFor) {
     if (sent.message.kind != MessageKind::kLook) return;
     ticket = ReadNumbers<Look>(sent.message.digest).ticket;
   });
-  const auto answer = [&](uint32_t node, uint64_t to) {
+  const auto answer = [&](int node, uint64_t to) {
     cluster_.Step(kFar, Receive{NodeId(node), Tell(Looked{to, /*index=*/0},
                                                    cluster_.Id(node, 1))});
   };
