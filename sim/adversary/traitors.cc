@@ -4,9 +4,22 @@
 #include <optional>
 #include <utility>
 
+#include "core/sequence/messages.h"
 #include "sim/plan/changes.h"
 
 namespace distdb::sim {
+namespace {
+
+// Two faces may outbid each other's sessions for ever. They slow down after a while. Else they
+// would use up the events of a run whose clients wait for a time-out.
+Duration PauseBefore(const Message& message) {
+  constexpr uint32_t kQuickOnes = 1'000;
+  if (message.kind != MessageKind::kPropose) return 0;
+  const uint32_t life = ReadNumbers<sequence::Propose>(message.digest).life;
+  return (std::max(life, kQuickOnes) - kQuickOnes) * (100 * kMicrosecond);
+}
+
+}  // namespace
 
 Traitors::Traitors(Stage* stage) : stage_(*stage), tricks_(stage, 0) {
   const AdversarySet& has = stage_.plan().adversaries;
@@ -148,7 +161,7 @@ void Traitors::Pass(Time now, NodeId liar, size_t face,
 }
 
 void Traitors::Say(NodeId liar, NodeId to, const Message& message) {
-  stage_.SayAfter(tricks_.Delay(), liar, to, message);
+  stage_.SayAfter(tricks_.Delay() + PauseBefore(message), liar, to, message);
 }
 
 }  // namespace distdb::sim

@@ -13,6 +13,8 @@ echo "== a vote counts although its node cuts that log in the same step"
 "$sim" replay --mode=ordered --seed=32175 | tail -1
 echo "== who has lost the log with which its view began can still lead"
 "$sim" replay --mode=ordered --seed=35535 | tail -1
+echo "== two faces that outbid each other's sessions do not use up the events of a run"
+"$sim" replay --mode=ordered --seed=83203 | tail -1
 echo "== clusters of any size"
 "$sim" fuzz --mode=ordered --seeds=2500 --first_seed=1000
 echo "== members that change"
