@@ -26,9 +26,6 @@ Quorums FirstQuorums(const Config& config) {
   return quorums;
 }
 
-// Others may answer what an earlier process has asked. So each one has tickets of its own.
-uint64_t FirstTicket(const Config& config) { return config.raft.process << 32; }
-
 }  // namespace
 
 Engine::Engine(const Config& config, WellFormed well_formed)
@@ -43,7 +40,7 @@ Engine::Engine(const Config& config, WellFormed well_formed)
       peers_(static_cast<size_t>(config.nodes)),
       pace_(config.nodes),
       again_wait_(config.resend_interval),
-      reads_(quorums_, config.nodes, config.self),
+      reads_(quorums_, config.nodes, config.self, config.raft.process),
       sum_(config.digester) {
   members_.voters = quorums_.voters;
 }
@@ -159,7 +156,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   if (reads_.is_wanted() || is_overdue) {
     const Look look =
         reads_.Ask(now_, TakesPart() ? std::optional(seen_) : std::nullopt);
-    Say(others_, Look{FirstTicket(config_) + look.ticket}, effects);
+    Say(others_, look, effects);
     FindReadable();
   }
   if (lacks_ && now_ >= behind_since_ + OwnInterval()) {
@@ -241,12 +238,10 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       Say(NodeSet::Of(from), Looked{ReadNumbers<Look>(numbers).ticket, seen_},
           effects);
       break;
-    case MessageKind::kLooked: {
-      const auto looked = ReadNumbers<Looked>(numbers);
-      reads_.Hear(from, {looked.ticket - FirstTicket(config_), looked.index});
+    case MessageKind::kLooked:
+      reads_.Hear(from, ReadNumbers<Looked>(numbers));
       FindReadable();
       break;
-    }
     case MessageKind::kVouch:
       HandleVouch(from, message, effects);
       break;

@@ -42,10 +42,11 @@ Index DecidedElsewhere(const std::vector<Peer>& peers, NodeSet voters,
   return Largest(std::move(decided), faults + 1);
 }
 
-std::string BytesOf(const Digest& digest) {
-  std::string bytes;
-  AppendDigest(bytes, digest);
-  return bytes;
+NodeId NextAfter(NodeId node, NodeSet others) {
+  for (const NodeId other : others) {
+    if (other > node) return other;
+  }
+  return *others.begin();
 }
 
 }  // namespace
@@ -55,7 +56,7 @@ void Engine::Want(ordered::View view, const Place& place, Index decided,
   fetch_ = {.view = view,
             .place = place,
             .decided = decided,
-            .from = from == config_.self ? NextAfter(from) : from,
+            .from = from == config_.self ? NextAfter(from, others_) : from,
             .number = ++asks_};
   BeginDraft(decided_);
   AskAgain(effects);
@@ -85,13 +86,6 @@ bool Engine::Holds(const Place& place) {
          DraftOf(place) != nullptr;
 }
 
-NodeId Engine::NextAfter(NodeId node) const {
-  for (const NodeId other : others_) {
-    if (other > node) return other;
-  }
-  return *others_.begin();
-}
-
 void Engine::AskAgain(Effects& effects) {
   fetch_->asked_at = now_;
   fetch_->had = draft_->last();
@@ -101,7 +95,7 @@ void Engine::AskAgain(Effects& effects) {
           .number = fetch_->number,
           .after = draft_->last(),
           .index = fetch_->place.index},
-      effects, BytesOf(fetch_->place.digest));
+      effects, WriteDigest(fetch_->place.digest));
 }
 
 void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
@@ -229,7 +223,7 @@ void Engine::TakeAnswers(Effects& effects) {
   if (!is_of_line || is_out_ || !has_more || log_.last() != place.index) return;
   Say(NodeSet::Of(LineLeader()),
       Ask{.view = begun_.view, .after = place.index, .index = place.index},
-      effects, BytesOf(place.digest));
+      effects, WriteDigest(place.digest));
 }
 
 void Engine::EndFetch(Effects& effects) {
@@ -311,7 +305,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
   for (const NodeId other : others_) {
     if (PeerOf(other).votes_in <= std::max(begun_.view, LaterView())) continue;
     Say(NodeSet::Of(other), Ask{.view = begun_.view}, effects,
-        std::string(sizeof(Digest::bytes), '\0'));
+        WriteDigest(Digest()));
   }
   if (fetch_.has_value()) {
     const bool is_on_its_way = PeerOf(fetch_->from).way.brings() &&
@@ -353,7 +347,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
       fetch_->number = ++asks_;
     }
     // Another one may have it, too.
-    fetch_->from = NextAfter(fetch_->from);
+    fetch_->from = NextAfter(fetch_->from, others_);
     return AskAgain(effects);
   }
   struct Voters {

@@ -315,10 +315,8 @@ void Engine::SayAccepted(NodeSet to, Effects& effects) {
   told_ = applied_;
   // What it has accepted is void where another log is decided. It does not call that decided.
   const bool is_void = !chain_.Has(order_.place);
-  std::string digest;
-  AppendDigest(digest, is_void ? Digest() : order_.place.digest);
   Say(to, Accept{begun_.view, is_void ? 0 : accepted_, applied_, locked_},
-      effects, std::move(digest));
+      effects, WriteDigest(is_void ? Digest() : order_.place.digest));
 }
 
 // --- Votes ---

@@ -82,6 +82,9 @@ Digest Extend(const Digester& digester, const Digest& before,
   return digester.Compute({}, both);
 }
 
+std::string WriteDigest(const Digest& digest) {
+  return std::string(BytesOf(digest.bytes.data(), digest.bytes.size()));
+}
 void AppendDigest(std::string& out, const Digest& digest) {
   absl::StrAppend(&out, BytesOf(digest.bytes.data(), digest.bytes.size()));
 }

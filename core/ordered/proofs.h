@@ -109,6 +109,7 @@ inline absl::string_view BodyOf(absl::string_view signed_bytes) {
       0, signed_bytes.size() - std::min(signed_bytes.size(), kSignature));
 }
 
+std::string WriteDigest(const Digest& digest);
 void AppendDigest(std::string& out, const Digest& digest);
 void AppendSignature(std::string& out, const Signature& signature);
 Digest ReadDigest(ByteReader& reader);

@@ -23,7 +23,7 @@ Look Reads::Ask(Time now, std::optional<Index> own) {
                   static_cast<size_t>(numbers_))};
   round.answers[self_.value()] = own;
   rounds_.push_back(std::move(round));
-  return Look{ticket_};
+  return Look{first_ + ticket_};
 }
 
 void Reads::SetQuorums(const Quorums& quorums) {
@@ -35,7 +35,7 @@ void Reads::SetQuorums(const Quorums& quorums) {
 void Reads::Hear(NodeId from, const Looked& looked) {
   if (!quorums_.voters.Contains(from)) return;
   for (Round& round : rounds_) {
-    if (round.ticket != looked.ticket) continue;
+    if (first_ + round.ticket != looked.ticket) continue;
     // Each answer will do. While others write, a node that is behind never reaches the last one.
     std::optional<Index>& answer = round.answers[from.value()];
     answer = std::min(answer.value_or(looked.index), looked.index);

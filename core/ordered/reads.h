@@ -25,9 +25,12 @@ namespace distdb::ordered {
 
 class Reads {
  public:
-  // `numbers`: so many nodes there may be.
-  Reads(const Quorums& quorums, int numbers, NodeId self)
-      : quorums_(quorums), numbers_(numbers), self_(self) {}
+  // `numbers`: so many nodes there may be. `process`: differs with each start of this node.
+  Reads(const Quorums& quorums, int numbers, NodeId self, uint64_t process)
+      : quorums_(quorums),
+        numbers_(numbers),
+        self_(self),
+        first_(process << 32) {}
 
   // See Replicator.
   uint64_t Begin() {
@@ -70,6 +73,8 @@ class Reads {
   Quorums quorums_;
   const int numbers_;
   const NodeId self_;
+  // Others may answer what an earlier process has asked. So each adds its own to the tickets it sends.
+  const uint64_t first_;
   uint64_t ticket_ = 0;  // Of the last round.
   bool is_wanted_ = false;
   uint64_t readable_ = 0;
