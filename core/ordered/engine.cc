@@ -601,7 +601,10 @@ absl::Status Engine::Admission() const {
 }
 
 std::optional<Leadership> Engine::Leads() const {
-  return Leadership{IsAtWork() ? std::optional(leader()) : std::nullopt, view_};
+  // Who has started again does not lead the view in which it finds itself.
+  const bool has_led = leader() == config_.self && view_ <= recovered_;
+  if (!IsAtWork() || has_led) return Leadership{std::nullopt, view_};
+  return Leadership{leader(), view_};
 }
 
 Seq Engine::Watermark(NodeId origin) const {

@@ -57,6 +57,22 @@ TEST(OrderedTest, TheNextLeaderGoesOnWithAllThatWasDecided) {
   EXPECT_EQ(EngineAt(cluster, 0).view(), 2u);
 }
 
+TEST(OrderedTest, ALeaderThatStartsAgainDoesNotCallItselfLeader) {
+  Cluster cluster = MakeCluster(4);
+  cluster.Run(kSecond);
+  const auto leader = [&] {
+    return cluster.replica(1).replicator().Leads()->leader;
+  };
+  ASSERT_EQ(leader(), NodeId(1));
+  for (int node = 0; node < 4; ++node) cluster.Crash(node);
+  cluster.Restart(1);
+  cluster.Run(kSecond);
+  EXPECT_FALSE(leader().has_value());
+  for (const int node : {0, 2, 3}) cluster.Restart(node);
+  cluster.Run(5 * kSecond);
+  EXPECT_EQ(leader(), NodeId(2));
+}
+
 TEST(OrderedTest, WhoWasAwayGetsWhatItLacks) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
