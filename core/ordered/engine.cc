@@ -94,6 +94,7 @@ void Engine::GoOn(Effects& effects) {
   if (pace_.IsSlow(now_) && IsAtWork()) GiveUpLeader(effects);
   MaybeTakeMembers(effects);
   MaybeLeave(effects);
+  DropLostDrafts();
   // A new view would have it fetch another log, and drop the one that it needs.
   const bool fetches_end = fetch_.has_value() && lists_.proof.has_value() &&
                            fetch_->place == lists_.proof->place;
@@ -490,8 +491,10 @@ void Engine::RecoverBegin(const Record& record) {
   const std::optional<Beginning> begun = ReadBeginning(reader, config_.nodes);
   if (!begun.has_value()) return;
   RecoverVouched();
-  // The view may have begun with another log than this node had vouched for.
-  if (Draft* const draft = DraftOf(begun->place)) {
+  const Index decided = ReadNumbers<BeginRecord>(record.digest).decided;
+  // The view may have begun with another log than this node had vouched for. Or the node had more.
+  Draft* const draft = DraftOf(begun->place);
+  if (draft != nullptr && begun->place.index > decided) {
     TakeDraft(std::move(*draft), log_.base());
   }
   vouched_.clear();
@@ -499,7 +502,6 @@ void Engine::RecoverBegin(const Record& record) {
   if (list > 0 && begun->view == FirstViewOf(list) && !begun->safes.empty()) {
     lists_.begun[list] = *begun;
   }
-  const Index decided = ReadNumbers<BeginRecord>(record.digest).decided;
   decided_ = std::max(decided_, decided);
   // It may have begun where this node had more.
   const Index end = std::max({begun->place.index, log_.base(), decided});

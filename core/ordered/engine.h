@@ -252,6 +252,7 @@ class Engine final : public Replicator {
   // Gets it from that node, or from others after a while.
   void Want(ordered::View, const Place&, Index decided, NodeId from, Effects&);
   void BeginDraft(Index fork);
+  void DropLostDrafts();  // Those in whose place another log is decided.
   void EndFetch(Effects& effects);  // It brings more than a correct node has.
   void AskAgain(Effects& effects);
   void HandleAsk(NodeId from, const Message& message, Effects& effects);

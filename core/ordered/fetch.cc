@@ -68,6 +68,18 @@ void Engine::BeginDraft(Index fork) {
             .sessions = log_.SessionsAt(fork)};
 }
 
+// Else the rest of one would be put behind what is decided, under digests that do not cover that.
+void Engine::DropLostDrafts() {
+  if (!draft_.has_value() && vouched_.empty()) return;
+  const Place decided =
+      chain_.PlaceAt(std::clamp(decided_, chain_.base(), chain_.last()));
+  std::erase_if(vouched_,
+                [&](const Draft& draft) { return draft.Contradicts(decided); });
+  if (!draft_.has_value() || !draft_->Contradicts(decided)) return;
+  draft_.reset();
+  fetch_.reset();
+}
+
 Draft* Engine::DraftOf(const Place& place) {
   // The own log may have been cut since. Then the draft goes on behind another one.
   const auto ends_there = [&](const Draft& draft) {
@@ -262,15 +274,18 @@ void Engine::Adopt(Effects& effects) {
   draft_->Forget(decided_);
   // While it came, another log may have been decided.
   if (!chain_.Has(draft_->fork)) return draft_.reset();
+  // What it has accepted stays, but where another log is decided. So does the log with which the
+  // view began, also before it is accepted: it may have decided entries that nobody here knows of.
+  const Index stays =
+      std::max(accepted_, chain_.Has(begun_.place) ? begun_.place.index : 0);
   Index index = draft_->fork.index;
   for (Draft::Item& item : draft_->items) {
     ++index;
     if (index <= log_.last() && chain_.Has({index, item.digest})) continue;
     if (index <= log_.last()) {
-      // What it has accepted stays, but where another log is decided.
-      if (index <= accepted_ && index > fetch_->decided) break;
+      if (index <= stays && index > fetch_->decided) break;
       // It has led a view that the others had left.
-      if (index <= accepted_ || IsLeading()) LeaveLine(effects);
+      if (index <= stays || IsLeading()) LeaveLine(effects);
       accepted_ = std::min(accepted_, index - 1);
       locked_ = std::min(locked_, accepted_);
       checked_ = std::min(checked_, index - 1);

@@ -1,10 +1,13 @@
 #include <cstdint>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/config.h"
 #include "core/event.h"
 #include "core/ordered/messages.h"
+#include "core/ordered/test_util.h"
 #include "core/replica.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/chaos.h"
@@ -74,6 +77,54 @@ TEST(ListsTest, AnotherMachineTakesThePlaceOfADeadOne) {
   EXPECT_TRUE(group.ReplicatorOf(2).Counts(NodeId(2)));
   cluster.Crash(0);
   EXPECT_TRUE(group.CanWrite(2));
+}
+
+// Node 3 vouches for the log of view 2. It hears that this view has begun only while it fetches a
+// later log, which ends with a list. Nobody lies.
+TEST(ListsTest, AViewThatBeginsLateTakesNothingAwayAtTheNextStart) {
+  ChangingCluster group(Mode::kOrdered, 5);
+  Cluster& cluster = group.cluster();
+  ASSERT_TRUE(group.CanWrite(0, "before"));
+  cluster.DropWhere([](const testing::InFlight& sent) { return sent.to == 3; });
+  ASSERT_TRUE(group.CanWrite(0, "missed"));
+  std::vector<testing::InFlight> late;
+  bool has_list = false;
+  cluster.DropWhere([&](const testing::InFlight& sent) {
+    const Message& message = sent.message;
+    if (sent.from == 3 && message.kind == MessageKind::kAsk && has_list &&
+        ReadNumbers<Ask>(message.digest).index > 0) {
+      for (const testing::InFlight& each : std::exchange(late, {})) {
+        cluster.network().push_back(each);
+      }
+    }
+    if (sent.to != 3) return false;
+    if (message.kind != MessageKind::kSafe) {
+      return message.kind == MessageKind::kAccept ||
+             message.kind == MessageKind::kBegun;
+    }
+    if (ListOf(ReadNumbers<Safe>(message.digest).view) > 0) {
+      has_list = true;
+      return false;
+    }
+    late.push_back(sent);
+    return true;
+  });
+  for (int node = 0; node < 5; ++node) cluster.Step(node, LetLead{NodeId(2)});
+  cluster.Run(10 * kMillisecond);
+  ASSERT_EQ(EngineOf(group, 0).begun().view, 2u);
+  ASSERT_EQ(EngineOf(group, 3).begun().view, 1u);
+  group.Remove(0, 4);
+  cluster.Run(10 * kMillisecond);
+  ASSERT_TRUE(late.empty());
+  ASSERT_EQ(group.ListOf(3).number, 1u);
+
+  cluster.DropWhere(nullptr);
+  ASSERT_TRUE(group.CanWrite(3, "after"));
+  const Place accepted = EngineOf(group, 3).accepted();
+  cluster.Crash(3);
+  cluster.Restart(3);
+  EXPECT_EQ(group.ListOf(3).number, 1u);
+  EXPECT_EQ(EngineOf(group, 3).accepted(), accepted);
 }
 
 // They are of large states, and take long.

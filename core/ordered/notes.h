@@ -213,6 +213,11 @@ struct Draft {
   Place LastPlace() const {
     return items.empty() ? fork : Place{last(), items.back().digest};
   }
+  // Whether it has another entry there, and more behind it.
+  bool Contradicts(const Place& place) const {
+    return fork.index < place.index && place.index < last() &&
+           items[place.index - fork.index - 1].digest != place.digest;
+  }
   // Items are written in order, and all at once.
   void NoteDurable(uint64_t record, Token token) {
     const auto item = std::lower_bound(

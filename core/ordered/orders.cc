@@ -248,6 +248,13 @@ void Engine::MatchSeals(Effects& effects) {
       }
       return LeaveLine(effects);
     }
+    // A view only adds to its first log. What a later view has decided may have replaced that here.
+    const Place& first = begun_.place;
+    if (first.index >= chain_.base() &&
+        (place.index < first.index || !chain_.Has(first))) {
+      seals_.resize(i);
+      return LeaveLine(effects);
+    }
     seal.record = AppendSeal(seal.at, locked_, effects);
   }
 }
