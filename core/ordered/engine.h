@@ -16,6 +16,7 @@
 //   proposals.cc  the own writes, handed to one leader after the other
 //   reads.h       reads that see all that was answered before them
 //   retention.cc  what is forgotten, and the snapshots that allow it
+//   recovery.cc   what a start makes of the records
 //   transfer.cc   the state, for who lacks what is forgotten; shelf.h has the snapshots
 //
 // Guarantees, while at most f = ⌊(n−1)/3⌋ nodes lie or are down: as in mode raft. What a
@@ -118,8 +119,7 @@ class Engine final : public Replicator {
   void RecoverBegin(const Record& record);
   void RecoverVouched();  // What the records of drafts do not say.
   void RecoverMembers();
-  // What it has accepted, by the seals that have survived.
-  void RecoverAccepted();
+  void RecoverAccepted();  // By the seals that have survived.
 
   Peer& PeerOf(NodeId node) { return peers_[node.value()]; }
   const Peer& PeerOf(NodeId node) const { return peers_[node.value()]; }

@@ -204,13 +204,16 @@ TEST(LiarsTest, WhoSendsOtherEntriesIsAskedNoMore) {
       ++asked;
       const Index first = EngineAt(cluster, 3).chain().last() + 1;
       const auto say = [&](Index index) {
+        const uint32_t life = 1'000 + static_cast<uint32_t>(index);
         cluster.Inject(
             0, 3,
             Tell(ordered::Order{.view = ask.view,
-                                .life = 1'000 + static_cast<uint32_t>(index),
+                                .life = life,
                                 .index = index,
                                 .asked = ask.number},
-                 cluster.Id(0, 0), Payload(std::string(72, 'x'))));
+                 cluster.Id(0, 0),
+                 Payload(WriteOpening(0, life, /*has_new_disk=*/false) +
+                         std::string(64, 'x'))));
       };
       say(ask.after + 1);
       if (ask.after + 1 == ask.index) say(first);
@@ -293,6 +296,68 @@ TEST(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
   }
 }
 
+// Node 1 leads. It sends node 3 openings and lists with another life, under the true digest.
+TEST(LiarsTest, NobodyTakesAnEntryWithAnotherLife) {
+  for (const bool is_list : {false, true}) {
+    ChangingCluster group(Mode::kOrdered, 5);
+    Cluster& cluster = group.cluster();
+    ASSERT_TRUE(group.CanWrite(0, "before"));
+    int lies = 0;
+    cluster.EditSent([&](InFlight& sent) {
+      Message& message = sent.message;
+      if (sent.from != 1 || sent.to != 3 ||
+          message.kind != MessageKind::kOrder ||
+          message.instance.seq != Seq(0)) {
+        return;
+      }
+      auto order = ReadNumbers<ordered::Order>(message.digest);
+      order.life += 100;
+      message.digest = WriteNumbers(order);
+      ++lies;
+    });
+    if (is_list) {
+      group.Remove(0, 4);
+    } else {
+      cluster.Crash(0);
+      cluster.Restart(0);
+    }
+    ASSERT_TRUE(group.CanWrite(0, "after"));
+    ASSERT_GT(lies, 0);
+    EXPECT_EQ(cluster.Get(3, "after"), "v") << is_list;
+    EXPECT_EQ(group.ListOf(3).number, group.ListOf(0).number);
+  }
+}
+
+// Machine 3 claims the last view that there is, and is replaced. Node 2 hears of that by a state.
+TEST(LiarsTest, WhatAReplacedMachineHasSaidCountsForNoOther) {
+  ChangingCluster group(Mode::kOrdered, 6);
+  Cluster& cluster = group.cluster();
+  ASSERT_TRUE(group.CanWrite(0, "before"));
+  constexpr View kLast = ~View{0};
+  cluster.Inject(3, 2,
+                 Tell(Accept{kLast, 0, 0, 0}, cluster.Id(3, 1),
+                      Payload(WriteDigest(Digest()))));
+  cluster.Inject(3, 2, Tell(Left{kLast}, cluster.Id(3, 1), Payload("?")));
+  cluster.Settle();
+  group.Stop(3);
+  cluster.DropWhere([](const InFlight& sent) {
+    return sent.to == 2 && sent.message.kind != MessageKind::kVouch &&
+           sent.message.kind != MessageKind::kPiece;
+  });
+  group.Replace(0, 3);
+  cluster.Run();
+  ASSERT_EQ(group.ListOf(2).number, 1u);
+  cluster.DropWhere(nullptr);
+  group.Start(3);
+  cluster.Run();
+  // As a leader it needs the word of the new machine.
+  ASSERT_NE(group.Leader(), 2);
+  for (const int node : {0, 5}) cluster.Crash(node);
+  for (const int node : {1, 2, 3, 4}) cluster.Step(node, LetLead{NodeId(2)});
+  EXPECT_TRUE(group.CanWrite(2, "after"));
+  EXPECT_EQ(group.Leader(), 2);
+}
+
 // Node 3 is silent, but that it opens one session after the other, "with another disk".
 TEST(LiarsTest, OneNodeDoesNotEndAllViews) {
   for (const bool lies : {false, true}) {
@@ -309,8 +374,7 @@ TEST(LiarsTest, OneNodeDoesNotEndAllViews) {
       const size_t before = cluster.replies(0).size();
       cluster.Put(0, absl::StrCat("k", second), "v");
       for (int i = 0; i < 100; ++i) {
-        std::string bytes(9, 'x');
-        ++life;
+        std::string bytes = WriteOpening(0, ++life, /*has_new_disk=*/true);
         AppendSignature(bytes, notary.Sign(Purpose::kWrite, life,
                                            {0, digester.Compute(id, bytes)}));
         for (const int node : {0, 1, 2}) {
@@ -345,7 +409,7 @@ TEST(LiarsTest, WhoWasLiedToCatchesUpThoughClientsNeverPause) {
   const Notary notary{key, digester, cluster.config(0).epoch, Quorums(4)};
   const InstanceId id = cluster.Id(1, 0);
   constexpr uint32_t kLife = 100;
-  std::string session(8, 'x');
+  std::string session = WriteOpening(0, kLife, /*has_new_disk=*/false);
   AppendSignature(session, notary.Sign(Purpose::kWrite, kLife,
                                        {0, digester.Compute(id, session)}));
   const Chain& chain = EngineAt(cluster, 3).chain();

@@ -107,6 +107,16 @@ struct Peer {
   View safe_in = 0;
   SignedPlace safe;
   bool is_safe_true = false;
+
+  // Another machine may have had its number. What that one has said of views, logs and states
+  // counts no more. The one that is there now says again what is needed.
+  void ForgetWords() {
+    *this = {.up = up,
+             .way = way,
+             .has_spoken = has_spoken,
+             .is_new = is_new,
+             .decided = decided};
+  }
 };
 
 // What the leader has signed of this node's log.
@@ -213,9 +223,9 @@ struct Draft {
   Place LastPlace() const {
     return items.empty() ? fork : Place{last(), items.back().digest};
   }
-  // Whether it has another entry there, and more behind it.
+  // Whether it has another entry there.
   bool Contradicts(const Place& place) const {
-    return fork.index < place.index && place.index < last() &&
+    return fork.index < place.index && place.index <= last() &&
            items[place.index - fork.index - 1].digest != place.digest;
   }
   // Items are written in order, and all at once.

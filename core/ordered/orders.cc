@@ -106,8 +106,9 @@ bool Engine::MayFollow(const Entry& entry,
   }
   if (entry.life == 0) return MayList(entry);
   const Session& session = sessions[entry.instance.origin.value()];
+  const absl::string_view body = BodyOf(entry.payload.bytes());
   return session.IsNext(entry.instance.seq, entry.life) &&
-         (!entry.IsWrite() || well_formed_(BodyOf(entry.payload.bytes())));
+         (entry.IsWrite() ? well_formed_(body) : IsOpeningOf(entry.life, body));
 }
 
 bool Engine::IsInTime(const Entry& entry) const {

@@ -13,6 +13,8 @@ namespace {
 constexpr absl::string_view kWhose = "distdb ordered ";
 // Entries that a node may have accepted and not know to be decided.
 constexpr size_t kContentsMax = 1 << 16;
+// No log is so long. Sums of indexes up to here do not overflow.
+constexpr Index kIndexMax = Index{1} << 62;
 
 std::string TextOf(Purpose purpose, Epoch epoch, View view,
                    const Place& place) {
@@ -80,6 +82,20 @@ Digest Extend(const Digester& digester, const Digest& before,
   AppendDigest(both, before);
   AppendDigest(both, content);
   return digester.Compute({}, both);
+}
+
+std::string WriteOpening(uint64_t process, uint32_t life, bool has_new_disk) {
+  std::string body;
+  AppendNumbers(body, life, static_cast<uint32_t>(process));
+  if (has_new_disk) AppendU8(body, 1);
+  return body;
+}
+
+bool IsOpeningOf(uint32_t life, absl::string_view body) {
+  ByteReader reader(body);
+  const bool is_of_life = reader.ReadU32() == life;
+  reader.ReadU32();  // The process.
+  return is_of_life && reader.ok() && reader.remaining() <= 1;
 }
 
 std::string WriteDigest(const Digest& digest) {
@@ -218,6 +234,7 @@ std::optional<Witness> ReadStatement(const Notary& notary, NodeId node,
   const Signature order = ReadSignature(reader);
   const size_t accepted = reader.ReadU32();
   if (!begun.has_value() || begun->view >= view || accepted > kContentsMax ||
+      witness.base.index > kIndexMax ||
       accepted * sizeof(Digest::bytes) != reader.remaining()) {
     return std::nullopt;
   }

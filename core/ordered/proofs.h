@@ -109,6 +109,11 @@ inline absl::string_view BodyOf(absl::string_view signed_bytes) {
       0, signed_bytes.size() - std::min(signed_bytes.size(), kSignature));
 }
 
+// The body of an entry that opens a session. The digest of an entry covers its instance and its
+// payload alone, so the life stands in here, too. Else a liar could pass it on with another one.
+std::string WriteOpening(uint64_t process, uint32_t life, bool has_new_disk);
+bool IsOpeningOf(uint32_t life, absl::string_view body);
+
 std::string WriteDigest(const Digest& digest);
 void AppendDigest(std::string& out, const Digest& digest);
 void AppendSignature(std::string& out, const Signature& signature);

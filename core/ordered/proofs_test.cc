@@ -78,6 +78,21 @@ TEST_F(ProofsTest, ALiarCannotShowWhatTheLeaderHasNotSigned) {
   EXPECT_FALSE(ReadStatement(NotaryOf(3), NodeId(0), 2, bytes).has_value());
 }
 
+// A liar signs what it likes, and as the leader of view 1 also its log.
+TEST_F(ProofsTest, NoPlaceThatALiarNamesLeadsOutOfItsStatement) {
+  for (const Index base :
+       {~Index{0}, ~Index{0} - 1, ~Index{0} - 2, Index{1} << 63}) {
+    Statement statement = TwoEntries();
+    statement.base.index = base;
+    statement.order.place.index = base + 2;
+    statement.order.signature =
+        NotaryOf(1).Sign(Purpose::kOrder, 1, statement.order.place);
+    const std::string bytes = WriteStatement(NotaryOf(1), 2, statement);
+    EXPECT_FALSE(ReadStatement(NotaryOf(3), NodeId(1), 2, bytes).has_value())
+        << base;
+  }
+}
+
 TEST_F(ProofsTest, AViewBeginsOnceTwoOfFourVouchForItsLog) {
   Beginning begun{.view = 2, .place = {1, Named("log")}, .safes = {}};
   const auto vouch = [&](int node) {

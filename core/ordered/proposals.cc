@@ -54,9 +54,9 @@ InstanceId Engine::Propose(Payload payload, Effects& effects) {
 }
 
 Payload Engine::Opening() const {
-  std::string bytes;
-  AppendU64(bytes, config_.raft.process);
-  if (own_disk_.is_lost && own_disk_.let_in_at == 0) AppendU8(bytes, 1);
+  const bool has_new_disk = own_disk_.is_lost && own_disk_.let_in_at == 0;
+  std::string bytes =
+      WriteOpening(config_.raft.process, session_.life, has_new_disk);
   bytes += Sign({config_.epoch, config_.self, Seq(0)}, session_.life, bytes);
   return Payload(std::move(bytes));
 }

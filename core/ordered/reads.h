@@ -73,7 +73,7 @@ class Reads {
   Quorums quorums_;
   const int numbers_;
   const NodeId self_;
-  // Others may answer what an earlier process has asked. So each adds its own to the tickets it sends.
+  // Others may answer what an earlier process has asked. So each adds this to its tickets.
   const uint64_t first_;
   uint64_t ticket_ = 0;  // Of the last round.
   bool is_wanted_ = false;

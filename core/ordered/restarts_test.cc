@@ -1,5 +1,6 @@
 // What a node knows after a start, where others lie.
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -312,7 +313,7 @@ TEST(RestartsTest, AStartFindsTheLogThatWasThere) {
 
 // Node 3 has lost its disk once, and was let in with another one. Then somebody puts an old copy
 // of its folder back, from before that.
-TEST(RestartsTest, AnOldCopyOfAFolderIsFoundOut) {
+void PutOldCopyBack(bool crashes) {
   Cluster cluster(4, [](Config& config) {
     config.mode = Mode::kOrdered;
     config.retained_memory_bytes_max = 0;
@@ -338,6 +339,22 @@ TEST(RestartsTest, AnOldCopyOfAFolderIsFoundOut) {
     if (sent.from == 3 && sent.message.kind == MessageKind::kKnow) ++asks;
   });
   cluster.Restart(3);
+  if (crashes) {
+    // It has the state on disk, and has yet to write what follows from that.
+    std::vector<Record> disk;
+    cluster.DropWhere([&](const InFlight& sent) {
+      if (sent.from != 3) return false;
+      if (sent.message.kind == MessageKind::kKnow && disk.empty())
+        disk = cluster.disk(3);
+      return !disk.empty();
+    });
+    cluster.Run();
+    cluster.Crash(3);
+    cluster.ReplaceDisk(3, disk);
+    cluster.DropWhere(nullptr);
+    asks = 0;
+    cluster.Restart(3);
+  }
   cluster.Run(60 * kSecond);
   ASSERT_EQ(cluster.Get(3, "k39"), "v");
   EXPECT_GT(asks, 0) << "it has to be let in again";
@@ -350,6 +367,36 @@ TEST(RestartsTest, AnOldCopyOfAFolderIsFoundOut) {
   cluster.Put(writer, "after", "w");
   cluster.Run(600 * kSecond);
   EXPECT_EQ(cluster.Get(writer, "after"), "w") << "three of four are up";
+}
+
+TEST(RestartsTest, AnOldCopyOfAFolderIsFoundOut) { PutOldCopyBack(false); }
+TEST(RestartsTest, ACrashDoesNotHideIt) { PutOldCopyBack(true); }
+
+// A node that has lost its state may fetch the log from its beginning, and crash in the middle.
+TEST(RestartsTest, AnEntryThatComesAgainCutsNothingOfASnapshot) {
+  Cluster cluster(4, [](Config& config) {
+    config.mode = Mode::kOrdered;
+    config.snapshot_log_bytes = 2'000;
+  });
+  cluster.Crash(2);  // So all entries are kept.
+  for (int i = 0; i < 40; ++i) {
+    cluster.Put(0, absl::StrCat("k", i), "v");
+    cluster.Run(100 * kMillisecond);
+  }
+  cluster.Crash(3);
+  std::vector<Record> disk = cluster.disk(3);
+  const auto find = [&](RecordKind kind) {
+    return std::find_if(disk.begin(), disk.end(),
+                        [&](const Record& each) { return each.kind == kind; });
+  };
+  ASSERT_NE(find(RecordKind::kSnapshotEnd), disk.end());
+  Record again = *find(RecordKind::kHeld);
+  again.token = disk.back().token + 1;
+  disk.push_back(again);
+  cluster.ReplaceDisk(3, disk);
+  cluster.Restart(3);
+  ASSERT_TRUE(cluster.alive(3));
+  EXPECT_EQ(cluster.Get(3, "k30"), "v");
 }
 
 // All nodes write a snapshot when node 3 loses its disk.

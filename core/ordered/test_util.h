@@ -44,6 +44,11 @@ inline Inspector EngineOf(testing::ChangingCluster& group, int node) {
   return Inspector(group.ReplicatorOf(node));
 }
 
+inline Place LastPlaceAt(testing::Cluster& cluster, int node) {
+  const Chain& chain = EngineAt(cluster, node).chain();
+  return chain.PlaceAt(chain.last());
+}
+
 }  // namespace distdb::ordered
 
 #endif  // DISTDB_CORE_ORDERED_TEST_UTIL_H_

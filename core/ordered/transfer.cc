@@ -340,6 +340,13 @@ void Engine::Install(Effects& effects) {
     for (Peer& peer : peers_) peer.UncountBehind(0);
   }
   log_.Trim(std::max(log_.base(), place.index));
+  const bool has_later_members =
+      members.has_value() && members->number > members_.number;
+  for (size_t node = 0; has_later_members && node < peers_.size(); ++node) {
+    const bool is_same =
+        intake.state.sessions[node].disk == delivered_[node].disk;
+    if (!is_same && node != config_.self.value()) peers_[node].ForgetWords();
+  }
   delivered_ = std::move(intake.state.sessions);
   log_bytes_ = intake.state.log_bytes;
   applied_ = place.index;
@@ -348,7 +355,7 @@ void Engine::Install(Effects& effects) {
   checked_ = std::max(checked_, applied_);
   fetch_.reset();
   draft_.reset();
-  if (members.has_value() && members->number > members_.number) {
+  if (has_later_members) {
     SetMembers(*members, intake.state.listed);
     BeginMembers(effects);
   }

@@ -13,14 +13,13 @@
 #include "absl/strings/str_cat.h"
 #include "core/command.h"
 #include "core/config.h"
-#include "core/digest_signer.h"
 #include "core/event.h"
 #include "core/node_set.h"
 #include "core/ordered/engine.h"
+#include "core/ordered/liar.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
-#include "core/store/batch.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 
@@ -30,94 +29,6 @@ namespace {
 using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
 using ::distdb::testing::PutPayload;
-using ::distdb::testing::TestDigester;
-
-Place LastPlaceAt(Cluster& cluster, int node) {
-  const Chain& chain = EngineAt(cluster, node).chain();
-  return chain.PlaceAt(chain.last());
-}
-
-// A liar, for whom the test speaks.
-struct Liar {
-  Liar(Cluster& all, int node)
-      : cluster(all),
-        self(node),
-        key(&digester, NodeId(node)),
-        notary{key, digester, all.config(0).epoch, Quorums(all.nodes())} {}
-
-  // A write of its own, that may stand behind `base`.
-  std::pair<Entry, Place> Write(const Place& base, int node, uint64_t ahead,
-                                const std::string& name,
-                                const std::string& value) {
-    const InstanceId id = cluster.Id(
-        self,
-        cluster.replica(node).replicator().Watermark(NodeId(self)).value() +
-            ahead);
-    std::string bytes = WithTimestamp(PutPayload(name, value), Timestamp(0));
-    AppendSignature(bytes,
-                    notary.Sign(Purpose::kWrite, 1,
-                                {id.seq.value(), digester.Compute(id, bytes)}));
-    const Payload payload(std::move(bytes));
-    return {
-        Entry{.term = 0, .life = 1, .instance = id, .payload = payload},
-        Place{base.index + 1, Extend(digester, base.digest,
-                                     digester.Compute(id, payload.bytes()))}};
-  }
-  void Order(int to, View view, const Entry& entry, Index index,
-             uint32_t asked = 0) {
-    cluster.Inject(self, to,
-                   Tell(ordered::Order{.view = view,
-                                       .life = entry.life,
-                                       .index = index,
-                                       .asked = asked},
-                        entry.instance, entry.payload));
-  }
-  void Seal(int to, View view, const Place& place) {
-    cluster.Inject(
-        self, to,
-        Tell(ordered::Seal{view, place.index}, cluster.Id(self, view),
-             Payload(WriteSigned(
-                 {place, notary.Sign(Purpose::kOrder, view, place)}))));
-  }
-  void Accept(int to, View view, const Place& place, Index decided,
-              Index locked) {
-    cluster.Inject(
-        self, to,
-        Tell(ordered::Accept{view, place.index, decided, locked},
-             cluster.Id(self, view), Payload(WriteDigest(place.digest))));
-  }
-  // As the leader of that view: "we begin with this log, by these statements".
-  void Begin(int to, View view, const Place& place,
-             const std::map<int, Payload>& statements) {
-    std::string choice =
-        WriteSigned({place, notary.Sign(Purpose::kOrder, view, place)});
-    for (const auto& [from, statement] : statements) {
-      AppendNumbers(choice, static_cast<uint8_t>(from),
-                    static_cast<uint32_t>(statement.size()));
-      absl::StrAppend(&choice, statement.bytes());
-    }
-    cluster.Inject(self, to,
-                   Tell(Choice{view, place.index}, cluster.Id(self, view),
-                        Payload(choice)));
-  }
-  void Safe(int to, View view, const Place& place) {
-    cluster.Inject(
-        self, to,
-        Tell(ordered::Safe{view, place.index}, cluster.Id(self, view),
-             Payload(WriteSigned(
-                 {place, notary.Sign(Purpose::kSafe, view, place)}))));
-  }
-  void GiveUp(int to, View view) {
-    cluster.Inject(self, to,
-                   Tell(ordered::GiveUp{view}, cluster.Id(self, view)));
-  }
-
-  Cluster& cluster;
-  const int self;
-  const TestDigester digester;
-  const DigestSigner key;
-  const Notary notary;
-};
 
 // Node 3, which does not lead, says "my log is this one, up to entry 2^40".
 TEST(ViewsTest, ASealOfSomebodyElseStopsNothing) {
@@ -556,136 +467,6 @@ TEST(ViewsTest, ASnapshotForgetsNoVote) {
     EXPECT_NE(cluster.Get(3, "name"), "y")
         << "entry " << at_x.index << " is another one at node 0, " << restarts;
   }
-}
-
-// Node 0 has answered a write, and nobody else knows that it is decided. Node 2 begins view 2 with
-// it, as it has to. Then it signs a log without that write, while the disks of the others are busy.
-TEST(ViewsTest, ALeaderCannotTakeBackTheLogWithWhichItBegan) {
-  for (const bool restarts : {false, true}) {
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
-    cluster.Run(kSecond);
-    cluster.Put(0, "before", "v");
-    cluster.Run(kSecond);
-    Liar liar(cluster, 2);
-    const Place base = LastPlaceAt(cluster, 0);
-    const auto first = liar.Write(base, 0, 1, "name", "false");
-    const auto second = liar.Write(first.second, 0, 2, "other", "false");
-    cluster.DropWhere([](const InFlight& sent) {
-      return sent.message.kind == MessageKind::kAccept && sent.to != 0;
-    });
-    cluster.Put(0, "name", "answered");
-    cluster.Run(10 * kMillisecond);
-    ASSERT_EQ(cluster.Get(0, "name"), "answered");
-    const Place answered = LastPlaceAt(cluster, 0);
-
-    std::map<int, Payload> statements;
-    std::set<int> have_asked;
-    cluster.DropWhere([&](const InFlight& sent) {
-      const Message& message = sent.message;
-      if (message.kind == MessageKind::kLeft) {
-        statements.emplace(sent.from, message.payload);
-      }
-      if (sent.to == 2 && message.kind == MessageKind::kAsk) {
-        const uint32_t number = ReadNumbers<Ask>(message.digest).number;
-        have_asked.insert(sent.from);
-        liar.Order(sent.from, 2, first.first, first.second.index, number);
-        liar.Order(sent.from, 2, second.first, second.second.index, number);
-      }
-      return sent.from == 0 || sent.to == 0 || sent.from == 2 || sent.to == 2 ||
-             message.kind == MessageKind::kSafe;
-    });
-    for (const int node : {1, 3}) liar.GiveUp(node, 1);
-    cluster.Step(3, PeerDown{NodeId(1)});
-    cluster.Run(10 * kMillisecond);
-    statements[2] = Payload(
-        WriteStatement(liar.notary, 2, {.disk = 1, .begun = {}, .base = base}));
-    for (const int node : {1, 3}) liar.Begin(node, 2, answered, statements);
-    cluster.Run(10 * kMillisecond);
-    for (const int node : {1, 3}) {
-      liar.Safe(node, 2, answered);
-      liar.Seal(node, 2, second.second);
-    }
-    for (int i = 0; i < 100 && have_asked.size() < 2; ++i) {
-      cluster.Pass(10 * kMillisecond);
-      for (const int node : {1, 3}) cluster.Tick(node);
-      while (cluster.DeliverOne()) continue;
-    }
-    ASSERT_EQ(have_asked, (std::set<int>{1, 3}));
-    for (const int node : {1, 3}) {
-      ASSERT_EQ(EngineAt(cluster, node).begun().view, 2u);
-      ASSERT_FALSE(cluster.IsSynced(node));
-      cluster.Sync(node);
-      if (restarts) {
-        cluster.Crash(node);
-        cluster.Restart(node);
-      }
-      EXPECT_TRUE(EngineAt(cluster, node).chain().Has(answered));
-      liar.Seal(node, 2, second.second);
-      liar.Accept(node, 2, second.second, 0, 0);
-    }
-    cluster.Run(100 * kMillisecond);
-    cluster.Silence(2);
-    cluster.Step(3, PeerUp{NodeId(1)});
-    cluster.Run(30 * kSecond);
-    for (const int node : {0, 1, 3}) {
-      EXPECT_EQ(cluster.Get(node, "name"), "answered")
-          << node << ", " << restarts;
-    }
-  }
-}
-
-// Node 2 leads view 2, and shows node 3 another log than nodes 0 and 1. Node 3 vouches for its log,
-// and takes over the state that the others have decided. Only then does its view begin.
-TEST(ViewsTest, ALogThatHasLostIsNotPutBehindTheDecidedOne) {
-  Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
-    config.snapshot_log_bytes = 20'000;
-  });
-  cluster.Run(kSecond);
-  cluster.Put(0, "before", "v");
-  cluster.Run(kSecond);
-  Liar liar(cluster, 2);
-  const Place base = LastPlaceAt(cluster, 0);
-  const std::string value(200'000, 'x');
-  const auto decided = liar.Write(base, 0, 1, "name", value);
-  const auto first = liar.Write(base, 0, 1, "name", "false");
-  const auto second = liar.Write(first.second, 0, 2, "other", "false");
-  std::map<int, Payload> statements;
-  cluster.DropWhere([&](const InFlight& sent) {
-    const Message& message = sent.message;
-    if (message.kind == MessageKind::kLeft) {
-      statements.emplace(sent.from, message.payload);
-    }
-    if (sent.to == 2 && message.kind == MessageKind::kAsk) {
-      const uint32_t number = ReadNumbers<Ask>(message.digest).number;
-      const auto& [entry, place] = sent.from == 3 ? first : decided;
-      liar.Order(sent.from, 2, entry, place.index, number);
-      if (sent.from == 3)
-        liar.Order(3, 2, second.first, place.index + 1, number);
-    }
-    const bool is_of_beginning = message.kind == MessageKind::kSafe ||
-                                 message.kind == MessageKind::kBegun;
-    return sent.from == 2 || sent.to == 2 || (sent.to == 3 && is_of_beginning);
-  });
-  for (const int node : {0, 1, 3}) liar.GiveUp(node, 1);
-  cluster.Step(3, PeerDown{NodeId(1)});
-  cluster.Run(10 * kMillisecond);
-  cluster.Step(3, PeerUp{NodeId(1)});
-  statements[2] = Payload(
-      WriteStatement(liar.notary, 2, {.disk = 1, .begun = {}, .base = base}));
-  for (const int node : {0, 1, 3}) {
-    liar.Begin(node, 2, node == 3 ? second.second : decided.second, statements);
-  }
-  cluster.Run(10 * kMillisecond);
-  for (const int node : {0, 1}) liar.Accept(node, 2, decided.second, 0, 0);
-  cluster.Run(400 * kMillisecond);
-  ASSERT_TRUE(cluster.Get(3, "name") == value);
-  ASSERT_EQ(EngineAt(cluster, 3).begun().view, 1u);
-  ASSERT_EQ(EngineAt(cluster, 3).view(), 2u);
-
-  liar.Safe(3, 2, second.second);
-  cluster.Settle();
-  EXPECT_EQ(LastPlaceAt(cluster, 3), decided.second);
 }
 
 // Node 1 leads. It signs a log that never ends, and sends node 0 as much of that as it asks for.
