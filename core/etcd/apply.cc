@@ -17,6 +17,11 @@ namespace {
 
 constexpr int64_t kMsPerSecond = 1'000;
 
+// A member that lies may write any request. These bounds lie above all that others write.
+constexpr int64_t kMsMax = int64_t{1} << 50;
+constexpr Revision kRevisionMax = Revision{1} << 62;
+constexpr int kLevelsMax = 100;  // Of transactions in transactions.
+
 // Carries out one request. Looks at all that it needs before it changes anything.
 class Applier {
  public:
@@ -50,8 +55,7 @@ class Applier {
 
   Outcome operator()(const LeaseGrant& grant) {
     if (store_.leases()->Find(grant.id) != nullptr) return LeaseExists();
-    store_.leases()->Grant(grant.id, grant.ttl,
-                           store_.time() + grant.ttl * kMsPerSecond);
+    store_.leases()->Grant(grant.id, grant.ttl, EndOf(grant.ttl));
     return LeaseAnswer{grant.id, grant.ttl};
   }
   Outcome operator()(const LeaseRevoke& revoke) {
@@ -66,7 +70,7 @@ class Applier {
       return LeaseAnswer{alive.id, 0};
     }
     const int64_t ttl = lease->ttl;
-    store_.leases()->Grant(alive.id, ttl, store_.time() + ttl * kMsPerSecond);
+    store_.leases()->Grant(alive.id, ttl, EndOf(ttl));
     return LeaseAnswer{alive.id, ttl};
   }
   Outcome operator()(const EndLeases&) {
@@ -79,12 +83,14 @@ class Applier {
     return Answer::Done();
   }
   Outcome operator()(const ExtendLeases& extend) {
-    store_.leases()->Extend(store_.time() + extend.ms);
+    store_.leases()->Extend(store_.time() +
+                            std::clamp(extend.ms, -kMsMax, kMsMax));
     return Answer::Done();
   }
   Outcome operator()(const Begin&) { return Answer::Done(); }
 
   Outcome operator()(const Restore& restore) {
+    if (restore.revision > kRevisionMax) return IsInFuture();
     const auto is_granted = [&](int64_t id) {
       return id == 0 || store_.leases()->Find(id) != nullptr ||
              std::any_of(
@@ -105,6 +111,12 @@ class Applier {
   }
 
  private:
+  // When a lease ends that lives for so many seconds from now.
+  int64_t EndOf(int64_t ttl) const {
+    constexpr int64_t kMax = kMsMax / kMsPerSecond;
+    return store_.time() + std::clamp(ttl, -kMax, kMax) * kMsPerSecond;
+  }
+
   // All its keys go in one revision, in their order.
   void End(int64_t id) {
     const std::vector<std::string> keys(store_.leases()->Find(id)->keys.begin(),
@@ -258,6 +270,25 @@ std::string Write(const T& value) {
   return bytes;
 }
 
+// As `reader(is)`, but with a bound on the levels: each one takes room on the stack.
+template <typename Variant>
+void ReadLevels(FieldReader& reader, Variant& is, int levels) {
+  uint8_t index = 0;
+  FieldReader ahead = reader;
+  ahead(index);
+  Txn& txn = is.template emplace<Txn>();
+  if (index != is.index()) return reader(is);
+  if (levels == 0) return reader.Fail();
+  reader(index, txn.compares);
+  for (std::vector<Operation>* const branch : {&txn.success, &txn.failure}) {
+    uint32_t count = 0;
+    reader(count);
+    for (; count > 0 && reader.ok(); --count) {
+      ReadLevels(reader, branch->emplace_back().is, levels - 1);
+    }
+  }
+}
+
 }  // namespace
 
 std::string Encode(const Request& request) { return Write(request); }
@@ -266,7 +297,9 @@ distdb::Operation AsOperation(const Request& request) {
 }
 std::string Encode(const Answer& answer) { return Write(answer); }
 bool Decode(absl::string_view bytes, Request& request) {
-  return ReadAll(bytes, request);
+  FieldReader reader(bytes);
+  ReadLevels(reader, request, kLevelsMax);
+  return reader.ok() && reader.remaining() == 0;
 }
 bool Decode(absl::string_view bytes, Answer& answer) {
   return ReadAll(bytes, answer);

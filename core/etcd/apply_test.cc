@@ -1,6 +1,7 @@
 #include "core/etcd/apply.h"
 
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <optional>
 #include <random>
@@ -44,6 +45,52 @@ class ApplyTest : public testing::Test {
   uint64_t position_ = 0;
   int64_t time_ = 0;
 };
+
+// A member that lies may write any request. All nodes apply it, and write a snapshot some time.
+TEST_F(ApplyTest, NoNumberMakesAStoreThatCannotBeRead) {
+  constexpr int64_t kMax = std::numeric_limits<int64_t>::max();
+  for (const int64_t number :
+       {kMax, kMax - 1, -kMax - 1, int64_t{-1}, int64_t{0}}) {
+    const auto revision = static_cast<Revision>(number);
+    for (const std::string& key :
+         {std::string(), std::string("k"), std::string(1'000'000, 'k')}) {
+      const Restore::Key restored{
+          .key = key, .create_revision = revision, .version = revision};
+      for (const Request& request : std::vector<Request>{
+               Restore{.revision = revision, .keys = {restored}},
+               Restore{.leases = {{number, number}}, .keys = {restored}},
+               LeaseGrant{number ^ 1, number}, LeaseKeepAlive{number},
+               ExtendLeases{number}, Put{.key = key, .lease = number},
+               Compact{number}, EndLeases(), LeaseRevoke{number}}) {
+        Do(request);
+        ASSERT_LE(store_.history()->compacted(), now());
+        ASSERT_LT(now(), static_cast<Revision>(kMax));
+      }
+    }
+    Store copy;
+    store_.past().Begin(Seq(1), position_);
+    for (bool last = false; !last;) {
+      ASSERT_TRUE(
+          DecodeEntries(EncodeSnapshot(store_, last, 65'536), copy).ok());
+    }
+  }
+}
+
+TEST(DecodeTest, TransactionsHaveABoundOnTheirLevels) {
+  for (const int levels : {1, 100, 101, 230'000}) {
+    // Each has no compare, and one operation where that succeeds.
+    const std::string operation = Encode(Txn{.success = {{Txn()}}});
+    const std::string down = operation.substr(1, 9);
+    const std::string up = operation.substr(operation.size() - 4);
+    std::string bytes = operation.substr(0, 1);
+    for (int i = 1; i < levels; ++i) bytes += down;
+    bytes += Encode(Txn()).substr(1);
+    for (int i = 1; i < levels; ++i) bytes += up;
+    Request request;
+    ASSERT_EQ(Decode(bytes, request), levels <= 100) << levels;
+    EXPECT_TRUE(levels > 100 || Encode(request) == bytes);
+  }
+}
 
 TEST_F(ApplyTest, DeletesKeysOfAnyLength) {
   const auto key = [](int i) {
