@@ -190,6 +190,9 @@ void Engine::TakeAnswers(Effects& effects) {
   const Index decided =
       DecidedElsewhere(peers_, OtherVoters(), quorums_.faults);
   const size_t undecided_max = UndecidedMax(config_, others_.size() + 2);
+  // A view may have to begin with the log of a node that knows more to be decided.
+  const Index end = std::max(decided, decided_) +
+                    (fetch_->view == begun_.view ? 1 : 3) * kUndecidedMax;
   while (!ahead.empty() && ahead.begin()->first <= draft_->last() + 1) {
     if (!is_certain && !IsInTime(ahead.begin()->second)) {
       fetch_->failed = std::max(fetch_->failed, 1);
@@ -211,7 +214,8 @@ void Engine::TakeAnswers(Effects& effects) {
     if (draft_->last() >= decided) fetch_->undecided += entry.payload.size();
     draft_->items.push_back(
         {.entry = std::move(entry), .content = content, .digest = digest});
-    if (!is_certain && fetch_->undecided > undecided_max) {
+    if (!is_certain &&
+        (fetch_->undecided > undecided_max || draft_->last() > end)) {
       return EndFetch(effects);
     }
   }

@@ -125,14 +125,15 @@ void LeaveBehind(Cluster& cluster) {
   }
 }
 
-TEST(LiarsTest, NobodySendsAStateWithoutEnd) {
+void SendStateWithoutEnd(bool others_are_late) {
   Cluster cluster = Forgetful();
   LeaveBehind(cluster);
   // Node 0 vouches for the true state, but says that it has more pieces.
   std::vector<Get> asked;
   uint64_t bytes = 0;
-  cluster.DropWhere([](const InFlight& sent) {
-    return sent.from == 0 && sent.to == 3 &&
+  const Time others_from = cluster.now() + (others_are_late ? 60 * kSecond : 0);
+  cluster.DropWhere([&](const InFlight& sent) {
+    return (sent.from == 0 || cluster.now() < others_from) && sent.to == 3 &&
            sent.message.kind == MessageKind::kPiece;
   });
   cluster.EditSent([&](InFlight& sent) {
@@ -162,6 +163,9 @@ TEST(LiarsTest, NobodySendsAStateWithoutEnd) {
   EXPECT_EQ(cluster.Get(3, "k0"), "v") << "after ten minutes";
   EXPECT_LT(bytes, 10'000'000u) << "are kept at node 3";
 }
+
+TEST(LiarsTest, NobodySendsAStateWithoutEnd) { SendStateWithoutEnd(false); }
+TEST(LiarsTest, NorWhereTheOthersAreLate) { SendStateWithoutEnd(true); }
 
 TEST(LiarsTest, NobodyIsWaitedForForEver) {
   for (const bool lies : {false, true}) {
@@ -356,6 +360,34 @@ TEST(LiarsTest, WhatAReplacedMachineHasSaidCountsForNoOther) {
   for (const int node : {1, 2, 3, 4}) cluster.Step(node, LetLead{NodeId(2)});
   EXPECT_TRUE(group.CanWrite(2, "after"));
   EXPECT_EQ(group.Leader(), 2);
+}
+
+TEST(LiarsTest, NobodyUsesUpTheLivesOfWhoReplacesIt) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  ASSERT_TRUE(group.CanWrite(0, "before"));
+  cluster.Silence(3);
+  const TestDigester digester;
+  const OwnKey key(&digester, 3);
+  const Notary notary{key, digester, cluster.config(0).epoch, Quorums(4)};
+  const InstanceId id = cluster.Id(3, 0);
+  const Index before = EngineOf(group, 0).decided();
+  for (int bits = 10; bits <= 32; ++bits) {
+    const auto life = static_cast<uint32_t>((uint64_t{1} << bits) - 1);
+    std::string bytes = WriteOpening(0, life, /*has_new_disk=*/false);
+    AppendSignature(bytes, notary.Sign(Purpose::kWrite, life,
+                                       {0, digester.Compute(id, bytes)}));
+    cluster.Inject(3, 1, Tell(sequence::Propose{1, life}, id, Payload(bytes)));
+    cluster.Run(10 * kMillisecond);
+  }
+  ASSERT_GT(EngineOf(group, 0).decided(), before);
+  group.Stop(3);
+  cluster.DropWhere(nullptr);
+  group.Replace(0, 3);
+  cluster.Run();
+  group.Start(3);
+  cluster.Run();
+  EXPECT_TRUE(group.CanWrite(3, "after"));
 }
 
 // Node 3 is silent, but that it opens one session after the other, "with another disk".

@@ -32,6 +32,10 @@ using sequence::Session;
 // So long a node believes another one that something is on its way.
 inline constexpr Duration kOnItsWayMax = 60 * kSecond;
 
+// Entries. Correct nodes have far fewer under way, and what a node has accepted must fit into what
+// it shows as it leaves a view.
+inline constexpr Index kUndecidedMax = 1 << 14;
+
 // No more than all members together may have under way.
 inline size_t UndecidedMax(const Config& config, int members) {
   return (config.window_bytes_max + config.payload_bytes_max) *

@@ -25,9 +25,8 @@ constexpr size_t kSignature = sizeof(Signature::bytes);
 constexpr Index kEarlyMax = 16;
 // What is noted of each node: ACCEPTs for a log that is not here, and signed places.
 constexpr size_t kVotesMax = 1024;
-// Correct nodes have far fewer under way, and what a node has accepted must fit into what it
-// shows as it leaves a view.
-constexpr Index kUndecidedMax = 1 << 14;
+// Each list of members allows so many more. So a liar leaves some for who replaces it.
+constexpr uint32_t kLivesPerList = 1 << 20;
 constexpr Duration kEaseTime = 10 * kSecond;
 
 }  // namespace
@@ -105,6 +104,7 @@ bool Engine::MayFollow(const Entry& entry,
     return false;
   }
   if (entry.life == 0) return MayList(entry);
+  if (entry.life / kLivesPerList > members_.number) return false;
   const Session& session = sessions[entry.instance.origin.value()];
   const absl::string_view body = BodyOf(entry.payload.bytes());
   return session.IsNext(entry.instance.seq, entry.life) &&

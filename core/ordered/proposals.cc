@@ -209,7 +209,12 @@ void Engine::NoteOwn(const Entry* last) {
 }
 
 void Engine::OpenAnew(uint32_t life) {
-  session_.life = life;
+  // Who is let in may see that by a state alone, and then by its life. It does not know the lives
+  // of its lost disk. So it skips some, up to 1,023, by which its own is most likely none of them.
+  const bool has_new_disk = own_disk_.is_lost && own_disk_.let_in_at == 0;
+  const uint32_t skipped =
+      static_cast<uint32_t>(config_.raft.process * 0x9e3779b97f4a7c15 >> 54);
+  session_.life = life + (has_new_disk ? skipped : 0);
   session_.is_open = false;
   for (Own& own : session_.writes) {
     std::string bytes(BodyOf(own.payload.bytes()));

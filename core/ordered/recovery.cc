@@ -31,11 +31,15 @@ Index LastThatFollows(const sequence::Log& log, Index decided) {
   while (last < log.last() && TakeIfNext(log.At(last + 1), sessions)) ++last;
   return last;
 }
-bool Follows(const sequence::Log& log, const Draft& draft) {
-  std::vector<Session> sessions = log.SessionsAt(draft.fork.index);
+// Also makes the draft go on behind the snapshot: the log knows no sessions before that.
+bool Follows(const sequence::Log& log, const Place& snapshot, Draft& draft) {
+  if (draft.last() <= snapshot.index || draft.Contradicts(snapshot))
+    return false;
+  draft.Forget(snapshot.index);
+  draft.sessions = log.SessionsAt(draft.fork.index);
   return std::all_of(draft.items.begin(), draft.items.end(),
                      [&](const Draft::Item& item) {
-                       return TakeIfNext(item.entry, sessions);
+                       return TakeIfNext(item.entry, draft.sessions);
                      });
 }
 
@@ -79,8 +83,9 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   log_.Cut(last + 1);
   chain_.Cut(last + 1);
   RecoverVouched();
-  std::erase_if(vouched_,
-                [this](const Draft& draft) { return !Follows(log_, draft); });
+  std::erase_if(vouched_, [this](Draft& draft) {
+    return !Follows(log_, chain_.PlaceAt(applied_), draft);
+  });
   RecoverMembers();
   RecoverAccepted();
   decided_ = std::min(decided_, log_.last());
@@ -92,8 +97,9 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   }
   if (applied_ > log_.base()) NoteNextMembers();
   // The log knows a later disk of this node. Who is about to be replaced still helps with that.
-  if (delivered_[config_.self.value()].disk > own_disk_.disk &&
-      !lists_.next.has_value()) {
+  const bool goes =
+      lists_.next.has_value() && lists_.next->changed == config_.self;
+  if (delivered_[config_.self.value()].disk > own_disk_.disk && !goes) {
     own_disk_.has_joined = false;
   }
   checked_ = std::max(checked_, applied_);
@@ -212,11 +218,9 @@ void Engine::RecoverVouched() {
     const Index fork = draft.fork.index;
     if (fork < log_.base() || fork > log_.last()) return true;
     draft.fork = chain_.PlaceAt(fork);
-    draft.sessions = log_.SessionsAt(fork);
     Digest last = draft.fork.digest;
     for (Draft::Item& item : draft.items) {
       last = item.digest = Extend(*config_.digester, last, item.content);
-      item.entry.Take(draft.sessions);
     }
     return false;
   });

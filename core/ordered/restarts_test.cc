@@ -372,6 +372,47 @@ void PutOldCopyBack(bool crashes) {
 TEST(RestartsTest, AnOldCopyOfAFolderIsFoundOut) { PutOldCopyBack(false); }
 TEST(RestartsTest, ACrashDoesNotHideIt) { PutOldCopyBack(true); }
 
+// Node 3 loses its disk for the second time. Node 0 tells it too small a life, and its opening
+// reaches no leader. The state that it gets has the entry that let its last disk in.
+TEST(RestartsTest, NobodyIsLetInByTheEntryOfAnEarlierDisk) {
+  Cluster cluster(4, [](Config& config) {
+    config.mode = Mode::kOrdered;
+    config.retained_memory_bytes_max = 0;
+    config.snapshot_log_bytes = 1'000;
+  });
+  cluster.Run(kSecond);
+  for (int loss = 0; loss < 2; ++loss) {
+    ASSERT_TRUE(cluster.replica(3).replicator().Counts(NodeId(3)));
+    cluster.Put(0, "name", "alice");
+    cluster.Run(kSecond);
+    cluster.Crash(3);
+    cluster.LoseDisk(3);
+    cluster.Restart(3);
+    if (loss == 0) cluster.Run();
+  }
+  cluster.EditSent([](InFlight& sent) {
+    if (sent.from != 0 || sent.message.kind != MessageKind::kKnow) return;
+    sent.message.digest = WriteNumbers(Know{Know::kIsKnown, 0});
+  });
+  cluster.network().clear();
+  cluster.DropWhere([](const InFlight& sent) {
+    return (sent.from == 3 && sent.message.kind == MessageKind::kPropose) ||
+           (sent.from == 1 && sent.message.kind == MessageKind::kKnow);
+  });
+  for (int i = 0; i < 40; ++i) {
+    cluster.Put(0, absl::StrCat("k", i), "v");
+    cluster.Run(100 * kMillisecond);
+  }
+  // It would take part from the next view on.
+  for (const int node : {0, 1, 2}) cluster.Step(node, LetLead{NodeId(0)});
+  cluster.Run();
+  ASSERT_EQ(cluster.Get(3, "name"), "alice");
+  EXPECT_FALSE(cluster.replica(3).replicator().Counts(NodeId(3)));
+  cluster.DropWhere(nullptr);
+  cluster.Run(60 * kSecond);
+  EXPECT_TRUE(cluster.replica(3).replicator().Counts(NodeId(3)));
+}
+
 // A node that has lost its state may fetch the log from its beginning, and crash in the middle.
 TEST(RestartsTest, AnEntryThatComesAgainCutsNothingOfASnapshot) {
   Cluster cluster(4, [](Config& config) {

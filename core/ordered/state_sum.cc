@@ -16,19 +16,29 @@ constexpr size_t kFoldedAtOnce = 128;
 }  // namespace
 
 absl::Status StateSum::Add(absl::string_view run) {
-  return VisitEntries(run, [this](const EntryItem& item) {
+  bool is_in_order = true;
+  absl::Status status = VisitEntries(run, [&](const EntryItem& item) {
+    const bool is_change =
+        item.kind == EntryKind::kChange || item.kind == EntryKind::kCreation;
+    // The sum does not tell where an item stands, but a store that reads them depends on it.
+    if (((item.is_entry || is_change) && !rest_.empty()) ||
+        (is_change && !changes_.empty() &&
+         item.first < changes_.back().revision)) {
+      is_in_order = false;
+    }
     if (item.kind == EntryKind::kRevisions) compacted_ = item.second;
     if (item.is_entry) {
       early_.push_back({std::string(item.key),
                         digester_->Compute(InstanceId(), item.bytes)});
-    } else if (item.kind == EntryKind::kChange ||
-               item.kind == EntryKind::kCreation) {
+    } else if (is_change) {
       changes_.push_back(
           {item.first, digester_->Compute(InstanceId(), item.bytes)});
     } else {
       rest_.append(item.bytes.data(), item.bytes.size());
     }
   });
+  if (!status.ok() || is_in_order) return status;
+  return absl::DataLossError("a snapshot has its items in a false order");
 }
 
 void StateSum::Fold(const Digest& digest) {

@@ -89,6 +89,17 @@ TEST(StateSumTest, WhatIsCompactedDoesNotCount) {
   EXPECT_NE(SumOf({ChangeOf(5, "b") + ChangeOf(6, "a") + end}), sum);
 }
 
+// Each of these would have the sum of a true state, and make another store.
+TEST(StateSumTest, ItemsInAFalseOrderAreRefused) {
+  const std::string end = RevisionsOf(9, 5);
+  for (const std::string& run :
+       {ChangeOf(6, "a") + ChangeOf(3, "a") + end, end + ChangeOf(6, "a"),
+        end + EntryOf("a", "1")}) {
+    StateSum sum(&kDigester);
+    EXPECT_FALSE(sum.Add(run).ok());
+  }
+}
+
 TEST(StateSumTest, WhatIsNoRunIsRefused) {
   StateSum sum(&kDigester);
   EXPECT_FALSE(sum.Add("x").ok());

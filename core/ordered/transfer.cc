@@ -18,7 +18,9 @@
 #include <optional>
 #include <tuple>
 #include <utility>
+#include <vector>
 
+#include "core/largest.h"
 #include "core/ordered/engine.h"
 #include "core/ordered/state_sum.h"
 
@@ -28,6 +30,7 @@ namespace {
 // A node is asked so often for a piece.
 constexpr int kTries = 4;
 constexpr uint32_t kDoubledMax = 6;
+constexpr uint64_t kMorePieces = 8;
 
 }  // namespace
 
@@ -202,18 +205,22 @@ void Engine::TakeFromNext(Effects& effects) {
   intake.runs.clear();
   intake.ahead.clear();
   intake.tries = 0;
-  // A liar may say that it has more of them than ever come.
+  // A liar may say that it has more of them than ever come. So the fewest are asked for first.
   std::optional<std::pair<uint64_t, NodeId>> next;
+  std::vector<uint64_t> counts;
   for (const NodeId node : WhoVouches(intake.told, /*has_pieces=*/true)) {
-    if (intake.tried.Contains(node) || !PeerOf(node).up) continue;
     for (const Vouched& each : PeerOf(node).states) {
       if (each.index != intake.told.index) continue;
+      counts.push_back(each.pieces);
+      if (intake.tried.Contains(node) || !PeerOf(node).up) continue;
       if (!next.has_value() || each.pieces < next->first) {
         next = {each.pieces, node};
       }
     }
   }
-  if (next.has_value()) {
+  // Nor does it take many more than somebody correct has: all stay in memory.
+  const uint64_t usual = Largest(std::move(counts), Vouchers().faults + 1);
+  if (next.has_value() && next->first / kMorePieces <= usual + kMorePieces) {
     std::tie(intake.pieces, intake.from) = *next;
     intake.tried.Insert(intake.from);
     return AskForPieces(effects);
@@ -359,10 +366,10 @@ void Engine::Install(Effects& effects) {
     SetMembers(*members, intake.state.listed);
     BeginMembers(effects);
   }
-  // It was lost when it drew this number.
+  // It was lost when it drew this life (OpenAnew).
   const Session& own = delivered_[config_.self.value()];
   if (own_disk_.is_lost && own_disk_.let_in_at == 0 && own.disk > 1 &&
-      own.life >= session_.life) {
+      own.life == session_.life) {
     own_disk_.disk = own.disk;
     own_disk_.let_in_at = place.index;
     own_disk_.ask_at = now_ + config_.resend_interval_max;

@@ -539,6 +539,43 @@ TEST(ViewsTest, NoStatementIsTooLongToBeRead) {
   }
 }
 
+// The same, where it has node 0 fetch that log.
+TEST(ViewsTest, NoFetchMakesAStatementTooLong) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  cluster.Put(0, "before", "v");
+  cluster.Run(kSecond);
+  Liar liar(cluster, 1);
+  const Place base = LastPlaceAt(cluster, 0);
+  Place place = base;
+  std::vector<Entry> entries;
+  while (entries.size() < 66'000) {
+    const auto [entry, next] =
+        liar.Write(place, 0, entries.size() + 1, "k", "v");
+    entries.push_back(entry);
+    place = next;
+  }
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.from == 0 && sent.to == 1 &&
+        sent.message.kind == MessageKind::kAsk) {
+      const auto ask = ReadNumbers<Ask>(sent.message.digest);
+      size_t bytes = 0;
+      for (Index index = ask.after + 1; index <= ask.index && bytes < 1 << 20;
+           ++index) {
+        const Entry& entry = entries[index - base.index - 1];
+        bytes += entry.payload.size();
+        liar.Order(0, 1, entry, index, ask.number);
+      }
+    }
+    return sent.from == 1 || sent.to == 1;
+  });
+  liar.Seal(0, 1, place);
+  cluster.Run(kSecond);
+  cluster.Put(2, "after", "v");
+  cluster.Run(20 * kSecond);
+  EXPECT_EQ(cluster.Get(2, "after"), "v");
+}
+
 // Node 2 leads view 2, and has forgotten what the others still know of the log. Node 3 lies.
 TEST(ViewsTest, WhoHasForgottenMoreLooksLikeNoLiar) {
   for (const bool lies : {false, true}) {
