@@ -33,8 +33,9 @@
 
 ABSL_FLAG(std::string, at_least, "",
           "A token that put printed: wait until the node has that write.");
-ABSL_FLAG(bool, stale, false,
-          "Read what this node has, and ask no other (mode raft).");
+ABSL_FLAG(
+    bool, stale, false,
+    "Read what this node has, and ask no other (modes raft and ordered).");
 ABSL_FLAG(bool, raw, false,
           "Write keys and values byte for byte, and add nothing to a value.");
 ABSL_FLAG(bool, escaped, false,
