@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "core/command.h"
 #include "core/etcd/read.h"
 #include "core/etcd/refusals.h"
 #include "core/fields.h"
@@ -21,6 +23,13 @@ constexpr int64_t kMsPerSecond = 1'000;
 constexpr int64_t kMsMax = int64_t{1} << 50;
 constexpr Revision kRevisionMax = Revision{1} << 62;
 constexpr int kLevelsMax = 100;  // Of transactions in transactions.
+
+bool IsTooLarge(const std::string& key, const std::string& value) {
+  return key.size() > kKeyBytesMax || value.size() > kValueBytesCeiling;
+}
+Refusal TooLarge() {
+  return {kInvalidArgument, "etcdserver: request is too large"};
+}
 
 // Carries out one request. Looks at all that it needs before it changes anything.
 class Applier {
@@ -98,6 +107,7 @@ class Applier {
                  [id](const LeaseGrant& each) { return each.id == id; });
     };
     for (const Restore::Key& each : restore.keys) {
+      if (IsTooLarge(each.key, each.value)) return TooLarge();
       if (!is_granted(each.lease)) return NoSuchLease();
     }
     store_.history()->GoOnFrom(restore.revision);
@@ -191,6 +201,7 @@ class Applier {
     return CheckRevision(range.revision, store_);
   }
   std::optional<Refusal> Check(const Put& put) const {
+    if (IsTooLarge(put.key, put.value)) return TooLarge();
     if ((put.ignore_value || put.ignore_lease) &&
         store_.entries().Find(put.key) == nullptr) {
       return NoSuchKey();

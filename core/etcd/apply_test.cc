@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/command.h"
 #include "core/etcd/read.h"
 #include "core/etcd/refusals.h"
 #include "core/fields.h"
@@ -74,6 +75,35 @@ TEST_F(ApplyTest, NoNumberMakesAStoreThatCannotBeRead) {
           DecodeEntries(EncodeSnapshot(store_, last, 65'536), copy).ok());
     }
   }
+}
+
+TEST_F(ApplyTest, NoKeyIsLongerThanAClientMayWrite) {
+  const std::string key(kKeyBytesMax + 1, 'k');
+  EXPECT_EQ(Refused(Put{.key = key}).code, kInvalidArgument);
+  EXPECT_EQ(Refused(Restore{.keys = {{.key = key}}}).code, kInvalidArgument);
+  EXPECT_EQ(Refused(Put{.key = key.substr(1)}), Refusal());
+}
+
+// A run has to fit into a frame, and into a record.
+TEST_F(ApplyTest, ManyLeasesTakeSeveralRunsOfASnapshot) {
+  constexpr int64_t kLeases = 250'000;
+  Restore restore;
+  for (int64_t id = 1; id <= kLeases; ++id) restore.leases.push_back({id, 60});
+  Do(restore);
+  store_.past().Begin(Seq(1), position_);
+  Store copy;
+  int64_t id = kLeases;
+  for (bool last = false; !last; --id) {
+    const std::string run = EncodeSnapshot(store_, last);
+    ASSERT_LT(run.size(), 2'000'000u);
+    ASSERT_TRUE(DecodeEntries(run, copy).ok());
+    // The snapshot has none of these.
+    Do(LeaseRevoke{id});
+    Do(Put{.key = absl::StrCat("k", id)});
+  }
+  EXPECT_EQ(copy.leases()->all().size(), static_cast<size_t>(kLeases));
+  EXPECT_TRUE(copy.entries().empty());
+  EXPECT_EQ(copy.history()->first(), copy.history()->end());
 }
 
 TEST(DecodeTest, TransactionsHaveABoundOnTheirLevels) {

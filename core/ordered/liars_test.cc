@@ -1,5 +1,6 @@
 // What a member may do that lies, and what the others make of it.
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -360,6 +361,62 @@ TEST(LiarsTest, WhatAReplacedMachineHasSaidCountsForNoOther) {
   for (const int node : {1, 2, 3, 4}) cluster.Step(node, LetLead{NodeId(2)});
   EXPECT_TRUE(group.CanWrite(2, "after"));
   EXPECT_EQ(group.Leader(), 2);
+}
+
+// Node 1 leads. It sends node 0 an opening in the name of node 0, with the last life that there is.
+TEST(LiarsTest, NobodyUsesUpTheLivesOfAnother) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  constexpr uint32_t kLife = (1 << 20) - 2;
+  const Index index = LastPlaceAt(cluster, 0).index + 1;
+  cluster.Silence(1);
+  cluster.Inject(1, 0,
+                 Tell(ordered::Order{.view = 1, .life = kLife, .index = index},
+                      cluster.Id(0, 0),
+                      Payload(WriteOpening(0, kLife, /*has_new_disk=*/false) +
+                              std::string(64, 'x'))));
+  cluster.Settle();
+  ASSERT_EQ(LastPlaceAt(cluster, 0).index, index);
+  for (const std::string value : {"first", "second"}) {
+    cluster.Crash(0);
+    cluster.Restart(0);
+    cluster.Put(2, "other", value);
+    cluster.Run();
+    cluster.Put(0, "name", value);
+    cluster.Run();
+    EXPECT_EQ(cluster.Get(2, "name"), value);
+  }
+}
+
+// Node 0 vouches for the true state again and again, and says that it has none of its pieces.
+TEST(LiarsTest, WhoVouchesWithoutPiecesKeepsNobodyFromAState) {
+  Cluster cluster(4, [](Config& config) {
+    config.mode = Mode::kOrdered;
+    config.retained_memory_bytes_max = 0;
+    config.snapshot_log_bytes = 1'000;
+    config.snapshot_chunk_bytes = 1;
+  });
+  cluster.Run(kSecond);
+  cluster.Crash(3);
+  for (int i = 0; i < 400; ++i) {
+    cluster.Put(i % 3, absl::StrCat("k", i), "v");
+    cluster.Run(100 * kMillisecond);
+  }
+  uint64_t pieces = 0;
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.to != 3 || sent.message.kind != MessageKind::kVouch) return false;
+    if (sent.from == 0) return true;
+    Message echo = sent.message;
+    auto vouch = ReadNumbers<Vouch>(echo.digest);
+    pieces = std::max(pieces, std::exchange(vouch.pieces, 0));
+    echo.digest = WriteNumbers(vouch);
+    cluster.Inject(0, 3, echo);
+    return false;
+  });
+  cluster.Restart(3);
+  cluster.Run(5 * kSecond);
+  ASSERT_GT(pieces, 100u);
+  EXPECT_EQ(cluster.Get(3, "k0"), "v");
 }
 
 TEST(LiarsTest, NobodyUsesUpTheLivesOfWhoReplacesIt) {

@@ -75,8 +75,11 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
     const bool is_known =
         peer.has_spoken ||
         life > (before == members_.lives.end() ? 0 : before->second);
+    // Behind what is checked, a leader may have forged any life.
+    const Index checked = std::clamp(checked_, applied_, log_.last());
+    const uint32_t true_life = log_.SessionsAt(checked)[from.value()].life;
     return Say(NodeSet::Of(from),
-               is_known ? Know{Know::kIsKnown, life}
+               is_known ? Know{Know::kIsKnown, true_life}
                         : Know{Know::kIsNew, members_.number},
                effects);
   }

@@ -175,7 +175,7 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
   // The room that is left is for the snapshot. And a new log waits until its time is known.
   const bool may_write =
       !snapshots_.IsMakingRoom() && times_.time() != WallTime(0);
-  if (id.seq != Seq(0) && !may_write) return;
+  if ((id.seq != Seq(0) && !may_write) || HasTooMuchToDecide()) return;
   if (written_.durable_views < written_.views)
     return;  // It might lead this view twice.
   Entry entry{.term = 0, .life = life, .instance = id, .payload = payload};

@@ -44,7 +44,7 @@ absl::Status StateSum::Add(absl::string_view run) {
 void StateSum::Fold(const Digest& digest) {
   AppendDigest(open_, digest);
   if (open_.size() < kFoldedAtOnce * sizeof(Digest::bytes)) return;
-  folded_ = digester_->Compute(InstanceId(), open_);
+  folded_ = digester_->Compute(InstanceId{.seq = Seq(1)}, open_);
   open_.clear();
   AppendDigest(open_, folded_);
 }
@@ -69,7 +69,9 @@ Digest StateSum::Finish() {
   for (const Change& change : changes_) {
     if (change.revision >= compacted_) Fold(change.digest);
   }
-  return digester_->Compute(InstanceId(), open_ + rest_);
+  // Items, folds and the whole are hashed apart. Else a liar could pass one off as another.
+  return digester_->Compute(InstanceId{.seq = Seq(2 + open_.size())},
+                            open_ + rest_);
 }
 
 }  // namespace distdb::ordered

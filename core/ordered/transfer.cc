@@ -225,8 +225,9 @@ void Engine::TakeFromNext(Effects& effects) {
     intake.tried.Insert(intake.from);
     return AskForPieces(effects);
   }
-  // Those that have it may have later ones by now.
   intake_.reset();
+  if (next.has_value()) return;  // More may vouch for that number.
+  // Those that have it may have later ones by now.
   for (Peer& peer : peers_) peer.states.clear();
   Say(others_, Get(), effects);
 }

@@ -20,6 +20,7 @@
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
+#include "core/sequence/messages.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 
@@ -573,6 +574,30 @@ TEST(ViewsTest, NoFetchMakesAStatementTooLong) {
   cluster.Run(kSecond);
   cluster.Put(2, "after", "v");
   cluster.Run(20 * kSecond);
+  EXPECT_EQ(cluster.Get(2, "after"), "v");
+}
+
+// The same, where node 3 lies, and has a correct leader order its writes while nothing is decided.
+TEST(ViewsTest, NoLeaderOrdersMoreThanItsStatementHolds) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  Liar liar(cluster, 3);
+  cluster.Silence(3);
+  cluster.Crash(2);
+  const Place base = LastPlaceAt(cluster, 1);
+  for (uint64_t ahead = 1; ahead <= 66'000; ++ahead) {
+    const Entry entry = liar.Write(base, 1, ahead, "k", "v").first;
+    cluster.Inject(
+        3, 1,
+        Tell(sequence::Propose{1, entry.life}, entry.instance, entry.payload));
+  }
+  cluster.Run(5 * kSecond);
+  ASSERT_GT(LastPlaceAt(cluster, 1).index, 10'000u);
+  cluster.Restart(2);
+  for (const int node : {0, 1, 2}) cluster.Step(node, LetLead{NodeId(2)});
+  cluster.Run(5 * kSecond);
+  cluster.Put(0, "after", "v");
+  cluster.Run();
   EXPECT_EQ(cluster.Get(2, "after"), "v");
 }
 

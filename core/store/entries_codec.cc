@@ -30,6 +30,27 @@ bool AppendChanges(Store& store, size_t bytes, std::string& out) {
   return next >= end;
 }
 
+// The revisions and the leases. Many take several runs. Whether these are all.
+bool AppendLeases(Store& store, std::string& out) {
+  constexpr size_t kBytesMax = 1024 * 1024;
+  if (store.history() == nullptr) return true;
+  Past& past = store.past();
+  if (!past.head().has_value()) {
+    std::string head;
+    AppendRevisions(head, *store.history(), *store.leases());
+    past.KeepRevisions(std::move(head), store.history()->end());
+  }
+  const std::string& head = *past.head();
+  size_t bytes = 0;
+  // An item that is cut off there is left for the next run.
+  VisitEntries(absl::string_view(head).substr(0, kBytesMax),
+               [&](const EntryItem& item) { bytes += item.bytes.size(); })
+      .IgnoreError();
+  out.append(head, 0, bytes);
+  past.KeepRevisions(head.substr(bytes), past.end_of_changes());
+  return past.head()->empty();
+}
+
 }  // namespace
 
 std::string EncodeEntries(const Store& store, std::optional<std::string>& after,
@@ -76,13 +97,8 @@ std::string EncodeSnapshot(Store& store, bool& last, size_t bytes) {
   }
   if (end.has_value()) after.emplace(end->key());
   last = it == entries.end() && past.kept().empty() &&
-         AppendChanges(store, bytes, out);
+         AppendChanges(store, bytes, out) && AppendLeases(store, out);
   if (last) {
-    if (past.head().has_value()) {
-      out.append(*past.head());
-    } else if (store.history() != nullptr) {
-      AppendRevisions(out, *store.history(), *store.leases());
-    }
     const int64_t time = past.time().value_or(store.time());
     if (store.keeps_time() && time != 0) AppendTime(out, time);
     past.End();
