@@ -24,6 +24,8 @@ constexpr int64_t kMsMax = int64_t{1} << 50;
 constexpr Revision kRevisionMax = Revision{1} << 62;
 constexpr int kLevelsMax = 100;  // Of transactions in transactions.
 
+// No backup holds such a lease, or such a key.
+bool IsVoid(const LeaseGrant& grant) { return grant.id == 0; }
 bool IsTooLarge(const std::string& key, const std::string& value) {
   return key.size() > kKeyBytesMax || value.size() > kValueBytesCeiling;
 }
@@ -63,6 +65,7 @@ class Applier {
   }
 
   Outcome operator()(const LeaseGrant& grant) {
+    if (IsVoid(grant)) return NoSuchLease();
     if (store_.leases()->Find(grant.id) != nullptr) return LeaseExists();
     store_.leases()->Grant(grant.id, grant.ttl, EndOf(grant.ttl));
     return LeaseAnswer{grant.id, grant.ttl};
@@ -100,6 +103,9 @@ class Applier {
 
   Outcome operator()(const Restore& restore) {
     if (restore.revision > kRevisionMax) return IsInFuture();
+    if (std::any_of(restore.leases.begin(), restore.leases.end(), IsVoid)) {
+      return NoSuchLease();
+    }
     const auto is_granted = [&](int64_t id) {
       return id == 0 || store_.leases()->Find(id) != nullptr ||
              std::any_of(

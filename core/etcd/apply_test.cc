@@ -84,6 +84,13 @@ TEST_F(ApplyTest, NoKeyIsLongerThanAClientMayWrite) {
   EXPECT_EQ(Refused(Put{.key = key.substr(1)}), Refusal());
 }
 
+TEST_F(ApplyTest, NoLeaseIsGrantedThatABackupCannotHold) {
+  const LeaseGrant grant{.id = 0, .ttl = 60};
+  EXPECT_EQ(Refused(grant), NoSuchLease());
+  EXPECT_EQ(Refused(Restore{.leases = {grant}}), NoSuchLease());
+  EXPECT_TRUE(store_.leases()->all().empty());
+}
+
 // A run has to fit into a frame, and into a record.
 TEST_F(ApplyTest, ManyLeasesTakeSeveralRunsOfASnapshot) {
   constexpr int64_t kLeases = 250'000;

@@ -388,6 +388,32 @@ TEST(LiarsTest, NobodyUsesUpTheLivesOfAnother) {
   }
 }
 
+// Node 3 has never run. Node 1 leads, sends the others an opening in its name, and falls silent.
+TEST(LiarsTest, NobodyMakesANewNodeLookLikeOneThatHasLostItsDisk) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  for (const int node : {0, 1, 2, 3}) {
+    cluster.Crash(node);
+    cluster.LoseDisk(node);
+  }
+  for (const int node : {0, 1, 2}) cluster.Restart(node);
+  cluster.Run(kSecond);
+  cluster.Silence(1);
+  const Index index = LastPlaceAt(cluster, 0).index + 1;
+  for (const int node : {0, 2}) {
+    cluster.Inject(1, node,
+                   Tell(ordered::Order{.view = 1, .life = 1, .index = index},
+                        cluster.Id(3, 0),
+                        Payload(WriteOpening(0, 1, /*has_new_disk=*/false) +
+                                std::string(64, 'x'))));
+  }
+  cluster.Settle();
+  ASSERT_EQ(LastPlaceAt(cluster, 2).index, index);
+  cluster.Restart(3);
+  cluster.Put(0, "name", "alice");
+  cluster.Run();
+  EXPECT_EQ(cluster.Get(3, "name"), "alice");
+}
+
 // Node 0 vouches for the true state again and again, and says that it has none of its pieces.
 TEST(LiarsTest, WhoVouchesWithoutPiecesKeepsNobodyFromAState) {
   Cluster cluster(4, [](Config& config) {

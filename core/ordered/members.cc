@@ -69,17 +69,15 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   Peer& peer = PeerOf(from);
   if (know.answer == Know::kAsks) {
     peer.is_new = true;
-    const uint32_t life =
-        std::max(log_.SessionOf(from).life, delivered_[from.value()].life);
+    // Behind what is checked, a leader may have forged any life.
+    const Index checked = std::clamp(checked_, applied_, log_.last());
+    const uint32_t life = log_.SessionsAt(checked)[from.value()].life;
     const auto before = members_.lives.find(from);
     const bool is_known =
         peer.has_spoken ||
         life > (before == members_.lives.end() ? 0 : before->second);
-    // Behind what is checked, a leader may have forged any life.
-    const Index checked = std::clamp(checked_, applied_, log_.last());
-    const uint32_t true_life = log_.SessionsAt(checked)[from.value()].life;
     return Say(NodeSet::Of(from),
-               is_known ? Know{Know::kIsKnown, true_life}
+               is_known ? Know{Know::kIsKnown, life}
                         : Know{Know::kIsNew, members_.number},
                effects);
   }

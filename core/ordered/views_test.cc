@@ -585,20 +585,14 @@ TEST(ViewsTest, NoLeaderOrdersMoreThanItsStatementHolds) {
   cluster.Silence(3);
   cluster.Crash(2);
   const Place base = LastPlaceAt(cluster, 1);
-  for (uint64_t ahead = 1; ahead <= 66'000; ++ahead) {
+  for (uint64_t ahead = 1; ahead <= kUndecidedMax + 100; ++ahead) {
     const Entry entry = liar.Write(base, 1, ahead, "k", "v").first;
     cluster.Inject(
         3, 1,
         Tell(sequence::Propose{1, entry.life}, entry.instance, entry.payload));
   }
-  cluster.Run(5 * kSecond);
-  ASSERT_GT(LastPlaceAt(cluster, 1).index, 10'000u);
-  cluster.Restart(2);
-  for (const int node : {0, 1, 2}) cluster.Step(node, LetLead{NodeId(2)});
-  cluster.Run(5 * kSecond);
-  cluster.Put(0, "after", "v");
-  cluster.Run();
-  EXPECT_EQ(cluster.Get(2, "after"), "v");
+  cluster.Settle();
+  EXPECT_EQ(LastPlaceAt(cluster, 1).index, base.index + kUndecidedMax);
 }
 
 // Node 2 leads view 2, and has forgotten what the others still know of the log. Node 3 lies.

@@ -68,7 +68,8 @@ absl::StatusOr<BackupSession::Page> BackupSession::NextPage(
   Page page = read_through_ ? NextOfChanged() : NextOfStore();
   if (!page.last || !with_history_ || store_->history() == nullptr) return page;
   for (const auto& [id, lease] : store_->leases()->all()) {
-    AppendLease(id, lease.ttl, page.bytes);
+    // A member that lies may have granted one without any time.
+    AppendLease(id, std::max<int64_t>(lease.ttl, 1), page.bytes);
   }
   AppendRevision(store_->history()->now(), page.bytes);
   return page;

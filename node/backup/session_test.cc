@@ -199,6 +199,13 @@ TEST_F(BackupSessionTest, HasRevisionsAndLeasesForWhoKnowsThem) {
   EXPECT_EQ(kinds(earlier.NextPage()), (std::vector<Kind>{Kind::kPut}));
 }
 
+TEST_F(BackupSessionTest, CanBeReadThoughALiarHasGrantedALeaseWithoutTime) {
+  Transact({etcd::AsOperation(etcd::LeaseGrant{.id = 7, .ttl = -1})});
+  const auto page = session_.NextPage();
+  ASSERT_TRUE(page.ok());
+  EXPECT_TRUE(DecodePage(page->bytes).ok());
+}
+
 TEST_F(BackupSessionTest, EndsWhenAllKeysAreDeletedMeanwhile) {
   for (int i = 0; i < 30; ++i) {
     Put(absl::StrCat("key", i), std::string(100'000, 'v'));
