@@ -91,6 +91,9 @@ void Traitors::HandleMessage(Time now, NodeId liar, NodeId from,
   if (const auto answer = tricks_.Flatter(liar, from, message)) {
     Say(liar, from, *answer);
   }
+  for (const Message& entry : tricks_.HandOutFalseLog(message)) {
+    Say(liar, from, entry);
+  }
   const std::optional<Message> heard = tricks_.Hear(message);
   if (!heard.has_value()) return;
   const bool is_write = message.kind == MessageKind::kPropose;

@@ -27,7 +27,8 @@ constexpr AdversaryName kPlayedBy[] = {
     AdversaryName::kScheduler,    AdversaryName::kDoubleVotes,
     AdversaryName::kOtherStory,   AdversaryName::kFalseWatermarks,
     AdversaryName::kForgery,      AdversaryName::kForgery,
-    AdversaryName::kFalseAnswers, AdversaryName::kFalseDeliveries};
+    AdversaryName::kFalseAnswers, AdversaryName::kFalseDeliveries,
+    AdversaryName::kOtherStory,   AdversaryName::kMutation};
 // By hardness: in how many of 1000 rounds a trick is played. Each lie that is found out ends a
 // view, so most rounds have few.
 constexpr uint64_t kPerMille[] = {0, 200, 400, 700};
@@ -105,6 +106,13 @@ Message Tricks::SafeOf(NodeId liar, View view, const Place& place) const {
               Payload(WriteSigned(at)));
 }
 
+Message Tricks::SealOf(NodeId liar, View view, const Place& place) const {
+  const ordered::SignedPlace at{place,
+                                Sign(liar, Purpose::kOrder, view, place)};
+  return Tell(ordered::Seal{view, place.index}, stage_->IdOf(liar, Seq(view)),
+              Payload(WriteSigned(at)));
+}
+
 std::optional<Message> Tricks::Hear(const Message& message) const {
   if (message.kind != MessageKind::kPropose) return message;
   if (Has(Trick::kLeavesOut) && message.instance.origin == victim_) {
@@ -133,6 +141,20 @@ std::optional<Message> Tricks::Flatter(NodeId liar, NodeId from,
   accept.locked = accept.index;
   if (Has(Trick::kBoasts)) accept.decided = accept.index;
   return Tell(accept, stage_->IdOf(liar, Seq(accept.view)), message.payload);
+}
+
+std::vector<Message> Tricks::HandOutFalseLog(const Message& message) const {
+  if (message.kind != MessageKind::kAsk) return {};
+  const auto ask = ReadNumbers<ordered::Ask>(message.digest);
+  ByteReader reader(message.payload.bytes());
+  if (Place{ask.index, ordered::ReadDigest(reader)} != false_end_) return {};
+  std::vector<Message> answers = false_log_;
+  for (Message& answer : answers) {
+    auto order = ReadNumbers<ordered::Order>(answer.digest);
+    order.asked = ask.number;
+    answer.digest = WriteNumbers(order);
+  }
+  return answers;
 }
 
 std::optional<ChangeMembers> Tricks::ForgeList(const Replica& replica) const {
@@ -178,6 +200,16 @@ std::vector<Message> Tricks::Say(const Replica& replica, NodeId to,
     const Place signed_now{seal.index, ordered::ReadDigest(reader)};
     const Place place = way_ % 2 == 0 ? signed_now : Place();
     said.push_back(SafeOf(replica.config().self, view, place));
+  }
+  if (Has(Trick::kRenumbers) && kind == MessageKind::kOrder &&
+      message.instance.seq == Seq(0) && second_.Contains(to)) {
+    stage_->Count(FaultName::kForgery);
+    auto order = ReadNumbers<ordered::Order>(message.digest);
+    order.life += 100;
+    said.front().digest = WriteNumbers(order);
+  }
+  if (Has(Trick::kTakesBack) && kind == MessageKind::kAccept) {
+    TakeBack(replica, said);
   }
   if (Has(Trick::kBoasts)) Boast(said);
   return said;
@@ -233,12 +265,8 @@ void Tricks::Repeat(const Replica& replica, std::vector<Message>& said) {
       ++order.index,
       ordered::Extend(*stage_->digester(), ordered::ReadDigest(reader),
                       stage_->DigestOf(id, last_order_->payload))};
-  const NodeId liar = replica.config().self;
   said.push_back(Tell(order, id, last_order_->payload));
-  said.push_back(
-      Tell(ordered::Seal{seal.view, place.index}, message.instance,
-           Payload(ordered::WriteSigned(
-               {place, Sign(liar, Purpose::kOrder, seal.view, place)}))));
+  said.push_back(SealOf(replica.config().self, seal.view, place));
 }
 
 void Tricks::AnswerFalsely(Message& message) const {
@@ -311,6 +339,37 @@ void Tricks::BeginFalsely(const Replica& replica,
   AppendBeginning(payload, begun);
   said.push_back(Tell(ordered::Begun{begun.view, begun.place.index},
                       said.front().instance, Payload(std::move(payload))));
+}
+
+void Tricks::TakeBack(const Replica& replica, std::vector<Message>& said) {
+  const ordered::Inspector engine(replica.replicator());
+  const ordered::Beginning& begun = engine.begun();
+  const NodeId liar = replica.config().self;
+  if (engine.notary().quorums.LeaderOf(begun.view) != liar ||
+      engine.decided() >= begun.place.index) {
+    return;
+  }
+  stage_->Count(FaultName::kOtherStory);
+  // It opens one session after the other, as it can sign nothing of others.
+  constexpr uint32_t kFirstLife = 1'000'000;
+  const InstanceId id = stage_->IdOf(liar, Seq(0));
+  false_log_.clear();
+  false_end_ = engine.chain().PlaceAt(engine.decided());
+  for (uint32_t life = kFirstLife; false_end_.index <= engine.chain().last();
+       ++life) {
+    std::string bytes = ordered::WriteOpening(0, life, /*has_new_disk=*/false);
+    const Place content{0, stage_->DigestOf(id, Payload(bytes))};
+    ordered::AppendSignature(bytes, Sign(liar, Purpose::kWrite, life, content));
+    const Payload entry(std::move(bytes));
+    false_end_ = {false_end_.index + 1,
+                  ordered::Extend(*stage_->digester(), false_end_.digest,
+                                  stage_->DigestOf(id, entry))};
+    false_log_.push_back(Tell(
+        ordered::Order{
+            .view = begun.view, .life = life, .index = false_end_.index},
+        id, entry));
+  }
+  said.push_back(SealOf(liar, begun.view, false_end_));
 }
 
 }  // namespace distdb::sim

@@ -16,6 +16,9 @@
 //                                    mistakes new disks
 //   false views    false deliveries  chooses a log that lacks entries, and says that views have
 //                                    begun, by the words of liars alone or of an earlier view
+//   takes back     other story       begins a view truly, and at once signs a longer log that lacks
+//                                    the undecided entries of the first one
+//   renumbers      mutation          passes openings and lists to the second side with another life
 //
 // Where the members change, a liar that forges also proposes a list without the victim. One that
 // plays false views says that the next members may begin with its log, or with the empty one.
@@ -55,6 +58,8 @@ enum class Trick : uint8_t {
   kFalseClock,
   kFalseAnswers,
   kFalseViews,
+  kTakesBack,
+  kRenumbers,
 };
 
 // Those of one round. All liars play the same ones.
@@ -74,6 +79,8 @@ class Tricks {
   // What the liar answers, beside its replica.
   std::optional<Message> Flatter(NodeId liar, NodeId from,
                                  const Message& message) const;
+  // The entries of the log that TakeBack has signed, if the message asks for them.
+  std::vector<Message> HandOutFalseLog(const Message& message) const;
   // A change that the operator has not asked for, and the liar has signed.
   std::optional<ChangeMembers> ForgeList(const Replica& replica) const;
   // What it says to that node in place of what `replica` has said.
@@ -85,6 +92,8 @@ class Tricks {
                  const ordered::Place& place) const;
   Message SafeOf(NodeId liar, ordered::View view,
                  const ordered::Place& place) const;
+  Message SealOf(NodeId liar, ordered::View view,
+                 const ordered::Place& place) const;
   // Each of these changes `said`, which begins with the true message.
   void Deny(const Replica& replica, std::vector<Message>& said) const;
   void Boast(std::vector<Message>& said) const;
@@ -92,14 +101,18 @@ class Tricks {
   void AnswerFalsely(Message& message) const;
   void ChooseFalsely(const Replica& replica, std::vector<Message>& said) const;
   void BeginFalsely(const Replica& replica, std::vector<Message>& said) const;
+  void TakeBack(const Replica& replica, std::vector<Message>& said);
 
   Stage* stage_;
   bool members_change_;
-  std::bitset<static_cast<size_t>(Trick::kFalseViews) + 1> on_;
+  std::bitset<static_cast<size_t>(Trick::kRenumbers) + 1> on_;
   NodeSet second_;  // The side.
   NodeId victim_;
   uint64_t way_ = 0;  // Which form of each trick.
   std::optional<Message> last_order_;
+  // What TakeBack has signed last: its end, and the ORDERs behind what is decided.
+  ordered::Place false_end_;
+  std::vector<Message> false_log_;
 };
 
 }  // namespace distdb::sim

@@ -45,6 +45,7 @@ void OrderedInvariants::OnState(Time at, NodeId id, const Event& event,
   // It counts its own votes before it tells them, and after a start without.
   const ordered::Beginning& begun = engine.begun();
   if (engine.chain().Has(engine.accepted())) {
+    CheckAddsToFirstLog(step);
     NoteAccepted(step, begun.view, engine.accepted());
     NoteLocked(step, begun.view, engine.locked());
   }
@@ -249,6 +250,17 @@ void OrderedInvariants::CheckChain(const Step& step) {
                absl::StrCat("has entry ", index,
                             " behind another log than its digest covers"));
   }
+}
+
+void OrderedInvariants::CheckAddsToFirstLog(const Step& step) {
+  const ordered::Chain& chain = step.engine.chain();
+  const ordered::Beginning& begun = step.engine.begun();
+  const Index accepted = step.engine.accepted().index;
+  if (accepted == 0 || begun.place.index < chain.base()) return;
+  if (accepted >= begun.place.index && chain.Has(begun.place)) return;
+  Say(Property::kOneLogPerView, step,
+      absl::StrCat("accepts entry ", accepted, " in view ", begun.view,
+                   ", but not the log with which that view began"));
 }
 
 void OrderedInvariants::CheckDecided(const Step& step) {

@@ -4,8 +4,9 @@
 // view once so many honest nodes have accepted it there, or locked it, that the others can make it
 // decided. So a broken rule shows though no liar makes use of it.
 //
-//   OneLogPerView      the logs that a node accepts in a view fit each other, over restarts, too;
-//                        so do those that it signs as the leader
+//   OneLogPerView      the logs that a node accepts in a view fit each other, over restarts, too,
+//                        and have the one with which it began; those that it signs as the leader
+//                        fit each other
 //   DecidedFits        at one index no two entries are ever chosen or decided
 //   DecidedIsDurable   a node accepts only what is on its disk, and takes only what is chosen
 //                        for decided
@@ -104,6 +105,7 @@ class OrderedInvariants final : public StateChecker {
   void Choose(const Step& step, View view, const Place& place);
   // No log is put together of two.
   void CheckChain(const Step& step);
+  void CheckAddsToFirstLog(const Step& step);
   void CheckDecided(const Step& step);
   void CheckStatement(const Step& step, View view, const Payload& statement);
   // `property`: SafeIsTrue or BeginsWithDecided.

@@ -220,7 +220,7 @@ constexpr absl::string_view kWithoutScenario[] = {
     "ordered_end_on_one_word", "ordered_change_left_out",
     "ordered_end_makes_way", "ordered_seals_to_listeners",
     "ordered_old_key_counts", "ordered_old_vouchers", "raft_change_untended",
-    "ordered_locks_outlive_log"};
+    "ordered_locks_outlive_log", "ordered_drops_first_log", "ordered_any_life"};
 
 TEST(PlantedBugTest, EachHasAScenarioThatShowsWhatItBreaks) {
   ASSERT_FALSE(AllMutants().empty()) << MutantNames();
