@@ -15,6 +15,8 @@
 namespace distdb::sim {
 namespace {
 
+constexpr uint64_t kKeysReadMax = 20'000;
+
 using Change = KeyHistory::Change;
 using Known = std::optional<KeyHistory::Version>;
 
@@ -133,9 +135,15 @@ std::string CompareHistory(const Store& store, const PlainRevisions& plain,
                         history->compacted(), ", where the log is at ",
                         moment.now, ", compacted up to ", moment.compacted);
   }
-  for (uint64_t revision = std::max(first, moment.compacted);
-       revision <= moment.now; ++revision) {
-    std::string wrong = CompareKeys(store, plain.KeysAt(revision), revision);
+  first = std::max(first, moment.compacted);
+  // One batch of a liar may write thousands of keys, each in a revision of its own.
+  const uint64_t step =
+      1 + (moment.now - first) * store.entries().size() / kKeysReadMax;
+  for (uint64_t revision = first; revision <= moment.now; ++revision) {
+    std::string wrong;
+    if (revision == first || (moment.now - revision) % step == 0) {
+      wrong = CompareKeys(store, plain.KeysAt(revision), revision);
+    }
     const auto events = plain.events().find(revision);
     if (wrong.empty() && events != plain.events().end()) {
       wrong = CompareEvents(store, events->second, revision);

@@ -24,7 +24,8 @@ inline PlainMoment MomentOf(const PlainRevisions& plain) {
 }
 
 // What differs, as the end of a sentence about the store; empty: nothing. Looks at the
-// revisions from `first` on that are not compacted.
+// revisions from `first` on that are not compacted. It compares the changes of each. Where there
+// are many keys and many revisions, it reads all keys at some of them alone.
 std::string CompareHistory(const Store& store, const PlainRevisions& plain,
                            const PlainMoment& moment, uint64_t first);
 

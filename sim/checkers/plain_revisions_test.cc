@@ -155,5 +155,36 @@ TEST(PlainRevisionsTest, SayWhatCoreSays) {
   }
 }
 
+// Not all keys are read at each of these revisions.
+TEST(PlainRevisionsTest, OneWrongVersionAmongThousandsIsFound) {
+  const auto batch_of = [](const std::string& wrong) {
+    BatchBuilder batch;
+    batch.Add(Transaction{{}, {etcd::AsOperation(etcd::Begin())}});
+    for (int i = 0; i < 3'000; ++i) {
+      batch.Add(Mutation{MutationKind::kPut, absl::StrCat("k", i), "v"});
+      if (i != 1'234) continue;
+      batch.Add(Mutation{MutationKind::kPut, "short-lived", wrong});
+      batch.Add(Mutation{MutationKind::kDelete, "short-lived", ""});
+    }
+    return batch.Build(Timestamp(1));
+  };
+  ReferenceStore plain;
+  PlainBatch read;
+  const std::string payload = batch_of("");
+  ReadBatch(payload, read);
+  std::vector<bool> existed;
+  std::vector<PlainOutcome> outcomes;
+  ASSERT_TRUE(plain.ApplyInOrder(1, read, existed, outcomes));
+  for (const std::string wrong : {"", "wrong"}) {
+    Store store;
+    const std::string applied = batch_of(wrong);
+    ApplyInOrder({Epoch(1), NodeId(0), Seq(1)}, 1, *DecodeOrderedBatch(applied),
+                 kValueBytesMax, store);
+    const std::string found = CompareHistory(store, plain.revisions(),
+                                             MomentOf(plain.revisions()), 0);
+    EXPECT_EQ(found.empty(), wrong.empty()) << found;
+  }
+}
+
 }  // namespace
 }  // namespace distdb::sim
