@@ -91,6 +91,30 @@ TEST(EngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
   EXPECT_GT(sent, 1);
 }
 
+// Of the entries for one node that is far behind, each seventh is lost.
+TEST(EngineTest, AGapDoesNotCostAllThatANodeLacks) {
+  Cluster cluster = MakeCluster(3);
+  cluster.Put(0, "name", "alice");
+  cluster.Run();
+  const int leader = LeaderOf(cluster);
+  const int far = (leader + 1) % 3;
+  cluster.Crash(far);
+  constexpr int kEntries = 1'000;
+  for (int i = 1; i <= kEntries; ++i) {
+    cluster.Put(leader, "name", absl::StrCat(i));
+    cluster.Run(kMillisecond);
+  }
+  int sent = 0;
+  cluster.DropWhere([&](const testing::InFlight& message) {
+    return message.to == far && message.message.kind == MessageKind::kAppend &&
+           ++sent % 7 == 0;
+  });
+  cluster.Restart(far);
+  cluster.Run(60 * kSecond);
+  EXPECT_EQ(cluster.Get(far, "name"), absl::StrCat(kEntries));
+  EXPECT_LT(sent, 20 * kEntries);
+}
+
 // As long as an entry stays, so does the file of the log that has it.
 TEST(EngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
   for (const int nodes : {1, 3}) {

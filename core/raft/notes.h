@@ -36,16 +36,20 @@ enum class Role : uint8_t {
   kLeader = 4,
 };
 
+// Entries that may be on their way to a node.
+inline constexpr Index kFlyingEntriesMax = 1024;
+
 // What this node knows of another one; all but `up` and `way` as its leader.
 struct Peer {
   bool up = false;
-  uint32_t disk = 0;        // Of which it spoke last; see disk_.
-  uint32_t lost = 0;        // One that has less than it said; 0: none.
-  Index match = 0;          // It has all up to here on disk, as it said,
-  uint64_t told_in = 0;     // before this round began to be answered.
-  Index next = 1;           // To be sent next.
-  Index refused = 0;        // It lacks something before this; 0: not known.
-  bool is_known = false;    // Its log fits up to next - 1: entries may flow.
+  uint32_t disk = 0;      // Of which it spoke last; see disk_.
+  uint32_t lost = 0;      // One that has less than it said; 0: none.
+  Index match = 0;        // It has all up to here on disk, as it said,
+  uint64_t told_in = 0;   // before this round began to be answered.
+  Index next = 1;         // To be sent next.
+  Index refused = 0;      // It lacks something before this; 0: not known.
+  bool is_known = false;  // Its log fits up to next - 1: entries may flow.
+  Index may_fly = kFlyingEntriesMax;  // So many may be on their way.
   Time sent_at;             // When it was last sent an entry, or made progress,
   Duration wait = 0;        // and how long it may take to make more.
   bool has_spoken = false;  // To this node as its leader,
@@ -56,8 +60,8 @@ struct Peer {
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(up, disk, lost, match, told_in, next, refused, is_known, sent_at,
-            wait, has_spoken, heard_at, round, has_declined, way);
+    archive(up, disk, lost, match, told_in, next, refused, is_known, may_fly,
+            sent_at, wait, has_spoken, heard_at, round, has_declined, way);
   }
 };
 

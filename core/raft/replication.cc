@@ -20,8 +20,9 @@
 namespace distdb::raft {
 namespace {
 
-// Entries that may be on their way to a node.
-constexpr Index kFlyingMax = 1024;
+// A node drops all that follows a gap. So after one, only so many entries may be on their way to
+// it, and one more for each that it acknowledges.
+constexpr Index kFlyingAfterGap = 64;
 
 }  // namespace
 
@@ -72,7 +73,7 @@ Message Engine::MessageOf(Index index) const {
 bool Engine::MayFly(const Peer& peer) const {
   if (!peer.is_known) return true;  // One at a time.
   const Index has = std::max(peer.match, log_.base());
-  return peer.next - has <= kFlyingMax &&
+  return peer.next - has <= peer.may_fly &&
          log_.BytesBetween(has, peer.next - 1) < config_.window_bytes_max;
 }
 
@@ -136,6 +137,9 @@ void Engine::HandleDiffers(NodeId from, const Differs& differs,
   // have as they are here.
   const Index next = std::max(differs.next, peer.match + 1);
   if (is_late || next >= refused) return;
+  if (peer.is_known && peer.next - next > kFlyingAfterGap) {
+    peer.may_fly = kFlyingAfterGap;
+  }
   peer.is_known = false;
   peer.next = next;
   peer.refused = refused;
@@ -149,6 +153,8 @@ void Engine::HandleAppended(NodeId from, const Appended& appended,
   Peer& peer = HearPeer(from, appended.disk);
   if (appended.index < peer.match || appended.index > log_.last()) return;
   if (appended.index > peer.match) {
+    peer.may_fly = std::min(peer.may_fly + (appended.index - peer.match),
+                            kFlyingEntriesMax);
     peer.match = appended.index;
     peer.told_in = round_;
     peer.refused = 0;
