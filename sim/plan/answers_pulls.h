@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "core/rare_event.h"
+#include "sim/plan/changes.h"
 #include "sim/plan/plan.h"
 
 namespace distdb::sim {
@@ -16,6 +17,16 @@ inline bool AnswersPulls(const Plan& plan) {
   constexpr uint32_t kSeldom = 150;
   return plan.rare_per_mille[static_cast<size_t>(RareEvent::kIgnorePull)] <=
          kSeldom;
+}
+
+// Nor where Raft's leader sends a new machine one entry for each round trip. A sole voter commits
+// as fast as that, and later changes wait for that machine.
+inline bool CatchesUpSoon(const Plan& plan) {
+  constexpr size_t kOneEntry = 100;
+  const bool crawls = plan.config.mode == Mode::kRaft &&
+                      plan.config.window_bytes_max <= kOneEntry &&
+                      HasChanges(plan);
+  return AnswersPulls(plan) && !crawls;
 }
 
 }  // namespace distdb::sim

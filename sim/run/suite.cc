@@ -84,7 +84,7 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
     Duration patience =
         is_soon ? 5 * kSecond + (plan.heal_at - Time(0)) + LongestMessage(plan)
                 : plan.settle_time;
-    if (!AnswersPulls(plan)) patience = kNever - Time(0);
+    if (!CatchesUpSoon(plan)) patience = kNever - Time(0);
     return std::make_unique<Totality>(population, verdict, patience);
   });
   add(Property::kValidity,

@@ -26,7 +26,7 @@ bool Ending::Look() {
                             run_.now() - *settled_since_ >= run_.plan.linger;
   Time last = clients_.last_success();
   // Then a node that was away may need seconds for each instance.
-  if (!AnswersPulls(run_.plan)) last = std::max(last, run_.last_delivery);
+  if (!CatchesUpSoon(run_.plan)) last = std::max(last, run_.last_delivery);
   const Duration in_vain = run_.now() - last;
   if (has_lingered || in_vain >= run_.plan.settle_time) {
     return true;
