@@ -66,6 +66,7 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Create(
     Delivery read = delivery;
     read.payload = delivery.payload.Borrow();
     replica->Apply(read);
+    while (replica->store_.IsFreeing()) replica->store_.FreeCleared();
   }
   // What this node has proposed and not delivered is in no store, but its next
   // write comes after it.
@@ -503,8 +504,10 @@ Applied Replica::Apply(const Delivery& delivery) {
   clock_.Observe(batch->timestamp);
   if (delivery.position == 0) return Apply(delivery.instance, *batch);
   marks_.BeforeEntry(delivery.position, store_.entries().checksum());
+  const bool is_awaited =
+      delivery.instance.origin == config_.self && !in_flight_.empty();
   return ApplyInOrder(delivery.instance, delivery.position, *batch,
-                      config_.value_bytes_max, store_);
+                      config_.value_bytes_max, store_, is_awaited);
 }
 
 Applied Replica::Apply(const InstanceId& instance, const BatchView& batch) {

@@ -3,6 +3,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/etcd/apply.h"
 #include "core/replica.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
@@ -77,6 +78,24 @@ TEST(ReplicaTransactionsTest, WritesAndTransactionsOfOneTurnAreAllAnswered) {
   EXPECT_EQ(replies[1].existed, 1u);
   EXPECT_EQ(replies[2].results.at(0).integer, 11);
   EXPECT_EQ(replies[3].results.at(0).integer, 12);
+}
+
+// Else it would hold all versions that its log has made, however many were compacted.
+TEST(ReplicaTransactionsTest, AStartFreesWhatIsCompactedAsItReadsItsLog) {
+  Cluster cluster = MakeCluster(1);
+  cluster.Run();
+  const auto ask = [&](const etcd::Request& request) {
+    Ask(cluster, 0, Transaction{{}, {etcd::AsOperation(request)}});
+  };
+  for (int i = 0; i < 10; ++i) ask(etcd::Put{.key = "k", .value = "v"});
+  const Revision last = cluster.replica(0).store().history()->now();
+  ask(etcd::Compact{static_cast<int64_t>(last)});
+  ask(etcd::Put{.key = "k", .value = "v"});
+  const auto replica =
+      Replica::Create(cluster.replica(0).config(), cluster.disk(0));
+  ASSERT_TRUE(replica.ok()) << replica.status();
+  EXPECT_EQ((*replica)->store().history()->compacted(), last);
+  EXPECT_FALSE((*replica)->store().history()->HasCompacted());
 }
 
 TEST(ReplicaTransactionsTest, OtherModesNameTheOneThatHasThem) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -36,8 +37,8 @@ Refusal TooLarge() {
 // Carries out one request. Looks at all that it needs before it changes anything.
 class Applier {
  public:
-  Applier(const Version& version, Store* store)
-      : version_(version), store_(*store) {}
+  Applier(const Version& version, bool is_awaited, Store* store)
+      : version_(version), is_awaited_(is_awaited), store_(*store) {}
 
   using Outcome = decltype(Answer::is);
 
@@ -106,11 +107,11 @@ class Applier {
     if (std::any_of(restore.leases.begin(), restore.leases.end(), IsVoid)) {
       return NoSuchLease();
     }
+    std::set<int64_t> granted;
+    for (const LeaseGrant& grant : restore.leases) granted.insert(grant.id);
     const auto is_granted = [&](int64_t id) {
       return id == 0 || store_.leases()->Find(id) != nullptr ||
-             std::any_of(
-                 restore.leases.begin(), restore.leases.end(),
-                 [id](const LeaseGrant& each) { return each.id == id; });
+             granted.contains(id);
     };
     for (const Restore::Key& each : restore.keys) {
       if (IsTooLarge(each.key, each.value)) return TooLarge();
@@ -234,6 +235,7 @@ class Applier {
   }
 
   RangeAnswer Do(const Range& range) const {
+    if (!is_awaited_) return {};
     const Found found = Read(range, store_);
     RangeAnswer answer{.more = found.more, .count = found.count};
     for (const KeyValueView& kv : found.kvs) {
@@ -250,7 +252,7 @@ class Applier {
     std::string value;
     if (entry != nullptr) {
       const Lineage lineage = LineageOf(*entry);
-      if (put.prev_kv) {
+      if (put.prev_kv && is_awaited_) {
         answer.previous = KeyValue{put.key, std::string(entry->value), lineage};
       }
       if (put.ignore_lease) lease = lineage.lease;
@@ -268,13 +270,14 @@ class Applier {
     std::vector<std::string> keys;
     for (const KeyValueView& kv : found.kvs) {
       keys.emplace_back(kv.key);
-      if (range.prev_kv) answer.previous.push_back(Copy(kv));
+      if (range.prev_kv && is_awaited_) answer.previous.push_back(Copy(kv));
     }
     for (const std::string& key : keys) store_.Remove(key, version_);
     return answer;
   }
 
   const Version version_;
+  const bool is_awaited_;
   Store& store_;
   std::vector<bool> chosen_;
   size_t next_chosen_ = 0;
@@ -353,10 +356,11 @@ size_t BytesAdded(const Request& request) {
   return std::visit([](const auto& is) { return BytesOf(is); }, request);
 }
 
-Answer Apply(const Request& request, const Version& version, Store& store) {
+Answer Apply(const Request& request, const Version& version, Store& store,
+             bool is_awaited) {
   store.BeginHistory(version.timestamp.value());
   Answer answer;
-  answer.is = std::visit(Applier(version, &store), request);
+  answer.is = std::visit(Applier(version, is_awaited, &store), request);
   answer.revision = store.history()->now();
   return answer;
 }

@@ -28,7 +28,9 @@ bool Decode(absl::string_view bytes, Answer& answer);
 // Of keys and values that it may write.
 size_t BytesAdded(const Request& request);
 
-Answer Apply(const Request& request, const Version& version, Store& store);
+// Where nobody waits for the answer, that has no keys and no values.
+Answer Apply(const Request& request, const Version& version, Store& store,
+             bool is_awaited = true);
 
 // How long a lease lives on after its leader has changed, so that it can be kept alive.
 inline constexpr int64_t kRenewalMs = 5'000;

@@ -77,6 +77,21 @@ TEST_F(ApplyTest, NoNumberMakesAStoreThatCannotBeRead) {
   }
 }
 
+TEST_F(ApplyTest, AnAnswerThatNobodyWaitsForHasNoValues) {
+  const std::string value(10'000, 'v');
+  Do(Put{.key = "a", .value = value});
+  Do(Put{.key = "b", .value = value});
+  const Txn txn{.success = {{Range{.keys = {"a"}}},
+                            {Put{.key = "a", .prev_kv = true}},
+                            {DeleteRange{.keys = {"b"}, .prev_kv = true}}}};
+  store_.BeginWrite();
+  const Answer answer =
+      Apply(txn, {Timestamp(++position_)}, store_, /*is_awaited=*/false);
+  EXPECT_LT(Encode(answer).size(), value.size());
+  EXPECT_EQ(store_.Find("a")->value, "");
+  EXPECT_EQ(store_.Find("b"), nullptr);
+}
+
 TEST_F(ApplyTest, NoKeyIsLongerThanAClientMayWrite) {
   const std::string key(kKeyBytesMax + 1, 'k');
   EXPECT_EQ(Refused(Put{.key = key}).code, kInvalidArgument);
@@ -393,6 +408,42 @@ TEST_F(HistoryTest, ASnapshotGoesOnInAnotherStoreWithTheSameFields) {
               EncodeSnapshot(store_, last, /*bytes=*/300));
     ASSERT_EQ(is_last, last);
   }
+}
+
+// Each of these writes takes a few bytes of the log, and copies the value.
+TEST_F(HistoryTest, OneBatchCannotMakeItHoldMoreThanItsLimit) {
+  const std::string value(kValueBytesMax, 'v');
+  Do(Put{.key = "a", .value = value});
+  Do(Put{.key = "a", .ignore_value = true});
+  const Revision before = now() - 1;
+  // Nor can a snapshot that is under way, and that has all that there was.
+  store_.past().Begin(Seq(1), position_);
+  const Version version{Timestamp(++position_)};
+  store_.BeginBatch(version);
+  const auto copy_values = [&](size_t bytes) {
+    for (size_t i = 0; i < bytes / value.size(); ++i) {
+      store_.BeginWrite();
+      Apply(Put{.key = "a", .ignore_value = true}, version, store_);
+    }
+  };
+  const KeyHistory& history = *store_.history();
+  copy_values(KeyHistory::kBytesMax + KeyHistory::kBytesWanted / 2);
+  EXPECT_LE(history.compacted(), before) << "watches have yet to hear of it";
+  copy_values(KeyHistory::kBytesWanted);
+  size_t held = 0;
+  for (uint64_t number = history.first(); number != history.end(); ++number) {
+    const auto& was = history.At(number).before;
+    if (was.has_value()) held += was->value.capacity();
+  }
+  EXPECT_LT(held, KeyHistory::kBytesMax);
+  const auto compacted = static_cast<int64_t>(history.compacted());
+  EXPECT_TRUE(StateAt(store_, compacted).at("a").value == value);
+  Store copy;
+  for (bool last = false; !last;) {
+    ASSERT_TRUE(DecodeEntries(EncodeSnapshot(store_, last, 1'000), copy).ok());
+  }
+  EXPECT_TRUE(StateAt(copy, static_cast<int64_t>(before)).at("a").value ==
+              value);
 }
 
 TEST_F(HistoryTest, ForgetsByItselfWhatIsOlderThanADay) {

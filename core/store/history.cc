@@ -10,6 +10,13 @@ size_t KeyHistory::BytesOf(const Change& change) {
          (change.before.has_value() ? change.before->value.size() : 0);
 }
 
+// A batch may have many short writes, and each may copy a large value. A compaction among them ends
+// all watches, as these have not heard of the batch yet. So this bound lies above that of NoteTime.
+void KeyHistory::BeginWrite() {
+  is_open_ = false;
+  if (bytes_ > kBytesMax + kBytesWanted) Compact(now_);
+}
+
 KeyHistory::Change* KeyHistory::Open(absl::string_view key) {
   if (!is_open_) {
     is_open_ = true;
@@ -88,6 +95,17 @@ void KeyHistory::FreeCompacted() {
     if (last->second == first_) last_.erase(last);
     changes_.pop_front();
     ++first_;
+  }
+}
+
+void KeyHistory::FreeLongValues(uint64_t first) {
+  next_long_ = std::max({next_long_, first, first_});
+  for (; next_long_ < end() && At(next_long_).revision < compacted_;
+       ++next_long_) {
+    std::optional<Version>& before = changes_[next_long_ - first_].before;
+    if (before.has_value() && before->value.size() >= kLongBytes) {
+      std::string().swap(before->value);
+    }
   }
 }
 

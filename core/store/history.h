@@ -108,7 +108,8 @@ class KeyHistory {
   // The time of the log has gone on, before the next write.
   void NoteTime(int64_t time);
 
-  void BeginWrite() { is_open_ = false; }
+  // Before each write. It compacts where one batch goes far beyond kBytesMax.
+  void BeginWrite();
 
   // The key gets another value. `before`: what it has; not set: it is not there.
   Lineage Put(absl::string_view key, std::optional<Version> before,
@@ -126,6 +127,10 @@ class KeyHistory {
   void Compact(Revision revision);
   static constexpr size_t kFreedMax = 1'000;
   void FreeCompacted();
+  // That comes later, and waits for a snapshot. So this frees the long values of compacted changes
+  // at once. It leaves those before the change `first`.
+  static constexpr size_t kLongBytes = 4 * 1024;
+  void FreeLongValues(uint64_t first);
   bool HasCompacted() const {
     return !changes_.empty() && changes_.front().revision < compacted_;
   }
@@ -157,7 +162,7 @@ class KeyHistory {
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(now_, compacted_, is_open_, first_, changes_, marks_);
+    archive(now_, compacted_, is_open_, first_, next_long_, changes_, marks_);
     if constexpr (std::is_same_v<Archive, FieldReader>) CountAll();
   }
 
@@ -179,6 +184,7 @@ class KeyHistory {
   Revision compacted_ = 0;
   bool is_open_ = false;
   uint64_t first_ = 1;
+  uint64_t next_long_ = 1;  // Where FreeLongValues goes on.
   std::deque<Change> changes_;
   absl::btree_map<std::string, uint64_t> last_;
   size_t bytes_ = 0;

@@ -49,8 +49,12 @@ std::optional<int64_t> Sum(int64_t a, int64_t b) {
 // Carries out one transaction.
 class Transactor {
  public:
-  Transactor(const Version& version, size_t value_bytes_max, Store* store)
-      : version_(version), value_bytes_max_(value_bytes_max), store_(*store) {}
+  Transactor(const Version& version, size_t value_bytes_max, bool is_awaited,
+             Store* store)
+      : version_(version),
+        value_bytes_max_(value_bytes_max),
+        is_awaited_(is_awaited),
+        store_(*store) {}
 
   Result Do(const OperationView& operation) {
     switch (operation.kind) {
@@ -105,8 +109,9 @@ class Transactor {
     return Error(absl::StrCat("ERR string exceeds maximum allowed size (",
                               value_bytes_max_, " bytes)"));
   }
-  static Result ValueOf(const EntryPtr& entry) {
-    return entry == nullptr ? Nothing() : Bytes(std::string(entry->value));
+  Result ValueOf(const EntryPtr& entry) const {
+    if (entry == nullptr || !is_awaited_) return Nothing();
+    return Bytes(std::string(entry->value));
   }
 
   void TellExpiry(const EntryPtr& entry, Result& result) const {
@@ -317,11 +322,14 @@ class Transactor {
     if (!etcd::Decode(operation.value, request)) {
       return Error("ERR a request that no node has made");
     }
-    return Bytes(etcd::Encode(etcd::Apply(request, version_, store_)));
+    const etcd::Answer answer =
+        etcd::Apply(request, version_, store_, is_awaited_);
+    return is_awaited_ ? Bytes(etcd::Encode(answer)) : Nothing();
   }
 
   const Version version_;
   const size_t value_bytes_max_;
+  const bool is_awaited_;
   Store& store_;
   size_t answered_ = 0;  // Bytes of values.
 };
@@ -335,7 +343,7 @@ bool Holds(const GuardView& guard, const Store& store) {
 }  // namespace
 
 Outcome Transact(const TransactionView& transaction, const Version& version,
-                 size_t value_bytes_max, Store& store) {
+                 size_t value_bytes_max, Store& store, bool is_awaited) {
   Outcome outcome;
   for (const GuardView& guard : transaction.guards) {
     if (!Holds(guard, store)) return outcome;
@@ -343,7 +351,7 @@ Outcome Transact(const TransactionView& transaction, const Version& version,
   outcome.executed = true;
   store.BeginWrite();
   outcome.results.reserve(transaction.operations.size());
-  Transactor transactor(version, value_bytes_max, &store);
+  Transactor transactor(version, value_bytes_max, is_awaited, &store);
   int64_t skipped = 0;
   for (const OperationView& operation : transaction.operations) {
     if (skipped > 0) {
@@ -357,6 +365,7 @@ Outcome Transact(const TransactionView& transaction, const Version& version,
       skipped = operation.number;
     }
   }
+  if (!is_awaited) outcome.results = std::vector<Result>();
   return outcome;
 }
 

@@ -24,9 +24,9 @@ struct Outcome {
 
 // Does the operations in order, at the store's time, as the write with this
 // version; or nothing, where a guard does not hold. No value gets larger than
-// `value_bytes_max`.
+// `value_bytes_max`. Where nobody waits for the results, it does the same, and tells none.
 Outcome Transact(const TransactionView& transaction, const Version& version,
-                 size_t value_bytes_max, Store& store);
+                 size_t value_bytes_max, Store& store, bool is_awaited = true);
 
 }  // namespace distdb
 

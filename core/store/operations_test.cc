@@ -366,6 +366,26 @@ TEST_F(OperationsTest, EachSeesTheOnesBeforeItAndAnErrorUndoesNothing) {
   EXPECT_EQ(store_.live_keys(), 0u);
 }
 
+TEST_F(OperationsTest, WhereNobodyWaitsItDoesTheSameAndCopiesNoValue) {
+  Set("k", std::string(kValueBytesMax, 'v'));
+  Set("small", "v");
+  TransactionView transaction;
+  transaction.operations = {
+      {.kind = Kind::kDelete, .key = "small", .returns_old = true},
+      {.kind = Kind::kSkipIfThere, .key = "k", .number = 1},
+      {.kind = Kind::kSet, .key = "skipped"}};
+  transaction.operations.insert(transaction.operations.end(), 15,
+                                {.kind = Kind::kGet, .key = "k"});
+  // That would be too much to answer.
+  transaction.operations.push_back(
+      {.kind = Kind::kDelete, .key = "k", .returns_old = true});
+  const Outcome outcome = Transact(transaction, {Timestamp(++position_)},
+                                   kValueBytesMax, store_, false);
+  EXPECT_TRUE(outcome.results.empty());
+  EXPECT_EQ(store_.live_keys(), 1u);
+  EXPECT_NE(store_.Find("k"), nullptr);
+}
+
 TEST_F(OperationsTest, NoTransactionIsAnsweredWithoutEnd) {
   Set("k", std::string(kValueBytesMax, 'v'));
   Transaction transaction;

@@ -15,7 +15,7 @@ constexpr size_t kPrefetched = 8;
 
 Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
-                     Store& store) {
+                     Store& store, bool is_awaited) {
   Applied applied;
   Version version{Timestamp(position), instance.origin, instance.seq, 0};
   store.BeginBatch(version);
@@ -30,7 +30,7 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
     for (; transaction != batch.transactions.end() && transaction->place == i;
          ++transaction) {
       applied.transactions.push_back(
-          Transact(*transaction, version, value_bytes_max, store));
+          Transact(*transaction, version, value_bytes_max, store, is_awaited));
       ++version.index;
     }
     if (i == mutations.size()) break;

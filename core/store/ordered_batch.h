@@ -26,9 +26,12 @@ struct Applied {
 // First the time goes on to that of the batch, then all that it holds is done,
 // one after the other. `position` is its place in the order: it becomes the
 // version of what it writes.
+//
+// A few bytes can ask for many large values. So transactions have results only at the node where a
+// client waits for them.
 Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
-                     Store& store);
+                     Store& store, bool is_awaited = true);
 
 }  // namespace distdb
 

@@ -187,7 +187,10 @@ class Store {
   Leases* leases() { return annals_.has_value() ? &annals_->leases : nullptr; }
   // What changes from now on is another write.
   void BeginWrite() {
-    if (annals_.has_value()) annals_->history.BeginWrite();
+    if (!annals_.has_value()) return;
+    annals_->history.BeginWrite();
+    annals_->history.FreeLongValues(past_.IsNeeded() ? past_.end_of_changes()
+                                                     : 0);
   }
   // Before the first write of a batch with this version.
   void BeginBatch(const Version& version);
