@@ -19,6 +19,7 @@
 #include "node/command/database_client.h"
 #include "node/config/config.pb.h"
 #include "node/demo/local_cluster.h"
+#include "node/testing/line_client.h"
 #include "node/testing/program.h"
 #include "node/testing/test_cluster.h"
 #include "node/testing/workload.h"
@@ -115,6 +116,34 @@ TEST_P(MemoryTest, ANodeWithLessThanItsDataStartsAndTakesDeletes) {
     EXPECT_TRUE(Delete(*cluster, 1, absl::StrCat("key", i)).ok());
   }
   EXPECT_TRUE(Eventually([&] { return Put(*cluster, 1, "more", 1).ok(); }));
+}
+
+// All of these are under way before the first one is done. Together they are a gigabyte.
+TEST(MemoryOfRaftTest, APipelineOfShortWritesThatMakeLongValuesIsHeldToIt) {
+  TestCluster cluster(1, Settings(kLimit), RAFT);
+  ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1, "first", 1).ok(); }));
+  constexpr int kWrites = 1'000;
+  std::string requests;
+  for (int i = 0; i < kWrites; ++i) {
+    absl::StrAppend(&requests, "SETRANGE k", i, " ", kMiB - 1, " x\r\n");
+  }
+  LineClient client(cluster->endpoint(1));
+  client.Say(requests);
+  size_t done = 0;
+  for (int i = 0; i < kWrites; ++i) {
+    const std::string answer = client.Hear();
+    if (answer == absl::StrCat(":", kMiB, "\r\n")) {
+      ++done;
+    } else {
+      ASSERT_THAT(answer, HasSubstr(kOutOfMemory));
+    }
+  }
+  EXPECT_GT(done, kLimit / kMiB / 4);
+  EXPECT_LE(done, kLimit / kMiB);
+  client.Say("FLUSHALL\r\n");
+  EXPECT_EQ(client.Hear(), "+OK\r\n");
+  EXPECT_TRUE(
+      Eventually([&] { return Put(*cluster, 1, "new", kMiB / 2).ok(); }));
 }
 
 // After a start it still has the log that the others may lack.

@@ -14,6 +14,7 @@
 #include <string>
 
 #include "core/command.h"
+#include "core/event.h"
 #include "core/types.h"
 #include "net/codec/vitals.h"
 #include "net/event_loop.h"
@@ -40,6 +41,12 @@ class MemoryCare {
   void Forget(NodeId peer) { gate_.Forget(peer); }
   bool Admits(const Command& command) const {
     return gate_.Admits(command, used());
+  }
+  void NoteTaken(const Request& request) {
+    gate_.NoteTaken(request.client, request.request, request.command);
+  }
+  void NoteAnswered(const Reply& reply) {
+    gate_.NoteAnswered(reply.client, reply.request);
   }
 
   uint64_t used() const {

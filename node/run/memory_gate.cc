@@ -18,6 +18,12 @@ namespace {
 // What the store notes of a key, about.
 constexpr size_t kEntryBytes = 200;
 
+// Up to the offset of a SETRANGE. One beyond the largest value is refused later.
+size_t ZerosOf(const Operation& operation) {
+  return static_cast<size_t>(
+      std::clamp<int64_t>(operation.number, 0, kValueBytesCeiling));
+}
+
 // As Redis flags its commands `denyoom`.
 size_t BytesAdded(const Operation& operation) {
   const size_t bytes =
@@ -29,9 +35,7 @@ size_t BytesAdded(const Operation& operation) {
     case OperationKind::kIncrementFloat:
       return bytes;
     case OperationKind::kSetRange:
-      // With the zeros up to its offset.
-      return bytes +
-             static_cast<size_t>(std::max<int64_t>(operation.number, 0));
+      return bytes + ZerosOf(operation);
     case OperationKind::kEtcd: {
       etcd::Request request;
       if (!etcd::Decode(operation.value, request)) return 0;
@@ -85,6 +89,32 @@ void MemoryGate::Hear(NodeId peer, const Vitals& vitals) {
 void MemoryGate::Forget(NodeId peer) {
   std::erase_if(peers_,
                 [peer](const MemoryOf& each) { return each.node == peer; });
+}
+
+void MemoryGate::NoteTaken(ClientId client, RequestId request,
+                           const Command& command) {
+  const auto* transaction = std::get_if<Transaction>(&command);
+  if (transaction == nullptr) return;
+  for (const Operation& operation : transaction->operations) {
+    if (operation.kind != OperationKind::kSetRange) continue;
+    Zeros& zeros = zeros_[operation.key];
+    const size_t more = std::max(zeros.bytes, ZerosOf(operation)) - zeros.bytes;
+    zeros.bytes += more;
+    zero_bytes_ += more;
+    ++zeros.writes;
+    zeros_asked_.emplace(std::pair(client, request), operation.key);
+  }
+}
+
+void MemoryGate::NoteAnswered(ClientId client, RequestId request) {
+  const auto [begin, end] = zeros_asked_.equal_range({client, request});
+  for (auto asked = begin; asked != end; ++asked) {
+    const auto zeros = zeros_.find(asked->second);
+    if (--zeros->second.writes > 0) continue;
+    zero_bytes_ -= zeros->second.bytes;
+    zeros_.erase(zeros);
+  }
+  zeros_asked_.erase(begin, end);
 }
 
 MemoryOf MemoryGate::Tightest(uint64_t used) const {

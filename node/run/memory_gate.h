@@ -4,11 +4,16 @@
 //   gate.Hear(peer, vitals);                   // net/codec/vitals.h
 //   gate.Forget(peer);                         // its link is down
 //   if (!gate.Admits(command, heap.bytes())) … // answer kOutOfMemory
+//   gate.NoteTaken(client, request, command);  // until gate.NoteAnswered(client, request)
 //
 // Members hold the same data. So a peer is about to take at least what this node
 // takes, whatever it has told a second ago. A peer that tells nothing runs an
 // earlier release, and does not count. Where members may lie, neither do the f
 // peers that claim to have the least room.
+//
+// A write that is under way takes about the memory that it will take in the store. A SETRANGE
+// does not: a few bytes stand for a long value. So these count until they are answered, or have
+// timed out.
 //
 // What all nodes accept until they hear of each other goes beyond the limit, and so
 // do deletes, snapshots and the like: memory_limit.h says what is left for them.
@@ -18,7 +23,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/command.h"
@@ -63,17 +70,28 @@ class MemoryGate {
 
   bool Admits(const Command& command, uint64_t used) const {
     const size_t added = BytesAdded(command);
-    return added == 0 || added <= Tightest(used).room();
+    return added == 0 || added + zero_bytes_ <= Tightest(used).room();
   }
+  void NoteTaken(ClientId client, RequestId request, const Command& command);
+  void NoteAnswered(ClientId client, RequestId request);
 
   uint64_t max() const { return max_; }
   void SetMax(uint64_t max) { max_ = max; }
 
  private:
+  // What the SETRANGEs of one key may add before their offsets.
+  struct Zeros {
+    size_t bytes = 0;
+    size_t writes = 0;
+  };
+
   NodeId self_;
   uint64_t max_;
   int liars_max_;
   std::vector<MemoryOf> peers_;  // As they have told it.
+  std::map<std::string, Zeros> zeros_;
+  std::multimap<std::pair<ClientId, RequestId>, std::string> zeros_asked_;
+  size_t zero_bytes_ = 0;  // Of all keys.
 };
 
 }  // namespace distdb

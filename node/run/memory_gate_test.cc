@@ -57,6 +57,27 @@ TEST(MemoryGateTest, CountsTheZerosOfASetRange) {
   EXPECT_FALSE(gate.Admits(Do(far), kLarge / 2));
 }
 
+TEST(MemoryGateTest, CountsTheZerosOfEachKeyUntilItsWritesAreAnswered) {
+  MemoryGate gate(kSelf, kLarge, 0);
+  const auto far = [](const std::string& key) {
+    return Do({.kind = OperationKind::kSetRange,
+               .key = key,
+               .value = "v",
+               .number = kLarge * 2 / 5});
+  };
+  const ClientId client(1);
+  gate.NoteTaken(client, RequestId(1), far("a"));
+  gate.NoteTaken(client, RequestId(2), far("a"));
+  EXPECT_TRUE(gate.Admits(far("b"), 0));
+  gate.NoteTaken(client, RequestId(3), far("b"));
+  EXPECT_FALSE(gate.Admits(far("c"), 0));
+  gate.NoteAnswered(client, RequestId(1));
+  gate.NoteAnswered(ClientId(2), RequestId(2));
+  EXPECT_FALSE(gate.Admits(far("c"), 0));
+  gate.NoteAnswered(client, RequestId(2));
+  EXPECT_TRUE(gate.Admits(far("c"), 0));
+}
+
 TEST(MemoryGateTest, TheSmallestMemberCounts) {
   MemoryGate gate(kSelf, kLarge, 0);
   gate.Hear(NodeId(1), Told(0, kLarge / 2));

@@ -553,7 +553,10 @@ void Node::Execute(ClientId client, RequestId request, Command command) {
                                          "another node"));
   }
   Request asked{client, request, std::move(command)};
-  if (writes) return gate_.Add(std::move(asked), loop_->now());
+  if (writes) {
+    memory_->NoteTaken(asked);
+    return gate_.Add(std::move(asked), loop_->now());
+  }
   if (quorum_->HopelessAt() != kNever && IsForALeader(asked.command)) {
     return quorum_->Add(std::move(asked), loop_->now());
   }
@@ -684,6 +687,7 @@ void Node::StartSync() {
 }
 
 void Node::Answer(Reply reply) {
+  if (memory_.has_value()) memory_->NoteAnswered(reply);
   ToWallTime(ExpiriesAhead(), reply);
   if (EtcdServer::IsFor(reply.client)) return etcd_->OnReply(std::move(reply));
   clients_->OnReply(std::move(reply));
