@@ -191,8 +191,9 @@ void Engine::TakeAnswers(Effects& effects) {
       DecidedElsewhere(peers_, OtherVoters(), quorums_.faults);
   const size_t undecided_max = UndecidedMax(config_, others_.size() + 2);
   // A view may have to begin with the log of a node that knows more to be decided.
-  const Index end = std::max(decided, decided_) +
-                    (fetch_->view == begun_.view ? 1 : 3) * kUndecidedMax;
+  const Index end =
+      std::max(decided, decided_) +
+      (fetch_->view == begun_.view ? 1 : 3) * UndecidedEntriesMax(quorums_);
   while (!ahead.empty() && ahead.begin()->first <= draft_->last() + 1) {
     if (!is_certain && !IsInTime(ahead.begin()->second)) {
       fetch_->failed = std::max(fetch_->failed, 1);

@@ -32,9 +32,10 @@ using sequence::Session;
 // So long a node believes another one that something is on its way.
 inline constexpr Duration kOnItsWayMax = 60 * kSecond;
 
-// Entries. Correct nodes have far fewer under way, and what a node has accepted must fit into what
-// it shows as it leaves a view.
-inline constexpr Index kUndecidedMax = 1 << 14;
+// What a node has accepted must fit into what it shows as it leaves a view.
+inline Index UndecidedEntriesMax(const Quorums& quorums) {
+  return ContentsMax(quorums) / 4;
+}
 
 // No more than all members together may have under way.
 inline size_t UndecidedMax(const Config& config, int members) {
@@ -308,6 +309,8 @@ struct Membership {
   NodeSet new_to;            // As they have answered.
   NodeSet known_by;
   Time ask_at = kNever;
+
+  bool AsksToBeLetIn() const { return is_lost && let_in_at == 0; }
 };
 
 }  // namespace distdb::ordered

@@ -183,7 +183,7 @@ void Engine::HandleOrder(NodeId from, const Message& message,
 
 bool Engine::HasTooMuchToDecide() const {
   const Index from = std::clamp(decided_, log_.base(), log_.last());
-  return log_.last() - from >= kUndecidedMax ||
+  return log_.last() - from >= UndecidedEntriesMax(quorums_) ||
          log_.BytesBetween(from, log_.last()) >
              UndecidedMax(config_, others_.size() + 1);
 }
@@ -309,6 +309,8 @@ void Engine::MaybeAccept(Effects& effects) {
       });
   if (last == seals_.rend()) return;
   const SignedPlace order = last->at;
+  // Its statement could not hold so much. A node that was far behind first hears what is decided.
+  if (order.place.index > decided_ + ContentsMax(quorums_)) return;
   // It speaks for those before it.
   seals_.erase(seals_.begin(), last.base());
   if (order.place.index <= accepted_) return;

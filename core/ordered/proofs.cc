@@ -11,8 +11,6 @@ namespace distdb::ordered {
 namespace {
 
 constexpr absl::string_view kWhose = "distdb ordered ";
-// Entries that a node may have accepted and not know to be decided.
-constexpr size_t kContentsMax = 1 << 16;
 // No log is so long. Sums of indexes up to here do not overflow.
 constexpr Index kIndexMax = Index{1} << 62;
 
@@ -233,7 +231,8 @@ std::optional<Witness> ReadStatement(const Notary& notary, NodeId node,
   witness.ordered.digest = ReadDigest(reader);
   const Signature order = ReadSignature(reader);
   const size_t accepted = reader.ReadU32();
-  if (!begun.has_value() || begun->view >= view || accepted > kContentsMax ||
+  if (!begun.has_value() || begun->view >= view ||
+      accepted > ContentsMax(notary.quorums) ||
       witness.base.index > kIndexMax ||
       accepted * sizeof(Digest::bytes) != reader.remaining()) {
     return std::nullopt;

@@ -80,6 +80,14 @@ struct Statement {
   Index locked = 0;
 };
 
+// The most `contents` of a statement. A CHOICE may hold those of all nodes, and has to fit into a
+// frame of 8 MiB.
+constexpr size_t ContentsMax(const Quorums& quorums) {
+  constexpr size_t kAllBytes = 7 * 1024 * 1024;
+  return kAllBytes / sizeof(Digest::bytes) /
+         static_cast<size_t>(std::max(quorums.nodes, 4));
+}
+
 // What f + 1 nodes vouch for, so that another one can take it over.
 struct State {
   Place place;             // After this entry.

@@ -52,6 +52,30 @@ TEST_F(ProofsTest, AStatementShowsWhatItsNodeHasAccepted) {
   EXPECT_EQ(witness->LastPlace(), witness->ordered);
 }
 
+// A liar that has led can sign any log for itself.
+TEST_F(ProofsTest, TheLongestStatementsOfAllNodesFitIntoOneFrame) {
+  for (const int nodes : {4, 10, 13, kNodesMax}) {
+    Notary notary = NotaryOf(1);
+    notary.quorums = Quorums(nodes);
+    const auto write = [&](size_t entries) {
+      Statement statement;
+      statement.contents.assign(entries, Named("entry"));
+      Place& last = statement.order.place;
+      for (const Digest& content : statement.contents) {
+        last = {last.index + 1, Extend(digester_, last.digest, content)};
+      }
+      statement.order.signature = notary.Sign(Purpose::kOrder, 1, last);
+      statement.begun.safes.resize(static_cast<size_t>(nodes));
+      return WriteStatement(notary, 2, statement);
+    };
+    const size_t most = ContentsMax(notary.quorums);
+    EXPECT_TRUE(ReadStatement(notary, NodeId(1), 2, write(most)).has_value());
+    EXPECT_FALSE(
+        ReadStatement(notary, NodeId(1), 2, write(most + 1)).has_value());
+    EXPECT_LT(write(most).size() * static_cast<size_t>(nodes), 8'000'000u);
+  }
+}
+
 TEST_F(ProofsTest, ItIsWorthNothingElsewhere) {
   const std::string bytes = WriteStatement(NotaryOf(0), 2, TwoEntries());
   EXPECT_FALSE(ReadStatement(NotaryOf(3), NodeId(2), 2, bytes).has_value());

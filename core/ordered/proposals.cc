@@ -20,7 +20,11 @@
 
 namespace distdb::ordered {
 bool Engine::HasRoom() const {
-  return session_.is_open && session_.writes.size() < config_.window &&
+  // The windows of all nodes stay well below what a leader may leave undecided.
+  const auto nodes = static_cast<Index>(others_.size()) + 1;
+  const Index window = std::min<Index>(
+      config_.window, UndecidedEntriesMax(quorums_) / (2 * nodes));
+  return session_.is_open && session_.writes.size() < window &&
          (session_.writes.empty() || session_.bytes < config_.window_bytes_max);
 }
 
@@ -54,9 +58,8 @@ InstanceId Engine::Propose(Payload payload, Effects& effects) {
 }
 
 Payload Engine::Opening() const {
-  const bool has_new_disk = own_disk_.is_lost && own_disk_.let_in_at == 0;
-  std::string bytes =
-      WriteOpening(config_.raft.process, session_.life, has_new_disk);
+  std::string bytes = WriteOpening(config_.raft.process, session_.life,
+                                   own_disk_.AsksToBeLetIn());
   bytes += Sign({config_.epoch, config_.self, Seq(0)}, session_.life, bytes);
   return Payload(std::move(bytes));
 }
@@ -211,10 +214,9 @@ void Engine::NoteOwn(const Entry* last) {
 void Engine::OpenAnew(uint32_t life) {
   // Who is let in may see that by a state alone, and then by its life. It does not know the lives
   // of its lost disk. So it skips some, up to 1,023, by which its own is most likely none of them.
-  const bool has_new_disk = own_disk_.is_lost && own_disk_.let_in_at == 0;
   const uint32_t skipped =
       static_cast<uint32_t>(config_.raft.process * 0x9e3779b97f4a7c15 >> 54);
-  session_.life = life + (has_new_disk ? skipped : 0);
+  session_.life = life + (own_disk_.AsksToBeLetIn() ? skipped : 0);
   session_.is_open = false;
   for (Own& own : session_.writes) {
     std::string bytes(BodyOf(own.payload.bytes()));

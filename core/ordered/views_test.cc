@@ -540,6 +540,19 @@ TEST(ViewsTest, NoStatementIsTooLongToBeRead) {
   }
 }
 
+// Sends the next MiB of the `entries` behind `base`.
+void AnswerAsk(Liar& liar, const InFlight& asked, const Place& base,
+               const std::vector<Entry>& entries) {
+  const auto ask = ReadNumbers<Ask>(asked.message.digest);
+  size_t bytes = 0;
+  for (Index index = ask.after + 1; index <= ask.index && bytes < 1 << 20;
+       ++index) {
+    const Entry& entry = entries[index - base.index - 1];
+    bytes += entry.payload.size();
+    liar.Order(asked.from, ask.view, entry, index, ask.number);
+  }
+}
+
 // The same, where it has node 0 fetch that log.
 TEST(ViewsTest, NoFetchMakesAStatementTooLong) {
   Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
@@ -559,14 +572,7 @@ TEST(ViewsTest, NoFetchMakesAStatementTooLong) {
   cluster.DropWhere([&](const InFlight& sent) {
     if (sent.from == 0 && sent.to == 1 &&
         sent.message.kind == MessageKind::kAsk) {
-      const auto ask = ReadNumbers<Ask>(sent.message.digest);
-      size_t bytes = 0;
-      for (Index index = ask.after + 1; index <= ask.index && bytes < 1 << 20;
-           ++index) {
-        const Entry& entry = entries[index - base.index - 1];
-        bytes += entry.payload.size();
-        liar.Order(0, 1, entry, index, ask.number);
-      }
+      AnswerAsk(liar, sent, base, entries);
     }
     return sent.from == 1 || sent.to == 1;
   });
@@ -577,6 +583,48 @@ TEST(ViewsTest, NoFetchMakesAStatementTooLong) {
   EXPECT_EQ(cluster.Get(2, "after"), "v");
 }
 
+// The same, where node 0 is far behind, and a view begins with all that it lacks. The test speaks
+// for nodes 1 and 2.
+TEST(ViewsTest, WhoIsFarBehindAcceptsOnceItKnowsWhatIsDecided) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  Liar one(cluster, 1);
+  Liar two(cluster, 2);
+  const Place base = LastPlaceAt(cluster, 0);
+  Place place = base;
+  std::vector<Entry> entries;
+  while (entries.size() <= ContentsMax(Quorums(4))) {
+    const auto [entry, next] =
+        one.Write(place, 0, entries.size() + 1, "k", "v");
+    entries.push_back(entry);
+    place = next;
+  }
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.from == 0 && sent.to == 1 &&
+        sent.message.kind == MessageKind::kAsk) {
+      AnswerAsk(one, sent, base, entries);
+    }
+    return true;
+  });
+  Beginning begun{.view = 2, .place = place};
+  for (const Liar* const each : {&one, &two}) {
+    begun.safes.emplace_back(NodeId(each->self),
+                             each->notary.Sign(Purpose::kSafe, 2, place));
+  }
+  std::string proof;
+  AppendBeginning(proof, begun);
+  cluster.Inject(1, 0,
+                 Tell(Begun{2, place.index}, cluster.Id(1, 2), Payload(proof)));
+  cluster.Run(100 * kMillisecond);
+  ASSERT_EQ(EngineAt(cluster, 0).begun().place, place);
+  EXPECT_EQ(EngineAt(cluster, 0).accepted().index, 0u);
+  for (Liar* const each : {&one, &two}) {
+    each->Accept(0, 2, place, /*decided=*/place.index - 1, /*locked=*/0);
+  }
+  cluster.Run(100 * kMillisecond);
+  EXPECT_EQ(EngineAt(cluster, 0).accepted(), place);
+}
+
 // The same, where node 3 lies, and has a correct leader order its writes while nothing is decided.
 TEST(ViewsTest, NoLeaderOrdersMoreThanItsStatementHolds) {
   Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
@@ -585,14 +633,15 @@ TEST(ViewsTest, NoLeaderOrdersMoreThanItsStatementHolds) {
   cluster.Silence(3);
   cluster.Crash(2);
   const Place base = LastPlaceAt(cluster, 1);
-  for (uint64_t ahead = 1; ahead <= kUndecidedMax + 100; ++ahead) {
+  const Index most = UndecidedEntriesMax(Quorums(4));
+  for (uint64_t ahead = 1; ahead <= most + 100; ++ahead) {
     const Entry entry = liar.Write(base, 1, ahead, "k", "v").first;
     cluster.Inject(
         3, 1,
         Tell(sequence::Propose{1, entry.life}, entry.instance, entry.payload));
   }
   cluster.Settle();
-  EXPECT_EQ(LastPlaceAt(cluster, 1).index, base.index + kUndecidedMax);
+  EXPECT_EQ(LastPlaceAt(cluster, 1).index, base.index + most);
 }
 
 // Node 2 leads view 2, and has forgotten what the others still know of the log. Node 3 lies.
