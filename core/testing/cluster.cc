@@ -103,9 +103,11 @@ void Cluster::CarryOut(int node, Effects& effects) {
     state.last_token = record.token;
     if (!refused) state.unsynced.push_back(record);
   }
-  std::erase_if(state.disk, [&](const Record& record) {
-    return record.token < effects.discard_before;
-  });
+  if (effects.discard_before != Token(0)) {
+    std::erase_if(state.disk, [&](const Record& record) {
+      return record.token < effects.discard_before;
+    });
+  }
   for (const Envelope& envelope : effects.send) Send(node, envelope);
   state.held.HandOver(effects.persist);
   for (Envelope& envelope : effects.send_after_persist) {
