@@ -87,7 +87,9 @@ void Engine::GoOn(Effects& effects) {
   MatchSeals(effects);
   MaybeAccept(effects);
   MaybeLock(effects);
+  const Index decided = decided_;
   MaybeDecide();
+  if (decided_ > decided) MaybeAccept(effects);  // It may have waited for that.
   Deliver(effects);
   if (pace_.IsSlow(now_) && IsAtWork()) GiveUpLeader(effects);
   MaybeTakeMembers(effects);

@@ -187,13 +187,25 @@ void Engine::TakeAnswers(Effects& effects) {
   // Where f + 1 nodes have accepted the log, a correct one has checked its times.
   const bool is_certain = fetch_->decided > 0 ||
                           (next_.has_value() && next_->place == fetch_->place);
-  const Index decided =
-      DecidedElsewhere(peers_, OtherVoters(), quorums_.faults);
-  const size_t undecided_max = UndecidedMax(config_, others_.size() + 2);
-  // A view may have to begin with the log of a node that knows more to be decided.
-  const Index end =
-      std::max(decided, decided_) +
-      (fetch_->view == begun_.view ? 1 : 3) * UndecidedEntriesMax(quorums_);
+  // Else only so much is taken behind what is decided. A view may have to begin with the log of a
+  // node that alone knows more to be. But f + 1 correct nodes hold that part. Or an earlier view
+  // began with that log, as the node's statement proves.
+  const bool is_of_line = fetch_->view == begun_.view;
+  Index known = std::max(
+      DecidedElsewhere(peers_, OtherVoters(), quorums_.faults), decided_);
+  for (const NodeId other : OtherVoters()) {
+    const Witness* const witness = is_of_line ? nullptr : WitnessOf(other);
+    if (witness == nullptr || witness->view < begun_.view) continue;
+    known = std::max(known, witness->begun.index);
+  }
+  const auto is_known = [&](Index index) {
+    if (index <= known || is_of_line) return index <= known;
+    const Index fork = draft_->fork.index;
+    return index <= fork ||
+           chain_.Has({index, draft_->items[index - fork - 1].digest});
+  };
+  const Index entries_max = UndecidedEntriesMax(quorums_);
+  const size_t bytes_max = UndecidedMax(config_, others_.size() + 2);
   while (!ahead.empty() && ahead.begin()->first <= draft_->last() + 1) {
     if (!is_certain && !IsInTime(ahead.begin()->second)) {
       fetch_->failed = std::max(fetch_->failed, 1);
@@ -212,11 +224,14 @@ void Engine::TakeAnswers(Effects& effects) {
     const Digest content = ContentOf(entry);
     const Digest digest =
         Extend(*config_.digester, draft_->LastPlace().digest, content);
-    if (draft_->last() >= decided) fetch_->undecided += entry.payload.size();
+    const size_t bytes = entry.payload.size();
     draft_->items.push_back(
         {.entry = std::move(entry), .content = content, .digest = digest});
-    if (!is_certain &&
-        (fetch_->undecided > undecided_max || draft_->last() > end)) {
+    const Index last = draft_->last();
+    if (is_certain || is_known(last)) continue;
+    fetch_->undecided += bytes;
+    if (fetch_->undecided > bytes_max ||
+        (last > entries_max && !is_known(last - entries_max))) {
       return EndFetch(effects);
     }
   }
@@ -231,7 +246,6 @@ void Engine::TakeAnswers(Effects& effects) {
     return;
   }
   const Place place = fetch_->place;
-  const bool is_of_line = fetch_->view == begun_.view;
   if (is_of_line) Adopt(effects);
   fetch_.reset();
   fetch_wait_ = 0;
@@ -249,6 +263,8 @@ void Engine::EndFetch(Effects& effects) {
   draft_.reset();
   std::erase_if(seals_, [](const Sealed& seal) { return seal.record == 0; });
   if (is_of_line) return LeaveLine(effects);
+  // Else it would take that back, and fetch the same again.
+  if (leader() != config_.self) next_log_.is_refused = true;
   GiveUpLeader(effects);
 }
 
@@ -346,6 +362,13 @@ void Engine::FindWhatIsLacking(Effects& effects) {
       const Index before = fetch_->ahead.begin()->first - 1;
       if (before >= log_.base() && before <= log_.last()) {
         BeginDraft(before);
+        if (fetch_->view == begun_.view) {
+          const Index known = std::max(
+              decided_,
+              DecidedElsewhere(peers_, OtherVoters(), quorums_.faults));
+          fetch_->undecided =
+              log_.BytesBetween(std::clamp(known, log_.base(), before), before);
+        }
         return TakeAnswers(effects);
       }
     }
@@ -368,6 +391,13 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     }
     // Another one may have it, too.
     fetch_->from = NextAfter(fetch_->from, others_);
+    // After so long, a leader that lies may have begun the view with another log there.
+    if (fetch_wait_ == config_.resend_interval_max &&
+        LaterView() == fetch_->view &&
+        PeerOf(fetch_->from).votes_in == fetch_->view) {
+      Say(NodeSet::Of(fetch_->from), Ask{.view = begun_.view}, effects,
+          WriteDigest(Digest()));
+    }
     return AskAgain(effects);
   }
   struct Voters {

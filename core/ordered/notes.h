@@ -32,9 +32,12 @@ using sequence::Session;
 // So long a node believes another one that something is on its way.
 inline constexpr Duration kOnItsWayMax = 60 * kSecond;
 
-// What a node has accepted must fit into what it shows as it leaves a view.
+// So many entries a node accepts behind those that it knows to be decided. But a view may have to
+// begin with more, and all that must fit into a statement. Each of f liars that lead in a row can
+// add twice as many: to its first log, and at a node for which alone it votes.
 inline Index UndecidedEntriesMax(const Quorums& quorums) {
-  return ContentsMax(quorums) / 4;
+  return ContentsMax(quorums) /
+         static_cast<Index>(2 * std::max(quorums.faults, 1) + 2);
 }
 
 // No more than all members together may have under way.

@@ -299,8 +299,12 @@ bool Engine::AreSignedUpTo(Index index) {
 }
 
 void Engine::MaybeAccept(Effects& effects) {
-  if (!IsAtWork() || is_out_ || !TakesPart()) return;
-  const Index end = std::min(log_.durable(), checked_);
+  if (!IsAtWork() || is_out_ || !TakesPart() || seals_.empty()) return;
+  // A node that is far behind first hears what is decided.
+  const Index most =
+      std::clamp(begun_.place.index, decided_ + UndecidedEntriesMax(quorums_),
+                 decided_ + ContentsMax(quorums_));
+  const Index end = std::min({log_.durable(), checked_, most});
   const auto last =
       std::find_if(seals_.rbegin(), seals_.rend(), [&](const Sealed& seal) {
         return seal.is_true && seal.record != 0 &&
@@ -309,8 +313,6 @@ void Engine::MaybeAccept(Effects& effects) {
       });
   if (last == seals_.rend()) return;
   const SignedPlace order = last->at;
-  // Its statement could not hold so much. A node that was far behind first hears what is decided.
-  if (order.place.index > decided_ + ContentsMax(quorums_)) return;
   // It speaks for those before it.
   seals_.erase(seals_.begin(), last.base());
   if (order.place.index <= accepted_) return;

@@ -22,8 +22,8 @@ namespace distdb::ordered {
 bool Engine::HasRoom() const {
   // The windows of all nodes stay well below what a leader may leave undecided.
   const auto nodes = static_cast<Index>(others_.size()) + 1;
-  const Index window = std::min<Index>(
-      config_.window, UndecidedEntriesMax(quorums_) / (2 * nodes));
+  const Index window = std::clamp<Index>(
+      UndecidedEntriesMax(quorums_) / (2 * nodes), 1, config_.window);
   return session_.is_open && session_.writes.size() < window &&
          (session_.writes.empty() || session_.bytes < config_.window_bytes_max);
 }

@@ -43,6 +43,15 @@ bool IsAhead(const Peer& peer, View view) {
   return peer.view > view && ListOf(peer.view) == ListOf(view);
 }
 
+size_t BytesBehind(Index index, const Draft& draft) {
+  size_t bytes = 0;
+  Index at = draft.fork.index;
+  for (const Draft::Item& item : draft.items) {
+    if (++at > index) bytes += item.entry.payload.size();
+  }
+  return bytes;
+}
+
 // Two nodes may have been told different logs, and neither of them knows. Here that is seen.
 void ConvictLeader(const Config& config, const Quorums& quorums,
                    absl::Span<const Witness> witnesses, Effects& effects) {
@@ -271,6 +280,15 @@ void Engine::MaybeChoose(Effects& effects) {
     places.emplace_back(witness.LastPlace(), witness.node);
     places.emplace_back(witness.begun, witness.node);
   }
+  // The others would not fetch that (fetch.cc). If it has to be so long, a later leader holds it.
+  std::erase_if(places, [this](const auto& shown) {
+    const Place& place = shown.first;
+    if (chain_.Has(place)) return false;
+    const Draft* const draft = DraftOf(place);
+    return place.index > decided_ + UndecidedEntriesMax(quorums_) ||
+           (draft != nullptr && BytesBehind(decided_, *draft) >
+                                    UndecidedMax(config_, others_.size() + 2));
+  });
   const auto is_false = [this](const Place& place) {
     return absl::c_linear_search(next_log_.false_ones, place);
   };
@@ -458,15 +476,21 @@ void Engine::HandleBegun(NodeId from, const Message& message,
     if (!ProvesNextMembers(*begun)) return;
     return HearOfNextMembers(*begun, from, effects);
   }
+  // A view may have two first logs, of which one is lost. Each node that is asked for one in its
+  // turn may name the other.
+  const bool is_other = next_.has_value() && next_->view == begun->view &&
+                        next_->place != begun->place && fetch_.has_value() &&
+                        fetch_->place == next_->place && fetch_->from == from &&
+                        fetch_->failed > 0;
   // Also one that has left it follows it, but for its votes, until it has vouched for the
   // log of the next one.
   if (begun->view < PeerOf(config_.self).safe_in ||
-      begun->view <= begun_.view ||
-      (next_.has_value() && next_->view >= begun->view) ||
+      begun->view <= begun_.view || (LaterView() >= begun->view && !is_other) ||
       !begun->IsProven(notary())) {
     return;
   }
   next_ = *begun;
+  if (is_other) Want(begun->view, begun->place, /*decided=*/0, from, effects);
 }
 
 void Engine::MaybeBegin(Effects& effects) {

@@ -149,6 +149,20 @@ TEST(VoidLogsTest, ALogThatHasLostIsNotPutBehindTheDecidedOne) {
   liar.Safe(3, 2, second.second);
   cluster.Settle();
   EXPECT_EQ(LastPlaceAt(cluster, 3), decided.second);
+
+  // Nor does it wait for that log. The next write needs its vote.
+  cluster.DropWhere(
+      [](const InFlight& sent) { return sent.from == 2 || sent.to == 2; });
+  cluster.Run(20 * kSecond);
+  ASSERT_EQ(EngineAt(cluster, 0).view(), 2u);
+  ASSERT_EQ(EngineAt(cluster, 3).begun().view, 2u);
+  const auto [entry, place] = liar.Write(decided.second, 0, 1, "later", "v");
+  for (const int node : {0, 1, 3}) {
+    liar.Order(node, 2, entry, place.index);
+    liar.Seal(node, 2, place);
+  }
+  cluster.Run(100 * kMillisecond);
+  EXPECT_EQ(cluster.Get(3, "later"), "v");
 }
 
 // Node 1 leads. It sends node 3 a write at a later place than the others. Node 3 takes over their
