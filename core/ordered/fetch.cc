@@ -236,7 +236,11 @@ void Engine::TakeAnswers(Effects& effects) {
     }
   }
   if (draft_->last() < fetch_->place.index) {
-    if (fetch_->bytes < kAnswerBytes) return;
+    // What comes twice, or does not fit, gains its sender no time.
+    if (fetch_->bytes < kAnswerBytes ||
+        draft_->BytesBehind(fetch_->had) < kAnswerBytes) {
+      return;
+    }
     fetch_->short_ones = 0;
     return AskAgain(effects);
   }
@@ -263,9 +267,8 @@ void Engine::EndFetch(Effects& effects) {
   draft_.reset();
   std::erase_if(seals_, [](const Sealed& seal) { return seal.record == 0; });
   if (is_of_line) return LeaveLine(effects);
-  // Else it would take that back, and fetch the same again.
+  // The leader may be correct, and others hold more of its log. Then their word begins the view.
   if (leader() != config_.self) next_log_.is_refused = true;
-  GiveUpLeader(effects);
 }
 
 void Engine::WriteDraft(Draft& draft, ordered::View view, Effects& effects) {
@@ -387,6 +390,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
       // Somebody has sent something else.
       BeginDraft(decided_);
       fetch_->ahead.clear();
+      fetch_->undecided = 0;
       fetch_->number = ++asks_;
     }
     // Another one may have it, too.

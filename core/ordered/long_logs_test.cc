@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -283,6 +284,43 @@ TEST(LongLogsTest, ALeaderChoosesNoLogThatIsTooLongForTheOthers) {
   is_late = false;
   cluster.Run(kSecond);
   EXPECT_EQ(EngineAt(cluster, 0).begun().view, 2u);
+}
+
+// Node 2 leads view 2, and asks node 0 for the log that it shows. Node 0 sends its first entry
+// again and again.
+TEST(LongLogsTest, NoLiarKeepsALeaderWaitingForItsLog) {
+  for (const bool is_new : {false, true}) {
+    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    cluster.Run(kSecond);
+    Liar liar(cluster, 0);
+    const LongLog log(liar, 20, std::string(kValueBytesMax, 'v'));
+    bool is_late = true;
+    std::optional<Ask> asked;
+    cluster.DropWhere([&](const InFlight& sent) {
+      if (sent.to == 0 && sent.message.kind == MessageKind::kAsk) {
+        asked = ReadNumbers<Ask>(sent.message.digest);
+      }
+      return sent.from == 0 || sent.to == 0 ||
+             (is_late && sent.from == 1 && sent.to == 2);
+    });
+    const Statement shown{.disk = 1, .begun = {}, .base = log.places.back()};
+    cluster.Inject(0, 2,
+                   Tell(Left{2}, cluster.Id(0, 2),
+                        Payload(WriteStatement(liar.notary, 2, shown))));
+    for (const int node : {1, 2, 3}) liar.GiveUp(node, 1);
+    for (const int node : {2, 3}) cluster.Step(node, PeerDown{NodeId(1)});
+    cluster.Run(10 * kMillisecond);
+    ASSERT_TRUE(asked.has_value());
+    is_late = false;
+    // Or it sends them all, but slowly.
+    for (size_t i = 0; i < 10; ++i) {
+      const size_t next = is_new ? i : 0;
+      liar.Order(2, 2, log.entries[next], log.places[next + 1].index,
+                 asked->number);
+      cluster.Run(80 * kMillisecond);
+    }
+    EXPECT_EQ(EngineAt(cluster, 3).begun().view, 2u) << is_new;
+  }
 }
 
 // Node 2 begins view 2 with a long log. It votes for node 0 alone, and gives that one more.

@@ -221,6 +221,13 @@ struct Draft {
   std::vector<Session> sessions;
 
   Index last() const { return fork.index + items.size(); }
+  size_t BytesBehind(Index index) const {
+    size_t bytes = 0;
+    for (Index at = std::max(index, fork.index); at < last(); ++at) {
+      bytes += items[at - fork.index].entry.payload.size();
+    }
+    return bytes;
+  }
   // The own log has those up to there, and they stay.
   void Forget(Index up_to) {
     while (fork.index < up_to && !items.empty()) {

@@ -43,15 +43,6 @@ bool IsAhead(const Peer& peer, View view) {
   return peer.view > view && ListOf(peer.view) == ListOf(view);
 }
 
-size_t BytesBehind(Index index, const Draft& draft) {
-  size_t bytes = 0;
-  Index at = draft.fork.index;
-  for (const Draft::Item& item : draft.items) {
-    if (++at > index) bytes += item.entry.payload.size();
-  }
-  return bytes;
-}
-
 // Two nodes may have been told different logs, and neither of them knows. Here that is seen.
 void ConvictLeader(const Config& config, const Quorums& quorums,
                    absl::Span<const Witness> witnesses, Effects& effects) {
@@ -251,8 +242,9 @@ void Engine::MaybeChoose(Effects& effects) {
                           TakesPart() && view_ > recovered_ &&
                           written_.durable_views == written_.views;
   const bool is_fetching = fetch_.has_value() && fetch_->view == view_;
-  // Who lies may have shown a log that nobody can get.
-  const bool is_coming = is_fetching && fetch_->failed == 0;
+  const bool is_patient = now_ < wait_.since + Patience() / 4;
+  // Who lies may have shown a log that nobody can get, or send it slowly.
+  const bool is_coming = is_fetching && fetch_->failed == 0 && is_patient;
   if (!may_choose || next_log_.chosen.has_value() || is_coming ||
       LaterView() >= view_) {
     return;
@@ -286,7 +278,7 @@ void Engine::MaybeChoose(Effects& effects) {
     if (chain_.Has(place)) return false;
     const Draft* const draft = DraftOf(place);
     return place.index > decided_ + UndecidedEntriesMax(quorums_) ||
-           (draft != nullptr && BytesBehind(decided_, *draft) >
+           (draft != nullptr && draft->BytesBehind(decided_) >
                                     UndecidedMax(config_, others_.size() + 2));
   });
   const auto is_false = [this](const Place& place) {
@@ -299,7 +291,6 @@ void Engine::MaybeChoose(Effects& effects) {
                    });
   // Others may know that who speaks of what is forgotten here lies. To begin with, it waits
   // for more words, and does without those.
-  const bool is_patient = now_ < wait_.since + Patience() / 4;
   for (const auto& [place, node] : places) {
     if (place.index < decided_ || is_false(place) || !Holds(place)) continue;
     Line line = LineTo(place);
@@ -386,14 +377,17 @@ void Engine::MaybeJudge(Effects& effects) {
   const Message* const choice = PeerOf(leader()).ChoiceFor(view_);
   if (!TakesPart() || IsAtWork() || LaterView() >= view_ || choice == nullptr ||
       next_log_.chosen.has_value() || leader() == config_.self ||
-      gave_up_ == view_) {
+      gave_up_ == view_ || next_log_.is_refused) {
     return;
   }
   ByteReader reader(choice->payload.bytes());
   const Place place{ReadNumbers<Choice>(choice->digest).index,
                     ReadDigest(reader)};
   if (!Holds(place)) {
-    if (fetch_.has_value() && fetch_->place == place) return;
+    // For an earlier view it may be asking a liar for the same.
+    if (fetch_.has_value() && fetch_->place == place && fetch_->view == view_) {
+      return;
+    }
     return Want(view_, place, /*decided=*/0, leader(), effects);
   }
   if (IsTrueChoice(place, reader, effects)) return SaySafe(place, effects);
