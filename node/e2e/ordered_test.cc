@@ -86,15 +86,26 @@ TEST_F(OrderedTest, ALeaderThatIsSlowOnPurposeIsGivenUp) {
   setenv("DISTDB_LIAR_IS_SLOW", "1", 1);
   LetLiarLead();
   unsetenv("DISTDB_LIAR_IS_SLOW");
-  EXPECT_TRUE(Eventually([&] { return cluster_.AwaitLeader() != kLiar; }));
   // One that is taken along by two others has no verdict of its own, and the liar may be one of
   // those two.
   const auto told = [this] {
     return cluster_.Told(1) + cluster_.Told(2) + cluster_.Told(4);
   };
-  EXPECT_TRUE(Eventually([&] {
+  const auto was_slow = [&] {
     return absl::StrContains(told(), absl::StrCat("node ", kLiar, " was slow"));
-  })) << told();
+  };
+  // It may also be given up by a node that has just started, and has no link to it yet.
+  for (int round = 0; round < 3 * kNodes && !was_slow(); ++round) {
+    const int leader = cluster_.AwaitLeader();
+    if (leader == kLiar) {
+      ASSERT_TRUE(Eventually([&] { return cluster_.AwaitLeader() != kLiar; }));
+      continue;
+    }
+    cluster_.Kill(leader);
+    cluster_.Start(leader);
+    clients_->ExpectWorkGoesOn();
+  }
+  EXPECT_TRUE(was_slow()) << told();
   clients_->ExpectOneOrder();
 }
 
