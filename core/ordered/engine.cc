@@ -209,6 +209,9 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       break;
     case MessageKind::kOrder:
       HandleOrder(from, message, effects);
+      // Nothing follows from a part of a log. And to weigh long statements anew for each is slow.
+      if (fetch_.has_value() && ReadNumbers<ordered::Order>(numbers).asked != 0)
+        return;
       break;
     case MessageKind::kSeal:
       HandleSeal(from, message, effects);

@@ -146,7 +146,7 @@ TEST(LongLogsTest, WhoIsFarBehindAcceptsOnceItKnowsWhatIsDecided) {
   const LongLog log(one, ContentsMax(Quorums(4)) + 1);
   const Place place = log.places.back();
   cluster.DropWhere([&](const InFlight& sent) {
-    if (sent.from == 0) log.Answer(one, sent);
+    if (sent.from == 0) log.Answer(two, sent);
     return true;
   });
   Beginning begun{.view = 2, .place = place};
@@ -321,6 +321,31 @@ TEST(LongLogsTest, NoLiarKeepsALeaderWaitingForItsLog) {
     }
     EXPECT_EQ(EngineAt(cluster, 3).begun().view, 2u) << is_new;
   }
+}
+
+// Node 1 lies. It tells node 0 that view 2 has begun, and names itself as the first who vouches.
+TEST(LongLogsTest, TheLeaderOfAViewIsAskedFirstForItsLog) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  Liar liar(cluster, 1);
+  const Place place = LongLog(liar, 1).places.back();
+  std::vector<int> asked;
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.message.kind == MessageKind::kAsk) asked.push_back(sent.to);
+    return true;
+  });
+  Beginning begun{.view = 2, .place = place};
+  for (const int node : {1, 3}) {
+    begun.safes.emplace_back(
+        NodeId(node),
+        Liar(cluster, node).notary.Sign(Purpose::kSafe, 2, place));
+  }
+  std::string proof;
+  AppendBeginning(proof, begun);
+  cluster.Inject(1, 0,
+                 Tell(Begun{2, place.index}, cluster.Id(1, 2), Payload(proof)));
+  cluster.Settle();
+  EXPECT_EQ(asked, std::vector<int>{2});
 }
 
 // Node 2 begins view 2 with a long log. It votes for node 0 alone, and gives that one more.

@@ -518,11 +518,14 @@ void Engine::MaybeBegin(Effects& effects) {
     return Begin(*std::exchange(next_, std::nullopt), effects);
   }
   // To follow an earlier view is less urgent than to begin this one.
-  const bool is_urgent = next_->view >= view_ && fetch_.has_value() &&
-                         fetch_->place != next_->place;
+  const bool is_urgent =
+      next_->view >= view_ && fetch_.has_value() &&
+      (fetch_->place != next_->place || fetch_->view != next_->view);
   if (fetch_.has_value() && !is_urgent) return;
-  // Who vouches for it has it.
-  Want(next_->view, next_->place, /*decided=*/0, next_->safes.front().first,
+  // Who vouches for it has it. But a liar may name itself first, and then send nothing.
+  const NodeId its_leader = quorums_.LeaderOf(next_->view);
+  Want(next_->view, next_->place, /*decided=*/0,
+       PeerOf(its_leader).up ? its_leader : next_->safes.front().first,
        effects);
 }
 
@@ -560,6 +563,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   accepted_ = locked_ = lock_.up_to = 0;
   order_ = {};
   is_out_ = false;
+  if (IsAtWork()) next_log_.is_refused = false;
   early_.clear();
   seals_.clear();
   seals_.push_back(
