@@ -46,10 +46,14 @@ void SpeedUp() {
   RunProgram({"/sbin/tc", "qdisc", "del", "dev", "lo", "root"});
 }
 
+// Not from /sys: that shows the network of the machine, where other tests talk.
 uint64_t BytesSent() {
-  std::ifstream file("/sys/class/net/lo/statistics/tx_bytes");
+  std::ifstream file("/proc/thread-self/net/dev");
+  std::string word;
+  while (file >> word && word != "lo:") continue;
   uint64_t bytes = 0;
-  file >> bytes;
+  file >> bytes;  // Those that have arrived.
+  EXPECT_GT(bytes, 0u);
   return bytes;
 }
 
