@@ -16,6 +16,7 @@
 #include "core/etcd/refusals.h"
 #include "core/fields.h"
 #include "core/store/entries_codec.h"
+#include "core/store/entry_record.h"
 #include "core/store/history.h"
 #include "core/store/leases.h"
 #include "gtest/gtest.h"
@@ -90,6 +91,33 @@ TEST_F(ApplyTest, AnAnswerThatNobodyWaitsForHasNoValues) {
   EXPECT_LT(Encode(answer).size(), value.size());
   EXPECT_EQ(store_.Find("a")->value, "");
   EXPECT_EQ(store_.Find("b"), nullptr);
+}
+
+using ApplyDeathTest = ApplyTest;
+
+TEST_F(ApplyDeathTest, AnOlderVersionThatHasRottedIsNeitherReadNorSaved) {
+  Do(Put{.key = "k", .value = "old"});
+  const Range then{.keys = {"k"}, .revision = static_cast<int64_t>(now())};
+  Do(Put{.key = "k", .value = "new"});
+  const KeyHistory& history = *store_.history();
+  const KeyHistory::Change& change = history.At(history.end() - 1);
+  store_.past().Begin(Seq(1), position_);
+  const auto save = [&] {
+    for (bool last = false; !last;) EncodeSnapshot(store_, last, 65'536);
+  };
+  const void* const places[] = {
+      change.before->value.data(),   change.key.data(), &change.revision,
+      &change.before->lineage.lease, &change.deletes,   &change.next};
+  for (const void* const place : places) {
+    char& byte = *static_cast<char*>(const_cast<void*>(place));
+    byte ^= 1;
+    EXPECT_DEATH(Read(then, store_), kMemoryHolds);
+    EXPECT_DEATH(save(), kMemoryHolds);
+    // A later write of the key does not hide it.
+    EXPECT_DEATH((Do(Put{.key = "k"}), Read(then, store_)), kMemoryHolds);
+    byte ^= 1;
+  }
+  EXPECT_EQ(Read(then, store_).kvs.at(0).value, "old");
 }
 
 TEST_F(ApplyTest, NoKeyIsLongerThanAClientMayWrite) {

@@ -27,7 +27,7 @@ void ForEachAt(const KeyRange& keys, Revision revision, const Store& store,
   const auto take_change = [&](const KeyHistory::Change& change) {
     if (!change.before.has_value()) return;
     take(KeyValueView{change.key, change.before->value, change.before->lineage},
-         holds);
+         [&] { change.CheckValue(); });
   };
   if (keys.IsOne()) {
     const KeyHistory::Change* const change =

@@ -54,6 +54,7 @@ void AppendTime(std::string& out, int64_t time) {
 }
 
 void AppendChange(std::string& out, const KeyHistory::Change& change) {
+  change.CheckValue();
   const bool was_there = change.before.has_value();
   AppendHead(out, change.revision, 0, change.deletes ? 1 : 0,
              was_there ? EntryKind::kChange : EntryKind::kCreation, change.key);

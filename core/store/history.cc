@@ -3,7 +3,54 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/check.h"
+#include "core/log/crc32c.h"
+#include "core/store/entry_record.h"
+
 namespace distdb {
+namespace {
+
+uint32_t ChecksumOf(const KeyHistory::Change& change) {
+  const bool was_there = change.before.has_value();
+  const Lineage lineage = was_there ? change.before->lineage : Lineage();
+  const uint64_t numbers[] = {
+      change.revision,         uint64_t{change.deletes} << 1 | was_there,
+      change.previous,         change.next,
+      lineage.create_revision, lineage.mod_revision,
+      lineage.version,         static_cast<uint64_t>(lineage.lease)};
+  return ExtendCrc32c(
+      Crc32c({reinterpret_cast<const char*>(numbers), sizeof(numbers)}),
+      change.key);
+}
+
+uint32_t ValueChecksumOf(const KeyHistory::Change& change) {
+  return change.before.has_value() ? Crc32c(change.before->value) : 0;
+}
+
+void SetChecksums(KeyHistory::Change& change) {
+  change.checksum = ChecksumOf(change);
+  change.value_checksum = ValueChecksumOf(change);
+}
+
+}  // namespace
+
+void KeyHistory::Change::CheckValue() const {
+  DISTDB_CHECK(value_checksum == ValueChecksumOf(*this), kMemoryHolds);
+}
+
+const KeyHistory::Change& KeyHistory::At(uint64_t number) const {
+  const Change& change = changes_[number - first_];
+  DISTDB_CHECK(change.checksum == ChecksumOf(change), kMemoryHolds);
+  return change;
+}
+
+template <typename Alter>
+void KeyHistory::Amend(uint64_t number, Alter alter) {
+  At(number);  // A new checksum would hide what has rotted.
+  Change& change = changes_[number - first_];
+  alter(change);
+  change.checksum = ChecksumOf(change);
+}
 
 size_t KeyHistory::BytesOf(const Change& change) {
   return kChangeBytes + 2 * change.key.size() +
@@ -17,16 +64,15 @@ void KeyHistory::BeginWrite() {
   if (bytes_ > kBytesMax + kBytesWanted) Compact(now_);
 }
 
-KeyHistory::Change* KeyHistory::Open(absl::string_view key) {
+uint64_t KeyHistory::Open(absl::string_view key) {
   if (!is_open_) {
     is_open_ = true;
     ++now_;
-    return nullptr;
+    return 0;
   }
   const auto last = last_.find(key);
-  if (last == last_.end()) return nullptr;
-  Change& change = changes_[last->second - first_];
-  return change.revision == now_ ? &change : nullptr;
+  if (last == last_.end()) return 0;
+  return At(last->second).revision == now_ ? last->second : 0;
 }
 
 void KeyHistory::Add(Change change) {
@@ -34,16 +80,17 @@ void KeyHistory::Add(Change change) {
   uint64_t& last = last_[change.key];
   if (last >= first_ && last != 0) {
     change.previous = last;
-    changes_[last - first_].next = number;
+    Amend(last, [number](Change& earlier) { earlier.next = number; });
   }
   last = number;
+  SetChecksums(change);
   bytes_ += BytesOf(change);
   changes_.push_back(std::move(change));
 }
 
 Lineage KeyHistory::Put(absl::string_view key, std::optional<Version> before,
                         int64_t lease) {
-  Change* const open = Open(key);
+  const uint64_t open = Open(key);
   Lineage lineage{.create_revision = now_,
                   .mod_revision = now_,
                   .version = 1,
@@ -51,10 +98,10 @@ Lineage KeyHistory::Put(absl::string_view key, std::optional<Version> before,
   if (before.has_value()) {
     lineage.create_revision = before->lineage.create_revision;
     // Several values of one revision are one version.
-    lineage.version = before->lineage.version + (open == nullptr ? 1 : 0);
+    lineage.version = before->lineage.version + (open == 0 ? 1 : 0);
   }
-  if (open != nullptr) {
-    open->deletes = false;
+  if (open != 0) {
+    Amend(open, [](Change& change) { change.deletes = false; });
   } else {
     Add({.revision = now_,
          .key = std::string(key),
@@ -64,9 +111,9 @@ Lineage KeyHistory::Put(absl::string_view key, std::optional<Version> before,
 }
 
 void KeyHistory::Delete(absl::string_view key, Version before) {
-  Change* const open = Open(key);
-  if (open != nullptr) {
-    open->deletes = true;
+  const uint64_t open = Open(key);
+  if (open != 0) {
+    Amend(open, [](Change& change) { change.deletes = true; });
   } else {
     Add({.revision = now_,
          .key = std::string(key),
@@ -102,9 +149,11 @@ void KeyHistory::FreeLongValues(uint64_t first) {
   next_long_ = std::max({next_long_, first, first_});
   for (; next_long_ < end() && At(next_long_).revision < compacted_;
        ++next_long_) {
-    std::optional<Version>& before = changes_[next_long_ - first_].before;
-    if (before.has_value() && before->value.size() >= kLongBytes) {
-      std::string().swap(before->value);
+    Change& change = changes_[next_long_ - first_];
+    if (change.before.has_value() &&
+        change.before->value.size() >= kLongBytes) {
+      std::string().swap(change.before->value);
+      change.value_checksum = ValueChecksumOf(change);
     }
   }
 }
@@ -139,6 +188,7 @@ void KeyHistory::Restore(Revision revision, std::string key, bool deletes,
 }
 
 void KeyHistory::CountAll() {
+  for (Change& change : changes_) SetChecksums(change);
   last_.clear();
   for (uint64_t number = first_; number != end(); ++number) {
     last_[At(number).key] = number;

@@ -14,6 +14,9 @@
 //
 // It is the same at all nodes: a function of the writes alone, but for what is yet to be
 // freed behind a compaction.
+//
+// Memory may rot, so a change has checksums, as an entry has (entry_record.h). Who is given a
+// change may rely on all of it but the value, and calls CheckValue before reading that.
 
 #ifndef DISTDB_CORE_STORE_HISTORY_H_
 #define DISTDB_CORE_STORE_HISTORY_H_
@@ -56,7 +59,10 @@ class KeyHistory {
     // was compacted.
     uint64_t previous = 0;
     uint64_t next = 0;
+    uint32_t checksum = 0;  // Of all but the value.
+    uint32_t value_checksum = 0;
 
+    void CheckValue() const;
     // A key that came and went in one write: nobody has seen it.
     bool IsVoid() const { return deletes && !before.has_value(); }
 
@@ -142,7 +148,7 @@ class KeyHistory {
   // Changes have numbers, ascending. Those from `first` to before `end` are here.
   uint64_t first() const { return first_; }
   uint64_t end() const { return first_ + changes_.size(); }
-  const Change& At(uint64_t number) const { return changes_[number - first_]; }
+  const Change& At(uint64_t number) const;
   // The first of that revision or a later one.
   uint64_t FirstOf(Revision revision) const;
 
@@ -173,8 +179,11 @@ class KeyHistory {
 
  private:
   static size_t BytesOf(const Change& change);
-  // The key's change in the revision that is open. Null: there is none yet.
-  Change* Open(absl::string_view key);
+  // The number of the key's change in the revision that is open. 0: there is none yet.
+  uint64_t Open(absl::string_view key);
+  // Lets `alter` alter a change, but for its value.
+  template <typename Alter>
+  void Amend(uint64_t number, Alter alter);
   void Add(Change change);
   // After all changes were read.
   void CountAll();

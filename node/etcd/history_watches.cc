@@ -240,7 +240,9 @@ void HistoryWatches::WriteEvent(const Watch& watch,
     kv.set_key(change.key);
     kv.set_mod_revision(static_cast<int64_t>(change.revision));
   } else if (change.next != 0) {
-    const KeyHistory::Version& after = *history.At(change.next).before;
+    const KeyHistory::Change& next = history.At(change.next);
+    next.CheckValue();
+    const KeyHistory::Version& after = *next.before;
     WriteTo({change.key, after.value, after.lineage}, /*keys_only=*/false, kv);
   } else {
     const Entry entry = *store_->entries().Find(change.key);
@@ -249,6 +251,7 @@ void HistoryWatches::WriteEvent(const Watch& watch,
   }
   if (watch.wants_previous && change.before.has_value() &&
       change.revision > history.compacted()) {
+    change.CheckValue();
     WriteTo({change.key, change.before->value, change.before->lineage},
             /*keys_only=*/false, *event.mutable_prev_kv());
   }
