@@ -291,15 +291,15 @@ TaskPtr ParsePersist(CommandArguments& arguments,
     return MakeStep(Operation{.kind = OperationKind::kPersist,
                               .key = std::move(arguments[1])});
   }
-  return MakeLookAtKey(
-      std::move(arguments[1]),
-      [](const Reply& from, Protocol /*protocol*/, std::string& reply) {
-        if (from.left < 0) return AppendInteger(0, reply);
-        AppendError(
-            "ERR PERSIST: SET the key again, without an expiry. Only a cluster "
-            "that was made with --mode=raft can keep the value",
-            reply);
-      });
+  return MakeLookAtKey(std::move(arguments[1]), [](const Reply& from,
+                                                   Protocol /*protocol*/,
+                                                   std::string& reply) {
+    if (from.left < 0) return AppendInteger(0, reply);
+    AppendError(
+        "ERR PERSIST: SET the key again, without an expiry. Only a cluster "
+        "that was made with --mode=ordered or --mode=raft can keep the value",
+        reply);
+  });
 }
 
 TaskPtr ParseTtl(CommandArguments& arguments) {

@@ -133,7 +133,7 @@ TEST_F(RespServerTest, WithoutTransactionsAPutSaysWhenItEnds) {
       {{"PTTL", "k"}, ":1500"},
       {{"PERSIST", "k"},
        "-ERR PERSIST: SET the key again, without an expiry. Only a cluster "
-       "that was made with --mode=raft can keep the value"},
+       "that was made with --mode=ordered or --mode=raft can keep the value"},
       {{"SET", "k", "v"}, "+OK"},
       {{"TTL", "k"}, ":-1"},
       {{"PERSIST", "k"}, ":0"},

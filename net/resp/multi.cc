@@ -91,7 +91,7 @@ TaskPtr Multi::RefuseWrite(const Task& command) const {
     return MakeError(
         "ERR a transaction cannot write after it has read, as others may write "
         "between: read before MULTI, or send a pipeline without MULTI. (A "
-        "cluster that was made with --mode=raft mixes them)");
+        "cluster that was made with --mode=ordered or --mode=raft mixes them)");
   }
   if (looks_around_) return MakeNotBesideWrites();
   TaskPtr refusal;
@@ -111,7 +111,7 @@ TaskPtr Multi::RefuseRead(Task& command) {
     return MakeError(
         "ERR a transaction that writes cannot read, as others may write "
         "between: read after EXEC, or send a pipeline without MULTI. (A "
-        "cluster that was made with --mode=raft mixes them)");
+        "cluster that was made with --mode=ordered or --mode=raft mixes them)");
   }
   const std::optional<size_t> values = command.AskAtOnce();
   if (!values.has_value()) {

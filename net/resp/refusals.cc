@@ -107,12 +107,12 @@ std::string Refusal(absl::string_view name) {
   for (const Row& row : kRefusals) {
     for (const absl::string_view each : absl::StrSplit(row.names, ',')) {
       if (each != name) continue;
-      return absl::StrCat(
-          "ERR ", absl::AsciiStrToUpper(name), ": ",
-          row.is_in_raft
-              ? "a cluster has this when it was made with --mode=raft. Here, "
-              : "",
-          row.instead);
+      return absl::StrCat("ERR ", absl::AsciiStrToUpper(name), ": ",
+                          row.is_in_raft
+                              ? "a cluster has this when it was made with "
+                                "--mode=ordered or --mode=raft. Here, "
+                              : "",
+                          row.instead);
     }
   }
   return "";

@@ -182,7 +182,7 @@ CallOr MakeTxn(const Json& body, bool has_revisions, const User* user) {
     return absl::UnimplementedError(
         "kv/txn: nodes take writes without asking each other, so none can "
         "compare and then write; a cluster has this when it was made with "
-        "--mode=raft");
+        "--mode=ordered or --mode=raft");
   }
   absl::StatusOr<TxnRequest> request = ReadTxn(body);
   if (!request.ok()) return request.status();
@@ -208,9 +208,8 @@ constexpr Reason kReasons[] = {
     {"lease/", kNoLeases},
     {"kv/lease/", kNoLeases},
     {"kv/compaction",
-     "there are no older versions of keys to compact, which need mode raft, "
-     "and "
-     "that all members have been up with this release"},
+     "there are no older versions of keys to compact, which need mode ordered "
+     "or raft, and that all members have been up with this release"},
     {"auth/",
      "users are in each node's configuration: `distdb user NAME` makes one"},
     {"maintenance/transfer-leadership", "no node leads in this mode"},

@@ -221,7 +221,7 @@ TEST_F(CallsTest, ComparesValuesAndRevisions) {
 
 TEST_F(CallsTest, RefusesWithTheReasonWhatCannotBeTrue) {
   EXPECT_THAT(Call("kv/put", "{\"key\":'a',\"lease\":\"7\"}"),
-              HasSubstr("`lease`: leases need mode raft"));
+              HasSubstr("`lease`: leases need mode ordered or raft"));
   EXPECT_THAT(Call("kv/range", "{\"key\":'a',\"revision\":3}"),
               HasSubstr("`revision`: older versions of a key"));
   EXPECT_THAT(Call("kv/range", "{\"key\":'a',\"sort_target\":\"CREATE\"}"),
@@ -239,7 +239,8 @@ TEST_F(CallsTest, RefusesWithTheReasonWhatCannotBeTrue) {
                    "{\"success\":[{\"request_delete_range\":{\"key\":'a',"
                    "\"range_end\":'b'}}]}"),
               HasSubstr("range_end"));
-  EXPECT_THAT(Call("lease/grant", "{}"), HasSubstr("leases need mode raft"));
+  EXPECT_THAT(Call("lease/grant", "{}"),
+              HasSubstr("leases need mode ordered or raft"));
   EXPECT_THAT(Call("kv/range", "{}"), HasSubstr("`key` is missing"));
   has_revisions_ = false;
   EXPECT_THAT(Call("kv/txn", "{}"), HasSubstr("--mode=raft"));

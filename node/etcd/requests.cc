@@ -12,12 +12,12 @@ namespace distdb {
 namespace {
 
 constexpr absl::string_view kLatestOnly =
-    "older versions of a key, and when it was created, need mode raft, and "
-    "that "
-    "all members have been up with this release";
+    "older versions of a key, and when it was created, need mode ordered or "
+    "raft, and that all members have been up with this release";
 constexpr absl::string_view kReadsFirst =
     "nodes take writes without asking each other, so none can tell what was "
-    "there before; a cluster has this when it was made with --mode=raft";
+    "there before; a cluster has this when it was made with --mode=ordered or "
+    "--mode=raft";
 
 // Refuses a field that is set, with the reason.
 void Refuse(Fields& fields, absl::string_view name, bool is_set,

@@ -22,8 +22,8 @@
 namespace distdb {
 
 inline constexpr absl::string_view kNoLeases =
-    "leases need mode raft, and that all members have been up with this "
-    "release. "
+    "leases need mode ordered or raft, and that all members have been up with "
+    "this release. "
     "Here a key that expires is written by a client of Redis: SET key value EX "
     "seconds";
 

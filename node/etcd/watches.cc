@@ -60,7 +60,8 @@ absl::StatusOr<Watch> ReadWatch(const Json& body, const EtcdView& view,
   if (!view.has_revisions) {
     return absl::UnimplementedError(
         "watch: this mode has no order of all writes; a cluster has this when "
-        "it was made with --mode=raft. Here a client of Redis can hear of "
+        "it was made with --mode=ordered or --mode=raft. Here a client of "
+        "Redis can hear of "
         "changes: PSUBSCRIBE __keyspace@0__:PATTERN");
   }
   Fields all(body);
