@@ -61,6 +61,8 @@ constexpr absl::Duration kLook = absl::Milliseconds(200);
 constexpr absl::Duration kAskAgain = absl::Seconds(2);
 // For a node that is asked beside the first one.
 constexpr Duration kTellWait = 2 * kSecond;
+// For a node that was removed. One that lies need not end.
+constexpr absl::Duration kEndWait = absl::Seconds(3);
 
 // A line of DISTDB.MEMBERS.
 struct Listed {
@@ -368,7 +370,8 @@ absl::Status Enlist(DatabaseClient& client, const std::string& dir, uint32_t id,
   absl::Status status =
       Change(client, listing.cluster_id,
              Sure({verb, absl::StrCat(id), key, added->peer_address(),
-                   added->client_address()}),
+                   added->client_address(),
+                   absl::StrCat(absl::ToUnixSeconds(absl::Now()))}),
              [&](const Listing& now) { return now.Find(id, key) != nullptr; });
   if (!status.ok()) DropDraft(dir, id);
   return status;
@@ -440,14 +443,33 @@ absl::Status BringIn(DatabaseClient& client, const std::string& dir,
   return absl::OkStatus();
 }
 
-absl::Status Remove(DatabaseClient& client, uint64_t cluster_id, uint32_t id) {
+// A node that was removed may learn of that last. Until then it tells the old list.
+void AwaitEnd(const DatabaseClient& client, uint32_t id, const Listed& gone) {
+  const absl::StatusOr<Endpoint> address = ParseEndpoint(gone.client_address);
+  if (!address.ok() || gone.state != "up") return;
+  const absl::Time until = absl::Now() + kEndWait;
+  while (absl::Now() < until) {
+    absl::StatusOr<DatabaseClient> node = client.ConnectTo(*address, kTellWait);
+    if (!node.ok() ||
+        ReadListing(node->Members({}).value_or("")).Find(id, gone.key) ==
+            nullptr) {
+      return;
+    }
+    absl::SleepFor(kLook);
+  }
+}
+
+absl::Status Remove(DatabaseClient& client, const Listing& before,
+                    uint32_t id) {
   absl::Status status = Change(
-      client, cluster_id, Sure({"REMOVE", absl::StrCat(id)}),
+      client, before.cluster_id, Sure({"REMOVE", absl::StrCat(id)}),
       [id](const Listing& listing) {
         return !listing.members.empty() && listing.members.count(id) == 0;
       });
-  if (status.ok()) std::fprintf(stderr, "Node %u has gone.\n", id);
-  return status;
+  if (!status.ok()) return status;
+  AwaitEnd(client, id, before.members.at(id));
+  std::fprintf(stderr, "Node %u has gone.\n", id);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<uint32_t> ReadNumber(const std::vector<std::string>& arguments,
@@ -537,6 +559,10 @@ int RunMembers(const std::vector<std::string>& arguments) {
   if (absl::GetFlag(FLAGS_observer) && verb != "add") {
     return Fail(kExitBadUsage, "--observer is for members add");
   }
+  if (!absl::GetFlag(FLAGS_host).empty() && verb != "add" &&
+      verb != "replace") {
+    return Fail(kExitBadUsage, "--host is for members add and replace");
+  }
   if (absl::GetFlag(FLAGS_yes) && verb.empty()) {
     return Fail(kExitBadUsage, "--yes is for members replace and remove");
   }
@@ -566,7 +592,7 @@ int RunMembers(const std::vector<std::string>& arguments) {
   }
   if (id != 0) AskOthersToo(*client, listing);
   if (verb != "remove") return ReplaceOrAdd(*client, dir, id, listing);
-  const absl::Status status = Remove(*client, listing.cluster_id, id);
+  const absl::Status status = Remove(*client, listing, id);
   if (status.ok() && !dir.empty()) DropDraft(dir, id);  // It never came.
   return status.ok() ? kExitDone : Fail(kExitFailed, status);
 }

@@ -34,10 +34,9 @@ bool DoesWhatWasAsked(const std::vector<std::string>& asked,
   }
   if (asked[0] == "REMOVE") return !next.All().Contains(next.changed);
   const auto machine = next.machines.find(next.changed);
+  const absl::StatusOr<Machine> meant = ReadMachine(asked);
   const bool is_that_machine =
-      asked.size() >= 5 && machine != next.machines.end() &&
-      machine->second ==
-          Machine{asked[2], absl::StrCat(asked[3], " ", asked[4])};
+      meant.ok() && machine != next.machines.end() && machine->second == *meant;
   const NodeSet role = asked[0] == "ADD"       ? next.listeners
                        : asked[0] == "OBSERVE" ? next.observers
                                                : next.All();

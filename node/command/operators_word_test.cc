@@ -18,6 +18,8 @@
 namespace distdb {
 namespace {
 
+std::string DrawKey() { return ToString(PrivateKey::Generate()->public_key()); }
+
 // A cluster of four, and what one of its nodes proposes.
 class OperatorsWordTest : public ::testing::Test {
  protected:
@@ -33,7 +35,7 @@ class OperatorsWordTest : public ::testing::Test {
     next_.changed = NodeId(4);
     next_.is_new_machine = true;
     next_.listeners.Insert(NodeId(4));
-    next_.machines[NodeId(4)] = {"its key", "a:1 a:2"};
+    next_.machines[NodeId(4)] = {key_, "a:1 a:2 7"};
   }
 
   bool IsSigned(const std::vector<std::string>& asked) const {
@@ -46,7 +48,8 @@ class OperatorsWordTest : public ::testing::Test {
                   absl::HexStringToBytes((*words)[2]));
   }
 
-  const std::vector<std::string> add_{"ADD", "5", "its key", "a:1", "a:2"};
+  const std::string key_ = DrawKey();
+  const std::vector<std::string> add_{"ADD", "5", key_, "a:1", "a:2", "7"};
   TempDir dir_;
   ClusterPlan plan_;
   Members next_;
@@ -71,9 +74,10 @@ TEST_F(OperatorsWordTest, AKeyThatIsMissingOrDamagedIsNamedWithTheMend) {
 }
 
 TEST_F(OperatorsWordTest, ALiarGetsNoSignatureForAnythingElse) {
-  EXPECT_FALSE(IsSigned({"ADD", "6", "its key", "a:1", "a:2"}));
-  EXPECT_FALSE(IsSigned({"ADD", "5", "another key", "a:1", "a:2"}));
-  EXPECT_FALSE(IsSigned({"OBSERVE", "5", "its key", "a:1", "a:2"}));
+  EXPECT_FALSE(IsSigned({"ADD", "6", key_, "a:1", "a:2", "7"}));
+  EXPECT_FALSE(IsSigned({"ADD", "5", DrawKey(), "a:1", "a:2", "7"}));
+  EXPECT_FALSE(IsSigned({"ADD", "5", key_, "a:1", "a:2", "8"}));
+  EXPECT_FALSE(IsSigned({"OBSERVE", "5", key_, "a:1", "a:2", "7"}));
   EXPECT_FALSE(IsSigned({"REMOVE", "5"}));
   next_.machines[NodeId(2)].key = "the liar's";
   EXPECT_FALSE(IsSigned(add_));

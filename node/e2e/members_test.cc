@@ -344,7 +344,10 @@ TEST_F(MembersTest, TheFolderOfAnotherClusterIsRefused) {
 TEST_F(MembersTest, WhatCannotBeDoneIsRefusedWithTheReason) {
   const Finished only = Run({"members", "remove", "1", Dir()});
   EXPECT_EQ(only.exit.code, 1);
-  EXPECT_THAT(only.err, HasSubstr("it is the only one"));
+  EXPECT_THAT(only.err, HasSubstr("node 1 is the only one"));
+  const Finished slip =
+      Run({"members", "remove", "1", "--host=127.0.0.1", Dir()});
+  EXPECT_THAT(slip.err, HasSubstr("--host is for members add and replace"));
   const Finished nobody = Run({"members", "remove", "4", Dir()});
   EXPECT_THAT(nobody.err, HasSubstr("node 4 is no member"));
   const Finished word = Run({"members", "drop", "4", Dir()});

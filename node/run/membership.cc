@@ -15,6 +15,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "absl/time/time.h"
 #include "core/modes.h"
 #include "core/next_members.h"
 #include "net/socket.h"
@@ -36,15 +37,39 @@ Machine MachineOf(const Member& member) {
                                 member.client_address())};
 }
 
+// The words of Machine::place. The machines that a cluster began with have no time.
+struct Place {
+  std::string peer_address;
+  std::string client_address;
+  std::optional<absl::Time> since;
+};
+
+Place PlaceOf(const Machine& machine) {
+  std::vector<std::string> words = absl::StrSplit(machine.place, ' ');
+  words.resize(3);
+  Place place{words[0], words[1], std::nullopt};
+  if (int64_t seconds = 0; absl::SimpleAtoi(words[2], &seconds)) {
+    place.since = absl::FromUnixSeconds(seconds);
+  }
+  return place;
+}
+
+std::string SinceWhen(const Members& members, NodeId node) {
+  const auto machine = members.machines.find(node);
+  if (machine == members.machines.end()) return "init";
+  const std::optional<absl::Time> since = PlaceOf(machine->second).since;
+  if (!since.has_value()) return "init";
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", *since, absl::UTCTimeZone());
+}
+
 Member MemberOf(NodeId node, const Machine& machine) {
   Member member;
   member.set_id(node.value() + 1);
   member.set_public_key(machine.key);
-  const std::pair<absl::string_view, absl::string_view> place =
-      absl::StrSplit(machine.place, absl::MaxSplits(' ', 1));
-  if (!place.first.empty()) member.set_peer_address(std::string(place.first));
-  if (!place.second.empty()) {
-    member.set_client_address(std::string(place.second));
+  const Place place = PlaceOf(machine);
+  if (!place.peer_address.empty()) member.set_peer_address(place.peer_address);
+  if (!place.client_address.empty()) {
+    member.set_client_address(place.client_address);
   }
   return member;
 }
@@ -59,26 +84,13 @@ std::string Names(NodeSet nodes) {
   return absl::StrCat("nodes ", absl::StrJoin(numbers, ", "), " and ", last);
 }
 
-NodeSet Minus(NodeSet all, NodeSet some) {
-  return NodeSet(all.bits() & ~some.bits());
+// "node 4 is", "nodes 3 and 4 are".
+std::string NamesAre(NodeSet nodes) {
+  return absl::StrCat(Names(nodes), nodes.size() == 1 ? " is" : " are");
 }
 
-absl::StatusOr<Machine> ReadMachine(const std::vector<std::string>& words) {
-  if (words.size() < 5) {
-    return absl::InvalidArgumentError(
-        "give the machine's public key, and where peers and clients reach it");
-  }
-  const absl::StatusOr<PublicKey> key = ParsePublicKey(words[2]);
-  if (!key.ok()) return key.status();
-  for (size_t i = 3; i < 5; ++i) {
-    const absl::StatusOr<Endpoint> address = ParseEndpoint(words[i]);
-    if (!words[i].empty() && (!address.ok() || address->port == 0)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("\"", words[i], "\" is no HOST:PORT"));
-    }
-  }
-  return Machine{.key = words[2],
-                 .place = absl::StrCat(words[3], " ", words[4])};
+NodeSet Minus(NodeSet all, NodeSet some) {
+  return NodeSet(all.bits() & ~some.bits());
 }
 
 // Whether all know that members may change. Since the first change they do.
@@ -109,11 +121,10 @@ absl::Status CheckMoment(const MembersView& view, NodeId changed) {
   if (!view.leader.has_value()) {
     const NodeSet away = Minus(view.applied.voters, view.up);
     return absl::UnavailableError(absl::StrCat(
-        "no node leads",
-        away.empty()
-            ? ""
-            : absl::StrCat(": ", Names(away), away.size() == 1 ? " is" : " are",
-                           " down, and most have to be up")));
+        "no node leads", away.empty()
+                             ? ""
+                             : absl::StrCat(": ", NamesAre(away),
+                                            " down, and most have to be up")));
   }
   if (absl::Status status = CheckReleases(view, changed); !status.ok()) {
     return status;
@@ -135,7 +146,7 @@ absl::Status CheckMoment(const MembersView& view, NodeId changed) {
 
 // Whether enough are left to go on with `next`, where the word of `out` does not count.
 absl::Status CheckRest(const MembersView& view, const Members& next,
-                       NodeSet out, bool is_sure) {
+                       NodeSet out) {
   const ModeRow& mode = RowOf(static_cast<Mode>(view.config.mode()));
   const int voters = next.voters.size();
   const NodeSet there = Minus(next.voters & view.up, view.lacking | out);
@@ -145,15 +156,46 @@ absl::Status CheckRest(const MembersView& view, const Members& next,
         "too few would be left",
         missing.empty()
             ? absl::StrCat(": most of ", voters, " have to have their data")
-            : absl::StrCat(": ", Names(missing),
-                           missing.size() == 1 ? " is" : " are",
+            : absl::StrCat(": ", NamesAre(missing),
                            " down or without data, so start that first")));
   }
-  const int before = mode.faults_max(view.applied.voters.size());
-  if (mode.faults_max(voters) == 0 && before > 0 && !is_sure) {
+  const NodeSet away = Minus(view.applied.voters, view.up);
+  const int before = view.applied.voters.size();
+  if (before - away.size() < mode.nodes_needed(before)) {
+    return absl::UnavailableError(
+        absl::StrCat(NamesAre(away), " down, and ", mode.nodes_needed(before),
+                     " of ", before, " have to be up for any change"));
+  }
+  return absl::OkStatus();
+}
+
+// Why fewer nodes may fail during the change to `next`, or after it.
+absl::Status CheckReserve(const MembersView& view, const Members& next) {
+  const NodeId node = next.changed;
+  const NodeSet before = view.applied.voters;
+  if (next.is_new_machine && view.applied.All().Contains(node) &&
+      view.up.Contains(node)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "node ", node.value() + 1,
+        " is up. Until the new machine has its data, one less may fail. "
+        "Better: add one, then remove this one; or add --yes"));
+  }
+  const NodeSet away = Minus(before, view.up);
+  if (!next.is_new_machine && (before & view.up).Contains(node) &&
+      !away.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "node ", node.value() + 1, " is up, and ", NamesAre(away),
+        " down. Start or remove what is down first; or add --yes"));
+  }
+  const ModeRow& mode = RowOf(static_cast<Mode>(view.config.mode()));
+  const int voters = next.voters.size();
+  if (mode.faults_max(voters) == 0 && mode.faults_max(before.size()) > 0) {
     return absl::FailedPreconditionError(absl::StrCat(
         "with ", voters, voters == 1 ? " node" : " nodes", ", mode ", mode.name,
-        " survives no node that is down; ", "add --yes if that is meant"));
+        mode.survives_liars
+            ? " survives no liar, and may stop where a node is down"
+            : " survives no node that is down",
+        "; add --yes if that is meant"));
   }
   return absl::OkStatus();
 }
@@ -265,6 +307,26 @@ std::optional<ToldMembers> ReadToldMembers(
   return told;
 }
 
+absl::StatusOr<Machine> ReadMachine(const std::vector<std::string>& words) {
+  uint64_t since = 0;
+  if (words.size() < 6 || !absl::SimpleAtoi(words[5], &since)) {
+    return absl::InvalidArgumentError(
+        "give the machine's public key, where peers and clients reach it, and "
+        "the time in seconds since 1970");
+  }
+  const absl::StatusOr<PublicKey> key = ParsePublicKey(words[2]);
+  if (!key.ok()) return key.status();
+  for (size_t i = 3; i < 5; ++i) {
+    const absl::StatusOr<Endpoint> address = ParseEndpoint(words[i]);
+    if (!words[i].empty() && (!address.ok() || address->port == 0)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("\"", words[i], "\" is no HOST:PORT"));
+    }
+  }
+  return Machine{.key = words[2],
+                 .place = absl::StrCat(words[3], " ", words[4], " ", since)};
+}
+
 absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
     const MembersView& view, const std::vector<std::string>& words) {
   uint32_t number = 0;
@@ -320,7 +382,9 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
   if (verb == "remove") {
     next = ListWithout(std::move(next), node);
     if (next.voters.empty()) {
-      return absl::FailedPreconditionError("it is the only one");
+      return absl::FailedPreconditionError(
+          absl::StrCat("node ", number,
+                       " is the only one that counts: add another one first"));
     }
   } else {
     absl::StatusOr<Machine> machine = ReadMachine(words);
@@ -335,19 +399,14 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
       return absl::AlreadyExistsError(
           "that key is of a node that has gone; draw another one");
     }
-    if (verb == "replace" && view.up.Contains(node) && !is_sure) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "node ", number,
-          " is up. Until the new machine has its data, one less may fail. "
-          "Better: add one, then remove this one; or add --yes"));
-    }
     if (verb == "replace") out = NodeSet::Of(node);
     next = ListWith(std::move(next), node, *std::move(machine),
                     verb == "add"       ? Arrival::kListens
                     : verb == "observe" ? Arrival::kObserves
                                         : Arrival::kReplaces);
   }
-  absl::Status status = CheckRest(view, next, out, is_sure);
+  absl::Status status = CheckRest(view, next, out);
+  if (status.ok() && !is_sure) status = CheckReserve(view, next);
   if (!status.ok()) return status;
   return ChangeMembers{std::move(next)};
 }
@@ -425,8 +484,9 @@ std::string MembersText(const MembersView& view) {
         view.applied.listeners.Contains(node)   ? " listens"
         : view.applied.observers.Contains(node) ? " observes"
                                                 : "",
-        view.leader == node ? " leads" : "", " peer=", member->peer_address(),
-        " key=", member->public_key(), "\n");
+        view.leader == node && view.up.Contains(node) ? " leads" : "",
+        " since=", SinceWhen(view.applied, node),
+        " peer=", member->peer_address(), " key=", member->public_key(), "\n");
   }
   return text;
 }

@@ -1,12 +1,15 @@
 // What an operator asks of the members of a cluster, and what he is told: by DISTDB.MEMBERS.
 //
 //   DISTDB.MEMBERS                             a line about the list, and one per member
-//   DISTDB.MEMBERS ADD node key peer client    a new machine: its public key and addresses
-//   DISTDB.MEMBERS OBSERVE node key peer client   the same, and it will never count
-//   DISTDB.MEMBERS REPLACE node key peer client [YES]
+//   DISTDB.MEMBERS ADD node MACHINE            a new machine
+//   DISTDB.MEMBERS OBSERVE node MACHINE        the same, and it will never count
+//   DISTDB.MEMBERS REPLACE node MACHINE [YES]
 //   DISTDB.MEMBERS REMOVE node [YES]
 //   DISTDB.MEMBERS LEAD node
 //   DISTDB.MEMBERS SIGNED list signature
+//
+// MACHINE is four words: its public key, its addresses for peers and for clients, and the time in
+// seconds since 1970.
 //
 // Where the members may lie, a change is answered "SIGN " and the next list, in hexadecimal
 // digits: the operator signs that (core/members.h), and sends it back.
@@ -72,6 +75,9 @@ const ToldMembers* LatestTold(const std::map<NodeId, ToldMembers>& by_node,
                               uint32_t own, int liars);
 // Into `config`, beside those that are there.
 void AddMembers(const ToldMembers& told, NodeConfig& config);
+
+// The one that ADD, OBSERVE or REPLACE names.
+absl::StatusOr<Machine> ReadMachine(const std::vector<std::string>& words);
 
 // `words` stand behind the command's name, one or more of them. An error says why not, and
 // what to do first.

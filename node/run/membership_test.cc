@@ -21,6 +21,8 @@ namespace {
 
 using ::testing::HasSubstr;
 
+constexpr char kNow[] = "1700000000";
+
 std::string DrawKey() { return ToString(PrivateKey::Generate()->public_key()); }
 
 // Four nodes that have never changed, as one of them sees them.
@@ -68,7 +70,7 @@ class MembershipTest : public ::testing::Test {
 
 TEST_F(MembershipTest, EachChangeMakesTheNextList) {
   const std::string key = DrawKey();
-  list_ = Next({"ADD", "5", key, "10.0.0.5:7101", "10.0.0.5:7001"});
+  list_ = Next({"ADD", "5", key, "10.0.0.5:7101", "10.0.0.5:7001", kNow});
   EXPECT_EQ(list_.number, 1u);
   EXPECT_EQ(list_.listeners, NodeSet::Of(NodeId(4)));
   EXPECT_TRUE(MayFollow(Members{.voters = NodeSet::FirstN(4)}, list_));
@@ -76,7 +78,7 @@ TEST_F(MembershipTest, EachChangeMakesTheNextList) {
   ASSERT_EQ(config_.members_size(), 5);
   EXPECT_EQ(config_.members(4).public_key(), key);
   EXPECT_EQ(config_.members(0).client_address(), "10.0.0.1:7001");
-  EXPECT_THAT(Refusal({"ADD", "6", DrawKey(), "", ""}),
+  EXPECT_THAT(Refusal({"ADD", "6", DrawKey(), "", "", kNow}),
               HasSubstr("node 5 has yet to get its data"));
   list_ = Next({"REMOVE", "5"});
   TakeMembers(list_, list_, config_);
@@ -85,7 +87,7 @@ TEST_F(MembershipTest, EachChangeMakesTheNextList) {
 
 TEST_F(MembershipTest, AnObserverComesAndGoesAndNeverCounts) {
   const Members before = list_;
-  list_ = Next({"OBSERVE", "5", DrawKey(), "", ""});
+  list_ = Next({"OBSERVE", "5", DrawKey(), "", "", kNow});
   EXPECT_TRUE(MayFollow(before, list_));
   EXPECT_EQ(list_.voters, NodeSet::FirstN(4));
   EXPECT_TRUE(list_.listeners.empty());
@@ -107,14 +109,15 @@ TEST_F(MembershipTest, NothingBeginsThatTooFewWouldEnd) {
   EXPECT_EQ(Next({"REMOVE", "4"}).voters, NodeSet::FirstN(3));
   list_.number = 1;
   up_ = NodeSet::FirstN(2);
-  EXPECT_THAT(Refusal({"REPLACE", "4", DrawKey(), "", ""}),
+  EXPECT_THAT(Refusal({"REPLACE", "4", DrawKey(), "", "", kNow}),
               HasSubstr("too few would be left: node 3 is down"));
 }
 
 TEST_F(MembershipTest, WhatCostsSafetyIsToBeMeant) {
-  EXPECT_THAT(Refusal({"REPLACE", "4", DrawKey(), "", ""}),
+  EXPECT_THAT(Refusal({"REPLACE", "4", DrawKey(), "", "", kNow}),
               HasSubstr("node 4 is up"));
-  EXPECT_TRUE(Next({"REPLACE", "4", DrawKey(), "", "", "YES"}).is_new_machine);
+  EXPECT_TRUE(
+      Next({"REPLACE", "4", DrawKey(), "", "", kNow, "YES"}).is_new_machine);
   list_.voters = NodeSet::FirstN(3);
   EXPECT_THAT(
       Refusal({"REMOVE", "3"}),
@@ -122,17 +125,45 @@ TEST_F(MembershipTest, WhatCostsSafetyIsToBeMeant) {
   EXPECT_EQ(Next({"REMOVE", "3", "YES"}).voters, NodeSet::FirstN(2));
 }
 
+TEST_F(MembershipTest, WhoRemovesANodeThatIsUpHearsOfThoseThatAreDown) {
+  list_ = Next({"OBSERVE", "5", DrawKey(), "", "", kNow});
+  up_ = NodeSet::FirstN(5).Without(NodeId(1));
+  for (const ReplicationMode mode : {RAFT, ORDERED}) {
+    config_.set_mode(mode);
+    EXPECT_THAT(Refusal({"REMOVE", "3"}),
+                HasSubstr("node 3 is up, and node 2 is down"));
+    EXPECT_EQ(Next({"REMOVE", "3", "YES"}).voters.size(), 3);
+    EXPECT_EQ(Next({"REMOVE", "5"}).voters.size(), 4);
+    // --yes is not offered where it would not help.
+    EXPECT_THAT(Refusal({"REPLACE", "3", DrawKey(), "", "", kNow}),
+                HasSubstr("too few would be left"));
+  }
+  up_.Erase(NodeId(2));
+  EXPECT_THAT(Refusal({"REMOVE", "3", "YES"}),
+              HasSubstr("nodes 2 and 3 are down, and 3 of 4 have to be up"));
+}
+
+TEST_F(MembershipTest, TheListSaysSinceWhenEachMachineIsAMember) {
+  EXPECT_THAT(MembersText(View()), HasSubstr("4 10.0.0.4:7001 up since=init "));
+  list_ = Next({"REPLACE", "4", DrawKey(), "", "10.0.0.9:7001", kNow, "YES"});
+  list_ = Next({"REMOVE", "2"});
+  TakeMembers(list_, list_, config_);
+  EXPECT_THAT(MembersText(View()), HasSubstr("3 10.0.0.3:7001 up since=init "));
+  EXPECT_THAT(MembersText(View()),
+              HasSubstr("4 10.0.0.9:7001 up since=2023-11-14T22:13:20Z "));
+}
+
 TEST_F(MembershipTest, TheKeyOfOneThatHasGoneComesBackNeverMore) {
   const std::string old = config_.members(3).public_key();
   list_ = Next({"REMOVE", "4"});
   EXPECT_THAT(list_.gone, ::testing::ElementsAre(old));
-  EXPECT_THAT(Refusal({"ADD", "4", old, "", ""}),
+  EXPECT_THAT(Refusal({"ADD", "4", old, "", "", kNow}),
               HasSubstr("of a node that has gone"));
 }
 
 TEST_F(MembershipTest, WhoWasAwayIsToldWhoHasCome) {
   const std::string key = DrawKey();
-  const Members later = Next({"ADD", "5", key, "10.0.0.5:7101", ""});
+  const Members later = Next({"ADD", "5", key, "10.0.0.5:7101", "", kNow});
   const std::optional<ToldMembers> told = ReadToldMembers(TellMembers(later));
   ASSERT_TRUE(told.has_value());
   EXPECT_EQ(told->list, 1u);
@@ -162,11 +193,13 @@ TEST_F(MembershipTest, WordsThatSayNothingAreRefused) {
            {"ADD"}, {"ADD", "0"}, {"ADD", "65"}, {"DROP", "4"}, {"4", "ADD"}}) {
     EXPECT_THAT(Refusal(words), HasSubstr("give ADD, OBSERVE"));
   }
-  EXPECT_THAT(Refusal({"ADD", "5", "key", "", ""}), HasSubstr("ed25519:"));
-  EXPECT_THAT(Refusal({"ADD", "5", DrawKey(), "here", ""}),
+  EXPECT_THAT(Refusal({"ADD", "5", "key", "", "", kNow}),
+              HasSubstr("ed25519:"));
+  EXPECT_THAT(Refusal({"ADD", "5", DrawKey(), "here", "", kNow}),
               HasSubstr("\"here\" is no HOST:PORT"));
-  EXPECT_THAT(Refusal({"ADD", "5", config_.members(0).public_key(), "", ""}),
-              HasSubstr("node 1 has that key"));
+  EXPECT_THAT(
+      Refusal({"ADD", "5", config_.members(0).public_key(), "", "", kNow}),
+      HasSubstr("node 1 has that key"));
 }
 
 TEST(SignedLeadTest, HoldsForOneRoundOfLeadersAndForThatNodeAlone) {
