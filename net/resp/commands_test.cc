@@ -274,7 +274,8 @@ TEST_F(CommandsTest, ARefusalSaysWhatToDoInstead) {
   Connection c = Connect();
   EXPECT_EQ(Call(c, {"EXPIRE", "k", "10"}),
             "-ERR EXPIRE: a cluster has this when it was made with "
-            "--mode=raft. Here, SET the key again, with EX or PX");
+            "--mode=ordered or --mode=raft. Here, SET the key again, with EX "
+            "or PX");
   EXPECT_EQ(Call(c, {"COPY", "k", "l"}),
             "-ERR COPY: GET the value, and SET it under the new key");
   EXPECT_EQ(Call(c, {"SET", "k", "v", "KEEPTTL"}), "+OK");
