@@ -182,7 +182,8 @@ TEST_F(BackupTest, WhatAClusterCannotHoldIsRefusedBeforeAnythingIsWritten) {
 
 TEST_F(BackupTest, KeysExpireAtTheSameTimeInAnotherMode) {
   for (const auto& [from, to] :
-       {std::pair(RAFT, BRACHA), std::pair(BRACHA, RAFT)}) {
+       {std::pair(RAFT, BRACHA), std::pair(BRACHA, RAFT),
+        std::pair(RAFT, ORDERED), std::pair(ORDERED, BRACHA)}) {
     std::filesystem::remove(path());
     TestCluster one(1, "", from);
     absl::StatusOr<RespClient> client =

@@ -186,7 +186,7 @@ TEST_P(RunningNodeTest, FindsDamageInItsLogAndDoesWithoutThatFile) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Modes, RunningNodeTest,
-                         ::testing::Values(BRACHA, RAFT, BROADCAST),
+                         ::testing::Values(BRACHA, RAFT, ORDERED, BROADCAST),
                          [](const auto& mode) {
                            return ReplicationMode_Name(mode.param);
                          });

@@ -31,6 +31,10 @@ using ::testing::HasSubstr;
 
 class EtcdGrpcTest : public ::testing::Test {
  protected:
+  explicit EtcdGrpcTest(ReplicationMode mode = RAFT)
+      : cluster_(mode == ORDERED ? 4 : 3, "http_address: \"127.0.0.1:0\"",
+                 mode) {}
+
   // `told`: what that node has told.
   void Connect(int node, const std::string& told) {
     clients_[node - 1] =
@@ -80,14 +84,31 @@ class EtcdGrpcTest : public ::testing::Test {
   }
 
   std::string why_;
-  TestCluster cluster_{3, "http_address: \"127.0.0.1:0\"", RAFT};
+  TestCluster cluster_;
 
  private:
   std::unique_ptr<GrpcTestClient> clients_[4];
   size_t heard_ = 0;
 };
 
-TEST_F(EtcdGrpcTest, WhatIsPutAtOneNodeIsReadAtAnother) {
+class EtcdGrpcModesTest : public ::testing::WithParamInterface<ReplicationMode>,
+                          public EtcdGrpcTest {
+ protected:
+  EtcdGrpcModesTest() : EtcdGrpcTest(GetParam()) {}
+};
+
+INSTANTIATE_TEST_SUITE_P(Modes, EtcdGrpcModesTest,
+                         ::testing::Values(RAFT, ORDERED),
+                         [](const auto& mode) {
+                           return ReplicationMode_Name(mode.param);
+                         });
+
+class EtcdGrpcOrderedTest : public EtcdGrpcTest {
+ protected:
+  EtcdGrpcOrderedTest() : EtcdGrpcTest(ORDERED) {}
+};
+
+TEST_P(EtcdGrpcModesTest, WhatIsPutAtOneNodeIsReadAtAnother) {
   Put(1, "a", std::string("\0\xff", 2));
   Put(1, "b", "2");
   pb::RangeRequest range;
@@ -137,7 +158,8 @@ TEST_F(EtcdGrpcTest, WhatIsPutAtOneNodeIsReadAtAnother) {
   EXPECT_TRUE(Eventually([&] {
     list.Clear();
     return Ask(2, "Cluster/MemberList", pb::MemberListRequest(), list) == 0 &&
-           list.members_size() == 3 && list.members(0).clienturls_size() == 1 &&
+           list.members_size() == (GetParam() == ORDERED ? 4 : 3) &&
+           list.members(0).clienturls_size() == 1 &&
            list.members(2).clienturls_size() == 1;
   })) << list.ShortDebugString();
   for (int member = 1; member <= 3; ++member) {
@@ -145,6 +167,43 @@ TEST_F(EtcdGrpcTest, WhatIsPutAtOneNodeIsReadAtAnother) {
     EXPECT_EQ(list.members(member - 1).clienturls(0),
               "http://" + ToString(HttpEndpoint(cluster_.Told(member))));
   }
+}
+
+TEST_P(EtcdGrpcModesTest, AllNodesHaveOneHashForEachRevision) {
+  const auto hash_at = [&](int node, int64_t revision) {
+    pb::HashKVRequest request;
+    request.set_revision(revision);
+    pb::HashKVResponse response;
+    // It may not have come so far yet.
+    EXPECT_TRUE(Eventually([&] {
+      return Ask(node, "Maintenance/HashKV", request, response) == 0;
+    })) << why_;
+    return response;
+  };
+  Put(1, "a", "1");
+  const pb::HashKVResponse first = hash_at(1, 0);
+  Put(1, "a", "2");
+  const pb::HashKVResponse second = hash_at(1, 0);
+  EXPECT_NE(first.hash(), second.hash());
+  for (const int node : {1, 2, 3}) {
+    EXPECT_EQ(hash_at(node, first.hash_revision()).hash(), first.hash());
+    EXPECT_EQ(hash_at(node, second.hash_revision()).hash(), second.hash());
+  }
+}
+
+TEST_F(EtcdGrpcOrderedTest, WhatTheOperatorHasToSignIsRefusedWithTheCommand) {
+  Put(1, "a", "1");
+  pb::MemberRemoveRequest remove;
+  remove.set_id(3);
+  pb::MemberRemoveResponse left;
+  EXPECT_NE(Ask(1, "Cluster/MemberRemove", remove, left), 0);
+  EXPECT_THAT(why_, HasSubstr("`distdb members remove 3`"));
+  const int other = cluster_.AwaitLeader() % 4 + 1;
+  pb::MoveLeaderRequest move;
+  move.set_targetid(other);
+  pb::MoveLeaderResponse moved;
+  EXPECT_NE(Ask(1, "Maintenance/MoveLeader", move, moved), 0);
+  EXPECT_THAT(why_, HasSubstr(absl::StrCat("`distdb lead ", other, "`")));
 }
 
 TEST_F(EtcdGrpcTest, AMemberMayBeToldToLeadAndToGo) {
@@ -193,7 +252,7 @@ TEST_F(EtcdGrpcTest, AnObserverIsALearnerThatIsNeverPromoted) {
   }
 }
 
-TEST_F(EtcdGrpcTest, OneStreamHasManyWatches) {
+TEST_P(EtcdGrpcModesTest, OneStreamHasManyWatches) {
   // Where the watch is: another node may have it later, and would tell of it.
   Put(2, "x", "before");
   GrpcTestClient& client = ClientOf(2);

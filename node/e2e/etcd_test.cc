@@ -66,11 +66,12 @@ TEST_P(AllModesTest, WhatIsPutAtOneNodeIsReadAtAnother) {
   EXPECT_THAT(refused, HasSubstr("1 of 4 nodes up"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Modes, AllModesTest, ::testing::Values(BRACHA, RAFT));
+INSTANTIATE_TEST_SUITE_P(Modes, AllModesTest,
+                         ::testing::Values(BRACHA, RAFT, ORDERED));
 
-using RaftTest = EtcdTest;
+using OneOrderTest = EtcdTest;
 
-TEST_P(RaftTest, OneOfTwoCreatesAKeyAndAWatchHearsOfIt) {
+TEST_P(OneOrderTest, OneOfTwoCreatesAKeyAndAWatchHearsOfIt) {
   HttpPoster watch(HttpEndpoint(cluster_.Told(3)), "/v3/watch",
                    absl::StrCat("{\"create_request\":{", Key("lock"), "}}"));
   EXPECT_THAT(watch.Hear("}\n"), HasSubstr("\"created\":true"));
@@ -90,7 +91,7 @@ TEST_P(RaftTest, OneOfTwoCreatesAKeyAndAWatchHearsOfIt) {
   EXPECT_THAT(watch.Hear(), HasSubstr("shutting down"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Modes, RaftTest, ::testing::Values(RAFT));
+INSTANTIATE_TEST_SUITE_P(Modes, OneOrderTest, ::testing::Values(RAFT, ORDERED));
 
 TEST(EtcdUsersTest, ARequestNeedsATokenWhereThereAreUsers) {
   const TempDir dir;

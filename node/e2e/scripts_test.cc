@@ -30,12 +30,12 @@ using ::testing::StartsWith;
 
 using Words = std::vector<std::string>;
 
-class ScriptsTest : public ::testing::Test {
+class ScriptsTest : public ::testing::TestWithParam<ReplicationMode> {
  protected:
   void SetUp() override {
     LocalClusterOptions options;
-    options.nodes = 3;
-    options.mode = RAFT;
+    options.nodes = GetParam() == ORDERED ? 4 : 3;
+    options.mode = GetParam();
     options.dir = absl::StrCat(dir_.path(), "/cluster");
     options.program = DistdbPath();
     absl::StatusOr<std::unique_ptr<LocalCluster>> cluster =
@@ -60,7 +60,7 @@ class ScriptsTest : public ::testing::Test {
 };
 
 // A script is one step, wherever it runs. Each of them gets on, and none counts twice.
-TEST_F(ScriptsTest, AHundredClientsOfAllNodesCountUpOneKey) {
+TEST_P(ScriptsTest, AHundredClientsOfAllNodesCountUpOneKey) {
   constexpr int kClients = 100;
   constexpr int kCounts = 5;
   const std::string count =
@@ -87,7 +87,7 @@ TEST_F(ScriptsTest, AHundredClientsOfAllNodesCountUpOneKey) {
   EXPECT_EQ(*all.rbegin(), kClients * kCounts);
 }
 
-TEST_F(ScriptsTest, ANodeKeepsTheScriptsThatItWasSent) {
+TEST_P(ScriptsTest, ANodeKeepsTheScriptsThatItWasSent) {
   RespClient one = Connect(1);
   RespClient two = Connect(2);
   const std::string sha = Call(one, {"SCRIPT", "LOAD", "return ARGV[1]"}).text;
@@ -101,7 +101,7 @@ TEST_F(ScriptsTest, ANodeKeepsTheScriptsThatItWasSent) {
   EXPECT_EQ(Call(two, {"SCRIPT", "EXISTS", sha}).elements.front().integer, 0);
 }
 
-TEST_F(ScriptsTest, AScriptSeesWhatItWroteAndTheTimeStandsStill) {
+TEST_P(ScriptsTest, AScriptSeesWhatItWroteAndTheTimeStandsStill) {
   RespClient client = Connect(2);
   const std::string text =
       "redis.call('set', KEYS[1], 'a', 'PX', 60000) "
@@ -121,7 +121,7 @@ TEST_F(ScriptsTest, AScriptSeesWhatItWroteAndTheTimeStandsStill) {
   EXPECT_LE(left, 60'000);
 }
 
-TEST_F(ScriptsTest, AfterAnErrorEarlierWritesStay) {
+TEST_P(ScriptsTest, AfterAnErrorEarlierWritesStay) {
   RespClient client = Connect(3);
   EXPECT_THAT(
       Call(client,
@@ -141,7 +141,7 @@ TEST_F(ScriptsTest, AfterAnErrorEarlierWritesStay) {
 }
 
 // As the pipelines of many libraries are.
-TEST_F(ScriptsTest, ATransactionMayHaveScriptsInIt) {
+TEST_P(ScriptsTest, ATransactionMayHaveScriptsInIt) {
   RespClient client = Connect(1);
   RespClient other = Connect(2);
   const Words count = {"EVAL", "return redis.call('incr', KEYS[1])", "1", "n"};
@@ -176,6 +176,11 @@ TEST_F(ScriptsTest, ATransactionMayHaveScriptsInIt) {
   EXPECT_EQ(Call(client, {"EXEC"}).elements.back().integer, 1);
   EXPECT_EQ(Call(other, {"KEYS", "*"}).elements.size(), 1u);
 }
+
+INSTANTIATE_TEST_SUITE_P(Modes, ScriptsTest, ::testing::Values(RAFT, ORDERED),
+                         [](const auto& mode) {
+                           return ReplicationMode_Name(mode.param);
+                         });
 
 }  // namespace
 }  // namespace distdb

@@ -1,5 +1,5 @@
-// What only mode raft has, with real processes: counters that outlive their
-// leader, writers that watch a key, keys that expire.
+// What only the modes ordered and raft have, with real processes: counters that
+// outlive their leader, writers that watch a key, keys that expire.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -31,11 +31,11 @@ using ::testing::HasSubstr;
 
 using Words = std::vector<std::string>;
 
-class TransactionsTest : public ::testing::Test {
+class TransactionsTest : public ::testing::TestWithParam<ReplicationMode> {
  protected:
   std::unique_ptr<LocalCluster> StartCluster(ReplicationMode mode) {
     LocalClusterOptions options;
-    options.nodes = 3;
+    options.nodes = mode == ORDERED ? 4 : 3;
     options.mode = mode;
     options.dir = absl::StrCat(dir_.path(), "/", static_cast<int>(mode));
     options.program = DistdbPath();
@@ -71,8 +71,8 @@ class TransactionsTest : public ::testing::Test {
   TempDir dir_;
 };
 
-TEST_F(TransactionsTest, ACounterCountsEachOnceWhileItsLeaderDies) {
-  const auto cluster = StartCluster(RAFT);
+TEST_P(TransactionsTest, ACounterCountsEachOnceWhileItsLeaderDies) {
+  const auto cluster = StartCluster(GetParam());
   int leader = 0;
   ASSERT_TRUE(Eventually([&] {
     leader = LeaderAt(*cluster, 1);
@@ -108,8 +108,8 @@ TEST_F(TransactionsTest, ACounterCountsEachOnceWhileItsLeaderDies) {
   EXPECT_LE(sum, kRounds * kAtOnce);
 }
 
-TEST_F(TransactionsTest, WritersAtAllNodesThatWatchAKeyLoseNoWrite) {
-  const auto cluster = StartCluster(RAFT);
+TEST_P(TransactionsTest, WritersAtAllNodesThatWatchAKeyLoseNoWrite) {
+  const auto cluster = StartCluster(GetParam());
   constexpr int kTimes = 20;
   std::vector<std::thread> writers;
   for (int id = 1; id <= 3; ++id) {
@@ -133,8 +133,8 @@ TEST_F(TransactionsTest, WritersAtAllNodesThatWatchAKeyLoseNoWrite) {
 }
 
 // Whoever takes it away, at whatever node: two workers must not take one job.
-TEST_F(TransactionsTest, AWatchedKeyThatCameAndWentElsewhereHasChanged) {
-  const std::unique_ptr<LocalCluster> cluster = StartCluster(RAFT);
+TEST_P(TransactionsTest, AWatchedKeyThatCameAndWentElsewhereHasChanged) {
+  const std::unique_ptr<LocalCluster> cluster = StartCluster(GetParam());
   RespClient other = Connect(*cluster, 1);
   const Words ends[] = {{"DEL", "job"},
                         {"GETDEL", "job"},
@@ -158,8 +158,8 @@ TEST_F(TransactionsTest, AWatchedKeyThatCameAndWentElsewhereHasChanged) {
   }
 }
 
-TEST_F(TransactionsTest, KeysExpireAtAllNodesWithoutFurtherWrites) {
-  const auto cluster = StartCluster(RAFT);
+TEST_P(TransactionsTest, KeysExpireAtAllNodesWithoutFurtherWrites) {
+  const auto cluster = StartCluster(GetParam());
   RespClient writer = Connect(*cluster, 1);
   EXPECT_EQ(Call(writer, {"SET", "k", "v", "PX", "300"}).text, "OK");
   EXPECT_EQ(Call(writer, {"SET", "stays", "v"}).text, "OK");
@@ -173,8 +173,8 @@ TEST_F(TransactionsTest, KeysExpireAtAllNodesWithoutFurtherWrites) {
   }
 }
 
-TEST_F(TransactionsTest, ABackupSaysWhenKeysExpire) {
-  const auto cluster = StartCluster(RAFT);
+TEST_P(TransactionsTest, ABackupSaysWhenKeysExpire) {
+  const auto cluster = StartCluster(GetParam());
   RespClient client = Connect(*cluster, 1);
   constexpr char kTime[] = "4102444800000";  // The year 2100.
   EXPECT_EQ(Call(client, {"SET", "k", "v", "PXAT", kTime}).text, "OK");
@@ -198,6 +198,12 @@ TEST_F(TransactionsTest, ABackupSaysWhenKeysExpire) {
   RespClient there = Connect(*other, 1);
   EXPECT_EQ(absl::StrCat(Call(there, {"PEXPIRETIME", "k"}).integer), kTime);
 }
+
+INSTANTIATE_TEST_SUITE_P(Modes, TransactionsTest,
+                         ::testing::Values(RAFT, ORDERED),
+                         [](const auto& mode) {
+                           return ReplicationMode_Name(mode.param);
+                         });
 
 }  // namespace
 }  // namespace distdb
