@@ -39,6 +39,7 @@ void KeyHistory::Change::CheckValue() const {
 }
 
 const KeyHistory::Change& KeyHistory::At(uint64_t number) const {
+  DISTDB_CHECK(number - first_ < changes_.size(), kMemoryHolds);
   const Change& change = changes_[number - first_];
   DISTDB_CHECK(change.checksum == ChecksumOf(change), kMemoryHolds);
   return change;
@@ -138,7 +139,8 @@ void KeyHistory::GoOnFrom(Revision revision) {
 
 void KeyHistory::FreeCompacted() {
   for (size_t i = 0; i < kFreedMax && HasCompacted(); ++i) {
-    const auto last = last_.find(changes_.front().key);
+    const auto last = last_.find(At(first_).key);
+    DISTDB_CHECK(last != last_.end(), kMemoryHolds);
     if (last->second == first_) last_.erase(last);
     changes_.pop_front();
     ++first_;
@@ -165,6 +167,7 @@ const KeyHistory::Change* KeyHistory::FirstAfter(absl::string_view key,
   for (uint64_t number = last == last_.end() ? 0 : last->second;
        number != 0 && number >= first_;) {
     const Change& change = At(number);
+    DISTDB_CHECK(change.key == key, kMemoryHolds);
     if (change.revision <= revision) break;
     found = &change;
     number = change.previous;

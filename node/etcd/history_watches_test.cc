@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/etcd/apply.h"
+#include "core/store/entry_record.h"
 
 namespace distdb {
 namespace {
@@ -124,6 +125,23 @@ TEST_F(HistoryWatchesTest, TellsWhatWasAndThenWhatComes) {
   ASSERT_EQ(said_[1].size(), 1u);
   EXPECT_EQ(said_[1][0].events(0).prev_kv().value(), "2");
   EXPECT_THAT(Said(1), ElementsAre(absl::StrCat("b=3@", r + 4)));
+}
+
+using HistoryWatchesDeathTest = HistoryWatchesTest;
+
+TEST_F(HistoryWatchesDeathTest, NobodyHearsOfAnOlderValueThatHasRotted) {
+  Put("a", "1");
+  Put("a", "2");
+  const KeyHistory& history = *store_.history();
+  const_cast<char&>(history.At(history.end() - 1).before->value[0]) ^= 1;
+  // As the value before the second put.
+  EXPECT_DEATH((Watch(1, "a", "", now()), Run()), kMemoryHolds);
+  // As that of the first one.
+  pb::WatchCreateRequest request;
+  request.set_key("a");
+  request.set_start_revision(now() - 1);
+  EXPECT_DEATH((watches_.Create(1, request, nullptr, store_), Run()),
+               kMemoryHolds);
 }
 
 TEST_F(HistoryWatchesTest, OneFromTheFutureWaits) {
