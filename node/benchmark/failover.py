@@ -2,26 +2,33 @@
 """How long writes stand still when the leader goes: real nodes, again and again.
 
   ./bazelw run //node/benchmark:failover -- [--mode=raft] [--times=100] [--election_timeout=500ms]
+  ./bazelw run //node/benchmark:failover -- --mode=ordered --liar --times=10
 
 A client writes at a node that does not lead, one write after the other. The gap is the longest time
 between two of its answers. In one half of the rounds the leader's process is killed, in the other
 half it is stopped, as if its machine had lost power: its links stay open, and say nothing. Every
 write that was answered is looked for at the end.
+
+With --liar the leader begins to lie instead, by one trick after the other. The gap is then the time
+until the others have another leader, and answer.
 """
 
 import argparse
 import os
 import signal
 import statistics
+import subprocess
 import sys
 import threading
 import time
 from itertools import pairwise
 from pathlib import Path
 
-from cluster import Client, Cluster, wait_until
+from cluster import PATIENCE, Client, Cluster, wait_until
 
 NODES = {'raft': 3, 'ordered': 4}
+LIAR = 3
+TRICKS = ('two_logs', 'silence', 'leaves_out', 'slow')  # Those of a leader.
 
 
 class Writer:
@@ -79,6 +86,26 @@ def one_gap(cluster: Cluster, number: int, kills: bool) -> tuple[float, list[str
     return writer.gap(), writer.answered
 
 
+def gap_of_trick(cluster: Cluster, number: int, trick: str) -> tuple[float, list[str]]:
+    """The liar leads, and begins to lie: the gap, and the keys that were answered."""
+    folder = Path(cluster.folder.name, 'c')
+    writer = Writer(cluster.ports[0], f'round-{number}')
+    try:
+        while cluster.leader() != LIAR:
+            subprocess.run([cluster.program, 'lead', str(LIAR + 1), f'--dir={folder}'],
+                           check=True, capture_output=True, timeout=PATIENCE)
+            writer.await_answers(50)
+        (folder / 'trick').write_text(trick)
+        begun = time.monotonic()
+        wait_until(lambda: cluster.status(0).get('leader') in ('1', '2', '3'), 'another one leads')
+        writer.await_answers(1)
+        gap = 1000 * (time.monotonic() - begun)
+    finally:
+        writer.stop()
+        (folder / 'trick').unlink(missing_ok=True)
+    return gap, writer.answered
+
+
 def show(name: str, gaps: list[float]) -> None:
     if not gaps:
         return
@@ -94,24 +121,33 @@ def main() -> int:
     parser.add_argument('--mode', default='raft', choices=list(NODES))
     parser.add_argument('--times', type=int, default=100, help='how many leaders go, of each kind')
     parser.add_argument('--election_timeout', default='', help='as `serve` takes it')
+    parser.add_argument('--liar', action='store_true', help='the leader lies, in mode ordered')
     parser.add_argument('--distdb', default='node/distdb', help='the program')
     args = parser.parse_args()
     if args.times < 1:
         parser.error(f'--times={args.times}: give 1 or more')
+    if args.liar and args.mode != 'ordered':
+        parser.error('--liar needs --mode=ordered')
     if not Path(args.distdb).exists():
         parser.error(f'--distdb={args.distdb}: there is no such program')
     flags = [f'--election_timeout={args.election_timeout}'] if args.election_timeout else []
-    killed: list[float] = []
-    stopped: list[float] = []
+    kinds = TRICKS if args.liar else ('is killed', 'stands still, links open')
+    gaps: dict[str, list[float]] = {kind: [] for kind in kinds}
     answered: list[str] = []
     with Cluster(os.path.abspath(args.distdb), args.mode, NODES[args.mode], flags) as cluster:
         cluster.start_all()
+        if args.liar:
+            cluster.signal(LIAR, signal.SIGKILL)
+            cluster.start(LIAR, 'node/testing/lying_node')
+            wait_until(lambda: cluster.leader() is not None, 'all nodes are up and one leads')
+        rounds = list(kinds) * args.times
         try:
-            for number in range(2 * args.times):
-                gap, keys = one_gap(cluster, number, kills=number % 2 == 0)
-                (killed if number % 2 == 0 else stopped).append(gap)
+            for number, kind in enumerate(rounds):
+                gap, keys = (gap_of_trick(cluster, number, kind) if args.liar else
+                             one_gap(cluster, number, kills=kind == kinds[0]))
+                gaps[kind].append(gap)
                 answered += keys
-                print(f'\r{number + 1} of {2 * args.times} leaders gone', end='', file=sys.stderr)
+                print(f'\r{number + 1} of {len(rounds)} leaders gone', end='', file=sys.stderr)
         except KeyboardInterrupt:
             pass
         print(file=sys.stderr)
@@ -120,8 +156,8 @@ def main() -> int:
         lost = [key for key in answered if client.ask('GET', key) != key]
         client.close()
     print(f'{"the leader":<28}{"times":>6}{"median":>13}{"90%":>12}{"longest":>12}')
-    show('is killed', killed)
-    show('stands still, links open', stopped)
+    for kind in kinds:
+        show(f'plays {kind}' if args.liar else kind, gaps[kind])
     print(f'{len(answered)} writes answered, {len(lost)} of them lost')
     return 1 if lost else 0
 

@@ -13,6 +13,7 @@ import urllib.request
 from pathlib import Path
 
 PATIENCE = 60.0  # Seconds, for a server to start or to end.
+TRICKS = ('two_logs', 'silence', 'false_states', 'leaves_out', 'slow', 'false_pieces')
 
 
 class Ports:
@@ -211,6 +212,20 @@ class Distdb(Servers):
         for node, port in enumerate(self.ports):
             with self.config(node).open('a') as config:
                 config.write(f'http_address: "127.0.0.1:{port}"\n')
+        if self.liar:
+            self.play(TRICKS[0])
+
+    def play(self, trick: str) -> None:
+        """What the liar does from now on (node/testing/lying_node.cc). Empty: it does not lie."""
+        (self.data / 'next_trick').write_text(trick)
+        (self.data / 'next_trick').rename(self.data / 'trick')
+
+    def let_liar_lead_with(self, trick: str) -> None:
+        self.play('')
+        subprocess.run([self.program, 'lead', str(len(self.ports)), f'--dir={self.data}',
+                        f'--addr=127.0.0.1:{self.base}'],
+                       check=True, capture_output=True, timeout=PATIENCE)
+        self.play(trick)
 
     def config(self, node: int) -> Path:
         return self.data / f'node-{node + 1}.textproto'
@@ -224,6 +239,19 @@ class Distdb(Servers):
         """Of one that is down."""
         for file in (self.data / f'node-{node + 1}').glob('log*'):
             file.unlink()
+
+
+class Tricks:
+    """The liar gets the lead, and plays its next trick."""
+
+    def __init__(self, servers: Distdb) -> None:
+        self.servers = servers
+        self.tricks = itertools.cycle(TRICKS)
+
+    def strike(self) -> str:
+        trick = next(self.tricks)
+        self.servers.let_liar_lead_with(trick)
+        return f'the liar leads, and plays {trick}'
 
 
 class Faults:

@@ -8,9 +8,9 @@ the scheduler, which do what a cluster of machines asks of them.
 Needs openssl, and kube-apiserver, kube-controller-manager and kube-scheduler in a folder. Without
 --programs, micromamba installs them once, in ~/.cache/distdb-kubernetes. All listens on 127.0.0.1
 and is gone at the end. With --faults, a node is killed, stopped for some seconds or started again
-between the steps, one after the other. With --liar, the last node lies to the others all the time,
-and the API servers ask the others. --etcd=PROGRAM takes etcd in place of distdb, and --urls
-servers that run already. Ends with 1 if a step fails.
+between the steps, one after the other. With --liar, the last node lies, and the API servers ask
+the others. Between the steps it gets the lead, and another trick. --etcd=PROGRAM takes etcd in
+place of distdb, and --urls servers that run already. Ends with 1 if a step fails.
 """
 
 import argparse
@@ -23,7 +23,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from etcd_servers import Distdb, Etcd, Faults
+from etcd_servers import Distdb, Etcd, Faults, Tricks
 from kubernetes_api import PROGRAMS, Api, ApiError, ControlPlane, Json, until
 
 INSTALLED = Path.home() / '.cache/distdb-kubernetes'
@@ -298,7 +298,7 @@ def run_step(name: str, step: Callable[[], None]) -> bool:
 
 
 def run_steps(options: argparse.Namespace, programs: Path, urls: list[str],
-              faults: Faults | None) -> int:
+              troubles: list[Faults | Tricks]) -> int:
     """1 if one fails."""
     flags = [f'--etcd-compaction-interval={COMPACTION}s', f'--event-ttl={EVENTS_LAST}s']
     results = []
@@ -308,8 +308,8 @@ def run_steps(options: argparse.Namespace, programs: Path, urls: list[str],
             results.append(run_step(name, step))
             if results == [False]:
                 break  # Without an API server nothing else works.
-            if faults:
-                print(f'  {faults.strike()}', flush=True)
+            for trouble in troubles:
+                print(f'  {trouble.strike()}', flush=True)
     print(f'{results.count(True)} passed, {results.count(False)} failed')
     return 0 if all(results) else 1
 
@@ -331,16 +331,20 @@ def main() -> int:
     options = parser.parse_args()
     if options.faults and options.urls:
         parser.error('--faults strikes only nodes that this command has started')
+    if options.liar and options.mode != 'ordered':
+        parser.error('--liar needs --mode=ordered')
 
     programs = find_programs(options.programs)
     if options.urls:
-        return run_steps(options, programs, options.urls.split(','), None)
+        return run_steps(options, programs, options.urls.split(','), [])
     with (Etcd(options.etcd, options.nodes) if options.etcd else
           Distdb(options.distdb, options.nodes, mode=options.mode,
                  liar='node/testing/lying_node' if options.liar else None)) as servers:
         honest = options.nodes - options.liar
-        return run_steps(options, programs, servers.urls[:honest],
-                         Faults(servers, honest) if options.faults else None)
+        troubles: list[Faults | Tricks] = [Faults(servers, honest)] if options.faults else []
+        if options.liar and isinstance(servers, Distdb):
+            troubles.append(Tricks(servers))
+        return run_steps(options, programs, servers.urls[:honest], troubles)
 
 
 if __name__ == '__main__':

@@ -5,28 +5,38 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
-#include <cstdlib>
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
 #include <memory>
+#include <stop_token>
+#include <string>
+#include <thread>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "net/socket.h"
+#include "node/command/database_client.h"
 #include "node/config/config.pb.h"
 #include "node/demo/local_cluster.h"
 #include "node/testing/program.h"
 #include "node/testing/test_cluster.h"
 #include "node/testing/witnesses.h"
+#include "node/testing/workload.h"
 
 namespace distdb {
 namespace {
 
 constexpr int kNodes = 4;
-constexpr int kLiar = 3;
+// Of those that vouch for a state, the smallest number is asked for it first.
+constexpr int kLiar = 1;
 
 class OrderedTest : public ::testing::Test {
  protected:
-  OrderedTest() : cluster_(kNodes, "", ORDERED) {}
+  explicit OrderedTest(const std::string& settings = "")
+      : cluster_(kNodes, settings, ORDERED) {}
 
   void WriteAndRead(std::vector<int> nodes) {
     std::vector<Endpoint> endpoints;
@@ -36,26 +46,46 @@ class OrderedTest : public ::testing::Test {
     clients_->ExpectWorkGoesOn();
   }
 
-  // Node kLiar is another program from now on, and comes to lead.
-  void LetLiarLead() {
+  std::string Dir() const { return cluster_.NodeDir(1) + "/.."; }
+
+  // Node kLiar is another program from now on, and waits for its first trick.
+  void BringLiar() {
     cluster_.Kill(kLiar);
     cluster_->UseProgram(kLiar, "node/testing/lying_node");
     cluster_.Start(kLiar);
-    WriteAndRead({1, 2, 4});
-    const auto has_liar_led = [this] {
-      return absl::StrContains(cluster_.Told(1),
-                               absl::StrCat("node ", kLiar, " leads"));
-    };
-    // Each that is killed leaves its place to the next one.
-    for (int round = 0; round < 3 * kNodes && !has_liar_led(); ++round) {
-      const int leader = cluster_.AwaitLeader();
-      if (leader != kLiar) {
-        cluster_.Kill(leader);
-        cluster_.Start(leader);
-      }
-      clients_->ExpectWorkGoesOn();
-    }
-    EXPECT_TRUE(has_liar_led()) << cluster_.Told(1);
+    WriteAndRead({2, 3, 4});
+  }
+
+  void Play(const std::string& trick) {
+    std::ofstream(Dir() + "/next_trick") << trick;
+    std::filesystem::rename(Dir() + "/next_trick", Dir() + "/trick");
+  }
+
+  bool HasPlayed(const std::string& trick) const {
+    return absl::StrContains(cluster_.Told(kLiar), "has lied: " + trick);
+  }
+
+  void LetLiarLead() {
+    const Finished lead =
+        RunDistdb({"lead", absl::StrCat(kLiar), "--dir=" + Dir(),
+                   "--addr=" + ToString(cluster_->endpoint(2))});
+    EXPECT_EQ(lead.exit.code, 0) << lead.err;
+  }
+
+  // The liar plays that trick as the leader, until the others have another one.
+  void LeadWith(const std::string& trick) {
+    Play("");
+    LetLiarLead();
+    Play(trick);
+    EXPECT_TRUE(Eventually([&] {
+      const int64_t leader = cluster_.Counter(2, "leader");
+      return leader > 0 && leader != kLiar;
+    })) << trick;
+    clients_->ExpectWorkGoesOn();
+  }
+
+  std::string ToldByOthers() const {
+    return cluster_.Told(2) + cluster_.Told(3) + cluster_.Told(4);
   }
 
   TestCluster cluster_;
@@ -76,37 +106,90 @@ TEST_F(OrderedTest, ClientsSeeOneOrderWhileLeadersAreKilled) {
   clients_->ExpectOneOrder();
 }
 
-TEST_F(OrderedTest, ClientsSeeOneOrderWhileOneLiesAlsoWhenItLeads) {
-  LetLiarLead();
-  clients_->ExpectWorkGoesOn();
+TEST_F(OrderedTest, ClientsSeeOneOrderWhateverTheLeaderPlays) {
+  BringLiar();
+  for (const std::string trick : {"silence", "leaves_out", "two_logs"}) {
+    // It may lose its place for another reason before it has lied.
+    ASSERT_TRUE(Eventually([&] {
+      LeadWith(trick);
+      return HasPlayed(trick + " as the leader");
+    })) << trick;
+  }
   clients_->ExpectOneOrder();
 }
 
+TEST_F(OrderedTest, StatusNamesALeaderThatSignsAnotherLogThanItSends) {
+  BringLiar();
+  std::string status;
+  EXPECT_TRUE(Eventually([&] {
+    LeadWith("two_logs");
+    status =
+        RunDistdb({"status", "--addr=" + ToString(cluster_->endpoint(2))}).out;
+    return absl::StrContains(status, "1 node proven to lie");
+  })) << status;
+  EXPECT_TRUE(absl::StrContains(status, "faults_node_1_conflicting_send: "))
+      << status;
+}
+
 TEST_F(OrderedTest, ALeaderThatIsSlowOnPurposeIsGivenUp) {
-  setenv("DISTDB_LIAR_IS_SLOW", "1", 1);
-  LetLiarLead();
-  unsetenv("DISTDB_LIAR_IS_SLOW");
-  // One that is taken along by two others has no verdict of its own, and the liar may be one of
-  // those two.
-  const auto told = [this] {
-    return cluster_.Told(1) + cluster_.Told(2) + cluster_.Told(4);
-  };
-  const auto was_slow = [&] {
-    return absl::StrContains(told(), absl::StrCat("node ", kLiar, " was slow"));
-  };
-  // It may also be given up by a node that has just started, and has no link to it yet.
-  for (int round = 0; round < 3 * kNodes && !was_slow(); ++round) {
-    const int leader = cluster_.AwaitLeader();
-    if (leader == kLiar) {
-      ASSERT_TRUE(Eventually([&] { return cluster_.AwaitLeader() != kLiar; }));
-      continue;
-    }
-    cluster_.Kill(leader);
-    cluster_.Start(leader);
-    clients_->ExpectWorkGoesOn();
-  }
-  EXPECT_TRUE(was_slow()) << told();
+  BringLiar();
+  // One that is taken along by two others has no verdict of its own.
+  EXPECT_TRUE(Eventually([&] {
+    LeadWith("slow");
+    return absl::StrContains(ToldByOthers(),
+                             absl::StrCat("node ", kLiar, " was slow"));
+  })) << ToldByOthers();
   clients_->ExpectOneOrder();
+}
+
+class ShortLogsTest : public OrderedTest {
+ protected:
+  ShortLogsTest()
+      : OrderedTest(
+            "memory_max: 134217728 retained_bytes_max: 16777216 "
+            "snapshot_log_bytes: 4194304 "
+            "segment_bytes: 1048576") {}
+
+  // That node is down until the others have forgotten entries that it lacks.
+  void LeaveBehind(int id) {
+    cluster_.Kill(id);
+    absl::StatusOr<DatabaseClient> client = cluster_->Connect(kLiar);
+    ASSERT_TRUE(client.ok()) << client.status();
+    const std::jthread writer([&](const std::stop_token& stop) {
+      const std::string value(500'000, 'v');
+      while (!stop.stop_requested()) client->Put("large", value).IgnoreError();
+    });
+    for (int other = 1; other <= kNodes; ++other) {
+      if (other != id) cluster_.AwaitLogCut(other);
+    }
+  }
+};
+
+TEST_F(ShortLogsTest, ANodeThatWasAwayTakesNoFalseState) {
+  constexpr int kAway = 4;
+  BringLiar();
+  for (const std::string trick : {"false_states", "false_pieces"}) {
+    // The others may have vouched before the liar has.
+    for (int round = 0; round < 10 && !HasPlayed(trick); ++round) {
+      Play("");
+      LeaveBehind(kAway);
+      Play(trick);
+      cluster_.Start(kAway);
+      // Such a read is answered once the node has all that is decided.
+      ASSERT_TRUE(Eventually([&] {
+        return RunDistdb({"get", "key-0",
+                          "--addr=" + ToString(cluster_->endpoint(kAway))})
+                   .exit.code == 0;
+      })) << cluster_.Told(kAway);
+    }
+    EXPECT_TRUE(HasPlayed(trick)) << trick;
+  }
+  clients_->ExpectOneOrder();
+  for (const int id : {3, 4}) {
+    EXPECT_TRUE(Eventually(
+        [&] { return Contents(*cluster_, id) == Contents(*cluster_, 2); }));
+  }
+  EXPECT_FALSE(absl::StrContains(ToldByOthers(), "most other nodes hold"));
 }
 
 // And one after the other has a new disk, from which it gets back what the others have forgotten.

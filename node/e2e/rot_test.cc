@@ -1,5 +1,5 @@
-// Bits that flip, in memory or on the way to a node: no client ever reads them, and the node gets
-// what is right by itself.
+// Bits that flip in memory or in a snapshot: no client reads them. And a node of mode raft that
+// got a wrong entry takes what the others have.
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -7,15 +7,20 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <fstream>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "node/config/config.pb.h"
+#include "node/testing/files.h"
 #include "node/testing/program.h"
 #include "node/testing/test_cluster.h"
+#include "node/testing/workload.h"
 
 namespace distdb {
 namespace {
@@ -82,6 +87,42 @@ TEST_P(RotTest, NobodyReadsWhatTheMemoryHoldsWrongly) {
   }));
   EXPECT_TRUE(absl::StrContains(cluster.Told(2), "a bit has flipped"))
       << cluster.Told(2);
+}
+
+TEST_P(RotTest, ANodeDoesNotStartFromASnapshotThatHasRotted) {
+  TestCluster cluster(kNodes + 1,
+                      "segment_bytes: 65536 snapshot_log_bytes: 131072",
+                      GetParam());
+  const std::string value = "of this key alone";
+  ASSERT_EQ(RunDistdb({"put", "key", value, AddressOf(cluster, 1)}).exit.code,
+            0);
+  ASSERT_TRUE(
+      Eventually([&] { return Read(cluster, 2, "key") == value + "\n"; }));
+  const std::unique_ptr<Workload> load = StartWorkload(*cluster, 4);
+  cluster.AwaitLogCut(2);
+  load->Stop();
+  cluster.Kill(2);
+  std::vector<std::string> logs;
+  for (const auto& file :
+       std::filesystem::directory_iterator(cluster.NodeDir(2))) {
+    if (absl::StartsWith(file.path().filename().string(), "log"))
+      logs.push_back(file.path());
+  }
+  int flipped = 0;
+  for (const std::string& log : logs) {
+    std::string bytes = ReadFile(log);
+    flipped += absl::StrReplaceAll({{value, "of this key alond"}}, &bytes);
+    WriteFile(log, bytes);
+  }
+  ASSERT_GT(flipped, 0);
+  const Finished serve = RunDistdb({"serve", cluster.ConfigFlag(2)});
+  EXPECT_EQ(serve.exit.code, 2);
+  EXPECT_TRUE(absl::StrContains(serve.err, "damaged")) << serve.err;
+
+  for (const std::string& log : logs) std::filesystem::remove(log);
+  cluster.Start(2);
+  EXPECT_TRUE(
+      Eventually([&] { return Read(cluster, 2, "key") == value + "\n"; }));
 }
 
 INSTANTIATE_TEST_SUITE_P(Modes, RotTest,

@@ -4,22 +4,32 @@
 //   * It says to have delivered more than it has.
 //   * Who asks for keys gets all of them with another value.
 //   * In mode raft, where nobody may lie, it sends one entry wrongly, once: RIGHT becomes WRONG.
-//   * In mode ordered it has a new trick every few seconds, also as the leader. See OrderedLie.
-//     With DISTDB_LIAR_IS_SLOW in its environment it has one alone.
+//   * In mode ordered it plays the trick that the file `trick` in the folder of its configuration
+//     names, also as the leader. Without that file it does not lie. See kTricks.
 
 #include <chrono>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "absl/flags/declare.h"
+#include "absl/flags/flag.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "core/fields.h"
 #include "core/message.h"
 #include "core/numbers.h"
 #include "core/ordered/messages.h"
+#include "core/signer.h"
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"
 #include "core/store/entry_codec.h"
@@ -30,6 +40,8 @@
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
 #include "node/command/serve_command.h"
+
+ABSL_DECLARE_FLAG(std::string, config);
 
 namespace distdb {
 namespace {
@@ -68,64 +80,108 @@ Message Further(const Message& message) {
   return Tell(told, message.instance, message.payload);
 }
 
-enum class Trick {
-  kTwoLogs,  // Peers with odd ids hear of other entries, and of other votes.
-  kSilence,  // It says nothing that anybody could use.
-  kFalseStates,  // What it is asked for is false.
-  kLeavesOut,  // No write of others reaches a leader by it, or by itself as the leader.
-  kSlow,  // As the leader it signs each log a tenth of a second late.
-};
+// What it says in place of a message. Not set: the truth.
+using Told = std::optional<Message>;
 
-Trick TrickOfNow() {
-  static const bool is_always_slow =
-      std::getenv("DISTDB_LIAR_IS_SLOW") != nullptr;
-  if (is_always_slow) return Trick::kSlow;
-  constexpr std::chrono::seconds kTrickTime{4};
-  const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  return static_cast<Trick>(now / kTrickTime % 5);
+Message Nothing() { return Tell(ordered::Looked()); }
+
+Told WithABitFlipped(const Message& message) {
+  std::string bytes(message.payload.bytes());
+  if (bytes.empty()) return std::nullopt;
+  bytes[bytes.size() / 2] ^= 1;
+  Message lie = message;
+  lie.payload = Payload(std::move(bytes));
+  return lie;
+}
+
+// Peers with odd ids get other entries than it signs, and hear of other votes.
+Told TwoLogs(NodeId to, const Message& message) {
+  if (message.kind == MessageKind::kLooked) {
+    return Further<ordered::Looked>(message);
+  }
+  if (to.value() % 2 == 0) return std::nullopt;
+  if (message.kind == MessageKind::kAccept) {
+    return Further<ordered::Accept>(message);
+  }
+  if (message.kind != MessageKind::kOrder || message.instance.seq == Seq(0)) {
+    return std::nullopt;
+  }
+  // An entry without a signature would be dropped, and prove nothing.
+  const absl::string_view entry = message.payload.bytes();
+  Message lie = message;
+  lie.payload = Payload(absl::StrCat(
+      OtherWrite().bytes(), entry.substr(entry.size() - sizeof(Signature))));
+  return lie;
+}
+
+// It says nothing that anybody could use.
+Told Silence(NodeId, const Message&) { return Nothing(); }
+
+// It names other states, and shows other logs for a view.
+Told FalseStates(NodeId, const Message& message) {
+  const bool is_about_state = message.kind == MessageKind::kVouch ||
+                              message.kind == MessageKind::kBegun ||
+                              message.kind == MessageKind::kLeft;
+  return is_about_state ? WithABitFlipped(message) : std::nullopt;
+}
+
+// It names the right state, and sends another one.
+Told FalsePieces(NodeId, const Message& message) {
+  return message.kind == MessageKind::kPiece ? WithABitFlipped(message)
+                                             : std::nullopt;
+}
+
+// No write of others reaches a leader by it, or by itself as the leader.
+Told LeavesOut(NodeId, const Message& message) {
+  const bool has_write =
+      message.kind == MessageKind::kPropose ||
+      (message.kind == MessageKind::kOrder && message.instance.seq != Seq(0));
+  return has_write ? Told(Nothing()) : std::nullopt;
+}
+
+// As the leader it signs each log a tenth of a second late.
+Told Slow(NodeId to, const Message& message) {
+  // Once for all peers. The liar is not node 2.
+  if (message.kind != MessageKind::kSeal || to != NodeId(1)) {
+    return std::nullopt;
+  }
+  std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  return message;
+}
+
+constexpr struct {
+  const char* name;
+  Told (*play)(NodeId to, const Message& message);
+} kTricks[] = {{"two_logs", TwoLogs},         {"silence", Silence},
+               {"false_states", FalseStates}, {"false_pieces", FalsePieces},
+               {"leaves_out", LeavesOut},     {"slow", Slow}};
+
+std::string TrickOfNow() {
+  const std::filesystem::path config = absl::GetFlag(FLAGS_config);
+  std::string name;
+  std::ifstream(config.parent_path() / "trick") >> name;
+  return name;
+}
+
+// Tests wait for these lines. Each is printed once.
+void Confess(const std::string& trick, MessageKind kind) {
+  static std::set<std::string> lines;
+  const bool leads = kind == MessageKind::kOrder || kind == MessageKind::kSeal;
+  const auto [line, is_new] = lines.insert(
+      absl::StrCat("has lied: ", trick, leads ? " as the leader" : ""));
+  if (is_new) std::fprintf(stderr, "%s\n", line->c_str());
 }
 
 Message OrderedLie(NodeId to, const Message& message) {
-  const bool is_odd = to.value() % 2 == 1;
-  Message nothing = Tell(ordered::Looked());
-  Message lie = message;
-  switch (TrickOfNow()) {
-    case Trick::kTwoLogs:
-      if (message.kind == MessageKind::kLooked) {
-        return Further<ordered::Looked>(message);
-      }
-      if (!is_odd) return message;
-      if (message.kind == MessageKind::kOrder) lie.payload = OtherWrite();
-      return message.kind == MessageKind::kAccept
-                 ? Further<ordered::Accept>(message)
-                 : lie;
-    case Trick::kSilence:
-      return nothing;
-    case Trick::kFalseStates: {
-      const bool is_answer = message.kind == MessageKind::kVouch ||
-                             message.kind == MessageKind::kPiece ||
-                             message.kind == MessageKind::kBegun ||
-                             message.kind == MessageKind::kLeft;
-      std::string bytes(message.payload.bytes());
-      if (!is_answer || bytes.empty()) return message;
-      bytes[bytes.size() / 2] ^= 1;
-      lie.payload = Payload(std::move(bytes));
-      return lie;
-    }
-    case Trick::kLeavesOut:
-      return message.kind == MessageKind::kPropose ||
-                     (message.kind == MessageKind::kOrder &&
-                      message.instance.seq != Seq(0))
-                 ? nothing
-                 : message;
-    case Trick::kSlow:
-      // Once for all peers.
-      if (message.kind == MessageKind::kSeal && to == NodeId(0)) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(100));
-      }
-      break;
+  const std::string name = TrickOfNow();
+  if (name.empty()) return message;
+  for (const auto& trick : kTricks) {
+    if (name != trick.name) continue;
+    const Told told = trick.play(to, message);
+    if (told.has_value()) Confess(name, message.kind);
+    return told.value_or(message);
   }
-  return message;
+  std::_Exit(Fail(kExitBadUsage, "there is no trick " + name));
 }
 
 // As if a bit had flipped on the way.

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -90,6 +91,17 @@ std::string TestCluster::Told(int id) const {
 
 std::string TestCluster::ReservePath(int id) const {
   return NodeDir(id) + "/log.reserve";
+}
+
+void TestCluster::AwaitLogCut(int id) const {
+  std::string last;
+  for (const auto& file : std::filesystem::directory_iterator(NodeDir(id))) {
+    const std::string path = file.path();
+    if (absl::StrContains(path, "/log-")) last = std::max(last, path);
+  }
+  ASSERT_FALSE(last.empty());
+  EXPECT_TRUE(Eventually([&] { return !std::filesystem::exists(last); }))
+      << last;
 }
 
 uint64_t TestCluster::ReserveBytes(int id) const {

@@ -40,6 +40,8 @@ class TestCluster {
   // snapshot.
   uint64_t LogBytes(int id) const;
   uint64_t ReserveBytes(int id) const;
+  // Waits until a snapshot has taken the place of all that its log has now. Somebody has to write.
+  void AwaitLogCut(int id) const;
 
   // The number behind `name: ` in its status; -1 when it does not answer or has
   // none.
