@@ -61,7 +61,7 @@ constexpr absl::Duration kLook = absl::Milliseconds(200);
 constexpr absl::Duration kAskAgain = absl::Seconds(2);
 // For a node that is asked beside the first one.
 constexpr Duration kTellWait = 2 * kSecond;
-// For a node that was removed. One that lies need not end.
+// How long to wait for a removed node to end; a liar may never.
 constexpr absl::Duration kEndWait = absl::Seconds(3);
 
 // A line of DISTDB.MEMBERS.
