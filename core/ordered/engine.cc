@@ -114,6 +114,11 @@ void Engine::GoOn(Effects& effects) {
     again_at_ = kNever;
     again_wait_ =
         IsVoter() ? config_.resend_interval : config_.watermark_interval;
+  } else if (IsVoter() && IsAtWork() && told_ < applied_) {
+    // A node that lacks the votes of liars learns from this word alone what is decided. So news
+    // does not wait as long as what has been said in vain.
+    again_wait_ = config_.resend_interval;
+    again_at_ = std::min(again_at_, now_ + again_wait_);
   } else if (again_at_ == kNever) {
     again_at_ = now_ + again_wait_;
   }

@@ -508,17 +508,8 @@ TEST(LiarsTest, OneNodeDoesNotEndAllViews) {
   }
 }
 
-// Node 1 leads. It signs another log for node 3, and then says nothing more to that node.
-TEST(LiarsTest, WhoWasLiedToCatchesUpThoughClientsNeverPause) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
-  cluster.Run(kSecond);
-  cluster.DropWhere([](const InFlight& sent) {
-    if (sent.to != 3) return false;
-    if (sent.message.kind != MessageKind::kAccept) return sent.from == 1;
-    // Under load each vote is for more than is decided.
-    const auto accept = ReadNumbers<Accept>(sent.message.digest);
-    return sent.from == 1 || accept.decided >= accept.index;
-  });
+// Node 1 leads, and signs another log for node 3, which accepts it.
+void SignAnotherLog(Cluster& cluster) {
   const TestDigester digester;
   const DigestSigner key(&digester, NodeId(1));
   const Notary notary{key, digester, cluster.config(0).epoch, Quorums(4)};
@@ -540,12 +531,57 @@ TEST(LiarsTest, WhoWasLiedToCatchesUpThoughClientsNeverPause) {
                           {place, notary.Sign(Purpose::kOrder, 1, place)}))));
   cluster.Run(10 * kMillisecond);
   ASSERT_EQ(EngineAt(cluster, 3).accepted(), place);
+}
+
+// The leader says nothing more to that node.
+TEST(LiarsTest, WhoWasLiedToCatchesUpThoughClientsNeverPause) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  cluster.DropWhere([](const InFlight& sent) {
+    if (sent.to != 3) return false;
+    if (sent.message.kind != MessageKind::kAccept) return sent.from == 1;
+    // Under load each vote is for more than is decided.
+    const auto accept = ReadNumbers<Accept>(sent.message.digest);
+    return sent.from == 1 || accept.decided >= accept.index;
+  });
+  SignAnotherLog(cluster);
   for (int i = 0; i < 100; ++i) {
     cluster.Put(0, absl::StrCat("k", i), "v");
     cluster.Run(20 * kMillisecond);
   }
   ASSERT_EQ(EngineAt(cluster, 0).view(), 1u);
   EXPECT_GE(cluster.replica(3).replicator().Watermark(NodeId(0)), Seq(50));
+}
+
+// Nobody else writes, and its client writes again as soon as it has the answer.
+void ExpectEachWriteIsAnsweredSoon(Cluster& cluster, int node) {
+  for (size_t i = 0; i < 30; ++i) {
+    const Time asked = cluster.now();
+    cluster.Put(node, "k", absl::StrCat(i));
+    while (cluster.replies(node).size() == i) cluster.Run(kMillisecond);
+    ASSERT_TRUE(cluster.replies(node).back().status.ok()) << i;
+    ASSERT_LT(cluster.now() - asked, 500 * kMillisecond) << i;
+  }
+  EXPECT_EQ(EngineAt(cluster, 0).view(), 1u) << "the liar still leads";
+}
+
+TEST(LiarsTest, WhoAloneWasLiedToStillServesItsClients) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  cluster.DropWhere(
+      [](const InFlight& sent) { return sent.from == 1 && sent.to == 3; });
+  SignAnotherLog(cluster);
+  ExpectEachWriteIsAnsweredSoon(cluster, 3);
+}
+
+TEST(LiarsTest, WhoAloneLacksTheVotesOfLiarsStillServesItsClients) {
+  Cluster cluster(7, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  cluster.DropWhere([](const InFlight& sent) {
+    return sent.message.kind == MessageKind::kAccept && sent.to == 6 &&
+           (sent.from == 1 || sent.from == 2);
+  });
+  ExpectEachWriteIsAnsweredSoon(cluster, 6);
 }
 
 }  // namespace

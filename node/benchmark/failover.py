@@ -10,7 +10,7 @@ half it is stopped, as if its machine had lost power: its links stay open, and s
 write that was answered is looked for at the end.
 
 With --liar the leader begins to lie instead, by one trick after the other. The gap is then the time
-until the others have another leader, and answer.
+that the next 50 writes take at a node that is lied to.
 """
 
 import argparse
@@ -28,6 +28,7 @@ from cluster import PATIENCE, Client, Cluster, wait_until
 
 NODES = {'raft': 3, 'ordered': 4}
 LIAR = 3
+LIED_TO = 1
 TRICKS = ('two_logs', 'silence', 'leaves_out', 'slow')  # Those of a leader.
 
 
@@ -89,7 +90,7 @@ def one_gap(cluster: Cluster, number: int, kills: bool) -> tuple[float, list[str
 def gap_of_trick(cluster: Cluster, number: int, trick: str) -> tuple[float, list[str]]:
     """The liar leads, and begins to lie: the gap, and the keys that were answered."""
     folder = Path(cluster.folder.name, 'c')
-    writer = Writer(cluster.ports[0], f'round-{number}')
+    writer = Writer(cluster.ports[LIED_TO], f'round-{number}')
     try:
         while cluster.leader() != LIAR:
             subprocess.run([cluster.program, 'lead', str(LIAR + 1), f'--dir={folder}'],
@@ -97,8 +98,7 @@ def gap_of_trick(cluster: Cluster, number: int, trick: str) -> tuple[float, list
             writer.await_answers(50)
         (folder / 'trick').write_text(trick)
         begun = time.monotonic()
-        wait_until(lambda: cluster.status(0).get('leader') in ('1', '2', '3'), 'another one leads')
-        writer.await_answers(1)
+        writer.await_answers(50)
         gap = 1000 * (time.monotonic() - begun)
     finally:
         writer.stop()
