@@ -395,9 +395,8 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     }
     // Another one may have it, too.
     fetch_->from = NextAfter(fetch_->from, others_);
-    // After so long, a leader that lies may have begun the view with another log there.
-    if (fetch_wait_ == config_.resend_interval_max &&
-        LaterView() == fetch_->view &&
+    // A leader that lies may have begun the view with another log there.
+    if (LaterView() == fetch_->view &&
         PeerOf(fetch_->from).votes_in == fetch_->view) {
       Say(NodeSet::Of(fetch_->from), Ask{.view = begun_.view}, effects,
           WriteDigest(Digest()));
