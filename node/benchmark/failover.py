@@ -9,8 +9,8 @@ between two of its answers. In one half of the rounds the leader's process is ki
 half it is stopped, as if its machine had lost power: its links stay open, and say nothing. Every
 write that was answered is looked for at the end.
 
-With --liar the leader begins to lie instead, by one trick after the other. The gap is then the time
-that the next 50 writes take at a node that is lied to.
+With --liar the leader begins to lie instead, by one trick after the other. The client then writes
+at a node that is lied to.
 """
 
 import argparse
@@ -97,13 +97,11 @@ def gap_of_trick(cluster: Cluster, number: int, trick: str) -> tuple[float, list
                            check=True, capture_output=True, timeout=PATIENCE)
             writer.await_answers(50)
         (folder / 'trick').write_text(trick)
-        begun = time.monotonic()
         writer.await_answers(50)
-        gap = 1000 * (time.monotonic() - begun)
     finally:
         writer.stop()
         (folder / 'trick').unlink(missing_ok=True)
-    return gap, writer.answered
+    return writer.gap(), writer.answered
 
 
 def show(name: str, gaps: list[float]) -> None:
