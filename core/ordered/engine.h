@@ -189,7 +189,7 @@ class Engine final : public Replicator {
   Duration Patience() const;
   Time ImpatientAt() const;  // When it gives up the leader, if nothing changes.
   bool Waits() const;
-  Duration UsualTime() const;  // Of a round trip and a sync.
+  Duration UsualTime(NodeId leader) const;  // Of a round trip and a sync.
   void GiveUpLeader(Effects& effects);
   void MaybeTakeBack(Effects& effects);
   void MaybeLeave(Effects& effects);

@@ -52,6 +52,29 @@ class LeadersTest : public ::testing::Test {
     return cluster_.replies(0).size() - before;
   }
 
+  // All nodes measure long round trips.
+  void MoveAllApart() {
+    for (int node = 0; node < 4; ++node) {
+      for (uint32_t peer = 0; peer < 4; ++peer) {
+        if (static_cast<int>(peer) == node) continue;
+        cluster_.Step(node, RoundTrip{NodeId(peer), 100 * kMillisecond});
+      }
+    }
+  }
+
+  // The operator gives the first leader its place back. Then it falls silent.
+  void ChooseAndSilenceLeader() {
+    cluster_.DropWhere([](const InFlight&) { return false; });
+    for (int node = 0; node < 4; ++node) {
+      cluster_.Step(node, LetLead{NodeId(kLeader)});
+    }
+    cluster_.Run(kSecond);
+    ASSERT_EQ(cluster_.replica(0).replicator().Leads()->leader,
+              NodeId(kLeader));
+    cluster_.DropWhere(
+        [](const InFlight& sent) { return sent.from == kLeader; });
+  }
+
   // The leader believes that all clocks have jumped.
   void ShiftLeadersClocks(Duration to) {
     cluster_.ShiftClock(kLeader, to);
@@ -107,12 +130,7 @@ TEST_F(LeadersTest, SoIsOneThatHidesSlowWritesAmongQuickOnes) {
 }
 
 TEST_F(LeadersTest, NoneIsGivenUpWhereAllNodesAreFarApart) {
-  for (int node = 0; node < 4; ++node) {
-    for (uint32_t peer = 0; peer < 4; ++peer) {
-      if (static_cast<int>(peer) == node) continue;
-      cluster_.Step(node, RoundTrip{NodeId(peer), 100 * kMillisecond});
-    }
-  }
+  MoveAllApart();
   Delay(50 * kMillisecond, [](const InFlight&) { return true; });
   EXPECT_GT(Write(20 * kSecond), 100u);
   EXPECT_EQ(ViewOfAll(), 1u);
@@ -210,6 +228,25 @@ TEST_F(LeadersTest, TheOperatorChoosesOneByTellingMoreThanFNodes) {
   const View view = ViewOfAll();
   Write(5 * kSecond);
   EXPECT_EQ(ViewOfAll(), view);
+}
+
+TEST_F(LeadersTest, ALiarStallsWritesNoLongerForBeingChosenAgainAndAgain) {
+  for (const int node : {0, 2, 3}) {  // It also makes its round trips long.
+    cluster_.Step(node, RoundTrip{NodeId(kLeader), 200 * kMillisecond});
+  }
+  for (int time = 0; time < 6; ++time) {
+    ChooseAndSilenceLeader();
+    EXPECT_GT(Write(800 * kMillisecond), 10u) << time;
+  }
+}
+
+TEST_F(LeadersTest, ChoosingOneKeepsThePatienceThatSlowLinksCallFor) {
+  MoveAllApart();
+  ChooseAndSilenceLeader();
+  ASSERT_GT(Write(800 * kMillisecond), 10u);
+  ChooseAndSilenceLeader();
+  EXPECT_EQ(Write(800 * kMillisecond), 0u);
+  EXPECT_GT(Write(600 * kMillisecond), 10u);
 }
 
 TEST_F(LeadersTest, ASingleNodeChoosesNone) {

@@ -439,8 +439,8 @@ void Engine::MaybeLock(Effects& effects) {
   }
   if (lock_.at == kNever) {
     // The votes that are missing may be a little late, and then save a sync.
-    const Duration soon =
-        std::min(std::max(UsualTime(), kMillisecond), OwnInterval() / 4);
+    const Duration soon = std::min(std::max(UsualTime(leader()), kMillisecond),
+                                   OwnInterval() / 4);
     lock_.at = now_ + (reached > decided_ ? soon : OwnInterval());
   }
   if (now_ < lock_.at) return;
@@ -477,7 +477,7 @@ Delivery Engine::DeliveryOf(Index index) const {
 void Engine::Deliver(Effects& effects) {
   const Index end = std::min(decided_, log_.durable());
   if (applied_ >= end) return;
-  const Duration usual = UsualTime();
+  const Duration usual = UsualTime(leader());
   // A snapshot is of one place of the log. What follows is delivered next.
   while (applied_ < end && !at_mark_) {
     const Entry& entry = log_.At(++applied_);

@@ -11,11 +11,12 @@
 //
 // A node gives up a leader whose link closes, that has lied, is slow (pace.h) or lets the time
 // stand (times.h), or under which something waits longer than its patience. That grows with each
-// view in which nothing is decided, so that all correct nodes meet in one. Those that give up,
-// or are in a later view, take others along as soon as they are too many to be liars.
+// view that is too slow, so that all correct nodes meet in one. Those that give up, or are in a
+// later view, take others along as soon as they are too many to be liars.
 //
 // The operator may want another leader. Each node that is told so gives up one leader after the
-// other, until it is that node's turn. No member can ask this of the others.
+// other, until it is that node's turn. No member can ask this of the others. Patience that
+// has grown under earlier leaders shrinks again.
 //
 // Who has started again leads no view that an earlier process may have led: it does not know
 // what that one has signed.
@@ -37,6 +38,8 @@ constexpr Duration kPatienceMax = 60 * kSecond;
 constexpr size_t kVouchedMax = 4;
 // A node keeps the operator's wish for so many time-outs. Meanwhile the others are told.
 constexpr int kHeirTimeOuts = 4;
+// That wish leaves it patience for so many round trips and syncs.
+constexpr int kUsualTimesMin = 8;
 
 // Those of later members begin with what is decided.
 bool IsAhead(const Peer& peer, View view) {
@@ -89,11 +92,11 @@ bool Engine::Waits() const {
   return with_it >= quorums_.most;
 }
 
-Duration Engine::UsualTime() const {
+Duration Engine::UsualTime(NodeId leader) const {
   // The leader may make its own round trips long, and so may f − 1 others.
   std::array<Duration, kNodesMax> trips{};
   size_t count = 0;
-  for (const NodeId other : OtherVoters().Without(leader())) {
+  for (const NodeId other : OtherVoters().Without(leader)) {
     trips[count++] = PeerOf(other).way.round_trip();
   }
   const auto usual = trips.begin() + std::max(quorums_.faults - 1, 0);
@@ -110,6 +113,12 @@ void Engine::GiveUpLeader(Effects& effects) {
 void Engine::HandleLetLead(NodeId node, Effects& effects) {
   if (!quorums_.voters.Contains(node)) return;
   heir_ = {node, now_ + kHeirTimeOuts * config_.raft.election_timeout};
+  // Otherwise a liar could stall writes twice as long each time that it is
+  // chosen. What slow links and disks call for stays.
+  while (IsAtWork() && wait_.vain > 0 &&
+         Patience() / 2 >= kUsualTimesMin * UsualTime(node)) {
+    --wait_.vain;
+  }
   GoOn(effects);
 }
 
