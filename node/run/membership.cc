@@ -93,6 +93,28 @@ NodeSet Minus(NodeSet all, NodeSet some) {
   return NodeSet(all.bits() & ~some.bits());
 }
 
+NodeSet VotersAway(const MembersView& view) {
+  return Minus(view.applied.voters, view.up);
+}
+
+// So many of the present voters have to be up.
+int VotersNeeded(const MembersView& view) {
+  return RowOf(static_cast<Mode>(view.config.mode()))
+      .nodes_needed(view.applied.voters.size());
+}
+
+bool AreTooFewUp(const MembersView& view) {
+  return (view.applied.voters & view.up).size() < VotersNeeded(view);
+}
+
+// `old` are the nodes of an earlier release that would be needed.
+absl::Status CheckNoneIsOld(NodeSet old, absl::string_view which_release) {
+  if (old.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      Names(old), old.size() == 1 ? " runs" : " run", " a release ",
+      which_release, ": upgrade ", old.size() == 1 ? "it" : "them", " first"));
+}
+
 // Whether all know that members may change. Since the first change they do.
 absl::Status CheckReleases(const MembersView& view, NodeId changed) {
   if (view.applied.number > 0 || view.config.mode() != RAFT) {
@@ -108,18 +130,37 @@ absl::Status CheckReleases(const MembersView& view, NodeId changed) {
                      "replace that: distdb members replace ",
                      (*away.begin()).value() + 1));
   }
-  const NodeSet old = Minus(others, view.know);
-  if (old.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat(Names(old), old.size() == 1 ? " runs" : " run",
-                   " a release whose members do not change: upgrade ",
-                   old.size() == 1 ? "it" : "them", " first"));
+  return CheckNoneIsOld(Minus(others, view.know),
+                        "whose members do not change");
+}
+
+// Why that member cannot be told to lead.
+absl::Status CheckHeir(const MembersView& view, NodeId node) {
+  const std::string name = Names(NodeSet::Of(node));
+  if (view.applied.observers.Contains(node)) {
+    return absl::FailedPreconditionError(name + " observes, and never leads");
+  }
+  if (!view.up.Contains(node) || view.lacking.Contains(node) ||
+      !view.applied.voters.Contains(node)) {
+    return absl::FailedPreconditionError(name +
+                                         " is down or has yet to get its data");
+  }
+  if (AreTooFewUp(view)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("too few nodes are up for any node to lead: start ",
+                     Names(VotersAway(view)), " first"));
+  }
+  if (view.leader == node) return absl::OkStatus();
+  // The leader would hold writes back for an heir that never answers.
+  const NodeSet both = NodeSet::Of(node).With(view.leader.value_or(node));
+  return CheckNoneIsOld(Minus(both & view.up, view.know),
+                        "without `distdb lead`");
 }
 
 // Why the members cannot change now, whatever is asked for.
 absl::Status CheckMoment(const MembersView& view, NodeId changed) {
   if (!view.leader.has_value()) {
-    const NodeSet away = Minus(view.applied.voters, view.up);
+    const NodeSet away = VotersAway(view);
     return absl::UnavailableError(absl::StrCat(
         "no node leads", away.empty()
                              ? ""
@@ -159,12 +200,10 @@ absl::Status CheckRest(const MembersView& view, const Members& next,
             : absl::StrCat(": ", NamesAre(missing),
                            " down or without data, so start that first")));
   }
-  const NodeSet away = Minus(view.applied.voters, view.up);
-  const int before = view.applied.voters.size();
-  if (before - away.size() < mode.nodes_needed(before)) {
-    return absl::UnavailableError(
-        absl::StrCat(NamesAre(away), " down, and ", mode.nodes_needed(before),
-                     " of ", before, " have to be up for any change"));
+  if (AreTooFewUp(view)) {
+    return absl::UnavailableError(absl::StrCat(
+        NamesAre(VotersAway(view)), " down, and ", VotersNeeded(view), " of ",
+        view.applied.voters.size(), " have to be up for any change"));
   }
   return absl::OkStatus();
 }
@@ -180,7 +219,7 @@ absl::Status CheckReserve(const MembersView& view, const Members& next) {
         " is up. Until the new machine has its data, one less may fail. "
         "Better: add one, then remove this one; or add --yes"));
   }
-  const NodeSet away = Minus(before, view.up);
+  const NodeSet away = VotersAway(view);
   if (!next.is_new_machine && (before & view.up).Contains(node) &&
       !away.empty()) {
     return absl::FailedPreconditionError(absl::StrCat(
@@ -349,24 +388,9 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
   if (!adds && !is_member) {
     return absl::NotFoundError(absl::StrCat("node ", number, " is no member"));
   }
-  if (verb == "lead" && view.applied.observers.Contains(node)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("node ", number, " observes, and never leads"));
-  }
   if (verb == "lead") {
-    if (!view.up.Contains(node) || view.lacking.Contains(node) ||
-        !view.applied.voters.Contains(node)) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("node ", number, " is down or has yet to get its data"));
-    }
-    const NodeSet away = Minus(view.applied.voters, view.up);
-    const ModeRow& mode = RowOf(static_cast<Mode>(view.config.mode()));
-    const int voters = view.applied.voters.size();
-    if (voters - away.size() < mode.nodes_needed(voters)) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("too few nodes are up for any node to lead: start ",
-                       Names(away), " first"));
-    }
+    if (absl::Status status = CheckHeir(view, node); !status.ok())
+      return status;
     return LetLead{node};
   }
   if (absl::Status status = CheckMoment(view, node); !status.ok()) {

@@ -97,6 +97,16 @@ TEST_F(MembershipTest, AnObserverComesAndGoesAndNeverCounts) {
   EXPECT_EQ(Next({"REMOVE", "5"}).All(), NodeSet::FirstN(4));
 }
 
+TEST_F(MembershipTest, TheLeadPassesOnlyBetweenNodesThatKnowHow) {
+  know_.Erase(NodeId(2));
+  EXPECT_THAT(Refusal({"LEAD", "3"}), HasSubstr("node 3 runs a release"));
+  EXPECT_TRUE(Ask({"LEAD", "2"}).ok());
+  know_.Erase(NodeId(0));  // The leader.
+  EXPECT_THAT(Refusal({"LEAD", "2"}), HasSubstr("node 1 runs a release"));
+  EXPECT_THAT(Refusal({"LEAD", "3"}), HasSubstr("nodes 1 and 3 run a release"));
+  EXPECT_TRUE(Ask({"LEAD", "1"}).ok());
+}
+
 TEST_F(MembershipTest, NothingBeginsThatTooFewWouldEnd) {
   up_ = NodeSet::FirstN(3);
   EXPECT_THAT(Refusal({"REMOVE", "1"}), HasSubstr("start it first"));
