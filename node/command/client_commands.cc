@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/flags/declare.h"
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -31,6 +32,7 @@
 #include "node/command/status_form.h"
 #include "node/tell/format.h"
 
+ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_FLAG(std::string, at_least, "",
           "A token that put printed: wait until the node has that write.");
 ABSL_FLAG(
@@ -70,7 +72,8 @@ int WithClient(Ask ask) {
                                   "one; give one of them"));
     }
   }
-  absl::StatusOr<DatabaseClient> client = ConnectAsAsked();
+  absl::StatusOr<DatabaseClient> client =
+      ConnectAsAsked(ResolvePath(absl::GetFlag(FLAGS_dir)));
   if (!client.ok()) return FailToConnect(client.status());
   const absl::StatusOr<int> code = ask(*client, freshness);
   return code.ok() ? *code : Fail(kExitFailed, code.status());
@@ -182,8 +185,11 @@ std::vector<absl::string_view> ClientFlags() { return WithConnectFlags(); }
 std::vector<absl::string_view> PutFlags() {
   return WithConnectFlags({"expires_in"});
 }
+std::vector<absl::string_view> NodesFlags() {
+  return WithConnectFlags({"dir"});
+}
 std::vector<absl::string_view> StatusFlags() {
-  return WithConnectFlags({"all", "json", "watch"});
+  return WithConnectFlags({"dir", "all", "json", "watch"});
 }
 std::vector<absl::string_view> ReadFlags() {
   return WithConnectFlags({"at_least", "stale", "raw", "escaped"});

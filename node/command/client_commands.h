@@ -18,6 +18,7 @@ namespace distdb {
 // The flags that they read, for the table of subcommands.
 std::vector<absl::string_view> ClientFlags();
 std::vector<absl::string_view> PutFlags();
+std::vector<absl::string_view> NodesFlags();
 std::vector<absl::string_view> StatusFlags();
 std::vector<absl::string_view> ReadFlags();
 

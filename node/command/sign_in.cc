@@ -22,6 +22,7 @@
 #include "net/tls/client_port.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
+#include "node/config/added_node.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 
@@ -108,8 +109,14 @@ absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
                                               uint32_t last) {
   DatabaseClient::Access access;
   std::vector<std::string> addresses = absl::GetFlag(FLAGS_addr);
-  if (addresses.empty() && !dir.empty())
+  if (addresses.empty() && !dir.empty()) {
+    if (absl::IsNotFound(AnyConfigIn(dir).status())) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "--dir: ", dir,
+          " has no configuration; give the folder that `distdb init` wrote"));
+    }
     addresses = ClientAddressesIn(dir, last);
+  }
   if (addresses.empty()) addresses = {kFirstNode};
   for (const std::string& text : addresses) {
     absl::StatusOr<Endpoint> endpoint =

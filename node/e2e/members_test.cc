@@ -12,11 +12,14 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "net/resp/client.h"
 #include "net/socket.h"
 #include "node/demo/port_reservation.h"
+#include "node/testing/files.h"
 #include "node/testing/program.h"
 #include "node/testing/temp_dir.h"
 #include "node/testing/workload.h"
@@ -48,15 +51,18 @@ class MembersTest : public ::testing::Test {
              absl::StrCat("--base_port=", base_), Dir(), flag});
     EXPECT_EQ(made.exit.code, 0) << made.err;
     for (int id = 1; id <= nodes; ++id) Start(id);
-    for (int id = 1; id <= nodes; ++id) {
-      EXPECT_TRUE(Eventually([&] {
-        const std::string listed =
-            Run({"members", Dir(), "--addr=" + ToString(EndpointOf(id))}).out;
-        return absl::StrContains(listed, " leads ") &&
-               !absl::StrContains(listed, " down ") &&
-               !absl::StrContains(listed, " filling ");
-      }));
-    }
+    for (int id = 1; id <= nodes; ++id) EXPECT_TRUE(AwaitAll(id));
+  }
+
+  // Until that node knows a leader, and finds all up and with their data.
+  bool AwaitAll(int id) const {
+    return Eventually([&] {
+      const std::string listed =
+          Run({"members", Dir(), "--addr=" + ToString(EndpointOf(id))}).out;
+      return absl::StrContains(listed, " leads ") &&
+             !absl::StrContains(listed, " down ") &&
+             !absl::StrContains(listed, " filling ");
+    });
   }
 
   // Ports for all that may come.
@@ -102,6 +108,11 @@ class MembersTest : public ::testing::Test {
   // As whoever mends a damaged log does.
   void StartWithoutLog(int id, bool keeps_members = true) {
     Kill(id);
+    RemoveLog(id, keeps_members);
+    Start(id);
+  }
+
+  void RemoveLog(int id, bool keeps_members = false) {
     const std::string folder = absl::StrCat(dir_.path(), "/cluster/node-", id);
     for (const std::string& name : FilesIn(folder)) {
       if (absl::StartsWith(name, "log") ||
@@ -109,7 +120,6 @@ class MembersTest : public ::testing::Test {
         std::filesystem::remove_all(absl::StrCat(folder, "/", name));
       }
     }
-    Start(id);
   }
 
   // `members add`, or `replace`. It is killed as soon as it has asked, and goes on where it is
@@ -177,6 +187,32 @@ TEST_F(MembersTest, NoAnsweredWriteIsLostWhileMachinesComeAndGo) {
   EXPECT_TRUE(load.AwaitAnswered(100));
   load.Stop();
   for (int id = 1; id < kNodes; ++id) ExpectHolds(id, load.answered());
+}
+
+TEST_F(MembersTest, WhatAnEarlierReleaseHasStoredGoesToNewMembers) {
+  const std::string stored = "testdata/releases/f0ab888/";
+  Kill(1);
+  RemoveLog(1);
+  for (const std::string& name : FilesIn(stored)) {
+    if (!absl::StartsWith(name, "log")) continue;
+    WriteFile(Path("node-1/" + name), ReadFile(stored + name));
+  }
+  // Only its key and its ports are those of this test.
+  const std::string theirs = ReadFile(stored + "node-1.textproto");
+  const std::string ours = ReadFile(Path("node-1.textproto"));
+  WriteFile(Path("node-1.textproto"),
+            theirs.substr(0, theirs.find("members {")) +
+                ours.substr(ours.find("members {")));
+  Start(1);
+  ASSERT_TRUE(AwaitAll(1)) << nodes_[1]->Err();
+  for (int id = 2; id <= 3; ++id) BringIn(id, {"add"});
+  ASSERT_EQ(Run({"members", "remove", "1", "--yes", Dir()}).exit.code, 0);
+  for (int id = 2; id <= 3; ++id) {
+    EXPECT_EQ(Run({"list", "--addr=" + ToString(EndpointOf(id))}).out,
+              absl::StrCat("early\tin the snapshot\nfiller\t",
+                           std::string(14'000, 'x'),
+                           "\nlate\tbehind the snapshot\n"));
+  }
 }
 
 TEST_F(MembersTest, AMachineThatWasReplacedWhileItWasDownEndsWithTheReason) {
@@ -374,6 +410,18 @@ TEST_F(TlsMembersTest, ACommandThatGoesOnWritesTheCertificateOnce) {
   EXPECT_EQ(asked.exit.code, 0) << asked.err;
 }
 
+TEST_F(TlsMembersTest, TheFolderIsEnoughToAskHowTheyAre) {
+  BringIn(2, {"add"});
+  Kill(1);
+  EXPECT_THAT(Run({"status", Dir()}).out, HasSubstr("\nnode: 2\n"));
+  EXPECT_THAT(Run({"nodes", Dir()}).out, HasSubstr("(asked)"));
+  for (const std::string command : {"status", "nodes"}) {
+    const Finished mistyped = Run({command, Dir() + "s"});
+    EXPECT_EQ(mistyped.exit.code, 2);
+    EXPECT_THAT(mistyped.err, HasSubstr("/clusters"));
+  }
+}
+
 class OrderedMembersTest : public MembersTest {
  protected:
   OrderedMembersTest() : MembersTest("ordered", 4) {}
@@ -441,6 +489,32 @@ TEST_F(OrderedMembersTest, AMachineThatWritesWhileItIsReplacedIsNoLiar) {
     EXPECT_THAT(Run({"status", "--addr=" + ToString(EndpointOf(id))}).out,
                 HasSubstr("faults_proven: 0"));
   }
+}
+
+TEST_F(OrderedMembersTest, AnotherKeyTakesThePlaceOfOneThatIsLost) {
+  Workload load(Endpoints(), /*writers=*/3);
+  BringIn(5, {"add"});
+  std::filesystem::rename(Path("admin.pem"), Path("lost.pem"));
+  const std::string lost = Run({"key", Path("lost.pem")}).out;
+  const std::string drawn = Run({"key", Path("admin.pem")}).out;
+  for (int id = 1; id <= kNodes; ++id) {
+    const std::string path = Path(absl::StrCat("node-", id, ".textproto"));
+    WriteFile(path, absl::StrReplaceAll(ReadFile(path),
+                                        {{absl::StripAsciiWhitespace(lost),
+                                          absl::StripAsciiWhitespace(drawn)}}));
+    Kill(id);
+    Start(id);
+    ASSERT_TRUE(AwaitAll(id));
+  }
+  // The new machine finds a list in the log that the lost key has signed.
+  Kill(2);
+  BringIn(2, {"replace", "2"});
+  EXPECT_TRUE(load.AwaitAnswered(100));
+  std::filesystem::rename(Path("lost.pem"), Path("admin.pem"));
+  EXPECT_THAT(Run({"members", "remove", "1", Dir()}).err,
+              HasSubstr("signed by another key"));
+  load.Stop();
+  ExpectHolds(2, load.answered());
 }
 
 TEST_F(OrderedMembersTest, OnlyTheOperatorsKeyChangesThem) {
