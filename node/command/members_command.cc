@@ -51,7 +51,8 @@ ABSL_FLAG(
     bool, observer, false,
     "With add: the node has all data and serves reads, and never counts.");
 ABSL_FLAG(bool, yes, false,
-          "Go on, though fewer nodes may fail during the change or after it.");
+          "Go on, though fewer nodes may fail during the change or after it, "
+          "or a node names another admin_key.");
 
 namespace distdb {
 namespace {
@@ -82,6 +83,7 @@ struct Listed {
 struct Listing {
   uint64_t cluster_id = 0;
   uint32_t number = 0;                 // Of the list.
+  std::string admin_key;               // Of the node that was asked.
   std::map<uint32_t, Listed> members;  // By number.
 
   bool HasLeader() const {
@@ -104,6 +106,10 @@ Listing ReadListing(absl::string_view text) {
     if (absl::ConsumePrefix(&first, "cluster=") &&
         !absl::SimpleHexAtoi(first, &listing.cluster_id)) {
       continue;
+    }
+    absl::string_view third = words.size() > 2 ? words[2] : "";
+    if (absl::ConsumePrefix(&third, "admin_key=")) {
+      listing.admin_key = std::string(third);
     }
     absl::string_view second = words.size() > 1 ? words[1] : "";
     if (absl::ConsumePrefix(&second, "list=") &&
@@ -183,6 +189,37 @@ void AskOthersToo(DatabaseClient& client, const Listing& listing) {
         ParseEndpoint(member.client_address);
     if (address.ok() && member.state == "up") client.AddNode(*address);
   }
+}
+
+// A node with another admin_key would take a change for a lie of its leader. The node `but` goes.
+// A liar can name any key, and so the operator may overrule this.
+absl::Status CheckAdminKeys(const DatabaseClient& client,
+                            const Listing& listing, uint32_t but) {
+  if (listing.admin_key.empty() || absl::GetFlag(FLAGS_yes)) {
+    return absl::OkStatus();
+  }
+  const auto key_at = [&](const Endpoint& address) {
+    absl::StatusOr<DatabaseClient> node = client.ConnectTo(address, kTellWait);
+    return ReadListing(node.ok() ? node->Members({}).value_or("") : "")
+        .admin_key;
+  };
+  std::map<uint32_t, std::future<std::string>> keys;
+  for (const auto& [id, member] : listing.members) {
+    const absl::StatusOr<Endpoint> address =
+        ParseEndpoint(member.client_address);
+    if (id == but || !address.ok() || member.state != "up") continue;
+    keys[id] = std::async(std::launch::async, key_at, *address);
+  }
+  for (auto& [id, answer] : keys) {
+    const std::string key = answer.get();
+    if (key.empty() || key == listing.admin_key) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("node ", id,
+                     " has another admin_key than the node that was asked: "
+                     "give all nodes the one that `distdb key DIR/admin.pem` "
+                     "prints, and start them again; or add --yes"));
+  }
+  return absl::OkStatus();
 }
 
 // Says each thing once.
@@ -564,7 +601,7 @@ int RunMembers(const std::vector<std::string>& arguments) {
     return Fail(kExitBadUsage, "--host is for members add and replace");
   }
   if (absl::GetFlag(FLAGS_yes) && verb.empty()) {
-    return Fail(kExitBadUsage, "--yes is for members replace and remove");
+    return Fail(kExitBadUsage, "--yes is for members add, replace and remove");
   }
   if (verb == "add" && arguments.size() > 1) {
     return Fail(kExitBadUsage, "members add takes no number: it finds one");
@@ -589,6 +626,10 @@ int RunMembers(const std::vector<std::string>& arguments) {
   }
   if (id != 0 && listing.members.count(id) == 0) {
     return Fail(kExitFailed, absl::StrCat("node ", id, " is no member"));
+  }
+  if (const absl::Status same = CheckAdminKeys(*client, listing, id);
+      !same.ok()) {
+    return Fail(kExitFailed, same);
   }
   if (id != 0) AskOthersToo(*client, listing);
   if (verb != "remove") return ReplaceOrAdd(*client, dir, id, listing);

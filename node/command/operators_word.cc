@@ -75,6 +75,20 @@ absl::StatusOr<PrivateKey> ReadAdminKey(const std::string& dir) {
   return key;
 }
 
+// A new machine gets its admin_key from the configuration of another node.
+absl::Status CheckTrusted(const std::string& dir, NodeId node,
+                          const PrivateKey& key) {
+  const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir, node.value() + 1);
+  if (!config.ok()) return config.status();
+  if (config->admin_key() == ToString(key.public_key()))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(ConfigPath(dir, config->node_id()),
+                   " has another admin_key than that of ", AdminKeyPath(dir),
+                   ": put what `distdb key ", AdminKeyPath(dir),
+                   "` prints into each configuration there"));
+}
+
 }  // namespace
 
 bool WantsSignature(absl::string_view answer) {
@@ -96,6 +110,10 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
     return absl::DataLossError(
         "the node that was asked proposes something else than that; ask "
         "another one with --addr");
+  }
+  if (next->is_new_machine) {
+    const absl::Status trusted = CheckTrusted(dir, next->changed, *key);
+    if (!trusted.ok()) return trusted;
   }
   const std::string signature =
       key->Sign(OperatorsText(Epoch(config->epoch()), list));

@@ -116,6 +116,11 @@ absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
           " has no configuration; give the folder that `distdb init` wrote"));
     }
     addresses = ClientAddressesIn(dir, last);
+    if (addresses.empty()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("--dir: the configurations in ", dir,
+                       " tell no node's port; give --addr, too"));
+    }
   }
   if (addresses.empty()) addresses = {kFirstNode};
   for (const std::string& text : addresses) {

@@ -358,6 +358,14 @@ TEST_F(MembersTest, CommandsPassOverANodeThatKnowsOnlyMembersThatHaveGone) {
   EXPECT_EQ(led.exit.code, 0) << led.err;
 }
 
+TEST_F(MembersTest, AFolderWithoutPortsLeadsToNoOtherCluster) {
+  const std::string dir = Dir() + "-without-ports";
+  ASSERT_EQ(Run({"init", "--mode=raft", "--base_port=0", dir}).exit.code, 0);
+  for (const std::string command : {"status", "nodes", "members"}) {
+    EXPECT_THAT(Run({command, dir}).err, HasSubstr("give --addr")) << command;
+  }
+}
+
 TEST_F(MembersTest, TheFolderOfAnotherClusterIsRefused) {
   const std::string other = "--dir=" + dir_.path() + "/other";
   ASSERT_EQ(
@@ -498,13 +506,18 @@ TEST_F(OrderedMembersTest, AnotherKeyTakesThePlaceOfOneThatIsLost) {
   const std::string lost = Run({"key", Path("lost.pem")}).out;
   const std::string drawn = Run({"key", Path("admin.pem")}).out;
   for (int id = 1; id <= kNodes; ++id) {
+    // The command finds the nodes that the operator has not come to yet.
+    EXPECT_THAT(Run({"members", "add", Dir()}).err,
+                HasSubstr(id == 1 ? "node-1.textproto has another admin_key"
+                                  : absl::StrCat("node ", id,
+                                                 " has another admin_key")));
     const std::string path = Path(absl::StrCat("node-", id, ".textproto"));
     WriteFile(path, absl::StrReplaceAll(ReadFile(path),
                                         {{absl::StripAsciiWhitespace(lost),
                                           absl::StripAsciiWhitespace(drawn)}}));
     Kill(id);
     Start(id);
-    ASSERT_TRUE(AwaitAll(id));
+    ASSERT_TRUE(AwaitAll(id) && AwaitAll(1));
   }
   // The new machine finds a list in the log that the lost key has signed.
   Kill(2);

@@ -492,7 +492,9 @@ std::string ChangeUnderWay(const MembersView& view) {
 std::string MembersText(const MembersView& view) {
   std::string text = absl::StrCat(
       "cluster=", absl::Hex(view.config.cluster_id(), absl::kZeroPad16),
-      " list=", view.applied.number, " change: ", ChangeUnderWay(view), "\n");
+      " list=", view.applied.number,
+      view.config.has_admin_key() ? " admin_key=" : "", view.config.admin_key(),
+      " change: ", ChangeUnderWay(view), "\n");
   for (const NodeId node : view.applied.All()) {
     const Member* const member =
         FindMemberOrNull(view.config, node.value() + 1);
