@@ -16,6 +16,7 @@
 #include "core/fault.h"
 #include "core/ordered/engine.h"
 #include "core/sequence/messages.h"
+#include "core/sequence/second_try.h"
 #include "core/store/batch.h"
 
 namespace distdb::ordered {
@@ -113,10 +114,15 @@ void Engine::HandOverAll(bool to_all, Effects& effects) {
   const Seq has = IsAtWork() && session.life == session_.life && !to_all
                       ? session.seq
                       : Seq(0);
-  for (const Own& own : session_.writes) {
+  for (Own& own : session_.writes) {
     if (!session_.is_open || own.seq <= has) continue;
-    HandOver({config_.epoch, config_.self, own.seq}, session_.life, own.payload,
-             to_all, effects);
+    const InstanceId id{config_.epoch, config_.self, own.seq};
+    if (auto other = sequence::ForSecondTry(BodyOf(own.payload.bytes()))) {
+      *other += Sign(id, session_.life, *other);
+      session_.bytes = session_.bytes - own.payload.size() + other->size();
+      own.payload = Payload(*std::move(other));
+    }
+    HandOver(id, session_.life, own.payload, to_all, effects);
   }
   for (const auto& [origin, plea] : pleas_) {
     HandOver({config_.epoch, origin, plea.seq}, plea.life, plea.payload,

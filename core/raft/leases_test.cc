@@ -17,17 +17,18 @@ namespace {
 
 using ::distdb::testing::Cluster;
 
+void Ask(Cluster& cluster, int node, const etcd::Request& request) {
+  cluster.Step(
+      node, Request{ClientId(1), RequestId(1'000'000),
+                    Transaction{.guards = {},
+                                .operations = {etcd::AsOperation(request)}}});
+  cluster.Run(10 * kMillisecond);
+}
+
 // A client of `node` puts the key "lock" with a new lease.
 void TakeLock(Cluster& cluster, int node, int64_t ttl) {
-  const auto ask = [&](const etcd::Request& request) {
-    cluster.Step(
-        node, Request{ClientId(1), RequestId(1'000'000),
-                      Transaction{.guards = {},
-                                  .operations = {etcd::AsOperation(request)}}});
-    cluster.Run(10 * kMillisecond);
-  };
-  ask(etcd::LeaseGrant{.id = 7, .ttl = ttl});
-  ask(etcd::Put{.key = "lock", .value = "mine", .lease = 7});
+  Ask(cluster, node, etcd::LeaseGrant{.id = 7, .ttl = ttl});
+  Ask(cluster, node, etcd::Put{.key = "lock", .value = "mine", .lease = 7});
 }
 
 // core/etcd/apply.h: a lease lives on for five seconds after its leader has changed, "so that
@@ -100,6 +101,47 @@ TEST(LeasesTest, AnEarlierLeaderEndsNoLeasesThroughTheNextOne) {
   ASSERT_EQ(LeaderOf(cluster), next);
   EXPECT_EQ(cluster.Get(next, "lock"), "mine")
       << "it has ended a second after the leader has changed, not five";
+}
+
+// The leader asks to end a short lease while it is cut off, and then nobody leads until a longer
+// one is over, too. `restarted` cannot write before it has a session. So where that node leads
+// next, the old request reaches it before its own one to extend the leases has a place.
+void OutliveATimeWithoutLeader(Mode mode, int restarted) {
+  SCOPED_TRACE(restarted);
+  Cluster cluster(4, [mode](Config& config) { config.mode = mode; });
+  cluster.Run(2 * kSecond);
+  for (int node = 0; node < 4; ++node) cluster.Step(node, LetLead{NodeId(3)});
+  cluster.Run(10 * kSecond);
+  Ask(cluster, 0, etcd::LeaseGrant{.id = 1, .ttl = 2});
+  TakeLock(cluster, 0, /*ttl=*/6);
+  cluster.Run(1'900 * kMillisecond);
+  cluster.DropWhere([](const testing::InFlight&) { return true; });
+  cluster.Run(8 * kSecond);
+  cluster.Crash(restarted);
+  cluster.Restart(restarted);
+  // The old leader does not lead again, and what it has written is lost.
+  cluster.DropWhere([](const testing::InFlight& sent) {
+    return sent.from == 3 && sent.message.kind != MessageKind::kPropose;
+  });
+  const auto has_next_leader = [&] {
+    const auto leader = cluster.replica(0).replicator().Leads()->leader;
+    return leader.has_value() && leader != NodeId(3);
+  };
+  for (int i = 0; i < 300 && !has_next_leader(); ++i) {
+    cluster.Run(100 * kMillisecond);
+  }
+  ASSERT_TRUE(has_next_leader());
+  cluster.Run(4 * kSecond);
+  EXPECT_EQ(cluster.Get(0, "lock"), "mine");
+  cluster.Run(2 * kSecond);
+  EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
+}
+
+TEST(LeasesTest, AnEarlierLeadersRequestDoesNotOvertakeTheExtension) {
+  for (int restarted = 0; restarted < 3; ++restarted) {
+    OutliveATimeWithoutLeader(Mode::kRaft, restarted);
+    OutliveATimeWithoutLeader(Mode::kOrdered, restarted);
+  }
 }
 
 void GrantTheFirstLeaseLate(Mode mode) {

@@ -15,8 +15,10 @@
 // that some are on their way, they are not handed over again.
 
 #include <algorithm>
+#include <utility>
 
 #include "core/raft/engine.h"
+#include "core/sequence/second_try.h"
 #include "core/store/batch.h"
 
 namespace distdb::raft {
@@ -73,8 +75,13 @@ void Engine::HandOverAll(Effects& effects) {
   const Session& session = log_.SessionOf(config_.self);
   const bool is_certain = IsLeader() || verified_ == log_.last();
   const Seq has = is_certain && session.life == life_ ? session.seq : Seq(0);
-  for (const Own& own : own_) {
-    if (own.seq > has) HandOver(own.seq, own.payload, effects);
+  for (Own& own : own_) {
+    if (own.seq <= has) continue;
+    if (auto other = sequence::ForSecondTry(own.payload.bytes())) {
+      own_bytes_ = own_bytes_ - own.payload.size() + other->size();
+      own.payload = Payload(*std::move(other));
+    }
+    HandOver(own.seq, own.payload, effects);
   }
 }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/etcd/apply.h"
 #include "core/ordered/inspector.h"
+#include "core/ordered/proofs.h"
 #include "core/raft/engine.h"
 #include "core/raft/messages.h"
 #include "core/replica.h"
@@ -51,6 +52,24 @@ std::vector<Payload> Written(const Effects& effects, const Replica& replica,
     }
   }
   return written;
+}
+
+// The batches of its own that it hands to other nodes.
+std::vector<absl::string_view> HandedOver(const Effects& effects,
+                                          const Config& config) {
+  std::vector<absl::string_view> handed;
+  for (const Envelope& envelope : effects.send) {
+    const Message& message = envelope.message;
+    if (message.kind != MessageKind::kPropose ||
+        message.instance.origin != config.self ||
+        message.instance.seq == Seq(0)) {
+      continue;
+    }
+    const absl::string_view bytes = message.payload.bytes();
+    handed.push_back(config.mode == Mode::kRaft ? bytes
+                                                : ordered::BodyOf(bytes));
+  }
+  return handed;
 }
 
 }  // namespace
@@ -117,6 +136,10 @@ void TrueHistory::NoteLeader(Time at, NodeId id, const Replica& replica) {
 
 void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
                               const Replica& replica) {
+  for (const absl::string_view batch : HandedOver(effects, replica.config())) {
+    ReadBatch(batch, batch_);
+    if (EndsLeases(batch_)) return Say(at, id, "asks another to end leases");
+  }
   Node& node = nodes_[id.value()];
   if (!node.leads.has_value()) return;
   const Leases* const leases = replica.store().leases();

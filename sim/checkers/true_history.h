@@ -5,7 +5,7 @@
 //   (plain_revisions.h) after entry i:
 //     all that p says of leases, and of revisions that are not compacted, is what M(i) says
 //   ∀ leases l: over for long, and their leader can end them ⇒ l has ended
-//   a leader ends leases only after time enough to keep them alive
+//   a leader ends leases only after time enough to keep them alive, and never through the next one
 //
 // So a client that watches one replica, and goes on at another one at the next revision,
 // hears of each change once and in order.
