@@ -241,7 +241,7 @@ absl::Status Node::Run() {
     const Time deadline =
         std::min({driver_->NextDeadline(), gate_.OpensAt(HasWritesUnderWay()),
                   quorum_->RefusesAt(), care_->NextDeadline(),
-                  disk_->NextDeadline(), DrainedBy()});
+                  disk_->NextDeadline(), mail_.ReleasesAt(), DrainedBy()});
     // What is due now is found by one comparison; kNever must not overflow.
     const Time now = EventLoop::ReadClock();
     loop_->RunOnce(deadline <= now ? 0 : deadline - now);
@@ -254,6 +254,7 @@ absl::Status Node::Run() {
     TellLeader();
     FollowMembers();
     AnswerRefused();
+    if (EventLoop::ReadClock() >= mail_.ReleasesAt()) mail_.Release();
     links_->Flush();
     clients_->Flush();
     if (http_ != nullptr) http_->Flush();
@@ -448,6 +449,7 @@ void Node::OnPeerDown(NodeId peer) {
                  absl::StrCat("node ", peer.value() + 1, " is down"),
                  {{"peer", NumberOf(peer)}});
   OnPeersChanged();
+  mail_.Release();  // Its next link may be to another process.
   memory_->Forget(peer);
   driver_->Handle(PeerDown{peer});
 }
@@ -462,6 +464,7 @@ void Node::OnMessage(NodeId from, Message message) {
   // one has signed would then be taken for a lie.
   FollowMembers();
   if (replaced_.Contains(from)) return;
+  mail_.Hear(from, message, loop_->now());
   driver_->Handle(Receive{from, std::move(message)});
 }
 
@@ -626,10 +629,11 @@ absl::StatusOr<BackupPage> Node::Backup(uint64_t session, bool with_history) {
 void Node::Send(const Envelope& envelope) {
   narrator_.Sent(envelope);
   if (options_.lie == nullptr) {
-    return links_->Send(envelope.to, envelope.message);
+    return mail_.Send(envelope.to, envelope.message, loop_->now());
   }
   for (const NodeId to : envelope.to) {
-    links_->Send(NodeSet::Of(to), options_.lie(to, envelope.message));
+    mail_.Send(NodeSet::Of(to), options_.lie(to, envelope.message),
+               loop_->now());
   }
 }
 

@@ -70,6 +70,7 @@
 #include "node/run/long_start.h"
 #include "node/run/membership.h"
 #include "node/run/memory_care.h"
+#include "node/run/observer_mail.h"
 #include "node/run/ports.h"
 #include "node/run/quorum_gate.h"
 #include "node/run/signal_watch.h"
@@ -243,6 +244,9 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   // What the nodes of this machine share; 0: the configuration says this one's part.
   uint64_t shared_memory_ = 0;
   std::unique_ptr<PeerLinks> links_;
+  ObserverMail mail_{[this](NodeSet to, const Message& message) {
+    links_->Send(to, message);
+  }};
   OwnAddresses own_;
   // Null where links are in the clear: what is found could be anybody's.
   std::unique_ptr<Finder> finder_;

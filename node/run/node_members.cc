@@ -123,6 +123,7 @@ absl::Status Node::TakeMembers() {
   const Members& applied = *replicator.AppliedMembers();
   const Members& last = *replicator.LastMembers();
   lists_ = {applied.number, last.number};
+  mail_.SetObservers(last.observers);
   const ToldMembers* const later = LaterMembers();
   if (last.number == 0 && later == nullptr) return absl::OkStatus();
   has_counted_ =

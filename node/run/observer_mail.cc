@@ -1,0 +1,68 @@
+#include "node/run/observer_mail.h"
+
+#include <algorithm>
+
+namespace distdb {
+namespace {
+
+// An observer says these by itself, as it follows the log.
+bool OnlyTellsWhatItHas(MessageKind kind) {
+  return kind == MessageKind::kAppended || kind == MessageKind::kHeard ||
+         kind == MessageKind::kAccept;
+}
+
+}  // namespace
+
+void ObserverMail::SetObservers(NodeSet observers) {
+  Release();
+  observers_ = observers;
+}
+
+void ObserverMail::Hear(NodeId from, const Message& message, Time now) {
+  if (!OnlyTellsWhatItHas(message.kind)) NoteAsking(from, now);
+  // In mode ordered it hands its write to the leader alone, and waits for the votes of all.
+  const NodeId origin = message.instance.origin;
+  if (message.kind == MessageKind::kOrder && origin.value() < kNodesMax) {
+    NoteAsking(origin, now);
+  }
+}
+
+void ObserverMail::NoteAsking(NodeId node, Time now) {
+  if (!observers_.Contains(node)) return;
+  asks_until_[node.value()] = now + kInterval;
+  if (!held_for_.Contains(node)) return;
+  held_for_.Erase(node);
+  for (Envelope& envelope : held_) {
+    if (!envelope.to.Contains(node)) continue;
+    envelope.to.Erase(node);
+    links_(NodeSet::Of(node), envelope.message);
+  }
+}
+
+void ObserverMail::Send(NodeSet to, const Message& message, Time now) {
+  NodeSet later;
+  for (const NodeId node : (to & observers_)) {
+    if (now < asks_until_[node.value()]) continue;
+    later.Insert(node);
+    to.Erase(node);
+  }
+  if (!to.empty()) links_(to, message);
+  if (later.empty()) return;
+  held_.push_back({later, message});
+  held_for_ = held_for_ | later;
+  bytes_ += kMessageBytes + message.payload.size();
+  releases_at_ = std::min(releases_at_, now + kInterval);
+  if (bytes_ >= kBytesMax) Release();
+}
+
+void ObserverMail::Release() {
+  for (const Envelope& envelope : held_) {
+    if (!envelope.to.empty()) links_(envelope.to, envelope.message);
+  }
+  held_.clear();
+  held_for_ = NodeSet();
+  bytes_ = 0;
+  releases_at_ = kNever;
+}
+
+}  // namespace distdb

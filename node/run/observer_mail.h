@@ -1,0 +1,66 @@
+// ObserverMail: holds what a node has for observers, and lets it go in bundles.
+//
+//   mail.Hear(from, message, now);       // each one that comes
+//   mail.Send(to, message, now);         // each one that goes
+//   if (now >= mail.ReleasesAt()) mail.Release();
+//
+// Most of what a message costs is the call that writes it, and the wake-up for its answer. No
+// write waits for an observer. So it gets the messages of many writes at once, and answers them
+// at once.
+//
+// An observer that asks for something has a client that waits. It gets all that was held, and
+// nothing is held for it for the next interval. Messages keep their order.
+
+#ifndef DISTDB_NODE_RUN_OBSERVER_MAIL_H_
+#define DISTDB_NODE_RUN_OBSERVER_MAIL_H_
+
+#include <array>
+#include <cstddef>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "core/effects.h"
+#include "core/message.h"
+#include "core/node_set.h"
+#include "core/types.h"
+
+namespace distdb {
+
+class ObserverMail {
+ public:
+  // Well below the time after which a replica sends again what has no answer.
+  static constexpr Duration kInterval = 20 * kMillisecond;
+  // A bundle of this size leaves at once. Each message counts kMessageBytes beside its payload.
+  static constexpr size_t kBytesMax = 128 * 1024;
+  static constexpr size_t kMessageBytes = 64;
+
+  using Links = std::function<void(NodeSet to, const Message&)>;
+
+  explicit ObserverMail(Links links) : links_(std::move(links)) {}
+
+  // What was held is for those before.
+  void SetObservers(NodeSet observers);
+
+  void Hear(NodeId from, const Message& message, Time now);
+  void Send(NodeSet to, const Message& message, Time now);
+
+  // kNever: nothing is held.
+  Time ReleasesAt() const { return releases_at_; }
+  void Release();
+
+ private:
+  void NoteAsking(NodeId node, Time now);
+
+  Links links_;
+  NodeSet observers_;
+  std::array<Time, kNodesMax> asks_until_{};
+  std::vector<Envelope> held_;
+  NodeSet held_for_;
+  size_t bytes_ = 0;
+  Time releases_at_ = kNever;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_RUN_OBSERVER_MAIL_H_
