@@ -117,6 +117,17 @@ TEST(DemoTest, InModeOrderedANodeComesBackWithAnEmptyDiskAndCounts) {
                                   "others\nnode 3 is down\n1:2\n2\n"));
 }
 
+TEST(DemoTest, WipesNoDiskThatTheOthersCouldNotLetIn) {
+  for (const std::string mode : {"ordered", "raft"}) {
+    const Finished demo =
+        RunDistdb({"demo", "--base_port=0", "--nodes=4", "--mode=" + mode},
+                  "put a 1\nkill 1\nwipe 2\n");
+    EXPECT_EQ(demo.exit, kFailed);
+    EXPECT_THAT(demo.err, HasSubstr("node 2 keeps its disk: it takes 3 other "
+                                    "nodes to let it in again, and 2 are up"));
+  }
+}
+
 TEST(DemoTest, SaysWhichCommandFailed) {
   const Finished demo =
       RunDistdb({"demo", "--base_port=0"}, "get nothing\nput a b\n");

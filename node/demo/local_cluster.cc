@@ -368,12 +368,21 @@ absl::Status LocalCluster::CanSpareDisk(int id) {
     if (other != id && !IsSaidToLackData(other)) ++others;
   }
   const int needed = mode.Proof(nodes());
-  if (others >= needed) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "node ", id, " keeps its disk, or data would be lost for good: it takes ",
-      needed, needed == 1 ? " other node" : " other nodes",
-      " to give it back, and ", others, others == 1 ? " is up" : " are up",
-      " with all data; `restart` the others first"));
+  // With one log the others let it in by an entry, which they decide without it.
+  const int to_let_in =
+      (mode.commands & kMayTransact) != 0 ? mode.nodes_needed(nodes()) : 0;
+  if (others >= std::max(needed, to_let_in)) return absl::OkStatus();
+  const std::string why =
+      others < needed
+          ? absl::StrCat(", or data would be lost for good: it takes ", needed,
+                         needed == 1 ? " other node" : " other nodes",
+                         " to give it back")
+          : absl::StrCat(": it takes ", to_let_in,
+                         " other nodes to let it in again");
+  return absl::FailedPreconditionError(
+      absl::StrCat("node ", id, " keeps its disk", why, ", and ", others,
+                   others == 1 ? " is up" : " are up",
+                   " with all data; `restart` the others first"));
 }
 
 absl::Status LocalCluster::LoseDisk(int id) {
