@@ -39,7 +39,8 @@ std::vector<Subcommand> Subcommands() {
        RunDemo,
        "distdb demo                 a prompt; `help` there lists commands\n"
        "  printf 'put name alice\\nkill 4\\nget name\\n' | distdb demo\n"
-       "  distdb demo </dev/null      a tour of its own"},
+       "  distdb demo </dev/null      a tour of its own\n"
+       "  distdb demo --dir=cluster   starts or makes the cluster there"},
       {"init",
        "",
        "Writes the configurations and draws the keys of a new cluster.",

@@ -34,10 +34,8 @@ ABSL_FLAG(std::optional<distdb::Size>, memory_max, std::nullopt,
           "What the data of a node may take of the memory; unless told "
           "otherwise half of what there is, shared by the nodes of one machine "
           "(file: memory_max).");
-ABSL_FLAG(
-    std::string, dir, "",
-    "The folder of the cluster's files, which init writes. demo starts the "
-    "cluster that is there, or a new one; without a folder, a temporary one.");
+ABSL_FLAG(std::string, dir, "",
+          "The folder of the cluster's files, which init writes.");
 ABSL_FLAG(bool, insecure, false,
           "Let nodes talk in the clear and believe each other who they are, "
           "all of them or none; on this machine alone.");

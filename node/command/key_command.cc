@@ -27,7 +27,7 @@ absl::StatusOr<PrivateKey> DrawInto(const std::string& path) {
   std::fprintf(stderr,
                "Drew a new key into %s. Give its public key to every node, and "
                "reload them (`systemctl reload distdb`, or SIGHUP where they "
-               "are no services).\n",
+               "are no services). As admin_key it needs a restart of each.\n",
                path.c_str());
   return key;
 }

@@ -18,6 +18,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/flags/declare.h"
 #include "absl/flags/flag.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
@@ -191,33 +192,47 @@ void AskOthersToo(DatabaseClient& client, const Listing& listing) {
   }
 }
 
+// What those members answer to `words` that are up and `is_meant`, by number. All are asked at
+// once: one that hangs keeps no other waiting.
+std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
+    const DatabaseClient& client, const Listing& listing,
+    const std::vector<std::string>& words,
+    absl::FunctionRef<bool(uint32_t id, const Listed&)> is_meant) {
+  const auto ask = [&](const Endpoint& address) -> absl::StatusOr<std::string> {
+    absl::StatusOr<DatabaseClient> node = client.ConnectTo(address, kTellWait);
+    if (!node.ok()) return node.status();
+    return node->Members(words);
+  };
+  std::map<uint32_t, std::future<absl::StatusOr<std::string>>> asked;
+  for (const auto& [id, member] : listing.members) {
+    const absl::StatusOr<Endpoint> address =
+        ParseEndpoint(member.client_address);
+    if (!address.ok() || member.state != "up" || !is_meant(id, member))
+      continue;
+    asked[id] = std::async(std::launch::async, ask, *address);
+  }
+  std::map<uint32_t, absl::StatusOr<std::string>> answers;
+  for (auto& [id, answer] : asked) answers[id] = answer.get();
+  return answers;
+}
+
 // A node with another admin_key would take a change for a lie of its leader. The node `but` goes.
 // A liar can name any key, and so the operator may overrule this.
 absl::Status CheckAdminKeys(const DatabaseClient& client,
                             const Listing& listing, uint32_t but) {
-  if (listing.admin_key.empty() || absl::GetFlag(FLAGS_yes)) {
-    return absl::OkStatus();
-  }
-  const auto key_at = [&](const Endpoint& address) {
-    absl::StatusOr<DatabaseClient> node = client.ConnectTo(address, kTellWait);
-    return ReadListing(node.ok() ? node->Members({}).value_or("") : "")
-        .admin_key;
-  };
-  std::map<uint32_t, std::future<std::string>> keys;
-  for (const auto& [id, member] : listing.members) {
-    const absl::StatusOr<Endpoint> address =
-        ParseEndpoint(member.client_address);
-    if (id == but || !address.ok() || member.state != "up") continue;
-    keys[id] = std::async(std::launch::async, key_at, *address);
-  }
-  for (auto& [id, answer] : keys) {
-    const std::string key = answer.get();
+  if (listing.admin_key.empty()) return absl::OkStatus();
+  const auto stays = [but](uint32_t id, const Listed&) { return id != but; };
+  for (const auto& [id, answer] : AskEach(client, listing, {}, stays)) {
+    const std::string key = ReadListing(answer.value_or("")).admin_key;
     if (key.empty() || key == listing.admin_key) continue;
-    return absl::FailedPreconditionError(
-        absl::StrCat("node ", id,
-                     " has another admin_key than the node that was asked: "
-                     "give all nodes the one that `distdb key DIR/admin.pem` "
-                     "prints, and start them again; or add --yes"));
+    const std::string what = absl::StrCat(
+        "node ", id,
+        " has another admin_key than the node that was asked: give all nodes "
+        "the one that `distdb key DIR/admin.pem` prints, and start them again");
+    if (!absl::GetFlag(FLAGS_yes)) {
+      return absl::FailedPreconditionError(what + "; or add --yes");
+    }
+    std::fprintf(stderr, "Goes on, though %s.\n", what.c_str());
   }
   return absl::OkStatus();
 }
@@ -237,28 +252,17 @@ class Teller {
 // Says `words` to each node that votes and is up. More than f have to hear them.
 absl::Status TellEach(const DatabaseClient& client, const Listing& listing,
                       const std::vector<std::string>& words) {
-  const auto tell = [&](const Endpoint& address) {
-    absl::StatusOr<DatabaseClient> node = client.ConnectTo(address, kTellWait);
-    return node.ok() ? node->Members(words).status() : node.status();
+  const auto votes = [](uint32_t, const Listed& member) {
+    return !member.listens && !member.observes;
   };
-  // All at once: a node does not keep the wish while another one hangs.
-  std::vector<std::future<absl::Status>> answers;
-  int voters = 0;
-  for (const auto& [id, member] : listing.members) {
-    if (member.listens || member.observes) continue;
-    ++voters;
-    const absl::StatusOr<Endpoint> address =
-        ParseEndpoint(member.client_address);
-    if (!address.ok() || member.state != "up") continue;
-    answers.push_back(std::async(std::launch::async, tell, *address));
-  }
   int told = 0;
   absl::Status why = absl::UnavailableError("their addresses are not known");
-  for (std::future<absl::Status>& answer : answers) {
-    const absl::Status status = answer.get();
-    told += status.ok();
-    if (!status.ok()) why = status;
+  for (const auto& [id, answer] : AskEach(client, listing, words, votes)) {
+    told += answer.ok();
+    if (!answer.ok()) why = answer.status();
   }
+  int voters = 0;
+  for (const auto& [id, member] : listing.members) voters += votes(id, member);
   const int needed = RowOf(Mode::kOrdered).Liars(voters) + 1;
   if (told >= needed) return absl::OkStatus();
   return absl::FailedPreconditionError(

@@ -162,6 +162,20 @@ class MembersTest : public ::testing::Test {
     }
   }
 
+  // `status` asks no other node, so the members send that key by themselves.
+  void ExpectObserves(int id) {
+    const std::string voter = "--addr=" + ToString(EndpointOf(1));
+    const std::string observer = "--addr=" + ToString(EndpointOf(id));
+    ASSERT_EQ(Run({"put", "name", "alice", voter}).exit.code, 0);
+    EXPECT_TRUE(Eventually([&] {
+      return absl::StrContains(Run({"status", observer}).out, "\nkeys: 1\n");
+    }));
+    ASSERT_EQ(Run({"put", "name", "bob", voter}).exit.code, 0);
+    EXPECT_EQ(Run({"get", "name", observer}).out, "bob\n");
+    ASSERT_EQ(Run({"put", "name", "carol", observer}).exit.code, 0);
+    EXPECT_EQ(Run({"get", "name", voter}).out, "carol\n");
+  }
+
   TempDir dir_;
   int base_ = 0;
   std::vector<PortReservation> reserved_;
@@ -312,6 +326,11 @@ TEST_F(MembersTest, AnObserverIsNotCountedAndMayBeReplaced) {
                              "node 2, an observer, is down");
   }));
   BringIn(2, {"replace", "2"}, "observes");
+}
+
+TEST_F(MembersTest, AnObserverGetsWritesUnaskedAndServesClients) {
+  BringIn(2, {"add", "--observer"}, "observes");
+  ExpectObserves(2);
 }
 
 TEST_F(MembersTest, WhatIsRefusedChangesNoFile) {
@@ -475,6 +494,11 @@ TEST_F(OrderedMembersTest, TheNodeThatGoesMayBeTheOneThatIsAsked) {
   EXPECT_EQ(removed.exit.code, 0) << removed.err;
 }
 
+TEST_F(OrderedMembersTest, AnObserverGetsWritesUnaskedAndServesClients) {
+  BringIn(5, {"add", "--observer"}, "observes");
+  ExpectObserves(5);
+}
+
 TEST_F(OrderedMembersTest, ANodeWhoseLogHasItsRemovalDoesNotStartAgain) {
   BringIn(5, {"add", "--observer"}, "observes");
   const Finished removed = Run({"members", "remove", "5", Dir()});
@@ -511,6 +535,13 @@ TEST_F(OrderedMembersTest, AnotherKeyTakesThePlaceOfOneThatIsLost) {
                 HasSubstr(id == 1 ? "node-1.textproto has another admin_key"
                                   : absl::StrCat("node ", id,
                                                  " has another admin_key")));
+    // Who overrules that is told so. Without --dir nothing is signed, and nothing changes.
+    if (id > 1) {
+      EXPECT_THAT(
+          Run({"members", "add", "--yes", "--addr=" + ToString(EndpointOf(1))})
+              .err,
+          HasSubstr(absl::StrCat("Goes on, though node ", id)));
+    }
     const std::string path = Path(absl::StrCat("node-", id, ".textproto"));
     WriteFile(path, absl::StrReplaceAll(ReadFile(path),
                                         {{absl::StripAsciiWhitespace(lost),
