@@ -24,6 +24,17 @@ Duration Left(int64_t milliseconds) {
   return std::clamp<int64_t>(milliseconds, 0, kLookAgainMax) * kMillisecond;
 }
 
+constexpr Duration kRenewal = etcd::kRenewalMs * kMillisecond;
+
+// Whether the log has decided an entry that got its place since the leader was to end leases,
+// which is `waited` ago at most. Only that shows that clients could have kept them alive: in mode
+// ordered a leader stays one while it is cut off, and what it writes then may be decided later.
+bool HasGoneOn(const Store& store, int64_t log_time, Duration waited) {
+  // Both times are rounded down.
+  return store.time() >= store.leases()->next_end() &&
+         log_time - store.time() <= waited / kMillisecond + 1;
+}
+
 }  // namespace
 
 absl::Status Replica::SettleExpiries(std::vector<Mutation>& mutations) const {
@@ -90,7 +101,11 @@ Time Replica::NextLeaseEnd() const {
   }
   const Duration left =
       extends_leases_ ? 0 : Left(leases->next_end() - LogTime());
-  return std::max({now_ + left, may_end_leases_at_, may_expire_at_});
+  const Time due = std::max({now_ + left, may_end_leases_at_, may_expire_at_});
+  // What is under way will show that the log goes on.
+  const bool waits = due <= now_ && !extends_leases_ && !in_flight_.empty() &&
+                     !HasGoneOn(store_, LogTime(), now_ - may_end_leases_at_);
+  return waits ? kNever : due;
 }
 
 void Replica::NoteLeadership() {
@@ -114,8 +129,7 @@ void Replica::TellFirstExpiry() {
 void Replica::MaybeEndLeases(Effects& effects) {
   if (NextLeaseEnd() > now_) return;
   // A new leader leaves clients some time. That runs from its election, also without a lease.
-  const Duration renewal =
-      etcd::kRenewalMs * kMillisecond - (now_ - may_end_leases_at_);
+  Duration renewal = kRenewal - (now_ - may_end_leases_at_);
   extends_leases_ = extends_leases_ && renewal >= kMillisecond;
   if (NextLeaseEnd() > now_) return;
   if (!replicator_->Admission().ok() || !replicator_->HasRoom()) {
@@ -124,6 +138,18 @@ void Replica::MaybeEndLeases(Effects& effects) {
     if (extends_leases_)
       may_end_leases_at_ = may_end_leases_at_ + config_.resend_interval;
     return;
+  }
+  if (!extends_leases_) {
+    const Duration waited = now_ - may_end_leases_at_;
+    if (!HasGoneOn(store_, LogTime(), waited)) {
+      return ProposeOwn(EmptyBatch(clock_.Issue(wall_now_)), effects);
+    }
+    // The log has stood still for as long as costs an election, so clients get the same time.
+    // Where it is always that slow, they get it once.
+    const int64_t over_ms = LogTime() - store_.leases()->next_end();
+    extends_leases_ = waited > kRenewal &&
+                      over_ms > config_.raft.election_timeout / kMillisecond;
+    renewal = kRenewal;
   }
   may_end_leases_at_ = now_ + config_.resend_interval;
   etcd::Request request = etcd::EndLeases();

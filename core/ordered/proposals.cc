@@ -44,6 +44,10 @@ InstanceId Engine::Propose(Payload payload, Effects& effects) {
   ++session_.next;
   // Without a time: the leader writes one into it.
   std::string bytes = WithTimestamp(payload.bytes(), Timestamp(0));
+  // A leader that has left its own log has no first try: the write goes to the others.
+  if (!IsLeading()) {
+    if (auto other = sequence::ForSecondTry(bytes)) bytes = *std::move(other);
+  }
   bytes += Sign(id, session_.life, bytes);
   if (session_.writes.empty()) {
     session_.since = session_.sent_at = now_;

@@ -1,6 +1,7 @@
 // Leases live by the time of the log, and a new leader leaves time to keep them alive.
 
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <variant>
 
@@ -142,6 +143,53 @@ TEST(LeasesTest, AnEarlierLeadersRequestDoesNotOvertakeTheExtension) {
     OutliveATimeWithoutLeader(Mode::kRaft, restarted);
     OutliveATimeWithoutLeader(Mode::kOrdered, restarted);
   }
+}
+
+// Nothing is decided from just after the lease was granted, until long after it is over. Messages
+// wait meanwhile, as they do for a process that is stopped.
+void OutliveAStandstill(Mode mode, Duration standstill) {
+  SCOPED_TRACE(standstill / kSecond);
+  Cluster cluster(4, [mode](Config& config) { config.mode = mode; });
+  cluster.Run(2 * kSecond);
+  for (int node = 0; node < 4; ++node) cluster.Step(node, LetLead{NodeId(3)});
+  cluster.Run(10 * kSecond);
+  TakeLock(cluster, 0, /*ttl=*/3);
+  std::deque<testing::InFlight> waiting;
+  cluster.DropWhere([&](const testing::InFlight& sent) {
+    waiting.push_back(sent);
+    return true;
+  });
+  cluster.Run(standstill);
+  cluster.DropWhere([](const testing::InFlight&) { return false; });
+  cluster.network() = waiting;
+  cluster.Run(4'500 * kMillisecond);
+  EXPECT_EQ(cluster.Get(0, "lock"), "mine");
+  cluster.Run(5 * kSecond);
+  EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
+}
+
+TEST(LeasesTest, ALeaderThatIsCutOffEndsNone) {
+  for (Duration time = 4 * kSecond; time <= 20 * kSecond; time += 2 * kSecond) {
+    OutliveAStandstill(Mode::kRaft, time);
+    OutliveAStandstill(Mode::kOrdered, time);
+  }
+}
+
+TEST(LeasesTest, TheyEndWhereEachWriteIsSlow) {
+  Cluster cluster(1, [](Config& config) {
+    config.mode = Mode::kRaft;
+    config.raft.election_timeout = 500 * kMillisecond;
+  });
+  cluster.Run(10 * kSecond);
+  TakeLock(cluster, 0, /*ttl=*/2);
+  for (int sync = 0; sync < 20; ++sync) {
+    for (int tick = 0; tick < 8; ++tick) {
+      cluster.Pass(100 * kMillisecond);
+      cluster.Tick(0);
+    }
+    cluster.Sync(0);
+  }
+  EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
 }
 
 void GrantTheFirstLeaseLate(Mode mode) {

@@ -5,12 +5,21 @@
 
 namespace distdb::sequence {
 
-std::optional<std::string> ForSecondTry(absl::string_view batch) {
+namespace {
+
+std::string BatchThatEndsLeases() {
   BatchBuilder builder;
   builder.Add(Transaction{
       .guards = {}, .operations = {etcd::AsOperation(etcd::EndLeases())}});
-  const bool ends_leases = batch.size() == builder.bytes() &&
-                           batch == builder.Build(TimestampOfBatch(batch));
+  return builder.Build(Timestamp(0));
+}
+
+}  // namespace
+
+std::optional<std::string> ForSecondTry(absl::string_view batch) {
+  static const std::string& known = *new std::string(BatchThatEndsLeases());
+  const bool ends_leases = batch.size() == known.size() &&
+                           WithTimestamp(batch, Timestamp(0)) == known;
   if (!ends_leases) return std::nullopt;
   return EmptyBatch(Timestamp(0));
 }

@@ -15,7 +15,7 @@
 
 namespace distdb::sequence {
 
-// The batch to hand over in place of `batch`, without a time. Not set: the same one.
+// The batch to hand over in place of `batch`, without a time. Not set: `batch` goes as it is.
 std::optional<std::string> ForSecondTry(absl::string_view batch);
 
 }  // namespace distdb::sequence

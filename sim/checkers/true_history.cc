@@ -148,6 +148,14 @@ void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
   } else if (!node.overdue.has_value()) {
     node.overdue = at;
   }
+  for (const Proposal& own : effects.proposed) {
+    if (leases == nullptr || leases->next_end() <= replica.store().time())
+      break;
+    ReadBatch(own.payload.bytes(), batch_);
+    if (!EndsLeases(batch_)) continue;
+    return Say(at, id,
+               "ends leases, though nothing was decided since they are over");
+  }
   // Clocks run up to 5% fast.
   const Duration led_for = at - node.leads->second;
   if (led_for >= kRenewal - kRenewal / 10) return;

@@ -6,6 +6,7 @@
 //     all that p says of leases, and of revisions that are not compacted, is what M(i) says
 //   ∀ leases l: over for long, and their leader can end them ⇒ l has ended
 //   a leader ends leases only after time enough to keep them alive, and never through the next one
+//   it ends them only once an entry of a later time than their end is decided
 //
 // So a client that watches one replica, and goes on at another one at the next revision,
 // hears of each change once and in order.
