@@ -254,7 +254,10 @@ absl::Status Node::Run() {
     TellLeader();
     FollowMembers();
     AnswerRefused();
-    if (EventLoop::ReadClock() >= mail_.ReleasesAt()) mail_.Release();
+    if (drains_since_.has_value() ||
+        EventLoop::ReadClock() >= mail_.ReleasesAt()) {
+      mail_.Release();
+    }
     links_->Flush();
     clients_->Flush();
     if (http_ != nullptr) http_->Flush();
@@ -432,6 +435,7 @@ absl::Status Node::LoadAgain() {
 }
 
 void Node::OnPeerUp(NodeId peer) {
+  mail_.Forget(peer);
   narrator_.Info("peer_up", absl::StrCat("node ", peer.value() + 1, " is up"),
                  {{"peer", NumberOf(peer)}});
   OnPeersChanged();
@@ -445,11 +449,14 @@ void Node::OnPeerUp(NodeId peer) {
 }
 
 void Node::OnPeerDown(NodeId peer) {
-  narrator_.Info("peer_down",
-                 absl::StrCat("node ", peer.value() + 1, " is down"),
-                 {{"peer", NumberOf(peer)}});
+  // Else a link takes the place of the way through another node.
+  if (!links_->Up().Contains(peer)) {
+    narrator_.Info("peer_down",
+                   absl::StrCat("node ", peer.value() + 1, " is down"),
+                   {{"peer", NumberOf(peer)}});
+  }
   OnPeersChanged();
-  mail_.Release();  // Its next link may be to another process.
+  mail_.Forget(peer);
   memory_->Forget(peer);
   driver_->Handle(PeerDown{peer});
 }

@@ -58,8 +58,9 @@ absl::Status WhyMembersStay(const NodeConfig& config) {
         "configuration, and start the nodes again, one after the other");
   }
   return absl::UnimplementedError(
-      "in this mode members stay as they are, and none of them leads. Another "
-      "machine can take the place of a dead one, with its key. For other "
+      "in this mode members stay as they are, and none of them leads. `distdb "
+      "nodes` lists them. Another machine can take the place of a dead one, "
+      "with its key. For other "
       "changes back this cluster up, and restore that into a new one. Members "
       "can change where `distdb init` had --mode=ordered or --mode=raft");
 }
@@ -123,7 +124,8 @@ absl::Status Node::TakeMembers() {
   const Members& applied = *replicator.AppliedMembers();
   const Members& last = *replicator.LastMembers();
   lists_ = {applied.number, last.number};
-  mail_.SetObservers(last.observers);
+  mail_.SetObservers(last.observers,
+                     driver_->replica().config().raft.heartbeat_interval);
   const ToldMembers* const later = LaterMembers();
   if (last.number == 0 && later == nullptr) return absl::OkStatus();
   has_counted_ =
@@ -200,6 +202,7 @@ void Node::FollowMembers() {
   const std::pair<uint32_t, uint32_t> lists = {applied.number, last.number};
   if (lists == lists_) return;
   lists_ = lists;
+  mail_.Release();  // Links may close in the next turn.
   is_leaving_ = !HasGone().ok();
   replaced_ = NodeSet();
   for (const Member& member : config_.members()) {
@@ -240,12 +243,11 @@ void Node::TalkToMembers() {
   if (std::exchange(told_list_, applied.number) != applied.number) {
     links_->TellRecords(links_->Up(), TellMembers(applied));
   }
-  // It is told once it holds.
-  if (lists_.first != lists_.second) return;
-  narrator_.Info("members",
-                 absl::StrCat("there are ", config_.members_size(),
-                              " members by list ", lists_.second,
-                              "; change: ", ChangeUnderWay(ViewOfMembers())));
+  // It is told once it holds. Who lacks data is not told: a new node has heard of nobody yet.
+  if (lists_.first != lists_.second || applied.number == 0) return;
+  narrator_.Info("members", absl::StrCat("there are ", applied.All().size(),
+                                         " members by list ", applied.number,
+                                         "; voters: ", applied.voters.size()));
 }
 
 void Node::HearOfMembers(NodeId from, ToldMembers told) {

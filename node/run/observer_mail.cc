@@ -13,9 +13,16 @@ bool OnlyTellsWhatItHas(MessageKind kind) {
 
 }  // namespace
 
-void ObserverMail::SetObservers(NodeSet observers) {
+void ObserverMail::SetObservers(NodeSet observers,
+                                Duration heartbeat_interval) {
   Release();
   observers_ = observers;
+  interval_ = std::min(kIntervalMax, heartbeat_interval / 2);
+}
+
+void ObserverMail::Forget(NodeId node) {
+  held_for_.Erase(node);
+  for (Envelope& envelope : held_) envelope.to.Erase(node);
 }
 
 void ObserverMail::Hear(NodeId from, const Message& message, Time now) {
@@ -29,7 +36,7 @@ void ObserverMail::Hear(NodeId from, const Message& message, Time now) {
 
 void ObserverMail::NoteAsking(NodeId node, Time now) {
   if (!observers_.Contains(node)) return;
-  asks_until_[node.value()] = now + kInterval;
+  asks_until_[node.value()] = now + interval_;
   if (!held_for_.Contains(node)) return;
   held_for_.Erase(node);
   for (Envelope& envelope : held_) {
@@ -51,7 +58,7 @@ void ObserverMail::Send(NodeSet to, const Message& message, Time now) {
   held_.push_back({later, message});
   held_for_ = held_for_ | later;
   bytes_ += kMessageBytes + message.payload.size();
-  releases_at_ = std::min(releases_at_, now + kInterval);
+  releases_at_ = std::min(releases_at_, now + interval_);
   if (bytes_ >= kBytesMax) Release();
 }
 

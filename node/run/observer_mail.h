@@ -5,11 +5,11 @@
 //   if (now >= mail.ReleasesAt()) mail.Release();
 //
 // Most of what a message costs is the call that writes it, and the wake-up for its answer. No
-// write waits for an observer. So it gets the messages of many writes at once, and answers them
-// at once.
+// write waits for an observer. So it gets the messages of many writes together, and answers them
+// together.
 //
 // An observer that asks for something has a client that waits. It gets all that was held, and
-// nothing is held for it for the next interval. Messages keep their order.
+// nothing is held for it for the next interval. The links get its messages in their order.
 
 #ifndef DISTDB_NODE_RUN_OBSERVER_MAIL_H_
 #define DISTDB_NODE_RUN_OBSERVER_MAIL_H_
@@ -29,18 +29,20 @@ namespace distdb {
 
 class ObserverMail {
  public:
-  // Well below the time after which a replica sends again what has no answer.
-  static constexpr Duration kInterval = 20 * kMillisecond;
-  // A bundle of this size leaves at once. Each message counts kMessageBytes beside its payload.
-  static constexpr size_t kBytesMax = 128 * 1024;
+  static constexpr Duration kIntervalMax = 20 * kMillisecond;
+  // A bundle of this size leaves at once: in a larger one the link would let heartbeats overtake
+  // entries (net/outbox.h). Each message counts kMessageBytes beside its payload.
+  static constexpr size_t kBytesMax = 8 * 1024;
   static constexpr size_t kMessageBytes = 64;
 
   using Links = std::function<void(NodeSet to, const Message&)>;
 
   explicit ObserverMail(Links links) : links_(std::move(links)) {}
 
-  // What was held is for those before.
-  void SetObservers(NodeSet observers);
+  // Releases what is held first. The interval stays below the time between two heartbeats.
+  void SetObservers(NodeSet observers, Duration heartbeat_interval);
+  // Drops what is held for it: its link has come or gone, and the next may be to another process.
+  void Forget(NodeId node);
 
   void Hear(NodeId from, const Message& message, Time now);
   void Send(NodeSet to, const Message& message, Time now);
@@ -54,6 +56,7 @@ class ObserverMail {
 
   Links links_;
   NodeSet observers_;
+  Duration interval_ = 0;
   std::array<Time, kNodesMax> asks_until_{};
   std::vector<Envelope> held_;
   NodeSet held_for_;

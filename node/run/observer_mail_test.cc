@@ -35,7 +35,7 @@ Message Make(MessageKind kind, uint64_t seq = 0, NodeId origin = NodeId(0),
 class ObserverMailTest : public ::testing::Test {
  protected:
   ObserverMailTest() {
-    mail_.SetObservers(NodeSet::Of(kObserver).With(kOtherObserver));
+    mail_.SetObservers(NodeSet::Of(kObserver).With(kOtherObserver), kSecond);
   }
 
   void SendToAll(uint64_t seq, Time now, size_t bytes = 1) {
@@ -56,7 +56,7 @@ TEST_F(ObserverMailTest, VotersGetEachAtOnceAndObserversAllAfterAnInterval) {
   SendToAll(2, kStart + kMillisecond);
   EXPECT_THAT(got_[kVoter], ElementsAre(1, 2));
   EXPECT_THAT(got_[kObserver], IsEmpty());
-  EXPECT_EQ(mail_.ReleasesAt(), kStart + ObserverMail::kInterval);
+  EXPECT_EQ(mail_.ReleasesAt(), kStart + ObserverMail::kIntervalMax);
   mail_.Release();
   EXPECT_THAT(got_[kObserver], ElementsAre(1, 2));
   EXPECT_EQ(mail_.ReleasesAt(), kNever);
@@ -66,7 +66,7 @@ TEST_F(ObserverMailTest, OnlyTheObserverThatAsksIsServedAtOnceForAWhile) {
   SendToAll(1, kStart);
   mail_.Hear(kObserver, Make(MessageKind::kRead), kStart);
   SendToAll(2, kStart + kMillisecond);
-  SendToAll(3, kStart + ObserverMail::kInterval);
+  SendToAll(3, kStart + ObserverMail::kIntervalMax);
   EXPECT_THAT(got_[kObserver], ElementsAre(1, 2));
   EXPECT_THAT(got_[kOtherObserver], IsEmpty());
 }
@@ -88,6 +88,21 @@ TEST_F(ObserverMailTest, VotesOnAWriteOfAnObserverReachItAtOnce) {
   EXPECT_THAT(got_[kOtherObserver], IsEmpty());
 }
 
+TEST_F(ObserverMailTest, ShortTimeOutsShortenTheInterval) {
+  mail_.SetObservers(NodeSet::Of(kObserver), 4 * kMillisecond);
+  SendToAll(1, kStart);
+  EXPECT_EQ(mail_.ReleasesAt(), kStart + 2 * kMillisecond);
+}
+
+TEST_F(ObserverMailTest, ANewLinkGetsNothingThatWasHeldBeforeIt) {
+  SendToAll(1, kStart);
+  mail_.Forget(kObserver);
+  SendToAll(2, kStart);
+  mail_.Release();
+  EXPECT_THAT(got_[kObserver], ElementsAre(2));
+  EXPECT_THAT(got_[kOtherObserver], ElementsAre(1, 2));
+}
+
 TEST_F(ObserverMailTest, ALargeBundleDoesNotWait) {
   SendToAll(1, kStart);
   SendToAll(2, kStart, ObserverMail::kBytesMax);
@@ -103,9 +118,9 @@ TEST_F(ObserverMailTest, EachNodeGetsEachMessageOnceAndInOrder) {
     const NodeId observer = random() % 2 == 0 ? kObserver : kOtherObserver;
     const auto what = random() % 32;
     if (what < 3) mail_.Hear(observer, Make(MessageKind::kLook), now);
-    if (what == 3) mail_.SetObservers(NodeSet::Of(observer));
+    if (what == 3) mail_.SetObservers(NodeSet::Of(observer), kSecond);
     sent.push_back(sent.size() + 1);
-    SendToAll(sent.back(), now, 1 + random() % 40'000);
+    SendToAll(sent.back(), now, 1 + random() % 4'000);
     if (now >= mail_.ReleasesAt()) mail_.Release();
   }
   mail_.Release();
