@@ -24,11 +24,12 @@ absl::StatusOr<PrivateKey> DrawInto(const std::string& path) {
   if (!key.ok()) return key;
   const absl::Status written = WriteKeyFile(path, *key);
   if (!written.ok()) return written;
-  std::fprintf(stderr,
-               "Drew a new key into %s. Give its public key to every node, and "
-               "reload them (`systemctl reload distdb`, or SIGHUP where they "
-               "are no services). As admin_key it needs a restart of each.\n",
-               path.c_str());
+  std::fprintf(
+      stderr,
+      "Drew a new key into %s. Give its public key to every node, and "
+      "reload them (`systemctl reload distdb`, or SIGHUP where they "
+      "are no services). If it is the admin_key, restart each node instead.\n",
+      path.c_str());
   return key;
 }
 

@@ -192,8 +192,8 @@ void AskOthersToo(DatabaseClient& client, const Listing& listing) {
   }
 }
 
-// What those members answer to `words` that are up and `is_meant`, by number. All are asked at
-// once: one that hangs keeps no other waiting.
+// Says `words` to each member that is up and `is_meant`, and returns the answers by number. All
+// are asked at once, so one that hangs keeps no other waiting.
 std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
     const DatabaseClient& client, const Listing& listing,
     const std::vector<std::string>& words,

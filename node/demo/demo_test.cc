@@ -125,6 +125,11 @@ TEST(DemoTest, WipesNoDiskThatTheOthersCouldNotLetIn) {
     EXPECT_EQ(demo.exit, kFailed);
     EXPECT_THAT(demo.err, HasSubstr("node 2 keeps its disk: it takes 3 other "
                                     "nodes to let it in again, and 2 are up"));
+    EXPECT_THAT(
+        RunDistdb({"demo", "--base_port=0", "--nodes=2", "--mode=" + mode},
+                  "wipe 2\n")
+            .err,
+        HasSubstr("start the demo with more --nodes"));
   }
 }
 

@@ -372,6 +372,12 @@ absl::Status LocalCluster::CanSpareDisk(int id) {
   const int to_let_in =
       (mode.commands & kMayTransact) != 0 ? mode.nodes_needed(nodes()) : 0;
   if (others >= std::max(needed, to_let_in)) return absl::OkStatus();
+  if (to_let_in > 1 && to_let_in >= nodes()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("node ", id,
+                     " keeps its disk: the others are too few to let it in "
+                     "again; start the demo with more --nodes"));
+  }
   const std::string why =
       others < needed
           ? absl::StrCat(", or data would be lost for good: it takes ", needed,

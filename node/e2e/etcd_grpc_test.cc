@@ -229,6 +229,25 @@ TEST_F(EtcdGrpcTest, AMemberMayBeToldToLeadAndToGo) {
   EXPECT_THAT(why_, HasSubstr("distdb members add"));
 }
 
+TEST_F(EtcdGrpcTest, ANodeThatIsExpectedHasNotStartedAndIsNotPromoted) {
+  Put(1, "a", "1");
+  Program add({DistdbPath(), "members", "add", "--host=127.0.0.4",
+               "--dir=" + cluster_.NodeDir(1) + "/..",
+               "--addr=" + ToString(cluster_->endpoint(1))});
+  pb::MemberListResponse listed;
+  ASSERT_TRUE(Eventually([&] {
+    return Ask(1, "Cluster/MemberList", pb::MemberListRequest(), listed) == 0 &&
+           listed.members_size() == 4;
+  })) << add.Err();
+  EXPECT_EQ(listed.members(0).name(), "node 1");
+  EXPECT_EQ(listed.members(3).name(), "");
+  pb::MemberPromoteRequest promote;
+  promote.set_id(4);
+  pb::MemberPromoteResponse promoted;
+  EXPECT_EQ(Ask(1, "Cluster/MemberPromote", promote, promoted), 9);
+  EXPECT_THAT(why_, HasSubstr("in sync with leader"));
+}
+
 TEST_F(EtcdGrpcTest, AnObserverIsALearnerThatIsNeverPromoted) {
   Put(1, "a", "1");
   // Nobody has reserved its ports, and at 127.0.0.1 a connection may have them.

@@ -83,7 +83,8 @@ void AddMembers(const EtcdStatus& status, Response& response) {
   for (const EtcdStatus::Member& member : status.members) {
     pb::Member& one = *response.add_members();
     one.set_id(member.id);
-    one.set_name(absl::StrCat("node ", member.id));
+    // Clients know by the empty name that it has not started.
+    if (!member.is_expected) one.set_name(absl::StrCat("node ", member.id));
     one.set_islearner(member.is_learner);
     if (IsPlainUrl(member.url)) one.add_clienturls(member.url);
   }
@@ -445,7 +446,9 @@ void EtcdApi::MemberList(uint64_t id, const Proto&, const User*) {
 
 void EtcdApi::MemberAdd(uint64_t id, const Proto&, const User*) {
   Refuse(id, absl::UnimplementedError(
-                 "a new member needs a key, which `distdb members add` draws"));
+                 "a new member needs a key, which `distdb members add` draws. "
+                 "The node is a learner until it has the data, and with "
+                 "--observer for good"));
 }
 
 template <typename Response>
@@ -526,6 +529,11 @@ void EtcdApi::MemberPromote(uint64_t id, const Proto& request,
                 "node ", node,
                 " observes, and never counts: use `distdb members remove ",
                 node, "`, and then `distdb members add`")));
+  }
+  if (asked->is_expected) {
+    return Refuse(id, absl::FailedPreconditionError(
+                          "etcdserver: can only promote a learner member which "
+                          "is in sync with leader"));
   }
   // Each counts by itself, once it has the data.
   ChangeMembers<pb::MemberPromoteResponse>(

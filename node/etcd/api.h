@@ -44,7 +44,8 @@ struct EtcdStatus {
     uint64_t id = 0;
     std::string url;  // Empty: it is not known.
     bool is_learner = false;
-    bool observes = false;  // It stays a learner.
+    bool observes = false;     // It stays a learner.
+    bool is_expected = false;  // It is to count, and does not run yet.
   };
   std::vector<Member> members;
 };

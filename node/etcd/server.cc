@@ -341,7 +341,9 @@ std::string EtcdServer::MembersJson() const {
   absl::string_view separator;
   for (const EtcdStatus::Member& member : status.members) {
     absl::StrAppend(&json, std::exchange(separator, ","), "{\"ID\":\"",
-                    member.id, "\",\"name\":\"node ", member.id, "\"");
+                    member.id, "\"");
+    if (!member.is_expected)
+      absl::StrAppend(&json, ",\"name\":\"node ", member.id, "\"");
     if (IsPlainUrl(member.url)) {
       absl::StrAppend(&json, ",\"clientURLs\":[\"", member.url, "\"]");
     }

@@ -214,6 +214,11 @@ absl::Status CheckReserve(const MembersView& view, const Members& next) {
   const NodeSet before = view.applied.voters;
   if (next.is_new_machine && view.applied.All().Contains(node) &&
       view.up.Contains(node)) {
+    if (!before.Contains(node)) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "node ", node.value() + 1,
+          " is up, and its clients would lose it; add --yes if that is meant"));
+    }
     return absl::FailedPreconditionError(absl::StrCat(
         "node ", node.value() + 1,
         " is up. Until the new machine has its data, one less may fail. "

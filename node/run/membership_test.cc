@@ -135,6 +135,13 @@ TEST_F(MembershipTest, WhatCostsSafetyIsToBeMeant) {
   EXPECT_EQ(Next({"REMOVE", "3", "YES"}).voters, NodeSet::FirstN(2));
 }
 
+TEST_F(MembershipTest, ToReplaceAnObserverThatIsUpCostsOnlyItsClients) {
+  list_ = Next({"OBSERVE", "5", DrawKey(), "", "", kNow});
+  up_ = know_ = NodeSet::FirstN(5);
+  EXPECT_THAT(Refusal({"REPLACE", "5", DrawKey(), "", "", kNow}),
+              HasSubstr("node 5 is up, and its clients would lose it"));
+}
+
 TEST_F(MembershipTest, WhoRemovesANodeThatIsUpHearsOfThoseThatAreDown) {
   list_ = Next({"OBSERVE", "5", DrawKey(), "", "", kNow});
   up_ = NodeSet::FirstN(5).Without(NodeId(1));

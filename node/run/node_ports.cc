@@ -180,7 +180,9 @@ absl::Status Node::OpenHttp() {
                                   ? http_url_
                                   : links_->Stats(member.id).vitals.http_url,
                        .is_learner = member.listens,
-                       .observes = member.observes});
+                       .observes = member.observes,
+                       .is_expected =
+                           member.listens && !member.observes && !member.up});
                 }
                 if (!view.leadership.has_value()) return status;
                 status.term = view.leadership->term;
