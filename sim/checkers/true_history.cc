@@ -148,9 +148,11 @@ void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
   } else if (!node.overdue.has_value()) {
     node.overdue = at;
   }
+  // What is delivered in the same step may have changed the leases since it asked.
+  const bool is_early = effects.delivered.empty() && leases != nullptr &&
+                        leases->next_end() > replica.store().time();
   for (const Proposal& own : effects.proposed) {
-    if (leases == nullptr || leases->next_end() <= replica.store().time())
-      break;
+    if (!is_early) break;
     ReadBatch(own.payload.bytes(), batch_);
     if (!EndsLeases(batch_)) continue;
     return Say(at, id,

@@ -109,6 +109,8 @@ constexpr Case kCases[] = {
     {"raft_new_life", "raft_life_ignored", "violated:TrueReplies"},
     {"raft_read_at_deposed_leader", "raft_reads_without_round",
      "violated:Linearizability"},
+    {"raft_old_leader_and_leases", "etcd_old_leader_ends_leases",
+     "violated:TrueHistory"},
     {"raft_late_round", "raft_reads_by_earlier_round",
      "violated:Linearizability"},
     {"raft_read_at_new_leader", "raft_reads_before_own_entry",
