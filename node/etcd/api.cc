@@ -175,8 +175,11 @@ bool EtcdApi::OnReply(Reply& reply) {
   if (found == calls_.end()) return false;
   const Then then = std::move(found->second);
   calls_.erase(found);
-  options_.answer(reply.request.value(),
-                  reply.status.ok() ? then(reply) : InEtcdsWords(reply.status));
+  ProtoOr answer = reply.status.ok() ? then(reply) : InEtcdsWords(reply.status);
+  // `then` may have made it wait for more.
+  if (!calls_.contains(reply.request.value())) {
+    options_.answer(reply.request.value(), std::move(answer));
+  }
   return true;
 }
 
@@ -321,12 +324,24 @@ void EtcdApi::LeaseRevoke(uint64_t id, const Proto& request, const User* user) {
 }
 
 void EtcdApi::LeaseKeepAlive(uint64_t id, const Proto& request, const User*) {
+  KeepAlive(id, As<pb::LeaseKeepAliveRequest>(request).id());
+}
+
+void EtcdApi::KeepAlive(uint64_t id, int64_t lease) {
   Write<pb::LeaseKeepAliveResponse>(
-      id, etcd::LeaseKeepAlive{As<pb::LeaseKeepAliveRequest>(request).id()},
-      [](etcd::Answer& answer, pb::LeaseKeepAliveResponse& response) {
+      id, etcd::LeaseKeepAlive{lease},
+      [this, id, lease](etcd::Answer& answer,
+                        pb::LeaseKeepAliveResponse& response) {
         const auto& alive = std::get<etcd::LeaseAnswer>(answer.is);
         response.set_id(alive.id);
         response.set_ttl(alive.ttl);
+        if (alive.ttl != 0 || store_->leases()->Find(lease) == nullptr) return;
+        // It is over, and its leader is about to end it or to extend it. A client that heard 0
+        // now would give up a lease that lives on.
+        calls_[id] = nullptr;
+        options_.post([this, id, lease] {
+          if (calls_.erase(id) > 0) KeepAlive(id, lease);
+        });
       });
 }
 

@@ -76,6 +76,8 @@ class EtcdApi {
     // Asks the backend for `command`, whose reply is for OnReply.
     std::function<void(uint64_t id, Command command)> execute;
     std::function<void(uint64_t id, ProtoOr answer)> answer;
+    // Calls `then` from the loop: a reply must not ask the backend for more.
+    std::function<void(std::function<void()> then)> post;
   };
 
   struct Method {
@@ -149,6 +151,8 @@ class EtcdApi {
   template <typename Response>
   void Read(uint64_t id, bool stale,
             std::function<absl::Status(Response&)> then);
+  // Answers once the lease has been renewed, or has ended.
+  void KeepAlive(uint64_t id, int64_t lease);
   int64_t SecondsLeft(int64_t ends_at) const;
 
   const Options options_;

@@ -57,6 +57,10 @@ EtcdServer::EtcdServer(EtcdServerOptions options, EventLoop* loop)
             .answer =
                 [this](HttpId id, EtcdApi::ProtoOr answer) {
                   Answer(id, std::move(answer));
+                },
+            .post =
+                [this](std::function<void()> then) {
+                  loop_.Post(std::move(then));
                 }}),
       history_watches_([this] { return api_.Header(); }, loop, this) {}
 

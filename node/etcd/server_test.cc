@@ -84,7 +84,8 @@ class EtcdServerTest : public ::testing::Test {
     server_ = std::make_unique<EtcdServer>(
         EtcdServerOptions{.backend = &node_,
                           .users = Users(std::move(users)),
-                          .is_on_loopback = is_on_loopback},
+                          .is_on_loopback = is_on_loopback,
+                          .term = [] { return uint64_t{1}; }},
         loop_.get());
     server_->SetReplies(&http_, nullptr);
     server_->SetStore(&store_);
@@ -294,6 +295,43 @@ TEST_F(EtcdServerTest, AWatchWhoseClientHasGoneDoesNotBeginWithTheHistory) {
   server_->EndWatches("the end");
   EXPECT_EQ(http_.ended, (std::vector<HttpId>{stays}));
   EXPECT_EQ(server_->Requests().back().second, 2u) << "each is counted once";
+}
+
+TEST_F(EtcdServerTest, NobodyHearsThatALeaseIsOverBeforeItHasEnded) {
+  node_.keeps_history = true;
+  store_.BeginHistory(1);
+  store_.leases()->Grant(7, /*ttl=*/30, /*ends_at=*/0);
+  const auto reply_with = [&](int64_t ttl) {
+    distdb::Reply reply;
+    reply.client = node_.asked.back().client;
+    reply.request = node_.asked.back().request;
+    reply.results.push_back(
+        {.bytes = etcd::Encode(etcd::Answer{.is = etcd::LeaseAnswer{7, ttl}})});
+    server_->OnReply(std::move(reply));
+  };
+  const auto keep_alive_in_vain = [&] {
+    const HttpId id = Post("/v3/lease/keepalive", "{\"ID\":\"7\"}");
+    node_.asked = {node_.asked.back()};
+    reply_with(0);
+    EXPECT_FALSE(http_.answers.contains(id));
+    return id;
+  };
+  server_->OnEnd(keep_alive_in_vain());
+  loop_->RunOnce(0);
+  EXPECT_EQ(node_.asked.size(), 1u) << "its client has gone";
+
+  const HttpId extended = keep_alive_in_vain();
+  loop_->RunOnce(0);
+  ASSERT_EQ(node_.asked.size(), 2u);
+  reply_with(30);
+  EXPECT_THAT(http_.answers[extended].body, HasSubstr("\"TTL\":\"30\""));
+
+  const HttpId ended = keep_alive_in_vain();
+  loop_->RunOnce(0);
+  store_.leases()->Remove(7);
+  reply_with(0);
+  EXPECT_EQ(CodeOf(ended), 200);
+  EXPECT_THAT(http_.answers[ended].body, ::testing::Not(HasSubstr("TTL")));
 }
 
 TEST_F(EtcdServerTest, AWatchEndsOnlyWhereTheUsersChange) {
