@@ -1,8 +1,8 @@
 // Leases: keys that live as long as somebody keeps their lease alive, by the time of the
 // log.
 //
-// A lease whose time is over stays until a write ends it (etcd/apply.h). So one that is
-// kept alive before that write goes on.
+// A lease whose time is over stays until a write ends it (etcd/apply.h). It cannot be
+// kept alive then, but a write that extends all leases still saves it.
 
 #ifndef DISTDB_CORE_STORE_LEASES_H_
 #define DISTDB_CORE_STORE_LEASES_H_
