@@ -210,8 +210,11 @@ std::string WhyNot(absl::string_view check, const NodeView& view) {
                                    : "the disk does not answer";
   }
   if (check != kQuorumCheck) return "no leader is known";
-  return absl::StrCat(NodesUp(HealthOf(view)), ", ", view.nodes_needed,
-                      " needed");
+  const Health health = HealthOf(view);
+  if (view.nodes_needed > health.members.size()) {
+    return absl::StrCat(NodesUp(health), ", but too many lack their data");
+  }
+  return absl::StrCat(NodesUp(health), ", ", view.nodes_needed, " needed");
 }
 
 HttpAnswer Readiness(const NodeView& view, bool verbose) {

@@ -89,6 +89,13 @@ TEST(HttpAnswersTest, ANodeThatDrainsIsNotReady) {
   EXPECT_EQ(Get("/livez", view).code, 200);
 }
 
+TEST(HttpAnswersTest, HealthAsksForNoMoreNodesThanThereAre) {
+  NodeView view = ViewOf(4, Mode::kRaft);
+  view.nodes_needed = 5;
+  EXPECT_THAT(Get("/health", view).body,
+              HasSubstr("4 of 4 nodes up, but too many lack their data"));
+}
+
 TEST(HttpAnswersTest, HealthIsToldAsEtcdDoes) {
   const std::string healthy = "{\"health\":\"true\"}\n";
   EXPECT_EQ(Get("/health", ViewOf(3)).code, 200);

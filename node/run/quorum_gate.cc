@@ -42,6 +42,13 @@ std::vector<Request> QuorumGate::TakeRefused(Time now) {
 }
 
 absl::Status QuorumGate::Refusal(const Command& command) const {
+  if (needed_ > nodes_) {
+    return absl::ResourceExhaustedError(absl::StrCat(
+        up_, " of ", nodes_, " nodes up, but too many lack their data: ",
+        IsWrite(command) ? "nothing was written"
+                         : "ask for what is here (--stale)",
+        "; `distdb status` says how to go on"));
+  }
   return absl::ResourceExhaustedError(absl::StrCat(
       up_, " of ", nodes_, " nodes up, ", needed_, " needed: ",
       IsWrite(command) ? "nothing was written; try again when more are back"

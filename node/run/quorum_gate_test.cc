@@ -85,6 +85,15 @@ TEST(QuorumGateTest, ItIsRefusedSoonByWhatWouldBeNeeded) {
   EXPECT_EQ(refusal.message().substr(0, 29), "2 of 4 nodes up, 3 needed: no");
 }
 
+TEST(QuorumGateTest, ItAsksForNoMoreNodesThanThereAre) {
+  QuorumGate gate(Four(), kStart);
+  gate.SetUp(2, kStart);
+  gate.SetNeeded(3, /*nodes=*/2);
+  EXPECT_EQ(gate.Refusal(Write()).message(),
+            "2 of 2 nodes up, but too many lack their data: nothing was "
+            "written; `distdb status` says how to go on");
+}
+
 TEST(QuorumGateTest, WhenNothingHasChangedForLongNobodyWaits) {
   QuorumGate gate(Four(), kStart);
   const Time later = kStart + kPatience;
