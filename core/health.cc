@@ -82,6 +82,16 @@ Health HealthOf(const Replica& replica, NodeSet up, Time now) {
   return health;
 }
 
+std::optional<Leadership> LeadershipOf(const Replica& replica) {
+  std::optional<Leadership> leads = replica.replicator().Leads();
+  const Config& config = replica.config();
+  if (config.mode == Mode::kOrdered &&
+      !replica.Members().Contains(config.self)) {
+    leads->leader.reset();
+  }
+  return leads;
+}
+
 int NodesNeeded(const Replica& replica, NodeSet up) {
   const Config& config = replica.config();
   const std::optional<Leadership> leads = replica.replicator().Leads();

@@ -11,8 +11,11 @@
 #ifndef DISTDB_CORE_HEALTH_H_
 #define DISTDB_CORE_HEALTH_H_
 
+#include <optional>
+
 #include "core/node_set.h"
 #include "core/replica.h"
+#include "core/replicator.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -39,6 +42,10 @@ struct Health {
 // `up`: this node, and those with a link to it. Who is silent, and how
 // their disks are, only links know.
 Health HealthOf(const Replica& replica, NodeSet up, Time now);
+
+// Who leads, as an operator is told. A new node of mode ordered goes through the views of
+// former lists, and knows no leader until it has come to the list that names it.
+std::optional<Leadership> LeadershipOf(const Replica& replica);
 
 // How many nodes must be up for writes.
 int NodesNeeded(const Replica& replica, NodeSet up);

@@ -499,6 +499,20 @@ TEST_F(OrderedMembersTest, AnObserverGetsWritesUnaskedAndServesClients) {
   ExpectObserves(5);
 }
 
+TEST_F(OrderedMembersTest, ANewNodeNamesNoLeaderBeforeItKnowsOne) {
+  ASSERT_NO_FATAL_FAILURE(Interrupt({"add"}));
+  for (int id = 1; id <= 4; ++id) Kill(id);
+  Start(5);
+  const std::string asked = "--addr=" + ToString(EndpointOf(5));
+  ASSERT_TRUE(Eventually([&] {
+    return absl::StrContains(Run({"status", asked}).out, "leader: unknown");
+  }));
+  EXPECT_THAT(nodes_[5]->Err(), ::testing::Not(HasSubstr(" leads in term ")));
+  for (int id = 1; id <= 4; ++id) Start(id);
+  EXPECT_TRUE(Eventually(
+      [&] { return absl::StrContains(nodes_[5]->Err(), " leads in term "); }));
+}
+
 TEST_F(OrderedMembersTest, ANodeWhoseLogHasItsRemovalDoesNotStartAgain) {
   BringIn(5, {"add", "--observer"}, "observes");
   const Finished removed = Run({"members", "remove", "5", Dir()});

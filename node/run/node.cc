@@ -313,7 +313,7 @@ void Node::PassWrites() {
 }
 
 void Node::TellLeader() {
-  const std::optional<Leadership> now = driver_->replica().replicator().Leads();
+  const std::optional<Leadership> now = LeadershipOf(driver_->replica());
   if (now == leadership_) return;
   const std::optional<Leadership> last = std::exchange(leadership_, now);
   if (!now->leader.has_value()) {

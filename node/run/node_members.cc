@@ -86,7 +86,7 @@ MembersView Node::ViewOfMembers() const {
           .lacking = HealthOf(replica, up, EventLoop::ReadClock()).lacking,
           .expected = expected,
           .know = know,
-          .leader = replica.replicator().Leads()->leader};
+          .leader = LeadershipOf(replica)->leader};
 }
 
 int Node::VotersUp() const {

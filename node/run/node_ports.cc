@@ -12,6 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "core/effects.h"
+#include "core/health.h"
 #include "core/log/directory.h"
 #include "core/log/segmented_log.h"
 #include "core/modes.h"
@@ -199,7 +200,7 @@ absl::Status Node::OpenHttp() {
               },
           .has_leader =
               [this] {
-                const auto leads = driver_->replica().replicator().Leads();
+                const auto leads = LeadershipOf(driver_->replica());
                 return leads.has_value() && leads->leader.has_value();
               },
           .await =

@@ -133,7 +133,7 @@ NodeView Node::View() const {
     view.memory_bytes_max = memory_bound(replica.config()).Total();
   }
   view.faults = FaultsProven(replica);
-  view.leadership = replica.replicator().Leads();
+  view.leadership = LeadershipOf(replica);
   const Health health = HealthOf(replica, links_->Up().With(view.self), now);
   view.nodes_needed = health.needed;
   view.secured = options_.keys != nullptr;
