@@ -96,6 +96,7 @@ class DatabaseClient {
   // a node fails.
   absl::StatusOr<std::string> Members(std::vector<std::string> words);
 
+  const Access& access() const { return access_; }
   // That node is asked, too, once those before it have failed.
   void AddNode(const Endpoint& node);
   // All that may be asked, without the one that is asked now.

@@ -41,6 +41,7 @@
 #include "node/command/sign_in.h"
 #include "node/config/added_node.h"
 #include "node/config/client_tls.h"
+#include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 
@@ -399,21 +400,44 @@ absl::Status TrustNode(const std::string& dir, uint32_t id) {
   return absl::OkStatus();
 }
 
+// Users may have changed on the machines, and not in the folder. Then the new node would let in
+// who may enter no more, or everybody.
+absl::Status CheckUsers(const DatabaseClient& client, const std::string& dir,
+                        const NodeConfig& draft) {
+  DatabaseClient::Access access = client.access();
+  if (access.password.empty() ||
+      UsersOf(draft).SignIn(access.user, access.password) != nullptr) {
+    return absl::OkStatus();
+  }
+  // A node without users takes any password.
+  access.password.clear();
+  absl::StatusOr<DatabaseClient> stranger = DatabaseClient::Connect(access);
+  if (stranger.ok() && stranger->Members({}).ok()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the configurations in ", dir, " lack the user ", access.user,
+      " or its password. A new node gets its users from them: put those of the "
+      "running nodes there"));
+}
+
 // The machine that is to be node `id` becomes a member, and gets a draft of its files. Where it
 // is refused, nothing has changed.
 absl::Status Enlist(DatabaseClient& client, const std::string& dir, uint32_t id,
                     const std::string& verb, const Listing& listing) {
   const std::string host = absl::GetFlag(FLAGS_host);
-  const absl::StatusOr<Member> added =
+  const absl::StatusOr<NodeConfig> draft =
       DraftNode(dir, id, host, OthersIn(listing, id));
-  if (!added.ok()) return added.status();
-  const std::string& key = added->public_key();
-  absl::Status status =
-      Change(client, listing.cluster_id,
-             Sure({verb, absl::StrCat(id), key, added->peer_address(),
-                   added->client_address(),
-                   absl::StrCat(absl::ToUnixSeconds(absl::Now()))}),
-             [&](const Listing& now) { return now.Find(id, key) != nullptr; });
+  if (!draft.ok()) return draft.status();
+  const Member& added = FindMember(*draft, id);
+  const std::string& key = added.public_key();
+  absl::Status status = CheckUsers(client, dir, *draft);
+  if (status.ok()) {
+    status = Change(
+        client, listing.cluster_id,
+        Sure({verb, absl::StrCat(id), key, added.peer_address(),
+              added.client_address(),
+              absl::StrCat(absl::ToUnixSeconds(absl::Now()))}),
+        [&](const Listing& now) { return now.Find(id, key) != nullptr; });
+  }
   if (!status.ok()) DropDraft(dir, id);
   return status;
 }

@@ -76,9 +76,17 @@ absl::StatusOr<PrivateKey> ReadAdminKey(const std::string& dir) {
 }
 
 // A new machine gets its admin_key from the configuration of another node.
-absl::Status CheckTrusted(const std::string& dir, NodeId node,
+absl::Status CheckTrusted(const std::string& dir, const Members& next,
                           const PrivateKey& key) {
-  const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir, node.value() + 1);
+  std::vector<Member> others;
+  for (const auto& [node, machine] : next.machines) {
+    if (node == next.changed) continue;
+    Member& other = others.emplace_back();
+    other.set_id(node.value() + 1);
+    other.set_public_key(machine.key);
+    other.set_joins(!next.voters.Contains(node));
+  }
+  const absl::StatusOr<NodeConfig> config = ConfigOfMember(dir, others);
   if (!config.ok()) return config.status();
   if (config->admin_key() == ToString(key.public_key()))
     return absl::OkStatus();
@@ -112,7 +120,7 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
         "another one with --addr");
   }
   if (next->is_new_machine) {
-    const absl::Status trusted = CheckTrusted(dir, next->changed, *key);
+    const absl::Status trusted = CheckTrusted(dir, *next, *key);
     if (!trusted.ok()) return trusted;
   }
   const std::string signature =

@@ -2,6 +2,7 @@
 
 #include <google/protobuf/text_format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -70,28 +71,44 @@ void SetAside(const std::string& path) {
 
 }  // namespace
 
-absl::StatusOr<NodeConfig> AnyConfigIn(const std::string& dir, uint32_t but) {
+absl::StatusOr<NodeConfig> AnyConfigIn(const std::string& dir) {
   for (uint32_t id = 1; id <= kNodesMax; ++id) {
-    if (id == but) continue;
     absl::StatusOr<NodeConfig> config = ReadConfig(ConfigPath(dir, id));
     if (!absl::IsNotFound(config.status())) return config;
   }
-  return absl::NotFoundError(
-      absl::StrCat(dir,
-                   " has no configuration of another node; give the "
-                   "folder that `distdb init` wrote"));
+  return absl::NotFoundError(absl::StrCat(
+      dir, " has no configuration; give the folder that `distdb init` wrote"));
 }
 
-absl::StatusOr<Member> DraftNode(const std::string& dir, uint32_t id,
-                                 const std::string& host,
-                                 std::vector<Member> members) {
-  const absl::StatusOr<NodeConfig> draft = ReadConfig(DraftedConfig(dir, id));
+absl::StatusOr<NodeConfig> ConfigOfMember(const std::string& dir,
+                                          std::vector<Member> members) {
+  std::stable_partition(members.begin(), members.end(),
+                        [](const Member& member) { return !member.joins(); });
+  for (const Member& member : members) {
+    absl::StatusOr<NodeConfig> config =
+        ReadConfig(ConfigPath(dir, member.id()));
+    if (absl::IsNotFound(config.status())) continue;
+    if (!config.ok() || FindMember(*config, config->node_id()).public_key() ==
+                            member.public_key()) {
+      return config;
+    }
+  }
+  return absl::NotFoundError(absl::StrCat(
+      dir,
+      " has no configuration of a node that is a member and stays one. A new "
+      "node gets its users and settings from such a file: copy one there"));
+}
+
+absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
+                                     const std::string& host,
+                                     std::vector<Member> members) {
+  absl::StatusOr<NodeConfig> draft = ReadConfig(DraftedConfig(dir, id));
   if (draft.ok()) {
     const Member& drafted = FindMember(*draft, id);
     const absl::StatusOr<Endpoint> at = ParseEndpoint(drafted.peer_address());
-    if (host.empty() || !at.ok() || at->host == host) return drafted;
+    if (host.empty() || !at.ok() || at->host == host) return draft;
   }
-  absl::StatusOr<NodeConfig> config = AnyConfigIn(dir, id);
+  absl::StatusOr<NodeConfig> config = ConfigOfMember(dir, members);
   if (!config.ok()) return config.status();
   const Member like = FindMember(*config, config->node_id());
   const int up = static_cast<int>(id) - static_cast<int>(like.id());
@@ -137,10 +154,11 @@ absl::StatusOr<Member> DraftNode(const std::string& dir, uint32_t id,
   google::protobuf::TextFormat::PrintToString(*config, &text);
   status = WriteOpenFile(
       DraftedConfig(dir, id),
-      absl::StrCat("# Node ", id,
-                   ". node/config/config.proto explains every field.\n", text));
+      absl::StrCat(
+          "# Node ", id, ", with the users and settings of node ", like.id(),
+          ".\n# node/config/config.proto explains every field.\n", text));
   if (!status.ok()) return status;
-  return added;
+  return config;
 }
 
 bool HasDraft(const std::string& dir, uint32_t id) {

@@ -20,15 +20,17 @@
 namespace distdb {
 
 // What the file of a node that is there says, with its paths as they stand in it.
-absl::StatusOr<NodeConfig> AnyConfigIn(const std::string& dir,
-                                       uint32_t but = 0);
+absl::StatusOr<NodeConfig> AnyConfigIn(const std::string& dir);
+// The same of one of `members`, and of a voter if there is one. Nobody keeps the file of a
+// machine that has gone up to date, so its users and its admin_key may be wrong.
+absl::StatusOr<NodeConfig> ConfigOfMember(const std::string& dir,
+                                          std::vector<Member> members);
 
-// Node `id` on the machine `host`, or on this one where that is empty. What the files of
-// another node in `dir` say holds for it, too. `members`: all others. Returns how it is to be
-// listed.
-absl::StatusOr<Member> DraftNode(const std::string& dir, uint32_t id,
-                                 const std::string& host,
-                                 std::vector<Member> members);
+// Node `id` on the machine `host`, or on this one where that is empty. `members`: all
+// others. What ConfigOfMember says holds for it, too. Returns its configuration.
+absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
+                                     const std::string& host,
+                                     std::vector<Member> members);
 bool HasDraft(const std::string& dir, uint32_t id);
 void DropDraft(const std::string& dir, uint32_t id);
 // Of what has a draft, or has had one.

@@ -313,6 +313,55 @@ TEST_F(MembersTest, ACommandThatWaitsGoesOnWhenItsNodeStartsAgain) {
   EXPECT_EQ(add.Wait().code, 0) << add.Err();
 }
 
+class ClosedMembersTest : public MembersTest {
+ protected:
+  ClosedMembersTest() : MembersTest("raft", 3) {}
+
+  // Starts that node again, with a user whose password is in the folder.
+  void Close(int id) {
+    WriteFile(Path("password"), "a long password of the test");
+    const std::string path = Path(absl::StrCat("node-", id, ".textproto"));
+    const Finished user = Run({"user", "default", "--rights=read,write,backup",
+                               "--password_file=" + Path("password")});
+    ASSERT_EQ(user.exit.code, 0) << user.err;
+    WriteFile(path, ReadFile(path) + user.out);
+    Kill(id);
+    Start(id);
+    ASSERT_TRUE(Eventually([&] { return RefusesStrangers(id); }));
+  }
+
+  bool RefusesStrangers(int id) const {
+    const std::string asked = "--addr=" + ToString(EndpointOf(id));
+    return absl::StrContains(Run({"get", "name", asked}).err, "NOAUTH");
+  }
+};
+
+TEST_F(ClosedMembersTest, ANewNodeTakesNoUsersFromOneThatHasGone) {
+  BringIn(4, {"add"});
+  ASSERT_EQ(Run({"members", "remove", "1", Dir()}).exit.code, 0);
+  for (const int id : {2, 3, 4}) ASSERT_NO_FATAL_FAILURE(Close(id));
+  ASSERT_TRUE(AwaitAll(2) && AwaitAll(3) && AwaitAll(4));
+  Kill(3);
+  BringIn(3, {"replace", "3", "--yes"});
+  EXPECT_TRUE(RefusesStrangers(3));
+}
+
+TEST_F(ClosedMembersTest, AFolderThatLacksTheUsersOfTheNodesIsRefused) {
+  const std::string open = ReadFile(Path("node-1.textproto"));
+  for (const int id : {1, 2, 3}) ASSERT_NO_FATAL_FAILURE(Close(id));
+  WriteFile(Path("node-1.textproto"), open);
+  const std::set<std::string> files = FilesIn(Path(""));
+  const Finished refused = Run({"members", "add", Dir()});
+  EXPECT_EQ(refused.exit.code, 1);
+  EXPECT_THAT(refused.err, HasSubstr("lack the user default or its password"));
+  EXPECT_EQ(FilesIn(Path("")), files);
+}
+
+TEST_F(MembersTest, APasswordThatNoNodeAsksForHoldsUpNoChange) {
+  WriteFile(Path("password"), "a password of the past");
+  BringIn(2, {"add"});
+}
+
 TEST_F(MembersTest, AnObserverIsNotCountedAndMayBeReplaced) {
   BringIn(2, {"add", "--observer"}, "observes");
   EXPECT_THAT(Run({"members", Dir()}).out, HasSubstr(" up observes "));
