@@ -508,18 +508,13 @@ absl::Status BringIn(DatabaseClient& client, const std::string& dir,
   return absl::OkStatus();
 }
 
-// A node that was removed may learn of that last. Until then it tells the old list.
-void AwaitEnd(const DatabaseClient& client, uint32_t id, const Listed& gone) {
+// A node that was removed tells the others so before it ends. The next command would ask it.
+void AwaitEnd(const DatabaseClient& client, const Listed& gone) {
   const absl::StatusOr<Endpoint> address = ParseEndpoint(gone.client_address);
   if (!address.ok() || gone.state != "up") return;
   const absl::Time until = absl::Now() + kEndWait;
   while (absl::Now() < until) {
-    absl::StatusOr<DatabaseClient> node = client.ConnectTo(*address, kTellWait);
-    if (!node.ok() ||
-        ReadListing(node->Members({}).value_or("")).Find(id, gone.key) ==
-            nullptr) {
-      return;
-    }
+    if (!client.ConnectTo(*address, kTellWait).ok()) return;
     absl::SleepFor(kLook);
   }
 }
@@ -532,7 +527,7 @@ absl::Status Remove(DatabaseClient& client, const Listing& before,
         return !listing.members.empty() && listing.members.count(id) == 0;
       });
   if (!status.ok()) return status;
-  AwaitEnd(client, id, before.members.at(id));
+  AwaitEnd(client, before.members.at(id));
   std::fprintf(stderr, "Node %u has gone.\n", id);
   return absl::OkStatus();
 }

@@ -357,9 +357,30 @@ TEST_F(ClosedMembersTest, AFolderThatLacksTheUsersOfTheNodesIsRefused) {
   EXPECT_EQ(FilesIn(Path("")), files);
 }
 
+TEST_F(MembersTest, ANodeThatHasGoneIsAskedNoMore) {
+  BringIn(2, {"add"});
+  ASSERT_EQ(Run({"members", "remove", "1", Dir()}).exit.code, 0);
+  EXPECT_THAT(Run({"status", Dir()}).out, HasSubstr("\nnode: 2\n"));
+}
+
 TEST_F(MembersTest, APasswordThatNoNodeAsksForHoldsUpNoChange) {
   WriteFile(Path("password"), "a password of the past");
   BringIn(2, {"add"});
+}
+
+TEST_F(MembersTest, ANewNodeSaysThatItCannotTellHowTheClusterIs) {
+  ASSERT_NO_FATAL_FAILURE(Interrupt({"add"}));
+  Kill(1);
+  Start(2);
+  const auto says = [&](const std::string& what) {
+    return Eventually([&] {
+      return absl::StrContains(
+          Run({"status", "--addr=" + ToString(EndpointOf(2))}).out, what);
+    });
+  };
+  EXPECT_TRUE(says("no list of members that names it; it reaches 0 of the"));
+  Start(1);
+  EXPECT_TRUE(says("2 of 2 nodes up; 0 more may fail"));
 }
 
 TEST_F(MembersTest, AnObserverIsNotCountedAndMayBeReplaced) {

@@ -196,7 +196,7 @@ absl::Status CheckRest(const MembersView& view, const Members& next,
     return absl::FailedPreconditionError(absl::StrCat(
         "too few would be left",
         missing.empty()
-            ? absl::StrCat(": most of ", voters, " have to have their data")
+            ? std::string(" that have the data: add another node first")
             : absl::StrCat(": ", NamesAre(missing),
                            " down or without data, so start that first")));
   }
@@ -327,7 +327,9 @@ void AddMembers(const ToldMembers& told, NodeConfig& config) {
     if (known == config.mutable_members()->end()) {
       *config.add_members() = member;
     } else {
+      const bool joins = known->joins();
       *known = member;
+      if (joins) known->set_joins(true);
     }
   }
 }

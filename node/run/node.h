@@ -155,6 +155,9 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   absl::Status RecallMembers(bool has_log);
   // Not OK: by its log, or by what `peer` says, it is none of them any more.
   absl::Status HasGone() const;
+  bool IsListedIn(const Members& list) const;
+  // Whether it has yet to get the list that names this machine.
+  bool IsJoining() const;
   void HearOfOwnEnd(NodeId peer);
   // Of those who have come while this node was away.
   void HearOfMembers(NodeId from, ToldMembers told);

@@ -94,17 +94,29 @@ int Node::VotersUp() const {
   return (links_->Up().With(replica.config().self) & replica.Voters()).size();
 }
 
+bool Node::IsListedIn(const Members& list) const {
+  const std::string own = ToString(options_.keys->key().public_key());
+  return absl::c_any_of(
+      list.machines, [&](const auto& each) { return each.second.key == own; });
+}
+
+bool Node::IsJoining() const {
+  const Replicator& replicator = driver_->replica().replicator();
+  const Members& last = *replicator.LastMembers();
+  if (last.number == 0) return FindMember(config_, config_.node_id()).joins();
+  const Members& applied = *replicator.AppliedMembers();
+  // The first list has none before it, and may be the one that takes this node out.
+  return !IsListedIn(last) && !IsListedIn(applied) && !has_counted_;
+}
+
 absl::Status Node::HasGone() const {
   const Members& applied = *driver_->replica().replicator().AppliedMembers();
   const std::string own = ToString(options_.keys->key().public_key());
-  const bool is_listed =
-      absl::c_any_of(applied.machines,
-                     [&](const auto& each) { return each.second.key == own; });
   // One that has only just come still reads what the log says of the time before. One that
   // starts again has not counted yet, and finds its key among those that have gone.
   const bool was_listed =
       has_counted_ || absl::c_linear_search(applied.gone, own);
-  if (applied.number == 0 || !was_listed || is_listed) {
+  if (applied.number == 0 || !was_listed || IsListedIn(applied)) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(absl::StrCat(

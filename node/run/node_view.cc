@@ -148,6 +148,8 @@ NodeView Node::View() const {
   if (MayMembersChange(config_)) {
     view.members_list = replica.replicator().AppliedMembers()->number;
     view.members_change = ChangeUnderWay(ViewOfMembers());
+    view.is_leaving = is_leaving_;
+    view.is_joining = !is_leaving_ && IsJoining();
   }
   const distdb::Members* const listed = replica.replicator().AppliedMembers();
   const NodeSet members = replica.Members();

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -145,6 +146,17 @@ std::string ObserversDown(const NodeView& view) {
 // What FoundationDB's operators look at first.
 std::string Headline(const NodeView& view) {
   if (view.loading.has_value()) return Loading(*view.loading);
+  if (view.is_leaving) {
+    return "this node is a member no more, and ends; ask another";
+  }
+  if (view.is_joining) {
+    const auto reached = absl::c_count_if(
+        view.members, [](const auto& each) { return each.up && !each.self; });
+    return absl::StrCat(
+        "this node has no data yet, and no list of members that names it; it "
+        "reaches ",
+        reached, " of the others: ask them how the cluster is");
+  }
   const Health health = HealthOf(view);
   const int n = health.members.size();
   const int up = health.up.size();
@@ -497,7 +509,8 @@ std::string Loading(uint64_t percent) {
 }
 
 bool IsHealthy(const NodeView& view) {
-  if (view.loading.has_value()) return false;
+  if (view.loading.has_value() || view.is_joining || view.is_leaving)
+    return false;
   const Health health = HealthOf(view);
   return health.WritesGoOn() && !KnowsNoLeader(view) &&
          !HaveTooManyFailed(view, health) && health.Idle().empty() &&

@@ -106,6 +106,10 @@ struct NodeView {
   // set in modes whose members stay.
   std::optional<uint32_t> members_list;
   std::string members_change;
+  // The lists that it knows do not name this machine: not yet, or no more. So it cannot say how
+  // the cluster is.
+  bool is_joining = false;
+  bool is_leaving = false;
   bool is_draining = false;  // It is ending, and refuses clients.
   // How much of its log the node has read, in percent, while it starts. Then most of the
   // rest is not known.

@@ -147,6 +147,17 @@ TEST(StatusTextTest, AProvenLiarHasFailedOnce) {
   EXPECT_THAT(StatusText(view), HasSubstr("; 1 more may fail (f = 2)\n"));
 }
 
+TEST(StatusTextTest, ANodeThatIsInNoListDoesNotSpeakForTheCluster) {
+  NodeView view = ViewOf(3, 3, Mode::kRaft);
+  ASSERT_TRUE(IsHealthy(view));
+  view.is_joining = true;
+  EXPECT_THAT(StatusText(view), StartsWith("this node has no data yet, "));
+  EXPECT_FALSE(IsHealthy(view));
+  std::swap(view.is_joining, view.is_leaving);
+  EXPECT_THAT(StatusText(view), StartsWith("this node is a member no more"));
+  EXPECT_FALSE(IsHealthy(view));
+}
+
 TEST(StatusTextTest, TheFirstLineSaysWhatWritesWaitFor) {
   EXPECT_THAT(StatusText(ViewOf(7, 4)),
               StartsWith("4 of 7 nodes up; writes wait until 1 more of them "
