@@ -54,7 +54,7 @@ ABSL_FLAG(
     "With add: the node has all data and serves reads, and never counts.");
 ABSL_FLAG(bool, yes, false,
           "Go on, though fewer nodes may fail during the change or after it, "
-          "or a node names another admin_key.");
+          "or though nodes differ in keys or users.");
 
 namespace distdb {
 namespace {
@@ -217,23 +217,47 @@ std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
   return answers;
 }
 
-// A node with another admin_key would take a change for a lie of its leader. The node `but` goes.
-// A liar can name any key, and so the operator may overrule this.
-absl::Status CheckAdminKeys(const DatabaseClient& client,
-                            const Listing& listing, uint32_t but) {
-  if (listing.admin_key.empty()) return absl::OkStatus();
-  const auto stays = [but](uint32_t id, const Listed&) { return id != but; };
-  for (const auto& [id, answer] : AskEach(client, listing, {}, stays)) {
-    const std::string key = ReadListing(answer.value_or("")).admin_key;
-    if (key.empty() || key == listing.admin_key) continue;
-    const std::string what = absl::StrCat(
+// `what` is wrong, or only looks so. The operator may overrule it.
+absl::Status RefuseUnlessSure(const std::string& what) {
+  if (!absl::GetFlag(FLAGS_yes)) {
+    return absl::FailedPreconditionError(what + "; or add --yes");
+  }
+  std::fprintf(stderr, "Goes on, though %s.\n", what.c_str());
+  return absl::OkStatus();
+}
+
+// What node `id` says of keys in `its`, and `asked` does not; empty: they agree.
+std::string OtherKeys(const Listing& asked, uint32_t id, const Listing& its) {
+  // It would take a change for a lie of its leader.
+  if (!its.admin_key.empty() && !asked.admin_key.empty() &&
+      its.admin_key != asked.admin_key) {
+    return absl::StrCat(
         "node ", id,
         " has another admin_key than the node that was asked: give all nodes "
         "the one that `distdb key DIR/admin.pem` prints, and start them again");
-    if (!absl::GetFlag(FLAGS_yes)) {
-      return absl::FailedPreconditionError(what + "; or add --yes");
-    }
-    std::fprintf(stderr, "Goes on, though %s.\n", what.c_str());
+  }
+  // The first list names the keys that the asked node knows, and would shut this one out.
+  if (asked.number == 0 && its.members.count(id) > 0 &&
+      asked.Find(id, its.members.at(id).key) == nullptr) {
+    return absl::StrCat(
+        "node ", id,
+        " has another key than the node that was asked knows: put that into "
+        "each configuration, and reload all nodes");
+  }
+  return "";
+}
+
+// The node `but` goes. A liar can name any key, and so the operator may overrule this.
+absl::Status CheckKeys(const DatabaseClient& client, const Listing& listing,
+                       uint32_t but) {
+  if (listing.admin_key.empty() && listing.number > 0) return absl::OkStatus();
+  const auto stays = [but](uint32_t id, const Listed&) { return id != but; };
+  for (const auto& [id, answer] : AskEach(client, listing, {}, stays)) {
+    const std::string what =
+        OtherKeys(listing, id, ReadListing(answer.value_or("")));
+    if (what.empty()) continue;
+    absl::Status status = RefuseUnlessSure(what);
+    if (!status.ok()) return status;
   }
   return absl::OkStatus();
 }
@@ -455,6 +479,21 @@ const Listed* Interrupted(const std::string& dir, uint32_t id,
   return IsAwaited(dir, id) ? listing.Find(id, PublicKeyIn(dir, id)) : nullptr;
 }
 
+// Users or the operator's key may have changed since an interrupted command wrote `config`.
+absl::Status CheckUpToDate(const std::string& dir, const NodeConfig& config,
+                           const Listing& listing) {
+  const absl::StatusOr<NodeConfig> like =
+      ConfigOfMember(dir, OthersIn(listing, config.node_id()));
+  if (!like.ok() || (UsersOf(*like) == UsersOf(config) &&
+                     like->admin_key() == config.admin_key())) {
+    return absl::OkStatus();
+  }
+  return RefuseUnlessSure(
+      absl::StrCat(ConfigPath(dir, config.node_id()),
+                   " has other users, or another admin_key, than ",
+                   ConfigPath(dir, like->node_id()), ": copy them there"));
+}
+
 // `verb`: of DISTDB.MEMBERS.
 absl::Status BringIn(DatabaseClient& client, const std::string& dir,
                      uint32_t id, const std::string& verb,
@@ -485,6 +524,8 @@ absl::Status BringIn(DatabaseClient& client, const std::string& dir,
   if (!status.ok()) return status;
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
   if (!config.ok()) return config.status();
+  status = CheckUpToDate(dir, *config, listing);
+  if (!status.ok()) return status;
   const Member& member = FindMember(*config, id);
   const absl::StatusOr<Endpoint> place = ParseEndpoint(member.peer_address());
   const bool is_here = !place.ok() || IsLoopback(place->host);
@@ -650,8 +691,7 @@ int RunMembers(const std::vector<std::string>& arguments) {
   if (id != 0 && listing.members.count(id) == 0) {
     return Fail(kExitFailed, absl::StrCat("node ", id, " is no member"));
   }
-  if (const absl::Status same = CheckAdminKeys(*client, listing, id);
-      !same.ok()) {
+  if (const absl::Status same = CheckKeys(*client, listing, id); !same.ok()) {
     return Fail(kExitFailed, same);
   }
   if (id != 0) AskOthersToo(*client, listing);

@@ -151,6 +151,27 @@ class MembersTest : public ::testing::Test {
     return absl::StrCat(dir_.path(), "/cluster/", name);
   }
 
+  // As the manual has it, up to the reload.
+  void ChangeKeyInFiles(int id, int nodes) const {
+    const std::string pem = Path(absl::StrCat("node-", id, "/key.pem"));
+    const std::string old = Run({"key", pem}).out;
+    std::filesystem::remove(pem);
+    const std::string drawn = Run({"key", pem}).out;
+    for (int each = 1; each <= nodes; ++each) {
+      const std::string path = Path(absl::StrCat("node-", each, ".textproto"));
+      WriteFile(path,
+                absl::StrReplaceAll(ReadFile(path),
+                                    {{absl::StripAsciiWhitespace(old),
+                                      absl::StripAsciiWhitespace(drawn)}}));
+    }
+  }
+  // Whether the node then says that.
+  bool ReloadSays(int id, const std::string& what) {
+    nodes_[id]->Signal(SIGHUP);
+    return Eventually(
+        [&] { return absl::StrContains(nodes_[id]->Err(), what); });
+  }
+
   void ExpectHolds(int id, const std::vector<std::string>& keys) {
     absl::StatusOr<RespClient> client =
         RespClient::Connect(EndpointOf(id), kTestPatience);
@@ -313,9 +334,9 @@ TEST_F(MembersTest, ACommandThatWaitsGoesOnWhenItsNodeStartsAgain) {
   EXPECT_EQ(add.Wait().code, 0) << add.Err();
 }
 
-class ClosedMembersTest : public MembersTest {
+class ThreeMembersTest : public MembersTest {
  protected:
-  ClosedMembersTest() : MembersTest("raft", 3) {}
+  ThreeMembersTest() : MembersTest("raft", 3) {}
 
   // Starts that node again, with a user whose password is in the folder.
   void Close(int id) {
@@ -336,7 +357,7 @@ class ClosedMembersTest : public MembersTest {
   }
 };
 
-TEST_F(ClosedMembersTest, ANewNodeTakesNoUsersFromOneThatHasGone) {
+TEST_F(ThreeMembersTest, ANewNodeTakesNoUsersFromOneThatHasGone) {
   BringIn(4, {"add"});
   ASSERT_EQ(Run({"members", "remove", "1", Dir()}).exit.code, 0);
   for (const int id : {2, 3, 4}) ASSERT_NO_FATAL_FAILURE(Close(id));
@@ -346,7 +367,7 @@ TEST_F(ClosedMembersTest, ANewNodeTakesNoUsersFromOneThatHasGone) {
   EXPECT_TRUE(RefusesStrangers(3));
 }
 
-TEST_F(ClosedMembersTest, AFolderThatLacksTheUsersOfTheNodesIsRefused) {
+TEST_F(ThreeMembersTest, AFolderThatLacksTheUsersOfTheNodesIsRefused) {
   const std::string open = ReadFile(Path("node-1.textproto"));
   for (const int id : {1, 2, 3}) ASSERT_NO_FATAL_FAILURE(Close(id));
   WriteFile(Path("node-1.textproto"), open);
@@ -355,6 +376,30 @@ TEST_F(ClosedMembersTest, AFolderThatLacksTheUsersOfTheNodesIsRefused) {
   EXPECT_EQ(refused.exit.code, 1);
   EXPECT_THAT(refused.err, HasSubstr("lack the user default or its password"));
   EXPECT_EQ(FilesIn(Path("")), files);
+}
+
+TEST_F(ThreeMembersTest, ACommandThatGoesOnNoticesThatUsersHaveChanged) {
+  ASSERT_NO_FATAL_FAILURE(Interrupt({"add"}));
+  for (const int id : {1, 2, 3}) ASSERT_NO_FATAL_FAILURE(Close(id));
+  const Finished refused = Run({"members", "add", Dir()});
+  EXPECT_EQ(refused.exit.code, 1);
+  EXPECT_THAT(refused.err, HasSubstr("node-4.textproto has other users"));
+}
+
+TEST_F(ThreeMembersTest, TheFirstListHasAKeyThatWasChangedByAReload) {
+  ChangeKeyInFiles(2, /*nodes=*/3);
+  ASSERT_TRUE(ReloadSays(2, "new links use the keys"));
+  EXPECT_THAT(Run({"members", "add", Dir()}).err,
+              HasSubstr("node 2 has another key than"));
+  for (const int id : {1, 3}) ASSERT_TRUE(ReloadSays(id, "new links use"));
+  Kill(3);
+  BringIn(3, {"replace", "3", "--yes"});
+  Kill(2);
+  Start(2);
+  EXPECT_TRUE(AwaitAll(2));
+  // Now the log has the keys.
+  ChangeKeyInFiles(2, /*nodes=*/3);
+  EXPECT_TRUE(ReloadSays(2, "the log names the keys"));
 }
 
 TEST_F(MembersTest, ANodeThatHasGoneIsAskedNoMore) {
@@ -567,6 +612,13 @@ TEST_F(OrderedMembersTest, TheNodeThatGoesMayBeTheOneThatIsAsked) {
 TEST_F(OrderedMembersTest, AnObserverGetsWritesUnaskedAndServesClients) {
   BringIn(5, {"add", "--observer"}, "observes");
   ExpectObserves(5);
+}
+
+TEST_F(OrderedMembersTest, AReloadChangesNoKeyThatSignsTheLog) {
+  ChangeKeyInFiles(2, /*nodes=*/4);
+  for (const int id : {1, 2}) {
+    EXPECT_TRUE(ReloadSays(id, "`distdb members replace` gives"));
+  }
 }
 
 TEST_F(OrderedMembersTest, ANewNodeNamesNoLeaderBeforeItKnowsOne) {

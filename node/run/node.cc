@@ -408,12 +408,8 @@ absl::Status Node::LoadAgain() {
   }
   if (!now.ok()) return now.status();
   if (now->keys != nullptr) {
-    options_.keys = std::move(now->keys);
-    if (lists_.second > 0) {
-      // The file has the own key, and the log those of the others.
-      const absl::Status taken = TakeMembers();
-      if (!taken.ok()) return taken;
-    }
+    const absl::Status taken = TakeKeys(std::move(now->keys));
+    if (!taken.ok()) return taken;
     links_->SetTls(options_.keys);
     finder_->discovery().SetTls(options_.keys);
     narrator_.Info("keys", "SIGHUP: new links use the keys as they are now");

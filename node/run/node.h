@@ -155,6 +155,8 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   absl::Status RecallMembers(bool has_log);
   // Not OK: by its log, or by what `peer` says, it is none of them any more.
   absl::Status HasGone() const;
+  // Of a reload. Where they are refused, nothing has changed.
+  absl::Status TakeKeys(std::shared_ptr<const TlsContext> keys);
   bool IsListedIn(const Members& list) const;
   // Whether it has yet to get the list that names this machine.
   bool IsJoining() const;

@@ -86,7 +86,8 @@ MembersView Node::ViewOfMembers() const {
           .lacking = HealthOf(replica, up, EventLoop::ReadClock()).lacking,
           .expected = expected,
           .know = know,
-          .leader = LeadershipOf(replica)->leader};
+          // So a command asks another node, whose list is the present one.
+          .leader = IsJoining() ? std::nullopt : LeadershipOf(replica)->leader};
 }
 
 int Node::VotersUp() const {
@@ -165,6 +166,30 @@ absl::Status Node::TakeMembers() {
       config_, kLastMembers,
       MembersForAStart(applied, NodeId(config_.node_id() - 1)));
   if (!saved.ok()) narrator_.Error("members", saved.message());
+  return absl::OkStatus();
+}
+
+absl::Status Node::TakeKeys(std::shared_ptr<const TlsContext> keys) {
+  // Once there is a list, the file has the own key, and the log those of the others.
+  const bool has_list = lists_.second > 0;
+  const bool differs =
+      keys->key().public_key() != options_.keys->key().public_key() ||
+      (!has_list && keys->pins() != options_.keys->pins());
+  if (differs && (has_list || config_.mode() == ORDERED)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        has_list ? "the log names the keys of the nodes"
+                 : "in mode ordered the keys of the nodes sign the log",
+        ": put the old key back; `distdb members replace` gives a node another "
+        "one"));
+  }
+  options_.keys = std::move(keys);
+  if (has_list) return TakeMembers();
+  // The first list is made from these.
+  const std::vector<PublicKey>& pins = options_.keys->pins();
+  for (Member& member : *options_.config.mutable_members()) {
+    if (member.id() > pins.size()) continue;
+    member.set_public_key(ToString(pins[member.id() - 1]));
+  }
   return absl::OkStatus();
 }
 
