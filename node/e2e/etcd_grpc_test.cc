@@ -229,6 +229,25 @@ TEST_F(EtcdGrpcTest, AMemberMayBeToldToLeadAndToGo) {
   EXPECT_THAT(why_, HasSubstr("distdb members add"));
 }
 
+TEST_F(EtcdGrpcTest, ANodeThatIsRemovedSendsItsWatchersToOthers) {
+  Put(3, "k", "v");
+  GrpcTestClient& client = ClientOf(3);
+  const int32_t watch = client.Call("/etcdserverpb.Watch/Watch");
+  pb::WatchRequest create;
+  create.mutable_create_request()->set_key("k");
+  client.Say(watch, create.SerializeAsString(), /*is_last=*/false);
+  ASSERT_TRUE(Hear(3, watch).created());
+  pb::MemberRemoveRequest remove;
+  remove.set_id(3);
+  pb::MemberRemoveResponse left;
+  ASSERT_TRUE(Eventually([&] {
+    return Ask(1, "Cluster/MemberRemove", remove, left) == 0;
+  })) << why_;
+  EXPECT_TRUE(
+      Eventually([&] { return !client.Go() || client.At(watch).is_over; }));
+  EXPECT_EQ(client.At(watch).why, "etcdserver: server stopped");
+}
+
 TEST_F(EtcdGrpcTest, ANodeThatIsExpectedHasNotStartedAndIsNotPromoted) {
   Put(1, "a", "1");
   Program add({DistdbPath(), "members", "add", "--host=127.0.0.4",

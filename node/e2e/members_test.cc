@@ -607,6 +607,9 @@ TEST_F(OrderedMembersTest, TheNodeThatGoesMayBeTheOneThatIsAsked) {
   const Finished removed =
       Run({"members", "remove", "4", "--yes", Dir(), asked});
   EXPECT_EQ(removed.exit.code, 0) << removed.err;
+  nodes_[4]->Wait();
+  // So it has held no client's writes until its links closed.
+  EXPECT_THAT(nodes_[4]->Err(), HasSubstr("a member no more: ask another"));
 }
 
 TEST_F(OrderedMembersTest, AnObserverGetsWritesUnaskedAndServesClients) {

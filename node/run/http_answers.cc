@@ -188,7 +188,7 @@ std::vector<std::pair<absl::string_view, bool>> Checks(const NodeView& view) {
   if (view.loading.has_value()) return {{kRunningCheck, false}};
   const MemberView& self = view.Own();
   std::vector<std::pair<absl::string_view, bool>> checks = {
-      {kRunningCheck, !view.is_draining},
+      {kRunningCheck, !view.is_draining && !view.is_leaving},
       {kDataCheck, !self.is_filling},
       {kDiskCheck, !self.disk_is_full && !self.disk_hangs},
       {kQuorumCheck, HealthOf(view).WritesGoOn()}};

@@ -343,13 +343,16 @@ void Node::TellLeader() {
                  {{"peer", leader}, {"term", now->term}});
 }
 
+void Node::SendEtcdClientsAway(absl::string_view why) {
+  if (etcd_ == nullptr) return;
+  etcd_->EndWatches(why);
+  etcd_grpc_->SayGoodbye();
+}
+
 void Node::BeginDrain() {
   drains_since_ = loop_->now();
   clients_->StopAccepting();
-  if (etcd_ != nullptr) {
-    etcd_->EndWatches("this node is shutting down: ask another one");
-    etcd_grpc_->SayGoodbye();
-  }
+  SendEtcdClientsAway("this node is shutting down: ask another one");
   manager_->Stopping("answering what is in flight");
   narrator_.Info("draining",
                  "draining: answering what is in flight, refusing what is new");

@@ -160,6 +160,12 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   bool IsListedIn(const Members& list) const;
   // Whether it has yet to get the list that names this machine.
   bool IsJoining() const;
+  // In mode ordered the node that goes is the last to take the list without it, if at all.
+  bool IsToldToGo() const;
+  // From when it knows that it has gone, it serves no client.
+  void NoteLeaving();
+  // They go on at other nodes, and calls that have begun are answered.
+  void SendEtcdClientsAway(absl::string_view why);
   void HearOfOwnEnd(NodeId peer);
   // Of those who have come while this node was away.
   void HearOfMembers(NodeId from, ToldMembers told);

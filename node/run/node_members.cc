@@ -229,6 +229,23 @@ absl::Status Node::RecallMembers(bool has_log) {
   return absl::OkStatus();
 }
 
+bool Node::IsToldToGo() const {
+  const Members& last = *driver_->replica().replicator().LastMembers();
+  const ToldMembers* const later = LaterMembers();
+  const bool is_listed = last.number == 0 ? !IsJoining() : IsListedIn(last);
+  return is_listed && later != nullptr &&
+         !later->members.contains(config_.node_id());
+}
+
+void Node::NoteLeaving() {
+  const bool was_leaving =
+      std::exchange(is_leaving_, !HasGone().ok() || IsToldToGo());
+  if (was_leaving || !is_leaving_) return;
+  const std::string what = "this node is a member no more: ask another one";
+  narrator_.Info("leaving", what);
+  SendEtcdClientsAway(what);
+}
+
 void Node::FollowMembers() {
   if (!MayMembersChange(config_)) return;
   const Replicator& replicator = driver_->replica().replicator();
@@ -240,7 +257,7 @@ void Node::FollowMembers() {
   if (lists == lists_) return;
   lists_ = lists;
   mail_.Release();  // Links may close in the next turn.
-  is_leaving_ = !HasGone().ok();
+  NoteLeaving();
   replaced_ = NodeSet();
   for (const Member& member : config_.members()) {
     const auto machine = last.machines.find(NodeId(member.id() - 1));
@@ -252,9 +269,12 @@ void Node::FollowMembers() {
   loop_->Cancel(members_timer_);
   // Who goes is to hear that before its link closes.
   const NodeSet all = applied.All() | last.All();
-  const bool has_gone = (MembersOf(config_) | all) != all;
+  const NodeSet gone = MembersOf(config_).Where(
+      [&](NodeId node) { return !all.Contains(node); });
+  if (!gone.empty())
+    links_->TellRecords(gone & links_->Up(), TellMembers(applied));
   members_timer_ =
-      loop_->AddTimer(has_gone ? loop_->now() + kLastWord : Time(0),
+      loop_->AddTimer(gone.empty() ? Time(0) : loop_->now() + kLastWord,
                       [this] { TalkToMembers(); });
 }
 
@@ -290,6 +310,7 @@ void Node::TalkToMembers() {
 void Node::HearOfMembers(NodeId from, ToldMembers told) {
   if (!MayMembersChange(config_) || told.list <= lists_.second) return;
   told_members_[from] = std::move(told);
+  NoteLeaving();
   loop_->Cancel(members_timer_);
   members_timer_ = loop_->AddTimer(Time(0), [this] { TalkToMembers(); });
 }

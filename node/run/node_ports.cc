@@ -228,6 +228,8 @@ absl::Status Node::OpenHttp() {
       },
       etcd_.get(), options_.client_tls,
       [this](UniqueFd connection, const std::string& client) {
+        // Else a client that was sent away would come back at once.
+        if (is_leaving_) return;
         etcd_grpc_->Take(std::move(connection), client);
       });
   if (!http.ok()) return http.status();
