@@ -63,9 +63,7 @@ def turn(cluster: Cluster, port: int, writes: bool) -> tuple[float, float]:
 
 
 def port_of_leader(cluster: Cluster) -> int:
-    # In mode ordered the first leader is known before it is up.
-    wait_until(lambda: all(map(cluster.status, range(cluster.nodes))), 'all voters answer')
-    wait_until(lambda: cluster.status(0).get('leader', '').isdigit(), 'a node leads')
+    wait_until(lambda: cluster.leader() is not None, 'all voters are up, and one leads')
     return cluster.ports[int(cluster.status(0)['leader']) - 1]
 
 

@@ -110,10 +110,10 @@ absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
   DatabaseClient::Access access;
   std::vector<std::string> addresses = absl::GetFlag(FLAGS_addr);
   if (addresses.empty() && !dir.empty()) {
-    if (absl::IsNotFound(AnyConfigIn(dir).status())) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "--dir: ", dir,
-          " has no configuration; give the folder that `distdb init` wrote"));
+    const absl::Status found = AnyConfigIn(dir).status();
+    if (absl::IsNotFound(found)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("--dir: ", found.message()));
     }
     addresses = ClientAddressesIn(dir, last);
     if (addresses.empty()) {

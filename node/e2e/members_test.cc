@@ -151,19 +151,21 @@ class MembersTest : public ::testing::Test {
     return absl::StrCat(dir_.path(), "/cluster/", name);
   }
 
+  // Both keys are as `distdb key` prints them.
+  void PutKeyInConfig(int id, const std::string& old,
+                      const std::string& drawn) const {
+    const std::string path = Path(absl::StrCat("node-", id, ".textproto"));
+    WriteFile(path, absl::StrReplaceAll(ReadFile(path),
+                                        {{absl::StripAsciiWhitespace(old),
+                                          absl::StripAsciiWhitespace(drawn)}}));
+  }
   // As the manual has it, up to the reload.
   void ChangeKeyInFiles(int id, int nodes) const {
     const std::string pem = Path(absl::StrCat("node-", id, "/key.pem"));
     const std::string old = Run({"key", pem}).out;
     std::filesystem::remove(pem);
     const std::string drawn = Run({"key", pem}).out;
-    for (int each = 1; each <= nodes; ++each) {
-      const std::string path = Path(absl::StrCat("node-", each, ".textproto"));
-      WriteFile(path,
-                absl::StrReplaceAll(ReadFile(path),
-                                    {{absl::StripAsciiWhitespace(old),
-                                      absl::StripAsciiWhitespace(drawn)}}));
-    }
+    for (int each = 1; each <= nodes; ++each) PutKeyInConfig(each, old, drawn);
   }
   // Whether the node then says that.
   bool ReloadSays(int id, const std::string& what) {
@@ -681,10 +683,7 @@ TEST_F(OrderedMembersTest, AnotherKeyTakesThePlaceOfOneThatIsLost) {
               .err,
           HasSubstr(absl::StrCat("Goes on, though node ", id)));
     }
-    const std::string path = Path(absl::StrCat("node-", id, ".textproto"));
-    WriteFile(path, absl::StrReplaceAll(ReadFile(path),
-                                        {{absl::StripAsciiWhitespace(lost),
-                                          absl::StripAsciiWhitespace(drawn)}}));
+    PutKeyInConfig(id, lost, drawn);
     Kill(id);
     Start(id);
     ASSERT_TRUE(AwaitAll(id) && AwaitAll(1));
