@@ -30,6 +30,14 @@ class Ports:
         one.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         one.bind(('127.0.0.1', port))
         taken: int = one.getsockname()[1]
+        lock = socket.socket(socket.AF_UNIX)  # See node/demo/port_reservation.h.
+        self.sockets.append(lock)
+        try:
+            lock.bind(f'\0distdb-port-{taken}')
+        except OSError:
+            if port:
+                raise
+            return self.take()
         return taken
 
     def take_blocks(self, size: int) -> int:

@@ -5,6 +5,11 @@
 // SO_REUSEADDR on both, the process may bind and listen there, while nobody is
 // given the port by chance: neither another bind to port 0 nor an outgoing
 // connection.
+//
+// SO_REUSEADDR would also let a second reservation bind. So a reservation holds
+// a lock as well: the abstract Unix socket `distdb-port-N`. Like the port, it
+// belongs to the network namespace and is released when its process exits.
+// node/clients/etcd_servers.py takes the same lock.
 
 #ifndef DISTDB_NODE_DEMO_PORT_RESERVATION_H_
 #define DISTDB_NODE_DEMO_PORT_RESERVATION_H_
@@ -20,16 +25,17 @@ namespace distdb {
 class PortReservation {
  public:
   // Port 0: one that the system chooses. AlreadyExists when somebody listens
-  // there.
+  // there, or has reserved it.
   static absl::StatusOr<PortReservation> Reserve(uint16_t port);
 
   uint16_t port() const { return port_; }
 
  private:
-  PortReservation(UniqueFd socket, uint16_t port)
-      : socket_(std::move(socket)), port_(port) {}
+  PortReservation(UniqueFd socket, UniqueFd lock, uint16_t port)
+      : socket_(std::move(socket)), lock_(std::move(lock)), port_(port) {}
 
   UniqueFd socket_;
+  UniqueFd lock_;
   uint16_t port_;
 };
 

@@ -21,6 +21,18 @@ TEST(PortReservationTest, SomebodyMayListenThereAgainAndAgain) {
   }
 }
 
+TEST(PortReservationTest, APortHasOneReservationAtATime) {
+  absl::StatusOr<PortReservation> first = PortReservation::Reserve(0);
+  ASSERT_TRUE(first.ok()) << first.status();
+  const uint16_t port = first->port();
+  EXPECT_TRUE(absl::IsAlreadyExists(PortReservation::Reserve(port).status()));
+
+  first = absl::CancelledError("released");
+  const absl::StatusOr<PortReservation> second = PortReservation::Reserve(port);
+  ASSERT_TRUE(second.ok()) << second.status();
+  EXPECT_TRUE(absl::IsAlreadyExists(PortReservation::Reserve(port).status()));
+}
+
 TEST(PortReservationTest, APortWithAListenerIsNotReserved) {
   const absl::StatusOr<UniqueFd> listener = Listen({"127.0.0.1", 0});
   ASSERT_TRUE(listener.ok()) << listener.status();
