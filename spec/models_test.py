@@ -35,6 +35,13 @@ class TableTest(unittest.TestCase):
     def test_each_configuration_has_a_row_and_each_row_a_configuration(self):
         self.assertEqual(set(tlc.read_models()), set(CONFIGS))
 
+    def test_the_default_tests_check_one_correct_model_of_each_module(self):
+        models = tlc.read_models()
+        chosen = [models[name] for name in os.environ['ONE_PER_MODULE'].split()]
+        self.assertCountEqual([model.module for model in chosen],
+                              {model.module for model in models.values()})
+        self.assertEqual({model.violated for model in chosen}, {'none'})
+
     def test_each_configuration_says_what_it_is_about(self):
         for name, path in CONFIGS.items():
             self.assertRegex(tlc.purpose(path), r'^\w.*\.$', name)

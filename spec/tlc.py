@@ -10,7 +10,7 @@ RaftSessions they are CPU time without the start of the JVM, and for RaftMembers
 and OrderedTimes with it.
 
 Exit code 0: as expected, which for a `wrong_` model is the stated violation; 1: not as expected;
-2: bad usage, or there is no TLC. (Bazel then skips the tests of //spec, and says so.)
+2: bad usage, or there is no TLC.
 """
 
 import csv

@@ -20,12 +20,12 @@ def fuzz(mode: str, folder: Path, seeds: int, *flags: str, first_seed: int = 1) 
 
 
 class ValidatorTest(unittest.TestCase):
-    """Has a folder of its own, and is skipped where nothing can be validated."""
+    """Has a folder of its own, and fails where nothing can be validated."""
 
     def setUp(self) -> None:
         absent = validate.why_absent()
         if absent:
-            self.skipTest(f'nothing was checked: {absent}')
+            self.fail(f'nothing was checked: {absent}')
         scratch = tempfile.TemporaryDirectory()
         self.addCleanup(scratch.cleanup)
         self.scratch = Path(scratch.name)
