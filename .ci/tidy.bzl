@@ -1,21 +1,34 @@
 """An aspect that runs clang-tidy on C++ files, each in an action of its own, which Bazel caches.
 
-`./bazelw build --config=tidy //net/...` uses it. The files of unlinted.bzl are left alone.
+`./bazelw build --config=tidy //net/...` uses it. The build compiles files in units, so this also
+shows that each file compiles alone. For the files of unlinted.bzl it shows only that. Besides
+`tidy`, there is an output group for each file, named by its path.
 """
 
 load("//:.ci/unlinted.bzl", "UNLINTED")
+load("//third_party/unity:unity.bzl", "UnityInfo")
 
 _UNLINTED = {path: None for path in UNLINTED}
 
-# OUTPUT ARGUMENT...: what is found is shown, with paths from the root of the repository.
-_COMMAND = 'clang-tidy --quiet "${@:2}" >"$1" 2>&1 || ' + \
+# OUTPUT COMMAND...: what is found is shown, with paths from the root of the repository.
+_COMMAND = '"${@:2}" >"$1" 2>&1 || ' + \
            '{ sed "s|$PWD/||; s|^[.]/||; / generated[.]$/d" "$1"; exit 1; }'
 
-def _is_linted(file):
-    return file.is_source and file.extension in ("cc", "h") and file.path not in _UNLINTED
+def _files(rule):
+    files = getattr(rule.files, "srcs", []) + getattr(rule.files, "hdrs", [])
+    for source in getattr(rule.attr, "srcs", []):
+        if UnityInfo in source:
+            files = [file for file in files if file.owner != source.label]
+            files += source[UnityInfo].sources
+    return files
+
+def _command(path, header):
+    if path in _UNLINTED:
+        return ["clang++", "-fsyntax-only", "-xc++", path]
+    return ["clang-tidy", "--quiet", "--header-filter=" + header, path, "--", "-xc++"]
 
 def _flags(ctx):
-    return ["-xc++"] + ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + [
+    return ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + [
         "-iquote.",
         "-iquote" + ctx.bin_dir.path,
         "-w",  # The compiler's own warnings are the build's affair.
@@ -27,35 +40,38 @@ def _flags(ctx):
 
 def _tidy_impl(_target, ctx):
     rule = ctx.rule
-    files = getattr(rule.files, "srcs", []) + getattr(rule.files, "hdrs", [])
-    linted = {file.path: file for file in files if _is_linted(file)}
+    if not rule.kind.startswith("cc_"):
+        return []
+    files = _files(rule)
+    paths = [file.path for file in files if file.is_source and file.extension in ("cc", "h")]
     inputs = depset([ctx.file._config] + files, transitive = [
         dep[CcInfo].compilation_context.headers
         for dep in getattr(rule.attr, "deps", [])
         if CcInfo in dep
     ])
-    outputs = []
-    for path, file in linted.items():
-        stem = path[:-len(file.extension)]
-        if file.extension == "h" and stem + "cc" in linted:
-            continue  # It is looked at with its source.
+    groups = {}
+    for path in sorted(paths):  # A source comes before its header.
+        stem = path.rpartition(".")[0]
+        source = stem + ".cc"
+        if source in groups and (path in _UNLINTED or source not in _UNLINTED):
+            groups[path] = groups[source]  # A header is checked with its source.
+            continue
         output = ctx.actions.declare_file("%s.tidy/%s" % (ctx.label.name, path))
-        outputs.append(output)
-        header = "/" + stem + "h$" if stem + "h" in linted else "^$"
+        groups[path] = depset([output])
+        header = "^$" if stem + ".h" in _UNLINTED else "/" + stem + ".h$"
         ctx.actions.run_shell(
             mnemonic = "ClangTidy",
-            progress_message = "Running clang-tidy on " + path,
+            progress_message = "Checking " + path,
             inputs = inputs,
             outputs = [output],
             command = _COMMAND,
-            arguments = [output.path, "--header-filter=" + header, path, "--"] + _flags(ctx),
+            arguments = [output.path] + _command(path, header) + _flags(ctx),
             use_default_shell_env = True,
         )
-    return [OutputGroupInfo(tidy = depset(outputs))]
+    return [OutputGroupInfo(tidy = depset(transitive = groups.values()), **groups)]
 
 tidy = aspect(
     implementation = _tidy_impl,
-    attr_aspects = ["binary"],  # of tests over the simulator's build of core
     attrs = {"_config": attr.label(allow_single_file = True, default = "//:.clang-tidy")},
     fragments = ["cpp"],
 )

@@ -5,30 +5,26 @@ also hold its planted bugs (sim/mutants/README.md).
 """
 
 load("//sim/mutants:plant.bzl", "planted")
+load("//third_party/unity:unity.bzl", "unity_library")
 
-def cc_library(name, srcs = [], deps = [], **kwargs):
-    """A cc_library of core.
+def _if_planted(then, otherwise = []):
+    return select({"//sim/mutants:are_planted": then, "//conditions:default": otherwise})
+
+def core_library(name, srcs, deps = [], **kwargs):
+    """A unity_library of core.
 
     Args:
       name: as in cc_library.
-      srcs: as in cc_library.
+      srcs: the .cc files.
       deps: as in cc_library.
       **kwargs: what else a cc_library may have.
     """
-    sources = [source for source in srcs if source.endswith(".cc")]
-    if sources:
-        planted(
-            name = name + "_planted",
-            testonly = kwargs.get("testonly", False),
-            srcs = sources,
-            tags = ["manual"],
-        )
-        srcs = [source for source in srcs if source not in sources] + select({
-            "//sim/mutants:are_planted": [":" + name + "_planted"],
-            "//conditions:default": sources,
-        })
-        deps = deps + select({
-            "//sim/mutants:are_planted": ["//sim/mutants:planted"],
-            "//conditions:default": [],
-        })
-    native.cc_library(name = name, srcs = srcs, deps = deps, **kwargs)
+    planted(name = name + "_planted", srcs = srcs, tags = ["manual"])
+    unity_library(
+        name = name,
+        srcs = _if_planted([name + "_planted"], srcs),
+        # A mutant may leave a variable unused. The node's build shows the warnings that matter.
+        copts = _if_planted(["-w"]),
+        deps = deps + _if_planted(["//sim/mutants:planted"]),
+        **kwargs
+    )

@@ -100,7 +100,7 @@ TEST(StreamTest, TheOldestRecordIsFoundWhateverTheWindowWasBefore) {
   EXPECT_EQ(stream.OldestToken(Seq(0), Token(100)), Token(5));
   Config config;
   config.window = Stream::kWindowMax + 1;
-  EXPECT_THAT(ValidateConfig(config).message(), testing::HasSubstr("window"));
+  EXPECT_THAT(ValidateConfig(config).message(), ::testing::HasSubstr("window"));
 }
 
 TEST(StreamTest, TheOldestRecordIsFoundBehindThoseThatWereWrittenAgain) {

@@ -16,7 +16,7 @@ const distdb::testing::TestDigester kDigester{};
 
 std::string EntryOf(const std::string& key, const std::string& value,
                     uint64_t position = 1) {
-  Entry entry{.version = {Timestamp(position), NodeId(0), Seq(1)}};
+  distdb::Entry entry{.version = {Timestamp(position), NodeId(0), Seq(1)}};
   entry.value = value;
   std::string run;
   AppendEntry(run, key, entry);

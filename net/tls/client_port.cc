@@ -30,7 +30,7 @@ namespace distdb {
 namespace {
 
 // As many as for peers (stream.h).
-constexpr uint64_t kRecordsPerKey = uint64_t{1} << 20;
+constexpr uint64_t kClientRecordsPerKey = uint64_t{1} << 20;
 
 // OpenSSL would ask for one on the terminal, and all of the node would wait.
 int NoPassword(char*, int, int, void*) { return -1; }
@@ -207,7 +207,7 @@ namespace {
 class ServerStream : public SslStream {
  public:
   explicit ServerStream(UniqueFd socket)
-      : SslStream(std::move(socket), kRecordsPerKey) {}
+      : SslStream(std::move(socket), kClientRecordsPerKey) {}
   std::string certified_name() const override {
     const X509* const certificate =
         established() ? SSL_get0_peer_certificate(ssl()) : nullptr;
@@ -279,7 +279,7 @@ namespace {
 class ClientStream : public SslStream {
  public:
   explicit ClientStream(UniqueFd socket)
-      : SslStream(std::move(socket), kRecordsPerKey) {}
+      : SslStream(std::move(socket), kClientRecordsPerKey) {}
 
   absl::Status Begin(const ClientTls& tls, const std::string& host) {
     absl::Status status = Init(tls.get(), TlsSide::kDials);

@@ -363,8 +363,8 @@ absl::StatusOr<bool> DatabaseClient::ListPage(const std::string& prefix,
   return parts[0].integer == 1 && parts.size() > 1;
 }
 
-absl::string_view StatusField(absl::string_view status,
-                              absl::string_view name) {
+absl::string_view ValueInStatus(absl::string_view status,
+                                absl::string_view name) {
   for (absl::string_view line : absl::StrSplit(status, '\n')) {
     if (absl::ConsumePrefix(&line, name) && absl::ConsumePrefix(&line, ": ")) {
       return line;

@@ -149,7 +149,8 @@ class DatabaseClient {
 };
 
 // What stands behind `name: ` in a node's status; empty: it tells no such thing.
-absl::string_view StatusField(absl::string_view status, absl::string_view name);
+absl::string_view ValueInStatus(absl::string_view status,
+                                absl::string_view name);
 
 }  // namespace distdb
 

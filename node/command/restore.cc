@@ -216,7 +216,7 @@ absl::StatusOr<Demands> ReadDemands(BackupReader& backup) {
 
 absl::Status CheckDemands(const Demands& demands, const std::string& status) {
   size_t value_bytes_max = 0;
-  if (!absl::SimpleAtoi(StatusField(status, "value_bytes_max"),
+  if (!absl::SimpleAtoi(ValueInStatus(status, "value_bytes_max"),
                         &value_bytes_max)) {
     value_bytes_max = kValueBytesMax;  // Earlier releases do not tell it.
   }

@@ -64,8 +64,8 @@ class TransactionsTest : public ::testing::TestWithParam<ReplicationMode> {
     const absl::StatusOr<std::string> status = client->Status();
     if (!status.ok()) return 0;
     int leader = 0;
-    return absl::SimpleAtoi(StatusField(*status, "leader"), &leader) ? leader
-                                                                     : 0;
+    return absl::SimpleAtoi(ValueInStatus(*status, "leader"), &leader) ? leader
+                                                                       : 0;
   }
 
   TempDir dir_;

@@ -1,19 +1,4 @@
-"""The Debian package: programs that are optimised, whatever else is built."""
-
-def _optimised_impl(settings, _attr):
-    return {
-        "//command_line_option:compilation_mode": "opt",
-        "//command_line_option:copt": settings["//command_line_option:copt"] + ["-O2", "-UNDEBUG"],
-    }
-
-_optimised = transition(
-    implementation = _optimised_impl,
-    inputs = ["//command_line_option:copt"],
-    outputs = [
-        "//command_line_option:compilation_mode",
-        "//command_line_option:copt",
-    ],
-)
+"""The Debian package."""
 
 def _impl(ctx):
     package = ctx.actions.declare_file("distdb.deb")
@@ -38,7 +23,7 @@ def _impl(ctx):
 deb = rule(
     implementation = _impl,
     attrs = {
-        "distdb": attr.label(mandatory = True, executable = True, cfg = _optimised),
+        "distdb": attr.label(mandatory = True, executable = True, cfg = "target"),
         "examples": attr.label_list(allow_files = True),
         "files": attr.label_list(allow_files = True),
         "script": attr.label(
@@ -48,9 +33,6 @@ deb = rule(
             cfg = "exec",
         ),
         "service": attr.label(mandatory = True, allow_single_file = True),
-        "sim": attr.label(mandatory = True, executable = True, cfg = _optimised),
-        "_allowlist_function_transition": attr.label(
-            default = "@bazel_tools//tools/allowlists/function_transition_allowlist",
-        ),
+        "sim": attr.label(mandatory = True, executable = True, cfg = "target"),
     },
 )

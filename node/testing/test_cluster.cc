@@ -128,7 +128,7 @@ int64_t TestCluster::Counter(int id, const std::string& name) {
   if (!client.ok()) return -1;
   const std::string status = client->Status().value_or("");
   int64_t value = -1;
-  return absl::SimpleAtoi(StatusField(status, name), &value) ? value : -1;
+  return absl::SimpleAtoi(ValueInStatus(status, name), &value) ? value : -1;
 }
 
 int TestCluster::AwaitLeader() {

@@ -25,7 +25,7 @@ Payload Flood::PayloadOfSize(size_t size, uint64_t stamp) {
   const size_t body = size - kBatchHeaderBytes;
   const size_t count = body / (kPutBytes + kValueBytesMax) + 1;
   BatchBuilder builder;
-  Mutation put{.kind = MutationKind::kPut, .key = "f"};
+  distdb::Mutation put{.kind = MutationKind::kPut, .key = "f"};
   size_t left = body;
   for (size_t i = count; i > 0; --i) {
     const size_t piece = left / i;

@@ -229,16 +229,7 @@ def planted(path: str, text: str, bugs: list[Bug]) -> str:
         for place in bug.places
         if place.file == path
     ]
-    out = [
-        # Most headers are compiled once for all, where third_party/precompile could do so.
-        Line("#if __has_include(<distdb/std.h>)", "", 0),
-        Line("#include <distdb/std.h>", "", 0),
-        Line("#endif", "", 0),
-        Line('#include "sim/mutants/planted.h"', "", 0),
-        # A bug may leave something without a use.
-        Line('#pragma GCC diagnostic ignored "-Wunused-variable"', "", 0),
-        Line('#pragma GCC diagnostic ignored "-Wunused-but-set-variable"', "", 0),
-    ]
+    out = [Line('#include "sim/mutants/planted.h"', "", 0)]
     at = 0
     for function in functions(source):
         inside: dict[int, list[Edit]] = {}

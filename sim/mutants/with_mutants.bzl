@@ -6,6 +6,8 @@ files is compiled once; the node does not, and so contains none of them.
 .ci/hashes compares the two builds.
 """
 
+load("//third_party/unity:unity.bzl", "unity_tests")
+
 def _with_mutants_impl(settings, _attr):
     return {"//command_line_option:copt": settings["//command_line_option:copt"] + [
         "-DDISTDB_MUTANTS",
@@ -76,3 +78,7 @@ def cc_test_with_mutants(name, srcs, deps, **kwargs):
         binary = ":" + name + "_program",
         **kwargs
     )
+
+def unity_tests_with_mutants(name, **kwargs):
+    """The same as unity_tests, over the simulator's build of core."""
+    unity_tests(name = name, wrapper = binary_with_mutants, **kwargs)
