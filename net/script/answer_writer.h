@@ -27,7 +27,6 @@ class AnswerWriter {
 
   // Takes the value off the top.
   void Take(int depth = 0) {
-    ++values_;
     const int top = lua_gettop(lua_) - 1;
     switch (lua_type(lua_, -1)) {
       case LUA_TSTRING:
@@ -81,6 +80,7 @@ class AnswerWriter {
       ++count;
     }
     lua_pop(lua_, 1);
+    values_ += static_cast<size_t>(count);
     AppendArrayHeader(static_cast<size_t>(count), reply_);
     for (int i = 1; i <= count && !IsTooLarge(); ++i) {
       lua_rawgeti(lua_, -1, i);

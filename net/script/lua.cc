@@ -25,6 +25,8 @@ void DefineTexts(lua_State* lua, const char* name,
                  const std::vector<std::string>& texts) {
   lua_createtable(lua, static_cast<int>(texts.size()), 0);
   for (size_t i = 0; i < texts.size(); ++i) {
+    LuaRun::EndIfLate(
+        lua);  // Strings whose hashes collide take quadratic time.
     Push(lua, texts[i]);
     lua_rawseti(lua, -2, static_cast<int>(i + 1));
   }
@@ -83,7 +85,7 @@ int Carry(lua_State* lua) {
   lua_settop(lua, 0);
   lua_pushcfunction(lua, NoteError);
   const std::string& text = order.script.text;
-  if (luaL_loadbuffer(lua, text.data(), text.size(), kChunk) != 0) {
+  if (!LuaRun::Load(lua, text, kChunk)) {
     AppendError(absl::StrCat("ERR Error compiling script (new function): ",
                              TextAt(lua, -1)),
                 order.reply);
@@ -110,7 +112,7 @@ int Compile(lua_State* lua) {
   if (!text.empty() && text[0] == LUA_SIGNATURE[0]) {
     *error =
         "ERR Error compiling script (new function): compiled code is refused";
-  } else if (luaL_loadbuffer(lua, text.data(), text.size(), kChunk) != 0) {
+  } else if (!LuaRun::Load(lua, text, kChunk)) {
     *error = absl::StrCat("ERR Error compiling script (new function): ",
                           TextAt(lua, -1));
   }
@@ -143,7 +145,9 @@ std::string RunScript(const Script& script,
   LuaRun run(calls);
   if (!run.Do(Carry, &order)) {
     order.reply.clear();
-    AppendError("ERR not enough memory for the script", order.reply);
+    AppendError(run.IsLate() ? "ERR " + LuaRun::LateError()
+                             : "ERR not enough memory for the script",
+                order.reply);
   }
   return std::move(order.reply);
 }

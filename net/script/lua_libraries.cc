@@ -7,7 +7,7 @@ extern "C" {
 #include <lua5.1/lua-cjson.h>
 }
 
-#include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -15,6 +15,7 @@ extern "C" {
 
 #include "absl/strings/string_view.h"
 #include "net/script/lua.h"
+#include "net/script/lua_guards.h"
 #include "net/script/lua_run.h"
 #include "net/script/strings.h"
 
@@ -58,7 +59,7 @@ int Load(lua_State* lua, const char* name) {
     Push(lua, "compiled code is refused");
     return 2;
   }
-  if (luaL_loadbuffer(lua, text.data(), text.size(), name) == 0) return 1;
+  if (LuaRun::Load(lua, text, name)) return 1;
   lua_pushnil(lua);
   lua_insert(lua, -2);
   return 2;
@@ -98,7 +99,8 @@ void Open(lua_State* lua, const char* name, lua_CFunction open) {
 int StringRep(lua_State* lua) {
   luaL_checkstring(lua, 1);
   const absl::string_view text = TextAt(lua, 1);
-  const lua_Number count = std::max<lua_Number>(luaL_checknumber(lua, 2), 0);
+  const lua_Number count =
+      std::fmax(luaL_checknumber(lua, 2), 0);  // 0 for NaN.
   if (static_cast<lua_Number>(text.size()) * count > kScriptBytesMax) {
     luaL_error(lua, "not enough memory");
   }
@@ -127,6 +129,7 @@ int MissingGlobal(lua_State* lua) {
   const std::string name(TextAt(lua, 2));
   if (name == "cjson" || name == "bit") {
     PushLibrary(lua, name, name == "bit" ? luaopen_bit : luaopen_cjson);
+    name == "bit" ? GuardBit(lua) : GuardCjson(lua);
     lua_pushvalue(lua, 2);
     lua_pushvalue(lua, -2);
     lua_rawset(lua, 1);
@@ -164,6 +167,7 @@ void DefineLibraries(lua_State* lua) {
   lua_pushcfunction(lua, StringRep);
   lua_setfield(lua, -2, "rep");
   lua_pop(lua, 2);
+  GuardStandardLibraries(lua);
   DefinePatternFunctions(lua, LuaRun::EndIfLate);
 }
 

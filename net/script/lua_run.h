@@ -11,7 +11,9 @@
 #include <cstdint>
 #include <cstdlib>
 #include <lua5.1/lua.hpp>
+#include <string>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/types.h"
 #include "net/script/lua.h"
@@ -55,6 +57,7 @@ class LuaRun {
  public:
   explicit LuaRun(ScriptCalls* calls = nullptr) : calls_(calls) {
     lua_ = lua_newstate(Allocate, this);
+    StartClock();
   }
   ~LuaRun() {
     if (lua_ != nullptr) lua_close(lua_);
@@ -80,20 +83,58 @@ class LuaRun {
     if (!Of(lua).IsLate()) return;
     // A script that catches the error does not get far.
     lua_sethook(lua, Look, LUA_MASKCOUNT, 1);
-    luaL_error(lua,
-               "the script has computed for %d ms, the most that a node gives "
-               "one: do less at once",
-               static_cast<int>(kScriptTimeMax / kMillisecond));
+    luaL_error(lua, "%s", LateError().c_str());
+  }
+  static std::string LateError() {
+    return absl::StrCat("the script has computed for ",
+                        kScriptTimeMax / kMillisecond,
+                        " ms, the most that a node gives one: do less at once");
   }
 
+  // The machine may be busy with other things: that costs the script nothing.
+  bool IsLate() {
+    const Time now = ReadClockOf(CLOCK_MONOTONIC_COARSE);
+    if (now < late_not_before_) return false;
+    const Duration left =
+        kScriptTimeMax - (ReadClockOf(CLOCK_THREAD_CPUTIME_ID) - computed_);
+    late_not_before_ = now + left;
+    return left <= 0;
+  }
+
+  // Calls are checked as well as instructions: each coroutine counts its own
+  // instructions from zero, and C functions have none.
   void LimitTime() {
-    began_ = ReadClockOf(CLOCK_MONOTONIC);
-    computed_ = ReadClockOf(CLOCK_THREAD_CPUTIME_ID);
-    lua_sethook(lua_, Look, LUA_MASKCOUNT, kLookAfter);
+    StartClock();
+    lua_sethook(lua_, Look, LUA_MASKCOUNT | LUA_MASKCALL, kLookAfter);
+  }
+
+  // As luaL_loadbuffer, within the time limit: some programs take quadratic time
+  // to compile. Pushes the function and returns true, or pushes the error.
+  static bool Load(lua_State* lua, absl::string_view text, const char* name) {
+    const lua_Reader read = [](lua_State* state, void* data, size_t* size) {
+      auto& rest = *static_cast<absl::string_view*>(data);
+      const absl::string_view piece =
+          rest.substr(0, Of(state).IsLate() ? 0 : kPieceBytes);
+      rest.remove_prefix(piece.size());
+      *size = piece.size();
+      return piece.data();
+    };
+    const bool is_loaded = lua_load(lua, read, &text, name) == 0;
+    if (!Of(lua).IsLate()) return is_loaded;
+    lua_pop(lua, 1);
+    Push(lua, LateError());
+    return false;
   }
 
  private:
-  static constexpr int kLookAfter = 200;  // Instructions.
+  // Instructions. One of them may copy or compare many megabytes.
+  static constexpr int kLookAfter = 16;
+  static constexpr size_t kPieceBytes = 512;
+
+  void StartClock() {
+    late_not_before_ = ReadClockOf(CLOCK_MONOTONIC_COARSE) + kScriptTimeMax;
+    computed_ = ReadClockOf(CLOCK_THREAD_CPUTIME_ID);
+  }
 
   static void* Allocate(void* self, void* from, size_t before, size_t size) {
     size_t& bytes = static_cast<LuaRun*>(self)->bytes_;
@@ -110,18 +151,12 @@ class LuaRun {
     return there;
   }
 
-  // The machine may be busy with other things: that costs the script nothing.
-  bool IsLate() {
-    return ReadClockOf(CLOCK_MONOTONIC) - began_ > kScriptTimeMax &&
-           ReadClockOf(CLOCK_THREAD_CPUTIME_ID) - computed_ > kScriptTimeMax;
-  }
-
   static void Look(lua_State* lua, lua_Debug* /*where*/) { EndIfLate(lua); }
 
   lua_State* lua_ = nullptr;
   ScriptCalls* calls_;
   size_t bytes_ = 0;
-  Time began_;
+  Time late_not_before_;
   Time computed_;
   // As srand48(0) leaves it: Redis begins each script so.
   std::array<uint16_t, 3> random_ = {0x330E, 0, 0};

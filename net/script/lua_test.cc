@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -36,6 +37,12 @@ std::string Play(const std::string& text,
   const std::string reply =
       RunScript({text, "SHA"}, {"k1", "k2"}, {"a1"}, &echo, protocol);
   return absl::StrReplaceAll(reply, {{"\r\n", " "}});
+}
+
+// Which limit comes first depends on the machine.
+auto HitsALimit() {
+  return ::testing::AnyOf(HasSubstr("not enough memory"),
+                          HasSubstr("has computed for 100 ms"));
 }
 
 TEST(LuaTest, ValuesBecomeTheRepliesThatRedisGives) {
@@ -154,12 +161,85 @@ TEST(LuaTest, WhatTakesTooLongOrTooMuchEndsWithAnError) {
         << "a pattern that can match in too many ways: " << call;
   }
   EXPECT_THAT(Play("return ('x'):rep(1e9)"), HasSubstr("not enough memory"));
-  EXPECT_THAT(Play("local s = 'x' while true do s = s .. s end"),
-              HasSubstr("not enough memory"));
+  EXPECT_THAT(Play("local s = 'x' while true do s = s .. s end"), HitsALimit());
+  EXPECT_THAT(
+      Play("return loadstring('local s = ... return s' .. ('..s'):rep(70))"
+           "(('x'):rep(1e6))"),
+      HasSubstr("not enough memory"));
   EXPECT_THAT(Play("local t = {} for i = 1, 99 do t = {t, t} end return t"),
               StartsWith("-ERR the answer is too large"));
   EXPECT_THAT(Play("local t = {} t[1] = t return t"),
               HasSubstr("reached lua stack limit"));
+}
+
+TEST(LuaTest, NoLibraryCallEscapesTheLimits) {
+  const std::string with =
+      "local s = ('x'):rep(1e6) local many = {} "
+      "for i = 1, 7000 do many[i] = s end "
+      "local function spin() while true do end end ";
+  for (const std::string& text : std::vector<std::string>{
+           "xpcall(spin, spin)", "xpcall(error, spin)",
+           ("local function f() pcall(coroutine.wrap(f)) "
+            "pcall(coroutine.wrap(f)) end f()"),
+           "table.insert({}, -2^31, 1)",
+           "local t = s .. 1 for i = 1, 3500 do many[i * 2] = t end "
+           "table.sort(many) spin()",
+           "table.concat(many)", "redis.call(unpack(many))",
+           "s:gsub('^.*', ('%0'):rep(1e5))", "load(math.random)",
+           "loadstring('local a return ' .. ('a or '):rep(1e6) .. 'a') spin()",
+           "cjson.encode(many)", "cjson.new().encode(many)",
+           "local t = {} for i = 1, 99 do t = {t, t} end cjson.encode(t)",
+           "cjson.encode_sparse_array(false, 0) cjson.encode({[2e9] = 1})"}) {
+    EXPECT_THAT(Play(with + text + " for i = 1, 99 do end"), HitsALimit())
+        << text;
+  }
+  EXPECT_THAT(Play("local t = {} for i = 1, 1e4 do t[i] = t end return t"),
+              StartsWith("-ERR the answer is too large"));
+  std::string quadratic = "local a return ";
+  for (int i = 0; i < 60'000; ++i) quadratic += "a or ";
+  EXPECT_THAT(CompileError(quadratic + "a"), HitsALimit());
+}
+
+TEST(LuaTest, EveryLibraryFunctionSurvivesExtremeArguments) {
+  const std::string names = Play(
+      "local all = {} "
+      "for _, name in ipairs{'_G', 'string', 'table', 'math', 'coroutine', "
+      "'bit', 'cjson', 'redis'} do "
+      "for key, value in pairs(_G[name]) do "
+      "if type(value) == 'function' then all[#all + 1] = name .. '.' .. key "
+      "end end end "
+      "return {ok = table.concat(all, ' ')}");
+  const std::vector<std::string> functions =
+      absl::StrSplit(names.substr(1), ' ', absl::SkipEmpty());
+  ASSERT_GT(functions.size(), 100u) << names;
+  for (const std::string& function : functions) {
+    for (const char* first : {"{1, 2, 3}", "'ab'", "1"}) {
+      for (const char* second :
+           {"0", "-1", "2^31 - 1", "-2^31", "2^63", "0/0"}) {
+        const std::string text = absl::StrCat(
+            "for _, n in ipairs{0, 2^31 - 1, -2^31, 1/0} do pcall(", function,
+            ", ", first, ", ", second, ", n) end return 1");
+        EXPECT_THAT(Play(text), ::testing::AnyOf(":1 ", HitsALimit())) << text;
+      }
+    }
+  }
+}
+
+TEST(LuaTest, GuardedFunctionsKeepTheirResults) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"return {unpack({1, 2, 3}, 2)}", "*2 :2 :3 "},
+      {"return {xpcall(error, function() return 5 end)}", "*2 $-1 :5 "},
+      {"local t = {1, 3} table.insert(t, 2, 2) return t", "*3 :1 :2 :3 "},
+      {"local t = {1, 2} return {table.remove(t, 1), t}", "*2 :1 *1 :2 "},
+      {"local t = {3, 1, 2} table.sort(t) return t", "*3 :1 :2 :3 "},
+      {"return bit.tohex(255, -4)", "$4 00FF "},
+      {"return cjson.encode({[2] = 1})", "$8 [null,1] "},
+      {"cjson.encode_sparse_array(true) return cjson.encode({[1e9] = 1})",
+       "$16 {\"1000000000\":1} "},
+  };
+  for (const auto& [text, reply] : cases) EXPECT_EQ(Play(text), reply) << text;
+  EXPECT_THAT(Play("return {unpack({}, 0, 2^31 - 1)}"),
+              HasSubstr("too many results to unpack"));
 }
 
 }  // namespace

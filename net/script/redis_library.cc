@@ -56,6 +56,12 @@ std::string Answer(lua_State* lua) {
   std::string error;
   std::vector<std::string> arguments;
   const int count = lua_gettop(lua);
+  // The same string may be passed thousands of times, and each is copied.
+  size_t bytes = 0;
+  for (int i = 1; i <= count; ++i) {
+    if (lua_type(lua, i) == LUA_TSTRING) bytes += lua_objlen(lua, i);
+  }
+  if (bytes > kScriptBytesMax) luaL_error(lua, "not enough memory");
   for (int i = 1; i <= count; ++i) {
     if (lua_type(lua, i) == LUA_TNUMBER) {
       arguments.push_back(ToText(lua_tonumber(lua, i)));

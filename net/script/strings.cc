@@ -179,6 +179,8 @@ void AddText(lua_State* lua, Search& search, size_t begin, size_t end,
     const absl::string_view capture = Text(lua, -1);
     all.append(capture.data(), capture.size());
     lua_pop(lua, 1);
+    if (all.size() > kScriptBytesMax) luaL_error(lua, "not enough memory");
+    GoOnOf(lua)(lua);
   }
 }
 
