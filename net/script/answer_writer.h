@@ -9,6 +9,8 @@
 #include <lua5.1/lua.hpp>
 #include <string>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "net/resp/reply_writer.h"
 #include "net/script/lua_run.h"
 
@@ -63,7 +65,7 @@ class AnswerWriter {
   }
 
   void TakeTable(int depth) {
-    if (depth == kDepthMax || lua_checkstack(lua_, 4) == 0) {
+    if (depth == kDepthMax || lua_checkstack(lua_, 6) == 0) {
       return AppendError("ERR reached lua stack limit", reply_);
     }
     if (HasText(lua_, "err")) return AppendError(TextAt(lua_, -1), reply_);
@@ -73,6 +75,11 @@ class AnswerWriter {
       reply_[begin] = '+';
       return;
     }
+    if (HasField(lua_, "double", LUA_TNUMBER)) return TakeDouble();
+    if (HasField(lua_, "map", LUA_TTABLE))
+      return TakePairs(depth, /*is_map=*/true);
+    if (HasField(lua_, "set", LUA_TTABLE))
+      return TakePairs(depth, /*is_map=*/false);
     int count = 0;
     for (lua_rawgeti(lua_, -1, 1); !lua_isnil(lua_, -1);
          lua_rawgeti(lua_, -1, count + 1)) {
@@ -85,6 +92,32 @@ class AnswerWriter {
     for (int i = 1; i <= count && !IsTooLarge(); ++i) {
       lua_rawgeti(lua_, -1, i);
       Take(depth + 1);
+    }
+  }
+
+  void TakeDouble() {
+    const std::string text = absl::StrFormat("%.17g", lua_tonumber(lua_, -1));
+    if (protocol_ == Protocol::kResp2) return AppendBulk(text, reply_);
+    absl::StrAppend(&reply_, ",", text, "\r\n");
+  }
+
+  // A map has the keys and values of the table, and a set its keys.
+  void TakePairs(int depth, bool is_map) {
+    size_t count = 0;
+    for (lua_pushnil(lua_); lua_next(lua_, -2) != 0; lua_pop(lua_, 1)) ++count;
+    values_ += is_map ? 2 * count : count;
+    // A table that was emptied still takes long to walk.
+    LuaRun::EndIfLate(lua_);
+    if (is_map) {
+      AppendMapHeader(protocol_, count, reply_);
+    } else {
+      absl::StrAppend(&reply_, protocol_ == Protocol::kResp2 ? "*" : "~", count,
+                      "\r\n");
+    }
+    for (lua_pushnil(lua_); !IsTooLarge() && lua_next(lua_, -2) != 0;) {
+      lua_pushvalue(lua_, -2);
+      Take(depth + 1);
+      is_map ? Take(depth + 1) : lua_pop(lua_, 1);
     }
   }
 

@@ -38,13 +38,16 @@ inline void PushField(lua_State* lua, const char* name,
   lua_setfield(lua, -2, name);
 }
 
-// Whether the table on the top has this field, as a text. Then it is on the top.
-inline bool HasText(lua_State* lua, const char* name) {
+// Whether the table on the top has this field, of this type. Then it is on the top.
+inline bool HasField(lua_State* lua, const char* name, int type) {
   Push(lua, name);
   lua_rawget(lua, -2);
-  if (lua_type(lua, -1) == LUA_TSTRING) return true;
+  if (lua_type(lua, -1) == type) return true;
   lua_pop(lua, 1);
   return false;
+}
+inline bool HasText(lua_State* lua, const char* name) {
+  return HasField(lua, name, LUA_TSTRING);
 }
 
 inline Time ReadClockOf(clockid_t which) {

@@ -242,5 +242,19 @@ TEST(LuaTest, GuardedFunctionsKeepTheirResults) {
               HasSubstr("too many results to unpack"));
 }
 
+TEST(LuaTest, TypedTablesBecomeDoublesMapsAndSets) {
+  const std::string text =
+      "return {{double = 1.5}, {map = {a = {2}}}, {set = {b = true}}}";
+  EXPECT_EQ(Play(text), "*3 $3 1.5 *2 $1 a *1 :2 *1 $1 b ");
+  EXPECT_EQ(Play(text, Protocol::kResp3), "*3 ,1.5 %1 $1 a *1 :2 ~1 $1 b ");
+}
+
+TEST(LuaTest, PcallReturnsTheTextOfACommandsError) {
+  EXPECT_EQ(Play("return {pcall(redis.call, 'FAIL')}"),
+            "*2 $-1 $13 ERR bad thing ");
+  EXPECT_EQ(Play("return {pcall(error, {5})}"), "*2 $-1 *1 :5 ");
+  EXPECT_EQ(Play("return {pcall(unpack, {5, 6})}"), "*3 :1 :5 :6 ");
+}
+
 }  // namespace
 }  // namespace distdb

@@ -102,6 +102,17 @@ int RedisPcall(lua_State* lua) {
   return 1;
 }
 
+// Lua's pcall. As in Redis, it returns the text of an error that is a table.
+int PcallWithErrorText(lua_State* lua) {
+  luaL_checkany(lua, 1);
+  const bool ok = lua_pcall(lua, lua_gettop(lua) - 1, LUA_MULTRET, 0) == 0;
+  if (!ok && lua_istable(lua, -1) && HasText(lua, "err")) lua_remove(lua, -2);
+  luaL_checkstack(lua, 1, "too many results");
+  lua_pushboolean(lua, ok ? 1 : 0);
+  lua_insert(lua, 1);
+  return lua_gettop(lua);
+}
+
 int FailedReply(lua_State* lua, const char* why) {
   PushField(lua, "err", absl::StrCat("ERR ", why));
   return lua_error(lua);
@@ -190,6 +201,7 @@ void DefineRedis(lua_State* lua) {
   Push(lua, kRedisVersion);
   lua_setfield(lua, -2, "REDIS_VERSION");
   lua_setglobal(lua, "redis");
+  lua_register(lua, "pcall", PcallWithErrorText);
 }
 
 }  // namespace distdb
