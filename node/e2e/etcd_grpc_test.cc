@@ -480,5 +480,20 @@ TEST(EtcdGrpcUsersTest, WhereATokenHasEndedClientsReadThatTheyMaySignInAgain) {
             "token");
 }
 
+TEST_F(EtcdGrpcOrderedTest, LeasesDoNotWaitForAMemberThatWasNeverSeen) {
+  for (int node = 1; node <= 4; ++node) {
+    ASSERT_TRUE(Eventually([&] {
+      return HttpGet(HttpEndpoint(cluster_.Told(node)), "/readyz")
+          .starts_with("HTTP/1.1 200");
+    }));
+  }
+  cluster_.EndAll(SIGTERM);
+  for (const int node : {1, 2, 3}) cluster_.Start(node);
+  Put(1, "a", "1");
+  pb::LeaseGrantResponse granted;
+  EXPECT_EQ(Ask(1, "Lease/LeaseGrant", pb::LeaseGrantRequest(), granted), 0)
+      << why_;
+}
+
 }  // namespace
 }  // namespace distdb

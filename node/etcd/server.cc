@@ -220,12 +220,17 @@ absl::Status EtcdServer::Begin(HttpId id, const HttpPost& post) {
   }
   if (method == "maintenance/status") return answer(StatusJson());
   if (method == "cluster/member/list") return answer(MembersJson());
+  // An empty store does not show whether the cluster has an MVCC history.
+  if (options_.backend->MayTransact() && !options_.has_data()) {
+    return absl::UnavailableError(
+        "this node has yet to get its data from the others; ask another one");
+  }
   if (method == "watch") return BeginWatch(id, *body, *user);
   absl::StatusOr<std::unique_ptr<EtcdCall>> call =
       MakeEtcdCall(method, *body, options_.backend->MayTransact(), *user);
   if (!call.ok()) return call.status();
   Command first = (*call)->Begin();
-  calls_.emplace(id, *std::move(call));
+  calls_[id] = {*std::move(call), /*may_write=*/method != "kv/range"};
   Execute(id, std::move(first));
   return absl::OkStatus();
 }
@@ -373,8 +378,19 @@ void EtcdServer::OnReply(Reply reply) {
   const HttpId id = reply.request.value();
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;  // The client has gone.
+  // The history began meanwhile, or this node has only now caught up with it.
+  // The call would report log indexes as revisions.
+  if (reply.status.ok() && store_->history() != nullptr) {
+    reply.status =
+        found->second.may_write
+            ? absl::DeadlineExceededError(
+                  "the MVCC history began during this request, which may have "
+                  "taken effect")
+            : absl::UnavailableError(
+                  "the MVCC history began during this request; send it again");
+  }
   absl::StatusOr<EtcdStep> next =
-      reply.status.ok() ? found->second->Go(std::move(reply), View())
+      reply.status.ok() ? found->second.call->Go(std::move(reply), View())
                         : reply.status;
   if (next.ok() && !std::holds_alternative<std::string>(*next)) {
     // The backend is called from the loop only.
@@ -419,6 +435,11 @@ void EtcdServer::OnDelivered(const Delivery& delivery,
   history_watches_.OnNews();
   const std::vector<std::string> expired = std::exchange(expired_, {});
   if (watches_.empty()) return;
+  if (store_->history() != nullptr) {
+    return EndOldWatches(
+        "the MVCC history has begun, with its own revisions: read what there "
+        "is now, and watch again");
+  }
   if (ClearsStore(delivery)) {
     return EndOldWatches(
         "all keys were deleted at once: read what there is now, and watch "

@@ -51,6 +51,8 @@ struct EtcdServerOptions {
   std::function<EtcdStatus()> status;
   std::function<uint64_t()> term;
   std::function<bool()> has_leader;
+  // False while the node waits for a state transfer after losing its disk.
+  std::function<bool()> has_data = [] { return true; };
   // See EtcdApi::Options.
   std::function<void(std::function<bool()> holds,
                      std::function<void(bool)> then)>
@@ -210,7 +212,11 @@ class EtcdServer : public HttpPosts, private EtcdReplies {
   uint64_t revision_ = 0;
   // Keys of which watches hear with the next write.
   std::vector<std::string> expired_;
-  std::map<HttpId, std::unique_ptr<EtcdCall>> calls_;
+  struct CallWithoutHistory {
+    std::unique_ptr<EtcdCall> call;
+    bool may_write = false;
+  };
+  std::map<HttpId, CallWithoutHistory> calls_;
   // Of requests, in this order.
   static constexpr std::array<absl::string_view, 5> kCounted = {
       "kv/range", "kv/put", "kv/deleterange", "kv/txn", "watch"};

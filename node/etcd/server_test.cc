@@ -85,7 +85,8 @@ class EtcdServerTest : public ::testing::Test {
         EtcdServerOptions{.backend = &node_,
                           .users = Users(std::move(users)),
                           .is_on_loopback = is_on_loopback,
-                          .term = [] { return uint64_t{1}; }},
+                          .term = [] { return uint64_t{1}; },
+                          .has_data = [this] { return has_data_; }},
         loop_.get());
     server_->SetReplies(&http_, nullptr);
     server_->SetStore(&store_);
@@ -120,6 +121,7 @@ class EtcdServerTest : public ::testing::Test {
   FakeHttp http_;
   std::unique_ptr<EtcdServer> server_;
   HttpId last_ = 0;
+  bool has_data_ = true;
 };
 
 TEST_F(EtcdServerTest, AnswersOnceTheNodeHas) {
@@ -342,6 +344,30 @@ TEST_F(EtcdServerTest, AWatchEndsOnlyWhereTheUsersChange) {
   const User user{.name = "a", .password = "", .keys = {}};
   server_->SetUsers(Users(std::vector<User>{user}));
   EXPECT_EQ(http_.ended, (std::vector<HttpId>{id}));
+}
+
+constexpr char kWatch[] = R"({"create_request":{"key":"YQ=="}})";
+
+TEST_F(EtcdServerTest, AnEmptyNodeDoesNotAssumeThatThereIsNoHistory) {
+  has_data_ = false;
+  EXPECT_EQ(CodeOf(Post("/v3/kv/range", kPut)), 503);
+  EXPECT_EQ(CodeOf(Post("/v3/kv/put", kPut)), 503);
+  EXPECT_EQ(CodeOf(Post("/v3/lease/grant", "{}")), 503);
+  EXPECT_EQ(CodeOf(Post("/v3/watch", kWatch)), 503);
+  EXPECT_THAT(node_.asked, IsEmpty());
+}
+
+TEST_F(EtcdServerTest, NoLogIndexIsReportedAsARevisionOnceThereIsAHistory) {
+  const HttpId watch = Post("/v3/watch", kWatch);
+  const HttpId read = Post("/v3/kv/range", kPut);
+  const HttpId write = Post("/v3/kv/put", kPut);
+  store_.BeginHistory(1);
+  server_->OnDelivered({.position = 7}, {"a"});
+  for (; !node_.asked.empty(); node_.asked.pop_back()) Reply(absl::OkStatus());
+  EXPECT_EQ(CodeOf(read), 503);
+  EXPECT_EQ(CodeOf(write), 504);
+  EXPECT_THAT(http_.ended, ElementsAre(watch));
+  EXPECT_THAT(http_.said, ::testing::Not(HasSubstr("events")));
 }
 
 }  // namespace

@@ -107,6 +107,10 @@ bool Node::MayKeepHistory() const {
 
 bool Node::AllKnowHistory() const {
   const Replica& replica = driver_->replica();
+  // Every release with this mode, or with reconfiguration, has MVCC history.
+  const Members* const members = replica.replicator().LastMembers();
+  if (config_.mode() == ORDERED || (members != nullptr && members->number > 0))
+    return true;
   for (const NodeId node : replica.Members().Without(replica.config().self)) {
     if (!links_->Stats(node).knows_history) return false;
   }
@@ -203,6 +207,7 @@ absl::Status Node::OpenHttp() {
                 const auto leads = LeadershipOf(driver_->replica());
                 return leads.has_value() && leads->leader.has_value();
               },
+          .has_data = [this] { return HasItsData(driver_->replica()); },
           .await =
               [this](std::function<bool()> holds,
                      std::function<void(bool)> then) {
