@@ -72,6 +72,7 @@ class Server final : public HttpServer, private FdHandler {
   void Answer(HttpId id, HttpAnswer answer) override;
   void Say(HttpId id, absl::string_view line) override;
   void End(HttpId id) override;
+  size_t Unread(HttpId id) const override;
   void Flush() override {
     if (std::exchange(has_resumed_, false)) Run();
   }
@@ -407,6 +408,12 @@ void Server::End(HttpId id) {
   if (found == exchanges_.end() || found->second->stream == nullptr) return;
   found->second->stream_ends = true;
   found->second->stream->End();
+}
+
+size_t Server::Unread(HttpId id) const {
+  const auto found = exchanges_.find(id);
+  if (found == exchanges_.end() || found->second->stream == nullptr) return 0;
+  return found->second->stream->unread_bytes();
 }
 
 bool Server::IsIdle() const {

@@ -123,6 +123,9 @@ class HttpServer : public HttpReplies {
   // For connections that come from now on. Only where there was one before.
   virtual void SetTls(ClientTls tls) = 0;
 
+  // The bytes of a stream that have not been sent yet.
+  virtual size_t Unread(HttpId id) const = 0;
+
   // Lets the answers of this turn leave.
   virtual void Flush() = 0;
   // Whether all answers, and all streams that were ended, have left.

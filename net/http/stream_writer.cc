@@ -39,13 +39,14 @@ void StreamWriter::Open(UniqueFd socket) {
 
 void StreamWriter::Say(absl::string_view line) {
   if (is_over_ || ends_) return;
+  // A single line may be longer: the client has had no chance to read it.
+  if (output_.size() > unread_bytes_max_) return Finish(false);
   if (in_chunks_) {
     absl::StrAppend(&output_.tail(), absl::Hex(line.size()), "\r\n", line,
                     "\r\n");
   } else {
     output_.Append(line);
   }
-  if (output_.size() > unread_bytes_max_) return Finish(false);
   Write();
 }
 

@@ -31,6 +31,7 @@ class StreamWriter final : private FdHandler {
   void Open(UniqueFd socket);
   void Say(absl::string_view line);
   void End();
+  size_t unread_bytes() const { return output_.size(); }
 
  private:
   void OnReady(Interest ready) override;

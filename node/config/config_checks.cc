@@ -276,6 +276,8 @@ absl::Status CheckLimits(const NodeConfig& config, const ConfigPlaces& places) {
          kElectionTimeoutMsRange},
         {"log_check_interval_ms", config.log_check_interval_ms(),
          kLogCheckIntervalMsRange},
+        {"watch_progress_interval_ms", config.watch_progress_interval_ms(),
+         kWatchProgressIntervalMsRange},
         {"clients_per_address_max",
          config.has_clients_per_address_max() ? config.clients_per_address_max()
                                               : kClientsPerAddressRange.max,

@@ -32,6 +32,7 @@ inline constexpr Range kRecordBytesRange{64 * 1024, kAnySize};
 inline constexpr Range kRecordFilesRange{1, 1000};
 inline constexpr Range kElectionTimeoutMsRange{20, 60'000};
 inline constexpr Range kLogCheckIntervalMsRange{10, 86'400'000};
+inline constexpr Range kWatchProgressIntervalMsRange{100, 86'400'000};
 inline constexpr Range kClientsPerAddressRange{1, 10'000};
 inline constexpr Range kMemoryRange{1024 * 1024, kAnySize};
 inline constexpr Range kValueBytesRange{kValueBytesMax, kValueBytesCeiling};

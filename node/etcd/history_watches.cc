@@ -27,10 +27,11 @@ bool HasFilter(const pb::WatchCreateRequest& request,
 }  // namespace
 
 HistoryWatches::HistoryWatches(MakeHeader make_header, EventLoop* loop,
-                               Listener* listener)
+                               Listener* listener, Duration progress_interval)
     : make_header_(std::move(make_header)),
       loop_(*loop),
-      listener_(*listener) {}
+      listener_(*listener),
+      progress_interval_(progress_interval) {}
 
 HistoryWatches::~HistoryWatches() {
   loop_.Cancel(catch_up_);
@@ -230,6 +231,16 @@ void HistoryWatches::OnNews() {
   if (behind_.size() > were_behind) CatchUpSoon(/*at_once=*/true);
 }
 
+etcd::KeyValueView HistoryWatches::After(const KeyHistory::Change& put) const {
+  if (put.next == 0) {
+    const Entry entry = *store_->entries().Find(put.key);
+    return {put.key, entry.value, LineageOf(entry)};
+  }
+  const KeyHistory::Change& next = store_->history()->At(put.next);
+  next.CheckValue();
+  return {put.key, next.before->value, next.before->lineage};
+}
+
 void HistoryWatches::WriteEvent(const Watch& watch,
                                 const KeyHistory::Change& change,
                                 pb::Event& event) const {
@@ -239,15 +250,8 @@ void HistoryWatches::WriteEvent(const Watch& watch,
     event.set_type(pb::Event::DELETE);
     kv.set_key(change.key);
     kv.set_mod_revision(static_cast<int64_t>(change.revision));
-  } else if (change.next != 0) {
-    const KeyHistory::Change& next = history.At(change.next);
-    next.CheckValue();
-    const KeyHistory::Version& after = *next.before;
-    WriteTo({change.key, after.value, after.lineage}, /*keys_only=*/false, kv);
   } else {
-    const Entry entry = *store_->entries().Find(change.key);
-    WriteTo({change.key, entry.value, LineageOf(entry)}, /*keys_only=*/false,
-            kv);
+    WriteTo(After(change), /*keys_only=*/false, kv);
   }
   if (watch.wants_previous && change.before.has_value() &&
       change.revision > history.compacted()) {
@@ -260,18 +264,23 @@ void HistoryWatches::WriteEvent(const Watch& watch,
 void HistoryWatches::Tell(Watch& watch, const std::vector<uint64_t>& changes) {
   watch.told_at = loop_.now();
   pb::WatchResponse answer = Answer(watch.id);
-  size_t bytes = 0;
+  constexpr size_t kFramingBytes = 8;  // More than a field's tag and length.
+  const size_t empty_bytes = answer.ByteSizeLong() + kFramingBytes;
+  size_t bytes = empty_bytes;
   for (const uint64_t number : changes) {
-    if (watch.takes_fragments && bytes >= kFragmentBytes) {
+    pb::Event event;
+    WriteEvent(watch, store_->history()->At(number), event);
+    const size_t event_bytes = event.ByteSizeLong() + kFramingBytes;
+    if (watch.takes_fragments && !answer.events().empty() &&
+        bytes + event_bytes > kFragmentBytes) {
       answer.set_fragment(true);
       listener_.Say(watch.stream, answer);
       answer.clear_fragment();
       answer.clear_events();
-      bytes = 0;
+      bytes = empty_bytes;
     }
-    pb::Event& event = *answer.add_events();
-    WriteEvent(watch, store_->history()->At(number), event);
-    bytes += event.ByteSizeLong();
+    *answer.add_events() = std::move(event);
+    bytes += event_bytes;
   }
   listener_.Say(watch.stream, answer);
 }
@@ -325,6 +334,7 @@ bool HistoryWatches::CatchUp(Handle handle, Watch& watch) {
     changes.push_back(number);
     bytes += KeyHistory::kChangeBytes + change.key.size();
     if (change.before.has_value()) bytes += change.before->value.size();
+    if (!change.deletes) bytes += After(change).value.size();
   }
   if (!changes.empty()) Tell(watch, changes);
   if (number != history.end()) {
@@ -351,21 +361,25 @@ void HistoryWatches::TellProgress() {
         [this](const auto& each) { return behind_.contains(each.second); });
     if (is_behind) continue;
     stream.wants_progress = false;
-    listener_.Say(id, Answer(-1));
+    const bool is_ahead = std::any_of(
+        stream.watches.begin(), stream.watches.end(),
+        [this](const auto& each) { return IsAhead(watches_.at(each.second)); });
+    if (!is_ahead) listener_.Say(id, Answer(-1));
   }
 }
 
 void HistoryWatches::TellQuietOnes() {
-  const Time since = loop_.now() - kProgressEvery;
+  const Time since = loop_.now() - progress_interval_;
   for (auto& [handle, watch] : watches_) {
     if (!watch.wants_progress || watch.told_at > since ||
-        behind_.contains(handle)) {
+        behind_.contains(handle) || IsAhead(watch) ||
+        listener_.IsSlow(watch.stream)) {
       continue;
     }
     watch.told_at = loop_.now();
     listener_.Say(watch.stream, Answer(watch.id));
   }
-  quiet_ = loop_.AddTimer(loop_.now() + kProgressEvery / 10,
+  quiet_ = loop_.AddTimer(loop_.now() + progress_interval_ / 10,
                           [this] { TellQuietOnes(); });
 }
 

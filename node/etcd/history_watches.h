@@ -27,6 +27,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/etcd/read.h"
 #include "core/etcd/request.h"
 #include "core/store/history.h"
 #include "core/store/store.h"
@@ -55,15 +56,16 @@ class HistoryWatches {
   static constexpr Revision kRevisionsMax = 1'000;
   static constexpr size_t kBytesMax = 1024 * 1024;
   // Beyond, an answer is sent in fragments, if the client takes them.
-  static constexpr size_t kFragmentBytes = 2 * 1024 * 1024;
-  // A watch that asks for it hears so often how far it is, if nothing changes.
+  static constexpr size_t kFragmentBytes = 1536 * 1024;
+  // A watch that asks for it hears so often how far it is, if nothing changes; by default.
   static constexpr Duration kProgressEvery = 600 * kSecond;
   static constexpr size_t kWatchesMax = 100'000;
 
   using MakeHeader = std::function<etcdserverpb::ResponseHeader()>;
 
   // `loop` and `listener` outlive it.
-  HistoryWatches(MakeHeader make_header, EventLoop* loop, Listener* listener);
+  HistoryWatches(MakeHeader make_header, EventLoop* loop, Listener* listener,
+                 Duration progress_interval = kProgressEvery);
   ~HistoryWatches();
 
   // Requires a store with a history from now on, which outlives it.
@@ -72,7 +74,8 @@ class HistoryWatches {
   // Another one that may not begin.
   void Refuse(StreamId stream, const std::string& why);
   void Cancel(StreamId stream, int64_t id);
-  // The next answer says up to where all watches of the stream have heard of everything.
+  // The next answer says up to where all watches of the stream have heard of everything. There
+  // is none if a watch starts beyond this node's revision: its client would resume too early.
   void TellProgress(StreamId stream);
   void End(StreamId stream);
   // Those that have a watch, or have had one.
@@ -115,6 +118,10 @@ class HistoryWatches {
   template <typename Take>
   void ForEachListener(absl::string_view key, Take take);
   bool IsFor(const Watch& watch, const KeyHistory::Change& change) const;
+  // Whether the client has already seen revisions that this node lacks.
+  bool IsAhead(const Watch& watch) const { return watch.next > told_ + 1; }
+  // The key as a put has left it.
+  etcd::KeyValueView After(const KeyHistory::Change& put) const;
   // Of these changes, by their numbers.
   void Tell(Watch& watch, const std::vector<uint64_t>& changes);
   void WriteEvent(const Watch& watch, const KeyHistory::Change& change,
@@ -131,6 +138,7 @@ class HistoryWatches {
   const MakeHeader make_header_;
   EventLoop& loop_;
   Listener& listener_;
+  const Duration progress_interval_;
   const Store* store_ = nullptr;
   Revision told_ = 0;  // Those that are live have heard of all up to there.
   Handle last_handle_ = 0;

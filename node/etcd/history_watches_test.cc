@@ -34,7 +34,7 @@ class HistoryWatchesTest : public ::testing::Test,
               header.set_revision(now());
               return header;
             },
-            loop_.get(), this) {
+            loop_.get(), this, /*progress_interval=*/100 * kMillisecond) {
     Do(etcd::Begin());
   }
 
@@ -249,6 +249,45 @@ TEST_F(HistoryWatchesTest, EachHearsOfEachChangeOnceAndInOrder) {
     }
     ASSERT_EQ(Said(stream), expected) << start;
   }
+}
+
+TEST_F(HistoryWatchesTest, RequestedProgressNeverLiesBeforeTheStartOfAWatch) {
+  Watch(1, "a");
+  Watch(1, "a", "", now() + 2);
+  watches_.TellProgress(1);
+  EXPECT_THAT(Said(1), ElementsAre("created", "created"));
+  Put("b", "1");
+  watches_.TellProgress(1);
+  EXPECT_THAT(Said(1), ElementsAre("progress"));
+}
+
+TEST_F(HistoryWatchesTest, PeriodicProgressNeverLiesBeforeTheStartOfAWatch) {
+  pb::WatchCreateRequest request;
+  request.set_key("a");
+  request.set_progress_notify(true);
+  for (const int ahead : {2, 1}) {
+    request.set_start_revision(now() + ahead);
+    watches_.Create(ahead, request, nullptr, store_);
+  }
+  while (said_[1].size() < 2) loop_->RunOnce(kSecond);
+  EXPECT_EQ(Said(1)[1], "progress");
+  EXPECT_THAT(Said(2), ElementsAre("created"));
+}
+
+TEST_F(HistoryWatchesTest, FragmentsFitEtcdsDefaultMessageSize) {
+  pb::WatchCreateRequest request;
+  request.set_key("a");
+  request.set_fragment(true);
+  watches_.Create(1, request, nullptr, store_);
+  for (int i = 0; i < 10; ++i) Put("a", std::string(512 * 1024, 'x'));
+  Run();
+  int events = 0;
+  for (const pb::WatchResponse& response : said_[1]) {
+    EXPECT_LE(response.ByteSizeLong(), 1536u * 1024);
+    events += response.events_size();
+    EXPECT_EQ(response.fragment(), events > 0 && events < 10);
+  }
+  EXPECT_EQ(events, 10);
 }
 
 }  // namespace

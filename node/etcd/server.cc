@@ -62,7 +62,8 @@ EtcdServer::EtcdServer(EtcdServerOptions options, EventLoop* loop)
                 [this](std::function<void()> then) {
                   loop_.Post(std::move(then));
                 }}),
-      history_watches_([this] { return api_.Header(); }, loop, this) {}
+      history_watches_([this] { return api_.Header(); }, loop, this,
+                       options_.progress_interval) {}
 
 bool EtcdServer::KeepsHistory() const {
   return store_ != nullptr && options_.backend->MayKeepHistory();
@@ -295,8 +296,9 @@ void EtcdServer::Say(HistoryWatches::StreamId stream,
 }
 
 bool EtcdServer::IsSlow(HistoryWatches::StreamId stream) const {
-  // HttpServer hangs up on who reads too little.
-  return stream >= kFirstOfGrpc && messages_->IsSlow(stream);
+  return stream >= kFirstOfGrpc
+             ? messages_->IsSlow(stream)
+             : http_->Unread(stream) > HistoryWatches::kBytesMax;
 }
 
 absl::StatusOr<std::string> EtcdServer::SignIn(const Json& body) {

@@ -48,6 +48,7 @@ struct EtcdServerOptions {
   Users users;
   // Whether no other machine reaches the port.
   bool is_on_loopback = false;
+  Duration progress_interval = HistoryWatches::kProgressEvery;
   std::function<EtcdStatus()> status;
   std::function<uint64_t()> term;
   std::function<bool()> has_leader;
@@ -85,7 +86,7 @@ class EtcdServer : public HttpPosts, private EtcdReplies {
   static constexpr HttpId kFirstOfGrpc = HttpId{1} << 61;
 
   // Before the first request.
-  void SetReplies(HttpReplies* http, HttpReplies* grpc,
+  void SetReplies(HttpServer* http, HttpReplies* grpc,
                   EtcdReplies* messages = nullptr) {
     http_ = http;
     grpc_ = grpc;
@@ -196,7 +197,7 @@ class EtcdServer : public HttpPosts, private EtcdReplies {
 
   EtcdServerOptions options_;
   EventLoop& loop_;
-  HttpReplies* http_ = nullptr;
+  HttpServer* http_ = nullptr;
   HttpReplies* grpc_ = nullptr;
   EtcdReplies* messages_ = nullptr;
   const Store* store_ = nullptr;

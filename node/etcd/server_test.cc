@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "core/etcd/apply.h"
 #include "core/store/store.h"
 #include "net/event_loop.h"
@@ -38,6 +39,7 @@ class FakeHttp : public HttpServer {
     absl::StrAppend(&said, line);
   }
   void End(HttpId id) override { ended.push_back(id); }
+  size_t Unread(HttpId /*id*/) const override { return said.size(); }
   void Flush() override {}
   bool IsIdle() const override { return true; }
 
@@ -368,6 +370,28 @@ TEST_F(EtcdServerTest, NoLogIndexIsReportedAsARevisionOnceThereIsAHistory) {
   EXPECT_EQ(CodeOf(write), 504);
   EXPECT_THAT(http_.ended, ElementsAre(watch));
   EXPECT_THAT(http_.said, ::testing::Not(HasSubstr("events")));
+}
+
+TEST_F(EtcdServerTest, AJsonWatchCatchesUpAsFastAsItsClientReads) {
+  node_.keeps_history = true;
+  store_.BeginHistory(1);
+  constexpr int kEvents = 30;
+  for (int i = 0; i < kEvents; ++i) {
+    store_.BeginWrite();
+    store_.Put(absl::StrCat("a", i), {.timestamp = Timestamp(2 + i)},
+               std::string(300'000, 'x'));
+  }
+  Post("/v3/watch", R"({"create_request":{"key":"YQ==","range_end":"Yg==",)"
+                    R"("start_revision":1}})");
+  int events = 0;
+  while (events < kEvents) {
+    loop_->RunOnce(kSecond);
+    for (int i = 0; i < 10; ++i) loop_->RunOnce(0);
+    ASSERT_LT(http_.said.size(), 3 * HistoryWatches::kBytesMax);
+    events += absl::StrReplaceAll({{"mod_revision", ""}}, &http_.said);
+    http_.said.clear();
+  }
+  EXPECT_EQ(events, kEvents);
 }
 
 }  // namespace

@@ -174,6 +174,8 @@ absl::Status Node::OpenHttp() {
           .value_bytes_max = config_.value_bytes_max(),
           .users = UsersOf(config_),
           .is_on_loopback = IsLoopback(address.host),
+          .progress_interval =
+              config_.watch_progress_interval_ms() * kMillisecond,
           .status =
               [this] {
                 const NodeView view = View();
