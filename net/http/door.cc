@@ -143,6 +143,8 @@ Next HttpDoor::Guest::Look() {
   // Most send more at once.
   const bool is_cut =
       count > 0 && begin != kHttp2 && absl::StartsWith(kHttp2, begin);
+  // The rest will never come, and the socket would stay ready.
+  if (is_cut && Has(socket_, POLLRDHUP)) return Next::kEnd;
   if (is_cut) SetEnough(socket_, kHttp2.size());
   if (is_cut || (count < 0 && errno == EAGAIN)) {
     return Watch(socket_, &outside_wants_, {.read = true}) ? Next::kWait

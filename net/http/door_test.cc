@@ -214,5 +214,19 @@ TEST_F(HttpDoorTest, WhoSendsWithoutEndToNobodyLeavesOthersTheirTurn) {
   EXPECT_FALSE(is_taken()) << "one turn has read all that there was";
 }
 
+TEST_F(HttpDoorTest, AClientThatClosesWithinThePrefaceIsDroppedAtOnce) {
+  Open(/*clients_max=*/256, /*patience=*/3600 * kSecond);
+  for (const char* begin : {"P", "PR"}) {
+    const UniqueFd client = Connect();
+    ASSERT_TRUE(WriteSome(client, begin).ok());
+    shutdown(client.get(), SHUT_WR);
+    EXPECT_TRUE(Turn([&] {
+      char byte = 0;
+      const absl::StatusOr<Transfer> read = ReadSome(client, &byte, 1);
+      return !read.ok() || read->closed;
+    }));
+  }
+}
+
 }  // namespace
 }  // namespace distdb

@@ -98,7 +98,7 @@ class GrpcServer::Connection final : private FdHandler {
   // --- Called by the library ---
 
   int OnHeader(int32_t stream, absl::string_view name, absl::string_view value);
-  int OnHeaders(int32_t stream);
+  int OnFrame(const nghttp2_frame_hd& frame);
   int OnData(int32_t stream, absl::string_view bytes);
   void OnClosed(int32_t stream);
   ssize_t OnWantsMore(int32_t stream, uint8_t* to, size_t bytes_max,
@@ -168,10 +168,7 @@ bool GrpcServer::Connection::Start() {
       });
   nghttp2_session_callbacks_set_on_frame_recv_callback(
       callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* own) {
-        return frame->hd.type == NGHTTP2_HEADERS
-                   ? static_cast<Connection*>(own)->OnHeaders(
-                         frame->hd.stream_id)
-                   : 0;
+        return static_cast<Connection*>(own)->OnFrame(frame->hd);
       });
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
       callbacks, [](nghttp2_session*, uint8_t, int32_t stream,
@@ -274,12 +271,18 @@ int GrpcServer::Connection::OnHeader(int32_t stream, absl::string_view name,
   return 0;
 }
 
-int GrpcServer::Connection::OnHeaders(int32_t stream) {
-  Call* const call = Find(stream);
-  if (call == nullptr || std::exchange(call->is_known, true)) return 0;
-  call->about.is_encrypted = is_encrypted_;
-  call->about.client = client_;
-  server_.calls_->OnCall(IdOf(stream), std::move(call->about));
+int GrpcServer::Connection::OnFrame(const nghttp2_frame_hd& frame) {
+  if (frame.type != NGHTTP2_HEADERS && frame.type != NGHTTP2_DATA) return 0;
+  Call* const call = Find(frame.stream_id);
+  if (call == nullptr) return 0;
+  if (!std::exchange(call->is_known, true)) {
+    call->about.is_encrypted = is_encrypted_;
+    call->about.client = client_;
+    server_.calls_->OnCall(IdOf(frame.stream_id), std::move(call->about));
+  }
+  if ((frame.flags & NGHTTP2_FLAG_END_STREAM) != 0 && call->code.empty()) {
+    server_.calls_->OnHalfClose(IdOf(frame.stream_id));
+  }
   return 0;
 }
 

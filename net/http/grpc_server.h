@@ -54,6 +54,8 @@ class GrpcCalls {
 
   virtual void OnCall(GrpcId id, GrpcCall call) = 0;
   virtual void OnMessage(GrpcId id, std::string message) = 0;
+  // The client will send no more messages, and still reads.
+  virtual void OnHalfClose(GrpcId id) = 0;
   // It is over, and nobody has called Finish.
   virtual void OnGone(GrpcId id) = 0;
 };

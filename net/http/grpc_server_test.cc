@@ -71,6 +71,7 @@ class GrpcServerTest : public ::testing::TestWithParam<Speech>,
     grpc_->Say(id, message);
     if (is_last) grpc_->Finish(id, absl::OkStatus());
   }
+  void OnHalfClose(GrpcId /*id*/) override {}
   void OnGone(GrpcId id) override { gone_.push_back(id); }
 
   template <typename Holds>

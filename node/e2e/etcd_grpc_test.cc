@@ -495,5 +495,20 @@ TEST_F(EtcdGrpcOrderedTest, LeasesDoNotWaitForAMemberThatWasNeverSeen) {
       << why_;
 }
 
+TEST_P(EtcdGrpcModesTest, AHalfClosedKeepAliveStreamEndsAfterItsAnswers) {
+  Put(1, "a", "1");
+  GrpcTestClient& client = ClientOf(1);
+  const int32_t call = client.Call("/etcdserverpb.Lease/LeaseKeepAlive");
+  pb::LeaseKeepAliveRequest request;
+  for (const int lease : {1, 2, 3}) {
+    request.set_id(lease);
+    client.Say(call, request.SerializeAsString(), /*is_last=*/lease == 3);
+  }
+  ASSERT_TRUE(
+      Eventually([&] { return !client.Go() || client.At(call).is_over; }));
+  EXPECT_EQ(client.At(call).code, 0) << client.At(call).why;
+  EXPECT_EQ(client.At(call).messages.size(), 3u);
+}
+
 }  // namespace
 }  // namespace distdb

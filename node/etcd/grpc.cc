@@ -236,6 +236,7 @@ void EtcdGrpc::OnMessage(GrpcId id, std::string message) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   Call& call = found->second;
+  call.has_message = true;
   if (HandleOfServer(id, call.about.path, message)) return;
   if (call.about.path == kSnapshot) return BeginSnapshot(id, call);
   if (etcd_.KeepsHistory() && HandleAsMessage(id, call, message)) return;
@@ -280,7 +281,8 @@ bool EtcdGrpc::HandleAsMessage(GrpcId id, Call& call,
     Fail(id, absl::InternalError("a malformed message"));
     return true;
   }
-  const HttpId asked = call.request = ++last_request_;
+  const HttpId asked = ++last_request_;
+  call.pending.insert(asked);
   requests_[asked] = {.call = id};
   etcd_.Ask(asked, caller, *call.api, *request);
   return true;
@@ -355,8 +357,11 @@ void EtcdGrpc::Answer(HttpId id, EtcdApi::ProtoOr answer) {
   if (found == calls_.end()) return;
   if (!answer.ok()) return Fail(of, answer.status());
   server_.Say(of, (*answer)->SerializeAsString());
-  if (found->second.api->is_stream) return;
-  calls_.erase(found);
+  Call& call = found->second;
+  call.pending.erase(id);
+  if (call.api->is_stream && !(call.is_half_closed && call.pending.empty()))
+    return;
+  OnGone(of);
   server_.Finish(of, absl::OkStatus());
 }
 
@@ -430,6 +435,22 @@ void EtcdGrpc::Refuse(GrpcId id, Call& call, int64_t watch,
   server_.Say(id, refusal.SerializeAsString());
 }
 
+void EtcdGrpc::OnHalfClose(GrpcId id) {
+  const auto found = calls_.find(id);
+  // Watches go on, as in etcd.
+  if (found == calls_.end() || found->second.about.path == kWatch) return;
+  Call& call = found->second;
+  call.is_half_closed = true;
+  if (IsReflection(call.about.path) ||
+      (call.api != nullptr && call.api->is_stream)) {
+    if (!call.pending.empty()) return;
+    OnGone(id);
+    server_.Finish(id, absl::OkStatus());
+  } else if (!call.has_message) {
+    Fail(id, absl::InternalError("the call ended without a complete request"));
+  }
+}
+
 void EtcdGrpc::OnGone(GrpcId id) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
@@ -441,6 +462,7 @@ void EtcdGrpc::OnGone(GrpcId id) {
   };
   end(call.request);
   end(call.stream);
+  for (const HttpId request : call.pending) end(request);
   for (const auto& [watch, request] : call.watches) end(request);
 }
 

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -42,6 +43,7 @@ class EtcdGrpc : public GrpcCalls, public HttpReplies, public EtcdReplies {
   // GrpcCalls.
   void OnCall(GrpcId id, GrpcCall call) override;
   void OnMessage(GrpcId id, std::string message) override;
+  void OnHalfClose(GrpcId id) override;
   void OnGone(GrpcId id) override;
 
   // HttpReplies.
@@ -65,7 +67,10 @@ class EtcdGrpc : public GrpcCalls, public HttpReplies, public EtcdReplies {
     std::map<int64_t, HttpId> watches;  // By the number that the client knows.
     // The same call where EtcdServer takes messages.
     const EtcdApi::Method* api = nullptr;
-    HttpId stream = 0;  // Of watches; 0: there was none.
+    HttpId stream = 0;         // Of watches; 0: there was none.
+    std::set<HttpId> pending;  // Requests that `api` has yet to answer.
+    bool has_message = false;
+    bool is_half_closed = false;
   };
   // Asked of EtcdServer.
   struct Request {
