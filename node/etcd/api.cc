@@ -136,6 +136,7 @@ const EtcdApi::Method* EtcdApi::Find(absl::string_view name) {
     if (method.path == name || method.name == name) return &method;
   }
   // What etcd's gateway calls these, too.
+  if (name == "maintenance/hashkv") return Find("maintenance/hash");
   constexpr absl::string_view kOfKv = "kv/lease/";
   if (name.substr(0, kOfKv.size()) == kOfKv) return Find(name.substr(3));
   return nullptr;

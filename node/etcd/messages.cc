@@ -9,6 +9,8 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
 #include "node/etcd/rights.h"
@@ -182,6 +184,28 @@ void WriteLineage(const Lineage& from, pb::KeyValue& to) {
   to.set_lease(from.lease);
 }
 
+// Protobuf's parser limits the depth of objects, but not that of arrays.
+constexpr int kNestingMax = 200;
+
+bool IsNestedTooDeeply(absl::string_view json) {
+  int depth = 0;
+  char quote = 0;  // That parser also takes strings in single quotes.
+  for (size_t i = 0; i < json.size(); ++i) {
+    const char c = json[i];
+    if (quote != 0) {
+      if (c == '\\') ++i;
+      if (c == quote) quote = 0;
+    } else if (c == '"' || c == '\'') {
+      quote = c;
+    } else if (c == ']' || c == '}') {
+      --depth;
+    } else if ((c == '[' || c == '{') && ++depth > kNestingMax) {
+      return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 absl::StatusOr<etcd::Range> ReadRequest(const pb::RangeRequest& from,
@@ -259,6 +283,27 @@ absl::StatusOr<etcd::Txn> ReadRequest(const pb::TxnRequest& from,
 
 absl::Status ToStatus(const etcd::Refusal& refusal) {
   return {static_cast<absl::StatusCode>(refusal.code), refusal.why};
+}
+
+absl::Status ParseJsonRequest(const std::string& json,
+                              google::protobuf::Message& message) {
+  if (IsNestedTooDeeply(json)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the JSON has more than ", kNestingMax, " levels; nest it less"));
+  }
+  google::protobuf::util::JsonParseOptions options;
+  auto status =
+      google::protobuf::util::JsonStringToMessage(json, &message, options);
+  // The option also reads a misspelled enum as its default, so it is the second try.
+  if (absl::StrContains(std::string(status.message()), "Cannot find field")) {
+    options.ignore_unknown_fields = true;
+    status =
+        google::protobuf::util::JsonStringToMessage(json, &message, options);
+  }
+  if (status.ok()) return absl::OkStatus();
+  // What follows shows the place in the text, in lines of its own.
+  const std::string why(status.message());
+  return absl::InvalidArgumentError(why.substr(0, why.find('\n')));
 }
 
 std::string ToJson(const google::protobuf::Message& message) {

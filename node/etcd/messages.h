@@ -33,6 +33,10 @@ absl::StatusOr<etcd::Txn> ReadRequest(const etcdserverpb::TxnRequest& from,
 
 absl::Status ToStatus(const etcd::Refusal& refusal);
 
+// Ignores unknown fields, as etcd's gateway does.
+absl::Status ParseJsonRequest(const std::string& json,
+                              google::protobuf::Message& message);
+
 // As etcd's own gateway has it: names with underscores, and nothing that is 0 or empty.
 std::string ToJson(const google::protobuf::Message& message);
 

@@ -44,5 +44,23 @@ TEST(MessagesTest, ATransactionWritesAKeyOnce) {
   }
 }
 
+TEST(JsonRequestTest, IgnoresUnknownFieldsButNoMisspelledEnum) {
+  etcdserverpb::RangeRequest range;
+  EXPECT_TRUE(
+      ParseJsonRequest(R"({"new":[{"a":1}],"key":"YQ=="})", range).ok());
+  EXPECT_EQ(range.key(), "a");
+  EXPECT_FALSE(ParseJsonRequest(R"({"sort_order":"UP"})", range).ok());
+}
+
+TEST(JsonRequestTest, RefusesDeepNestingOutsideOfStrings) {
+  const std::string deep(3'000'000, '[');
+  etcdserverpb::TxnRequest txn;
+  for (const char* begin : {"", R"({"success":)", R"({'"':)", R"({"\\":)"}) {
+    EXPECT_EQ(ParseJsonRequest(begin + deep, txn).message(),
+              "the JSON has more than 200 levels; nest it less");
+  }
+  EXPECT_TRUE(ParseJsonRequest(R"({"note":"\")" + deep + "\"}", txn).ok());
+}
+
 }  // namespace
 }  // namespace distdb

@@ -1,7 +1,5 @@
 #include "node/etcd/server.h"
 
-#include <google/protobuf/util/json_util.h>
-
 #include <chrono>
 #include <utility>
 #include <variant>
@@ -20,15 +18,6 @@ namespace {
 
 // Older clients take one of the others by default.
 constexpr absl::string_view kRoots[] = {"/v3/", "/v3beta/", "/v3alpha/"};
-
-absl::Status FromJson(const std::string& json, EtcdApi::Proto& message) {
-  const auto status =
-      google::protobuf::util::JsonStringToMessage(json, &message);
-  if (status.ok()) return absl::OkStatus();
-  // What follows shows the place in the text, in lines of its own.
-  const std::string why(status.message());
-  return absl::InvalidArgumentError(why.substr(0, why.find('\n')));
-}
 
 // What follows it; empty for another path.
 absl::string_view MethodOf(absl::string_view path) {
@@ -242,7 +231,7 @@ absl::Status EtcdServer::BeginInJson(HttpId id, absl::string_view method,
                                      const User* user) {
   if (method == "watch") {
     etcdserverpb::WatchRequest request;
-    absl::Status status = FromJson(body, request);
+    absl::Status status = ParseJsonRequest(body, request);
     if (status.ok() && !request.has_create_request()) {
       status = absl::InvalidArgumentError(
           "`create_request` is missing; a watch ends when its connection is "
@@ -253,7 +242,7 @@ absl::Status EtcdServer::BeginInJson(HttpId id, absl::string_view method,
   }
   const EtcdApi::Method& found = *EtcdApi::Find(method);
   const std::unique_ptr<EtcdApi::Proto> request = found.request();
-  absl::Status status = FromJson(body, *request);
+  absl::Status status = ParseJsonRequest(body, *request);
   if (status.ok()) api_.Ask(id, found, *request, user);
   return status;
 }
