@@ -71,16 +71,16 @@ GrpcTestClient::GrpcTestClient(std::unique_ptr<Stream> stream)
   nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, nullptr, 0);
 }
 
-int32_t GrpcTestClient::Call(const std::string& path,
-                             const std::string& token) {
+int32_t GrpcTestClient::Call(const std::string& path, const std::string& token,
+                             bool needs_leader) {
   const std::vector<std::pair<std::string, std::string>> headers = {
       {":method", "POST"}, {":scheme", "http"},
       {":path", path},     {":authority", "http://a:1"},
       {"te", "trailers"},  {"content-type", "application/grpc"},
-      {"token", token}};
+      {"token", token},    {"hasleader", needs_leader ? "true" : ""}};
   std::vector<nghttp2_nv> all;
   for (const auto& [name, value] : headers) {
-    if (name != "token" || !value.empty()) all.push_back(Header(name, value));
+    if (!value.empty()) all.push_back(Header(name, value));
   }
   nghttp2_data_provider provider;
   provider.source.ptr = this;

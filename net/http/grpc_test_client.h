@@ -35,7 +35,8 @@ class GrpcTestClient {
   GrpcTestClient& operator=(const GrpcTestClient&) = delete;
 
   // Begins a call, and returns what it is called here.
-  int32_t Call(const std::string& path, const std::string& token = "");
+  int32_t Call(const std::string& path, const std::string& token = "",
+               bool needs_leader = false);
   // `is_last`: nothing else will be said.
   void Say(int32_t call, absl::string_view message, bool is_last);
   // Of what was said the last bytes are not sent.

@@ -510,5 +510,43 @@ TEST_P(EtcdGrpcModesTest, AHalfClosedKeepAliveStreamEndsAfterItsAnswers) {
   EXPECT_EQ(client.At(call).messages.size(), 3u);
 }
 
+TEST_P(EtcdGrpcModesTest, ANodeWithoutAQuorumSaysThatItHasNoLeader) {
+  Put(1, "a", "1");
+  GrpcTestClient& client = ClientOf(1);
+  const auto start = [&](const std::string& path, const std::string& request,
+                         bool needs_leader) {
+    const int32_t call = client.Call(path, "", needs_leader);
+    client.Say(call, request, /*is_last=*/true);
+    return call;
+  };
+  const auto end_of = [&](int32_t call) {
+    EXPECT_TRUE(
+        Eventually([&] { return !client.Go() || client.At(call).is_over; }));
+    return client.At(call);
+  };
+  pb::WatchRequest create;
+  create.mutable_create_request()->set_key("a");
+  const int32_t watch =
+      start("/etcdserverpb.Watch/Watch", create.SerializeAsString(), true);
+  ASSERT_TRUE(Hear(1, watch).created());
+  for (const int node : {2, 3}) cluster_.Kill(node);
+  ASSERT_TRUE(Eventually([&] {
+    return cluster_.Counter(1, "nodes_up") == cluster_->nodes() - 2;
+  }));
+
+  pb::PutRequest put;
+  put.set_key("a");
+  EXPECT_EQ(
+      end_of(start("/etcdserverpb.KV/Put", put.SerializeAsString(), true)).why,
+      "etcdserver: no leader");
+  EXPECT_EQ(end_of(watch).why, "etcdserver: no leader");
+  EXPECT_THAT(end_of(start("/grpc.health.v1.Health/Check", "", false)).messages,
+              ::testing::ElementsAre("\x08\x02"))
+      << "NOT_SERVING";
+  pb::StatusResponse status;
+  ASSERT_EQ(Ask(1, "Maintenance/Status", pb::StatusRequest(), status), 0);
+  EXPECT_EQ(status.leader(), 0u);
+}
+
 }  // namespace
 }  // namespace distdb

@@ -355,6 +355,11 @@ void EtcdGrpc::Answer(HttpId id, EtcdApi::ProtoOr answer) {
   requests_.erase(request);
   const auto found = calls_.find(of);
   if (found == calls_.end()) return;
+  // With this code nothing was proposed, which "no leader" promises as well.
+  if (absl::IsResourceExhausted(answer.status()) &&
+      found->second.about.needs_leader && etcd_.LacksLeader()) {
+    return Fail(of, NoLeader());
+  }
   if (!answer.ok()) return Fail(of, answer.status());
   server_.Say(of, (*answer)->SerializeAsString());
   Call& call = found->second;

@@ -100,7 +100,7 @@ class EtcdServer : public HttpPosts, private EtcdReplies {
 
   // Until then the node reads its log.
   bool HasStore() const { return store_ != nullptr; }
-  // Whether the mode has a leader and the node knows of none, so that writes wait.
+  // Whether the mode has a leader and the node cannot commit through one.
   bool LacksLeader() const {
     return HasStore() && options_.backend->MayTransact() &&
            !options_.has_leader();

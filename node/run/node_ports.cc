@@ -117,6 +117,13 @@ bool Node::AllKnowHistory() const {
   return true;
 }
 
+bool Node::CanMakeProgress() const {
+  // In mode ordered an isolated node stays in its view, and so keeps its leader.
+  const std::optional<Leadership> leads = LeadershipOf(driver_->replica());
+  return leads.has_value() && leads->leader.has_value() &&
+         quorum_->HopelessAt() == kNever && !disk_->hangs();
+}
+
 absl::Status Node::OpenServer() {
   absl::StatusOr<UniqueFd> listener = OpenClientPort(config_, own_);
   if (!listener.ok()) return listener.status();
@@ -194,7 +201,7 @@ absl::Status Node::OpenHttp() {
                 if (!view.leadership.has_value()) return status;
                 status.term = view.leadership->term;
                 const auto& leader = view.leadership->leader;
-                if (leader.has_value()) {
+                if (leader.has_value() && CanMakeProgress()) {
                   status.leader = leader->value() + 1;
                 }
                 return status;
@@ -204,11 +211,7 @@ absl::Status Node::OpenHttp() {
                 const auto leads = driver_->replica().replicator().Leads();
                 return leads.has_value() ? leads->term : 0;
               },
-          .has_leader =
-              [this] {
-                const auto leads = LeadershipOf(driver_->replica());
-                return leads.has_value() && leads->leader.has_value();
-              },
+          .has_leader = [this] { return CanMakeProgress(); },
           .has_data = [this] { return HasItsData(driver_->replica()); },
           .await =
               [this](std::function<bool()> holds,
