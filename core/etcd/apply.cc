@@ -142,58 +142,10 @@ class Applier {
     store_.leases()->Remove(id);
   }
 
-  template <typename T>
-  static bool Holds(Compare::Result result, const T& is, const T& than) {
-    switch (result) {
-      case Compare::Result::kEqual:
-        return is == than;
-      case Compare::Result::kGreater:
-        return is > than;
-      case Compare::Result::kLess:
-        return is < than;
-      case Compare::Result::kNotEqual:
-        return is != than;
-    }
-    return false;
-  }
-  static bool Holds(const Compare& compare, const KeyValueView& kv) {
-    const auto holds = [&](auto number) {
-      return Holds(compare.result, static_cast<int64_t>(number),
-                   compare.number);
-    };
-    switch (compare.target) {
-      case Compare::Target::kVersion:
-        return holds(kv.lineage.version);
-      case Compare::Target::kCreate:
-        return holds(kv.lineage.create_revision);
-      case Compare::Target::kMod:
-        return holds(kv.lineage.mod_revision);
-      case Compare::Target::kLease:
-        return holds(kv.lineage.lease);
-      case Compare::Target::kValue:
-        return Holds(compare.result, kv.value,
-                     absl::string_view(compare.value));
-    }
-    return false;
-  }
-  bool Holds(const Compare& compare) const {
-    const Found found = Read({.keys = compare.keys}, store_);
-    if (found.kvs.empty()) {
-      // All its numbers are 0, and it has no value that could be compared.
-      return compare.target != Compare::Target::kValue &&
-             Holds(compare, KeyValueView());
-    }
-    return std::all_of(
-        found.kvs.begin(), found.kvs.end(),
-        [&](const KeyValueView& kv) { return Holds(compare, kv); });
-  }
-
   // Notes for this transaction and those in it whether their compares hold, in the order
   // in which Do will ask, and looks at what they will do.
   std::optional<Refusal> Choose(const Txn& txn) {
-    const bool succeeds =
-        std::all_of(txn.compares.begin(), txn.compares.end(),
-                    [this](const Compare& compare) { return Holds(compare); });
+    const bool succeeds = Succeeds(txn, store_);
     chosen_.push_back(succeeds);
     for (const Operation& operation : succeeds ? txn.success : txn.failure) {
       std::optional<Refusal> refusal = std::visit(
@@ -235,14 +187,7 @@ class Applier {
   }
 
   RangeAnswer Do(const Range& range) const {
-    if (!is_awaited_) return {};
-    const Found found = Read(range, store_);
-    RangeAnswer answer{.more = found.more, .count = found.count};
-    for (const KeyValueView& kv : found.kvs) {
-      answer.kvs.push_back(Copy(kv));
-      if (range.keys_only) answer.kvs.back().value.clear();
-    }
-    return answer;
+    return is_awaited_ ? CopyRange(range, store_) : RangeAnswer();
   }
 
   PutAnswer Do(const Put& put) {

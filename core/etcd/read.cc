@@ -106,6 +106,50 @@ void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs) {
   }
 }
 
+template <typename T>
+bool Holds(Compare::Result result, const T& is, const T& than) {
+  switch (result) {
+    case Compare::Result::kEqual:
+      return is == than;
+    case Compare::Result::kGreater:
+      return is > than;
+    case Compare::Result::kLess:
+      return is < than;
+    case Compare::Result::kNotEqual:
+      return is != than;
+  }
+  return false;
+}
+bool Holds(const Compare& compare, const KeyValueView& kv) {
+  const auto holds = [&](auto number) {
+    return Holds(compare.result, static_cast<int64_t>(number), compare.number);
+  };
+  switch (compare.target) {
+    case Compare::Target::kVersion:
+      return holds(kv.lineage.version);
+    case Compare::Target::kCreate:
+      return holds(kv.lineage.create_revision);
+    case Compare::Target::kMod:
+      return holds(kv.lineage.mod_revision);
+    case Compare::Target::kLease:
+      return holds(kv.lineage.lease);
+    case Compare::Target::kValue:
+      return Holds(compare.result, kv.value, absl::string_view(compare.value));
+  }
+  return false;
+}
+bool Holds(const Compare& compare, const Store& store) {
+  const Found found = Read({.keys = compare.keys}, store);
+  if (found.kvs.empty()) {
+    // All its numbers are 0, and it has no value that could be compared.
+    return compare.target != Compare::Target::kValue &&
+           Holds(compare, KeyValueView());
+  }
+  return std::all_of(
+      found.kvs.begin(), found.kvs.end(),
+      [&](const KeyValueView& kv) { return Holds(compare, kv); });
+}
+
 }  // namespace
 
 std::optional<Refusal> CheckRevision(int64_t revision, const Store& store) {
@@ -149,6 +193,43 @@ Found Read(const Range& range, const Store& store) {
 
 KeyValue Copy(const KeyValueView& view) {
   return {std::string(view.key), std::string(view.value), view.lineage};
+}
+
+RangeAnswer CopyRange(const Range& range, const Store& store) {
+  const Found found = Read(range, store);
+  RangeAnswer answer{.more = found.more, .count = found.count};
+  for (KeyValueView kv : found.kvs) {
+    if (range.keys_only) kv.value = {};
+    answer.kvs.push_back(Copy(kv));
+  }
+  return answer;
+}
+
+bool Succeeds(const Txn& txn, const Store& store) {
+  return std::all_of(
+      txn.compares.begin(), txn.compares.end(),
+      [&](const Compare& compare) { return Holds(compare, store); });
+}
+
+bool IsReadOnly(const Txn& txn) {
+  const auto is_range = [](const Operation& operation) {
+    return std::holds_alternative<Range>(operation.is);
+  };
+  return std::all_of(txn.success.begin(), txn.success.end(), is_range) &&
+         std::all_of(txn.failure.begin(), txn.failure.end(), is_range);
+}
+
+std::variant<TxnAnswer, Refusal> Query(const Txn& txn, const Store& store) {
+  TxnAnswer answer{.succeeded = Succeeds(txn, store)};
+  for (const Operation& operation :
+       answer.succeeded ? txn.success : txn.failure) {
+    const auto& range = std::get<Range>(operation.is);
+    if (const auto refusal = CheckRevision(range.revision, store))
+      return *refusal;
+    answer.responses.push_back(
+        {store.history()->now(), CopyRange(range, store)});
+  }
+  return answer;
 }
 
 }  // namespace distdb::etcd

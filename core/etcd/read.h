@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -40,6 +41,16 @@ std::optional<Refusal> CheckRevision(int64_t revision, const Store& store);
 Found Read(const Range& range, const Store& store);
 
 KeyValue Copy(const KeyValueView& view);
+// As Read, in an answer that outlives the store's next write.
+RangeAnswer CopyRange(const Range& range, const Store& store);
+
+// Whether all compares of the transaction hold.
+bool Succeeds(const Txn& txn, const Store& store);
+
+// Whether both branches hold only ranges. As in etcd, a nested transaction counts as a write.
+bool IsReadOnly(const Txn& txn);
+// Answers a read-only transaction as applying it would, without a log entry.
+std::variant<TxnAnswer, Refusal> Query(const Txn& txn, const Store& store);
 
 }  // namespace distdb::etcd
 

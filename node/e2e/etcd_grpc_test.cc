@@ -548,5 +548,27 @@ TEST_P(EtcdGrpcModesTest, ANodeWithoutAQuorumSaysThatItHasNoLeader) {
   EXPECT_EQ(status.leader(), 0u);
 }
 
+TEST_P(EtcdGrpcModesTest, OnlySerializableTransactionsGoOnWithoutAQuorum) {
+  Put(1, "a", "1");
+  for (const int node : {2, 3}) cluster_.Kill(node);
+  pb::TxnRequest txn;
+  txn.add_compare()->set_key("a");  // Its version is 0, which is false.
+  pb::TxnResponse response;
+  EXPECT_EQ(Ask(1, "KV/Txn", txn, response), 14);
+
+  pb::RangeRequest& range = *txn.add_failure()->mutable_request_range();
+  range.set_key("a");
+  range.set_serializable(true);
+  ASSERT_EQ(Ask(1, "KV/Txn", txn, response), 0) << why_;
+  EXPECT_FALSE(response.succeeded());
+  EXPECT_EQ(response.responses().at(0).response_range().kvs().at(0).value(),
+            "1");
+  range.set_revision(response.header().revision() + 1);
+  EXPECT_EQ(Ask(1, "KV/Txn", txn, response), 11);
+
+  txn.add_success()->mutable_request_range()->set_key("a");
+  EXPECT_EQ(Ask(1, "KV/Txn", txn, response), 14);
+}
+
 }  // namespace
 }  // namespace distdb

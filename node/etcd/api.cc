@@ -42,6 +42,16 @@ Transaction Ordered(const etcd::Request& request) {
   return {.guards = {}, .operations = {etcd::AsOperation(request)}};
 }
 
+// A transaction with compares alone has not asked for stale data.
+bool IsSerializable(const pb::TxnRequest& txn) {
+  for (const auto* branch : {&txn.success(), &txn.failure()}) {
+    for (const pb::RequestOp& operation : *branch) {
+      if (!operation.request_range().serializable()) return false;
+    }
+  }
+  return txn.success_size() + txn.failure_size() > 0;
+}
+
 // Where the node's own words name an option of `distdb`.
 absl::Status InEtcdsWords(const absl::Status& status) {
   return {status.code(),
@@ -272,6 +282,17 @@ void EtcdApi::Txn(uint64_t id, const Proto& request, const User* user) {
   absl::StatusOr<etcd::Txn> txn =
       ReadRequest(As<pb::TxnRequest>(request), user);
   if (!txn.ok()) return Refuse(id, txn.status());
+  if (etcd::IsReadOnly(*txn)) {
+    return Read<pb::TxnResponse>(
+        id, IsSerializable(As<pb::TxnRequest>(request)),
+        [this, txn = *std::move(txn)](pb::TxnResponse& response) {
+          auto answer = etcd::Query(txn, *store_);
+          if (const auto* refusal = std::get_if<etcd::Refusal>(&answer))
+            return ToStatus(*refusal);
+          WriteTo(std::get<etcd::TxnAnswer>(answer), response);
+          return absl::OkStatus();
+        });
+  }
   Write<pb::TxnResponse>(
       id, *std::move(txn), [](etcd::Answer& answer, pb::TxnResponse& response) {
         WriteTo(std::get<etcd::TxnAnswer>(answer.is), response);
