@@ -48,6 +48,7 @@ class Users {
 
   // Then whoever connects may do everything.
   bool empty() const { return users_.empty(); }
+  const std::vector<User>& all() const { return users_; }
 
   // Null: there is no such user, or that is not its password. The user stays valid.
   const User* SignIn(absl::string_view name, absl::string_view password) const;

@@ -156,7 +156,7 @@ TEST_F(ClientCertificatesTest, ACertificateIsAsGoodAsAPassword) {
   EXPECT_NE(Redis("forged", {"GET", "k"}).exit, kDone);
 
   EXPECT_EQ(AskByGrpc("apiserver"), "0 ");
-  EXPECT_THAT(AskByGrpc(""), HasSubstr("16 sign in"));
+  EXPECT_EQ(AskByGrpc(""), "3 etcdserver: user name is empty");
   EXPECT_THAT(AskByGrpc("stranger"),
               AllOf(HasSubstr("16 "), HasSubstr("that of stranger")));
   EXPECT_THAT(AskInJson("apiserver"), HasSubstr("\"value\":\"dg==\""));

@@ -570,5 +570,12 @@ TEST_P(EtcdGrpcModesTest, OnlySerializableTransactionsGoOnWithoutAQuorum) {
   EXPECT_EQ(Ask(1, "KV/Txn", txn, response), 14);
 }
 
+TEST_F(EtcdGrpcTest, WithoutUsersAuthenticateTellsClientsToGoOn) {
+  pb::AuthenticateResponse response;
+  EXPECT_EQ(Ask(1, "Auth/Authenticate", pb::AuthenticateRequest(), response),
+            9);
+  EXPECT_EQ(why_, "etcdserver: authentication is not enabled");
+}
+
 }  // namespace
 }  // namespace distdb

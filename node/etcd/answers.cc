@@ -23,8 +23,6 @@ int HttpCodeOf(absl::StatusCode code) {
     case absl::StatusCode::kFailedPrecondition:
     case absl::StatusCode::kOutOfRange:
       return 400;
-    case absl::StatusCode::kUnauthenticated:
-      return 401;
     case absl::StatusCode::kPermissionDenied:
       return 403;
     case absl::StatusCode::kNotFound:
@@ -85,6 +83,7 @@ HttpAnswer ErrorAnswer(const absl::Status& status) {
     return ErrorAnswer(429, absl::ResourceExhaustedError(
                                 "etcdserver: mvcc: database space exceeded"));
   }
+  if (NeedsAuthentication(status)) return ErrorAnswer(401, status);
   return ErrorAnswer(HttpCodeOf(status.code()), status);
 }
 
@@ -103,6 +102,14 @@ HttpAnswer ErrorAnswer(int http_code, const absl::Status& status) {
 HttpAnswer JsonAnswer(std::string json) {
   json += "\n";
   return {.type = "application/json", .body = std::move(json)};
+}
+
+std::string CancelReason(const absl::Status& status) {
+  if (!NeedsAuthentication(status)) return std::string(status.message());
+  return absl::StrCat(
+      "rpc error: code = ",
+      absl::IsUnauthenticated(status) ? "Unauthenticated" : "InvalidArgument",
+      " desc = ", status.message());
 }
 
 }  // namespace distdb

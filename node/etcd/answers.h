@@ -49,6 +49,26 @@ HttpAnswer ErrorAnswer(int http_code, const absl::Status& status);
 
 HttpAnswer JsonAnswer(std::string json);
 
+// Clients compare these with etcd's to the letter, and authenticate again after
+// the first two. In JSON all three have the HTTP status 401.
+inline absl::Status NoCredentials() {
+  return absl::InvalidArgumentError("etcdserver: user name is empty");
+}
+inline absl::Status InvalidToken() {
+  return absl::UnauthenticatedError("etcdserver: invalid auth token");
+}
+inline absl::Status WrongPassword() {
+  return absl::InvalidArgumentError(
+      "etcdserver: authentication failed, invalid user ID or password");
+}
+inline bool NeedsAuthentication(const absl::Status& status) {
+  return absl::IsUnauthenticated(status) || status == NoCredentials() ||
+         status == WrongPassword();
+}
+
+// The cancel_reason of a watch that was refused with this status.
+std::string CancelReason(const absl::Status& status);
+
 }  // namespace distdb
 
 #endif  // DISTDB_NODE_ETCD_ANSWERS_H_

@@ -426,12 +426,7 @@ void EtcdGrpc::Refuse(GrpcId id, Call& call, int64_t watch,
   pb::WatchResponse refusal = WatchAnswer(view, -1);
   refusal.set_created(true);
   refusal.set_canceled(true);
-  // Its clients know a token that has ended only by all of these words.
-  refusal.set_cancel_reason(
-      absl::StrCat(absl::IsUnauthenticated(status)
-                       ? "rpc error: code = Unauthenticated desc = "
-                       : "",
-                   status.message()));
+  refusal.set_cancel_reason(CancelReason(status));
   // What is over is not kept: the client may go on from the next write.
   if (absl::IsOutOfRange(status)) {
     refusal.set_compact_revision(static_cast<int64_t>(view.revision) + 1);

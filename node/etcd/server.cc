@@ -32,6 +32,7 @@ absl::string_view MethodOf(absl::string_view path) {
 EtcdServer::EtcdServer(EtcdServerOptions options, EventLoop* loop)
     : options_(std::move(options)),
       loop_(*loop),
+      tokens_(options_.cluster, options_.member, options_.keys),
       api_({.backend = options_.backend,
             .cluster = options_.cluster,
             .member = options_.member,
@@ -109,11 +110,10 @@ absl::StatusOr<const User*> EtcdServer::Admit(const EtcdCaller& caller) {
   if (options_.users.empty()) return nullptr;
   absl::string_view token = caller.token;
   if (absl::StartsWithIgnoreCase(token, "bearer ")) token.remove_prefix(7);
-  const User* const user = tokens_.Use(std::string(token), loop_.now());
-  if (user != nullptr) return user;
-  // In etcd's own words, at which its clients sign in again.
   if (!token.empty()) {
-    return absl::UnauthenticatedError("etcdserver: invalid auth token");
+    const User* const user = tokens_.Use(token, options_.users, WallNow());
+    if (user == nullptr) return InvalidToken();
+    return user;
   }
   if (!caller.client.empty()) {
     const User* const certified = options_.users.Certified(caller.client);
@@ -122,10 +122,13 @@ absl::StatusOr<const User*> EtcdServer::Admit(const EtcdCaller& caller) {
         "the certificate is that of ", absl::CHexEscape(caller.client),
         ", and this node has no such user: `distdb user` makes one"));
   }
-  return absl::UnauthenticatedError(
-      "sign in: with etcdctl by --user=NAME:PASSWORD, else by a token in the "
-      "header Authorization, which POST {\"name\":…,\"password\":…} to "
-      "/v3/auth/authenticate gives");
+  return NoCredentials();
+}
+
+WallTime EtcdServer::WallNow() const {
+  const std::chrono::nanoseconds own =
+      std::chrono::system_clock::now().time_since_epoch();
+  return WallTime(own.count() + options_.backend->ClockCorrection());
 }
 
 void EtcdServer::Ask(HttpId id, const EtcdCaller& caller,
@@ -148,11 +151,8 @@ void EtcdServer::OnWatch(HttpId stream, const EtcdCaller& caller,
   if (!request.has_create_request()) return;
   Count("watch");
   const absl::StatusOr<const User*> user = Admit(caller);
-  if (absl::IsUnauthenticated(user.status()) && stream >= kFirstOfGrpc) {
-    // etcd's clients know a token that has ended only by all of these words.
-    return history_watches_.Refuse(
-        stream, absl::StrCat("rpc error: code = Unauthenticated desc = ",
-                             user.status().message()));
+  if (NeedsAuthentication(user.status()) && stream >= kFirstOfGrpc) {
+    return history_watches_.Refuse(stream, CancelReason(user.status()));
   }
   if (!user.ok()) return Answer(stream, user.status());
   CreateWatch(stream, caller, request.create_request(), *user);
@@ -165,10 +165,8 @@ absl::StatusOr<std::unique_ptr<EtcdSnapshot>> EtcdServer::TakeSnapshot(
   if (*user != nullptr && ((*user)->rights & kRightToBackUp) == 0) {
     return absl::PermissionDeniedError("etcdserver: permission denied");
   }
-  const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
-  return std::make_unique<EtcdSnapshot>(
-      options_.backend,
-      std::chrono::duration_cast<std::chrono::seconds>(since_1970).count());
+  return std::make_unique<EtcdSnapshot>(options_.backend,
+                                        WallNow().value() / kSecond);
 }
 
 void EtcdServer::CreateWatch(HttpId stream, const EtcdCaller& caller,
@@ -191,7 +189,7 @@ absl::Status EtcdServer::Begin(HttpId id, const HttpPost& post) {
   const EtcdCaller caller{post.authorization, post.is_encrypted, post.client};
   const absl::StatusOr<const User*> user = Admit(caller);
   const bool signs_in =
-      method == "auth/authenticate" && absl::IsUnauthenticated(user.status());
+      method == "auth/authenticate" && NeedsAuthentication(user.status());
   if (!user.ok() && !signs_in) return user.status();
   const std::string& text = post.body.empty() ? "{}" : post.body;
   if (KeepsHistory() && method != "auth/authenticate" &&
@@ -298,7 +296,7 @@ absl::StatusOr<std::string> EtcdServer::SignIn(const Json& body) {
   if (!status.ok()) return status;
   if (options_.users.empty()) {
     return absl::FailedPreconditionError(
-        "this node has no users: whoever reaches it may read and write");
+        "etcdserver: authentication is not enabled");
   }
   const SignInTry attempt{.network = "", .user = name, .password = password};
   if (loop_.now() < pace_.MayTryAt(attempt)) {
@@ -308,13 +306,12 @@ absl::StatusOr<std::string> EtcdServer::SignIn(const Json& body) {
   const User* const user = options_.users.SignIn(name, password);
   if (user == nullptr) {
     pace_.Failed(attempt, loop_.now());
-    return absl::UnauthenticatedError(
-        "there is no such user, or this is not its password");
+    return WrongPassword();
   }
   // The node's page asks for the last field; etcd has none of it.
   const bool may_write = (user->rights & kRightToWrite) != 0;
   return absl::StrCat("{", HeaderJson(View(), false), ",\"token\":\"",
-                      tokens_.Make(user, loop_.now()),
+                      tokens_.Issue(*user, WallNow()),
                       "\",\"may_write\":", may_write ? "true" : "false", "}");
 }
 
@@ -359,8 +356,7 @@ void EtcdServer::Execute(HttpId id, Command command) {
 
 void EtcdServer::SetUsers(Users users) {
   if (users == options_.users) return;
-  tokens_.Renew(users);
-  options_.users = std::move(users);  // Each user stays where it is in memory.
+  options_.users = std::move(users);
   EndWatches("the users of this node have changed; watch again");
 }
 

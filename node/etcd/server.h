@@ -46,6 +46,7 @@ struct EtcdServerOptions {
   uint64_t member = 0;  // As people count.
   size_t value_bytes_max = kValueBytesMax;
   Users users;
+  Tokens::Keys keys;
   // Whether no other machine reaches the port.
   bool is_on_loopback = false;
   Duration progress_interval = HistoryWatches::kProgressEvery;
@@ -189,6 +190,8 @@ class EtcdServer : public HttpPosts, private EtcdReplies {
   void EndOldWatches(absl::string_view why);
   absl::Status BeginWatch(HttpId id, const Json& body, const User* user);
   void Execute(HttpId id, Command command);
+  // By the cluster's clock, so that nodes agree on the age of a token.
+  WallTime WallNow() const;
   std::string StatusJson() const;
   std::string MembersJson() const;
   HttpReplies& RepliesTo(HttpId id) const {

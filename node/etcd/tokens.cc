@@ -1,50 +1,132 @@
 #include "node/etcd/tokens.h"
 
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+
 #include <algorithm>
 #include <utility>
 
-#include "node/config/client_users.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/check.h"
+#include "core/fields.h"
+#include "net/tls/sha256.h"
 
 namespace distdb {
 namespace {
 
-std::string DigestOf(const std::string& token) {
-  return HashPassword(token, /*salt=*/"");
+// A token is the base64url of these fields. Nodes of different releases read
+// each other's tokens, so another layout needs another prefix in SignedText.
+struct TokenFields {
+  uint64_t cluster = 0;
+  uint64_t issuer = 0;
+  int64_t issued = 0;  // In nanoseconds since the Unix epoch.
+  std::string user_digest;
+  std::string signature;
+
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    archive(cluster, issuer, issued, user_digest, signature);
+  }
+
+  std::string SignedText() const {
+    return absl::StrCat("distdb auth token 1:", cluster, ":", issuer, ":",
+                        issued, ":", user_digest);
+  }
+};
+
+std::string Sha256Of(absl::string_view text) {
+  Sha256 digest;
+  digest.Add(text);
+  return digest.Finish();
+}
+
+std::string UserDigest(const User& user) {
+  return Sha256Of(absl::StrCat(user.password, " ", user.name));
+}
+
+std::string Hmac(const User& user, absl::string_view text) {
+  std::string mac(Sha256::kBytes, '\0');
+  DISTDB_CHECK(
+      HMAC(EVP_sha256(), user.password.data(),
+           static_cast<int>(user.password.size()),
+           reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+           reinterpret_cast<unsigned char*>(mac.data()), nullptr) != nullptr,
+      "OpenSSL provides HMAC-SHA-256");
+  return mac;
+}
+
+// In both directions, since the issuer's clock may be ahead.
+bool IsRecent(WallTime then, WallTime now) {
+  return then >= now - kTokenLife && then <= now + kTokenLife;
 }
 
 }  // namespace
 
-std::string Tokens::Make(const User* user, Time now) {
-  size_t count = 0;
-  auto oldest = tokens_.end();
-  for (auto at = tokens_.begin(); at != tokens_.end(); ++at) {
-    if (at->second.user != user) continue;
-    ++count;
-    if (oldest == tokens_.end() || at->second.used < oldest->second.used) {
-      oldest = at;
-    }
+std::string Tokens::Issue(const User& user, WallTime now) const {
+  TokenFields token{cluster_, member_, now.value(), UserDigest(user), ""};
+  const std::string text = token.SignedText();
+  token.signature = keys_.sign == nullptr ? Hmac(user, text) : keys_.sign(text);
+  std::string bytes;
+  FieldWriter{&bytes}(token);
+  return absl::WebSafeBase64Escape(bytes);
+}
+
+std::optional<PublicKey> Tokens::KeyOf(uint64_t member) const {
+  return keys_.of_member == nullptr ? std::nullopt : keys_.of_member(member);
+}
+
+std::optional<Tokens::Verified> Tokens::Check(absl::string_view token,
+                                              const Users& users,
+                                              WallTime now) const {
+  std::string bytes;
+  TokenFields fields;
+  if (!absl::WebSafeBase64Unescape(token, &bytes) || !ReadAll(bytes, fields) ||
+      fields.cluster != cluster_ || !IsRecent(WallTime(fields.issued), now)) {
+    return std::nullopt;
   }
-  if (count >= kTokensMax) tokens_.erase(oldest);
-  std::string token = DrawPassword();
-  tokens_[DigestOf(token)] = {user, now};
-  return token;
+  const auto user = std::find_if(
+      users.all().begin(), users.all().end(),
+      [&](const User& each) { return UserDigest(each) == fields.user_digest; });
+  if (user == users.all().end()) return std::nullopt;
+  const std::string text = fields.SignedText();
+  const std::optional<PublicKey> key = KeyOf(fields.issuer);
+  // Comparing digests does not reveal how much of a guess was right.
+  const bool is_signed =
+      keys_.sign == nullptr
+          ? Sha256Of(Hmac(*user, text)) == Sha256Of(fields.signature)
+          : key.has_value() && Verify(*key, text, fields.signature);
+  if (!is_signed) return std::nullopt;
+  return Verified{{.name = user->name, .password = user->password},
+                  fields.issuer,
+                  key,
+                  now};
 }
 
-void Tokens::Renew(const Users& users) {
-  for (auto& [digest, holder] : tokens_) holder.user = users.Find(*holder.user);
-  std::erase_if(tokens_,
-                [](const auto& token) { return token.second.user == nullptr; });
-}
-
-const User* Tokens::Use(const std::string& token, Time now) {
-  const auto found = tokens_.find(DigestOf(token));
-  if (found == tokens_.end()) return nullptr;
-  if (now - found->second.used > kTokenLife) {
-    tokens_.erase(found);
+const User* Tokens::Use(absl::string_view token, const Users& users,
+                        WallTime now) {
+  const std::string digest = Sha256Of(token);
+  auto found = verified_.find(digest);
+  if (found == verified_.end()) {
+    std::optional<Verified> checked = Check(token, users, now);
+    if (!checked.has_value()) return nullptr;
+    if (verified_.size() == kTokensMax) {
+      verified_.erase(std::min_element(verified_.begin(), verified_.end(),
+                                       [](const auto& a, const auto& b) {
+                                         return a.second.used < b.second.used;
+                                       }));
+    }
+    found = verified_.emplace(digest, *std::move(checked)).first;
+  }
+  Verified& verified = found->second;
+  const User* const user = users.Find(verified.user);
+  if (user == nullptr || !IsRecent(verified.used, now) ||
+      KeyOf(verified.issuer) != verified.issuer_key) {
+    verified_.erase(found);
     return nullptr;
   }
-  found->second.used = now;
-  return found->second.user;
+  verified.used = now;
+  return user;
 }
 
 }  // namespace distdb

@@ -2,49 +2,104 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
+#include <optional>
 #include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
 
 namespace distdb {
 namespace {
 
-TEST(TokensTest, ATokenIsItsUsersUntilItIsUnusedForLong) {
-  const User user{.name = "a", .password = "", .keys = {}};
-  Tokens tokens;
-  const std::string token = tokens.Make(&user, Time(0));
-  EXPECT_EQ(tokens.Use(token, Time(kTokenLife)), &user);
-  EXPECT_EQ(tokens.Use(token, Time(2 * kTokenLife)), &user);
-  EXPECT_EQ(tokens.Use(token, Time(3 * kTokenLife + 1)), nullptr);
-  EXPECT_EQ(tokens.Use("", Time(0)), nullptr);
+constexpr WallTime kNow(1'000'000 * kSecond);
+
+// The parameter says whether nodes have keys.
+class TokensTest : public ::testing::TestWithParam<bool> {
+ protected:
+  Tokens NewNode(uint64_t member, uint64_t cluster = 7) {
+    if (!GetParam()) return Tokens(cluster, member, {});
+    const PrivateKey key = PrivateKey::Generate().value();
+    members_[member] = key.public_key();
+    return Tokens(cluster, member,
+                  {[key](absl::string_view text) { return key.Sign(text); },
+                   [this](uint64_t id) { return members_[id]; }});
+  }
+
+  std::map<uint64_t, std::optional<PublicKey>> members_;
+  const Users users_{
+      {{.name = "a", .password = "1"}, {.name = "b", .password = "1"}}};
+  const User* const user_ = &users_.all()[1];
+  const std::string token_ = NewNode(1).Issue(*user_, kNow);
+  Tokens other_ = NewNode(2);
+};
+INSTANTIATE_TEST_SUITE_P(Keys, TokensTest, ::testing::Bool());
+
+TEST_P(TokensTest, LastsFromItsIssueOrFromItsLastUseAtThatNode) {
+  EXPECT_EQ(other_.Use(token_, users_, kNow + kTokenLife), user_);
+  EXPECT_EQ(other_.Use(token_, users_, kNow + 2 * kTokenLife), user_);
+  for (int again = 0; again < 2; ++again) {
+    EXPECT_EQ(other_.Use(token_, users_, kNow + 3 * kTokenLife + 1), nullptr);
+  }
+  EXPECT_EQ(NewNode(3).Use(token_, users_, kNow + kTokenLife + 1), nullptr);
+  EXPECT_EQ(NewNode(3).Use(token_, users_, kNow - kTokenLife - 1), nullptr);
 }
 
-TEST(TokensTest, ATokenEndsWithItsUser) {
-  const Users before({{.name = "a", .password = "1", .keys = {}},
-                      {.name = "b", .password = "1", .keys = {}},
-                      {.name = "c", .password = "1", .keys = {}}});
-  const User a{.name = "a", .password = "1", .keys = {}};
-  const User b{.name = "b", .password = "1", .keys = {}};
-  Tokens tokens;
-  const std::string of_a = tokens.Make(before.Find(a), Time(0));
-  const std::string of_b = tokens.Make(before.Find(b), Time(0));
-  const Users now({{.name = "a", .password = "1", .rights = 0, .keys = {}},
-                   {.name = "b", .password = "2", .keys = {}}});
-  tokens.Renew(now);
-  EXPECT_EQ(tokens.Use(of_a, Time(0)), now.Find(a));
-  EXPECT_EQ(tokens.Use(of_b, Time(0)), nullptr) << "it has another password";
+TEST_P(TokensTest, FollowsThePermissionsAndEndsWithThePassword) {
+  ASSERT_EQ(other_.Use(token_, users_, kNow), user_);
+  const Users demoted(
+      std::vector<User>{{.name = "b", .password = "1", .rights = 0}});
+  EXPECT_EQ(other_.Use(token_, demoted, kNow), demoted.all().data());
+  const Users changed(std::vector<User>{{.name = "b", .password = "2"}});
+  EXPECT_EQ(other_.Use(token_, changed, kNow), nullptr);
+  EXPECT_EQ(NewNode(3).Use(token_, changed, kNow), nullptr);
 }
 
-TEST(TokensTest, OneTooManyEndsTheOneThatWasUnusedForLongest) {
-  const User user{.name = "a", .password = "", .keys = {}};
-  const User other{.name = "b", .password = "", .keys = {}};
-  Tokens tokens;
-  const std::string others = tokens.Make(&other, Time(0));
-  const std::string first = tokens.Make(&user, Time(1));
-  const std::string second = tokens.Make(&user, Time(2));
-  tokens.Use(first, Time(3));
-  for (size_t i = 1; i < kTokensMax; ++i) tokens.Make(&user, Time(4));
-  EXPECT_EQ(tokens.Use(others, Time(5)), &other);
-  EXPECT_EQ(tokens.Use(first, Time(5)), &user);
-  EXPECT_EQ(tokens.Use(second, Time(5)), nullptr);
+TEST_P(TokensTest, IsRefusedByAnotherClusterOrAfterAnyChange) {
+  EXPECT_EQ(NewNode(3, /*cluster=*/8).Use(token_, users_, kNow), nullptr);
+  std::string bytes;
+  ASSERT_TRUE(absl::WebSafeBase64Unescape(token_, &bytes));
+  for (size_t i = 0; i < bytes.size(); ++i) {
+    std::string flipped = bytes;
+    flipped[i] ^= 1;
+    for (const std::string& forged : {flipped, bytes.substr(0, i)}) {
+      EXPECT_EQ(other_.Use(absl::WebSafeBase64Escape(forged), users_, kNow),
+                nullptr)
+          << i;
+    }
+  }
+}
+
+class SignedTokensTest : public TokensTest {};
+INSTANTIATE_TEST_SUITE_P(Keys, SignedTokensTest, ::testing::Values(true));
+
+TEST_P(SignedTokensTest, EndsWhenItsIssuerIsRemovedOrReplaced) {
+  ASSERT_EQ(other_.Use(token_, users_, kNow), user_);
+  members_.erase(1);
+  EXPECT_EQ(other_.Use(token_, users_, kNow), nullptr);
+  NewNode(1);
+  EXPECT_EQ(other_.Use(token_, users_, kNow), nullptr);
+}
+
+TEST_P(SignedTokensTest, ThePasswordHashAloneForgesNone) {
+  for (const uint64_t issuer : {1, 9}) {
+    EXPECT_EQ(
+        other_.Use(Tokens(7, issuer, {}).Issue(*user_, kNow), users_, kNow),
+        nullptr);
+  }
+}
+
+TEST(TokenCacheTest, ForgetsTheLeastRecentlyUsedToken) {
+  const Users users(std::vector<User>{{.name = "a", .password = "1"}});
+  Tokens tokens(7, 1, {});
+  const auto use = [&](Duration issued, Duration now) {
+    return tokens.Use(tokens.Issue(users.all()[0], kNow + issued), users,
+                      kNow + now) != nullptr;
+  };
+  for (Duration i = 0; i <= Duration{kTokensMax}; ++i)
+    ASSERT_TRUE(use(i, kTokenLife + i));
+  EXPECT_FALSE(use(0, 2 * kTokenLife));
+  EXPECT_TRUE(use(1, 2 * kTokenLife));
 }
 
 }  // namespace

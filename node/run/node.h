@@ -127,6 +127,7 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   // Whether there may be a history (core/store/history.h): each member has been up since this
   // node started, and is of a release that reads it.
   bool AllKnowHistory() const;
+  Tokens::Keys TokenKeys() const;
   // Whether a leader is known, a quorum is connected, and the disk responds.
   bool CanMakeProgress() const;
   std::string Greeting() const;

@@ -154,6 +154,22 @@ absl::Status Node::OpenServer() {
   return absl::OkStatus();
 }
 
+Tokens::Keys Node::TokenKeys() const {
+  if (options_.keys == nullptr) return {};
+  return {.sign =
+              [this](absl::string_view text) {
+                return options_.keys->key().Sign(text);
+              },
+          .of_member = [this](uint64_t member) -> std::optional<PublicKey> {
+            const std::vector<PublicKey>& keys = options_.keys->pins();
+            if (member == 0 || member > keys.size() ||
+                !MembersOf(config_).Contains(NodeId(member - 1))) {
+              return std::nullopt;
+            }
+            return keys[member - 1];
+          }};
+}
+
 absl::Status Node::OpenHttp() {
   if (config_.http_address().empty()) return absl::OkStatus();
   // It was looked at with the configuration.
@@ -180,6 +196,7 @@ absl::Status Node::OpenHttp() {
           .member = config_.node_id(),
           .value_bytes_max = config_.value_bytes_max(),
           .users = UsersOf(config_),
+          .keys = TokenKeys(),
           .is_on_loopback = IsLoopback(address.host),
           .progress_interval =
               config_.watch_progress_interval_ms() * kMillisecond,
