@@ -176,6 +176,10 @@ absl::Status TakeCertificatesOf(const ClientTls& tls, const std::string& path) {
     return BadFile(path, "certificate in PEM");
   }
   SSL_CTX_set_client_CA_list(tls.get(), authorities);
+  // An intermediate CA is trusted by itself. Adding its root would also admit
+  // the clients of that root's other intermediates.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(tls.get()),
+                              X509_V_FLAG_PARTIAL_CHAIN);
   SSL_CTX_set_verify(tls.get(), SSL_VERIFY_PEER, nullptr);
   // Without one, OpenSSL refuses clients that go on with an earlier session.
   constexpr unsigned char kPort[] = "distdb";
@@ -213,7 +217,12 @@ class ServerStream : public SslStream {
         established() ? SSL_get0_peer_certificate(ssl()) : nullptr;
     if (certificate == nullptr) return "";
     X509_NAME* const subject = X509_get_subject_name(certificate);
-    const int place = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    // Of several common names the last one counts, as in etcd.
+    int place = -1;
+    for (int next = 0; (next = X509_NAME_get_index_by_NID(
+                            subject, NID_commonName, place)) >= 0;) {
+      place = next;
+    }
     if (place < 0) return "";
     unsigned char* text = nullptr;
     const int size = ASN1_STRING_to_UTF8(

@@ -183,5 +183,22 @@ TEST_F(ClientCertificatesTest, AnAuthorityNeedsUsersAndTls) {
   EXPECT_THAT(refusal(), HasSubstr("add client_tls: true"));
 }
 
+TEST_F(ClientCertificatesTest, AnIntermediateCaIsTrustedAndTheLastNameCounts) {
+  OpenSsl({"req", "-x509", "-newkey", "ec", "-pkeyopt",
+           "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=middle", "-CA",
+           In("ca.pem"), "-CAkey", In("ca.key"), "-keyout", In("middle.key"),
+           "-out", In("middle.pem")});
+  MakeClient("leaf", "Users/CN=apiserver", "middle");
+  std::ofstream(config_, std::ios::app) << "client_ca_file: \"../middle.pem\"\n"
+                                        << RunDistdb({"user", "apiserver"}).out;
+  Program node({DistdbPath(), "serve", "--config=" + config_});
+  ASSERT_TRUE(Eventually([&] {
+    return Redis("leaf", {"SET", "k", "v"}).out == "OK\n";
+  })) << node.Err();
+  EXPECT_EQ(AskByGrpc("leaf"), "0 ");
+  EXPECT_NE(Redis("apiserver", {"GET", "k"}).exit, kDone)
+      << "it is signed by the root, which is not in the file";
+}
+
 }  // namespace
 }  // namespace distdb
