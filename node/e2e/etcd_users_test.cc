@@ -90,5 +90,24 @@ TEST_P(EtcdUsersTest, ATokenOfOneNodeIsValidAtAll) {
                         "or password\",\"code\":3"));
 }
 
+TEST_P(EtcdUsersTest, ALeaseIsForThoseWhoMayWriteAllItsKeys) {
+  const std::string a = TokenOf("a");
+  const std::string b = TokenOf("b");
+  ASSERT_THAT(Post(1, a, "lease/grant", R"({"ID":7,"TTL":600})"),
+              StartsWith(kOk));
+  ASSERT_THAT(Post(1, a, "kv/put", R"({"key":"YQ==","lease":7})"),
+              StartsWith(kOk));
+  const auto denied = HasSubstr("etcdserver: permission denied");
+  const std::string put = R"({"key":"Yg==","lease":7})";
+  const std::string txn = R"({"failure":[{"request_put":)" + put + "}]}";
+  EXPECT_THAT(Post(2, b, "lease/revoke", R"({"ID":7})"), denied);
+  EXPECT_THAT(Post(2, b, "kv/put", put), denied);
+  EXPECT_THAT(Post(3, b, "kv/txn", txn), denied);
+  EXPECT_THAT(
+      Post(3, b, "kv/txn", R"({"success":[{"request_txn":)" + txn + "}]}"),
+      denied);
+  EXPECT_THAT(Post(4, a, "lease/revoke", R"({"ID":7})"), StartsWith(kOk));
+}
+
 }  // namespace
 }  // namespace distdb

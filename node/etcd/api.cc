@@ -219,6 +219,33 @@ void EtcdApi::Write(uint64_t id, etcd::Request request,
           });
 }
 
+void EtcdApi::Continue(uint64_t id, std::function<void()> next) {
+  calls_[id] = nullptr;
+  options_.post([this, id, next = std::move(next)] {
+    if (calls_.erase(id) > 0) next();
+  });
+}
+
+template <typename Response>
+void EtcdApi::WriteAs(const User* user, uint64_t id, etcd::Request request,
+                      std::function<void(etcd::Answer&, Response&)> then) {
+  const bool writes_all =
+      user == nullptr ||
+      ((user->rights & kRightToWrite) != 0 && user->keys.empty());
+  if (writes_all || LeasesOf(request).empty())
+    return Write(id, std::move(request), std::move(then));
+  auto checked = [this, id, user = *user, request = std::move(request),
+                  then = std::move(then)] {
+    if (MayWriteKeysOf(user, LeasesOf(request), *store_))
+      return Write(id, request, then);
+    Refuse(id, absl::PermissionDeniedError("etcdserver: permission denied"));
+  };
+  Execute(id, Get(), [this, id, checked = std::move(checked)](Reply&) {
+    Continue(id, checked);
+    return ProtoOr();
+  });
+}
+
 template <typename Response>
 void EtcdApi::Read(uint64_t id, bool stale,
                    std::function<absl::Status(Response&)> then) {
@@ -261,10 +288,11 @@ void EtcdApi::Put(uint64_t id, const Proto& request, const User* user) {
   absl::StatusOr<etcd::Put> put =
       ReadRequest(As<pb::PutRequest>(request), user);
   if (!put.ok()) return Refuse(id, put.status());
-  Write<pb::PutResponse>(
-      id, *std::move(put), [](etcd::Answer& answer, pb::PutResponse& response) {
-        WriteTo(std::get<etcd::PutAnswer>(answer.is), response);
-      });
+  WriteAs<pb::PutResponse>(user, id, *std::move(put),
+                           [](etcd::Answer& answer, pb::PutResponse& response) {
+                             WriteTo(std::get<etcd::PutAnswer>(answer.is),
+                                     response);
+                           });
 }
 
 void EtcdApi::DeleteRange(uint64_t id, const Proto& request, const User* user) {
@@ -293,10 +321,11 @@ void EtcdApi::Txn(uint64_t id, const Proto& request, const User* user) {
           return absl::OkStatus();
         });
   }
-  Write<pb::TxnResponse>(
-      id, *std::move(txn), [](etcd::Answer& answer, pb::TxnResponse& response) {
-        WriteTo(std::get<etcd::TxnAnswer>(answer.is), response);
-      });
+  WriteAs<pb::TxnResponse>(user, id, *std::move(txn),
+                           [](etcd::Answer& answer, pb::TxnResponse& response) {
+                             WriteTo(std::get<etcd::TxnAnswer>(answer.is),
+                                     response);
+                           });
 }
 
 void EtcdApi::Compact(uint64_t id, const Proto& request, const User* user) {
@@ -334,15 +363,7 @@ void EtcdApi::LeaseGrant(uint64_t id, const Proto& request, const User*) {
 
 void EtcdApi::LeaseRevoke(uint64_t id, const Proto& request, const User* user) {
   const int64_t lease = As<pb::LeaseRevokeRequest>(request).id();
-  const Leases* const leases = store_->leases();
-  const Lease* const held = leases == nullptr ? nullptr : leases->Find(lease);
-  for (const std::string& key :
-       held == nullptr ? std::set<std::string>() : held->keys) {
-    if (MayTouch(user, kRightToWrite, {key, ""}).ok()) continue;
-    return Refuse(id,
-                  absl::PermissionDeniedError("etcdserver: permission denied"));
-  }
-  Write<pb::LeaseRevokeResponse>(id, etcd::LeaseRevoke{lease}, nullptr);
+  WriteAs<pb::LeaseRevokeResponse>(user, id, etcd::LeaseRevoke{lease}, nullptr);
 }
 
 void EtcdApi::LeaseKeepAlive(uint64_t id, const Proto& request, const User*) {
@@ -360,10 +381,7 @@ void EtcdApi::KeepAlive(uint64_t id, int64_t lease) {
         if (alive.ttl != 0 || store_->leases()->Find(lease) == nullptr) return;
         // It is over, and its leader is about to end it or to extend it. A client that heard 0
         // now would give up a lease that lives on.
-        calls_[id] = nullptr;
-        options_.post([this, id, lease] {
-          if (calls_.erase(id) > 0) KeepAlive(id, lease);
-        });
+        Continue(id, [this, id, lease] { KeepAlive(id, lease); });
       });
 }
 

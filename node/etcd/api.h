@@ -141,6 +141,13 @@ class EtcdApi {
                      const std::vector<std::string>& words,
                      std::function<bool(const EtcdStatus&)> is_done);
   void Execute(uint64_t id, Command command, Then then);
+  // From within a reply: the call goes on with `next` in the next iteration of the loop.
+  void Continue(uint64_t id, std::function<void()> next);
+  // As Write, if the user may write all keys of the leases that the request revokes or
+  // attaches a key to. That is checked after a linearizable read, since this node may lag.
+  template <typename Response>
+  void WriteAs(const User* user, uint64_t id, etcd::Request request,
+               std::function<void(etcd::Answer&, Response&)> then);
   // Through the log. `then` gets its answer, which is no refusal, and the message that it
   // has to complete.
   template <typename Response>

@@ -36,6 +36,17 @@ bool Allows(const std::string& pattern, const KeyRange& range) {
          IsWithin(range, prefix);
 }
 
+// `Variant` is a request, or an operation of a transaction.
+template <typename Variant>
+void AddLeasesOfPuts(const Variant& request, std::set<int64_t>& leases) {
+  if (const auto* put = std::get_if<etcd::Put>(&request)) {
+    if (put->lease != 0) leases.insert(put->lease);
+  } else if (const auto* txn = std::get_if<etcd::Txn>(&request)) {
+    for (const auto& each : txn->success) AddLeasesOfPuts(each.is, leases);
+    for (const auto& each : txn->failure) AddLeasesOfPuts(each.is, leases);
+  }
+}
+
 }  // namespace
 
 absl::Status MayTouch(const User* user, Right right, const KeyRange& range) {
@@ -58,6 +69,27 @@ absl::Status MayTouch(const User* user, Right right, const KeyRange& range) {
       range.IsOne() ? "" : " on in this range", ", only ",
       absl::CEscape(user->keys.front()),
       user->keys.size() > 1 ? " and others" : ""));
+}
+
+std::set<int64_t> LeasesOf(const etcd::Request& request) {
+  if (const auto* revoke = std::get_if<etcd::LeaseRevoke>(&request))
+    return {revoke->id};
+  std::set<int64_t> leases;
+  AddLeasesOfPuts(request, leases);
+  return leases;
+}
+
+bool MayWriteKeysOf(const User& user, const std::set<int64_t>& leases,
+                    const Store& store) {
+  if (store.leases() == nullptr) return true;
+  for (const int64_t id : leases) {
+    const Lease* const lease = store.leases()->Find(id);
+    if (lease == nullptr) continue;
+    for (const std::string& key : lease->keys) {
+      if (!MayTouch(&user, kRightToWrite, {key, ""}).ok()) return false;
+    }
+  }
+  return true;
 }
 
 }  // namespace distdb

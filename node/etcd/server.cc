@@ -162,7 +162,8 @@ absl::StatusOr<std::unique_ptr<EtcdSnapshot>> EtcdServer::TakeSnapshot(
     const EtcdCaller& caller) {
   const absl::StatusOr<const User*> user = Admit(caller);
   if (!user.ok()) return user.status();
-  if (*user != nullptr && ((*user)->rights & kRightToBackUp) == 0) {
+  if (*user != nullptr &&
+      (((*user)->rights & kRightToBackUp) == 0 || !(*user)->keys.empty())) {
     return absl::PermissionDeniedError("etcdserver: permission denied");
   }
   return std::make_unique<EtcdSnapshot>(options_.backend,

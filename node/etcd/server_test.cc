@@ -394,5 +394,36 @@ TEST_F(EtcdServerTest, AJsonWatchCatchesUpAsFastAsItsClientReads) {
   EXPECT_EQ(events, kEvents);
 }
 
+TEST_F(EtcdServerTest, ALaggingNodeCatchesUpBeforeItPermitsARevoke) {
+  const User reader{.name = "reader", .rights = kRightToRead};
+  Start({reader});
+  node_.keeps_history = true;
+  store_.BeginHistory(1);
+  server_->OnPost(1, {.path = "/v3/lease/revoke",
+                      .body = R"({"ID":7})",
+                      .client = "reader",
+                      .host = "127.0.0.1"});
+  ASSERT_EQ(node_.asked.size(), 1u);
+  EXPECT_FALSE(std::get<Get>(node_.asked[0].command).stale);
+  store_.leases()->Grant(7, /*ttl=*/30, /*ends_at=*/30'000);
+  store_.Put("lock", {.timestamp = Timestamp(2)}, "", kNoExpiry, 7);
+  Reply(absl::OkStatus());
+  loop_->RunOnce(0);
+  EXPECT_EQ(CodeOf(1), 403);
+  EXPECT_EQ(node_.asked.size(), 1u);
+}
+
+TEST_F(EtcdServerTest, ASnapshotNeedsTheBackupPermissionForAllKeys) {
+  Start({{.name = "all", .rights = kRightToBackUp},
+         {.name = "some", .rights = kRightToBackUp, .keys = {"a*"}},
+         {.name = "writer"}});
+  EXPECT_TRUE(server_->TakeSnapshot({.client = "all"}).ok());
+  for (const char* name : {"some", "writer"}) {
+    EXPECT_TRUE(absl::IsPermissionDenied(
+        server_->TakeSnapshot({.client = name}).status()))
+        << name;
+  }
+}
+
 }  // namespace
 }  // namespace distdb
