@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
+#include "core/etcd/apply.h"
 #include "core/store/entry.h"
 #include "core/store/operations.h"
 #include "core/store/transaction_codec.h"
@@ -28,6 +29,28 @@ size_t BytesAdded(const Operation& operation) {
          (operation.kind == OperationKind::kSetRange
               ? static_cast<size_t>(std::max<int64_t>(operation.number, 0))
               : 0);
+}
+
+// Adds the operations that give `key` this entry.
+void AddWrite(const std::string& key, const Entry& entry,
+              std::vector<Operation>& operations) {
+  const bool expires = entry.expires_at != kNoExpiry;
+  const Expiry expiry =
+      expires ? Expiry{Expiry::Kind::kAt, entry.expires_at} : Expiry();
+  std::string value(entry.value);
+  if (LineageOf(entry).lease == 0) {
+    operations.push_back({.kind = OperationKind::kSet,
+                          .key = key,
+                          .value = std::move(value),
+                          .expiry = expiry});
+    return;
+  }
+  // A SET would detach the key from its lease, which INCR or APPEND do not.
+  operations.push_back(etcd::AsOperation(
+      etcd::Put{.key = key, .value = std::move(value), .ignore_lease = true}));
+  if (expires)
+    operations.push_back(
+        {.kind = OperationKind::kExpire, .key = key, .expiry = expiry});
 }
 
 }  // namespace
@@ -54,7 +77,10 @@ void ScriptSpace::Load(absl::string_view key) {
   bytes_ += entry->value.size();
   const int64_t expires_at =
       entry->expires_at == kNoExpiry ? kNoExpiry : entry->expires_at - ahead_;
-  copies_.Put(key, kLoaded, entry->value, expires_at);
+  // Only a store with a history tracks which operations keep a lease.
+  const int64_t lease = LineageOf(*entry).lease;
+  if (lease != 0) copies_.BeginHistory(kLoaded.timestamp.value());
+  copies_.Put(key, kLoaded, entry->value, expires_at, lease);
 }
 
 absl::StatusOr<std::vector<Result>> ScriptSpace::Do(
@@ -84,6 +110,9 @@ absl::StatusOr<std::vector<Result>> ScriptSpace::Do(
         absl::StrCat("the script looks at more than ", kSpaceBytesMax,
                      " bytes of keys and values"));
   }
+  // Nobody reads the earlier values, so they must not pile up.
+  if (KeyHistory* history = copies_.history())
+    *history = KeyHistory(history->now());
   return Transact(transaction, kWritten, value_bytes_max_, copies_).results;
 }
 
@@ -125,13 +154,7 @@ Transaction ScriptSpace::Commit() const {
                                         .value = "",
                                         .expiry = {Expiry::Kind::kAt, 0}});
     } else if (now != nullptr && now->version == kWritten) {
-      Operation set{.kind = OperationKind::kSet,
-                    .key = key,
-                    .value = std::string(now->value)};
-      if (now->expires_at != kNoExpiry) {
-        set.expiry = {Expiry::Kind::kAt, now->expires_at};
-      }
-      transaction.operations.push_back(std::move(set));
+      AddWrite(key, *now, transaction.operations);
     }
   }
   return transaction;

@@ -9,10 +9,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "net/http/grpc_test_client.h"
+#include "net/resp/client.h"
 #include "net/socket.h"
 #include "net/stream.h"
 #include "net/tls/sha256.h"
@@ -575,6 +579,42 @@ TEST_F(EtcdGrpcTest, WithoutUsersAuthenticateTellsClientsToGoOn) {
   EXPECT_EQ(Ask(1, "Auth/Authenticate", pb::AuthenticateRequest(), response),
             9);
   EXPECT_EQ(why_, "etcdserver: authentication is not enabled");
+}
+
+TEST_P(EtcdGrpcModesTest, ACommandKeepsALeaseInAScriptAsItDoesAlone) {
+  Put(1, "a", "1");
+  pb::LeaseGrantRequest grant;
+  grant.set_ttl(600);
+  pb::LeaseGrantResponse lease;
+  ASSERT_EQ(Ask(1, "Lease/LeaseGrant", grant, lease), 0) << why_;
+  RespClient redis =
+      RespClient::Connect(cluster_->endpoint(1), kTestPatience).value();
+  // The value, whether the key has its lease, and whether it expires.
+  const auto after = [&](const std::string& command) {
+    pb::PutRequest put;
+    put.set_key("a");
+    put.set_value("1");
+    put.set_lease(lease.id());
+    pb::PutResponse done;
+    EXPECT_EQ(Ask(1, "KV/Put", put, done), 0) << why_;
+    const std::vector<std::string> words = absl::StrSplit(command, ' ');
+    EXPECT_NE(redis.Call(words, kTestPatience).value().type, RespType::kError);
+    pb::RangeRequest range;
+    range.set_key("a");
+    pb::RangeResponse found;
+    EXPECT_EQ(Ask(2, "KV/Range", range, found), 0) << why_;
+    return std::tuple(
+        found.kvs().at(0).value(), found.kvs(0).lease() != 0,
+        redis.Call({"TTL", "a"}, kTestPatience).value().integer > 0);
+  };
+  EXPECT_EQ(after("INCR a"), std::tuple("2", true, false));
+  for (const char* command :
+       {"INCR a", "INCRBYFLOAT a 0.5", "APPEND a 2", "SETRANGE a 0 7",
+        "EXPIRE a 600", "SET a 2", "SET a 2 NX", "GETSET a 3"}) {
+    EXPECT_EQ(after(absl::StrCat("EVAL redis.call(unpack(ARGV)) 0 ", command)),
+              after(command))
+        << command;
+  }
 }
 
 }  // namespace
