@@ -55,10 +55,11 @@ struct Call {
   size_t header_bytes = 0;
   std::string in;  // Of messages that have not come whole.
   ByteQueue out;
-  bool is_known = false;   // OnCall was called.
-  bool has_begun = false;  // The headers of the answer have been handed over.
-  bool waits = false;      // The library asks for no more until it is told to.
-  std::string code;        // Of the status; empty: the call goes on.
+  size_t unsent_bytes = 0;  // Its share of GrpcServer::unsent_bytes.
+  bool is_known = false;    // OnCall was called.
+  bool has_begun = false;   // The headers of the answer have been handed over.
+  bool waits = false;       // The library asks for no more until it is told to.
+  std::string code;         // Of the status; empty: the call goes on.
   std::string why;
 };
 
@@ -81,6 +82,7 @@ class GrpcServer::Connection final : private FdHandler {
 
   void Say(int32_t stream, absl::string_view message);
   void Finish(int32_t stream, const absl::Status& status);
+  void ResetStalled(Duration timeout);
   void SayGoodbye() {
     nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
                           nghttp2_session_get_last_proc_stream_id(session_),
@@ -127,6 +129,13 @@ class GrpcServer::Connection final : private FdHandler {
     std::string().swap(call.in);
   }
 
+  void CountUnsent(Call& call, size_t bytes) {
+    if (unsent_bytes_ == 0) progress_at_ = server_.loop_.now();
+    const size_t before = std::exchange(call.unsent_bytes, bytes);
+    unsent_bytes_ = unsent_bytes_ - before + bytes;
+    server_.unsent_bytes_ = server_.unsent_bytes_ - before + bytes;
+  }
+
   GrpcServer& server_;
   const uint64_t number_;
   const UniqueFd socket_;
@@ -137,6 +146,8 @@ class GrpcServer::Connection final : private FdHandler {
   nghttp2_session* session_ = nullptr;
   std::map<int32_t, Call> calls_;
   ByteQueue out_;
+  size_t unsent_bytes_ = 0;
+  Time progress_at_;  // When some of those were last sent.
   TimerId soon_;
 };
 
@@ -147,6 +158,7 @@ GrpcServer::Connection::~Connection() {
   if (server_.calls_ == nullptr) return;
   for (auto& [stream, call] : std::exchange(calls_, {})) {
     GiveBack(call);
+    CountUnsent(call, 0);
     if (call.is_known && call.code.empty()) {
       server_.calls_->OnGone(IdOf(stream));
     }
@@ -331,6 +343,7 @@ void GrpcServer::Connection::OnClosed(int32_t stream) {
   if (found == calls_.end()) return;
   const bool is_gone = found->second.is_known && found->second.code.empty();
   GiveBack(found->second);
+  CountUnsent(found->second, 0);
   calls_.erase(found);
   if (is_gone) server_.calls_->OnGone(IdOf(stream));
 }
@@ -377,6 +390,7 @@ void GrpcServer::Connection::Finish(int32_t stream,
   if (call == nullptr || !call->code.empty()) return;
   call->code = absl::StrCat(static_cast<int>(status.code()));
   GiveBack(*call);
+  CountUnsent(*call, call->out.size());
   call->why = Escaped(status.message());
   if (!call->has_begun) {
     call->has_begun = true;
@@ -391,6 +405,23 @@ void GrpcServer::Connection::Finish(int32_t stream,
   WriteSoon();
 }
 
+void GrpcServer::Connection::ResetStalled(Duration timeout) {
+  if (unsent_bytes_ == 0 || server_.loop_.now() < progress_at_ + timeout)
+    return;
+  for (auto at = calls_.begin(); at != calls_.end();) {
+    if (at->second.unsent_bytes == 0) {
+      ++at;
+      continue;
+    }
+    // The reset may never leave, so the memory is freed here.
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, at->first,
+                              NGHTTP2_ENHANCE_YOUR_CALM);
+    CountUnsent(at->second, 0);
+    at = calls_.erase(at);
+  }
+  WriteSoon();
+}
+
 ssize_t GrpcServer::Connection::OnWantsMore(int32_t stream, uint8_t* to,
                                             size_t bytes_max, uint32_t* flags) {
   Call* const call = Find(stream);
@@ -398,8 +429,10 @@ ssize_t GrpcServer::Connection::OnWantsMore(int32_t stream, uint8_t* to,
   const size_t bytes = std::min(bytes_max, call->out.size());
   std::copy_n(call->out.bytes().data(), bytes, to);
   call->out.Consume(bytes);
+  if (call->unsent_bytes > 0) progress_at_ = server_.loop_.now();
   if (!call->out.empty()) return static_cast<ssize_t>(bytes);
   if (!call->code.empty()) {
+    CountUnsent(*call, 0);
     *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
     const nghttp2_nv trailer[] = {Header("grpc-status", call->code),
                                   Header("grpc-message", call->why)};
@@ -447,6 +480,11 @@ size_t GrpcServer::Unread(GrpcId id) const {
 void GrpcServer::Finish(GrpcId id, const absl::Status& status) {
   Connection* const connection = ConnectionOf(id);
   if (connection != nullptr) connection->Finish(StreamOf(id), status);
+}
+
+void GrpcServer::ResetStalled(Duration timeout) {
+  for (const auto& [number, connection] : connections_)
+    connection->ResetStalled(timeout);
 }
 
 void GrpcServer::SayGoodbye() {

@@ -84,6 +84,11 @@ class GrpcServer {
   // Ends the call behind what was said.
   void Finish(GrpcId id, const absl::Status& status);
 
+  // The memory of finished calls whose answers are still being sent.
+  size_t unsent_bytes() const { return unsent_bytes_; }
+  // Resets those calls on each connection that has taken none of them for `timeout`.
+  void ResetStalled(Duration timeout);
+
   // Tells all clients to begin no more calls on these connections.
   void SayGoodbye();
   // Whether all that was said has left.
@@ -98,6 +103,7 @@ class GrpcServer {
   GrpcCalls* calls_;
   const size_t message_bytes_max_;
   size_t held_bytes_ = 0;  // Of messages that have not come whole.
+  size_t unsent_bytes_ = 0;
   uint64_t last_connection_ = 0;
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
 };

@@ -231,5 +231,34 @@ INSTANTIATE_TEST_SUITE_P(Speeches, GrpcServerTest,
                                                                : "Tls";
                          });
 
+TEST_P(GrpcServerTest, AnAnswerCountsUntilItIsSentResetOrAbandoned) {
+  auto client = Connect();
+  const auto stall = [&] {
+    const int32_t call = client->Call("/a");
+    client->Say(call, "more", /*is_last=*/true);
+    EXPECT_TRUE(Turn(
+        [&] { return !client->Go() || !client->At(call).messages.empty(); }));
+    grpc_->Say(last_, std::string(1'000'000, 'x'));
+    grpc_->Finish(last_, absl::OkStatus());
+    grpc_->ResetStalled(kPatience);
+    EXPECT_GE(grpc_->unsent_bytes(), 1'000'000u);
+    return call;
+  };
+  const int32_t reset = stall();
+  grpc_->ResetStalled(0);
+  EXPECT_EQ(grpc_->unsent_bytes(), 0u);
+  ASSERT_TRUE(Ends(*client, reset));
+  EXPECT_NE(client->At(reset).code, 0);
+
+  const int32_t sent = stall();
+  ASSERT_TRUE(Ends(*client, sent));
+  EXPECT_EQ(client->At(sent).code, 0);
+  EXPECT_EQ(grpc_->unsent_bytes(), 0u);
+
+  stall();
+  client.reset();
+  EXPECT_TRUE(Turn([&] { return grpc_->unsent_bytes() == 0; }));
+}
+
 }  // namespace
 }  // namespace distdb

@@ -73,6 +73,7 @@ class Server final : public HttpServer, private FdHandler {
   void Say(HttpId id, absl::string_view line) override;
   void End(HttpId id) override;
   size_t Unread(HttpId id) const override;
+  size_t UnsentBytes() const override;
   void Flush() override {
     if (std::exchange(has_resumed_, false)) Run();
   }
@@ -414,6 +415,14 @@ size_t Server::Unread(HttpId id) const {
   const auto found = exchanges_.find(id);
   if (found == exchanges_.end() || found->second->stream == nullptr) return 0;
   return found->second->stream->unread_bytes();
+}
+
+size_t Server::UnsentBytes() const {
+  size_t bytes = 0;
+  for (const auto& [id, exchange] : exchanges_) {
+    if (exchange->answer.has_value()) bytes += exchange->answer->body.size();
+  }
+  return bytes;
 }
 
 bool Server::IsIdle() const {

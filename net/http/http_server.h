@@ -125,6 +125,8 @@ class HttpServer : public HttpReplies {
 
   // The bytes of a stream that have not been sent yet.
   virtual size_t Unread(HttpId id) const = 0;
+  // The memory of the other answers that are still being sent.
+  virtual size_t UnsentBytes() const = 0;
 
   // Lets the answers of this turn leave.
   virtual void Flush() = 0;

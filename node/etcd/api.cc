@@ -188,6 +188,8 @@ bool EtcdApi::OnReply(Reply& reply) {
   calls_.erase(found);
   ProtoOr answer = reply.status.ok() ? then(reply) : InEtcdsWords(reply.status);
   // `then` may have made it wait for more.
+  if (!waiting_.empty() && waiting_.back() == reply.request.value())
+    calls_[waiting_.back()] = then;
   if (!calls_.contains(reply.request.value())) {
     options_.answer(reply.request.value(), std::move(answer));
   }
@@ -217,6 +219,25 @@ void EtcdApi::Write(uint64_t id, etcd::Request request,
             if (then != nullptr) then(answer, *response);
             return response;
           });
+}
+
+bool EtcdApi::WaitsForRoom(uint64_t id, size_t bytes) {
+  constexpr size_t kSmallBytes = 32 * 1024;
+  if (bytes <= kSmallBytes || id == admitted_ ||
+      (waiting_.empty() && options_.has_room()))
+    return false;
+  waiting_.push_back(id);
+  return true;
+}
+
+void EtcdApi::ServeWaitingReads() {
+  while (!waiting_.empty() && options_.has_room()) {
+    admitted_ = waiting_.front();
+    waiting_.pop_front();
+    Reply again;
+    again.request = RequestId(*admitted_);
+    OnReply(again);
+  }
 }
 
 void EtcdApi::Continue(uint64_t id, std::function<void()> next) {
@@ -269,11 +290,16 @@ void EtcdApi::Range(uint64_t id, const Proto& request, const User* user) {
   if (!range.ok()) return Refuse(id, range.status());
   Read<pb::RangeResponse>(
       id, from.serializable(),
-      [this, range = *std::move(range)](pb::RangeResponse& response) {
+      [this, id, range = *std::move(range)](pb::RangeResponse& response) {
         const std::optional<etcd::Refusal> refusal =
             etcd::CheckRevision(range.revision, *store_);
         if (refusal.has_value()) return ToStatus(*refusal);
         const etcd::Found found = etcd::Read(range, *store_);
+        size_t bytes = 0;
+        for (const etcd::KeyValueView& kv : found.kvs) {
+          bytes += kv.key.size() + (range.keys_only ? 0 : kv.value.size());
+        }
+        if (WaitsForRoom(id, bytes)) return absl::OkStatus();
         response.set_count(found.count);
         response.set_more(found.more);
         response.mutable_kvs()->Reserve(static_cast<int>(found.kvs.size()));
@@ -313,11 +339,12 @@ void EtcdApi::Txn(uint64_t id, const Proto& request, const User* user) {
   if (etcd::IsReadOnly(*txn)) {
     return Read<pb::TxnResponse>(
         id, IsSerializable(As<pb::TxnRequest>(request)),
-        [this, txn = *std::move(txn)](pb::TxnResponse& response) {
+        [this, id, txn = *std::move(txn)](pb::TxnResponse& response) {
           auto answer = etcd::Query(txn, *store_);
           if (const auto* refusal = std::get_if<etcd::Refusal>(&answer))
             return ToStatus(*refusal);
           WriteTo(std::get<etcd::TxnAnswer>(answer), response);
+          WaitsForRoom(id, response.ByteSizeLong());
           return absl::OkStatus();
         });
   }

@@ -14,8 +14,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <random>
 #include <string>
 #include <unordered_map>
@@ -73,6 +75,8 @@ class EtcdApi {
     std::function<void(std::function<bool()> holds,
                        std::function<void(bool)> then)>
         await;
+    // Whether the transports have memory for another large answer.
+    std::function<bool()> has_room;
     // Asks the backend for `command`, whose reply is for OnReply.
     std::function<void(uint64_t id, Command command)> execute;
     std::function<void(uint64_t id, ProtoOr answer)> answer;
@@ -104,7 +108,13 @@ class EtcdApi {
   // Whether it was for this object.
   bool OnReply(Reply& reply);
   // Nobody waits for it any more.
-  void Forget(uint64_t id) { calls_.erase(id); }
+  void Forget(uint64_t id) {
+    calls_.erase(id);
+    std::erase(waiting_, id);
+  }
+  // Answers the large reads that wait for room, oldest first, while there is some.
+  void ServeWaitingReads();
+  bool HasWaitingReads() const { return !waiting_.empty(); }
   bool IsIdle() const { return calls_.empty(); }
 
   // With the store's revision, or another one.
@@ -158,6 +168,9 @@ class EtcdApi {
   template <typename Response>
   void Read(uint64_t id, bool stale,
             std::function<absl::Status(Response&)> then);
+  // For the `then` of Read. True: its result is dropped, and it is called again once there is
+  // room for so large an answer. A read that looks at the store later stays linearizable.
+  bool WaitsForRoom(uint64_t id, size_t bytes);
   // Answers once the lease has been renewed, or has ended.
   void KeepAlive(uint64_t id, int64_t lease);
   int64_t SecondsLeft(int64_t ends_at) const;
@@ -165,6 +178,8 @@ class EtcdApi {
   const Options options_;
   const Store* store_ = nullptr;
   std::unordered_map<uint64_t, Then> calls_;
+  std::deque<uint64_t> waiting_;      // Reads among those, which wait for room.
+  std::optional<uint64_t> admitted_;  // The one whose turn it is.
   std::random_device random_;
 };
 

@@ -126,8 +126,7 @@ const EtcdGrpc::Method* EtcdGrpc::Find(absl::string_view path) {
 
 EtcdGrpc::EtcdGrpc(EtcdServer* etcd, EventLoop* loop)
     : etcd_(*etcd), loop_(*loop), server_(loop, this, etcd->BodyBytesMax()) {
-  look_ = loop_.AddTimer(loop_.now() + kLeaderPatience,
-                         [this] { LookForLeader(); });
+  look_ = loop_.AddTimer(loop_.now() + kLeaderPatience, [this] { Tick(); });
 }
 
 EtcdGrpc::~EtcdGrpc() {
@@ -164,9 +163,14 @@ void EtcdGrpc::LookWhetherReady() {
   }
 }
 
+void EtcdGrpc::Tick() {
+  look_ = loop_.AddTimer(loop_.now() + kSecond, [this] { Tick(); });
+  if (etcd_.HasWaitingReads())
+    server_.ResetStalled(HttpServer::kPatienceSeconds * kSecond);
+  LookForLeader();
+}
+
 void EtcdGrpc::LookForLeader() {
-  look_ = loop_.AddTimer(loop_.now() + kLeaderPatience / 3,
-                         [this] { LookForLeader(); });
   if (!etcd_.LacksLeader()) led_at_ = loop_.now();
   if (loop_.now() < led_at_ + kLeaderPatience) return;
   std::vector<GrpcId> lost;

@@ -56,6 +56,7 @@ class EtcdGrpc : public GrpcCalls, public HttpReplies, public EtcdReplies {
   void Say(HistoryWatches::StreamId stream,
            const etcdserverpb::WatchResponse& response) override;
   bool IsSlow(HistoryWatches::StreamId stream) const override;
+  size_t UnsentBytes() const override { return server_.unsent_bytes(); }
 
  private:
   struct Method;
@@ -101,6 +102,8 @@ class EtcdGrpc : public GrpcCalls, public HttpReplies, public EtcdReplies {
   bool IsReady();
   void LookWhetherReady();
 
+  // Runs every second.
+  void Tick();
   // Ends the calls that want a leader, where there has been none for a while.
   void LookForLeader();
 

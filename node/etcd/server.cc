@@ -40,6 +40,10 @@ EtcdServer::EtcdServer(EtcdServerOptions options, EventLoop* loop)
             .status = options_.status,
             .term = options_.term,
             .await = options_.await,
+            .has_room =
+                [this] {
+                  return UnsentBytes() <= options_.backend->MemoryMax() / 4;
+                },
             .execute =
                 [this](HttpId id, Command command) {
                   Execute(id, std::move(command));
@@ -287,6 +291,11 @@ bool EtcdServer::IsSlow(HistoryWatches::StreamId stream) const {
   return stream >= kFirstOfGrpc
              ? messages_->IsSlow(stream)
              : http_->Unread(stream) > HistoryWatches::kBytesMax;
+}
+
+size_t EtcdServer::UnsentBytes() const {
+  return http_->UnsentBytes() +
+         (messages_ == nullptr ? 0 : messages_->UnsentBytes());
 }
 
 absl::StatusOr<std::string> EtcdServer::SignIn(const Json& body) {

@@ -72,6 +72,8 @@ struct EtcdCaller {
 class EtcdReplies : public HistoryWatches::Listener {
  public:
   virtual void Answer(HttpId id, EtcdApi::ProtoOr answer) = 0;
+  // The memory of answers that are still being sent.
+  virtual size_t UnsentBytes() const = 0;
 };
 
 // Requests come in JSON, which this class reads itself, or by gRPC (grpc.h). Where the store
@@ -125,6 +127,11 @@ class EtcdServer : public HttpPosts, private EtcdReplies {
   static bool IsFor(ClientId client) { return client.value() >= kFirstClient; }
   // See Backend::Execute.
   void OnReply(Reply reply);
+
+  // Large reads wait while unsent answers take a quarter of memory_max. Call this in each
+  // iteration of the loop, after the transports have written.
+  void ServeWaitingReads() { api_.ServeWaitingReads(); }
+  bool HasWaitingReads() const { return api_.HasWaitingReads(); }
 
   // The store has this write. `keys`: what it has changed; needed where WantsKeys.
   void OnDelivered(const Delivery& delivery,
@@ -185,6 +192,7 @@ class EtcdServer : public HttpPosts, private EtcdReplies {
   void Say(HistoryWatches::StreamId stream,
            const etcdserverpb::WatchResponse& response) override;
   bool IsSlow(HistoryWatches::StreamId stream) const override;
+  size_t UnsentBytes() const override;
 
   absl::StatusOr<std::string> SignIn(const Json& body);
   void EndOldWatches(absl::string_view why);

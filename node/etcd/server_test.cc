@@ -40,6 +40,11 @@ class FakeHttp : public HttpServer {
   }
   void End(HttpId id) override { ended.push_back(id); }
   size_t Unread(HttpId /*id*/) const override { return said.size(); }
+  size_t UnsentBytes() const override {
+    size_t bytes = 0;
+    for (const auto& [id, answer] : answers) bytes += answer.body.size();
+    return bytes;
+  }
   void Flush() override {}
   bool IsIdle() const override { return true; }
 
@@ -55,6 +60,7 @@ class FakeNode : public Backend {
   }
   bool MayTransact() const override { return true; }
   bool MayKeepHistory() const override { return keeps_history; }
+  uint64_t MemoryMax() const override { return 400'000; }
   size_t KeyCount() const override { return 0; }
   std::string Info(const std::string& /*sections*/) const override {
     return "";
@@ -423,6 +429,35 @@ TEST_F(EtcdServerTest, ASnapshotNeedsTheBackupPermissionForAllKeys) {
         server_->TakeSnapshot({.client = name}).status()))
         << name;
   }
+}
+
+TEST_F(EtcdServerTest, LargeReadsWaitInOrderUntilEarlierAnswersAreSent) {
+  using ::testing::Key;
+  node_.keeps_history = true;
+  store_.BeginHistory(1);
+  store_.Put("a", {.timestamp = Timestamp(2)}, std::string(200'000, 'x'));
+  const auto read = [&](const std::string& path, const std::string& body) {
+    const HttpId id = Post(path, body);
+    Reply(absl::OkStatus());
+    return id;
+  };
+  const HttpId first = read("/v3/kv/range", kPut);
+  const HttpId gone = read("/v3/kv/range", kPut);
+  const HttpId txn =
+      read("/v3/kv/txn", R"({"success":[{"request_range":{"key":"YQ=="}}]})");
+  const HttpId small = read("/v3/kv/range", R"({"key":"Yg=="})");
+  server_->ServeWaitingReads();
+  EXPECT_THAT(http_.answers, ElementsAre(Key(first), Key(small)));
+  server_->OnEnd(gone);
+  http_.answers.clear();
+  const HttpId last = read("/v3/kv/range", kPut);
+  for (const HttpId next : {txn, last}) {
+    server_->ServeWaitingReads();
+    ASSERT_THAT(http_.answers, ElementsAre(Key(next)));
+    EXPECT_GT(http_.answers[next].body.size(), 200'000u);
+    http_.answers.clear();
+  }
+  EXPECT_TRUE(server_->IsIdle());
 }
 
 }  // namespace

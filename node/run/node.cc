@@ -260,7 +260,11 @@ absl::Status Node::Run() {
     }
     links_->Flush();
     clients_->Flush();
-    if (http_ != nullptr) http_->Flush();
+    if (http_ != nullptr) {
+      http_->Flush();
+      etcd_->ServeWaitingReads();
+      http_->Flush();
+    }
     if (!membership_.ok()) {
       narrator_.Error("gone", membership_.message());
       driver_->AnswerWhoWaits();
