@@ -67,6 +67,10 @@ class HttpDoor::Guest final : private FdHandler {
   bool FlowIn();
   bool FlowOut();
 
+  // The count that this guest joins after its handshake.
+  size_t& HandedOn() {
+    return stream_->speaks_http2() ? door_.http2_with_tls_ : door_.with_tls_;
+  }
   const UniqueFd& outside() const {
     return stream_ == nullptr ? socket_ : stream_->socket();
   }
@@ -94,7 +98,7 @@ class HttpDoor::Guest final : private FdHandler {
 
 HttpDoor::Guest::~Guest() {
   loop_.Cancel(next_look_);
-  if (inside_.is_open()) --door_.with_tls_;
+  if (inside_.is_open()) --HandedOn();
   Watch(outside(), &outside_wants_, {});
   Watch(inside_, &inside_wants_, {});
 }
@@ -184,9 +188,10 @@ Next HttpDoor::Guest::ShakeHands() {
   const int held_bytes = kPieceBytes;
   setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &held_bytes, sizeof(held_bytes));
   inside_ = UniqueFd(ends[0]);
-  ++door_.with_tls_;
+  ++HandedOn();
   door_.hand_on_(
       {UniqueFd(ends[1]), stream_->speaks_http2(), stream_->certified_name()});
+  door_.Update();
   return Next::kGoOn;
 }
 
@@ -304,7 +309,7 @@ void HttpDoor::SetInside(size_t connections) {
 }
 
 void HttpDoor::Update() {
-  const size_t undecided = guests_.size() - with_tls_;
+  const size_t undecided = guests_.size() - with_tls_ - http2_with_tls_;
   const size_t each = tls_ == nullptr ? 1 : 2;
   acceptor_->SetFull(each * undecided + with_tls_ + inside_ >= clients_max_);
 }

@@ -44,7 +44,8 @@ class HttpDoor {
 
   // `loop` outlives it. Beyond `clients_max` connections others wait to be taken. One with
   // TLS counts here and where it went, and one that may come to talk TLS counts as two
-  // already.
+  // already. HTTP/2 connections have a limit of their own (grpc_server.h), so that they
+  // cannot keep health checks out.
   static absl::StatusOr<std::unique_ptr<HttpDoor>> Create(
       UniqueFd listener, ClientTls tls, size_t clients_max, EventLoop* loop,
       HandOn hand_on, Duration patience = kPatience);
@@ -74,7 +75,8 @@ class HttpDoor {
   const HandOn hand_on_;
   const Duration patience_;
   size_t inside_ = 0;
-  size_t with_tls_ = 0;  // Guests that were handed on.
+  size_t with_tls_ = 0;  // Guests that were handed on with HTTP/1.
+  size_t http2_with_tls_ = 0;
   Time turn_;  // The last one with a handshake, and how many steps it has had.
   int handshake_steps_ = 0;
   uint64_t last_guest_ = 0;

@@ -73,7 +73,9 @@ class GrpcServer::Connection final : private FdHandler {
         number_(number),
         socket_(std::move(socket)),
         is_encrypted_(is_encrypted),
-        client_(client) {}
+        client_(client) {
+    server_.descriptors_ += descriptors();
+  }
   ~Connection() override;
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -115,6 +117,7 @@ class GrpcServer::Connection final : private FdHandler {
   void WriteSoon();
   void End();
 
+  size_t descriptors() const { return is_encrypted_ ? kDescriptorsWithTls : 1; }
   GrpcId IdOf(int32_t stream) const {
     return number_ << kStreamBits | static_cast<uint32_t>(stream);
   }
@@ -152,6 +155,7 @@ class GrpcServer::Connection final : private FdHandler {
 };
 
 GrpcServer::Connection::~Connection() {
+  server_.descriptors_ -= descriptors();
   server_.loop_.Cancel(soon_);
   if (is_added_) server_.loop_.Remove(socket_.get());
   nghttp2_session_del(session_);
@@ -445,13 +449,16 @@ ssize_t GrpcServer::Connection::OnWantsMore(int32_t stream, uint8_t* to,
 }
 
 GrpcServer::GrpcServer(EventLoop* loop, GrpcCalls* calls,
-                       size_t message_bytes_max)
-    : loop_(*loop), calls_(calls), message_bytes_max_(message_bytes_max) {}
+                       size_t message_bytes_max, size_t descriptors_max)
+    : loop_(*loop),
+      calls_(calls),
+      message_bytes_max_(message_bytes_max),
+      descriptors_max_(descriptors_max) {}
 
 GrpcServer::~GrpcServer() { calls_ = nullptr; }
 
-void GrpcServer::Take(UniqueFd connection, const std::string& client) {
-  if (connections_.size() >= kConnectionsMax) return;
+bool GrpcServer::Take(UniqueFd connection, const std::string& client) {
+  if (descriptors_ >= descriptors_max_) return false;
   sockaddr_storage peer{};
   socklen_t size = sizeof(peer);
   getpeername(connection.get(), reinterpret_cast<sockaddr*>(&peer), &size);
@@ -460,6 +467,7 @@ void GrpcServer::Take(UniqueFd connection, const std::string& client) {
       number, std::make_unique<Connection>(this, number, std::move(connection),
                                            peer.ss_family == AF_UNIX, client));
   if (!added.first->second->Start()) connections_.erase(number);
+  return true;
 }
 
 GrpcServer::Connection* GrpcServer::ConnectionOf(GrpcId id) const {

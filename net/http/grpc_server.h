@@ -11,7 +11,7 @@
 // length in front, and a status ends the answer.
 //
 // Bounds, and what happens:
-//   - beyond kConnectionsMax connections the next one is closed;
+//   - a connection beyond `descriptors_max` is closed;
 //   - a call with a longer message than `message_bytes_max` ends with RESOURCE_EXHAUSTED, and
 //     so does one whose message comes while others have brought kMessagesMax times as much;
 //   - one with more than kHeaderBytesMax of headers is reset;
@@ -62,21 +62,24 @@ class GrpcCalls {
 
 class GrpcServer {
  public:
-  static constexpr size_t kConnectionsMax = 1024;
-  static constexpr uint32_t kCallsMax = 1000;  // Of one connection at a time.
+  static constexpr size_t kDescriptorsMin = 1024;
+  // A connection takes one descriptor, and with TLS a socket pair more (door.h).
+  static constexpr size_t kDescriptorsWithTls = 3;
+  static constexpr uint32_t kCallsMax = 10'000;  // Of one connection at a time.
   static constexpr size_t kMessagesMax = 8;
   static constexpr size_t kHeaderBytesMax = 16 * 1024;
   static constexpr size_t kUnreadBytesMax = 32 * 1024 * 1024;
 
   // `loop` and `calls` outlive it.
-  GrpcServer(EventLoop* loop, GrpcCalls* calls, size_t message_bytes_max);
+  GrpcServer(EventLoop* loop, GrpcCalls* calls, size_t message_bytes_max,
+             size_t descriptors_max = kDescriptorsMin);
   ~GrpcServer();
   GrpcServer(const GrpcServer&) = delete;
   GrpcServer& operator=(const GrpcServer&) = delete;
 
   // One whose client begins with HTTP/2's preface. A socket of AF_UNIX is that of a client
-  // who talks TLS. `client`: see Stream::certified_name.
-  void Take(UniqueFd connection, const std::string& client);
+  // who talks TLS. `client`: see Stream::certified_name. False: it is beyond the limit.
+  bool Take(UniqueFd connection, const std::string& client);
 
   void Say(GrpcId id, absl::string_view message);
   // So much of what was said has not left yet.
@@ -102,6 +105,8 @@ class GrpcServer {
   EventLoop& loop_;
   GrpcCalls* calls_;
   const size_t message_bytes_max_;
+  const size_t descriptors_max_;
+  size_t descriptors_ = 0;
   size_t held_bytes_ = 0;  // Of messages that have not come whole.
   size_t unsent_bytes_ = 0;
   uint64_t last_connection_ = 0;

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <fstream>
@@ -258,6 +259,34 @@ TEST_P(GrpcServerTest, AnAnswerCountsUntilItIsSentResetOrAbandoned) {
   stall();
   client.reset();
   EXPECT_TRUE(Turn([&] { return grpc_->unsent_bytes() == 0; }));
+}
+
+TEST_P(GrpcServerTest, HttpIsAnsweredWhileGrpcIsAtItsLimit) {
+  rlimit files{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &files), 0);
+  files.rlim_cur = files.rlim_max;
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &files), 0);
+  constexpr size_t kClients = HttpServer::kClientsMax + 10;
+  const size_t each =
+      GetParam() == Speech::kTls ? GrpcServer::kDescriptorsWithTls : 1;
+  grpc_ = std::make_unique<GrpcServer>(loop_.get(), this, kMessageMax,
+                                       kClients * each);
+  std::vector<std::unique_ptr<GrpcTestClient>> clients;
+  const auto is_served = [&] {
+    GrpcTestClient& client = *clients.emplace_back(Connect());
+    const int32_t call = client.Call("/a");
+    client.Say(call, "x", /*is_last=*/true);
+    return Ends(client, call) && client.At(call).code == 0;
+  };
+  while (clients.size() < kClients) ASSERT_TRUE(is_served()) << clients.size();
+  EXPECT_FALSE(is_served());
+
+  const UniqueFd probe = StartConnect({"127.0.0.1", port_}).value();
+  ASSERT_TRUE(WriteSome(probe, "GET /livez HTTP/1.0\r\n\r\n").ok());
+  char byte = 0;
+  EXPECT_TRUE(Turn([&] { return ReadSome(probe, &byte, 1)->bytes == 1; }));
+  clients.clear();
+  EXPECT_TRUE(Turn(is_served));
 }
 
 }  // namespace

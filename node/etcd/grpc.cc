@@ -124,8 +124,11 @@ const EtcdGrpc::Method* EtcdGrpc::Find(absl::string_view path) {
   return nullptr;
 }
 
-EtcdGrpc::EtcdGrpc(EtcdServer* etcd, EventLoop* loop)
-    : etcd_(*etcd), loop_(*loop), server_(loop, this, etcd->BodyBytesMax()) {
+EtcdGrpc::EtcdGrpc(EtcdServer* etcd, EventLoop* loop, size_t descriptors_max)
+    : etcd_(*etcd),
+      loop_(*loop),
+      waiting_max_(descriptors_max / GrpcServer::kDescriptorsWithTls),
+      server_(loop, this, etcd->BodyBytesMax(), descriptors_max) {
   look_ = loop_.AddTimer(loop_.now() + kLeaderPatience, [this] { Tick(); });
 }
 
@@ -135,11 +138,12 @@ EtcdGrpc::~EtcdGrpc() {
   loop_.Cancel(next_part_);
 }
 
-void EtcdGrpc::Take(UniqueFd connection, const std::string& client) {
+bool EtcdGrpc::Take(UniqueFd connection, const std::string& client) {
   if (IsReady()) return server_.Take(std::move(connection), client);
-  if (waiting_.size() == GrpcServer::kConnectionsMax) return;
+  if (waiting_.size() == waiting_max_) return false;
   waiting_.emplace_back(std::move(connection), client);
   if (start_ == TimerId()) LookWhetherReady();
+  return true;
 }
 
 bool EtcdGrpc::IsReady() {

@@ -30,13 +30,13 @@ namespace distdb {
 class EtcdGrpc : public GrpcCalls, public HttpReplies, public EtcdReplies {
  public:
   // Both outlive it.
-  EtcdGrpc(EtcdServer* etcd, EventLoop* loop);
+  EtcdGrpc(EtcdServer* etcd, EventLoop* loop, size_t descriptors_max);
   ~EtcdGrpc() override;
   EtcdGrpc(const EtcdGrpc&) = delete;
   EtcdGrpc& operator=(const EtcdGrpc&) = delete;
 
   // See GrpcServer.
-  void Take(UniqueFd connection, const std::string& client);
+  bool Take(UniqueFd connection, const std::string& client);
   bool IsIdle() const { return server_.IsIdle(); }
   void SayGoodbye() { server_.SayGoodbye(); }
 
@@ -116,6 +116,7 @@ class EtcdGrpc : public GrpcCalls, public HttpReplies, public EtcdReplies {
   TimerId start_;
   // Until it is ready. Beside each, its client.
   std::vector<std::pair<UniqueFd, std::string>> waiting_;
+  const size_t waiting_max_;
   GrpcServer server_;
   std::map<GrpcId, Call> calls_;
   std::map<HttpId, Request> requests_;

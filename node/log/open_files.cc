@@ -6,6 +6,7 @@
 #include <cstddef>
 
 #include "core/node_set.h"
+#include "net/http/grpc_server.h"
 #include "net/http/http_server.h"
 #include "net/peer_links.h"
 
@@ -21,7 +22,9 @@ constexpr size_t kReserved = kNodesMax + kStrangersMax + 32;
 // A client for HTTP takes one, and another while it is sent a stream. With TLS it takes two
 // more, and counts as two.
 constexpr size_t kReservedForHttp = size_t{2} * HttpServer::kClientsMax;
-constexpr rlim_t kUseful = kClientsMax + kReserved + kReservedForHttp;
+constexpr size_t kBesideGrpc = kClientsMax + kReserved + kReservedForHttp;
+constexpr rlim_t kUseful =
+    kBesideGrpc + kClientsMax * GrpcServer::kDescriptorsWithTls;
 
 }  // namespace
 
@@ -40,6 +43,11 @@ size_t ClientsMax(size_t open_files, bool has_http) {
   const size_t reserved = kReserved + (has_http ? kReservedForHttp : 0);
   if (open_files <= reserved) return 1;
   return std::min(open_files - reserved, kClientsMax);
+}
+
+size_t GrpcDescriptorsMax(size_t open_files) {
+  return std::max(open_files - std::min(open_files, kBesideGrpc),
+                  GrpcServer::kDescriptorsMin);
 }
 
 }  // namespace distdb

@@ -18,6 +18,10 @@ size_t RaiseOpenFilesLimit();
 // ever need, but at least 1, at most 10,000.
 size_t ClientsMax(size_t open_files, bool has_http);
 
+// How many descriptors gRPC connections may take: those that the others leave,
+// and at least 1,024. With the full limit that is 10,000 connections with TLS.
+size_t GrpcDescriptorsMax(size_t open_files);
+
 }  // namespace distdb
 
 #endif  // DISTDB_NODE_LOG_OPEN_FILES_H_

@@ -18,7 +18,7 @@ TEST(OpenFilesTest, RaisesTheLimitAsFarAsItMay) {
   rlimit after{};
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &after), 0);
   EXPECT_EQ(limit, after.rlim_cur);
-  EXPECT_EQ(limit, std::min<rlim_t>(before.rlim_max, 10'736));
+  EXPECT_EQ(limit, std::min<rlim_t>(before.rlim_max, 40'736));
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
@@ -33,6 +33,11 @@ TEST(OpenFilesTest, AndForThoseWhoComeByHttp) {
   EXPECT_EQ(ClientsMax(700, true), 1u);
   EXPECT_EQ(ClientsMax(1024, true), 288u);
   EXPECT_EQ(ClientsMax(1'000'000, true), 10'000u);
+}
+
+TEST(OpenFilesTest, GrpcGetsWhatTheOthersLeave) {
+  EXPECT_EQ(GrpcDescriptorsMax(4096), 1024u);
+  EXPECT_EQ(GrpcDescriptorsMax(40'736), 30'000u);
 }
 
 }  // namespace

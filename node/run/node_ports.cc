@@ -236,7 +236,8 @@ absl::Status Node::OpenHttp() {
                 Await(std::move(holds), std::move(then));
               }},
       loop_.get());
-  etcd_grpc_ = std::make_unique<EtcdGrpc>(etcd_.get(), loop_.get());
+  etcd_grpc_ = std::make_unique<EtcdGrpc>(
+      etcd_.get(), loop_.get(), GrpcDescriptorsMax(RaiseOpenFilesLimit()));
   history_ = std::make_unique<History>(loop_.get(), [this] {
     uint64_t requests = 0;
     for (const auto& [method, count] : etcd_->Requests()) requests += count;
@@ -254,10 +255,18 @@ absl::Status Node::OpenHttp() {
         return etcd.has_value() ? *etcd : AnswerHttp(request, View());
       },
       etcd_.get(), options_.client_tls,
-      [this](UniqueFd connection, const std::string& client) {
+      [this, log_at = Time()](UniqueFd connection,
+                              const std::string& client) mutable {
         // Else a client that was sent away would come back at once.
         if (is_leaving_) return;
-        etcd_grpc_->Take(std::move(connection), client);
+        if (etcd_grpc_->Take(std::move(connection), client) ||
+            loop_->now() < log_at)
+          return;
+        log_at = loop_->now() + 60 * kSecond;
+        narrator_.Error("clients",
+                        "too many gRPC connections, so new ones are closed; "
+                        "spread clients over more nodes, or raise the limit of "
+                        "open files if it is below 41,000");
       });
   if (!http.ok()) return http.status();
   http_ = *std::move(http);
