@@ -150,6 +150,14 @@ absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
   if (host.empty() && config->has_http_address()) {
     config->set_http_address(AddressOn("", config->http_address(), up, taken));
   }
+  // An address on the other node's own host follows the host, unless that would
+  // open a loopback port to other machines.
+  const absl::StatusOr<Endpoint> http = ParseEndpoint(config->http_address());
+  if (!host.empty() && http.ok() && place.ok() && http->host == place->host &&
+      (!IsLoopback(http->host) || IsLoopback(host))) {
+    config->set_http_address(
+        AddressOn(config->listen_host(), config->http_address(), up, taken));
+  }
   std::string text;
   google::protobuf::TextFormat::PrintToString(*config, &text);
   status = WriteOpenFile(
