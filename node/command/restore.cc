@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,7 +14,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
 #include "core/command.h"
+#include "core/etcd/refusals.h"
 #include "core/types.h"
 #include "node/backup/page.h"
 
@@ -75,11 +78,61 @@ class Restorer {
       return absl::OkStatus();
     }
     keeps_history_ = begun.ok();
-    return begun.ok() ? GrantLeases() : begun;
+    return begun;
   }
 
   absl::Status Write(std::vector<BackupEntry> page) {
     if (absl::Status made = Prepare(page); !made.ok()) return made;
+    return WriteInBatches(std::move(page));
+  }
+
+  // After the last page. A lease's time runs from its grant, so leases and their
+  // keys come last, and the shortest last of all.
+  absl::Status Finish() {
+    if (!keeps_history_) return absl::OkStatus();
+    std::map<int64_t, std::vector<BackupEntry>> keys;
+    for (auto& [key, entry] : leased_)
+      keys[entry.lineage.lease].push_back(std::move(entry));
+    std::vector<LeaseWithKeys> leases;
+    for (const auto& [id, seconds] : demands_.leases)
+      leases.push_back({id, seconds, std::move(keys[id])});
+    std::stable_sort(
+        leases.begin(), leases.end(),
+        [](const auto& a, const auto& b) { return a.seconds > b.seconds; });
+    if (!leases.empty())
+      report_(absl::StrCat("leases: ", leases.size(),
+                           ", with keys: ", leased_.size()));
+    for (absl::Span<const LeaseWithKeys> rest = leases; !rest.empty();) {
+      size_t count = 1;
+      for (size_t bytes = rest[0].Bytes();
+           count < std::min(rest.size(), kLeasesAtOnce); ++count) {
+        bytes += rest[count].Bytes();
+        if (bytes > kWriteBytes) break;
+      }
+      if (absl::Status done = WriteLeases(rest.first(count)); !done.ok())
+        return done;
+      rest.remove_prefix(count);
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  using Kind = BackupEntry::Kind;
+
+  struct LeaseWithKeys {
+    int64_t id = 0;
+    int64_t seconds = 0;
+    std::vector<BackupEntry> keys;
+
+    size_t Bytes() const {
+      size_t bytes = 0;
+      for (const BackupEntry& each : keys)
+        bytes += each.key.size() + each.value.size();
+      return bytes;
+    }
+  };
+
+  absl::Status WriteInBatches(std::vector<BackupEntry> page) {
     // What does not expire goes out first, and together: the rest takes a command each.
     std::stable_partition(page.begin(), page.end(), std::not_fn(Expires));
     std::vector<BackupEntry> together;
@@ -102,9 +155,6 @@ class Restorer {
     return together.empty() ? absl::OkStatus() : WriteTogether(together);
   }
 
- private:
-  using Kind = BackupEntry::Kind;
-
   static bool Expires(const BackupEntry& entry) {
     return entry.expires_at_ms != 0;
   }
@@ -113,19 +163,36 @@ class Restorer {
     return Insist([&] { return client_.Restore(words); }, report_);
   }
 
-  absl::Status GrantLeases() {
+  absl::Status WriteLeases(absl::Span<const LeaseWithKeys> leases) {
     std::vector<std::string> words{"LEASES"};
-    for (const auto& [id, seconds] : demands_.leases) {
-      words.insert(words.end(), {absl::StrCat(id), absl::StrCat(seconds)});
-      if (words.size() < 2 * kLeasesAtOnce) continue;
-      if (absl::Status done = Restore(words); !done.ok()) return done;
-      words.resize(1);
+    std::vector<BackupEntry> keys;
+    for (const LeaseWithKeys& lease : leases) {
+      words.insert(words.end(),
+                   {absl::StrCat(lease.id), absl::StrCat(lease.seconds)});
+      keys.insert(keys.end(), lease.keys.begin(), lease.keys.end());
     }
-    return words.size() == 1 ? absl::OkStatus() : Restore(words);
+    absl::Status status = Restore(words);
+    if (status.ok()) status = WriteInBatches(std::move(keys));
+    if (!absl::EndsWith(status.message(), etcd::NoSuchLease().why))
+      return status;
+    if (leases.size() > 1) {
+      // Only the keys of the lease that has expired may be left out.
+      status = WriteLeases(leases.first(leases.size() / 2));
+      return status.ok() ? WriteLeases(leases.subspan(leases.size() / 2))
+                         : status;
+    }
+    report_(absl::StrCat(
+        "lease ", leases[0].id, " of ", leases[0].seconds,
+        " s expired while its keys were written, and so did they"));
+    // An earlier page may have had these keys without the lease.
+    std::vector<BackupEntry> deletes;
+    for (const BackupEntry& each : leases[0].keys)
+      deletes.push_back({.kind = Kind::kDelete, .key = each.key});
+    return WriteInBatches(std::move(deletes));
   }
 
-  // Leaves what is to be written as it is to be written.
-  absl::Status Prepare(std::vector<BackupEntry>& page) const {
+  // Leaves what is to be written as it is to be written, and sets leased keys aside.
+  absl::Status Prepare(std::vector<BackupEntry>& page) {
     std::vector<BackupEntry> prepared;
     for (BackupEntry& entry : page) {
       if (entry.kind == Kind::kLease || entry.kind == Kind::kRevision ||
@@ -149,6 +216,12 @@ class Restorer {
           entry.expires_at_ms = MillisecondsSince1970() + 1'000 * lease->second;
         }
       }
+      if (entry.kind == Kind::kPutOfHistory && LeaseOf(entry) != 0) {
+        BackupEntry& latest = leased_[entry.key];
+        latest = std::move(entry);
+        continue;
+      }
+      leased_.erase(entry.key);  // It changed while the backup was made.
       prepared.push_back(std::move(entry));
     }
     page = std::move(prepared);
@@ -192,6 +265,7 @@ class Restorer {
   DatabaseClient& client_;
   const Report report_;
   bool keeps_history_ = false;
+  std::map<std::string, BackupEntry> leased_;  // By key, until Finish.
 };
 
 }  // namespace
@@ -241,7 +315,7 @@ absl::StatusOr<uint64_t> WriteBackup(
     absl::StatusOr<std::optional<std::vector<BackupEntry>>> page =
         backup.Next();
     if (!page.ok()) return page.status();
-    if (!page->has_value()) return backup.totals().entries;
+    if (!page->has_value()) break;
     absl::Status status = restorer.Write(**std::move(page));
     if (!status.ok()) return status;
     const uint64_t done = backup.totals().bytes * 10 / backup.file_bytes();
@@ -251,6 +325,9 @@ absl::StatusOr<uint64_t> WriteBackup(
                           " entries"));
     }
   }
+  if (absl::Status finished = restorer.Finish(); !finished.ok())
+    return finished;
+  return backup.totals().entries;
 }
 
 }  // namespace distdb

@@ -18,8 +18,10 @@
 #include "net/resp/client.h"
 #include "node/command/child_process.h"
 #include "node/command/database_client.h"
+#include "node/command/restore.h"
 #include "node/demo/local_cluster.h"
 #include "node/testing/files.h"
+#include "node/testing/http_client.h"
 #include "node/testing/program.h"
 #include "node/testing/temp_dir.h"
 #include "node/testing/test_cluster.h"
@@ -222,6 +224,38 @@ TEST_F(BackupTest, AClusterThatHoldsKeysIsWrittenOverByForceAlone) {
   EXPECT_NE(Contents(*one, 1), held) << "nothing was written";
   EXPECT_EQ(Restore(one, "--force").exit, (ChildExit{0, 0}));
   EXPECT_EQ(Contents(*one, 1), held);
+}
+
+TEST_F(BackupTest, LeasesStartOnlyWhenAllOtherKeysAreRestored) {
+  const auto post = [](TestCluster& at, const std::string& method,
+                       const std::string& body) {
+    return HttpPoster(HttpEndpoint(at.Told(1)), "/v3/" + method, body).Hear();
+  };
+  TestCluster one(1, "http_address: \"127.0.0.1:0\"", RAFT);
+  WritePairs(one, 1);
+  post(one, "lease/grant", R"({"ID":7,"TTL":600})");
+  post(one, "lease/grant", R"({"ID":8,"TTL":600})");
+  post(one, "kv/put", R"({"key":"YQ==","lease":7})");
+  ASSERT_EQ(Backup(one, 1).exit.code, 0);
+
+  TestCluster other(1, "http_address: \"127.0.0.1:0\"", ORDERED);
+  const Demands demands =
+      ReadDemands(*BackupReader::Open(path()).value()).value();
+  DatabaseClient client = DatabaseClient::Connect(other->endpoint(1)).value();
+  int reports = 0;
+  const absl::StatusOr<uint64_t> written =
+      WriteBackup(*BackupReader::Open(path()).value(), demands, client,
+                  [&](const std::string&) {
+                    ++reports;
+                    EXPECT_THAT(post(other, "lease/timetolive", R"({"ID":7})"),
+                                HasSubstr(R"("TTL":"-1")"));
+                  });
+  ASSERT_TRUE(written.ok()) << written.status();
+  EXPECT_GT(reports, 1);
+  EXPECT_TRUE(Contents(*other, 1) == Contents(*one, 1));
+  EXPECT_THAT(post(other, "kv/range", R"({"key":"YQ=="})"),
+              HasSubstr(R"("lease":"7")"));
+  EXPECT_THAT(post(other, "lease/leases", "{}"), HasSubstr(R"("ID":"8")"));
 }
 
 }  // namespace
