@@ -52,6 +52,8 @@
 #include "node/config/config.h"
 #include "node/etcd/calls.h"
 #include "node/etcd/json.h"
+#include "node/etcd/messages.h"
+#include "node/etcd/tokens.h"
 #include "node/etcd/watches.h"
 #include "node/testing/temp_dir.h"
 
@@ -211,6 +213,9 @@ constexpr absl::string_view kEtcdMethods[] = {"kv/range", "kv/put",
                                               "kv/deleterange", "kv/txn"};
 
 bool ReadsEtcdRequests(absl::string_view bytes) {
+  etcdserverpb::TxnRequest txn;
+  if (ParseJsonRequest(std::string(bytes), txn).ok())
+    ReadRequest(txn, /*user=*/nullptr).IgnoreError();
   const absl::StatusOr<Json> json = ParseJson(bytes);
   if (!json.ok()) return false;
   bool has_read =
@@ -221,6 +226,17 @@ bool ReadsEtcdRequests(absl::string_view bytes) {
                     .ok();
   }
   return has_read;
+}
+
+User TokenUser() { return {.name = "a", .password = "hash"}; }
+
+bool ReadsTokens(absl::string_view bytes) {
+  const Users users(std::vector<User>{TokenUser()});
+  return Tokens(1, 2, {}).Use(bytes, users, WallTime(0)) != nullptr;
+}
+
+std::vector<std::string> TokenSamples() {
+  return {Tokens(1, 1, {}).Issue(TokenUser(), WallTime(0))};
 }
 
 std::vector<std::string> EtcdRequestSamples() {
@@ -533,6 +549,7 @@ constexpr Parser kParsers[] = {
     {"entries", ReadsEntries, EntrySamples},
     {"requests", ReadsRequests, RequestSamples},
     {"etcd_requests", ReadsEtcdRequests, EtcdRequestSamples},
+    {"auth_tokens", ReadsTokens, TokenSamples},
     {"sessions", AnswersRequests, SessionSamples},
     {"replies", ReadsReplies, ReplySamples},
     {"configurations", ReadsConfigurations, ConfigurationSamples},
