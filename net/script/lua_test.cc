@@ -182,8 +182,8 @@ TEST(LuaTest, NoLibraryCallEscapesTheLimits) {
            ("local function f() pcall(coroutine.wrap(f)) "
             "pcall(coroutine.wrap(f)) end f()"),
            "table.insert({}, -2^31, 1)",
-           "local t = s .. 1 for i = 1, 3500 do many[i * 2] = t end "
-           "table.sort(many) spin()",
+           ("local t = s .. 1 for i = 1, 3500 do many[i * 2] = t end "
+            "table.sort(many) spin()"),
            "table.concat(many)", "redis.call(unpack(many))",
            "s:gsub('^.*', ('%0'):rep(1e5))", "load(math.random)",
            "loadstring('local a return ' .. ('a or '):rep(1e6) .. 'a') spin()",

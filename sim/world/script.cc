@@ -77,7 +77,6 @@ Agenda::Entry Script::TakeNext() {
 
 void Script::HearStep(NodeId node, const Event& event, const Effects& effects,
                       absl::Span<const Record> records) {
-  using What = Condition::What;
   if (quotes_proposals_) {
     for (const Proposal& proposal : effects.proposed) {
       proposals_.emplace(proposal.instance, proposal.payload);
@@ -85,18 +84,19 @@ void Script::HearStep(NodeId node, const Event& event, const Effects& effects,
   }
   if (waiting_.empty()) return;
   if (const Receive* receive = std::get_if<Receive>(&event)) {
-    Meet(What::kReceived, node, static_cast<uint8_t>(receive->message.kind),
+    Meet(Condition::What::kReceived, node,
+         static_cast<uint8_t>(receive->message.kind),
          receive->message.instance);
   }
   if (const Persisted* persisted = std::get_if<Persisted>(&event)) {
     for (const Record& record : records) {
       if (record.token > persisted->token) break;
-      Meet(What::kDurable, node, static_cast<uint8_t>(record.kind),
+      Meet(Condition::What::kDurable, node, static_cast<uint8_t>(record.kind),
            record.instance);
     }
   }
   for (const Delivery& delivery : effects.delivered) {
-    Meet(What::kDelivered, node, 0, delivery.instance);
+    Meet(Condition::What::kDelivered, node, 0, delivery.instance);
   }
 }
 
