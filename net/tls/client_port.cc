@@ -25,12 +25,10 @@
 #include "net/socket.h"
 #include "net/tls/certificate.h"
 #include "net/tls/ssl_stream.h"
+#include "net/tls/stream.h"
 
 namespace distdb {
 namespace {
-
-// As many as for peers (stream.h).
-constexpr uint64_t kClientRecordsPerKey = uint64_t{1} << 20;
 
 // OpenSSL would ask for one on the terminal, and all of the node would wait.
 int NoPassword(char*, int, int, void*) { return -1; }
@@ -211,7 +209,7 @@ namespace {
 class ServerStream : public SslStream {
  public:
   explicit ServerStream(UniqueFd socket)
-      : SslStream(std::move(socket), kClientRecordsPerKey) {}
+      : SslStream(std::move(socket), kRecordsPerKey) {}
   std::string certified_name() const override {
     const X509* const certificate =
         established() ? SSL_get0_peer_certificate(ssl()) : nullptr;
@@ -288,7 +286,7 @@ namespace {
 class ClientStream : public SslStream {
  public:
   explicit ClientStream(UniqueFd socket)
-      : SslStream(std::move(socket), kClientRecordsPerKey) {}
+      : SslStream(std::move(socket), kRecordsPerKey) {}
 
   absl::Status Begin(const ClientTls& tls, const std::string& host) {
     absl::Status status = Init(tls.get(), TlsSide::kDials);
