@@ -25,8 +25,8 @@ void DefineTexts(lua_State* lua, const char* name,
                  const std::vector<std::string>& texts) {
   lua_createtable(lua, static_cast<int>(texts.size()), 0);
   for (size_t i = 0; i < texts.size(); ++i) {
-    LuaRun::EndIfLate(
-        lua);  // Strings whose hashes collide take quadratic time.
+    // Strings whose hashes collide take quadratic time.
+    LuaRun::EndIfLate(lua);
     Push(lua, texts[i]);
     lua_rawseti(lua, -2, static_cast<int>(i + 1));
   }
