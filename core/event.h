@@ -53,7 +53,14 @@ struct Request {
   RequestId request;
   Command command;
   Time came = {};
+  // In place of Config::request_timeout, unless it is 0.
+  Duration timeout = 0;
+
+  Duration TimeoutOr(Duration otherwise) const {
+    return timeout > 0 ? timeout : otherwise;
+  }
 };
+inline constexpr Duration kRequestTimeoutMax = 600 * kSecond;
 
 struct Persisted {
   Token token;

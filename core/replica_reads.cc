@@ -37,7 +37,8 @@ template <typename Read>
 Time EndOf(const Read& read, const Replicator& replicator,
            const Config& config) {
   if (!LacksRoom(read, replicator)) return read.deadline;
-  const Time begun = read.deadline - config.request_timeout;
+  const Time begun =
+      read.deadline - read.request.TimeoutOr(config.request_timeout);
   return std::min(read.deadline,
                   begun + kIntervalsWhenFull * config.resend_interval);
 }
@@ -68,7 +69,7 @@ void Replica::HandleRead(const Request& request, Dot at_least, bool stale,
         Answer(request.client, request.request, std::move(status)));
     return;
   }
-  const Time deadline = now_ + config_.request_timeout;
+  const Time deadline = now_ + request.TimeoutOr(config_.request_timeout);
   waiting_reads_bytes_ += WaitingBytes(request.command);
   pending_reads_.push_back({request, at_least, number, deadline});
   expire_at_ =
@@ -160,10 +161,13 @@ void Replica::AnswerReads(Effects& effects) {
 }
 
 void Replica::ExpireReads(Effects& effects) {
-  while (!pending_reads_.empty() &&
-         EndOf(pending_reads_.front(), *replicator_, config_) <= now_) {
-    const auto& [request, at_least, number, deadline] = pending_reads_.front();
-    const bool lacks_room = LacksRoom(pending_reads_.front(), *replicator_);
+  std::erase_if(pending_reads_, [&](const PendingRead& read) {
+    if (const Time end = EndOf(read, *replicator_, config_); end > now_) {
+      expire_at_ = std::min(expire_at_, end);
+      return false;
+    }
+    const auto& [request, at_least, number, deadline] = read;
+    const bool lacks_room = LacksRoom(read, *replicator_);
     effects.replies.push_back(Answer(
         request.client, request.request,
         lacks_room
@@ -182,12 +186,8 @@ void Replica::ExpireReads(Effects& effects) {
                         "may lack what others were told; ask for what is here "
                         "(--stale), or again")));
     waiting_reads_bytes_ -= WaitingBytes(request.command);
-    pending_reads_.pop_front();
-  }
-  if (!pending_reads_.empty()) {
-    expire_at_ = std::min(expire_at_,
-                          EndOf(pending_reads_.front(), *replicator_, config_));
-  }
+    return true;
+  });
 }
 
 }  // namespace distdb

@@ -97,7 +97,7 @@ Replica::PendingBatch* Replica::Admit(const Request& request,
   PendingBatch& batch =
       OpenBatch(share.bytes, share.mutations + (share.transacts ? 1 : 0));
   waiting_bytes_ += share.bytes + kWriteCharge;
-  const Time deadline = now_ + config_.request_timeout;
+  const Time deadline = now_ + request.TimeoutOr(config_.request_timeout);
   batch.writes.push_back({.client = request.client,
                           .request = request.request,
                           .mutations = static_cast<uint32_t>(share.mutations),

@@ -114,7 +114,7 @@ void FieldsOf(Archive& archive, Receive& receive) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Request& request) {
-  archive(request.client, request.request, request.command);
+  archive(request.client, request.request, request.command, request.timeout);
 }
 
 template <typename Archive>

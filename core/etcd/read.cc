@@ -81,31 +81,6 @@ bool Passes(const Range& range, const Lineage& lineage) {
                    range.max_create_revision);
 }
 
-// Equal ones stay in the order of their keys.
-void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs) {
-  const auto by = [&](auto field) {
-    std::stable_sort(kvs.begin(), kvs.end(),
-                     [&](const KeyValueView& a, const KeyValueView& b) {
-                       return descends ? field(b) < field(a)
-                                       : field(a) < field(b);
-                     });
-  };
-  switch (target) {
-    case SortTarget::kKey:
-      if (descends) std::reverse(kvs.begin(), kvs.end());
-      return;
-    case SortTarget::kVersion:
-      return by([](const KeyValueView& kv) { return kv.lineage.version; });
-    case SortTarget::kCreate:
-      return by(
-          [](const KeyValueView& kv) { return kv.lineage.create_revision; });
-    case SortTarget::kMod:
-      return by([](const KeyValueView& kv) { return kv.lineage.mod_revision; });
-    case SortTarget::kValue:
-      return by([](const KeyValueView& kv) { return kv.value; });
-  }
-}
-
 template <typename T>
 bool Holds(Compare::Result result, const T& is, const T& than) {
   switch (result) {
@@ -140,11 +115,7 @@ bool Holds(const Compare& compare, const KeyValueView& kv) {
 }
 bool Holds(const Compare& compare, const Store& store) {
   const Found found = Read({.keys = compare.keys}, store);
-  if (found.kvs.empty()) {
-    // All its numbers are 0, and it has no value that could be compared.
-    return compare.target != Compare::Target::kValue &&
-           Holds(compare, KeyValueView());
-  }
+  if (found.kvs.empty()) return Satisfies(nullptr, compare);
   return std::all_of(
       found.kvs.begin(), found.kvs.end(),
       [&](const KeyValueView& kv) { return Holds(compare, kv); });
@@ -160,6 +131,30 @@ std::optional<Refusal> CheckRevision(int64_t revision, const Store& store) {
     return IsCompacted();
   }
   return std::nullopt;
+}
+
+void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs) {
+  const auto by = [&](auto field) {
+    std::stable_sort(kvs.begin(), kvs.end(),
+                     [&](const KeyValueView& a, const KeyValueView& b) {
+                       return descends ? field(b) < field(a)
+                                       : field(a) < field(b);
+                     });
+  };
+  switch (target) {
+    case SortTarget::kKey:
+      if (descends) std::reverse(kvs.begin(), kvs.end());
+      return;
+    case SortTarget::kVersion:
+      return by([](const KeyValueView& kv) { return kv.lineage.version; });
+    case SortTarget::kCreate:
+      return by(
+          [](const KeyValueView& kv) { return kv.lineage.create_revision; });
+    case SortTarget::kMod:
+      return by([](const KeyValueView& kv) { return kv.lineage.mod_revision; });
+    case SortTarget::kValue:
+      return by([](const KeyValueView& kv) { return kv.value; });
+  }
 }
 
 Found Read(const Range& range, const Store& store) {
@@ -195,14 +190,25 @@ KeyValue Copy(const KeyValueView& view) {
   return {std::string(view.key), std::string(view.value), view.lineage};
 }
 
-RangeAnswer CopyRange(const Range& range, const Store& store) {
-  const Found found = Read(range, store);
+RangeAnswer Copy(const Found& found, bool keys_only) {
   RangeAnswer answer{.more = found.more, .count = found.count};
+  answer.kvs.reserve(found.kvs.size());
   for (KeyValueView kv : found.kvs) {
-    if (range.keys_only) kv.value = {};
+    if (keys_only) kv.value = {};
     answer.kvs.push_back(Copy(kv));
   }
   return answer;
+}
+
+RangeAnswer CopyRange(const Range& range, const Store& store) {
+  return Copy(Read(range, store), range.keys_only);
+}
+
+bool Satisfies(const KeyValueView* kv, const Compare& compare) {
+  if (kv != nullptr) return Holds(compare, *kv);
+  // All its numbers are 0, and it has no value that could be compared.
+  return compare.target != Compare::Target::kValue &&
+         Holds(compare, KeyValueView());
 }
 
 bool Succeeds(const Txn& txn, const Store& store) {

@@ -40,10 +40,16 @@ std::optional<Refusal> CheckRevision(int64_t revision, const Store& store);
 // Requires that it can.
 Found Read(const Range& range, const Store& store);
 
+// Equal ones stay in the order of their keys.
+void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs);
+
 KeyValue Copy(const KeyValueView& view);
+RangeAnswer Copy(const Found& found, bool keys_only);
 // As Read, in an answer that outlives the store's next write.
 RangeAnswer CopyRange(const Range& range, const Store& store);
 
+// Null: the key does not exist.
+bool Satisfies(const KeyValueView* kv, const Compare& compare);
 // Whether all compares of the transaction hold.
 bool Succeeds(const Txn& txn, const Store& store);
 

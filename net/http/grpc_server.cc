@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "net/codec/byte_queue.h"
@@ -64,6 +65,19 @@ struct Call {
 };
 
 }  // namespace
+
+Duration ParseGrpcTimeout(absl::string_view text) {
+  constexpr Duration kHour = 3600 * kSecond;
+  constexpr Duration kUnits[] = {1,       kMicrosecond, kMillisecond,
+                                 kSecond, 60 * kSecond, kHour};
+  if (text.empty()) return 0;
+  const size_t unit = absl::string_view("numSMH").find(text.back());
+  text.remove_suffix(1);
+  uint32_t count = 0;
+  if (unit == absl::string_view::npos || !absl::SimpleAtoi(text, &count))
+    return 0;
+  return std::min<Duration>(count, 24 * kHour / kUnits[unit]) * kUnits[unit];
+}
 
 class GrpcServer::Connection final : private FdHandler {
  public:
@@ -283,6 +297,7 @@ int GrpcServer::Connection::OnHeader(int32_t stream, absl::string_view name,
       (name == "authorization" && call.about.token.empty())) {
     call.about.token = std::string(value);
   }
+  if (name == "grpc-timeout") call.about.timeout = ParseGrpcTimeout(value);
   if (name == "hasleader") call.about.needs_leader = value == "true";
   return 0;
 }

@@ -45,7 +45,11 @@ struct GrpcCall {
   std::string client;  // See Stream::certified_name.
   // The metadata `hasleader`: it is to end where the node knows of no leader.
   bool needs_leader = false;
+  Duration timeout = 0;  // 0: the client has no deadline.
 };
+
+// The header grpc-timeout, such as "500m", up to a day. 0 if it is malformed.
+Duration ParseGrpcTimeout(absl::string_view text);
 
 // Who answers. What is over already is ignored by GrpcServer.
 class GrpcCalls {

@@ -304,7 +304,9 @@ MHD_Result Server::Begin(Exchange& exchange, const char* url) {
       .host = HeaderOf(connection, MHD_HTTP_HEADER_HOST),
       .origin = HeaderOf(connection, MHD_HTTP_HEADER_ORIGIN),
       .content_type = HeaderOf(connection, MHD_HTTP_HEADER_CONTENT_TYPE),
-      .authorization = HeaderOf(connection, MHD_HTTP_HEADER_AUTHORIZATION)};
+      .authorization = HeaderOf(connection, MHD_HTTP_HEADER_AUTHORIZATION),
+      .has_leader = HeaderOf(connection, "Grpc-Metadata-Hasleader"),
+      .timeout = HeaderOf(connection, "Grpc-Timeout")};
   uint64_t told = 0;
   const std::string length =
       HeaderOf(connection, MHD_HTTP_HEADER_CONTENT_LENGTH);

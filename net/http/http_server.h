@@ -67,6 +67,8 @@ struct HttpPost {
   std::string origin;
   std::string content_type;
   std::string authorization;
+  std::string has_leader;  // Grpc-Metadata-Hasleader
+  std::string timeout;     // Grpc-Timeout
 };
 
 // Names a POST that is under way; never used again.
@@ -99,6 +101,8 @@ class HttpReplies {
   virtual void Say(HttpId id, absl::string_view line) = 0;
   // Ends a stream behind what has been said.
   virtual void End(HttpId id) = 0;
+  // The bytes of a stream that have not been sent yet.
+  virtual size_t Unread(HttpId id) const = 0;
 };
 
 class HttpServer : public HttpReplies {
@@ -123,9 +127,7 @@ class HttpServer : public HttpReplies {
   // For connections that come from now on. Only where there was one before.
   virtual void SetTls(ClientTls tls) = 0;
 
-  // The bytes of a stream that have not been sent yet.
-  virtual size_t Unread(HttpId id) const = 0;
-  // The memory of the other answers that are still being sent.
+  // The memory of answers that are still being sent, without streams.
   virtual size_t UnsentBytes() const = 0;
 
   // Lets the answers of this turn leave.

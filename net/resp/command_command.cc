@@ -11,11 +11,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "core/service/glob.h"
 #include "net/resp/answers.h"
 #include "net/resp/command_categories.h"
 #include "net/resp/command_context.h"
 #include "net/resp/commands.h"
-#include "net/resp/glob.h"
 #include "net/resp/reply_writer.h"
 #include "net/resp/task.h"
 

@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/command.h"
+#include "core/service/glob.h"
 #include "net/resp/backend.h"
-#include "net/resp/glob.h"
 #include "net/resp/reply_writer.h"
 #include "net/resp/scan_cursors.h"
 #include "net/resp/task.h"

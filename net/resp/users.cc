@@ -13,8 +13,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "core/service/glob.h"
 #include "net/resp/commands.h"
-#include "net/resp/glob.h"
 #include "net/tls/sha256.h"
 
 namespace distdb {

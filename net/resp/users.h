@@ -16,25 +16,10 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/service/user.h"
 #include "net/resp/command_context.h"
 
 namespace distdb {
-
-enum Right : uint8_t {
-  kRightToRead = 1,
-  kRightToWrite = 2,  // A command that also tells what was there needs both.
-  kRightToBackUp = 4,
-};
-
-struct User {
-  std::string name;
-  std::string password;  // What HashPassword gives.
-  uint8_t rights = kRightToRead | kRightToWrite;
-  // Patterns as those of KEYS. Empty: all keys.
-  std::vector<std::string> keys;
-
-  friend bool operator==(const User&, const User&) = default;
-};
 
 // "sha256:SALT:DIGEST", in hexadecimal digits.
 std::string HashPassword(absl::string_view password, absl::string_view salt);

@@ -25,7 +25,6 @@
 namespace distdb {
 namespace {
 
-using ::testing::AllOf;
 using ::testing::HasSubstr;
 
 constexpr ChildExit kDone{0, 0};
@@ -157,10 +156,12 @@ TEST_F(ClientCertificatesTest, ACertificateIsAsGoodAsAPassword) {
 
   EXPECT_EQ(AskByGrpc("apiserver"), "0 ");
   EXPECT_EQ(AskByGrpc(""), "3 etcdserver: user name is empty");
-  EXPECT_THAT(AskByGrpc("stranger"),
-              AllOf(HasSubstr("16 "), HasSubstr("that of stranger")));
+  EXPECT_EQ(AskByGrpc("stranger"), "7 etcdserver: permission denied");
+  EXPECT_TRUE(Eventually([&] {
+    return node.Err().find("certificate names stranger") != std::string::npos;
+  }));
   EXPECT_THAT(AskInJson("apiserver"), HasSubstr("\"value\":\"dg==\""));
-  EXPECT_THAT(AskInJson("stranger"), HasSubstr("401 Unauthorized"));
+  EXPECT_THAT(AskInJson("stranger"), HasSubstr("403 Forbidden"));
   EXPECT_THAT(AskInJson(""), HasSubstr("401 Unauthorized"));
 }
 

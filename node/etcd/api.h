@@ -1,186 +1,174 @@
-// EtcdApi: what etcd's v3 API asks of a store with a history, in etcd's messages.
+// EtcdApi: runs the etcd service (core/service) in a real node.
 //
-//   const EtcdApi::Method* method = EtcdApi::Find("/etcdserverpb.KV/Range");
-//   std::unique_ptr<Proto> request = method->request();
-//   api.Ask(id, *method, *request, user);        // Answer(id, …), at once or later
+//   EtcdGrpc ────┐                        ┌──► service::Service
+//                ├── protobuf ──► EtcdApi ┼──► EtcdAdmin
+//   EtcdGateway ─┘                        └──► EtcdSnapshot
 //
-// Whoever brings the requests, by gRPC or in JSON, and knows who asks, is EtcdServer.
-//
-// A write goes through the log. A read first learns that this node has all that it must
-// see, and then looks at the store. The first request of all begins the history.
+// It authenticates each request, converts it, and ends each call as its method
+// demands. README.md says what the API covers.
 
 #ifndef DISTDB_NODE_ETCD_API_H_
 #define DISTDB_NODE_ETCD_API_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <map>
 #include <memory>
-#include <optional>
 #include <random>
 #include <string>
-#include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
-#include "core/etcd/request.h"
-#include "core/store/store.h"
+#include "core/event.h"
+#include "core/service/host.h"
+#include "core/service/service.h"
+#include "core/types.h"
+#include "net/event_loop.h"
 #include "net/resp/backend.h"
 #include "net/resp/users.h"
-#include "node/etcd/rpc.pb.h"
+#include "node/etcd/admin.h"
+#include "node/etcd/authenticator.h"
+#include "node/etcd/methods.h"
+#include "node/etcd/snapshot.h"
+#include "node/etcd/tokens.h"
 
 namespace distdb {
 
-// What etcd tells of a node.
-struct EtcdStatus {
-  uint64_t log_bytes = 0;
-  // As people count; 0: none is known, or the mode has none.
-  uint64_t leader = 0;
-  uint64_t term = 0;
-  // Of each member, as far as it has told.
-  struct Member {
-    uint64_t id = 0;
-    std::string url;  // Empty: it is not known.
-    bool is_learner = false;
-    bool observes = false;     // It stays a learner.
-    bool is_expected = false;  // It is to count, and does not run yet.
-  };
-  std::vector<Member> members;
+// What a transport knows of a call.
+struct EtcdCaller {
+  std::string token;
+  bool is_encrypted = false;
+  std::string common_name;  // Of the client's certificate.
+  bool requires_leader = false;
+  Duration timeout = 0;  // 0: the client has no deadline.
+  // The transport carries one request per call, so a watch is the whole call.
+  bool has_one_request = false;
 };
 
-// Whether an address that a member has told can be passed on as it is.
-bool IsPlainUrl(absl::string_view url);
-
-class EtcdApi {
+// Where the responses of one call go. It must not call EtcdApi.
+class EtcdReply {
  public:
-  using Proto = google::protobuf::Message;
-  using ProtoOr = absl::StatusOr<std::unique_ptr<Proto>>;
+  virtual ~EtcdReply() = default;
+  virtual void Send(const EtcdMessage& response) = 0;
+  // Nothing follows it.
+  virtual void Finish(const absl::Status& status) = 0;
+  virtual size_t Unread() const = 0;
+};
 
-  // The first version that promises exact progress of watches, of those that kube-apiserver
-  // knows.
-  static constexpr absl::string_view kVersion = "3.5.13";
+class EtcdApi : private service::Host {
+ public:
+  using StreamId = service::StreamId;
 
   struct Options {
-    Backend* backend = nullptr;
     uint64_t cluster = 0;
-    uint64_t member = 0;
-    size_t request_bytes_max = 0;
-    std::function<EtcdStatus()> status;
+    size_t value_bytes_max = kValueBytesMax;
+    Users users;
+    Tokens::Keys keys;
+    // Whether no other machine reaches the port.
+    bool is_on_loopback = false;
+    service::Options service;
+    EtcdAdmin::Options admin;
+    // Hands a command to the replica. Its reply goes to service().OnReply.
+    std::function<void(Request)> submit;
+    std::function<Time()> clock = EventLoop::ReadClock;
     std::function<uint64_t()> term;
-    // Calls `then` once `holds` says so, or with false after a while.
-    std::function<void(std::function<bool()> holds,
-                       std::function<void(bool)> then)>
-        await;
-    // Whether the transports have memory for another large answer.
+    // See service::Host.
+    std::function<bool()> has_leader;
+    std::function<bool()> has_data;
     std::function<bool()> has_room;
-    // Asks the backend for `command`, whose reply is for OnReply.
-    std::function<void(uint64_t id, Command command)> execute;
-    std::function<void(uint64_t id, ProtoOr answer)> answer;
-    // Calls `then` from the loop: a reply must not ask the backend for more.
-    std::function<void(std::function<void()> then)> post;
+    std::function<void(absl::string_view)> log;
   };
 
-  struct Method {
-    absl::string_view path;  // Of gRPC.
-    absl::string_view name;  // In JSON, behind "/v3/".
-    std::unique_ptr<Proto> (*request)() = nullptr;
-    void (EtcdApi::*ask)(uint64_t id, const Proto& request,
-                         const User* user) = nullptr;
-    bool is_stream =
-        false;  // A client may send several requests, and each is answered.
-  };
-  // By path or by name. Null: there is no such method.
-  static const Method* Find(absl::string_view name);
+  explicit EtcdApi(Options options);
 
-  explicit EtcdApi(Options options) : options_(std::move(options)) {}
+  // --- For transports. Each of these may finish the call before it returns. ---
 
-  // Until then nothing is asked.
-  void SetStore(const Store* store) { store_ = store; }
+  StreamId Open(const EtcdMethod& method, EtcdCaller caller,
+                std::unique_ptr<EtcdReply> reply);
+  void OnRequest(StreamId id, EtcdMessage& request);
+  void OnHalfClose(StreamId id);
+  void Finish(StreamId id, const absl::Status& status);
+  // Without a call of its reply: the client has gone.
+  void Close(StreamId id);
 
-  void Ask(uint64_t id, const Method& method, const Proto& request,
-           const User* user) {
-    (this->*method.ask)(id, request, user);
+  // A write has up to 1 MiB more than a value, and base64 makes 4 bytes of 3.
+  size_t MessageBytesMax() const {
+    return 2 * (options_.value_bytes_max + kValueBytesMax);
   }
-  // Whether it was for this object.
-  bool OnReply(Reply& reply);
-  // Nobody waits for it any more.
-  void Forget(uint64_t id) {
-    calls_.erase(id);
-    std::erase(waiting_, id);
-  }
-  // Answers the large reads that wait for room, oldest first, while there is some.
-  void ServeWaitingReads();
-  bool HasWaitingReads() const { return !waiting_.empty(); }
-  bool IsIdle() const { return calls_.empty(); }
+  bool HasUsers() const { return !authenticator_.users().empty(); }
+  // Until the node has read its log, requests are refused.
+  bool IsLoading() const { return backend_.IsLoading(); }
 
-  // With the store's revision, or another one.
-  etcdserverpb::ResponseHeader Header() const;
-  etcdserverpb::ResponseHeader Header(Revision revision) const;
+  // --- For the node ---
+
+  // For the replica's events, and for health checks.
+  service::Service& service() { return service_; }
+  // In each iteration of the event loop, and by NextDeadline.
+  void Tick();
+  Time NextDeadline() const;
+
+  // Ends the long calls, which the former users had permitted.
+  void SetUsers(Users users);
+  // Ends watches, and calls that wait for a lock. Clients resume at another node.
+  void EndLongCalls(absl::string_view why);
+
+  // How many requests for keys have come, by method.
+  std::vector<std::pair<absl::string_view, uint64_t>> Requests() const;
+  uint64_t failed_sign_ins() const { return authenticator_.failures(); }
 
  private:
-  using Then = std::function<ProtoOr(Reply& reply)>;
+  struct Stream {
+    const EtcdMethod* method = nullptr;
+    EtcdCaller caller;
+    std::unique_ptr<EtcdReply> reply;
+    uint64_t requests = 0;
+    uint64_t responses = 0;
+    bool is_half_closed = false;
+  };
 
-  void Range(uint64_t id, const Proto& request, const User* user);
-  void Put(uint64_t id, const Proto& request, const User* user);
-  void DeleteRange(uint64_t id, const Proto& request, const User* user);
-  void Txn(uint64_t id, const Proto& request, const User* user);
-  void Compact(uint64_t id, const Proto& request, const User* user);
-  void LeaseGrant(uint64_t id, const Proto& request, const User* user);
-  void LeaseRevoke(uint64_t id, const Proto& request, const User* user);
-  void LeaseKeepAlive(uint64_t id, const Proto& request, const User* user);
-  void LeaseTimeToLive(uint64_t id, const Proto& request, const User* user);
-  void LeaseLeases(uint64_t id, const Proto& request, const User* user);
-  void Alarm(uint64_t id, const Proto& request, const User* user);
-  void Status(uint64_t id, const Proto& request, const User* user);
-  void Defragment(uint64_t id, const Proto& request, const User* user);
-  void HashKV(uint64_t id, const Proto& request, const User* user);
-  void MemberList(uint64_t id, const Proto& request, const User* user);
-  void MemberAdd(uint64_t id, const Proto& request, const User* user);
-  void MemberRemove(uint64_t id, const Proto& request, const User* user);
-  void MemberPromote(uint64_t id, const Proto& request, const User* user);
-  void MoveLeader(uint64_t id, const Proto& request, const User* user);
+  Stream* Find(StreamId id);
+  absl::Status Dispatch(StreamId id, const Stream& stream,
+                        EtcdMessage& request);
+  std::unique_ptr<EtcdMessage> NewResponse(const Stream& stream,
+                                           Revision revision) const;
+  void Send(StreamId id, const EtcdMessage& response);
+  void SendSnapshot(StreamId id);
+  // By the cluster's clock, so that nodes agree on the age of a token.
+  WallTime WallNow() const;
 
-  void Refuse(uint64_t id, absl::Status status);
-  // `words`: as DISTDB.MEMBERS has them; none: it comes about by itself. Answers once it has.
-  template <typename Response>
-  void ChangeMembers(uint64_t id, const User* user,
-                     const std::vector<std::string>& words,
-                     std::function<bool(const EtcdStatus&)> is_done);
-  void Execute(uint64_t id, Command command, Then then);
-  // From within a reply: the call goes on with `next` in the next iteration of the loop.
-  void Continue(uint64_t id, std::function<void()> next);
-  // As Write, if the user may write all keys of the leases that the request revokes or
-  // attaches a key to. That is checked after a linearizable read, since this node may lag.
-  template <typename Response>
-  void WriteAs(const User* user, uint64_t id, etcd::Request request,
-               std::function<void(etcd::Answer&, Response&)> then);
-  // Through the log. `then` gets its answer, which is no refusal, and the message that it
-  // has to complete.
-  template <typename Response>
-  void Write(uint64_t id, etcd::Request request,
-             std::function<void(etcd::Answer&, Response&)> then);
-  // `then` completes the answer, or says what is wrong, once the store has all that this read
-  // must see.
-  template <typename Response>
-  void Read(uint64_t id, bool stale,
-            std::function<absl::Status(Response&)> then);
-  // For the `then` of Read. True: its result is dropped, and it is called again once there is
-  // room for so large an answer. A read that looks at the store later stays linearizable.
-  bool WaitsForRoom(uint64_t id, size_t bytes);
-  // Answers once the lease has been renewed, or has ended.
-  void KeepAlive(uint64_t id, int64_t lease);
-  int64_t SecondsLeft(int64_t ends_at) const;
+  // service::Host.
+  Time Now() const override { return options_.clock(); }
+  uint64_t Random() override { return uint64_t{random_()} << 32 | random_(); }
+  const Store& store() const override { return *backend_.store(); }
+  int64_t LogTime() const override {
+    return backend_.LogTime() + backend_.ExpiriesAhead();
+  }
+  bool HasLog() const override { return backend_.MayTransact(); }
+  bool MayKeepHistory() const override { return backend_.MayKeepHistory(); }
+  bool HasData() const override { return options_.has_data(); }
+  bool HasLeader() const override {
+    return !IsLoading() && options_.has_leader();
+  }
+  void Respond(StreamId id, service::Response response) override;
+  void Fail(StreamId id, absl::Status status) override;
+  size_t Unread(StreamId id) const override;
+  bool HasRoom() const override { return options_.has_room(); }
 
   const Options options_;
-  const Store* store_ = nullptr;
-  std::unordered_map<uint64_t, Then> calls_;
-  std::deque<uint64_t> waiting_;      // Reads among those, which wait for room.
-  std::optional<uint64_t> admitted_;  // The one whose turn it is.
+  Backend& backend_;
   std::random_device random_;
+  Authenticator authenticator_;
+  EtcdAdmin admin_;
+  service::Service service_;
+  StreamId last_id_ = 0;
+  std::map<StreamId, Stream> streams_;
+  // Finished from within the service, which hears of it in the next Tick.
+  std::vector<StreamId> finished_;
+  std::map<StreamId, EtcdSnapshot> snapshots_;
+  std::map<absl::string_view, uint64_t> counts_;
 };
 
 }  // namespace distdb

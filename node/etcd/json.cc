@@ -1,23 +1,52 @@
 #include "node/etcd/json.h"
 
-#include <algorithm>
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
+#include <rapidjson/writer.h>
+
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/algorithm/container.h"
-#include "absl/strings/ascii.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "core/check.h"
 #include "rapidjson/error/en.h"
 #include "rapidjson/memorystream.h"
 #include "rapidjson/reader.h"
 
 namespace distdb {
 namespace {
+
+using Field = google::protobuf::FieldDescriptor;
+using Proto = google::protobuf::Message;
+
+// RapidJSON's own document has no bound on depth or size.
+struct Json {
+  enum class Kind : uint8_t {
+    kNull,
+    kFalse,
+    kTrue,
+    kNumber,
+    kString,
+    kArray,
+    kObject
+  };
+
+  Kind kind = Kind::kNull;
+  std::string text;                // Of a number or a string.
+  std::vector<Json> items;         // Of an array or an object.
+  std::vector<std::string> names;  // Of an object's items.
+};
 
 // Builds a Json from what the parser finds, one after the other.
 class Builder {
@@ -84,19 +113,6 @@ class Builder {
   std::string wrong_;
 };
 
-// "prev_kv" → "prevKv".
-std::string CamelCase(absl::string_view name) {
-  std::string text;
-  bool is_next = false;
-  for (const char c : name) {
-    if (c != '_') text.push_back(is_next ? absl::ascii_toupper(c) : c);
-    is_next = c == '_';
-  }
-  return text;
-}
-
-}  // namespace
-
 absl::StatusOr<Json> ParseJson(absl::string_view text) {
   constexpr unsigned kFlags =
       rapidjson::kParseIterativeFlag | rapidjson::kParseNumbersAsStringsFlag;
@@ -114,129 +130,248 @@ absl::StatusOr<Json> ParseJson(absl::string_view text) {
                               : builder.wrong()));
 }
 
-Fields::Fields(const Json& json, std::string path)
-    : json_(json), path_(std::move(path)) {
-  if (json.kind != Json::Kind::kObject) {
-    status_ = absl::InvalidArgumentError(absl::StrCat(
-        path_.empty() ? "the body" : path_, " is no JSON object: {…}"));
-  }
+template <typename Integer>
+bool ReadInteger(const Json& json, Integer& number) {
+  if (absl::SimpleAtoi(json.text, &number)) return true;
+  // Some languages write 60 as 60.0.
+  double real = 0;
+  if (!absl::SimpleAtod(json.text, &real) || real != std::trunc(real) ||
+      std::abs(real) > 0x1p53)
+    return false;
+  return absl::SimpleAtoi(absl::StrCat(static_cast<int64_t>(real)), &number);
 }
 
-const Json* Fields::Find(absl::string_view name) const {
-  const std::string camel = CamelCase(name);
-  for (size_t i = 0; i < json_.names.size(); ++i) {
-    const bool is_it = json_.names[i] == name || json_.names[i] == camel;
-    if (is_it && json_.items[i].kind != Json::Kind::kNull) {
-      return &json_.items[i];
-    }
+// These three return what is wrong with the value; empty: nothing.
+std::string ReadEnum(const Json& json, const Field& field, Proto& to) {
+  const auto& type = *field.enum_type();
+  int number = 0;
+  const auto* value = ReadInteger(json, number)
+                          ? type.FindValueByNumber(number)
+                          : type.FindValueByName(json.text);
+  if (value == nullptr) {
+    std::string wrong = "none of";
+    for (int i = 0; i < type.value_count(); ++i)
+      absl::StrAppend(&wrong, i == 0 ? " " : ", ", type.value(i)->name());
+    return wrong;
+  }
+  if (field.is_repeated()) {
+    to.GetReflection()->AddEnum(&to, &field, value);
+  } else {
+    to.GetReflection()->SetEnum(&to, &field, value);
+  }
+  return "";
+}
+
+std::string ReadString(const Json& json, const Field& field, Proto& to) {
+  if (json.kind != Json::Kind::kString) return "no string";
+  std::string value;
+  if (field.type() == Field::TYPE_STRING) {
+    value = json.text;
+  } else if (absl::StrContains(json.text, ' ') ||  // The decoder would skip it.
+             (!absl::Base64Unescape(json.text, &value) &&
+              !absl::WebSafeBase64Unescape(json.text, &value))) {
+    return "no base64; `echo -n TEXT | base64` makes it";
+  }
+  if (field.is_repeated()) {
+    to.GetReflection()->AddString(&to, &field, std::move(value));
+  } else {
+    to.GetReflection()->SetString(&to, &field, std::move(value));
+  }
+  return "";
+}
+
+std::string ReadScalar(const Json& json, const Field& field, Proto& to) {
+  if (field.cpp_type() == Field::CPPTYPE_ENUM) return ReadEnum(json, field, to);
+  if (field.cpp_type() == Field::CPPTYPE_STRING)
+    return ReadString(json, field, to);
+  if (field.cpp_type() == Field::CPPTYPE_BOOL) {
+    bool flag = json.kind == Json::Kind::kTrue;
+    if (!flag && json.kind != Json::Kind::kFalse &&
+        !absl::SimpleAtob(json.text, &flag))
+      return "neither true nor false";
+    to.GetReflection()->SetBool(&to, &field, flag);
+  } else if (int64_t number = 0; field.cpp_type() == Field::CPPTYPE_INT64 &&
+                                 ReadInteger(json, number)) {
+    to.GetReflection()->SetInt64(&to, &field, number);
+  } else if (uint64_t id = 0; field.cpp_type() == Field::CPPTYPE_UINT64 &&
+                              ReadInteger(json, id)) {
+    to.GetReflection()->SetUInt64(&to, &field, id);
+  } else {
+    return "no whole number of 64 bits";
+  }
+  return "";
+}
+
+const Field* FieldNamed(const Proto& message, const std::string& name) {
+  const auto& type = *message.GetDescriptor();
+  for (int i = 0; i < type.field_count(); ++i) {
+    const Field* const field = type.field(i);
+    if (field->name() == name || field->json_name() == name) return field;
   }
   return nullptr;
 }
 
-const Json* Fields::Take(absl::string_view name) {
-  const Json* const found = Find(name);
-  if (found != nullptr) taken_.insert(found);
-  return found;
-}
+absl::Status ReadObject(const Json& json, const std::string& prefix, Proto& to);
 
-bool Fields::Has(absl::string_view name) const { return Find(name) != nullptr; }
-
-std::string Fields::Bytes(absl::string_view name) {
-  const Json* const found = Take(name);
-  std::string bytes;
-  if (found == nullptr) return bytes;
-  // The decoder would pass over spaces.
-  const bool is_base64 = found->kind == Json::Kind::kString &&
-                         absl::c_none_of(found->text, absl::ascii_isspace) &&
-                         (absl::Base64Unescape(found->text, &bytes) ||
-                          absl::WebSafeBase64Unescape(found->text, &bytes));
-  if (!is_base64) Complain(name, "no base64; `echo -n TEXT | base64` makes it");
-  return bytes;
-}
-
-std::string Fields::Text(absl::string_view name) {
-  const Json* const found = Take(name);
-  if (found == nullptr) return "";
-  if (found->kind != Json::Kind::kString) Complain(name, "no string");
-  return found->text;
-}
-
-int64_t Fields::Integer(absl::string_view name) {
-  const Json* const found = Take(name);
-  int64_t number = 0;
-  if (found == nullptr) return number;
-  const bool may_be =
-      found->kind == Json::Kind::kString || found->kind == Json::Kind::kNumber;
-  if (!may_be || !absl::SimpleAtoi(found->text, &number)) {
-    Complain(name, "no whole number of 64 bits");
+absl::Status ReadValue(const Json& json, const Field& field,
+                       const std::string& path, Proto& to) {
+  std::string wrong = "no object: {…}";
+  if (field.cpp_type() != Field::CPPTYPE_MESSAGE) {
+    wrong = ReadScalar(json, field, to);
+  } else if (json.kind == Json::Kind::kObject) {
+    const auto& reflection = *to.GetReflection();
+    return ReadObject(json, path + ".",
+                      field.is_repeated()
+                          ? *reflection.AddMessage(&to, &field)
+                          : *reflection.MutableMessage(&to, &field));
   }
-  return number;
+  if (wrong.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("`", path, "` is ", wrong));
 }
 
-bool Fields::Flag(absl::string_view name) {
-  const Json* const found = Take(name);
-  if (found == nullptr) return false;
-  if (found->kind != Json::Kind::kTrue && found->kind != Json::Kind::kFalse) {
-    Complain(name, "neither true nor false");
+absl::Status ReadObject(const Json& json, const std::string& prefix,
+                        Proto& to) {
+  absl::Status status;
+  for (size_t i = 0; i < json.names.size() && status.ok(); ++i) {
+    const Field* const field = FieldNamed(to, json.names[i]);
+    const Json& value = json.items[i];
+    if (field == nullptr || value.kind == Json::Kind::kNull) continue;
+    const std::string path = prefix + field->name();
+    if (const auto* oneof = field->containing_oneof();
+        oneof != nullptr && to.GetReflection()->HasOneof(to, oneof)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "`", path, "` excludes `",
+          to.GetReflection()->GetOneofFieldDescriptor(to, oneof)->name(),
+          "`: give one of the two"));
+    }
+    if (!field->is_repeated() || value.kind != Json::Kind::kArray) {
+      status = ReadValue(value, *field, path, to);
+      continue;
+    }
+    for (size_t j = 0; j < value.items.size() && status.ok(); ++j) {
+      status = ReadValue(value.items[j], *field,
+                         absl::StrCat(path, "[", j, "]"), to);
+    }
   }
-  return found->kind == Json::Kind::kTrue;
+  return status;
 }
 
-int Fields::Word(absl::string_view name,
-                 absl::Span<const absl::string_view> words) {
-  const Json* const found = Take(name);
-  if (found == nullptr) return 0;
-  int place = 0;
-  if (found->kind == Json::Kind::kNumber &&
-      absl::SimpleAtoi(found->text, &place) && place >= 0 &&
-      place < static_cast<int>(words.size())) {
-    return place;
+// An output stream for RapidJSON.
+struct StringSink {
+  using Ch = char;
+  void Put(char c) { text.push_back(c); }
+  void Flush() {}
+
+  std::string text;
+};
+
+class Printer {
+ public:
+  std::string Take() { return std::move(sink_.text); }
+
+  void Print(const Proto& message) {
+    std::vector<const Field*> fields;
+    message.GetReflection()->ListFields(message, &fields);
+    writer_.StartObject();
+    for (const Field* field : fields) {
+      Text(field->name());
+      if (field->is_repeated()) {
+        Array(message, field);
+      } else {
+        Single(message, field);
+      }
+    }
+    writer_.EndObject();
   }
-  const auto word = std::find(words.begin(), words.end(), found->text);
-  if (found->kind == Json::Kind::kString && word != words.end()) {
-    return static_cast<int>(word - words.begin());
+
+  void Print(const absl::Status& error) {
+    writer_.StartObject();
+    Text("error");
+    Text(error.message());
+    Text("code");
+    writer_.Int(static_cast<int>(error.code()));
+    Text("message");
+    Text(error.message());
+    writer_.EndObject();
   }
-  std::string all;
-  for (const absl::string_view each : words) {
-    absl::StrAppend(&all, all.empty() ? "" : ", ", each);
+
+ private:
+  void Text(absl::string_view text) {
+    writer_.String(text.empty() ? "" : text.data(),
+                   static_cast<rapidjson::SizeType>(text.size()));
   }
-  Complain(name, absl::StrCat("none of ", all));
-  return 0;
-}
-
-const Json* Fields::Object(absl::string_view name) {
-  const Json* const found = Take(name);
-  if (found != nullptr && found->kind != Json::Kind::kObject) {
-    Complain(name, "no object: {…}");
+  void Bytes(const std::string& value, const Field* field) {
+    if (field->type() == Field::TYPE_STRING) return Text(value);
+    // Base64 needs no escapes, and the writer would take it byte by byte.
+    writer_.RawValue("\"", 1, rapidjson::kStringType);
+    absl::StrAppend(&sink_.text, absl::Base64Escape(value), "\"");
   }
-  return found;
-}
 
-absl::Span<const Json> Fields::Array(absl::string_view name) {
-  const Json* const found = Take(name);
-  if (found == nullptr) return {};
-  if (found->kind != Json::Kind::kArray) Complain(name, "no array: […]");
-  return found->items;
-}
-
-void Fields::Note(absl::Status status) {
-  if (status_.ok()) status_ = std::move(status);
-}
-
-void Fields::Complain(absl::string_view name, absl::string_view what) {
-  Note(absl::InvalidArgumentError(
-      absl::StrCat("`", path_, name, "` is ", what)));
-}
-
-absl::Status Fields::Finish() {
-  for (size_t i = 0; i < json_.names.size() && status_.ok(); ++i) {
-    if (json_.items[i].kind == Json::Kind::kNull) continue;
-    if (taken_.contains(&json_.items[i])) continue;
-    Note(absl::InvalidArgumentError(
-        absl::StrCat("there is no field `", path_,
-                     absl::CEscape(json_.names[i].substr(0, 64)), "` here")));
+  void Array(const Proto& message, const Field* field) {
+    const auto& get = *message.GetReflection();
+    writer_.StartArray();
+    for (int i = 0; i < get.FieldSize(message, field); ++i) {
+      if (field->cpp_type() == Field::CPPTYPE_MESSAGE) {
+        Print(get.GetRepeatedMessage(message, field, i));
+      } else if (field->cpp_type() == Field::CPPTYPE_ENUM) {
+        Text(get.GetRepeatedEnum(message, field, i)->name());
+      } else {
+        Bytes(get.GetRepeatedString(message, field, i), field);
+      }
+    }
+    writer_.EndArray();
   }
-  return status_;
+
+  void Single(const Proto& message, const Field* field) {
+    const auto& get = *message.GetReflection();
+    std::string scratch;
+    switch (field->cpp_type()) {
+      case Field::CPPTYPE_MESSAGE:
+        return Print(get.GetMessage(message, field));
+      case Field::CPPTYPE_STRING:
+        return Bytes(get.GetStringReference(message, field, &scratch), field);
+      case Field::CPPTYPE_INT64:
+        return Text(absl::StrCat(get.GetInt64(message, field)));
+      case Field::CPPTYPE_UINT64:
+        return Text(absl::StrCat(get.GetUInt64(message, field)));
+      case Field::CPPTYPE_ENUM:
+        return Text(get.GetEnum(message, field)->name());
+      case Field::CPPTYPE_UINT32:
+        writer_.Uint(get.GetUInt32(message, field));
+        return;
+      case Field::CPPTYPE_BOOL:
+        writer_.Bool(get.GetBool(message, field));
+        return;
+      default:
+        DISTDB_CHECK(false, "etcd's messages have no other types");
+    }
+  }
+
+  StringSink sink_;
+  rapidjson::Writer<StringSink> writer_{sink_};
+};
+
+}  // namespace
+
+absl::Status FromJson(absl::string_view text, Proto& message) {
+  const absl::StatusOr<Json> json =
+      ParseJson(absl::StripPrefix(text, "\xEF\xBB\xBF"));
+  if (!json.ok()) return json.status();
+  if (json->kind != Json::Kind::kObject)
+    return absl::InvalidArgumentError("the body is no JSON object: {…}");
+  return ReadObject(*json, "", message);
+}
+
+std::string ToJson(const Proto& message) {
+  Printer printer;
+  printer.Print(message);
+  return printer.Take();
+}
+
+std::string ToJson(const absl::Status& error) {
+  Printer printer;
+  printer.Print(error);
+  return printer.Take();
 }
 
 }  // namespace distdb

@@ -1,12 +1,14 @@
 #include "node/etcd/json.h"
 
 #include <gmock/gmock.h>
+#include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>
 
+#include <cstddef>
 #include <string>
 
-#include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
+#include "absl/status/status.h"
+#include "node/etcd/rpc.pb.h"
 
 namespace distdb {
 namespace {
@@ -14,22 +16,11 @@ namespace {
 using ::testing::HasSubstr;
 
 std::string ErrorOf(const std::string& text) {
-  return std::string(ParseJson(text).status().message());
+  etcdserverpb::TxnRequest txn;
+  return std::string(FromJson(text, txn).message());
 }
 
-TEST(ParseJsonTest, ReadsAllKindsOfValues) {
-  const absl::StatusOr<Json> json = ParseJson(
-      " {\"a\" : [1, -2.5e3, true, false, null, {}], \"b\": "
-      "\"\\u00e9\\n\\ud83d\\ude00/\\/\"} ");
-  ASSERT_TRUE(json.ok()) << json.status();
-  EXPECT_EQ(json->names, (std::vector<std::string>{"a", "b"}));
-  ASSERT_EQ(json->items[0].items.size(), 6);
-  EXPECT_EQ(json->items[0].items[1].text, "-2.5e3");
-  EXPECT_EQ(json->items[0].items[2].kind, Json::Kind::kTrue);
-  EXPECT_EQ(json->items[1].text, "\xC3\xA9\n\xF0\x9F\x98\x80//");
-}
-
-TEST(ParseJsonTest, SaysWhereSomethingIsWrong) {
+TEST(EtcdJsonTest, SaysWhereSomethingIsWrong) {
   EXPECT_THAT(ErrorOf("{\"a\":1"),
               HasSubstr("at byte 6 of 6: Missing a comma"));
   EXPECT_THAT(ErrorOf("{} {}"), HasSubstr("at byte 3 of 5"));
@@ -40,41 +31,47 @@ TEST(ParseJsonTest, SaysWhereSomethingIsWrong) {
   EXPECT_THAT(ErrorOf("\"a"), HasSubstr("quotation mark"));
   EXPECT_THAT(ErrorOf("\"\\ud83d\""), HasSubstr("surrogate"));
   EXPECT_THAT(ErrorOf(""), HasSubstr("The document is empty"));
-  EXPECT_THAT(ErrorOf(std::string(100'000, '[')), HasSubstr("32 levels"));
+  EXPECT_THAT(ErrorOf(std::string(3'000'000, '[')), HasSubstr("200 levels"));
   std::string many = "[0";
   for (size_t i = 0; i < kJsonValuesMax; ++i) many += ",0";
   EXPECT_THAT(ErrorOf(many + "]"), HasSubstr("100000 values"));
 }
 
-TEST(FieldsTest, ReadsNumbersAsStringsAndBothSpellings) {
-  const Json json = ParseJson(
-                        "{\"limit\":\"5\",\"prevKv\":true,\"key\":"
-                        "\"Zm9v\",\"order\":\"B\",\"target\":1}")
-                        .value();
-  Fields fields(json);
-  EXPECT_EQ(fields.Integer("limit"), 5);
-  EXPECT_TRUE(fields.Flag("prev_kv"));
-  EXPECT_EQ(fields.Bytes("key"), "foo");
-  EXPECT_EQ(fields.Word("order", {"A", "B"}), 1);
-  EXPECT_EQ(fields.Word("target", {"A", "B"}), 1);
-  EXPECT_EQ(fields.Integer("missing"), 0);
-  EXPECT_TRUE(fields.Finish().ok());
+TEST(EtcdJsonTest, ReadsAndWritesWhatProtobufsOwnMappingDoes) {
+  namespace util = google::protobuf::util;
+  util::JsonParseOptions parse;
+  parse.ignore_unknown_fields = true;
+  util::JsonPrintOptions print;
+  print.preserve_proto_field_names = true;
+  for (const char* text :
+       {R"({"compare":[{"key":"_-8","target":2,"modRevision":0}]})",
+        R"({"compare":[{"result":"LESS","version":"-5"}],"failure":null})",
+        R"({"success":[{"request_range":{"limit":5.0,"keys_only":"true"}}]})",
+        R"({"success":[{"requestPut":{"key":"\u0059Q==","lease":1e3}},{}]})",
+        R"({"new":[{"a":[1]}],"failure":[{"request_txn":{}}]})"}) {
+    etcdserverpb::TxnRequest ours;
+    etcdserverpb::TxnRequest theirs;
+    std::string printed;
+    ASSERT_EQ(FromJson(text, ours), absl::OkStatus()) << text;
+    ASSERT_TRUE(util::JsonStringToMessage(text, &theirs, parse).ok()) << text;
+    ASSERT_TRUE(util::MessageToJsonString(theirs, &printed, print).ok());
+    EXPECT_EQ(ToJson(ours), printed);
+  }
 }
 
-TEST(FieldsTest, NamesTheFieldThatIsWrong) {
-  const auto complaint = [](const std::string& text) {
-    const Json json = ParseJson(text).value();
-    Fields fields(json, "put.");
-    fields.Bytes("key");
-    fields.Integer("limit");
-    return std::string(fields.Finish().message());
+TEST(EtcdJsonTest, NamesTheFieldThatIsWrong) {
+  const auto error = [](const std::string& fields) {
+    return ErrorOf("{\"compare\":[{" + fields + "}]}");
   };
-  EXPECT_THAT(complaint("{\"key\":\"*\"}"), HasSubstr("`put.key` is no base"));
-  EXPECT_THAT(complaint("{\"key\":\"x y\"}"),
-              HasSubstr("`put.key` is no base"));
-  EXPECT_THAT(complaint("{\"limit\":1.5}"), HasSubstr("`put.limit` is no wh"));
-  EXPECT_THAT(complaint("{\"kye\":\"\"}"), HasSubstr("no field `put.kye`"));
-  EXPECT_THAT(complaint("[]"), HasSubstr("no JSON object"));
+  EXPECT_THAT(error(R"("key":"*")"),
+              HasSubstr("`compare[0].key` is no base64"));
+  EXPECT_THAT(error(R"("key":"x y")"), HasSubstr("is no base64"));
+  EXPECT_THAT(error(R"("version":1.5)"), HasSubstr("is no whole number"));
+  EXPECT_THAT(error(R"("new":1,"result":"SAME")"),
+              HasSubstr("none of EQUAL, "));
+  EXPECT_THAT(error(R"("version":1,"lease":1)"),
+              HasSubstr("excludes `version`"));
+  EXPECT_THAT(ErrorOf("[]"), HasSubstr("no JSON object"));
 }
 
 }  // namespace

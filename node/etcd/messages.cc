@@ -1,365 +1,317 @@
 #include "node/etcd/messages.h"
 
-#include <google/protobuf/util/json_util.h>
-
-#include <algorithm>
-#include <set>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
-#include <vector>
 
-#include "absl/strings/match.h"
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
-#include "node/etcd/rights.h"
+#include "core/etcd/request.h"
+#include "node/etcd/authenticator.h"
+#include "node/etcd/election.pb.h"
+#include "node/etcd/lock.pb.h"
+#include "node/etcd/rpc.pb.h"
 
 namespace distdb {
 namespace {
 
 namespace pb = etcdserverpb;
 
-absl::Status NoKey() {
-  return absl::InvalidArgumentError("etcdserver: key is not provided");
-}
-
-absl::Status CheckKey(const std::string& key) {
-  if (key.empty()) return NoKey();
-  if (key.size() <= kKeyBytesMax) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "a key has ", key.size(), " bytes, and may have ", kKeyBytesMax));
-}
-
-// In the words by which etcd's clients know it.
-absl::Status CheckRight(const User* user, Right right,
-                        const etcd::KeyRange& range) {
-  if (MayTouch(user, right, range).ok()) return absl::OkStatus();
-  return absl::PermissionDeniedError("etcdserver: permission denied");
-}
-
-// Which keys a list of operations writes and deletes, at all depths.
-struct Written {
-  std::set<std::string> puts;
-  std::vector<etcd::KeyRange> deletes;
-
-  bool Deletes(const std::string& key) const {
-    return std::any_of(
-        deletes.begin(), deletes.end(),
-        [&](const etcd::KeyRange& range) { return range.Contains(key); });
+// A transaction with compares alone has not asked for stale data.
+bool IsSerializable(const pb::TxnRequest& txn) {
+  for (const auto* branch : {&txn.success(), &txn.failure()}) {
+    for (const pb::RequestOp& operation : *branch) {
+      if (!operation.request_range().serializable()) return false;
+    }
   }
+  return txn.success_size() + txn.failure_size() > 0;
+}
+
+// Keeps the first enum value or operation that the typed request cannot express.
+class RequestConverter {
+ public:
+  const absl::Status& status() const { return status_; }
+
+  etcd::Range From(pb::RangeRequest& from) {
+    Require(pb::RangeRequest::SortOrder_IsValid(from.sort_order()) &&
+                pb::RangeRequest::SortTarget_IsValid(from.sort_target()),
+            "etcdserver: invalid sort option");
+    return {.keys = {from.key(), from.range_end()},
+            .limit = from.limit(),
+            .revision = from.revision(),
+            .order = static_cast<etcd::SortOrder>(from.sort_order()),
+            .target = static_cast<etcd::SortTarget>(from.sort_target()),
+            .keys_only = from.keys_only(),
+            .count_only = from.count_only(),
+            .min_mod_revision = from.min_mod_revision(),
+            .max_mod_revision = from.max_mod_revision(),
+            .min_create_revision = from.min_create_revision(),
+            .max_create_revision = from.max_create_revision()};
+  }
+  static etcd::Put From(pb::PutRequest& from) {
+    return {.key = from.key(),
+            .value = std::move(*from.mutable_value()),
+            .lease = from.lease(),
+            .prev_kv = from.prev_kv(),
+            .ignore_value = from.ignore_value(),
+            .ignore_lease = from.ignore_lease()};
+  }
+  static etcd::DeleteRange From(pb::DeleteRangeRequest& from) {
+    return {{from.key(), from.range_end()}, from.prev_kv()};
+  }
+  etcd::Txn From(pb::TxnRequest& from) {
+    etcd::Txn txn;
+    for (auto& each : *from.mutable_compare())
+      txn.compares.push_back(From(each));
+    for (auto& each : *from.mutable_success())
+      txn.success.push_back(From(each));
+    for (auto& each : *from.mutable_failure())
+      txn.failure.push_back(From(each));
+    return txn;
+  }
+  static service::Request From(pb::WatchRequest& request) {
+    if (request.has_cancel_request())
+      return service::CancelWatch{request.cancel_request().watch_id()};
+    if (request.has_progress_request()) return service::RequestProgress();
+    const pb::WatchCreateRequest& from = request.create_request();
+    return service::CreateWatch{
+        .keys = {from.key(), from.range_end()},
+        .start_revision = from.start_revision(),
+        .id = from.watch_id(),
+        .puts = !absl::c_linear_search(from.filters(),
+                                       pb::WatchCreateRequest::NOPUT),
+        .deletes = !absl::c_linear_search(from.filters(),
+                                          pb::WatchCreateRequest::NODELETE),
+        .prev_kv = from.prev_kv(),
+        .progress_notify = from.progress_notify(),
+        .fragment = from.fragment()};
+  }
+
+  std::optional<service::Request> From(const EtcdMethod& method,
+                                       EtcdMessage& message) {
+    if (auto* m = MessageAs<pb::RangeRequest>(message))
+      return service::Read{From(*m), m->serializable()};
+    if (auto* m = MessageAs<pb::PutRequest>(message)) return From(*m);
+    if (auto* m = MessageAs<pb::TxnRequest>(message))
+      return service::Transact{From(*m), IsSerializable(*m)};
+    if (auto* m = MessageAs<pb::DeleteRangeRequest>(message)) return From(*m);
+    if (auto* m = MessageAs<pb::WatchRequest>(message)) return From(*m);
+    if (auto* m = MessageAs<pb::CompactionRequest>(message))
+      return etcd::Compact{m->revision()};
+    if (auto* m = MessageAs<pb::LeaseGrantRequest>(message))
+      return etcd::LeaseGrant{m->id(), m->ttl()};
+    if (auto* m = MessageAs<pb::LeaseRevokeRequest>(message))
+      return etcd::LeaseRevoke{m->id()};
+    if (auto* m = MessageAs<pb::LeaseKeepAliveRequest>(message))
+      return etcd::LeaseKeepAlive{m->id()};
+    if (auto* m = MessageAs<pb::LeaseTimeToLiveRequest>(message))
+      return service::TimeToLive{m->id(), m->keys()};
+    if (MessageAs<pb::LeaseLeasesRequest>(message) != nullptr)
+      return service::ListLeases();
+    if (auto* m = MessageAs<pb::HashKVRequest>(message))
+      return service::HashKv{m->revision()};
+    if (auto* m = MessageAs<v3lockpb::LockRequest>(message))
+      return service::Acquire{m->name(), m->lease()};
+    if (auto* m = MessageAs<v3lockpb::UnlockRequest>(message))
+      return etcd::DeleteRange{{m->key(), ""}};
+    if (auto* m = MessageAs<v3electionpb::CampaignRequest>(message))
+      return service::Acquire{m->name(), m->lease(), m->value()};
+    if (auto* m = MessageAs<v3electionpb::ProclaimRequest>(message))
+      return AsLeader(*m, m->value());
+    if (auto* m = MessageAs<v3electionpb::ResignRequest>(message))
+      return AsLeader(*m, std::nullopt);
+    if (auto* m = MessageAs<v3electionpb::LeaderRequest>(message))
+      return service::FindOwner{m->name(), method.rpc->server_streaming()};
+    return std::nullopt;
+  }
+
+ private:
+  void Require(bool condition, absl::string_view error) {
+    if (!condition) status_.Update(absl::InvalidArgumentError(error));
+  }
+
+  etcd::Compare From(pb::Compare& from) {
+    Require(pb::Compare::CompareResult_IsValid(from.result()) &&
+                pb::Compare::CompareTarget_IsValid(from.target()),
+            "etcdserver: an unknown comparison");
+    // By target.
+    const int64_t numbers[] = {from.version(), from.create_revision(),
+                               from.mod_revision(), 0, from.lease()};
+    return {.keys = {from.key(), from.range_end()},
+            .result = static_cast<etcd::Compare::Result>(from.result()),
+            .target = static_cast<etcd::Compare::Target>(from.target()),
+            .number = status_.ok() ? numbers[from.target()] : 0,
+            .value = from.value()};
+  }
+  etcd::Operation From(pb::RequestOp& from) {
+    if (from.has_request_range()) return {From(*from.mutable_request_range())};
+    if (from.has_request_put()) return {From(*from.mutable_request_put())};
+    if (from.has_request_delete_range())
+      return {From(*from.mutable_request_delete_range())};
+    Require(from.has_request_txn(),
+            "etcdserver: key not found");  // As etcd says it.
+    return {From(*from.mutable_request_txn())};
+  }
+  template <typename Call>
+  service::Proclaim AsLeader(const Call& from,
+                             std::optional<std::string> value) {
+    if (!from.has_leader())
+      status_ = absl::UnknownError("\"leader\" field must be provided");
+    return {from.leader().key(), from.leader().rev(), from.leader().lease(),
+            std::move(value)};
+  }
+
+  absl::Status status_;
 };
 
-// Adds what the operations write. False: a key is put twice, or put and deleted.
-bool Collect(const std::vector<etcd::Operation>& operations, Written& written) {
-  for (const etcd::Operation& each : operations) {
-    if (const auto* range = std::get_if<etcd::DeleteRange>(&each.is)) {
-      written.deletes.push_back(range->keys);
-    }
-  }
-  for (const etcd::Operation& each : operations) {
-    const auto* txn = std::get_if<etcd::Txn>(&each.is);
-    if (txn == nullptr) continue;
-    Written success;
-    Written failure;
-    if (!Collect(txn->success, success) || !Collect(txn->failure, failure)) {
-      return false;
-    }
-    const auto is_free = [&](const std::string& key) {
-      return !written.puts.contains(key) && !written.Deletes(key);
-    };
-    // Only one of the two branches is taken, so both may put the same key.
-    if (!std::all_of(success.puts.begin(), success.puts.end(), is_free) ||
-        !std::all_of(failure.puts.begin(), failure.puts.end(), is_free)) {
-      return false;
-    }
-    // etcd overlooks this one. Nobody could be told of a key that comes and goes at once.
-    const auto is_deleted = [&](const std::string& key) {
-      return success.Deletes(key) || failure.Deletes(key);
-    };
-    if (std::any_of(written.puts.begin(), written.puts.end(), is_deleted)) {
-      return false;
-    }
-    for (Written* branch : {&success, &failure}) {
-      written.puts.merge(branch->puts);
-      written.deletes.insert(written.deletes.end(), branch->deletes.begin(),
-                             branch->deletes.end());
-    }
-  }
-  return std::all_of(
-      operations.begin(), operations.end(), [&](const etcd::Operation& each) {
-        const auto* put = std::get_if<etcd::Put>(&each.is);
-        return put == nullptr || (!written.Deletes(put->key) &&
-                                  written.puts.insert(put->key).second);
-      });
+// Clients parse errors of authentication out of this text.
+std::string CancelReason(const absl::Status& status) {
+  const bool is_denied = absl::IsPermissionDenied(status);
+  if (!is_denied && !NeedsAuthentication(status))
+    return std::string(status.message());
+  return absl::StrCat("rpc error: code = ",
+                      is_denied                         ? "PermissionDenied"
+                      : absl::IsUnauthenticated(status) ? "Unauthenticated"
+                                                        : "InvalidArgument",
+                      " desc = ", status.message());
 }
 
-absl::StatusOr<etcd::Compare> ReadCompare(const pb::Compare& from,
-                                          const User* user) {
-  etcd::Compare compare{
-      .keys = {from.key(), from.range_end()},
-      .result = static_cast<etcd::Compare::Result>(from.result()),
-      .target = static_cast<etcd::Compare::Target>(from.target()),
-      .value = from.value()};
-  absl::Status status = CheckKey(from.key());
-  if (status.ok() && (!pb::Compare::CompareResult_IsValid(from.result()) ||
-                      !pb::Compare::CompareTarget_IsValid(from.target()))) {
-    status = absl::InvalidArgumentError("etcdserver: an unknown comparison");
-  }
-  if (status.ok()) status = CheckRight(user, kRightToRead, compare.keys);
-  if (!status.ok()) return status;
-  switch (from.target()) {
-    case pb::Compare::VERSION:
-      compare.number = from.version();
-      break;
-    case pb::Compare::CREATE:
-      compare.number = from.create_revision();
-      break;
-    case pb::Compare::MOD:
-      compare.number = from.mod_revision();
-      break;
-    case pb::Compare::LEASE:
-      compare.number = from.lease();
-      break;
-    default:
-      break;
-  }
-  return compare;
+void Fill(etcd::KeyValue& from, pb::KeyValue& to) {
+  to.set_key(std::move(from.key));
+  to.set_value(std::move(from.value));
+  to.set_create_revision(static_cast<int64_t>(from.lineage.create_revision));
+  to.set_mod_revision(static_cast<int64_t>(from.lineage.mod_revision));
+  to.set_version(static_cast<int64_t>(from.lineage.version));
+  to.set_lease(from.lineage.lease);
 }
 
-absl::StatusOr<etcd::Txn> ReadTxn(const pb::TxnRequest& from, const User* user,
-                                  int operations_max);
+void Fill(etcd::Answer::Done&, EtcdMessage&) {}
 
-absl::StatusOr<etcd::Operation> ReadOperation(const pb::RequestOp& from,
-                                              const User* user,
-                                              int operations_max) {
-  const auto take = [](auto request) -> absl::StatusOr<etcd::Operation> {
-    if (!request.ok()) return request.status();
-    return etcd::Operation{*std::move(request)};
+void Fill(etcd::RangeAnswer& from, EtcdMessage& message) {
+  auto& to = dynamic_cast<pb::RangeResponse&>(message);
+  to.set_more(from.more);
+  to.set_count(from.count);
+  for (etcd::KeyValue& kv : from.kvs) Fill(kv, *to.add_kvs());
+}
+
+void Fill(etcd::PutAnswer& from, EtcdMessage& message) {
+  if (!from.previous.has_value()) return;
+  Fill(*from.previous,
+       *dynamic_cast<pb::PutResponse&>(message).mutable_prev_kv());
+}
+
+void Fill(etcd::DeleteAnswer& from, EtcdMessage& message) {
+  auto* const to = MessageAs<pb::DeleteRangeResponse>(message);
+  if (to == nullptr) return;  // Unlock.
+  to->set_deleted(from.deleted);
+  for (etcd::KeyValue& kv : from.previous) Fill(kv, *to->add_prev_kvs());
+}
+
+void Fill(etcd::TxnAnswer& from, EtcdMessage& message) {
+  auto& to = dynamic_cast<pb::TxnResponse&>(message);
+  to.set_succeeded(from.succeeded);
+  for (etcd::OperationAnswer& each : from.responses) {
+    const auto fill = [](auto& answer, auto* response, Revision revision) {
+      response->mutable_header()->set_revision(static_cast<int64_t>(revision));
+      Fill(answer, *response);
+    };
+    pb::ResponseOp& op = *to.add_responses();
+    if (auto* range = std::get_if<etcd::RangeAnswer>(&each.is)) {
+      fill(*range, op.mutable_response_range(), each.revision);
+    } else if (auto* put = std::get_if<etcd::PutAnswer>(&each.is)) {
+      fill(*put, op.mutable_response_put(), each.revision);
+    } else if (auto* deleted = std::get_if<etcd::DeleteAnswer>(&each.is)) {
+      fill(*deleted, op.mutable_response_delete_range(), each.revision);
+    } else {  // Its header is empty, as in etcd.
+      fill(std::get<etcd::TxnAnswer>(each.is), op.mutable_response_txn(), 0);
+    }
+  }
+}
+
+void Fill(etcd::LeaseAnswer& from, EtcdMessage& message) {
+  const auto fill = [&](auto& to) {
+    to.set_id(from.id);
+    to.set_ttl(from.ttl);
   };
-  switch (from.request_case()) {
-    case pb::RequestOp::kRequestRange:
-      return take(ReadRequest(from.request_range(), user));
-    case pb::RequestOp::kRequestPut:
-      return take(ReadRequest(from.request_put(), user));
-    case pb::RequestOp::kRequestDeleteRange:
-      return take(ReadRequest(from.request_delete_range(), user));
-    case pb::RequestOp::kRequestTxn:
-      return take(ReadTxn(from.request_txn(), user, operations_max));
-    default:  // As etcd says it.
-      return absl::InvalidArgumentError("etcdserver: key not found");
-  }
+  if (auto* grant = MessageAs<pb::LeaseGrantResponse>(message))
+    return fill(*grant);
+  fill(dynamic_cast<pb::LeaseKeepAliveResponse&>(message));
 }
 
-absl::StatusOr<etcd::Txn> ReadTxn(const pb::TxnRequest& from, const User* user,
-                                  int operations_max) {
-  const int longest =
-      std::max({from.compare_size(), from.success_size(), from.failure_size()});
-  if (longest > operations_max) {
-    return absl::InvalidArgumentError(
-        "etcdserver: too many operations in txn request");
-  }
-  etcd::Txn txn;
-  for (const pb::Compare& each : from.compare()) {
-    absl::StatusOr<etcd::Compare> compare = ReadCompare(each, user);
-    if (!compare.ok()) return compare.status();
-    txn.compares.push_back(*std::move(compare));
-  }
-  for (const bool succeeds : {true, false}) {
-    for (const pb::RequestOp& each :
-         succeeds ? from.success() : from.failure()) {
-      absl::StatusOr<etcd::Operation> operation =
-          ReadOperation(each, user, operations_max - longest);
-      if (!operation.ok()) return operation.status();
-      (succeeds ? txn.success : txn.failure).push_back(*std::move(operation));
-    }
-  }
-  return txn;
+void Fill(service::LeaseStatus& from, EtcdMessage& message) {
+  auto& to = dynamic_cast<pb::LeaseTimeToLiveResponse&>(message);
+  to.set_id(from.id);
+  to.set_ttl(from.ttl);
+  to.set_grantedttl(from.granted_ttl);
+  for (std::string& key : from.keys) to.add_keys(std::move(key));
 }
 
-void WriteLineage(const Lineage& from, pb::KeyValue& to) {
-  to.set_create_revision(static_cast<int64_t>(from.create_revision));
-  to.set_mod_revision(static_cast<int64_t>(from.mod_revision));
-  to.set_version(static_cast<int64_t>(from.version));
-  to.set_lease(from.lease);
+void Fill(service::LeaseList& from, EtcdMessage& message) {
+  auto& to = dynamic_cast<pb::LeaseLeasesResponse&>(message);
+  for (const int64_t id : from.ids) to.add_leases()->set_id(id);
 }
 
-// Protobuf's parser limits the depth of objects, but not that of arrays.
-constexpr int kNestingMax = 200;
+void Fill(service::KvHash& from, EtcdMessage& message) {
+  auto& to = dynamic_cast<pb::HashKVResponse&>(message);
+  to.set_hash(from.hash);
+  to.set_compact_revision(static_cast<int64_t>(from.compacted));
+  to.set_hash_revision(static_cast<int64_t>(from.revision));
+}
 
-bool IsNestedTooDeeply(absl::string_view json) {
-  int depth = 0;
-  char quote = 0;  // That parser also takes strings in single quotes.
-  for (size_t i = 0; i < json.size(); ++i) {
-    const char c = json[i];
-    if (quote != 0) {
-      if (c == '\\') ++i;
-      if (c == quote) quote = 0;
-    } else if (c == '"' || c == '\'') {
-      quote = c;
-    } else if (c == ']' || c == '}') {
-      --depth;
-    } else if ((c == '[' || c == '{') && ++depth > kNestingMax) {
-      return true;
-    }
+void Fill(service::Owner& from, EtcdMessage& message) {
+  if (auto* lock = MessageAs<v3lockpb::LockResponse>(message))
+    return lock->set_key(from.kv.key);
+  if (auto* leader = MessageAs<v3electionpb::LeaderResponse>(message))
+    return Fill(from.kv, *leader->mutable_kv());
+  auto& to =
+      *dynamic_cast<v3electionpb::CampaignResponse&>(message).mutable_leader();
+  to.set_name(from.name);
+  to.set_key(from.kv.key);
+  to.set_rev(static_cast<int64_t>(from.kv.lineage.create_revision));
+  to.set_lease(from.kv.lineage.lease);
+}
+
+void Fill(service::WatchUpdate& from, EtcdMessage& message) {
+  auto& to = dynamic_cast<pb::WatchResponse&>(message);
+  to.set_watch_id(from.id);
+  to.set_created(from.created);
+  to.set_canceled(from.canceled);
+  to.set_fragment(from.fragment);
+  to.set_compact_revision(static_cast<int64_t>(from.compact_revision));
+  if (from.canceled) to.set_cancel_reason(CancelReason(from.reason));
+  for (service::WatchEvent& each : from.events) {
+    pb::Event& event = *to.add_events();
+    event.set_type(each.deletes ? pb::Event::DELETE : pb::Event::PUT);
+    Fill(each.kv, *event.mutable_kv());
+    if (each.previous.has_value())
+      Fill(*each.previous, *event.mutable_prev_kv());
   }
-  return false;
 }
 
 }  // namespace
 
-absl::StatusOr<etcd::Range> ReadRequest(const pb::RangeRequest& from,
-                                        const User* user) {
-  etcd::Range range{.keys = {from.key(), from.range_end()},
-                    .limit = from.limit(),
-                    .revision = from.revision(),
-                    .order = static_cast<etcd::SortOrder>(from.sort_order()),
-                    .target = static_cast<etcd::SortTarget>(from.sort_target()),
-                    .keys_only = from.keys_only(),
-                    .count_only = from.count_only(),
-                    .min_mod_revision = from.min_mod_revision(),
-                    .max_mod_revision = from.max_mod_revision(),
-                    .min_create_revision = from.min_create_revision(),
-                    .max_create_revision = from.max_create_revision()};
-  absl::Status status = CheckKey(from.key());
-  if (status.ok() &&
-      (!pb::RangeRequest::SortOrder_IsValid(from.sort_order()) ||
-       !pb::RangeRequest::SortTarget_IsValid(from.sort_target()))) {
-    status = absl::InvalidArgumentError("etcdserver: invalid sort option");
-  }
-  if (status.ok()) status = CheckRight(user, kRightToRead, range.keys);
-  if (!status.ok()) return status;
-  return range;
+std::optional<absl::StatusOr<service::Request>> ToServiceRequest(
+    const EtcdMethod& method, EtcdMessage& message) {
+  RequestConverter converter;
+  std::optional<service::Request> request = converter.From(method, message);
+  if (!request.has_value()) return std::nullopt;
+  if (!converter.status().ok()) return converter.status();
+  return *std::move(request);
 }
 
-absl::StatusOr<etcd::Put> ReadRequest(const pb::PutRequest& from,
-                                      const User* user) {
-  absl::Status status = CheckKey(from.key());
-  if (status.ok() && from.ignore_value() && !from.value().empty()) {
-    status = absl::InvalidArgumentError("etcdserver: value is provided");
-  }
-  if (status.ok() && from.ignore_lease() && from.lease() != 0) {
-    status = absl::InvalidArgumentError("etcdserver: lease is provided");
-  }
-  const etcd::KeyRange key{from.key(), ""};
-  if (status.ok()) status = CheckRight(user, kRightToWrite, key);
-  if (status.ok() && from.prev_kv()) {
-    status = CheckRight(user, kRightToRead, key);
-  }
-  if (!status.ok()) return status;
-  return etcd::Put{.key = from.key(),
-                   .value = from.value(),
-                   .lease = from.lease(),
-                   .prev_kv = from.prev_kv(),
-                   .ignore_value = from.ignore_value(),
-                   .ignore_lease = from.ignore_lease()};
+void ToMessage(service::Response response, EtcdMessage& message) {
+  std::visit([&](auto& from) { Fill(from, message); }, response.is);
 }
 
-absl::StatusOr<etcd::DeleteRange> ReadRequest(
-    const pb::DeleteRangeRequest& from, const User* user) {
-  etcd::DeleteRange range{.keys = {from.key(), from.range_end()},
-                          .prev_kv = from.prev_kv()};
-  absl::Status status = CheckKey(from.key());
-  if (status.ok()) status = CheckRight(user, kRightToWrite, range.keys);
-  if (status.ok() && from.prev_kv()) {
-    status = CheckRight(user, kRightToRead, range.keys);
-  }
-  if (!status.ok()) return status;
-  return range;
-}
-
-absl::StatusOr<etcd::Txn> ReadRequest(const pb::TxnRequest& from,
-                                      const User* user) {
-  absl::StatusOr<etcd::Txn> txn = ReadTxn(from, user, kTxnOperationsMax);
-  if (!txn.ok()) return txn;
-  Written success;
-  Written failure;
-  if (!Collect(txn->success, success) || !Collect(txn->failure, failure)) {
-    return absl::InvalidArgumentError(
-        "etcdserver: duplicate key given in txn request");
-  }
-  return txn;
-}
-
-absl::Status ToStatus(const etcd::Refusal& refusal) {
-  return {static_cast<absl::StatusCode>(refusal.code), refusal.why};
-}
-
-absl::Status ParseJsonRequest(const std::string& json,
-                              google::protobuf::Message& message) {
-  if (IsNestedTooDeeply(json)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the JSON has more than ", kNestingMax, " levels; nest it less"));
-  }
-  google::protobuf::util::JsonParseOptions options;
-  auto status =
-      google::protobuf::util::JsonStringToMessage(json, &message, options);
-  // The option also reads a misspelled enum as its default, so it is the second try.
-  if (absl::StrContains(std::string(status.message()), "Cannot find field")) {
-    options.ignore_unknown_fields = true;
-    status =
-        google::protobuf::util::JsonStringToMessage(json, &message, options);
-  }
-  if (status.ok()) return absl::OkStatus();
-  // What follows shows the place in the text, in lines of its own.
-  const std::string why(status.message());
-  return absl::InvalidArgumentError(why.substr(0, why.find('\n')));
-}
-
-std::string ToJson(const google::protobuf::Message& message) {
-  google::protobuf::util::JsonPrintOptions options;
-  options.preserve_proto_field_names = true;
-  std::string json;
-  // It has all that JSON can say.
-  (void)google::protobuf::util::MessageToJsonString(message, &json, options);
-  return json;
-}
-
-void WriteTo(const etcd::KeyValue& from, pb::KeyValue& to) {
-  WriteTo({from.key, from.value, from.lineage}, /*keys_only=*/false, to);
-}
-
-void WriteTo(const etcd::KeyValueView& from, bool keys_only, pb::KeyValue& to) {
-  to.set_key(from.key.data(), from.key.size());
-  if (!keys_only) to.set_value(from.value.data(), from.value.size());
-  WriteLineage(from.lineage, to);
-}
-
-void WriteTo(etcd::PutAnswer& from, pb::PutResponse& to) {
-  if (from.previous.has_value()) WriteTo(*from.previous, *to.mutable_prev_kv());
-}
-
-void WriteTo(etcd::DeleteAnswer& from, pb::DeleteRangeResponse& to) {
-  to.set_deleted(from.deleted);
-  for (const etcd::KeyValue& each : from.previous) {
-    WriteTo(each, *to.add_prev_kvs());
-  }
-}
-
-void WriteTo(etcd::TxnAnswer& from, pb::TxnResponse& to) {
-  to.set_succeeded(from.succeeded);
-  for (etcd::OperationAnswer& each : from.responses) {
-    pb::ResponseOp& response = *to.add_responses();
-    const auto revision = static_cast<int64_t>(each.revision);
-    if (auto* range = std::get_if<etcd::RangeAnswer>(&each.is)) {
-      pb::RangeResponse& answer = *response.mutable_response_range();
-      answer.mutable_header()->set_revision(revision);
-      answer.set_more(range->more);
-      answer.set_count(range->count);
-      for (const etcd::KeyValue& kv : range->kvs)
-        WriteTo(kv, *answer.add_kvs());
-    } else if (auto* put = std::get_if<etcd::PutAnswer>(&each.is)) {
-      response.mutable_response_put()->mutable_header()->set_revision(revision);
-      WriteTo(*put, *response.mutable_response_put());
-    } else if (auto* gone = std::get_if<etcd::DeleteAnswer>(&each.is)) {
-      response.mutable_response_delete_range()->mutable_header()->set_revision(
-          revision);
-      WriteTo(*gone, *response.mutable_response_delete_range());
-    } else if (auto* txn = std::get_if<etcd::TxnAnswer>(&each.is)) {
-      response.mutable_response_txn()->mutable_header();  // Empty, as etcd's.
-      WriteTo(*txn, *response.mutable_response_txn());
-    }
-  }
+pb::ResponseHeader& MutableHeader(EtcdMessage& response) {
+  return dynamic_cast<pb::ResponseHeader&>(
+      *response.GetReflection()->MutableMessage(
+          &response, response.GetDescriptor()->field(0)));
 }
 
 }  // namespace distdb

@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "core/service/validate.h"
 #include "gtest/gtest.h"
 
 namespace distdb {
@@ -14,7 +15,9 @@ namespace {
 absl::Status Check(const std::string& text) {
   etcdserverpb::TxnRequest request;
   EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &request));
-  return ReadRequest(request, /*user=*/nullptr).status();
+  const service::Request typed =
+      **ToServiceRequest(**FindEtcdMethod("kv/txn"), request);
+  return service::ValidateOperations(std::get<service::Transact>(typed).txn);
 }
 
 TEST(MessagesTest, ATransactionWritesAKeyOnce) {
@@ -42,24 +45,6 @@ TEST(MessagesTest, ATransactionWritesAKeyOnce) {
           << text;
     }
   }
-}
-
-TEST(JsonRequestTest, IgnoresUnknownFieldsButNoMisspelledEnum) {
-  etcdserverpb::RangeRequest range;
-  EXPECT_TRUE(
-      ParseJsonRequest(R"({"new":[{"a":1}],"key":"YQ=="})", range).ok());
-  EXPECT_EQ(range.key(), "a");
-  EXPECT_FALSE(ParseJsonRequest(R"({"sort_order":"UP"})", range).ok());
-}
-
-TEST(JsonRequestTest, RefusesDeepNestingOutsideOfStrings) {
-  const std::string deep(3'000'000, '[');
-  etcdserverpb::TxnRequest txn;
-  for (const char* begin : {"", R"({"success":)", R"({'"':)", R"({"\\":)"}) {
-    EXPECT_EQ(ParseJsonRequest(begin + deep, txn).message(),
-              "the JSON has more than 200 levels; nest it less");
-  }
-  EXPECT_TRUE(ParseJsonRequest(R"({"note":"\")" + deep + "\"}", txn).ok());
 }
 
 }  // namespace

@@ -3,10 +3,11 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "node/etcd/methods.h"
 #include "node/etcd/reflection.pb.h"
-#include "node/etcd/rpc.pb.h"
 
 namespace distdb {
 namespace {
@@ -33,14 +34,15 @@ std::string Reflect(const std::string& request) {
   reflection::Request& asked = *response.mutable_original_request();
   if (!asked.ParseFromString(request)) return "";
   response.set_valid_host(asked.host());
-  const pb::FileDescriptor* const api =
-      etcdserverpb::RangeRequest::descriptor()->file();
   if (asked.has_list_services()) {
-    for (int i = 0; i < api->service_count(); ++i) {
-      response.mutable_list_services_response()->add_service()->set_name(
-          api->service(i)->full_name());
+    for (const pb::FileDescriptor* file : EtcdFiles()) {
+      for (int i = 0; i < file->service_count(); ++i) {
+        response.mutable_list_services_response()->add_service()->set_name(
+            file->service(i)->full_name());
+      }
     }
-  } else if (Find(asked) == api) {
+  } else if (const auto* api = Find(asked);
+             absl::c_linear_search(EtcdFiles(), api)) {
     pb::FileDescriptorProto file;
     api->CopyTo(&file);
     response.mutable_file_descriptor_response()->add_file_descriptor_proto(

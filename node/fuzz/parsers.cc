@@ -26,6 +26,8 @@
 #include "core/recording/recording_reader.h"
 #include "core/recording/recording_writer.h"
 #include "core/replica.h"
+#include "core/service/plain_support.h"
+#include "core/service/validate.h"
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"
 #include "core/testing/cluster.h"
@@ -50,11 +52,9 @@
 #include "node/backup/file.h"
 #include "node/backup/page.h"
 #include "node/config/config.h"
-#include "node/etcd/calls.h"
 #include "node/etcd/json.h"
 #include "node/etcd/messages.h"
 #include "node/etcd/tokens.h"
-#include "node/etcd/watches.h"
 #include "node/testing/temp_dir.h"
 
 namespace distdb {
@@ -209,21 +209,25 @@ std::vector<std::string> RequestSamples() {
           "DISTDB.LIST a b 10 AT_LEAST 1:2\r\n"};
 }
 
-constexpr absl::string_view kEtcdMethods[] = {"kv/range", "kv/put",
-                                              "kv/deleterange", "kv/txn"};
-
+// As JSON and as protobuf, up to where the service would read the store.
 bool ReadsEtcdRequests(absl::string_view bytes) {
-  etcdserverpb::TxnRequest txn;
-  if (ParseJsonRequest(std::string(bytes), txn).ok())
-    ReadRequest(txn, /*user=*/nullptr).IgnoreError();
-  const absl::StatusOr<Json> json = ParseJson(bytes);
-  if (!json.ok()) return false;
-  bool has_read =
-      ReadWatch(*json, {.has_revisions = true}, /*user=*/nullptr).ok();
-  for (const absl::string_view method : kEtcdMethods) {
-    has_read |= MakeEtcdCall(method, *json, /*has_revisions=*/true,
-                             /*user=*/nullptr)
-                    .ok();
+  bool has_read = false;
+  for (const char* name :
+       {"kv/range", "kv/put", "kv/deleterange", "kv/txn", "watch",
+        "lease/grant", "lock/lock", "election/proclaim"}) {
+    const EtcdMethod& method = **FindEtcdMethod(name);
+    const std::unique_ptr<EtcdMessage> message = NewMessage(method.request);
+    if (!FromJson(bytes, *message).ok() &&
+        !message->ParseFromString(std::string(bytes)))
+      continue;
+    ToJson(*message);
+    const absl::StatusOr<service::Request> request =
+        *ToServiceRequest(method, *message);
+    if (!request.ok() || !service::Validate(*request).ok()) continue;
+    service::CheckPlainSupport(*request, /*has_log=*/true).IgnoreError();
+    if (const auto* call = std::get_if<service::Transact>(&*request))
+      service::ValidateOperations(call->txn).IgnoreError();
+    has_read = true;
   }
   return has_read;
 }

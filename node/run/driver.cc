@@ -91,7 +91,8 @@ absl::Status Driver::Close() {
 
 void Driver::AnswerWhoWaits() {
   TellTime();
-  Tick({turn_began_->monotonic + replica_->config().request_timeout,
+  Tick({turn_began_->monotonic +
+            std::max(replica_->config().request_timeout, kRequestTimeoutMax),
         turn_began_->wall});
   AnswerAll();
 }

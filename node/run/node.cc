@@ -31,6 +31,7 @@
 #include "core/modes.h"
 #include "core/node_set.h"
 #include "core/replica.h"
+#include "core/service/out_of_memory.h"
 #include "core/transfer/scrub.h"
 #include "core/transfer/server.h"
 #include "core/transfer/transfer.h"
@@ -39,12 +40,11 @@
 #include "net/http/http_server.h"
 #include "net/peer_links.h"
 #include "net/resp/command_bytes.h"
-#include "net/resp/out_of_memory.h"
 #include "net/resp/server.h"
 #include "net/resp/subscriptions.h"
 #include "node/config/config.h"
 #include "node/config/memory_limit.h"
-#include "node/etcd/server.h"
+#include "node/etcd/api.h"
 #include "node/log/directory.h"
 #include "node/run/clock_watch.h"
 #include "node/run/disk_watch.h"
@@ -190,7 +190,6 @@ absl::Status Node::OpenLog(std::unique_ptr<Directory> directory) {
                 driver_.get(), &narrator_);
   memory_.emplace(config_.memory_max(), loop_.get(), driver_.get(), &narrator_);
   disk_.emplace(loop_.get(), driver_.get(), &narrator_);
-  if (etcd_ != nullptr) etcd_->SetStore(&driver_->replica().store());
   return absl::OkStatus();
 }
 
@@ -241,12 +240,14 @@ absl::Status Node::Run() {
     const Time deadline =
         std::min({driver_->NextDeadline(), gate_.OpensAt(HasWritesUnderWay()),
                   quorum_->RefusesAt(), care_->NextDeadline(),
-                  disk_->NextDeadline(), mail_.ReleasesAt(), DrainedBy()});
+                  disk_->NextDeadline(), mail_.ReleasesAt(), DrainedBy(),
+                  etcd_ == nullptr ? kNever : etcd_->NextDeadline()});
     // What is due now is found by one comparison; kNever must not overflow.
     const Time now = EventLoop::ReadClock();
     loop_->RunOnce(deadline <= now ? 0 : deadline - now);
     if (signals_->TakeReload()) Reload();
     if (signals_->stops() > 0 && !drains_since_.has_value()) BeginDrain();
+    if (etcd_ != nullptr) etcd_->Tick();
     PassWrites();
     care_->Turn();
     disk_->Turn();
@@ -260,11 +261,7 @@ absl::Status Node::Run() {
     }
     links_->Flush();
     clients_->Flush();
-    if (http_ != nullptr) {
-      http_->Flush();
-      etcd_->ServeWaitingReads();
-      http_->Flush();
-    }
+    if (http_ != nullptr) http_->Flush();
     if (!membership_.ok()) {
       narrator_.Error("gone", membership_.message());
       driver_->AnswerWhoWaits();
@@ -349,8 +346,8 @@ void Node::TellLeader() {
 
 void Node::SendEtcdClientsAway(absl::string_view why) {
   if (etcd_ == nullptr) return;
-  etcd_->EndWatches(why);
-  etcd_grpc_->SayGoodbye();
+  etcd_->EndLongCalls(why);
+  etcd_grpc_->server().SayGoodbye();
 }
 
 void Node::BeginDrain() {
@@ -374,8 +371,8 @@ bool Node::IsDrained() const {
   if (!drains_since_.has_value()) return false;
   const bool is_idle =
       clients_->IsIdle() &&
-      (http_ == nullptr ||
-       (etcd_->IsIdle() && http_->IsIdle() && etcd_grpc_->IsIdle()));
+      (http_ == nullptr || (etcd_->service().IsIdle() && http_->IsIdle() &&
+                            etcd_grpc_->server().IsIdle()));
   return is_idle || signals_->stops() > 1 ||
          EventLoop::ReadClock() >= DrainedBy();
 }
@@ -532,6 +529,13 @@ void Node::OnLinkReport(const LinkReport& report) {
 }
 
 void Node::Execute(ClientId client, RequestId request, Command command) {
+  Submit({client, request, std::move(command)});
+}
+
+void Node::Submit(Request asked) {
+  const ClientId client = asked.client;
+  const RequestId request = asked.request;
+  Command& command = asked.command;
   if (IsLoading()) {
     return Refuse(client, request,
                   absl::UnavailableError("this node is starting; ask another"));
@@ -565,7 +569,6 @@ void Node::Execute(ClientId client, RequestId request, Command command) {
                                          "answer, nothing was done; ask "
                                          "another node"));
   }
-  Request asked{client, request, std::move(command)};
   if (writes) {
     memory_->NoteTaken(asked);
     return gate_.Add(std::move(asked), loop_->now());
@@ -652,7 +655,7 @@ void Node::OnDelivered(const Delivery& delivery) {
   narrator_.Delivered(delivery);
   const bool has_subscribers =
       clients_ != nullptr && clients_->HasSubscribers();
-  const bool has_watches = etcd_ != nullptr && etcd_->WantsKeys();
+  const bool has_watches = etcd_ != nullptr && etcd_->service().NeedsKeys();
   std::vector<std::string> keys;
   if (has_subscribers || has_watches) {
     TellKeyEvents(delivery, driver_->replica().store(), key_changes_,
@@ -662,11 +665,11 @@ void Node::OnDelivered(const Delivery& delivery) {
                   });
   }
   if (!has_subscribers) key_changes_.Skip(driver_->replica().store());
-  if (etcd_ != nullptr) etcd_->OnDelivered(delivery, keys);
+  if (etcd_ != nullptr) etcd_->service().OnDelivered(delivery, keys);
 }
 
 void Node::OnExpired(const std::vector<std::string>& keys) {
-  if (etcd_ != nullptr) etcd_->OnExpired(keys);
+  if (etcd_ != nullptr) etcd_->service().OnExpired(keys);
   if (clients_ == nullptr || !clients_->HasSubscribers()) return;
   for (const std::string& key : keys) {
     clients_->Publish(key, KeyEvent::kExpired);
@@ -675,7 +678,7 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
 
 void Node::OnRestored() {
   if (backup_.has_value()) backup_->OnRestored();
-  if (etcd_ != nullptr) etcd_->OnRestored();
+  if (etcd_ != nullptr) etcd_->service().OnStateTransfer();
   const uint64_t before =
       std::exchange(corrected_, driver_->replica().scrub().corrected());
   if (corrected_ == before) {
@@ -703,7 +706,8 @@ void Node::StartSync() {
 void Node::Answer(Reply reply) {
   if (memory_.has_value()) memory_->NoteAnswered(reply);
   ToWallTime(ExpiriesAhead(), reply);
-  if (EtcdServer::IsFor(reply.client)) return etcd_->OnReply(std::move(reply));
+  if (service::Service::Owns(reply.client))
+    return etcd_->service().OnReply(std::move(reply));
   clients_->OnReply(std::move(reply));
 }
 

@@ -56,8 +56,9 @@
 #include "net/unique_fd.h"
 #include "node/backup/session.h"
 #include "node/config/config.pb.h"
+#include "node/etcd/api.h"
+#include "node/etcd/gateway.h"
 #include "node/etcd/grpc.h"
-#include "node/etcd/server.h"
 #include "node/log/sync_thread.h"
 #include "node/run/clock_watch.h"
 #include "node/run/command_rate.h"
@@ -128,6 +129,12 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   // node started, and is of a release that reads it.
   bool AllKnowHistory() const;
   Tokens::Keys TokenKeys() const;
+  EtcdApi::Options EtcdOptions(bool is_on_loopback);
+  EtcdStatus StatusForEtcd() const;
+  // Logs what clients cause, at most once in 10 s.
+  std::function<void(absl::string_view)> ClientLog();
+  // Execute, for a request that may have a timeout of its own.
+  void Submit(Request asked);
   // Whether a leader is known, a quorum is connected, and the disk responds.
   bool CanMakeProgress() const;
   std::string Greeting() const;
@@ -265,7 +272,8 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   // Null where links are in the clear: what is found could be anybody's.
   std::unique_ptr<Finder> finder_;
   std::unique_ptr<RespServer> clients_;
-  std::unique_ptr<EtcdServer> etcd_;  // Null with the next ones.
+  std::unique_ptr<EtcdApi> etcd_;  // Null with the next ones.
+  std::unique_ptr<EtcdGateway> etcd_json_;
   std::unique_ptr<EtcdGrpc> etcd_grpc_;
   std::unique_ptr<HttpServer> http_;  // Null: it answers none.
   std::unique_ptr<History> history_;  // The same.

@@ -30,7 +30,7 @@
 #include "net/socket.h"
 #include "node/config/client_users.h"
 #include "node/config/config.h"
-#include "node/etcd/server.h"
+#include "node/etcd/api.h"
 #include "node/log/open_files.h"
 #include "node/run/client_notices.h"
 #include "node/run/driver.h"
@@ -170,6 +170,65 @@ Tokens::Keys Node::TokenKeys() const {
           }};
 }
 
+std::function<void(absl::string_view)> Node::ClientLog() {
+  return [this, next = Time()](absl::string_view what) mutable {
+    if (loop_->now() < next) return;
+    next = loop_->now() + 10 * kSecond;
+    narrator_.Error("clients", what);
+  };
+}
+
+EtcdStatus Node::StatusForEtcd() const {
+  const NodeView view = View();
+  EtcdStatus status{.log_bytes = view.log_bytes};
+  for (const MemberView& member : view.members) {
+    status.members.push_back(
+        {.id = uint64_t{member.id.value()} + 1,
+         .url =
+             member.self ? http_url_ : links_->Stats(member.id).vitals.http_url,
+         .is_learner = member.listens,
+         .observes = member.observes,
+         .is_expected = member.listens && !member.observes && !member.up});
+  }
+  if (!view.leadership.has_value()) return status;
+  status.term = view.leadership->term;
+  const auto& leader = view.leadership->leader;
+  if (leader.has_value() && !etcd_->service().LacksLeader()) {
+    status.leader = leader->value() + 1;
+  }
+  return status;
+}
+
+EtcdApi::Options Node::EtcdOptions(bool is_on_loopback) {
+  EtcdApi::Options etcd{
+      .cluster = config_.cluster_id(),
+      .value_bytes_max = config_.value_bytes_max(),
+      .users = UsersOf(config_),
+      .keys = TokenKeys(),
+      .is_on_loopback = is_on_loopback,
+      .service = {.request_bytes_max =
+                      config_.value_bytes_max() + kValueBytesMax / 2,
+                  .progress_interval =
+                      config_.watch_progress_interval_ms() * kMillisecond,
+                  .honours_deadlines = !config_.has_request_timeout_ms()},
+      .admin = {.backend = this, .member = config_.node_id()}};
+  etcd.admin.status = [this] { return StatusForEtcd(); };
+  etcd.admin.await = std::bind_front(&Node::Await, this);
+  etcd.submit = std::bind_front(&Node::Submit, this);
+  etcd.term = [this] {
+    const auto leads = driver_->replica().replicator().Leads();
+    return leads.has_value() ? leads->term : 0;
+  };
+  etcd.has_leader = [this] { return CanMakeProgress(); };
+  etcd.has_data = [this] { return HasItsData(driver_->replica()); };
+  etcd.has_room = [this] {
+    return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes() <=
+           MemoryMax() / 4;
+  };
+  etcd.log = ClientLog();
+  return etcd;
+}
+
 absl::Status Node::OpenHttp() {
   if (config_.http_address().empty()) return absl::OkStatus();
   // It was looked at with the configuration.
@@ -189,53 +248,8 @@ absl::Status Node::OpenHttp() {
       options_.client_tls == nullptr ? "http://" : "https://",
       ToString(Endpoint{is_at_all && !peers.empty() ? peers : address.host,
                         address.port}));
-  etcd_ = std::make_unique<EtcdServer>(
-      EtcdServerOptions{
-          .backend = this,
-          .cluster = config_.cluster_id(),
-          .member = config_.node_id(),
-          .value_bytes_max = config_.value_bytes_max(),
-          .users = UsersOf(config_),
-          .keys = TokenKeys(),
-          .is_on_loopback = IsLoopback(address.host),
-          .progress_interval =
-              config_.watch_progress_interval_ms() * kMillisecond,
-          .status =
-              [this] {
-                const NodeView view = View();
-                EtcdStatus status{.log_bytes = view.log_bytes};
-                for (const MemberView& member : view.members) {
-                  status.members.push_back(
-                      {.id = uint64_t{member.id.value()} + 1,
-                       .url = member.self
-                                  ? http_url_
-                                  : links_->Stats(member.id).vitals.http_url,
-                       .is_learner = member.listens,
-                       .observes = member.observes,
-                       .is_expected =
-                           member.listens && !member.observes && !member.up});
-                }
-                if (!view.leadership.has_value()) return status;
-                status.term = view.leadership->term;
-                const auto& leader = view.leadership->leader;
-                if (leader.has_value() && CanMakeProgress()) {
-                  status.leader = leader->value() + 1;
-                }
-                return status;
-              },
-          .term =
-              [this] {
-                const auto leads = driver_->replica().replicator().Leads();
-                return leads.has_value() ? leads->term : 0;
-              },
-          .has_leader = [this] { return CanMakeProgress(); },
-          .has_data = [this] { return HasItsData(driver_->replica()); },
-          .await =
-              [this](std::function<bool()> holds,
-                     std::function<void(bool)> then) {
-                Await(std::move(holds), std::move(then));
-              }},
-      loop_.get());
+  etcd_ = std::make_unique<EtcdApi>(EtcdOptions(IsLoopback(address.host)));
+  etcd_json_ = std::make_unique<EtcdGateway>(etcd_.get());
   etcd_grpc_ = std::make_unique<EtcdGrpc>(
       etcd_.get(), loop_.get(), GrpcDescriptorsMax(RaiseOpenFilesLimit()));
   history_ = std::make_unique<History>(loop_.get(), [this] {
@@ -251,26 +265,22 @@ absl::Status Node::OpenHttp() {
           return HttpAnswer{.type = "application/json",
                             .body = history_->Json(EventLoop::ReadClock())};
         }
-        const auto etcd = EtcdServer::AnswerGet(request.path);
+        const auto etcd = EtcdGateway::AnswerGet(request.path);
         return etcd.has_value() ? *etcd : AnswerHttp(request, View());
       },
-      etcd_.get(), options_.client_tls,
-      [this, log_at = Time()](UniqueFd connection,
-                              const std::string& client) mutable {
+      etcd_json_.get(), options_.client_tls,
+      [this, log = ClientLog()](UniqueFd connection,
+                                const std::string& client) {
         // Else a client that was sent away would come back at once.
-        if (is_leaving_) return;
-        if (etcd_grpc_->Take(std::move(connection), client) ||
-            loop_->now() < log_at)
+        if (is_leaving_ || etcd_grpc_->Take(std::move(connection), client))
           return;
-        log_at = loop_->now() + 60 * kSecond;
-        narrator_.Error("clients",
-                        "too many gRPC connections, so new ones are closed; "
-                        "spread clients over more nodes, or raise the limit of "
-                        "open files if it is below 41,000");
+        log("too many gRPC connections, so new ones are closed; spread clients "
+            "over more nodes, or raise the limit of open files if it is below "
+            "41,000");
       });
   if (!http.ok()) return http.status();
   http_ = *std::move(http);
-  etcd_->SetReplies(http_.get(), etcd_grpc_.get(), etcd_grpc_.get());
+  etcd_json_->SetReplies(http_.get());
   const std::string there = ToString(address);
   http_told_ =
       absl::StrCat("monitoring on http://", there,

@@ -1,0 +1,55 @@
+// Host: all that the etcd service knows of its node, and where its responses go.
+//
+// The real node and the simulator each implement it. None of these functions may
+// call the service.
+
+#ifndef DISTDB_CORE_SERVICE_HOST_H_
+#define DISTDB_CORE_SERVICE_HOST_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "core/service/messages.h"
+#include "core/store/store.h"
+#include "core/types.h"
+
+namespace distdb::service {
+
+// One gRPC call or HTTP request. It is never 0, and never used again.
+using StreamId = uint64_t;
+
+class Host {
+ public:
+  virtual ~Host() = default;
+
+  // Monotonic.
+  virtual Time Now() const = 0;
+  virtual uint64_t Random() = 0;
+
+  virtual const Store& store() const = 0;
+  // The time of the log in milliseconds, on which leases expire.
+  virtual int64_t LogTime() const = 0;
+  // Whether the mode orders all writes in one log.
+  virtual bool HasLog() const = 0;
+  // Whether the store has an MVCC history, or all members can start one.
+  virtual bool MayKeepHistory() const = 0;
+  // False while the node waits for a state transfer after losing its disk.
+  virtual bool HasData() const = 0;
+  // False if the node knows no leader, or knows that it cannot commit.
+  virtual bool HasLeader() const = 0;
+
+  virtual void Respond(StreamId stream, Response response) = 0;
+  // The stream ends with this error. After DeadlineExceeded a write to keys
+  // may still take effect. After any other error it has none. The host ignores
+  // what follows for the stream.
+  virtual void Fail(StreamId stream, absl::Status status) = 0;
+  // The bytes of responses that the stream's client has not taken yet.
+  virtual size_t Unread(StreamId stream) const = 0;
+  // Whether there is memory for another large response.
+  virtual bool HasRoom() const = 0;
+};
+
+}  // namespace distdb::service
+
+#endif  // DISTDB_CORE_SERVICE_HOST_H_

@@ -1,0 +1,198 @@
+#include "core/service/locks.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "core/etcd/apply.h"
+#include "core/etcd/read.h"
+#include "core/service/permissions.h"
+#include "core/service/watches.h"
+#include "core/store/entry.h"
+#include "core/store/history.h"
+
+namespace distdb::service {
+namespace {
+
+// As in etcd, for a caller that brings no lease.
+constexpr int64_t kSessionSeconds = 60;
+
+etcd::Compare CreatedAt(const std::string& key, int64_t revision) {
+  return {.keys = {key, ""},
+          .target = etcd::Compare::Target::kCreate,
+          .number = revision};
+}
+
+std::optional<etcd::KeyValue> OwnerAt(const std::string& name,
+                                      Revision revision, const Store& store) {
+  const etcd::Found found =
+      etcd::Read({.keys = QueueOf(name),
+                  .limit = 1,
+                  .revision = static_cast<int64_t>(revision),
+                  .target = etcd::SortTarget::kCreate},
+                 store);
+  if (found.kvs.empty()) return std::nullopt;
+  return etcd::Copy(found.kvs[0]);
+}
+
+}  // namespace
+
+void Locks::Handle(const Context& context, Acquire call) {
+  if (call.lease != 0) return Enqueue(context, call);
+  call.lease = calls_.DrawLeaseId();
+  calls_.Write(context, etcd::LeaseGrant{call.lease, kSessionSeconds},
+               [=, this](const Response&) { Enqueue(context, call); });
+}
+
+void Locks::Enqueue(const Context& context, const Acquire& call) {
+  const std::string key = absl::StrCat(call.name, "/", absl::Hex(call.lease));
+  // A contender that tries again keeps its create_revision, and so its place.
+  const etcd::Put put{
+      .key = key, .value = call.value, .lease = call.lease, .prev_kv = true};
+  calls_.Write(
+      context, put, [=, this, name = call.name](const Response& response) {
+        const auto& previous = std::get<etcd::PutAnswer>(response.is).previous;
+        const Revision created = previous.has_value()
+                                     ? previous->lineage.create_revision
+                                     : response.revision;
+        Listen(clients_[context.stream] = {context, name, key, created,
+                                           response.revision});
+      });
+}
+
+void Locks::Handle(const Context& context, Proclaim call) {
+  const bool resigns = !call.value.has_value();
+  etcd::Txn txn{.compares = {CreatedAt(call.key, call.create_revision)}};
+  if (resigns) {
+    txn.success.push_back({etcd::DeleteRange{{call.key, ""}}});
+  } else {
+    txn.success.push_back(
+        {etcd::Put{call.key, *std::move(call.value), call.lease}});
+  }
+  calls_.Write(
+      context, txn,
+      [this, stream = context.stream, resigns](const Response& response) {
+        if (!resigns && !std::get<etcd::TxnAnswer>(response.is).succeeded)
+          return host_.Fail(stream, absl::UnknownError("election: not leader"));
+        host_.Respond(stream, {response.revision});
+      });
+}
+
+void Locks::Handle(const Context& context, const FindOwner& call) {
+  calls_.Barrier(context, /*serializable=*/false, [=, this] {
+    if (call.observes)
+      return Listen(clients_[context.stream] = {context, call.name});
+    const Revision now = host_.store().history()->now();
+    std::optional<etcd::KeyValue> owner =
+        OwnerAt(call.name, now, host_.store());
+    if (!owner.has_value())
+      return host_.Fail(context.stream,
+                        absl::UnknownError("election: no leader"));
+    host_.Respond(context.stream, {now, Owner{call.name, *std::move(owner)}});
+  });
+}
+
+void Locks::Listen(const Client& client) {
+  Publish();
+  queues_[client.name].insert(client.context.stream);
+  Serve(client.name, published_);
+}
+
+void Locks::Unlisten(const Client& client) {
+  const auto queue = queues_.find(client.name);
+  if (queue == queues_.end()) return;
+  queue->second.erase(client.context.stream);
+  if (queue->second.empty()) queues_.erase(queue);
+}
+
+void Locks::Publish() {
+  const KeyHistory* const history = host_.store().history();
+  if (history == nullptr) return;
+  const Revision first = std::exchange(published_, history->now()) + 1;
+  if (queues_.empty()) return;
+  std::set<std::pair<Revision, std::string>> changed;
+  const bool has_gap = history->compacted() >= first;
+  if (has_gap) {
+    for (const auto& [name, streams] : queues_)
+      changed.emplace(published_, name);
+  }
+  for (uint64_t number = history->FirstOf(first);
+       !has_gap && number != history->end(); ++number) {
+    const KeyHistory::Change& change = history->At(number);
+    const std::string_view key = change.key;
+    for (size_t end = key.find('/'); end != std::string_view::npos;
+         end = key.find('/', end + 1)) {
+      if (queues_.contains(key.substr(0, end)))
+        changed.emplace(change.revision, key.substr(0, end));
+    }
+  }
+  for (const auto& [revision, name] : changed) Serve(name, revision);
+}
+
+void Locks::Serve(const std::string& name, Revision revision) {
+  const auto queue = queues_.find(name);
+  if (queue == queues_.end()) return;
+  const std::optional<etcd::KeyValue> owner =
+      OwnerAt(name, revision, host_.store());
+  for (const StreamId stream :
+       std::vector(queue->second.begin(), queue->second.end())) {
+    Client& client = clients_.at(stream);
+    if (!client.key.empty()) {
+      if (!owner.has_value() ||
+          owner->lineage.create_revision >= client.create_revision)
+        Grant(client);
+    } else if (host_.Unread(stream) > Watches::kUnreadBytesMax) {
+      host_.Fail(stream, absl::AbortedError(
+                             "the client reads too slowly; observe again"));
+    } else if (owner.has_value() &&
+               owner->lineage.mod_revision != client.mod_revision) {
+      client.mod_revision = owner->lineage.mod_revision;
+      host_.Respond(stream, {revision, Owner{name, *owner}});
+    }
+  }
+}
+
+void Locks::Grant(const Client& waiter) {
+  Unlisten(waiter);
+  calls_.Barrier(waiter.context, /*serializable=*/false, [this, waiter] {
+    const StreamId stream = waiter.context.stream;
+    clients_.erase(stream);
+    const EntryPtr entry = host_.store().entries().Find(waiter.key);
+    if (entry == nullptr ||
+        LineageOf(*entry).create_revision != waiter.create_revision)
+      return host_.Fail(stream,
+                        absl::UnknownError("mutex: session is expired"));
+    host_.Respond(
+        stream,
+        {host_.store().history()->now(),
+         Owner{waiter.name,
+               {waiter.key, std::string(entry->value), LineageOf(*entry)}}});
+  });
+}
+
+void Locks::End(StreamId stream) {
+  const auto found = clients_.extract(stream);
+  if (found.empty()) return;
+  const Client& client = found.mapped();
+  Unlisten(client);
+  if (client.key.empty()) return;
+  // Each attempt rewrites the key. So if this commits late, it cannot take the
+  // lock from a client that has tried again with the same lease.
+  const etcd::Txn txn{
+      .compares = {{.keys = {client.key, ""},
+                    .target = etcd::Compare::Target::kMod,
+                    .number = static_cast<int64_t>(client.mod_revision)}},
+      .success = {{etcd::DeleteRange{{client.key, ""}}}}};
+  // If it fails, the key goes with its lease.
+  steps_.Execute({}, Transaction{.operations = {etcd::AsOperation(txn)}},
+                 [](Reply&) {});
+}
+
+}  // namespace distdb::service

@@ -1,0 +1,85 @@
+#include "core/service/locks.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/service/test_util.h"
+
+namespace distdb::service {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+class LocksTest : public ::testing::Test, public TestNode {
+ protected:
+  LocksTest() {
+    for (const int64_t lease : {10, 11, 12}) Ask(etcd::LeaseGrant{lease, 60});
+  }
+  std::vector<std::string> Owners(StreamId stream) {
+    std::vector<std::string> owners;
+    for (const Response& response : responses_[stream]) {
+      const etcd::KeyValue& kv = std::get<Owner>(response.is).kv;
+      owners.push_back(kv.key + kv.value);
+    }
+    return owners;
+  }
+};
+
+TEST_F(LocksTest, PassesInTheOrderOfArrival) {
+  const StreamId first = Ask(Acquire{"l", 12});
+  const StreamId second = Ask(Acquire{"l", 11});
+  const StreamId third = Ask(Acquire{"l", 10});
+  EXPECT_THAT(Owners(first), ElementsAre("l/c"));
+  service_.End(first);
+  Pass();
+  EXPECT_THAT(Owners(second), IsEmpty());
+  Ask(etcd::DeleteRange{{"l/c", ""}});
+  EXPECT_THAT(Owners(second), ElementsAre("l/b"));
+  EXPECT_THAT(Owners(third), IsEmpty());
+  Ask(etcd::LeaseRevoke{11});
+  EXPECT_THAT(Owners(third), ElementsAre("l/a"));
+}
+
+TEST_F(LocksTest, AWaiterThatGivesUpOrExpiresNeverOwnsIt) {
+  Ask(Acquire{"l", 10});
+  service_.End(Ask(Acquire{"l", 11}));
+  const StreamId expired = Ask(Acquire{"l", 12});
+  const StreamId without_lease = Ask(Acquire{"l"});
+  Ask(etcd::LeaseRevoke{12});
+  Ask(etcd::LeaseRevoke{10});
+  EXPECT_EQ(errors_[expired].message(), "mutex: session is expired");
+  EXPECT_EQ(Owners(without_lease).size(), 1u);
+}
+
+TEST_F(LocksTest, ALateWithdrawalDoesNotReleaseTheLockOfARetry) {
+  Ask(Acquire{"l", 10});
+  service_.End(Ask(Acquire{"l", 11}));
+  const std::vector<distdb::Request> late = service_.TakeCommands();
+  const StreamId retry = Ask(Acquire{"l", 11});
+  Ask(etcd::LeaseRevoke{10});
+  EXPECT_THAT(Owners(retry), ElementsAre("l/b"));
+  Commit(late.at(0));
+  EXPECT_THAT(Owners(Ask(Acquire{"l", 12})), IsEmpty());
+}
+
+TEST_F(LocksTest, AnObserverSeesEachLeaderAndEachValue) {
+  EXPECT_EQ(errors_[Ask(FindOwner{"e"})].message(), "election: no leader");
+  const StreamId observer = Ask(FindOwner{"e", /*observes=*/true});
+  Ask(Acquire{"e", 10, "=1"});
+  const auto created = static_cast<int64_t>(service_.revision());
+  Ask(Acquire{"e", 11, "=3"});
+  Ask(Proclaim{"e/a", created, 10, "=2"});
+  Ask(Proclaim{"e/a", created, 10});
+  EXPECT_EQ(errors_[Ask(Proclaim{"e/a", created, 10, "=4"})].message(),
+            "election: not leader");
+  EXPECT_THAT(Owners(observer), ElementsAre("e/a=1", "e/a=2", "e/b=3"));
+  EXPECT_THAT(Owners(Ask(FindOwner{"e"})), ElementsAre("e/b=3"));
+}
+
+}  // namespace
+}  // namespace distdb::service

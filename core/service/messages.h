@@ -1,0 +1,141 @@
+// The requests and responses of the etcd service, independent of gRPC and JSON.
+//
+// Fields have the meaning that etcd's v3 API gives them. Requests that enter the
+// log unchanged are those of core/etcd/request.h.
+
+#ifndef DISTDB_CORE_SERVICE_MESSAGES_H_
+#define DISTDB_CORE_SERVICE_MESSAGES_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/etcd/request.h"
+#include "core/store/lineage.h"
+
+namespace distdb::service {
+
+struct Read {
+  etcd::Range range;
+  bool serializable = false;
+};
+struct Transact {
+  etcd::Txn txn;
+  bool serializable = false;  // It holds only serializable ranges.
+};
+struct TimeToLive {
+  int64_t lease = 0;
+  bool keys = false;
+};
+struct ListLeases {};
+struct HashKv {
+  int64_t revision = 0;
+};
+
+struct CreateWatch {
+  etcd::KeyRange keys;
+  int64_t start_revision = 0;  // 0: the next one.
+  int64_t id = 0;              // 0: the service chooses it.
+  bool puts = true;
+  bool deletes = true;
+  bool prev_kv = false;
+  bool progress_notify = false;
+  bool fragment = false;
+};
+struct CancelWatch {
+  int64_t id = 0;
+};
+struct RequestProgress {};
+
+// Lock, or Campaign. It is answered with an Owner, once that is the caller.
+struct Acquire {
+  std::string name;
+  int64_t lease = 0;
+  std::string value;  // Of a candidate.
+};
+// Proclaim, or without a value Resign.
+struct Proclaim {
+  std::string key;
+  int64_t create_revision = 0;
+  int64_t lease = 0;
+  std::optional<std::string> value;
+};
+// Leader, or Observe, which is answered again at each change.
+struct FindOwner {
+  std::string name;
+  bool observes = false;
+};
+
+using Request =
+    std::variant<Read, etcd::Put, etcd::DeleteRange, Transact, etcd::Compact,
+                 etcd::LeaseGrant, etcd::LeaseRevoke, etcd::LeaseKeepAlive,
+                 TimeToLive, ListLeases, HashKv, CreateWatch, CancelWatch,
+                 RequestProgress, Acquire, Proclaim, FindOwner>;
+
+struct LeaseStatus {
+  int64_t id = 0;
+  int64_t ttl = -1;  // Seconds left. -1: there is no such lease.
+  int64_t granted_ttl = 0;
+  std::vector<std::string> keys;
+};
+struct LeaseList {
+  std::vector<int64_t> ids;
+};
+struct KvHash {
+  uint32_t hash = 0;
+  Revision compacted = 0;
+  Revision revision = 0;
+};
+struct Owner {
+  std::string name;
+  etcd::KeyValue kv;
+};
+
+struct WatchEvent {
+  bool deletes = false;
+  etcd::KeyValue kv;  // Of a delete, only the key and mod_revision.
+  std::optional<etcd::KeyValue> previous;
+};
+// Without events and flags it is a progress notification.
+struct WatchUpdate {
+  // Of a refused watch, and of progress that holds for the whole stream.
+  static constexpr int64_t kNoId = -1;
+
+  int64_t id = kNoId;
+  bool created = false;
+  bool canceled = false;
+  bool fragment = false;
+  Revision compact_revision = 0;
+  absl::Status reason;  // Why it was refused or cancelled.
+  std::vector<WatchEvent> events;
+};
+
+struct Response {
+  Revision revision = 0;  // Of the header. 0: unknown, without an MVCC history.
+  std::variant<etcd::Answer::Done, etcd::RangeAnswer, etcd::PutAnswer,
+               etcd::DeleteAnswer, etcd::TxnAnswer, etcd::LeaseAnswer,
+               LeaseStatus, LeaseList, KvHash, Owner, WatchUpdate>
+      is;
+};
+
+// Clients compare these errors with etcd's, to the letter.
+inline absl::Status PermissionDenied() {
+  return absl::PermissionDeniedError("etcdserver: permission denied");
+}
+inline absl::Status NoLeader() {
+  return absl::UnavailableError("etcdserver: no leader");
+}
+inline absl::Status NoSpace() {
+  return absl::ResourceExhaustedError(
+      "etcdserver: mvcc: database space exceeded");
+}
+inline absl::Status ToStatus(const etcd::Refusal& refusal) {
+  return {static_cast<absl::StatusCode>(refusal.code), refusal.why};
+}
+
+}  // namespace distdb::service
+
+#endif  // DISTDB_CORE_SERVICE_MESSAGES_H_

@@ -1,0 +1,304 @@
+#include "core/service/mvcc_calls.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/etcd/apply.h"
+#include "core/etcd/read.h"
+#include "core/service/permissions.h"
+#include "core/service/validate.h"
+#include "core/store/history.h"
+#include "core/store/leases.h"
+#include "core/transaction.h"
+
+namespace distdb::service {
+namespace {
+
+constexpr int64_t kMsPerSecond = 1'000;
+// As in etcd: one and a half of its election timeouts.
+constexpr int64_t kLeaseSecondsMin = 2;
+
+Transaction AsCommand(const etcd::Request& request) {
+  Transaction transaction;
+  transaction.operations.push_back(etcd::AsOperation(request));
+  return transaction;
+}
+
+absl::StatusOr<Response> ResponseOf(const Reply& reply) {
+  if (!reply.status.ok()) return reply.status;
+  etcd::Answer answer;
+  if (reply.results.size() != 1 ||
+      !etcd::Decode(reply.results[0].bytes, answer))
+    return absl::InternalError("the replica's result cannot be decoded");
+  return std::visit(
+      [&]<typename Is>(Is& is) -> absl::StatusOr<Response> {
+        if constexpr (std::is_same_v<Is, etcd::Refusal>) {
+          return ToStatus(is);
+        } else {
+          return Response{answer.revision, std::move(is)};
+        }
+      },
+      answer.is);
+}
+
+// What a key takes in a response beside its bytes.
+constexpr size_t kKeyOverhead = 64;
+
+size_t ResponseBytes(const etcd::Found& found, bool keys_only) {
+  size_t bytes = 0;
+  for (const etcd::KeyValueView& kv : found.kvs) {
+    bytes += kKeyOverhead + kv.key.size() + (keys_only ? 0 : kv.value.size());
+  }
+  return bytes;
+}
+
+// A transaction may read the whole store, but not many times over.
+size_t ResponseBytesMax(const Store& store) {
+  constexpr size_t kAlwaysAllowed = 32 * 1024 * 1024;
+  return kAlwaysAllowed + store.bytes() + store.live_keys() * kKeyOverhead +
+         store.history()->bytes();
+}
+
+// Of the larger branch, at the current state. It stops counting beyond `max`.
+size_t ResponseBytes(const etcd::Txn& txn, const Store& store, size_t max) {
+  size_t larger = 0;
+  for (const auto* branch : {&txn.success, &txn.failure}) {
+    size_t bytes = 0;
+    for (const etcd::Operation& each : *branch) {
+      const auto* range = std::get_if<etcd::Range>(&each.is);
+      if (const auto* nested = std::get_if<etcd::Txn>(&each.is)) {
+        bytes += ResponseBytes(*nested, store, max - bytes);
+      } else if (range != nullptr &&
+                 !etcd::CheckRevision(range->revision, store)) {
+        bytes += ResponseBytes(etcd::Read(*range, store), range->keys_only);
+      }
+      if (bytes > max) return bytes;
+    }
+    larger = std::max(larger, bytes);
+  }
+  return larger;
+}
+
+bool HasSeveralRanges(const std::vector<etcd::Operation>& branch) {
+  int ranges = 0;
+  for (const etcd::Operation& each : branch) {
+    if (std::holds_alternative<etcd::Txn>(each.is)) return true;
+    if (std::holds_alternative<etcd::Range>(each.is)) ++ranges;
+  }
+  return ranges > 1;
+}
+
+absl::Status ReadsTooMuch() {
+  return absl::InvalidArgumentError(
+      "this transaction would return more than the whole store; do not repeat "
+      "its ranges");
+}
+
+// FNV-1a: whoever compares two members needs no more.
+class Hash {
+ public:
+  void Add(absl::string_view text) {
+    AddNumber(text.size());
+    for (const char c : text) AddByte(static_cast<uint8_t>(c));
+  }
+  void AddNumber(uint64_t number) {
+    for (int i = 0; i < 8; ++i) AddByte(static_cast<uint8_t>(number >> 8 * i));
+  }
+  uint32_t value() const { return hash_; }
+
+ private:
+  void AddByte(uint8_t byte) { hash_ = (hash_ ^ byte) * 16777619U; }
+
+  uint32_t hash_ = 2166136261U;
+};
+
+}  // namespace
+
+void MvccCalls::Barrier(const Context& context, bool serializable,
+                        std::function<void()> then) {
+  Command command = Get{.stale = serializable};
+  if (host_.store().history() == nullptr) command = AsCommand(etcd::Begin());
+  steps_.Execute(
+      context, std::move(command),
+      [this, stream = context.stream, then = std::move(then)](Reply& reply) {
+        if (!reply.status.ok()) return host_.Fail(stream, reply.status);
+        then();
+      });
+}
+
+void MvccCalls::Write(const Context& context, const etcd::Request& request,
+                      OnResponse then) {
+  if (HasUnrestricted(context.user.get(), kRightToWrite) ||
+      LeasesOf(request).empty())
+    return Propose(context, request, std::move(then));
+  auto check = [this, context, request, then = std::move(then)] {
+    if (!MayAccessKeysOf(context.user.get(), kRightToWrite, LeasesOf(request),
+                         host_.store()))
+      return host_.Fail(context.stream, PermissionDenied());
+    Propose(context, request, then);
+  };
+  // This node may not have heard of all keys of the lease yet.
+  Barrier(context, /*serializable=*/false, std::move(check));
+}
+
+void MvccCalls::Propose(const Context& context, const etcd::Request& request,
+                        OnResponse then) {
+  Transaction command = AsCommand(request);
+  if (command.operations[0].value.size() > request_bytes_max_) {
+    return host_.Fail(context.stream, absl::InvalidArgumentError(
+                                          "etcdserver: request is too large"));
+  }
+  steps_.Execute(
+      context, std::move(command),
+      [this, stream = context.stream, then = std::move(then)](Reply& reply) {
+        absl::StatusOr<Response> response = ResponseOf(reply);
+        if (!response.ok()) return host_.Fail(stream, response.status());
+        then(*std::move(response));
+      });
+}
+
+void MvccCalls::Handle(const Context& context, const etcd::Request& write) {
+  Write(context, write, [this, stream = context.stream](Response response) {
+    host_.Respond(stream, std::move(response));
+  });
+}
+
+void MvccCalls::Handle(const Context& context, Read read) {
+  auto serve = [this, stream = context.stream, range = std::move(read.range)] {
+    ServeRange(stream, range);
+  };
+  Barrier(context, read.serializable, std::move(serve));
+}
+
+void MvccCalls::ServeRange(StreamId stream, const etcd::Range& range) {
+  if (const auto refusal = etcd::CheckRevision(range.revision, host_.store()))
+    return host_.Fail(stream, ToStatus(*refusal));
+  const etcd::Found found = etcd::Read(range, host_.store());
+  if (!steps_.HasRoomFor(ResponseBytes(found, range.keys_only)))
+    return steps_.AwaitRoom(stream, [=, this] { ServeRange(stream, range); });
+  host_.Respond(stream, {revision(), etcd::Copy(found, range.keys_only)});
+}
+
+void MvccCalls::Handle(const Context& context, Transact call) {
+  const absl::Status valid = ValidateOperations(call.txn);
+  if (!valid.ok()) return host_.Fail(context.stream, valid);
+  if (etcd::IsReadOnly(call.txn)) {
+    auto serve = [this, stream = context.stream, txn = std::move(call.txn)] {
+      ServeTxn(stream, txn);
+    };
+    return Barrier(context, call.serializable, std::move(serve));
+  }
+  if (!HasSeveralRanges(call.txn.success) &&
+      !HasSeveralRanges(call.txn.failure))
+    return Handle(context, etcd::Request(std::move(call.txn)));
+  // Once it is in the log, it is too late to refuse it for its size.
+  Barrier(context, /*serializable=*/true,
+          [this, context, txn = std::move(call.txn)] {
+            const size_t max = ResponseBytesMax(host_.store());
+            if (ResponseBytes(txn, host_.store(), max) > max)
+              return host_.Fail(context.stream, ReadsTooMuch());
+            Handle(context, etcd::Request(txn));
+          });
+}
+
+void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
+  const size_t max = ResponseBytesMax(host_.store());
+  const size_t bytes = ResponseBytes(txn, host_.store(), max);
+  if (bytes > max) return host_.Fail(stream, ReadsTooMuch());
+  if (!steps_.HasRoomFor(bytes))
+    return steps_.AwaitRoom(stream, [=, this] { ServeTxn(stream, txn); });
+  auto answer = etcd::Query(txn, host_.store());
+  if (const auto* refusal = std::get_if<etcd::Refusal>(&answer))
+    return host_.Fail(stream, ToStatus(*refusal));
+  host_.Respond(stream,
+                {revision(), std::get<etcd::TxnAnswer>(std::move(answer))});
+}
+
+int64_t MvccCalls::DrawLeaseId() {
+  return std::max<int64_t>(static_cast<int64_t>(host_.Random() >> 1), 1);
+}
+
+void MvccCalls::Handle(const Context& context, etcd::LeaseGrant grant) {
+  if (grant.id == 0) grant.id = DrawLeaseId();
+  grant.ttl = std::max(grant.ttl, kLeaseSecondsMin);
+  Handle(context, etcd::Request(grant));
+}
+
+void MvccCalls::Handle(const Context& context, etcd::LeaseKeepAlive renewal) {
+  Write(context, renewal,
+        [this, context, renewal, sent_at = host_.Now()](Response response) {
+          const int64_t ttl = std::get<etcd::LeaseAnswer>(response.is).ttl;
+          // The leader is about to revoke or extend an overdue lease. A client that
+          // got TTL 0 now would give up a lease that may live on.
+          const bool is_overdue =
+              ttl == 0 && host_.store().leases()->Find(renewal.id) != nullptr;
+          const bool is_outdated =
+              ttl > 0 && (host_.Now() - sent_at) / kSecond >= ttl;
+          if (is_overdue || is_outdated) return Handle(context, renewal);
+          host_.Respond(context.stream, std::move(response));
+        });
+}
+
+void MvccCalls::Handle(const Context& context, TimeToLive call) {
+  Barrier(context, /*serializable=*/false, [this, context, call] {
+    if (call.keys && !MayAccessKeysOf(context.user.get(), kRightToRead,
+                                      {call.lease}, host_.store()))
+      return host_.Fail(context.stream, PermissionDenied());
+    LeaseStatus status{.id = call.lease};
+    if (const Lease* lease = host_.store().leases()->Find(call.lease)) {
+      status.ttl =
+          std::max<int64_t>(lease->ends_at - host_.LogTime(), 0) / kMsPerSecond;
+      status.granted_ttl = lease->ttl;
+      if (call.keys) status.keys.assign(lease->keys.begin(), lease->keys.end());
+    }
+    host_.Respond(context.stream, {revision(), std::move(status)});
+  });
+}
+
+void MvccCalls::Handle(const Context& context, ListLeases /*call*/) {
+  Barrier(context, /*serializable=*/false, [this, stream = context.stream] {
+    LeaseList list;
+    for (const auto& [id, lease] : host_.store().leases()->all())
+      list.ids.push_back(id);
+    host_.Respond(stream, {revision(), std::move(list)});
+  });
+}
+
+void MvccCalls::Handle(const Context& context, HashKv call) {
+  Barrier(
+      context, /*serializable=*/true, [this, stream = context.stream, call] {
+        const Store& store = host_.store();
+        if (const auto refusal = etcd::CheckRevision(call.revision, store))
+          return host_.Fail(stream, ToStatus(*refusal));
+        const std::string all(1, '\0');
+        Hash hash;
+        for (const etcd::KeyValueView& kv :
+             etcd::Read({.keys = {all, all}, .revision = call.revision}, store)
+                 .kvs) {
+          hash.Add(kv.key);
+          hash.Add(kv.value);
+          hash.AddNumber(kv.lineage.create_revision);
+          hash.AddNumber(kv.lineage.mod_revision);
+          hash.AddNumber(kv.lineage.version);
+          hash.AddNumber(static_cast<uint64_t>(kv.lineage.lease));
+        }
+        const Revision at = call.revision > 0
+                                ? static_cast<Revision>(call.revision)
+                                : revision();
+        host_.Respond(stream,
+                      {revision(),
+                       KvHash{hash.value(), store.history()->compacted(), at}});
+      });
+}
+
+}  // namespace distdb::service

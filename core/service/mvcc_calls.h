@@ -1,0 +1,64 @@
+// MvccCalls: etcd's KV and Lease calls, on a store with an MVCC history.
+//
+// A write goes through the log. A read passes a barrier and then looks at the
+// local store. The first request in a cluster starts the history.
+
+#ifndef DISTDB_CORE_SERVICE_MVCC_CALLS_H_
+#define DISTDB_CORE_SERVICE_MVCC_CALLS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+
+#include "core/etcd/request.h"
+#include "core/service/host.h"
+#include "core/service/messages.h"
+#include "core/service/steps.h"
+
+namespace distdb::service {
+
+class MvccCalls {
+ public:
+  // `host` and `steps` outlive it.
+  MvccCalls(Host* host, Steps* steps, size_t request_bytes_max)
+      : host_(*host), steps_(*steps), request_bytes_max_(request_bytes_max) {}
+
+  // The request has been validated, and its keys are permitted.
+  void Handle(const Context& context, Read read);
+  void Handle(const Context& context, Transact call);
+  void Handle(const Context& context, etcd::LeaseGrant grant);
+  void Handle(const Context& context, etcd::LeaseKeepAlive renewal);
+  void Handle(const Context& context, TimeToLive call);
+  void Handle(const Context& context, ListLeases call);
+  void Handle(const Context& context, HashKv call);
+  // Any other write.
+  void Handle(const Context& context, const etcd::Request& write);
+
+  // The two primitives. On an error the stream fails, and `then` is not called.
+  //
+  // Calls `then` once the store has all that this read must see. The read stays
+  // linearizable if it looks at the store later.
+  void Barrier(const Context& context, bool serializable,
+               std::function<void()> then);
+  // Calls `then` once the request is applied.
+  using OnResponse = std::function<void(Response response)>;
+  void Write(const Context& context, const etcd::Request& request,
+             OnResponse then);
+
+  int64_t DrawLeaseId();
+
+ private:
+  void Propose(const Context& context, const etcd::Request& request,
+               OnResponse then);
+  void ServeRange(StreamId stream, const etcd::Range& range);
+  void ServeTxn(StreamId stream, const etcd::Txn& txn);
+  Revision revision() const { return host_.store().history()->now(); }
+
+  Host& host_;
+  Steps& steps_;
+  const size_t request_bytes_max_;
+};
+
+}  // namespace distdb::service
+
+#endif  // DISTDB_CORE_SERVICE_MVCC_CALLS_H_

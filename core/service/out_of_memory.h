@@ -1,0 +1,25 @@
+// What a command that adds data is answered where a member of the cluster has no
+// memory left for them. Nothing was done. Clients know Redis' text by heart.
+
+#ifndef DISTDB_CORE_SERVICE_OUT_OF_MEMORY_H_
+#define DISTDB_CORE_SERVICE_OUT_OF_MEMORY_H_
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+
+namespace distdb {
+
+inline constexpr absl::string_view kOutOfMemory =
+    "OOM command not allowed when used memory > 'maxmemory'.";
+
+inline absl::Status OutOfMemory() {
+  return absl::ResourceExhaustedError(kOutOfMemory);
+}
+
+inline bool IsOutOfMemory(const absl::Status& status) {
+  return status.message() == kOutOfMemory;
+}
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_SERVICE_OUT_OF_MEMORY_H_

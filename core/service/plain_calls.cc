@@ -1,0 +1,264 @@
+#include "core/service/plain_calls.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "core/etcd/read.h"
+#include "core/transaction.h"
+
+namespace distdb::service {
+namespace {
+
+std::string PrefixOf(const etcd::KeyRange& range) {
+  const auto& [key, end] = range;
+  if (range.IsOne()) return key;
+  if (range.IsOpen()) return "";
+  const auto differ =
+      std::mismatch(key.begin(), key.end(), end.begin(), end.end());
+  return {key.begin(), differ.first};
+}
+
+// A read that is answered once the store has what a read of this range must see.
+Command WaitFor(const etcd::KeyRange& range, bool stale) {
+  if (range.IsOne()) {
+    return Get{.key = range.key, .at_least = {}, .stale = stale};
+  }
+  return List{.prefix = PrefixOf(range),
+              .start = range.key,
+              .limit = 1,
+              .at_least = {},
+              .stale = stale};
+}
+
+// One attempt at a transaction: its answer, and the command that makes it true.
+class Attempt {
+ public:
+  Attempt(const PlainReader& reader, uint64_t index)
+      : reader_(reader), index_(index) {}
+
+  absl::StatusOr<etcd::TxnAnswer> Run(const etcd::Txn& txn) {
+    etcd::TxnAnswer answer{.succeeded = true};
+    for (const etcd::Compare& compare : txn.compares) {
+      std::optional<etcd::KeyValueView> kv = Guarded(compare.keys.key);
+      // These two are only compared with 0.
+      if (kv.has_value()) kv->lineage.create_revision = kv->lineage.version = 1;
+      answer.succeeded &=
+          etcd::Satisfies(kv.has_value() ? &*kv : nullptr, compare);
+    }
+    for (const etcd::Operation& each :
+         answer.succeeded ? txn.success : txn.failure) {
+      absl::Status status = Add(each, answer.responses.emplace_back());
+      if (!status.ok()) return status;
+    }
+    return answer;
+  }
+
+  Transaction& command() { return command_; }
+
+ private:
+  std::optional<etcd::KeyValueView> Guarded(const std::string& key) {
+    const std::optional<etcd::KeyValueView> kv = reader_.Find(key);
+    if (guarded_.insert(key).second)
+      command_.guards.push_back(
+          {key, kv.has_value() ? kv->lineage.mod_revision : 0});
+    return kv;
+  }
+
+  absl::Status Add(const etcd::Operation& operation,
+                   etcd::OperationAnswer& answer) {
+    if (const auto* range = std::get_if<etcd::Range>(&operation.is)) {
+      if (range->keys.IsOne()) Guarded(range->keys.key);
+      absl::StatusOr<etcd::RangeAnswer> found = reader_.Range(*range);
+      if (!found.ok()) return found.status();
+      answer = {index_, *std::move(found)};
+      return absl::OkStatus();
+    }
+    if (const auto* put = std::get_if<etcd::Put>(&operation.is)) {
+      command_.operations.push_back(
+          {.kind = OperationKind::kSet, .key = put->key, .value = put->value});
+      auto& previous = answer.is.emplace<etcd::PutAnswer>().previous;
+      return put->prev_kv ? ReadPrevious(put->key, previous) : absl::OkStatus();
+    }
+    const auto& [keys, prev_kv] = std::get<etcd::DeleteRange>(operation.is);
+    command_.operations.push_back(
+        {.kind = OperationKind::kDelete, .key = keys.key});
+    auto& deleted = answer.is.emplace<etcd::DeleteAnswer>();
+    std::optional<etcd::KeyValue> previous;
+    absl::Status status =
+        prev_kv ? ReadPrevious(keys.key, previous) : absl::OkStatus();
+    if (previous.has_value()) deleted.previous.push_back(*std::move(previous));
+    return status;
+  }
+
+  absl::Status ReadPrevious(const std::string& key,
+                            std::optional<etcd::KeyValue>& previous) {
+    const std::optional<etcd::KeyValueView> kv = Guarded(key);
+    if (!kv.has_value()) return absl::OkStatus();
+    absl::StatusOr<etcd::KeyValue> copy = reader_.Previous(*kv);
+    if (!copy.ok()) return copy.status();
+    previous = *std::move(copy);
+    return absl::OkStatus();
+  }
+
+  PlainReader reader_;
+  const uint64_t index_;
+  Transaction command_;
+  std::set<std::string> guarded_;
+};
+
+}  // namespace
+
+void PlainCalls::Execute(const Context& context, Command command,
+                         Steps::OnReply then) {
+  const bool writes = std::holds_alternative<Write>(command) ||
+                      std::holds_alternative<Transaction>(command);
+  steps_.Execute(
+      context, std::move(command),
+      [this, stream = context.stream, writes,
+       then = std::move(then)](Reply& reply) {
+        if (!reply.status.ok()) return host_.Fail(stream, reply.status);
+        if (host_.store().history() == nullptr) return then(reply);
+        // The call would report log indexes as revisions.
+        host_.Fail(stream, writes ? absl::DeadlineExceededError(
+                                        "the MVCC history began during this "
+                                        "request, which may have taken effect")
+                                  : absl::UnavailableError(
+                                        "the MVCC history began during this "
+                                        "request; send it again"));
+      });
+}
+
+void PlainCalls::Handle(const Context& context, Request request) {
+  if (auto* put = std::get_if<etcd::Put>(&request))
+    return Put(context, std::move(*put));
+  if (const auto* read = std::get_if<Read>(&request)) {
+    return Execute(context, WaitFor(read->range.keys, read->serializable),
+                   [this, stream = context.stream, range = read->range](
+                       Reply&) { ServeRange(stream, range); });
+  }
+  if (const auto* range = std::get_if<etcd::DeleteRange>(&request)) {
+    if (range->keys.IsOne()) return Delete(context, *range, /*passes=*/1, {});
+    return Execute(context, WaitFor(range->keys, /*stale=*/false),
+                   [this, context, range = *range](Reply&) {
+                     Delete(context, range, /*passes=*/2, {});
+                   });
+  }
+  auto& call = std::get<Transact>(request);
+  Execute(context, Get{.stale = call.serializable},
+          [this, context, txn = std::move(call.txn)](Reply&) {
+            Commit(context, txn, 1,
+                   [this, context](absl::StatusOr<Response> response) {
+                     if (!response.ok())
+                       return host_.Fail(context.stream, response.status());
+                     host_.Respond(context.stream, *std::move(response));
+                   });
+          });
+}
+
+void PlainCalls::ServeRange(StreamId stream, const etcd::Range& range) {
+  if (range.count_only) return Count(stream, range.keys, 0);
+  absl::StatusOr<etcd::RangeAnswer> answer = Reader().Range(range);
+  if (!answer.ok()) return host_.Fail(stream, answer.status());
+  host_.Respond(stream, {index_, *std::move(answer)});
+}
+
+void PlainCalls::Count(StreamId stream, etcd::KeyRange rest, int64_t count) {
+  if (Reader().Count(rest, count))
+    return host_.Respond(stream, {index_, etcd::RangeAnswer{.count = count}});
+  steps_.Yield(stream, [=, this] { Count(stream, rest, count); });
+}
+
+void PlainCalls::Put(const Context& context, etcd::Put put) {
+  const StreamId stream = context.stream;
+  if (put.prev_kv) {
+    return Commit(
+        context, {.success = {{std::move(put)}}}, 1,
+        [this, stream](absl::StatusOr<Response> response) {
+          if (!response.ok()) return host_.Fail(stream, response.status());
+          auto& only = std::get<etcd::TxnAnswer>(response->is).responses[0];
+          host_.Respond(stream,
+                        {0, std::get<etcd::PutAnswer>(std::move(only.is))});
+        });
+  }
+  Write write;
+  write.mutations.push_back(
+      {MutationKind::kPut, std::move(put.key), std::move(put.value)});
+  Execute(context, std::move(write), [this, stream](Reply&) {
+    host_.Respond(stream, {0, etcd::PutAnswer()});
+  });
+}
+
+void PlainCalls::Delete(const Context& context, const etcd::DeleteRange& range,
+                        int passes, etcd::DeleteAnswer done) {
+  const auto finish = [this, stream = context.stream](
+                          const absl::Status& status,
+                          etcd::DeleteAnswer& answer) {
+    // An error would deny what the first pass has done.
+    if (!status.ok() && answer.deleted == 0) return host_.Fail(stream, status);
+    host_.Respond(stream, {0, std::move(answer)});
+  };
+  if (passes == 0) return finish(absl::OkStatus(), done);
+  absl::StatusOr<std::vector<std::string>> keys = std::vector{range.keys.key};
+  if (!range.keys.IsOne()) keys = Reader().Keys(range.keys);
+  if (!keys.ok() || keys->empty()) return finish(keys.status(), done);
+  if (!range.prev_kv) {
+    Write write;
+    for (std::string& key : *keys)
+      write.mutations.push_back({MutationKind::kDelete, std::move(key)});
+    return Execute(context, std::move(write), [=, this](Reply& reply) {
+      Delete(context, range, passes - 1,
+             {.deleted = done.deleted + reply.existed});
+    });
+  }
+  etcd::Txn txn;
+  for (std::string& key : *keys)
+    txn.success.push_back({etcd::DeleteRange{{std::move(key), ""}, true}});
+  Commit(context, txn, 1, [=, this](absl::StatusOr<Response> response) mutable {
+    if (!response.ok()) return finish(response.status(), done);
+    for (auto& each : std::get<etcd::TxnAnswer>(response->is).responses) {
+      auto& one = std::get<etcd::DeleteAnswer>(each.is);
+      done.deleted += one.deleted;
+      for (etcd::KeyValue& kv : one.previous)
+        done.previous.push_back(std::move(kv));
+    }
+    Delete(context, range, passes - 1, std::move(done));
+  });
+}
+
+void PlainCalls::Commit(const Context& context, const etcd::Txn& txn,
+                        int attempt, const OnCommit& then) {
+  if (attempt > kAttemptsMax) {
+    return then(absl::AbortedError(absl::StrCat(
+        "others have changed these keys each of ", kAttemptsMax,
+        " times that this was tried; nothing was done: try again")));
+  }
+  Attempt plan(Reader(), index_);
+  absl::StatusOr<etcd::TxnAnswer> planned = plan.Run(txn);
+  if (!planned.ok()) return then(planned.status());
+  if (plan.command().operations.empty())
+    return then(Response{index_, *std::move(planned)});
+  Execute(context, std::move(plan.command()),
+          [=, this, answer = *std::move(planned)](Reply& reply) mutable {
+            if (!reply.executed) return Commit(context, txn, attempt + 1, then);
+            size_t write = 0;
+            for (etcd::OperationAnswer& each : answer.responses) {
+              if (auto* deleted = std::get_if<etcd::DeleteAnswer>(&each.is))
+                deleted->deleted = reply.results[write].integer;
+              if (!std::holds_alternative<etcd::RangeAnswer>(each.is)) ++write;
+            }
+            // Writes may share a log index, so none reports it as its revision.
+            then(Response{0, std::move(answer)});
+          });
+}
+
+}  // namespace distdb::service

@@ -1,0 +1,63 @@
+// PlainCalls: etcd's KV calls on a store without an MVCC history. That is a store
+// in mode bracha or broadcast, or in mode raft while a member runs a release that
+// has no history.
+//
+// A call that reads and writes is optimistic. It reads locally, commits only if the
+// keys that it read are unchanged, and otherwise starts again.
+
+#ifndef DISTDB_CORE_SERVICE_PLAIN_CALLS_H_
+#define DISTDB_CORE_SERVICE_PLAIN_CALLS_H_
+
+#include <cstdint>
+#include <functional>
+
+#include "absl/status/statusor.h"
+#include "core/command.h"
+#include "core/etcd/request.h"
+#include "core/service/host.h"
+#include "core/service/messages.h"
+#include "core/service/plain_reader.h"
+#include "core/service/steps.h"
+
+namespace distdb::service {
+
+class PlainCalls {
+ public:
+  static constexpr int kAttemptsMax = 100;
+
+  // `host` and `steps` outlive it.
+  PlainCalls(Host* host, Steps* steps) : host_(*host), steps_(*steps) {}
+
+  // A read, put, delete or transaction that has passed CheckPlainSupport.
+  void Handle(const Context& context, Request request);
+
+  // The log index of the last applied write, which stands in for the revision.
+  // 0: it is unknown, or the mode has no log.
+  void set_index(uint64_t index) { index_ = index; }
+  uint64_t index() const { return index_; }
+
+ private:
+  using OnCommit = std::function<void(absl::StatusOr<Response> response)>;
+
+  // On an error the stream fails, and `then` is not called.
+  void Execute(const Context& context, Command command, Steps::OnReply then);
+  PlainReader Reader() const { return {&host_.store(), host_.HasLog()}; }
+
+  void ServeRange(StreamId stream, const etcd::Range& range);
+  void Count(StreamId stream, etcd::KeyRange rest, int64_t count);
+  void Put(const Context& context, etcd::Put put);
+  // Deletes the keys that the range has now. Others may add some before that
+  // commits, so a range takes two passes.
+  void Delete(const Context& context, const etcd::DeleteRange& range,
+              int passes, etcd::DeleteAnswer done);
+  void Commit(const Context& context, const etcd::Txn& txn, int attempt,
+              const OnCommit& then);
+
+  Host& host_;
+  Steps& steps_;
+  uint64_t index_ = 0;
+};
+
+}  // namespace distdb::service
+
+#endif  // DISTDB_CORE_SERVICE_PLAIN_CALLS_H_

@@ -1,0 +1,155 @@
+#include "core/service/plain_reader.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/store/entry.h"
+#include "core/store/entry_map.h"
+
+namespace distdb::service {
+namespace {
+
+absl::Status TooMuch(absl::string_view what, const etcd::Range& request) {
+  absl::string_view advice =
+      "give a `limit`, and go on with the last key and a zero byte behind it";
+  if (request.keys.IsOne()) {
+    advice = "name fewer keys";  // In one transaction.
+  } else if (request.target != etcd::SortTarget::kKey) {
+    advice = "sort by key, or ask for parts of the range";
+  } else if (request.order == etcd::SortOrder::kDescend) {
+    advice = "give a `limit`, and go on with the last key as `range_end`";
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "there are more than ", what, ", the most for one answer: ", advice));
+}
+
+// Behind the last entry of the range.
+EntryMap::const_iterator EndOf(const etcd::KeyRange& range,
+                               const EntryMap& entries) {
+  if (range.IsOpen()) return entries.end();
+  if (range.IsOne()) return entries.upper_bound(range.key);
+  // It may be said to end before it begins.
+  return entries.lower_bound(std::max(range.key, range.end));
+}
+
+}  // namespace
+
+etcd::KeyValueView PlainReader::ViewOf(absl::string_view key,
+                                       const Entry& entry) const {
+  return {key,
+          entry.value,
+          {.mod_revision = has_log_ ? entry.version.timestamp.value() : 0}};
+}
+
+std::optional<etcd::KeyValueView> PlainReader::Find(
+    absl::string_view key) const {
+  const EntryPtr entry = store_.Find(key);
+  if (entry == nullptr) return std::nullopt;
+  return ViewOf(key, *entry);
+}
+
+bool PlainReader::Charge(size_t bytes) {
+  bytes_ += bytes;
+  return bytes_ <= kBytesMax || bytes_ == bytes;
+}
+
+absl::StatusOr<etcd::RangeAnswer> PlainReader::Range(const etcd::Range& range) {
+  if (range.count_only) return CountAtOnce(range.keys);
+  const bool is_by_key = range.target == etcd::SortTarget::kKey;
+  const bool descends = range.order == etcd::SortOrder::kDescend;
+  const size_t limit =
+      range.limit <= 0 ? kKeysMax + 1 : static_cast<size_t>(range.limit);
+  etcd::Found found;
+  size_t count = 0;
+  bool is_counted = true;
+  const auto is_beyond_page = [&] { return is_by_key && count > limit; };
+  auto begin = store_.entries().lower_bound(range.keys.key);
+  auto end = EndOf(range.keys, store_.entries());
+  while (begin != end) {
+    const EntryMap::const_iterator at = is_by_key && descends ? --end : begin++;
+    const EntryMap::Item item = *at;
+    is_counted = ++visited_ <= kKeysMax || !is_beyond_page();
+    if (!is_counted) break;
+    if (!store_.IsLive(item.entry)) continue;
+    ++count;
+    if (is_beyond_page()) continue;
+    if (++keys_ > kKeysMax)
+      return TooMuch(absl::StrCat(kKeysMax, " keys"), range);
+    if (!range.keys_only) at.CheckLong();
+    found.kvs.push_back(ViewOf(item.key, item.entry));
+  }
+  if (!is_by_key) etcd::Sort(range.target, descends, found.kvs);
+  if (found.kvs.size() > limit) found.kvs.resize(limit);
+  for (const etcd::KeyValueView& kv : found.kvs) {
+    if (!Charge(kv.key.size() + (range.keys_only ? 0 : kv.value.size())))
+      return TooMuch(absl::StrCat(kBytesMax, " bytes"), range);
+  }
+  found.more = count > found.kvs.size();
+  found.count = is_counted ? static_cast<int64_t>(count) : 0;
+  return etcd::Copy(found, range.keys_only);
+}
+
+absl::StatusOr<etcd::KeyValue> PlainReader::Previous(
+    const etcd::KeyValueView& kv) {
+  if (Charge(kv.key.size() + kv.value.size())) return etcd::Copy(kv);
+  return absl::InvalidArgumentError(
+      absl::StrCat("`prev_kv` asks for more than ", kBytesMax,
+                   " bytes, the most for one answer; nothing was done: leave "
+                   "it out, or name fewer keys"));
+}
+
+bool PlainReader::Count(etcd::KeyRange& rest, int64_t& count) const {
+  const auto end = EndOf(rest, store_.entries());
+  size_t visited = 0;
+  for (auto at = store_.entries().lower_bound(rest.key); at != end; ++at) {
+    if (++visited > kKeysMax) {
+      rest.key = std::string(at.key());
+      return false;
+    }
+    if (store_.IsLive(at->entry)) ++count;
+  }
+  return true;
+}
+
+absl::StatusOr<etcd::RangeAnswer> PlainReader::CountAtOnce(
+    etcd::KeyRange range) {
+  etcd::RangeAnswer answer;
+  const size_t before = keys_;
+  for (bool is_all = false; !is_all && keys_ <= kKeysMax;) {
+    is_all = Count(range, answer.count);
+    keys_ = before + static_cast<size_t>(answer.count);
+  }
+  if (keys_ <= kKeysMax) return answer;
+  return absl::InvalidArgumentError(
+      absl::StrCat("there are more than ", kKeysMax,
+                   " keys, the most that a transaction counts: count them with "
+                   "a request of its own"));
+}
+
+absl::StatusOr<std::vector<std::string>> PlainReader::Keys(
+    const etcd::KeyRange& range) const {
+  std::vector<std::string> keys;
+  const EntryMap& entries = store_.entries();
+  for (auto at = entries.lower_bound(range.key);
+       at != entries.end() && range.Contains(at.key()); ++at) {
+    if (!store_.IsLive(at->entry)) continue;
+    if (keys.size() == kKeysMax) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the range has more than ", kKeysMax,
+                       " keys, the most that are deleted in one step; nothing "
+                       "was done: delete parts of it"));
+    }
+    keys.emplace_back(at.key());
+  }
+  return keys;
+}
+
+}  // namespace distdb::service

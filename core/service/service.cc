@@ -1,0 +1,181 @@
+#include "core/service/service.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/service/permissions.h"
+#include "core/service/plain_support.h"
+#include "core/service/validate.h"
+#include "core/store/batch.h"
+#include "core/store/touched_keys.h"
+
+namespace distdb::service {
+namespace {
+
+bool ClearsStore(const Delivery& delivery) {
+  const absl::StatusOr<BatchView> batch =
+      DecodeDelivered(delivery.payload.bytes(), delivery.position);
+  return batch.ok() && KeysTouchedBy(*batch).all;
+}
+
+}  // namespace
+
+Service::Service(const Options& options, Host* host)
+    : options_(options),
+      host_(*host),
+      steps_(host),
+      mvcc_(host, &steps_, options.request_bytes_max),
+      plain_(host, &steps_),
+      watches_(host, options.progress_interval),
+      locks_(host, &steps_, &mvcc_),
+      health_(host, &steps_) {}
+
+absl::Status Service::Admit(const Caller& caller,
+                            const Request& request) const {
+  absl::Status valid = Validate(request);
+  if (!valid.ok()) return valid;
+  if (!Permits(caller.user, request)) return PermissionDenied();
+  if (host_.MayKeepHistory()) return absl::OkStatus();
+  // An empty store does not show whether the cluster has an MVCC history.
+  if (host_.HasLog() && !host_.HasData()) {
+    return absl::UnavailableError(
+        "this node has yet to get its data from the others; ask another one");
+  }
+  return CheckPlainSupport(request, host_.HasLog());
+}
+
+Duration Service::TimeoutOf(const Caller& caller,
+                            const Request& request) const {
+  if (!options_.honours_deadlines) return 0;
+  // A client whose keep-alive fails gives up its lease, so slow is better.
+  if (std::holds_alternative<etcd::LeaseKeepAlive>(request))
+    return kRequestTimeoutMax;
+  return caller.timeout > 0 ? std::min(caller.timeout, kRequestTimeoutMax)
+                            : kDefaultTimeout;
+}
+
+void Service::Handle(StreamId stream, const Caller& caller, Request request) {
+  auto* const watch = std::get_if<CreateWatch>(&request);
+  if (watch != nullptr && watch->keys.key.empty())
+    watch->keys.key.push_back('\0');
+  const absl::Status admitted = Admit(caller, request);
+  if (!admitted.ok()) {
+    // A client retries a failed stream elsewhere, but no refused watch.
+    if (watch != nullptr && !absl::IsUnavailable(admitted))
+      return watches_.Refuse(stream, admitted);
+    return host_.Fail(stream, admitted);
+  }
+  Context context{.stream = stream, .timeout = TimeoutOf(caller, request)};
+  if (!HasUnrestricted(caller.user, kRightToRead | kRightToWrite))
+    context.user = std::make_shared<User>(*caller.user);
+  const bool is_plain = !host_.MayKeepHistory();
+  std::visit(
+      [&]<typename Is>(Is& call) {
+        if constexpr (std::is_same_v<Is, CreateWatch>) {
+          if (is_plain || host_.store().history() != nullptr)
+            return watches_.Create(stream, std::move(call));
+          mvcc_.Barrier(context, /*serializable=*/false, [this, stream, call] {
+            watches_.Create(stream, call);
+          });
+        } else if constexpr (std::is_same_v<Is, CancelWatch>) {
+          watches_.Cancel(stream, call.id);
+        } else if constexpr (std::is_same_v<Is, RequestProgress>) {
+          if (is_plain || host_.store().history() != nullptr)
+            watches_.ReportProgress(stream);
+        } else if constexpr (std::is_same_v<Is, Acquire> ||
+                             std::is_same_v<Is, Proclaim> ||
+                             std::is_same_v<Is, FindOwner>) {
+          locks_.Handle(context, std::move(call));
+        } else if (is_plain) {
+          plain_.Handle(context, std::move(call));
+        } else {
+          mvcc_.Handle(context, std::move(call));
+        }
+      },
+      request);
+}
+
+void Service::RequireLeader(StreamId stream, bool throughout) {
+  if (health_.HasLostLeader()) return host_.Fail(stream, NoLeader());
+  if (throughout) requiring_leader_.insert(stream);
+}
+
+void Service::End(StreamId stream) {
+  requiring_leader_.erase(stream);
+  steps_.Cancel(stream);
+  watches_.End(stream);
+  locks_.End(stream);
+}
+
+void Service::OnReply(Reply reply) { steps_.HandleReply(reply); }
+
+void Service::OnDelivered(const Delivery& delivery,
+                          const std::vector<std::string>& keys) {
+  if (host_.store().history() != nullptr) {
+    watches_.Publish();
+    return locks_.Publish();
+  }
+  if (!host_.HasLog()) return;
+  plain_.set_index(delivery.position);
+  if (!watches_.empty() && ClearsStore(delivery)) {
+    watches_.CancelAll(
+        "all keys were deleted at once: read what there is now, and watch "
+        "again");
+  }
+  watches_.PublishKeys(delivery.position, std::exchange(expired_, {}), keys);
+}
+
+void Service::OnExpired(const std::vector<std::string>& keys) {
+  if (NeedsKeys()) expired_ = keys;
+}
+
+void Service::OnStateTransfer() {
+  if (NeedsKeys()) {
+    watches_.CancelAll(
+        "this node was far behind, and has taken what it lacked: read what "
+        "there is now, and watch again");
+  }
+  OnDelivered(Delivery(), {});
+}
+
+Time Service::NextDeadline() const {
+  return steps_.IsDue() ? host_.Now()
+                        : std::min(check_at_, watches_.NextDeadline());
+}
+
+void Service::Tick() {
+  steps_.Tick();
+  watches_.Tick();
+  if (host_.Now() >= check_at_) CheckHealth();
+}
+
+void Service::CheckHealth() {
+  const Time now = host_.Now();
+  check_at_ = now + Health::kInterval;
+  health_.Check(!requiring_leader_.empty() || !IsIdle() || now < probes_until_);
+  if (!health_.HasLostLeader()) return;
+  // Clients with a long deadline are better served by another node.
+  if (options_.honours_deadlines) {
+    for (const StreamId stream : steps_.WaitingSince(now - kDefaultTimeout)) {
+      host_.Fail(stream,
+                 absl::DeadlineExceededError(
+                     "this node has no leader; a write may still take effect"));
+    }
+  }
+  for (const StreamId stream : std::exchange(requiring_leader_, {}))
+    host_.Fail(stream, NoLeader());
+}
+
+Revision Service::revision() const {
+  const KeyHistory* const history = host_.store().history();
+  return history != nullptr ? history->now() : plain_.index();
+}
+
+}  // namespace distdb::service

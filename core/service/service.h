@@ -1,0 +1,124 @@
+// Service: etcd's KV, Watch, Lease, Lock and Election services, as a state machine
+// beside one replica. The node and the simulator run this same code.
+//
+//   client ── Handle ──►         ── TakeCommands ──────────►
+//                        Service                             Replica
+//          ◄── Host ────         ◄── OnReply, OnDelivered ──
+//
+// It validates and authorizes each request, and hands it to a component. The caller
+// parses requests and authenticates users.
+
+#ifndef DISTDB_CORE_SERVICE_SERVICE_H_
+#define DISTDB_CORE_SERVICE_SERVICE_H_
+
+#include <cstddef>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/command.h"
+#include "core/effects.h"
+#include "core/event.h"
+#include "core/service/health.h"
+#include "core/service/host.h"
+#include "core/service/locks.h"
+#include "core/service/messages.h"
+#include "core/service/mvcc_calls.h"
+#include "core/service/plain_calls.h"
+#include "core/service/steps.h"
+#include "core/service/user.h"
+#include "core/service/watches.h"
+#include "core/types.h"
+
+namespace distdb::service {
+
+struct Options {
+  size_t request_bytes_max = kValueBytesMax + kValueBytesMax / 2;
+  Duration progress_interval = 600 * kSecond;
+  // False: the operator has set Config::request_timeout, which then always holds.
+  bool honours_deadlines = true;
+};
+
+struct Caller {
+  const User* user = nullptr;  // Null: the node has no users.
+  Duration timeout = 0;        // Until the client's deadline. 0: it has none.
+};
+
+class Service {
+ public:
+  // For a request without a deadline, as in etcd.
+  static constexpr Duration kDefaultTimeout = 7 * kSecond;
+
+  // `host` outlives it.
+  Service(const Options& options, Host* host);
+  Service(const Service&) = delete;
+  Service& operator=(const Service&) = delete;
+
+  // --- From clients ---
+
+  // A stream carries one request, or any number of watch or keep-alive requests.
+  void Handle(StreamId stream, const Caller& caller, Request request);
+  // Refuses a watch whose client could not be authenticated.
+  void RefuseWatch(StreamId stream, absl::Status reason) {
+    watches_.Refuse(stream, std::move(reason));
+  }
+  // The stream fails with NoLeader if this node has lost its leader, or with
+  // `throughout` whenever it does. Only streaming calls ask for that.
+  void RequireLeader(StreamId stream, bool throughout);
+  // Must follow for each stream, however it has ended.
+  void End(StreamId stream);
+
+  // --- From and to the replica ---
+
+  static bool Owns(ClientId client) {
+    return client.value() >= Steps::kFirstClient;
+  }
+  // Each needs exactly one OnReply.
+  std::vector<distdb::Request> TakeCommands() { return steps_.TakeCommands(); }
+  void OnReply(Reply reply);
+  // `keys`: those that it has changed, if NeedsKeys.
+  void OnDelivered(const Delivery& delivery,
+                   const std::vector<std::string>& keys);
+  bool NeedsKeys() const {
+    return !watches_.empty() && host_.store().history() == nullptr;
+  }
+  // Comes before the deliveries of the same step.
+  void OnExpired(const std::vector<std::string>& keys);
+  void OnStateTransfer();
+
+  // When Tick and TakeCommands are next due. Any call may change that.
+  Time NextDeadline() const;
+  void Tick();
+
+  // A health check calls this, so that the next ones see all causes (health.h).
+  void KeepProbing() { probes_until_ = host_.Now() + 60 * kSecond; }
+  bool LacksLeader() const { return health_.LacksLeader(); }
+  Revision revision() const;
+  // Whether no client waits for the replica or for memory.
+  bool IsIdle() const { return steps_.IsIdle(); }
+  bool AwaitsRoom() const { return steps_.AwaitsRoom(); }
+
+ private:
+  absl::Status Admit(const Caller& caller, const Request& request) const;
+  Duration TimeoutOf(const Caller& caller, const Request& request) const;
+  void CheckHealth();
+
+  const Options options_;
+  Host& host_;
+  Steps steps_;
+  MvccCalls mvcc_;
+  PlainCalls plain_;
+  Watches watches_;
+  Locks locks_;
+  Health health_;
+  std::set<StreamId> requiring_leader_;
+  std::vector<std::string> expired_;
+  Time check_at_;
+  Time probes_until_;
+};
+
+}  // namespace distdb::service
+
+#endif  // DISTDB_CORE_SERVICE_SERVICE_H_

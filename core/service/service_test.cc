@@ -1,0 +1,126 @@
+#include "core/service/service.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "core/service/test_util.h"
+
+namespace distdb::service {
+namespace {
+
+class ServiceTest : public ::testing::Test, public TestNode {
+ protected:
+  ServiceTest() { Do(etcd::Begin()); }
+
+  // The replica answers nothing meanwhile.
+  void Stall(int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      now_ = now_ + kSecond;
+      service_.Tick();
+    }
+  }
+};
+
+TEST_F(ServiceTest, EachCallIsPermittedToTheRightUsers) {
+  const User users[] = {{.name = "R", .rights = kRightToRead},
+                        {.name = "W", .rights = kRightToWrite},
+                        {.name = "O", .keys = {"a*"}},
+                        {.name = "S", .keys = {"b*"}},
+                        {.name = "A"}};
+  const etcd::KeyRange a{"a", ""};
+  const etcd::Put put{"a", "v"};
+  // Reader, writer, the owner of "a", a stranger, and one who may do all.
+  const std::pair<Request, std::string> table[] = {
+      {Read{{a}}, "ROA"},
+      {Read{{{"a", "b"}}}, "ROA"},
+      {Read{{{"a", "c"}}}, "RA"},
+      {put, "WOA"},
+      {etcd::Put{.key = "a", .prev_kv = true}, "OA"},
+      {etcd::Put{.key = "b", .lease = 7}, "WA"},
+      {etcd::DeleteRange{a}, "WOA"},
+      {etcd::DeleteRange{a, true}, "OA"},
+      {Transact{{.compares = {{a}}}}, "ROA"},
+      {Transact{{.failure = {{etcd::Txn{.failure = {{put}}}}}}}, "WOA"},
+      {Transact{{.failure = {{etcd::Put{.key = "b", .lease = 7}}}}}, "WA"},
+      {etcd::Compact{1}, "WA"},
+      {etcd::LeaseGrant{0, 10}, "RWOSA"},
+      {etcd::LeaseRevoke{7}, "WOA"},
+      {etcd::LeaseKeepAlive{7}, "RWOSA"},
+      {TimeToLive{7}, "RWOSA"},
+      {TimeToLive{7, true}, "ROA"},
+      {ListLeases(), "RWOSA"},
+      {HashKv(), "RWOSA"},
+      {Acquire{"a", 7}, "OA"},
+      {Acquire{"b", 7}, "A"},
+      {Proclaim{"a", 1}, "OA"},
+      {FindOwner{"a"}, "ROA"},
+  };
+  for (const auto& row : table) {
+    std::string permitted;
+    for (const User& user : users) {
+      Do(etcd::LeaseRevoke{7});
+      Do(etcd::LeaseGrant{7, 60});
+      Do(etcd::Put{"a", "v", 7});
+      if (errors_[Ask(row.first, &user)] != PermissionDenied())
+        permitted += user.name;
+    }
+    EXPECT_EQ(permitted, row.second) << "row " << &row - table;
+  }
+}
+
+TEST_F(ServiceTest, HonoursTheClientsDeadlineUnlessTheOperatorHasSetOne) {
+  const auto timeout = [](Service& service, Duration deadline,
+                          Request request) {
+    service.Handle(1, {.timeout = deadline}, std::move(request));
+    return service.TakeCommands().at(0).timeout;
+  };
+  EXPECT_EQ(timeout(service_, 30 * kSecond, etcd::Put{"a"}), 30 * kSecond);
+  EXPECT_EQ(timeout(service_, 0, Read{{{"a"}}}), Service::kDefaultTimeout);
+  EXPECT_EQ(timeout(service_, 0, etcd::LeaseKeepAlive{7}), kRequestTimeoutMax);
+  Service fixed({.honours_deadlines = false}, this);
+  EXPECT_EQ(timeout(fixed, 30 * kSecond, etcd::Put{"a"}), 0);
+}
+
+TEST_F(ServiceTest, StreamsOutlastAnElectionButNotAnOutage) {
+  service_.RequireLeader(1, /*throughout=*/true);
+  service_.RequireLeader(2, /*throughout=*/false);
+  service_.Handle(2, {.timeout = 60 * kSecond}, etcd::Put{"a"});
+  has_leader_ = false;
+  Stall(2);
+  EXPECT_TRUE(errors_.empty());
+  Stall(5);
+  EXPECT_EQ(errors_[1], NoLeader());
+  EXPECT_TRUE(absl::IsDeadlineExceeded(errors_[2])) << "it may still commit";
+  service_.RequireLeader(3, /*throughout=*/false);
+  EXPECT_EQ(errors_[3], NoLeader());
+}
+
+TEST_F(ServiceTest, AFailedProbeCountsAsNoLeaderUntilOneSucceeds) {
+  service_.RequireLeader(1, /*throughout=*/true);
+  Stall(1);
+  service_.OnReply({.request = service_.TakeCommands().at(0).request,
+                    .status = absl::DeadlineExceededError("")});
+  Stall(3);
+  EXPECT_EQ(errors_[1], NoLeader());
+  EXPECT_TRUE(service_.LacksLeader());
+  Pass();
+  EXPECT_FALSE(service_.LacksLeader());
+}
+
+TEST_F(ServiceTest, ATransactionCannotMultiplyTheStore) {
+  Do(etcd::Put{"a", std::string(1'000'000, 'x')});
+  etcd::Txn txn;
+  txn.success.assign(10, {etcd::Range{{"a"}}});
+  EXPECT_TRUE(errors_[Ask(Transact{txn})].ok());
+  txn.success.assign(100, {etcd::Range{{"a"}}});
+  EXPECT_TRUE(absl::IsInvalidArgument(errors_[Ask(Transact{txn})]));
+  txn.success.push_back({etcd::Put{"b"}});
+  EXPECT_TRUE(absl::IsInvalidArgument(errors_[Ask(Transact{txn})]));
+  EXPECT_EQ(store_.live_keys(), 1u);
+}
+
+}  // namespace
+}  // namespace distdb::service

@@ -1,0 +1,86 @@
+#include "core/service/steps.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <utility>
+
+#include "core/check.h"
+
+namespace distdb::service {
+
+uint64_t Steps::Add(Step step) {
+  of_stream_.emplace(step.stream, ++last_id_);
+  steps_.emplace_hint(steps_.end(), last_id_, std::move(step));
+  return last_id_;
+}
+
+void Steps::Run(uint64_t id, Reply& reply) {
+  const auto step = steps_.extract(id);
+  if (step.empty()) return;
+  of_stream_.erase({step.mapped().stream, id});
+  DISTDB_CHECK(of_stream_.size() == steps_.size(), "each step has one stream");
+  step.mapped().then(reply);
+}
+
+void Steps::Execute(const Context& context, Command command, OnReply then) {
+  const uint64_t id = Add({context.stream, host_.Now(), std::move(then)});
+  commands_.push_back({.client = ClientId(kFirstClient + id),
+                       .request = RequestId(id),
+                       .command = std::move(command),
+                       .timeout = context.timeout});
+}
+
+void Steps::Yield(StreamId stream, std::function<void()> then) {
+  yielded_.push_back(
+      Add({stream, kNever, [then = std::move(then)](Reply&) { then(); }}));
+}
+
+bool Steps::HasRoomFor(size_t bytes) const {
+  constexpr size_t kSmallBytes = 32 * 1024;
+  return bytes <= kSmallBytes || serves_waiter_ ||
+         (!AwaitsRoom() && host_.HasRoom());
+}
+
+void Steps::AwaitRoom(StreamId stream, std::function<void()> then) {
+  DISTDB_CHECK(!serves_waiter_, "a read waits for memory only once");
+  awaiting_room_.insert(
+      Add({stream, kNever, [then = std::move(then)](Reply&) { then(); }}));
+}
+
+void Steps::HandleReply(Reply& reply) { Run(reply.request.value(), reply); }
+
+void Steps::Tick() {
+  Reply none;
+  for (const uint64_t id : std::exchange(yielded_, {})) Run(id, none);
+  serves_waiter_ = true;
+  while (AwaitsRoom() && host_.HasRoom()) {
+    Run(awaiting_room_.extract(awaiting_room_.begin()).value(), none);
+  }
+  serves_waiter_ = false;
+}
+
+void Steps::Cancel(StreamId stream) {
+  auto at = of_stream_.lower_bound({stream, 0});
+  while (at != of_stream_.end() && at->first == stream) {
+    steps_.erase(at->second);
+    awaiting_room_.erase(at->second);
+    at = of_stream_.erase(at);
+  }
+}
+
+bool Steps::IsDue() const {
+  return !commands_.empty() || !yielded_.empty() ||
+         (AwaitsRoom() && host_.HasRoom());
+}
+
+std::set<StreamId> Steps::WaitingSince(Time time) const {
+  std::set<StreamId> streams;
+  for (const auto& [id, step] : steps_) {
+    if (step.stream != 0 && step.sent_at <= time) streams.insert(step.stream);
+  }
+  return streams;
+}
+
+}  // namespace distdb::service

@@ -1,0 +1,93 @@
+// Steps: the requests in progress, each as a continuation that waits for a reply
+// of the replica, for the next tick, or for memory.
+//
+// A continuation runs at most once, and never after its stream was cancelled.
+// The replica bounds the commands that wait, and the transports the streams.
+
+#ifndef DISTDB_CORE_SERVICE_STEPS_H_
+#define DISTDB_CORE_SERVICE_STEPS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/command.h"
+#include "core/event.h"
+#include "core/service/host.h"
+#include "core/service/user.h"
+#include "core/types.h"
+
+namespace distdb::service {
+
+// On whose behalf a step is taken.
+struct Context {
+  StreamId stream = 0;  // 0: the service itself.
+  std::shared_ptr<const User> user;
+  // For each command. 0: Config::request_timeout.
+  Duration timeout = 0;
+};
+
+class Steps {
+ public:
+  // Commands carry client ids from this one on.
+  static constexpr uint64_t kFirstClient = uint64_t{1} << 63;
+
+  using OnReply = std::function<void(Reply& reply)>;
+
+  explicit Steps(Host* host) : host_(*host) {}
+
+  // Sends a command to the replica. `then` also gets errors.
+  void Execute(const Context& context, Command command, OnReply then);
+  // Continues in the next Tick, so that other clients are served in between.
+  void Yield(StreamId stream, std::function<void()> then);
+  // Whether a response of this size may be built now. If not, call AwaitRoom.
+  bool HasRoomFor(size_t bytes) const;
+  // Continues once HasRoomFor is true for any size, in the order of arrival.
+  void AwaitRoom(StreamId stream, std::function<void()> then);
+
+  void HandleReply(Reply& reply);
+  void Tick();
+  std::vector<distdb::Request> TakeCommands() {
+    return std::exchange(commands_, {});
+  }
+  // Drops the stream's continuations. Its commands may still take effect.
+  void Cancel(StreamId stream);
+
+  // Whether Tick or TakeCommands has work.
+  bool IsDue() const;
+  bool AwaitsRoom() const { return !awaiting_room_.empty(); }
+  // Whether no client waits.
+  bool IsIdle() const {
+    return of_stream_.lower_bound({1, 0}) == of_stream_.end();
+  }
+  // The streams that have waited for the replica since `time` or longer.
+  std::set<StreamId> WaitingSince(Time time) const;
+
+ private:
+  struct Step {
+    StreamId stream = 0;
+    Time sent_at = kNever;  // Of a command.
+    OnReply then;
+  };
+
+  uint64_t Add(Step step);
+  void Run(uint64_t id, Reply& reply);
+
+  Host& host_;
+  uint64_t last_id_ = 0;
+  std::map<uint64_t, Step> steps_;
+  std::set<std::pair<StreamId, uint64_t>> of_stream_;
+  std::vector<distdb::Request> commands_;
+  std::vector<uint64_t> yielded_;
+  std::set<uint64_t> awaiting_room_;
+  bool serves_waiter_ = false;
+};
+
+}  // namespace distdb::service
+
+#endif  // DISTDB_CORE_SERVICE_STEPS_H_

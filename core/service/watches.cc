@@ -1,0 +1,355 @@
+#include "core/service/watches.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/check.h"
+#include "core/etcd/read.h"
+#include "core/service/plain_reader.h"
+#include "core/store/entry.h"
+
+namespace distdb::service {
+namespace {
+
+// The changes that one slice visits.
+constexpr uint64_t kChangesMax = 20'000;
+// How often slow clients are checked again.
+constexpr Duration kSlowPause = 10 * kMillisecond;
+// More than the numbers and framing of an event, or of a response, on the wire.
+constexpr size_t kFramingBytes = 128;
+
+bool Passes(const CreateWatch& filter, const KeyHistory::Change& change) {
+  return !change.IsVoid() && (change.deletes ? filter.deletes : filter.puts);
+}
+
+// The key as a put has left it.
+etcd::KeyValueView After(const KeyHistory::Change& put, const Store& store) {
+  if (put.next == 0) {
+    const Entry entry = *store.entries().Find(put.key);
+    return {put.key, entry.value, LineageOf(entry)};
+  }
+  const KeyHistory::Change& next = store.history()->At(put.next);
+  next.CheckValue();
+  return {put.key, next.before->value, next.before->lineage};
+}
+
+WatchEvent EventOf(const KeyHistory::Change& change, bool prev_kv,
+                   const Store& store) {
+  WatchEvent event{.deletes = change.deletes};
+  event.kv =
+      change.deletes
+          ? etcd::KeyValue{change.key, "", {.mod_revision = change.revision}}
+          : etcd::Copy(After(change, store));
+  if (prev_kv && change.before.has_value() &&
+      change.revision > store.history()->compacted()) {
+    change.CheckValue();
+    event.previous = {change.key, change.before->value, change.before->lineage};
+  }
+  return event;
+}
+
+size_t WireBytes(const WatchEvent& event) {
+  const auto of = [](const etcd::KeyValue& kv) {
+    return kv.key.size() + kv.value.size();
+  };
+  return kFramingBytes + of(event.kv) +
+         (event.previous.has_value() ? of(*event.previous) : 0);
+}
+
+}  // namespace
+
+void Watches::Send(StreamId stream, WatchUpdate update) {
+  host_.Respond(stream, {published_, std::move(update)});
+}
+
+void Watches::Refuse(StreamId stream, absl::Status reason) {
+  Publish();
+  const Revision first = absl::IsOutOfRange(reason) ? published_ + 1 : 0;
+  Send(stream, {.created = true,
+                .canceled = true,
+                .compact_revision = first,
+                .reason = std::move(reason)});
+}
+
+void Watches::Create(StreamId stream, CreateWatch request) {
+  Publish();
+  const int64_t start = request.start_revision;
+  const Revision next =
+      start == 0 ? published_ + 1
+                 : static_cast<Revision>(std::max<int64_t>(start, 0));
+  if (!has_history_ && start != 0 && (published_ == 0 || next <= published_)) {
+    return Refuse(
+        stream,
+        absl::OutOfRangeError(
+            "`start_revision` needs an MVCC history, which this cluster does "
+            "not have yet: watch without it, and then read the keys"));
+  }
+  if (watches_.size() >= kWatchesMax) {
+    return Refuse(stream, absl::InvalidArgumentError(
+                              "etcdserver: too many watches at this node"));
+  }
+  Stream& own = streams_[stream];
+  if (request.id == 0) {
+    while (own.watches.contains(own.next_id)) ++own.next_id;
+    request.id = own.next_id++;
+  } else if (own.watches.contains(request.id)) {
+    return Refuse(stream,
+                  absl::InvalidArgumentError(
+                      "mvcc: duplicate watch ID provided on the WatchStream"));
+  }
+  Send(stream, {.id = request.id, .created = true});
+  if (request.progress_notify)
+    notify_at_ = std::min(notify_at_, host_.Now() + progress_interval_);
+  const Handle handle = ++last_handle_;
+  own.watches[request.id] = handle;
+  synced_.Add(handle, request.keys);
+  watches_[handle] = {stream, std::move(request), next, host_.Now()};
+  if (next <= published_) Unsync(handle, next);
+}
+
+void Watches::Unsync(Handle handle, Revision next) {
+  DISTDB_CHECK(has_history_, "a watch catches up from the history");
+  if (!unsynced_.insert(handle).second) return;
+  Watch& watch = watches_.at(handle);
+  synced_.Remove(handle, watch.request.keys);
+  watch.next = std::max(watch.next, next);
+  catch_up_at_ = host_.Now();
+}
+
+void Watches::Remove(Handle handle) {
+  const Watch& watch = watches_.at(handle);
+  if (unsynced_.erase(handle) == 0) synced_.Remove(handle, watch.request.keys);
+  streams_.at(watch.stream).watches.erase(watch.request.id);
+  watches_.erase(handle);
+}
+
+void Watches::CancelWith(Handle handle, WatchUpdate update) {
+  const Watch& watch = watches_.at(handle);
+  update.id = watch.request.id;
+  update.canceled = true;
+  Send(watch.stream, std::move(update));
+  Remove(handle);
+}
+
+void Watches::Cancel(StreamId stream, int64_t id) {
+  const auto own = streams_.find(stream);
+  if (own == streams_.end()) return;
+  const auto watch = own->second.watches.find(id);
+  if (watch != own->second.watches.end()) CancelWith(watch->second, {});
+}
+
+void Watches::CancelAll(absl::string_view reason) {
+  while (!empty())
+    CancelWith(watches_.begin()->first, {.reason = absl::AbortedError(reason)});
+}
+
+void Watches::End(StreamId stream) {
+  const auto own = streams_.find(stream);
+  if (own == streams_.end()) return;
+  while (!own->second.watches.empty())
+    Remove(own->second.watches.begin()->second);
+  awaiting_progress_.erase(stream);
+  streams_.erase(own);
+}
+
+void Watches::Publish() {
+  const KeyHistory* const history = host_.store().history();
+  if (history == nullptr) return;
+  if (!std::exchange(has_history_, true)) {
+    CancelAll(
+        "the MVCC history has begun, with its own revisions: read what there "
+        "is now, and watch again");
+  }
+  const Revision first = std::exchange(published_, history->now()) + 1;
+  if (empty() || first == published_ + 1) return;
+  // FLUSHALL, or a state transfer.
+  if (first > published_ || history->compacted() > first) {
+    for (const auto& [handle, watch] : watches_) Unsync(handle, first);
+  }
+  std::map<Handle, std::vector<uint64_t>> news;
+  for (uint64_t number = history->FirstOf(first); number != history->end();
+       ++number) {
+    const KeyHistory::Change& change = history->At(number);
+    synced_.ForEach(change.key, [&](Handle handle) {
+      const Watch& watch = watches_.at(handle);
+      if (change.revision >= watch.next && Passes(watch.request, change))
+        news[handle].push_back(number);
+    });
+  }
+  // A state transfer may bring any number of revisions at once.
+  const bool is_backlog = published_ >= first + kRevisionsMax;
+  for (const auto& [handle, changes] : news) {
+    Watch& watch = watches_.at(handle);
+    if (is_backlog || IsSlow(watch)) {
+      Unsync(handle, first);
+    } else {
+      SendEvents(watch, changes);
+    }
+  }
+}
+
+void Watches::PublishKeys(uint64_t index,
+                          const std::vector<std::string>& expired,
+                          const std::vector<std::string>& keys) {
+  DISTDB_CHECK(!has_history_, "a log index is no revision of the history");
+  published_ = index;
+  const PlainReader reader(&host_.store(), /*has_log=*/true);
+  std::map<Handle, std::vector<WatchEvent>> news;
+  const auto add = [&](Handle handle, const std::string& key,
+                       bool has_expired) {
+    Watch& watch = watches_.at(handle);
+    if (index < watch.next) {
+      if (has_expired && watch.expired.size() < kChangesMax)
+        watch.expired.insert(key);
+      return;
+    }
+    const std::optional<etcd::KeyValueView> kv = reader.Find(key);
+    if (kv.has_value() && !has_expired && watch.request.puts) {
+      news[handle].push_back({.kv = etcd::Copy(*kv)});
+    } else if (!kv.has_value() && watch.request.deletes) {
+      news[handle].push_back(
+          {true, {key, "", {.mod_revision = has_expired ? 0 : index}}});
+    }
+  };
+  for (auto& [handle, watch] : watches_) {
+    if (index < watch.next) continue;
+    for (const std::string& key : std::exchange(watch.expired, {}))
+      add(handle, key, true);
+  }
+  for (const auto* changed : {&expired, &keys}) {
+    for (const std::string& key : *changed) {
+      synced_.ForEach(
+          key, [&](Handle handle) { add(handle, key, changed == &expired); });
+    }
+  }
+  for (auto& [handle, events] : news) {
+    const Watch& watch = watches_.at(handle);
+    if (host_.Unread(watch.stream) > kUnreadBytesMax) {
+      CancelWith(
+          handle,
+          {.reason = absl::AbortedError("the client reads too slowly: read "
+                                        "what there is now, and watch again")});
+    } else {
+      Send(watch.stream, {.id = watch.request.id, .events = std::move(events)});
+    }
+  }
+}
+
+void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes) {
+  const Store& store = host_.store();
+  watch.sent_at = host_.Now();
+  std::vector<WatchEvent> events;
+  size_t bytes = kFramingBytes;
+  for (const uint64_t number : changes) {
+    WatchEvent event =
+        EventOf(store.history()->At(number), watch.request.prev_kv, store);
+    if (watch.request.fragment && !events.empty() &&
+        bytes + WireBytes(event) > kFragmentBytes) {
+      Send(watch.stream, {.id = watch.request.id,
+                          .fragment = true,
+                          .events = std::exchange(events, {})});
+      bytes = kFramingBytes;
+    }
+    bytes += WireBytes(event);
+    events.push_back(std::move(event));
+  }
+  Send(watch.stream, {.id = watch.request.id, .events = std::move(events)});
+}
+
+void Watches::Tick() {
+  const Time now = host_.Now();
+  if (now < NextDeadline()) return;
+  Publish();
+  if (now >= catch_up_at_) {
+    bool has_advanced = false;
+    for (const Handle handle : std::set(unsynced_))
+      has_advanced |= CatchUp(handle);
+    std::erase_if(awaiting_progress_,
+                  [this](StreamId stream) { return TryProgress(stream); });
+    catch_up_at_ =
+        unsynced_.empty() ? kNever : now + (has_advanced ? 0 : kSlowPause);
+  }
+  if (now >= notify_at_) NotifyIdle();
+}
+
+bool Watches::CatchUp(Handle handle) {
+  const KeyHistory& history = *host_.store().history();
+  Watch& watch = watches_.at(handle);
+  if (watch.next < history.compacted()) {
+    CancelWith(handle, {.compact_revision = history.compacted()});
+    return true;
+  }
+  if (IsSlow(watch)) return false;
+  std::vector<uint64_t> changes;
+  size_t bytes = 0;
+  const uint64_t first = history.FirstOf(watch.next);
+  uint64_t number = first;
+  for (; number != history.end(); ++number) {
+    const KeyHistory::Change& change = history.At(number);
+    const bool is_full = bytes >= kBytesMax || number - first >= kChangesMax ||
+                         change.revision >= watch.next + kRevisionsMax;
+    if (is_full && number > first &&
+        change.revision != history.At(number - 1).revision)
+      break;
+    if (!watch.request.keys.Contains(change.key) ||
+        !Passes(watch.request, change))
+      continue;
+    changes.push_back(number);
+    bytes += KeyHistory::kChangeBytes + change.key.size();
+    if (change.before.has_value()) bytes += change.before->value.size();
+    if (!change.deletes) bytes += After(change, host_.store()).value.size();
+  }
+  if (!changes.empty()) SendEvents(watch, changes);
+  if (number != history.end()) {
+    watch.next = history.At(number).revision;
+    return true;
+  }
+  watch.next = std::max(watch.next, published_ + 1);
+  unsynced_.erase(handle);
+  synced_.Add(handle, watch.request.keys);
+  return true;
+}
+
+bool Watches::IsAhead(const Watch& watch) const {
+  return watch.next > published_ + 1;
+}
+
+void Watches::ReportProgress(StreamId stream) {
+  Publish();
+  if (!TryProgress(stream)) awaiting_progress_.insert(stream);
+}
+
+bool Watches::TryProgress(StreamId stream) {
+  bool is_ahead = false;
+  for (const auto& [id, handle] : streams_[stream].watches) {
+    if (unsynced_.contains(handle)) return false;
+    is_ahead |= IsAhead(watches_.at(handle));
+  }
+  if (!is_ahead) Send(stream, {});
+  return true;
+}
+
+void Watches::NotifyIdle() {
+  const Time now = host_.Now();
+  notify_at_ = kNever;
+  for (auto& [handle, watch] : watches_) {
+    if (!watch.request.progress_notify) continue;
+    notify_at_ = now + progress_interval_ / 10;
+    if (now < watch.sent_at + progress_interval_ ||
+        unsynced_.contains(handle) || IsAhead(watch) || IsSlow(watch))
+      continue;
+    watch.sent_at = now;
+    Send(watch.stream, {.id = watch.request.id});
+  }
+}
+
+}  // namespace distdb::service

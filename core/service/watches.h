@@ -1,0 +1,123 @@
+// Watches: sends clients each change of the keys that they watch, in order and
+// once, from any revision that is not compacted.
+//
+// A *synced* watch gets each write as it is applied. One that starts in the past, or
+// whose client is slow, is *unsynced*: it reads the history in slices, and becomes
+// synced at its end. Both read the same changes, so none is lost or repeated in
+// between. An unsynced watch that compaction overtakes is cancelled.
+//
+// The events of one revision come in one response, unless the client asks for
+// fragments. Without an MVCC history there are only synced watches.
+
+#ifndef DISTDB_CORE_SERVICE_WATCHES_H_
+#define DISTDB_CORE_SERVICE_WATCHES_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/service/host.h"
+#include "core/service/messages.h"
+#include "core/service/watch_index.h"
+#include "core/store/history.h"
+#include "core/types.h"
+
+namespace distdb::service {
+
+class Watches {
+ public:
+  // A response to an unsynced watch covers at most so many revisions, or about
+  // so many bytes. A client with as many unread bytes counts as slow.
+  static constexpr Revision kRevisionsMax = 1'000;
+  static constexpr size_t kBytesMax = 1024 * 1024;
+  static constexpr size_t kFragmentBytes = 1536 * 1024;
+  // Further watches are refused.
+  static constexpr size_t kWatchesMax = 100'000;
+  // Without a history, a watch with so many unread bytes is cancelled.
+  static constexpr size_t kUnreadBytesMax = 32 * kBytesMax;
+
+  // `host` outlives it.
+  Watches(Host* host, Duration progress_interval)
+      : host_(*host), progress_interval_(progress_interval) {}
+
+  void Create(StreamId stream, CreateWatch request);
+  void Refuse(StreamId stream, absl::Status reason);
+  void Cancel(StreamId stream, int64_t id);
+  void CancelAll(absl::string_view reason);
+  // Reports up to which revision the stream has all its events, once its watches
+  // are synced. Nothing is reported if a watch starts beyond this node's
+  // revision: its client would resume too early.
+  void ReportProgress(StreamId stream);
+  void End(StreamId stream);
+
+  // Sends synced watches what the history has gained.
+  void Publish();
+  // In place of that, without a history: the write at this log index has changed
+  // `keys`, and made `expired` expire.
+  void PublishKeys(uint64_t index, const std::vector<std::string>& expired,
+                   const std::vector<std::string>& keys);
+
+  void Tick();
+  Time NextDeadline() const { return std::min(catch_up_at_, notify_at_); }
+
+  bool empty() const { return watches_.empty(); }
+
+ private:
+  using Handle = uint64_t;
+
+  struct Watch {
+    StreamId stream = 0;
+    CreateWatch request;
+    Revision next = 0;  // It needs no event of an earlier revision.
+    Time sent_at;
+    // Without a history it is unknown which write made a key expire. So keys that
+    // expire before the watch starts are reported then, if they are still gone.
+    std::set<std::string> expired;
+  };
+  struct Stream {
+    std::map<int64_t, Handle> watches;
+    int64_t next_id = 0;
+  };
+
+  void Send(StreamId stream, WatchUpdate update);
+  // `changes`: their numbers in the history.
+  void SendEvents(Watch& watch, const std::vector<uint64_t>& changes);
+  void Unsync(Handle handle, Revision next);
+  void Remove(Handle handle);
+  void CancelWith(Handle handle, WatchUpdate update);
+  // Sends an unsynced watch its next slice. False: its client is slow.
+  bool CatchUp(Handle handle);
+  // False: a watch of the stream is still unsynced.
+  bool TryProgress(StreamId stream);
+  void NotifyIdle();
+
+  bool IsSlow(const Watch& watch) const {
+    return host_.Unread(watch.stream) > kBytesMax;
+  }
+  // Whether the client has already seen revisions that this node lacks.
+  bool IsAhead(const Watch& watch) const;
+
+  Host& host_;
+  const Duration progress_interval_;
+  bool has_history_ = false;
+  Revision published_ = 0;  // Synced watches have all events up to here.
+  Handle last_handle_ = 0;
+  std::map<Handle, Watch> watches_;
+  std::map<StreamId, Stream> streams_;
+  // Each watch is in exactly one of these two.
+  WatchIndex synced_;
+  std::set<Handle> unsynced_;
+  std::set<StreamId> awaiting_progress_;
+  Time catch_up_at_ = kNever;
+  Time notify_at_ = kNever;
+};
+
+}  // namespace distdb::service
+
+#endif  // DISTDB_CORE_SERVICE_WATCHES_H_

@@ -1,0 +1,309 @@
+#include "core/service/watches.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/service/test_util.h"
+#include "core/store/entry_record.h"
+
+namespace distdb::service {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+class WatchesTest : public ::testing::Test, public TestNode {
+ protected:
+  explicit WatchesTest(bool has_history = true) {
+    may_keep_history_ = has_history;
+    if (has_history) Do(etcd::Begin());
+  }
+
+  int64_t now() const { return static_cast<int64_t>(service_.revision()); }
+  void Put(const std::string& key, const std::string& value) {
+    Do(etcd::Put{.key = key, .value = value});
+  }
+  void Delete(const std::string& key) {
+    Do(etcd::DeleteRange{.keys = {key, ""}});
+  }
+
+  void Create(StreamId stream, const CreateWatch& request) {
+    service_.Handle(stream, {}, request);
+  }
+  void Watch(StreamId stream, const std::string& key,
+             const std::string& end = "", int64_t start = 0) {
+    Create(stream, {.keys = {key, end},
+                    .start_revision = start,
+                    .prev_kv = may_keep_history_});
+  }
+  void Publish() { service_.OnDelivered({.position = position_}, {}); }
+  void Run() {
+    Publish();
+    Pass(10 * kMillisecond);
+  }
+  const WatchUpdate& At(StreamId stream, size_t number) {
+    return std::get<WatchUpdate>(responses_[stream].at(number).is);
+  }
+
+  // "a=1@5", "-a@6", "created", "canceled@7", "progress".
+  std::vector<std::string> Said(StreamId stream) {
+    Run();
+    std::vector<std::string> all;
+    for (const Response& response : std::exchange(responses_[stream], {})) {
+      const auto& each = std::get<WatchUpdate>(response.is);
+      if (each.created) all.emplace_back("created");
+      if (each.canceled)
+        all.push_back(absl::StrCat("canceled@", each.compact_revision));
+      if (!each.created && !each.canceled && each.events.empty())
+        all.emplace_back("progress");
+      for (const auto& [deletes, kv, previous] : each.events) {
+        all.push_back(
+            absl::StrCat(deletes ? "-" + kv.key : kv.key + "=" + kv.value, "@",
+                         kv.lineage.mod_revision));
+      }
+    }
+    return all;
+  }
+};
+
+TEST_F(WatchesTest, TellsWhatWasAndThenWhatComes) {
+  const int64_t r = now();
+  Put("a", "1");
+  Put("b", "2");
+  Delete("a");
+  Watch(1, "a", "c", r + 1);
+  EXPECT_THAT(Said(1), ElementsAre("created", absl::StrCat("a=1@", r + 1),
+                                   absl::StrCat("b=2@", r + 2),
+                                   absl::StrCat("-a@", r + 3)));
+  Put("b", "3");
+  Put("c", "4");
+  Run();
+  ASSERT_EQ(responses_[1].size(), 1u);
+  EXPECT_EQ(At(1, 0).events[0].previous->value, "2");
+  EXPECT_THAT(Said(1), ElementsAre(absl::StrCat("b=3@", r + 4)));
+}
+
+using WatchesDeathTest = WatchesTest;
+
+TEST_F(WatchesDeathTest, NobodyHearsOfAnOlderValueThatHasRotted) {
+  Put("a", "1");
+  Put("a", "2");
+  const KeyHistory& history = *store_.history();
+  const_cast<char&>(history.At(history.end() - 1).before->value[0]) ^= 1;
+  // As the value before the second put.
+  EXPECT_DEATH((Watch(1, "a", "", now()), Run()), kMemoryHolds);
+  // As that of the first one.
+  EXPECT_DEATH(
+      (Create(1, {.keys = {"a", ""}, .start_revision = now() - 1}), Run()),
+      kMemoryHolds);
+}
+
+TEST_F(WatchesTest, OneFromTheFutureWaits) {
+  Watch(1, "a", "", now() + 2);
+  Put("a", "early");
+  EXPECT_THAT(Said(1), ElementsAre("created"));
+  Put("a", "1");
+  EXPECT_THAT(Said(1), ElementsAre(absl::StrCat("a=1@", now())));
+}
+
+TEST_F(WatchesTest, CancelsWhatBeginsBeforeACompaction) {
+  Put("a", "1");
+  Put("a", "2");
+  Delete("a");
+  const int64_t r = now();
+  Do(etcd::Compact{r});
+  Watch(1, "a", "", r - 1);
+  EXPECT_THAT(Said(1), ElementsAre("created", absl::StrCat("canceled@", r)));
+  // What was done at the compacted revision itself is still told.
+  Watch(2, "a", "", r);
+  EXPECT_THAT(Said(2), ElementsAre("created", absl::StrCat("-a@", r)));
+}
+
+TEST_F(WatchesTest, WhoReadsSlowlyMissesNothing) {
+  Watch(1, "a");
+  EXPECT_THAT(Said(1), ElementsAre("created"));
+  slow_.insert(1);
+  Put("a", "1");
+  EXPECT_THAT(Said(1), IsEmpty());
+  Put("a", "2");
+  service_.Handle(1, {}, RequestProgress());
+  EXPECT_THAT(Said(1), IsEmpty());
+  slow_.clear();
+  Put("a", "3");
+  const int64_t r = now();
+  EXPECT_THAT(Said(1), ElementsAre(absl::StrCat("a=1@", r - 2),
+                                   absl::StrCat("a=2@", r - 1),
+                                   absl::StrCat("a=3@", r), "progress"));
+}
+
+TEST_F(WatchesTest, HearsWhenAllKeysGoAtOnce) {
+  Put("a", "1");
+  Watch(1, "a");
+  store_.Clear(NextVersion());
+  EXPECT_THAT(Said(1),
+              ElementsAre("created", absl::StrCat("canceled@", now())));
+}
+
+// Many watches from drawn revisions, of clients that are slow at times.
+TEST_F(WatchesTest, EachHearsOfEachChangeOnceAndInOrder) {
+  std::minstd_rand random;
+  const auto below = [&](int end) {
+    return std::uniform_int_distribution<int>(0, end - 1)(random);
+  };
+  const auto key = [&] {
+    return std::string(1, static_cast<char>('a' + below(4)));
+  };
+  std::vector<std::string> all;  // From this revision on:
+  const int64_t first = now() + 1;
+  std::map<StreamId, int64_t> starts;
+  for (int i = 0; i < 2'000; ++i) {
+    if (below(3) == 0) {
+      const std::string gone = key();
+      if (store_.entries().Find(gone) != nullptr) {
+        Delete(gone);
+        all.push_back(absl::StrCat("-", gone, "@", now()));
+      }
+    } else {
+      const std::string put = key();
+      Put(put, absl::StrCat(i));
+      all.push_back(absl::StrCat(put, "=", i, "@", now()));
+    }
+    if (below(4) != 0) Publish();
+    if (below(4) == 0) Pass(kMillisecond);
+    if (i % 100 == 0) {
+      const StreamId stream = i + 1;
+      starts[stream] = first + below(static_cast<int>(all.size()) + 1);
+      Watch(stream, "a", "z", starts[stream]);
+    }
+    const StreamId any = 100 * below(20) + 1;
+    if (!slow_.insert(any).second) slow_.erase(any);
+  }
+  slow_.clear();
+  for (const auto& [stream, start] : starts) {
+    std::vector<std::string> expected = {"created"};
+    expected.insert(expected.end(), all.begin() + (start - first), all.end());
+    ASSERT_EQ(Said(stream), expected) << start;
+  }
+}
+
+TEST_F(WatchesTest, RequestedProgressNeverLiesBeforeTheStartOfAWatch) {
+  Watch(1, "a");
+  Watch(1, "a", "", now() + 2);
+  service_.Handle(1, {}, RequestProgress());
+  EXPECT_THAT(Said(1), ElementsAre("created", "created"));
+  Put("b", "1");
+  service_.Handle(1, {}, RequestProgress());
+  EXPECT_THAT(Said(1), ElementsAre("progress"));
+}
+
+TEST_F(WatchesTest, RefusesAnEmptyRangeAndOneThatIsForbidden) {
+  Watch(1, "b", "a");
+  const User user{.name = "u", .keys = {"a*"}};
+  service_.Handle(1, {&user}, CreateWatch{{"a", "c"}});
+  EXPECT_THAT(At(1, 0).reason.message(), HasSubstr("range is empty"));
+  EXPECT_EQ(At(1, 1).reason, PermissionDenied());
+  EXPECT_EQ(At(1, 1).id, WatchUpdate::kNoId);
+}
+
+TEST_F(WatchesTest, PeriodicProgressNeverLiesBeforeTheStartOfAWatch) {
+  for (const int ahead : {2, 1}) {
+    Create(ahead, {.keys = {"a", ""},
+                   .start_revision = now() + ahead,
+                   .progress_notify = true});
+  }
+  Pass(kSecond);
+  EXPECT_THAT(Said(1), ElementsAre("created", "progress"));
+  EXPECT_THAT(Said(2), ElementsAre("created"));
+}
+
+TEST_F(WatchesTest, FragmentsFitEtcdsDefaultMessageSize) {
+  Create(1, {.keys = {"a", ""}, .fragment = true});
+  // Three of these would fill a fragment, and leave no room for the framing.
+  for (int i = 0; i < 10; ++i)
+    Put("a", std::string(Watches::kFragmentBytes / 3 - 1, 'x'));
+  Run();
+  ASSERT_EQ(responses_[1].size(), 6u);
+  for (size_t i = 1; i <= 5; ++i) {
+    EXPECT_EQ(At(1, i).events.size(), 2u);
+    EXPECT_EQ(At(1, i).fragment, i < 5);
+  }
+}
+
+class PlainWatchesTest : public WatchesTest {
+ protected:
+  PlainWatchesTest() : WatchesTest(/*has_history=*/false) {}
+
+  void Set(const std::string& key) {
+    store_.Put(key, NextVersion(), "v");
+    service_.OnDelivered({.position = position_}, {key});
+  }
+  void Expire(const std::string& key) {
+    store_.Remove(key, NextVersion());
+    service_.OnExpired({key});
+    Publish();
+  }
+};
+
+TEST_F(PlainWatchesTest, ReportsOneWriteInOneResponse) {
+  Set("a");
+  Watch(1, "a", "c");
+  Create(2, {.keys = {"a", "c"}, .id = 7, .puts = false});
+  const Version version = NextVersion();
+  store_.Remove("a", version);
+  store_.Put("b", version, "v");
+  service_.OnDelivered({.position = position_}, {"a", "b", "c"});
+  EXPECT_EQ(responses_[1].size(), 2u);
+  EXPECT_EQ(At(2, 1).id, 7);
+  EXPECT_THAT(Said(1), ElementsAre("created", "-a@2", "b=v@2"));
+  EXPECT_THAT(Said(2), ElementsAre("created", "-a@2"));
+}
+
+TEST_F(PlainWatchesTest, StartsLaterButNotInThePast) {
+  Set("a");
+  Watch(1, "a", "", 1);
+  Watch(2, "a", "", 3);
+  Set("a");
+  Set("a");
+  EXPECT_THAT(Said(1), ElementsAre("created", "canceled@2"));
+  EXPECT_THAT(Said(2), ElementsAre("created", "a=v@3"));
+}
+
+TEST_F(PlainWatchesTest, AKeyThatIsWrittenAsItExpiresIsReportedOnce) {
+  Watch(1, "a");
+  service_.OnExpired({"a"});
+  Set("a");
+  EXPECT_THAT(Said(1), ElementsAre("created", "a=v@1"));
+}
+
+TEST_F(PlainWatchesTest, AnExpiryBeforeTheStartIsReportedUnlessTheKeyCameBack) {
+  Set("a");
+  Set("b");
+  Watch(1, "a", "c", 6);
+  Expire("a");
+  Expire("b");
+  Set("a");
+  Set("z");
+  EXPECT_THAT(Said(1), ElementsAre("created", "-b@0"));
+}
+
+TEST_F(PlainWatchesTest, CancelsWhatItCannotServe) {
+  Create(1, {.keys = {"a", ""}, .prev_kv = true});
+  EXPECT_THAT(At(1, 0).reason.message(), HasSubstr("prev_kv"));
+  Watch(2, "a");
+  slow_.insert(2);
+  Set("a");
+  EXPECT_THAT(At(2, 1).reason.message(), HasSubstr("too slowly"));
+}
+
+}  // namespace
+}  // namespace distdb::service

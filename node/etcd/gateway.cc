@@ -1,0 +1,154 @@
+#include "node/etcd/gateway.h"
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "core/service/out_of_memory.h"
+#include "net/http/grpc_server.h"
+#include "node/etcd/guard.h"
+#include "node/etcd/json.h"
+
+namespace distdb {
+namespace {
+
+// Older clients take one of the others by default.
+constexpr absl::string_view kRoots[] = {"/v3/", "/v3beta/", "/v3alpha/"};
+
+// What follows it; empty for another path.
+absl::string_view MethodOf(absl::string_view path) {
+  for (const absl::string_view root : kRoots) {
+    if (absl::ConsumePrefix(&path, root)) return path;
+  }
+  return "";
+}
+
+int HttpCodeOf(absl::StatusCode code) {
+  switch (code) {
+    case absl::StatusCode::kInvalidArgument:
+    case absl::StatusCode::kFailedPrecondition:
+    case absl::StatusCode::kOutOfRange:
+      return 400;
+    case absl::StatusCode::kPermissionDenied:
+      return 403;
+    case absl::StatusCode::kNotFound:
+      return 404;
+    case absl::StatusCode::kUnimplemented:
+      return 501;
+    // Nothing was done: send it again, perhaps to another node.
+    case absl::StatusCode::kResourceExhausted:
+    case absl::StatusCode::kUnavailable:
+    case absl::StatusCode::kAborted:
+      return 503;
+    case absl::StatusCode::kDeadlineExceeded:
+      return 504;
+    default:
+      return 500;
+  }
+}
+
+HttpAnswer JsonAnswer(int code, std::string json) {
+  json += "\n";
+  return {.code = code, .type = "application/json", .body = std::move(json)};
+}
+
+HttpAnswer ErrorAnswer(const absl::Status& status) {
+  // After a 503 clients would try another node, in vain.
+  if (IsOutOfMemory(status)) return JsonAnswer(429, ToJson(service::NoSpace()));
+  return JsonAnswer(
+      NeedsAuthentication(status) ? 401 : HttpCodeOf(status.code()),
+      ToJson(status));
+}
+
+class JsonReply final : public EtcdReply {
+ public:
+  JsonReply(HttpReplies* http, HttpId id, const EtcdMethod* method)
+      : http_(*http), id_(id), method_(*method) {}
+
+  void Send(const EtcdMessage& response) override {
+    if (!method_.rpc->server_streaming())
+      return http_.Answer(id_, JsonAnswer(200, ToJson(response)));
+    std::string line = absl::StrCat("{\"result\":", ToJson(response), "}");
+    // This stream has only one response.
+    if (method_.name == "lease/keepalive")
+      return http_.Answer(id_, JsonAnswer(200, std::move(line)));
+    is_streaming_ = true;
+    http_.Say(id_, line += "\n");
+  }
+  void Finish(const absl::Status& status) override {
+    if (is_streaming_) {
+      if (!status.ok())
+        http_.Say(id_, absl::StrCat("{\"error\":", ToJson(status), "}\n"));
+      http_.End(id_);
+    } else if (!status.ok()) {
+      http_.Answer(id_, ErrorAnswer(status));
+    }
+  }
+  size_t Unread() const override { return http_.Unread(id_); }
+
+ private:
+  HttpReplies& http_;
+  const HttpId id_;
+  const EtcdMethod& method_;
+  bool is_streaming_ = false;
+};
+
+}  // namespace
+
+std::optional<HttpAnswer> EtcdGateway::AnswerGet(absl::string_view path) {
+  if (!MethodOf(path).empty()) {
+    return JsonAnswer(405, ToJson(absl::UnimplementedError(absl::StrCat(
+                               absl::CHexEscape(path),
+                               " takes a POST with JSON: curl -d '{…}'"))));
+  }
+  if (path != "/version") return std::nullopt;
+  return JsonAnswer(200,
+                    absl::StrCat(R"({"etcdserver":")", kEtcdVersion,
+                                 R"(","etcdcluster":")", kEtcdVersion, "\"}"));
+}
+
+bool EtcdGateway::Takes(absl::string_view path) const {
+  return !MethodOf(path).empty();
+}
+
+HttpAnswer EtcdGateway::Refusal(int code, std::string why) const {
+  return JsonAnswer(code, ToJson(absl::ResourceExhaustedError(why)));
+}
+
+void EtcdGateway::OnPost(HttpId id, HttpPost post) {
+  absl::Status status = CheckSite(post, api_.HasUsers());
+  const absl::StatusOr<const EtcdMethod*> method =
+      FindEtcdMethod(MethodOf(post.path));
+  status.Update(method.status());
+  if (!status.ok()) return http_->Answer(id, ErrorAnswer(status));
+  const EtcdApi::StreamId stream =
+      api_.Open(**method,
+                {.token = post.authorization,
+                 .is_encrypted = post.is_encrypted,
+                 .common_name = post.client,
+                 .requires_leader = post.has_leader == "true",
+                 .timeout = ParseGrpcTimeout(post.timeout),
+                 .has_one_request = true},
+                std::make_unique<JsonReply>(http_, id, *method));
+  const std::unique_ptr<EtcdMessage> request = NewMessage((*method)->request);
+  if (!post.body.empty()) status = FromJson(post.body, *request);
+  if (!status.ok()) return api_.Finish(stream, status);
+  streams_[id] = stream;
+  api_.OnRequest(stream, *request);
+  api_.OnHalfClose(stream);
+}
+
+void EtcdGateway::OnEnd(HttpId id) {
+  const auto stream = streams_.extract(id);
+  if (!stream.empty()) api_.Close(stream.mapped());
+}
+
+}  // namespace distdb

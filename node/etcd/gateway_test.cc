@@ -1,0 +1,393 @@
+#include "node/etcd/gateway.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/etcd/apply.h"
+#include "net/resp/sign_in_pace.h"
+#include "node/etcd/test_util.h"
+
+namespace distdb {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Pair;
+using ::testing::StartsWith;
+
+constexpr char kPut[] = "{\"key\":\"YQ==\"}";
+
+class EtcdGatewayTest : public ::testing::Test, public EtcdTestNode {
+ protected:
+  void Reply(absl::Status status) {
+    EXPECT_TRUE(service::Service::Owns(asked_.back().client));
+    api_->service().OnReply(
+        {.request = asked_.back().request, .status = std::move(status)});
+  }
+  void Hangup(HttpId id) {
+    gateway_->OnEnd(id);
+    api_->Tick();
+  }
+};
+
+TEST_F(EtcdGatewayTest, AnswersOnceTheNodeHas) {
+  for (const char* root : {"/v3", "/v3beta", "/v3alpha"}) {
+    const HttpId id = Post(absl::StrCat(root, "/kv/put"), kPut);
+    EXPECT_FALSE(http_.answers.contains(id));
+    EXPECT_FALSE(api_->service().IsIdle());
+    Reply(absl::OkStatus());
+    EXPECT_EQ(CodeOf(id), 200);
+    EXPECT_TRUE(api_->service().IsIdle());
+  }
+  EXPECT_FALSE(gateway_->Takes("/status"));
+  EXPECT_EQ(EtcdGateway::AnswerGet("/v3/kv/put")->code, 405);
+  EXPECT_EQ(EtcdGateway::AnswerGet("/version")->code, 200);
+  EXPECT_FALSE(EtcdGateway::AnswerGet("/status").has_value());
+}
+
+TEST_F(EtcdGatewayTest, TellsWhyTheNodeHasRefused) {
+  const std::pair<absl::Status, int> refusals[] = {
+      {absl::InvalidArgumentError("too large"), 400},
+      {absl::ResourceExhaustedError("1 of 3 nodes up"), 503},
+      {absl::UnavailableError("the disk is full"), 503},
+      {absl::DeadlineExceededError("it may still be done"), 504}};
+  for (const auto& [status, code] : refusals) {
+    const HttpId id = Post("/v3/kv/put", kPut);
+    Reply(status);
+    EXPECT_EQ(CodeOf(id), code);
+    EXPECT_THAT(http_.answers[id].body,
+                HasSubstr(absl::StrCat("\"message\":\"", status.message())));
+  }
+}
+
+TEST_F(EtcdGatewayTest, CountsWhatIsAskedOfKeys) {
+  Post("/v3/kv/put", kPut);
+  Post("/v3beta/kv/put", "no JSON");
+  Post("/v3/watch", "{}");
+  Post("/v3/auth/authenticate", "{}");
+  EXPECT_THAT(api_->Requests(), ElementsAre(Pair("range", 0), Pair("put", 2),
+                                            Pair("deleterange", 0),
+                                            Pair("txn", 0), Pair("watch", 1)));
+}
+
+TEST_F(EtcdGatewayTest, ARequestWhoseClientHasGoneIsForgotten) {
+  const HttpId id = Post("/v3/kv/put", kPut);
+  Hangup(id);
+  Reply(absl::OkStatus());
+  EXPECT_THAT(http_.answers, IsEmpty());
+}
+
+TEST_F(EtcdGatewayTest, UsersShowATokenThatTheirPasswordGives) {
+  Start({{.name = "reader",
+          .password = HashPassword("secret", "salt"),
+          .rights = kRightToRead,
+          .keys = {}}});
+  EXPECT_EQ(CodeOf(Post("/v3/kv/range", kPut)), 401);
+  const HttpId guess = Post("/v3/kv/range", kPut, "guess");
+  EXPECT_EQ(CodeOf(guess), 401);
+  EXPECT_THAT(http_.answers[guess].body,
+              HasSubstr("\"etcdserver: invalid auth token\""))
+      << "etcd's clients sign in again only at these words";
+  EXPECT_EQ(CodeOf(Post("/v3/auth/authenticate",
+                        "{\"name\":\"reader\",\"password\":\"wrong\"}")),
+            401);
+  const HttpId id = Post("/v3/auth/authenticate",
+                         "{\"name\":\"reader\",\"password\":\"secret\"}");
+  const std::string& body = http_.answers[id].body;
+  const size_t at = body.find("\"token\":\"") + 9;
+  const std::string token = body.substr(at, body.find('"', at) - at);
+  EXPECT_EQ(CodeOf(Post("/v3/kv/put", kPut, token)), 403);
+  EXPECT_THAT(asked_, IsEmpty());
+  Post("/v3/kv/range", kPut, token);
+  Post("/v3/kv/range", kPut, "Bearer " + token);
+  EXPECT_EQ(asked_.size(), 2);
+}
+
+TEST_F(EtcdGatewayTest, WhoTriesPasswordsIsSlowedDown) {
+  Start({{.name = "a",
+          .password = HashPassword("right", "salt"),
+          .rights = kRightToRead,
+          .keys = {}}});
+  const auto sign_in = [this](const std::string& password) {
+    return CodeOf(
+        Post("/v3/auth/authenticate",
+             absl::StrCat("{\"name\":\"a\",\"password\":\"", password, "\"}")));
+  };
+  for (int i = 0; i < SignInPace::kWrongAtOnce; ++i) {
+    EXPECT_EQ(sign_in("old"), 401);
+  }
+  EXPECT_EQ(sign_in("old"), 503);
+  for (int i = 1; i < SignInPace::kWrongAtOnce; ++i) {
+    EXPECT_EQ(sign_in("right"), 200) << "others go on with an old one";
+    EXPECT_EQ(sign_in(absl::StrCat("guess-", i)), 401);
+  }
+  EXPECT_EQ(sign_in("right"), 503);
+  EXPECT_EQ(api_->failed_sign_ins(), 2 * SignInPace::kWrongAtOnce - 1);
+}
+
+TEST_F(EtcdGatewayTest, NothingCrossesANetworkInTheClear) {
+  Start({}, /*is_on_loopback=*/false);
+  const HttpId id = Post("/v3/kv/put", kPut);
+  EXPECT_EQ(CodeOf(id), 403);
+  EXPECT_THAT(http_.answers[id].body, HasSubstr("https://"));
+  Post("/v3/kv/put", kPut, "", /*is_encrypted=*/true);
+  EXPECT_EQ(asked_.size(), 1u);
+}
+
+TEST_F(EtcdGatewayTest, AWatchEndsWhenItWouldMissSomething) {
+  const HttpId id =
+      Post("/v3/watch", "{\"create_request\":{\"key\":\"YQ==\"}}");
+  EXPECT_THAT(http_.said, HasSubstr("\"created\":true"));
+  EXPECT_TRUE(api_->service().NeedsKeys());
+  EXPECT_TRUE(api_->service().IsIdle());
+  api_->service().OnStateTransfer();
+  EXPECT_THAT(http_.said, HasSubstr("\"cancel_reason\":\"this node was far"));
+  EXPECT_EQ(http_.ended, std::vector<HttpId>{id});
+  EXPECT_FALSE(api_->service().NeedsKeys());
+}
+
+// Who was cut off goes on with the revision behind the last one that it has heard.
+TEST_F(EtcdGatewayTest, AnExpiredKeyIsToldWithTheRevisionOfTheWriteThatDidIt) {
+  const std::string key = "\"key\":\"YQ==\"";
+  Post("/v3/watch", "{\"create_request\":{" + key + "}}");
+  api_->service().OnDelivered({.position = 6}, {});
+  http_.said.clear();
+  api_->service().OnExpired({"a"});
+  EXPECT_EQ(http_.said, "");
+  api_->service().OnDelivered({.position = 7}, {});
+  EXPECT_THAT(http_.said, AllOf(HasSubstr("\"revision\":\"7\""),
+                                HasSubstr("\"type\":\"DELETE\"")));
+  http_.said.clear();
+  api_->service().OnDelivered({.position = 8}, {});
+  EXPECT_EQ(http_.said, "") << "once";
+  Post("/v3/watch",
+       "{\"create_request\":{" + key + ",\"start_revision\":\"9\"}}");
+  EXPECT_THAT(http_.said, HasSubstr("\"created\":true"));
+}
+
+// The first request of all begins the history, which takes a moment.
+TEST_F(EtcdGatewayTest, AWatchWhoseClientHasGoneDoesNotBeginWithTheHistory) {
+  keeps_history_ = true;
+  const std::string watch = "{\"create_request\":{\"key\":\"YQ==\"}}";
+  const HttpId gone = Post("/v3/watch", watch);
+  const HttpId stays = Post("/v3/watch", watch);
+  EXPECT_EQ(http_.said, "");
+  Hangup(gone);
+  store_.BeginHistory(1);
+  const std::vector<Request> asked = asked_;
+  ASSERT_EQ(asked.size(), 2u);
+  for (const Request& each : asked) {
+    distdb::Reply reply;
+    reply.client = each.client;
+    reply.request = each.request;
+    api_->service().OnReply(std::move(reply));
+  }
+  EXPECT_THAT(http_.said, HasSubstr("\"created\":true"));
+  const HttpId alive = Post("/v3/lease/keepalive", "{\"ID\":\"7\"}");
+  distdb::Reply done;
+  done.client = asked_.back().client;
+  done.request = asked_.back().request;
+  done.results.push_back(
+      {.bytes = etcd::Encode(etcd::Answer{.is = etcd::LeaseAnswer{7, 30}})});
+  api_->service().OnReply(std::move(done));
+  EXPECT_THAT(http_.answers[alive].body, StartsWith("{\"result\":{"))
+      << "it is a stream, as etcd's gateway has it";
+  http_.said.clear();
+  api_->EndLongCalls("the end");
+  EXPECT_EQ(http_.ended, (std::vector<HttpId>{stays}));
+  EXPECT_EQ(api_->Requests().back().second, 2u) << "each is counted once";
+}
+
+TEST_F(EtcdGatewayTest, NobodyHearsThatALeaseIsOverBeforeItHasEnded) {
+  keeps_history_ = true;
+  store_.BeginHistory(1);
+  store_.leases()->Grant(7, /*ttl=*/30, /*ends_at=*/0);
+  const auto reply_with = [&](int64_t ttl) {
+    distdb::Reply reply;
+    reply.client = asked_.back().client;
+    reply.request = asked_.back().request;
+    reply.results.push_back(
+        {.bytes = etcd::Encode(etcd::Answer{.is = etcd::LeaseAnswer{7, ttl}})});
+    api_->service().OnReply(std::move(reply));
+  };
+  const auto keep_alive_in_vain = [&] {
+    const HttpId id = Post("/v3/lease/keepalive", "{\"ID\":\"7\"}");
+    asked_ = {asked_.back()};
+    reply_with(0);
+    EXPECT_FALSE(http_.answers.contains(id));
+    return id;
+  };
+  Hangup(keep_alive_in_vain());
+  reply_with(0);
+  api_->Tick();
+  EXPECT_EQ(asked_.size(), 2u) << "its client has gone";
+
+  const HttpId extended = keep_alive_in_vain();
+  api_->Tick();
+  ASSERT_EQ(asked_.size(), 2u);
+  reply_with(30);
+  EXPECT_THAT(http_.answers[extended].body, HasSubstr("\"TTL\":\"30\""));
+
+  const HttpId ended = keep_alive_in_vain();
+  api_->Tick();
+  store_.leases()->Remove(7);
+  reply_with(0);
+  EXPECT_EQ(CodeOf(ended), 200);
+  EXPECT_THAT(http_.answers[ended].body, ::testing::Not(HasSubstr("TTL")));
+}
+
+TEST_F(EtcdGatewayTest, AWatchEndsOnlyWhereTheUsersChange) {
+  const HttpId id =
+      Post("/v3/watch", "{\"create_request\":{\"key\":\"YQ==\"}}");
+  api_->SetUsers(Users());
+  EXPECT_THAT(http_.ended, IsEmpty());
+  const User user{.name = "a", .password = "", .keys = {}};
+  api_->SetUsers(Users(std::vector<User>{user}));
+  EXPECT_EQ(http_.ended, (std::vector<HttpId>{id}));
+}
+
+constexpr char kWatch[] = R"({"create_request":{"key":"YQ=="}})";
+
+TEST_F(EtcdGatewayTest, AnEmptyNodeDoesNotAssumeThatThereIsNoHistory) {
+  has_data_ = false;
+  EXPECT_EQ(CodeOf(Post("/v3/kv/range", kPut)), 503);
+  EXPECT_EQ(CodeOf(Post("/v3/kv/put", kPut)), 503);
+  EXPECT_EQ(CodeOf(Post("/v3/lease/grant", "{}")), 503);
+  EXPECT_EQ(CodeOf(Post("/v3/watch", kWatch)), 503);
+  EXPECT_THAT(asked_, IsEmpty());
+}
+
+TEST_F(EtcdGatewayTest, NoLogIndexIsReportedAsARevisionOnceThereIsAHistory) {
+  const HttpId watch = Post("/v3/watch", kWatch);
+  const HttpId read = Post("/v3/kv/range", kPut);
+  const HttpId write = Post("/v3/kv/put", kPut);
+  store_.BeginHistory(1);
+  api_->service().OnDelivered({.position = 7}, {"a"});
+  for (; !asked_.empty(); asked_.pop_back()) Reply(absl::OkStatus());
+  EXPECT_EQ(CodeOf(read), 503);
+  EXPECT_EQ(CodeOf(write), 504);
+  EXPECT_THAT(http_.ended, ElementsAre(watch));
+  EXPECT_THAT(http_.said, ::testing::Not(HasSubstr("events")));
+}
+
+TEST_F(EtcdGatewayTest, AJsonWatchCatchesUpAsFastAsItsClientReads) {
+  keeps_history_ = true;
+  store_.BeginHistory(1);
+  constexpr int kEvents = 30;
+  for (int i = 0; i < kEvents; ++i) {
+    store_.BeginWrite();
+    store_.Put(absl::StrCat("a", i), {.timestamp = Timestamp(2 + i)},
+               std::string(300'000, 'x'));
+  }
+  Post("/v3/watch", R"({"create_request":{"key":"YQ==","range_end":"Yg==",)"
+                    R"("start_revision":1}})");
+  int events = 0;
+  while (events < kEvents) {
+    now_ = now_ + kSecond;
+    for (int i = 0; i < 10; ++i) api_->Tick();
+    ASSERT_LT(http_.said.size(), 3 * service::Watches::kBytesMax);
+    events += absl::StrReplaceAll({{"mod_revision", ""}}, &http_.said);
+    http_.said.clear();
+  }
+  EXPECT_EQ(events, kEvents);
+}
+
+TEST_F(EtcdGatewayTest, ALaggingNodeCatchesUpBeforeItPermitsARevoke) {
+  const User reader{.name = "reader", .rights = kRightToRead};
+  Start({reader});
+  keeps_history_ = true;
+  store_.BeginHistory(1);
+  Post({.path = "/v3/lease/revoke",
+        .body = R"({"ID":7})",
+        .client = "reader",
+        .host = "127.0.0.1"});
+  ASSERT_EQ(asked_.size(), 1u);
+  EXPECT_FALSE(std::get<Get>(asked_[0].command).stale);
+  store_.leases()->Grant(7, /*ttl=*/30, /*ends_at=*/30'000);
+  store_.Put("lock", {.timestamp = Timestamp(2)}, "", kNoExpiry, 7);
+  Reply(absl::OkStatus());
+  api_->Tick();
+  EXPECT_EQ(CodeOf(1), 403);
+  EXPECT_EQ(asked_.size(), 1u);
+}
+
+TEST_F(EtcdGatewayTest, ASnapshotNeedsTheBackupPermissionForAllKeys) {
+  Start({{.name = "all", .rights = kRightToBackUp},
+         {.name = "some", .rights = kRightToBackUp, .keys = {"a*"}},
+         {.name = "writer"}});
+  Post({.path = "/v3/maintenance/snapshot", .client = "all"});
+  EXPECT_THAT(http_.said, HasSubstr("blob"));
+  for (const char* name : {"some", "writer"}) {
+    EXPECT_EQ(
+        CodeOf(Post({.path = "/v3/maintenance/snapshot", .client = name})),
+        403);
+  }
+}
+
+TEST_F(EtcdGatewayTest, LargeReadsWaitInOrderUntilEarlierAnswersAreSent) {
+  using ::testing::Key;
+  keeps_history_ = true;
+  store_.BeginHistory(1);
+  store_.Put("a", {.timestamp = Timestamp(2)}, std::string(200'000, 'x'));
+  const auto read = [&](const std::string& path, const std::string& body) {
+    const HttpId id = Post(path, body);
+    Reply(absl::OkStatus());
+    return id;
+  };
+  const HttpId first = read("/v3/kv/range", kPut);
+  const HttpId gone = read("/v3/kv/range", kPut);
+  const HttpId txn =
+      read("/v3/kv/txn", R"({"success":[{"request_range":{"key":"YQ=="}}]})");
+  const HttpId small = read("/v3/kv/range", R"({"key":"Yg=="})");
+  api_->Tick();
+  EXPECT_THAT(http_.answers, ElementsAre(Key(first), Key(small)));
+  Hangup(gone);
+  http_.answers.clear();
+  const HttpId last = read("/v3/kv/range", kPut);
+  for (const HttpId next : {txn, last}) {
+    api_->Tick();
+    ASSERT_THAT(http_.answers, ElementsAre(Key(next)));
+    EXPECT_GT(http_.answers[next].body.size(), 200'000u);
+    http_.answers.clear();
+  }
+  EXPECT_TRUE(api_->service().IsIdle());
+}
+
+TEST_F(EtcdGatewayTest, AChangeOfMembersThatTimesOutMayStillTakeEffect) {
+  status_.members = {{.id = 2}, {.id = 3, .is_learner = true}};
+  EXPECT_EQ(CodeOf(Post("/v3/cluster/member/remove", R"({"ID":3})")), 504);
+  EXPECT_EQ(CodeOf(Post("/v3/cluster/member/promote", R"({"ID":3})")), 504);
+  EXPECT_EQ(CodeOf(Post("/v3/cluster/member/remove", R"({"ID":4})")), 404);
+}
+
+TEST_F(EtcdGatewayTest, AFullMemberShowsInAlarmsAndStatusUntilItIsDisarmed) {
+  status_.full_member = 3;
+  const auto body = [this](const std::string& method, const std::string& json) {
+    return http_.answers[Post("/v3/maintenance/" + method, json)].body;
+  };
+  EXPECT_THAT(body("alarm", ""),
+              HasSubstr(R"("memberID":"3","alarm":"NOSPACE")"));
+  EXPECT_THAT(body("status", ""), HasSubstr("memberID:3 alarm:NOSPACE"));
+  EXPECT_THAT(body("alarm", R"({"action":"DEACTIVATE"})"),
+              HasSubstr("NOSPACE"));
+  EXPECT_THAT(body("alarm", ""), ::testing::Not(HasSubstr("NOSPACE")));
+}
+
+TEST_F(EtcdGatewayTest, PassesOnTheClientsDeadline) {
+  Post({.path = "/v3/kv/put", .body = kPut, .timeout = "1500m"});
+  EXPECT_EQ(asked_.back().timeout, 1500 * kMillisecond);
+}
+
+}  // namespace
+}  // namespace distdb

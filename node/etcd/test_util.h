@@ -1,0 +1,122 @@
+// EtcdTestNode: the JSON gateway and the API, over a replica that the test plays.
+
+#ifndef DISTDB_NODE_ETCD_TEST_UTIL_H_
+#define DISTDB_NODE_ETCD_TEST_UTIL_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/store/store.h"
+#include "net/http/http_server.h"
+#include "net/resp/backend.h"
+#include "node/etcd/api.h"
+#include "node/etcd/gateway.h"
+
+namespace distdb {
+
+struct FakeHttp : HttpReplies {
+  void Answer(HttpId id, HttpAnswer answer) override {
+    answers[id] = std::move(answer);
+  }
+  void Say(HttpId /*id*/, absl::string_view line) override {
+    absl::StrAppend(&said, line);
+  }
+  void End(HttpId id) override { ended.push_back(id); }
+  size_t Unread(HttpId /*id*/) const override { return said.size(); }
+
+  std::map<HttpId, HttpAnswer> answers;
+  std::string said;
+  std::vector<HttpId> ended;
+};
+
+class EtcdTestNode : private Backend {
+ protected:
+  EtcdTestNode() { Start({}); }
+
+  void Start(std::vector<User> users, bool is_on_loopback = true) {
+    EtcdApi::Options options{.cluster = 1,
+                             .users = Users(std::move(users)),
+                             .is_on_loopback = is_on_loopback,
+                             .admin = {.backend = this, .member = 2}};
+    options.admin.status = [this] { return status_; };
+    options.admin.disarm = [this] { status_.full_member = 0; };
+    options.admin.await = [](const auto& holds, const auto& then) {
+      then(holds());
+    };
+    options.submit = [this](Request request) {
+      asked_.push_back(std::move(request));
+    };
+    options.term = [] { return 0; };
+    options.has_leader = [] { return true; };
+    options.has_data = [this] { return has_data_; };
+    options.has_room = [this] {
+      return absl::c_none_of(http_.answers, [](const auto& each) {
+        return each.second.body.size() > 100'000;
+      });
+    };
+    options.clock = [this] { return now_; };
+    api_ = std::make_unique<EtcdApi>(std::move(options));
+    gateway_ = std::make_unique<EtcdGateway>(api_.get());
+    gateway_->SetReplies(&http_);
+    api_->Tick();
+  }
+
+  HttpId Post(HttpPost post) {
+    post.host = "127.0.0.1";
+    gateway_->OnPost(++last_, std::move(post));
+    api_->Tick();
+    return last_;
+  }
+  HttpId Post(const std::string& path, const std::string& body,
+              const std::string& token = "", bool is_encrypted = false) {
+    return Post({.path = path,
+                 .body = body,
+                 .is_encrypted = is_encrypted,
+                 .authorization = token});
+  }
+  int CodeOf(HttpId id) { return http_.answers.at(id).code; }
+
+  Time now_;
+  Store store_;
+  bool has_log_ = true;
+  bool keeps_history_ = false;
+  bool has_data_ = true;
+  EtcdStatus status_;
+  std::vector<Request> asked_;
+  FakeHttp http_;
+  std::unique_ptr<EtcdApi> api_;
+  std::unique_ptr<EtcdGateway> gateway_;
+
+ private:
+  void Execute(ClientId, RequestId, Command) override {}
+  bool MayTransact() const override { return has_log_; }
+  bool MayKeepHistory() const override { return keeps_history_; }
+  const Store* store() const override { return &store_; }
+  size_t KeyCount() const override { return 0; }
+  std::string Info(const std::string&) const override { return ""; }
+  std::string Nodes() const override { return ""; }
+  std::string Status() const override { return ""; }
+  std::string StatusJson() const override { return ""; }
+  absl::StatusOr<std::string> ChangeMembers(
+      const std::vector<std::string>&) override {
+    return "OK";
+  }
+  absl::StatusOr<BackupPage> Backup(uint64_t, bool) override {
+    return BackupPage{.session = 1, .last = true};
+  }
+
+  HttpId last_ = 0;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_ETCD_TEST_UTIL_H_
