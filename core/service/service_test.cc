@@ -122,5 +122,19 @@ TEST_F(ServiceTest, ATransactionCannotMultiplyTheStore) {
   EXPECT_EQ(store_.live_keys(), 1u);
 }
 
+TEST_F(ServiceTest, LargeWritesWaitForTheReplicaAndKeepAlivesPassThem) {
+  for (StreamId stream = 1; stream <= 20; ++stream)
+    service_.Handle(stream, {},
+                    etcd::Put{"a", std::string(kValueBytesMax, 'x')});
+  service_.Handle(21, {}, etcd::LeaseKeepAlive{7});
+  service_.End(20);
+  const std::vector<distdb::Request> first = service_.TakeCommands();
+  EXPECT_EQ(first.size(), Steps::kSubmittedBytesMax / kValueBytesMax + 1);
+  for (const auto& command : first) Commit(command);
+  EXPECT_EQ(responses_[21].size(), 1u);
+  Pass();
+  EXPECT_EQ(LineageOf(*store_.Find("a")).version, 19u);
+}
+
 }  // namespace
 }  // namespace distdb::service

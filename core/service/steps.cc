@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/service/command_bytes.h"
 
 namespace distdb::service {
 
@@ -26,10 +27,30 @@ void Steps::Run(uint64_t id, Reply& reply) {
 
 void Steps::Execute(const Context& context, Command command, OnReply then) {
   const uint64_t id = Add({context.stream, host_.Now(), std::move(then)});
-  commands_.push_back({.client = ClientId(kFirstClient + id),
-                       .request = RequestId(id),
-                       .command = std::move(command),
-                       .timeout = context.timeout});
+  const size_t bytes = BytesWritten(command);
+  distdb::Request request{.client = ClientId(kFirstClient + id),
+                          .request = RequestId(id),
+                          .command = std::move(command),
+                          .timeout = context.timeout};
+  if (bytes <= kSmallWriteBytes) return commands_.push_back(std::move(request));
+  queued_.push_back(std::move(request));
+  queued_bytes_ += bytes;
+  SubmitWrites();
+}
+
+void Steps::SubmitWrites() {
+  while (!queued_.empty() && (submitted_bytes_ < kSubmittedBytesMax ||
+                              queued_bytes_ > kQueuedBytesMax)) {
+    distdb::Request& next = queued_.front();
+    const size_t bytes = BytesWritten(next.command);
+    queued_bytes_ -= bytes;
+    if (steps_.contains(next.request.value())) {
+      submitted_[next.request] = bytes;
+      submitted_bytes_ += bytes;
+      commands_.push_back(std::move(next));
+    }
+    queued_.pop_front();
+  }
 }
 
 void Steps::Yield(StreamId stream, std::function<void()> then) {
@@ -49,7 +70,12 @@ void Steps::AwaitRoom(StreamId stream, std::function<void()> then) {
       Add({stream, kNever, [then = std::move(then)](Reply&) { then(); }}));
 }
 
-void Steps::HandleReply(Reply& reply) { Run(reply.request.value(), reply); }
+void Steps::HandleReply(Reply& reply) {
+  const auto write = submitted_.extract(reply.request);
+  if (!write.empty()) submitted_bytes_ -= write.mapped();
+  SubmitWrites();
+  Run(reply.request.value(), reply);
+}
 
 void Steps::Tick() {
   Reply none;

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -36,6 +37,12 @@ class Steps {
  public:
   // Commands carry client ids from this one on.
   static constexpr uint64_t kFirstClient = uint64_t{1} << 63;
+
+  // Larger writes wait while so many of their bytes are at the replica, which would
+  // refuse them. Beyond kQueuedBytesMax they go to it all the same.
+  static constexpr size_t kSmallWriteBytes = 256;
+  static constexpr size_t kSubmittedBytesMax = 8 * 1024 * 1024;
+  static constexpr size_t kQueuedBytesMax = 64 * 1024 * 1024;
 
   using OnReply = std::function<void(Reply& reply)>;
 
@@ -77,12 +84,17 @@ class Steps {
 
   uint64_t Add(Step step);
   void Run(uint64_t id, Reply& reply);
+  void SubmitWrites();
 
   Host& host_;
   uint64_t last_id_ = 0;
   std::map<uint64_t, Step> steps_;
   std::set<std::pair<StreamId, uint64_t>> of_stream_;
   std::vector<distdb::Request> commands_;
+  std::deque<distdb::Request> queued_;
+  size_t queued_bytes_ = 0;
+  std::map<RequestId, size_t> submitted_;
+  size_t submitted_bytes_ = 0;
   std::vector<uint64_t> yielded_;
   std::set<uint64_t> awaiting_room_;
   bool serves_waiter_ = false;

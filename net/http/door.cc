@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "net/codec/byte_queue.h"
 #include "net/socket.h"
@@ -172,7 +173,11 @@ Next HttpDoor::Guest::ShakeHands() {
   absl::StatusOr<bool> established = false;
   // What is left unread makes the socket ready again.
   if (door_.MayShakeHands()) established = stream_->Establish();
-  if (!established.ok()) return Next::kEnd;
+  if (!established.ok()) {
+    door_.log_(absl::StrCat("a TLS handshake at http_address has failed: ",
+                            established.status().message()));
+    return Next::kEnd;
+  }
   if (!*established) {
     const Interest wanted{.read = true, .write = stream_->wants_write()};
     return Watch(stream_->socket(), &outside_wants_, wanted) ? Next::kWait
@@ -310,6 +315,10 @@ void HttpDoor::SetInside(size_t connections) {
 
 void HttpDoor::Update() {
   const size_t undecided = guests_.size() - with_tls_ - http2_with_tls_;
+  if (with_tls_ + inside_ >= clients_max_)
+    log_(
+        "too many HTTP/1 connections, so new ones wait; use gRPC for many "
+        "watches");
   const size_t each = tls_ == nullptr ? 1 : 2;
   acceptor_->SetFull(each * undecided + with_tls_ + inside_ >= clients_max_);
 }

@@ -53,6 +53,10 @@ class HttpDoor {
 
   // For clients that connect from now on.
   void SetTls(ClientTls tls) { tls_ = std::move(tls); }
+  // Hears of failed handshakes, and when the port is full.
+  void SetLog(std::function<void(absl::string_view)> log) {
+    log_ = std::move(log);
+  }
   // So many of those that were handed on are open.
   void SetInside(size_t connections);
   // Whether all that was said inside has left.
@@ -74,6 +78,7 @@ class HttpDoor {
   EventLoop& loop_;
   const HandOn hand_on_;
   const Duration patience_;
+  std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   size_t inside_ = 0;
   size_t with_tls_ = 0;  // Guests that were handed on with HTTP/1.
   size_t http2_with_tls_ = 0;

@@ -1,5 +1,7 @@
 #include "net/http/grpc_server.h"
 
+#include <google/protobuf/io/gzip_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <nghttp2/nghttp2.h>
 #include <sys/socket.h>
 
@@ -26,7 +28,7 @@ int32_t StreamOf(GrpcId id) {
 }
 constexpr size_t kReadBytes = 64 * 1024;
 constexpr size_t kWriteBytes = 64 * 1024;
-// Of HTTP/2 for what this node is sent, so that one call does not wait for another.
+// The window of a call whose large message is admitted.
 constexpr uint32_t kWindowBytes = 1024 * 1024;
 
 nghttp2_nv Header(absl::string_view name, absl::string_view value) {
@@ -51,10 +53,32 @@ std::string Escaped(absl::string_view text) {
   return escaped;
 }
 
+// Stops behind `bytes_max`. False: it is corrupt.
+bool Gunzip(std::string& message, size_t bytes_max) {
+  google::protobuf::io::ArrayInputStream source(
+      message.data(), static_cast<int>(message.size()));
+  google::protobuf::io::GzipInputStream gzip(&source);
+  std::string plain;
+  const void* piece = nullptr;
+  int bytes = 0;
+  while (plain.size() <= bytes_max && gzip.Next(&piece, &bytes)) {
+    plain.append(static_cast<const char*>(piece), static_cast<size_t>(bytes));
+  }
+  message = std::move(plain);
+  return gzip.ZlibErrorCode() >= 0;
+}
+
 struct Call {
+  // Of a large message. It keeps its share until the call ends, or others need it.
+  enum class Upload : uint8_t { kNone, kWaits, kAdmitted, kComplete };
+
   GrpcCall about;
   size_t header_bytes = 0;
   std::string in;  // Of messages that have not come whole.
+  Upload upload = Upload::kNone;
+  size_t withheld = 0;  // Received bytes that have not reopened its window.
+  bool is_gzip = false;
+  int ignored = 0;  // Messages since its client stopped reading.
   ByteQueue out;
   size_t unsent_bytes = 0;  // Its share of GrpcServer::unsent_bytes.
   bool is_known = false;    // OnCall was called.
@@ -99,6 +123,7 @@ class GrpcServer::Connection final : private FdHandler {
   void Say(int32_t stream, absl::string_view message);
   void Finish(int32_t stream, const absl::Status& status);
   void ResetStalled(Duration timeout);
+  void OnBudget(int32_t stream, bool admitted);
   void SayGoodbye() {
     nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
                           nghttp2_session_get_last_proc_stream_id(session_),
@@ -140,8 +165,13 @@ class GrpcServer::Connection final : private FdHandler {
     return found == calls_.end() ? nullptr : &found->second;
   }
   void Begin(int32_t stream, Call& call);
+  // Hands over the next message. False: there is none, or the call has ended.
+  bool TakeMessage(int32_t stream, Call& call);
+  void Refuse(int32_t stream, const absl::Status& status);
   // What was held of a message that nobody needs any more.
-  void GiveBack(Call& call) {
+  void GiveBack(int32_t stream, Call& call) {
+    if (std::exchange(call.upload, Call::Upload::kNone) != Call::Upload::kNone)
+      server_.uploads_.Release(IdOf(stream));
     server_.held_bytes_ -= call.in.size();
     std::string().swap(call.in);
   }
@@ -175,7 +205,7 @@ GrpcServer::Connection::~Connection() {
   nghttp2_session_del(session_);
   if (server_.calls_ == nullptr) return;
   for (auto& [stream, call] : std::exchange(calls_, {})) {
-    GiveBack(call);
+    GiveBack(stream, call);
     CountUnsent(call, 0);
     if (call.is_known && call.code.empty()) {
       server_.calls_->OnGone(IdOf(stream));
@@ -219,6 +249,7 @@ bool GrpcServer::Connection::Start() {
     // etcdctl 3.4 names a whole URL as :authority, which the rules of HTTP forbid. What
     // else they say is about bodies that a browser or a proxy reads.
     nghttp2_option_set_no_http_messaging(option, 1);
+    nghttp2_option_set_no_auto_window_update(option, 1);
     made = nghttp2_session_server_new2(&session_, callbacks, this, option);
     nghttp2_option_del(option);
   }
@@ -226,8 +257,7 @@ bool GrpcServer::Connection::Start() {
   if (made != 0) return false;
   const nghttp2_settings_entry settings[] = {
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kCallsMax},
-      {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1},
-      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kWindowBytes}};
+      {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}};
   nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings,
                           std::size(settings));
   nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0,
@@ -298,6 +328,7 @@ int GrpcServer::Connection::OnHeader(int32_t stream, absl::string_view name,
     call.about.token = std::string(value);
   }
   if (name == "grpc-timeout") call.about.timeout = ParseGrpcTimeout(value);
+  if (name == "grpc-encoding") call.is_gzip = value == "gzip";
   if (name == "hasleader") call.about.needs_leader = value == "true";
   return 0;
 }
@@ -318,50 +349,113 @@ int GrpcServer::Connection::OnFrame(const nghttp2_frame_hd& frame) {
 }
 
 int GrpcServer::Connection::OnData(int32_t stream, absl::string_view bytes) {
-  Call* call = Find(stream);
+  // Only streams are held back, so that one call never blocks another.
+  nghttp2_session_consume_connection(session_, bytes.size());
+  Call* const call = Find(stream);
   // Its answer may have ended before.
-  if (call == nullptr || !call->code.empty()) return 0;
-  if (server_.held_bytes_ + bytes.size() >
-      kMessagesMax * (kPrefixBytes + server_.message_bytes_max_)) {
-    Finish(stream, absl::ResourceExhaustedError(
-                       "too many large messages come at once, nothing was "
-                       "done: try again"));
+  if (call == nullptr || !call->code.empty()) {
+    nghttp2_session_consume_stream(session_, stream, bytes.size());
     return 0;
   }
   call->in.append(bytes.data(), bytes.size());
+  call->withheld += bytes.size();
   server_.held_bytes_ += bytes.size();
-  while (call->in.size() >= kPrefixBytes) {
-    const auto at = [&](size_t i) {
-      return static_cast<uint32_t>(static_cast<uint8_t>(call->in[i]));
-    };
-    const size_t length = at(1) << 24 | at(2) << 16 | at(3) << 8 | at(4);
-    if (at(0) != 0) {
-      Finish(stream, absl::UnimplementedError(
-                         "compressed messages: send them as they are"));
-      return 0;
-    }
-    if (length > server_.message_bytes_max_) {
-      Finish(stream, absl::ResourceExhaustedError(absl::StrCat(
-                         "a message has ", length, " bytes, and may have ",
-                         server_.message_bytes_max_)));
-      return 0;
-    }
-    if (call->in.size() < kPrefixBytes + length) break;
-    std::string message = call->in.substr(kPrefixBytes, length);
-    call->in.erase(0, kPrefixBytes + length);
-    server_.held_bytes_ -= kPrefixBytes + length;
-    server_.calls_->OnMessage(IdOf(stream), std::move(message));
-    call = Find(stream);
-    if (call == nullptr || !call->code.empty()) return 0;
+  if (call->upload == Call::Upload::kAdmitted)
+    server_.uploads_.NoteProgress(IdOf(stream), bytes.size());
+  while (TakeMessage(stream, *call)) {
+  }
+  if (!call->in.empty() && call->upload != Call::Upload::kAdmitted &&
+      server_.held_bytes_ >
+          kPartialBytesMax + kMessagesMax * server_.message_bytes_max_) {
+    Refuse(stream,
+           absl::ResourceExhaustedError("too many large messages come at once, "
+                                        "nothing was done: try again"));
+  } else if (call->upload != Call::Upload::kWaits) {
+    nghttp2_session_consume_stream(session_, stream,
+                                   std::exchange(call->withheld, 0));
   }
   return 0;
+}
+
+bool GrpcServer::Connection::TakeMessage(int32_t stream, Call& call) {
+  if (call.in.size() < kPrefixBytes) return false;
+  const auto at = [&](size_t i) {
+    return static_cast<uint32_t>(static_cast<uint8_t>(call.in[i]));
+  };
+  const auto refuse = [&](const absl::Status& status) {
+    Refuse(stream, status);
+    return false;
+  };
+  const auto too_large = [this](size_t bytes) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("a message has ", bytes, " bytes, and may have ",
+                     server_.message_bytes_max_));
+  };
+  const bool is_compressed = at(0) != 0;
+  const size_t length = at(1) << 24 | at(2) << 16 | at(3) << 8 | at(4);
+  if (is_compressed && !call.is_gzip)
+    return refuse(
+        absl::UnimplementedError("unknown compression: use gzip, or none"));
+  if (length > server_.message_bytes_max_) return refuse(too_large(length));
+  if (call.in.size() < kPrefixBytes + length) {
+    if (length > UploadBudget::kSmallBytes &&
+        (call.upload == Call::Upload::kNone ||
+         call.upload == Call::Upload::kComplete)) {
+      call.upload = Call::Upload::kWaits;
+      if (server_.uploads_.Reserve(IdOf(stream), length))
+        OnBudget(stream, /*admitted=*/true);
+    }
+    return false;
+  }
+  std::string message = call.in.substr(kPrefixBytes, length);
+  call.in.erase(0, kPrefixBytes + length);
+  server_.held_bytes_ -= kPrefixBytes + length;
+  if (call.upload != Call::Upload::kNone) {
+    call.upload = Call::Upload::kComplete;
+    call.in.shrink_to_fit();
+  }
+  if (is_compressed && !Gunzip(message, server_.message_bytes_max_))
+    return refuse(absl::InternalError("a message is no valid gzip"));
+  if (message.size() > server_.message_bytes_max_)
+    return refuse(too_large(message.size()));
+  call.ignored = call.out.size() > kUnreadBytesMax ? call.ignored + 1 : 0;
+  if (call.ignored > kIgnoredMax) {
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream,
+                              NGHTTP2_ENHANCE_YOUR_CALM);
+    return refuse(absl::ResourceExhaustedError(
+        "a client sends requests, and reads no answers"));
+  }
+  server_.calls_->OnMessage(IdOf(stream), std::move(message));
+  return call.code.empty();
+}
+
+void GrpcServer::Connection::OnBudget(int32_t stream, bool admitted) {
+  Call& call = *Find(stream);
+  if (call.upload == Call::Upload::kComplete) return;
+  if (!admitted)
+    return Refuse(stream,
+                  absl::UnavailableError("an upload has stalled while others "
+                                         "wait, nothing was done: try again"));
+  call.upload = Call::Upload::kAdmitted;
+  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream,
+                                        kWindowBytes);
+  nghttp2_session_consume_stream(session_, stream,
+                                 std::exchange(call.withheld, 0));
+  WriteSoon();
+}
+
+void GrpcServer::Connection::Refuse(int32_t stream,
+                                    const absl::Status& status) {
+  server_.log_(absl::StrCat("a gRPC call is refused: ", status.message()));
+  Finish(stream, status);
+  server_.calls_->OnGone(IdOf(stream));
 }
 
 void GrpcServer::Connection::OnClosed(int32_t stream) {
   const auto found = calls_.find(stream);
   if (found == calls_.end()) return;
   const bool is_gone = found->second.is_known && found->second.code.empty();
-  GiveBack(found->second);
+  GiveBack(stream, found->second);
   CountUnsent(found->second, 0);
   calls_.erase(found);
   if (is_gone) server_.calls_->OnGone(IdOf(stream));
@@ -385,11 +479,6 @@ void GrpcServer::Connection::Begin(int32_t stream, Call& call) {
 void GrpcServer::Connection::Say(int32_t stream, absl::string_view message) {
   Call* const call = Find(stream);
   if (call == nullptr || !call->code.empty()) return;
-  if (call->out.size() > kUnreadBytesMax) {
-    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream,
-                              NGHTTP2_ENHANCE_YOUR_CALM);
-    return WriteSoon();
-  }
   const auto size = static_cast<uint32_t>(message.size());
   const char prefix[kPrefixBytes] = {
       0, static_cast<char>(size >> 24), static_cast<char>(size >> 16),
@@ -408,7 +497,9 @@ void GrpcServer::Connection::Finish(int32_t stream,
   Call* const call = Find(stream);
   if (call == nullptr || !call->code.empty()) return;
   call->code = absl::StrCat(static_cast<int>(status.code()));
-  GiveBack(*call);
+  GiveBack(stream, *call);
+  nghttp2_session_consume_stream(session_, stream,
+                                 std::exchange(call->withheld, 0));
   CountUnsent(*call, call->out.size());
   call->why = Escaped(status.message());
   if (!call->has_begun) {
@@ -432,6 +523,9 @@ void GrpcServer::Connection::ResetStalled(Duration timeout) {
       ++at;
       continue;
     }
+    server_.log_(
+        "a client has stopped reading large answers while others wait for "
+        "memory, so its calls are reset");
     // The reset may never leave, so the memory is freed here.
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, at->first,
                               NGHTTP2_ENHANCE_YOUR_CALM);
@@ -468,7 +562,11 @@ GrpcServer::GrpcServer(EventLoop* loop, GrpcCalls* calls,
     : loop_(*loop),
       calls_(calls),
       message_bytes_max_(message_bytes_max),
-      descriptors_max_(descriptors_max) {}
+      descriptors_max_(descriptors_max),
+      uploads_(loop, kMessagesMax * message_bytes_max,
+               [this](GrpcId id, bool admitted) {
+                 ConnectionOf(id)->OnBudget(StreamOf(id), admitted);
+               }) {}
 
 GrpcServer::~GrpcServer() { calls_ = nullptr; }
 

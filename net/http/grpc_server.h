@@ -12,10 +12,13 @@
 //
 // Bounds, and what happens:
 //   - a connection beyond `descriptors_max` is closed;
-//   - a call with a longer message than `message_bytes_max` ends with RESOURCE_EXHAUSTED, and
-//     so does one whose message comes while others have brought kMessagesMax times as much;
+//   - a call with a longer message than `message_bytes_max` ends with RESOURCE_EXHAUSTED,
+//     also after gzip;
+//   - large messages share kMessagesMax times as much, and wait for that by flow control
+//     (upload_budget.h). Beyond kPartialBytesMax of other partial messages a call is refused;
 //   - one with more than kHeaderBytesMax of headers is reset;
-//   - one whose client leaves kUnreadBytesMax unread ends, too.
+//   - so is one that sends kIgnoredMax messages while it leaves kUnreadBytesMax unread.
+//     Whoever sends without being asked must pace itself by Unread.
 //
 // Not thread-safe.
 
@@ -24,6 +27,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -31,6 +35,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "net/event_loop.h"
+#include "net/http/upload_budget.h"
 #include "net/unique_fd.h"
 
 namespace distdb {
@@ -71,6 +76,8 @@ class GrpcServer {
   static constexpr size_t kDescriptorsWithTls = 3;
   static constexpr uint32_t kCallsMax = 10'000;  // Of one connection at a time.
   static constexpr size_t kMessagesMax = 8;
+  static constexpr size_t kPartialBytesMax = 64 * 1024 * 1024;
+  static constexpr int kIgnoredMax = 5'000;
   static constexpr size_t kHeaderBytesMax = 16 * 1024;
   static constexpr size_t kUnreadBytesMax = 32 * 1024 * 1024;
 
@@ -84,6 +91,11 @@ class GrpcServer {
   // One whose client begins with HTTP/2's preface. A socket of AF_UNIX is that of a client
   // who talks TLS. `client`: see Stream::certified_name. False: it is beyond the limit.
   bool Take(UniqueFd connection, const std::string& client);
+
+  // Hears of each limit that is reached.
+  void SetLog(std::function<void(absl::string_view)> log) {
+    log_ = std::move(log);
+  }
 
   void Say(GrpcId id, absl::string_view message);
   // So much of what was said has not left yet.
@@ -110,6 +122,8 @@ class GrpcServer {
   GrpcCalls* calls_;
   const size_t message_bytes_max_;
   const size_t descriptors_max_;
+  std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
+  UploadBudget uploads_;
   size_t descriptors_ = 0;
   size_t held_bytes_ = 0;  // Of messages that have not come whole.
   size_t unsent_bytes_ = 0;

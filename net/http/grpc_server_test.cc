@@ -144,28 +144,23 @@ TEST_P(GrpcServerTest, TellsWhyACallFails) {
   EXPECT_THAT(client->At(large).why, HasSubstr("may have 3000000"));
 }
 
-// They would take the memory of the node.
-TEST_P(GrpcServerTest, LargeMessagesOfManyCallsAtOnceAreRefused) {
+TEST_P(GrpcServerTest, LargeMessagesWaitForEachOtherAndOnlyStalledOnesFail) {
   const auto client = Connect();
   std::vector<int32_t> calls;
-  for (size_t i = 0; i < GrpcServer::kMessagesMax + 2; ++i) {
+  for (size_t i = 0; i < 2 * GrpcServer::kMessagesMax + 2; ++i) {
     calls.push_back(client->Call("/a.B/C"));
     client->Say(calls.back(), std::string(kMessageMax, 'x'), /*is_last=*/true);
-    // The last byte does not come yet.
-    client->KeepBack(calls.back(), 1);
+    if (i < GrpcServer::kMessagesMax) client->KeepBack(calls.back(), 1);
   }
-  const auto refused = [&] {
-    return std::count_if(calls.begin(), calls.end(), [&](int32_t call) {
-      return client->At(call).code == 8;
-    });
-  };
-  ASSERT_TRUE(Turn([&] { return !client->Go() || refused() == 2; }));
-  for (const int32_t call : calls) client->KeepBack(call, 0);
-  const int32_t next = client->Call("/a.B/C");
-  client->Say(next, "small", /*is_last=*/true);
-  ASSERT_TRUE(Ends(*client, next));
-  EXPECT_EQ(client->At(next).code, 0);
-  EXPECT_EQ(refused(), 2);
+  const int32_t small = client->Call("/a.B/C");
+  client->Say(small, "small", /*is_last=*/true);
+  ASSERT_TRUE(Ends(*client, small));
+  EXPECT_FALSE(client->At(calls.back()).is_over);
+  for (size_t i = GrpcServer::kMessagesMax; i < calls.size(); ++i) {
+    ASSERT_TRUE(Ends(*client, calls[i]));
+    EXPECT_EQ(client->At(calls[i]).code, 0);
+  }
+  EXPECT_FALSE(gone_.empty());
 }
 
 TEST_P(GrpcServerTest, AStreamGoesOnUntilTheClientLeaves) {
@@ -189,18 +184,25 @@ TEST_P(GrpcServerTest, AStreamGoesOnUntilTheClientLeaves) {
   EXPECT_TRUE(Turn([&] { return gone_.size() == 2; }));
 }
 
-TEST_P(GrpcServerTest, WhoDoesNotReadIsHungUpOn) {
+TEST_P(GrpcServerTest, OnlyAClientThatAsksWithoutReadingIsCutOff) {
   const auto client = Connect();
   const int32_t stream = client->Call("/a.B/C");
   client->Say(stream, "more", /*is_last=*/false);
   ASSERT_TRUE(Turn(
       [&] { return !client->Go() || !client->At(stream).messages.empty(); }));
-  client->SetReads(false);
-  const std::string text(1'000'000, 'x');
-  EXPECT_TRUE(Turn([&] {
-    grpc_->Say(last_, text);
-    return !gone_.empty();
+  const auto burst = [&] {
+    for (int i = 0; i < 40; ++i) grpc_->Say(last_, std::string(1'000'000, 'x'));
+  };
+  burst();
+  ASSERT_TRUE(Turn([&] {
+    return client->Go() && client->At(stream).messages.size() == 41;
   }));
+  client->SetReads(false);
+  burst();
+  // These fit the stream's window, which the client does not see reopen.
+  for (int i = 0; i <= GrpcServer::kIgnoredMax; ++i)
+    client->Say(stream, "more", /*is_last=*/false);
+  EXPECT_TRUE(Turn([&] { return client->Go() && !gone_.empty(); }));
 }
 
 TEST_P(GrpcServerTest, PagesAreOnTheSamePort) {
@@ -287,6 +289,14 @@ TEST_P(GrpcServerTest, HttpIsAnsweredWhileGrpcIsAtItsLimit) {
   EXPECT_TRUE(Turn([&] { return ReadSome(probe, &byte, 1)->bytes == 1; }));
   clients.clear();
   EXPECT_TRUE(Turn(is_served));
+}
+
+TEST(GrpcTimeoutTest, ReadsEachUnitAndNeverOverflows) {
+  EXPECT_EQ(ParseGrpcTimeout("4999873u"), 4'999'873 * kMicrosecond);
+  EXPECT_EQ(ParseGrpcTimeout("2M"), 120 * kSecond);
+  EXPECT_EQ(ParseGrpcTimeout("99999999H"), 86'400 * kSecond);
+  for (const char* bad : {"", "S", "5", "-1S", "1.5S"})
+    EXPECT_EQ(ParseGrpcTimeout(bad), 0) << bad;
 }
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include "core/types.h"
 #include "net/http/door.h"
 #include "net/http/stream_writer.h"
+#include "net/http/upload_budget.h"
 
 namespace distdb {
 namespace {
@@ -46,7 +47,8 @@ struct Exchange {
   bool takes_chunks = false;
   bool is_post = false;
   HttpPost post;
-  size_t counted_bytes = 0;          // Of its body, in Server::bodies_bytes_.
+  size_t body_bytes_max = 0;  // Its Content-Length, if it has one.
+  bool is_large = false;      // It has a share of the budget, or waits for one.
   std::optional<HttpAnswer> answer;  // The body stays here while it is sent.
   bool was_handed_over = false;
   bool is_suspended = false;
@@ -63,12 +65,21 @@ class Server final : public HttpServer, private FdHandler {
       : loop_(*loop),
         handler_(std::move(handler)),
         posts_(posts),
-        take_http2_(std::move(take_http2)) {}
+        take_http2_(std::move(take_http2)),
+        uploads_(loop,
+                 posts == nullptr ? 0 : kBodiesMax * posts->BodyBytesMax(),
+                 [this](HttpId id, bool admitted) {
+                   OnBudget(*exchanges_.at(id), admitted);
+                 }) {}
   ~Server() override;
 
   absl::Status Start(UniqueFd listener, ClientTls tls);
 
   void SetTls(ClientTls tls) override { door_->SetTls(std::move(tls)); }
+  void SetLog(std::function<void(absl::string_view)> log) override {
+    log_ = log;
+    door_->SetLog(std::move(log));
+  }
   void Answer(HttpId id, HttpAnswer answer) override;
   void Say(HttpId id, absl::string_view line) override;
   void End(HttpId id) override;
@@ -98,6 +109,8 @@ class Server final : public HttpServer, private FdHandler {
   MHD_Result Begin(Exchange& exchange, const char* url);
   std::string ClientOf(MHD_Connection* connection) const;
   void Take(Exchange& exchange, absl::string_view upload);
+  void OnBudget(Exchange& exchange, bool admitted);
+  void Refuse(Exchange& exchange, HttpAnswer answer);
   HttpAnswer TooLarge() const;
   MHD_Result HandOver(Exchange& exchange);
   void Resume(Exchange& exchange);
@@ -106,6 +119,8 @@ class Server final : public HttpServer, private FdHandler {
   const Handler handler_;
   HttpPosts* posts_;
   const TakeHttp2 take_http2_;
+  UploadBudget uploads_;
+  std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   std::unique_ptr<HttpDoor> door_;
   MHD_Daemon* daemon_ = nullptr;
   int epoll_ = -1;  // Of the library.
@@ -114,7 +129,6 @@ class Server final : public HttpServer, private FdHandler {
   HttpId last_id_ = 0;
   // Names of clients, by the socket that was last taken under this number.
   std::map<int, std::string> certified_;
-  size_t bodies_bytes_ = 0;
   bool has_resumed_ = false;
 };
 
@@ -313,6 +327,7 @@ MHD_Result Server::Begin(Exchange& exchange, const char* url) {
   if (absl::SimpleAtoi(length, &told) && told > posts_->BodyBytesMax()) {
     return SendNow(exchange, TooLarge());
   }
+  exchange.body_bytes_max = told > 0 ? told : posts_->BodyBytesMax();
   return MHD_YES;
 }
 
@@ -326,21 +341,33 @@ HttpAnswer Server::TooLarge() const {
 void Server::Take(Exchange& exchange, absl::string_view upload) {
   if (exchange.answer.has_value()) return;  // It is refused already.
   std::string& body = exchange.post.body;
-  const size_t bytes_max = posts_->BodyBytesMax();
-  if (body.size() + upload.size() > bytes_max) {
-    exchange.answer = TooLarge();
-  } else if (bodies_bytes_ + upload.size() > kBodiesMax * bytes_max) {
-    exchange.answer = posts_->Refusal(
-        MHD_HTTP_SERVICE_UNAVAILABLE,
-        "too many large requests come at once, nothing was done: try again");
-  } else {
-    body.append(upload.data(), upload.size());
-    exchange.counted_bytes += upload.size();
-    bodies_bytes_ += upload.size();
+  if (body.size() + upload.size() > exchange.body_bytes_max)
+    return Refuse(exchange, TooLarge());
+  body.append(upload.data(), upload.size());
+  if (exchange.is_large)
+    return uploads_.NoteProgress(exchange.id, upload.size());
+  exchange.is_large = body.size() > UploadBudget::kSmallBytes;
+  if (!exchange.is_large ||
+      uploads_.Reserve(exchange.id, exchange.body_bytes_max))
     return;
-  }
-  bodies_bytes_ -= std::exchange(exchange.counted_bytes, 0);
-  std::string().swap(body);
+  exchange.is_suspended = true;
+  MHD_suspend_connection(exchange.connection);
+}
+
+void Server::OnBudget(Exchange& exchange, bool admitted) {
+  if (exchange.was_handed_over) return;
+  if (admitted) return Resume(exchange);
+  const std::string why =
+      "an upload has stalled while others wait, nothing was done: try again";
+  log_("a request is refused: " + why);
+  Refuse(exchange, posts_->Refusal(MHD_HTTP_SERVICE_UNAVAILABLE, why));
+}
+
+void Server::Refuse(Exchange& exchange, HttpAnswer answer) {
+  exchange.answer = std::move(answer);
+  std::string().swap(exchange.post.body);
+  uploads_.Release(exchange.id);
+  Resume(exchange);
 }
 
 MHD_Result Server::HandOver(Exchange& exchange) {
@@ -369,7 +396,7 @@ ssize_t Server::OnWantsMore(Exchange& exchange) {
 }
 
 void Server::OnCompleted(Exchange* exchange) {
-  bodies_bytes_ -= exchange->counted_bytes;
+  if (exchange->is_large) uploads_.Release(exchange->id);
   const HttpId id = exchange->id;
   const bool was_handed_over = exchange->was_handed_over;
   exchanges_.erase(id);
@@ -395,8 +422,7 @@ void Server::Say(HttpId id, absl::string_view line) {
   Exchange& exchange = *found->second;
   if (exchange.stream == nullptr) {
     exchange.stream = std::make_unique<StreamWriter>(
-        &loop_, exchange.takes_chunks, kUnreadBytesMax,
-        [this, &exchange](bool complete) {
+        &loop_, exchange.takes_chunks, [this, &exchange](bool complete) {
           exchange.stream_end = complete ? MHD_CONTENT_READER_END_OF_STREAM
                                          : MHD_CONTENT_READER_END_WITH_ERROR;
           Resume(exchange);

@@ -23,8 +23,8 @@
 //   - one that stands still for kPatienceSeconds is closed, unless it waits for us;
 //   - a body beyond HttpPosts::BodyBytesMax is answered with 413, at once where the
 //     request says how long it is; none of it is kept;
-//   - bodies of all clients take at most kBodiesMax times that; beyond, 503;
-//   - the client of a stream who leaves kUnreadBytesMax unread is hung up on.
+//   - large bodies share kBodiesMax times that, and wait for it (upload_budget.h);
+//   - whoever writes a stream must pace itself by Unread.
 //
 // Not thread-safe. Flush at the end of each loop turn.
 
@@ -110,7 +110,6 @@ class HttpServer : public HttpReplies {
   static constexpr unsigned kClientsMax = 256;
   static constexpr unsigned kPatienceSeconds = 10;
   static constexpr size_t kBodiesMax = 8;
-  static constexpr size_t kUnreadBytesMax = 32 * 1024 * 1024;
 
   using Handler = std::function<HttpAnswer(const HttpRequest&)>;
 
@@ -126,6 +125,8 @@ class HttpServer : public HttpReplies {
 
   // For connections that come from now on. Only where there was one before.
   virtual void SetTls(ClientTls tls) = 0;
+  // Hears of limits that are reached, and of failed TLS handshakes.
+  virtual void SetLog(std::function<void(absl::string_view)> log) = 0;
 
   // The memory of answers that are still being sent, without streams.
   virtual size_t UnsentBytes() const = 0;

@@ -13,12 +13,8 @@
 
 namespace distdb {
 
-StreamWriter::StreamWriter(EventLoop* loop, bool in_chunks,
-                           size_t unread_bytes_max, OnEnd on_end)
-    : loop_(*loop),
-      in_chunks_(in_chunks),
-      unread_bytes_max_(unread_bytes_max),
-      on_end_(std::move(on_end)) {}
+StreamWriter::StreamWriter(EventLoop* loop, bool in_chunks, OnEnd on_end)
+    : loop_(*loop), in_chunks_(in_chunks), on_end_(std::move(on_end)) {}
 
 StreamWriter::~StreamWriter() {
   if (socket_.is_open()) loop_.Remove(socket_.get());
@@ -39,8 +35,6 @@ void StreamWriter::Open(UniqueFd socket) {
 
 void StreamWriter::Say(absl::string_view line) {
   if (is_over_ || ends_) return;
-  // A single line may be longer: the client has had no chance to read it.
-  if (output_.size() > unread_bytes_max_) return Finish(false);
   if (in_chunks_) {
     absl::StrAppend(&output_.tail(), absl::Hex(line.size()), "\r\n", line,
                     "\r\n");

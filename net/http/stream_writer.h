@@ -21,8 +21,7 @@ class StreamWriter final : private FdHandler {
   using OnEnd = std::function<void(bool complete)>;
 
   // `loop` outlives it. Without `in_chunks`, as in HTTP/1.0, the lines stand alone.
-  StreamWriter(EventLoop* loop, bool in_chunks, size_t unread_bytes_max,
-               OnEnd on_end);
+  StreamWriter(EventLoop* loop, bool in_chunks, OnEnd on_end);
   ~StreamWriter() override;
   StreamWriter(const StreamWriter&) = delete;
   StreamWriter& operator=(const StreamWriter&) = delete;
@@ -41,7 +40,6 @@ class StreamWriter final : private FdHandler {
 
   EventLoop& loop_;
   const bool in_chunks_;
-  const size_t unread_bytes_max_;
   OnEnd on_end_;
   UniqueFd socket_;
   ByteQueue output_;

@@ -13,9 +13,9 @@
 #include "core/check.h"
 #include "core/command.h"
 #include "core/fifo.h"
+#include "core/service/command_bytes.h"
 #include "core/types.h"
 #include "net/codec/byte_queue.h"
-#include "net/resp/command_bytes.h"
 #include "net/resp/request_parser.h"
 #include "net/resp/task.h"
 

@@ -16,8 +16,8 @@
 #include "core/message.h"
 #include "core/record.h"
 #include "core/replica.h"
+#include "core/service/command_bytes.h"
 #include "core/types.h"
-#include "net/resp/command_bytes.h"
 
 namespace distdb {
 namespace {

@@ -281,6 +281,8 @@ absl::Status Node::OpenHttp() {
   if (!http.ok()) return http.status();
   http_ = *std::move(http);
   etcd_json_->SetReplies(http_.get());
+  http_->SetLog(ClientLog());
+  etcd_grpc_->server().SetLog(ClientLog());
   const std::string there = ToString(address);
   http_told_ =
       absl::StrCat("monitoring on http://", there,

@@ -9,8 +9,8 @@
 #include "core/command.h"
 #include "core/config.h"
 #include "core/event.h"
+#include "core/service/command_bytes.h"
 #include "core/types.h"
-#include "net/resp/command_bytes.h"
 
 namespace distdb {
 

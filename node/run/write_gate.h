@@ -27,8 +27,8 @@
 #include <vector>
 
 #include "core/event.h"
+#include "core/service/command_bytes.h"
 #include "core/types.h"
-#include "net/resp/command_bytes.h"
 
 namespace distdb {
 

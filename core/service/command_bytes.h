@@ -1,8 +1,8 @@
 // What a command for the replica writes, as far as it counts for those who hold
 // commands back: whether it writes at all, and how many bytes.
 
-#ifndef DISTDB_NET_RESP_COMMAND_BYTES_H_
-#define DISTDB_NET_RESP_COMMAND_BYTES_H_
+#ifndef DISTDB_CORE_SERVICE_COMMAND_BYTES_H_
+#define DISTDB_CORE_SERVICE_COMMAND_BYTES_H_
 
 #include <cstddef>
 #include <variant>
@@ -40,4 +40,4 @@ inline size_t BytesWritten(const Command& command) {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_RESP_COMMAND_BYTES_H_
+#endif  // DISTDB_CORE_SERVICE_COMMAND_BYTES_H_
