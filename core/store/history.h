@@ -177,8 +177,10 @@ class KeyHistory {
            a.changes_ == b.changes_ && a.marks_ == b.marks_;
   }
 
- private:
+  // Its share of bytes().
   static size_t BytesOf(const Change& change);
+
+ private:
   // The number of the key's change in the revision that is open. 0: there is none yet.
   uint64_t Open(absl::string_view key);
   // Lets `alter` alter a change, but for its value.

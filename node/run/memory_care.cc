@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/config.h"
+#include "core/etcd/apply.h"
 #include "core/event.h"
 #include "core/modes.h"
 #include "core/types.h"
@@ -33,7 +34,7 @@ MemoryCare::MemoryCare(uint64_t memory_max, EventLoop* loop, Driver* driver,
       driver_(driver),
       narrator_(narrator),
       gate_(driver->replica().config().self, memory_max,
-            LiarsMax(driver->replica().config())),
+            LiarsMax(driver->replica().config()), &driver->replica().store()),
       settled_at_(EventLoop::ReadClock() + kSettles) {
   // In the first turn of the loop: a start that fails says only why.
   timer_ = loop_->AddTimer(EventLoop::ReadClock(), [this] {
@@ -44,6 +45,30 @@ MemoryCare::MemoryCare(uint64_t memory_max, EventLoop* loop, Driver* driver,
   });
 }
 
+bool MemoryCare::Admits(const Command& command) {
+  if (gate_.Admits(command, used())) return true;
+  gate_.NoteRefused(command);
+  return false;
+}
+
+void MemoryCare::Turn() {
+  if (loop_->now() < relief_at_) return;
+  relief_at_ = loop_->now() + 10 * kMillisecond;
+  // What the last compaction has left may be enough, once it is freed.
+  const KeyHistory* const history = driver_->replica().store().history();
+  if (history == nullptr || history->HasCompacted()) return;
+  const std::optional<etcd::Request> relief = gate_.Relief(used());
+  if (!relief.has_value()) return;
+  relief_at_ = kNever;
+  narrator_->Info(
+      "memory",
+      absl::StrCat("compacting the MVCC history of ", MiB(history->bytes()),
+                   " to make room; raise memory_max to keep more"));
+  driver_->Handle(
+      Request{kClient, RequestId(1),
+              Transaction{.operations = {etcd::AsOperation(*relief)}}});
+}
+
 void MemoryCare::Look() {
   const Time now = EventLoop::ReadClock();
   const bool is_settling = now < settled_at_;
@@ -52,6 +77,7 @@ void MemoryCare::Look() {
   heap_.Count();
   const size_t kept = driver_->replica().Memory().retained_payloads;
   settling_ = is_settling ? kept : 0;
+  if (!Alarm().has_value()) Disarm();
   const MemoryOf tightest = Tightest();
   if (used() > max() / 100 * kMemoryScarcePercent && kept > max() / 4) {
     driver_->Handle(LoadFailed{Token(0), "memory is scarce"});

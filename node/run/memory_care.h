@@ -11,15 +11,16 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "core/command.h"
 #include "core/event.h"
+#include "core/service/memory_gate.h"
 #include "core/types.h"
 #include "net/codec/vitals.h"
 #include "net/event_loop.h"
 #include "node/run/driver.h"
-#include "node/run/memory_gate.h"
 #include "node/tell/heap.h"
 #include "node/tell/narrator.h"
 
@@ -28,6 +29,8 @@ namespace distdb {
 class MemoryCare {
  public:
   static constexpr Duration kSettles = 5 * kSecond;
+  // Of its own writes. Neither front end has this client.
+  static constexpr ClientId kClient{uint64_t{1} << 62};
 
   // `memory_max`: of this node. The others outlive it.
   MemoryCare(uint64_t memory_max, EventLoop* loop, Driver* driver,
@@ -37,15 +40,21 @@ class MemoryCare {
   MemoryCare(const MemoryCare&) = delete;
   MemoryCare& operator=(const MemoryCare&) = delete;
 
-  void Hear(NodeId peer, const Vitals& vitals) { gate_.Hear(peer, vitals); }
-  void Forget(NodeId peer) { gate_.Forget(peer); }
-  bool Admits(const Command& command) const {
-    return gate_.Admits(command, used());
+  void Hear(NodeId peer, const Vitals& vitals) {
+    gate_.Hear({peer, vitals.memory_used, vitals.memory_max});
   }
+  void Forget(NodeId peer) { gate_.Forget(peer); }
+  bool Admits(const Command& command);
+  std::optional<NodeId> Alarm() const { return gate_.Alarm(used()); }
+  void Disarm() { gate_.Disarm(); }
+  // In each iteration of the loop: proposes MemoryGate::Relief, one at a time.
+  void Turn();
   void NoteTaken(const Request& request) {
     gate_.NoteTaken(request.client, request.request, request.command);
   }
   void NoteAnswered(const Reply& reply) {
+    if (reply.client == kClient)
+      relief_at_ = loop_->now() + (reply.status.ok() ? kSecond / 10 : kSecond);
     gate_.NoteAnswered(reply.client, reply.request);
   }
 
@@ -68,6 +77,7 @@ class MemoryCare {
   MemoryGate gate_;
   TimerId timer_;
   const Time settled_at_;
+  Time relief_at_;          // The earliest time for the next one.
   uint64_t settling_ = 0;   // What does not count, as of the last Look.
   bool is_scarce_ = false;  // As it was told.
 };

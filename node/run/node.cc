@@ -251,6 +251,7 @@ absl::Status Node::Run() {
     PassWrites();
     care_->Turn();
     disk_->Turn();
+    memory_->Turn();
     status = driver_->FinishTurn();
     TellLeader();
     FollowMembers();

@@ -181,6 +181,8 @@ std::function<void(absl::string_view)> Node::ClientLog() {
 EtcdStatus Node::StatusForEtcd() const {
   const NodeView view = View();
   EtcdStatus status{.log_bytes = view.log_bytes};
+  if (const auto full = memory_->Alarm())
+    status.full_member = full->value() + 1;
   for (const MemberView& member : view.members) {
     status.members.push_back(
         {.id = uint64_t{member.id.value()} + 1,
@@ -213,6 +215,7 @@ EtcdApi::Options Node::EtcdOptions(bool is_on_loopback) {
                   .honours_deadlines = !config_.has_request_timeout_ms()},
       .admin = {.backend = this, .member = config_.node_id()}};
   etcd.admin.status = [this] { return StatusForEtcd(); };
+  etcd.admin.disarm = [this] { memory_->Disarm(); };
   etcd.admin.await = std::bind_front(&Node::Await, this);
   etcd.submit = std::bind_front(&Node::Submit, this);
   etcd.term = [this] {

@@ -18,13 +18,13 @@
 #include "core/health.h"
 #include "core/node_set.h"
 #include "core/replicator.h"
+#include "core/service/memory_gate.h"
 #include "core/transfer/transfer.h"
 #include "core/types.h"
 #include "net/discovery/address_book.h"
 #include "net/peer_links.h"
 #include "net/resp/server.h"
 #include "node/run/driver.h"
-#include "node/run/memory_gate.h"
 #include "node/tell/process_use.h"
 
 namespace distdb {

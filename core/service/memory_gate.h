@@ -1,7 +1,7 @@
 // MemoryGate: refuses commands that add data where a member that is up has no
 // memory left for them, since all members must apply what is committed.
 //
-//   gate.Hear(peer, vitals);                   // net/codec/vitals.h
+//   gate.Hear({peer, used, max});
 //   gate.Forget(peer);                         // its link is down
 //   if (!gate.Admits(command, heap.bytes())) … // answer kOutOfMemory
 //   gate.NoteTaken(client, request, command);  // until gate.NoteAnswered(client, request)
@@ -13,24 +13,26 @@
 //
 // A write that is under way takes about the memory that it will take in the store. A SETRANGE
 // does not: a few bytes stand for a long value. So these count until they are answered, or have
-// timed out.
+// timed out. So does an APPEND or the like under an MVCC history, which keeps the old value.
 //
 // What all nodes accept until they hear of each other goes beyond the limit, and so
 // do deletes, snapshots and the like: memory_limit.h says what is left for them.
 
-#ifndef DISTDB_NODE_RUN_MEMORY_GATE_H_
-#define DISTDB_NODE_RUN_MEMORY_GATE_H_
+#ifndef DISTDB_CORE_SERVICE_MEMORY_GATE_H_
+#define DISTDB_CORE_SERVICE_MEMORY_GATE_H_
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/command.h"
+#include "core/etcd/request.h"
+#include "core/store/store.h"
 #include "core/types.h"
-#include "net/codec/vitals.h"
 
 namespace distdb {
 
@@ -58,22 +60,36 @@ size_t BytesAdded(const Command& command);
 
 class MemoryGate {
  public:
-  // `liars_max`: f.
-  MemoryGate(NodeId self, uint64_t max, int liars_max)
-      : self_(self), max_(max), liars_max_(liars_max) {}
+  // `liars_max`: f. `store` outlives it; null counts as one without a history.
+  MemoryGate(NodeId self, uint64_t max, int liars_max,
+             const Store* store = nullptr)
+      : self_(self), max_(max), liars_max_(liars_max), store_(store) {}
 
-  void Hear(NodeId peer, const Vitals& vitals);
+  void Hear(const MemoryOf& peer);
   void Forget(NodeId peer);
 
   // The member with the least room of those that count. `used`: by this node.
   MemoryOf Tightest(uint64_t used) const;
 
   bool Admits(const Command& command, uint64_t used) const {
-    const size_t added = BytesAdded(command);
-    return added == 0 || added + zero_bytes_ <= Tightest(used).room();
+    const size_t added = BytesAdded(command) + BytesCopied(command);
+    return added == 0 ||
+           added + zero_bytes_ + copied_bytes_ <= Tightest(used).room();
   }
   void NoteTaken(ClientId client, RequestId request, const Command& command);
   void NoteAnswered(ClientId client, RequestId request);
+
+  // etcd's NOSPACE alarm: the member that is full, or has no room for the write
+  // that was refused last. It clears itself, since Redis clients cannot disarm.
+  std::optional<NodeId> Alarm(uint64_t used) const;
+  void NoteRefused(const Command& command) {
+    refused_bytes_ = BytesAdded(command) + BytesCopied(command);
+  }
+  void Disarm() { refused_bytes_ = 0; }
+
+  // A log entry that frees history, where that has crowded out data. All replicas
+  // apply it, so they stay equal whatever their own memory is.
+  std::optional<etcd::Request> Relief(uint64_t used) const;
 
   uint64_t max() const { return max_; }
   void SetMax(uint64_t max) { max_ = max; }
@@ -85,9 +101,16 @@ class MemoryGate {
     size_t writes = 0;
   };
 
+  // The old values that the history keeps beside their new versions.
+  size_t BytesCopied(const Command& command) const;
+
   NodeId self_;
   uint64_t max_;
   int liars_max_;
+  const Store* store_;
+  size_t refused_bytes_ = 0;
+  std::map<std::pair<ClientId, RequestId>, size_t> copies_;
+  size_t copied_bytes_ = 0;
   std::vector<MemoryOf> peers_;  // As they have told it.
   std::map<std::string, Zeros> zeros_;
   std::multimap<std::pair<ClientId, RequestId>, std::string> zeros_asked_;
@@ -96,4 +119,4 @@ class MemoryGate {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NODE_RUN_MEMORY_GATE_H_
+#endif  // DISTDB_CORE_SERVICE_MEMORY_GATE_H_

@@ -1,4 +1,4 @@
-#include "node/run/memory_gate.h"
+#include "core/service/memory_gate.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -80,10 +80,57 @@ std::string TellScarceMemory(const MemoryOf& tightest) {
             "take more");
 }
 
-void MemoryGate::Hear(NodeId peer, const Vitals& vitals) {
-  Forget(peer);
-  if (vitals.memory_max == 0) return;
-  peers_.push_back({peer, vitals.memory_used, vitals.memory_max});
+size_t MemoryGate::BytesCopied(const Command& command) const {
+  const auto* transaction = std::get_if<Transaction>(&command);
+  if (transaction == nullptr || store_ == nullptr ||
+      store_->history() == nullptr)
+    return 0;
+  size_t bytes = 0;
+  for (const Operation& operation : transaction->operations) {
+    using enum OperationKind;
+    const OperationKind kind = operation.kind;
+    if (kind != kAppend && kind != kSetRange) continue;
+    const EntryPtr entry = store_->Find(operation.key);
+    if (entry != nullptr) bytes += entry->value.size();
+  }
+  return bytes;
+}
+
+std::optional<NodeId> MemoryGate::Alarm(uint64_t used) const {
+  const MemoryOf tightest = Tightest(used);
+  // Buffers come and go, so the room that the refused write saw is not exact.
+  const bool refuses =
+      refused_bytes_ > 0 && (tightest.percent() >= kMemoryScarcePercent ||
+                             refused_bytes_ > tightest.room());
+  if (refuses || tightest.percent() >= kMemoryFullPercent) return tightest.node;
+  return std::nullopt;
+}
+
+std::optional<etcd::Request> MemoryGate::Relief(uint64_t used) const {
+  const KeyHistory* const history = store_->history();
+  if (history == nullptr) return std::nullopt;
+  const MemoryOf tightest = Tightest(used);
+  const bool is_scarce =
+      tightest.percent() >= kMemoryScarcePercent || Alarm(used).has_value();
+  if (history->bytes() <= tightest.max / (is_scarce ? 32 : 2))
+    return std::nullopt;
+  // The newer half stays, for watches that lag.
+  Revision last = history->compacted();
+  size_t freed = 0;
+  for (uint64_t number = history->FirstOf(last); freed < history->bytes() / 2;
+       ++number) {
+    freed += KeyHistory::BytesOf(history->At(number));
+    last = history->At(number).revision;
+  }
+  if (last < history->now())
+    return etcd::Compact{static_cast<int64_t>(last + 1)};
+  // Compact keeps what the current revision has deleted. This skips a revision.
+  return etcd::Restore{.revision = last + 1};
+}
+
+void MemoryGate::Hear(const MemoryOf& peer) {
+  Forget(peer.node);
+  if (peer.max != 0) peers_.push_back(peer);
 }
 
 void MemoryGate::Forget(NodeId peer) {
@@ -95,6 +142,10 @@ void MemoryGate::NoteTaken(ClientId client, RequestId request,
                            const Command& command) {
   const auto* transaction = std::get_if<Transaction>(&command);
   if (transaction == nullptr) return;
+  if (const size_t copied = BytesCopied(command); copied > 0) {
+    copies_[{client, request}] += copied;
+    copied_bytes_ += copied;
+  }
   for (const Operation& operation : transaction->operations) {
     if (operation.kind != OperationKind::kSetRange) continue;
     Zeros& zeros = zeros_[operation.key];
@@ -107,6 +158,8 @@ void MemoryGate::NoteTaken(ClientId client, RequestId request,
 }
 
 void MemoryGate::NoteAnswered(ClientId client, RequestId request) {
+  const auto copy = copies_.extract({client, request});
+  if (!copy.empty()) copied_bytes_ -= copy.mapped();
   const auto [begin, end] = zeros_asked_.equal_range({client, request});
   for (auto asked = begin; asked != end; ++asked) {
     const auto zeros = zeros_.find(asked->second);

@@ -1,11 +1,11 @@
-#include "node/run/memory_gate.h"
+#include "core/service/memory_gate.h"
 
 #include <string>
 
 #include "core/command.h"
+#include "core/etcd/apply.h"
 #include "core/types.h"
 #include "gtest/gtest.h"
-#include "net/codec/vitals.h"
 
 namespace distdb {
 namespace {
@@ -19,10 +19,6 @@ Command Put(size_t bytes) {
 
 Command Do(Operation operation) {
   return Transaction{.guards = {}, .operations = {std::move(operation)}};
-}
-
-Vitals Told(uint64_t used, uint64_t max) {
-  return {.memory_max = max, .memory_used = used};
 }
 
 TEST(MemoryGateTest, RefusesWhatThisNodeHasNoRoomFor) {
@@ -80,11 +76,11 @@ TEST(MemoryGateTest, CountsTheZerosOfEachKeyUntilItsWritesAreAnswered) {
 
 TEST(MemoryGateTest, TheSmallestMemberCounts) {
   MemoryGate gate(kSelf, kLarge, 0);
-  gate.Hear(NodeId(1), Told(0, kLarge / 2));
+  gate.Hear({NodeId(1), 0, kLarge / 2});
   // It will soon hold what this one does.
   EXPECT_FALSE(gate.Admits(Put(1), kLarge / 2));
   EXPECT_EQ(gate.Tightest(0).node, NodeId(1));
-  gate.Hear(NodeId(2), Told(kLarge, kLarge));
+  gate.Hear({NodeId(2), kLarge, kLarge});
   EXPECT_EQ(gate.Tightest(0).node, NodeId(2));
   EXPECT_FALSE(gate.Admits(Put(1), 0));
   gate.Forget(NodeId(2));
@@ -93,22 +89,73 @@ TEST(MemoryGateTest, TheSmallestMemberCounts) {
 
 TEST(MemoryGateTest, WhoTellsNothingDoesNotCount) {
   MemoryGate gate(kSelf, kLarge, 0);
-  gate.Hear(NodeId(1), Vitals());
+  gate.Hear({NodeId(1)});
   EXPECT_TRUE(gate.Admits(Put(1), 0));
   EXPECT_EQ(gate.Tightest(0).node, kSelf);
 }
 
 TEST(MemoryGateTest, LiarsStopNobodyAndHideNothing) {
   MemoryGate gate(kSelf, kLarge, 1);
-  gate.Hear(NodeId(1), Told(kLarge, 1));
-  gate.Hear(NodeId(2), Told(0, kLarge));
-  gate.Hear(NodeId(3), Told(0, kLarge));
+  gate.Hear({NodeId(1), kLarge, 1});
+  gate.Hear({NodeId(2), 0, kLarge});
+  gate.Hear({NodeId(3), 0, kLarge});
   EXPECT_TRUE(gate.Admits(Put(1), 0));
   // One that lies is not the only one that says it.
-  gate.Hear(NodeId(2), Told(kLarge, kLarge));
+  gate.Hear({NodeId(2), kLarge, kLarge});
   EXPECT_FALSE(gate.Admits(Put(1), 0));
   // What this node knows of itself is no claim.
   EXPECT_FALSE(MemoryGate(kSelf, kLarge, 1).Admits(Put(1), kLarge));
+}
+
+class FullStoreTest : public ::testing::Test {
+ protected:
+  void Apply(const etcd::Request& request) {
+    store_.BeginWrite();
+    etcd::Apply(request, {.timestamp = Timestamp(++position_)}, store_);
+  }
+  void PutTenth(const std::string& key) {
+    Apply(etcd::Put{key, std::string(kLarge / 10, 'x')});
+  }
+
+  Store store_;
+  uint64_t position_ = 0;
+  MemoryGate gate_{kSelf, kLarge, 0, &store_};
+};
+
+TEST_F(FullStoreTest, AnAppendCountsTheValueThatTheHistoryKeeps) {
+  PutTenth("k");
+  const Command append =
+      Do({.kind = OperationKind::kAppend, .key = "k", .value = "v"});
+  uint64_t taken = 0;
+  while (taken < 80 && gate_.Admits(append, 0))
+    gate_.NoteTaken(ClientId(1), RequestId(++taken), append);
+  EXPECT_EQ(taken, 9u);
+  gate_.NoteAnswered(ClientId(1), RequestId(1));
+  EXPECT_TRUE(gate_.Admits(append, 0));
+}
+
+TEST_F(FullStoreTest, HistoryGivesWayToDataAndKeepsItsNewerPart) {
+  for (int i = 0; i < 5; ++i) PutTenth("k");
+  EXPECT_FALSE(gate_.Relief(kLarge / 2).has_value());
+  Apply(gate_.Relief(kLarge).value());
+  EXPECT_EQ(store_.history()->bytes() / (kLarge / 10), 2u);
+}
+
+TEST_F(FullStoreTest, WhatTheLastRevisionHasDeletedIsFreedToo) {
+  for (const char* key : {"a", "b", "c"}) PutTenth(key);
+  EXPECT_FALSE(gate_.Relief(kLarge).has_value()) << "there is nothing to gain";
+  Apply(etcd::DeleteRange{{"a", "z"}});
+  Apply(gate_.Relief(kLarge).value());
+  EXPECT_EQ(store_.history()->bytes(), 0u);
+}
+
+TEST_F(FullStoreTest, TheAlarmLastsUntilThereIsRoomOrItIsDisarmed) {
+  gate_.NoteRefused(Put(kLarge / 2));
+  EXPECT_EQ(gate_.Alarm(kLarge * 3 / 4), kSelf);
+  EXPECT_EQ(gate_.Alarm(kLarge / 4), std::nullopt);
+  gate_.Disarm();
+  EXPECT_EQ(gate_.Alarm(kLarge * 3 / 4), std::nullopt);
+  EXPECT_EQ(gate_.Alarm(kLarge), kSelf);
 }
 
 }  // namespace
