@@ -94,7 +94,7 @@ class Backend {
   }
 
   // DISTDB.BACKUP: the next page of a backup of everything that this node
-  // holds; 0 begins one, which takes the place of one that is under way.
+  // holds; 0 begins one, and beyond four ends the one that has been idle longest.
   // NotFound for a session that is not, or no longer, under way. With history: of one that
   // begins, revisions and leases are part of it.
   virtual absl::StatusOr<BackupPage> Backup(uint64_t session,

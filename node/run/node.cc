@@ -617,20 +617,33 @@ absl::StatusOr<BackupPage> Node::Backup(uint64_t session, bool with_history) {
         "this node has yet to get its data from the others; ask another one");
   }
   if (session == 0) {
-    backup_.emplace(&driver_->replica().store(), with_history);
+    // Nothing says that a client has abandoned its backup.
+    constexpr size_t kBackupsMax = 4;
+    if (backups_.size() == kBackupsMax) {
+      backups_.erase(std::min_element(
+          backups_.begin(), backups_.end(), [](const auto& a, const auto& b) {
+            return a.second.read_at < b.second.read_at;
+          }));
+    }
     session = ++backup_number_;
+    backups_[session].session =
+        std::make_unique<BackupSession>(store(), with_history);
     narrator_.Info("backup", absl::StrCat("backup ", session, " begins"));
   }
-  if (!backup_.has_value() || session != backup_number_) {
-    return absl::NotFoundError(absl::StrCat(
-        "backup ", session, " is not under way: another one has begun here"));
+  const auto backup = backups_.find(session);
+  if (backup == backups_.end()) {
+    return absl::NotFoundError(
+        absl::StrCat("backup ", session,
+                     " is not under way: too many others have begun here"));
   }
-  absl::StatusOr<BackupSession::Page> page = backup_->NextPage(ExpiriesAhead());
+  backup->second.read_at = loop_->now();
+  absl::StatusOr<BackupSession::Page> page =
+      backup->second.session->NextPage(ExpiriesAhead());
   if (!page.ok() || page->last) {
     narrator_.Info("backup",
                    absl::StrCat("backup ", session,
                                 page.ok() ? " is complete" : " has failed"));
-    backup_.reset();
+    backups_.erase(backup);
   }
   if (!page.ok()) return page.status();
   return BackupPage{.session = session,
@@ -652,7 +665,7 @@ void Node::Send(const Envelope& envelope) {
 }
 
 void Node::OnDelivered(const Delivery& delivery) {
-  if (backup_.has_value()) backup_->OnDelivered(delivery);
+  for (auto& [number, backup] : backups_) backup.session->OnDelivered(delivery);
   narrator_.Delivered(delivery);
   const bool has_subscribers =
       clients_ != nullptr && clients_->HasSubscribers();
@@ -678,7 +691,7 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
 }
 
 void Node::OnRestored() {
-  if (backup_.has_value()) backup_->OnRestored();
+  for (auto& [number, backup] : backups_) backup.session->OnRestored();
   if (etcd_ != nullptr) etcd_->service().OnStateTransfer();
   const uint64_t before =
       std::exchange(corrected_, driver_->replica().scrub().corrected());

@@ -278,8 +278,12 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   std::unique_ptr<HttpServer> http_;  // Null: it answers none.
   std::unique_ptr<History> history_;  // The same.
   ChangeCursor key_changes_;          // For who subscribes to keys.
-  // The one that was begun last, while it is under way; and its number.
-  std::optional<BackupSession> backup_;
+  // In progress, by number.
+  struct RunningBackup {
+    std::unique_ptr<BackupSession> session;
+    Time read_at;
+  };
+  std::map<uint64_t, RunningBackup> backups_;
   ClockWatch clock_watch_;
   uint64_t backup_number_ = 0;
   std::unique_ptr<ServiceManager> manager_;
