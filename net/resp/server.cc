@@ -74,6 +74,7 @@ class Server : public RespServer, public Session::Owner {
   void SetUsers(Users users) override;
   void SetTls(ClientTls tls) override { options_.tls = std::move(tls); }
   void OnReply(Reply reply) override;
+  void DisconnectSubscribers() override;
   bool HasSubscribers() const override {
     return !client_list_.subscriptions().empty();
   }
@@ -232,6 +233,15 @@ void Server::SetUsers(Users users) {
     }
   }
   for (const Session* session : gone) Close(*session);
+}
+
+void Server::DisconnectSubscribers() {
+  std::vector<const Session*> subscribers;
+  for (const auto& [id, session] : sessions_) {
+    if (client_list_.subscriptions().Has(id))
+      subscribers.push_back(session.get());
+  }
+  for (const Session* session : subscribers) Close(*session);
 }
 
 void Server::OnReply(Reply reply) {

@@ -145,6 +145,8 @@ class RespServer {
 
   // For those that subscribe to changes of keys (subscriptions.h).
   virtual bool HasSubscribers() const = 0;
+  // They have missed changes, and the protocol has no other way to say so.
+  virtual void DisconnectSubscribers() = 0;
   virtual void Publish(absl::string_view key, KeyEvent event) = 0;
 
   // Writes the replies of this turn, as far as the sockets take them.

@@ -293,6 +293,7 @@ class Answering : public RespServer {
   }
   bool HasSubscribers() const override { return false; }
   void Publish(absl::string_view /*key*/, KeyEvent /*event*/) override {}
+  void DisconnectSubscribers() override {}
   void Flush() override {}
   void StopAccepting() override {}
   bool IsIdle() const override { return true; }

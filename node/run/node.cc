@@ -691,6 +691,7 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
 }
 
 void Node::OnRestored() {
+  loop_->Post([this] { clients_->DisconnectSubscribers(); });
   for (auto& [number, backup] : backups_) backup.session->OnRestored();
   if (etcd_ != nullptr) etcd_->service().OnStateTransfer();
   const uint64_t before =
