@@ -62,6 +62,8 @@ absl::Status CheckSizes(const Config& config) {
   return CheckRanges<size_t>({
       {"window", config.window, 1, kWindowMax},
       {"window_bytes_max", config.window_bytes_max, 1, kMemoryBytesMax},
+      {"entry_format", config.entry_format, kFirstEntryFormat,
+       kLatestEntryFormat},
       {"value_bytes_max", config.value_bytes_max, kValueBytesMax,
        kValueBytesCeiling},
       {"payload_bytes_max", config.payload_bytes_max,

@@ -15,6 +15,7 @@
 #include "core/bracha/settings.h"
 #include "core/command.h"
 #include "core/digest.h"
+#include "core/entry_format.h"
 #include "core/node_set.h"
 #include "core/raft/settings.h"
 #include "core/rare_event.h"
@@ -100,6 +101,9 @@ struct Config {
   const Signer* signer = nullptr;
   // Not owned; outlives the replica. Null but in a simulation.
   RareEvents* rare_events = nullptr;
+
+  // Of the first entry of the log. The same at all members, for ever.
+  uint32_t entry_format = kFirstEntryFormat;
 };
 
 inline NodeSet MembersOf(const Config& config) {

@@ -1,8 +1,10 @@
 #include "core/members.h"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "absl/strings/str_cat.h"
+#include "core/entry_format.h"
 #include "core/fields.h"
 #include "core/payload.h"
 
@@ -48,7 +50,36 @@ bool NamesMachinesOfAll(const Members& last, const Members& next) {
   return named == next.All();
 }
 
+// Earlier releases have no such field, and their lists end before it.
+constexpr absl::string_view kNoFormats("\0\0\0\0", 4);
+
+bool OnlySwitchesFormat(const Members& last, const Members& next) {
+  if (next.formats.empty()) return false;
+  const uint32_t format = next.formats.rbegin()->first;
+  Members expected = last;
+  expected.number = next.number;
+  expected.changed = next.changed;
+  expected.is_new_machine = false;
+  expected.formats[format] = 0;
+  if (last.machines.empty()) expected.machines = next.machines;
+  return format > last.FormatAt(UINT64_MAX) && next == expected;
+}
+
 }  // namespace
+
+void Members::PlaceAt(uint64_t index) {
+  for (auto& [format, since] : formats) {
+    if (since == 0) since = index;
+  }
+}
+
+uint32_t Members::FormatAt(uint64_t index) const {
+  uint32_t latest = kFirstEntryFormat;
+  for (const auto& [format, since] : formats) {
+    if (since < index) latest = format;
+  }
+  return latest;
+}
 
 bool MayFollow(const Members& last, const Members& next) {
   const NodeId node = next.changed;
@@ -68,8 +99,9 @@ bool MayFollow(const Members& last, const Members& next) {
          last.voters.Without(node) == next.voters.Without(node) &&
          last.listeners.Without(node) == next.listeners.Without(node) &&
          last.observers.Without(node) == next.observers.Without(node) &&
-         last.lives == next.lives && HasGoneRightly(last, next) &&
-         NamesMachinesOfAll(last, next);
+         last.lives == next.lives &&
+         (last.formats == next.formats || OnlySwitchesFormat(last, next)) &&
+         HasGoneRightly(last, next) && NamesMachinesOfAll(last, next);
 }
 
 bool OnlyLetsCount(const Members& last, const Members& next) {
@@ -84,12 +116,20 @@ std::string OperatorsText(Epoch epoch, absl::string_view members) {
 }
 
 std::string WriteMembers(const Members& members) {
-  return std::string(ToPayload(members).bytes());
+  std::string bytes(ToPayload(members).bytes());
+  if (members.formats.empty()) bytes.resize(bytes.size() - kNoFormats.size());
+  return bytes;
 }
 
 std::optional<Members> ReadMembers(absl::string_view bytes) {
   Members members;
-  if (!ReadAll(bytes, members)) return std::nullopt;
+  if (ReadAll(absl::StrCat(bytes, kNoFormats), members) &&
+      members.formats.empty())
+    return members;
+  members = {};
+  if (!ReadAll(bytes, members) || members.formats.empty() ||
+      members.formats.rbegin()->first > kLatestEntryFormat)
+    return std::nullopt;
   return members;
 }
 

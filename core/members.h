@@ -2,7 +2,7 @@
 //
 // The first list is that of the configuration, and has the number 0. Each change makes the
 // next one, and concerns one node: it comes, it goes, another machine takes its place, or it
-// counts from now on.
+// counts from now on. Or it switches the entry format, and changes no node.
 
 #ifndef DISTDB_CORE_MEMBERS_H_
 #define DISTDB_CORE_MEMBERS_H_
@@ -51,6 +51,14 @@ struct Members {
   std::vector<std::string> gone;
   // In mode ordered: the last session that a number had as its machine came.
   std::map<NodeId, uint32_t> lives;
+  // For each entry format that the cluster has switched to, the log index of that
+  // switch. The entry itself has 0 there, since it is made before it has an index.
+  std::map<uint32_t, uint64_t> formats;
+
+  // This list is the entry at `index`.
+  void PlaceAt(uint64_t index);
+  // The format that switches give the entry at `index`.
+  uint32_t FormatAt(uint64_t index) const;
 
   NodeSet All() const { return voters | listeners | observers; }
 
@@ -60,7 +68,7 @@ struct Members {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(number, changed, is_new_machine, voters, listeners, observers,
-            machines, gone, lives);
+            machines, gone, lives, formats);
   }
 };
 

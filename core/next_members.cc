@@ -37,6 +37,12 @@ Members ListWith(Members last, NodeId node, Machine machine, Arrival arrival) {
   return last;
 }
 
+Members ListWithFormat(Members last, NodeId member, uint32_t format) {
+  BeginChange(last, member, /*is_new_machine=*/false);
+  last.formats[format] = 0;
+  return last;
+}
+
 Members ListWithVoter(Members last, NodeId node) {
   BeginChange(last, node, /*is_new_machine=*/false);
   last.listeners.Erase(node);

@@ -25,6 +25,8 @@ Members ListWith(Members last, NodeId node, Machine machine, Arrival arrival);
 
 // The listener `node` votes.
 Members ListWithVoter(Members last, NodeId node);
+// Switches the entry format. A list has to name some member as the changed one.
+Members ListWithFormat(Members last, NodeId member, uint32_t format);
 
 }  // namespace distdb
 

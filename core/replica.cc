@@ -507,7 +507,15 @@ Applied Replica::Apply(const Delivery& delivery) {
   const bool is_awaited =
       delivery.instance.origin == config_.self && !in_flight_.empty();
   return ApplyInOrder(delivery.instance, delivery.position, *batch,
-                      config_.value_bytes_max, store_, is_awaited);
+                      config_.value_bytes_max, store_, is_awaited,
+                      EntryFormat(delivery.position));
+}
+
+uint32_t Replica::EntryFormat(uint64_t index) const {
+  const distdb::Members* const members = replicator_->AppliedMembers();
+  return members == nullptr
+             ? config_.entry_format
+             : std::max(config_.entry_format, members->FormatAt(index));
 }
 
 Applied Replica::Apply(const InstanceId& instance, const BatchView& batch) {

@@ -105,6 +105,8 @@ class Replica {
 
   // For an operator and for checkers; never needed to drive the replica.
   const Config& config() const { return config_; }
+  // Of the applied entry at this index; by default, of new entries.
+  uint32_t EntryFormat(uint64_t index = UINT64_MAX) const;
   const Store& store() const { return store_; }
   // Is told of the keys that come from now on, in a mode with one order of all writes.
   // Not owned.

@@ -188,7 +188,7 @@ void FieldsOf(Archive& archive, Config& config) {
           config.raft.process, config.bracha.transfers,
           config.bracha.recall_time, config.bracha.scrub_interval,
           config.bracha.forget_interval, config.bracha.early,
-          config.bracha.members_let_keys_expire);
+          config.bracha.members_let_keys_expire, config.entry_format);
 }
 
 }  // namespace distdb

@@ -71,6 +71,12 @@ absl::Status CheckHandshake(const Handshake& ours, const Handshake& theirs,
         " is of a release that cannot read what this cluster has written since "
         "clients of etcd use it: start it with this release"));
   }
+  if (theirs.entry_format < context.entry_format) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        NameOf(theirs.node), " runs a release without entry format ",
+        context.entry_format,
+        ", which this cluster uses: start it with this release"));
+  }
   if (context.have_changed && !theirs.knows_members) {
     return absl::FailedPreconditionError(
         absl::StrCat(NameOf(theirs.node),

@@ -26,6 +26,8 @@ struct HandshakeContext {
   // changes take part.
   NodeSet members;
   bool have_changed = false;
+  uint32_t entry_format =
+      kFirstEntryFormat;  // That the cluster has switched to.
 };
 
 // OK, or FailedPrecondition with what does not agree. Between two peers the one

@@ -463,13 +463,15 @@ bool Mesh::HaveChanged() const {
 
 absl::Status Mesh::OnHandshake(Link* link, const Handshake& theirs) {
   const bool introducing = introductions_.Has(link);
-  const absl::Status agreed = CheckHandshake(maker_.handshake(), theirs,
-                                             {.dialled = FindPeer(link),
-                                              .proven = link->proven_peer(),
-                                              .introducing = introducing,
-                                              .has_history = HasHistory(),
-                                              .members = members_,
-                                              .have_changed = HaveChanged()});
+  const absl::Status agreed =
+      CheckHandshake(maker_.handshake(), theirs,
+                     {.dialled = FindPeer(link),
+                      .proven = link->proven_peer(),
+                      .introducing = introducing,
+                      .has_history = HasHistory(),
+                      .members = members_,
+                      .have_changed = HaveChanged(),
+                      .entry_format = options_.entry_format()});
   if (!agreed.ok()) return agreed;
   if (stands_aside_) return absl::UnavailableError("this node stands aside");
   const NodeId node = theirs.node;
@@ -489,6 +491,7 @@ absl::Status Mesh::OnHandshake(Link* link, const Handshake& theirs) {
   Peer& peer = PeerOf(node);
   peer.stats.knows_history = theirs.knows_history;
   peer.stats.knows_members = theirs.knows_members;
+  peer.stats.entry_format = theirs.entry_format;
   if (peer.link.get() != link) {
     // The newest wins: the peer knows better than we that the old one is dead.
     if (up_.Contains(node)) BecomeDown(node);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/entry_format.h"
 #include "core/node_set.h"
 #include "core/types.h"
 #include "net/codec/frame.h"
@@ -39,6 +40,8 @@ struct PeerLinksOptions {
   NodeSet members;
   // Whether they have changed. Null: no.
   std::function<bool()> have_members_changed;
+  // Peers that cannot apply this format are refused.
+  std::function<uint32_t()> entry_format = [] { return kFirstEntryFormat; };
   // From Listen().
   UniqueFd listener;
   // The own key and everybody's pins. Null: in the clear, and everybody's word

@@ -38,6 +38,7 @@ struct PeerStats {
   // Handshake::knows_history, of the last link. False: there was none yet.
   bool knows_history = false;
   bool knows_members = false;  // The same.
+  uint32_t entry_format = 0;   // The same.
 };
 
 enum class LinkProblem : uint8_t {

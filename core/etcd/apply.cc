@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "core/command.h"
+#include "core/entry_format.h"
 #include "core/etcd/read.h"
 #include "core/etcd/refusals.h"
 #include "core/fields.h"
+#include "core/store/glob.h"
 #include "core/store/history.h"
 #include "core/store/leases.h"
 
@@ -101,6 +103,23 @@ class Applier {
     return Answer::Done();
   }
   Outcome operator()(const Begin&) { return Answer::Done(); }
+
+  Outcome operator()(const BeginAtOne&) { return Answer::Done(); }
+  Outcome operator()(const Restricted& request) {
+    for (const int64_t id : request.leases) {
+      const Lease* const lease = store_.leases()->Find(id);
+      if (lease == nullptr) continue;
+      for (const std::string& key : lease->keys) {
+        const auto matches = [&](const std::string& pattern) {
+          return MatchesGlob(pattern, key);
+        };
+        if (std::none_of(request.patterns.begin(), request.patterns.end(),
+                         matches))
+          return IsDenied();
+      }
+    }
+    return std::visit(*this, request.is);
+  }
 
   Outcome operator()(const Restore& restore) {
     if (restore.revision > kRevisionMax) return IsInFuture();
@@ -263,7 +282,14 @@ distdb::Operation AsOperation(const Request& request) {
 std::string Encode(const Answer& answer) { return Write(answer); }
 bool Decode(absl::string_view bytes, Request& request) {
   FieldReader reader(bytes);
-  ReadLevels(reader, request, kLevelsMax);
+  auto& restricted = request.emplace<Restricted>();
+  if (!bytes.empty() && static_cast<uint8_t>(bytes[0]) == request.index()) {
+    uint8_t index = 0;
+    reader(index, restricted.leases, restricted.patterns);
+    ReadLevels(reader, restricted.is, kLevelsMax);
+  } else {
+    ReadLevels(reader, request, kLevelsMax);
+  }
   return reader.ok() && reader.remaining() == 0;
 }
 bool Decode(absl::string_view bytes, Answer& answer) {
@@ -295,7 +321,17 @@ size_t BytesOf(const Txn& txn) {
   return bytes;
 }
 
+size_t BytesOf(const Restricted& request) {
+  return std::visit([](const auto& is) { return BytesOf(is); }, request.is);
+}
+
 }  // namespace
+
+uint32_t FormatOf(const Request& request) {
+  const bool is_new = std::holds_alternative<BeginAtOne>(request) ||
+                      std::holds_alternative<Restricted>(request);
+  return is_new ? kEntryFormat2 : kFirstEntryFormat;
+}
 
 size_t BytesAdded(const Request& request) {
   return std::visit([](const auto& is) { return BytesOf(is); }, request);
@@ -303,7 +339,8 @@ size_t BytesAdded(const Request& request) {
 
 Answer Apply(const Request& request, const Version& version, Store& store,
              bool is_awaited) {
-  store.BeginHistory(version.timestamp.value());
+  store.BeginHistory(version.timestamp.value(),
+                     std::holds_alternative<BeginAtOne>(request));
   Answer answer;
   answer.is = std::visit(Applier(version, is_awaited, &store), request);
   answer.revision = store.history()->now();

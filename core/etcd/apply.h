@@ -25,6 +25,9 @@ std::string Encode(const Answer& answer);
 bool Decode(absl::string_view bytes, Request& request);
 bool Decode(absl::string_view bytes, Answer& answer);
 
+// The first entry format that has it (core/entry_format.h).
+uint32_t FormatOf(const Request& request);
+
 // Of keys and values that it may write.
 size_t BytesAdded(const Request& request);
 

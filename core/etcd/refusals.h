@@ -12,6 +12,7 @@ namespace distdb::etcd {
 // Those of gRPC.
 inline constexpr uint8_t kInvalidArgument = 3;
 inline constexpr uint8_t kNotFound = 5;
+inline constexpr uint8_t kPermissionDenied = 7;
 inline constexpr uint8_t kFailedPrecondition = 9;
 inline constexpr uint8_t kOutOfRange = 11;
 
@@ -28,6 +29,9 @@ inline Refusal NoSuchKey() {
 }
 inline Refusal NoSuchLease() {
   return {kNotFound, "etcdserver: requested lease not found"};
+}
+inline Refusal IsDenied() {
+  return {kPermissionDenied, "etcdserver: permission denied"};
 }
 inline Refusal LeaseExists() {
   return {kFailedPrecondition, "etcdserver: lease already exists"};

@@ -219,9 +219,28 @@ struct Restore {
   }
 };
 
-using Request =
-    std::variant<Txn, Put, DeleteRange, Compact, LeaseGrant, LeaseRevoke,
-                 LeaseKeepAlive, EndLeases, Begin, Restore, ExtendLeases>;
+// As Begin. But if the store is empty, the history starts at revision 1.
+struct BeginAtOne {
+  template <typename Archive>
+  void Fields(Archive&) {}
+};
+
+// A request of a user who may not write all keys. It is refused unless each key
+// that `leases` have when it is applied matches one of `patterns`.
+struct Restricted {
+  std::vector<int64_t> leases;
+  std::vector<std::string> patterns;  // See core/store/glob.h.
+  std::variant<Txn, Put, LeaseRevoke> is;
+
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    archive(leases, patterns, is);
+  }
+};
+
+using Request = std::variant<Txn, Put, DeleteRange, Compact, LeaseGrant,
+                             LeaseRevoke, LeaseKeepAlive, EndLeases, Begin,
+                             Restore, ExtendLeases, BeginAtOne, Restricted>;
 
 struct KeyValue {
   std::string key;

@@ -55,6 +55,13 @@ absl::Status CheckIdentity(const Directory& directory, const std::string& name,
         ": the cluster began with another value_bytes_max, which it keeps; set "
         "it back, or restore a backup into a new cluster"));
   }
+  constexpr uint64_t kFormatBits = uint64_t{0xff} << 32;
+  if (difference != 0 && (difference & ~kFormatBits) == 0) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(directory.path(), "/", name,
+                     ": the cluster began with another first_entry_format; set "
+                     "it back, and use `distdb upgrade` for a later format"));
+  }
   return absl::FailedPreconditionError(
       absl::StrCat(directory.path(), "/", name, ": this is the log of ",
                    describe(found), ", and the configuration is of ",

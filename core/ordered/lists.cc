@@ -57,6 +57,7 @@ bool MayBeEnd(const Lists& lists, const Place& place) {
 
 void Engine::SetMembers(const Members& members, const Place& place) {
   members_ = members;
+  members_.PlaceAt(place.index);
   // Who has only come may read of a time in which another machine had its number.
   const auto machine = members.machines.find(config_.self);
   const std::string text = "distdb: my own key";

@@ -27,6 +27,7 @@ bool Membership::Note(Index index, const sequence::Entry& entry) {
   const std::optional<Members> members = ReadMembers(entry.payload.bytes());
   if (!members.has_value()) return false;
   lists_.push_back({index, *members});
+  lists_.back().members.PlaceAt(index);
   FindOthers();
   return true;
 }

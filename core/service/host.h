@@ -34,6 +34,9 @@ class Host {
   virtual bool HasLog() const = 0;
   // Whether the store has an MVCC history, or all members can start one.
   virtual bool MayKeepHistory() const = 0;
+  // Of the first entry of the log, and of new ones (core/entry_format.h).
+  virtual uint32_t FirstFormat() const = 0;
+  virtual uint32_t Format() const = 0;
   // False while the node waits for a state transfer after losing its disk.
   virtual bool HasData() const = 0;
   // False if the node knows no leader, or knows that it cannot commit.

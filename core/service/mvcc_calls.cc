@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/entry_format.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/read.h"
 #include "core/service/permissions.h"
@@ -127,7 +128,12 @@ class Hash {
 void MvccCalls::Barrier(const Context& context, bool serializable,
                         std::function<void()> then) {
   Command command = Get{.stale = serializable};
-  if (host_.store().history() == nullptr) command = AsCommand(etcd::Begin());
+  if (host_.store().history() == nullptr) {
+    // The clients of an older cluster may have seen log indexes as revisions.
+    command = host_.FirstFormat() >= kEntryFormat2
+                  ? AsCommand(etcd::BeginAtOne())
+                  : AsCommand(etcd::Begin());
+  }
   steps_.Execute(
       context, std::move(command),
       [this, stream = context.stream, then = std::move(then)](Reply& reply) {
@@ -138,16 +144,24 @@ void MvccCalls::Barrier(const Context& context, bool serializable,
 
 void MvccCalls::Write(const Context& context, const etcd::Request& request,
                       OnResponse then) {
+  if (host_.store().history() == nullptr &&
+      host_.FirstFormat() >= kEntryFormat2) {
+    return Barrier(context, /*serializable=*/false,
+                   [=, this] { Write(context, request, then); });
+  }
   if (HasUnrestricted(context.user.get(), kRightToWrite) ||
       LeasesOf(request).empty())
     return Propose(context, request, std::move(then));
+  if (host_.Format() >= kEntryFormat2)
+    return Propose(context, Restrict(request, *context.user), std::move(then));
   auto check = [this, context, request, then = std::move(then)] {
     if (!MayAccessKeysOf(context.user.get(), kRightToWrite, LeasesOf(request),
                          host_.store()))
       return host_.Fail(context.stream, PermissionDenied());
     Propose(context, request, then);
   };
-  // This node may not have heard of all keys of the lease yet.
+  // This node may not have heard of all keys of the lease yet. One that is attached
+  // between the check and the commit is still missed.
   Barrier(context, /*serializable=*/false, std::move(check));
 }
 

@@ -8,7 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
-#include "core/service/glob.h"
+#include "core/store/glob.h"
 
 namespace distdb::service {
 namespace {
@@ -137,6 +137,20 @@ std::set<int64_t> LeasesOf(const etcd::Request& request) {
   std::set<int64_t> leases;
   AddLeasesOfPuts(request, leases);
   return leases;
+}
+
+etcd::Restricted Restrict(const etcd::Request& request, const User& user) {
+  const std::set<int64_t> leases = LeasesOf(request);
+  etcd::Restricted restricted{.leases = {leases.begin(), leases.end()}};
+  if ((user.rights & kRightToWrite) != 0) restricted.patterns = user.keys;
+  if (const auto* txn = std::get_if<etcd::Txn>(&request)) {
+    restricted.is = *txn;
+  } else if (const auto* put = std::get_if<etcd::Put>(&request)) {
+    restricted.is = *put;
+  } else {
+    restricted.is = std::get<etcd::LeaseRevoke>(request);
+  }
+  return restricted;
 }
 
 bool MayAccessKeysOf(const User* user, Right right,

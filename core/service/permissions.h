@@ -30,6 +30,9 @@ std::set<int64_t> LeasesOf(const etcd::Request& request);
 bool MayAccessKeysOf(const User* user, Right right,
                      const std::set<int64_t>& leases, const Store& store);
 
+// A request with such leases, to be checked for a restricted user when it is applied.
+etcd::Restricted Restrict(const etcd::Request& request, const User& user);
+
 // The keys of those who own or wait for a lock or an election.
 inline etcd::KeyRange QueueOf(const std::string& name) {
   return {name + "/", name + "0"};

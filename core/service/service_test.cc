@@ -58,16 +58,19 @@ TEST_F(ServiceTest, EachCallIsPermittedToTheRightUsers) {
       {Proclaim{"a", 1}, "OA"},
       {FindOwner{"a"}, "ROA"},
   };
-  for (const auto& row : table) {
-    std::string permitted;
-    for (const User& user : users) {
-      Do(etcd::LeaseRevoke{7});
-      Do(etcd::LeaseGrant{7, 60});
-      Do(etcd::Put{"a", "v", 7});
-      if (errors_[Ask(row.first, &user)] != PermissionDenied())
-        permitted += user.name;
+  for (const uint32_t format : {kFirstEntryFormat, kEntryFormat2}) {
+    format_ = format;
+    for (const auto& row : table) {
+      std::string permitted;
+      for (const User& user : users) {
+        Do(etcd::LeaseRevoke{7});
+        Do(etcd::LeaseGrant{7, 60});
+        Do(etcd::Put{"a", "v", 7});
+        if (errors_[Ask(row.first, &user)] != PermissionDenied())
+          permitted += user.name;
+      }
+      EXPECT_EQ(permitted, row.second) << "row " << &row - table;
     }
-    EXPECT_EQ(permitted, row.second) << "row " << &row - table;
   }
 }
 
@@ -134,6 +137,30 @@ TEST_F(ServiceTest, LargeWritesWaitForTheReplicaAndKeepAlivesPassThem) {
   EXPECT_EQ(responses_[21].size(), 1u);
   Pass();
   EXPECT_EQ(LineageOf(*store_.Find("a")).version, 19u);
+}
+
+TEST_F(ServiceTest, ARevokeCannotDeleteAKeyThatIsAttachedConcurrently) {
+  const User reader{.rights = kRightToRead};
+  Do(etcd::LeaseGrant{7, 60});
+  service_.Handle(1, {&reader}, etcd::LeaseRevoke{7});
+  const distdb::Request revoke = service_.TakeCommands().at(0);
+  ASSERT_TRUE(std::holds_alternative<Transaction>(revoke.command));
+  Do(etcd::Put{"lock", "", 7});
+  Commit(revoke);
+  EXPECT_EQ(errors_[1], PermissionDenied());
+}
+
+TEST_F(ServiceTest, OnlyANewAndEmptyClusterStartsAtRevisionOne) {
+  const auto first_put = [this](uint32_t format, bool is_empty) {
+    store_ = Store();
+    position_ = 100;
+    format_ = format;
+    if (!is_empty) store_.Put("old", NextVersion(), "");
+    return responses_[Ask(etcd::Put{"a"})].at(0).revision;
+  };
+  EXPECT_EQ(first_put(kEntryFormat2, /*is_empty=*/true), 2u);
+  EXPECT_GT(first_put(kEntryFormat2, /*is_empty=*/false), 100u);
+  EXPECT_GT(first_put(kFirstEntryFormat, /*is_empty=*/true), 100u);
 }
 
 }  // namespace

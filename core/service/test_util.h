@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/entry_format.h"
 #include "core/etcd/apply.h"
 #include "core/service/host.h"
 #include "core/service/service.h"
@@ -27,6 +28,8 @@ class TestNode : public Host {
   int64_t LogTime() const override { return 0; }
   bool HasLog() const override { return true; }
   bool MayKeepHistory() const override { return may_keep_history_; }
+  uint32_t FirstFormat() const override { return format_; }
+  uint32_t Format() const override { return format_; }
   bool HasData() const override { return true; }
   bool HasLeader() const override { return has_leader_; }
   void Respond(StreamId stream, Response response) override {
@@ -81,6 +84,7 @@ class TestNode : public Host {
   StreamId last_stream_ = 0;
   Store store_;
   bool may_keep_history_ = true;
+  uint32_t format_ = kLatestEntryFormat;
   bool has_leader_ = true;
   std::set<StreamId> slow_;
   std::map<StreamId, std::vector<Response>> responses_;

@@ -50,10 +50,11 @@ std::optional<int64_t> Sum(int64_t a, int64_t b) {
 class Transactor {
  public:
   Transactor(const Version& version, size_t value_bytes_max, bool is_awaited,
-             Store* store)
+             uint32_t format, Store* store)
       : version_(version),
         value_bytes_max_(value_bytes_max),
         is_awaited_(is_awaited),
+        format_(format),
         store_(*store) {}
 
   Result Do(const OperationView& operation) {
@@ -319,7 +320,8 @@ class Transactor {
 
   Result Etcd(const OperationView& operation) {
     etcd::Request request;
-    if (!etcd::Decode(operation.value, request)) {
+    if (!etcd::Decode(operation.value, request) ||
+        etcd::FormatOf(request) > format_) {
       return Error("ERR a request that no node has made");
     }
     const etcd::Answer answer =
@@ -330,6 +332,7 @@ class Transactor {
   const Version version_;
   const size_t value_bytes_max_;
   const bool is_awaited_;
+  const uint32_t format_;
   Store& store_;
   size_t answered_ = 0;  // Bytes of values.
 };
@@ -343,7 +346,8 @@ bool Holds(const GuardView& guard, const Store& store) {
 }  // namespace
 
 Outcome Transact(const TransactionView& transaction, const Version& version,
-                 size_t value_bytes_max, Store& store, bool is_awaited) {
+                 size_t value_bytes_max, Store& store, bool is_awaited,
+                 uint32_t format) {
   Outcome outcome;
   for (const GuardView& guard : transaction.guards) {
     if (!Holds(guard, store)) return outcome;
@@ -351,7 +355,7 @@ Outcome Transact(const TransactionView& transaction, const Version& version,
   outcome.executed = true;
   store.BeginWrite();
   outcome.results.reserve(transaction.operations.size());
-  Transactor transactor(version, value_bytes_max, is_awaited, &store);
+  Transactor transactor(version, value_bytes_max, is_awaited, format, &store);
   int64_t skipped = 0;
   for (const OperationView& operation : transaction.operations) {
     if (skipped > 0) {

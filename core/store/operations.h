@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "core/entry_format.h"
 #include "core/store/entry.h"
 #include "core/store/store.h"
 #include "core/store/transaction_codec.h"
@@ -26,7 +27,8 @@ struct Outcome {
 // version; or nothing, where a guard does not hold. No value gets larger than
 // `value_bytes_max`. Where nobody waits for the results, it does the same, and tells none.
 Outcome Transact(const TransactionView& transaction, const Version& version,
-                 size_t value_bytes_max, Store& store, bool is_awaited = true);
+                 size_t value_bytes_max, Store& store, bool is_awaited = true,
+                 uint32_t format = kLatestEntryFormat);
 
 }  // namespace distdb
 

@@ -15,7 +15,7 @@ constexpr size_t kPrefetched = 8;
 
 Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
-                     Store& store, bool is_awaited) {
+                     Store& store, bool is_awaited, uint32_t format) {
   Applied applied;
   Version version{Timestamp(position), instance.origin, instance.seq, 0};
   store.BeginBatch(version);
@@ -29,8 +29,8 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
   for (size_t i = 0; i <= mutations.size(); ++i) {
     for (; transaction != batch.transactions.end() && transaction->place == i;
          ++transaction) {
-      applied.transactions.push_back(
-          Transact(*transaction, version, value_bytes_max, store, is_awaited));
+      applied.transactions.push_back(Transact(
+          *transaction, version, value_bytes_max, store, is_awaited, format));
       ++version.index;
     }
     if (i == mutations.size()) break;

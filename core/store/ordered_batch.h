@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/entry_format.h"
 #include "core/store/batch.h"
 #include "core/store/operations.h"
 #include "core/store/store.h"
@@ -31,7 +32,8 @@ struct Applied {
 // client waits for them.
 Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
-                     Store& store, bool is_awaited = true);
+                     Store& store, bool is_awaited = true,
+                     uint32_t format = kLatestEntryFormat);
 
 }  // namespace distdb
 

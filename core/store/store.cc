@@ -261,13 +261,13 @@ void Store::SetExpiry(absl::string_view key, const Version& version,
   Set(key, place, held, entry);
 }
 
-void Store::BeginHistory(Revision revision) {
+void Store::BeginHistory(Revision revision, bool at_one) {
   if (annals_.has_value()) return;
   // A snapshot of before has none. One of this write, which is its place in the log, has it.
   if (past_.IsLater({.timestamp = Timestamp(revision)})) {
     past_.KeepRevisions("", 0);
   }
-  GetAnnals().history = KeyHistory(revision);
+  GetAnnals().history = KeyHistory(at_one && entries_.empty() ? 1 : revision);
 }
 
 void Store::BeginBatch(const Version& version) {

@@ -173,7 +173,8 @@ class Store {
   // --- Where there is a history: it has been asked for once (etcd/apply.h) ---
 
   // What was written before counts as compacted.
-  void BeginHistory(Revision revision);
+  // With `at_one`, that of an empty store starts at revision 1 instead.
+  void BeginHistory(Revision revision, bool at_one = false);
   // Null: there is none.
   const KeyHistory* history() const {
     return annals_.has_value() ? &annals_->history : nullptr;

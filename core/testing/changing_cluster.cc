@@ -90,6 +90,10 @@ void ChangingCluster::Observe(int node, int added) {
   Bring(node, added, Arrival::kObserves);
 }
 
+void ChangingCluster::Upgrade(int node) {
+  Ask(node, ListWithFormat(NamedList(node), NodeId(node), kLatestEntryFormat));
+}
+
 void ChangingCluster::Remove(int node, int removed) {
   Ask(node, ListWithout(NamedList(node), NodeId(removed)));
 }

@@ -41,6 +41,7 @@ class ChangingCluster {
   void Observe(int node, int added);
   void Remove(int node, int removed);
   void Replace(int node, int replaced);
+  void Upgrade(int node);
   // What came to nothing, as an operator does who waits for it.
   void ReplaceAgain();
 

@@ -92,6 +92,8 @@ void Fill(const Handshake& from, wire::Handshake& to) {
   if (from.takes_parts) to.set_takes_parts(true);
   if (from.knows_history) to.set_knows_history(true);
   if (from.knows_members) to.set_knows_members(true);
+  if (from.entry_format != kFirstEntryFormat)
+    to.set_entry_format(from.entry_format);
 }
 
 // Tag and size of a field; and a message without the bytes of its payload.
@@ -131,7 +133,9 @@ absl::StatusOr<Frame> ReadHandshake(const wire::Handshake& from) {
                    .linked_process_lives = from.linked_process_lives(),
                    .takes_parts = from.takes_parts(),
                    .knows_history = from.knows_history(),
-                   .knows_members = from.knows_members()};
+                   .knows_members = from.knows_members(),
+                   .entry_format = from.has_entry_format() ? from.entry_format()
+                                                           : kFirstEntryFormat};
 }
 
 absl::StatusOr<MessageKind> ReadKind(const wire::Message& from) {

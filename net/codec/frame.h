@@ -22,6 +22,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/entry_format.h"
 #include "core/message.h"
 #include "core/types.h"
 #include "net/codec/vitals.h"
@@ -72,6 +73,7 @@ struct Handshake {
   bool knows_history = false;
   // Whether its members may change, as its log says (core/members.h).
   bool knows_members = false;
+  uint32_t entry_format = kFirstEntryFormat;  // The latest that it applies.
 
   friend bool operator==(const Handshake&, const Handshake&) = default;
 };

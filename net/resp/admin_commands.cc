@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
-#include "core/service/glob.h"
+#include "core/store/glob.h"
 #include "core/types.h"
 #include "net/resp/answers.h"
 #include "net/resp/backend.h"

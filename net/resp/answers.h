@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/service/glob.h"
+#include "core/store/glob.h"
 #include "net/resp/reply_writer.h"
 #include "net/resp/task.h"
 

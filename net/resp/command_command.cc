@@ -11,7 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "core/service/glob.h"
+#include "core/store/glob.h"
 #include "net/resp/answers.h"
 #include "net/resp/command_categories.h"
 #include "net/resp/command_context.h"

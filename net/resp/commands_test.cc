@@ -18,7 +18,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "core/service/glob.h"
+#include "core/store/glob.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "net/resp/connection_commands.h"

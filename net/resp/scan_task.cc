@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/command.h"
-#include "core/service/glob.h"
+#include "core/store/glob.h"
 #include "net/resp/backend.h"
 #include "net/resp/reply_writer.h"
 #include "net/resp/scan_cursors.h"

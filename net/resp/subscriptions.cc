@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/service/glob.h"
+#include "core/store/glob.h"
 
 namespace distdb {
 namespace {

@@ -15,8 +15,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
-#include "core/service/glob.h"
 #include "core/service/out_of_memory.h"
+#include "core/store/glob.h"
 #include "net/resp/reply_writer.h"
 #include "net/resp/token.h"
 

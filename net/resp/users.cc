@@ -13,7 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "core/service/glob.h"
+#include "core/store/glob.h"
 #include "net/resp/commands.h"
 #include "net/tls/sha256.h"
 

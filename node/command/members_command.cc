@@ -29,6 +29,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "core/entry_format.h"
 #include "core/modes.h"
 #include "core/node_set.h"
 #include "net/socket.h"
@@ -641,6 +642,47 @@ int ReplaceOrAdd(DatabaseClient& client, const std::string& dir, uint32_t id,
   return status.ok() ? kExitDone : Fail(kExitFailed, status);
 }
 
+absl::Status Upgrade(DatabaseClient& client, const Listing& listing) {
+  const auto format = [&] {
+    uint32_t number = 0;
+    return absl::SimpleAtoi(
+               ValueInStatus(client.Status().value_or(""), "entry_format"),
+               &number)
+               ? number
+               : 0;
+  };
+  if (format() == 0) {
+    return absl::FailedPreconditionError(
+        "the node that was asked runs an earlier release: restart each node "
+        "with this one first");
+  }
+  absl::Status status = CheckKeys(client, listing, /*but=*/0);
+  if (!status.ok()) return status;
+  status =
+      Change(client, listing.cluster_id,
+             Sure({"UPGRADE", absl::StrCat(kLatestEntryFormat)}),
+             [&](const Listing&) { return format() >= kLatestEntryFormat; });
+  if (status.ok())
+    std::fprintf(stderr, "The cluster has entry format %u.\n", format());
+  return status;
+}
+
+// Connects as the flags say, and returns the exit code.
+int WithCluster(
+    absl::FunctionRef<absl::Status(DatabaseClient&, const Listing&)> run) {
+  const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
+  absl::StatusOr<DatabaseClient> client = ConnectAsAsked(dir);
+  if (!client.ok()) return FailToConnect(client.status());
+  const absl::StatusOr<std::string> text = FirstLook(*client);
+  if (!text.ok()) return Fail(kExitFailed, text.status());
+  const Listing listing = ReadListing(*text);
+  if (const absl::Status same = CheckCluster(dir, listing); !same.ok()) {
+    return Fail(kExitBadUsage, same);
+  }
+  const absl::Status status = run(*client, listing);
+  return status.ok() ? kExitDone : Fail(kExitFailed, status);
+}
+
 }  // namespace
 
 std::vector<absl::string_view> MembersFlags() {
@@ -704,22 +746,21 @@ int RunMembers(const std::vector<std::string>& arguments) {
 int RunLead(const std::vector<std::string>& arguments) {
   const absl::StatusOr<uint32_t> id = ReadNumber(arguments, 0);
   if (!id.ok()) return Fail(kExitBadUsage, id.status());
-  const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
-  absl::StatusOr<DatabaseClient> client = ConnectAsAsked(dir);
-  if (!client.ok()) return FailToConnect(client.status());
-  const absl::StatusOr<std::string> text = FirstLook(*client);
-  if (!text.ok()) return Fail(kExitFailed, text.status());
-  const Listing listing = ReadListing(*text);
-  if (const absl::Status same = CheckCluster(dir, listing); !same.ok()) {
-    return Fail(kExitBadUsage, same);
-  }
-  const absl::Status status =
-      Change(*client, listing.cluster_id, {"LEAD", absl::StrCat(*id)},
-             [&](const Listing& now) {
-               const auto found = now.members.find(*id);
-               return found != now.members.end() && found->second.leads;
-             });
-  return status.ok() ? kExitDone : Fail(kExitFailed, status);
+  return WithCluster([&](DatabaseClient& client, const Listing& listing) {
+    return Change(client, listing.cluster_id, {"LEAD", absl::StrCat(*id)},
+                  [&](const Listing& now) {
+                    const auto found = now.members.find(*id);
+                    return found != now.members.end() && found->second.leads;
+                  });
+  });
+}
+
+std::vector<absl::string_view> UpgradeFlags() {
+  return WithConnectFlags({"dir", "yes"});
+}
+
+int RunUpgrade(const std::vector<std::string>& /*arguments*/) {
+  return WithCluster(Upgrade);
 }
 
 }  // namespace distdb

@@ -19,6 +19,10 @@ std::vector<absl::string_view> LeadFlags();
 int RunMembers(const std::vector<std::string>& arguments);
 int RunLead(const std::vector<std::string>& arguments);
 
+// `distdb upgrade`: switches the cluster to the latest entry format.
+std::vector<absl::string_view> UpgradeFlags();
+int RunUpgrade(const std::vector<std::string>& arguments);
+
 }  // namespace distdb
 
 #endif  // DISTDB_NODE_COMMAND_MEMBERS_COMMAND_H_

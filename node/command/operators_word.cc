@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/entry_format.h"
 #include "core/members.h"
 #include "core/types.h"
 #include "net/tls/keys.h"
@@ -27,6 +28,11 @@ constexpr absl::string_view kWantsSignature = "SIGN ";
 // Whether the list does that, and nothing else to the node.
 bool DoesWhatWasAsked(const std::vector<std::string>& asked,
                       const Members& next) {
+  if (asked[0] == "UPGRADE") {
+    // Voters take a list that switches the format only if it changes nothing else.
+    const auto format = next.formats.find(kLatestEntryFormat);
+    return format != next.formats.end() && format->second == 0;
+  }
   uint32_t id = 0;
   if (asked.size() < 2 || !absl::SimpleAtoi(asked[1], &id) ||
       next.changed != NodeId(id - 1)) {
@@ -47,7 +53,7 @@ bool DoesWhatWasAsked(const std::vector<std::string>& asked,
 bool HasKeysOfFiles(const Members& next, const NodeConfig& config) {
   return absl::c_all_of(config.members(), [&](const Member& member) {
     const NodeId node(member.id() - 1);
-    if (node == next.changed) return true;
+    if (node == next.changed && next.formats.empty()) return true;
     const auto machine = next.machines.find(node);
     return machine != next.machines.end() &&
            machine->second.key == member.public_key();

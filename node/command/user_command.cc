@@ -12,7 +12,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/service/glob.h"
+#include "core/store/glob.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
 #include "node/command/sign_in.h"

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "core/entry_format.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"
 #include "node/config/client_users.h"
@@ -115,6 +116,8 @@ std::string ConfigText(const ClusterPlan& plan, uint32_t id) {
       absl::Hex(plan.cluster_id, absl::kZeroPad16), "\nnode_id: ", id,
       "\nmode: ", ReplicationMode_Name(plan.mode), "\ndata_dir: \"node-", id,
       "\"\nkey_file: \"node-", id, "/key.pem\"\n");
+  if (plan.mode == RAFT || plan.mode == ORDERED)
+    absl::StrAppend(&text, "first_entry_format: ", kLatestEntryFormat, "\n");
   if (plan.value_bytes_max != kValueBytesMax) {
     absl::StrAppend(&text, "value_bytes_max: ", plan.value_bytes_max, "\n");
   }

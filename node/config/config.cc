@@ -130,6 +130,7 @@ Config CoreConfig(const NodeConfig& config, const Digester* digester) {
   }
   core.epoch = Epoch(config.epoch());
   core.mode = static_cast<Mode>(config.mode());
+  core.entry_format = config.first_entry_format();
   core.window = config.window();
   core.value_bytes_max = config.value_bytes_max();
   // The largest value, and some more beside it in one write.
@@ -177,13 +178,16 @@ std::string PeersClusterId(const NodeConfig& config) {
   if (config.value_bytes_max() != kValueBytesMax) {
     absl::StrAppend(&id, "/value_bytes_max=", config.value_bytes_max());
   }
+  if (config.first_entry_format() != kFirstEntryFormat)
+    absl::StrAppend(&id, "/first_entry_format=", config.first_entry_format());
   return id;
 }
 
 uint64_t LogClusterId(const NodeConfig& config) {
   const uint64_t agreed =
       config.value_bytes_max() == kValueBytesMax ? 0 : config.value_bytes_max();
-  return config.cluster_id() ^ agreed;
+  return config.cluster_id() ^ agreed ^
+         (uint64_t{config.first_entry_format() - kFirstEntryFormat} << 32);
 }
 
 bool HasKeys(const NodeConfig& config) {

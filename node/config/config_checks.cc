@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "core/entry_format.h"
 #include "core/node_set.h"
 #include "net/discovery/multicast.h"
 #include "net/socket.h"
@@ -285,6 +286,9 @@ absl::Status CheckLimits(const NodeConfig& config, const ConfigPlaces& places) {
         {"memory_max",
          config.has_memory_max() ? config.memory_max() : kMemoryRange.max,
          kMemoryRange},
+        {"first_entry_format",
+         config.first_entry_format(),
+         {kFirstEntryFormat, kLatestEntryFormat}},
         {"value_bytes_max", config.value_bytes_max(), kValueBytesRange}}) {
     if (limit.range.Contains(limit.value)) continue;
     return places.Error(

@@ -22,6 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/entry_format.h"
 #include "core/event.h"
 #include "core/service/host.h"
 #include "core/service/service.h"
@@ -76,6 +77,8 @@ class EtcdApi : private service::Host {
     std::function<Time()> clock = EventLoop::ReadClock;
     std::function<uint64_t()> term;
     // See service::Host.
+    uint32_t first_format = kFirstEntryFormat;
+    std::function<uint32_t()> format;
     std::function<bool()> has_leader;
     std::function<bool()> has_data;
     std::function<bool()> has_room;
@@ -148,6 +151,8 @@ class EtcdApi : private service::Host {
   }
   bool HasLog() const override { return backend_.MayTransact(); }
   bool MayKeepHistory() const override { return backend_.MayKeepHistory(); }
+  uint32_t FirstFormat() const override { return options_.first_format; }
+  uint32_t Format() const override { return options_.format(); }
   bool HasData() const override { return options_.has_data(); }
   bool HasLeader() const override {
     return !IsLoading() && options_.has_leader();

@@ -55,6 +55,7 @@ class EtcdTestNode : private Backend {
     options.submit = [this](Request request) {
       asked_.push_back(std::move(request));
     };
+    options.format = [] { return kFirstEntryFormat; };
     options.term = [] { return 0; };
     options.has_leader = [] { return true; };
     options.has_data = [this] { return has_data_; };

@@ -115,9 +115,11 @@ absl::Status CheckNoneIsOld(NodeSet old, absl::string_view which_release) {
       which_release, ": upgrade ", old.size() == 1 ? "it" : "them", " first"));
 }
 
-// Whether all know that members may change. Since the first change they do.
+// Whether all know that members may change. After the first change, with a history or
+// with a later entry format, the handshake refuses a release that does not.
 absl::Status CheckReleases(const MembersView& view, NodeId changed) {
-  if (view.applied.number > 0 || view.config.mode() != RAFT) {
+  if (view.applied.number > 0 || view.config.mode() != RAFT ||
+      view.has_history || view.entry_format > kFirstEntryFormat) {
     return absl::OkStatus();
   }
   const NodeSet others = view.applied.All().Without(changed);
@@ -242,6 +244,47 @@ absl::Status CheckReserve(const MembersView& view, const Members& next) {
         "; add --yes if that is meant"));
   }
   return absl::OkStatus();
+}
+
+// With its machines, which the first list takes from the configuration.
+Members NamedMembers(const MembersView& view) {
+  Members named = view.applied;
+  if (named.number > 0) return named;
+  for (const Member& member : view.config.members())
+    named.machines[NodeId(member.id() - 1)] = MachineOf(member);
+  return named;
+}
+
+absl::StatusOr<ChangeMembers> DraftUpgrade(const MembersView& view,
+                                           uint32_t format, bool is_sure) {
+  if (format != kLatestEntryFormat || format <= view.entry_format) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the cluster has entry format ", view.entry_format,
+                     ", and this node's latest is ", kLatestEntryFormat,
+                     "; run the command with the same release as the nodes"));
+  }
+  const NodeId any = view.leader.value_or(NodeId());
+  absl::Status status = CheckMoment(view, any);
+  const NodeSet down = Minus(view.applied.All(), view.up);
+  const NodeSet old =
+      Minus(view.applied.All() & view.up, view.know_latest_format);
+  // A Byzantine member can claim any release, and must have no veto.
+  if (!is_sure || view.config.mode() == RAFT)
+    status.Update(
+        CheckNoneIsOld(old, absl::StrCat("without entry format ", format)));
+  if (!is_sure && !down.empty()) {
+    status.Update(absl::FailedPreconditionError(
+        absl::StrCat(NamesAre(down),
+                     " down, and could only come back with this release: start "
+                     "or remove what is down first; or add --yes")));
+  }
+  if ((view.applied.voters & view.know_latest_format).size() <
+      VotersNeeded(view)) {
+    status.Update(absl::FailedPreconditionError(absl::StrCat(
+        VotersNeeded(view), " voters have to be up with this release")));
+  }
+  if (!status.ok()) return status;
+  return ChangeMembers{ListWithFormat(NamedMembers(view), any, format)};
 }
 
 // Whether the operator has signed `text`. Requires kSignatureBytes in `bytes`.
@@ -382,11 +425,12 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
   }
   const NodeId node(number - 1);
   const std::string verb = absl::AsciiStrToLower(words[0]);
+  const bool is_sure = absl::EqualsIgnoreCase(words.back(), "yes");
+  if (verb == "upgrade") return DraftUpgrade(view, number, is_sure);
   const bool adds = verb == "add" || verb == "observe";
   if (!adds && verb != "replace" && verb != "remove" && verb != "lead") {
     return absl::InvalidArgumentError(kWords);
   }
-  const bool is_sure = absl::EqualsIgnoreCase(words.back(), "yes");
   const bool is_member = view.applied.All().Contains(node);
   if (adds && is_member) {
     return absl::AlreadyExistsError(
@@ -403,12 +447,7 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> ReadMembersRequest(
   if (absl::Status status = CheckMoment(view, node); !status.ok()) {
     return status;
   }
-  Members next = view.applied;
-  if (next.number == 0) {
-    for (const Member& member : view.config.members()) {
-      next.machines[NodeId(member.id() - 1)] = MachineOf(member);
-    }
-  }
+  Members next = NamedMembers(view);
   NodeSet out;
   if (verb == "remove") {
     next = ListWithout(std::move(next), node);

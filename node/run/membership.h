@@ -29,6 +29,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/entry_format.h"
 #include "core/event.h"
 #include "core/members.h"
 #include "core/node_set.h"
@@ -47,6 +48,9 @@ struct MembersView {
   NodeSet expected;     // A machine that is new, and has yet to come.
   NodeSet know;         // Up, and of a release whose members change.
   std::optional<NodeId> leader;
+  uint32_t entry_format = kFirstEntryFormat;
+  NodeSet know_latest_format;  // Of those that are up.
+  bool has_history = false;
 };
 
 // Puts those that the log names into `config`. Those that go are there until they have gone.

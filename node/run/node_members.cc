@@ -87,7 +87,13 @@ MembersView Node::ViewOfMembers() const {
           .expected = expected,
           .know = know,
           // So a command asks another node, whose list is the present one.
-          .leader = IsJoining() ? std::nullopt : LeadershipOf(replica)->leader};
+          .leader = IsJoining() ? std::nullopt : LeadershipOf(replica)->leader,
+          .entry_format = replica.EntryFormat(),
+          .know_latest_format = up.Where([&](NodeId node) {
+            return node == self ||
+                   links_->Stats(node).entry_format >= kLatestEntryFormat;
+          }),
+          .has_history = replica.store().history() != nullptr};
 }
 
 int Node::VotersUp() const {
@@ -357,9 +363,12 @@ absl::StatusOr<std::string> Node::ChangeMembers(
         CheckSignedLead(words, *signer_, view, replica.Voters().size());
     if (!status.ok()) return status;
   }
-  narrator_.Info("members",
-                 absl::StrCat("asked to ", absl::AsciiStrToLower(words[0]),
-                              " node ", words[1]));
+  narrator_.Info(
+      "members",
+      absl::StrCat("asked to ", absl::AsciiStrToLower(words[0]),
+                   absl::EqualsIgnoreCase(words[0], "upgrade") ? " to format "
+                                                               : " node ",
+                   words[1]));
   if (mode.survives_liars && !wants_lead) {
     return absl::StrCat("SIGN ",
                         absl::BytesToHexString(WriteMembers(

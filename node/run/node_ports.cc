@@ -71,6 +71,7 @@ absl::Status Node::OpenLinks() {
   options.has_history = [this] {
     return driver_->replica().store().history() != nullptr;
   };
+  options.entry_format = [this] { return driver_->replica().EntryFormat(); };
   options.listener = *std::move(listener);
   options.tls = options_.keys;
   // A message has a payload of the largest size, or an entry of a snapshot.
@@ -107,9 +108,10 @@ bool Node::MayKeepHistory() const {
 
 bool Node::AllKnowHistory() const {
   const Replica& replica = driver_->replica();
-  // Every release with this mode, or with reconfiguration, has MVCC history.
+  // Every release with this mode, format or reconfiguration has MVCC history.
   const Members* const members = replica.replicator().LastMembers();
-  if (config_.mode() == ORDERED || (members != nullptr && members->number > 0))
+  if (config_.mode() == ORDERED || replica.EntryFormat() > kFirstEntryFormat ||
+      (members != nullptr && members->number > 0))
     return true;
   for (const NodeId node : replica.Members().Without(replica.config().self)) {
     if (!links_->Stats(node).knows_history) return false;
@@ -222,6 +224,8 @@ EtcdApi::Options Node::EtcdOptions(bool is_on_loopback) {
     const auto leads = driver_->replica().replicator().Leads();
     return leads.has_value() ? leads->term : 0;
   };
+  etcd.first_format = config_.first_entry_format();
+  etcd.format = [this] { return driver_->replica().EntryFormat(); };
   etcd.has_leader = [this] { return CanMakeProgress(); };
   etcd.has_data = [this] { return HasItsData(driver_->replica()); };
   etcd.has_room = [this] {

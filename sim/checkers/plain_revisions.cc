@@ -6,6 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "core/etcd/refusals.h"
+#include "core/store/glob.h"
+
 namespace distdb::sim {
 
 void PlainRevisions::Touch(const std::string& key) {
@@ -355,6 +358,19 @@ class PlainRevisions::Etcd {
     return etcd::Answer::Done();
   }
 
+  Outcome Do(const etcd::Restricted& request) {
+    for (const auto& [key, is] : keys_) {
+      bool is_permitted = true;
+      for (const int64_t lease : request.leases)
+        is_permitted &= lease == 0 || is.lineage.lease != lease;
+      for (const std::string& pattern : request.patterns)
+        is_permitted |= MatchesGlob(pattern, key);
+      if (!is_permitted) return etcd::IsDenied();
+    }
+    return std::visit([this](const auto& is) { return Outcome(this->Do(is)); },
+                      request.is);
+  }
+  static Outcome Do(const etcd::BeginAtOne&) { return etcd::Answer::Done(); }
   static Outcome Do(const etcd::Begin&) { return etcd::Answer::Done(); }
 
   Outcome Do(const etcd::Restore& restore) {
@@ -405,7 +421,9 @@ class PlainRevisions::Etcd {
 etcd::Answer PlainRevisions::Do(const etcd::Request& request, uint64_t position,
                                 int64_t time, PlainKeys& keys) {
   if (now_ == 0) {
-    now_ = compacted_ = position;
+    const bool at_one =
+        keys.empty() && std::holds_alternative<etcd::BeginAtOne>(request);
+    now_ = compacted_ = at_one ? 1 : position;
     for (auto& [key, is] : keys) {
       is.lineage = {.create_revision = is.version,
                     .mod_revision = is.version,

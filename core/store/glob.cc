@@ -1,4 +1,4 @@
-#include "core/service/glob.h"
+#include "core/store/glob.h"
 
 #include <algorithm>
 #include <bitset>

@@ -9,8 +9,8 @@
 // Whoever takes patterns of clients refuses those beyond kPatternBytesMax. Only the
 // users of a configuration may have longer ones: earlier versions took them.
 
-#ifndef DISTDB_CORE_SERVICE_GLOB_H_
-#define DISTDB_CORE_SERVICE_GLOB_H_
+#ifndef DISTDB_CORE_STORE_GLOB_H_
+#define DISTDB_CORE_STORE_GLOB_H_
 
 #include <cstddef>
 #include <string>
@@ -31,4 +31,4 @@ std::string GlobPrefix(absl::string_view pattern);
 
 }  // namespace distdb
 
-#endif  // DISTDB_CORE_SERVICE_GLOB_H_
+#endif  // DISTDB_CORE_STORE_GLOB_H_

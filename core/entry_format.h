@@ -1,0 +1,24 @@
+// Entry formats: the versions of what log entries mean, in modes raft and ordered.
+//
+// A cluster starts at Config::entry_format. It switches to a later format by a
+// reconfiguration (Members::formats), which holds for all entries behind it. Before
+// that, a replica applies an entry of a later format as earlier releases do. So not
+// even a Byzantine member can make the replicas of a mixed cluster diverge.
+//
+// Public: programs of other workspaces include this header, and what it names.
+
+#ifndef DISTDB_CORE_ENTRY_FORMAT_H_
+#define DISTDB_CORE_ENTRY_FORMAT_H_
+
+#include <cstdint>
+
+namespace distdb {
+
+inline constexpr uint32_t kFirstEntryFormat = 1;
+// Adds etcd::BeginAtOne and etcd::Restricted.
+inline constexpr uint32_t kEntryFormat2 = 2;
+inline constexpr uint32_t kLatestEntryFormat = kEntryFormat2;
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_ENTRY_FORMAT_H_
