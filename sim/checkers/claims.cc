@@ -90,7 +90,9 @@ absl::Status CheckClaim(Mode mode, Property property) {
   if (IsOfViews(property) && mode != Mode::kOrdered) lacks = "has no views";
   const bool is_of_one_log = property == Property::kSnapshotOfOneIndex ||
                              property == Property::kLogTime ||
-                             property == Property::kTrueHistory;
+                             property == Property::kTrueHistory ||
+                             (property >= Property::kEtcdLinearizable &&
+                              property <= Property::kEtcdProgress);
   if (is_of_one_log && FindClaim(row, property) == nullptr) {
     lacks = "has no one order of all writes";
   }

@@ -85,6 +85,9 @@ class WrittenByEtcd {
   void operator()(const etcd::Restore& restore) {
     for (const auto& each : restore.keys) ranges_.push_back({each.key, ""});
   }
+  void operator()(const etcd::Restricted& request) {
+    std::visit(*this, request.is);
+  }
   template <typename Other>
   void operator()(const Other&) {}
 

@@ -5,6 +5,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "core/command.h"
+#include "core/service/service.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/must_succeed.h"
 
@@ -24,9 +25,11 @@ void Liveness::OnStep(Time at, NodeId node, const Event& event,
                       const Effects&) {
   const Request* request = std::get_if<Request>(&event);
   if (request == nullptr || !population().correct.Contains(node)) return;
+  // The clients of the etcd service retry by themselves (etcd_guarantees.h).
+  const bool is_retried = !service::Service::Owns(request->client);
   waiting_[{node, request->request}] = {
-      healed_ && MustSucceed(request->command, mode_), at,
-      KindOf(request->command)};
+      healed_ && is_retried && MustSucceed(request->command, mode_), at,
+      KindOf(request->command), request->TimeoutOr(timeout_)};
 }
 
 void Liveness::OnHeal(Time at) {
@@ -37,7 +40,9 @@ void Liveness::OnHeal(Time at) {
 void Liveness::OnReply(Time at, NodeId node, const Reply& reply) {
   const auto found = waiting_.find({node, reply.request});
   if (found == waiting_.end()) return;
-  if (healed_ && at - found->second.since > answer_time_) {
+  const Duration timeout = found->second.timeout;
+  if (healed_ &&
+      at - found->second.since > timeout + timeout / kDriftShare + kTurn) {
     Report({.property = Property::kLiveness,
             .at = at,
             .nodes = NodeSet::Of(node),

@@ -34,7 +34,7 @@ class Liveness : public Checker {
            IsHeldBack is_held_back, Duration timeout, Mode mode)
       : Checker(population, verdict, kInRequests),
         mode_(mode),
-        answer_time_(timeout + timeout / kDriftShare + kTurn),
+        timeout_(timeout),
         is_held_back_(std::move(is_held_back)) {}
 
   void OnStep(Time at, NodeId node, const Event& event,
@@ -57,11 +57,11 @@ class Liveness : public Checker {
     bool must_succeed = false;
     Time since;  // Of what was asked before the healing: since then.
     absl::string_view kind;  // "a write".
+    Duration timeout = 0;
   };
 
   const Mode mode_;
-  // How long a node may take that has no faults.
-  const Duration answer_time_;
+  const Duration timeout_;
   std::map<std::pair<NodeId, RequestId>, Waiting> waiting_;
   bool healed_ = false;
   uint64_t excused_ = 0;

@@ -267,6 +267,8 @@ enum class Decision : uint16_t {
   // What nodes are asked for as they come back with less on their disk.
   kWritesAfterLoss = 349,
   kWriteAfterLossTime = 350,
+  // What a run with etcd clients is like.
+  kEtcdWorkload = 381,
   // Whether nodes are configured anew as they start again, and how.
   kConfigChanges = 351,
   kLaterConfig = 352,

@@ -259,6 +259,7 @@ constexpr Named kNames[] = {
     {Decision::kLapsingExpiry, "lapsing_expiry"},
     {Decision::kWritesAfterLoss, "writes_after_loss"},
     {Decision::kWriteAfterLossTime, "write_after_loss_time"},
+    {Decision::kEtcdWorkload, "etcd_workload"},
     {Decision::kConfigChanges, "config_changes"},
     {Decision::kLaterConfig, "later_config"},
     {Decision::kLeadersInTurn, "leaders_in_turn"},

@@ -158,6 +158,11 @@ absl::Status CheckClaimsOf(const RunOptions& options) {
         absl::StrCat("--changes: in mode ", RowOf(mode).name,
                      " the members stay; give --mode=raft or --mode=ordered"));
   }
+  if (options.etcd && !CheckClaim(mode, Property::kEtcdWatches).ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--etcd: mode ", RowOf(mode).name,
+                     " has no revisions; give --mode=raft or --mode=ordered"));
+  }
   for (const Property property : options.claims) {
     const absl::Status status = CheckClaim(mode, property);
     if (status.ok()) continue;

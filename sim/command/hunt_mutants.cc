@@ -60,6 +60,7 @@ RunOptions OptionsFor(const MutantInfo& mutant, RunOptions options) {
   const ModeRow* mode = FindMode(mutant.mode);
   if (mode != nullptr && !options.mode.has_value()) options.mode = mode->mode;
   if (mutant.needs == "changes") options.changes = true;
+  if (mutant.needs == "etcd") options.etcd = true;
   return options;
 }
 

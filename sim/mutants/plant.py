@@ -126,8 +126,8 @@ def read_tables(paths: list[str]) -> list[Bug]:
             raise Refused(f"{bug.where}: {bug.name} has no line {(missing + ['`@@ FILE`'])[0]}")
         if not re.fullmatch("[0-9]{1,18}", bug.words.get("seed", "0")):
             raise Refused(f"{bug.where}: the seed of {bug.name} is no number")
-        if bug.words.get("needs", "changes") != "changes":
-            raise Refused(f"{bug.where}: all that a bug can need is `changes`")
+        if bug.words.get("needs", "changes") not in ("changes", "etcd"):
+            raise Refused(f"{bug.where}: all that a bug can need is `changes` or `etcd`")
         bugs[bug.number] = bug
     return list(bugs.values())
 

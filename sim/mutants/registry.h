@@ -22,7 +22,7 @@ struct MutantInfo {
   absl::string_view what;
   // In which it is; empty: in more than one, or in the one that is drawn mostly.
   absl::string_view mode;
-  // "changes": it shows only where members change. Else empty.
+  // "changes": it shows only where members change. "etcd": only to etcd clients. Else empty.
   absl::string_view needs;
   // What it takes to show it, if that is drawn too seldom; else empty.
   absl::string_view elusive;

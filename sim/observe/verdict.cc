@@ -97,6 +97,16 @@ absl::string_view PropertyName(Property property) {
       return "SnapshotOfOneIndex";
     case Property::kLogTime:
       return "LogTime";
+    case Property::kEtcdLinearizable:
+      return "EtcdLinearizable";
+    case Property::kEtcdWatches:
+      return "EtcdWatches";
+    case Property::kEtcdLeases:
+      return "EtcdLeases";
+    case Property::kEtcdPermissions:
+      return "EtcdPermissions";
+    case Property::kEtcdProgress:
+      return "EtcdProgress";
     case Property::kTrueHistory:
       return "TrueHistory";
     case Property::kOneLogPerView:

@@ -60,6 +60,12 @@ enum class Property : uint8_t {
   kOneListPerNumber = 50,
   kChangesEnd = 51,
   kConfigurationIsInLog = 52,  // checkers/raft_invariants.h
+  // With etcd clients (checkers/etcd_guarantees.h).
+  kEtcdLinearizable = 53,
+  kEtcdWatches = 54,
+  kEtcdLeases = 55,
+  kEtcdPermissions = 56,
+  kEtcdProgress = 57,
 };
 
 inline constexpr Property kAllProperties[] = {Property::kAgreement,
@@ -101,7 +107,12 @@ inline constexpr Property kAllProperties[] = {Property::kAgreement,
                                               Property::kSameState,
                                               Property::kOneListPerNumber,
                                               Property::kChangesEnd,
-                                              Property::kConfigurationIsInLog};
+                                              Property::kConfigurationIsInLog,
+                                              Property::kEtcdLinearizable,
+                                              Property::kEtcdWatches,
+                                              Property::kEtcdLeases,
+                                              Property::kEtcdPermissions,
+                                              Property::kEtcdProgress};
 
 // "Agreement", …: what `FAIL … property=` prints.
 absl::string_view PropertyName(Property property);

@@ -24,6 +24,7 @@ class PlanDrawer : private Drawer {
     DrawNewNodes();
     DrawShares();
     DrawTimes();
+    if (options_.etcd) DrawEtcdTimes();
     if (options_.changes) {
       DrawChanges(*this, !LiarsOf(options_, /*f=*/0).has_value());
     }
@@ -45,6 +46,7 @@ class PlanDrawer : private Drawer {
     if (options_.changes) DrawAroundChanges(*this);
     if (options_.rare_events) DrawRareEvents();
     DrawTimeOut(*this);
+    if (options_.etcd) DrawEtcdFaults();
     DrawRequests(*this, options_);
     DrawLaterLimits(*this);
     DrawLies();
@@ -242,6 +244,38 @@ class PlanDrawer : private Drawer {
     // A run that breaks liveness resends until then, with n^2 messages a time.
     const auto n = static_cast<uint64_t>(plan.nodes());
     plan.events_max = 1'000'000 + 5'000 * n * n + 100 * n * n * writes;
+  }
+
+  // Leases and deadlines last seconds, so these runs have a real node's timers.
+  void DrawEtcdTimes() {
+    Config& config = plan.config;
+    const Config real;
+    config.resend_interval = real.resend_interval;
+    config.raft.election_timeout = real.raft.election_timeout;
+    config.raft.heartbeat_interval = real.raft.election_timeout / 5;
+    config.watermark_interval = real.watermark_interval;
+    config.entry_format +=
+        Choose(Decision::kEtcdWorkload, kLatestEntryFormat, 0);
+    plan.etcd_clients = 1 + Choose(Decision::kEtcdWorkload, 1'000'000, 1);
+    active = std::max(
+        active,
+        (Choose(Decision::kEtcdWorkload, 4, 2) == 3 ? 40 : 10) * kSecond);
+    plan.heal_at = Time(active);
+    plan.events_max *= 4;
+  }
+
+  void DrawEtcdFaults() {
+    const bool has_slow_disks = Choose(Decision::kEtcdWorkload, 8, 3) == 7;
+    if (has_slow_disks) plan.disk.fsync_time = 300 * kMillisecond;
+    plan.config.request_timeout = (has_slow_disks ? 20 : 2) * kSecond;
+    // EtcdLeases is checked only where clocks are true.
+    if (Choose(Decision::kEtcdWorkload, 2, 4) == 1) return;
+    plan.wall_offset.assign(plan.wall_offset.size(), 0);
+    plan.drift_ppm.assign(plan.drift_ppm.size(), 0);
+    plan.false_clocks = NodeSet();
+    std::erase_if(plan.actions, [](const Action& action) {
+      return std::holds_alternative<ClockJump>(action.body);
+    });
   }
 
   // Whoever breaks its word may do so late, or speak again of what is old.

@@ -71,6 +71,8 @@ struct Plan {
   // refused after the healing does so until it succeeds; 0: never.
   Duration ask_again_after = 0;
   Load load;
+  // The seed of the etcd clients (world/etcd_clients.h); 0: there are none.
+  uint64_t etcd_clients = 0;
   std::vector<Rule> rules;
   std::vector<SlowFsync> slow_fsyncs;
   std::vector<ReadFailure> read_failures;

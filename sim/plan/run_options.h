@@ -50,6 +50,8 @@ struct RunOptions {
   std::vector<Property> claims;
   // The members change, in a mode that claims ChangesEnd. `nodes` are there first.
   bool changes = false;
+  // The etcd service and its clients run, too, on the timers of a real node.
+  bool etcd = false;
 };
 
 // How many liars the options give a cluster that survives `f`; nothing: drawn.

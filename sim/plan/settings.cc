@@ -67,6 +67,7 @@ constexpr OfConfig kConfig[] = {
     Bytes<&Config::snapshot_log_bytes>("snapshot_log_bytes", kMayChange),
     Bytes<&Config::snapshot_chunk_bytes>("snapshot_chunk_bytes", kMayChange),
     Bytes<&Config::waiting_reads_bytes_max>("waiting_reads_bytes"),
+    Bytes<&Config::entry_format>("entry_format"),
     {.name = "new_nodes_ask",
      .kind = OfConfig::Kind::kSwitch,
      .get = [](const Config& from) { return int64_t{!from.raft.has_its_disk}; },
@@ -107,6 +108,7 @@ constexpr OfPlan kEnding[] = {
     Ending<&Plan::final_writes_after>("final_writes_after",
                                       OfPlan::Kind::kTime),
     Ending<&Plan::flips_memory>("flips_memory", OfPlan::Kind::kSwitch),
+    Ending<&Plan::etcd_clients>("etcd_clients", OfPlan::Kind::kNumber),
     // Without it a request that is refused breaks liveness.
     Ending<&Plan::ask_again_after>("ask_again_after", OfPlan::Kind::kTime,
                                    Reset::kNever),

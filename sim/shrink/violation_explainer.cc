@@ -55,6 +55,20 @@ std::string PropertyPhrase(Property property) {
       return "a snapshot has the state after one entry, and nothing later";
     case Property::kLogTime:
       return "in the log, time passes as it does in truth";
+    case Property::kEtcdLinearizable:
+      return "each answer of the etcd service is that of one revision, within "
+             "the time of its request";
+    case Property::kEtcdWatches:
+      return "watch events are ordered, unique, complete and atomic, across "
+             "resumes and progress notifications";
+    case Property::kEtcdLeases:
+      return "a renewed lease lasts its TTL, in runs without Byzantine nodes "
+             "or clock faults";
+    case Property::kEtcdPermissions:
+      return "no user reads or deletes a key outside its patterns";
+    case Property::kEtcdProgress:
+      return "a node honours deadlines, and ends the watches that require a "
+             "leader when it falls behind";
     case Property::kTrueHistory:
       return "every node has the revisions, older versions and leases that the "
              "log gives it";

@@ -129,7 +129,8 @@ def mutants():
     names = refused.stderr.split('give one of ')[1].strip().split(', ')
     # raft_traces_test has the first ones. The second ones are of a store that only mode raft has,
     # and mode ordered has no traces.
-    return [name for name in names if not name.startswith(('raft_', 'etcd_', 'ordered_'))]
+    others = ('raft_', 'etcd_', 'ordered_', 'service_')
+    return [name for name in names if not name.startswith(others)]
 
 
 class TracesTest(traces.ValidatorTest):

@@ -47,6 +47,8 @@ class Agenda {
     kOperator,  // looks at its commands
     kCommand,   // of the operator, at node; number: which, as Operator counts
     kRelink,    // node talks to those of its lists; number: as Machines counts
+    kEtcdClient,   // number: which
+    kEtcdService,  // of node
   };
 
   // Small, because many are under way: it names what is large.

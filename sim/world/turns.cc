@@ -49,6 +49,7 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kRequest:
     case Kind::kCommand:
     case Kind::kRelink:
+    case Kind::kEtcdService:
       return entry.node;
     case Kind::kCrash:
     case Kind::kRestart:
@@ -60,6 +61,7 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kTurn:
     case Kind::kTransit:
     case Kind::kOperator:
+    case Kind::kEtcdClient:
       return kNobody;
   }
   return kNobody;

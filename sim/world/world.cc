@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "core/check.h"
+#include "sim/checkers/claims.h"
 #include "sim/world/check_handler.h"
+#include "sim/world/etcd_workload.h"
 
 namespace distdb::sim {
 namespace {
@@ -78,6 +80,11 @@ inline void World::Arrive(uint64_t place) {
 
 void World::Run() {
   const NodeSet all = NodeSet::FirstN(run_.plan.nodes());
+  if (run_.plan.etcd_clients != 0 &&
+      Claims(run_.plan, Property::kEtcdWatches)) {
+    etcd_ = std::make_unique<EtcdWorkload>(&run_, &nodes_);
+    AddStateChecker(etcd_.get());
+  }
   try {
     if (run_.plan.heal_at != kNever) {
       run_.agenda.Push(run_.plan.heal_at, Kind::kHeal);
@@ -176,6 +183,9 @@ void World::Handle(const Entry& entry) {
       return GoOnWithChanges();
     case Kind::kCommand:
       return Command(entry.node, entry.number);
+    case Kind::kEtcdClient:
+    case Kind::kEtcdService:
+      return etcd_->Handle(entry);
     case Kind::kRelink:
       if (machines_.IsCurrent(entry)) Relink(entry.node);
       return;

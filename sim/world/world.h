@@ -32,6 +32,7 @@
 #define DISTDB_SIM_WORLD_WORLD_H_
 
 #include <cstdint>
+#include <memory>
 
 #include "core/digest.h"
 #include "core/event.h"
@@ -59,6 +60,8 @@
 #include "sim/world/turns.h"
 
 namespace distdb::sim {
+
+class EtcdWorkload;
 
 class World {
  public:
@@ -143,7 +146,8 @@ class World {
   Machines machines_;
   Operator operator_;
   Nodes nodes_;
-  NodeSet without_files_;  // They start once they have them.
+  std::unique_ptr<EtcdWorkload> etcd_;  // Null without Plan::etcd_clients.
+  NodeSet without_files_;               // They start once they have them.
   // What has arrived. It keeps its memory.
   Event received_ = Receive();
   bool is_over_ = false;

@@ -1,0 +1,303 @@
+#include "sim/checkers/etcd_guarantees.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/service/service.h"
+#include "sim/checkers/batch_reader.h"
+#include "sim/observe/describe.h"
+
+namespace distdb::sim {
+namespace {
+
+std::string Text(const std::string& key, const std::string& value,
+                 const Lineage& is) {
+  constexpr size_t kShown = 32;
+  return absl::StrCat(absl::CEscape(key.substr(0, kShown)), "=",
+                      absl::CEscape(value.substr(0, kShown)), "@",
+                      is.mod_revision, "/", is.create_revision, "/", is.version,
+                      "/", is.lease, " ");
+}
+std::string Text(const etcd::KeyValue& kv) {
+  return Text(kv.key, kv.value, kv.lineage);
+}
+std::string Text(const std::vector<etcd::KeyValue>& kvs) {
+  std::string text;
+  for (const etcd::KeyValue& kv : kvs) text += Text(kv);
+  return text;
+}
+std::string Text(const PlainKeys& keys, const etcd::KeyRange& range) {
+  std::string text;
+  for (const auto& [key, is] : keys) {
+    if (range.Contains(key)) text += Text(key, is.value, is.lineage);
+  }
+  return text;
+}
+
+std::string Difference(const std::string& got, const std::string& expected) {
+  return got == expected
+             ? ""
+             : absl::StrCat("returns [", got, "] for [", expected, "]");
+}
+
+}  // namespace
+
+void EtcdGuarantees::Report(Property property, Time at, NodeId node,
+                            const std::string& what) {
+  verdict_.Report({.property = property,
+                   .at = at,
+                   .nodes = NodeSet::Of(node),
+                   .instance = std::nullopt,
+                   .what = absl::StrCat(Describe(node), " ", what)});
+}
+
+const std::vector<PlainRevisions::Event>& EtcdGuarantees::EventsAt(
+    Revision revision) {
+  static const auto& none = *new std::vector<PlainRevisions::Event>();
+  const auto& events = log_.revisions().events();
+  return events.contains(revision) ? events.at(revision) : none;
+}
+
+void EtcdGuarantees::Deliver(Time at, const Delivery& delivery) {
+  if (delivery.position <= log_.position()) return;
+  const PlainRevisions& model = log_.revisions();
+  const Revision before = model.now();
+  PlainBatch batch;
+  std::vector<bool> existed;
+  std::vector<PlainOutcome> outcomes;
+  ReadBatch(delivery.payload.bytes(), batch);
+  log_.ApplyInOrder(delivery.position, batch, existed, outcomes);
+  committed_at_.try_emplace(model.now(), at);
+  for (auto each = model.events().upper_bound(before);
+       each != model.events().end(); ++each) {
+    for (const PlainRevisions::Event& event : each->second) {
+      if (!event.after.has_value()) continue;
+      written_values_.insert(event.after->value);
+      if (refused_values_.contains(event.after->value))
+        Report(Property::kEtcdLinearizable, at, delivery.instance.origin,
+               "commits a put that it has refused");
+    }
+  }
+  for (const auto& [id, lease] : model.leases()) leases_.try_emplace(id);
+  for (auto& [id, lease] : leases_) {
+    if (lease.ended_at != kNever || model.leases().contains(id)) continue;
+    lease.ended_at = at;
+    lease.ended_after = before;
+    CheckLease(at, id);
+  }
+}
+
+void EtcdGuarantees::CheckLease(Time at, int64_t id) {
+  const Lease& lease = leases_[id];
+  if (!trusts_time_ || lease.may_be_revoked ||
+      lease.ended_at >= lease.promised_until)
+    return;
+  Report(Property::kEtcdLeases, at, lease.node,
+         absl::StrCat("has renewed a lease that expires ",
+                      (lease.promised_until - lease.ended_at) / kMillisecond,
+                      " ms early"));
+}
+
+void EtcdGuarantees::Begin(Call& call) {
+  call.floor = floor_;
+  const auto* revoke = std::get_if<etcd::LeaseRevoke>(&call.request);
+  if (revoke != nullptr) leases_[revoke->id].may_be_revoked = true;
+}
+
+void EtcdGuarantees::Complete(Time at, const Call& call,
+                              const service::Response& response,
+                              bool has_history) {
+  const auto* read = std::get_if<service::Read>(&call.request);
+  const Revision revision = has_history ? response.revision : 0;
+  if (call.is_intruder) CheckIntruder(at, call, revision);
+  if ((revision < call.floor && (read == nullptr || !read->serializable)) ||
+      revision > log_.revisions().now()) {
+    return Report(Property::kEtcdLinearizable, at, call.node,
+                  absl::StrCat("answers at revision ", revision,
+                               ", though clients had seen ", call.floor,
+                               " and the log is at ", log_.revisions().now()));
+  }
+  if (!has_history) return;
+  floor_ = std::max(floor_, revision);
+  if (const std::string wrong = Compare(call, response); !wrong.empty())
+    Report(Property::kEtcdLinearizable, at, call.node,
+           absl::StrCat("at revision ", revision, " ", wrong));
+  const auto* renewal = std::get_if<etcd::LeaseAnswer>(&response.is);
+  if (renewal == nullptr || renewal->ttl == 0) return;
+  // The log counts whole milliseconds, on a clock that a node reads once per turn.
+  constexpr Duration kRounding = 100 * kMillisecond;
+  Lease& lease = leases_[renewal->id];
+  lease.node = call.node;
+  lease.promised_until = call.sent_at + (renewal->ttl * kSecond - kRounding);
+  CheckLease(at, renewal->id);
+}
+
+void EtcdGuarantees::CheckIntruder(Time at, const Call& call,
+                                   Revision revision) {
+  const auto* revoke = std::get_if<etcd::LeaseRevoke>(&call.request);
+  if (revoke == nullptr)
+    return Report(Property::kEtcdPermissions, at, call.node,
+                  "serves a user who has no right to these keys");
+  if (revision <= leases_[revoke->id].ended_after) return;
+  for (const PlainRevisions::Event& event : EventsAt(revision)) {
+    if (!event.after.has_value() && event.before.has_value() &&
+        event.before->lineage.lease == revoke->id)
+      Report(Property::kEtcdPermissions, at, call.node,
+             "lets a user delete another's key by revoking its lease");
+  }
+}
+
+bool EtcdGuarantees::Wrote(const etcd::Put& put, Revision revision) {
+  return absl::c_any_of(EventsAt(revision), [&](const auto& event) {
+    return event.key == put.key && event.after.has_value() &&
+           event.after->value == put.value &&
+           event.after->lineage.lease == put.lease;
+  });
+}
+
+std::string EtcdGuarantees::Compare(const Call& call,
+                                    const service::Response& response) {
+  const PlainRevisions& model = log_.revisions();
+  const Revision revision = response.revision;
+  if (const auto* read = std::get_if<service::Read>(&call.request)) {
+    const auto at = static_cast<Revision>(read->range.revision);
+    return Difference(
+        Text(std::get<etcd::RangeAnswer>(response.is).kvs),
+        Text(model.KeysAt(at > 0 ? at : revision), read->range.keys));
+  }
+  if (const auto* put = std::get_if<etcd::Put>(&call.request))
+    return revision > call.floor && Wrote(*put, revision)
+               ? ""
+               : "acknowledges a put that is not there";
+  if (const auto* range = std::get_if<etcd::DeleteRange>(&call.request)) {
+    const auto& answer = std::get<etcd::DeleteAnswer>(response.is);
+    if (!Text(model.KeysAt(revision), range->keys).empty())
+      return "acknowledges a delete of keys that remain";
+    return answer.deleted == 0
+               ? ""
+               : Difference(Text(answer.previous),
+                            Text(model.KeysAt(revision - 1), range->keys));
+  }
+  if (const auto* swap = std::get_if<service::Transact>(&call.request)) {
+    // Clients compare one mod_revision, and then put, or else read.
+    const auto& [compares, success, failure] = swap->txn;
+    const auto& answer = std::get<etcd::TxnAnswer>(response.is);
+    const PlainKeys keys = model.KeysAt(
+        answer.succeeded && !success.empty() ? revision - 1 : revision);
+    const auto found = keys.find(compares[0].keys.key);
+    const Revision modified =
+        found == keys.end() ? 0 : found->second.lineage.mod_revision;
+    if (answer.succeeded !=
+        (static_cast<int64_t>(modified) == compares[0].number))
+      return "takes the wrong branch of a transaction";
+    if (!answer.succeeded) {
+      return Difference(
+          Text(std::get<etcd::RangeAnswer>(answer.responses.at(0).is).kvs),
+          Text(keys, std::get<etcd::Range>(failure[0].is).keys));
+    }
+    const auto is_written = [&](const etcd::Operation& each) {
+      return Wrote(std::get<etcd::Put>(each.is), revision);
+    };
+    return absl::c_all_of(success, is_written)
+               ? ""
+               : "applies a transaction in part";
+  }
+  if (const auto* owner = std::get_if<service::Owner>(&response.is)) {
+    const PlainKeys keys = model.KeysAt(revision);
+    for (const auto& [key, is] : keys) {
+      if (key.starts_with(owner->name + "/") &&
+          is.lineage.create_revision < owner->kv.lineage.create_revision)
+        return "grants a lock that another client holds";
+    }
+    return Difference(Text(owner->kv), Text(keys, {owner->kv.key, ""}));
+  }
+  return "";
+}
+
+void EtcdGuarantees::Fail(Time at, const Call& call,
+                          const absl::Status& status) {
+  if (absl::IsDeadlineExceeded(status)) {
+    // With other words this code says that the outcome is unknown. Clocks drift.
+    const Duration due =
+        std::min(call.timeout, service::Service::kDefaultTimeout);
+    if (absl::StrContains(status.message(), "in time") &&
+        at - call.sent_at < due - due / 10) {
+      Report(Property::kEtcdProgress, at, call.node,
+             absl::StrCat("gives up after ", (at - call.sent_at) / kMillisecond,
+                          " ms on a client that waits for ",
+                          call.timeout / kMillisecond));
+    }
+  } else if (const auto* put = std::get_if<etcd::Put>(&call.request)) {
+    refused_values_.insert(put->value);
+    if (written_values_.contains(put->value))
+      Report(
+          Property::kEtcdLinearizable, at, call.node,
+          absl::StrCat("refuses a put that has committed: ", status.message()));
+  }
+}
+
+void EtcdGuarantees::Receive(Time at, Watch& watch,
+                             const service::Response& response) {
+  const PlainRevisions& model = log_.revisions();
+  const auto& update = std::get<service::WatchUpdate>(response.is);
+  const auto report = [&](const std::string& what) {
+    Report(
+        Property::kEtcdWatches, at, watch.node,
+        absl::StrCat("to a watch that is at revision ", watch.next, " ", what));
+  };
+  if (update.created) {
+    if (!update.canceled && watch.next == 0) watch.next = response.revision + 1;
+    return;
+  }
+  if (update.canceled) {
+    if (update.compact_revision <= watch.next ||
+        update.compact_revision > model.compacted())
+      report("reports a compaction that does not affect it");
+    watch.next = update.compact_revision;
+    return;
+  }
+  const Revision last = update.events.empty()
+                            ? response.revision
+                            : update.events.back().kv.lineage.mod_revision;
+  if (last + 1 < watch.next || last > model.now())
+    return report(absl::StrCat("sends revision ", last));
+  std::string got;
+  for (const service::WatchEvent& event : update.events) got += Text(event.kv);
+  std::string expected;
+  for (auto each = model.events().lower_bound(watch.next);
+       each != model.events().end() && each->first <= last; ++each) {
+    for (const auto& [key, before, after] : each->second) {
+      if (!watch.keys.Contains(key)) continue;
+      expected += after.has_value()
+                      ? Text(key, after->value, after->lineage)
+                      : Text(key, "", {.mod_revision = each->first});
+    }
+  }
+  if (got != expected) report(Difference(got, expected));
+  watch.next = last + 1;
+  floor_ = std::max(floor_, last);
+}
+
+void EtcdGuarantees::CheckStall(Time at, NodeId node, Time since,
+                                Revision revision) {
+  const auto missed = committed_at_.upper_bound(revision);
+  if (missed == committed_at_.end() ||
+      at < std::max(since, missed->second) + kStallMax)
+    return;
+  Report(Property::kEtcdProgress, at, node,
+         absl::StrCat("has lacked revision ", missed->first, " for ",
+                      (at - missed->second) / kSecond,
+                      " s, and keeps a watch that requires a leader"));
+}
+
+}  // namespace distdb::sim

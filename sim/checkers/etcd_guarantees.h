@@ -1,0 +1,99 @@
+// EtcdGuarantees: holds what clients of the etcd service see to etcd's guarantees.
+//
+// The reference is the plain model (plain_revisions.h) over the committed log. Each
+// response names its revision, so linearizability needs no search and skips no key.
+// The response must be that of its revision, and that revision no older than any
+// that a client had seen before the request. A write's must be newer.
+//
+// Of a node without an MVCC history, it checks only that none answers a linearizable
+// request once clients have seen the history.
+
+#ifndef DISTDB_SIM_CHECKERS_ETCD_GUARANTEES_H_
+#define DISTDB_SIM_CHECKERS_ETCD_GUARANTEES_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/effects.h"
+#include "core/service/messages.h"
+#include "core/types.h"
+#include "sim/checkers/reference_store.h"
+#include "sim/observe/verdict.h"
+
+namespace distdb::sim {
+
+class EtcdGuarantees {
+ public:
+  // A probe may take 7 s, twice in a row, and the service then waits 3 s more.
+  static constexpr Duration kStallMax = 21 * kSecond;
+
+  // A request in progress. Each value is put by one request only.
+  struct Call {
+    NodeId node;
+    service::Request request;
+    bool is_intruder = false;  // Its user has no right to any key in the run.
+    Time sent_at;
+    Duration timeout = 0;
+    Revision floor = 0;  // The latest that any client had seen by then.
+  };
+  // A watch, across its connections.
+  struct Watch {
+    NodeId node;
+    etcd::KeyRange keys;
+    Revision next = 0;  // Where it would resume. 0: it is not created yet.
+  };
+
+  // `trusts_time`: whether EtcdLeases is checked. Today a Byzantine leader, or a
+  // clock that steps, can shorten a lease.
+  EtcdGuarantees(Verdict* verdict, bool trusts_time)
+      : verdict_(*verdict), trusts_time_(trusts_time) {}
+
+  // Of any replica, before its service hears of it.
+  void Deliver(Time at, const Delivery& delivery);
+
+  void Begin(Call& call);
+  // `has_history`: whether the node had an MVCC history as it answered.
+  void Complete(Time at, const Call& call, const service::Response& response,
+                bool has_history);
+  void Fail(Time at, const Call& call, const absl::Status& status);
+  // Also advances the watch.
+  void Receive(Time at, Watch& watch, const service::Response& response);
+  // The node has kept a watch that requires a leader since `since`, and is at `revision`.
+  void CheckStall(Time at, NodeId node, Time since, Revision revision);
+
+  Revision floor() const { return floor_; }
+  void Report(Property property, Time at, NodeId node, const std::string& what);
+
+ private:
+  struct Lease {
+    NodeId node;  // That has renewed it last.
+    Time promised_until;
+    Time ended_at = kNever;
+    Revision ended_after = 0;
+    bool may_be_revoked = false;
+  };
+
+  // What is wrong with the response; empty: nothing.
+  std::string Compare(const Call& call, const service::Response& response);
+  bool Wrote(const etcd::Put& put, Revision revision);
+  void CheckIntruder(Time at, const Call& call, Revision revision);
+  void CheckLease(Time at, int64_t id);
+  const std::vector<PlainRevisions::Event>& EventsAt(Revision revision);
+
+  Verdict& verdict_;
+  const bool trusts_time_;
+  ReferenceStore log_;
+  Revision floor_ = 0;
+  std::map<Revision, Time> committed_at_;
+  std::map<int64_t, Lease> leases_;
+  std::set<std::string> refused_values_;
+  std::set<std::string> written_values_;
+};
+
+}  // namespace distdb::sim
+
+#endif  // DISTDB_SIM_CHECKERS_ETCD_GUARANTEES_H_

@@ -1,0 +1,302 @@
+#include "sim/world/etcd_clients.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/service/user.h"
+#include "sim/choice/mix.h"
+
+namespace distdb::sim {
+namespace {
+
+etcd::KeyRange AllEtcdKeys() { return {"etcd/", "etcd0"}; }
+
+// A client with one stream at a time.
+class Connected : public EtcdClient {
+ public:
+  Connected(EtcdCluster* cluster, uint32_t number)
+      : cluster_(*cluster),
+        number_(number),
+        random_(cluster->run.plan.etcd_clients) {
+    Sleep(UpTo(kSecond));
+  }
+  bool IsDone() const override { return is_done_; }
+
+ protected:
+  Time now() const { return cluster_.run.now(); }
+  bool IsEnding() const { return cluster_.run.healed; }
+  uint64_t Draw(uint64_t n) {
+    random_.Add(number_);
+    return Below(random_.Low(), n);
+  }
+  Duration UpTo(Duration time) { return static_cast<Duration>(Draw(time)); }
+  std::string NewValue() {
+    return absl::StrCat("etcd", number_, ".", ++values_);
+  }
+
+  void Sleep(Duration time) {
+    wakes_at_ = now() + time;
+    cluster_.run.agenda.Push(wakes_at_, Agenda::Kind::kEtcdClient, NodeId(),
+                             NodeId(), number_);
+  }
+  bool IsAsleep() const { return now() < wakes_at_; }
+
+  // False: the node that it has drawn is down.
+  bool Connect(bool requires_leader) {
+    const Plan& plan = cluster_.run.plan;
+    const NodeId node(static_cast<uint32_t>(Draw(plan.nodes())));
+    if (!cluster_.endpoints.contains(node) ||
+        (IsEnding() && !plan.Correct().Contains(node)))
+      return false;
+    stream_ = std::make_shared<EtcdStream>(
+        EtcdStream{number_, node, ++cluster_.last_stream});
+    endpoint().Open(stream_, requires_leader);
+    return true;
+  }
+  void Disconnect() {
+    if (cluster_.endpoints.contains(stream_->node)) endpoint().Close(*stream_);
+    stream_.reset();
+  }
+  EtcdEndpoint& endpoint() { return cluster_.endpoints.at(stream_->node); }
+
+  EtcdCluster& cluster_;
+  std::shared_ptr<EtcdStream> stream_;
+  bool is_done_ = false;
+
+ private:
+  const uint32_t number_;
+  Mixer random_;
+  uint64_t values_ = 0;
+  Time wakes_at_;
+};
+
+// Sends one request after the other, each to any node.
+class Requester : public Connected {
+ public:
+  using Connected::Connected;
+
+  void Wake() override {
+    if (is_done_) return;
+    if (stream_ != nullptr) return Collect();
+    if (IsAsleep()) return;
+    if (!Connect(/*requires_leader=*/false)) return Sleep(50 * kMillisecond);
+    call_ = {.node = stream_->node,
+             .sent_at = now(),
+             .timeout = IsEnding()     ? 20 * kSecond
+                        : Draw(4) == 0 ? 5 * kSecond
+                                       : kSecond};
+    call_.request = IsEnding() ? etcd::Put{"etcd/last", NewValue()} : Next();
+    cluster_.guarantees.Begin(call_);
+    endpoint().Send(*stream_,
+                    {call_.is_intruder ? &intruder_ : nullptr, call_.timeout},
+                    call_.request);
+    Sleep(call_.timeout);
+  }
+
+ protected:
+  virtual service::Request Next() = 0;
+  // Null after an error. Returns the pause before the next request.
+  virtual Duration Learn(const service::Response* response) = 0;
+
+  EtcdGuarantees::Call call_;
+
+ private:
+  void Collect() {
+    const service::Response* response = nullptr;
+    if (!stream_->unread.empty()) {
+      response = &stream_->unread.front();
+      cluster_.guarantees.Complete(now(), call_, *response,
+                                   stream_->has_history);
+      is_done_ = call_.sent_at >= cluster_.run.plan.heal_at && IsEnding();
+    } else if (stream_->error.ok()) {
+      if (IsAsleep()) return;
+    } else if (!absl::IsCancelled(stream_->error)) {
+      cluster_.guarantees.Fail(now(), call_, stream_->error);
+    }
+    Sleep(Learn(response) + (response == nullptr ? 50 * kMillisecond : 0));
+    Disconnect();
+  }
+
+  const User intruder_{.name = "intruder", .keys = {"etcd/own*"}};
+};
+
+class KeyWriter final : public Requester {
+ public:
+  using Requester::Requester;
+
+ private:
+  service::Request Next() override {
+    const std::string key = absl::StrCat("etcd/k", Draw(3));
+    const auto past =
+        static_cast<int64_t>(revision_ - std::min(revision_, Draw(8)));
+    const etcd::Compare unchanged{.keys = {key, ""},
+                                  .target = etcd::Compare::Target::kMod,
+                                  .number = modified_[key]};
+    etcd::Txn txn{.compares = {unchanged},
+                  .failure = {{etcd::Range{AllEtcdKeys()}}}};
+    call_.is_intruder = Draw(20) == 0;
+    switch (Draw(12)) {
+      case 0:
+        return service::Read{{AllEtcdKeys()}, /*serializable=*/true};
+      case 1:
+        return service::Read{{.keys = AllEtcdKeys(), .revision = past}};
+      case 2:
+      case 3:
+        return service::Read{{AllEtcdKeys()}};
+      case 4:
+        return service::Transact{txn};
+      case 5:
+      case 6:
+        txn.success = {{etcd::Put{key, NewValue()}},
+                       {etcd::Put{key + "+", NewValue()}}};
+        return service::Transact{txn};
+      case 7:
+        return etcd::DeleteRange{{key, key + "~"}, /*prev_kv=*/true};
+      case 8:
+        if (Draw(4) == 0) return etcd::Compact{past};
+        [[fallthrough]];
+      default:
+        return etcd::Put{key, NewValue()};
+    }
+  }
+
+  Duration Learn(const service::Response* response) override {
+    if (response == nullptr) return 0;
+    revision_ = response->revision;
+    if (const auto* range = std::get_if<etcd::RangeAnswer>(&response->is)) {
+      modified_.clear();
+      for (const etcd::KeyValue& kv : range->kvs)
+        modified_[kv.key] = static_cast<int64_t>(kv.lineage.mod_revision);
+    }
+    // Without a pause, the next node may not have the write yet.
+    return Draw(2) == 0 ? 0 : UpTo(3 * kSecond);
+  }
+
+  Revision revision_ = 0;
+  std::map<std::string, int64_t> modified_;
+};
+
+class LeaseSession final : public Requester {
+ public:
+  using Requester::Requester;
+
+ private:
+  service::Request Next() override {
+    if (lease_ == 0)
+      return etcd::LeaseGrant{0, 2 + static_cast<int64_t>(Draw(5))};
+    if (std::holds_alternative<etcd::Put>(last_) && Draw(2) == 0) {
+      call_.is_intruder = true;
+      return etcd::LeaseRevoke{lease_};
+    }
+    if (std::holds_alternative<etcd::LeaseGrant>(last_))
+      return etcd::Put{"etcd/" + NewValue(), NewValue(), lease_};
+    if (Draw(3) != 0) return etcd::LeaseKeepAlive{lease_};
+    if (lock_.empty()) return service::Acquire{"etcd/lock", lease_};
+    return etcd::DeleteRange{{std::exchange(lock_, ""), ""}, /*prev_kv=*/true};
+  }
+
+  Duration Learn(const service::Response* response) override {
+    last_ = response == nullptr ? service::Request() : call_.request;
+    if (response == nullptr) return 0;
+    if (const auto* owner = std::get_if<service::Owner>(&response->is))
+      lock_ = owner->kv.key;
+    const auto* lease = std::get_if<etcd::LeaseAnswer>(&response->is);
+    if (lease == nullptr) return 0;
+    // Now and then the client dies, and its lease has to expire.
+    lease_ = lease->ttl == 0 || Draw(8) == 0 ? 0 : lease->id;
+    return std::holds_alternative<etcd::LeaseGrant>(last_)
+               ? 0
+               : lease->ttl * kSecond / 3;
+  }
+
+  int64_t lease_ = 0;
+  std::string lock_;
+  service::Request last_;  // If it has succeeded.
+};
+
+class Watcher final : public Connected {
+ public:
+  // One that `roams` also reconnects without cause.
+  Watcher(EtcdCluster* cluster, uint32_t number, bool roams)
+      : Connected(cluster, number), roams_(roams) {}
+
+  void Wake() override {
+    if (stream_ != nullptr && now() >= reads_at_) Read();
+    if (is_done_ || IsAsleep()) return;
+    Sleep(UpTo(500 * kMillisecond));
+    if (IsEnding() && !target_.has_value())
+      target_ = cluster_.guarantees.floor();
+    if (stream_ == nullptr) return Resume();
+    if (!stream_->error.ok()) return;
+    if (is_created_) {
+      cluster_.guarantees.CheckStall(
+          now(), watch_.node,
+          std::max(since_,
+                   std::min(cluster_.running_since[watch_.node], now())),
+          endpoint().revision());
+    }
+    is_done_ = target_.has_value() && watch_.next > *target_;
+    const bool is_left_out =
+        IsEnding() && !cluster_.run.plan.Correct().Contains(watch_.node);
+    if (is_done_ || is_left_out || (roams_ && !IsEnding() && Draw(6) == 0))
+      return Disconnect();
+    if (is_created_ && Draw(3) == 0)
+      endpoint().Send(*stream_, {}, service::RequestProgress());
+    if (!IsEnding() && Draw(16) == 0) reads_at_ = now() + UpTo(4 * kSecond);
+  }
+
+ private:
+  void Resume() {
+    if (!Connect(/*requires_leader=*/true)) return;
+    watch_.node = stream_->node;
+    since_ = now();
+    is_created_ = false;
+    endpoint().Send(*stream_, {},
+                    service::CreateWatch{
+                        .keys = watch_.keys,
+                        .start_revision = static_cast<int64_t>(watch_.next),
+                        .prev_kv = true,
+                        .progress_notify = true});
+  }
+
+  void Read() {
+    for (const service::Response& response :
+         std::exchange(stream_->unread, {})) {
+      cluster_.guarantees.Receive(now(), watch_, response);
+      if (std::get<service::WatchUpdate>(response.is).canceled)
+        return Disconnect();
+      is_created_ = true;
+    }
+    if (!stream_->error.ok()) Disconnect();
+  }
+
+  const bool roams_;
+  EtcdGuarantees::Watch watch_{.keys = AllEtcdKeys()};
+  bool is_created_ = false;
+  Time since_;
+  Time reads_at_;
+  std::optional<Revision> target_;  // What it must have seen in the end.
+};
+
+}  // namespace
+
+std::vector<std::unique_ptr<EtcdClient>> MakeEtcdClients(EtcdCluster* cluster) {
+  std::vector<std::unique_ptr<EtcdClient>> clients;
+  for (const bool roams : {false, true}) {
+    clients.push_back(std::make_unique<KeyWriter>(cluster, clients.size()));
+    clients.push_back(std::make_unique<LeaseSession>(cluster, clients.size()));
+    clients.push_back(
+        std::make_unique<Watcher>(cluster, clients.size(), roams));
+  }
+  return clients;
+}
+
+}  // namespace distdb::sim

@@ -1,0 +1,127 @@
+#include "sim/world/etcd_endpoint.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/health.h"
+#include "sim/choice/mix.h"
+
+namespace distdb::sim {
+
+EtcdEndpoint::EtcdEndpoint(RunState* run, const Replica* replica,
+                           Time peers_known_at)
+    : run_(*run),
+      replica_(*replica),
+      peers_known_at_(peers_known_at),
+      service_({.progress_interval = 2 * kSecond}, this) {
+  Schedule();
+}
+
+void EtcdEndpoint::Open(const std::shared_ptr<EtcdStream>& stream,
+                        bool requires_leader) {
+  streams_[stream->id] = stream;
+  if (requires_leader)
+    inbox_.emplace_back([this, id = stream->id] {
+      service_.RequireLeader(id, /*throughout=*/true);
+    });
+}
+
+void EtcdEndpoint::Send(const EtcdStream& stream, const service::Caller& caller,
+                        const service::Request& request) {
+  inbox_.emplace_back(
+      [=, this, id = stream.id] { service_.Handle(id, caller, request); });
+  Schedule();
+}
+
+void EtcdEndpoint::Close(const EtcdStream& stream) {
+  streams_.erase(stream.id);
+  inbox_.emplace_back([this, id = stream.id] { service_.End(id); });
+  Schedule();
+}
+
+void EtcdEndpoint::Schedule() {
+  const Time due = inbox_.empty() ? service_.NextDeadline() : Now();
+  if (due >= turn_at_) return;
+  turn_at_ = due;
+  run_.agenda.Push(due, Agenda::Kind::kEtcdService, replica_.config().self);
+}
+
+std::vector<Request> EtcdEndpoint::Turn() {
+  if (Now() < turn_at_) return {};
+  turn_at_ = kNever;
+  for (const auto& deliver : std::exchange(inbox_, {})) deliver();
+  service_.Tick();
+  std::vector<Request> commands = service_.TakeCommands();
+  Schedule();
+  return commands;
+}
+
+void EtcdEndpoint::OnStep(const Effects& effects) {
+  if (effects.restored.has_value()) service_.OnStateTransfer();
+  for (const Delivery& delivery : effects.delivered)
+    service_.OnDelivered(delivery, {});
+  Schedule();
+}
+
+void EtcdEndpoint::OnReply(Reply reply) {
+  service_.OnReply(std::move(reply));
+  Schedule();
+}
+
+void EtcdEndpoint::OnCrash() {
+  for (const auto& [id, stream] : streams_) Fail(id, absl::CancelledError(""));
+}
+
+uint64_t EtcdEndpoint::Random() {
+  Mixer mixer(++draws_);
+  mixer.Add(replica_.config().self.value());
+  mixer.Add(replica_.config().raft.process);
+  return mixer.Low();
+}
+
+bool EtcdEndpoint::MayKeepHistory() const {
+  return store().history() != nullptr ||
+         replica_.config().mode == Mode::kOrdered ||
+         Format() > kFirstEntryFormat || Now() >= peers_known_at_;
+}
+
+bool EtcdEndpoint::HasData() const { return HasItsData(replica_); }
+
+bool EtcdEndpoint::HasLeader() const {
+  const std::optional<Leadership> known = replica_.replicator().Leads();
+  return known.has_value() && known->leader.has_value();
+}
+
+EtcdStream* EtcdEndpoint::Notify(service::StreamId id) {
+  const auto found = streams_.find(id);
+  if (found == streams_.end() || !found->second->error.ok()) return nullptr;
+  run_.agenda.Push(Now(), Agenda::Kind::kEtcdClient, NodeId(), NodeId(),
+                   found->second->client);
+  return found->second.get();
+}
+
+void EtcdEndpoint::Respond(service::StreamId id, service::Response response) {
+  EtcdStream* const stream = Notify(id);
+  if (stream == nullptr) return;
+  stream->unread.push_back(std::move(response));
+  stream->has_history = store().history() != nullptr;
+}
+
+void EtcdEndpoint::Fail(service::StreamId id, absl::Status status) {
+  if (EtcdStream* const stream = Notify(id)) stream->error = std::move(status);
+}
+
+size_t EtcdEndpoint::Unread(service::StreamId id) const {
+  // Values are small here, so two unread responses make a client slow.
+  const auto found = streams_.find(id);
+  return found == streams_.end()
+             ? 0
+             : found->second->unread.size() * service::Watches::kBytesMax;
+}
+
+}  // namespace distdb::sim

@@ -1,0 +1,88 @@
+// EtcdEndpoint: the etcd service (core/service) of one simulated process.
+
+#ifndef DISTDB_SIM_WORLD_ETCD_ENDPOINT_H_
+#define DISTDB_SIM_WORLD_ETCD_ENDPOINT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/replica.h"
+#include "core/service/host.h"
+#include "core/service/service.h"
+#include "sim/world/run_state.h"
+
+namespace distdb::sim {
+
+// A gRPC call, which its client and its endpoint share.
+struct EtcdStream {
+  uint32_t client = 0;
+  NodeId node;
+  service::StreamId id = 0;
+  std::deque<service::Response> unread;
+  bool has_history = false;  // At the node, as of the last response.
+  absl::Status error;        // Cancelled: the node has crashed.
+};
+
+class EtcdEndpoint final : private service::Host {
+ public:
+  // `run` and `replica` outlive it. In mode raft with the first entry format, it
+  // learns at `peers_known_at` that all members can keep an MVCC history.
+  EtcdEndpoint(RunState* run, const Replica* replica, Time peers_known_at);
+
+  // These reach the service in the node's next turn, which a pause delays.
+  void Open(const std::shared_ptr<EtcdStream>& stream, bool requires_leader);
+  void Send(const EtcdStream& stream, const service::Caller& caller,
+            const service::Request& request);
+  void Close(const EtcdStream& stream);
+
+  // A kEtcdService has come up. Returns the commands for the replica.
+  std::vector<Request> Turn();
+  void OnStep(const Effects& effects);
+  void OnReply(Reply reply);
+  // The replica is gone already.
+  void OnCrash();
+
+  Revision revision() const { return service_.revision(); }
+
+ private:
+  void Schedule();
+  // Wakes the client of an open stream. Null: the stream has ended.
+  EtcdStream* Notify(service::StreamId id);
+
+  // service::Host.
+  Time Now() const override { return run_.now(); }
+  uint64_t Random() override;
+  const Store& store() const override { return replica_.store(); }
+  int64_t LogTime() const override { return replica_.LogTime(); }
+  bool HasLog() const override { return true; }
+  bool MayKeepHistory() const override;
+  uint32_t FirstFormat() const override {
+    return replica_.config().entry_format;
+  }
+  uint32_t Format() const override { return replica_.EntryFormat(); }
+  bool HasData() const override;
+  bool HasLeader() const override;
+  void Respond(service::StreamId id, service::Response response) override;
+  void Fail(service::StreamId id, absl::Status status) override;
+  size_t Unread(service::StreamId id) const override;
+  bool HasRoom() const override { return true; }
+
+  RunState& run_;
+  const Replica& replica_;
+  const Time peers_known_at_;
+  uint64_t draws_ = 0;
+  Time turn_at_ = kNever;
+  std::vector<std::function<void()>> inbox_;
+  std::map<service::StreamId, std::shared_ptr<EtcdStream>> streams_;
+  service::Service service_;
+};
+
+}  // namespace distdb::sim
+
+#endif  // DISTDB_SIM_WORLD_ETCD_ENDPOINT_H_

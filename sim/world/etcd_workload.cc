@@ -1,0 +1,99 @@
+#include "sim/world/etcd_workload.h"
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "absl/algorithm/container.h"
+#include "sim/choice/mix.h"
+
+namespace distdb::sim {
+namespace {
+
+bool HasTrueTime(const Plan& plan) {
+  const auto is_zero = [](int64_t number) { return number == 0; };
+  return plan.liars.empty() && absl::c_all_of(plan.wall_offset, is_zero) &&
+         absl::c_all_of(plan.drift_ppm, is_zero) &&
+         absl::c_none_of(plan.actions, [](const Action& action) {
+           return std::holds_alternative<ClockJump>(action.body);
+         });
+}
+
+}  // namespace
+
+EtcdWorkload::EtcdWorkload(RunState* run, Nodes* nodes)
+    : StateChecker({}, run->verdict),
+      nodes_(*nodes),
+      cluster_{*run, EtcdGuarantees(run->verdict, HasTrueTime(run->plan))},
+      clients_(MakeEtcdClients(&cluster_)) {}
+
+void EtcdWorkload::Handle(const Agenda::Entry& entry) {
+  if (entry.kind == Agenda::Kind::kEtcdClient)
+    return clients_[entry.number]->Wake();
+  if (IsSettled() || !cluster_.endpoints.contains(entry.node)) return;
+  for (Request& command : cluster_.endpoints.at(entry.node).Turn()) {
+    command.request = last_request_ = last_request_ + 1;
+    nodes_.Step(entry.node, command);
+  }
+}
+
+void EtcdWorkload::OnRecovered(Time at, NodeId node,
+                               const Recovered& recovered) {
+  for (const Delivery& delivery : recovered.delivered)
+    cluster_.guarantees.Deliver(at, delivery);
+  Mixer random(cluster_.run.plan.etcd_clients);
+  random.Add(node.value());
+  const Time peers_known_at =
+      at + static_cast<Duration>(Below(random.Low(), 4)) * kSecond;
+  cluster_.endpoints.try_emplace(node, &cluster_.run, nodes_.replica(node),
+                                 peers_known_at);
+  cluster_.running_since[node] = at;
+}
+
+void EtcdWorkload::OnState(Time at, NodeId node, const Event&,
+                           const Effects& effects, const Replica&) {
+  if (effects.delivered.empty() && !effects.restored.has_value()) return;
+  for (const Delivery& delivery : effects.delivered)
+    cluster_.guarantees.Deliver(at, delivery);
+  cluster_.endpoints.at(node).OnStep(effects);
+}
+
+void EtcdWorkload::OnReply(Time, NodeId node, const Reply& reply) {
+  if (!service::Service::Owns(reply.client)) return;
+  Reply own = reply;
+  own.request = RequestId(reply.client.value() - service::Steps::kFirstClient);
+  cluster_.endpoints.at(node).OnReply(std::move(own));
+}
+
+void EtcdWorkload::OnCrash(Time, NodeId node, Token) {
+  cluster_.endpoints.at(node).OnCrash();
+  cluster_.endpoints.erase(node);
+}
+
+void EtcdWorkload::OnIncident(Time at, NodeId node, Incident incident,
+                              Duration) {
+  if (incident == Incident::kPause) cluster_.running_since[node] = kNever;
+  if (incident == Incident::kGoesOn) cluster_.running_since[node] = at;
+  if (incident != Incident::kMemoryFlips) return;
+  // The node has another Replica object now.
+  OnCrash(at, node, Token());
+  OnRecovered(at, node, {});
+}
+
+bool EtcdWorkload::IsSettled() const {
+  return absl::c_all_of(clients_,
+                        [](const auto& client) { return client->IsDone(); });
+}
+
+void EtcdWorkload::Finish(Time at) {
+  if (IsSettled()) return;
+  Report({.property = Property::kEtcdProgress,
+          .at = at,
+          .nodes = NodeSet(),
+          .instance = std::nullopt,
+          .what = "after the healing, an etcd client never got its put or its "
+                  "events"});
+}
+
+}  // namespace distdb::sim
