@@ -5,6 +5,7 @@
 
 #include <csignal>
 #include <cstdint>
+#include <filesystem>
 #include <fstream>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "net/http/grpc_test_client.h"
 #include "net/resp/client.h"
@@ -615,6 +617,41 @@ TEST_P(EtcdGrpcModesTest, ACommandKeepsALeaseInAScriptAsItDoesAlone) {
               after(command))
         << command;
   }
+}
+
+TEST_P(EtcdGrpcModesTest, AClusterOfTheFirstFormatIsUpgradedOnce) {
+  pb::PutRequest put;
+  put.set_key("a");
+  pb::PutResponse done;
+  cluster_.AwaitLeader();
+  ASSERT_EQ(Ask(1, "KV/Put", put, done), 0) << why_;
+  EXPECT_EQ(done.header().revision(), 2) << "as in a new etcd";
+
+  const int nodes = GetParam() == RAFT ? 3 : 4;
+  cluster_.EndAll(SIGKILL);
+  for (int id = 1; id <= nodes; ++id) {
+    const std::string path = cluster_.NodeDir(id) + ".textproto";
+    WriteFile(path, absl::StrReplaceAll(ReadFile(path),
+                                        {{"first_entry_format: 2\n", ""}}));
+    EXPECT_THAT(RunDistdb({"serve", cluster_.ConfigFlag(id)}).err,
+                HasSubstr("began with another first_entry_format"));
+    for (const auto& file :
+         std::filesystem::directory_iterator(cluster_.NodeDir(id))) {
+      if (file.path().filename().string().starts_with("log-"))
+        std::filesystem::remove(file);
+    }
+  }
+  cluster_.StartAll();
+  EXPECT_EQ(cluster_.Counter(cluster_.AwaitLeader(), "entry_format"), 1);
+  const std::vector<std::string> upgrade = {
+      "upgrade", "--dir=" + cluster_.NodeDir(1) + "/.."};
+  ASSERT_TRUE(Eventually([&] { return RunDistdb(upgrade).code == 0; }));
+  EXPECT_THAT(RunDistdb(upgrade).err, HasSubstr("has entry format 2"));
+  cluster_.EndAll(SIGKILL);
+  cluster_.StartAll();
+  for (int id = 1; id <= nodes; ++id)
+    EXPECT_TRUE(
+        Eventually([&] { return cluster_.Counter(id, "entry_format") == 2; }));
 }
 
 }  // namespace

@@ -245,5 +245,35 @@ TEST(SignedLeadTest, HoldsForOneRoundOfLeadersAndForThatNodeAlone) {
   }
 }
 
+TEST_F(MembershipTest, AnUpgradeWaitsForAllMembersUnlessTheOperatorInsists) {
+  MembersView view = View();
+  const auto refusal = [&](const std::string& last) {
+    return std::string(
+        ReadMembersRequest(view, {"UPGRADE", "2", last}).status().message());
+  };
+  view.know_latest_format = NodeSet::FirstN(3);
+  EXPECT_THAT(refusal("YES"), HasSubstr("node 4 runs a release without"));
+  config_.set_mode(ORDERED);
+  EXPECT_THAT(refusal(""), HasSubstr("node 4 runs a release without"));
+  EXPECT_EQ(refusal("YES"), "") << "a Byzantine member has no veto";
+  view.up = NodeSet::FirstN(3);
+  EXPECT_THAT(refusal(""), HasSubstr("node 4 is down"));
+  view.know_latest_format = NodeSet::FirstN(2);
+  EXPECT_THAT(refusal("YES"), HasSubstr("3 voters have to be up"));
+}
+
+TEST_F(MembershipTest, WithTwoOfFiveDownEitherCanBeRemoved) {
+  list_.voters = NodeSet::FirstN(5);
+  up_ = know_ = NodeSet::FirstN(3);
+  for (const bool is_new : {false, true}) {
+    MembersView view = View();
+    view.has_history = !is_new;
+    if (is_new) view.entry_format = kLatestEntryFormat;
+    for (const char* node : {"4", "5"})
+      EXPECT_EQ(ReadMembersRequest(view, {"REMOVE", node}).status(),
+                absl::OkStatus());
+  }
+}
+
 }  // namespace
 }  // namespace distdb
