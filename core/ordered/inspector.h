@@ -26,6 +26,8 @@ class Inspector {
   Index locked() const { return engine_.locked_; }
   Index decided() const { return engine_.decided_; }
   Index applied() const { return engine_.applied_; }
+  const sequence::Log& log() const { return engine_.log_; }
+  Delivery DeliveryOf(Index index) const { return engine_.DeliveryOf(index); }
 
   // The digest at `index` of the log that ends at `end`, which may stand beside the node's own
   // log. Null where the node does not know it.

@@ -137,6 +137,7 @@ class Engine final : public Replicator {
   const Log& log() const { return log_; }
   Index commit() const { return commit_; }
   Index applied() const { return applied_; }
+  Delivery DeliveryOf(Index index) const;
 
  private:
   Engine(const Config& config, WellFormed well_formed);
@@ -264,7 +265,6 @@ class Engine final : public Replicator {
   // Whether a majority has spoken to its leader lately.
   bool IsHeard() const;
   void SendAgain(Effects& effects);
-  Delivery DeliveryOf(Index index) const;
 
   // proposals.cc
   void TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,

@@ -74,6 +74,13 @@ absl::Status TakePages(DatabaseClient& client, BackupWriter& writer) {
       const absl::Status begun =
           writer.Begin({page->cluster_id, page->node - 1, SecondsSince1970()});
       if (!begun.ok()) return begun;
+      const std::string tail(
+          ValueInStatus(client.Status().value_or(""), "unconfirmed_entries"));
+      if (!tail.empty() && tail != "0")
+        Report(
+            absl::StrCat("The node has no quorum. The backup includes log "
+                         "entries that are not known to be committed: ",
+                         tail));
     }
     session = page->session;
     const absl::StatusOr<std::vector<BackupEntry>> entries =

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <csignal>
 #include <cstdint>
 #include <filesystem>
 #include <map>
@@ -256,6 +257,34 @@ TEST_F(BackupTest, LeasesStartOnlyWhenAllOtherKeysAreRestored) {
   EXPECT_THAT(post(other, "kv/range", R"({"key":"YQ=="})"),
               HasSubstr(R"("lease":"7")"));
   EXPECT_THAT(post(other, "lease/leases", "{}"), HasSubstr(R"("ID":"8")"));
+}
+
+TEST_F(BackupTest, ALoneSurvivorBacksUpAllThatItHasAcknowledged) {
+  for (const ReplicationMode mode : {RAFT, ORDERED}) {
+    TestCluster lost(4, "", mode);
+    lost.AwaitLeader();
+    WritePairs(lost, 1);
+    const std::map<std::string, std::string> held = Contents(*lost, 1);
+    lost.EndAll(SIGKILL);
+    lost.Start(1);
+    std::filesystem::remove(path());
+    EXPECT_THAT(Backup(lost, 1).err, HasSubstr("not known to be committed"));
+    TestCluster next(1, "", RAFT);
+    ASSERT_EQ(Restore(next).code, 0);
+    EXPECT_TRUE(Contents(*next, 1) == held);
+  }
+}
+
+TEST_F(BackupTest, TwoRunAtOnce) {
+  TestCluster cluster(1);
+  WritePairs(cluster, 1);
+  RespClient client =
+      RespClient::Connect(cluster->endpoint(1), kTestPatience).value();
+  for (const char* session : {"0", "0", "1", "2"}) {
+    const RespValue page =
+        client.Call({"DISTDB.BACKUP", session}, kTestPatience).value();
+    EXPECT_EQ(page.elements.size(), 5u) << page.text;
+  }
 }
 
 }  // namespace

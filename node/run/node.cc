@@ -28,6 +28,7 @@
 #include "core/log/log_format.h"
 #include "core/log/recovered_payloads.h"
 #include "core/log/segmented_log.h"
+#include "core/log_tail.h"
 #include "core/modes.h"
 #include "core/node_set.h"
 #include "core/replica.h"
@@ -611,6 +612,11 @@ std::string Node::Status() const { return StatusText(View()); }
 
 std::string Node::StatusJson() const { return distdb::StatusJson(View()); }
 
+size_t Node::UnconfirmedEntries() const {
+  return quorum_->HopelessAt() == kNever ? 0
+                                         : CountUnapplied(driver_->replica());
+}
+
 absl::StatusOr<BackupPage> Node::Backup(uint64_t session, bool with_history) {
   if (!HasItsData(driver_->replica())) {
     return absl::UnavailableError(
@@ -626,8 +632,17 @@ absl::StatusOr<BackupPage> Node::Backup(uint64_t session, bool with_history) {
           }));
     }
     session = ++backup_number_;
-    backups_[session].session =
-        std::make_unique<BackupSession>(store(), with_history);
+    RunningBackup& added = backups_[session];
+    if (const size_t entries = UnconfirmedEntries(); entries > 0) {
+      added.copy =
+          std::make_unique<Store>(StoreWithUnapplied(driver_->replica()));
+      narrator_.Error(
+          "backup",
+          absl::StrCat("there is no quorum, so this backup includes ", entries,
+                       " log entries that are not known to be committed"));
+    }
+    added.session = std::make_unique<BackupSession>(
+        added.copy != nullptr ? added.copy.get() : store(), with_history);
     narrator_.Info("backup", absl::StrCat("backup ", session, " begins"));
   }
   const auto backup = backups_.find(session);
@@ -665,7 +680,9 @@ void Node::Send(const Envelope& envelope) {
 }
 
 void Node::OnDelivered(const Delivery& delivery) {
-  for (auto& [number, backup] : backups_) backup.session->OnDelivered(delivery);
+  for (auto& [number, backup] : backups_) {
+    if (backup.copy == nullptr) backup.session->OnDelivered(delivery);
+  }
   narrator_.Delivered(delivery);
   const bool has_subscribers =
       clients_ != nullptr && clients_->HasSubscribers();
@@ -692,7 +709,9 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
 
 void Node::OnRestored() {
   loop_->Post([this] { clients_->DisconnectSubscribers(); });
-  for (auto& [number, backup] : backups_) backup.session->OnRestored();
+  for (auto& [number, backup] : backups_) {
+    if (backup.copy == nullptr) backup.session->OnRestored();
+  }
   if (etcd_ != nullptr) etcd_->service().OnStateTransfer();
   const uint64_t before =
       std::exchange(corrected_, driver_->replica().scrub().corrected());

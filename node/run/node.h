@@ -129,6 +129,8 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   // node started, and is of a release that reads it.
   bool AllKnowHistory() const;
   Tokens::Keys TokenKeys() const;
+  // The log entries that only a quorum could confirm, while there is none.
+  size_t UnconfirmedEntries() const;
   EtcdApi::Options EtcdOptions(bool is_on_loopback);
   EtcdStatus StatusForEtcd() const;
   // Logs what clients cause, at most once in 10 s.
@@ -280,6 +282,8 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   ChangeCursor key_changes_;          // For who subscribes to keys.
   // In progress, by number.
   struct RunningBackup {
+    std::unique_ptr<Store>
+        copy;  // See core/log_tail.h. Null: it reads the store.
     std::unique_ptr<BackupSession> session;
     Time read_at;
   };

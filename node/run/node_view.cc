@@ -94,6 +94,7 @@ NodeView Node::View() const {
   NodeView view;
   view.self = replica.config().self;
   view.mode = replica.config().mode;
+  view.unconfirmed_entries = UnconfirmedEntries();
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
   view.uptime = now - started_;

@@ -75,6 +75,7 @@ struct NodeView {
   Mode mode{};
   size_t value_bytes_max = kValueBytesMax;
   uint32_t entry_format = 1;
+  size_t unconfirmed_entries = 0;
   std::vector<MemberView> members;  // Ascending by id, this node included.
   Duration uptime = 0;
   uint64_t keys = 0;

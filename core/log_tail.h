@@ -1,0 +1,24 @@
+// The tail of a replica's log, for the backup of a node that has lost its quorum.
+//
+// The commit index is not durable. So after a restart a node may hold writes that it
+// has acknowledged, and cannot tell them from others that never committed.
+
+#ifndef DISTDB_CORE_LOG_TAIL_H_
+#define DISTDB_CORE_LOG_TAIL_H_
+
+#include <cstddef>
+
+#include "core/replica.h"
+#include "core/store/store.h"
+
+namespace distdb {
+
+// How many writes the log holds behind the applied ones. 0 in a mode without one log.
+size_t CountUnapplied(const Replica& replica);
+
+// A copy of the store, with those writes applied.
+Store StoreWithUnapplied(const Replica& replica);
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_LOG_TAIL_H_
