@@ -25,6 +25,8 @@ inline constexpr size_t kKeyBytesMax = 64 * 1024;
 // Unless Config::value_bytes_max says otherwise, and the most that it may say.
 inline constexpr size_t kValueBytesMax = 1024 * 1024;
 inline constexpr size_t kValueBytesCeiling = 16 * kValueBytesMax;
+// A request of etcd's API, and so its value, may be this much larger.
+inline constexpr size_t kEtcdExtraBytes = kValueBytesMax / 2;
 // The most keys that one List may ask for.
 inline constexpr uint32_t kListLimitMax = 10'000;
 // One List answers with a page of keys and values. The entry that brings the

@@ -35,7 +35,7 @@
 namespace distdb::service {
 
 struct Options {
-  size_t request_bytes_max = kValueBytesMax + kValueBytesMax / 2;
+  size_t request_bytes_max = kValueBytesMax + kEtcdExtraBytes;
   Duration progress_interval = 600 * kSecond;
   // False: the operator has set Config::request_timeout, which then always holds.
   bool honours_deadlines = true;

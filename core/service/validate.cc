@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "core/command.h"
+#include "core/etcd/refusals.h"
 
 namespace distdb::service {
 namespace {
@@ -131,6 +132,8 @@ struct Validator {
     return (*this)(call.txn);
   }
   absl::Status operator()(const etcd::LeaseGrant& grant) const {
+    if (grant.id == etcd::Restore::kInProgress.id)
+      return ToStatus(etcd::LeaseExists());
     if (grant.ttl <= kLeaseSecondsMax) return absl::OkStatus();
     return absl::OutOfRangeError("etcdserver: too large lease TTL");
   }

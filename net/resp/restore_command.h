@@ -1,5 +1,6 @@
 // DISTDB.RESTORE, by which a backup's revisions and leases come into a cluster that has these:
 //
+//   DISTDB.RESTORE STATE (BEGIN | END)     in between, a cluster that was empty is not ready
 //   DISTDB.RESTORE REVISION revision
 //   DISTDB.RESTORE LEASES [id seconds]…
 //   DISTDB.RESTORE KEYS [key value lease create_revision version]…

@@ -78,7 +78,7 @@ class Restorer {
       return absl::OkStatus();
     }
     keeps_history_ = begun.ok();
-    return begun;
+    return keeps_history_ ? Mark("BEGIN") : begun;
   }
 
   absl::Status Write(std::vector<BackupEntry> page) {
@@ -113,7 +113,7 @@ class Restorer {
         return done;
       rest.remove_prefix(count);
     }
-    return absl::OkStatus();
+    return Mark("END");
   }
 
  private:
@@ -161,6 +161,15 @@ class Restorer {
 
   absl::Status Restore(const std::vector<std::string>& words) {
     return Insist([&] { return client_.Restore(words); }, report_);
+  }
+
+  absl::Status Mark(const std::string& state) {
+    const absl::Status status = Restore({"STATE", state});
+    // The node runs an earlier release, or there was no mark to remove.
+    const bool is_moot =
+        absl::StartsWith(status.message(), "ERR syntax") ||
+        absl::EndsWith(status.message(), etcd::NoSuchLease().why);
+    return is_moot ? absl::OkStatus() : status;
   }
 
   absl::Status WriteLeases(absl::Span<const LeaseWithKeys> leases) {
@@ -279,7 +288,10 @@ absl::StatusOr<Demands> ReadDemands(BackupReader& backup) {
     if (!page->has_value()) return demands;
     for (const BackupEntry& entry : **page) {
       demands.value_bytes = std::max(demands.value_bytes, entry.value.size());
-      if (entry.kind == BackupEntry::Kind::kRevision) {
+      if (entry.kind == BackupEntry::Kind::kPut) {
+        demands.plain_value_bytes =
+            std::max(demands.plain_value_bytes, entry.value.size());
+      } else if (entry.kind == BackupEntry::Kind::kRevision) {
         demands.revision = entry.lineage.mod_revision;
       } else if (entry.kind == BackupEntry::Kind::kLease) {
         demands.leases[entry.lineage.lease] = entry.lease_seconds;
@@ -294,7 +306,11 @@ absl::Status CheckDemands(const Demands& demands, const std::string& status) {
                         &value_bytes_max)) {
     value_bytes_max = kValueBytesMax;  // Earlier releases do not tell it.
   }
-  if (demands.value_bytes > value_bytes_max) {
+  const absl::string_view mode = ValueInStatus(status, "mode");
+  const size_t extra =
+      mode == "raft" || mode == "ordered" ? kEtcdExtraBytes : 0;
+  if (demands.plain_value_bytes > value_bytes_max ||
+      demands.value_bytes > value_bytes_max + extra) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the backup has a value of ", demands.value_bytes,
         " bytes, and this cluster takes at most ", value_bytes_max,

@@ -654,5 +654,31 @@ TEST_P(EtcdGrpcModesTest, AClusterOfTheFirstFormatIsUpgradedOnce) {
         Eventually([&] { return cluster_.Counter(id, "entry_format") == 2; }));
 }
 
+TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {
+  const std::string value(cluster_.Counter(1, "value_bytes_max") + 520'000,
+                          'x');
+  Put(1, "large", value);
+  const auto addr = [](TestCluster& of) {
+    return absl::StrCat("--addr=127.0.0.1:", of->endpoint(1).port);
+  };
+  const std::string file = cluster_.NodeDir(1) + ".backup";
+  ASSERT_EQ(RunDistdb({"backup", file, addr(cluster_)}).code, 0);
+  TestCluster next(1, "http_address: \"127.0.0.1:0\"", RAFT);
+  RespClient redis =
+      RespClient::Connect(next->endpoint(1), kTestPatience).value();
+  // As a restore that was interrupted leaves it.
+  ASSERT_EQ(
+      redis.Call({"DISTDB.RESTORE", "STATE", "BEGIN"}, kTestPatience)->text,
+      "OK");
+  const auto readiness = [&] {
+    return HttpGet(HttpEndpoint(next.Told(1)), "/readyz").body;
+  };
+  EXPECT_THAT(readiness(), HasSubstr("[-]restore"));
+  const Finished restored = RunDistdb({"restore", file, addr(next)});
+  ASSERT_EQ(restored.code, 0) << restored.err;
+  EXPECT_TRUE(redis.Call({"GET", "large"}, kTestPatience)->text == value);
+  EXPECT_EQ(readiness(), "ok\n");
+}
+
 }  // namespace
 }  // namespace distdb

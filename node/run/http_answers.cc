@@ -182,6 +182,7 @@ constexpr absl::string_view kRunningCheck = "running";
 constexpr absl::string_view kDataCheck = "data";
 constexpr absl::string_view kDiskCheck = "disk";
 constexpr absl::string_view kQuorumCheck = "quorum";
+constexpr absl::string_view kRestoreCheck = "restore";
 
 // What has to hold for clients to be served here.
 std::vector<std::pair<absl::string_view, bool>> Checks(const NodeView& view) {
@@ -195,6 +196,7 @@ std::vector<std::pair<absl::string_view, bool>> Checks(const NodeView& view) {
   if (view.leadership.has_value()) {
     checks.emplace_back("leader", view.leadership->leader.has_value());
   }
+  if (view.is_half_restored) checks.emplace_back(kRestoreCheck, false);
   return checks;
 }
 
@@ -202,6 +204,9 @@ std::vector<std::pair<absl::string_view, bool>> Checks(const NodeView& view) {
 std::string WhyNot(absl::string_view check, const NodeView& view) {
   if (view.loading.has_value()) return Loading(*view.loading);
   if (check == kRunningCheck) return "this node is shutting down";
+  if (check == kRestoreCheck)
+    return "a restore has not finished; if it was interrupted, repeat it with "
+           "--force";
   if (check == kDataCheck) {
     return "this node has yet to get its data from the others";
   }

@@ -211,7 +211,7 @@ EtcdApi::Options Node::EtcdOptions(bool is_on_loopback) {
       .keys = TokenKeys(),
       .is_on_loopback = is_on_loopback,
       .service = {.request_bytes_max =
-                      config_.value_bytes_max() + kValueBytesMax / 2,
+                      config_.value_bytes_max() + kEtcdExtraBytes,
                   .progress_interval =
                       config_.watch_progress_interval_ms() * kMillisecond,
                   .honours_deadlines = !config_.has_request_timeout_ms()},

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/time/clock.h"
+#include "core/etcd/request.h"
 #include "core/expiry_wait.h"
 #include "core/fault.h"
 #include "core/health.h"
@@ -95,6 +96,10 @@ NodeView Node::View() const {
   view.self = replica.config().self;
   view.mode = replica.config().mode;
   view.unconfirmed_entries = UnconfirmedEntries();
+  const Leases* const leases = replica.store().leases();
+  view.is_half_restored =
+      leases != nullptr &&
+      leases->Find(etcd::Restore::kInProgress.id) != nullptr;
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
   view.uptime = now - started_;

@@ -76,6 +76,7 @@ struct NodeView {
   size_t value_bytes_max = kValueBytesMax;
   uint32_t entry_format = 1;
   size_t unconfirmed_entries = 0;
+  bool is_half_restored = false;
   std::vector<MemberView> members;  // Ascending by id, this node included.
   Duration uptime = 0;
   uint64_t keys = 0;
