@@ -1,5 +1,9 @@
 #include "node/config/members_file.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -8,12 +12,19 @@
 
 #include "absl/strings/str_cat.h"
 #include "google/protobuf/text_format.h"
+#include "net/unique_fd.h"
 
 namespace distdb {
 namespace {
 
 std::string PathOf(const NodeConfig& config, const std::string& name) {
   return std::filesystem::path(config.data_dir()) / name;
+}
+
+bool SyncPath(const std::string& path) {
+  const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  // EINVAL: the file system cannot sync a directory.
+  return file.is_open() && (fsync(file.get()) == 0 || errno == EINVAL);
 }
 
 }  // namespace
@@ -31,12 +42,22 @@ absl::Status WriteMembersFile(const NodeConfig& config, const std::string& name,
   for (const Member& member : members) *saved.add_members() = member;
   std::string text;
   google::protobuf::TextFormat::PrintToString(saved, &text);
+  text.insert(0,
+              "# What this node knows of the members, for its next start.\n");
+  // Peers can cause calls, and a sync holds up the event loop.
+  std::ifstream old(path);
+  if (std::string(std::istreambuf_iterator<char>(old), {}) == text)
+    return absl::OkStatus();
   const std::string draft = path + ".new";
   std::ofstream file(draft, std::ios::trunc);
-  file << "# Who belongs to the cluster, for a start without a log.\n" << text;
+  file << text;
   file.close();
-  if (file) std::filesystem::rename(draft, path, error);
-  if (file && !error) return absl::OkStatus();
+  const bool is_cache = name == kMemberUrls;
+  if (file && (is_cache || SyncPath(draft))) {
+    std::filesystem::rename(draft, path, error);
+    if (!error && (is_cache || SyncPath(config.data_dir())))
+      return absl::OkStatus();
+  }
   return absl::UnavailableError(absl::StrCat("cannot write ", path));
 }
 

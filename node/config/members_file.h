@@ -16,9 +16,11 @@ namespace distdb {
 
 inline constexpr char kLastMembers[] = "members";
 inline constexpr char kFirstMembers[] = "members.first";
+// A cache: as client_address, the URL of etcd's API that each peer has last reported.
+inline constexpr char kMemberUrls[] = "members.urls";
 
-// Of the cluster and the folder that `config` names. Replaces the file as a whole. Without
-// members it goes.
+// Of the cluster and the folder that `config` names. Replaces the file as a whole, and
+// durably unless it is the cache. Without members it goes.
 absl::Status WriteMembersFile(const NodeConfig& config, const std::string& name,
                               const std::vector<Member>& members);
 

@@ -487,6 +487,7 @@ void Node::OnTransit(NodeId peer, bool there, bool here) {
 
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   memory_->Hear(peer, vitals);
+  urls_.Hear(peer, vitals.http_url, loop_->now());
   const WallTime clock =
       clock_watch_.Hear(peer, vitals.wall_now, EventLoop::ReadClock());
   if (clock == WallTime(0)) return;  // It is of an earlier release.

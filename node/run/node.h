@@ -69,6 +69,7 @@
 #include "node/run/history.h"
 #include "node/run/log_care.h"
 #include "node/run/long_start.h"
+#include "node/run/member_urls.h"
 #include "node/run/membership.h"
 #include "node/run/memory_care.h"
 #include "node/run/observer_mail.h"
@@ -289,6 +290,7 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   };
   std::map<uint64_t, RunningBackup> backups_;
   ClockWatch clock_watch_;
+  MemberUrls urls_{&config_};
   uint64_t backup_number_ = 0;
   std::unique_ptr<ServiceManager> manager_;
   Time started_;

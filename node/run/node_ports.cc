@@ -188,8 +188,7 @@ EtcdStatus Node::StatusForEtcd() const {
   for (const MemberView& member : view.members) {
     status.members.push_back(
         {.id = uint64_t{member.id.value()} + 1,
-         .url =
-             member.self ? http_url_ : links_->Stats(member.id).vitals.http_url,
+         .url = member.self ? http_url_ : urls_.Of(member.id),
          .is_learner = member.listens,
          .observes = member.observes,
          .is_expected = member.listens && !member.observes && !member.up});
