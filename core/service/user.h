@@ -21,6 +21,7 @@ struct User {
   uint8_t rights = kRightToRead | kRightToWrite;
   // Patterns as those of KEYS. Empty: all keys.
   std::vector<std::string> keys;
+  bool may_run_scripts = true;
 
   friend bool operator==(const User&, const User&) = default;
 };

@@ -162,7 +162,9 @@ std::string Denial(const User* user, const CommandArguments& arguments) {
   const CommandEntry* const command = FindCommand(name);
   if (command == nullptr) return "";
   const uint8_t needed = RightsFor(*command, arguments);
-  if ((user->rights & needed) != needed) {
+  const bool is_script = name == "script" || name.starts_with("eval");
+  if ((user->rights & needed) != needed ||
+      (is_script && !user->may_run_scripts)) {
     return absl::StrCat("NOPERM User ", user->name,
                         " has no permissions to run the '", name, "' command");
   }

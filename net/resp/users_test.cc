@@ -213,5 +213,14 @@ TEST(RenewedUserTest, ATransactionIsNotDoneByTheRightsOfThen) {
   EXPECT_EQ(ask({"DISCARD"}), "+OK\r\n");
 }
 
+TEST(ScriptPermissionTest, CoversLoadingAndEachWayToRun) {
+  const User user{.name = "u", .may_run_scripts = false};
+  for (const char* name :
+       {"EVAL", "evalsha", "EVAL_RO", "EVALSHA_RO", "SCRIPT"})
+    EXPECT_TRUE(Denial(&user, {name, "load", "0"}).starts_with("NOPERM"))
+        << name;
+  EXPECT_EQ(Denial(&user, {"GET", "k"}), "");
+}
+
 }  // namespace
 }  // namespace distdb

@@ -27,6 +27,7 @@
 #include "net/script/job.h"
 #include "net/script/lua.h"
 #include "net/script/runner.h"
+#include "net/script/shebang.h"
 #include "net/script/space.h"
 #include "net/script/texts.h"
 
@@ -58,8 +59,13 @@ class EvalJob : public ScriptJob {
     answer_.clear();
     if (script == nullptr) script = context_.scripts->texts().Find(sha);
     if (script == nullptr) return AppendError(kNoScript, answer_);
+    const bool no_writes = ReadShebang(script->text).no_writes;
+    if (only_reads_ && !no_writes && script->text.starts_with("#!"))
+      return AppendError(
+          "ERR Can not execute a script with write flag using *_ro command.",
+          answer_);
     CallsInSpace calls(context_, user_.has_value() ? &*user_ : nullptr,
-                       only_reads_, &space);
+                       only_reads_ || no_writes, &space);
     answer_ = RunScript(*script, keys, arguments, &calls, protocol());
   }
   std::string Answer() override { return std::move(answer_); }

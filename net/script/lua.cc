@@ -15,6 +15,7 @@
 #include "net/script/lua_libraries.h"
 #include "net/script/lua_run.h"
 #include "net/script/redis_library.h"
+#include "net/script/shebang.h"
 
 namespace distdb {
 namespace {
@@ -84,7 +85,7 @@ int Carry(lua_State* lua) {
   GuardGlobals(lua);
   lua_settop(lua, 0);
   lua_pushcfunction(lua, NoteError);
-  const std::string& text = order.script.text;
+  const absl::string_view text = ReadShebang(order.script.text).code;
   if (!LuaRun::Load(lua, text, kChunk)) {
     AppendError(absl::StrCat("ERR Error compiling script (new function): ",
                              TextAt(lua, -1)),
@@ -109,10 +110,13 @@ int Compile(lua_State* lua) {
   const auto& [text, error] =
       *static_cast<std::pair<absl::string_view, std::string*>*>(
           lua_touserdata(lua, 1));
+  *error = ReadShebang(text).error;
+  if (!error->empty()) return 0;
+  const absl::string_view code = ReadShebang(text).code;
   if (!text.empty() && text[0] == LUA_SIGNATURE[0]) {
     *error =
         "ERR Error compiling script (new function): compiled code is refused";
-  } else if (!LuaRun::Load(lua, text, kChunk)) {
+  } else if (!LuaRun::Load(lua, code, kChunk)) {
     *error = absl::StrCat("ERR Error compiling script (new function): ",
                           TextAt(lua, -1));
   }

@@ -27,6 +27,8 @@ ABSL_FLAG(
     std::vector<std::string>, keys, {"*"},
     "Patterns, such as app:*,job:*, of the keys that the user may read and "
     "write.");
+ABSL_FLAG(bool, scripts, true,
+          "Whether the user may load and run Lua scripts.");
 ABSL_FLAG(std::string, change, "",
           "A configuration that has the user: print it with a new password, "
           "beside which the one until now stays good.");
@@ -99,6 +101,7 @@ absl::Status AddKeys(ClientUser& user) {
 absl::StatusOr<ClientUser> MakeNewUser(const std::string& name,
                                        const std::string& password) {
   ClientUser user = MakeUser(name, password);
+  if (!absl::GetFlag(FLAGS_scripts)) user.set_scripts(false);
   absl::Status status = AddRights(user);
   status.Update(AddKeys(user));
   status.Update(CheckUser(user));
@@ -125,7 +128,7 @@ absl::StatusOr<ClientUser> ChangeUser(const std::string& path,
 }  // namespace
 
 std::vector<absl::string_view> UserFlags() {
-  return {"rights", "keys", "password_file", "change"};
+  return {"rights", "keys", "scripts", "password_file", "change"};
 }
 
 int RunUser(const std::vector<std::string>& arguments) {

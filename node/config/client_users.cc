@@ -91,6 +91,7 @@ std::string TextOf(const ClientUser& user) {
   for (const std::string& pattern : user.keys()) {
     absl::StrAppend(&text, "  keys: ", Quoted(pattern), "\n");
   }
+  if (!user.scripts()) text += "  scripts: false\n";
   return text + "}\n";
 }
 
@@ -100,7 +101,8 @@ Users UsersOf(const NodeConfig& config) {
     users.push_back({.name = user.name(),
                      .password = user.password(),
                      .rights = RightsOf(user),
-                     .keys = {user.keys().begin(), user.keys().end()}});
+                     .keys = {user.keys().begin(), user.keys().end()},
+                     .may_run_scripts = user.scripts()});
     if (!user.has_earlier_password()) continue;
     User earlier = users.back();
     earlier.password = user.earlier_password();
