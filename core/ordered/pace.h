@@ -14,6 +14,7 @@
 #ifndef DISTDB_CORE_ORDERED_PACE_H_
 #define DISTDB_CORE_ORDERED_PACE_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -34,6 +35,10 @@ class Pace {
   void NoteDurable(Time now, uint64_t record);
   // How long that takes.
   Duration sync() const { return sync_; }
+  // The same, or as long as the sync in progress has taken, if that is more.
+  Duration SyncAt(Time now) const {
+    return record_ == 0 ? sync_ : std::max(sync_, now - written_at_);
+  }
 
   // The write has left for the leader.
   void NoteSent(Time now, const InstanceId& id, uint32_t life);

@@ -35,6 +35,9 @@ namespace distdb::ordered {
 namespace {
 
 constexpr Duration kPatienceMax = 60 * kSecond;
+// A commit may take so many of this node's syncs, up to so many election timeouts.
+constexpr int kSyncsAllowed = 4;
+constexpr int kSlowDiskMax = 30;
 constexpr size_t kVouchedMax = 4;
 // A node keeps the operator's wish for so many time-outs. Meanwhile the others are told.
 constexpr int kHeirTimeOuts = 4;
@@ -76,7 +79,12 @@ Time Engine::ImpatientAt() const {
     if (IsAtWork()) left_out = std::min(left_out, since);
   }
   const Time since = std::min(wait_.since, std::max(left_out, wait_.begun_at));
-  return since + Patience();
+  // Where disks are slow, a view change only adds to the delay. But a node whose
+  // own disk hangs must still help to depose a faulty leader.
+  return since +
+         std::max(Patience(),
+                  std::min(kSyncsAllowed * pace_.SyncAt(now_),
+                           kSlowDiskMax * config_.raft.election_timeout));
 }
 
 bool Engine::Waits() const {

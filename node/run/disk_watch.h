@@ -44,6 +44,10 @@ class DiskWatch {
   Time NextDeadline() const;
 
   bool hangs() const { return hangs_; }
+  // For so long that clients with deadlines of their own should go elsewhere, too.
+  bool is_lost() const {
+    return hangs_ && loop_.now() >= late_since_ + 5 * kSecond;
+  }
   bool is_nearly_full() const { return is_nearly_full_; }
   // Not set: not known yet, or the system does not say.
   std::optional<uint64_t> free_bytes() const { return free_bytes_; }

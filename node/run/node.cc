@@ -566,7 +566,7 @@ void Node::Submit(Request asked) {
   if (writes && !memory_->Admits(command)) {
     return Refuse(client, request, OutOfMemory());
   }
-  if (writes && disk_->hangs()) {
+  if (writes && (asked.timeout > 0 ? disk_->is_lost() : disk_->hangs())) {
     return Refuse(client, request,
                   absl::UnavailableError("the disk of this node does not "
                                          "answer, nothing was done; ask "

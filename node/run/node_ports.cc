@@ -123,7 +123,8 @@ bool Node::CanMakeProgress() const {
   // In mode ordered an isolated node stays in its view, and so keeps its leader.
   const std::optional<Leadership> leads = LeadershipOf(driver_->replica());
   return leads.has_value() && leads->leader.has_value() &&
-         quorum_->HopelessAt() == kNever && !disk_->hangs();
+         quorum_->HopelessAt() == kNever && !disk_->is_lost() &&
+         !absl::IsUnavailable(driver_->replica().replicator().Admission());
 }
 
 absl::Status Node::OpenServer() {
