@@ -24,6 +24,7 @@
 #include "net/tls/sha256.h"
 #include "node/config/client_users.h"
 #include "node/etcd/rpc.pb.h"
+#include "node/testing/files.h"
 #include "node/testing/http_client.h"
 #include "node/testing/program.h"
 #include "node/testing/temp_dir.h"
@@ -671,13 +672,13 @@ TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {
       redis.Call({"DISTDB.RESTORE", "STATE", "BEGIN"}, kTestPatience)->text,
       "OK");
   const auto readiness = [&] {
-    return HttpGet(HttpEndpoint(next.Told(1)), "/readyz").body;
+    return HttpGet(HttpEndpoint(next.Told(1)), "/readyz");
   };
   EXPECT_THAT(readiness(), HasSubstr("[-]restore"));
   const Finished restored = RunDistdb({"restore", file, addr(next)});
   ASSERT_EQ(restored.code, 0) << restored.err;
   EXPECT_TRUE(redis.Call({"GET", "large"}, kTestPatience)->text == value);
-  EXPECT_EQ(readiness(), "ok\n");
+  EXPECT_THAT(readiness(), HasSubstr("200 OK"));
 }
 
 }  // namespace
