@@ -27,7 +27,8 @@ int PrintVersion(const std::vector<std::string>&) {
   return kExitDone;
 }
 
-std::vector<Subcommand> Subcommands() {
+// Those that set up or run nodes.
+std::vector<Subcommand> NodeSubcommands() {
   return {
       {"demo",
        "",
@@ -100,6 +101,12 @@ std::vector<Subcommand> Subcommands() {
        1,
        RunReload,
        "distdb reload $(pidof distdb)"},
+  };
+}
+
+// Those that talk to a running cluster, and `version`.
+std::vector<Subcommand> ClientSubcommands() {
+  return {
       {"put", "KEY [VALUE]", "Writes, and prints the write's token.",
        PutFlags(), 1, 2, RunPut,
        "distdb put name alice\n"
@@ -169,6 +176,12 @@ std::vector<Subcommand> Subcommands() {
        PrintVersion,
        "distdb --version            the same"},
   };
+}
+
+std::vector<Subcommand> Subcommands() {
+  std::vector<Subcommand> all = NodeSubcommands();
+  for (const Subcommand& each : ClientSubcommands()) all.push_back(each);
+  return all;
 }
 
 int Main(int argc, char** argv) {

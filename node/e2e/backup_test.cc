@@ -270,7 +270,7 @@ TEST_F(BackupTest, ALoneSurvivorBacksUpAllThatItHasAcknowledged) {
     std::filesystem::remove(path());
     EXPECT_THAT(Backup(lost, 1).err, HasSubstr("not known to be committed"));
     TestCluster next(1, "", RAFT);
-    ASSERT_EQ(Restore(next).code, 0);
+    ASSERT_EQ(Restore(next).exit, (ChildExit{0, 0}));
     EXPECT_TRUE(Contents(*next, 1) == held);
   }
 }

@@ -342,6 +342,10 @@ TEST_P(EtcdGrpcModesTest, OneStreamHasManyWatches) {
   EXPECT_GE(up_to.header().revision(), told.events(0).kv().mod_revision());
 
   // What is refused ends no other watch.
+  pb::CompactionRequest compact;
+  compact.set_revision(up_to.header().revision());
+  pb::CompactionResponse compacted;
+  ASSERT_EQ(Ask(2, "KV/Compact", compact, compacted), 0) << why_;
   pb::WatchRequest past = create;
   past.mutable_create_request()->set_start_revision(1);
   say(past);
@@ -638,7 +642,7 @@ TEST_P(EtcdGrpcModesTest, AClusterOfTheFirstFormatIsUpgradedOnce) {
                 HasSubstr("began with another first_entry_format"));
     for (const auto& file :
          std::filesystem::directory_iterator(cluster_.NodeDir(id))) {
-      if (file.path().filename().string().starts_with("log-"))
+      if (file.path().filename().string().starts_with("log"))
         std::filesystem::remove(file);
     }
   }
@@ -646,7 +650,9 @@ TEST_P(EtcdGrpcModesTest, AClusterOfTheFirstFormatIsUpgradedOnce) {
   EXPECT_EQ(cluster_.Counter(cluster_.AwaitLeader(), "entry_format"), 1);
   const std::vector<std::string> upgrade = {
       "upgrade", "--dir=" + cluster_.NodeDir(1) + "/.."};
-  ASSERT_TRUE(Eventually([&] { return RunDistdb(upgrade).code == 0; }));
+  ASSERT_TRUE(Eventually([&] {
+    return RunDistdb(upgrade).exit == ChildExit{0, 0};
+  }));
   EXPECT_THAT(RunDistdb(upgrade).err, HasSubstr("has entry format 2"));
   cluster_.EndAll(SIGKILL);
   cluster_.StartAll();
@@ -663,7 +669,8 @@ TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {
     return absl::StrCat("--addr=127.0.0.1:", of->endpoint(1).port);
   };
   const std::string file = cluster_.NodeDir(1) + ".backup";
-  ASSERT_EQ(RunDistdb({"backup", file, addr(cluster_)}).code, 0);
+  ASSERT_EQ(RunDistdb({"backup", file, addr(cluster_)}).exit,
+            (ChildExit{0, 0}));
   TestCluster next(1, "http_address: \"127.0.0.1:0\"", RAFT);
   RespClient redis =
       RespClient::Connect(next->endpoint(1), kTestPatience).value();
@@ -676,7 +683,7 @@ TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {
   };
   EXPECT_THAT(readiness(), HasSubstr("[-]restore"));
   const Finished restored = RunDistdb({"restore", file, addr(next)});
-  ASSERT_EQ(restored.code, 0) << restored.err;
+  ASSERT_EQ(restored.exit, (ChildExit{0, 0})) << restored.err;
   EXPECT_TRUE(redis.Call({"GET", "large"}, kTestPatience)->text == value);
   EXPECT_THAT(readiness(), HasSubstr("200 OK"));
 }
