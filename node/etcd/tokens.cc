@@ -110,22 +110,25 @@ const User* Tokens::Use(absl::string_view token, const Users& users,
   if (found == verified_.end()) {
     std::optional<Verified> checked = Check(token, users, now);
     if (!checked.has_value()) return nullptr;
-    if (verified_.size() == kTokensMax) {
-      verified_.erase(std::min_element(verified_.begin(), verified_.end(),
-                                       [](const auto& a, const auto& b) {
-                                         return a.second.used < b.second.used;
-                                       }));
+    std::list<std::string>& own = by_last_use_[checked->user.name];
+    if (own.size() == kTokensMax) {
+      verified_.erase(own.front());
+      own.pop_front();
     }
+    checked->place = own.insert(own.end(), digest);
     found = verified_.emplace(digest, *std::move(checked)).first;
   }
   Verified& verified = found->second;
+  std::list<std::string>& own = by_last_use_[verified.user.name];
   const User* const user = users.Find(verified.user);
   if (user == nullptr || !IsRecent(verified.used, now) ||
       KeyOf(verified.issuer) != verified.issuer_key) {
+    own.erase(verified.place);
     verified_.erase(found);
     return nullptr;
   }
   verified.used = now;
+  own.splice(own.end(), own, verified.place);
   return user;
 }
 

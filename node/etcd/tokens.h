@@ -8,7 +8,7 @@
 //
 // A token lasts kTokenLife from its issue, or from its last use at this node. It
 // ends earlier if the password changes or the issuer leaves the cluster. A node
-// remembers kTokensMax tokens, and forgets the least recently used one first.
+// remembers kTokensMax tokens of each user, and forgets the least recently used first.
 
 #ifndef DISTDB_NODE_ETCD_TOKENS_H_
 #define DISTDB_NODE_ETCD_TOKENS_H_
@@ -16,6 +16,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
@@ -54,6 +55,7 @@ class Tokens {
     uint64_t issuer = 0;
     std::optional<PublicKey> issuer_key;
     WallTime used;
+    std::list<std::string>::iterator place;  // In by_last_use_.
   };
 
   std::optional<Verified> Check(absl::string_view token, const Users& users,
@@ -65,6 +67,8 @@ class Tokens {
   const Keys keys_;
   // By the digest of the token, so that the time of a lookup reveals nothing.
   std::map<std::string, Verified> verified_;
+  // The digests of each user's tokens, oldest first.
+  std::map<std::string, std::list<std::string>> by_last_use_;
 };
 
 }  // namespace distdb

@@ -89,9 +89,12 @@ TEST_P(SignedTokensTest, ThePasswordHashAloneForgesNone) {
   }
 }
 
-TEST(TokenCacheTest, ForgetsTheLeastRecentlyUsedToken) {
-  const Users users(std::vector<User>{{.name = "a", .password = "1"}});
+TEST(TokenCacheTest, ForgetsTheLeastRecentlyUsedTokenOfTheSameUser) {
+  const Users users(std::vector<User>{{.name = "a", .password = "1"},
+                                      {.name = "b", .password = "2"}});
   Tokens tokens(7, 1, {});
+  const std::string other = tokens.Issue(users.all()[1], kNow);
+  ASSERT_NE(tokens.Use(other, users, kNow + kTokenLife), nullptr);
   const auto use = [&](Duration issued, Duration now) {
     return tokens.Use(tokens.Issue(users.all()[0], kNow + issued), users,
                       kNow + now) != nullptr;
@@ -100,6 +103,7 @@ TEST(TokenCacheTest, ForgetsTheLeastRecentlyUsedToken) {
     ASSERT_TRUE(use(i, kTokenLife + i));
   EXPECT_FALSE(use(0, 2 * kTokenLife));
   EXPECT_TRUE(use(1, 2 * kTokenLife));
+  EXPECT_NE(tokens.Use(other, users, kNow + 2 * kTokenLife), nullptr);
 }
 
 }  // namespace
