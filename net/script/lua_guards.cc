@@ -181,6 +181,60 @@ int EncodeJson(lua_State* lua) {
   return CallWrapped(lua);
 }
 
+// Replaces the JSON on top of the stack with its value. cjson leaks a buffer of that
+// size if an allocation fails meanwhile.
+void DecodeTop(lua_State* lua) {
+  lua_pushvalue(lua, lua_upvalueindex(1));
+  lua_insert(lua, -2);
+  LuaRun::CallWithoutMemoryLimit(lua);
+}
+
+// Pushes the string whose opening quote is at `begin`, and returns where it ends.
+size_t PushJsonString(lua_State* lua, absl::string_view json, size_t begin) {
+  size_t end = begin + 1;
+  bool has_escapes = false;
+  for (; end < json.size() && json[end] != '"'; ++end) {
+    if (json[end] != '\\') continue;
+    has_escapes = true;
+    ++end;
+  }
+  if (has_escapes) {
+    Push(lua, json.substr(begin, end + 1 - begin));
+    DecodeTop(lua);
+  } else {
+    Push(lua, json.substr(begin + 1, end - begin - 1));
+  }
+  return end;
+}
+
+// The decoder cannot be interrupted, and strings whose hashes collide take quadratic
+// time. So a first pass interns those of a long text within the script's limits, and
+// estimates the memory of its tables.
+int DecodeJson(lua_State* lua) {
+  constexpr size_t kShortBytes = 64 * 1024;
+  constexpr size_t kSlotBytes = 64;
+  luaL_argcheck(lua, lua_gettop(lua) == 1, 1, "expected 1 argument");
+  luaL_checkstring(lua, 1);
+  const absl::string_view json = TextAt(lua, 1);
+  lua_newtable(
+      lua);  // Keeps the strings. It fails in a script beyond its limit.
+  int strings = 0;
+  size_t slots = 0;
+  for (size_t at = 0; json.size() > kShortBytes && at < json.size(); ++at) {
+    if (json[at] == '"') {
+      LuaRun::EndIfLate(lua);
+      at = PushJsonString(lua, json, at);
+      lua_rawseti(lua, 2, ++strings);
+    } else if (json[at] == ',' || json[at] == '[' || json[at] == '{') {
+      if (++slots * kSlotBytes > kScriptBytesMax)
+        luaL_error(lua, "not enough memory");
+    }
+  }
+  lua_pushvalue(lua, 1);
+  DecodeTop(lua);
+  return 1;
+}
+
 int NewCjson(lua_State* lua) {
   CallWrapped(lua);
   GuardCjson(lua);
@@ -207,6 +261,7 @@ void GuardCjson(lua_State* lua) {
   lua_getfield(lua, -2, "encode_sparse_array");
   lua_pushcclosure(lua, EncodeJson, 2);
   lua_setfield(lua, -2, "encode");
+  Wrap(lua, "decode", DecodeJson);
   Wrap(lua, "new", NewCjson);
 }
 

@@ -78,6 +78,15 @@ class LuaRun {
   bool Do(lua_CFunction function, void* argument) {
     return lua_ != nullptr && lua_cpcall(lua_, function, argument) == 0;
   }
+  // As lua_call with one argument and one result, but allocations do not fail.
+  // The caller has bounded them.
+  static void CallWithoutMemoryLimit(lua_State* lua) {
+    Of(lua).bytes_max_ = SIZE_MAX;
+    const int error = lua_pcall(lua, 1, 1, 0);
+    Of(lua).bytes_max_ = kScriptBytesMax;
+    if (error != 0) lua_error(lua);
+  }
+
   ScriptCalls* calls() const { return calls_; }
   std::array<uint16_t, 3>& random() { return random_; }
 
@@ -146,7 +155,8 @@ class LuaRun {
       free(from);
       return nullptr;
     }
-    if (size > before && bytes + size - before > kScriptBytesMax) {
+    if (size > before &&
+        bytes + size - before > static_cast<LuaRun*>(self)->bytes_max_) {
       return nullptr;
     }
     void* const there = realloc(from, size);
@@ -159,6 +169,7 @@ class LuaRun {
   lua_State* lua_ = nullptr;
   ScriptCalls* calls_;
   size_t bytes_ = 0;
+  size_t bytes_max_ = kScriptBytesMax;
   Time late_not_before_;
   Time computed_;
   // As srand48(0) leaves it: Redis begins each script so.

@@ -200,6 +200,30 @@ TEST(LuaTest, NoLibraryCallEscapesTheLimits) {
   EXPECT_THAT(CompileError(quadratic + "a"), HitsALimit());
 }
 
+TEST(LuaTest, DecodingJsonStaysWithinTheLimits) {
+  const auto decode = [](const std::string& json) {
+    return RunScript({"return #cjson.decode(ARGV[1])", ""}, {}, {json}, nullptr,
+                     Protocol::kResp2);
+  };
+  // Lua 5.1 hashes only every seventh byte of these, from the last one on.
+  const auto colliding = [](int count, absl::string_view last) {
+    std::string json = "[";
+    for (int i = 0; i < count; ++i)
+      absl::StrAppend(&json, "\"", std::string(193, 'x'), 100'000 + i, last,
+                      "\",");
+    return json + "0]";
+  };
+  for (const char* last : {"y", "\\\""}) {
+    EXPECT_EQ(decode(colliding(400, last)), ":401\r\n");
+    EXPECT_THAT(decode(colliding(100'000, last)), HitsALimit());
+  }
+  std::string tables = "[";
+  for (int i = 0; i < 2'000'000; ++i) tables += "[],";
+  EXPECT_THAT(decode(tables + "0]"), HitsALimit());
+  EXPECT_THAT(decode("\"" + std::string(100'000, 'x') + "\\"),
+              StartsWith("-ERR"));
+}
+
 TEST(LuaTest, EveryLibraryFunctionSurvivesExtremeArguments) {
   const std::string names = Play(
       "local all = {} "

@@ -37,6 +37,7 @@ void PushReply(lua_State* lua, const RespValue& value) {
   }
   lua_createtable(lua, static_cast<int>(value.elements.size()), 0);
   for (size_t i = 0; i < value.elements.size(); ++i) {
+    LuaRun::EndIfLate(lua);
     PushReply(lua, value.elements[i]);
     lua_rawseti(lua, -2, static_cast<int>(i + 1));
   }
