@@ -51,6 +51,16 @@ absl::Status Service::Admit(const Caller& caller,
   return CheckPlainSupport(request, host_.HasLog());
 }
 
+bool Service::IsPlain(const Request& request) const {
+  if (!host_.MayKeepHistory()) return true;
+  // Starting the history takes a quorum, which a serializable read must not need.
+  const auto* const read = std::get_if<Read>(&request);
+  return read != nullptr && read->serializable &&
+         host_.store().history() == nullptr && LacksLeader() &&
+         host_.HasData() && host_.store().live_keys() > 0 &&
+         CheckPlainSupport(request, /*has_log=*/true).ok();
+}
+
 Duration Service::TimeoutOf(const Caller& caller,
                             const Request& request) const {
   if (!options_.honours_deadlines) return 0;
@@ -75,7 +85,7 @@ void Service::Handle(StreamId stream, const Caller& caller, Request request) {
   Context context{.stream = stream, .timeout = TimeoutOf(caller, request)};
   if (!HasUnrestricted(caller.user, kRightToRead | kRightToWrite))
     context.user = std::make_shared<User>(*caller.user);
-  const bool is_plain = !host_.MayKeepHistory();
+  const bool is_plain = IsPlain(request);
   std::visit(
       [&]<typename Is>(Is& call) {
         if constexpr (std::is_same_v<Is, CreateWatch>) {

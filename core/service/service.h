@@ -102,6 +102,8 @@ class Service {
 
  private:
   absl::Status Admit(const Caller& caller, const Request& request) const;
+  // Whether PlainCalls serves it, in place of MvccCalls.
+  bool IsPlain(const Request& request) const;
   Duration TimeoutOf(const Caller& caller, const Request& request) const;
   void CheckHealth();
 

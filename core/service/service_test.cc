@@ -163,5 +163,16 @@ TEST_F(ServiceTest, OnlyANewAndEmptyClusterStartsAtRevisionOne) {
   EXPECT_GT(first_put(kFirstEntryFormat, /*is_empty=*/true), 100u);
 }
 
+TEST_F(ServiceTest, ASerializableReadNeedsNoLeaderBeforeTheHistoryBegins) {
+  store_ = Store();
+  store_.Put("a", NextVersion(), "by Redis");
+  has_leader_ = false;
+  const Response response =
+      responses_[Ask(Read{{{"a"}}, /*serializable=*/true})].at(0);
+  EXPECT_EQ(std::get<etcd::RangeAnswer>(response.is).kvs.at(0).value,
+            "by Redis");
+  EXPECT_EQ(store_.history(), nullptr);
+}
+
 }  // namespace
 }  // namespace distdb::service
