@@ -208,10 +208,6 @@ struct Restore {
       archive(key, value, lease, create_revision, version);
     }
   };
-  // Exists from the start to the end of a restore into an empty cluster. Clients
-  // cannot grant it.
-  static constexpr LeaseGrant kInProgress{INT64_MIN + 1, 9'000'000'000};
-
   // The store is at this one or a later one from now on. 0: it stays where it is.
   Revision revision = 0;
   std::vector<LeaseGrant> leases;  // Those that are there stay as they are.

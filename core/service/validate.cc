@@ -132,8 +132,6 @@ struct Validator {
     return (*this)(call.txn);
   }
   absl::Status operator()(const etcd::LeaseGrant& grant) const {
-    if (grant.id == etcd::Restore::kInProgress.id)
-      return ToStatus(etcd::LeaseExists());
     if (grant.ttl <= kLeaseSecondsMax) return absl::OkStatus();
     return absl::OutOfRangeError("etcdserver: too large lease TTL");
   }

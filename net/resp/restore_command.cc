@@ -94,17 +94,7 @@ TaskPtr ParseRestore(CommandArguments& arguments,
   etcd::Restore restore;
   const size_t count = arguments.size() - kFirst;
   std::string wrong;
-  const bool is_state =
-      absl::EqualsIgnoreCase(arguments[1], "state") && count == 1;
-  if (is_state && absl::EqualsIgnoreCase(arguments[kFirst], "end")) {
-    return MakeStep(
-        etcd::AsOperation(etcd::LeaseRevoke{etcd::Restore::kInProgress.id}),
-        TellRefusal);
-  }
-  if (is_state && absl::EqualsIgnoreCase(arguments[kFirst], "begin")) {
-    if (context.backend->KeyCount() == 0)
-      restore.leases = {etcd::Restore::kInProgress};
-  } else if (absl::EqualsIgnoreCase(arguments[1], "revision") && count == 1) {
+  if (absl::EqualsIgnoreCase(arguments[1], "revision") && count == 1) {
     const std::optional<uint64_t> revision = ReadPositive(arguments[kFirst]);
     if (!revision.has_value()) return MakeError(kNoInteger);
     restore.revision = *revision;

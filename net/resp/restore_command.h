@@ -1,6 +1,5 @@
 // DISTDB.RESTORE, by which a backup's revisions and leases come into a cluster that has these:
 //
-//   DISTDB.RESTORE STATE (BEGIN | END)     in between, a cluster that was empty is not ready
 //   DISTDB.RESTORE REVISION revision
 //   DISTDB.RESTORE LEASES [id seconds]…
 //   DISTDB.RESTORE KEYS [key value lease create_revision version]…
@@ -12,6 +11,10 @@
 #include "net/resp/task.h"
 
 namespace distdb {
+
+// This key exists from the start to the end of a restore into an empty cluster, in any
+// mode. Meanwhile no node is ready.
+inline constexpr char kRestoreMarkerKey[] = "__distdb__:restore-in-progress";
 
 TaskPtr ParseRestore(CommandArguments& arguments,
                      const CommandContext& context);

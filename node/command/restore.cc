@@ -18,6 +18,7 @@
 #include "core/command.h"
 #include "core/etcd/refusals.h"
 #include "core/types.h"
+#include "net/resp/restore_command.h"
 #include "node/backup/page.h"
 
 namespace distdb {
@@ -67,8 +68,22 @@ class Restorer {
   Restorer(const Demands* demands, DatabaseClient* client, Report report)
       : demands_(*demands), client_(*client), report_(std::move(report)) {}
 
+  // Puts or deletes kRestoreMarkerKey.
+  absl::Status Mark(BackupEntry::Kind kind) {
+    const absl::Status status =
+        WriteTogether({{.kind = kind, .key = kRestoreMarkerKey}});
+    // A user with key patterns restores only a part of the cluster.
+    return absl::StartsWith(status.message(), "NOPERM") ? absl::OkStatus()
+                                                        : status;
+  }
+
   // What comes before the first page.
   absl::Status Begin() {
+    const absl::StatusOr<int64_t> keys = client_.KeyCount();
+    if (!keys.ok()) return keys.status();
+    if (*keys == 0) {
+      if (absl::Status marked = Mark(Kind::kPut); !marked.ok()) return marked;
+    }
     if (demands_.revision == 0) return absl::OkStatus();
     const std::string revision = absl::StrCat(demands_.revision + kFarAbove);
     const absl::Status begun = Restore({"REVISION", revision});
@@ -78,7 +93,7 @@ class Restorer {
       return absl::OkStatus();
     }
     keeps_history_ = begun.ok();
-    return keeps_history_ ? Mark("BEGIN") : begun;
+    return begun;
   }
 
   absl::Status Write(std::vector<BackupEntry> page) {
@@ -113,7 +128,7 @@ class Restorer {
         return done;
       rest.remove_prefix(count);
     }
-    return Mark("END");
+    return absl::OkStatus();
   }
 
  private:
@@ -161,15 +176,6 @@ class Restorer {
 
   absl::Status Restore(const std::vector<std::string>& words) {
     return Insist([&] { return client_.Restore(words); }, report_);
-  }
-
-  absl::Status Mark(const std::string& state) {
-    const absl::Status status = Restore({"STATE", state});
-    // The node runs an earlier release, or there was no mark to remove.
-    const bool is_moot =
-        absl::StartsWith(status.message(), "ERR syntax") ||
-        absl::EndsWith(status.message(), etcd::NoSuchLease().why);
-    return is_moot ? absl::OkStatus() : status;
   }
 
   absl::Status WriteLeases(absl::Span<const LeaseWithKeys> leases) {
@@ -341,8 +347,9 @@ absl::StatusOr<uint64_t> WriteBackup(
                           " entries"));
     }
   }
-  if (absl::Status finished = restorer.Finish(); !finished.ok())
-    return finished;
+  absl::Status finished = restorer.Finish();
+  if (finished.ok()) finished = restorer.Mark(BackupEntry::Kind::kDelete);
+  if (!finished.ok()) return finished;
   return backup.totals().entries;
 }
 

@@ -287,5 +287,28 @@ TEST_F(BackupTest, TwoRunAtOnce) {
   }
 }
 
+TEST_F(BackupTest, AHalfRestoredClusterIsNotReadyInAnyMode) {
+  TestCluster one(1);
+  WritePairs(one, 1);
+  ASSERT_EQ(Backup(one, 1).exit.code, 0);
+  const Demands demands =
+      ReadDemands(*BackupReader::Open(path()).value()).value();
+  for (const ReplicationMode mode : {BRACHA, RAFT, ORDERED}) {
+    TestCluster next(1, "http_address: \"127.0.0.1:0\"", mode);
+    const auto readiness = [&] {
+      return HttpGet(HttpEndpoint(next.Told(1)), "/readyz");
+    };
+    DatabaseClient client = DatabaseClient::Connect(next->endpoint(1)).value();
+    std::string meanwhile;
+    ASSERT_TRUE(
+        WriteBackup(*BackupReader::Open(path()).value(), demands, client,
+                    [&](const std::string&) { meanwhile = readiness(); })
+            .ok());
+    EXPECT_THAT(meanwhile, HasSubstr("[-]restore"));
+    EXPECT_THAT(readiness(), HasSubstr("200 OK"));
+    EXPECT_TRUE(Contents(*next, 1) == Contents(*one, 1));
+  }
+}
+
 }  // namespace
 }  // namespace distdb

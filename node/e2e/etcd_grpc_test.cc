@@ -19,6 +19,7 @@
 #include "absl/strings/str_split.h"
 #include "net/http/grpc_test_client.h"
 #include "net/resp/client.h"
+#include "net/resp/restore_command.h"
 #include "net/socket.h"
 #include "net/stream.h"
 #include "net/tls/sha256.h"
@@ -675,14 +676,13 @@ TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {
   RespClient redis =
       RespClient::Connect(next->endpoint(1), kTestPatience).value();
   // As a restore that was interrupted leaves it.
-  ASSERT_EQ(
-      redis.Call({"DISTDB.RESTORE", "STATE", "BEGIN"}, kTestPatience)->text,
-      "OK");
+  ASSERT_EQ(redis.Call({"SET", kRestoreMarkerKey, ""}, kTestPatience)->text,
+            "OK");
   const auto readiness = [&] {
     return HttpGet(HttpEndpoint(next.Told(1)), "/readyz");
   };
   EXPECT_THAT(readiness(), HasSubstr("[-]restore"));
-  const Finished restored = RunDistdb({"restore", file, addr(next)});
+  const Finished restored = RunDistdb({"restore", file, addr(next), "--force"});
   ASSERT_EQ(restored.exit, (ChildExit{0, 0})) << restored.err;
   EXPECT_TRUE(redis.Call({"GET", "large"}, kTestPatience)->text == value);
   EXPECT_THAT(readiness(), HasSubstr("200 OK"));

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/time/clock.h"
-#include "core/etcd/request.h"
 #include "core/expiry_wait.h"
 #include "core/fault.h"
 #include "core/health.h"
@@ -22,6 +21,7 @@
 #include "net/discovery/address_record.h"
 #include "net/event_loop.h"
 #include "net/peer_links.h"
+#include "net/resp/restore_command.h"
 #include "net/resp/server.h"
 #include "net/socket.h"
 #include "node/config/config.h"
@@ -96,10 +96,7 @@ NodeView Node::View() const {
   view.self = replica.config().self;
   view.mode = replica.config().mode;
   view.unconfirmed_entries = UnconfirmedEntries();
-  const Leases* const leases = replica.store().leases();
-  view.is_half_restored =
-      leases != nullptr &&
-      leases->Find(etcd::Restore::kInProgress.id) != nullptr;
+  view.is_half_restored = replica.store().Find(kRestoreMarkerKey) != nullptr;
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
   view.uptime = now - started_;
