@@ -136,11 +136,16 @@ struct LoseDisk {
 
 // The operator changes the members, and asks until that is done (world/operator.h).
 struct Change {
-  enum class What : uint8_t { kAdd, kObserve, kReplace, kRemove };
+  // kUpgrade switches the entry format. Its `node` is any member.
+  enum class What : uint8_t { kAdd, kObserve, kReplace, kRemove, kUpgrade };
   What what = What::kAdd;
   NodeId node;
   // It does not wait until the changes before it are done.
   bool at_once = false;
+
+  bool BringsMachine() const {
+    return what != What::kRemove && what != What::kUpgrade;
+  }
 };
 // The operator asks a node, once, to let `node` lead.
 struct HandOver {

@@ -27,7 +27,9 @@ std::string WhatIsWrong(const Plan& plan, const Roster& roster,
                ? "is a member already: leave it out of `members`"
                : "is no member then: changes are made in the order of the file";
   }
-  if (change.what == What::kRemove) return "";
+  if (change.what == What::kUpgrade && roster.is_upgraded)
+    return "has been upgraded already: leave this change out";
+  if (!change.BringsMachine()) return "";
   if ((plan.liars & MembersOf(plan.config)).Contains(change.node))
     return "lies, and a liar has one machine: take another node";
   const auto is_it = [&](const LeftOut& out) {
@@ -66,7 +68,8 @@ void Roster::Apply(const Change& change) {
     observers.Erase(change.node);
     return;
   }
-  renewed.Insert(change.node);
+  is_upgraded |= change.what == What::kUpgrade;
+  if (change.BringsMachine()) renewed.Insert(change.node);
   if (change.what == What::kAdd) voters.Insert(change.node);
   if (change.what == What::kObserve) observers.Insert(change.node);
 }
@@ -153,6 +156,7 @@ std::optional<NodeSet> FindTooFaulty(const Plan& plan) {
 }
 
 std::string ChangePhrase(const Change& change) {
+  if (change.what == What::kUpgrade) return "upgrade the entry format";
   static constexpr const char* kVerbs[] = {"add ", "add the observer ",
                                            "replace ", "remove "};
   return absl::StrCat(kVerbs[static_cast<size_t>(change.what)],

@@ -25,6 +25,7 @@ struct Roster {
   NodeSet observers;
   // They have got a machine that was not there first.
   NodeSet renewed;
+  bool is_upgraded = false;
 
   NodeSet All() const { return voters | observers; }
   void Apply(const Change& change);

@@ -38,8 +38,15 @@ Change DrawChange(Drawer& draw, uint64_t occurrence) {
       What::kAdd,     What::kAdd,    What::kAdd,    What::kObserve,
       What::kRemove,  What::kRemove, What::kRemove, What::kRemove,
       What::kReplace, What::kReplace};
-  const What what =
-      kWhats[draw.Choose(Decision::kChange, std::size(kWhats), occurrence)];
+  // Only etcd's requests differ between the formats.
+  const bool upgrades =
+      draw.plan.etcd_clients != 0 &&
+      draw.plan.config.entry_format < kLatestEntryFormat &&
+      draw.Choose(Decision::kFormatSwitch, 2, occurrence) == 1;
+  const What what = upgrades
+                        ? What::kUpgrade
+                        : kWhats[draw.Choose(Decision::kChange,
+                                             std::size(kWhats), occurrence)];
   NodeId node = draw.AnyNode(Decision::kChangedNode, occurrence);
   // Who comes takes a number that has become free, or else the next one.
   const bool comes = what == What::kAdd || what == What::kObserve;
@@ -124,7 +131,7 @@ void DrawAroundChanges(Drawer& draw) {
     if (change == nullptr) continue;
     if (!change->at_once) DrawCut(draw, action.when.at.value(), number++);
     const NodeId node = change->node;
-    if (change->what == What::kRemove || plan.liars.Contains(node)) continue;
+    if (!change->BringsMachine() || plan.liars.Contains(node)) continue;
     // An old machine ends before its command, or runs on for a while.
     const Duration spread = draw.active / 4;
     const Duration at =

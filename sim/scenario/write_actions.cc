@@ -136,7 +136,7 @@ struct ActionWriter {
 
   void operator()(const Change& change) {
     static constexpr absl::string_view kWhats[] = {"ADD", "OBSERVE", "REPLACE",
-                                                   "REMOVE"};
+                                                   "REMOVE", "UPGRADE"};
     Fields fields;
     fields.Symbol("what", kWhats[static_cast<size_t>(change.what)]);
     fields.Node("node", change.node);

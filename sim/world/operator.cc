@@ -41,6 +41,7 @@ void Operator::Begin(uint32_t action) {
 }
 
 bool Operator::Has(const Members& list, const Change& change) {
+  if (change.what == What::kUpgrade) return !list.formats.empty();
   const auto machine = list.machines.find(change.node);
   if (change.what == What::kRemove) return !list.All().Contains(change.node);
   return machine != list.machines.end() &&
@@ -67,7 +68,7 @@ NodeSet Operator::GoOn(NodeSet up) {
     const Change& change = command.change;
     if (command.is_done) continue;
     if (!command.is_due || !(are_done || change.at_once)) break;
-    const bool brings_machine = change.what != What::kRemove;
+    const bool brings_machine = change.BringsMachine();
     if (!std::exchange(command.has_begun, true) && brings_machine) {
       machines_.WriteFiles(change.node);
     }
@@ -110,8 +111,9 @@ std::optional<ChangeMembers> Operator::Ask(uint32_t command,
                                                           : Arrival::kReplaces;
   const Members named = machines_.Named(last);
   Members next =
-      change.what == What::kRemove
-          ? ListWithout(named, node)
+      change.what == What::kRemove ? ListWithout(named, node)
+      : change.what == What::kUpgrade
+          ? ListWithFormat(named, node, kLatestEntryFormat)
           : ListWith(named, node, {.key = Machines::NewKey(node)}, arrival);
   const Signature signature =
       DigestSigner(run_.digester, kOperator)
