@@ -45,7 +45,7 @@ class HttpDoor::Guest final : private FdHandler {
  public:
   Guest(HttpDoor* door, uint64_t id, UniqueFd socket)
       : door_(*door), loop_(door->loop_), id_(id), socket_(std::move(socket)) {
-    LookAgainLater();
+    LookAgainLater(door->IsCrowded() ? kCrowdedPatience : door->patience_);
   }
   ~Guest() override;
   Guest(const Guest&) = delete;
@@ -68,10 +68,6 @@ class HttpDoor::Guest final : private FdHandler {
   bool FlowIn();
   bool FlowOut();
 
-  // The count that this guest joins after its handshake.
-  size_t& HandedOn() {
-    return stream_->speaks_http2() ? door_.http2_with_tls_ : door_.with_tls_;
-  }
   const UniqueFd& outside() const {
     return stream_ == nullptr ? socket_ : stream_->socket();
   }
@@ -79,7 +75,7 @@ class HttpDoor::Guest final : private FdHandler {
   // system has no memory for that.
   bool Watch(const UniqueFd& socket, Interest* now, Interest wanted);
   // Whether it is of any use, after each kPatience.
-  void LookAgainLater();
+  void LookAgainLater(Duration after);
 
   HttpDoor& door_;
   EventLoop& loop_;
@@ -99,7 +95,7 @@ class HttpDoor::Guest final : private FdHandler {
 
 HttpDoor::Guest::~Guest() {
   loop_.Cancel(next_look_);
-  if (inside_.is_open()) --HandedOn();
+  if (inside_.is_open()) --door_.with_tls_;
   Watch(outside(), &outside_wants_, {});
   Watch(inside_, &inside_wants_, {});
 }
@@ -119,13 +115,13 @@ bool HttpDoor::Guest::Watch(const UniqueFd& socket, Interest* now,
   return true;
 }
 
-void HttpDoor::Guest::LookAgainLater() {
-  next_look_ = loop_.AddTimer(
-      loop_.now() + door_.patience_, [this, taken = taken_bytes_] {
+void HttpDoor::Guest::LookAgainLater(Duration after) {
+  next_look_ =
+      loop_.AddTimer(loop_.now() + after, [this, taken = taken_bytes_] {
         const bool goes_on = inside_.is_open() &&
                              (taken_bytes_ > taken || !Has(inside_, POLLHUP));
         if (!goes_on) return door_.Leave(id_);
-        LookAgainLater();
+        LookAgainLater(door_.patience_);
       });
 }
 
@@ -159,7 +155,12 @@ Next HttpDoor::Guest::Look() {
   Watch(socket_, &outside_wants_, {});
   if (door_.tls_ == nullptr || first[0] != kHandshake) {
     SetEnough(socket_, 1);
-    door_.hand_on_({std::move(socket_), begin == kHttp2, ""});
+    if (begin == kHttp2) {
+      door_.hand_on_(
+          {.http2 = std::make_unique<PlainStream>(std::move(socket_))});
+    } else {
+      door_.hand_on_({.socket = std::move(socket_)});
+    }
     return Next::kEnd;
   }
   absl::StatusOr<std::unique_ptr<Stream>> stream =
@@ -183,6 +184,11 @@ Next HttpDoor::Guest::ShakeHands() {
     return Watch(stream_->socket(), &outside_wants_, wanted) ? Next::kWait
                                                              : Next::kEnd;
   }
+  if (stream_->speaks_http2()) {
+    Watch(stream_->socket(), &outside_wants_, {});
+    door_.hand_on_({.http2 = std::move(stream_)});
+    return Next::kEnd;
+  }
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0,
                  ends) != 0) {
@@ -193,9 +199,8 @@ Next HttpDoor::Guest::ShakeHands() {
   const int held_bytes = kPieceBytes;
   setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &held_bytes, sizeof(held_bytes));
   inside_ = UniqueFd(ends[0]);
-  ++HandedOn();
-  door_.hand_on_(
-      {UniqueFd(ends[1]), stream_->speaks_http2(), stream_->certified_name()});
+  ++door_.with_tls_;
+  door_.hand_on_({UniqueFd(ends[1]), stream_->certified_name()});
   door_.Update();
   return Next::kGoOn;
 }
@@ -313,14 +318,18 @@ void HttpDoor::SetInside(size_t connections) {
   Update();
 }
 
+size_t HttpDoor::PlacesTaken() const {
+  const size_t undecided = guests_.size() - with_tls_;
+  return (tls_ == nullptr ? 1 : 2) * undecided + with_tls_ + inside_;
+}
+
 void HttpDoor::Update() {
-  const size_t undecided = guests_.size() - with_tls_ - http2_with_tls_;
-  if (with_tls_ + inside_ >= clients_max_)
+  const bool is_full = PlacesTaken() >= clients_max_;
+  if (is_full)
     log_(
-        "too many HTTP/1 connections, so new ones wait; use gRPC for many "
-        "watches");
-  const size_t each = tls_ == nullptr ? 1 : 2;
-  acceptor_->SetFull(each * undecided + with_tls_ + inside_ >= clients_max_);
+        "too many HTTP/1 connections and TLS handshakes, so new connections "
+        "wait");
+  acceptor_->SetFull(is_full);
 }
 
 }  // namespace distdb

@@ -1,13 +1,16 @@
 // HttpDoor: takes the connections of a port on which clients speak HTTP or HTTPS, and
-// hands each on as a socket with HTTP in the clear.
+// hands each on: HTTP/1 as a socket in the clear, and HTTP/2 as a Stream.
 //
 // The first bytes tell them apart: all TLS clients begin with the same one, and HTTP/2 with
-// a word that is no method. What comes with TLS is decrypted here, and goes on through a
+// a word that is no method. HTTP/1 with TLS is decrypted here, and goes on through a
 // pair of sockets; in the handshake it was agreed whether it is HTTP/2.
 //
 // A client has kPatience for these bytes and the handshake. After that, whoever got the socket
 // hangs up on clients that stand still. The door then still sends what was said to them, and
 // hangs up, too, on one that takes nothing of it for kPatience.
+//
+// The last eighth of the places is a reserve for health checks. A client that comes while
+// the port is so crowded has only kCrowdedPatience.
 
 #ifndef DISTDB_NET_HTTP_DOOR_H_
 #define DISTDB_NET_HTTP_DOOR_H_
@@ -24,6 +27,7 @@
 #include "core/types.h"
 #include "net/acceptor.h"
 #include "net/event_loop.h"
+#include "net/stream.h"
 #include "net/tls/client_port.h"
 #include "net/unique_fd.h"
 
@@ -32,13 +36,14 @@ namespace distdb {
 class HttpDoor {
  public:
   static constexpr Duration kPatience = 10 * kSecond;
+  static constexpr Duration kCrowdedPatience = kSecond;
   // In one turn of the loop: each costs a signature, and all others wait for its end.
   static constexpr int kHandshakeStepsPerTurn = 4;
 
   struct Connection {
-    UniqueFd socket;  // Of AF_UNIX: that of a client who talks TLS.
-    bool is_http2 = false;
+    UniqueFd socket;     // Of AF_UNIX: that of a client who talks TLS.
     std::string client;  // See Stream::certified_name.
+    std::unique_ptr<Stream> http2;  // In place of these two.
   };
   using HandOn = std::function<void(Connection connection)>;
 
@@ -59,6 +64,9 @@ class HttpDoor {
   }
   // So many of those that were handed on are open.
   void SetInside(size_t connections);
+  bool IsCrowded() const {
+    return PlacesTaken() > clients_max_ - clients_max_ / 8;
+  }
   // Whether all that was said inside has left.
   bool IsIdle() const;
 
@@ -71,6 +79,7 @@ class HttpDoor {
   void Take(UniqueFd connection);
   void Leave(uint64_t guest);
   bool MayShakeHands();
+  size_t PlacesTaken() const;
   void Update();
 
   ClientTls tls_;
@@ -81,7 +90,6 @@ class HttpDoor {
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   size_t inside_ = 0;
   size_t with_tls_ = 0;  // Guests that were handed on with HTTP/1.
-  size_t http2_with_tls_ = 0;
   Time turn_;  // The last one with a handshake, and how many steps it has had.
   int handshake_steps_ = 0;
   uint64_t last_guest_ = 0;

@@ -3,7 +3,6 @@
 #include <google/protobuf/io/gzip_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <nghttp2/nghttp2.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <iterator>
@@ -105,15 +104,11 @@ Duration ParseGrpcTimeout(absl::string_view text) {
 
 class GrpcServer::Connection final : private FdHandler {
  public:
-  Connection(GrpcServer* server, uint64_t number, UniqueFd socket,
-             bool is_encrypted, const std::string& client)
+  Connection(GrpcServer* server, uint64_t number, std::unique_ptr<Stream> wire)
       : server_(*server),
         number_(number),
-        socket_(std::move(socket)),
-        is_encrypted_(is_encrypted),
-        client_(client) {
-    server_.descriptors_ += descriptors();
-  }
+        wire_(std::move(wire)),
+        client_(wire_->certified_name()) {}
   ~Connection() override;
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -155,8 +150,9 @@ class GrpcServer::Connection final : private FdHandler {
   // In the next turn, as the library may be at work.
   void WriteSoon();
   void End();
+  // Only TLS negotiates the protocol.
+  bool IsEncrypted() const { return wire_->speaks_http2(); }
 
-  size_t descriptors() const { return is_encrypted_ ? kDescriptorsWithTls : 1; }
   GrpcId IdOf(int32_t stream) const {
     return number_ << kStreamBits | static_cast<uint32_t>(stream);
   }
@@ -185,8 +181,7 @@ class GrpcServer::Connection final : private FdHandler {
 
   GrpcServer& server_;
   const uint64_t number_;
-  const UniqueFd socket_;
-  const bool is_encrypted_;
+  const std::unique_ptr<Stream> wire_;
   const std::string client_;
   bool is_added_ = false;
   Interest wants_{.read = true};
@@ -199,9 +194,8 @@ class GrpcServer::Connection final : private FdHandler {
 };
 
 GrpcServer::Connection::~Connection() {
-  server_.descriptors_ -= descriptors();
   server_.loop_.Cancel(soon_);
-  if (is_added_) server_.loop_.Remove(socket_.get());
+  if (is_added_) server_.loop_.Remove(wire_->socket().get());
   nghttp2_session_del(session_);
   if (server_.calls_ == nullptr) return;
   for (auto& [stream, call] : std::exchange(calls_, {})) {
@@ -262,7 +256,8 @@ bool GrpcServer::Connection::Start() {
                           std::size(settings));
   nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0,
                                         8 * kWindowBytes);
-  if (!server_.loop_.Add(socket_.get(), wants_, this).ok()) return false;
+  if (!server_.loop_.Add(wire_->socket().get(), wants_, this).ok())
+    return false;
   is_added_ = true;
   return Write();
 }
@@ -270,16 +265,22 @@ bool GrpcServer::Connection::Start() {
 void GrpcServer::Connection::End() { server_.connections_.erase(number_); }
 
 void GrpcServer::Connection::OnReady(Interest ready) {
-  if ((ready.read && !Read()) || !Write()) End();
+  if (((ready.read || wire_->wants_write()) && !Read()) || !Write()) End();
 }
 
 bool GrpcServer::Connection::Read() {
   char bytes[kReadBytes];
-  const absl::StatusOr<Transfer> read = ReadSome(socket_, bytes, sizeof(bytes));
-  if (!read.ok() || read->closed) return false;
-  return nghttp2_session_mem_recv(session_,
-                                  reinterpret_cast<const uint8_t*>(bytes),
-                                  read->bytes) >= 0;
+  // TLS returns one record at a time.
+  for (size_t total = 0; total < kReadBytes || wire_->has_buffered();) {
+    const absl::StatusOr<Transfer> read = wire_->Read(bytes, sizeof(bytes));
+    if (!read.ok() || read->closed ||
+        nghttp2_session_mem_recv(
+            session_, reinterpret_cast<const uint8_t*>(bytes), read->bytes) < 0)
+      return false;
+    if (read->bytes == 0 || !IsEncrypted()) break;
+    total += read->bytes;
+  }
+  return true;
 }
 
 bool GrpcServer::Connection::Write() {
@@ -295,13 +296,14 @@ bool GrpcServer::Connection::Write() {
           {reinterpret_cast<const char*>(next), static_cast<size_t>(bytes)});
     }
     if (out_.empty()) break;
-    const absl::StatusOr<Transfer> wrote = WriteSome(socket_, out_.bytes());
+    const absl::StatusOr<Transfer> wrote = wire_->Write(out_.bytes());
     if (!wrote.ok()) return false;
     out_.Consume(wrote->bytes);
     if (!out_.empty()) break;
   }
-  const Interest wants{.read = true, .write = !out_.empty()};
-  if (wants != wants_) server_.loop_.Modify(socket_.get(), wants);
+  const Interest wants{.read = true,
+                       .write = !out_.empty() || wire_->wants_write()};
+  if (wants != wants_) server_.loop_.Modify(wire_->socket().get(), wants);
   wants_ = wants;
   return !out_.empty() || nghttp2_session_want_read(session_) != 0 ||
          nghttp2_session_want_write(session_) != 0;
@@ -338,7 +340,7 @@ int GrpcServer::Connection::OnFrame(const nghttp2_frame_hd& frame) {
   Call* const call = Find(frame.stream_id);
   if (call == nullptr) return 0;
   if (!std::exchange(call->is_known, true)) {
-    call->about.is_encrypted = is_encrypted_;
+    call->about.is_encrypted = IsEncrypted();
     call->about.client = client_;
     server_.calls_->OnCall(IdOf(frame.stream_id), std::move(call->about));
   }
@@ -558,11 +560,11 @@ ssize_t GrpcServer::Connection::OnWantsMore(int32_t stream, uint8_t* to,
 }
 
 GrpcServer::GrpcServer(EventLoop* loop, GrpcCalls* calls,
-                       size_t message_bytes_max, size_t descriptors_max)
+                       size_t message_bytes_max, size_t connections_max)
     : loop_(*loop),
       calls_(calls),
       message_bytes_max_(message_bytes_max),
-      descriptors_max_(descriptors_max),
+      connections_max_(connections_max),
       uploads_(loop, kMessagesMax * message_bytes_max,
                [this](GrpcId id, bool admitted) {
                  ConnectionOf(id)->OnBudget(StreamOf(id), admitted);
@@ -570,15 +572,12 @@ GrpcServer::GrpcServer(EventLoop* loop, GrpcCalls* calls,
 
 GrpcServer::~GrpcServer() { calls_ = nullptr; }
 
-bool GrpcServer::Take(UniqueFd connection, const std::string& client) {
-  if (descriptors_ >= descriptors_max_) return false;
-  sockaddr_storage peer{};
-  socklen_t size = sizeof(peer);
-  getpeername(connection.get(), reinterpret_cast<sockaddr*>(&peer), &size);
+bool GrpcServer::Take(std::unique_ptr<Stream> connection) {
+  if (connections_.size() >= connections_max_) return false;
   const uint64_t number = ++last_connection_;
   const auto added = connections_.emplace(
-      number, std::make_unique<Connection>(this, number, std::move(connection),
-                                           peer.ss_family == AF_UNIX, client));
+      number,
+      std::make_unique<Connection>(this, number, std::move(connection)));
   if (!added.first->second->Start()) connections_.erase(number);
   return true;
 }

@@ -11,7 +11,7 @@
 // length in front, and a status ends the answer.
 //
 // Bounds, and what happens:
-//   - a connection beyond `descriptors_max` is closed;
+//   - a connection beyond `connections_max` is closed;
 //   - a call with a longer message than `message_bytes_max` ends with RESOURCE_EXHAUSTED,
 //     also after gzip;
 //   - large messages share kMessagesMax times as much, and wait for that by flow control
@@ -36,7 +36,7 @@
 #include "absl/strings/string_view.h"
 #include "net/event_loop.h"
 #include "net/http/upload_budget.h"
-#include "net/unique_fd.h"
+#include "net/stream.h"
 
 namespace distdb {
 
@@ -71,9 +71,7 @@ class GrpcCalls {
 
 class GrpcServer {
  public:
-  static constexpr size_t kDescriptorsMin = 1024;
-  // A connection takes one descriptor, and with TLS a socket pair more (door.h).
-  static constexpr size_t kDescriptorsWithTls = 3;
+  static constexpr size_t kConnectionsMin = 1024;
   static constexpr uint32_t kCallsMax = 10'000;  // Of one connection at a time.
   static constexpr size_t kMessagesMax = 8;
   static constexpr size_t kPartialBytesMax = 64 * 1024 * 1024;
@@ -83,14 +81,13 @@ class GrpcServer {
 
   // `loop` and `calls` outlive it.
   GrpcServer(EventLoop* loop, GrpcCalls* calls, size_t message_bytes_max,
-             size_t descriptors_max = kDescriptorsMin);
+             size_t connections_max = kConnectionsMin);
   ~GrpcServer();
   GrpcServer(const GrpcServer&) = delete;
   GrpcServer& operator=(const GrpcServer&) = delete;
 
-  // One whose client begins with HTTP/2's preface. A socket of AF_UNIX is that of a client
-  // who talks TLS. `client`: see Stream::certified_name. False: it is beyond the limit.
-  bool Take(UniqueFd connection, const std::string& client);
+  // One whose client begins with HTTP/2's preface. False: it is beyond the limit.
+  bool Take(std::unique_ptr<Stream> connection);
 
   // Hears of each limit that is reached.
   void SetLog(std::function<void(absl::string_view)> log) {
@@ -121,10 +118,9 @@ class GrpcServer {
   EventLoop& loop_;
   GrpcCalls* calls_;
   const size_t message_bytes_max_;
-  const size_t descriptors_max_;
+  const size_t connections_max_;
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   UploadBudget uploads_;
-  size_t descriptors_ = 0;
   size_t held_bytes_ = 0;  // Of messages that have not come whole.
   size_t unsent_bytes_ = 0;
   uint64_t last_connection_ = 0;

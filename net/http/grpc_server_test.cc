@@ -53,8 +53,8 @@ class GrpcServerTest : public ::testing::TestWithParam<Speech>,
                 std::move(listener), loop_.get(),
                 [](const HttpRequest&) { return HttpAnswer{.body = "page"}; },
                 nullptr, ServeWith(key, {"127.0.0.1"}).value(),
-                [this](UniqueFd connection, const std::string& client) {
-                  grpc_->Take(std::move(connection), client);
+                [this](std::unique_ptr<Stream> connection) {
+                  grpc_->Take(std::move(connection));
                 })
                 .value();
   }
@@ -269,10 +269,8 @@ TEST_P(GrpcServerTest, HttpIsAnsweredWhileGrpcIsAtItsLimit) {
   files.rlim_cur = files.rlim_max;
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &files), 0);
   constexpr size_t kClients = HttpServer::kClientsMax + 10;
-  const size_t each =
-      GetParam() == Speech::kTls ? GrpcServer::kDescriptorsWithTls : 1;
-  grpc_ = std::make_unique<GrpcServer>(loop_.get(), this, kMessageMax,
-                                       kClients * each);
+  grpc_ =
+      std::make_unique<GrpcServer>(loop_.get(), this, kMessageMax, kClients);
   std::vector<std::unique_ptr<GrpcTestClient>> clients;
   const auto is_served = [&] {
     GrpcTestClient& client = *clients.emplace_back(Connect());

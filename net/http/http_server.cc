@@ -37,6 +37,10 @@ bool IsEncrypted(MHD_Connection* connection) {
   return peer->sa_family == AF_UNIX;
 }
 
+void SetTimeout(MHD_Connection* connection, unsigned seconds) {
+  MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, seconds);
+}
+
 class Server;
 
 // One request, from its headers until it is over.
@@ -46,6 +50,8 @@ struct Exchange {
   MHD_Connection* connection = nullptr;
   bool takes_chunks = false;
   bool is_post = false;
+  size_t places = 0;    // Of a POST that was admitted.
+  bool closes = false;  // The connection ends with the answer.
   HttpPost post;
   size_t body_bytes_max = 0;  // Its Content-Length, if it has one.
   bool is_large = false;      // It has a share of the budget, or waits for one.
@@ -61,11 +67,12 @@ struct Exchange {
 class Server final : public HttpServer, private FdHandler {
  public:
   Server(EventLoop* loop, Handler handler, HttpPosts* posts,
-         TakeHttp2 take_http2)
+         TakeHttp2 take_http2, size_t clients_max)
       : loop_(*loop),
         handler_(std::move(handler)),
         posts_(posts),
         take_http2_(std::move(take_http2)),
+        clients_max_(clients_max),
         uploads_(loop,
                  posts == nullptr ? 0 : kBodiesMax * posts->BodyBytesMax(),
                  [this](HttpId id, bool admitted) {
@@ -97,6 +104,7 @@ class Server final : public HttpServer, private FdHandler {
                        absl::string_view upload, void** seen);
   ssize_t OnWantsMore(Exchange& exchange);
   void OnCompleted(Exchange* exchange);
+  void OnAdded(MHD_Connection* connection) { added_ = connection; }
 
  private:
   void OnReady(Interest /*ready*/) override { Run(); }
@@ -119,12 +127,15 @@ class Server final : public HttpServer, private FdHandler {
   const Handler handler_;
   HttpPosts* posts_;
   const TakeHttp2 take_http2_;
+  const size_t clients_max_;
+  size_t post_places_ = 0;
   UploadBudget uploads_;
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   std::unique_ptr<HttpDoor> door_;
   MHD_Daemon* daemon_ = nullptr;
-  int epoll_ = -1;  // Of the library.
-  TimerId timer_;   // When it wants to look for connections that stand still.
+  MHD_Connection* added_ = nullptr;  // The library does not return it.
+  int epoll_ = -1;                   // Of the library.
+  TimerId timer_;  // When it wants to look for connections that stand still.
   std::map<HttpId, std::unique_ptr<Exchange>> exchanges_;
   HttpId last_id_ = 0;
   // Names of clients, by the socket that was last taken under this number.
@@ -150,6 +161,14 @@ void OnCompleted(void* server, MHD_Connection* /*connection*/, void** seen,
   *seen = nullptr;
 }
 
+void OnConnection(void* server, MHD_Connection* connection, void** /*own*/,
+                  MHD_ConnectionNotificationCode what) {
+  if (what == MHD_CONNECTION_NOTIFY_STARTED)
+    static_cast<Server*>(server)->OnAdded(connection);
+  if (what == MHD_CONNECTION_NOTIFY_CLOSED)
+    static_cast<Server*>(server)->OnAdded(nullptr);
+}
+
 ssize_t OnWantsMore(void* exchange, uint64_t /*position*/, char* /*to*/,
                     size_t /*bytes_max*/) {
   Exchange& own = *static_cast<Exchange*>(exchange);
@@ -169,7 +188,8 @@ absl::Status Server::Start(UniqueFd listener, ClientTls tls) {
   daemon_ = MHD_start_daemon(
       MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0,
       nullptr, nullptr, &distdb::OnRequest, this, MHD_OPTION_CONNECTION_LIMIT,
-      kClientsMax, MHD_OPTION_CONNECTION_TIMEOUT, kPatienceSeconds,
+      static_cast<unsigned>(clients_max_), MHD_OPTION_NOTIFY_CONNECTION,
+      &OnConnection, this, MHD_OPTION_CONNECTION_TIMEOUT, kPatienceSeconds,
       MHD_OPTION_NOTIFY_COMPLETED, &distdb::OnCompleted, this, MHD_OPTION_END);
   if (daemon_ == nullptr) {
     return absl::InternalError("libmicrohttpd does not start");
@@ -180,14 +200,14 @@ absl::Status Server::Start(UniqueFd listener, ClientTls tls) {
     epoll_ = -1;
     return added;
   }
-  absl::StatusOr<std::unique_ptr<HttpDoor>> door = HttpDoor::Create(
-      std::move(listener), std::move(tls), kClientsMax, &loop_,
-      [this](HttpDoor::Connection connection) {
-        if (connection.is_http2 && take_http2_ != nullptr) {
-          return take_http2_(std::move(connection.socket), connection.client);
-        }
-        Take(std::move(connection));
-      });
+  absl::StatusOr<std::unique_ptr<HttpDoor>> door =
+      HttpDoor::Create(std::move(listener), std::move(tls), clients_max_,
+                       &loop_, [this](HttpDoor::Connection connection) {
+                         if (connection.http2 == nullptr)
+                           return Take(std::move(connection));
+                         if (take_http2_ != nullptr)
+                           take_http2_(std::move(connection.http2));
+                       });
   if (!door.ok()) return door.status();
   door_ = *std::move(door);
   return absl::OkStatus();
@@ -203,7 +223,10 @@ void Server::Take(HttpDoor::Connection connection) {
   certified_.erase(socket);
   if (!connection.client.empty()) certified_[socket] = connection.client;
   // The library closes it, also where it does not take it.
+  added_ = nullptr;
   MHD_add_connection(daemon_, socket, address, size);
+  if (added_ != nullptr && door_->IsCrowded())
+    SetTimeout(added_, HttpDoor::kCrowdedPatience / kSecond);
   Run();
 }
 
@@ -231,6 +254,8 @@ MHD_Result Server::Send(Exchange& exchange) {
   if (response == nullptr) return MHD_NO;
   MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer.type);
   MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
+  if (exchange.closes)
+    MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close");
   // A page of another site could have its visitors click on what they do not see.
   MHD_add_response_header(response, "X-Frame-Options", "SAMEORIGIN");
   const MHD_Result sent = MHD_queue_response(
@@ -268,6 +293,8 @@ MHD_Result Server::OnRequest(MHD_Connection* connection, const char* url,
     exchange->id = ++last_id_;
     exchange->connection = connection;
     exchange->takes_chunks = version != MHD_HTTP_VERSION_1_0;
+    exchange->closes = door_->IsCrowded();
+    SetTimeout(connection, kPatienceSeconds);
     *seen = exchange.get();
     Exchange& own = *exchange;
     exchanges_.emplace(own.id, std::move(exchange));
@@ -327,6 +354,18 @@ MHD_Result Server::Begin(Exchange& exchange, const char* url) {
   if (absl::SimpleAtoi(length, &told) && told > posts_->BodyBytesMax()) {
     return SendNow(exchange, TooLarge());
   }
+  if (post_places_ >= clients_max_ / 4 * 3) {
+    const std::string why =
+        "too many HTTP/1 requests and watches are open, nothing was done: use "
+        "gRPC or another node, or raise this node's limit of open files";
+    log_(why);
+    // The body is still read: a client that is cut off would miss the answer.
+    exchange.answer = posts_->Refusal(MHD_HTTP_SERVICE_UNAVAILABLE, why);
+    exchange.closes = true;
+    return MHD_YES;
+  }
+  exchange.places = exchange.post.is_encrypted ? 2 : 1;
+  post_places_ += exchange.places;
   exchange.body_bytes_max = told > 0 ? told : posts_->BodyBytesMax();
   return MHD_YES;
 }
@@ -397,6 +436,7 @@ ssize_t Server::OnWantsMore(Exchange& exchange) {
 
 void Server::OnCompleted(Exchange* exchange) {
   if (exchange->is_large) uploads_.Release(exchange->id);
+  post_places_ -= exchange->places;
   const HttpId id = exchange->id;
   const bool was_handed_over = exchange->was_handed_over;
   exchanges_.erase(id);
@@ -466,9 +506,9 @@ bool Server::IsIdle() const {
 
 absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Create(
     UniqueFd listener, EventLoop* loop, Handler handler, HttpPosts* posts,
-    ClientTls tls, TakeHttp2 take_http2) {
+    ClientTls tls, TakeHttp2 take_http2, size_t clients_max) {
   auto server = std::make_unique<Server>(loop, std::move(handler), posts,
-                                         std::move(take_http2));
+                                         std::move(take_http2), clients_max);
   const absl::Status started =
       server->Start(std::move(listener), std::move(tls));
   if (!started.ok()) return started;

@@ -18,8 +18,10 @@
 // are handed on to `take_http2` (grpc_server.h).
 //
 // Bounds, and what happens:
-//   - at most kClientsMax connections are open, of which one with TLS counts as two, as
+//   - at most `clients_max` connections are open, of which one with TLS counts as two, as
 //     does one that has yet to say what it speaks; others wait to be taken;
+//   - so that health checks find a place, POSTs beyond three quarters of them are answered
+//     with 503, and while the port is crowded (door.h) a connection ends with its answer;
 //   - one that stands still for kPatienceSeconds is closed, unless it waits for us;
 //   - a body beyond HttpPosts::BodyBytesMax is answered with 413, at once where the
 //     request says how long it is; none of it is kept;
@@ -40,6 +42,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "net/event_loop.h"
+#include "net/stream.h"
 #include "net/tls/client_port.h"
 #include "net/unique_fd.h"
 
@@ -107,21 +110,19 @@ class HttpReplies {
 
 class HttpServer : public HttpReplies {
  public:
-  static constexpr unsigned kClientsMax = 256;
+  static constexpr unsigned kClientsMax = 256;  // By default.
   static constexpr unsigned kPatienceSeconds = 10;
   static constexpr size_t kBodiesMax = 8;
 
   using Handler = std::function<HttpAnswer(const HttpRequest&)>;
 
-  // `client`: see Stream::certified_name.
-  using TakeHttp2 =
-      std::function<void(UniqueFd connection, const std::string& client)>;
+  using TakeHttp2 = std::function<void(std::unique_ptr<Stream> connection)>;
 
   // `loop` and `posts` outlive it. Null: nothing is to be posted, or taken.
   static absl::StatusOr<std::unique_ptr<HttpServer>> Create(
       UniqueFd listener, EventLoop* loop, Handler handler,
       HttpPosts* posts = nullptr, ClientTls tls = nullptr,
-      TakeHttp2 take_http2 = nullptr);
+      TakeHttp2 take_http2 = nullptr, size_t clients_max = kClientsMax);
 
   // For connections that come from now on. Only where there was one before.
   virtual void SetTls(ClientTls tls) = 0;

@@ -285,24 +285,39 @@ TEST_P(HttpServerTest, WhoSaysThatNothingFollowsIsStillAnswered) {
   EXPECT_THAT(Hear(client), HasSubstr("got /path\n"));
 }
 
-TEST_P(HttpServerTest, WhereItIsFullOthersWaitAndAreThenServed) {
+TEST_P(HttpServerTest, KeptConnectionsAndWatchesLeaveRoomForAHealthCheck) {
   std::vector<std::unique_ptr<Stream>> clients;
-  const unsigned each = GetParam() == Speech::kTls ? 2 : 1;
-  while (clients.size() < HttpServer::kClientsMax / each) {
-    clients.push_back(Say("GET /path HTTP/1.1\r\nHost: a\r\n\r\n"));
-    Hear(clients.back(), "/path\n");
+  const unsigned places =
+      HttpServer::kClientsMax / (GetParam() == Speech::kTls ? 2 : 1);
+  while (clients.size() < size_t{places} / 4 * 3) {
+    clients.push_back(Say(Post("/watch", "{}")));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
   }
-  const UniqueFd late = StartConnect({"127.0.0.1", port_}).value();
-  ASSERT_TRUE(Turn([&] {
-    return WriteSome(late, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
-               .value_or(Transfer{})
-               .bytes > 0;
-  }));
-  char byte = 0;
-  for (int i = 0; i < 10; ++i) loop_->RunOnce(0);
-  EXPECT_EQ(ReadSome(late, &byte, 1)->bytes, 0u);
-  clients.pop_back();
-  EXPECT_TRUE(Turn([&] { return ReadSome(late, &byte, 1)->bytes == 1; }));
+  EXPECT_THAT(Hear(Say(Post("/watch", "{}"))), StartsWith("HTTP/1.1 503"));
+  std::string last;
+  while (clients.size() < places + 10) {
+    clients.push_back(Say("GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"));
+    last = Hear(clients.back(), "/livez\n");
+  }
+  EXPECT_THAT(last, HasSubstr("Connection: close"));
+
+  server_->Answer(posts_[0].first, {.body = "done"});
+  ASSERT_TRUE(Turn([&] { return !ended_.empty(); }));
+  const std::unique_ptr<Stream> next = Say(Post("/next", "{}"));
+  EXPECT_TRUE(Turn([&] { return posts_.back().second.path == "/next"; }));
+}
+
+TEST_P(HttpServerTest, SilentClientsLoseTheReserveBeforeTheOthersTimeOut) {
+  std::vector<std::unique_ptr<Stream>> clients;
+  const unsigned places =
+      HttpServer::kClientsMax / (GetParam() == Speech::kTls ? 2 : 1);
+  while (clients.size() < places) {
+    clients.push_back(Say("GET /"));
+    loop_->RunOnce(0);
+  }
+  EXPECT_THAT(Hear(Say("GET /livez HTTP/1.0\r\n\r\n")), EndsWith("/livez\n"));
+  ASSERT_TRUE(clients[0]->Write("first HTTP/1.0\r\n\r\n").ok());
+  EXPECT_THAT(Hear(clients[0]), EndsWith("/first\n"));
 }
 
 INSTANTIATE_TEST_SUITE_P(Speeches, HttpServerTest,

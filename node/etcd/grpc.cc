@@ -49,17 +49,17 @@ class EtcdGrpc::Responder final : public EtcdReply {
   const GrpcId id_;
 };
 
-EtcdGrpc::EtcdGrpc(EtcdApi* api, EventLoop* loop, size_t descriptors_max)
+EtcdGrpc::EtcdGrpc(EtcdApi* api, EventLoop* loop, size_t connections_max)
     : api_(*api),
       loop_(*loop),
       timer_(loop->AddTimer(loop->now(), [this] { Tick(); })),
-      waiting_max_(descriptors_max / GrpcServer::kDescriptorsWithTls),
-      server_(loop, this, api->MessageBytesMax(), descriptors_max) {}
+      waiting_max_(connections_max),
+      server_(loop, this, api->MessageBytesMax(), connections_max) {}
 
-bool EtcdGrpc::Take(UniqueFd connection, const std::string& client) {
-  if (is_ready_) return server_.Take(std::move(connection), client);
+bool EtcdGrpc::Take(std::unique_ptr<Stream> connection) {
+  if (is_ready_) return server_.Take(std::move(connection));
   if (waiting_.size() == waiting_max_) return false;
-  waiting_.emplace_back(std::move(connection), client);
+  waiting_.emplace_back(std::move(connection));
   return true;
 }
 
@@ -71,8 +71,8 @@ void EtcdGrpc::Tick() {
   timer_ = loop_.AddTimer(loop_.now() + (is_ready_ ? kSecond : kStartPause),
                           [this] { Tick(); });
   if (!is_ready_) return;
-  for (auto& [connection, client] : std::exchange(waiting_, {}))
-    server_.Take(std::move(connection), client);
+  for (auto& connection : std::exchange(waiting_, {}))
+    server_.Take(std::move(connection));
   if (api_.service().AwaitsRoom())
     server_.ResetStalled(HttpServer::kPatienceSeconds * kSecond);
 }

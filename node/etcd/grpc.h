@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,7 +14,7 @@
 #include "absl/status/status.h"
 #include "net/event_loop.h"
 #include "net/http/grpc_server.h"
-#include "net/unique_fd.h"
+#include "net/stream.h"
 #include "node/etcd/api.h"
 
 namespace distdb {
@@ -21,14 +22,14 @@ namespace distdb {
 class EtcdGrpc : private GrpcCalls {
  public:
   // `api` and `loop` outlive it.
-  EtcdGrpc(EtcdApi* api, EventLoop* loop, size_t descriptors_max);
+  EtcdGrpc(EtcdApi* api, EventLoop* loop, size_t connections_max);
   ~EtcdGrpc() override { loop_.Cancel(timer_); }
   EtcdGrpc(const EtcdGrpc&) = delete;
   EtcdGrpc& operator=(const EtcdGrpc&) = delete;
 
   // As GrpcServer::Take. A node that starts holds connections back until it has
   // a leader, as etcd does, but for no more than 10 s.
-  bool Take(UniqueFd connection, const std::string& client);
+  bool Take(std::unique_ptr<Stream> connection);
   GrpcServer& server() { return server_; }
 
  private:
@@ -54,8 +55,8 @@ class EtcdGrpc : private GrpcCalls {
   TimerId timer_;
   bool is_ready_ = false;
   Time ready_by_ = kNever;
-  // Connections and their clients, until it is ready.
-  std::vector<std::pair<UniqueFd, std::string>> waiting_;
+  // Until it is ready.
+  std::vector<std::unique_ptr<Stream>> waiting_;
   const size_t waiting_max_;
   GrpcServer server_;
   std::map<GrpcId, Rpc> calls_;

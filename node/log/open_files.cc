@@ -23,8 +23,8 @@ constexpr size_t kReserved = kNodesMax + kStrangersMax + 32;
 // more, and counts as two.
 constexpr size_t kReservedForHttp = size_t{2} * HttpServer::kClientsMax;
 constexpr size_t kBesideGrpc = kClientsMax + kReserved + kReservedForHttp;
-constexpr rlim_t kUseful =
-    kBesideGrpc + kClientsMax * GrpcServer::kDescriptorsWithTls;
+constexpr size_t kGrpcMax = 20'000;
+constexpr rlim_t kUseful = 90'000;
 
 }  // namespace
 
@@ -45,9 +45,15 @@ size_t ClientsMax(size_t open_files, bool has_http) {
   return std::min(open_files - reserved, kClientsMax);
 }
 
-size_t GrpcDescriptorsMax(size_t open_files) {
-  return std::max(open_files - std::min(open_files, kBesideGrpc),
-                  GrpcServer::kDescriptorsMin);
+size_t GrpcConnectionsMax(size_t open_files) {
+  const size_t spare = open_files - std::min(open_files, kBesideGrpc);
+  return std::min(GrpcServer::kConnectionsMin + spare, kGrpcMax);
+}
+
+size_t HttpPlacesMax(size_t open_files) {
+  const size_t spare =
+      open_files - std::min(open_files, kBesideGrpc + kGrpcMax);
+  return HttpServer::kClientsMax + spare / 2;
 }
 
 }  // namespace distdb

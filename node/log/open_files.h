@@ -18,9 +18,11 @@ size_t RaiseOpenFilesLimit();
 // ever need, but at least 1, at most 10,000.
 size_t ClientsMax(size_t open_files, bool has_http);
 
-// How many descriptors gRPC connections may take: those that the others leave,
-// and at least 1,024. With the full limit that is 10,000 connections with TLS.
-size_t GrpcDescriptorsMax(size_t open_files);
+// 1,024, and those that the others leave, up to 20,000.
+size_t GrpcConnectionsMax(size_t open_files);
+
+// Of HTTP/1 (net/http/http_server.h): 256, and what gRPC leaves in turn.
+size_t HttpPlacesMax(size_t open_files);
 
 }  // namespace distdb
 

@@ -18,7 +18,7 @@ TEST(OpenFilesTest, RaisesTheLimitAsFarAsItMay) {
   rlimit after{};
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &after), 0);
   EXPECT_EQ(limit, after.rlim_cur);
-  EXPECT_EQ(limit, std::min<rlim_t>(before.rlim_max, 40'736));
+  EXPECT_EQ(limit, std::min<rlim_t>(before.rlim_max, 90'000));
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
@@ -35,9 +35,12 @@ TEST(OpenFilesTest, AndForThoseWhoComeByHttp) {
   EXPECT_EQ(ClientsMax(1'000'000, true), 10'000u);
 }
 
-TEST(OpenFilesTest, GrpcGetsWhatTheOthersLeave) {
-  EXPECT_EQ(GrpcDescriptorsMax(4096), 1024u);
-  EXPECT_EQ(GrpcDescriptorsMax(40'736), 30'000u);
+TEST(OpenFilesTest, GrpcAndThenHttpGetWhatTheOthersLeave) {
+  EXPECT_EQ(GrpcConnectionsMax(4096), 1024u);
+  EXPECT_EQ(GrpcConnectionsMax(20'000), 10'288u);
+  EXPECT_EQ(GrpcConnectionsMax(90'000), 20'000u);
+  EXPECT_EQ(HttpPlacesMax(20'000), 256u);
+  EXPECT_EQ(HttpPlacesMax(90'000), 29'888u);
 }
 
 }  // namespace

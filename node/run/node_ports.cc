@@ -258,7 +258,7 @@ absl::Status Node::OpenHttp() {
   etcd_ = std::make_unique<EtcdApi>(EtcdOptions(IsLoopback(address.host)));
   etcd_json_ = std::make_unique<EtcdGateway>(etcd_.get());
   etcd_grpc_ = std::make_unique<EtcdGrpc>(
-      etcd_.get(), loop_.get(), GrpcDescriptorsMax(RaiseOpenFilesLimit()));
+      etcd_.get(), loop_.get(), GrpcConnectionsMax(RaiseOpenFilesLimit()));
   history_ = std::make_unique<History>(loop_.get(), [this] {
     uint64_t requests = 0;
     for (const auto& [method, count] : etcd_->Requests()) requests += count;
@@ -276,15 +276,14 @@ absl::Status Node::OpenHttp() {
         return etcd.has_value() ? *etcd : AnswerHttp(request, View());
       },
       etcd_json_.get(), options_.client_tls,
-      [this, log = ClientLog()](UniqueFd connection,
-                                const std::string& client) {
+      [this, log = ClientLog()](std::unique_ptr<Stream> connection) {
         // Else a client that was sent away would come back at once.
-        if (is_leaving_ || etcd_grpc_->Take(std::move(connection), client))
-          return;
+        if (is_leaving_ || etcd_grpc_->Take(std::move(connection))) return;
         log("too many gRPC connections, so new ones are closed; spread clients "
             "over more nodes, or raise the limit of open files if it is below "
-            "41,000");
-      });
+            "30,000");
+      },
+      HttpPlacesMax(RaiseOpenFilesLimit()));
   if (!http.ok()) return http.status();
   http_ = *std::move(http);
   etcd_json_->SetReplies(http_.get());
