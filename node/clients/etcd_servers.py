@@ -10,6 +10,7 @@ import sys
 import tempfile
 import time
 import urllib.request
+from collections.abc import Iterator
 from pathlib import Path
 
 PATIENCE = 60.0  # Seconds, for a server to start or to end.
@@ -291,3 +292,26 @@ class Faults:
         self.servers.start(node)
         self.servers.wait_for(node)
         return f'node {node + 1} {"has lost its disk" if kind == 3 else "was started again"}'
+
+
+def rolling_upgrade(servers: Distdb, program: str) -> Iterator[str]:
+    """Restarts one node after the other with `program`, and then switches the entry format."""
+    def switch() -> subprocess.CompletedProcess[str]:
+        return subprocess.run([program, 'upgrade', f'--dir={servers.data}',
+                               f'--addr=127.0.0.1:{servers.base}'],
+                              capture_output=True, text=True, timeout=2 * PATIENCE)
+
+    servers.program = program
+    for node in range(len(servers.ports)):
+        early = switch()
+        if early.returncode == 0:
+            raise SystemExit(f'the format was switched before node {node + 1} was upgraded')
+        yield f'the switch was refused ({early.stderr.strip()})'
+        servers.end(node)
+        servers.start(node)
+        servers.wait_for(node)
+        yield f'node {node + 1} was upgraded'
+    done = switch()
+    if done.returncode != 0:
+        raise SystemExit(done.stderr)
+    yield 'the entry format was switched'

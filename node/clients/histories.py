@@ -7,6 +7,9 @@ Clients at all nodes write, read, delete, and write on a condition. Meanwhile on
 other is killed, stands still or is started again. A watch at each node begins anew where it ended.
 Then the history has to be linearizable, which revisions make easy to check (history_rules.py).
 
+--upgrade_from=PROGRAM starts with an earlier release, and upgrades it under that load. After each
+step all nodes must have the same keys.
+
 --etcd=PROGRAM takes etcd in place of distdb. Ends with 1 if a promise is broken.
 """
 
@@ -16,6 +19,7 @@ import random
 import sys
 import threading
 import time
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +30,7 @@ python_packages.need({'grpc': 'grpcio', 'google.protobuf': 'protobuf'})
 import grpc  # noqa: E402
 from compare_session import OPTIONS  # noqa: E402
 from etcd_messages import METHODS, Message  # noqa: E402
-from etcd_servers import Distdb, Etcd, Faults, Servers  # noqa: E402
+from etcd_servers import Distdb, Etcd, Faults, Servers, rolling_upgrade  # noqa: E402
 from history_rules import Done, Event, Kind, find_mistake  # noqa: E402
 
 CLIENTS = 2  # At each node.
@@ -143,7 +147,14 @@ class Client(threading.Thread):
         return Done(Kind.READ, key, value, revision)
 
 
-def run(servers: Servers, seconds: float, seed: int) -> str:
+def have_same_keys(addresses: list[str]) -> bool:
+    revision = Caller(addresses[0])('range', key=KEYS[0]).header.revision
+    states = [Caller(address)('range', key=b'\0', range_end=b'\0', revision=revision).kvs
+              for address in addresses]
+    return all(state == states[0] for state in states)
+
+
+def run(servers: Servers, seconds: float, seed: int, upgrade: Iterable[str]) -> str:
     """What is wrong, if anything is."""
     addresses = [f'127.0.0.1:{port}' for port in servers.ports]
     first = Caller(addresses[0])('put', key=KEYS[0], value=b'first').header.revision
@@ -153,6 +164,11 @@ def run(servers: Servers, seconds: float, seed: int) -> str:
                for node, address in enumerate(addresses) for number in range(CLIENTS)]
     for thread in (*watchers, *clients):
         thread.start()
+    for step in upgrade:
+        time.sleep(1)
+        print(f'   {step}', flush=True)
+        if not have_same_keys(addresses):
+            return 'the nodes have different keys at one revision'
     faults = Faults(servers)
     end = time.monotonic() + seconds
     while time.monotonic() < end:
@@ -178,13 +194,20 @@ def run(servers: Servers, seconds: float, seed: int) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or '').split('\n')[0])
     parser.add_argument('--seconds', type=float, default=60)
-    parser.add_argument('--nodes', type=int, default=3)
+    parser.add_argument('--nodes', type=int)
     parser.add_argument('--seed', type=int, default=1)
     parser.add_argument('--etcd', help='the program, in place of distdb')
+    parser.add_argument('--mode', choices=('raft', 'ordered'), default='raft')
+    parser.add_argument('--upgrade_from', help='the program of an earlier release')
     options = parser.parse_args()
-    with (Etcd(options.etcd, options.nodes) if options.etcd else
-          Distdb(str(Path('node/distdb').resolve()), options.nodes)) as servers:
-        mistake = run(servers, options.seconds, options.seed)
+    program = str(Path('node/distdb').resolve())
+    nodes = options.nodes or (4 if options.mode == 'ordered' else 3)
+    with (Etcd(options.etcd, nodes) if options.etcd else
+          Distdb(options.upgrade_from or program, nodes, mode=options.mode)) as servers:
+        upgrade: Iterable[str] = ()
+        if options.upgrade_from and isinstance(servers, Distdb):
+            upgrade = rolling_upgrade(servers, program)
+        mistake = run(servers, options.seconds, options.seed, upgrade)
     print(mistake or 'the history is linearizable, and all watches have told it')
     return int(bool(mistake))
 
