@@ -249,6 +249,10 @@ void MvccCalls::Handle(const Context& context, etcd::LeaseGrant grant) {
 }
 
 void MvccCalls::Handle(const Context& context, etcd::LeaseKeepAlive renewal) {
+  // A key that this node lacks yet is seen at the next renewal.
+  if (!MayAccessKeysOf(context.user.get(), kRightToWrite, {renewal.id},
+                       host_.store()))
+    return host_.Fail(context.stream, PermissionDenied());
   Write(context, renewal,
         [this, context, renewal, sent_at = host_.Now()](Response response) {
           const int64_t ttl = std::get<etcd::LeaseAnswer>(response.is).ttl;

@@ -79,6 +79,11 @@ class Rules {
     const std::string all(1, '\0');
     return Writes({all, all}, /*also_reads=*/false);
   }
+  // The hash reveals something of every value.
+  bool operator()(const HashKv&) const {
+    const std::string all(1, '\0');
+    return Reads({all, all});
+  }
   bool operator()(const CreateWatch& watch) const { return Reads(watch.keys); }
   bool operator()(const Acquire& call) const {
     return Writes(QueueOf(call.name), /*also_reads=*/true);
@@ -96,7 +101,6 @@ class Rules {
   bool operator()(const etcd::LeaseKeepAlive&) const { return true; }
   bool operator()(const TimeToLive&) const { return true; }
   bool operator()(const ListLeases&) const { return true; }
-  bool operator()(const HashKv&) const { return true; }
   bool operator()(const CancelWatch&) const { return true; }
   bool operator()(const RequestProgress&) const { return true; }
 
@@ -155,7 +159,7 @@ etcd::Restricted Restrict(const etcd::Request& request, const User& user) {
 
 bool MayAccessKeysOf(const User* user, Right right,
                      const std::set<int64_t>& leases, const Store& store) {
-  if (store.leases() == nullptr) return true;
+  if (HasUnrestricted(user, right) || store.leases() == nullptr) return true;
   for (const int64_t id : leases) {
     const Lease* const lease = store.leases()->Find(id);
     if (lease == nullptr) continue;

@@ -84,6 +84,16 @@ CALLS: dict[str, tuple[str, Json]] = {
 
 # Whom distdb permits where some release of etcd differs, and why.
 DIFFERENCES: dict[str, tuple[str, str]] = {
+    'txn: nested put': ('WOA', 'as in etcd 3.7'),
+    'txn: attach': ('WA', 'as in etcd 3.7'),
+    'keep alive': ('WOA', 'as in etcd 3.7'),
+    'keys of the lease': ('ROA', 'as in etcd 3.7'),
+    'move the leader': ('A', 'as in etcd 3.7'),
+    'compact': ('WA', 'for whoever may write all keys'),
+    'hash': ('RA', 'for whoever may read all keys'),
+    'list leases': ('RWOSA', 'it names no keys'),
+    'disarm': ('RWOSA', 'the next refused write raises the alarm again'),
+    'defragment': ('RWOSA', 'it does nothing'),
 }
 
 
