@@ -47,6 +47,7 @@
 #include "net/resp/server.h"
 #include "net/resp/subscriptions.h"
 #include "net/resp/users.h"
+#include "net/script/lua.h"
 #include "net/script/runner.h"
 #include "net/unique_fd.h"
 #include "node/backup/file.h"
@@ -55,6 +56,7 @@
 #include "node/etcd/json.h"
 #include "node/etcd/messages.h"
 #include "node/etcd/tokens.h"
+#include "node/fuzz/grpc_streams.h"
 #include "node/testing/temp_dir.h"
 
 namespace distdb {
@@ -369,6 +371,26 @@ std::vector<std::string> SessionSamples() {
   return samples;
 }
 
+bool RunsScript(absl::string_view bytes) {
+  struct Calls : ScriptCalls {
+    std::string Call(std::vector<std::string> /*arguments*/) override {
+      return "*2\r\n:1\r\n$1\r\nv\r\n";
+    }
+  } calls;
+  return CompileError(bytes).empty() &&
+         !RunScript({std::string(bytes), ""}, {"k"}, {"1"}, &calls,
+                    Protocol::kResp3)
+              .starts_with("-");
+}
+
+std::vector<std::string> ScriptSamples() {
+  return {
+      "#!lua flags=no-writes\nreturn {pcall(redis.call, 'GET', KEYS[1])}",
+      "return {map = {a = {double = 1.5}, b = bit.tohex(ARGV[1], 4)}}",
+      "return {('a(b)c'):gsub('(%a)%b()', '%1'), unpack({1, 2}, 1, 2)}",
+      R"(return cjson.encode(cjson.decode((' '):rep(7e4) .. [[{"a\n":[1,"b"]}]])))"};
+}
+
 bool ReadsReplies(absl::string_view bytes) {
   bool has_read = false;
   while (!bytes.empty()) {
@@ -555,6 +577,8 @@ constexpr Parser kParsers[] = {
     {"requests", ReadsRequests, RequestSamples},
     {"etcd_requests", ReadsEtcdRequests, EtcdRequestSamples},
     {"auth_tokens", ReadsTokens, TokenSamples},
+    {"grpc", ReadsGrpc, GrpcSamples},
+    {"scripts", RunsScript, ScriptSamples},
     {"sessions", AnswersRequests, SessionSamples},
     {"replies", ReadsReplies, ReplySamples},
     {"configurations", ReadsConfigurations, ConfigurationSamples},
