@@ -109,6 +109,15 @@ int NodesNeeded(const Replica& replica, NodeSet up) {
   return needed;
 }
 
+bool HistoryIsSupported(const Replica& replica) {
+  // Every release with this mode, format or reconfiguration has MVCC history.
+  if (replica.config().mode == Mode::kOrdered) return true;
+  const Members* const members = replica.replicator().LastMembers();
+  return replica.store().history() != nullptr ||
+         replica.EntryFormat() > kFirstEntryFormat ||
+         (members != nullptr && members->number > 0);
+}
+
 bool HasItsData(const Replica& replica) {
   return replica.transfer().IsWhole() && !replica.recall().MayLackAll() &&
          replica.replicator().Counts(replica.config().self) &&

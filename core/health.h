@@ -54,6 +54,10 @@ int NodesNeeded(const Replica& replica, NodeSet up);
 // the others have given it back.
 bool HasItsData(const Replica& replica);
 
+// Whether the replica's state shows that all members can keep an MVCC history. If not,
+// only their handshakes tell.
+bool HistoryIsSupported(const Replica& replica);
+
 }  // namespace distdb
 
 #endif  // DISTDB_CORE_HEALTH_H_

@@ -103,16 +103,11 @@ absl::Status Node::OpenLinks() {
 
 bool Node::MayKeepHistory() const {
   if (IsLoading() || !MayTransact()) return false;
-  return store()->history() != nullptr || AllKnowHistory();
+  return HistoryIsSupported(driver_->replica()) || AllKnowHistory();
 }
 
 bool Node::AllKnowHistory() const {
   const Replica& replica = driver_->replica();
-  // Every release with this mode, format or reconfiguration has MVCC history.
-  const Members* const members = replica.replicator().LastMembers();
-  if (config_.mode() == ORDERED || replica.EntryFormat() > kFirstEntryFormat ||
-      (members != nullptr && members->number > 0))
-    return true;
   for (const NodeId node : replica.Members().Without(replica.config().self)) {
     if (!links_->Stats(node).knows_history) return false;
   }

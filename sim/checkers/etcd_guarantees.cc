@@ -108,6 +108,19 @@ void EtcdGuarantees::CheckLease(Time at, int64_t id) {
                       " ms early"));
 }
 
+bool EtcdGuarantees::IsSerializable(const service::Request& request) {
+  const auto* read = std::get_if<service::Read>(&request);
+  const auto* txn = std::get_if<service::Transact>(&request);
+  return (read != nullptr && read->serializable) ||
+         (txn != nullptr && txn->serializable);
+}
+
+void EtcdGuarantees::Abandon(Time at, const Call& call) {
+  if (call.is_local)
+    Report(Property::kEtcdProgress, at, call.node,
+           "lets a serializable read wait");
+}
+
 void EtcdGuarantees::Begin(Call& call) {
   call.floor = floor_;
   const auto* revoke = std::get_if<etcd::LeaseRevoke>(&call.request);
@@ -117,10 +130,9 @@ void EtcdGuarantees::Begin(Call& call) {
 void EtcdGuarantees::Complete(Time at, const Call& call,
                               const service::Response& response,
                               bool has_history) {
-  const auto* read = std::get_if<service::Read>(&call.request);
   const Revision revision = has_history ? response.revision : 0;
   if (call.is_intruder) CheckIntruder(at, call, revision);
-  if ((revision < call.floor && (read == nullptr || !read->serializable)) ||
+  if ((revision < call.floor && !IsSerializable(call.request)) ||
       revision > log_.revisions().now()) {
     return Report(Property::kEtcdLinearizable, at, call.node,
                   absl::StrCat("answers at revision ", revision,
@@ -226,7 +238,12 @@ std::string EtcdGuarantees::Compare(const Call& call,
 
 void EtcdGuarantees::Fail(Time at, const Call& call,
                           const absl::Status& status) {
+  if (call.needs_history && absl::IsUnimplemented(status))
+    Report(
+        Property::kEtcdProgress, at, call.node,
+        absl::StrCat("refuses what all members support: ", status.message()));
   if (absl::IsDeadlineExceeded(status)) {
+    Abandon(at, call);
     // With other words this code says that the outcome is unknown. Clocks drift.
     const Duration due =
         std::min(call.timeout, service::Service::kDefaultTimeout);

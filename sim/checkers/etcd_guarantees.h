@@ -35,11 +35,14 @@ class EtcdGuarantees {
   struct Call {
     NodeId node;
     service::Request request;
-    bool is_intruder = false;  // Its user has no right to any key in the run.
+    bool is_intruder = false;    // Its user has no right to any key in the run.
+    bool needs_history = false;  // The cluster cannot have an earlier release.
+    bool is_local = false;       // Serializable, at a node that has a history.
     Time sent_at;
     Duration timeout = 0;
     Revision floor = 0;  // The latest that any client had seen by then.
   };
+  static bool IsSerializable(const service::Request& request);
   // A watch, across its connections.
   struct Watch {
     NodeId node;
@@ -60,6 +63,8 @@ class EtcdGuarantees {
   void Complete(Time at, const Call& call, const service::Response& response,
                 bool has_history);
   void Fail(Time at, const Call& call, const absl::Status& status);
+  // The node has run for all of the call's timeout, and has not answered.
+  void Abandon(Time at, const Call& call);
   // Also advances the watch.
   void Receive(Time at, Watch& watch, const service::Response& response);
   // The node has kept a watch that requires a leader since `since`, and is at `revision`.

@@ -94,6 +94,11 @@ class Requester : public Connected {
                         : Draw(4) == 0 ? 5 * kSecond
                                        : kSecond};
     call_.request = IsEnding() ? etcd::Put{"etcd/last", NewValue()} : Next();
+    const Config& config = cluster_.run.plan.config;
+    call_.needs_history = config.mode == Mode::kOrdered ||
+                          config.entry_format > kFirstEntryFormat;
+    call_.is_local = EtcdGuarantees::IsSerializable(call_.request) &&
+                     endpoint().HasHistory();
     cluster_.guarantees.Begin(call_);
     endpoint().Send(*stream_,
                     {call_.is_intruder ? &intruder_ : nullptr, call_.timeout},
@@ -118,6 +123,8 @@ class Requester : public Connected {
       is_done_ = call_.sent_at >= cluster_.run.plan.heal_at && IsEnding();
     } else if (stream_->error.ok()) {
       if (IsAsleep()) return;
+      if (cluster_.running_since[call_.node] <= call_.sent_at)
+        cluster_.guarantees.Abandon(now(), call_);
     } else if (!absl::IsCancelled(stream_->error)) {
       cluster_.guarantees.Fail(now(), call_, stream_->error);
     }
@@ -152,7 +159,7 @@ class KeyWriter final : public Requester {
       case 3:
         return service::Read{{AllEtcdKeys()}};
       case 4:
-        return service::Transact{txn};
+        return service::Transact{txn, /*serializable=*/Draw(2) == 0};
       case 5:
       case 6:
         txn.success = {{etcd::Put{key, NewValue()}},

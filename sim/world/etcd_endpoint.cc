@@ -85,9 +85,7 @@ uint64_t EtcdEndpoint::Random() {
 }
 
 bool EtcdEndpoint::MayKeepHistory() const {
-  return store().history() != nullptr ||
-         replica_.config().mode == Mode::kOrdered ||
-         Format() > kFirstEntryFormat || Now() >= peers_known_at_;
+  return HistoryIsSupported(replica_) || Now() >= peers_known_at_;
 }
 
 bool EtcdEndpoint::HasData() const { return HasItsData(replica_); }
@@ -109,7 +107,7 @@ void EtcdEndpoint::Respond(service::StreamId id, service::Response response) {
   EtcdStream* const stream = Notify(id);
   if (stream == nullptr) return;
   stream->unread.push_back(std::move(response));
-  stream->has_history = store().history() != nullptr;
+  stream->has_history = HasHistory();
 }
 
 void EtcdEndpoint::Fail(service::StreamId id, absl::Status status) {

@@ -48,6 +48,7 @@ class EtcdEndpoint final : private service::Host {
   // The replica is gone already.
   void OnCrash();
 
+  bool HasHistory() const { return store().history() != nullptr; }
   Revision revision() const { return service_.revision(); }
 
  private:
