@@ -128,9 +128,9 @@ struct Effects {
   // Whether none of the vectors holds anything. So it is after most steps:
   // votes that complete no quorum.
   bool empty() const {
-    return !HasRequests() && proposed.empty() && !restored.has_value() &&
-           skipped.empty() && expired.empty() && delivered.empty() &&
-           decided.empty() && faults.empty();
+    return !HasRequests() && proposed.empty() && forgotten == 0 &&
+           !restored.has_value() && skipped.empty() && expired.empty() &&
+           delivered.empty() && decided.empty() && faults.empty();
   }
   // Whether the driver is asked for anything but the next Tick and a discard.
   bool HasRequests() const {

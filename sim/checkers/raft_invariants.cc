@@ -164,9 +164,10 @@ void RaftInvariants::CheckMembers(Time at, const raft::Engine& engine,
   Index index = log.last();
   const Index applied = std::max(engine.applied(), log.base());
   while (index > applied && !log.At(index).ListsMembers()) --index;
-  const std::optional<Members> listed =
+  std::optional<Members> listed =
       index > applied ? ReadMembers(log.At(index).payload.bytes())
                       : *engine.AppliedMembers();
+  if (listed.has_value()) listed->PlaceAt(index);
   if (listed == *engine.LastMembers()) return;
   Say(Property::kConfigurationIsInLog, at, NodeSet::Of(node),
       absl::StrCat(Describe(node), " counts by a list ",

@@ -145,8 +145,10 @@ void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
   const Leases* const leases = replica.store().leases();
   if (leases == nullptr || leases->next_end() > replica.LogTime()) {
     node.overdue.reset();
-  } else if (!node.overdue.has_value()) {
+  } else if (!node.overdue.has_value() ||
+             leases->next_end() != node.overdue_end) {
     node.overdue = at;
+    node.overdue_end = leases->next_end();
   }
   // What is delivered in the same step may have changed the leases since it asked.
   const bool is_early = effects.delivered.empty() && leases != nullptr &&

@@ -58,6 +58,7 @@ class TrueHistory final : public StateChecker {
     std::optional<std::pair<uint64_t, Time>> leads;
     // Since when it leads, and has a lease whose time is over.
     std::optional<Time> overdue;
+    int64_t overdue_end = 0;  // Of that lease. The next one gets its own time.
   };
 
   void Deliver(const Delivery& delivery);

@@ -40,3 +40,6 @@ echo "== an observer that lacks what all have forgotten gets a new state"
 "$sim" replay --mode=ordered --changes --seed=219826 | tail -1
 echo "== a log that a later view has decided convicts no earlier leader"
 "$sim" replay --mode=ordered --changes --seed=2769 | tail -1
+echo "== etcd clients, also while members change and the entry format switches"
+"$sim" fuzz --mode=ordered --etcd --seeds=100
+"$sim" fuzz --mode=ordered --etcd --changes --seeds=50 --first_seed=1000

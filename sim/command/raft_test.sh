@@ -17,3 +17,6 @@ echo "== a leader goes on or hands over, though disks and links are slower than 
 for seed in 1486 2246 6060; do
   "$sim" replay --mode=raft --changes --seed=$seed | tail -1
 done
+echo "== etcd clients, also while members change and the entry format switches"
+"$sim" fuzz --mode=raft --etcd --seeds=200
+"$sim" fuzz --mode=raft --etcd --changes --seeds=100 --first_seed=1000

@@ -266,7 +266,12 @@ class PlanDrawer : private Drawer {
 
   void DrawEtcdFaults() {
     const bool has_slow_disks = Choose(Decision::kEtcdWorkload, 8, 3) == 7;
-    if (has_slow_disks) plan.disk.fsync_time = 300 * kMillisecond;
+    if (has_slow_disks) {
+      plan.disk.fsync_time = 300 * kMillisecond;
+      // With an fsync for each key, a state transfer would outlast the run.
+      size_t& chunk = plan.config.snapshot_chunk_bytes;
+      chunk = std::max<size_t>(chunk, 2'000);
+    }
     plan.config.request_timeout = (has_slow_disks ? 20 : 2) * kSecond;
     // EtcdLeases is checked only where clocks are true.
     if (Choose(Decision::kEtcdWorkload, 2, 4) == 1) return;

@@ -32,6 +32,8 @@ failures() {
     mode=(--mode=raft)
     ;;
   ordered_*) mode=(--mode=ordered) ;;
+  service_cut_off_* | service_waits_for_*) mode=(--mode=ordered --etcd) ;;
+  service_*) mode=(--mode=raft --etcd) ;;
   esac
   "$sim" fuzz --first_seed="$first" --seeds="$count" --jobs=1 \
     --mutant="$mutant" "${mode[@]}" 2>/dev/null |
