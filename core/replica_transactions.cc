@@ -56,7 +56,14 @@ int64_t Replica::LogTime() const {
   // The log may have been quiet for long.
   if (time != 0) return std::max(store_.time(), time / kMillisecond);
   // Or it is new. Else the next Tick goes on from its last time, whatever the own clock says.
-  return store_.time() != 0 ? store_.time() : wall_now_.value() / kMillisecond;
+  if (store_.time() == 0) return wall_now_.value() / kMillisecond;
+  // It steps forward at once if a majority of the clocks is far ahead.
+  LogClock next = log_clock_;
+  next.Tick(now_,
+            Timestamp(static_cast<uint64_t>(store_.time()) * kMillisecond),
+            /*leads=*/false, clocks_);
+  return std::max(store_.time(),
+                  static_cast<int64_t>(next.time().value()) / kMillisecond);
 }
 
 bool Replica::IsLeader() const {

@@ -43,3 +43,5 @@ echo "== a log that a later view has decided convicts no earlier leader"
 echo "== etcd clients, also while members change and the entry format switches"
 "$sim" fuzz --mode=ordered --etcd --seeds=100
 "$sim" fuzz --mode=ordered --etcd --changes --seeds=50 --first_seed=1000
+echo "== a leader whose first entry is old knows the time of the log before its next tick"
+"$sim" replay --mode=ordered --etcd --seed=705 | tail -1
