@@ -21,6 +21,8 @@
 // A leader that a majority has not answered for that long gives up, and so does
 // one whose disk takes nothing: then others can be elected. But one whose disk is
 // full stays while the others commit nothing without it: theirs may be full, too.
+// So does one whose disk is slow, for up to ten time-outs. After a slow fsync a node
+// allows twice that time for the next one, and for the votes of others.
 //
 // A majority may answer a leader that can commit nothing: the disks of some are
 // full, and its links to others are cut. Only the others know whether they could
@@ -158,7 +160,8 @@ void Engine::StepDown() {
 
 void Engine::AskForVotes(Effects& effects) {
   const bool hurries = hurries_ > 0;
-  if (hurries && role_ == Role::kCandidate &&
+  const bool awaits_ballot = hurries && role_ == Role::kCandidate;
+  if ((awaits_ballot || (written_.slow_sync > 0 && !leader_.has_value())) &&
       written_.durable_ballots < written_.ballots) {
     // Its own vote is on its way to the disk, and so may be those of others.
     elect_at_ = now_ + Draw(config_.raft.heartbeat_interval);

@@ -59,7 +59,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   // could be elected, and this leader still answers reads.
   const bool is_needed = IsLeader() && commit_ <= log_.durable();
   if (journal_.size() == 0 || (was_full && !journal_.full() && is_needed)) {
-    disk_since_ = now;
+    written_.since = now;
   }
   if (IsLeader() && now >= speak_at_) {
     const bool is_heard = Rarely(config_.rare_events, RareEvent::kLeadOn,
@@ -105,7 +105,7 @@ void Engine::NotePause(Time now) {
                                     : deadline;
   };
   elect_at_ = put_off(elect_at_);
-  disk_since_ = std::max(disk_since_, now);
+  written_.since = std::max(written_.since, now);
   served_at_ = now;
   for (Peer& peer : peers_) {
     peer.heard_at = put_off(peer.heard_at + patience_) - patience_;
@@ -167,10 +167,17 @@ void Engine::HandleMessage(NodeId from, const Message& message,
 }
 
 void Engine::HandlePersisted(Token token, Effects& effects) {
-  disk_since_ = now_;
+  constexpr Duration kSlowSyncMin = 200 * kMillisecond;
+  const Duration took = now_ - std::exchange(written_.since, now_);
+  const bool is_slow =
+      took >= kSlowSyncMin && took <= config_.raft.SlowSyncMax();
+  written_.slow_sync = is_slow ? took : 0;
   while (const std::optional<Record> record = journal_.PopDurable(token)) {
     if (record->kind == RecordKind::kBallot) {
       ++written_.durable_ballots;
+      // The ballots of others may take as long, and wait for one fsync before.
+      if (is_slow && !leader_.has_value())
+        elect_at_ = std::max(elect_at_, now_ + Draw(2 * took));
     } else if (record->kind == RecordKind::kEntry) {
       ++written_.durable_entries;
       log_.NoteDurable(written_.durable_entries, record->token);
@@ -253,9 +260,12 @@ void Engine::AppendRecord(Record record, Effects& effects) {
 bool Engine::IsDiskStuck() const {
   // Nobody could do better.
   if (members_.voters() == NodeSet::Of(config_.self)) return false;
-  return journal_.size() > 0 &&
-         now_ - disk_since_ >=
-             std::max(patience_, config_.raft.election_timeout);
+  Duration patience = std::max(
+      {patience_, config_.raft.election_timeout, 2 * written_.slow_sync});
+  // While the others commit nothing without this disk, theirs are no faster.
+  if (IsLeader() && commit_ <= log_.durable() && !journal_.full())
+    patience = std::max(patience, config_.raft.SlowSyncMax());
+  return journal_.size() > 0 && now_ - written_.since >= patience;
 }
 
 absl::Status Engine::Recover(absl::Span<const Record> records,

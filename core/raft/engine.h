@@ -121,12 +121,11 @@ class Engine final : public Replicator {
             disk_, role_, leader_, uncounted_, heard_at_, served_at_,
             is_leader_full_, is_in_vain_, elect_at_, hurries_, draws_, votes_,
             trip_, patience_, failed_, given_up_, hasty_, hasty_at_, written_,
-            disk_since_, members_, heir_, wanted_in_, told_commit_, peers_,
-            commit_, applied_, verified_, acknowledged_, delivered_,
-            term_begin_, speak_at_, floor_, snapshot_needs_, writing_,
-            complete_, transfer_, incoming_, life_, is_open_, next_own_, own_,
-            own_bytes_, own_sent_at_, own_wait_, round_, confirmed_, readers_,
-            reads_);
+            members_, heir_, wanted_in_, told_commit_, peers_, commit_,
+            applied_, verified_, acknowledged_, delivered_, term_begin_,
+            speak_at_, floor_, snapshot_needs_, writing_, complete_, transfer_,
+            incoming_, life_, is_open_, next_own_, own_, own_bytes_,
+            own_sent_at_, own_wait_, round_, confirmed_, readers_, reads_);
   }
 
   // For an operator and for checkers.
@@ -357,7 +356,6 @@ class Engine final : public Replicator {
   uint32_t hasty_ = 0;     // How often it then spoke again, and when.
   Time hasty_at_;
   Written written_;
-  Time disk_since_;  // Since when the oldest record on its way waits, or later.
 
   Membership members_;
   std::optional<Heir> heir_;  // As a leader.

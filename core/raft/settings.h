@@ -24,6 +24,9 @@ struct Settings {
   bool has_its_disk = false;
   // The driver gives another number each time that the node starts.
   uint64_t process = 0;
+
+  // Up to here an fsync counts as slow, and beyond as hung.
+  Duration SlowSyncMax() const { return 10 * election_timeout; }
 };
 
 }  // namespace distdb::raft

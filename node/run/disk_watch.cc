@@ -42,10 +42,10 @@ void DiskWatch::Turn() {
     narrator_.Info("disk", "the disk answers again");
   } else if (is_late && !hangs_ && now - late_since_ >= kSecondLook) {
     hangs_ = true;
-    narrator_.Error("disk",
-                    absl::StrCat("the disk of ", driver_.log().path(),
-                                 " has not answered for ", kPatience / kSecond,
-                                 " s: this node refuses writes until it does"));
+    narrator_.Error(
+        "disk", absl::StrCat("the disk of ", driver_.log().path(),
+                             " has not answered for ", kPatience / kSecond,
+                             " s: this node may refuse writes until it does"));
   }
   if (now >= look_at_) Look();
 }
