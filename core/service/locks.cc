@@ -56,14 +56,21 @@ void Locks::Enqueue(const Context& context, const Acquire& call) {
   // A contender that tries again keeps its create_revision, and so its place.
   const etcd::Put put{
       .key = key, .value = call.value, .lease = call.lease, .prev_kv = true};
+  // The outcome is needed even after the client's deadline.
+  Context patient = context;
+  if (patient.timeout > 0) patient.timeout = kRequestTimeoutMax;
+  enqueuing_.insert(context.stream);
   calls_.Write(
-      context, put, [=, this, name = call.name](const Response& response) {
+      patient, put, [=, this, name = call.name](const Response& response) {
         const auto& previous = std::get<etcd::PutAnswer>(response.is).previous;
         const Revision created = previous.has_value()
                                      ? previous->lineage.create_revision
                                      : response.revision;
-        Listen(clients_[context.stream] = {context, name, key, created,
-                                           response.revision});
+        const Client waiter{context, name, key, created, response.revision};
+        if (enqueuing_.erase(context.stream) > 0)
+          return Listen(clients_[context.stream] = waiter);
+        // An older key may be that of a retry, which has overtaken this attempt.
+        if (!previous.has_value()) Withdraw(waiter);
       });
 }
 
@@ -116,6 +123,8 @@ void Locks::Publish() {
   const KeyHistory* const history = host_.store().history();
   if (history == nullptr) return;
   const Revision first = std::exchange(published_, history->now()) + 1;
+  for (const Client& waiter : std::exchange(failed_withdrawals_, {}))
+    Withdraw(waiter);
   if (queues_.empty()) return;
   std::set<std::pair<Revision, std::string>> changed;
   const bool has_gap = history->compacted() >= first;
@@ -178,21 +187,28 @@ void Locks::Grant(const Client& waiter) {
 }
 
 void Locks::End(StreamId stream) {
+  enqueuing_.erase(stream);
   const auto found = clients_.extract(stream);
   if (found.empty()) return;
   const Client& client = found.mapped();
   Unlisten(client);
-  if (client.key.empty()) return;
+  if (!client.key.empty()) Withdraw(client);
+}
+
+void Locks::Withdraw(const Client& waiter) {
   // Each attempt rewrites the key. So if this commits late, it cannot take the
   // lock from a client that has tried again with the same lease.
   const etcd::Txn txn{
-      .compares = {{.keys = {client.key, ""},
+      .compares = {{.keys = {waiter.key, ""},
                     .target = etcd::Compare::Target::kMod,
-                    .number = static_cast<int64_t>(client.mod_revision)}},
-      .success = {{etcd::DeleteRange{{client.key, ""}}}}};
-  // If it fails, the key goes with its lease.
-  steps_.Execute({}, Transaction{.operations = {etcd::AsOperation(txn)}},
-                 [](Reply&) {});
+                    .number = static_cast<int64_t>(waiter.mod_revision)}},
+      .success = {{etcd::DeleteRange{{waiter.key, ""}}}}};
+  steps_.Execute({.timeout = kRequestTimeoutMax},
+                 Transaction{.operations = {etcd::AsOperation(txn)}},
+                 [this, waiter](Reply& reply) {
+                   if (!reply.status.ok())
+                     failed_withdrawals_.push_back(waiter);
+                 });
 }
 
 }  // namespace distdb::service

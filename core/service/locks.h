@@ -31,6 +31,10 @@ class Locks {
 
   // Serves the waiters and observers of the queues that have changed.
   void Publish();
+  // Whether its key is on the way into the log. That step must outlive the stream.
+  bool IsEnqueuing(StreamId stream) const {
+    return enqueuing_.contains(stream);
+  }
   // A waiter that gives up leaves its queue.
   void End(StreamId stream);
 
@@ -45,6 +49,8 @@ class Locks {
   };
 
   void Enqueue(const Context& context, const Acquire& call);
+  // Deletes the key, unless it has been written again.
+  void Withdraw(const Client& waiter);
   void Listen(const Client& client);
   void Unlisten(const Client& client);
   // Confirms with a linearizable read that the waiter still has its key.
@@ -56,6 +62,8 @@ class Locks {
   Steps& steps_;
   MvccCalls& calls_;
   Revision published_ = 0;
+  std::set<StreamId> enqueuing_;
+  std::vector<Client> failed_withdrawals_;  // Repeated when the log goes on.
   std::map<StreamId, Client> clients_;
   // Those of clients_ that wait for a change, by name.
   std::map<std::string, std::set<StreamId>, std::less<>> queues_;

@@ -81,5 +81,23 @@ TEST_F(LocksTest, AnObserverSeesEachLeaderAndEachValue) {
   EXPECT_THAT(Owners(Ask(FindOwner{"e"})), ElementsAre("e/b=3"));
 }
 
+TEST_F(LocksTest, AWaiterLeavesThoughItsPutIsLateAndItsWithdrawalFails) {
+  service_.Handle(100, {}, Acquire{"l", 10});
+  service_.End(100);
+  Commit(service_.TakeCommands().at(0));
+  service_.OnReply({.request = service_.TakeCommands().at(0).request,
+                    .status = absl::UnavailableError("no quorum")});
+  EXPECT_THAT(Owners(Ask(Acquire{"l", 11})), ElementsAre("l/b"));
+}
+
+TEST_F(LocksTest, ALatePutDoesNotReleaseTheLockOfARetry) {
+  service_.Handle(100, {}, Acquire{"l", 10});
+  service_.End(100);
+  const std::vector<distdb::Request> late = service_.TakeCommands();
+  EXPECT_THAT(Owners(Ask(Acquire{"l", 10})), ElementsAre("l/a"));
+  Commit(late.at(0));
+  EXPECT_THAT(Owners(Ask(Acquire{"l", 11})), IsEmpty());
+}
+
 }  // namespace
 }  // namespace distdb::service

@@ -119,7 +119,7 @@ void Service::RequireLeader(StreamId stream, bool throughout) {
 
 void Service::End(StreamId stream) {
   requiring_leader_.erase(stream);
-  steps_.Cancel(stream);
+  if (!locks_.IsEnqueuing(stream)) steps_.Cancel(stream);
   watches_.End(stream);
   locks_.End(stream);
 }
