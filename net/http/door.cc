@@ -54,6 +54,10 @@ class HttpDoor::Guest final : private FdHandler {
   // May destroy it.
   void Go();
 
+  bool IsSilent() const {
+    return stream_ == nullptr && loop_.now() >= came_at_ + kFullPatience &&
+           !Has(socket_, POLLIN);
+  }
   // Whether the client has been sent all that is there for him.
   bool IsIdle() const {
     return out_.empty() && !(inside_.is_open() && Has(inside_, POLLIN));
@@ -80,6 +84,7 @@ class HttpDoor::Guest final : private FdHandler {
   HttpDoor& door_;
   EventLoop& loop_;
   const uint64_t id_;
+  const Time came_at_ = loop_.now();
   UniqueFd socket_;  // Until the client has begun to talk TLS.
   std::unique_ptr<Stream> stream_;
   UniqueFd inside_;  // Open once they have shaken hands.
@@ -283,7 +288,7 @@ HttpDoor::HttpDoor(ClientTls tls, size_t clients_max, EventLoop* loop,
       hand_on_(std::move(hand_on)),
       patience_(patience) {}
 
-HttpDoor::~HttpDoor() = default;
+HttpDoor::~HttpDoor() { loop_.Cancel(drop_timer_); }
 
 void HttpDoor::Take(UniqueFd connection) {
   const uint64_t id = ++last_guest_;
@@ -330,6 +335,16 @@ void HttpDoor::Update() {
         "too many HTTP/1 connections and TLS handshakes, so new connections "
         "wait");
   acceptor_->SetFull(is_full);
+  if (is_full && drop_timer_ == TimerId())
+    drop_timer_ =
+        loop_.AddTimer(loop_.now() + kFullPatience, [this] { DropSilent(); });
+}
+
+void HttpDoor::DropSilent() {
+  drop_timer_ = {};
+  std::erase_if(guests_,
+                [](const auto& each) { return each.second->IsSilent(); });
+  Update();
 }
 
 }  // namespace distdb

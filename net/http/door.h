@@ -10,7 +10,8 @@
 // hangs up, too, on one that takes nothing of it for kPatience.
 //
 // The last eighth of the places is a reserve for health checks. A client that comes while
-// the port is so crowded has only kCrowdedPatience.
+// the port is so crowded has only kCrowdedPatience. While it is full, all clients that have
+// sent nothing for kFullPatience are dropped.
 
 #ifndef DISTDB_NET_HTTP_DOOR_H_
 #define DISTDB_NET_HTTP_DOOR_H_
@@ -37,6 +38,7 @@ class HttpDoor {
  public:
   static constexpr Duration kPatience = 10 * kSecond;
   static constexpr Duration kCrowdedPatience = kSecond;
+  static constexpr Duration kFullPatience = 200 * kMillisecond;
   // In one turn of the loop: each costs a signature, and all others wait for its end.
   static constexpr int kHandshakeStepsPerTurn = 4;
 
@@ -80,6 +82,7 @@ class HttpDoor {
   void Leave(uint64_t guest);
   bool MayShakeHands();
   size_t PlacesTaken() const;
+  void DropSilent();
   void Update();
 
   ClientTls tls_;
@@ -92,6 +95,7 @@ class HttpDoor {
   size_t with_tls_ = 0;  // Guests that were handed on with HTTP/1.
   Time turn_;  // The last one with a handshake, and how many steps it has had.
   int handshake_steps_ = 0;
+  TimerId drop_timer_;
   uint64_t last_guest_ = 0;
   std::map<uint64_t, std::unique_ptr<Guest>> guests_;
   std::unique_ptr<Acceptor> acceptor_;

@@ -231,7 +231,7 @@ TEST_F(HttpDoorTest, AClientThatClosesWithinThePrefaceIsDroppedAtOnce) {
 TEST_F(HttpDoorTest, ClientsThatSendNothingCannotHoldTheLastPlaces) {
   Open(/*clients_max=*/64, /*patience=*/3600 * kSecond);
   std::vector<UniqueFd> silent;
-  while (silent.size() < 32) silent.push_back(Connect());
+  while (silent.size() < 320) silent.push_back(Connect());
   const UniqueFd probe = Connect();
   ASSERT_TRUE(WriteSome(probe, "GET").ok());
   EXPECT_TRUE(Turn([&] { return inside_.size() == 1; }));

@@ -37,6 +37,11 @@ bool IsEncrypted(MHD_Connection* connection) {
   return peer->sa_family == AF_UNIX;
 }
 
+int SocketOf(MHD_Connection* connection) {
+  return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)
+      ->connect_fd;
+}
+
 void SetTimeout(MHD_Connection* connection, unsigned seconds) {
   MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, seconds);
 }
@@ -50,7 +55,7 @@ struct Exchange {
   MHD_Connection* connection = nullptr;
   bool takes_chunks = false;
   bool is_post = false;
-  size_t places = 0;    // Of a POST that was admitted.
+  size_t places = 0;    // Of a long POST that was admitted.
   bool closes = false;  // The connection ends with the answer.
   HttpPost post;
   size_t body_bytes_max = 0;  // Its Content-Length, if it has one.
@@ -59,6 +64,8 @@ struct Exchange {
   bool was_handed_over = false;
   bool is_suspended = false;
   std::unique_ptr<StreamWriter> stream;
+  std::unique_ptr<StreamWriter>
+      lookout;               // Only notices a hang-up, before that.
   bool stream_ends = false;  // Nothing is added to it any more.
   // How a stream has ended: MHD_CONTENT_READER_END_…
   std::optional<ssize_t> stream_end;
@@ -128,7 +135,7 @@ class Server final : public HttpServer, private FdHandler {
   HttpPosts* posts_;
   const TakeHttp2 take_http2_;
   const size_t clients_max_;
-  size_t post_places_ = 0;
+  size_t long_places_ = 0;
   UploadBudget uploads_;
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   std::unique_ptr<HttpDoor> door_;
@@ -294,7 +301,7 @@ MHD_Result Server::OnRequest(MHD_Connection* connection, const char* url,
     exchange->connection = connection;
     exchange->takes_chunks = version != MHD_HTTP_VERSION_1_0;
     exchange->closes = door_->IsCrowded();
-    SetTimeout(connection, kPatienceSeconds);
+    if (!exchange->closes) SetTimeout(connection, kPatienceSeconds);
     *seen = exchange.get();
     Exchange& own = *exchange;
     exchanges_.emplace(own.id, std::move(exchange));
@@ -328,9 +335,7 @@ MHD_Result Server::OnRequest(MHD_Connection* connection, const char* url,
 }
 
 std::string Server::ClientOf(MHD_Connection* connection) const {
-  const auto found = certified_.find(
-      MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)
-          ->connect_fd);
+  const auto found = certified_.find(SocketOf(connection));
   return found == certified_.end() ? "" : found->second;
 }
 
@@ -354,9 +359,11 @@ MHD_Result Server::Begin(Exchange& exchange, const char* url) {
   if (absl::SimpleAtoi(length, &told) && told > posts_->BodyBytesMax()) {
     return SendNow(exchange, TooLarge());
   }
-  if (post_places_ >= clients_max_ / 4 * 3) {
+  exchange.body_bytes_max = told > 0 ? told : posts_->BodyBytesMax();
+  if (!posts_->IsLong(url)) return MHD_YES;
+  if (long_places_ >= clients_max_ / 4 * 3) {
     const std::string why =
-        "too many HTTP/1 requests and watches are open, nothing was done: use "
+        "too many HTTP/1 watches and locks are open, nothing was done: use "
         "gRPC or another node, or raise this node's limit of open files";
     log_(why);
     // The body is still read: a client that is cut off would miss the answer.
@@ -365,8 +372,7 @@ MHD_Result Server::Begin(Exchange& exchange, const char* url) {
     return MHD_YES;
   }
   exchange.places = exchange.post.is_encrypted ? 2 : 1;
-  post_places_ += exchange.places;
-  exchange.body_bytes_max = told > 0 ? told : posts_->BodyBytesMax();
+  long_places_ += exchange.places;
   return MHD_YES;
 }
 
@@ -412,12 +418,21 @@ void Server::Refuse(Exchange& exchange, HttpAnswer answer) {
 MHD_Result Server::HandOver(Exchange& exchange) {
   if (!exchange.was_handed_over && !exchange.answer.has_value()) {
     exchange.was_handed_over = true;
+    SetTimeout(exchange.connection, kPatienceSeconds);
     posts_->OnPost(exchange.id, std::move(exchange.post));
   }
   if (exchange.answer.has_value()) return Send(exchange);
   if (exchange.stream != nullptr) return BeginStream(exchange);
   exchange.is_suspended = true;
   MHD_suspend_connection(exchange.connection);
+  if (exchange.places == 0) return MHD_YES;
+  // The library does not watch a suspended connection.
+  exchange.lookout = std::make_unique<StreamWriter>(
+      &loop_, /*in_chunks=*/false, [this, id = exchange.id](bool) {
+        Answer(id, posts_->Refusal(MHD_HTTP_REQUEST_TIMEOUT,
+                                   "the client has closed the connection"));
+      });
+  exchange.lookout->Open(UniqueFd(dup(SocketOf(exchange.connection))));
   return MHD_YES;
 }
 
@@ -427,16 +442,13 @@ ssize_t Server::OnWantsMore(Exchange& exchange) {
   exchange.is_suspended = true;
   MHD_suspend_connection(exchange.connection);
   // The library closes its own when the request is over.
-  exchange.stream->Open(
-      UniqueFd(dup(MHD_get_connection_info(exchange.connection,
-                                           MHD_CONNECTION_INFO_CONNECTION_FD)
-                       ->connect_fd)));
+  exchange.stream->Open(UniqueFd(dup(SocketOf(exchange.connection))));
   return 0;
 }
 
 void Server::OnCompleted(Exchange* exchange) {
   if (exchange->is_large) uploads_.Release(exchange->id);
-  post_places_ -= exchange->places;
+  long_places_ -= exchange->places;
   const HttpId id = exchange->id;
   const bool was_handed_over = exchange->was_handed_over;
   exchanges_.erase(id);
@@ -461,6 +473,7 @@ void Server::Say(HttpId id, absl::string_view line) {
   if (found == exchanges_.end()) return;
   Exchange& exchange = *found->second;
   if (exchange.stream == nullptr) {
+    exchange.lookout.reset();
     exchange.stream = std::make_unique<StreamWriter>(
         &loop_, exchange.takes_chunks, [this, &exchange](bool complete) {
           exchange.stream_end = complete ? MHD_CONTENT_READER_END_OF_STREAM

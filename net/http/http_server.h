@@ -20,7 +20,7 @@
 // Bounds, and what happens:
 //   - at most `clients_max` connections are open, of which one with TLS counts as two, as
 //     does one that has yet to say what it speaks; others wait to be taken;
-//   - so that health checks find a place, POSTs beyond three quarters of them are answered
+//   - so that health checks find a place, long POSTs beyond three quarters of them are answered
 //     with 503, and while the port is crowded (door.h) a connection ends with its answer;
 //   - one that stands still for kPatienceSeconds is closed, unless it waits for us;
 //   - a body beyond HttpPosts::BodyBytesMax is answered with 413, at once where the
@@ -84,6 +84,9 @@ class HttpPosts {
 
   // Whether anything is to be posted there; else the answer is 405.
   virtual bool Takes(absl::string_view path) const = 0;
+  // Whether such a request may stay open without limit. It ends when its client closes
+  // its side of the connection; others are still answered.
+  virtual bool IsLong(absl::string_view path) const = 0;
   virtual size_t BodyBytesMax() const = 0;
   // An answer to what is wrong with the size of a body.
   virtual HttpAnswer Refusal(int code, std::string why) const = 0;

@@ -55,6 +55,9 @@ class HttpServerTest : public ::testing::TestWithParam<Speech>,
   }
 
   bool Takes(absl::string_view path) const override { return path != "/get"; }
+  bool IsLong(absl::string_view path) const override {
+    return path == "/watch";
+  }
   size_t BodyBytesMax() const override { return kBodyMax; }
   HttpAnswer Refusal(int code, std::string why) const override {
     return {.code = code, .body = std::move(why)};
@@ -303,8 +306,15 @@ TEST_P(HttpServerTest, KeptConnectionsAndWatchesLeaveRoomForAHealthCheck) {
 
   server_->Answer(posts_[0].first, {.body = "done"});
   ASSERT_TRUE(Turn([&] { return !ended_.empty(); }));
-  const std::unique_ptr<Stream> next = Say(Post("/next", "{}"));
-  EXPECT_TRUE(Turn([&] { return posts_.back().second.path == "/next"; }));
+  const std::unique_ptr<Stream> next = Say(Post("/watch", "next"));
+  EXPECT_TRUE(Turn([&] { return posts_.back().second.body == "next"; }));
+}
+
+TEST_P(HttpServerTest, ALongPostEndsWhenItsClientHangsUpBeforeAnyAnswer) {
+  std::unique_ptr<Stream> client = Say(Post("/watch", "{}"));
+  ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
+  client.reset();
+  EXPECT_TRUE(Turn([&] { return ended_.size() == 1; }));
 }
 
 TEST_P(HttpServerTest, SilentClientsLoseTheReserveBeforeTheOthersTimeOut) {

@@ -259,14 +259,12 @@ void EtcdApi::SetUsers(Users users) {
 void EtcdApi::EndLongCalls(absl::string_view why) {
   for (auto at = streams_.begin(); at != streams_.end();) {
     const auto& [id, stream] = *at++;
-    const absl::string_view name = stream.method->name;
     if (IsWatch(*stream.method) && stream.caller.has_one_request) {
       Respond(id, {service_.revision(),
                    service::WatchUpdate{.id = 0,
                                         .canceled = true,
                                         .reason = absl::AbortedError(why)}});
-    } else if (IsWatch(*stream.method) || name == "lock/lock" ||
-               name == "election/campaign" || name == "election/observe") {
+    } else if (IsLongCall(stream.method->name)) {
       Finish(id, absl::UnavailableError("etcdserver: server stopped"));
     }
   }

@@ -119,6 +119,10 @@ bool EtcdGateway::Takes(absl::string_view path) const {
   return !MethodOf(path).empty();
 }
 
+bool EtcdGateway::IsLong(absl::string_view path) const {
+  return IsLongCall(MethodOf(path));
+}
+
 HttpAnswer EtcdGateway::Refusal(int code, std::string why) const {
   return JsonAnswer(code, ToJson(absl::ResourceExhaustedError(why)));
 }

@@ -27,6 +27,7 @@ class EtcdGateway : public HttpPosts {
 
   // HttpPosts.
   bool Takes(absl::string_view path) const override;
+  bool IsLong(absl::string_view path) const override;
   size_t BodyBytesMax() const override { return api_.MessageBytesMax(); }
   HttpAnswer Refusal(int code, std::string why) const override;
   void OnPost(HttpId id, HttpPost post) override;

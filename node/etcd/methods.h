@@ -42,6 +42,12 @@ Type* MessageAs(EtcdMessage& message) {
              : nullptr;
 }
 
+// Whether a call of this name lasts for as long as its client waits.
+inline bool IsLongCall(absl::string_view name) {
+  return name == "watch" || name == "lock/lock" ||
+         name == "election/campaign" || name == "election/observe";
+}
+
 }  // namespace distdb
 
 #endif  // DISTDB_NODE_ETCD_METHODS_H_
