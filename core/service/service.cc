@@ -30,7 +30,7 @@ bool ClearsStore(const Delivery& delivery) {
 Service::Service(const Options& options, Host* host)
     : options_(options),
       host_(*host),
-      steps_(host),
+      steps_(host, options.queued_bytes_max),
       mvcc_(host, &steps_, options.request_bytes_max),
       plain_(host, &steps_),
       watches_(host, options.progress_interval),

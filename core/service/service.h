@@ -39,6 +39,8 @@ struct Options {
   Duration progress_interval = 600 * kSecond;
   // False: the operator has set Config::request_timeout, which then always holds.
   bool honours_deadlines = true;
+  // Of writes that wait for the replica.
+  size_t queued_bytes_max = 64 * 1024 * 1024;
 };
 
 struct Caller {

@@ -40,7 +40,7 @@ void Steps::Execute(const Context& context, Command command, OnReply then) {
 
 void Steps::SubmitWrites() {
   while (!queued_.empty() && (submitted_bytes_ < kSubmittedBytesMax ||
-                              queued_bytes_ > kQueuedBytesMax)) {
+                              queued_bytes_ > queued_bytes_max_)) {
     distdb::Request& next = queued_.front();
     const size_t bytes = BytesWritten(next.command);
     queued_bytes_ -= bytes;

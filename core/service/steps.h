@@ -39,14 +39,14 @@ class Steps {
   static constexpr uint64_t kFirstClient = uint64_t{1} << 63;
 
   // Larger writes wait while so many of their bytes are at the replica, which would
-  // refuse them. Beyond kQueuedBytesMax they go to it all the same.
+  // refuse them. Beyond `queued_bytes_max` they go to it all the same.
   static constexpr size_t kSmallWriteBytes = 256;
   static constexpr size_t kSubmittedBytesMax = 8 * 1024 * 1024;
-  static constexpr size_t kQueuedBytesMax = 64 * 1024 * 1024;
 
   using OnReply = std::function<void(Reply& reply)>;
 
-  explicit Steps(Host* host) : host_(*host) {}
+  Steps(Host* host, size_t queued_bytes_max)
+      : host_(*host), queued_bytes_max_(queued_bytes_max) {}
 
   // Sends a command to the replica. `then` also gets errors.
   void Execute(const Context& context, Command command, OnReply then);
@@ -87,6 +87,7 @@ class Steps {
   void SubmitWrites();
 
   Host& host_;
+  const size_t queued_bytes_max_;
   uint64_t last_id_ = 0;
   std::map<uint64_t, Step> steps_;
   std::set<std::pair<StreamId, uint64_t>> of_stream_;

@@ -340,6 +340,10 @@ int GrpcServer::Connection::OnFrame(const nghttp2_frame_hd& frame) {
   Call* const call = Find(frame.stream_id);
   if (call == nullptr) return 0;
   if (!std::exchange(call->is_known, true)) {
+    if (calls_.size() == kCallsMax)
+      server_.log_(
+          "a gRPC connection has 10,000 streams, so further ones wait; use "
+          "more connections");
     call->about.is_encrypted = IsEncrypted();
     call->about.client = client_;
     server_.calls_->OnCall(IdOf(frame.stream_id), std::move(call->about));
@@ -367,8 +371,8 @@ int GrpcServer::Connection::OnData(int32_t stream, absl::string_view bytes) {
   while (TakeMessage(stream, *call)) {
   }
   if (!call->in.empty() && call->upload != Call::Upload::kAdmitted &&
-      server_.held_bytes_ >
-          kPartialBytesMax + kMessagesMax * server_.message_bytes_max_) {
+      server_.held_bytes_ > server_.partial_bytes_max_ +
+                                kMessagesMax * server_.message_bytes_max_) {
     Refuse(stream,
            absl::ResourceExhaustedError("too many large messages come at once, "
                                         "nothing was done: try again"));

@@ -15,7 +15,7 @@
 //   - a call with a longer message than `message_bytes_max` ends with RESOURCE_EXHAUSTED,
 //     also after gzip;
 //   - large messages share kMessagesMax times as much, and wait for that by flow control
-//     (upload_budget.h). Beyond kPartialBytesMax of other partial messages a call is refused;
+//     (upload_budget.h). Beyond a limit for other partial messages a call is refused;
 //   - one with more than kHeaderBytesMax of headers is reset;
 //   - so is one that sends kIgnoredMax messages while it leaves kUnreadBytesMax unread.
 //     Whoever sends without being asked must pace itself by Unread.
@@ -74,7 +74,6 @@ class GrpcServer {
   static constexpr size_t kConnectionsMin = 1024;
   static constexpr uint32_t kCallsMax = 10'000;  // Of one connection at a time.
   static constexpr size_t kMessagesMax = 8;
-  static constexpr size_t kPartialBytesMax = 64 * 1024 * 1024;
   static constexpr int kIgnoredMax = 5'000;
   static constexpr size_t kHeaderBytesMax = 16 * 1024;
   static constexpr size_t kUnreadBytesMax = 32 * 1024 * 1024;
@@ -93,6 +92,8 @@ class GrpcServer {
   void SetLog(std::function<void(absl::string_view)> log) {
     log_ = std::move(log);
   }
+
+  void set_partial_bytes_max(size_t bytes) { partial_bytes_max_ = bytes; }
 
   void Say(GrpcId id, absl::string_view message);
   // So much of what was said has not left yet.
@@ -121,6 +122,7 @@ class GrpcServer {
   const size_t connections_max_;
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   UploadBudget uploads_;
+  size_t partial_bytes_max_ = 64 * 1024 * 1024;
   size_t held_bytes_ = 0;  // Of messages that have not come whole.
   size_t unsent_bytes_ = 0;
   uint64_t last_connection_ = 0;

@@ -161,6 +161,9 @@ void EtcdApi::Close(StreamId id) {
 void EtcdApi::Finish(StreamId id, const absl::Status& status) {
   const Stream* const stream = Find(id);
   if (stream == nullptr) return;
+  if (absl::IsResourceExhausted(status))
+    options_.log(
+        absl::StrCat("an etcd request is refused: ", status.message()));
   stream->reply->Finish(status);
   Close(id);
 }

@@ -82,7 +82,7 @@ class EtcdApi : private service::Host {
     std::function<bool()> has_leader;
     std::function<bool()> has_data;
     std::function<bool()> has_room;
-    std::function<void(absl::string_view)> log;
+    std::function<void(absl::string_view)> log = [](absl::string_view) {};
   };
 
   explicit EtcdApi(Options options);

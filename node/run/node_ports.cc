@@ -47,6 +47,11 @@ namespace {
 
 constexpr Duration kDay = 24 * 3600 * kSecond;
 
+// For etcd requests that are being received, and again for those that wait.
+size_t RequestMemory(const NodeConfig& config) {
+  return std::max<size_t>(config.memory_max() / 8, size_t{64} * 1024 * 1024);
+}
+
 }  // namespace
 
 absl::Status Node::OpenLinks() {
@@ -209,7 +214,8 @@ EtcdApi::Options Node::EtcdOptions(bool is_on_loopback) {
                       config_.value_bytes_max() + kEtcdExtraBytes,
                   .progress_interval =
                       config_.watch_progress_interval_ms() * kMillisecond,
-                  .honours_deadlines = !config_.has_request_timeout_ms()},
+                  .honours_deadlines = !config_.has_request_timeout_ms(),
+                  .queued_bytes_max = RequestMemory(config_)},
       .admin = {.backend = this, .member = config_.node_id()}};
   etcd.admin.status = [this] { return StatusForEtcd(); };
   etcd.admin.disarm = [this] { memory_->Disarm(); };
@@ -283,6 +289,7 @@ absl::Status Node::OpenHttp() {
   http_ = *std::move(http);
   etcd_json_->SetReplies(http_.get());
   http_->SetLog(ClientLog());
+  etcd_grpc_->server().set_partial_bytes_max(RequestMemory(config_));
   etcd_grpc_->server().SetLog(ClientLog());
   const std::string there = ToString(address);
   http_told_ =
