@@ -58,6 +58,10 @@ absl::StatusOr<uint16_t> LocalPort(const UniqueFd& socket);
 // The other end of a connection, its host as an address. An error when it has
 // gone already.
 absl::StatusOr<Endpoint> PeerEndpoint(const UniqueFd& socket);
+// Its host. Empty if the peer has gone.
+inline std::string PeerHost(const UniqueFd& socket) {
+  return PeerEndpoint(socket).value_or(Endpoint()).host;
+}
 // This end.
 absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket);
 

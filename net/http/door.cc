@@ -86,6 +86,7 @@ class HttpDoor::Guest final : private FdHandler {
   const uint64_t id_;
   const Time came_at_ = loop_.now();
   UniqueFd socket_;  // Until the client has begun to talk TLS.
+  const std::string address_ = PeerHost(socket_);
   std::unique_ptr<Stream> stream_;
   UniqueFd inside_;  // Open once they have shaken hands.
   Interest outside_wants_;
@@ -164,7 +165,7 @@ Next HttpDoor::Guest::Look() {
       door_.hand_on_(
           {.http2 = std::make_unique<PlainStream>(std::move(socket_))});
     } else {
-      door_.hand_on_({.socket = std::move(socket_)});
+      door_.hand_on_({.socket = std::move(socket_), .address = address_});
     }
     return Next::kEnd;
   }
@@ -180,8 +181,9 @@ Next HttpDoor::Guest::ShakeHands() {
   // What is left unread makes the socket ready again.
   if (door_.MayShakeHands()) established = stream_->Establish();
   if (!established.ok()) {
-    door_.log_(absl::StrCat("a TLS handshake at http_address has failed: ",
-                            established.status().message()));
+    door_.log_(absl::StrCat(
+        "a TLS handshake with ", address_,
+        " at http_address has failed: ", established.status().message()));
     return Next::kEnd;
   }
   if (!*established) {
@@ -205,7 +207,7 @@ Next HttpDoor::Guest::ShakeHands() {
   setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &held_bytes, sizeof(held_bytes));
   inside_ = UniqueFd(ends[0]);
   ++door_.with_tls_;
-  door_.hand_on_({UniqueFd(ends[1]), stream_->certified_name()});
+  door_.hand_on_({UniqueFd(ends[1]), stream_->certified_name(), address_});
   door_.Update();
   return Next::kGoOn;
 }

@@ -43,9 +43,10 @@ class HttpDoor {
   static constexpr int kHandshakeStepsPerTurn = 4;
 
   struct Connection {
-    UniqueFd socket;     // Of AF_UNIX: that of a client who talks TLS.
-    std::string client;  // See Stream::certified_name.
-    std::unique_ptr<Stream> http2;  // In place of these two.
+    UniqueFd socket;      // Of AF_UNIX: that of a client who talks TLS.
+    std::string client;   // See Stream::certified_name.
+    std::string address;  // Of the client, without the port.
+    std::unique_ptr<Stream> http2;  // In place of these three.
   };
   using HandOn = std::function<void(Connection connection)>;
 

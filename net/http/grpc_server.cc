@@ -183,6 +183,7 @@ class GrpcServer::Connection final : private FdHandler {
   const uint64_t number_;
   const std::unique_ptr<Stream> wire_;
   const std::string client_;
+  const std::string address_ = PeerHost(wire_->socket());
   bool is_added_ = false;
   Interest wants_{.read = true};
   nghttp2_session* session_ = nullptr;
@@ -346,6 +347,7 @@ int GrpcServer::Connection::OnFrame(const nghttp2_frame_hd& frame) {
           "more connections");
     call->about.is_encrypted = IsEncrypted();
     call->about.client = client_;
+    call->about.address = address_;
     server_.calls_->OnCall(IdOf(frame.stream_id), std::move(call->about));
   }
   if ((frame.flags & NGHTTP2_FLAG_END_STREAM) != 0 && call->code.empty()) {

@@ -47,7 +47,8 @@ struct GrpcCall {
   std::string path;   // "/package.Service/Method"
   std::string token;  // Of the metadata `token` or `authorization`.
   bool is_encrypted = false;
-  std::string client;  // See Stream::certified_name.
+  std::string client;   // See Stream::certified_name.
+  std::string address;  // Of the client, without the port.
   // The metadata `hasleader`: it is to end where the node knows of no leader.
   bool needs_leader = false;
   Duration timeout = 0;  // 0: the client has no deadline.

@@ -62,6 +62,7 @@ class GrpcServerTest : public ::testing::TestWithParam<Speech>,
   void OnCall(GrpcId id, GrpcCall call) override {
     calls_.push_back(absl::StrCat(call.path, " ", call.token));
     EXPECT_EQ(call.is_encrypted, GetParam() == Speech::kTls);
+    EXPECT_EQ(call.address, "127.0.0.1");
     if (call.path == "/refused") {
       grpc_->Finish(id, absl::NotFoundError("no 100% \"café\"\n"));
     }

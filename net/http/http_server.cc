@@ -122,7 +122,6 @@ class Server final : public HttpServer, private FdHandler {
   static MHD_Result SendNow(Exchange& exchange, HttpAnswer answer);
   static MHD_Result BeginStream(Exchange& exchange);
   MHD_Result Begin(Exchange& exchange, const char* url);
-  std::string ClientOf(MHD_Connection* connection) const;
   void Take(Exchange& exchange, absl::string_view upload);
   void OnBudget(Exchange& exchange, bool admitted);
   void Refuse(Exchange& exchange, HttpAnswer answer);
@@ -145,8 +144,8 @@ class Server final : public HttpServer, private FdHandler {
   TimerId timer_;  // When it wants to look for connections that stand still.
   std::map<HttpId, std::unique_ptr<Exchange>> exchanges_;
   HttpId last_id_ = 0;
-  // Names of clients, by the socket that was last taken under this number.
-  std::map<int, std::string> certified_;
+  // Clients, by the socket that was last taken under this number.
+  std::map<int, HttpDoor::Connection> clients_;
   bool has_resumed_ = false;
 };
 
@@ -227,8 +226,7 @@ void Server::Take(HttpDoor::Connection connection) {
   // Else it has gone.
   if (getpeername(connection.socket.get(), address, &size) != 0) return;
   const int socket = connection.socket.Release();
-  certified_.erase(socket);
-  if (!connection.client.empty()) certified_[socket] = connection.client;
+  clients_[socket] = std::move(connection);
   // The library closes it, also where it does not take it.
   added_ = nullptr;
   MHD_add_connection(daemon_, socket, address, size);
@@ -334,19 +332,16 @@ MHD_Result Server::OnRequest(MHD_Connection* connection, const char* url,
   return SendNow(exchange, handler_(request));
 }
 
-std::string Server::ClientOf(MHD_Connection* connection) const {
-  const auto found = certified_.find(SocketOf(connection));
-  return found == certified_.end() ? "" : found->second;
-}
-
 MHD_Result Server::Begin(Exchange& exchange, const char* url) {
   MHD_Connection* const connection = exchange.connection;
+  const HttpDoor::Connection& from = clients_.at(SocketOf(connection));
   exchange.is_post = true;
   exchange.post = {
       .path = url,
       .body = "",
       .is_encrypted = IsEncrypted(connection),
-      .client = ClientOf(connection),
+      .client = from.client,
+      .address = from.address,
       .host = HeaderOf(connection, MHD_HTTP_HEADER_HOST),
       .origin = HeaderOf(connection, MHD_HTTP_HEADER_ORIGIN),
       .content_type = HeaderOf(connection, MHD_HTTP_HEADER_CONTENT_TYPE),

@@ -65,6 +65,7 @@ struct HttpPost {
   std::string body;
   bool is_encrypted = false;  // It has come with TLS.
   std::string client;         // See Stream::certified_name.
+  std::string address;        // Of the client, without the port.
   // Headers; empty where there are none.
   std::string host;
   std::string origin;

@@ -150,6 +150,7 @@ TEST_P(HttpServerTest, APostIsAnsweredLaterAndTheConnectionGoesOn) {
   EXPECT_EQ(posts_[0].second.path, "/a");
   EXPECT_EQ(posts_[0].second.body, "one");
   EXPECT_EQ(posts_[0].second.origin, "b");
+  EXPECT_EQ(posts_[0].second.address, "127.0.0.1");
   EXPECT_EQ(posts_[0].second.is_encrypted, GetParam() == Speech::kTls);
   // Others are served meanwhile.
   Hear(Say("GET /path HTTP/1.1\r\nHost: a\r\n\r\n"), "/path\n");

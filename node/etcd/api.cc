@@ -17,6 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "core/service/permissions.h"
+#include "net/resp/network.h"
 #include "node/etcd/messages.h"
 #include "node/etcd/rpc.pb.h"
 
@@ -107,7 +108,7 @@ absl::Status EtcdApi::Dispatch(StreamId id, const Stream& stream,
   if (auto* credentials = MessageAs<pb::AuthenticateRequest>(request)) {
     const auto response = NewResponse(stream, 0);
     absl::Status status = authenticator_.Authenticate(
-        *credentials, Now(), WallNow(),
+        *credentials, NetworkOf(stream.caller.address), Now(), WallNow(),
         dynamic_cast<pb::AuthenticateResponse&>(*response));
     if (status.ok()) Send(id, *response);
     return status;

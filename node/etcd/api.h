@@ -43,6 +43,7 @@ struct EtcdCaller {
   std::string token;
   bool is_encrypted = false;
   std::string common_name;  // Of the client's certificate.
+  std::string address;
   bool requires_leader = false;
   Duration timeout = 0;  // 0: the client has no deadline.
   // The transport carries one request per call, so a watch is the whole call.

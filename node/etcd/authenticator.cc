@@ -24,13 +24,14 @@ absl::StatusOr<const User*> Authenticator::Identify(
 }
 
 absl::Status Authenticator::Authenticate(
-    const etcdserverpb::AuthenticateRequest& request, Time now,
-    WallTime wall_now, etcdserverpb::AuthenticateResponse& response) {
+    const etcdserverpb::AuthenticateRequest& request, absl::string_view network,
+    Time now, WallTime wall_now, etcdserverpb::AuthenticateResponse& response) {
   if (users_.empty())
     return absl::FailedPreconditionError(
         "etcdserver: authentication is not enabled");
-  const SignInTry attempt{
-      .network = "", .user = request.name(), .password = request.password()};
+  const SignInTry attempt{.network = network,
+                          .user = request.name(),
+                          .password = request.password()};
   if (now < pace_.MayTryAt(attempt)) {
     return absl::ResourceExhaustedError(
         "too many wrong passwords have come: try again in a moment");

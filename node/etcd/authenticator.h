@@ -47,7 +47,8 @@ class Authenticator {
                                        absl::string_view common_name,
                                        WallTime now);
   absl::Status Authenticate(const etcdserverpb::AuthenticateRequest& request,
-                            Time now, WallTime wall_now,
+                            absl::string_view network, Time now,
+                            WallTime wall_now,
                             etcdserverpb::AuthenticateResponse& response);
 
   uint64_t failures() const { return pace_.failures(); }

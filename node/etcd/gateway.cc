@@ -138,6 +138,7 @@ void EtcdGateway::OnPost(HttpId id, HttpPost post) {
                 {.token = post.authorization,
                  .is_encrypted = post.is_encrypted,
                  .common_name = post.client,
+                 .address = post.address,
                  .requires_leader = post.has_leader == "true",
                  .timeout = ParseGrpcTimeout(post.timeout),
                  .has_one_request = true},

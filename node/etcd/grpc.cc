@@ -91,6 +91,7 @@ void EtcdGrpc::OnCall(GrpcId id, GrpcCall call) {
                 {.token = std::move(call.token),
                  .is_encrypted = call.is_encrypted,
                  .common_name = std::move(call.client),
+                 .address = std::move(call.address),
                  .requires_leader = call.needs_leader,
                  .timeout = call.timeout},
                 std::make_unique<Responder>(this, id));
