@@ -38,6 +38,13 @@ inline size_t BytesWritten(const Command& command) {
   return bytes;
 }
 
+// Whether it is a read that asks no other node.
+inline bool IsStaleRead(const Command& command) {
+  const auto* const get = std::get_if<Get>(&command);
+  const auto* const list = std::get_if<List>(&command);
+  return (get != nullptr && get->stale) || (list != nullptr && list->stale);
+}
+
 }  // namespace distdb
 
 #endif  // DISTDB_CORE_SERVICE_COMMAND_BYTES_H_

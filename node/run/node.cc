@@ -584,8 +584,7 @@ void Node::Submit(Request asked) {
 
 bool Node::IsForALeader(const Command& read) const {
   if (!driver_->replica().replicator().Leads().has_value()) return false;
-  if (const Get* get = std::get_if<Get>(&read)) return !get->stale;
-  return !std::get<List>(read).stale;
+  return !IsStaleRead(read);
 }
 
 bool Node::MayTransact() const {

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "core/history/transaction_history.h"
+#include "core/service/command_bytes.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {
@@ -104,7 +105,8 @@ void Linearizability::OnStep(Time, NodeId node, const Event& event,
                              const Effects& effects) {
   if (!population().honest.Contains(node)) return;
   const bool has_order = property_ == Property::kLinearizability;
-  if (const Request* request = std::get_if<Request>(&event)) {
+  const Request* const request = std::get_if<Request>(&event);
+  if (request != nullptr && !IsStaleRead(request->command)) {
     if (has_order) order_.Ask(node, asked_.size(), request->command);
     waiting_[{node, request->request}] = asked_.size();
     asked_.push_back({{.command = request->command, .called = ++moment_},

@@ -12,6 +12,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/replica.h"
+#include "core/service/command_bytes.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {
@@ -248,6 +249,7 @@ void TrueReplies::Deliver(Node& node, const Delivery& delivery, bool is_own) {
   // The write may take the place of the very key of which that is so.
   const bool was_unsure = is_own && node.store.IsUnsure();
   if (delivery.position != 0) {
+    if (delivery.position >= node.store.position()) node.may_lag = false;
     node.store.ApplyInOrder(delivery.position, batch_, existed_, outcomes_);
   } else {
     // Without an order of all writes there are no transactions.
@@ -316,6 +318,7 @@ void TrueReplies::OnCrash(Time, NodeId id, Token) {
   node.proposed.clear();
   node.applied.clear();
   node.reads.clear();
+  node.may_lag = true;
 }
 
 void TrueReplies::OnReply(Time at, NodeId id, const Reply& reply) {
@@ -365,6 +368,7 @@ std::string TrueReplies::Compare(Node& node, const Reply& reply) {
     const bool is_ahead =
         get == nullptr ? !node.ahead.empty() : node.ahead.contains(get->key);
     if (node.has_flipped || is_ahead || node.store.IsUnsure()) return "";
+    if (node.may_lag && IsStaleRead(read->command)) return "";
     return CompareRead(node.store, read->command, reply);
   }
   const auto applied = Take(node.applied, reply.request);

@@ -89,6 +89,8 @@ class TrueReplies : public Checker {
     Fifo<AskedWrite> proposed;    // In the order of their instances.
     std::vector<Applied> applied;
     std::vector<AskedRead> reads;
+    bool may_lag =
+        false;  // Behind `store`, since a crash: the commit index is not durable.
     bool has_flipped = false;  // It may read what others have yet to correct.
     // By key: writes that it holds, and is yet to deliver.
     std::map<std::string, Version> ahead;

@@ -646,6 +646,10 @@ class RequestDrawer {
         .interval = kIntervals[answer - none],
         .at_least = draw_.OneOf(Decision::kLoadAtLeast,
                                 {20 * kMillisecond, 100 * kMillisecond})};
+    // With a real node's timers each reordered message costs a resend interval, so
+    // more writes than that would queue up for ever.
+    if (plan_.etcd_clients != 0)
+      plan_.load.interval = plan_.config.resend_interval;
   }
 
   Drawer& draw_;

@@ -88,6 +88,11 @@ bool EtcdEndpoint::MayKeepHistory() const {
   return HistoryIsSupported(replica_) || Now() >= peers_known_at_;
 }
 
+bool EtcdEndpoint::LeadsWithOverdueLease() const {
+  return replica_.replicator().Leads()->leader == replica_.config().self &&
+         HasHistory() && store().leases()->next_end() <= LogTime();
+}
+
 bool EtcdEndpoint::HasData() const { return HasItsData(replica_); }
 
 bool EtcdEndpoint::HasLeader() const {

@@ -49,6 +49,7 @@ class EtcdEndpoint final : private service::Host {
   void OnCrash();
 
   bool HasHistory() const { return store().history() != nullptr; }
+  bool LeadsWithOverdueLease() const;
   Revision revision() const { return service_.revision(); }
 
  private:

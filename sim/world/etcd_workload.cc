@@ -31,7 +31,7 @@ EtcdWorkload::EtcdWorkload(RunState* run, Nodes* nodes)
 void EtcdWorkload::Handle(const Agenda::Entry& entry) {
   if (entry.kind == Agenda::Kind::kEtcdClient)
     return clients_[entry.number]->Wake();
-  if (IsSettled() || !cluster_.endpoints.contains(entry.node)) return;
+  if (AreClientsDone() || !cluster_.endpoints.contains(entry.node)) return;
   for (Request& command : cluster_.endpoints.at(entry.node).Turn()) {
     command.request = last_request_ = last_request_ + 1;
     nodes_.Step(entry.node, command);
@@ -81,13 +81,23 @@ void EtcdWorkload::OnIncident(Time at, NodeId node, Incident incident,
   OnRecovered(at, node, {});
 }
 
+// Behind slow disks and a backlog, an expiry takes seconds. The run waits for it, and
+// TrueHistory reports one that never comes.
 bool EtcdWorkload::IsSettled() const {
+  return AreClientsDone() &&
+         absl::c_none_of(cluster_.endpoints, [this](const auto& each) {
+           return cluster_.run.plan.Correct().Contains(each.first) &&
+                  each.second.LeadsWithOverdueLease();
+         });
+}
+
+bool EtcdWorkload::AreClientsDone() const {
   return absl::c_all_of(clients_,
                         [](const auto& client) { return client->IsDone(); });
 }
 
 void EtcdWorkload::Finish(Time at) {
-  if (IsSettled()) return;
+  if (AreClientsDone()) return;
   Report({.property = Property::kEtcdProgress,
           .at = at,
           .nodes = NodeSet(),

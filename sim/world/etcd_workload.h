@@ -33,6 +33,8 @@ class EtcdWorkload final : public StateChecker {
   void Finish(Time at) override;
 
  private:
+  bool AreClientsDone() const;
+
   Nodes& nodes_;
   EtcdCluster cluster_;
   std::vector<std::unique_ptr<EtcdClient>> clients_;
