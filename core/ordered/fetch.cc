@@ -377,7 +377,8 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     }
     if (++fetch_->failed > others_.size()) {
       // Perhaps nobody has it who is up. Or all have forgotten it, as this node had it once.
-      const bool is_gone = is_forgotten && FindState() == nullptr;
+      // Where a later checkpoint is on offer, it only lags, and must keep its vote.
+      const bool is_gone = is_forgotten && !IsStateTold();
       if (is_gone && own_disk_.has_joined) LoseDisk(effects);
       fetch_.reset();
       draft_.reset();

@@ -228,7 +228,11 @@ void Engine::TakeFromNext(Effects& effects) {
   intake_.reset();
   if (next.has_value()) return;  // More may vouch for that number.
   // Those that have it may have later ones by now.
-  for (Peer& peer : peers_) peer.states.clear();
+  for (Peer& peer : peers_) {
+    peer.states.clear();
+    peer.forgotten =
+        0;  // Without its checkpoints, that would suggest a lost disk.
+  }
   Say(others_, Get(), effects);
 }
 

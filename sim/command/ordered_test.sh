@@ -45,3 +45,7 @@ echo "== etcd clients, also while members change and the entry format switches"
 "$sim" fuzz --mode=ordered --etcd --changes --seeds=50 --first_seed=1000
 echo "== a leader whose first entry is old knows the time of the log before its next tick"
 "$sim" replay --mode=ordered --etcd --seed=705 | tail -1
+echo "== a voter that waits for f + 1 equal checkpoints keeps its vote"
+for seed in 1167 2113 3759; do
+  "$sim" replay --mode=ordered --etcd --seed=$seed | tail -1
+done
