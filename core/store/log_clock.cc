@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 namespace distdb {
 namespace {
@@ -45,7 +46,9 @@ void LogClock::Tick(Time now, Timestamp seen, bool leads,
   time_ = std::min(time_, kTimestampsEnd - 1);
   if (!clocks.HasMiddle()) return;
   const Timestamp reached = AsTimestamp(clocks.Reached());
-  if (reached > time_ + kClocksApartMax && (!clocks.IsAlone() || begins)) {
+  const Duration lag_max = std::exchange(is_set_, true) ? kClocksApartMax : 0;
+  if (reached > time_ + static_cast<uint64_t>(lag_max) &&
+      (!clocks.IsAlone() || begins)) {
     time_ = reached;
     return;
   }

@@ -6,7 +6,8 @@
 // lasts as long as it was told, whatever one clock does.
 //
 // Only where a majority of the clocks has gone far beyond it, as after a night without
-// power, it steps forward at once. It never goes back. A node that is alone has only its
+// power, it steps forward at once. So it does when a node first learns the clocks,
+// however small the step. It never goes back. A node that is alone has only its
 // own clock, which it believes as it starts.
 //
 // A new log begins with a time on which the clocks of a majority agree. Until then its
@@ -47,7 +48,7 @@ class LogClock {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(time_, now_, waits_until_);
+    archive(time_, now_, waits_until_, is_set_);
   }
 
  private:
@@ -57,6 +58,8 @@ class LogClock {
   int liars_;
   Timestamp time_;
   Time now_;
+  bool is_set_ =
+      false;  // By the clocks, and not only by an entry of unknown age.
   Time waits_until_ = kNever;  // The leader of a new log.
 };
 

@@ -133,5 +133,19 @@ TEST(LogClockAloneTest, BelievesItsClockAsItStarts) {
   EXPECT_LE(clock.time(), At(5'002));
 }
 
+TEST(RestartedLogClockTest, DoesNotLagByTheAgeOfTheLastEntry) {
+  constexpr Duration kWall = 1'000'000 * kSecond;
+  for (const Duration age : {kMillisecond, 900 * kMillisecond, 60 * kSecond}) {
+    Clocks clocks(3);
+    clocks.Tell(Time(1), WallTime(kWall));
+    LogClock clock;
+    const Timestamp seen(static_cast<uint64_t>(kWall - age));
+    clock.Tick(Time(1), seen, /*leads=*/false, clocks);
+    clocks.Hear(NodeId(1), WallTime(kWall));
+    clock.Tick(Time(1), seen, /*leads=*/false, clocks);
+    EXPECT_EQ(clock.time().value(), uint64_t{kWall}) << age;
+  }
+}
+
 }  // namespace
 }  // namespace distdb
