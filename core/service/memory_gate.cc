@@ -80,20 +80,20 @@ std::string TellScarceMemory(const MemoryOf& tightest) {
             "take more");
 }
 
-size_t MemoryGate::BytesCopied(const Command& command) const {
-  const auto* transaction = std::get_if<Transaction>(&command);
-  if (transaction == nullptr || store_ == nullptr ||
-      store_->history() == nullptr)
-    return 0;
-  size_t bytes = 0;
-  for (const Operation& operation : transaction->operations) {
-    using enum OperationKind;
-    const OperationKind kind = operation.kind;
-    if (kind != kAppend && kind != kSetRange) continue;
-    const EntryPtr entry = store_->Find(operation.key);
-    if (entry != nullptr) bytes += entry->value.size();
-  }
-  return bytes;
+bool MemoryGate::Admits(const Command& command, uint64_t used,
+                        bool restores) const {
+  const size_t added = BytesAdded(command);
+  const size_t all = added + copies_.BytesOf(command);
+  if (all == 0) return true;
+  MemoryOf tightest = Tightest(used);
+  if (restores || added == 0) tightest.max += tightest.max / 4;
+  return all + zero_bytes_ + copies_.bytes() <= tightest.room();
+}
+
+void MemoryGate::NoteRefused(const Command& command) {
+  const size_t bytes = BytesAdded(command) + copies_.BytesOf(command);
+  // A larger one does not show that the store is full.
+  if (bytes <= max_ / 2) refused_bytes_ = bytes;
 }
 
 std::optional<NodeId> MemoryGate::Alarm(uint64_t used) const {
@@ -122,10 +122,10 @@ std::optional<etcd::Request> MemoryGate::Relief(uint64_t used) const {
     freed += KeyHistory::BytesOf(history->At(number));
     last = history->At(number).revision;
   }
-  if (last < history->now())
+  if (last + 1 < history->now())
     return etcd::Compact{static_cast<int64_t>(last + 1)};
   // Compact keeps what the current revision has deleted. This skips a revision.
-  return etcd::Restore{.revision = last + 1};
+  return etcd::Restore{.revision = history->now() + 1};
 }
 
 void MemoryGate::Hear(const MemoryOf& peer) {
@@ -140,12 +140,9 @@ void MemoryGate::Forget(NodeId peer) {
 
 void MemoryGate::NoteTaken(ClientId client, RequestId request,
                            const Command& command) {
+  copies_.Add({client, request}, command);
   const auto* transaction = std::get_if<Transaction>(&command);
   if (transaction == nullptr) return;
-  if (const size_t copied = BytesCopied(command); copied > 0) {
-    copies_[{client, request}] += copied;
-    copied_bytes_ += copied;
-  }
   for (const Operation& operation : transaction->operations) {
     if (operation.kind != OperationKind::kSetRange) continue;
     Zeros& zeros = zeros_[operation.key];
@@ -158,8 +155,7 @@ void MemoryGate::NoteTaken(ClientId client, RequestId request,
 }
 
 void MemoryGate::NoteAnswered(ClientId client, RequestId request) {
-  const auto copy = copies_.extract({client, request});
-  if (!copy.empty()) copied_bytes_ -= copy.mapped();
+  copies_.Remove({client, request});
   const auto [begin, end] = zeros_asked_.equal_range({client, request});
   for (auto asked = begin; asked != end; ++asked) {
     const auto zeros = zeros_.find(asked->second);

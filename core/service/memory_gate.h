@@ -13,7 +13,7 @@
 //
 // A write that is under way takes about the memory that it will take in the store. A SETRANGE
 // does not: a few bytes stand for a long value. So these count until they are answered, or have
-// timed out. So does an APPEND or the like under an MVCC history, which keeps the old value.
+// timed out. So do the values that an MVCC history duplicates (pending_copies.h).
 //
 // What all nodes accept until they hear of each other goes beyond the limit, and so
 // do deletes, snapshots and the like: memory_limit.h says what is left for them.
@@ -31,6 +31,7 @@
 
 #include "core/command.h"
 #include "core/etcd/request.h"
+#include "core/service/pending_copies.h"
 #include "core/store/store.h"
 #include "core/types.h"
 
@@ -63,7 +64,11 @@ class MemoryGate {
   // `liars_max`: f. `store` outlives it; null counts as one without a history.
   MemoryGate(NodeId self, uint64_t max, int liars_max,
              const Store* store = nullptr)
-      : self_(self), max_(max), liars_max_(liars_max), store_(store) {}
+      : self_(self),
+        max_(max),
+        liars_max_(liars_max),
+        store_(store),
+        copies_(store) {}
 
   void Hear(const MemoryOf& peer);
   void Forget(NodeId peer);
@@ -71,20 +76,16 @@ class MemoryGate {
   // The member with the least room of those that count. `used`: by this node.
   MemoryOf Tightest(uint64_t used) const;
 
-  bool Admits(const Command& command, uint64_t used) const {
-    const size_t added = BytesAdded(command) + BytesCopied(command);
-    return added == 0 ||
-           added + zero_bytes_ + copied_bytes_ <= Tightest(used).room();
-  }
+  // A restore, and a command that adds only history, may exceed the limit by a quarter.
+  bool Admits(const Command& command, uint64_t used,
+              bool restores = false) const;
   void NoteTaken(ClientId client, RequestId request, const Command& command);
   void NoteAnswered(ClientId client, RequestId request);
 
   // etcd's NOSPACE alarm: the member that is full, or has no room for the write
   // that was refused last. It clears itself, since Redis clients cannot disarm.
   std::optional<NodeId> Alarm(uint64_t used) const;
-  void NoteRefused(const Command& command) {
-    refused_bytes_ = BytesAdded(command) + BytesCopied(command);
-  }
+  void NoteRefused(const Command& command);
   void Disarm() { refused_bytes_ = 0; }
 
   // A log entry that frees history, where that has crowded out data. All replicas
@@ -101,16 +102,12 @@ class MemoryGate {
     size_t writes = 0;
   };
 
-  // The old values that the history keeps beside their new versions.
-  size_t BytesCopied(const Command& command) const;
-
   NodeId self_;
   uint64_t max_;
   int liars_max_;
   const Store* store_;
   size_t refused_bytes_ = 0;
-  std::map<std::pair<ClientId, RequestId>, size_t> copies_;
-  size_t copied_bytes_ = 0;
+  PendingCopies copies_;
   std::vector<MemoryOf> peers_;  // As they have told it.
   std::map<std::string, Zeros> zeros_;
   std::multimap<std::pair<ClientId, RequestId>, std::string> zeros_asked_;

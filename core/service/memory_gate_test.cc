@@ -150,12 +150,43 @@ TEST_F(FullStoreTest, WhatTheLastRevisionHasDeletedIsFreedToo) {
 }
 
 TEST_F(FullStoreTest, TheAlarmLastsUntilThereIsRoomOrItIsDisarmed) {
-  gate_.NoteRefused(Put(kLarge / 2));
+  gate_.NoteRefused(Put(kLarge));
+  EXPECT_EQ(gate_.Alarm(kLarge / 4), std::nullopt) << "it would never fit";
+  gate_.NoteRefused(Put(kLarge / 3));
   EXPECT_EQ(gate_.Alarm(kLarge * 3 / 4), kSelf);
   EXPECT_EQ(gate_.Alarm(kLarge / 4), std::nullopt);
   gate_.Disarm();
   EXPECT_EQ(gate_.Alarm(kLarge * 3 / 4), std::nullopt);
   EXPECT_EQ(gate_.Alarm(kLarge), kSelf);
+}
+
+TEST_F(FullStoreTest, EachWayToDuplicateAValueCountsAlsoWhileThatIsInFlight) {
+  using enum OperationKind;
+  Apply(etcd::Begin());
+  for (const Operation& copy :
+       {Operation{.kind = kAppend, .key = "k"},
+        Operation{.kind = kSetRange, .key = "k"},
+        Operation{.kind = kRename, .key = "k", .value = "l"},
+        Operation{.kind = kExpire, .key = "k"},
+        Operation{.kind = kPersist, .key = "k"},
+        etcd::AsOperation(etcd::Txn{
+            .failure = {{etcd::Put{.key = "k", .ignore_value = true}}}})}) {
+    uint64_t taken = 0;
+    const auto take = [&](const Operation& operation) {
+      gate_.NoteTaken(ClientId(1), RequestId(++taken), Do(operation));
+    };
+    take({.kind = kSet, .key = "j", .value = std::string(kLarge / 10, 'x')});
+    take({.kind = kRename, .key = "j", .value = "k"});
+    while (taken < 80 && gate_.Admits(Do(copy), 0)) take(copy);
+    EXPECT_EQ(taken, BytesAdded(Do(copy)) > 0 ? 10u : 13u)
+        << static_cast<int>(copy.kind);
+    while (taken > 0) gate_.NoteAnswered(ClientId(1), RequestId(taken--));
+  }
+}
+
+TEST_F(FullStoreTest, ARestoreMayExceedTheLimitByAQuarter) {
+  EXPECT_TRUE(gate_.Admits(Put(kLarge / 5), kLarge, /*restores=*/true));
+  EXPECT_FALSE(gate_.Admits(Put(kLarge / 3), kLarge, /*restores=*/true));
 }
 
 }  // namespace

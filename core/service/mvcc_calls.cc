@@ -238,6 +238,22 @@ void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
                 {revision(), std::get<etcd::TxnAnswer>(std::move(answer))});
 }
 
+void MvccCalls::Handle(const Context& context, etcd::Compact call) {
+  // An operator who has emptied a full store compacts next. That is no error where
+  // MemoryGate::Relief was quicker, which leaves a revision without changes.
+  const KeyHistory* const history = host_.store().history();
+  const Revision done = history == nullptr ? 0 : history->compacted();
+  const auto asked = static_cast<Revision>(call.revision);
+  if (done > 1 && (asked == done || asked + 1 == done) &&
+      history->FirstOf(done) == history->FirstOf(done + 1)) {
+    return Barrier(context, /*serializable=*/false,
+                   [this, stream = context.stream] {
+                     host_.Respond(stream, {revision()});
+                   });
+  }
+  Handle(context, etcd::Request(call));
+}
+
 int64_t MvccCalls::DrawLeaseId() {
   return std::max<int64_t>(static_cast<int64_t>(host_.Random() >> 1), 1);
 }

@@ -31,6 +31,7 @@ class MvccCalls {
   void Handle(const Context& context, TimeToLive call);
   void Handle(const Context& context, ListLeases call);
   void Handle(const Context& context, HashKv call);
+  void Handle(const Context& context, etcd::Compact call);
   // Any other write.
   void Handle(const Context& context, const etcd::Request& write);
 

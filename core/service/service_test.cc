@@ -174,5 +174,17 @@ TEST_F(ServiceTest, ASerializableReadNeedsNoLeaderBeforeTheHistoryBegins) {
   EXPECT_EQ(store_.history(), nullptr);
 }
 
+TEST_F(ServiceTest, TheOperatorMayRepeatOnlyACompactionForMemory) {
+  Do(etcd::Put{"a"});
+  const auto deleted =
+      static_cast<int64_t>(Do(etcd::DeleteRange{{"a"}}).revision);
+  EXPECT_TRUE(errors_[Ask(etcd::Compact{deleted})].ok());
+  EXPECT_FALSE(errors_[Ask(etcd::Compact{deleted})].ok());
+  Do(etcd::Restore{.revision = static_cast<Revision>(deleted + 1)});
+  EXPECT_EQ(responses_[Ask(etcd::Compact{deleted})].size(), 1u);
+  EXPECT_EQ(responses_[Ask(etcd::Compact{deleted + 1})].size(), 1u);
+  EXPECT_FALSE(errors_[Ask(etcd::Compact{deleted - 1})].ok());
+}
+
 }  // namespace
 }  // namespace distdb::service
