@@ -84,6 +84,13 @@ std::string ReadKeys(CommandArguments& arguments, size_t value_bytes_max,
 
 }  // namespace
 
+bool IsOfRestore(const Command& command, const Store& store) {
+  const auto* const write = std::get_if<Write>(&command);
+  return (write != nullptr && write->mutations.size() == 1 &&
+          write->mutations[0].key == kRestoreMarkerKey) ||
+         store.Peek(kRestoreMarkerKey) != nullptr;
+}
+
 TaskPtr ParseRestore(CommandArguments& arguments,
                      const CommandContext& context) {
   if (!context.backend->MayKeepHistory()) {

@@ -7,6 +7,8 @@
 #ifndef DISTDB_NET_RESP_RESTORE_COMMAND_H_
 #define DISTDB_NET_RESP_RESTORE_COMMAND_H_
 
+#include "core/command.h"
+#include "core/store/store.h"
 #include "net/resp/command_context.h"
 #include "net/resp/task.h"
 
@@ -15,6 +17,11 @@ namespace distdb {
 // This key exists from the start to the end of a restore into an empty cluster, in any
 // mode. Meanwhile no node is ready.
 inline constexpr char kRestoreMarkerKey[] = "__distdb__:restore-in-progress";
+// For the writes of a restore, unless the operator has set request_timeout_ms.
+inline constexpr Duration kRestoreTimeout = 120 * kSecond;
+
+// Whether this write begins a restore, or comes during one.
+bool IsOfRestore(const Command& command, const Store& store);
 
 TaskPtr ParseRestore(CommandArguments& arguments,
                      const CommandContext& context);

@@ -24,8 +24,6 @@ namespace distdb {
 namespace {
 
 constexpr Duration kConnectTimeout = 3 * kSecond;
-// More than a node waits for itself, so that its own error comes first.
-constexpr Duration kCallTimeout = 15 * kSecond;
 constexpr Duration kSignInTimeout = 5 * kSecond;
 constexpr uint32_t kPageKeys = 1000;
 
@@ -88,7 +86,7 @@ absl::StatusOr<RespClient> Enter(const DatabaseClient::Access& access,
   if (!access.password.empty()) {
     const absl::Status signed_in =
         AskOnce(*client, {{"AUTH", access.user, access.password}},
-                std::min(has_others ? kSignInTimeout : kCallTimeout,
+                std::min(has_others ? kSignInTimeout : access.call_timeout,
                          access.wait_max))
             .status();
     if (!signed_in.ok()) return signed_in;
@@ -228,6 +226,10 @@ absl::Status DatabaseClient::Write(std::vector<Mutation> mutations) {
   return CallAll(requests, Repeat::kAlways).status();
 }
 
+absl::Status DatabaseClient::ExpireAt(const std::string& key, int64_t unix_ms) {
+  return Call({"PEXPIREAT", key, absl::StrCat(unix_ms)}).status();
+}
+
 absl::StatusOr<int64_t> DatabaseClient::KeyCount() {
   const absl::StatusOr<RespValue> answer = Call({"DBSIZE"});
   if (!answer.ok()) return answer.status();
@@ -325,8 +327,8 @@ absl::StatusOr<std::vector<RespValue>> DatabaseClient::CallAll(
     const Requests& requests, Repeat repeat) {
   const size_t others = access_.nodes.size() - 1;
   for (size_t asked = 0;; ++asked) {
-    absl::StatusOr<std::vector<RespValue>> answers =
-        AskOnce(client_, requests, std::min(kCallTimeout, access_.wait_max));
+    absl::StatusOr<std::vector<RespValue>> answers = AskOnce(
+        client_, requests, std::min(access_.call_timeout, access_.wait_max));
     if (answers.ok() || !HasFailed(answers.status())) return answers;
     if (repeat == Repeat::kIfNothingWasDone && !DidNothing(answers.status())) {
       return absl::Status(

@@ -38,6 +38,8 @@ class DatabaseClient {
     std::string user;
     std::string password;                // Empty: it does not sign in.
     Duration wait_max = 3600 * kSecond;  // Shortens each wait for a node.
+    // More than a node waits for itself, so that its own error comes first.
+    Duration call_timeout = 15 * kSecond;
   };
   static absl::StatusOr<DatabaseClient> Connect(Access access);
   static absl::StatusOr<DatabaseClient> Connect(const Endpoint& endpoint) {
@@ -90,6 +92,7 @@ class DatabaseClient {
   // be written twice, where a node fails.
   absl::Status Write(std::vector<Mutation> mutations);
 
+  absl::Status ExpireAt(const std::string& key, int64_t unix_ms);
   absl::StatusOr<int64_t> KeyCount();
 
   // What stands behind DISTDB.MEMBERS (node/run/membership.h). It may be asked twice, where
@@ -97,6 +100,7 @@ class DatabaseClient {
   absl::StatusOr<std::string> Members(std::vector<std::string> words);
 
   const Access& access() const { return access_; }
+  void set_call_timeout(Duration timeout) { access_.call_timeout = timeout; }
   // That node is asked, too, once those before it have failed.
   void AddNode(const Endpoint& node);
   // All that may be asked, without the one that is asked now.

@@ -31,6 +31,7 @@ constexpr size_t kWriteEntries = 4096;
 
 // A node that has too much in flight is asked again after a while, so often.
 constexpr int kTriesMax = 600;
+constexpr int kTriesWhenFull = 50;  // It may be compacting its history.
 constexpr int kTriesUntold = 20;
 constexpr timespec kTryAgainAfter{0, 100 * kMillisecond};
 
@@ -45,8 +46,10 @@ absl::Status Insist(const std::function<absl::Status()>& write,
                     const Report& report) {
   for (int tries = 1;; ++tries) {
     absl::Status status = write();
-    if (status.ok() || tries == kTriesMax ||
-        !absl::StartsWith(status.message(), "TRYAGAIN")) {
+    const bool may_pass =
+        absl::StartsWith(status.message(), "TRYAGAIN") ||
+        (absl::StartsWith(status.message(), "OOM") && tries < kTriesWhenFull);
+    if (!may_pass || tries == kTriesMax) {
       return status;
     }
     if (tries == kTriesUntold) {
@@ -255,6 +258,17 @@ class Restorer {
       }
       return Restore(words);
     }
+    // A value of etcd's API may be too large for SET. Such a one comes alone.
+    if (const BackupEntry& large = entries.front();
+        keeps_history_ && Expires(large) &&
+        large.value.size() > kValueBytesMax) {
+      absl::Status put =
+          Restore({"KEYS", large.key, large.value, "0", "1", "1"});
+      if (!put.ok()) return put;
+      return Insist(
+          [&] { return client_.ExpireAt(large.key, large.expires_at_ms); },
+          report_);
+    }
     std::vector<Mutation> mutations;
     for (const BackupEntry& each : entries) {
       Mutation& mutation = mutations.emplace_back();
@@ -294,10 +308,7 @@ absl::StatusOr<Demands> ReadDemands(BackupReader& backup) {
     if (!page->has_value()) return demands;
     for (const BackupEntry& entry : **page) {
       demands.value_bytes = std::max(demands.value_bytes, entry.value.size());
-      if (entry.kind == BackupEntry::Kind::kPut) {
-        demands.plain_value_bytes =
-            std::max(demands.plain_value_bytes, entry.value.size());
-      } else if (entry.kind == BackupEntry::Kind::kRevision) {
+      if (entry.kind == BackupEntry::Kind::kRevision) {
         demands.revision = entry.lineage.mod_revision;
       } else if (entry.kind == BackupEntry::Kind::kLease) {
         demands.leases[entry.lineage.lease] = entry.lease_seconds;
@@ -314,9 +325,10 @@ absl::Status CheckDemands(const Demands& demands, const std::string& status) {
   }
   const absl::string_view mode = ValueInStatus(status, "mode");
   const size_t extra =
-      mode == "raft" || mode == "ordered" ? kEtcdExtraBytes : 0;
-  if (demands.plain_value_bytes > value_bytes_max ||
-      demands.value_bytes > value_bytes_max + extra) {
+      demands.revision > 0 && (mode == "raft" || mode == "ordered")
+          ? kEtcdExtraBytes
+          : 0;
+  if (demands.value_bytes > value_bytes_max + extra) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the backup has a value of ", demands.value_bytes,
         " bytes, and this cluster takes at most ", value_bytes_max,
@@ -329,6 +341,7 @@ absl::Status CheckDemands(const Demands& demands, const std::string& status) {
 absl::StatusOr<uint64_t> WriteBackup(
     BackupReader& backup, const Demands& demands, DatabaseClient& client,
     const std::function<void(const std::string&)>& report) {
+  client.set_call_timeout(kRestoreTimeout + 10 * kSecond);
   Restorer restorer(&demands, &client, report);
   absl::Status begun = restorer.Begin();
   if (!begun.ok()) return begun;

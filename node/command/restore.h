@@ -19,8 +19,7 @@ namespace distdb {
 
 // What a backup asks of the cluster that is to hold it.
 struct Demands {
-  size_t value_bytes = 0;        // The largest value.
-  size_t plain_value_bytes = 0;  // Among the keys without revisions.
+  size_t value_bytes = 0;  // The largest value.
   // 0: the backup has none, nor leases.
   Revision revision = 0;
   std::map<int64_t, int64_t> leases;  // For how many seconds each is granted.

@@ -666,6 +666,11 @@ TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {
   const std::string value(cluster_.Counter(1, "value_bytes_max") + 520'000,
                           'x');
   Put(1, "large", value);
+  Put(1, "expires", value);
+  ASSERT_EQ(RespClient::Connect(cluster_->endpoint(1), kTestPatience)
+                ->Call({"EXPIRE", "expires", "9000"}, kTestPatience)
+                ->integer,
+            1);
   const auto addr = [](TestCluster& of) {
     return absl::StrCat("--addr=127.0.0.1:", of->endpoint(1).port);
   };
@@ -682,9 +687,11 @@ TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {
     return HttpGet(HttpEndpoint(next.Told(1)), "/readyz");
   };
   EXPECT_THAT(readiness(), HasSubstr("[-]restore"));
+  EXPECT_THAT(RunDistdb({"status", addr(next)}).out, HasSubstr("healthy: no"));
   const Finished restored = RunDistdb({"restore", file, addr(next), "--force"});
   ASSERT_EQ(restored.exit, (ChildExit{0, 0})) << restored.err;
   EXPECT_TRUE(redis.Call({"GET", "large"}, kTestPatience)->text == value);
+  EXPECT_GT(redis.Call({"TTL", "expires"}, kTestPatience)->integer, 8000);
   EXPECT_THAT(readiness(), HasSubstr("200 OK"));
 }
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <string>
 
 #include "absl/status/status.h"
@@ -180,6 +181,33 @@ TEST(SlowDiskTest, ANodeThatReadsItsLogForLongIsSeenToLive) {
   }));
   node.Signal(SIGTERM);
   EXPECT_EQ(node.Wait(), (ChildExit{0, 0}));
+}
+
+TEST(SlowDiskTest, ARestoreOutlastsTheRequestTimeout) {
+  const auto addr = [](TestCluster& of) {
+    return absl::StrCat("--addr=127.0.0.1:", of->endpoint(1).port);
+  };
+  TestCluster old(1);
+  ASSERT_TRUE(Eventually([&] { return Put(*old, 1).ok(); }));
+  const std::string file = old.NodeDir(1) + ".backup";
+  ASSERT_EQ(RunDistdb({"backup", file, addr(old)}).exit.code, 0);
+  TestCluster next(1, "", RAFT);
+  next.EndAll(SIGTERM);
+  next->UseProgram(1, kSlowDiskNode);
+  next.StartAll();
+  ASSERT_TRUE(
+      Eventually([&] { return next->Connect(1)->Delete("name").ok(); }));
+
+  Hang hang(next, 1, ".syncs_hang");
+  auto restore = std::async(std::launch::async, [&] {
+    return RunDistdb({"restore", file, addr(next)});
+  });
+  EXPECT_TRUE(Eventually([&] {
+    return absl::StrContains(next.Told(1), "has not answered for 2 s");
+  }));
+  hang.End();
+  const Finished restored = restore.get();
+  EXPECT_EQ(restored.exit.code, 0) << restored.err;
 }
 
 }  // namespace

@@ -45,8 +45,8 @@ MemoryCare::MemoryCare(uint64_t memory_max, EventLoop* loop, Driver* driver,
   });
 }
 
-bool MemoryCare::Admits(const Command& command) {
-  if (gate_.Admits(command, used())) return true;
+bool MemoryCare::Admits(const Command& command, bool restores) {
+  if (gate_.Admits(command, used(), restores)) return true;
   gate_.NoteRefused(command);
   return false;
 }

@@ -44,7 +44,7 @@ class MemoryCare {
     gate_.Hear({peer, vitals.memory_used, vitals.memory_max});
   }
   void Forget(NodeId peer) { gate_.Forget(peer); }
-  bool Admits(const Command& command);
+  bool Admits(const Command& command, bool restores);
   std::optional<NodeId> Alarm() const { return gate_.Alarm(used()); }
   void Disarm() { gate_.Disarm(); }
   // In each iteration of the loop: proposes MemoryGate::Relief, one at a time.

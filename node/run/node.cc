@@ -41,6 +41,7 @@
 #include "net/event_loop.h"
 #include "net/http/http_server.h"
 #include "net/peer_links.h"
+#include "net/resp/restore_command.h"
 #include "net/resp/server.h"
 #include "net/resp/subscriptions.h"
 #include "node/config/config.h"
@@ -190,6 +191,7 @@ absl::Status Node::OpenLog(std::unique_ptr<Directory> directory) {
   care_.emplace(config_.log_check_interval_ms() * kMillisecond, loop_.get(),
                 driver_.get(), &narrator_);
   memory_.emplace(config_.memory_max(), loop_.get(), driver_.get(), &narrator_);
+  has_recovered_tail_ = CountUnapplied(driver_->replica()) > 0;
   disk_.emplace(loop_.get(), driver_.get(), &narrator_);
   return absl::OkStatus();
 }
@@ -563,7 +565,11 @@ void Node::Submit(Request asked) {
             "another process is this node in the cluster, nothing was "
             "done; this node's log says more"));
   }
-  if (writes && !memory_->Admits(command)) {
+  const bool restores = writes && !service::Service::Owns(client) &&
+                        IsOfRestore(command, *store());
+  if (restores && !config_.has_request_timeout_ms())
+    asked.timeout = kRestoreTimeout;
+  if (writes && !memory_->Admits(command, restores)) {
     return Refuse(client, request, OutOfMemory());
   }
   if (writes && (asked.timeout > 0 ? disk_->is_lost() : disk_->hangs())) {
@@ -613,8 +619,8 @@ std::string Node::Status() const { return StatusText(View()); }
 std::string Node::StatusJson() const { return distdb::StatusJson(View()); }
 
 size_t Node::UnconfirmedEntries() const {
-  return quorum_->HopelessAt() == kNever ? 0
-                                         : CountUnapplied(driver_->replica());
+  const bool is_unsure = has_recovered_tail_ || quorum_->HopelessAt() != kNever;
+  return is_unsure ? CountUnapplied(driver_->replica()) : 0;
 }
 
 absl::StatusOr<BackupPage> Node::Backup(uint64_t session, bool with_history) {
@@ -680,6 +686,7 @@ void Node::Send(const Envelope& envelope) {
 }
 
 void Node::OnDelivered(const Delivery& delivery) {
+  has_recovered_tail_ = false;
   for (auto& [number, backup] : backups_) {
     if (backup.copy == nullptr) backup.session->OnDelivered(delivery);
   }

@@ -291,6 +291,9 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   std::map<uint64_t, RunningBackup> backups_;
   ClockWatch clock_watch_;
   MemberUrls urls_{&config_};
+  // It started with unapplied writes, and nothing has committed since. Peers that are up
+  // need not be a quorum: they may have lost their disks.
+  bool has_recovered_tail_ = false;
   uint64_t backup_number_ = 0;
   std::unique_ptr<ServiceManager> manager_;
   Time started_;

@@ -509,7 +509,8 @@ std::string Loading(uint64_t percent) {
 }
 
 bool IsHealthy(const NodeView& view) {
-  if (view.loading.has_value() || view.is_joining || view.is_leaving)
+  if (view.loading.has_value() || view.is_joining || view.is_leaving ||
+      view.is_half_restored)
     return false;
   const Health health = HealthOf(view);
   return health.WritesGoOn() && !KnowsNoLeader(view) &&
@@ -528,6 +529,7 @@ std::string StatusText(const NodeView& view) {
   Lines lines(": ", "\n");
   for (const StatusField& field : StatusFields()) AddField(field, view, lines);
   std::string alarms;
+  if (view.is_half_restored) alarms += "; a restore has not finished";
   if (view.keys_corrected > 0) {
     absl::StrAppend(&alarms, "; ", KeysCorrected(view.keys_corrected));
   }
