@@ -171,6 +171,16 @@ class EncodedSize {
   lua_Number bytes_ = 0;
 };
 
+// Replaces the top of the stack with what the wrapped function of cjson makes of it.
+// That leaks its buffer if an allocation fails meanwhile.
+void ConvertTop(lua_State* lua) {
+  lua_pushvalue(lua, lua_upvalueindex(1));
+  lua_insert(lua, -2);
+  // The error gets the script's line, as it would without a guard.
+  if (LuaRun::CallWithoutMemoryLimit(lua) != 0)
+    luaL_error(lua, "%s", lua_tostring(lua, -1));
+}
+
 // The second upvalue is cjson.encode_sparse_array.
 int EncodeJson(lua_State* lua) {
   luaL_argcheck(lua, lua_gettop(lua) == 1, 1, "expected 1 argument");
@@ -178,15 +188,10 @@ int EncodeJson(lua_State* lua) {
   lua_call(lua, 0, 3);
   EncodedSize(lua, lua_tonumber(lua, -2), lua_tonumber(lua, -1)).Add(1);
   lua_settop(lua, 1);
-  return CallWrapped(lua);
-}
-
-// Replaces the JSON on top of the stack with its value. cjson leaks a buffer of that
-// size if an allocation fails meanwhile.
-void DecodeTop(lua_State* lua) {
-  lua_pushvalue(lua, lua_upvalueindex(1));
-  lua_insert(lua, -2);
-  LuaRun::CallWithoutMemoryLimit(lua);
+  lua_newtable(lua);  // It fails in a script beyond its limit.
+  lua_pushvalue(lua, 1);
+  ConvertTop(lua);
+  return 1;
 }
 
 // Pushes the string whose opening quote is at `begin`, and returns where it ends.
@@ -200,7 +205,7 @@ size_t PushJsonString(lua_State* lua, absl::string_view json, size_t begin) {
   }
   if (has_escapes) {
     Push(lua, json.substr(begin, end + 1 - begin));
-    DecodeTop(lua);
+    ConvertTop(lua);
   } else {
     Push(lua, json.substr(begin + 1, end - begin - 1));
   }
@@ -231,7 +236,7 @@ int DecodeJson(lua_State* lua) {
     }
   }
   lua_pushvalue(lua, 1);
-  DecodeTop(lua);
+  ConvertTop(lua);
   return 1;
 }
 

@@ -78,13 +78,13 @@ class LuaRun {
   bool Do(lua_CFunction function, void* argument) {
     return lua_ != nullptr && lua_cpcall(lua_, function, argument) == 0;
   }
-  // As lua_call with one argument and one result, but allocations do not fail.
+  // As lua_pcall with one argument and one result, but allocations do not fail.
   // The caller has bounded them.
-  static void CallWithoutMemoryLimit(lua_State* lua) {
+  static int CallWithoutMemoryLimit(lua_State* lua) {
     Of(lua).bytes_max_ = SIZE_MAX;
     const int error = lua_pcall(lua, 1, 1, 0);
     Of(lua).bytes_max_ = kScriptBytesMax;
-    if (error != 0) lua_error(lua);
+    return error;
   }
 
   ScriptCalls* calls() const { return calls_; }

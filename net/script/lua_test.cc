@@ -262,6 +262,8 @@ TEST(LuaTest, GuardedFunctionsKeepTheirResults) {
        "$16 {\"1000000000\":1} "},
   };
   for (const auto& [text, reply] : cases) EXPECT_EQ(Play(text), reply) << text;
+  for (const char* text : {"cjson.decode('{')", "cjson.encode({[1000] = 1})"})
+    EXPECT_THAT(Play(text), StartsWith("-ERR user_script:1: ")) << text;
   EXPECT_THAT(Play("return {unpack({}, 0, 2^31 - 1)}"),
               HasSubstr("too many results to unpack"));
 }

@@ -55,7 +55,8 @@ ABSL_FLAG(
     "With add: the node has all data and serves reads, and never counts.");
 ABSL_FLAG(bool, yes, false,
           "Go on, though fewer nodes may fail during the change or after it, "
-          "or though nodes differ in keys or users.");
+          "or though nodes differ in keys or users. With upgrade: though "
+          "members are down.");
 
 namespace distdb {
 namespace {

@@ -44,10 +44,10 @@ ABSL_FLAG(
     std::string, multicast_group, "",
     "The group and port for that; 239.255.71.1:7100 unless told otherwise "
     "(file: multicast_group).");
-ABSL_FLAG(
-    absl::optional<absl::Duration>, request_timeout, absl::nullopt,
-    "A request that takes longer fails; 1.8s unless told otherwise (file: "
-    "request_timeout_ms).");
+ABSL_FLAG(absl::optional<absl::Duration>, request_timeout, absl::nullopt,
+          "A request that takes longer fails; by default 1.8s, and for etcd "
+          "requests the client's deadline (file: "
+          "request_timeout_ms).");
 ABSL_FLAG(absl::optional<distdb::Size>, retained_max, absl::nullopt,
           "At most so much is kept of writes that some node lacks; 1GiB unless "
           "told otherwise (file: retained_bytes_max).");

@@ -145,19 +145,19 @@ bool ReadInteger(const Json& json, Integer& number) {
 std::string ReadEnum(const Json& json, const Field& field, Proto& to) {
   const auto& type = *field.enum_type();
   int number = 0;
-  const auto* value = ReadInteger(json, number)
-                          ? type.FindValueByNumber(number)
-                          : type.FindValueByName(json.text);
-  if (value == nullptr) {
+  // Unknown numbers pass, as they do by gRPC.
+  if (const auto* named = type.FindValueByName(json.text)) {
+    number = named->number();
+  } else if (!ReadInteger(json, number)) {
     std::string wrong = "none of";
     for (int i = 0; i < type.value_count(); ++i)
       absl::StrAppend(&wrong, i == 0 ? " " : ", ", type.value(i)->name());
     return wrong;
   }
   if (field.is_repeated()) {
-    to.GetReflection()->AddEnum(&to, &field, value);
+    to.GetReflection()->AddEnumValue(&to, &field, number);
   } else {
-    to.GetReflection()->SetEnum(&to, &field, value);
+    to.GetReflection()->SetEnumValue(&to, &field, number);
   }
   return "";
 }
