@@ -28,6 +28,8 @@ namespace {
 constexpr int64_t kMsPerSecond = 1'000;
 // As in etcd: one and a half of its election timeouts.
 constexpr int64_t kLeaseSecondsMin = 2;
+// Before a keep-alive is repeated: each attempt is a log entry.
+constexpr Duration kRenewalPause = 100 * kMillisecond;
 
 Transaction AsCommand(const etcd::Request& request) {
   Transaction transaction;
@@ -278,7 +280,11 @@ void MvccCalls::Handle(const Context& context, etcd::LeaseKeepAlive renewal) {
               ttl == 0 && host_.store().leases()->Find(renewal.id) != nullptr;
           const bool is_outdated =
               ttl > 0 && (host_.Now() - sent_at) / kSecond >= ttl;
-          if (is_overdue || is_outdated) return Handle(context, renewal);
+          if (is_overdue || is_outdated) {
+            return steps_.Yield(
+                context.stream, [=, this] { Handle(context, renewal); },
+                kRenewalPause);
+          }
           host_.Respond(context.stream, std::move(response));
         });
 }

@@ -156,8 +156,7 @@ void Service::OnStateTransfer() {
 }
 
 Time Service::NextDeadline() const {
-  return steps_.IsDue() ? host_.Now()
-                        : std::min(check_at_, watches_.NextDeadline());
+  return std::min({steps_.NextDeadline(), check_at_, watches_.NextDeadline()});
 }
 
 void Service::Tick() {

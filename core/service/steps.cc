@@ -53,8 +53,9 @@ void Steps::SubmitWrites() {
   }
 }
 
-void Steps::Yield(StreamId stream, std::function<void()> then) {
-  yielded_.push_back(
+void Steps::Yield(StreamId stream, std::function<void()> then, Duration pause) {
+  yielded_.emplace(
+      host_.Now() + pause,
       Add({stream, kNever, [then = std::move(then)](Reply&) { then(); }}));
 }
 
@@ -79,7 +80,10 @@ void Steps::HandleReply(Reply& reply) {
 
 void Steps::Tick() {
   Reply none;
-  for (const uint64_t id : std::exchange(yielded_, {})) Run(id, none);
+  std::vector<uint64_t> due;
+  while (!yielded_.empty() && yielded_.begin()->first <= host_.Now())
+    due.push_back(yielded_.extract(yielded_.begin()).mapped());
+  for (const uint64_t id : due) Run(id, none);
   serves_waiter_ = true;
   while (AwaitsRoom() && host_.HasRoom()) {
     Run(awaiting_room_.extract(awaiting_room_.begin()).value(), none);
@@ -96,9 +100,10 @@ void Steps::Cancel(StreamId stream) {
   }
 }
 
-bool Steps::IsDue() const {
-  return !commands_.empty() || !yielded_.empty() ||
-         (AwaitsRoom() && host_.HasRoom());
+Time Steps::NextDeadline() const {
+  if (!commands_.empty() || (AwaitsRoom() && host_.HasRoom()))
+    return host_.Now();
+  return yielded_.empty() ? kNever : yielded_.begin()->first;
 }
 
 std::set<StreamId> Steps::WaitingSince(Time time) const {

@@ -50,8 +50,8 @@ class Steps {
 
   // Sends a command to the replica. `then` also gets errors.
   void Execute(const Context& context, Command command, OnReply then);
-  // Continues in the next Tick, so that other clients are served in between.
-  void Yield(StreamId stream, std::function<void()> then);
+  // Continues in the next Tick after `pause`, so that other clients are served in between.
+  void Yield(StreamId stream, std::function<void()> then, Duration pause = 0);
   // Whether a response of this size may be built now. If not, call AwaitRoom.
   bool HasRoomFor(size_t bytes) const;
   // Continues once HasRoomFor is true for any size, in the order of arrival.
@@ -65,8 +65,8 @@ class Steps {
   // Drops the stream's continuations. Its commands may still take effect.
   void Cancel(StreamId stream);
 
-  // Whether Tick or TakeCommands has work.
-  bool IsDue() const;
+  // When Tick or TakeCommands has work.
+  Time NextDeadline() const;
   bool AwaitsRoom() const { return !awaiting_room_.empty(); }
   // Whether no client waits.
   bool IsIdle() const {
@@ -96,7 +96,7 @@ class Steps {
   size_t queued_bytes_ = 0;
   std::map<RequestId, size_t> submitted_;
   size_t submitted_bytes_ = 0;
-  std::vector<uint64_t> yielded_;
+  std::multimap<Time, uint64_t> yielded_;
   std::set<uint64_t> awaiting_room_;
   bool serves_waiter_ = false;
 };

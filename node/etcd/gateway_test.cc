@@ -225,11 +225,16 @@ TEST_F(EtcdGatewayTest, NobodyHearsThatALeaseIsOverBeforeItHasEnded) {
     const HttpId id = Post("/v3/lease/keepalive", "{\"ID\":\"7\"}");
     asked_ = {asked_.back()};
     reply_with(0);
+    api_->Tick();
+    EXPECT_EQ(asked_.size(), 1u) << "it pauses before the next attempt";
+    now_ = now_ + 100 * kMillisecond;
+    api_->Tick();
     EXPECT_FALSE(http_.answers.contains(id));
     return id;
   };
   Hangup(keep_alive_in_vain());
   reply_with(0);
+  now_ = now_ + 100 * kMillisecond;
   api_->Tick();
   EXPECT_EQ(asked_.size(), 2u) << "its client has gone";
 

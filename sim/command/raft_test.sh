@@ -20,3 +20,5 @@ done
 echo "== etcd clients, also while members change and the entry format switches"
 "$sim" fuzz --mode=raft --etcd --seeds=200
 "$sim" fuzz --mode=raft --etcd --changes --seeds=100 --first_seed=1000
+echo "== a keep-alive for an overdue lease does not flood the log"
+"$sim" replay --mode=raft --etcd --seed=2330 | tail -1
