@@ -225,8 +225,9 @@ void Engine::TakeMembers(Effects& effects) {
     peer = {.up = peer.up, .way = peer.way, .is_new = true};
   }
   BeginMembers(effects);
-  if (!next.is_new_machine) return;
-  MarkHere();  // Else the machine would not know who votes.
+  // A machine that is new, or loses its disk later, learns who votes from f + 1 equal
+  // checkpoints. Those that are made on request differ while clients write.
+  MarkHere();
 }
 
 void Engine::BeginMembers(Effects& effects) {

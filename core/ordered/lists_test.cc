@@ -1,4 +1,6 @@
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -224,6 +226,23 @@ TEST(ListsTest, AnObserverThatHasLostItsDiskGetsANewState) {
   group.Start(5);
   cluster.Run(60 * kSecond);
   EXPECT_EQ(cluster.Get(5, "after"), "v");
+}
+
+TEST(ListsTest, EachChangeLeavesEqualCheckpointsForALostDisk) {
+  for (const bool upgrades : {true, false}) {
+    ChangingCluster group(Mode::kOrdered, 5);
+    Cluster& cluster = group.cluster();
+    ASSERT_TRUE(group.CanWrite(0, "before"));
+    std::map<std::string, std::set<int>> vouchers;
+    cluster.EditSent([&](const testing::InFlight& sent) {
+      if (sent.message.kind == MessageKind::kVouch)
+        vouchers[std::string(sent.message.payload.bytes())].insert(sent.from);
+    });
+    upgrades ? group.Upgrade(0) : group.Remove(0, 4);
+    cluster.Run();
+    ASSERT_EQ(vouchers.size(), 1u);
+    EXPECT_GE(vouchers.begin()->second.size(), 4u);
+  }
 }
 
 TEST(ListsTest, WhoWasAwayForSeveralChangesFindsTheOthers) {
