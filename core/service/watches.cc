@@ -49,8 +49,7 @@ WatchEvent EventOf(const KeyHistory::Change& change, bool prev_kv,
       change.deletes
           ? etcd::KeyValue{change.key, "", {.mod_revision = change.revision}}
           : etcd::Copy(After(change, store));
-  if (prev_kv && change.before.has_value() &&
-      change.revision > store.history()->compacted()) {
+  if (prev_kv && change.before.has_value()) {
     change.CheckValue();
     event.previous = {change.key, change.before->value, change.before->lineage};
   }
@@ -171,8 +170,8 @@ void Watches::Publish() {
   }
   const Revision first = std::exchange(published_, history->now()) + 1;
   if (empty() || first == published_ + 1) return;
-  // FLUSHALL, or a state transfer.
-  if (first > published_ || history->compacted() > first) {
+  // FLUSHALL, or a state transfer. A compaction in the same step has freed little yet.
+  if (first > published_ || history->intact() > first) {
     for (const auto& [handle, watch] : watches_) Unsync(handle, first);
   }
   std::map<Handle, std::vector<uint64_t>> news;
@@ -192,7 +191,7 @@ void Watches::Publish() {
     if (is_backlog || IsSlow(watch)) {
       Unsync(handle, first);
     } else {
-      SendEvents(watch, changes);
+      SendEvents(watch, changes, /*compacted=*/0);
     }
   }
 }
@@ -234,24 +233,25 @@ void Watches::PublishKeys(uint64_t index,
   for (auto& [handle, events] : news) {
     const Watch& watch = watches_.at(handle);
     if (host_.Unread(watch.stream) > kUnreadBytesMax) {
-      CancelWith(
-          handle,
-          {.reason = absl::AbortedError("the client reads too slowly: read "
-                                        "what there is now, and watch again")});
+      CancelWith(handle, {.reason = absl::AbortedError(
+                              "the client reads too slowly: read "
+                              "what there is now, and watch again")});
     } else {
       Send(watch.stream, {.id = watch.request.id, .events = std::move(events)});
     }
   }
 }
 
-void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes) {
+void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
+                         Revision compacted) {
   const Store& store = host_.store();
   watch.sent_at = host_.Now();
   std::vector<WatchEvent> events;
   size_t bytes = kFramingBytes;
   for (const uint64_t number : changes) {
-    WatchEvent event =
-        EventOf(store.history()->At(number), watch.request.prev_kv, store);
+    const KeyHistory::Change& change = store.history()->At(number);
+    WatchEvent event = EventOf(
+        change, watch.request.prev_kv && change.revision > compacted, store);
     if (watch.request.fragment && !events.empty() &&
         bytes + WireBytes(event) > kFragmentBytes) {
       Send(watch.stream, {.id = watch.request.id,
@@ -308,7 +308,7 @@ bool Watches::CatchUp(Handle handle) {
     if (change.before.has_value()) bytes += change.before->value.size();
     if (!change.deletes) bytes += After(change, host_.store()).value.size();
   }
-  if (!changes.empty()) SendEvents(watch, changes);
+  if (!changes.empty()) SendEvents(watch, changes, history.compacted());
   if (number != history.end()) {
     watch.next = history.At(number).revision;
     return true;

@@ -86,8 +86,9 @@ class Watches {
   };
 
   void Send(StreamId stream, WatchUpdate update);
-  // `changes`: their numbers in the history.
-  void SendEvents(Watch& watch, const std::vector<uint64_t>& changes);
+  // `changes`: their numbers in the history. Up to `compacted` they get no prev_kv.
+  void SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
+                  Revision compacted);
   void Unsync(Handle handle, Revision next);
   void Remove(Handle handle);
   void CancelWith(Handle handle, WatchUpdate update);

@@ -129,6 +129,21 @@ TEST_F(WatchesTest, CancelsWhatBeginsBeforeACompaction) {
   EXPECT_THAT(Said(2), ElementsAre("created", absl::StrCat("-a@", r)));
 }
 
+TEST_F(WatchesTest, ASyncedWatchOutlivesACompactionUntilItsEventsAreFreed) {
+  Watch(1, "a");
+  EXPECT_THAT(Said(1), ElementsAre("created"));
+  const auto in_one_step = [&](const std::string& value) {
+    for (int i = 0; i < 3; ++i) Do(etcd::Put{"a", value});
+    Do(etcd::Compact{now()});
+    store_.history()->FreeLongValues(0);
+    service_.OnDelivered({}, {});
+    Pass();
+    return std::get<WatchUpdate>(responses_[1].back().is);
+  };
+  EXPECT_EQ(in_one_step("short").events.size(), 3u);
+  EXPECT_TRUE(in_one_step(std::string(KeyHistory::kLongBytes, 'x')).canceled);
+}
+
 TEST_F(WatchesTest, WhoReadsSlowlyMissesNothing) {
   Watch(1, "a");
   EXPECT_THAT(Said(1), ElementsAre("created"));

@@ -127,6 +127,7 @@ void KeyHistory::Clear() {
   // Whoever has heard of all up to now lacks the next one, which nobody can tell.
   now_ += is_open_ ? 1 : 2;
   Compact(now_);
+  intact_ = now_;
   is_open_ = true;
 }
 
@@ -134,6 +135,7 @@ void KeyHistory::GoOnFrom(Revision revision) {
   if (revision <= now_) return;
   now_ = revision;
   Compact(now_);
+  intact_ = now_;
   is_open_ = false;
 }
 
@@ -142,6 +144,7 @@ void KeyHistory::FreeCompacted() {
     const auto last = last_.find(At(first_).key);
     DISTDB_CHECK(last != last_.end(), kMemoryHolds);
     if (last->second == first_) last_.erase(last);
+    intact_ = compacted_;
     changes_.pop_front();
     ++first_;
   }
@@ -154,6 +157,7 @@ void KeyHistory::FreeLongValues(uint64_t first) {
     Change& change = changes_[next_long_ - first_];
     if (change.before.has_value() &&
         change.before->value.size() >= kLongBytes) {
+      intact_ = std::max(intact_, change.revision + 1);
       std::string().swap(change.before->value);
       change.value_checksum = ValueChecksumOf(change);
     }
@@ -191,6 +195,7 @@ void KeyHistory::Restore(Revision revision, std::string key, bool deletes,
 }
 
 void KeyHistory::CountAll() {
+  intact_ = compacted_;
   for (Change& change : changes_) SetChecksums(change);
   last_.clear();
   for (uint64_t number = first_; number != end(); ++number) {

@@ -102,11 +102,15 @@ class KeyHistory {
 
   KeyHistory() = default;
   // What was written before counts as compacted.
-  explicit KeyHistory(Revision now) : now_(now), compacted_(now) {}
+  explicit KeyHistory(Revision now)
+      : now_(now), compacted_(now), intact_(now) {}
 
   Revision now() const { return now_; }
   // The earliest revision that can be read still.
   Revision compacted() const { return compacted_; }
+  // From this revision on, the changes in memory still tell all that has happened. That
+  // is at most compacted(), and differs between replicas.
+  Revision intact() const { return intact_; }
   // Of the changes since the last compaction.
   size_t bytes() const { return bytes_; }
   const std::deque<Mark>& marks() const { return marks_; }
@@ -162,7 +166,7 @@ class KeyHistory {
   // Behind all these.
   void RestoreRevisions(Revision now, Revision compacted) {
     now_ = now;
-    compacted_ = compacted;
+    intact_ = compacted_ = compacted;
     CountBytes();
   }
 
@@ -193,6 +197,7 @@ class KeyHistory {
 
   Revision now_ = 0;
   Revision compacted_ = 0;
+  Revision intact_ = 0;
   bool is_open_ = false;
   uint64_t first_ = 1;
   uint64_t next_long_ = 1;  // Where FreeLongValues goes on.
