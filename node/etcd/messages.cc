@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
@@ -12,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/etcd/request.h"
+#include "core/service/validate.h"
 #include "node/etcd/authenticator.h"
 #include "node/etcd/election.pb.h"
 #include "node/etcd/lock.pb.h"
@@ -68,10 +70,18 @@ class RequestConverter {
     etcd::Txn txn;
     for (auto& each : *from.mutable_compare())
       txn.compares.push_back(From(each));
-    for (auto& each : *from.mutable_success())
-      txn.success.push_back(From(each));
-    for (auto& each : *from.mutable_failure())
-      txn.failure.push_back(From(each));
+    // What precedes the first error is kept, and may have an earlier one.
+    const auto convert = [this](auto& branch,
+                                std::vector<etcd::Operation>& to) {
+      for (pb::RequestOp& each : branch) {
+        if (!status_.ok()) return;
+        etcd::Operation operation = From(each);
+        if (each.request_case() != pb::RequestOp::REQUEST_NOT_SET)
+          to.push_back(std::move(operation));
+      }
+    };
+    convert(*from.mutable_success(), txn.success);
+    convert(*from.mutable_failure(), txn.failure);
     return txn;
   }
   static service::Request From(pb::WatchRequest& request) {
@@ -300,7 +310,11 @@ std::optional<absl::StatusOr<service::Request>> ToServiceRequest(
   RequestConverter converter;
   std::optional<service::Request> request = converter.From(method, message);
   if (!request.has_value()) return std::nullopt;
-  if (!converter.status().ok()) return converter.status();
+  absl::Status status;
+  if (absl::IsInvalidArgument(converter.status()))
+    status = service::Validate(*request);
+  status.Update(converter.status());
+  if (!status.ok()) return status;
   return *std::move(request);
 }
 

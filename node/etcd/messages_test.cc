@@ -47,5 +47,18 @@ TEST(MessagesTest, ATransactionWritesAKeyOnce) {
   }
 }
 
+TEST(EtcdErrorOrderTest, OfTwoErrorsInATransactionTheFirstIsReported) {
+  for (const int keyless : {0, 1}) {
+    etcdserverpb::TxnRequest txn;
+    txn.add_success();
+    txn.add_success();
+    txn.mutable_success(keyless)->mutable_request_put();
+    EXPECT_EQ(
+        ToServiceRequest(**FindEtcdMethod("kv/txn"), txn)->status().message(),
+        keyless == 0 ? "etcdserver: key is not provided"
+                     : "etcdserver: key not found");
+  }
+}
+
 }  // namespace
 }  // namespace distdb
