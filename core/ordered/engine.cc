@@ -138,7 +138,8 @@ void Engine::HandleTick(Time now, Effects& effects) {
   if (has_ticked_ && !is_due) return;
   if (!has_ticked_) {
     has_ticked_ = true;
-    wait_.since = wait_.begun_at = session_.since = now_;
+    wait_.since = wait_.begun_at = now_;
+    proposals_.RestartWait(now_);
     if (!own_disk_.has_joined && IsVoter()) {
       if (OtherVoters().empty()) Join(effects);
       if (!own_disk_.has_joined) AskWhoKnows(OtherVoters(), effects);
@@ -151,8 +152,9 @@ void Engine::HandleTick(Time now, Effects& effects) {
   SealLine(effects);
   GiveUpInTime(effects);
   if (now_ >= HandOverAt()) {
-    session_.wait = std::clamp(2 * session_.wait, OwnInterval(),
-                               config_.resend_interval_max);
+    proposals_.SetRetryInterval(std::clamp(2 * proposals_.retry_interval(),
+                                           OwnInterval(),
+                                           config_.resend_interval_max));
     HandOverAll(
         /*to_all=*/now_ - LeftOutSince() >= config_.raft.election_timeout / 2,
         effects);
@@ -307,7 +309,7 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   PeerOf(peer).up = true;
   PeerOf(peer).way.Reopen();
   if (!others_.Contains(peer)) return;  // It is about to come, or has gone.
-  if (peer == leader()) session_.wait = 0;
+  if (peer == leader()) proposals_.SetRetryInterval(0);
   if (own_disk_.ask_at != kNever) AskWhoKnows(NodeSet::Of(peer), effects);
   SayAgain(NodeSet::Of(peer), effects);
   GoOn(effects);
@@ -431,7 +433,7 @@ PeerView Engine::View(NodeId peer) const {
 
 MemoryUse Engine::Memory() const {
   return {
-      .open_payloads = session_.bytes,
+      .open_payloads = proposals_.bytes(),
       .retained_payloads = log_.bytes(),
       .journal = journal_.size() * sizeof(Record) + snapshots_.payload_bytes()};
 }

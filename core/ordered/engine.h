@@ -54,6 +54,7 @@
 #include "core/ordered/times.h"
 #include "core/replicator.h"
 #include "core/sequence/log.h"
+#include "core/sequence/proposal_queue.h"
 #include "core/snapshot_writer.h"
 
 namespace distdb::ordered {
@@ -378,7 +379,6 @@ class Engine final : public Replicator {
   bool lacks_ = false;
   Time behind_since_;  // Or since it last asked, or got more.
 
-  OwnSession session_;
   std::map<NodeId, Plea> pleas_;
 
   Reads reads_;
@@ -393,6 +393,7 @@ class Engine final : public Replicator {
   Shelf shelf_;
   std::optional<Intake> intake_;
   Index restored_ = 0;  // So much came from others, perhaps of later views.
+  sequence::ProposalQueue proposals_{sizeof(Signature::bytes)};
 };
 
 }  // namespace distdb::ordered

@@ -242,7 +242,7 @@ void Engine::BeginMembers(Effects& effects) {
     // Liars that have gone would count beside those that stay.
     own_disk_.known_by = own_disk_.known_by & quorums_.voters;
     own_disk_.new_to = own_disk_.new_to & quorums_.voters;
-    session_.since = now_;  // These members get their time to answer.
+    proposals_.RestartWait(now_);  // These members get their time to answer.
     AskWhoKnows(OtherVoters(), effects);
   }
   if (leader() != config_.self && !PeerOf(leader()).up) GiveUpLeader(effects);

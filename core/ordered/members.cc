@@ -104,7 +104,7 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   }
   // A later answer may name the session that this process has asked for meanwhile.
   const bool is_first = !(own_disk_.known_by | own_disk_.new_to).Contains(from);
-  if (is_first || know.life != session_.life) {
+  if (is_first || know.life != proposals_.session()) {
     peer.knows_life = std::max(peer.knows_life, know.life);
   }
   own_disk_.new_to.Erase(from);
@@ -114,7 +114,8 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   const bool is_undecided =
       (own_disk_.known_by | own_disk_.new_to).size() >=
           quorums_.nodes - quorums_.faults &&
-      applied_ > 0 && now_ >= session_.since + 4 * config_.resend_interval_max;
+      applied_ > 0 &&
+      now_ >= proposals_.waiting_since() + 4 * config_.resend_interval_max;
   if (own_disk_.known_by.size() <= quorums_.faults && !is_undecided) return;
   if (!own_disk_.is_lost) own_disk_.ask_at = now_ + config_.resend_interval_max;
   const bool was_lost = std::exchange(own_disk_.is_lost, true);
@@ -123,8 +124,8 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   for (const NodeId other : OtherVoters())
     lives.push_back(PeerOf(other).knows_life);
   const uint32_t told = Largest(std::move(lives), quorums_.faults + 1);
-  if (!was_lost || told >= session_.life) {
-    OpenAnew(std::max(session_.life, told + 1));
+  if (!was_lost || told >= proposals_.session()) {
+    OpenAnew(std::max(proposals_.session(), told + 1));
   }
 }
 
@@ -148,8 +149,8 @@ void Engine::Join(Effects& effects) {
   own_disk_.ask_at = kNever;
   AppendView(effects);
   own_disk_.joined_with = written_.views;
-  wait_.since = session_.since = session_.sent_at = now_;
-  session_.wait = 0;
+  wait_.since = now_;
+  proposals_.RestartTimer(now_, 0);
 }
 
 void Engine::MaybeJoin(Effects& effects) {

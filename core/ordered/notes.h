@@ -135,12 +135,6 @@ struct Sealed {
   bool is_true = false;
 };
 
-// A write of this node's clients that is not delivered yet.
-struct Own {
-  Seq seq;
-  Payload payload;  // With its signature.
-};
-
 // Since when this node waits for its leader.
 struct Waiting {
   bool is_on = false;
@@ -173,18 +167,6 @@ struct Locking {
   Index up_to = 0;
   uint64_t record = 0;  // Where that is written.
   Time at = kNever;
-};
-
-// The session of this process, and the writes in it that wait.
-struct OwnSession {
-  uint32_t life = 0;
-  bool is_open = false;
-  Seq next;
-  std::deque<Own> writes;
-  size_t bytes = 0;
-  Time since;  // Since when the first one waits.
-  Time sent_at;
-  Duration wait = 0;
 };
 
 // How many records of each kind this process has appended, and how many are durable.

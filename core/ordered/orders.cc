@@ -135,12 +135,8 @@ bool Engine::IsSigned(const Entry& entry) const {
   const std::string whole =
       entry.IsWrite() ? WithTimestamp(bytes, Timestamp(0)) : std::string(bytes);
   const bool is_own = entry.instance.origin == config_.self &&
-                      entry.life == session_.life &&
-                      std::any_of(session_.writes.begin(),
-                                  session_.writes.end(), [&](const Own& own) {
-                                    return own.seq == entry.instance.seq &&
-                                           own.payload.bytes() == whole;
-                                  });
+                      entry.life == proposals_.session() &&
+                      proposals_.Contains(entry.instance.seq, whole);
   if (is_own) return true;  // It has signed that itself.
   const Digest content =
       config_.digester->Compute(entry.instance, BodyOf(whole));

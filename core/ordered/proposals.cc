@@ -25,8 +25,7 @@ bool Engine::HasRoom() const {
   const auto nodes = static_cast<Index>(others_.size()) + 1;
   const Index window = std::clamp<Index>(
       UndecidedEntriesMax(quorums_) / (2 * nodes), 1, config_.window);
-  return session_.is_open && session_.writes.size() < window &&
-         (session_.writes.empty() || session_.bytes < config_.window_bytes_max);
+  return proposals_.HasRoom(window, config_.window_bytes_max);
 }
 
 std::string Engine::Sign(const InstanceId& id, uint32_t life,
@@ -40,42 +39,38 @@ std::string Engine::Sign(const InstanceId& id, uint32_t life,
 
 InstanceId Engine::Propose(Payload payload, Effects& effects) {
   DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
-  const InstanceId id{config_.epoch, config_.self, session_.next};
-  ++session_.next;
+  const InstanceId id{config_.epoch, config_.self, proposals_.next_seq()};
+
   // Without a time: the leader writes one into it.
   std::string bytes = WithTimestamp(payload.bytes(), Timestamp(0));
   // A leader that has left its own log has no first try: the write goes to the others.
   if (!IsLeading()) {
     if (auto other = sequence::ForSecondTry(bytes)) bytes = *std::move(other);
   }
-  bytes += Sign(id, session_.life, bytes);
-  if (session_.writes.empty()) {
-    session_.since = session_.sent_at = now_;
-    session_.wait = OwnInterval();
-  }
-  session_.bytes += bytes.size();
-  session_.writes.push_back({id.seq, Payload(std::move(bytes))});
-  if (!IsLeading()) pace_.NoteSent(now_, id, session_.life);
-  HandOver(id, session_.life, session_.writes.back().payload,
+  bytes += Sign(id, proposals_.session(), bytes);
+  payload = Payload(std::move(bytes));
+  proposals_.Push(payload, now_, OwnInterval());
+  if (!IsLeading()) pace_.NoteSent(now_, id, proposals_.session());
+  HandOver(id, proposals_.session(), payload,
            /*to_all=*/pace_.IsSlow(now_), effects);
   NoteWaiting();
   return id;
 }
 
 Payload Engine::Opening() const {
-  std::string bytes = WriteOpening(config_.raft.process, session_.life,
+  std::string bytes = WriteOpening(config_.raft.process, proposals_.session(),
                                    own_disk_.AsksToBeLetIn());
-  bytes += Sign({config_.epoch, config_.self, Seq(0)}, session_.life, bytes);
+  bytes +=
+      Sign({config_.epoch, config_.self, Seq(0)}, proposals_.session(), bytes);
   return Payload(std::move(bytes));
 }
 
 Duration Engine::OwnInterval() const {
-  return PeerOf(leader()).way.ResendInterval(config_, session_.bytes);
+  return PeerOf(leader()).way.ResendInterval(config_, proposals_.bytes());
 }
 
 Time Engine::LeftOutSince() const {
-  Time since =
-      !session_.is_open || !session_.writes.empty() ? session_.since : kNever;
+  Time since = proposals_.IsWaiting() ? proposals_.waiting_since() : kNever;
   for (const auto& [origin, plea] : pleas_) {
     since = std::min(since, plea.since);
   }
@@ -83,14 +78,13 @@ Time Engine::LeftOutSince() const {
 }
 
 Time Engine::HandOverAt() const {
-  const bool has_some =
-      !session_.is_open || !session_.writes.empty() || !pleas_.empty();
+  const bool has_some = proposals_.IsWaiting() || !pleas_.empty();
   if (!has_some) return kNever;
   // Large ones may take long. But a leader may also read nothing.
   const bool is_on_its_way = !IsLeading() && PeerOf(leader()).way.sends();
   const Time to_all = LeftOutSince() + config_.raft.election_timeout / 2;
-  return std::max(std::min(session_.sent_at + session_.wait,
-                           to_all > session_.sent_at ? to_all : kNever),
+  return std::max(std::min(proposals_.sent_at() + proposals_.retry_interval(),
+                           to_all > proposals_.sent_at() ? to_all : kNever),
                   is_on_its_way ? LeftOutSince() + 4 * OwnInterval() : Time());
 }
 
@@ -105,28 +99,30 @@ void Engine::HandOver(const InstanceId& id, uint32_t life,
 }
 
 void Engine::HandOverAll(bool to_all, Effects& effects) {
-  session_.sent_at = now_;
+  proposals_.NoteSent(now_);
   const bool may_write = TakesPart() || own_disk_.is_lost ||
                          members_.observers.Contains(config_.self);
   if (!may_write) return;
-  if (!session_.is_open) {
-    HandOver({config_.epoch, config_.self, Seq(0)}, session_.life, Opening(),
-             to_all, effects);
+  if (!proposals_.is_open()) {
+    HandOver({config_.epoch, config_.self, Seq(0)}, proposals_.session(),
+             Opening(), to_all, effects);
   }
   const Session& session = log_.SessionOf(config_.self);
   // Others have to see what is in the log and not decided.
-  const Seq has = IsAtWork() && session.life == session_.life && !to_all
+  const Seq has = IsAtWork() && session.life == proposals_.session() && !to_all
                       ? session.seq
                       : Seq(0);
-  for (Own& own : session_.writes) {
-    if (!session_.is_open || own.seq <= has) continue;
-    const InstanceId id{config_.epoch, config_.self, own.seq};
-    if (auto other = sequence::ForSecondTry(BodyOf(own.payload.bytes()))) {
-      *other += Sign(id, session_.life, *other);
-      session_.bytes = session_.bytes - own.payload.size() + other->size();
-      own.payload = Payload(*std::move(other));
-    }
-    HandOver(id, session_.life, own.payload, to_all, effects);
+  if (proposals_.is_open()) {
+    proposals_.Retry(
+        has,
+        [this](Seq seq, absl::string_view body) {
+          return Sign({config_.epoch, config_.self, seq}, proposals_.session(),
+                      body);
+        },
+        [&](Seq seq, const Payload& payload) {
+          HandOver({config_.epoch, config_.self, seq}, proposals_.session(),
+                   payload, to_all, effects);
+        });
   }
   for (const auto& [origin, plea] : pleas_) {
     HandOver({config_.epoch, origin, plea.seq}, plea.life, plea.payload,
@@ -202,20 +198,11 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
 
 void Engine::NoteOwn(const Entry* last) {
   const Session& session = delivered_[config_.self.value()];
-  while (session_.is_open && !session_.writes.empty() &&
-         session_.writes.front().seq <= session.seq) {
-    session_.bytes -= session_.writes.front().payload.size();
-    session_.writes.pop_front();
-    session_.since = session_.sent_at = now_;
-    session_.wait = OwnInterval();
-  }
-  if (session_.is_open && session.life <= session_.life) return;
-  session_.is_open = false;
-  if (session.life == session_.life && last != nullptr &&
-      last->payload == Opening()) {
-    session_.is_open = true;
-    session_.next = std::max(session_.next, session.seq + 1);
-  } else if (session.life >= session_.life) {
+  if (proposals_.is_open() && proposals_.Complete(session.seq))
+    proposals_.RestartTimer(now_, OwnInterval());
+  const auto change = proposals_.Reconcile(
+      session, [&] { return last != nullptr && last->payload == Opening(); });
+  if (change == sequence::ProposalQueue::SessionChange::kSuperseded) {
     // Of an earlier process, which knew more than the records that are left.
     OpenAnew(session.life + 1);
   }
@@ -226,15 +213,11 @@ void Engine::OpenAnew(uint32_t life) {
   // of its lost disk. So it skips some, up to 1,023, by which its own is most likely none of them.
   const uint32_t skipped =
       static_cast<uint32_t>(config_.raft.process * 0x9e3779b97f4a7c15 >> 54);
-  session_.life = life + (own_disk_.AsksToBeLetIn() ? skipped : 0);
-  session_.is_open = false;
-  for (Own& own : session_.writes) {
-    std::string bytes(BodyOf(own.payload.bytes()));
-    bytes += Sign({config_.epoch, config_.self, own.seq}, session_.life, bytes);
-    own.payload = Payload(std::move(bytes));
-  }
-  session_.since = session_.sent_at = now_;
-  session_.wait = 0;
+  proposals_.Renew(life + (own_disk_.AsksToBeLetIn() ? skipped : 0), now_);
+  proposals_.SignAgain([this](Seq seq, absl::string_view body) {
+    return Sign({config_.epoch, config_.self, seq}, proposals_.session(), body);
+  });
+  proposals_.SetRetryInterval(0);
 }
 
 }  // namespace distdb::ordered

@@ -105,7 +105,8 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   checked_ = std::max(checked_, applied_);
   restored_ = log_.last();  // It does not know who has sent these.
   // Behind that, a leader may have forged an opening in its name.
-  session_.life = log_.SessionsAt(checked_)[config_.self.value()].life + 1;
+  proposals_.Renew(log_.SessionsAt(checked_)[config_.self.value()].life + 1,
+                   now_);
   const bool is_alone = OtherVoters().empty();
   if (!records.empty() && !is_alone) recovered_ = view_;
   if (recovered_ == 0 && leader() == config_.self) leads_ = view_;

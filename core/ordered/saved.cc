@@ -61,11 +61,6 @@ void FieldsOf(Archive& archive, Sealed& seal) {
 }
 
 template <typename Archive>
-void FieldsOf(Archive& archive, Own& own) {
-  archive(own.seq, own.payload);
-}
-
-template <typename Archive>
 void FieldsOf(Archive& archive, Waiting& wait) {
   archive(wait.is_on, wait.since, wait.begun_at, wait.vain, wait.eased_at);
 }
@@ -84,12 +79,6 @@ void FieldsOf(Archive& archive, NextLog& log) {
 template <typename Archive>
 void FieldsOf(Archive& archive, Locking& lock) {
   archive(lock.up_to, lock.record, lock.at);
-}
-
-template <typename Archive>
-void FieldsOf(Archive& archive, OwnSession& session) {
-  archive(session.life, session.is_open, session.next, session.writes,
-          session.bytes, session.since, session.sent_at, session.wait);
 }
 
 template <typename Archive>
@@ -150,9 +139,9 @@ void Engine::Fields(Archive& archive) {
           InPlace{delivered_}, InPlace{peers_}, own_disk_, over_, gave_up_,
           is_leader_gone_, heir_, wait_, pace_, next_log_, next_, again_at_,
           again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_, lacks_,
-          behind_since_, session_, pleas_, reads_, floor_, log_bytes_, at_mark_,
+          behind_since_, pleas_, reads_, floor_, log_bytes_, at_mark_,
           snapshot_needs_, snapshot_of_, sum_, writing_, shelf_, intake_,
-          restored_);
+          restored_, proposals_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

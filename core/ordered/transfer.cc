@@ -373,7 +373,8 @@ void Engine::Install(Effects& effects) {
   }
   // It was lost when it drew this life (OpenAnew).
   const Session& own = delivered_[config_.self.value()];
-  if (own_disk_.AsksToBeLetIn() && own.disk > 1 && own.life == session_.life) {
+  if (own_disk_.AsksToBeLetIn() && own.disk > 1 &&
+      own.life == proposals_.session()) {
     own_disk_.disk = own.disk;
     own_disk_.let_in_at = place.index;
     own_disk_.ask_at = now_ + config_.resend_interval_max;

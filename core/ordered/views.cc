@@ -89,8 +89,7 @@ Time Engine::ImpatientAt() const {
 
 bool Engine::Waits() const {
   if (IsAtWork()) {
-    return !session_.is_open || !session_.writes.empty() || !pleas_.empty() ||
-           log_.last() > decided_;
+    return proposals_.IsWaiting() || !pleas_.empty() || log_.last() > decided_;
   }
   // The next leader can begin once enough have left the last one.
   int with_it = 1;
@@ -600,7 +599,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
     if (peer.votes_in < begun_.view) peer.votes.clear();
     if (peer.ChoiceFor(view_) == nullptr || IsAtWork()) peer.choice.reset();
   }
-  session_.wait = OwnInterval();
+  proposals_.SetRetryInterval(OwnInterval());
   MaybeJoin(effects);
   HandOverAll(/*to_all=*/false, effects);
 }

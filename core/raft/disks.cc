@@ -119,11 +119,13 @@ bool Engine::NoteLoss(NodeId from, const Heard& heard) {
 }
 
 void Engine::LearnOfLoss(Effects& effects) {
-  is_open_ = false;  // Its session may have opened before it heard this.
+  proposals_.Close();  // Its session may have opened before it heard this.
   disk_ = 0;
   AppendBallot(effects);  // No restart forgets it.
-  life_ = std::max(life_, delivered_[config_.self.value()].life + 1);
-  own_sent_at_ = now_;
+  proposals_.Renew(
+      std::max(proposals_.session(), delivered_[config_.self.value()].life + 1),
+      now_);
+  proposals_.NoteSent(now_);
 }
 
 bool Engine::Counts(NodeId node) const {

@@ -369,7 +369,7 @@ bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
   if (leader_ == from) return true;
   leader_ = from;
   acknowledged_ = 0;
-  own_wait_ = OwnInterval();
+  proposals_.SetRetryInterval(OwnInterval());
   HandOverAll(effects);
   if (reads_.readable < reads_.ticket) AskToRead(effects);
   return true;

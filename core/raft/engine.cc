@@ -36,8 +36,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
 absl::Status Engine::Admission() const { return snapshots_.Admission(); }
 
 bool Engine::HasRoom() const {
-  return is_open_ && own_.size() < config_.window &&
-         (own_.empty() || own_bytes_ < config_.window_bytes_max);
+  return proposals_.HasRoom(config_.window, config_.window_bytes_max);
 }
 
 // --- Events ---
@@ -49,7 +48,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   now_ = now;
   if (!has_ticked_) {
     has_ticked_ = true;
-    own_wait_ = OwnInterval();
+    proposals_.SetRetryInterval(OwnInterval());
     WaitForLeader();
   }
   const bool was_full = journal_.full();
@@ -89,12 +88,14 @@ void Engine::HandleTick(Time now, Effects& effects) {
     AskForVotes(effects);
   }
   if (now >= HandOverAt()) {
-    own_wait_ = std::min(2 * own_wait_, config_.resend_interval_max);
+    proposals_.SetRetryInterval(
+        std::min(2 * proposals_.retry_interval(), config_.resend_interval_max));
     HandOverAll(effects);
   }
   const bool is_overdue =
       reads_.readable < reads_.ticket && now >= reads_.sent_at + OwnInterval();
-  if (is_open_ && (reads_.is_wanted || is_overdue)) AskToRead(effects);
+  if (proposals_.is_open() && (reads_.is_wanted || is_overdue))
+    AskToRead(effects);
 }
 
 void Engine::NotePause(Time now) {
@@ -245,7 +246,7 @@ void Engine::HandleTransit(const Transit& transit) {
     }
   }
   const bool has_all = !transit.to_peer && !transit.from_peer;
-  if (leader_ == transit.peer && has_all) own_sent_at_ = now_;
+  if (leader_ == transit.peer && has_all) proposals_.NoteSent(now_);
   if (incoming_.has_value() && incoming_->from == transit.peer) {
     incoming_->heard_at = now_;
   }
@@ -331,7 +332,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   term_ = std::max(term_, log_.last_term());
   commit_ = std::clamp(commit_, applied_, log_.last());
   verified_ = commit_;
-  life_ = log_.SessionOf(config_.self).life + 1;
+  proposals_.Renew(log_.SessionOf(config_.self).life + 1, now_);
   while (applied_ < commit_) {
     const Entry& entry = log_.At(++applied_);
     entry.Take(delivered_);
@@ -390,8 +391,8 @@ Time Engine::NextDeadline() const {
   }
   next = std::min(next, HandOverAt());
   if (!snapshots_.IsEnding()) next = std::min(next, GiveUpIncomingAt());
-  if (is_open_ && reads_.is_wanted) return now_;
-  if (is_open_ && reads_.readable < reads_.ticket) {
+  if (proposals_.is_open() && reads_.is_wanted) return now_;
+  if (proposals_.is_open() && reads_.readable < reads_.ticket) {
     next = std::min(next, reads_.sent_at + OwnInterval());
   }
   // A wait may have ended as it became shorter: another leader is not as far away.
@@ -409,7 +410,7 @@ PeerView Engine::View(NodeId peer) const {
 
 MemoryUse Engine::Memory() const {
   return {
-      .open_payloads = own_bytes_,
+      .open_payloads = proposals_.bytes(),
       .retained_payloads = log_.bytes(),
       .journal = journal_.size() * sizeof(Record) + snapshots_.payload_bytes()};
 }

@@ -50,6 +50,7 @@
 #include "core/raft/notes.h"
 #include "core/record.h"
 #include "core/replicator.h"
+#include "core/sequence/proposal_queue.h"
 #include "core/snapshot_writer.h"
 #include "core/state_listener.h"
 #include "core/types.h"
@@ -124,8 +125,7 @@ class Engine final : public Replicator {
             members_, heir_, wanted_in_, told_commit_, peers_, commit_,
             applied_, verified_, acknowledged_, delivered_, term_begin_,
             speak_at_, floor_, snapshot_needs_, writing_, complete_, transfer_,
-            incoming_, life_, is_open_, next_own_, own_, own_bytes_,
-            own_sent_at_, own_wait_, round_, confirmed_, readers_, reads_);
+            incoming_, round_, confirmed_, readers_, reads_, proposals_);
   }
 
   // For an operator and for checkers.
@@ -279,7 +279,6 @@ class Engine final : public Replicator {
   // More of this node's session is delivered, and with it the entry `last`. Null:
   // by a snapshot.
   void NoteOwn(const Entry* last, Effects& effects);
-  bool HasOwnToHandOver() const { return !is_open_ || !own_.empty(); }
 
   // reads.cc
   // Whether a leader knows all that was committed before it.
@@ -377,20 +376,12 @@ class Engine final : public Replicator {
   std::optional<Transfer> transfer_;
   std::optional<Incoming> incoming_;
 
-  // The session of this process.
-  uint32_t life_ = 0;
-  bool is_open_ = false;
-  Seq next_own_;
-  std::deque<Own> own_;
-  size_t own_bytes_ = 0;
-  Time own_sent_at_;
-  Duration own_wait_ = 0;
-
   // Rounds of heartbeats, by which a leader finds out whether it still leads.
   uint64_t round_ = 0;
   uint64_t confirmed_ = 0;
   std::vector<Reader> readers_;
   OwnReads reads_;
+  sequence::ProposalQueue proposals_{/*signature_bytes=*/0};
 };
 
 }  // namespace distdb::raft

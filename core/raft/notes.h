@@ -65,17 +65,6 @@ struct Peer {
   }
 };
 
-// A write of this node's clients that is not delivered yet.
-struct Own {
-  Seq seq;
-  Payload payload;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(seq, payload);
-  }
-};
-
 // A node that asked its leader from where on it may read.
 struct Reader {
   NodeId node;

@@ -25,64 +25,59 @@ namespace distdb::raft {
 
 InstanceId Engine::Propose(Payload payload, Effects& effects) {
   DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
-  const InstanceId id{config_.epoch, config_.self, next_own_};
-  ++next_own_;
-  if (own_.empty()) {
-    own_sent_at_ = now_;
-    own_wait_ = OwnInterval();
-  }
-  own_bytes_ += payload.size();
-  own_.push_back({id.seq, payload});
-  own_wait_ = std::max(own_wait_, OwnInterval());
+  const InstanceId id{config_.epoch, config_.self, proposals_.next_seq()};
+  proposals_.Push(payload, now_, OwnInterval());
+  proposals_.SetRetryInterval(
+      std::max(proposals_.retry_interval(), OwnInterval()));
   HandOver(id.seq, payload, effects);
   return id;
 }
 
 Duration Engine::OwnInterval() const {
-  return leader_.has_value()
-             ? peers_[leader_->value()].way.ResendInterval(config_, own_bytes_)
-             : config_.resend_interval;
+  return leader_.has_value() ? peers_[leader_->value()].way.ResendInterval(
+                                   config_, proposals_.bytes())
+                             : config_.resend_interval;
 }
 
 Time Engine::HandOverAt() const {
-  if (!HasOwnToHandOver()) return kNever;
+  if (!proposals_.IsWaiting()) return kNever;
   if (leader_.has_value() && !IsLeader()) {
     const Way& way = peers_[leader_->value()].way;
     if (way.sends()) return kNever;
     // It comes back as an entry, perhaps behind many others. But a leader that makes
     // room on its disk has not taken it.
     if (way.brings()) {
-      return own_sent_at_ + std::max(own_wait_, TransferPatience());
+      return proposals_.sent_at() +
+             std::max(proposals_.retry_interval(), TransferPatience());
     }
   }
-  return own_sent_at_ + own_wait_;
+  return proposals_.sent_at() + proposals_.retry_interval();
 }
 
 void Engine::HandOver(Seq seq, const Payload& payload, Effects& effects) {
   if (!leader_.has_value()) return;
   const InstanceId id{config_.epoch, config_.self, seq};
-  if (IsLeader()) return TakeIn(id, life_, payload, effects);
+  if (IsLeader()) return TakeIn(id, proposals_.session(), payload, effects);
   effects.send.push_back(
-      {NodeSet::Of(*leader_), Tell(raft::Propose{term_, life_}, id, payload)});
+      {NodeSet::Of(*leader_),
+       Tell(raft::Propose{term_, proposals_.session()}, id, payload)});
 }
 
 void Engine::HandOverAll(Effects& effects) {
-  own_sent_at_ = now_;
-  if (!is_open_) {
+  proposals_.NoteSent(now_);
+  if (!proposals_.is_open()) {
     return HandOver(Seq(0), Opening(), effects);
   }
   // What has come back from the leader is in its log.
   const Session& session = log_.SessionOf(config_.self);
   const bool is_certain = IsLeader() || verified_ == log_.last();
-  const Seq has = is_certain && session.life == life_ ? session.seq : Seq(0);
-  for (Own& own : own_) {
-    if (own.seq <= has) continue;
-    if (auto other = sequence::ForSecondTry(own.payload.bytes())) {
-      own_bytes_ = own_bytes_ - own.payload.size() + other->size();
-      own.payload = Payload(*std::move(other));
-    }
-    HandOver(own.seq, own.payload, effects);
-  }
+  const Seq has =
+      is_certain && session.life == proposals_.session() ? session.seq : Seq(0);
+  proposals_.Retry(
+      has, [](Seq, absl::string_view) { return std::string(); },
+      [&](Seq seq, const Payload& payload) {
+        HandOver(seq, payload, effects);
+      });
 }
 
 void Engine::HandlePropose(NodeId from, const Message& message,
@@ -131,30 +126,20 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
 
 void Engine::NoteOwn(const Entry* last, Effects& effects) {
   const Session& session = delivered_[config_.self.value()];
-  while (!own_.empty() && own_.front().seq <= session.seq) {
-    own_bytes_ -= own_.front().payload.size();
-    own_.pop_front();
-    own_sent_at_ = now_;
-    own_wait_ = OwnInterval();
-  }
-  if (is_open_ && session.life <= life_) return;
-  is_open_ = false;
-  const bool is_mine =
-      session.life == life_ && last != nullptr && last->payload == Opening();
+  if (proposals_.Complete(session.seq))
+    proposals_.RestartTimer(now_, OwnInterval());
+  using enum sequence::ProposalQueue::SessionChange;
   const bool is_old_disk = disk_ != 0 && session.disk > disk_;
-  if (is_mine && !is_old_disk) {
-    is_open_ = true;
-    next_own_ = std::max(next_own_, session.seq + 1);
-    if (disk_ == 0) BeLetIn(effects);
-  } else if (session.life >= life_) {
-    // Of an earlier process, which knew more than the records that are left. If
-    // they are a copy from before another disk was let in, it asks for that.
+  const auto change = proposals_.Reconcile(session, [&] {
+    return last != nullptr && last->payload == Opening() && !is_old_disk;
+  });
+  if (change == kOpened && disk_ == 0) BeLetIn(effects);
+  if (change == kSuperseded) {
     if (is_old_disk) {
       disk_ = 0;
       AppendBallot(effects);
     }
-    life_ = session.life + 1;
-    own_sent_at_ = now_;
+    proposals_.Renew(session.life + 1, now_);
   }
 }
 

@@ -37,11 +37,12 @@ void Engine::AskToRead(Effects& effects) {
   if (reads_.is_wanted) ++reads_.ticket;
   reads_.is_wanted = false;
   reads_.sent_at = now_;
-  if (!is_open_ || !leader_.has_value()) return;
+  if (!proposals_.is_open() || !leader_.has_value()) return;
   if (IsLeader())
-    return NoteReader(config_.self, life_, reads_.ticket, effects);
-  Say(NodeSet::Of(*leader_), Read{.life = life_, .ticket = reads_.ticket},
-      effects);
+    return NoteReader(config_.self, proposals_.session(), reads_.ticket,
+                      effects);
+  Say(NodeSet::Of(*leader_),
+      Read{.life = proposals_.session(), .ticket = reads_.ticket}, effects);
 }
 
 void Engine::NoteReader(NodeId node, uint32_t life, uint64_t ticket,
@@ -145,7 +146,9 @@ void Engine::HandleRead(NodeId from, const Read& read, Effects& effects) {
 }
 
 void Engine::HandleReadAt(NodeId from, const ReadAt& read, Effects& effects) {
-  if (!HearLeader(from, read.term, effects) || read.life != life_) return;
+  if (!HearLeader(from, read.term, effects) ||
+      read.life != proposals_.session())
+    return;
   LearnCommit(read.commit, effects);
   NoteAnswer(read.ticket, read.commit);
 }

@@ -320,7 +320,7 @@ void Engine::Deliver(Effects& effects) {
     if (entry.IsWrite()) effects.delivered.push_back(DeliveryOf(applied_));
     if (entry.instance.origin != config_.self) continue;
     // Others take it for another machine than it was.
-    if (entry.BringsMachine()) is_open_ = false;
+    if (entry.BringsMachine()) proposals_.Close();
     NoteOwn(&entry, effects);
   }
   members_.Apply(applied_);
