@@ -427,8 +427,9 @@ Seq Engine::Watermark(NodeId origin) const {
 PeerView Engine::View(NodeId peer) const {
   const Peer& other = PeerOf(peer);
   return {.up = other.up,
-          .watermarks = log_.WritesUpTo(std::max(other.decided, floor_),
-                                        applied_, delivered_)};
+          .watermarks = log_.WritesUpTo(
+              std::max(other.decided, compactor_.replicated_index()), applied_,
+              delivered_)};
 }
 
 MemoryUse Engine::Memory() const {

@@ -53,6 +53,7 @@
 #include "core/ordered/state_sum.h"
 #include "core/ordered/times.h"
 #include "core/replicator.h"
+#include "core/sequence/compactor.h"
 #include "core/sequence/log.h"
 #include "core/sequence/proposal_queue.h"
 #include "core/snapshot_writer.h"
@@ -383,17 +384,16 @@ class Engine final : public Replicator {
 
   Reads reads_;
 
-  Index floor_ = 0;         // All members know that so much is decided.
   uint64_t log_bytes_ = 0;  // Of all entries up to applied_, since the first.
   bool at_mark_ = false;    // There all nodes begin a snapshot.
-  Token snapshot_needs_;
-  State snapshot_of_;  // But for the sum.
+  State snapshot_of_;       // But for the sum.
   StateSum sum_;
   Snapshot writing_;
   Shelf shelf_;
   std::optional<Intake> intake_;
   Index restored_ = 0;  // So much came from others, perhaps of later views.
   sequence::ProposalQueue proposals_{sizeof(Signature::bytes)};
+  sequence::Compactor compactor_{config_};
 };
 
 }  // namespace distdb::ordered

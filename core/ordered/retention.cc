@@ -32,9 +32,8 @@ void Engine::NoteFloor() {
   for (const NodeId other : others_) {
     floor = std::min(floor, PeerOf(other).decided);
   }
-  floor_ = std::max(floor_, floor);
-  log_.Trim(std::max(log_.base(), std::min(floor_, applied_)));
-  if (log_.bytes() > config_.retained_memory_bytes_max) ForgetMore();
+  log_.Trim(compactor_.Advance(floor, log_, applied_));
+  if (compactor_.ExceedsSoftLimit(log_)) ForgetMore();
   // A start computes the digests of the entries that are left.
   chain_.Trim(std::min(applied_, log_.base() + Chain::kKept));
   std::erase_if(seals_, [this](const Sealed& seal) {
@@ -46,18 +45,11 @@ void Engine::ForgetMore() {
   shelf_.Clean(now_, 4 * config_.resend_interval_max);
   Index end = std::min({shelf_.first(), shelf_.stable(), applied_});
   // Who is up and nearly has what would go need not be sent a state soon.
-  if (log_.bytes() <= config_.retained_bytes_max) {
-    for (const NodeId other : others_) {
-      const Peer& peer = PeerOf(other);
-      if (peer.up && peer.decided >= log_.base()) {
-        end = std::min(end, peer.decided);
-      }
-    }
+  std::vector<Index> connected;
+  for (const NodeId other : others_) {
+    if (PeerOf(other).up) connected.push_back(PeerOf(other).decided);
   }
-  while (log_.base() < end &&
-         log_.bytes() > config_.retained_memory_bytes_max) {
-    log_.Trim(log_.base() + 1);
-  }
+  log_.Trim(compactor_.Shed(log_, applied_, end, connected));
 }
 
 bool Engine::WantsEntries() const {
@@ -130,15 +122,15 @@ void Engine::BeginSnapshot(const State& state, Effects& effects) {
   AppendOrigins(header, state);
   snapshot_of_ = state;
   // An entry may stand behind one that was written later.
-  snapshot_needs_ = journal_.FirstPending();
+  compactor_.BeginSnapshot(journal_.FirstPending());
   for (Index i = std::max(base.index, log_.base()) + 1; i <= log_.durable();
        ++i) {
-    snapshot_needs_ = std::min(snapshot_needs_, log_.RecordOf(i));
+    compactor_.Pin(log_.RecordOf(i));
   }
   const auto need = [this](const Draft& draft) {
     for (const Draft::Item& item : draft.items) {
       if (item.token == Token()) continue;  // Not written, or not durable.
-      snapshot_needs_ = std::min(snapshot_needs_, item.token);
+      compactor_.Pin(item.token);
     }
   };
   std::for_each(vouched_.begin(), vouched_.end(), need);
@@ -188,7 +180,7 @@ void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
   NoteFloor();
   if (shelf_.all().empty()) return;
   effects.discard_before =
-      std::min({snapshots_.begin(), snapshot_needs_, shelf_.begin()});
+      std::min({snapshots_.begin(), compactor_.pinned(), shelf_.begin()});
 }
 
 absl::Status Engine::RecoverSnapshot(const Record& begin) {

@@ -139,9 +139,8 @@ void Engine::Fields(Archive& archive) {
           InPlace{delivered_}, InPlace{peers_}, own_disk_, over_, gave_up_,
           is_leader_gone_, heir_, wait_, pace_, next_log_, next_, again_at_,
           again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_, lacks_,
-          behind_since_, pleas_, reads_, floor_, log_bytes_, at_mark_,
-          snapshot_needs_, snapshot_of_, sum_, writing_, shelf_, intake_,
-          restored_, proposals_);
+          behind_since_, pleas_, reads_, log_bytes_, at_mark_, snapshot_of_,
+          sum_, writing_, shelf_, intake_, restored_, proposals_, compactor_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

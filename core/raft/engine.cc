@@ -405,7 +405,8 @@ PeerView Engine::View(NodeId peer) const {
   const Index known = IsLeader() ? other.match : peer == leader_ ? commit_ : 0;
   return {.up = other.up,
           .watermarks =
-              log_.WritesUpTo(std::max(known, floor_), applied_, delivered_)};
+              log_.WritesUpTo(std::max(known, compactor_.replicated_index()),
+                              applied_, delivered_)};
 }
 
 MemoryUse Engine::Memory() const {

@@ -50,6 +50,7 @@
 #include "core/raft/notes.h"
 #include "core/record.h"
 #include "core/replicator.h"
+#include "core/sequence/compactor.h"
 #include "core/sequence/proposal_queue.h"
 #include "core/snapshot_writer.h"
 #include "core/state_listener.h"
@@ -124,8 +125,8 @@ class Engine final : public Replicator {
             trip_, patience_, failed_, given_up_, hasty_, hasty_at_, written_,
             members_, heir_, wanted_in_, told_commit_, peers_, commit_,
             applied_, verified_, acknowledged_, delivered_, term_begin_,
-            speak_at_, floor_, snapshot_needs_, writing_, complete_, transfer_,
-            incoming_, round_, confirmed_, readers_, reads_, proposals_);
+            speak_at_, writing_, complete_, transfer_, incoming_, round_,
+            confirmed_, readers_, reads_, proposals_, compactor_);
   }
 
   // For an operator and for checkers.
@@ -369,8 +370,6 @@ class Engine final : public Replicator {
   Index term_begin_ = 0;            // As a leader: its first entry.
   Time speak_at_;                   // As a leader.
 
-  Index floor_ = 0;       // All members have what stands up to here.
-  Token snapshot_needs_;  // Of the one that is under way.
   Snapshot writing_;
   Snapshot complete_;  // Without records: none that can be sent.
   std::optional<Transfer> transfer_;
@@ -382,6 +381,7 @@ class Engine final : public Replicator {
   std::vector<Reader> readers_;
   OwnReads reads_;
   sequence::ProposalQueue proposals_{/*signature_bytes=*/0};
+  sequence::Compactor compactor_{config_};
 };
 
 }  // namespace distdb::raft

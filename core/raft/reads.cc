@@ -81,7 +81,7 @@ Message Engine::Heartbeat(uint64_t round) const {
           .uncounted_low = static_cast<uint32_t>(uncounted.bits()),
           .round = round,
           .commit = commit_},
-      {config_.epoch, config_.self, Seq(floor_)});
+      {config_.epoch, config_.self, Seq(compactor_.replicated_index())});
 }
 
 bool Engine::KnowsCommitted() const { return commit_ >= term_begin_; }

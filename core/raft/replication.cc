@@ -325,7 +325,7 @@ void Engine::Deliver(Effects& effects) {
   }
   members_.Apply(applied_);
   FindReadable();
-  NoteFloor(floor_);
+  NoteFloor(compactor_.replicated_index());
 }
 
 void Engine::HandleHeartbeat(NodeId from, const Message& message,

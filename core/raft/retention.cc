@@ -33,12 +33,10 @@ constexpr size_t kBeforeOrigins = 24;
 }  // namespace
 
 void Engine::NoteFloor(Index floor) {
-  floor_ = std::max(floor_, floor);
-  // Not what is on its way to the disk, nor what is to be delivered.
-  log_.Trim(std::max(log_.base(), std::min(floor_, applied_)));
-  if (log_.bytes() <= config_.retained_memory_bytes_max) return;
+  log_.Trim(compactor_.Advance(floor, log_, applied_));
+  if (!compactor_.ExceedsSoftLimit(log_)) return;
   // A transfer that takes so long has to begin anew.
-  const bool is_urgent = log_.bytes() > config_.retained_bytes_max;
+  const bool is_urgent = compactor_.ExceedsHardLimit(log_);
   if (is_urgent && transfer_.has_value() &&
       transfer_->snapshot.index < complete_.index) {
     transfer_.reset();  // Else nothing more could go.
@@ -46,16 +44,12 @@ void Engine::NoteFloor(Index floor) {
   Index end = std::min(complete_.index, applied_);
   if (transfer_.has_value()) end = std::min(end, transfer_->snapshot.index);
   // Who is up and has what is gone need not be sent a snapshot soon.
-  if (IsLeader() && !is_urgent) {
-    for (const NodeId other : members_.others()) {
-      const Peer& peer = PeerOf(other);
-      if (peer.up && peer.match >= log_.base()) end = std::min(end, peer.match);
-    }
+  std::vector<Index> connected;
+  for (const NodeId other : members_.others()) {
+    if (IsLeader() && PeerOf(other).up)
+      connected.push_back(PeerOf(other).match);
   }
-  while (log_.base() < end &&
-         log_.bytes() > config_.retained_memory_bytes_max) {
-    log_.Trim(log_.base() + 1);
-  }
+  log_.Trim(compactor_.Shed(log_, applied_, end, connected));
 }
 
 void Engine::MaybeBeginSnapshot(Effects& effects) {
@@ -85,9 +79,9 @@ void Engine::BeginSnapshot(Index index, Term term,
       header, sessions,
       !members.has_value() && has_more ? members_.applied() : members, first);
   // What a start needs beside it.
-  snapshot_needs_ = journal_.FirstPending();
+  compactor_.BeginSnapshot(journal_.FirstPending());
   if (applied_ < log_.durable()) {
-    snapshot_needs_ = std::min(snapshot_needs_, log_.RecordOf(applied_ + 1));
+    compactor_.Pin(log_.RecordOf(applied_ + 1));
   }
   snapshots_.Begin(Payload(std::move(header)), effects);
   writing_ = {snapshots_.number(), index, term, {}};
@@ -100,8 +94,8 @@ void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
   if (incoming_.has_value() && record.kind == RecordKind::kSnapshotEnd) {
     Install(effects);
   }
-  NoteFloor(floor_);
-  Token needed = std::min(snapshots_.begin(), snapshot_needs_);
+  NoteFloor(compactor_.replicated_index());
+  Token needed = std::min(snapshots_.begin(), compactor_.pinned());
   if (log_.base() < log_.durable()) {
     needed = std::min(needed, log_.RecordOf(log_.base() + 1));
   }
