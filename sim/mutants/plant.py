@@ -142,9 +142,9 @@ def edit_of(place: Place, source: list[str]) -> Edit:
         raise place.refused(f"{place.file} has the lines that this changes {len(found)} times: add "
                             "a neighbour")
     begin, end, lines = found[0], found[0] + size, place.after
-    while begin < end and lines and not lines[0].file:
+    while lines and not lines[0].file and found[0] + lines[0].number == begin + 1:
         begin, lines = begin + 1, lines[1:]
-    while begin < end and lines and not lines[-1].file:
+    while lines and not lines[-1].file and found[0] + lines[-1].number == end:
         end, lines = end - 1, lines[:-1]
     if begin == end and not lines:
         raise place.refused("no line begins with - or +, so nothing changes")

@@ -62,6 +62,13 @@ class PlantTest(unittest.TestCase):
         self.assertEqual(copy.count("sum_ -= number;"), 1)
         self.assertEqual(copy.count("++count_;"), 4)
 
+    def test_the_marked_line_goes_whichever_side_its_neighbour_is_on(self) -> None:
+        for place in ("-  sum_ += number;\n   ++count_;\n",
+                      "   if (number < 0) return;\n-  sum_ += number;\n"):
+            copy, _ = self.plant(table(place))
+            counts = [copy.count(line) for line in ("number < 0", "sum_ += number", "++count_")]
+            self.assertEqual(counts, [2, 1, 2])
+
     def test_the_compiler_names_the_real_lines(self) -> None:
         copy, _ = self.plant(table("-  sum_ += number;\n+  sum_ -= number;\n"))
         self.assertIn('#line 6 "0.diff"\n  sum_ -= number;\n#line 13 "core/sum.cc"\n  ++count_;',
