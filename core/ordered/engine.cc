@@ -12,25 +12,11 @@ namespace {
 // Each view that is too slow doubles the patience with later ones, up to this.
 constexpr uint32_t kVainMax = 12;
 
-// A machine in the place of another one has files that name the others alone: as many may lie
-// as if it were among them.
-Quorums FirstQuorums(const Config& config) {
-  Quorums quorums(MembersOf(config));
-  if (quorums.voters.Contains(config.self)) return quorums;
-  const Quorums with_it(quorums.nodes + 1);
-  quorums.faults = with_it.faults;
-  quorums.most = std::min(with_it.most, quorums.nodes);
-  quorums.decides = std::min(with_it.decides, quorums.nodes);
-  return quorums;
-}
-
 }  // namespace
 
 Engine::Engine(const Config& config, WellFormed well_formed)
     : config_(config),
       well_formed_(well_formed),
-      quorums_(FirstQuorums(config)),
-      others_(OtherVoters()),
       journal_(config.resend_interval),
       snapshots_(config, &journal_),
       log_(config.nodes),
@@ -38,26 +24,10 @@ Engine::Engine(const Config& config, WellFormed well_formed)
       peers_(static_cast<size_t>(config.nodes)),
       pace_(config.nodes),
       again_wait_(config.resend_interval),
-      reads_(quorums_, config.nodes, config.self, config.raft.process),
-      sum_(config.digester) {
-  members_.voters = quorums_.voters;
-}
+      sum_(config.digester) {}
 
 bool Engine::IsLeading() const {
   return IsAtWork() && leads_ == view_ && !is_out_ && TakesPart();
-}
-
-Notary Engine::notary() const {
-  Notary notary{*config_.signer, *config_.digester, config_.epoch, quorums_};
-  if (members_.number == 0) return notary;
-  notary.members = &members_;
-  notary.first = &lists_.first;
-  return notary;
-}
-
-Quorums Engine::Vouchers() const {
-  // Most of an old list may have gone since. The files of a new machine name later ones.
-  return lists_.is_ahead ? FirstQuorums(config_) : quorums_;
 }
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
@@ -96,8 +66,9 @@ void Engine::GoOn(Effects& effects) {
   MaybeLeave(effects);
   DropLostDrafts();
   // A new view would have it fetch another log, and drop the one that it needs.
-  const bool fetches_end = fetch_.has_value() && lists_.proof.has_value() &&
-                           fetch_->place == lists_.proof->place;
+  const bool fetches_end = fetch_.has_value() &&
+                           configuration_.certificate().has_value() &&
+                           fetch_->place == configuration_.certificate()->place;
   if (!fetches_end) {
     MaybeChoose(effects);
     MaybeJudge(effects);
@@ -112,9 +83,9 @@ void Engine::GoOn(Effects& effects) {
   NoteWaiting();
   if (!HasToSayAgain()) {
     again_at_ = kNever;
-    again_wait_ =
-        IsVoter() ? config_.resend_interval : config_.watermark_interval;
-  } else if (IsVoter() && IsAtWork() && told_ < applied_) {
+    again_wait_ = configuration_.IsVoter() ? config_.resend_interval
+                                           : config_.watermark_interval;
+  } else if (configuration_.IsVoter() && IsAtWork() && told_ < applied_) {
     // A node that lacks the votes of liars learns from this word alone what is decided. So news
     // does not wait as long as what has been said in vain.
     again_wait_ = config_.resend_interval;
@@ -140,12 +111,14 @@ void Engine::HandleTick(Time now, Effects& effects) {
     has_ticked_ = true;
     wait_.since = wait_.begun_at = now_;
     proposals_.RestartWait(now_);
-    if (!own_disk_.has_joined && IsVoter()) {
-      if (OtherVoters().empty()) Join(effects);
-      if (!own_disk_.has_joined) AskWhoKnows(OtherVoters(), effects);
+    if (!own_disk_.has_joined && configuration_.IsVoter()) {
+      if (configuration_.OtherVoters().empty()) Join(effects);
+      if (!own_disk_.has_joined)
+        AskWhoKnows(configuration_.OtherVoters(), effects);
     }
   }
-  if (now_ >= own_disk_.ask_at) AskWhoKnows(OtherVoters(), effects);
+  if (now_ >= own_disk_.ask_at)
+    AskWhoKnows(configuration_.OtherVoters(), effects);
   AskToCount(effects);
   journal_.HandleTick(now, effects);
   CheckSignatures(effects);
@@ -164,15 +137,15 @@ void Engine::HandleTick(Time now, Effects& effects) {
   if (reads_.is_wanted() || is_overdue) {
     const Look look =
         reads_.Ask(now_, TakesPart() ? std::optional(seen_) : std::nullopt);
-    Say(others_, look, effects);
+    Say(configuration_.others(), look, effects);
     FindReadable();
   }
   if (lacks_ && now_ >= behind_since_ + OwnInterval()) {
     FindWhatIsLacking(effects);
   }
   if (now_ >= again_at_) {
-    SayAgain(others_, effects);
-    if (IsVoter()) {
+    SayAgain(configuration_.others(), effects);
+    if (configuration_.IsVoter()) {
       again_wait_ = std::min(2 * again_wait_, config_.resend_interval_max);
     }
     again_at_ = now_ + again_wait_;
@@ -202,7 +175,8 @@ void Engine::GiveUpInTime(Effects& effects) {
 void Engine::HandleMessage(NodeId from, const Message& message,
                            Effects& effects) {
   const InstanceId& id = message.instance;
-  if (id.epoch != config_.epoch || !others_.Contains(from)) return;
+  if (id.epoch != config_.epoch || !configuration_.others().Contains(from))
+    return;
   if (!Has(message.kind, message_traits::kNumbers) ||
       id.origin.value() >= static_cast<uint32_t>(config_.nodes)) {
     effects.faults.push_back(
@@ -278,7 +252,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
     switch (record->kind) {
       case RecordKind::kView:
         if (++written_.durable_views == own_disk_.joined_with)
-          SayAgain(others_, effects);
+          SayAgain(configuration_.others(), effects);
         break;
       case RecordKind::kHeld:
         ++written_.durable_entries;
@@ -308,7 +282,8 @@ void Engine::HandlePersistFailed(Token token, Effects&) {
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   PeerOf(peer).up = true;
   PeerOf(peer).way.Reopen();
-  if (!others_.Contains(peer)) return;  // It is about to come, or has gone.
+  if (!configuration_.others().Contains(peer))
+    return;  // It is about to come, or has gone.
   if (peer == leader()) proposals_.SetRetryInterval(0);
   if (own_disk_.ask_at != kNever) AskWhoKnows(NodeSet::Of(peer), effects);
   SayAgain(NodeSet::Of(peer), effects);
@@ -333,8 +308,8 @@ void Engine::HandleTransit(const Transit& transit) {
 // --- What others may not have heard ---
 
 bool Engine::HasToSayAgain() const {
-  if (!IsVoter()) return told_ < applied_;
-  return !IsAtWork() || gave_up_ != 0 || lists_.next.has_value() ||
+  if (!configuration_.IsVoter()) return told_ < applied_;
+  return !IsAtWork() || gave_up_ != 0 || configuration_.pending().has_value() ||
          log_.last() > decided_ || told_ < applied_ ||
          std::any_of(peers_.begin(), peers_.end(), [&](const Peer& peer) {
            return peer.up && peer.decided < decided_;
@@ -342,7 +317,7 @@ bool Engine::HasToSayAgain() const {
 }
 
 void Engine::SayAgain(NodeSet to, Effects& effects) {
-  if (!IsVoter()) return SayAccepted(to, effects);
+  if (!configuration_.IsVoter()) return SayAccepted(to, effects);
   if (!TakesPart()) return;
   SayEnd(to, effects);
   if (!IsAtWork() && written_.durable_views == written_.views) {
@@ -359,13 +334,14 @@ void Engine::SayAgain(NodeSet to, Effects& effects) {
   SayAccepted(to, effects);
   if (!IsLeading() || sealed_ == begun_.place.index) return;
   const Place place = chain_.PlaceAt(sealed_);
-  Say(to & quorums_.voters, Seal{view_, sealed_}, effects,
-      WriteSigned({place, notary().Sign(Purpose::kOrder, view_, place)}));
+  Say(to & configuration_.quorums().voters, Seal{view_, sealed_}, effects,
+      WriteSigned({place, configuration_.notary().Sign(Purpose::kOrder, view_,
+                                                       place)}));
 }
 
 void Engine::FindReadable() {
   // Those that the next list names may have answered later writes.
-  if (!lists_.next.has_value()) reads_.Find(applied_);
+  if (!configuration_.pending().has_value()) reads_.Find(applied_);
 }
 
 bool Engine::Lacks() const {
@@ -392,10 +368,11 @@ Time Engine::NextDeadline() const {
   }
   Time next = std::min({journal_.NextDeadline(), again_at_, HandOverAt(),
                         lock_.at, own_disk_.ask_at});
-  if (members_.listeners.Contains(config_.self)) {
+  if (configuration_.members().listeners.Contains(config_.self)) {
     next = std::min(next, lists_.count_at);
   }
-  if (gave_up_ != view_ && !OtherVoters().empty() && TakesPart()) {
+  if (gave_up_ != view_ && !configuration_.OtherVoters().empty() &&
+      TakesPart()) {
     next = std::min(next, view_ <= over_ ? now_ : ImpatientAt());
     if (IsAtWork()) next = std::min(next, times_.OverdueAt(wait_.begun_at));
   }
@@ -406,7 +383,7 @@ Time Engine::NextDeadline() const {
 }
 
 absl::Status Engine::Admission() const {
-  if (members_.listeners.Contains(config_.self)) {
+  if (configuration_.members().listeners.Contains(config_.self)) {
     return absl::UnavailableError(
         "this node has yet to get its data; ask another");
   }
@@ -456,10 +433,11 @@ void Engine::Describe(StateListener& listener) const {
   listener.OnLine("ordered", "log",
                   absl::StrCat("up to ", log_.last(), ", accepted up to ",
                                accepted_, ", decided up to ", decided_));
-  if (lists_.next.has_value()) {
-    listener.OnLine("ordered", "members",
-                    absl::StrCat("change with entry ", lists_.next_at,
-                                 ", once enough nodes know"));
+  if (configuration_.pending().has_value()) {
+    listener.OnLine(
+        "ordered", "members",
+        absl::StrCat("change with entry ", configuration_.pending_index(),
+                     ", once enough nodes know"));
   }
 }
 

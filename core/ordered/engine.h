@@ -43,6 +43,7 @@
 #include "core/node_set.h"
 #include "core/ordered/chain.h"
 #include "core/ordered/choice.h"
+#include "core/ordered/configuration.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/notes.h"
 #include "core/ordered/pace.h"
@@ -99,8 +100,12 @@ class Engine final : public Replicator {
   PeerView View(NodeId peer) const override;
   std::optional<Leadership> Leads() const override;
   bool Counts(NodeId node) const override;
-  const Members* AppliedMembers() const override { return &members_; }
-  const Members* LastMembers() const override { return &members_; }
+  const Members* AppliedMembers() const override {
+    return &configuration_.members();
+  }
+  const Members* LastMembers() const override {
+    return &configuration_.members();
+  }
   void HandleChangeMembers(const ChangeMembers&, Effects& effects) override;
   void HandleLetLead(NodeId node, Effects& effects) override;
   MemoryUse Memory() const override;
@@ -125,10 +130,11 @@ class Engine final : public Replicator {
 
   Peer& PeerOf(NodeId node) { return peers_[node.value()]; }
   const Peer& PeerOf(NodeId node) const { return peers_[node.value()]; }
-  Notary notary() const;
-  NodeId leader() const { return quorums_.LeaderOf(view_); }
+  NodeId leader() const { return configuration_.quorums().LeaderOf(view_); }
   // Of the view that has begun last here, and with it of the log.
-  NodeId LineLeader() const { return quorums_.LeaderOf(begun_.view); }
+  NodeId LineLeader() const {
+    return configuration_.quorums().LeaderOf(begun_.view);
+  }
   // Whether the view that it is in has begun here.
   bool IsAtWork() const { return view_ == begun_.view; }
   bool IsLeading() const;
@@ -217,9 +223,6 @@ class Engine final : public Replicator {
   void MaybeBegin(Effects& effects);
   void Begin(Beginning begun, Effects& effects);
 
-  // members.cc
-  bool IsVoter() const;
-  NodeSet OtherVoters() const { return quorums_.voters.Without(config_.self); }
   bool TakesPart() const;
   void AskWhoKnows(NodeSet to, Effects& effects);
   void HandleKnow(NodeId from, const Know& know, Effects& effects);
@@ -229,9 +232,6 @@ class Engine final : public Replicator {
   void LoseDisk(Effects& effects);  // It has another one than it took it for.
   bool IsTooSoon(const Entry& entry) const;
 
-  // lists.cc
-  void SetMembers(const Members& members, const Place& place);
-  void NoteNextMembers();
   SignedPlace EndOfMembers() const;
   void SayEnd(NodeSet to, Effects& effects) const;
   void HearOfEnd(NodeId from, const SignedPlace& at, Effects& effects);
@@ -241,7 +241,6 @@ class Engine final : public Replicator {
   void TakeMembers(Effects& effects);
   void BeginMembers(Effects& effects);
   bool EndsAt(Index index) const;  // With a list that has yet to hold.
-  bool MayList(const Entry& entry) const;
   void OrderMembers(const Entry& entry, Effects& effects);
   bool MayChangeTo(const Members& next);
   void PleadForMembers(const Entry& entry, bool of_listener, Effects& effects);
@@ -308,7 +307,6 @@ class Engine final : public Replicator {
   void HandleVouch(NodeId from, const Message& message, Effects& effects);
   // Whether somebody has vouched for a state that this node lacks.
   bool IsStateTold() const;
-  Quorums Vouchers() const;  // Those whose word for a state counts.
   NodeSet WhoVouches(const Vouched& state, bool has_pieces) const;
   // The last one for which enough nodes vouch; null: there is none.
   const Vouched* FindState() const;
@@ -324,9 +322,6 @@ class Engine final : public Replicator {
 
   const Config config_;
   const WellFormed well_formed_;
-  Members members_;
-  Quorums quorums_;  // Of those that vote.
-  NodeSet others_;
   Lists lists_;
   Time now_;
   Times times_;
@@ -382,8 +377,6 @@ class Engine final : public Replicator {
 
   std::map<NodeId, Plea> pleas_;
 
-  Reads reads_;
-
   uint64_t log_bytes_ = 0;  // Of all entries up to applied_, since the first.
   bool at_mark_ = false;    // There all nodes begin a snapshot.
   State snapshot_of_;       // But for the sum.
@@ -394,6 +387,9 @@ class Engine final : public Replicator {
   Index restored_ = 0;  // So much came from others, perhaps of later views.
   sequence::ProposalQueue proposals_{sizeof(Signature::bytes)};
   sequence::Compactor compactor_{config_};
+  Configuration configuration_{config_};
+  Reads reads_{configuration_.quorums(), config_.nodes, config_.self,
+               config_.raft.process};
 };
 
 }  // namespace distdb::ordered

@@ -56,7 +56,9 @@ void Engine::Want(ordered::View view, const Place& place, Index decided,
   fetch_ = {.view = view,
             .place = place,
             .decided = decided,
-            .from = from == config_.self ? NextAfter(from, others_) : from,
+            .from = from == config_.self
+                        ? NextAfter(from, configuration_.others())
+                        : from,
             .number = ++asks_};
   BeginDraft(decided_);
   AskAgain(effects);
@@ -115,10 +117,10 @@ void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
   if (ask.index == 0) {
     if (ask.view >= begun_.view) return;
     Beginning told = begun_;
-    if (ListOf(ask.view) < members_.number) {
+    if (ListOf(ask.view) < configuration_.number()) {
       // First it is to know who the next ones are.
-      const auto next = lists_.begun.find(ListOf(ask.view) + 1);
-      if (next == lists_.begun.end()) {
+      const auto next = configuration_.history().find(ListOf(ask.view) + 1);
+      if (next == configuration_.history().end()) {
         return SayVouches(NodeSet::Of(from), effects);
       }
       told = next->second;
@@ -191,9 +193,10 @@ void Engine::TakeAnswers(Effects& effects) {
   // node that alone knows more to be. But f + 1 correct nodes hold that part. Or an earlier view
   // began with that log, as the node's statement proves.
   const bool is_of_line = fetch_->view == begun_.view;
-  Index known = std::max(
-      DecidedElsewhere(peers_, OtherVoters(), quorums_.faults), decided_);
-  for (const NodeId other : OtherVoters()) {
+  Index known = std::max(DecidedElsewhere(peers_, configuration_.OtherVoters(),
+                                          configuration_.quorums().faults),
+                         decided_);
+  for (const NodeId other : configuration_.OtherVoters()) {
     const Witness* const witness = is_of_line ? nullptr : WitnessOf(other);
     if (witness == nullptr || witness->view < begun_.view) continue;
     known = std::max(known, witness->begun.index);
@@ -204,8 +207,9 @@ void Engine::TakeAnswers(Effects& effects) {
     return index <= fork ||
            chain_.Has({index, draft_->items[index - fork - 1].digest});
   };
-  const Index entries_max = UndecidedEntriesMax(quorums_);
-  const size_t bytes_max = UndecidedMax(config_, others_.size() + 2);
+  const Index entries_max = UndecidedEntriesMax(configuration_.quorums());
+  const size_t bytes_max =
+      UndecidedMax(config_, configuration_.others().size() + 2);
   while (!ahead.empty() && ahead.begin()->first <= draft_->last() + 1) {
     if (!is_certain && !IsInTime(ahead.begin()->second)) {
       fetch_->failed = std::max(fetch_->failed, 1);
@@ -334,14 +338,14 @@ View Engine::LaterView() const { return next_.has_value() ? next_->view : 0; }
 void Engine::FindWhatIsLacking(Effects& effects) {
   behind_since_ = now_;
   if (intake_.has_value()) return GoOnWithIntake(effects);
-  const NodeSet lack_it = OtherVoters().Where(
+  const NodeSet lack_it = configuration_.OtherVoters().Where(
       [&](NodeId other) { return PeerOf(other).forgotten > log_.last(); });
-  const bool is_forgotten = lack_it.size() > quorums_.faults;
+  const bool is_forgotten = lack_it.size() > configuration_.quorums().faults;
   // A voter is let in anew, below. Any other node asks until the voters make a new state for it.
-  if (IsStateTold() || (is_forgotten && !IsVoter())) {
-    Say(others_, Get(), effects);
+  if (IsStateTold() || (is_forgotten && !configuration_.IsVoter())) {
+    Say(configuration_.others(), Get(), effects);
   }
-  for (const NodeId other : others_) {
+  for (const NodeId other : configuration_.others()) {
     if (PeerOf(other).votes_in <= std::max(begun_.view, LaterView())) continue;
     Say(NodeSet::Of(other), Ask{.view = begun_.view}, effects,
         WriteDigest(Digest()));
@@ -367,15 +371,15 @@ void Engine::FindWhatIsLacking(Effects& effects) {
         BeginDraft(before);
         if (fetch_->view == begun_.view) {
           const Index known = std::max(
-              decided_,
-              DecidedElsewhere(peers_, OtherVoters(), quorums_.faults));
+              decided_, DecidedElsewhere(peers_, configuration_.OtherVoters(),
+                                         configuration_.quorums().faults));
           fetch_->undecided =
               log_.BytesBetween(std::clamp(known, log_.base(), before), before);
         }
         return TakeAnswers(effects);
       }
     }
-    if (++fetch_->failed > others_.size()) {
+    if (++fetch_->failed > configuration_.others().size()) {
       // Perhaps nobody has it who is up. Or all have forgotten it, as this node had it once.
       // Where a later checkpoint is on offer, it only lags, and must keep its vote.
       const bool is_gone = is_forgotten && !IsStateTold();
@@ -395,7 +399,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
       fetch_->number = ++asks_;
     }
     // Another one may have it, too.
-    fetch_->from = NextAfter(fetch_->from, others_);
+    fetch_->from = NextAfter(fetch_->from, configuration_.others());
     // A leader that lies may have begun the view with another log there.
     if (LaterView() == fetch_->view &&
         PeerOf(fetch_->from).votes_in == fetch_->view) {
@@ -409,7 +413,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     std::vector<Index> decided;  // How much of it, as each says.
   };
   std::map<std::pair<Index, Digest>, Voters> places;
-  for (const NodeId other : OtherVoters()) {
+  for (const NodeId other : configuration_.OtherVoters()) {
     const Peer& peer = PeerOf(other);
     if (peer.votes_in != begun_.view) continue;
     for (const auto& [place, decided] : peer.votes) {
@@ -422,12 +426,13 @@ void Engine::FindWhatIsLacking(Effects& effects) {
   for (auto named = places.rbegin(); named != places.rend(); ++named) {
     const auto& [place, voters] = *named;
     const NodeSet nodes = voters.all;
-    if (nodes.size() <= quorums_.faults) continue;
+    if (nodes.size() <= configuration_.quorums().faults) continue;
     const Place found{place.first, place.second};
     // While clients write without a pause, no vote is for a log that is decided to its end.
-    const Index decided = nodes.size() >= quorums_.decides
-                              ? found.index
-                              : Largest(voters.decided, quorums_.faults + 1);
+    const Index decided =
+        nodes.size() >= configuration_.quorums().decides
+            ? found.index
+            : Largest(voters.decided, configuration_.quorums().faults + 1);
     if (decided > decided_) {
       return Want(begun_.view, found, decided, *nodes.begin(), effects);
     }
@@ -438,8 +443,8 @@ void Engine::FindWhatIsLacking(Effects& effects) {
   // What the leader has signed, it has.
   if (!seals_.empty() && seals_.back().at.place.index > log_.last()) {
     const SignedPlace& at = seals_.back().at;
-    if (notary().Verify(LineLeader(), Purpose::kOrder, begun_.view, at.place,
-                        at.signature)) {
+    if (configuration_.notary().Verify(LineLeader(), Purpose::kOrder,
+                                       begun_.view, at.place, at.signature)) {
       return Want(begun_.view, at.place, /*decided=*/0, LineLeader(), effects);
     }
     seals_.pop_back();

@@ -19,7 +19,7 @@ class Inspector {
   // To which the node has come, and the last one that has begun there.
   View view() const { return engine_.view_; }
   const Beginning& begun() const { return engine_.begun_; }
-  Notary notary() const { return engine_.notary(); }
+  Notary notary() const { return engine_.configuration_.notary(); }
   const Chain& chain() const { return engine_.chain_; }
   // In the view that has begun. These are void where the chain lacks that place.
   const Place& accepted() const { return engine_.order_.place; }

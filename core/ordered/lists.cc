@@ -41,50 +41,13 @@ Message ProposalOf(View view, const Entry& list) {
   return Tell(sequence::Propose{view, /*life=*/0}, list.instance, list.payload);
 }
 
-// Of the machine before a new one.
-void NoteLife(const std::vector<Session>& sessions, Members& next) {
-  if (!next.is_new_machine) return;
-  next.lives[next.changed] = sessions[next.changed.value()].life;
-}
-
 // A peer that has not spoken of the next list is noted with an earlier end, or with the empty log.
 // A liar could name such a place, and have that peer counted with it.
-bool MayBeEnd(const Lists& lists, const Place& place) {
-  return place.index > lists.first.place.index;
+bool MayBeEnd(const Configuration& configuration, const Place& place) {
+  return place.index > configuration.first_view().place.index;
 }
 
 }  // namespace
-
-void Engine::SetMembers(const Members& members, const Place& place) {
-  members_ = members;
-  members_.PlaceAt(place.index);
-  // Who has only come may read of a time in which another machine had its number.
-  const auto machine = members.machines.find(config_.self);
-  const std::string text = "distdb: my own key";
-  lists_.has_this_machine =
-      machine == members.machines.end() ||
-      config_.signer->VerifyBy(machine->second.key, text,
-                               config_.signer->Sign(text));
-  quorums_ = Quorums(members.voters);
-  others_ = members.All().Without(config_.self);
-  lists_.is_ahead =
-      !MembersOf(config_).Contains(config_.self) &&
-      !(lists_.has_this_machine && members.All().Contains(config_.self));
-  if (lists_.is_ahead) others_ = others_ | MembersOf(config_);
-  lists_.first = {
-      .view = FirstViewOf(members.number), .place = place, .safes = {}};
-  if (lists_.proof.has_value() && lists_.proof->view == lists_.first.view) {
-    lists_.first = lists_.begun[members.number] = *lists_.proof;
-  }
-  if (lists_.begun.size() > Lists::kKept) {
-    lists_.begun.erase(lists_.begun.begin());
-  }
-  lists_.proof.reset();
-  lists_.next.reset();
-  lists_.counted = place.index;
-  lists_.given_up = 0;
-  reads_.SetQuorums(quorums_);
-}
 
 void Engine::RecoverMembers() {
   for (Index index = log_.base() + 1; index <= log_.last(); ++index) {
@@ -92,82 +55,82 @@ void Engine::RecoverMembers() {
     if (!entry.ListsMembers()) continue;
     std::optional<Members> next = ReadMembers(BodyOf(entry.payload.bytes()));
     if (!next.has_value()) return;
-    if (next->number <= members_.number) continue;
+    if (next->number <= configuration_.number()) continue;
     // They hold where it has come to one of their views.
     if (next->number > ListOf(view_)) return;
     decided_ = std::max(decided_, index);
-    NoteLife(log_.SessionsAt(index), *next);
-    SetMembers(*next, chain_.PlaceAt(index));
+    configuration_.AdoptEntry(*next, chain_.PlaceAt(index),
+                              log_.SessionsAt(index));
   }
-  if (begun_.view >= lists_.first.view) return;
-  begun_ = lists_.first;
-  view_ = std::max(view_, lists_.first.view);
-  seen_ = std::max(seen_, lists_.first.place.index);
+  if (begun_.view >= configuration_.first_view().view) return;
+  begun_ = configuration_.first_view();
+  view_ = std::max(view_, configuration_.first_view().view);
+  seen_ = std::max(seen_, configuration_.first_view().place.index);
   locked_ = 0;
   seals_.clear();
   if (view_ > begun_.view) return;  // It has left that one.
   seals_.push_back({.at = {begun_.place, {}}, .is_true = true});
 }
 
-void Engine::NoteNextMembers() {
-  const Entry& entry = log_.At(applied_);
-  // It may know later ones by a state that came from others.
-  if (!MayList(entry)) return;
-  lists_.next = ReadMembers(BodyOf(entry.payload.bytes()));
-  lists_.next_at = applied_;
-}
-
 SignedPlace Engine::EndOfMembers() const {
-  const Place place = chain_.PlaceAt(lists_.next_at);
-  return {place, notary().Sign(Purpose::kSafe, FirstViewOf(members_.number + 1),
-                               place)};
+  const Place place = chain_.PlaceAt(configuration_.pending_index());
+  return {place,
+          configuration_.notary().Sign(
+              Purpose::kSafe, FirstViewOf(configuration_.number() + 1), place)};
 }
 
 void Engine::SayEnd(NodeSet to, Effects& effects) const {
-  if (!lists_.next.has_value() || !TakesPart()) return;
-  Say(to, Safe{FirstViewOf(members_.number + 1), lists_.next_at}, effects,
-      WriteSigned(EndOfMembers()));
+  if (!configuration_.pending().has_value() || !TakesPart()) return;
+  Say(to,
+      Safe{FirstViewOf(configuration_.number() + 1),
+           configuration_.pending_index()},
+      effects, WriteSigned(EndOfMembers()));
 }
 
 void Engine::HearOfEnd(NodeId from, const SignedPlace& at, Effects& effects) {
-  const ordered::View view = FirstViewOf(members_.number + 1);
-  if (!quorums_.voters.Contains(from) || !MayBeEnd(lists_, at.place) ||
-      !notary().Verify(from, Purpose::kSafe, view, at.place, at.signature)) {
+  const ordered::View view = FirstViewOf(configuration_.number() + 1);
+  if (!configuration_.quorums().voters.Contains(from) ||
+      !MayBeEnd(configuration_, at.place) ||
+      !configuration_.notary().Verify(from, Purpose::kSafe, view, at.place,
+                                      at.signature)) {
     return;
   }
   PeerOf(from).next_members = at;
   Beginning begun{.view = view, .place = at.place, .safes = {}};
-  if (lists_.next.has_value() && TakesPart() && chain_.Has(at.place) &&
-      at.place.index == lists_.next_at) {
+  if (configuration_.pending().has_value() && TakesPart() &&
+      chain_.Has(at.place) &&
+      at.place.index == configuration_.pending_index()) {
     begun.safes.emplace_back(config_.self, EndOfMembers().signature);
   }
-  for (const NodeId other : OtherVoters()) {
+  for (const NodeId other : configuration_.OtherVoters()) {
     const SignedPlace& its = PeerOf(other).next_members;
     if (its.place == at.place) begun.safes.emplace_back(other, its.signature);
   }
-  if (static_cast<int>(begun.safes.size()) > quorums_.faults) {
+  if (static_cast<int>(begun.safes.size()) > configuration_.quorums().faults) {
     HearOfNextMembers(begun, from, effects);
   }
 }
 
 bool Engine::ProvesNextMembers(const Beginning& begun) const {
   // Who has only come does not know who was there first. It believes those whom its files name.
-  const bool is_new = members_.number == 0 && !IsVoter();
-  const NodeSet say_so = quorums_.voters.Where([&](NodeId other) {
-    if (is_new) return PeerOf(other).next_told == begun.place;
-    const auto its =
-        std::find_if(begun.safes.begin(), begun.safes.end(),
-                     [&](const auto& safe) { return safe.first == other; });
-    return its != begun.safes.end() &&
-           notary().Verify(other, Purpose::kSafe, begun.view, begun.place,
-                           its->second);
-  });
-  return MayBeEnd(lists_, begun.place) && say_so.size() > quorums_.faults;
+  const bool is_new = configuration_.number() == 0 && !configuration_.IsVoter();
+  const NodeSet say_so =
+      configuration_.quorums().voters.Where([&](NodeId other) {
+        if (is_new) return PeerOf(other).next_told == begun.place;
+        const auto its =
+            std::find_if(begun.safes.begin(), begun.safes.end(),
+                         [&](const auto& safe) { return safe.first == other; });
+        return its != begun.safes.end() &&
+               configuration_.notary().Verify(other, Purpose::kSafe, begun.view,
+                                              begun.place, its->second);
+      });
+  return MayBeEnd(configuration_, begun.place) &&
+         say_so.size() > configuration_.quorums().faults;
 }
 
 void Engine::HearOfNextMembers(const Beginning& begun, NodeId from,
                                Effects& effects) {
-  lists_.proof = begun;
+  configuration_.Certify(begun);
   const Place& place = begun.place;
   if (place.index <= decided_) return;
   if (place.index <= log_.last() && chain_.Has(place)) {
@@ -185,27 +148,28 @@ void Engine::HearOfNextMembers(const Beginning& begun, NodeId from,
 }
 
 void Engine::MaybeTakeMembers(Effects& effects) {
-  if (!lists_.next.has_value()) return;
-  if (IsVoter() && OtherVoters().empty()) {
+  if (!configuration_.pending().has_value()) return;
+  if (configuration_.IsVoter() && configuration_.OtherVoters().empty()) {
     const SignedPlace end = EndOfMembers();
-    lists_.proof = {.view = FirstViewOf(members_.number + 1),
-                    .place = end.place,
-                    .safes = {{config_.self, end.signature}}};
+    configuration_.Certify({.view = FirstViewOf(configuration_.number() + 1),
+                            .place = end.place,
+                            .safes = {{config_.self, end.signature}}});
   }
-  if (!lists_.proof.has_value()) return;
-  const bool goes = lists_.next->changed == config_.self &&
-                    (lists_.next->is_new_machine ||
-                     !lists_.next->All().Contains(config_.self));
+  if (!configuration_.certificate().has_value()) return;
+  const bool goes = configuration_.pending()->changed == config_.self &&
+                    (configuration_.pending()->is_new_machine ||
+                     !configuration_.pending()->All().Contains(config_.self));
   // Who goes is the last to do so: somebody has to be there who can show it. What that one has
   // accepted since is on its disk.
-  const NodeSet have_gone_on = OtherVoters().Where([&](NodeId other) {
-    const Peer& peer = PeerOf(other);
-    return ListOf(peer.votes_in) > members_.number && !peer.votes.empty() &&
-           peer.votes.back().place.index > 0;
-  });
-  const NodeSet have_to =
-      OtherVoters().Where([&](NodeId other) { return PeerOf(other).up; });
-  if (goes && IsVoter() &&
+  const NodeSet have_gone_on =
+      configuration_.OtherVoters().Where([&](NodeId other) {
+        const Peer& peer = PeerOf(other);
+        return ListOf(peer.votes_in) > configuration_.number() &&
+               !peer.votes.empty() && peer.votes.back().place.index > 0;
+      });
+  const NodeSet have_to = configuration_.OtherVoters().Where(
+      [&](NodeId other) { return PeerOf(other).up; });
+  if (goes && configuration_.IsVoter() &&
       (have_gone_on.empty() || (have_gone_on | have_to) != have_gone_on)) {
     return;
   }
@@ -213,10 +177,10 @@ void Engine::MaybeTakeMembers(Effects& effects) {
 }
 
 void Engine::TakeMembers(Effects& effects) {
-  Members next = *lists_.next;
-  NoteLife(delivered_, next);
-  SetMembers(next, chain_.PlaceAt(applied_));
-  const bool stays = !next.is_new_machine && others_.Contains(next.changed);
+  Members next = *configuration_.pending();
+  configuration_.AdoptEntry(next, chain_.PlaceAt(applied_), delivered_);
+  const bool stays =
+      !next.is_new_machine && configuration_.others().Contains(next.changed);
   if (next.changed == config_.self && next.is_new_machine) {
     own_disk_ = Membership();
   } else if (next.changed != config_.self && !stays) {
@@ -231,34 +195,30 @@ void Engine::TakeMembers(Effects& effects) {
 }
 
 void Engine::BeginMembers(Effects& effects) {
-  view_ = lists_.first.view;
+  lists_.counted = configuration_.first_view().place.index;
+  lists_.given_up = 0;
+  reads_.SetQuorums(configuration_.quorums());
+  view_ = configuration_.first_view().view;
   next_log_ = NextLog();
   next_.reset();
   pleas_.clear();  // Who is there still says it again.
-  Begin(lists_.first, effects);
+  Begin(configuration_.first_view(), effects);
   own_disk_.ask_at = kNever;
-  if (IsVoter() && !own_disk_.has_joined) {
-    if (OtherVoters().empty()) return Join(effects);
+  if (configuration_.IsVoter() && !own_disk_.has_joined) {
+    if (configuration_.OtherVoters().empty()) return Join(effects);
     // Liars that have gone would count beside those that stay.
-    own_disk_.known_by = own_disk_.known_by & quorums_.voters;
-    own_disk_.new_to = own_disk_.new_to & quorums_.voters;
+    own_disk_.known_by = own_disk_.known_by & configuration_.quorums().voters;
+    own_disk_.new_to = own_disk_.new_to & configuration_.quorums().voters;
     proposals_.RestartWait(now_);  // These members get their time to answer.
-    AskWhoKnows(OtherVoters(), effects);
+    AskWhoKnows(configuration_.OtherVoters(), effects);
   }
   if (leader() != config_.self && !PeerOf(leader()).up) GiveUpLeader(effects);
 }
 
 bool Engine::EndsAt(Index index) const {
-  return (lists_.next.has_value() && index == lists_.next_at) ||
+  return (configuration_.pending().has_value() &&
+          index == configuration_.pending_index()) ||
          (index > applied_ && log_.At(index).ListsMembers());
-}
-
-bool Engine::MayList(const Entry& entry) const {
-  if (!entry.ListsMembers()) return false;
-  const std::optional<Members> next =
-      ReadMembers(BodyOf(entry.payload.bytes()));
-  return next.has_value() && next->changed == entry.instance.origin &&
-         next->number == members_.number + 1 && next->number <= kListsMax;
 }
 
 // --- A change ---
@@ -272,20 +232,22 @@ void Engine::HandleChangeMembers(const ChangeMembers& change,
       .instance = {config_.epoch, change.next.changed, Seq(0)},
       .payload = Payload(WriteMembers(change.next) + change.signature)};
   if (leader() != config_.self) {
-    effects.send.push_back({OtherVoters(), ProposalOf(view_, entry)});
+    effects.send.push_back(
+        {configuration_.OtherVoters(), ProposalOf(view_, entry)});
   }
   OrderMembers(entry, effects);
 }
 
 void Engine::OrderMembers(const Entry& entry, Effects& effects) {
-  if (!TakesPart() || !IsAtWork() || EndsAt(log_.last()) || !MayList(entry) ||
-      !IsSigned(entry)) {
+  if (!TakesPart() || !IsAtWork() || EndsAt(log_.last()) ||
+      !configuration_.IsNext(entry) || !IsSigned(entry)) {
     return;
   }
   const Members next = *ReadMembers(BodyOf(entry.payload.bytes()));
   if (!MayChangeTo(next)) return;
   if (leader() != config_.self) {
-    return PleadForMembers(entry, OnlyLetsCount(members_, next), effects);
+    return PleadForMembers(entry, OnlyLetsCount(configuration_.members(), next),
+                           effects);
   }
   const bool may_order = IsLeading() && !snapshots_.IsMakingRoom() &&
                          written_.durable_views == written_.views;
@@ -293,7 +255,7 @@ void Engine::OrderMembers(const Entry& entry, Effects& effects) {
 }
 
 bool Engine::MayChangeTo(const Members& next) {
-  if (OnlyLetsCount(members_, next)) {
+  if (OnlyLetsCount(configuration_.members(), next)) {
     // A listener has to reach what was decided a moment ago. Who was late tries again.
     const Peer& listener = PeerOf(next.changed);
     if (listener.decided >= lists_.counted && now_ > lists_.count_at) {
@@ -306,8 +268,9 @@ bool Engine::MayChangeTo(const Members& next) {
   const auto is_there = [&](NodeId node) {
     if (node == next.changed) return !next.is_new_machine;  // It has listened.
     const Peer& peer = PeerOf(node);
-    return node == config_.self || (peer.up && !peer.is_new &&
-                                    peer.decided >= lists_.first.place.index);
+    return node == config_.self ||
+           (peer.up && !peer.is_new &&
+            peer.decided >= configuration_.first_view().place.index);
   };
   return next.voters.Where(is_there).size() >= Quorums(next.voters).most;
 }
@@ -335,11 +298,13 @@ void Engine::PleadForMembers(const Entry& entry, bool of_listener,
 }
 
 void Engine::AskToCount(Effects& effects) {
-  if (!members_.listeners.Contains(config_.self) || now_ < lists_.count_at) {
+  if (!configuration_.members().listeners.Contains(config_.self) ||
+      now_ < lists_.count_at) {
     return;
   }
   lists_.count_at = now_ + config_.resend_interval;
-  std::string list = WriteMembers(ListWithVoter(members_, config_.self));
+  std::string list =
+      WriteMembers(ListWithVoter(configuration_.members(), config_.self));
   AppendSignature(list,
                   config_.signer->Sign(OperatorsText(config_.epoch, list)));
   const Entry entry{.term = 0,
@@ -347,12 +312,13 @@ void Engine::AskToCount(Effects& effects) {
                     .instance = {config_.epoch, config_.self, Seq(0)},
                     .payload = Payload(std::move(list))};
   // It may not know yet who leads.
-  effects.send.push_back({OtherVoters(), ProposalOf(view_, entry)});
+  effects.send.push_back(
+      {configuration_.OtherVoters(), ProposalOf(view_, entry)});
 }
 
 int Engine::HowManyHaveLaterMembers() const {
-  const NodeSet later = OtherVoters().Where([&](NodeId other) {
-    return ListOf(PeerOf(other).votes_in) > members_.number;
+  const NodeSet later = configuration_.OtherVoters().Where([&](NodeId other) {
+    return ListOf(PeerOf(other).votes_in) > configuration_.number();
   });
   return later.size();
 }

@@ -38,23 +38,20 @@ Duration Pause(uint32_t earlier) {
 
 }  // namespace
 
-bool Engine::IsVoter() const {
-  return lists_.has_this_machine && quorums_.voters.Contains(config_.self);
-}
-
 // Whatever it says as one that takes part waits for the record that it does.
 bool Engine::TakesPart() const {
-  return own_disk_.has_joined && IsVoter() &&
+  return own_disk_.has_joined && configuration_.IsVoter() &&
          written_.durable_views >= own_disk_.joined_with;
 }
 
 bool Engine::Counts(NodeId node) const {
-  if (quorums_.voters.Contains(node)) {
+  if (configuration_.quorums().voters.Contains(node)) {
     return node == config_.self ? TakesPart() : !PeerOf(node).is_new;
   }
   // Once it has the list that names it.
   const Index has = node == config_.self ? applied_ : PeerOf(node).decided;
-  return members_.All().Contains(node) && has >= lists_.first.place.index;
+  return configuration_.members().All().Contains(node) &&
+         has >= configuration_.first_view().place.index;
 }
 
 void Engine::AskWhoKnows(NodeSet to, Effects& effects) {
@@ -65,20 +62,21 @@ void Engine::AskWhoKnows(NodeSet to, Effects& effects) {
 }
 
 void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
-  if (!quorums_.voters.Contains(from)) return;
+  if (!configuration_.quorums().voters.Contains(from)) return;
   Peer& peer = PeerOf(from);
   if (know.answer == Know::kAsks) {
     peer.is_new = true;
     // Behind what is checked, a leader may have forged any life.
     const Index checked = std::clamp(checked_, applied_, log_.last());
     const uint32_t life = log_.SessionsAt(checked)[from.value()].life;
-    const auto before = members_.lives.find(from);
-    const bool is_known =
-        peer.has_spoken ||
-        life > (before == members_.lives.end() ? 0 : before->second);
+    const auto before = configuration_.members().lives.find(from);
+    const bool is_known = peer.has_spoken ||
+                          life > (before == configuration_.members().lives.end()
+                                      ? 0
+                                      : before->second);
     return Say(NodeSet::Of(from),
                is_known ? Know{Know::kIsKnown, life}
-                        : Know{Know::kIsNew, members_.number},
+                        : Know{Know::kIsNew, configuration_.number()},
                effects);
   }
   if (know.answer == Know::kWaits) {
@@ -93,12 +91,14 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   }
   if (own_disk_.has_joined || own_disk_.let_in_at != 0) return;
   // That is of the members that the other one knows.
-  if (know.answer == Know::kIsNew && know.life != members_.number) return;
+  if (know.answer == Know::kIsNew && know.life != configuration_.number())
+    return;
   if (know.answer == Know::kIsNew) {
     own_disk_.new_to.Insert(from);
     const bool is_new =
         !own_disk_.is_lost &&
-        own_disk_.new_to.size() + 1 >= quorums_.nodes - quorums_.faults;
+        own_disk_.new_to.size() + 1 >=
+            configuration_.quorums().nodes - configuration_.quorums().faults;
     if (is_new) Join(effects);
     return;
   }
@@ -113,17 +113,20 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   // without this node, it does no harm to be let in.
   const bool is_undecided =
       (own_disk_.known_by | own_disk_.new_to).size() >=
-          quorums_.nodes - quorums_.faults &&
+          configuration_.quorums().nodes - configuration_.quorums().faults &&
       applied_ > 0 &&
       now_ >= proposals_.waiting_since() + 4 * config_.resend_interval_max;
-  if (own_disk_.known_by.size() <= quorums_.faults && !is_undecided) return;
+  if (own_disk_.known_by.size() <= configuration_.quorums().faults &&
+      !is_undecided)
+    return;
   if (!own_disk_.is_lost) own_disk_.ask_at = now_ + config_.resend_interval_max;
   const bool was_lost = std::exchange(own_disk_.is_lost, true);
   // Of the last session that somebody correct knows.
   std::vector<uint32_t> lives;
-  for (const NodeId other : OtherVoters())
+  for (const NodeId other : configuration_.OtherVoters())
     lives.push_back(PeerOf(other).knows_life);
-  const uint32_t told = Largest(std::move(lives), quorums_.faults + 1);
+  const uint32_t told =
+      Largest(std::move(lives), configuration_.quorums().faults + 1);
   if (!was_lost || told >= proposals_.session()) {
     OpenAnew(std::max(proposals_.session(), told + 1));
   }
@@ -137,7 +140,7 @@ void Engine::LoseDisk(Effects& effects) {
   own_disk_.let_in_at = 0;
   own_disk_.known_by = own_disk_.new_to = NodeSet();
   AppendView(effects);  // No restart forgets it.
-  AskWhoKnows(OtherVoters(), effects);
+  AskWhoKnows(configuration_.OtherVoters(), effects);
 }
 
 void Engine::Join(Effects& effects) {

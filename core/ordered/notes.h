@@ -270,17 +270,6 @@ struct Intake {
 
 // Which members there are, and were (lists.cc).
 struct Lists {
-  static constexpr size_t kKept = 16;
-
-  bool has_this_machine = true;  // And no earlier one of its number.
-  bool is_ahead = false;  // This machine has come later than these members.
-  Beginning first;        // Of the first view of those that hold.
-  // By number, how the time of the last ones began, with what proves it.
-  std::map<uint32_t, Beginning> begun;
-  // The next ones, once it is decided who they are, by this entry; and the same of them.
-  std::optional<Members> next;
-  Index next_at = 0;
-  std::optional<Beginning> proof;
   Index counted = 0;      // Who listens and has so much may count.
   Time count_at;          // When that is looked at.
   Time asked_at;          // Since when the next list is asked for,

@@ -42,9 +42,9 @@ void Engine::Blame(NodeId node, Effects& effects) const {
 void Engine::OrderNext(Entry entry, Effects& effects) {
   const Index index = log_.last() + 1;
   const ordered::Order order{.view = view_, .life = entry.life, .index = index};
-  if (!others_.empty()) {
+  if (!configuration_.others().empty()) {
     effects.send.push_back(
-        {others_, Tell(order, entry.instance, entry.payload)});
+        {configuration_.others(), Tell(order, entry.instance, entry.payload)});
   }
   AppendEntry(std::move(entry), effects);
   checked_ = index;  // It has looked at it before.
@@ -54,9 +54,11 @@ void Engine::SealLine(Effects& effects) {
   if (!IsLeading() || sealed_ >= log_.last()) return;
   sealed_ = log_.last();
   const Place place = chain_.PlaceAt(sealed_);
-  const SignedPlace at{place, notary().Sign(Purpose::kOrder, view_, place)};
+  const SignedPlace at{
+      place, configuration_.notary().Sign(Purpose::kOrder, view_, place)};
   // Not to those without a vote: a sole voter may sign another log after a crash.
-  Say(OtherVoters(), Seal{view_, sealed_}, effects, WriteSigned(at));
+  Say(configuration_.OtherVoters(), Seal{view_, sealed_}, effects,
+      WriteSigned(at));
   seals_.push_back({.at = at, .is_true = true});
 }
 
@@ -103,8 +105,8 @@ bool Engine::MayFollow(const Entry& entry,
       entry.payload.size() < kSignature) {
     return false;
   }
-  if (entry.life == 0) return MayList(entry);
-  if (entry.life / kLivesPerList > members_.number) return false;
+  if (entry.life == 0) return configuration_.IsNext(entry);
+  if (entry.life / kLivesPerList > configuration_.number()) return false;
   const Session& session = sessions[entry.instance.origin.value()];
   const absl::string_view body = BodyOf(entry.payload.bytes());
   return session.IsNext(entry.instance.seq, entry.life) &&
@@ -122,13 +124,16 @@ bool Engine::IsSigned(const Entry& entry) const {
   ByteReader end(bytes.substr(bytes.size() - kSignature));
   if (entry.ListsMembers()) {
     const std::optional<Members> next = ReadMembers(BodyOf(bytes));
-    if (!next.has_value() || !distdb::MayFollow(members_, *next)) return false;
+    if (!next.has_value() ||
+        !distdb::MayFollow(configuration_.members(), *next))
+      return false;
     const std::string text = OperatorsText(config_.epoch, BodyOf(bytes));
     const Signature signature = ReadSignature(end);
     // A machine says that it is there, and only the operator who belongs here.
-    return OnlyLetsCount(members_, *next)
+    return OnlyLetsCount(configuration_.members(), *next)
                ? config_.signer->VerifyBy(
-                     members_.machines.at(next->changed).key, text, signature)
+                     configuration_.members().machines.at(next->changed).key,
+                     text, signature)
                : config_.signer->Verify(kOperator, text, signature);
   }
   // The leader has written the time into it.
@@ -140,9 +145,9 @@ bool Engine::IsSigned(const Entry& entry) const {
   if (is_own) return true;  // It has signed that itself.
   const Digest content =
       config_.digester->Compute(entry.instance, BodyOf(whole));
-  return notary().Verify(entry.instance.origin, Purpose::kWrite, entry.life,
-                         {entry.instance.seq.value(), content},
-                         ReadSignature(end));
+  return configuration_.notary().Verify(
+      entry.instance.origin, Purpose::kWrite, entry.life,
+      {entry.instance.seq.value(), content}, ReadSignature(end));
 }
 
 void Engine::HandleOrder(NodeId from, const Message& message,
@@ -179,9 +184,9 @@ void Engine::HandleOrder(NodeId from, const Message& message,
 
 bool Engine::HasTooMuchToDecide() const {
   const Index from = std::clamp(decided_, log_.base(), log_.last());
-  return log_.last() - from >= UndecidedEntriesMax(quorums_) ||
+  return log_.last() - from >= UndecidedEntriesMax(configuration_.quorums()) ||
          log_.BytesBetween(from, log_.last()) >
-             UndecidedMax(config_, others_.size() + 1);
+             UndecidedMax(config_, configuration_.others().size() + 1);
 }
 
 void Engine::LeaveLine(Effects& effects) {
@@ -193,7 +198,7 @@ void Engine::LeaveLine(Effects& effects) {
 
 void Engine::HandleSeal(NodeId from, const Message& message, Effects& effects) {
   const auto seal = ReadNumbers<Seal>(message.digest);
-  if (!IsVoter()) return;  // It goes by the votes.
+  if (!configuration_.IsVoter()) return;  // It goes by the votes.
   if (seal.view != begun_.view || seal.index <= accepted_ ||
       seal.index < chain_.base() || seals_.size() >= kVotesMax ||
       (!seals_.empty() && seals_.back().at.place.index >= seal.index)) {
@@ -203,9 +208,10 @@ void Engine::HandleSeal(NodeId from, const Message& message, Effects& effects) {
   const SignedPlace at = ReadSigned(seal.index, reader);
   if (!reader.ok() || reader.remaining() > 0) return Blame(from, effects);
   // Others pass on what it has signed, or say so.
-  const bool is_its_own = from == LineLeader() ||
-                          notary().Verify(LineLeader(), Purpose::kOrder,
-                                          begun_.view, at.place, at.signature);
+  const bool is_its_own =
+      from == LineLeader() ||
+      configuration_.notary().Verify(LineLeader(), Purpose::kOrder, begun_.view,
+                                     at.place, at.signature);
   if (is_its_own) seals_.push_back({.at = at});
 }
 
@@ -230,7 +236,7 @@ void Engine::MatchSeals(Effects& effects) {
     if (place.index > log_.last()) break;
     if (!chain_.Has(place)) {
       // It has signed another log than it has sent. Or this is no word of it.
-      const bool has_lied = notary().Verify(
+      const bool has_lied = configuration_.notary().Verify(
           LineLeader(), Purpose::kOrder, begun_.view, place, seal.at.signature);
       seals_.resize(i);
       if (!has_lied) return;
@@ -277,9 +283,9 @@ void Engine::CheckSignatures(Effects& effects) {
   if (last == seals_.size()) return;
   Sealed& seal = seals_[last];
   const Place place = seal.at.place;
-  seal.is_true =
-      seal.is_true || notary().Verify(LineLeader(), Purpose::kOrder,
-                                      begun_.view, place, seal.at.signature);
+  seal.is_true = seal.is_true || configuration_.notary().Verify(
+                                     LineLeader(), Purpose::kOrder, begun_.view,
+                                     place, seal.at.signature);
   if (!seal.is_true) {
     seals_.erase(seals_.begin() + static_cast<ptrdiff_t>(last));
     return;
@@ -298,8 +304,9 @@ void Engine::MaybeAccept(Effects& effects) {
   if (!IsAtWork() || is_out_ || !TakesPart() || seals_.empty()) return;
   // A node that is far behind first hears what is decided.
   const Index most =
-      std::clamp(begun_.place.index, decided_ + UndecidedEntriesMax(quorums_),
-                 decided_ + ContentsMax(quorums_));
+      std::clamp(begun_.place.index,
+                 decided_ + UndecidedEntriesMax(configuration_.quorums()),
+                 decided_ + ContentsMax(configuration_.quorums()));
   const Index end = std::min({log_.durable(), checked_, most});
   const auto last =
       std::find_if(seals_.rbegin(), seals_.rend(), [&](const Sealed& seal) {
@@ -314,12 +321,12 @@ void Engine::MaybeAccept(Effects& effects) {
   if (order.place.index <= accepted_) return;
   order_ = order;
   accepted_ = seen_ = order_.place.index;
-  SayAccepted(others_, effects);
+  SayAccepted(configuration_.others(), effects);
 }
 
 void Engine::SayAccepted(NodeSet to, Effects& effects) {
   // Who does not vote says what it has.
-  if (IsVoter() && !TakesPart()) return;
+  if (configuration_.IsVoter() && !TakesPart()) return;
   told_ = applied_;
   // What it has accepted is void where another log is decided. It does not call that decided.
   const bool is_void = !chain_.Has(order_.place);
@@ -339,15 +346,16 @@ void Engine::HandleAccept(NodeId from, const Message& message,
   // A voter repeats itself until it has heard that all have as much.
   const bool is_repeated =
       accept.index <= accept.decided && accept.decided == peer.decided;
-  if (!IsVoter() && quorums_.voters.Contains(from) && is_repeated &&
+  if (!configuration_.IsVoter() &&
+      configuration_.quorums().voters.Contains(from) && is_repeated &&
       accept.decided <= applied_) {
     told_ = 0;
   }
   peer.decided = std::max(peer.decided, accept.decided);
   // Not as one that only listened, or that still reads what came before it.
-  if (quorums_.voters.Contains(from) &&
-      ListOf(accept.view) >= members_.number) {
-    if (ListOf(accept.view) == members_.number) peer.has_spoken = true;
+  if (configuration_.quorums().voters.Contains(from) &&
+      ListOf(accept.view) >= configuration_.number()) {
+    if (ListOf(accept.view) == configuration_.number()) peer.has_spoken = true;
     peer.is_new = false;
   }
   if (accept.view < peer.votes_in) return;
@@ -392,8 +400,8 @@ void Engine::CountVotes(Peer& peer) {
 Index Engine::ReachedBy(int nodes, Index self, Index Peer::*its) const {
   std::array<Index, kNodesMax> reached;
   size_t count = 0;
-  if (IsVoter()) reached[count++] = self;
-  for (const NodeId other : OtherVoters()) {
+  if (configuration_.IsVoter()) reached[count++] = self;
+  for (const NodeId other : configuration_.OtherVoters()) {
     const Peer& peer = PeerOf(other);
     reached[count++] = peer.votes_in == begun_.view ? peer.*its : 0;
   }
@@ -406,22 +414,23 @@ Index Engine::ReachedBy(int nodes, Index self, Index Peer::*its) const {
 }
 
 void Engine::MaybeLock(Effects& effects) {
-  if (quorums_.decides == quorums_.most || !IsAtWork() || is_out_ ||
-      !TakesPart()) {
+  if (configuration_.quorums().decides == configuration_.quorums().most ||
+      !IsAtWork() || is_out_ || !TakesPart()) {
     lock_.at = kNever;
     return;
   }
   if (lock_.record != 0 && lock_.record <= written_.durable_seals) {
     lock_.record = 0;
     locked_ = lock_.up_to;
-    SayAccepted(others_, effects);
+    SayAccepted(configuration_.others(), effects);
   }
   if (accepted_ <= lock_.up_to) {
     lock_.at = kNever;
     return;
   }
-  const Index reached =
-      std::min(ReachedBy(quorums_.most, accepted_, &Peer::accepted), accepted_);
+  const Index reached = std::min(
+      ReachedBy(configuration_.quorums().most, accepted_, &Peer::accepted),
+      accepted_);
   // What is decided here may wait for this node's word elsewhere.
   const bool is_wanted =
       reached > decided_ ||
@@ -447,11 +456,12 @@ void Engine::MaybeLock(Effects& effects) {
 
 void Engine::MaybeDecide() {
   if (decided_ >= log_.last()) return;  // Votes count for the own log alone.
-  const Index decided =
-      std::max({ReachedBy(quorums_.decides, accepted_, &Peer::accepted),
-                ReachedBy(quorums_.most, locked_, &Peer::locked),
-                // So many do not all lie.
-                ReachedBy(quorums_.faults + 1, /*self=*/0, &Peer::knows)});
+  const Index decided = std::max(
+      {ReachedBy(configuration_.quorums().decides, accepted_, &Peer::accepted),
+       ReachedBy(configuration_.quorums().most, locked_, &Peer::locked),
+       // So many do not all lie.
+       ReachedBy(configuration_.quorums().faults + 1, /*self=*/0,
+                 &Peer::knows)});
   if (decided <= decided_) return;
   decided_ = decided;
   wait_.since = now_;
@@ -488,8 +498,8 @@ void Engine::Deliver(Effects& effects) {
     }
     log_bytes_ += bytes;
     if (entry.ListsMembers()) {
-      NoteNextMembers();
-      SayEnd(others_, effects);
+      configuration_.NoteApplied(log_.At(applied_), applied_);
+      SayEnd(configuration_.others(), effects);
       break;  // Others decide what follows.
     }
     if (entry.IsWrite()) effects.delivered.push_back(DeliveryOf(applied_));

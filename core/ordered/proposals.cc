@@ -22,9 +22,10 @@
 namespace distdb::ordered {
 bool Engine::HasRoom() const {
   // The windows of all nodes stay well below what a leader may leave undecided.
-  const auto nodes = static_cast<Index>(others_.size()) + 1;
+  const auto nodes = static_cast<Index>(configuration_.others().size()) + 1;
   const Index window = std::clamp<Index>(
-      UndecidedEntriesMax(quorums_) / (2 * nodes), 1, config_.window);
+      UndecidedEntriesMax(configuration_.quorums()) / (2 * nodes), 1,
+      config_.window);
   return proposals_.HasRoom(window, config_.window_bytes_max);
 }
 
@@ -32,8 +33,9 @@ std::string Engine::Sign(const InstanceId& id, uint32_t life,
                          absl::string_view content) const {
   const Digest digest = config_.digester->Compute(id, content);
   std::string signature;
-  AppendSignature(signature, notary().Sign(Purpose::kWrite, life,
-                                           {id.seq.value(), digest}));
+  AppendSignature(signature,
+                  configuration_.notary().Sign(Purpose::kWrite, life,
+                                               {id.seq.value(), digest}));
   return signature;
 }
 
@@ -93,15 +95,16 @@ void Engine::HandOver(const InstanceId& id, uint32_t life,
   if (IsLeading()) return TakeIn(id, life, payload, effects);
   // Others may go on without this node in the view that it has left.
   NodeSet to = NodeSet::Of(leader()).With(LineLeader()).Without(config_.self);
-  if (to_all || to.empty()) to = others_;
+  if (to_all || to.empty()) to = configuration_.others();
   effects.send.push_back(
       {to, Tell(sequence::Propose{view_, life}, id, payload)});
 }
 
 void Engine::HandOverAll(bool to_all, Effects& effects) {
   proposals_.NoteSent(now_);
-  const bool may_write = TakesPart() || own_disk_.is_lost ||
-                         members_.observers.Contains(config_.self);
+  const bool may_write =
+      TakesPart() || own_disk_.is_lost ||
+      configuration_.members().observers.Contains(config_.self);
   if (!may_write) return;
   if (!proposals_.is_open()) {
     HandOver({config_.epoch, config_.self, Seq(0)}, proposals_.session(),
@@ -157,7 +160,8 @@ void Engine::HandlePropose(NodeId from, const Message& message,
       known->second.seq == id.seq && known->second.payload == entry.payload;
   if (!is_known && !IsSigned(entry)) {
     // Under another list its origin may have had another key, or been a member still.
-    if (IsVoter() && ListOf(propose.term) == members_.number)
+    if (configuration_.IsVoter() &&
+        ListOf(propose.term) == configuration_.number())
       Blame(from, effects);
     return;
   }

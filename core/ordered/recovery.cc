@@ -88,6 +88,9 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   });
   RecoverMembers();
   RecoverAccepted();
+  lists_.counted = configuration_.first_view().place.index;
+  lists_.given_up = 0;
+  reads_.SetQuorums(configuration_.quorums());
   decided_ = std::min(decided_, log_.last());
   while (applied_ < decided_) {
     const Entry& entry = log_.At(++applied_);
@@ -95,10 +98,11 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
     log_bytes_ += BytesOf(entry);
     if (entry.IsWrite()) recovered.push_back(DeliveryOf(applied_));
   }
-  if (applied_ > log_.base()) NoteNextMembers();
+  if (applied_ > log_.base())
+    configuration_.NoteApplied(log_.At(applied_), applied_);
   // The log knows a later disk of this node. Who is about to be replaced still helps with that.
-  const bool goes =
-      lists_.next.has_value() && lists_.next->changed == config_.self;
+  const bool goes = configuration_.pending().has_value() &&
+                    configuration_.pending()->changed == config_.self;
   if (delivered_[config_.self.value()].disk > own_disk_.disk && !goes) {
     own_disk_.has_joined = false;
   }
@@ -107,7 +111,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   // Behind that, a leader may have forged an opening in its name.
   proposals_.Renew(log_.SessionsAt(checked_)[config_.self.value()].life + 1,
                    now_);
-  const bool is_alone = OtherVoters().empty();
+  const bool is_alone = configuration_.OtherVoters().empty();
   if (!records.empty() && !is_alone) recovered_ = view_;
   if (recovered_ == 0 && leader() == config_.self) leads_ = view_;
   sealed_ = is_alone ? std::max(accepted_, log_.base()) : log_.last();
@@ -194,7 +198,7 @@ void Engine::RecoverBegin(const Record& record) {
   vouched_.clear();
   const uint32_t list = ListOf(begun->view);
   if (list > 0 && begun->view == FirstViewOf(list) && !begun->safes.empty()) {
-    lists_.begun[list] = *begun;
+    configuration_.Remember(*begun);
   }
   decided_ = std::max(decided_, decided);
   // It may have begun where this node had more.
@@ -245,9 +249,9 @@ void Engine::RecoverAccepted() {
     const Sealed& seal = seals_.back();
     const Place& place = seal.at.place;
     if (!chain_.Has(place) || place.index > log_.last()) continue;
-    if (!seal.is_true &&
-        !notary().Verify(LineLeader(), Purpose::kOrder, begun_.view, place,
-                         seal.at.signature)) {
+    if (!seal.is_true && !configuration_.notary().Verify(
+                             LineLeader(), Purpose::kOrder, begun_.view, place,
+                             seal.at.signature)) {
       continue;
     }
     if (!AreSignedUpTo(place.index)) continue;

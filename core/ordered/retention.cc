@@ -29,7 +29,7 @@ namespace distdb::ordered {
 
 void Engine::NoteFloor() {
   Index floor = applied_;
-  for (const NodeId other : others_) {
+  for (const NodeId other : configuration_.others()) {
     floor = std::min(floor, PeerOf(other).decided);
   }
   log_.Trim(compactor_.Advance(floor, log_, applied_));
@@ -46,7 +46,7 @@ void Engine::ForgetMore() {
   Index end = std::min({shelf_.first(), shelf_.stable(), applied_});
   // Who is up and nearly has what would go need not be sent a state soon.
   std::vector<Index> connected;
-  for (const NodeId other : others_) {
+  for (const NodeId other : configuration_.others()) {
     if (PeerOf(other).up) connected.push_back(PeerOf(other).decided);
   }
   log_.Trim(compactor_.Shed(log_, applied_, end, connected));
@@ -71,8 +71,10 @@ uint64_t Engine::MarkBytes() const {
 bool Engine::MayBeginSnapshot(bool soon) const {
   const bool has_room =
       snapshots_.MayBegin() || (soon && snapshots_.IsSettling());
-  return !intake_.has_value() && has_room && !lists_.next.has_value() &&
-         (own_disk_.has_joined || HowManyHaveLaterMembers() <= quorums_.faults);
+  return !intake_.has_value() && has_room &&
+         !configuration_.pending().has_value() &&
+         (own_disk_.has_joined ||
+          HowManyHaveLaterMembers() <= configuration_.quorums().faults);
 }
 
 void Engine::MarkHere() {
@@ -86,19 +88,20 @@ void Engine::MarkHere() {
 }
 
 void Engine::MaybeBeginSnapshot(Effects& effects) {
-  if (lists_.next.has_value()) return;  // The state has them.
+  if (configuration_.pending().has_value()) return;  // The state has them.
   // Nothing more is delivered here until it begins: others have theirs at this place.
   if (at_mark_ && snapshots_.IsSettling()) return;
   const bool is_due = std::exchange(at_mark_, false) || snapshots_.IsOverdue();
   if (!is_due || !MayBeginSnapshot()) return;
-  BeginSnapshot(
-      {.place = chain_.PlaceAt(applied_),
-       .sum = {},
-       .log_bytes = log_bytes_,
-       .sessions = delivered_,
-       .members = members_.number == 0 ? std::nullopt : std::optional(members_),
-       .listed = lists_.first.place},
-      effects);
+  BeginSnapshot({.place = chain_.PlaceAt(applied_),
+                 .sum = {},
+                 .log_bytes = log_bytes_,
+                 .sessions = delivered_,
+                 .members = configuration_.number() == 0
+                                ? std::nullopt
+                                : std::optional(configuration_.members()),
+                 .listed = configuration_.first_view().place},
+                effects);
 }
 
 void Engine::BeginSnapshot(const State& state, Effects& effects) {
@@ -114,8 +117,8 @@ void Engine::BeginSnapshot(const State& state, Effects& effects) {
   AppendU64(header, order_.place.index);
   header += WriteSigned(order_);
   if (state.members.has_value()) {
-    AppendU8(header, static_cast<uint8_t>(lists_.begun.size()));
-    for (const auto& [list, begun] : lists_.begun) {
+    AppendU8(header, static_cast<uint8_t>(configuration_.history().size()));
+    for (const auto& [list, begun] : configuration_.history()) {
       AppendBeginning(header, begun);
     }
   }
@@ -174,7 +177,8 @@ void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
   if (IsWritingIntake()) Install(effects);
   if (shelf_.all().empty()) return;  // It was of a state that has proven wrong.
   const Snapshot& last = shelf_.all().back();
-  Say(others_, Vouch{.index = last.index, .pieces = last.runs.size()}, effects,
+  Say(configuration_.others(),
+      Vouch{.index = last.index, .pieces = last.runs.size()}, effects,
       std::string(last.state.bytes()));
   FindStable(effects);
   NoteFloor();
@@ -206,7 +210,7 @@ absl::Status Engine::RecoverSnapshot(const Record& begin) {
   for (int lists = has_members ? reader.ReadU8() : 0; lists > 0; --lists) {
     const std::optional<Beginning> known = ReadBeginning(reader, config_.nodes);
     if (!known.has_value()) return OfAnotherCluster(begin);
-    lists_.begun[ListOf(known->view)] = *known;
+    configuration_.Remember(*known);
   }
   if (!begun.has_value() || !reader.ok() ||
       !ReadOrigins(reader.ReadBytes(reader.remaining()), state)) {
@@ -214,7 +218,8 @@ absl::Status Engine::RecoverSnapshot(const Record& begin) {
   }
   delivered_ = std::move(state.sessions);
   begun_ = *begun;
-  if (state.members.has_value()) SetMembers(*state.members, state.listed);
+  if (state.members.has_value())
+    configuration_.Adopt(*state.members, state.listed);
   log_.Begin(base.index, 0);
   chain_.Begin(base);
   return absl::OkStatus();

@@ -118,10 +118,8 @@ void FieldsOf(Archive& archive, Intake& intake) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Lists& lists) {
-  archive(lists.has_this_machine, lists.is_ahead, lists.first, lists.begun,
-          lists.next, lists.next_at, lists.proof, lists.counted, lists.count_at,
-          lists.asked_at, lists.given_up, lists.asked_last, lists.states,
-          lists.wanted_at, lists.state_at);
+  archive(lists.counted, lists.count_at, lists.asked_at, lists.given_up,
+          lists.asked_last, lists.states, lists.wanted_at, lists.state_at);
 }
 
 template <typename Archive>
@@ -132,15 +130,15 @@ void FieldsOf(Archive& archive, Membership& disk) {
 
 template <typename Archive>
 void Engine::Fields(Archive& archive) {
-  archive(members_, quorums_, others_, lists_, now_, times_, has_ticked_,
-          journal_, snapshots_, log_, chain_, view_, begun_, leads_, recovered_,
-          written_, early_, seals_, checked_, sealed_, is_out_, accepted_,
-          order_, locked_, lock_, seen_, decided_, told_, applied_,
-          InPlace{delivered_}, InPlace{peers_}, own_disk_, over_, gave_up_,
-          is_leader_gone_, heir_, wait_, pace_, next_log_, next_, again_at_,
-          again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_, lacks_,
-          behind_since_, pleas_, reads_, log_bytes_, at_mark_, snapshot_of_,
-          sum_, writing_, shelf_, intake_, restored_, proposals_, compactor_);
+  archive(lists_, now_, times_, has_ticked_, journal_, snapshots_, log_, chain_,
+          view_, begun_, leads_, recovered_, written_, early_, seals_, checked_,
+          sealed_, is_out_, accepted_, order_, locked_, lock_, seen_, decided_,
+          told_, applied_, InPlace{delivered_}, InPlace{peers_}, own_disk_,
+          over_, gave_up_, is_leader_gone_, heir_, wait_, pace_, next_log_,
+          next_, again_at_, again_wait_, draft_, vouched_, fetch_, asks_,
+          fetch_wait_, lacks_, behind_since_, pleas_, log_bytes_, at_mark_,
+          snapshot_of_, sum_, writing_, shelf_, intake_, restored_, proposals_,
+          compactor_, configuration_, reads_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

@@ -45,7 +45,7 @@ void Engine::SayVouches(NodeSet to, Effects& effects) {
       now_ >= std::exchange(lists_.wanted_at, now_) + long_time;
   if (is_first) lists_.state_at = now_;
   const Index last = snapshots.empty() ? 0 : snapshots.back().index;
-  const bool lacks_members = last < lists_.first.place.index;
+  const bool lacks_members = last < configuration_.first_view().place.index;
   // A liar may ask for ever.
   const Duration wait = long_time << std::min(lists_.states, kDoubledMax);
   const bool is_time = last < applied_ && now_ >= lists_.state_at + wait;
@@ -55,7 +55,8 @@ void Engine::SayVouches(NodeSet to, Effects& effects) {
     at_mark_ = MayBeginSnapshot(/*soon=*/true);
   }
   // An old state may have members who are gone: who takes that one finds nobody.
-  if (members_.number > 0) std::reverse(snapshots.begin(), snapshots.end());
+  if (configuration_.number() > 0)
+    std::reverse(snapshots.begin(), snapshots.end());
   for (const Snapshot& snapshot : snapshots) {
     Say(to, Vouch{.index = snapshot.index, .pieces = snapshot.runs.size()},
         effects, std::string(snapshot.state.bytes()));
@@ -65,14 +66,16 @@ void Engine::SayVouches(NodeSet to, Effects& effects) {
 void Engine::FindStable(Effects& effects) {
   for (const Snapshot& snapshot : shelf_.all()) {
     const Vouched own{snapshot.index, 0, snapshot.state};
-    const int same = WhoVouches(own, /*has_pieces=*/false).size() + IsVoter();
-    if (same > 2 * quorums_.faults) shelf_.SetStable(snapshot.index);
+    const int same =
+        WhoVouches(own, /*has_pieces=*/false).size() + configuration_.IsVoter();
+    if (same > 2 * configuration_.quorums().faults)
+      shelf_.SetStable(snapshot.index);
     for (const Peer& peer : peers_) {
       for (const Vouched& other : peer.states) {
         const bool contradicts =
             other.index == own.index && other.state != own.state;
         if (contradicts && WhoVouches(other, /*has_pieces=*/false).size() >
-                               Vouchers().faults) {
+                               configuration_.Attesters().faults) {
           return LoseState(effects);
         }
       }
@@ -94,7 +97,7 @@ void Engine::LoseState(Effects& effects) {
   vouched_.clear();
   fetch_.reset();
   intake_.reset();
-  lists_.next.reset();
+  configuration_.DropPending();
   for (Peer& peer : peers_) {
     peer.UncountBehind(0);
     peer.votes.clear();
@@ -138,7 +141,7 @@ void Engine::HandleVouch(NodeId from, const Message& message,
   FindStable(effects);
   if (vouch.index <= decided_) return;
   // Others may have the same.
-  if (is_first) Say(others_.Without(from), Get(), effects);
+  if (is_first) Say(configuration_.others().Without(from), Get(), effects);
   MaybeTakeState(effects);
 }
 
@@ -149,12 +152,13 @@ bool Engine::IsStateTold() const {
         states.begin(), states.end(),
         [this](const Vouched& each) { return each.index > decided_; });
   };
-  return !others_.Where(tells).empty();
+  return !configuration_.others().Where(tells).empty();
 }
 
 NodeSet Engine::WhoVouches(const Vouched& state, bool has_pieces) const {
   NodeSet nodes;
-  for (const NodeId other : Vouchers().voters.Without(config_.self)) {
+  for (const NodeId other :
+       configuration_.Attesters().voters.Without(config_.self)) {
     for (const Vouched& each : PeerOf(other).states) {
       const bool is_same =
           each.index == state.index && each.state == state.state;
@@ -170,7 +174,8 @@ const Vouched* Engine::FindState() const {
     for (const Vouched& each : peer.states) {
       if (each.index <= decided_ || each.pieces == 0 ||
           (best != nullptr && each.index <= best->index) ||
-          WhoVouches(each, /*has_pieces=*/false).size() <= Vouchers().faults) {
+          WhoVouches(each, /*has_pieces=*/false).size() <=
+              configuration_.Attesters().faults) {
         continue;
       }
       best = &each;
@@ -189,7 +194,7 @@ void Engine::MaybeTakeState(Effects& effects) {
   if (!state.has_value() || state->place.index != best->index) return;
   // Whose log that was, only those know who were there.
   if (!state->members.has_value() &&
-      HowManyHaveLaterMembers() > quorums_.faults) {
+      HowManyHaveLaterMembers() > configuration_.quorums().faults) {
     return;
   }
   if (state->place.index <= log_.last() && chain_.Has(state->place)) {
@@ -219,7 +224,8 @@ void Engine::TakeFromNext(Effects& effects) {
     }
   }
   // Nor does it take many more than somebody correct has: all stay in memory.
-  const uint64_t usual = Largest(std::move(counts), Vouchers().faults + 1);
+  const uint64_t usual =
+      Largest(std::move(counts), configuration_.Attesters().faults + 1);
   if (next.has_value() && next->first / kMorePieces <= usual + kMorePieces) {
     std::tie(intake.pieces, intake.from) = *next;
     intake.tried.Insert(intake.from);
@@ -233,7 +239,7 @@ void Engine::TakeFromNext(Effects& effects) {
     peer.forgotten =
         0;  // Without its checkpoints, that would suggest a lost disk.
   }
-  Say(others_, Get(), effects);
+  Say(configuration_.others(), Get(), effects);
 }
 
 void Engine::AskForPieces(Effects& effects) {
@@ -353,7 +359,7 @@ void Engine::Install(Effects& effects) {
   }
   log_.Trim(std::max(log_.base(), place.index));
   const bool has_later_members =
-      members.has_value() && members->number > members_.number;
+      members.has_value() && members->number > configuration_.number();
   for (size_t node = 0; has_later_members && node < peers_.size(); ++node) {
     const bool is_same =
         intake.state.sessions[node].disk == delivered_[node].disk;
@@ -368,7 +374,7 @@ void Engine::Install(Effects& effects) {
   fetch_.reset();
   draft_.reset();
   if (has_later_members) {
-    SetMembers(*members, intake.state.listed);
+    configuration_.Adopt(*members, intake.state.listed);
     BeginMembers(effects);
   }
   // It was lost when it drew this life (OpenAnew).

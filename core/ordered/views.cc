@@ -93,32 +93,34 @@ bool Engine::Waits() const {
   }
   // The next leader can begin once enough have left the last one.
   int with_it = 1;
-  for (const NodeId other : OtherVoters()) {
+  for (const NodeId other : configuration_.OtherVoters()) {
     if (PeerOf(other).view >= view_) ++with_it;
   }
-  return with_it >= quorums_.most;
+  return with_it >= configuration_.quorums().most;
 }
 
 Duration Engine::UsualTime(NodeId leader) const {
   // The leader may make its own round trips long, and so may f − 1 others.
   std::array<Duration, kNodesMax> trips{};
   size_t count = 0;
-  for (const NodeId other : OtherVoters().Without(leader)) {
+  for (const NodeId other : configuration_.OtherVoters().Without(leader)) {
     trips[count++] = PeerOf(other).way.round_trip();
   }
-  const auto usual = trips.begin() + std::max(quorums_.faults - 1, 0);
+  const auto usual =
+      trips.begin() + std::max(configuration_.quorums().faults - 1, 0);
   std::sort(trips.begin(), trips.begin() + count, std::greater<>());
   return *usual + pace_.sync();
 }
 
 void Engine::GiveUpLeader(Effects& effects) {
-  if (gave_up_ == view_ || OtherVoters().empty() || !TakesPart()) return;
+  if (gave_up_ == view_ || configuration_.OtherVoters().empty() || !TakesPart())
+    return;
   gave_up_ = view_;
-  Say(others_, GiveUp{view_}, effects);
+  Say(configuration_.others(), GiveUp{view_}, effects);
 }
 
 void Engine::HandleLetLead(NodeId node, Effects& effects) {
-  if (!quorums_.voters.Contains(node)) return;
+  if (!configuration_.quorums().voters.Contains(node)) return;
   heir_ = {node, now_ + kHeirTimeOuts * config_.raft.election_timeout};
   // Otherwise a liar could stall writes twice as long each time that it is
   // chosen. What slow links and disks call for stays.
@@ -138,7 +140,7 @@ void Engine::MaybeTakeBack(Effects& effects) {
     return;
   }
   gave_up_ = 0;
-  Say(others_, GiveUp{0}, effects);
+  Say(configuration_.others(), GiveUp{0}, effects);
 }
 
 void Engine::HandleGiveUp(NodeId from, const GiveUp& said) {
@@ -150,21 +152,25 @@ void Engine::MaybeLeave(Effects& effects) {
   const auto leaves = [this](NodeId other) {
     return PeerOf(other).gives_up == view_ || IsAhead(PeerOf(other), view_);
   };
-  const int others = OtherVoters().Where(leaves).size();
+  const int others = configuration_.OtherVoters().Where(leaves).size();
   // A liar may vote for some nodes alone. These are content, and the others need them to leave.
   // That is not taken back: two nodes could follow each other to and fro.
-  if (quorums_.faults > 0 && others > quorums_.faults) over_ = view_;
-  if (heir_.node == leader() || !quorums_.voters.Contains(heir_.node)) {
+  if (configuration_.quorums().faults > 0 &&
+      others > configuration_.quorums().faults)
+    over_ = view_;
+  if (heir_.node == leader() ||
+      !configuration_.quorums().voters.Contains(heir_.node)) {
     heir_ = Heir();
   }
   if (view_ <= over_ || now_ < heir_.until) GiveUpLeader(effects);
   const int leave = others + (gave_up_ == view_ ? 1 : 0);
-  if (leave >= quorums_.most) Enter(view_ + 1, effects);
+  if (leave >= configuration_.quorums().most) Enter(view_ + 1, effects);
   std::vector<ordered::View> later;
-  for (const NodeId other : OtherVoters()) {
+  for (const NodeId other : configuration_.OtherVoters()) {
     if (IsAhead(PeerOf(other), view_)) later.push_back(PeerOf(other).view);
   }
-  const ordered::View told = Largest(std::move(later), quorums_.faults + 1);
+  const ordered::View told =
+      Largest(std::move(later), configuration_.quorums().faults + 1);
   if (told > view_) Enter(told, effects);
 }
 
@@ -190,7 +196,7 @@ std::string Engine::MyStatement() const {
   for (Index index = base + 1; index <= accepted_; ++index) {
     statement.contents.push_back(chain_.ContentAt(index));
   }
-  return WriteStatement(notary(), view_, statement);
+  return WriteStatement(configuration_.notary(), view_, statement);
 }
 
 void Engine::Enter(ordered::View view, Effects& effects) {
@@ -203,9 +209,10 @@ void Engine::Enter(ordered::View view, Effects& effects) {
   fetch_wait_ = 0;
   AppendView(effects);
   next_log_.statement = MyStatement();
-  if (!others_.empty()) {
+  if (!configuration_.others().empty()) {
     effects.send_after_persist.push_back(
-        {others_, Tell(Left{view_}, Self(), Payload(next_log_.statement))});
+        {configuration_.others(),
+         Tell(Left{view_}, Self(), Payload(next_log_.statement))});
   }
   const bool has_led = leader() == config_.self && view_ <= recovered_;
   if (heir_.node == leader()) heir_ = Heir();
@@ -218,7 +225,8 @@ void Engine::Enter(ordered::View view, Effects& effects) {
 void Engine::HandleLeft(NodeId from, const Message& message) {
   const auto left = ReadNumbers<Left>(message.digest);
   Peer& peer = PeerOf(from);
-  peer.has_spoken = peer.has_spoken || quorums_.voters.Contains(from);
+  peer.has_spoken =
+      peer.has_spoken || configuration_.quorums().voters.Contains(from);
   if (left.view <= peer.view) return;
   peer.view = left.view;
   peer.statement = message.payload;
@@ -230,7 +238,8 @@ const Witness* Engine::WitnessOf(NodeId node) {
   Peer& peer = PeerOf(node);
   if (peer.view != view_) return nullptr;
   if (!peer.is_read) {
-    peer.witness = ReadStatement(notary(), node, view_, peer.statement.bytes());
+    peer.witness = ReadStatement(configuration_.notary(), node, view_,
+                                 peer.statement.bytes());
     peer.is_read = true;
   }
   return peer.witness.has_value() ? &*peer.witness : nullptr;
@@ -272,13 +281,16 @@ void Engine::MaybeChoose(Effects& effects) {
     self.is_read = false;
   }
   std::vector<Witness> witnesses;
-  for (const NodeId node : quorums_.voters) {
+  for (const NodeId node : configuration_.quorums().voters) {
     const Witness* const witness = WitnessOf(node);
     if (witness != nullptr) witnesses.push_back(*witness);
   }
   // So many are needed whatever they say.
-  const int doubt = quorums_.nodes - static_cast<int>(witnesses.size());
-  if (doubt + quorums_.faults - 1 >= quorums_.decides) return;
+  const int doubt =
+      configuration_.quorums().nodes - static_cast<int>(witnesses.size());
+  if (doubt + configuration_.quorums().faults - 1 >=
+      configuration_.quorums().decides)
+    return;
   // The state of a later view may have replaced the log with which its own began.
   const Index own =
       std::min(std::max(decided_, begun_.place.index), chain_.last());
@@ -293,9 +305,11 @@ void Engine::MaybeChoose(Effects& effects) {
     const Place& place = shown.first;
     if (chain_.Has(place)) return false;
     const Draft* const draft = DraftOf(place);
-    return place.index > decided_ + UndecidedEntriesMax(quorums_) ||
-           (draft != nullptr && draft->BytesBehind(decided_) >
-                                    UndecidedMax(config_, others_.size() + 2));
+    return place.index >
+               decided_ + UndecidedEntriesMax(configuration_.quorums()) ||
+           (draft != nullptr &&
+            draft->BytesBehind(decided_) >
+                UndecidedMax(config_, configuration_.others().size() + 2));
   });
   const auto is_false = [this](const Place& place) {
     return absl::c_linear_search(next_log_.false_ones, place);
@@ -311,13 +325,14 @@ void Engine::MaybeChoose(Effects& effects) {
     if (place.index < decided_ || is_false(place) || !Holds(place)) continue;
     Line line = LineTo(place);
     if (is_patient) line.verifiable = chain_.base();
-    const std::vector<Witness> enough = FindEnough(quorums_, witnesses, line);
+    const std::vector<Witness> enough =
+        FindEnough(configuration_.quorums(), witnesses, line);
     if (enough.empty()) continue;
     if (!IsAllSigned(place)) {
       next_log_.false_ones.push_back(place);
       continue;
     }
-    ConvictLeader(config_, quorums_, witnesses, effects);
+    ConvictLeader(config_, configuration_.quorums(), witnesses, effects);
     return Choose(place, enough, effects);
   }
   if (is_fetching) return;
@@ -343,7 +358,7 @@ void Engine::MaybeChoose(Effects& effects) {
         },
         // What it lets in is seen once it is here.
         .disk = [&](NodeId origin) { return log_.SessionOf(origin).disk; }};
-    if (!FindEnough(quorums_, witnesses, line).empty()) {
+    if (!FindEnough(configuration_.quorums(), witnesses, line).empty()) {
       next_log_.fetched.push_back(place);
       return Want(view_, place, /*decided=*/0, node, effects);
     }
@@ -363,8 +378,8 @@ bool Engine::IsAllSigned(const Place& place) {
 
 void Engine::Choose(const Place& place, absl::Span<const Witness> witnesses,
                     Effects& effects) {
-  std::string payload =
-      WriteSigned({place, notary().Sign(Purpose::kOrder, view_, place)});
+  std::string payload = WriteSigned(
+      {place, configuration_.notary().Sign(Purpose::kOrder, view_, place)});
   for (const Witness& witness : witnesses) {
     const Payload& statement = PeerOf(witness.node).statement;
     AppendNumbers(payload, static_cast<uint8_t>(witness.node.value()),
@@ -374,7 +389,8 @@ void Engine::Choose(const Place& place, absl::Span<const Witness> witnesses,
   const Message choice =
       Tell(Choice{view_, place.index}, Self(), Payload(std::move(payload)));
   PeerOf(config_.self).choice = choice;
-  if (!others_.empty()) effects.send.push_back({others_, choice});
+  if (!configuration_.others().empty())
+    effects.send.push_back({configuration_.others(), choice});
   SaySafe(place, effects);
 }
 
@@ -382,8 +398,9 @@ void Engine::Choose(const Place& place, absl::Span<const Witness> witnesses,
 
 void Engine::HandleChoice(NodeId from, const Message& message) {
   const auto choice = ReadNumbers<Choice>(message.digest);
-  if (ListOf(choice.view) != members_.number ||
-      from != quorums_.LeaderOf(choice.view) || choice.view < view_) {
+  if (ListOf(choice.view) != configuration_.number() ||
+      from != configuration_.quorums().LeaderOf(choice.view) ||
+      choice.view < view_) {
     return;
   }
   PeerOf(from).choice = message;
@@ -413,8 +430,8 @@ void Engine::MaybeJudge(Effects& effects) {
 
 bool Engine::IsTrueChoice(const Place& place, ByteReader& reader,
                           Effects& effects) {
-  if (!notary().Verify(leader(), Purpose::kOrder, view_, place,
-                       ReadSignature(reader))) {
+  if (!configuration_.notary().Verify(leader(), Purpose::kOrder, view_, place,
+                                      ReadSignature(reader))) {
     return false;
   }
   std::vector<Witness> witnesses;
@@ -423,18 +440,20 @@ bool Engine::IsTrueChoice(const Place& place, ByteReader& reader,
     const NodeId node(reader.ReadU8());
     const absl::string_view bytes = reader.ReadBytes(reader.ReadU32());
     if (!reader.ok() || node.value() >= static_cast<uint32_t>(config_.nodes) ||
-        !quorums_.voters.Contains(node) || nodes.Contains(node)) {
+        !configuration_.quorums().voters.Contains(node) ||
+        nodes.Contains(node)) {
       return false;
     }
     nodes.Insert(node);
     const std::optional<Witness> witness =
-        ReadStatement(notary(), node, view_, bytes);
+        ReadStatement(configuration_.notary(), node, view_, bytes);
     if (!witness.has_value()) return false;
     witnesses.push_back(*witness);
   }
-  ConvictLeader(config_, quorums_, witnesses, effects);
+  ConvictLeader(config_, configuration_.quorums(), witnesses, effects);
   return reader.ok() && place.index >= decided_ &&
-         IsSafe(quorums_, witnesses, LineTo(place)) && IsAllSigned(place);
+         IsSafe(configuration_.quorums(), witnesses, LineTo(place)) &&
+         IsAllSigned(place);
 }
 
 void Engine::SaySafe(const Place& place, Effects& effects) {
@@ -449,31 +468,33 @@ void Engine::SaySafe(const Place& place, Effects& effects) {
     fetch_.reset();
   }
   if (Draft* const draft = DraftOf(place)) WriteDraft(*draft, view_, effects);
-  next_log_.safe = {place, notary().Sign(Purpose::kSafe, view_, place)};
+  next_log_.safe = {place,
+                    configuration_.notary().Sign(Purpose::kSafe, view_, place)};
   next_log_.safe_needs = written_.entries;
-  if (others_.empty()) return;
+  if (configuration_.others().empty()) return;
   effects.send_after_persist.push_back(
-      {others_, Tell(Safe{view_, place.index}, Self(),
-                     Payload(WriteSigned(*next_log_.safe)))});
+      {configuration_.others(), Tell(Safe{view_, place.index}, Self(),
+                                     Payload(WriteSigned(*next_log_.safe)))});
 }
 
 void Engine::HandleSafe(NodeId from, const Message& message, Effects& effects) {
   const auto safe = ReadNumbers<Safe>(message.digest);
-  if (safe.view == FirstViewOf(members_.number + 1)) {
+  if (safe.view == FirstViewOf(configuration_.number() + 1)) {
     ByteReader end(message.payload.bytes());
     return HearOfEnd(from, ReadSigned(safe.index, end), effects);
   }
   Peer& peer = PeerOf(from);
-  if (safe.view <= peer.safe_in || ListOf(safe.view) != members_.number ||
-      !quorums_.voters.Contains(from)) {
+  if (safe.view <= peer.safe_in ||
+      ListOf(safe.view) != configuration_.number() ||
+      !configuration_.quorums().voters.Contains(from)) {
     return;
   }
   ByteReader reader(message.payload.bytes());
   peer.safe_in = safe.view;
   peer.safe = ReadSigned(safe.index, reader);
-  peer.is_safe_true =
-      reader.ok() && notary().Verify(from, Purpose::kSafe, safe.view,
-                                     peer.safe.place, peer.safe.signature);
+  peer.is_safe_true = reader.ok() && configuration_.notary().Verify(
+                                         from, Purpose::kSafe, safe.view,
+                                         peer.safe.place, peer.safe.signature);
 }
 
 void Engine::HandleBegun(NodeId from, const Message& message,
@@ -481,7 +502,7 @@ void Engine::HandleBegun(NodeId from, const Message& message,
   ByteReader reader(message.payload.bytes());
   const std::optional<Beginning> begun = ReadBeginning(reader, config_.nodes);
   if (!begun.has_value() || reader.remaining() > 0) return Blame(from, effects);
-  if (begun->view == FirstViewOf(members_.number + 1)) {
+  if (begun->view == FirstViewOf(configuration_.number() + 1)) {
     PeerOf(from).next_told = begun->place;
     if (!ProvesNextMembers(*begun)) return;
     return HearOfNextMembers(*begun, from, effects);
@@ -496,7 +517,7 @@ void Engine::HandleBegun(NodeId from, const Message& message,
   // log of the next one.
   if (begun->view < PeerOf(config_.self).safe_in ||
       begun->view <= begun_.view || (LaterView() >= begun->view && !is_other) ||
-      !begun->IsProven(notary())) {
+      !begun->IsProven(configuration_.notary())) {
     return;
   }
   next_ = *begun;
@@ -505,7 +526,7 @@ void Engine::HandleBegun(NodeId from, const Message& message,
 
 void Engine::MaybeBegin(Effects& effects) {
   if (!next_.has_value() && !IsAtWork()) {
-    for (const NodeId node : OtherVoters()) {
+    for (const NodeId node : configuration_.OtherVoters()) {
       const Peer& peer = PeerOf(node);
       if (peer.safe_in != view_ || !peer.is_safe_true) continue;
       Beginning begun{.view = view_, .place = peer.safe.place, .safes = {}};
@@ -514,15 +535,18 @@ void Engine::MaybeBegin(Effects& effects) {
           next_log_.safe->place == begun.place) {
         begun.safes.emplace_back(config_.self, next_log_.safe->signature);
       }
-      for (const NodeId other : OtherVoters()) {
+      for (const NodeId other : configuration_.OtherVoters()) {
         const Peer& each = PeerOf(other);
         if (each.safe_in == view_ && each.is_safe_true &&
             each.safe.place == begun.place &&
-            static_cast<int>(begun.safes.size()) <= quorums_.faults) {
+            static_cast<int>(begun.safes.size()) <=
+                configuration_.quorums().faults) {
           begun.safes.emplace_back(other, each.safe.signature);
         }
       }
-      if (static_cast<int>(begun.safes.size()) <= quorums_.faults) continue;
+      if (static_cast<int>(begun.safes.size()) <=
+          configuration_.quorums().faults)
+        continue;
       next_ = std::move(begun);
       break;
     }
@@ -539,7 +563,7 @@ void Engine::MaybeBegin(Effects& effects) {
       (fetch_->place != next_->place || fetch_->view != next_->view);
   if (fetch_.has_value() && !is_urgent) return;
   // Who vouches for it has it. But a liar may name itself first, and then send nothing.
-  const NodeId its_leader = quorums_.LeaderOf(next_->view);
+  const NodeId its_leader = configuration_.quorums().LeaderOf(next_->view);
   Want(next_->view, next_->place, /*decided=*/0,
        PeerOf(its_leader).up ? its_leader : next_->safes.front().first,
        effects);
@@ -556,8 +580,10 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   chain_.Cut(end + 1);
   // With what the first view of a list begins is decided.
   const bool is_mine =
-      quorums_.LeaderOf(begun.view) == config_.self && begun.view == view_ &&
-      (begun.view == lists_.first.view || next_log_.chosen == begun.place) &&
+      configuration_.quorums().LeaderOf(begun.view) == config_.self &&
+      begun.view == view_ &&
+      (begun.view == configuration_.first_view().view ||
+       next_log_.chosen == begun.place) &&
       view_ > recovered_;
   view_ = std::max(view_, begun.view);
   begun_ = std::move(begun);
@@ -570,7 +596,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
                      .payload = Payload(std::move(payload))},
                     effects);
   // Nobody has written that it came to the first view of a list. And none is led twice.
-  if (begun_.view == lists_.first.view && own_disk_.has_joined) {
+  if (begun_.view == configuration_.first_view().view && own_disk_.has_joined) {
     AppendView(effects);
   }
   leads_ = is_mine ? view_ : 0;
@@ -591,7 +617,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   pace_.NoteNewLeader(now_);
   again_wait_ = config_.resend_interval;
   if (IsAtWork() && gave_up_ != 0) {
-    Say(others_, GiveUp{0}, effects);
+    Say(configuration_.others(), GiveUp{0}, effects);
     gave_up_ = 0;
   }
   for (Peer& peer : peers_) {

@@ -1,0 +1,110 @@
+#include "core/ordered/configuration.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/check.h"
+
+namespace distdb::ordered {
+namespace {
+
+constexpr size_t kHistoryMax = 16;
+
+// The files of a replacement machine name only the other voters. It must expect
+// as many Byzantine nodes among them as if it were listed, too.
+Quorums FirstQuorums(const Config& config) {
+  Quorums quorums(MembersOf(config));
+  if (quorums.voters.Contains(config.self)) return quorums;
+  const Quorums with_it(quorums.nodes + 1);
+  quorums.faults = with_it.faults;
+  quorums.most = std::min(with_it.most, quorums.nodes);
+  quorums.decides = std::min(with_it.decides, quorums.nodes);
+  return quorums;
+}
+
+}  // namespace
+
+Configuration::Configuration(const Config& config)
+    : config_(config), quorums_(FirstQuorums(config)), others_(OtherVoters()) {
+  members_.voters = quorums_.voters;
+}
+
+Quorums Configuration::Attesters() const {
+  // The voters of an old configuration may be gone. The files name later ones.
+  return predates_this_machine_ ? FirstQuorums(config_) : quorums_;
+}
+
+Notary Configuration::notary() const {
+  Notary notary{*config_.signer, *config_.digester, config_.epoch, quorums_};
+  if (number() == 0) return notary;
+  notary.members = &members_;
+  notary.first = &first_view_;
+  return notary;
+}
+
+bool Configuration::IsNext(const sequence::Entry& entry) const {
+  if (!entry.ListsMembers()) return false;
+  const std::optional<Members> next =
+      ReadMembers(BodyOf(entry.payload.bytes()));
+  return next.has_value() && next->changed == entry.instance.origin &&
+         next->number == number() + 1 && next->number <= kListsMax;
+}
+
+void Configuration::NoteApplied(const sequence::Entry& entry, Index index) {
+  // A checkpoint may already have brought a later configuration.
+  if (!IsNext(entry)) return;
+  pending_ = ReadMembers(BodyOf(entry.payload.bytes()));
+  pending_index_ = index;
+}
+
+void Configuration::Certify(const Beginning& certificate) {
+  DISTDB_CHECK(certificate.view == NextFirstView(),
+               "a certificate is for the next configuration");
+  certificate_ = certificate;
+}
+
+void Configuration::Remember(const Beginning& certificate) {
+  history_[ListOf(certificate.view)] = certificate;
+}
+
+void Configuration::Adopt(const Members& members, const Place& place) {
+  DISTDB_CHECK(members.number >= number(),
+               "the configuration number never decreases");
+  members_ = members;
+  members_.PlaceAt(place.index);
+  quorums_ = Quorums(members.voters);
+
+  const auto machine = members.machines.find(config_.self);
+  const std::string text = "distdb: my own key";
+  names_this_machine_ = machine == members.machines.end() ||
+                        config_.signer->VerifyBy(machine->second.key, text,
+                                                 config_.signer->Sign(text));
+  predates_this_machine_ =
+      !MembersOf(config_).Contains(config_.self) &&
+      !(names_this_machine_ && members.All().Contains(config_.self));
+  others_ = members.All().Without(config_.self);
+  if (predates_this_machine_) others_ = others_ | MembersOf(config_);
+
+  first_view_ = {
+      .view = FirstViewOf(members.number), .place = place, .safes = {}};
+  if (certificate_.has_value() && certificate_->view == first_view_.view) {
+    first_view_ = history_[members.number] = *certificate_;
+  }
+  if (history_.size() > kHistoryMax) history_.erase(history_.begin());
+  certificate_.reset();
+  pending_.reset();
+}
+
+void Configuration::AdoptEntry(Members members, const Place& place,
+                               const std::vector<sequence::Session>& sessions) {
+  // Sessions up to this number belong to the machine that is replaced.
+  if (members.is_new_machine) {
+    members.lives[members.changed] = sessions[members.changed.value()].life;
+  }
+  Adopt(members, place);
+}
+
+}  // namespace distdb::ordered
