@@ -44,6 +44,7 @@
 #include "core/ordered/chain.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/configuration.h"
+#include "core/ordered/entry_validator.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/notes.h"
 #include "core/ordered/pace.h"
@@ -170,9 +171,6 @@ class Engine final : public Replicator {
   void LeaveLine(Effects& effects);
   bool HasTooMuchToDecide() const;
   void HandleSeal(NodeId from, const Message& message, Effects& effects);
-  bool MayFollow(const Entry&, const std::vector<Session>& sessions) const;
-  bool IsInTime(const Entry& entry) const;  // Not ahead of the clocks.
-  bool IsSigned(const Entry& entry) const;  // Whether its origin has signed it.
   Digest ContentOf(const Entry& entry) const;
   // Returns which record it is, of those that `written_` counts.
   uint64_t AppendSeal(const SignedPlace& at, Index locked, Effects& effects);
@@ -390,6 +388,8 @@ class Engine final : public Replicator {
   Configuration configuration_{config_};
   Reads reads_{configuration_.quorums(), config_.nodes, config_.self,
                config_.raft.process};
+  EntryValidator validator_{config_, well_formed_, configuration_, times_,
+                            proposals_};
 };
 
 }  // namespace distdb::ordered

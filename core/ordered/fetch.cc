@@ -211,7 +211,7 @@ void Engine::TakeAnswers(Effects& effects) {
   const size_t bytes_max =
       UndecidedMax(config_, configuration_.others().size() + 2);
   while (!ahead.empty() && ahead.begin()->first <= draft_->last() + 1) {
-    if (!is_certain && !IsInTime(ahead.begin()->second)) {
+    if (!is_certain && !validator_.IsTimely(ahead.begin()->second)) {
       fetch_->failed = std::max(fetch_->failed, 1);
       return;
     }
@@ -221,7 +221,8 @@ void Engine::TakeAnswers(Effects& effects) {
     const bool has_ended = draft_->items.empty()
                                ? EndsAt(draft_->fork.index)
                                : draft_->items.back().entry.ListsMembers();
-    if (!is_next || has_ended || !MayFollow(entry, draft_->sessions)) {
+    if (!is_next || has_ended ||
+        !validator_.CanFollow(entry, draft_->sessions)) {
       continue;
     }
     entry.Take(draft_->sessions);

@@ -240,7 +240,7 @@ void Engine::HandleChangeMembers(const ChangeMembers& change,
 
 void Engine::OrderMembers(const Entry& entry, Effects& effects) {
   if (!TakesPart() || !IsAtWork() || EndsAt(log_.last()) ||
-      !configuration_.IsNext(entry) || !IsSigned(entry)) {
+      !configuration_.IsNext(entry) || !validator_.IsSigned(entry)) {
     return;
   }
   const Members next = *ReadMembers(BodyOf(entry.payload.bytes()));

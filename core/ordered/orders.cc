@@ -20,13 +20,10 @@
 namespace distdb::ordered {
 namespace {
 
-constexpr size_t kSignature = sizeof(Signature::bytes);
 // So far an entry may have overtaken others.
 constexpr Index kEarlyMax = 16;
 // What is noted of each node: ACCEPTs for a log that is not here, and signed places.
 constexpr size_t kVotesMax = 1024;
-// Each list of members allows so many more. So a liar leaves some for who replaces it.
-constexpr uint32_t kLivesPerList = 1 << 20;
 constexpr Duration kEaseTime = 10 * kSecond;
 
 }  // namespace
@@ -98,58 +95,6 @@ void Engine::AppendLinked(Entry entry, Effects& effects) {
   log_.Append(std::move(entry), written_.entries);
 }
 
-bool Engine::MayFollow(const Entry& entry,
-                       const std::vector<Session>& sessions) const {
-  if (entry.instance.epoch != config_.epoch ||
-      entry.instance.origin.value() >= static_cast<uint32_t>(config_.nodes) ||
-      entry.payload.size() < kSignature) {
-    return false;
-  }
-  if (entry.life == 0) return configuration_.IsNext(entry);
-  if (entry.life / kLivesPerList > configuration_.number()) return false;
-  const Session& session = sessions[entry.instance.origin.value()];
-  const absl::string_view body = BodyOf(entry.payload.bytes());
-  return session.IsNext(entry.instance.seq, entry.life) &&
-         (entry.IsWrite() ? well_formed_(body) : IsOpeningOf(entry.life, body));
-}
-
-bool Engine::IsInTime(const Entry& entry) const {
-  if (!entry.IsWrite()) return true;
-  const auto latest = static_cast<uint64_t>(times_.Bound().value());
-  return TimestampOfBatch(entry.payload.bytes()) <= Timestamp(latest);
-}
-
-bool Engine::IsSigned(const Entry& entry) const {
-  const absl::string_view bytes = entry.payload.bytes();
-  ByteReader end(bytes.substr(bytes.size() - kSignature));
-  if (entry.ListsMembers()) {
-    const std::optional<Members> next = ReadMembers(BodyOf(bytes));
-    if (!next.has_value() ||
-        !distdb::MayFollow(configuration_.members(), *next))
-      return false;
-    const std::string text = OperatorsText(config_.epoch, BodyOf(bytes));
-    const Signature signature = ReadSignature(end);
-    // A machine says that it is there, and only the operator who belongs here.
-    return OnlyLetsCount(configuration_.members(), *next)
-               ? config_.signer->VerifyBy(
-                     configuration_.members().machines.at(next->changed).key,
-                     text, signature)
-               : config_.signer->Verify(kOperator, text, signature);
-  }
-  // The leader has written the time into it.
-  const std::string whole =
-      entry.IsWrite() ? WithTimestamp(bytes, Timestamp(0)) : std::string(bytes);
-  const bool is_own = entry.instance.origin == config_.self &&
-                      entry.life == proposals_.session() &&
-                      proposals_.Contains(entry.instance.seq, whole);
-  if (is_own) return true;  // It has signed that itself.
-  const Digest content =
-      config_.digester->Compute(entry.instance, BodyOf(whole));
-  return configuration_.notary().Verify(
-      entry.instance.origin, Purpose::kWrite, entry.life,
-      {entry.instance.seq.value(), content}, ReadSignature(end));
-}
-
 void Engine::HandleOrder(NodeId from, const Message& message,
                          Effects& effects) {
   const auto order = ReadNumbers<ordered::Order>(message.digest);
@@ -169,11 +114,11 @@ void Engine::HandleOrder(NodeId from, const Message& message,
               .life = order.life,
               .instance = message.instance,
               .payload = message.payload};
-  if (EndsAt(log_.last()) || !MayFollow(entry, log_.sessions())) {
+  if (EndsAt(log_.last()) || !validator_.CanFollow(entry, log_.sessions())) {
     return LeaveLine(effects);
   }
   // One clock may be slow. Then it is asked for later.
-  if (!IsInTime(entry)) return;
+  if (!validator_.IsTimely(entry)) return;
   AppendEntry(std::move(entry), effects);
   behind_since_ = now_;
   early_.erase(early_.begin(), early_.upper_bound(log_.last()));
@@ -296,7 +241,8 @@ void Engine::CheckSignatures(Effects& effects) {
 }
 
 bool Engine::AreSignedUpTo(Index index) {
-  while (checked_ < index && IsSigned(log_.At(checked_ + 1))) ++checked_;
+  while (checked_ < index && validator_.IsSigned(log_.At(checked_ + 1)))
+    ++checked_;
   return checked_ >= index;
 }
 

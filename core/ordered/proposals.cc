@@ -141,9 +141,7 @@ void Engine::HandlePropose(NodeId from, const Message& message,
                     .instance = message.instance,
                     .payload = message.payload};
   const InstanceId& id = entry.instance;
-  const absl::string_view body = BodyOf(message.payload.bytes());
-  if (body.size() > config_.payload_bytes_max ||
-      (entry.IsWrite() && !well_formed_(body))) {
+  if (validator_.IsMalformed(entry)) {
     return Blame(from, effects);
   }
   if (entry.ListsMembers()) {
@@ -152,13 +150,13 @@ void Engine::HandlePropose(NodeId from, const Message& message,
     return;
   }
   // What does not come next was there before, or comes again.
-  const bool is_next = MayFollow(entry, log_.sessions());
+  const bool is_next = validator_.CanFollow(entry, log_.sessions());
   if (!is_next || IsTooSoon(entry)) return;
   const auto known = pleas_.find(id.origin);
   const bool is_known =
       known != pleas_.end() && known->second.life == propose.life &&
       known->second.seq == id.seq && known->second.payload == entry.payload;
-  if (!is_known && !IsSigned(entry)) {
+  if (!is_known && !validator_.IsSigned(entry)) {
     // Under another list its origin may have had another key, or been a member still.
     if (configuration_.IsVoter() &&
         ListOf(propose.term) == configuration_.number())
@@ -196,7 +194,8 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
     const Timestamp time(static_cast<uint64_t>(times_.time().value()));
     entry.payload = Payload(WithTimestamp(payload.bytes(), time));
   }
-  if (EndsAt(log_.last()) || !MayFollow(entry, log_.sessions())) return;
+  if (EndsAt(log_.last()) || !validator_.CanFollow(entry, log_.sessions()))
+    return;
   OrderNext(std::move(entry), effects);
 }
 

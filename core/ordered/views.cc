@@ -371,9 +371,10 @@ bool Engine::IsAllSigned(const Place& place) {
   const Index own = draft != nullptr ? draft->fork.index : place.index;
   return AreSignedUpTo(own) &&
          (draft == nullptr ||
-          std::all_of(
-              draft->items.begin(), draft->items.end(),
-              [&](const Draft::Item& item) { return IsSigned(item.entry); }));
+          std::all_of(draft->items.begin(), draft->items.end(),
+                      [&](const Draft::Item& item) {
+                        return validator_.IsSigned(item.entry);
+                      }));
 }
 
 void Engine::Choose(const Place& place, absl::Span<const Witness> witnesses,

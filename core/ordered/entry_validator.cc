@@ -1,0 +1,88 @@
+#include "core/ordered/entry_validator.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/digest.h"
+#include "core/little_endian.h"
+#include "core/members.h"
+#include "core/ordered/proofs.h"
+#include "core/store/batch.h"
+#include "core/store/hybrid_clock.h"
+#include "core/types.h"
+
+namespace distdb::ordered {
+namespace {
+
+// Each configuration allows this many more session numbers, so a Byzantine node
+// cannot use up those of the machine that replaces it.
+constexpr uint32_t kSessionsPerConfiguration = 1 << 20;
+
+}  // namespace
+
+bool EntryValidator::IsMalformed(const sequence::Entry& entry) const {
+  const absl::string_view body = BodyOf(entry.payload.bytes());
+  return body.size() > config_.payload_bytes_max ||
+         (entry.IsWrite() && !well_formed_(body));
+}
+
+bool EntryValidator::CanFollow(
+    const sequence::Entry& entry,
+    const std::vector<sequence::Session>& sessions) const {
+  const InstanceId& id = entry.instance;
+  if (id.epoch != config_.epoch ||
+      id.origin.value() >= static_cast<uint32_t>(config_.nodes) ||
+      entry.payload.size() < sizeof(Signature::bytes)) {
+    return false;
+  }
+  if (entry.life == 0) return configuration_.IsNext(entry);
+  if (entry.life / kSessionsPerConfiguration > configuration_.number())
+    return false;
+  const absl::string_view body = BodyOf(entry.payload.bytes());
+  return sessions[id.origin.value()].IsNext(id.seq, entry.life) &&
+         (entry.IsWrite() ? well_formed_(body) : IsOpeningOf(entry.life, body));
+}
+
+bool EntryValidator::IsTimely(const sequence::Entry& entry) const {
+  if (!entry.IsWrite()) return true;
+  const auto latest = static_cast<uint64_t>(times_.Bound().value());
+  return TimestampOfBatch(entry.payload.bytes()) <= Timestamp(latest);
+}
+
+bool EntryValidator::IsSigned(const sequence::Entry& entry) const {
+  const absl::string_view bytes = entry.payload.bytes();
+  ByteReader trailer(bytes.substr(BodyOf(bytes).size()));
+  if (entry.ListsMembers())
+    return IsAuthorized(BodyOf(bytes), ReadSignature(trailer));
+  // The origin signed the write before the leader added the timestamp.
+  const std::string proposed =
+      entry.IsWrite() ? WithTimestamp(bytes, Timestamp(0)) : std::string(bytes);
+  const InstanceId& id = entry.instance;
+  // Recognizing an own proposal is cheaper than verifying it.
+  if (id.origin == config_.self && entry.life == proposals_.session() &&
+      proposals_.Contains(id.seq, proposed)) {
+    return true;
+  }
+  const Digest content = config_.digester->Compute(id, BodyOf(proposed));
+  return configuration_.notary().Verify(id.origin, Purpose::kWrite, entry.life,
+                                        {id.seq.value(), content},
+                                        ReadSignature(trailer));
+}
+
+bool EntryValidator::IsAuthorized(absl::string_view members,
+                                  const Signature& signature) const {
+  const Members& current = configuration_.members();
+  const std::optional<Members> next = ReadMembers(members);
+  if (!next.has_value() || !MayFollow(current, *next)) return false;
+  const std::string text = OperatorsText(config_.epoch, members);
+  // A learner signs its own promotion, which proves that it is running.
+  return OnlyLetsCount(current, *next)
+             ? config_.signer->VerifyBy(current.machines.at(next->changed).key,
+                                        text, signature)
+             : config_.signer->Verify(kOperator, text, signature);
+}
+
+}  // namespace distdb::ordered

@@ -1,0 +1,60 @@
+// EntryValidator: the checks that an entry must pass, whoever sent it.
+//
+// They keep a Byzantine leader from forging, repeating or reordering the writes
+// of other nodes, and from advancing the log clock. CanFollow and IsTimely are
+// cheap and run on arrival. IsSigned runs later, while the disk syncs.
+
+#ifndef DISTDB_CORE_ORDERED_ENTRY_VALIDATOR_H_
+#define DISTDB_CORE_ORDERED_ENTRY_VALIDATOR_H_
+
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/config.h"
+#include "core/ordered/configuration.h"
+#include "core/ordered/times.h"
+#include "core/replicator.h"
+#include "core/sequence/log.h"
+#include "core/sequence/proposal_queue.h"
+#include "core/signer.h"
+
+namespace distdb::ordered {
+
+class EntryValidator {
+ public:
+  // All references outlive the validator.
+  EntryValidator(const Config& config, WellFormed well_formed,
+                 const Configuration& configuration, const Times& times,
+                 const sequence::ProposalQueue& proposals)
+      : config_(config),
+        well_formed_(well_formed),
+        configuration_(configuration),
+        times_(times),
+        proposals_(proposals) {}
+
+  // Whether no correct node can have proposed this entry.
+  bool IsMalformed(const sequence::Entry& entry) const;
+  // Whether the entry is well formed, and is the next one of its origin in a log
+  // that ends with `sessions`.
+  bool CanFollow(const sequence::Entry& entry,
+                 const std::vector<sequence::Session>& sessions) const;
+  // Whether its timestamp is within the bound of times.h.
+  bool IsTimely(const sequence::Entry& entry) const;
+  // Whether its origin has signed it; for a reconfiguration, the operator.
+  // Requires an entry that has passed CanFollow.
+  bool IsSigned(const sequence::Entry& entry) const;
+
+ private:
+  bool IsAuthorized(absl::string_view members,
+                    const Signature& signature) const;
+
+  const Config& config_;
+  const WellFormed well_formed_;
+  const Configuration& configuration_;
+  const Times& times_;
+  const sequence::ProposalQueue& proposals_;
+};
+
+}  // namespace distdb::ordered
+
+#endif  // DISTDB_CORE_ORDERED_ENTRY_VALIDATOR_H_
