@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/check.h"
+#include "core/foreign_record.h"
+#include "core/ordered/recovery.h"
 
 namespace distdb::ordered {
 namespace {
@@ -439,6 +441,60 @@ void Engine::Describe(StateListener& listener) const {
         absl::StrCat("change with entry ", configuration_.pending_index(),
                      ", once enough nodes know"));
   }
+}
+
+absl::Status Engine::Recover(absl::Span<const Record> records,
+                             std::vector<Delivery>& recovered) {
+  absl::StatusOr<RecoveredState> state =
+      RecoverState(config_, records, validator_, configuration_);
+  if (!state.ok()) return state.status();
+  for (const Record& record : records) {
+    snapshots_.Recover(record);
+    if (!journal_.Recover(record.token)) return NoSuchInstance(record);
+    if (IsOfSnapshot(record.kind)) NoteSnapshotRecord(record);
+  }
+  log_ = std::move(state->entries);
+  chain_ = std::move(state->chain);
+  checked_ = state->verified_index;
+  order_ = state->accepted_head;
+  accepted_ = order_.place.index;
+  locked_ = state->locked_index;
+  seen_ = state->read_index;
+  decided_ = state->commit_index;
+  applied_ = state->applied_index;
+  delivered_ = state->applied_sessions;
+  log_bytes_ = state->applied_bytes;
+  restored_ = log_.last();
+  view_ = state->view;
+  begun_ = state->installed;
+  vouched_ = std::move(state->endorsed);
+  PeerOf(config_.self).safe_in = state->endorsed_view;
+  own_disk_.has_joined = state->is_admitted;
+  own_disk_.disk = state->disk;
+  lists_.counted = configuration_.first_view().place.index;
+  reads_.SetQuorums(configuration_.quorums());
+  while (applied_ < decided_) {
+    const Entry& entry = log_.At(++applied_);
+    entry.Take(delivered_);
+    log_bytes_ += BytesOf(entry);
+    if (entry.IsWrite()) recovered.push_back(DeliveryOf(applied_));
+  }
+  if (applied_ > log_.base())
+    configuration_.NoteApplied(log_.At(applied_), applied_);
+  const bool goes = configuration_.pending().has_value() &&
+                    configuration_.pending()->changed == config_.self;
+  if (delivered_[config_.self.value()].disk > own_disk_.disk && !goes) {
+    own_disk_.has_joined = false;
+  }
+  proposals_.Renew(log_.SessionsAt(checked_)[config_.self.value()].life + 1,
+                   now_);
+  const bool is_alone = configuration_.OtherVoters().empty();
+  if (!records.empty() && !is_alone) recovered_ = view_;
+  if (recovered_ == 0 && leader() == config_.self) leads_ = view_;
+  lock_.up_to = locked_;
+  sealed_ = is_alone ? std::max(accepted_, log_.base()) : log_.last();
+  if (!IsAtWork()) next_log_.statement = MyStatement();
+  return absl::OkStatus();
 }
 
 }  // namespace distdb::ordered

@@ -120,15 +120,6 @@ class Engine final : public Replicator {
   template <typename Archive>
   void Fields(Archive& archive);  // saved.cc
 
-  absl::Status Recover(absl::Span<const Record> records,
-                       std::vector<Delivery>& recovered);
-  void RecoverRecord(const Record& record);
-  void RecoverHeld(const Record& record);
-  void RecoverBegin(const Record& record);
-  void RecoverVouched();  // What the records of drafts do not say.
-  void RecoverMembers();
-  void RecoverAccepted();  // By the seals that have survived.
-
   Peer& PeerOf(NodeId node) { return peers_[node.value()]; }
   const Peer& PeerOf(NodeId node) const { return peers_[node.value()]; }
   NodeId leader() const { return configuration_.quorums().LeaderOf(view_); }
@@ -296,7 +287,6 @@ class Engine final : public Replicator {
   void BeginSnapshot(const State& state, Effects& effects);
   void FinishSnapshotRecord(const Record& record, Effects& effects);
   void NoteSnapshotRecord(const Record& record);
-  absl::Status RecoverSnapshot(const Record& begin);
 
   // transfer.cc
   void SayVouches(NodeSet to, Effects& effects);
@@ -317,6 +307,9 @@ class Engine final : public Replicator {
   bool IsWritingIntake() const;
   void WriteIntake(Effects& effects);
   void Install(Effects& effects);
+
+  absl::Status Recover(absl::Span<const Record> records,
+                       std::vector<Delivery>& recovered);
 
   const Config config_;
   const WellFormed well_formed_;

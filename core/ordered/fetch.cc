@@ -243,7 +243,7 @@ void Engine::TakeAnswers(Effects& effects) {
   if (draft_->last() < fetch_->place.index) {
     // What comes twice, or does not fit, gains its sender no time.
     if (fetch_->bytes < kAnswerBytes ||
-        draft_->BytesBehind(fetch_->had) < kAnswerBytes) {
+        draft_->BytesAfter(fetch_->had) < kAnswerBytes) {
       return;
     }
     fetch_->short_ones = 0;
@@ -288,7 +288,7 @@ void Engine::WriteDraft(Draft& draft, ordered::View view, Effects& effects) {
 }
 
 void Engine::TakeDraft(Draft draft, Index same) {
-  draft.Forget(same);
+  draft.SkipTo(same);
   log_.Cut(draft.fork.index + 1);
   chain_.Cut(draft.fork.index + 1);
   for (Draft::Item& item : draft.items) {
@@ -300,7 +300,7 @@ void Engine::TakeDraft(Draft draft, Index same) {
 }
 
 void Engine::Adopt(Effects& effects) {
-  draft_->Forget(decided_);
+  draft_->SkipTo(decided_);
   // While it came, another log may have been decided.
   if (!chain_.Has(draft_->fork)) return draft_.reset();
   // What it has accepted stays, but where another log is decided. So does the log with which the

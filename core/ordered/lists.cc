@@ -49,29 +49,6 @@ bool MayBeEnd(const Configuration& configuration, const Place& place) {
 
 }  // namespace
 
-void Engine::RecoverMembers() {
-  for (Index index = log_.base() + 1; index <= log_.last(); ++index) {
-    const Entry& entry = log_.At(index);
-    if (!entry.ListsMembers()) continue;
-    std::optional<Members> next = ReadMembers(BodyOf(entry.payload.bytes()));
-    if (!next.has_value()) return;
-    if (next->number <= configuration_.number()) continue;
-    // They hold where it has come to one of their views.
-    if (next->number > ListOf(view_)) return;
-    decided_ = std::max(decided_, index);
-    configuration_.AdoptEntry(*next, chain_.PlaceAt(index),
-                              log_.SessionsAt(index));
-  }
-  if (begun_.view >= configuration_.first_view().view) return;
-  begun_ = configuration_.first_view();
-  view_ = std::max(view_, configuration_.first_view().view);
-  seen_ = std::max(seen_, configuration_.first_view().place.index);
-  locked_ = 0;
-  seals_.clear();
-  if (view_ > begun_.view) return;  // It has left that one.
-  seals_.push_back({.at = {begun_.place, {}}, .is_true = true});
-}
-
 SignedPlace Engine::EndOfMembers() const {
   const Place place = chain_.PlaceAt(configuration_.pending_index());
   return {place,

@@ -17,6 +17,7 @@
 #include "core/digest.h"
 #include "core/message.h"
 #include "core/ordered/choice.h"
+#include "core/ordered/draft.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/payload.h"
@@ -48,8 +49,7 @@ inline size_t UndecidedMax(const Config& config, int members) {
 
 // What an entry counts for in the log, for all nodes alike.
 inline uint64_t BytesOf(const Entry& entry) {
-  constexpr uint64_t kBesidePayload = 64;
-  return kBesidePayload + entry.payload.size();
+  return 64 + entry.payload.size();
 }
 
 // An ACCEPT: a log, and how much of it the node knew to be decided.
@@ -186,52 +186,6 @@ struct Plea {
   Seq seq;
   Payload payload;
   Time since;
-};
-
-// A log, or its end, that this node gets from others, and may take for its own.
-struct Draft {
-  struct Item {
-    Entry entry;
-    Digest content;
-    Digest digest;
-    uint64_t record = 0;
-    Token token;
-  };
-
-  Place fork;  // It goes on behind this place of the own log.
-  std::deque<Item> items;
-  std::vector<Session> sessions;
-
-  Index last() const { return fork.index + items.size(); }
-  size_t BytesBehind(Index index) const {
-    size_t bytes = 0;
-    for (Index at = std::max(index, fork.index); at < last(); ++at) {
-      bytes += items[at - fork.index].entry.payload.size();
-    }
-    return bytes;
-  }
-  // The own log has those up to there, and they stay.
-  void Forget(Index up_to) {
-    while (fork.index < up_to && !items.empty()) {
-      fork = {fork.index + 1, items.front().digest};
-      items.pop_front();
-    }
-  }
-  Place LastPlace() const {
-    return items.empty() ? fork : Place{last(), items.back().digest};
-  }
-  // Whether it has another entry there.
-  bool Contradicts(const Place& place) const {
-    return fork.index < place.index && place.index <= last() &&
-           items[place.index - fork.index - 1].digest != place.digest;
-  }
-  // Items are written in order, and all at once.
-  void NoteDurable(uint64_t record, Token token) {
-    const auto item = std::lower_bound(
-        items.begin(), items.end(), record,
-        [](const Item& each, uint64_t of) { return each.record < of; });
-    if (item != items.end() && item->record == record) item->token = token;
-  }
 };
 
 // Why and from whom.

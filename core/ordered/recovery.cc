@@ -1,226 +1,243 @@
-// What a start makes of the records: the log, the view, and what this node has accepted there.
-// The header of a snapshot is read in retention.cc.
+#include "core/ordered/recovery.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <deque>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
+#include "core/digest.h"
 #include "core/foreign_record.h"
-#include "core/ordered/engine.h"
+#include "core/little_endian.h"
+#include "core/members.h"
+#include "core/numbers.h"
+#include "core/ordered/checkpoint_header.h"
+#include "core/ordered/choice.h"
+#include "core/ordered/messages.h"
 #include "core/snapshot.h"
+#include "core/types.h"
 
 namespace distdb::ordered {
 namespace {
 
-// Counts the entry in its session. False: it does not come next there.
-bool TakeIfNext(const Entry& entry, std::vector<Session>& sessions) {
-  const Session& session = sessions[entry.instance.origin.value()];
+// Counts the entry in its session, or returns false if it is not the next there.
+bool TakeIfNext(const sequence::Entry& entry,
+                std::vector<sequence::Session>& sessions) {
+  const sequence::Session& session = sessions[entry.instance.origin.value()];
   if (entry.life != 0 && !session.IsNext(entry.instance.seq, entry.life))
     return false;
   entry.Take(sessions);
   return true;
 }
 
-// Records of a log that was cut may have come to stand behind a snapshot of another log. A leader
-// could sign that, and so have a write applied twice. These two find where that would be.
-Index LastThatFollows(const sequence::Log& log, Index decided) {
-  std::vector<Session> sessions = log.SessionsAt(decided);
-  Index last = decided;
-  while (last < log.last() && TakeIfNext(log.At(last + 1), sessions)) ++last;
-  return last;
-}
-// Also makes the draft go on behind the snapshot: the log knows no sessions before that.
-bool Follows(const sequence::Log& log, const Place& snapshot, Draft& draft) {
-  if (draft.last() <= snapshot.index || draft.Contradicts(snapshot))
-    return false;
-  draft.Forget(snapshot.index);
-  draft.sessions = log.SessionsAt(draft.fork.index);
-  return std::all_of(draft.items.begin(), draft.items.end(),
-                     [&](const Draft::Item& item) {
-                       return TakeIfNext(item.entry, draft.sessions);
-                     });
-}
+class Replayer {
+ public:
+  Replayer(const Config& config, const EntryValidator& validator,
+           Configuration& configuration)
+      : config_(config),
+        validator_(validator),
+        configuration_(configuration),
+        state_{.entries = sequence::Log(config.nodes)} {
+    state_.applied_sessions = log_.sessions();
+  }
 
-}  // namespace
+  void StartFrom(const CheckpointHeader& header);
+  // Returns false for a record of another kind.
+  bool Replay(const Record& record);
+  absl::StatusOr<RecoveredState> Finish();
 
-absl::Status Engine::Recover(absl::Span<const Record> records,
-                             std::vector<Delivery>& recovered) {
-  const std::optional<SnapshotPlace> place = FindSnapshot(records);
-  if (place.has_value()) {
-    absl::Status status = RecoverSnapshot(records[place->begin]);
-    if (!status.ok()) return status;
-    // It may have been about to accept that.
-    if (IsAtWork()) {
-      seals_.push_back({.at = {begun_.place, {}}, .is_true = true});
-    }
+ private:
+  // A log head that this node may have voted for.
+  struct Candidate {
+    SignedPlace head;
+    bool is_verified = false;
+  };
+
+  void ReplayEntry(const Record& record);
+  void ReplaySeal(const Record& record);
+  void ReplayView(const ViewRecord& record);
+  void ReplayBegin(const Record& record);
+  void Install(const Beginning& installed);
+  void SetDisk(uint32_t disk);
+  void TruncateAfter(Index index);
+  void AttachDrafts();
+  void DropStaleEntries();
+  void AdoptConfigurations();
+  void FindAccepted();
+
+  const Config& config_;
+  const EntryValidator& validator_;
+  Configuration& configuration_;
+  RecoveredState state_;
+  sequence::Log& log_ = state_.entries;
+  Chain& chain_ = state_.chain;
+  std::vector<Candidate> candidates_;
+};
+
+void Replayer::StartFrom(const CheckpointHeader& header) {
+  const State& state = header.state;
+  state_.commit_index = state_.applied_index = state.place.index;
+  state_.applied_sessions = state.sessions;
+  state_.applied_bytes = state.log_bytes;
+  state_.view = header.view;
+  Install(header.installed);
+  state_.locked_index = header.locked_index;
+  state_.read_index = header.read_index;
+  if (header.accepted_index > 0)
+    candidates_.push_back({header.accepted_head, true});
+  SetDisk(header.disk);
+  for (const auto& [number, certificate] : header.configurations) {
+    configuration_.Remember(certificate);
   }
-  if (accepted_ > 0) seals_.push_back({.at = order_, .is_true = true});
-  decided_ = applied_;
-  for (const Record& record : records) {
-    snapshots_.Recover(record);
-    if (IsOfSnapshot(record.kind)) NoteSnapshotRecord(record);
-    const InstanceId& id = record.instance;
-    if (!journal_.Recover(record.token) || id.epoch != config_.epoch ||
-        id.origin.value() >= static_cast<uint32_t>(config_.nodes)) {
-      return NoSuchInstance(record);
-    }
-    if (record.kind != RecordKind::kHeld && record.kind != RecordKind::kView &&
-        record.kind != RecordKind::kSealed &&
-        record.kind != RecordKind::kBegin && !IsOfSnapshot(record.kind)) {
-      return OfAnotherMode(record);
-    }
-    RecoverRecord(record);
-  }
-  if (applied_ < log_.base() || applied_ > log_.last()) {
-    return absl::DataLossError(absl::StrCat(
-        "the log has the entries ", log_.base() + 1, " to ", log_.last(),
-        ", and the state is that of entry ", applied_));
-  }
-  log_.SetSessions(applied_, delivered_);
-  const Index last = LastThatFollows(log_, std::min(decided_, log_.last()));
-  log_.Cut(last + 1);
-  chain_.Cut(last + 1);
-  RecoverVouched();
-  std::erase_if(vouched_, [this](Draft& draft) {
-    return !Follows(log_, chain_.PlaceAt(applied_), draft);
-  });
-  RecoverMembers();
-  RecoverAccepted();
-  lists_.counted = configuration_.first_view().place.index;
-  lists_.given_up = 0;
-  reads_.SetQuorums(configuration_.quorums());
-  decided_ = std::min(decided_, log_.last());
-  while (applied_ < decided_) {
-    const Entry& entry = log_.At(++applied_);
-    entry.Take(delivered_);
-    log_bytes_ += BytesOf(entry);
-    if (entry.IsWrite()) recovered.push_back(DeliveryOf(applied_));
-  }
-  if (applied_ > log_.base())
-    configuration_.NoteApplied(log_.At(applied_), applied_);
-  // The log knows a later disk of this node. Who is about to be replaced still helps with that.
-  const bool goes = configuration_.pending().has_value() &&
-                    configuration_.pending()->changed == config_.self;
-  if (delivered_[config_.self.value()].disk > own_disk_.disk && !goes) {
-    own_disk_.has_joined = false;
-  }
-  checked_ = std::max(checked_, applied_);
-  restored_ = log_.last();  // It does not know who has sent these.
-  // Behind that, a leader may have forged an opening in its name.
-  proposals_.Renew(log_.SessionsAt(checked_)[config_.self.value()].life + 1,
-                   now_);
-  const bool is_alone = configuration_.OtherVoters().empty();
-  if (!records.empty() && !is_alone) recovered_ = view_;
-  if (recovered_ == 0 && leader() == config_.self) leads_ = view_;
-  sealed_ = is_alone ? std::max(accepted_, log_.base()) : log_.last();
-  if (!IsAtWork()) next_log_.statement = MyStatement();
-  return absl::OkStatus();
+  if (state.members.has_value())
+    configuration_.Adopt(*state.members, state.listed);
+  log_.Begin(header.base.index, 0);
+  chain_.Begin(header.base);
 }
 
-void Engine::RecoverRecord(const Record& record) {
+bool Replayer::Replay(const Record& record) {
   switch (record.kind) {
     case RecordKind::kHeld:
-      return RecoverHeld(record);
+      ReplayEntry(record);
+      return true;
+    case RecordKind::kSealed:
+      ReplaySeal(record);
+      return true;
+    case RecordKind::kView:
+      ReplayView(ReadNumbers<ViewRecord>(record.digest));
+      return true;
     case RecordKind::kBegin:
-      return RecoverBegin(record);
-    case RecordKind::kView: {
-      const auto view = ReadNumbers<ViewRecord>(record.digest);
-      view_ = std::max(view_, view.view);
-      own_disk_.has_joined = view.disk != 0;
-      if (own_disk_.has_joined) own_disk_.disk = view.disk;
-      if (view.view <= begun_.view) return;
-      seen_ = std::max(seen_, view.accepted);
-      std::erase_if(seals_, [&](const Sealed& seal) {
-        return seal.at.place.index > view.accepted;
-      });
-      return;
-    }
-    case RecordKind::kSealed: {
-      const auto seal = ReadNumbers<SealRecord>(record.digest);
-      if (seal.view != begun_.view || !IsAtWork()) return;
-      locked_ = std::max(locked_, seal.locked);
-      ByteReader reader(record.payload.bytes());
-      seals_.push_back({.at = ReadSigned(seal.index, reader)});
-      return;
-    }
+      ReplayBegin(record);
+      return true;
     default:
-      return;
+      return false;
   }
 }
 
-void Engine::RecoverHeld(const Record& record) {
+absl::StatusOr<RecoveredState> Replayer::Finish() {
+  const Index applied = state_.applied_index;
+  if (applied < log_.base() || applied > log_.last()) {
+    return absl::DataLossError(absl::StrCat(
+        "the log has the entries ", log_.base() + 1, " to ", log_.last(),
+        ", and the state is that of entry ", applied));
+  }
+  log_.SetSessions(applied, state_.applied_sessions);
+  state_.commit_index = std::min(state_.commit_index, log_.last());
+  DropStaleEntries();
+  AdoptConfigurations();
+  FindAccepted();
+  return std::move(state_);
+}
+
+void Replayer::ReplayEntry(const Record& record) {
   const auto held = ReadNumbers<HeldRecord>(record.digest);
-  decided_ = std::max(decided_, held.decided);
-  Entry entry{.term = 0,
-              .life = held.life,
-              .instance = record.instance,
-              .payload = record.payload};
-  const Digest content = ContentOf(entry);
+  state_.commit_index = std::max(state_.commit_index, held.decided);
+  sequence::Entry entry{.life = held.life,
+                        .instance = record.instance,
+                        .payload = record.payload};
+  const Digest content =
+      config_.digester->Compute(entry.instance, entry.payload.bytes());
   if (held.view > held.begun) {
-    // It waits for that view to begin.
-    PeerOf(config_.self).safe_in = held.view;
-    const bool goes_on = held.is_first == 0 && draft_.has_value() &&
-                         draft_->last() + 1 == held.index;
-    if (!goes_on) {
-      if (draft_.has_value()) vouched_.push_back(std::move(*draft_));
-      draft_ = Draft{.fork = {held.index - 1, {}}};
-    }
-    draft_->items.push_back(
+    // The entry belongs to a view that was only proposed at the time.
+    state_.endorsed_view = held.view;
+    std::deque<Draft>& drafts = state_.endorsed;
+    const bool continues = held.is_first == 0 && !drafts.empty() &&
+                           drafts.back().last() + 1 == held.index;
+    if (!continues) drafts.push_back({.fork = {held.index - 1, {}}});
+    drafts.back().items.push_back(
         {.entry = std::move(entry), .content = content, .token = record.token});
     return;
   }
-  // What is forgotten, or stands behind that, is there from earlier.
+  // Such a record is left over from before the checkpoint.
   if (held.index <= log_.base() || held.index > log_.last() + 1) return;
-  // Who has lost its state may have fetched again what its snapshot has.
-  if (held.index <= std::min(applied_, log_.last()) &&
+  // A node that discarded its state may have fetched checkpointed entries again.
+  if (held.index <= std::min(state_.applied_index, log_.last()) &&
       chain_.ContentAt(held.index) == content) {
     return;
   }
-  log_.Cut(held.index);
-  chain_.Cut(held.index);
-  Link(content);
+  TruncateAfter(held.index - 1);
+  chain_.Append(content,
+                Extend(*config_.digester, *chain_.At(log_.last()), content));
   log_.Append(std::move(entry), /*record=*/0, record.token);
 }
 
-void Engine::RecoverBegin(const Record& record) {
+void Replayer::ReplaySeal(const Record& record) {
+  const auto seal = ReadNumbers<SealRecord>(record.digest);
+  if (seal.view != state_.installed.view || seal.view != state_.view) return;
+  state_.locked_index = std::max(state_.locked_index, seal.locked);
+  ByteReader reader(record.payload.bytes());
+  candidates_.push_back({ReadSigned(seal.index, reader)});
+}
+
+void Replayer::ReplayView(const ViewRecord& record) {
+  state_.view = std::max(state_.view, record.view);
+  SetDisk(record.disk);
+  if (record.view <= state_.installed.view) return;
+  // The view-change message reported exactly this much as accepted.
+  state_.read_index = std::max(state_.read_index, record.accepted);
+  std::erase_if(candidates_, [&](const Candidate& each) {
+    return each.head.place.index > record.accepted;
+  });
+}
+
+void Replayer::ReplayBegin(const Record& record) {
   ByteReader reader(record.payload.bytes());
   const std::optional<Beginning> begun = ReadBeginning(reader, config_.nodes);
   if (!begun.has_value()) return;
-  RecoverVouched();
-  const Index decided = ReadNumbers<BeginRecord>(record.digest).decided;
-  // The view may have begun with another log than this node had vouched for. Or the node had more.
-  Draft* const draft = DraftOf(begun->place);
-  if (draft != nullptr && begun->place.index > decided) {
-    TakeDraft(std::move(*draft), log_.base());
+  const Place& start = begun->place;
+  const Index committed = ReadNumbers<BeginRecord>(record.digest).decided;
+  AttachDrafts();
+  for (Draft& draft : state_.endorsed) {
+    if (start.index <= committed || !draft.Connects(chain_, start)) continue;
+    TruncateAfter(draft.fork.index);
+    for (Draft::Item& item : draft.items) {
+      chain_.Append(item.content, item.digest);
+      log_.Append(std::move(item.entry), /*record=*/0, item.token);
+    }
+    break;
   }
-  vouched_.clear();
-  const uint32_t list = ListOf(begun->view);
-  if (list > 0 && begun->view == FirstViewOf(list) && !begun->safes.empty()) {
+  state_.endorsed.clear();
+  const uint32_t number = ListOf(begun->view);
+  if (number > 0 && begun->view == FirstViewOf(number) &&
+      !begun->safes.empty()) {
     configuration_.Remember(*begun);
   }
-  decided_ = std::max(decided_, decided);
-  // It may have begun where this node had more.
-  const Index end = std::max({begun->place.index, log_.base(), decided});
-  log_.Cut(end + 1);
-  chain_.Cut(end + 1);
-  if (begun->view <= begun_.view) return;
-  begun_ = *begun;
-  seen_ = begun_.place.index;
-  locked_ = 0;
-  seals_.clear();
-  // Who had left that view before it began accepts nothing there.
-  if (view_ > begun_.view) return;
-  view_ = begun_.view;
-  seals_.push_back({.at = {begun_.place, {}}, .is_true = true});
+  state_.commit_index = std::max(state_.commit_index, committed);
+  TruncateAfter(std::max({start.index, log_.base(), committed}));
+  if (begun->view <= state_.installed.view) return;
+  Install(*begun);
+  state_.read_index = start.index;
 }
 
-void Engine::RecoverVouched() {
-  if (draft_.has_value()) vouched_.push_back(std::move(*draft_));
-  draft_.reset();
-  std::erase_if(vouched_, [this](Draft& draft) {
-    draft.Forget(log_.base());
+void Replayer::Install(const Beginning& installed) {
+  state_.installed = installed;
+  state_.locked_index = 0;
+  candidates_.clear();
+  // A node that left the view before it was installed never voted in it.
+  if (state_.view > installed.view) return;
+  state_.view = installed.view;
+  candidates_.push_back({{installed.place, {}}, true});
+}
+
+void Replayer::SetDisk(uint32_t disk) {
+  state_.is_admitted = disk != 0;
+  if (disk != 0) state_.disk = disk;
+}
+
+void Replayer::TruncateAfter(Index index) {
+  log_.Cut(index + 1);
+  chain_.Cut(index + 1);
+}
+
+// Computes the digests of the drafts, which their records do not hold.
+void Replayer::AttachDrafts() {
+  std::erase_if(state_.endorsed, [this](Draft& draft) {
+    draft.SkipTo(log_.base());
     const Index fork = draft.fork.index;
     if (fork < log_.base() || fork > log_.last()) return true;
     draft.fork = chain_.PlaceAt(fork);
@@ -232,36 +249,109 @@ void Engine::RecoverVouched() {
   });
 }
 
-void Engine::RecoverAccepted() {
-  accepted_ = 0;
-  order_ = {};
-  checked_ = std::max(applied_, std::min(decided_, log_.last()));
-  if (begun_.place.index <= log_.last() && chain_.Has(begun_.place)) {
-    checked_ = std::max(checked_, begun_.place.index);  // Somebody correct has.
+// Records of a truncated log can end up after the checkpoint of a different log.
+// A leader could sign that mixture and have a write applied twice, so the log
+// and the drafts are kept only as far as they continue the sessions.
+void Replayer::DropStaleEntries() {
+  Index last = state_.commit_index;
+  std::vector<sequence::Session> sessions = log_.SessionsAt(last);
+  while (last < log_.last() && TakeIfNext(log_.At(last + 1), sessions)) ++last;
+  TruncateAfter(last);
+
+  AttachDrafts();
+  const Place checkpoint = chain_.PlaceAt(state_.applied_index);
+  std::erase_if(state_.endorsed, [&](Draft& draft) {
+    if (draft.last() <= checkpoint.index || draft.Contradicts(checkpoint))
+      return true;
+    draft.SkipTo(checkpoint.index);  // Earlier sessions are unknown.
+    draft.sessions = log_.SessionsAt(draft.fork.index);
+    return !std::all_of(draft.items.begin(), draft.items.end(),
+                        [&](const Draft::Item& item) {
+                          return TakeIfNext(item.entry, draft.sessions);
+                        });
+  });
+}
+
+// A configuration is in force if this node has entered one of its views.
+void Replayer::AdoptConfigurations() {
+  for (Index index = log_.base() + 1; index <= log_.last(); ++index) {
+    const sequence::Entry& entry = log_.At(index);
+    if (!entry.ListsMembers()) continue;
+    const std::optional<Members> next =
+        ReadMembers(BodyOf(entry.payload.bytes()));
+    if (!next.has_value()) return;
+    if (next->number <= configuration_.number()) continue;
+    if (next->number > ListOf(state_.view)) return;
+    state_.commit_index = std::max(state_.commit_index, index);
+    configuration_.AdoptEntry(*next, chain_.PlaceAt(index),
+                              log_.SessionsAt(index));
   }
-  // The record of a lock repeats an earlier seal, and may stand behind later ones.
-  std::stable_sort(seals_.begin(), seals_.end(),
-                   [](const Sealed& a, const Sealed& b) {
-                     return a.at.place.index < b.at.place.index;
+  const Beginning& first = configuration_.first_view();
+  if (state_.installed.view >= first.view) return;
+  Install(first);
+  state_.read_index = std::max(state_.read_index, first.place.index);
+}
+
+void Replayer::FindAccepted() {
+  const Beginning& installed = state_.installed;
+  const NodeId leader = configuration_.quorums().LeaderOf(installed.view);
+  // Correct nodes have verified committed entries, and a view's initial log.
+  Index& verified = state_.verified_index;
+  verified = state_.commit_index;
+  if (chain_.Has(installed.place))
+    verified = std::max(verified, installed.place.index);
+
+  // The record of a lock repeats an earlier head, and may follow later ones.
+  std::stable_sort(candidates_.begin(), candidates_.end(),
+                   [](const Candidate& a, const Candidate& b) {
+                     return a.head.place.index < b.head.place.index;
                    });
-  // A start checks the last ones again: a crash may have come before the first look.
-  for (; !seals_.empty(); seals_.pop_back()) {
-    const Sealed& seal = seals_.back();
-    const Place& place = seal.at.place;
-    if (!chain_.Has(place) || place.index > log_.last()) continue;
-    if (!seal.is_true && !configuration_.notary().Verify(
-                             LineLeader(), Purpose::kOrder, begun_.view, place,
-                             seal.at.signature)) {
+  // Heads are written before their signatures are verified.
+  for (; !candidates_.empty(); candidates_.pop_back()) {
+    const auto& [head, is_verified] = candidates_.back();
+    if (!chain_.Has(head.place)) continue;
+    if (!is_verified &&
+        !configuration_.notary().Verify(leader, Purpose::kOrder, installed.view,
+                                        head.place, head.signature)) {
       continue;
     }
-    if (!AreSignedUpTo(place.index)) continue;
-    order_ = seal.at;
-    accepted_ = place.index;
+    while (verified < head.place.index &&
+           validator_.IsSigned(log_.At(verified + 1))) {
+      ++verified;
+    }
+    if (verified < head.place.index) continue;
+    state_.accepted_head = head;
     break;
   }
-  seals_.clear();
-  locked_ = lock_.up_to = std::min(locked_, accepted_);
-  seen_ = std::max(seen_, accepted_);
+  const Index accepted = state_.accepted_head.place.index;
+  state_.locked_index = std::min(state_.locked_index, accepted);
+  state_.read_index = std::max(state_.read_index, accepted);
+}
+
+}  // namespace
+
+absl::StatusOr<RecoveredState> RecoverState(const Config& config,
+                                            absl::Span<const Record> records,
+                                            const EntryValidator& validator,
+                                            Configuration& configuration) {
+  Replayer replayer(config, validator, configuration);
+  if (const std::optional<SnapshotPlace> place = FindSnapshot(records)) {
+    const Record& begin = records[place->begin];
+    const auto header =
+        ReadCheckpointHeader(begin.payload.bytes(), config.nodes);
+    if (!header.has_value()) return OfAnotherCluster(begin);
+    replayer.StartFrom(*header);
+  }
+  for (const Record& record : records) {
+    const InstanceId& id = record.instance;
+    if (id.epoch != config.epoch ||
+        id.origin.value() >= static_cast<uint32_t>(config.nodes)) {
+      return NoSuchInstance(record);
+    }
+    if (!replayer.Replay(record) && !IsOfSnapshot(record.kind))
+      return OfAnotherMode(record);
+  }
+  return replayer.Finish();
 }
 
 }  // namespace distdb::ordered

@@ -23,6 +23,7 @@
 
 #include "core/check.h"
 #include "core/foreign_record.h"
+#include "core/ordered/checkpoint_header.h"
 #include "core/ordered/engine.h"
 
 namespace distdb::ordered {
@@ -108,21 +109,9 @@ void Engine::BeginSnapshot(const State& state, Effects& effects) {
   const Index index = state.place.index;
   const Place base =
       IsWritingIntake() ? state.place : chain_.PlaceAt(log_.base());
-  std::string header;
-  AppendNumbers(header, index, base.index);
-  AppendDigest(header, base.digest);
-  AppendNumbers(header, view_, accepted_, locked_, seen_, state.log_bytes,
-                own_disk_.has_joined ? own_disk_.disk : 0);
-  AppendBeginning(header, begun_);
-  AppendU64(header, order_.place.index);
-  header += WriteSigned(order_);
-  if (state.members.has_value()) {
-    AppendU8(header, static_cast<uint8_t>(configuration_.history().size()));
-    for (const auto& [list, begun] : configuration_.history()) {
-      AppendBeginning(header, begun);
-    }
-  }
-  AppendOrigins(header, state);
+  std::string header = WriteCheckpointHeader(
+      {state, base, view_, begun_, accepted_, order_, locked_, seen_,
+       own_disk_.has_joined ? own_disk_.disk : 0, configuration_.history()});
   snapshot_of_ = state;
   // An entry may stand behind one that was written later.
   compactor_.BeginSnapshot(journal_.FirstPending());
@@ -185,44 +174,6 @@ void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
   if (shelf_.all().empty()) return;
   effects.discard_before =
       std::min({snapshots_.begin(), compactor_.pinned(), shelf_.begin()});
-}
-
-absl::Status Engine::RecoverSnapshot(const Record& begin) {
-  ByteReader reader(begin.payload.bytes());
-  applied_ = reader.ReadU64();
-  Place base;
-  base.index = reader.ReadU64();
-  base.digest = ReadDigest(reader);
-  view_ = reader.ReadU32();
-  accepted_ = reader.ReadU64();
-  locked_ = reader.ReadU64();
-  seen_ = reader.ReadU64();
-  log_bytes_ = reader.ReadU64();
-  const uint32_t disk = reader.ReadU32();
-  own_disk_.has_joined = disk != 0;
-  if (own_disk_.has_joined) own_disk_.disk = disk;
-  const std::optional<Beginning> begun = ReadBeginning(reader, config_.nodes);
-  const Index accepted = reader.ReadU64();
-  order_ = ReadSigned(accepted, reader);
-  State state{.sessions = delivered_};
-  const bool has_members =
-      sequence::HasMembers(begin.payload.bytes().substr(reader.offset()));
-  for (int lists = has_members ? reader.ReadU8() : 0; lists > 0; --lists) {
-    const std::optional<Beginning> known = ReadBeginning(reader, config_.nodes);
-    if (!known.has_value()) return OfAnotherCluster(begin);
-    configuration_.Remember(*known);
-  }
-  if (!begun.has_value() || !reader.ok() ||
-      !ReadOrigins(reader.ReadBytes(reader.remaining()), state)) {
-    return OfAnotherCluster(begin);
-  }
-  delivered_ = std::move(state.sessions);
-  begun_ = *begun;
-  if (state.members.has_value())
-    configuration_.Adopt(*state.members, state.listed);
-  log_.Begin(base.index, 0);
-  chain_.Begin(base);
-  return absl::OkStatus();
 }
 
 }  // namespace distdb::ordered

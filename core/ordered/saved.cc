@@ -93,16 +93,6 @@ void FieldsOf(Archive& archive, Plea& plea) {
 }
 
 template <typename Archive>
-void FieldsOf(Archive& archive, Draft::Item& item) {
-  archive(item.entry, item.content, item.digest, item.record, item.token);
-}
-
-template <typename Archive>
-void FieldsOf(Archive& archive, Draft& draft) {
-  archive(draft.fork, draft.items, draft.sessions);
-}
-
-template <typename Archive>
 void FieldsOf(Archive& archive, Fetch& fetch) {
   archive(fetch.view, fetch.place, fetch.decided, fetch.from, fetch.number,
           fetch.asked_at, fetch.had, fetch.undecided, fetch.failed,

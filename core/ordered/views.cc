@@ -308,7 +308,7 @@ void Engine::MaybeChoose(Effects& effects) {
     return place.index >
                decided_ + UndecidedEntriesMax(configuration_.quorums()) ||
            (draft != nullptr &&
-            draft->BytesBehind(decided_) >
+            draft->BytesAfter(decided_) >
                 UndecidedMax(config_, configuration_.others().size() + 2));
   });
   const auto is_false = [this](const Place& place) {
