@@ -21,8 +21,6 @@ Engine::Engine(const Config& config, WellFormed well_formed)
       well_formed_(well_formed),
       journal_(config.resend_interval),
       snapshots_(config, &journal_),
-      log_(config.nodes),
-      delivered_(static_cast<size_t>(config.nodes)),
       peers_(static_cast<size_t>(config.nodes)),
       pace_(config.nodes),
       again_wait_(config.resend_interval),
@@ -49,7 +47,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
 
 void Engine::GoOn(Effects& effects) {
   if (fetch_.has_value() && fetch_->view == begun_.view &&
-      fetch_->place.index <= decided_) {
+      fetch_->place.index <= log_.commit_index()) {
     fetch_.reset();
     draft_.reset();
   }
@@ -59,9 +57,10 @@ void Engine::GoOn(Effects& effects) {
   MatchSeals(effects);
   MaybeAccept(effects);
   MaybeLock(effects);
-  const Index decided = decided_;
+  const Index decided = log_.commit_index();
   MaybeDecide();
-  if (decided_ > decided) MaybeAccept(effects);  // It may have waited for that.
+  if (log_.commit_index() > decided)
+    MaybeAccept(effects);  // It may have waited for that.
   Deliver(effects);
   if (pace_.IsSlow(now_) && IsAtWork()) GiveUpLeader(effects);
   MaybeTakeMembers(effects);
@@ -78,7 +77,7 @@ void Engine::GoOn(Effects& effects) {
   }
   MaybeTakeBack(effects);
   std::erase_if(pleas_, [&](const auto& plea) {
-    const Session& session = log_.SessionOf(plea.first);
+    const Session& session = log_.entries().SessionOf(plea.first);
     return session.life > plea.second.life ||
            (session.life == plea.second.life && session.seq >= plea.second.seq);
   });
@@ -87,7 +86,8 @@ void Engine::GoOn(Effects& effects) {
     again_at_ = kNever;
     again_wait_ = configuration_.IsVoter() ? config_.resend_interval
                                            : config_.watermark_interval;
-  } else if (configuration_.IsVoter() && IsAtWork() && told_ < applied_) {
+  } else if (configuration_.IsVoter() && IsAtWork() &&
+             told_ < log_.applied_index()) {
     // A node that lacks the votes of liars learns from this word alone what is decided. So news
     // does not wait as long as what has been said in vain.
     again_wait_ = config_.resend_interval;
@@ -137,8 +137,8 @@ void Engine::HandleTick(Time now, Effects& effects) {
   const bool is_overdue =
       reads_.waits() && now_ >= reads_.asked_at() + OwnInterval();
   if (reads_.is_wanted() || is_overdue) {
-    const Look look =
-        reads_.Ask(now_, TakesPart() ? std::optional(seen_) : std::nullopt);
+    const Look look = reads_.Ask(
+        now_, TakesPart() ? std::optional(log_.read_index()) : std::nullopt);
     Say(configuration_.others(), look, effects);
     FindReadable();
   }
@@ -222,7 +222,8 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       break;
     case MessageKind::kLook:
       if (!TakesPart()) break;
-      Say(NodeSet::Of(from), Looked{ReadNumbers<Look>(numbers).ticket, seen_},
+      Say(NodeSet::Of(from),
+          Looked{ReadNumbers<Look>(numbers).ticket, log_.read_index()},
           effects);
       break;
     case MessageKind::kLooked:
@@ -310,11 +311,12 @@ void Engine::HandleTransit(const Transit& transit) {
 // --- What others may not have heard ---
 
 bool Engine::HasToSayAgain() const {
-  if (!configuration_.IsVoter()) return told_ < applied_;
+  if (!configuration_.IsVoter()) return told_ < log_.applied_index();
   return !IsAtWork() || gave_up_ != 0 || configuration_.pending().has_value() ||
-         log_.last() > decided_ || told_ < applied_ ||
+         log_.last_index() > log_.commit_index() ||
+         told_ < log_.applied_index() ||
          std::any_of(peers_.begin(), peers_.end(), [&](const Peer& peer) {
-           return peer.up && peer.decided < decided_;
+           return peer.up && peer.decided < log_.commit_index();
          });
 }
 
@@ -335,7 +337,7 @@ void Engine::SayAgain(NodeSet to, Effects& effects) {
   if (gave_up_ != 0) Say(to, GiveUp{gave_up_}, effects);
   SayAccepted(to, effects);
   if (!IsLeading() || sealed_ == begun_.place.index) return;
-  const Place place = chain_.PlaceAt(sealed_);
+  const Place place = log_.chain().PlaceAt(sealed_);
   Say(to & configuration_.quorums().voters, Seal{view_, sealed_}, effects,
       WriteSigned({place, configuration_.notary().Sign(Purpose::kOrder, view_,
                                                        place)}));
@@ -343,12 +345,12 @@ void Engine::SayAgain(NodeSet to, Effects& effects) {
 
 void Engine::FindReadable() {
   // Those that the next list names may have answered later writes.
-  if (!configuration_.pending().has_value()) reads_.Find(applied_);
+  if (!configuration_.pending().has_value()) reads_.Find(log_.applied_index());
 }
 
 bool Engine::Lacks() const {
   const bool lacks_sealed =
-      !seals_.empty() && seals_.back().at.place.index > log_.last();
+      !seals_.empty() && seals_.back().at.place.index > log_.last_index();
   return fetch_.has_value() || lacks_sealed || intake_.has_value() ||
          IsStateTold() ||
          std::any_of(peers_.begin(), peers_.end(), [&](const Peer& peer) {
@@ -360,9 +362,10 @@ bool Engine::Lacks() const {
 // --- What others ask ---
 
 Time Engine::NextDeadline() const {
-  const bool has_to_seal = IsLeading() && sealed_ < log_.last();
+  const bool has_to_seal = IsLeading() && sealed_ < log_.last_index();
   const bool has_more =
-      !at_mark_ && applied_ < std::min(decided_, log_.durable());
+      !at_mark_ && log_.applied_index() <
+                       std::min(log_.commit_index(), log_.entries().durable());
   const bool has_to_save = snapshots_.IsOverdue() && MayBeginSnapshot();
   if (has_more || has_to_save || reads_.is_wanted() || has_to_seal ||
       is_leader_gone_ || HasToCheck()) {
@@ -400,21 +403,21 @@ std::optional<Leadership> Engine::Leads() const {
 }
 
 Seq Engine::Watermark(NodeId origin) const {
-  return delivered_[origin.value()].seq;
+  return log_.applied_sessions()[origin.value()].seq;
 }
 
 PeerView Engine::View(NodeId peer) const {
   const Peer& other = PeerOf(peer);
   return {.up = other.up,
-          .watermarks = log_.WritesUpTo(
-              std::max(other.decided, compactor_.replicated_index()), applied_,
-              delivered_)};
+          .watermarks = log_.entries().WritesUpTo(
+              std::max(other.decided, compactor_.replicated_index()),
+              log_.applied_index(), log_.applied_sessions())};
 }
 
 MemoryUse Engine::Memory() const {
   return {
       .open_payloads = proposals_.bytes(),
-      .retained_payloads = log_.bytes(),
+      .retained_payloads = log_.entries().bytes(),
       .journal = journal_.size() * sizeof(Record) + snapshots_.payload_bytes()};
 }
 
@@ -433,8 +436,9 @@ void Engine::Describe(StateListener& listener) const {
     listener.OnLine("ordered", "last leader", why);
   }
   listener.OnLine("ordered", "log",
-                  absl::StrCat("up to ", log_.last(), ", accepted up to ",
-                               accepted_, ", decided up to ", decided_));
+                  absl::StrCat("up to ", log_.last_index(), ", accepted up to ",
+                               log_.accepted_index(), ", decided up to ",
+                               log_.commit_index()));
   if (configuration_.pending().has_value()) {
     listener.OnLine(
         "ordered", "members",
@@ -453,18 +457,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
     if (!journal_.Recover(record.token)) return NoSuchInstance(record);
     if (IsOfSnapshot(record.kind)) NoteSnapshotRecord(record);
   }
-  log_ = std::move(state->entries);
-  chain_ = std::move(state->chain);
-  checked_ = state->verified_index;
-  order_ = state->accepted_head;
-  accepted_ = order_.place.index;
-  locked_ = state->locked_index;
-  seen_ = state->read_index;
-  decided_ = state->commit_index;
-  applied_ = state->applied_index;
-  delivered_ = state->applied_sessions;
-  log_bytes_ = state->applied_bytes;
-  restored_ = log_.last();
+  log_.Restore(*state);
   view_ = state->view;
   begun_ = state->installed;
   vouched_ = std::move(state->endorsed);
@@ -473,26 +466,33 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   own_disk_.disk = state->disk;
   lists_.counted = configuration_.first_view().place.index;
   reads_.SetQuorums(configuration_.quorums());
-  while (applied_ < decided_) {
-    const Entry& entry = log_.At(++applied_);
-    entry.Take(delivered_);
-    log_bytes_ += BytesOf(entry);
-    if (entry.IsWrite()) recovered.push_back(DeliveryOf(applied_));
+  while (log_.applied_index() < log_.commit_index()) {
+    const Entry& entry = log_.ApplyNext();
+
+    if (entry.IsWrite())
+      recovered.push_back(log_.DeliveryOf(log_.applied_index()));
   }
-  if (applied_ > log_.base())
-    configuration_.NoteApplied(log_.At(applied_), applied_);
+  if (log_.applied_index() > log_.entries().base())
+    configuration_.NoteApplied(log_.entries().At(log_.applied_index()),
+                               log_.applied_index());
   const bool goes = configuration_.pending().has_value() &&
                     configuration_.pending()->changed == config_.self;
-  if (delivered_[config_.self.value()].disk > own_disk_.disk && !goes) {
+  if (log_.applied_sessions()[config_.self.value()].disk > own_disk_.disk &&
+      !goes) {
     own_disk_.has_joined = false;
   }
-  proposals_.Renew(log_.SessionsAt(checked_)[config_.self.value()].life + 1,
-                   now_);
+  proposals_.Renew(
+      log_.entries()
+              .SessionsAt(log_.verified_index())[config_.self.value()]
+              .life +
+          1,
+      now_);
   const bool is_alone = configuration_.OtherVoters().empty();
   if (!records.empty() && !is_alone) recovered_ = view_;
   if (recovered_ == 0 && leader() == config_.self) leads_ = view_;
-  lock_.up_to = locked_;
-  sealed_ = is_alone ? std::max(accepted_, log_.base()) : log_.last();
+  lock_.up_to = log_.locked_index();
+  sealed_ = is_alone ? std::max(log_.accepted_index(), log_.entries().base())
+                     : log_.last_index();
   if (!IsAtWork()) next_log_.statement = MyStatement();
   return absl::OkStatus();
 }

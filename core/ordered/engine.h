@@ -54,6 +54,7 @@
 #include "core/ordered/shelf.h"
 #include "core/ordered/state_sum.h"
 #include "core/ordered/times.h"
+#include "core/ordered/voted_log.h"
 #include "core/replicator.h"
 #include "core/sequence/compactor.h"
 #include "core/sequence/log.h"
@@ -150,10 +151,7 @@ class Engine final : public Replicator {
 
   // orders.cc
   void OrderNext(Entry entry, Effects& effects);
-  void Link(const Digest& content);  // Of the next entry, alone.
   void AppendEntry(Entry entry, Effects& effects);
-  // The same of one whose digests are in the chain.
-  void AppendLinked(Entry entry, Effects& effects);
   void AppendHeld(const Entry& entry, Index index, ordered::View view,
                   Effects& effects, bool is_first = false);
   void SealLine(Effects& effects);
@@ -167,7 +165,6 @@ class Engine final : public Replicator {
   uint64_t AppendSeal(const SignedPlace& at, Index locked, Effects& effects);
   void MatchSeals(Effects& effects);
   void CheckSignatures(Effects& effects);  // While the disk works.
-  bool AreSignedUpTo(Index index);  // Looks at those that it has not yet.
   bool HasToCheck() const;
   void MaybeAccept(Effects& effects);
   void HandleAccept(NodeId from, const Message& message, Effects& effects);
@@ -180,7 +177,6 @@ class Engine final : public Replicator {
   Index ReachedBy(int nodes, Index self, Index Peer::*its) const;
   void MaybeDecide();
   void Deliver(Effects& effects);
-  Delivery DeliveryOf(Index index) const;
 
   // views.cc
   Duration Patience() const;
@@ -253,8 +249,6 @@ class Engine final : public Replicator {
   void FindWhatIsLacking(Effects& effects);
   // What the disk needs to take the draft for the log once `view` begins.
   void WriteDraft(Draft& draft, ordered::View view, Effects& effects);
-  // Takes it for the end of the own log, which has the `same` entries up to there.
-  void TakeDraft(Draft draft, Index same);
   // The same in the view that has begun, where it has what this node lacks.
   void Adopt(Effects& effects);
 
@@ -320,8 +314,6 @@ class Engine final : public Replicator {
   Journal journal_;
   SnapshotWriter snapshots_;  // Of the journal: all records go through it.
 
-  sequence::Log log_;
-  Chain chain_;
   ordered::View view_ = 1;
   Beginning begun_;
   ordered::View leads_ = 0;      // In which this process leads,
@@ -330,18 +322,10 @@ class Engine final : public Replicator {
 
   std::map<Index, Message> early_;  // ORDERs that have overtaken others.
   std::deque<Sealed> seals_;        // Behind what is accepted.
-  Index checked_ = 0;    // Up to here origins have signed the entries.
-  Index sealed_ = 0;     // As a leader: so much is signed.
+  Index sealed_ = 0;                // As a leader: so much is signed.
   bool is_out_ = false;  // It takes nothing more from the leader of this line.
-  Index accepted_ = 0;   // In the view that has begun last,
-  SignedPlace order_;    // and its leader's word for that.
-  Index locked_ = 0;     // Most have accepted so much, as this node has told.
   Locking lock_;
-  Index seen_ = 0;  // What it had accepted and was decided stands up to there.
-  Index decided_ = 0;
   Index told_ = 0;  // As others have heard.
-  Index applied_ = 0;
-  std::vector<Session> delivered_;  // As of applied_.
   std::vector<Peer> peers_;
 
   Membership own_disk_;
@@ -368,14 +352,12 @@ class Engine final : public Replicator {
 
   std::map<NodeId, Plea> pleas_;
 
-  uint64_t log_bytes_ = 0;  // Of all entries up to applied_, since the first.
-  bool at_mark_ = false;    // There all nodes begin a snapshot.
-  State snapshot_of_;       // But for the sum.
+  bool at_mark_ = false;  // There all nodes begin a snapshot.
+  State snapshot_of_;     // But for the sum.
   StateSum sum_;
   Snapshot writing_;
   Shelf shelf_;
   std::optional<Intake> intake_;
-  Index restored_ = 0;  // So much came from others, perhaps of later views.
   sequence::ProposalQueue proposals_{sizeof(Signature::bytes)};
   sequence::Compactor compactor_{config_};
   Configuration configuration_{config_};
@@ -383,6 +365,7 @@ class Engine final : public Replicator {
                config_.raft.process};
   EntryValidator validator_{config_, well_formed_, configuration_, times_,
                             proposals_};
+  VotedLog log_{config_};
 };
 
 }  // namespace distdb::ordered

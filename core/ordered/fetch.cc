@@ -60,21 +60,21 @@ void Engine::Want(ordered::View view, const Place& place, Index decided,
                         ? NextAfter(from, configuration_.others())
                         : from,
             .number = ++asks_};
-  BeginDraft(decided_);
+  BeginDraft(log_.commit_index());
   AskAgain(effects);
 }
 
 void Engine::BeginDraft(Index fork) {
-  draft_ = {.fork = chain_.PlaceAt(fork),
+  draft_ = {.fork = log_.chain().PlaceAt(fork),
             .items = {},
-            .sessions = log_.SessionsAt(fork)};
+            .sessions = log_.entries().SessionsAt(fork)};
 }
 
 // Else the rest of one would be put behind what is decided, under digests that do not cover that.
 void Engine::DropLostDrafts() {
   if (!draft_.has_value() && vouched_.empty()) return;
-  const Place decided =
-      chain_.PlaceAt(std::clamp(decided_, chain_.base(), chain_.last()));
+  const Place decided = log_.chain().PlaceAt(std::clamp(
+      log_.commit_index(), log_.chain().base(), log_.chain().last()));
   std::erase_if(vouched_,
                 [&](const Draft& draft) { return draft.Contradicts(decided); });
   if (!draft_.has_value() || !draft_->Contradicts(decided)) return;
@@ -86,7 +86,7 @@ Draft* Engine::DraftOf(const Place& place) {
   // The own log may have been cut since. Then the draft goes on behind another one.
   const auto ends_there = [&](const Draft& draft) {
     return draft.LastPlace() == place &&
-           (draft.fork.index < chain_.base() || chain_.Has(draft.fork));
+           (draft.fork.index < log_.chain().base() || log_.Has(draft.fork));
   };
   if (draft_.has_value() && ends_there(*draft_)) return &*draft_;
   for (Draft& draft : vouched_) {
@@ -96,7 +96,7 @@ Draft* Engine::DraftOf(const Place& place) {
 }
 
 bool Engine::Holds(const Place& place) {
-  return (place.index <= log_.last() && chain_.Has(place)) ||
+  return (place.index <= log_.last_index() && log_.Has(place)) ||
          DraftOf(place) != nullptr;
 }
 
@@ -130,8 +130,8 @@ void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
     return Say(NodeSet::Of(from), Begun{told.view, told.place.index}, effects,
                std::move(payload));
   }
-  if (ask.after < log_.base()) {
-    Say(NodeSet::Of(from), Vouch{.index = log_.base()}, effects);
+  if (ask.after < log_.entries().base()) {
+    Say(NodeSet::Of(from), Vouch{.index = log_.entries().base()}, effects);
     SayVouches(NodeSet::Of(from), effects);
   }
   ByteReader reader(message.payload.bytes());
@@ -139,17 +139,19 @@ void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
   if (!reader.ok() || !Holds(place)) return;
   const Draft* const draft = DraftOf(place);
   // Who has all that it names gets the rest from its leader, as the others have got it.
-  const bool goes_on = ask.after == ask.index && ask.after >= log_.base() &&
-                       IsLeading() && ask.view == view_ && draft == nullptr;
-  const Index last = goes_on ? log_.last() : place.index;
+  const bool goes_on = ask.after == ask.index &&
+                       ask.after >= log_.entries().base() && IsLeading() &&
+                       ask.view == view_ && draft == nullptr;
+  const Index last = goes_on ? log_.last_index() : place.index;
   const Index fork = draft != nullptr ? draft->fork.index : last;
   size_t bytes = 0;
   // What is forgotten here was on the disks of all.
-  const Index after = std::min(std::max(ask.after, log_.base()), place.index);
+  const Index after =
+      std::min(std::max(ask.after, log_.entries().base()), place.index);
   for (Index index = after + 1; index <= last && bytes < kAnswerBytes;
        ++index) {
-    const Entry& entry =
-        index <= fork ? log_.At(index) : draft->items[index - fork - 1].entry;
+    const Entry& entry = index <= fork ? log_.entries().At(index)
+                                       : draft->items[index - fork - 1].entry;
     bytes += entry.payload.size();
     effects.send.push_back(
         {NodeSet::Of(from),
@@ -160,9 +162,9 @@ void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
               entry.instance, entry.payload)});
   }
   // With its leader's word it can be accepted.
-  if (ask.view != begun_.view || !order_.place.index) return;
-  Say(NodeSet::Of(from), Seal{begun_.view, order_.place.index}, effects,
-      WriteSigned(order_));
+  if (ask.view != begun_.view || !log_.accepted_head().place.index) return;
+  Say(NodeSet::Of(from), Seal{begun_.view, log_.accepted_head().place.index},
+      effects, WriteSigned(log_.accepted_head()));
 }
 
 void Engine::HandleAnswer(NodeId from, const ordered::Order& order,
@@ -195,7 +197,7 @@ void Engine::TakeAnswers(Effects& effects) {
   const bool is_of_line = fetch_->view == begun_.view;
   Index known = std::max(DecidedElsewhere(peers_, configuration_.OtherVoters(),
                                           configuration_.quorums().faults),
-                         decided_);
+                         log_.commit_index());
   for (const NodeId other : configuration_.OtherVoters()) {
     const Witness* const witness = is_of_line ? nullptr : WitnessOf(other);
     if (witness == nullptr || witness->view < begun_.view) continue;
@@ -205,7 +207,7 @@ void Engine::TakeAnswers(Effects& effects) {
     if (index <= known || is_of_line) return index <= known;
     const Index fork = draft_->fork.index;
     return index <= fork ||
-           chain_.Has({index, draft_->items[index - fork - 1].digest});
+           log_.Has({index, draft_->items[index - fork - 1].digest});
   };
   const Index entries_max = UndecidedEntriesMax(configuration_.quorums());
   const size_t bytes_max =
@@ -260,7 +262,8 @@ void Engine::TakeAnswers(Effects& effects) {
   fetch_wait_ = 0;
   const std::deque<Vote>& its = PeerOf(LineLeader()).votes;
   const bool has_more = !its.empty() && its.back().place.index > place.index;
-  if (!is_of_line || is_out_ || !has_more || log_.last() != place.index) return;
+  if (!is_of_line || is_out_ || !has_more || log_.last_index() != place.index)
+    return;
   Say(NodeSet::Of(LineLeader()),
       Ask{.view = begun_.view, .after = place.index, .index = place.index},
       effects, WriteDigest(place.digest));
@@ -287,50 +290,36 @@ void Engine::WriteDraft(Draft& draft, ordered::View view, Effects& effects) {
   }
 }
 
-void Engine::TakeDraft(Draft draft, Index same) {
-  draft.SkipTo(same);
-  log_.Cut(draft.fork.index + 1);
-  chain_.Cut(draft.fork.index + 1);
-  for (Draft::Item& item : draft.items) {
-    const bool is_durable = item.record <= written_.durable_entries;
-    chain_.Append(item.content, item.digest);
-    log_.Append(std::move(item.entry), is_durable ? 0 : item.record,
-                item.token);
-  }
-}
-
 void Engine::Adopt(Effects& effects) {
-  draft_->SkipTo(decided_);
+  draft_->SkipTo(log_.commit_index());
   // While it came, another log may have been decided.
-  if (!chain_.Has(draft_->fork)) return draft_.reset();
+  if (!log_.Has(draft_->fork)) return draft_.reset();
   // What it has accepted stays, but where another log is decided. So does the log with which the
   // view began, also before it is accepted: it may have decided entries that nobody here knows of.
-  const Index stays =
-      std::max(accepted_, chain_.Has(begun_.place) ? begun_.place.index : 0);
+  const Index stays = std::max(log_.accepted_index(),
+                               log_.Has(begun_.place) ? begun_.place.index : 0);
   Index index = draft_->fork.index;
   for (Draft::Item& item : draft_->items) {
     ++index;
-    if (index <= log_.last() && chain_.Has({index, item.digest})) continue;
-    if (index <= log_.last()) {
+    if (index <= log_.last_index() && log_.Has({index, item.digest})) continue;
+    if (index <= log_.last_index()) {
       if (index <= stays && index > fetch_->decided) break;
       // It has led a view that the others had left.
       if (index <= stays || IsLeading()) LeaveLine(effects);
-      accepted_ = std::min(accepted_, index - 1);
-      locked_ = std::min(locked_, accepted_);
-      checked_ = std::min(checked_, index - 1);
+
       // Others have accepted what is void now, too.
       for (Peer& peer : peers_) peer.UncountBehind(index - 1);
       // So is what its leader has signed of that.
       std::erase_if(seals_, [index](const Sealed& seal) {
         return seal.record != 0 && seal.at.place.index >= index;
       });
-      log_.Cut(index);
-      chain_.Cut(index);
+      log_.Truncate(index - 1);
     }
-    chain_.Append(item.content, item.digest);
-    AppendLinked(std::move(item.entry), effects);
+    AppendHeld(item.entry, log_.last_index() + 1, begun_.view, effects);
+    item.record = written_.entries;
+    log_.Append(std::move(item));
   }
-  decided_ = std::max(decided_, fetch_->decided);
+  log_.Commit(std::max(log_.commit_index(), fetch_->decided));
   draft_.reset();
 }
 
@@ -339,8 +328,9 @@ View Engine::LaterView() const { return next_.has_value() ? next_->view : 0; }
 void Engine::FindWhatIsLacking(Effects& effects) {
   behind_since_ = now_;
   if (intake_.has_value()) return GoOnWithIntake(effects);
-  const NodeSet lack_it = configuration_.OtherVoters().Where(
-      [&](NodeId other) { return PeerOf(other).forgotten > log_.last(); });
+  const NodeSet lack_it = configuration_.OtherVoters().Where([&](NodeId other) {
+    return PeerOf(other).forgotten > log_.last_index();
+  });
   const bool is_forgotten = lack_it.size() > configuration_.quorums().faults;
   // A voter is let in anew, below. Any other node asks until the voters make a new state for it.
   if (IsStateTold() || (is_forgotten && !configuration_.IsVoter())) {
@@ -368,14 +358,15 @@ void Engine::FindWhatIsLacking(Effects& effects) {
       // What stands between was decided and is forgotten, though this node has not heard so.
       // If that is not true, the last digest will tell.
       const Index before = fetch_->ahead.begin()->first - 1;
-      if (before >= log_.base() && before <= log_.last()) {
+      if (before >= log_.entries().base() && before <= log_.last_index()) {
         BeginDraft(before);
         if (fetch_->view == begun_.view) {
-          const Index known = std::max(
-              decided_, DecidedElsewhere(peers_, configuration_.OtherVoters(),
-                                         configuration_.quorums().faults));
-          fetch_->undecided =
-              log_.BytesBetween(std::clamp(known, log_.base(), before), before);
+          const Index known =
+              std::max(log_.commit_index(),
+                       DecidedElsewhere(peers_, configuration_.OtherVoters(),
+                                        configuration_.quorums().faults));
+          fetch_->undecided = log_.entries().BytesBetween(
+              std::clamp(known, log_.entries().base(), before), before);
         }
         return TakeAnswers(effects);
       }
@@ -394,7 +385,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     }
     if (!fetch_->ahead.empty() || !draft_->items.empty()) {
       // Somebody has sent something else.
-      BeginDraft(decided_);
+      BeginDraft(log_.commit_index());
       fetch_->ahead.clear();
       fetch_->undecided = 0;
       fetch_->number = ++asks_;
@@ -434,15 +425,15 @@ void Engine::FindWhatIsLacking(Effects& effects) {
         nodes.size() >= configuration_.quorums().decides
             ? found.index
             : Largest(voters.decided, configuration_.quorums().faults + 1);
-    if (decided > decided_) {
+    if (decided > log_.commit_index()) {
       return Want(begun_.view, found, decided, *nodes.begin(), effects);
     }
-    if (!accepted.has_value() && found.index > accepted_) {
+    if (!accepted.has_value() && found.index > log_.accepted_index()) {
       accepted = {found, *nodes.begin()};
     }
   }
   // What the leader has signed, it has.
-  if (!seals_.empty() && seals_.back().at.place.index > log_.last()) {
+  if (!seals_.empty() && seals_.back().at.place.index > log_.last_index()) {
     const SignedPlace& at = seals_.back().at;
     if (configuration_.notary().Verify(LineLeader(), Purpose::kOrder,
                                        begun_.view, at.place, at.signature)) {

@@ -20,14 +20,16 @@ class Inspector {
   View view() const { return engine_.view_; }
   const Beginning& begun() const { return engine_.begun_; }
   Notary notary() const { return engine_.configuration_.notary(); }
-  const Chain& chain() const { return engine_.chain_; }
+  const Chain& chain() const { return engine_.log_.chain(); }
   // In the view that has begun. These are void where the chain lacks that place.
-  const Place& accepted() const { return engine_.order_.place; }
-  Index locked() const { return engine_.locked_; }
-  Index decided() const { return engine_.decided_; }
-  Index applied() const { return engine_.applied_; }
-  const sequence::Log& log() const { return engine_.log_; }
-  Delivery DeliveryOf(Index index) const { return engine_.DeliveryOf(index); }
+  const Place& accepted() const { return engine_.log_.accepted_head().place; }
+  Index locked() const { return engine_.log_.locked_index(); }
+  Index decided() const { return engine_.log_.commit_index(); }
+  Index applied() const { return engine_.log_.applied_index(); }
+  const sequence::Log& log() const { return engine_.log_.entries(); }
+  Delivery DeliveryOf(Index index) const {
+    return engine_.log_.DeliveryOf(index);
+  }
 
   // The digest at `index` of the log that ends at `end`, which may stand beside the node's own
   // log. Null where the node does not know it.

@@ -50,7 +50,7 @@ bool MayBeEnd(const Configuration& configuration, const Place& place) {
 }  // namespace
 
 SignedPlace Engine::EndOfMembers() const {
-  const Place place = chain_.PlaceAt(configuration_.pending_index());
+  const Place place = log_.chain().PlaceAt(configuration_.pending_index());
   return {place,
           configuration_.notary().Sign(
               Purpose::kSafe, FirstViewOf(configuration_.number() + 1), place)};
@@ -75,8 +75,7 @@ void Engine::HearOfEnd(NodeId from, const SignedPlace& at, Effects& effects) {
   PeerOf(from).next_members = at;
   Beginning begun{.view = view, .place = at.place, .safes = {}};
   if (configuration_.pending().has_value() && TakesPart() &&
-      chain_.Has(at.place) &&
-      at.place.index == configuration_.pending_index()) {
+      log_.Has(at.place) && at.place.index == configuration_.pending_index()) {
     begun.safes.emplace_back(config_.self, EndOfMembers().signature);
   }
   for (const NodeId other : configuration_.OtherVoters()) {
@@ -109,13 +108,13 @@ void Engine::HearOfNextMembers(const Beginning& begun, NodeId from,
                                Effects& effects) {
   configuration_.Certify(begun);
   const Place& place = begun.place;
-  if (place.index <= decided_) return;
-  if (place.index <= log_.last() && chain_.Has(place)) {
-    decided_ = place.index;  // It only did not know that.
+  if (place.index <= log_.commit_index()) return;
+  if (place.index <= log_.last_index() && log_.Has(place)) {
+    log_.Commit(place.index);  // It only did not know that.
     return;
   }
   next_.reset();  // What came after that view is in there, too.
-  restored_ = std::max(restored_, place.index);
+  log_.NoteForeign(place.index);
   if (fetch_.has_value() && fetch_->place == place) {
     // It may have asked before it knew that. Then it would keep what it has accepted.
     if (fetch_->view == begun_.view) fetch_->decided = place.index;
@@ -155,7 +154,8 @@ void Engine::MaybeTakeMembers(Effects& effects) {
 
 void Engine::TakeMembers(Effects& effects) {
   Members next = *configuration_.pending();
-  configuration_.AdoptEntry(next, chain_.PlaceAt(applied_), delivered_);
+  configuration_.AdoptEntry(next, log_.chain().PlaceAt(log_.applied_index()),
+                            log_.applied_sessions());
   const bool stays =
       !next.is_new_machine && configuration_.others().Contains(next.changed);
   if (next.changed == config_.self && next.is_new_machine) {
@@ -195,7 +195,8 @@ void Engine::BeginMembers(Effects& effects) {
 bool Engine::EndsAt(Index index) const {
   return (configuration_.pending().has_value() &&
           index == configuration_.pending_index()) ||
-         (index > applied_ && log_.At(index).ListsMembers());
+         (index > log_.applied_index() &&
+          log_.entries().At(index).ListsMembers());
 }
 
 // --- A change ---
@@ -216,7 +217,7 @@ void Engine::HandleChangeMembers(const ChangeMembers& change,
 }
 
 void Engine::OrderMembers(const Entry& entry, Effects& effects) {
-  if (!TakesPart() || !IsAtWork() || EndsAt(log_.last()) ||
+  if (!TakesPart() || !IsAtWork() || EndsAt(log_.last_index()) ||
       !configuration_.IsNext(entry) || !validator_.IsSigned(entry)) {
     return;
   }
@@ -236,7 +237,7 @@ bool Engine::MayChangeTo(const Members& next) {
     // A listener has to reach what was decided a moment ago. Who was late tries again.
     const Peer& listener = PeerOf(next.changed);
     if (listener.decided >= lists_.counted && now_ > lists_.count_at) {
-      lists_.counted = decided_;
+      lists_.counted = log_.commit_index();
       lists_.count_at = now_ + kLagMax;
     }
     if (!listener.up || listener.decided < lists_.counted) return false;

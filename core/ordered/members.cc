@@ -49,7 +49,8 @@ bool Engine::Counts(NodeId node) const {
     return node == config_.self ? TakesPart() : !PeerOf(node).is_new;
   }
   // Once it has the list that names it.
-  const Index has = node == config_.self ? applied_ : PeerOf(node).decided;
+  const Index has =
+      node == config_.self ? log_.applied_index() : PeerOf(node).decided;
   return configuration_.members().All().Contains(node) &&
          has >= configuration_.first_view().place.index;
 }
@@ -67,8 +68,9 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   if (know.answer == Know::kAsks) {
     peer.is_new = true;
     // Behind what is checked, a leader may have forged any life.
-    const Index checked = std::clamp(checked_, applied_, log_.last());
-    const uint32_t life = log_.SessionsAt(checked)[from.value()].life;
+    const Index checked = std::clamp(log_.verified_index(),
+                                     log_.applied_index(), log_.last_index());
+    const uint32_t life = log_.entries().SessionsAt(checked)[from.value()].life;
     const auto before = configuration_.members().lives.find(from);
     const bool is_known = peer.has_spoken ||
                           life > (before == configuration_.members().lives.end()
@@ -82,7 +84,8 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   if (know.answer == Know::kWaits) {
     // Who has started since does not know that the view was to end.
     const bool was_let_in =
-        know.life > 1 && know.life == delivered_[from.value()].disk;
+        know.life > 1 &&
+        know.life == log_.applied_sessions()[from.value()].disk;
     if (!was_let_in || now_ < peer.let_in_at + Pause(peer.waits)) return;
     peer.let_in_at = now_;
     ++peer.waits;
@@ -114,7 +117,7 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   const bool is_undecided =
       (own_disk_.known_by | own_disk_.new_to).size() >=
           configuration_.quorums().nodes - configuration_.quorums().faults &&
-      applied_ > 0 &&
+      log_.applied_index() > 0 &&
       now_ >= proposals_.waiting_since() + 4 * config_.resend_interval_max;
   if (own_disk_.known_by.size() <= configuration_.quorums().faults &&
       !is_undecided)
@@ -145,7 +148,7 @@ void Engine::LoseDisk(Effects& effects) {
 
 void Engine::Join(Effects& effects) {
   if (!own_disk_.is_lost) {
-    own_disk_.disk = delivered_[config_.self.value()].disk;
+    own_disk_.disk = log_.applied_sessions()[config_.self.value()].disk;
   }
   own_disk_.has_joined = true;
   own_disk_.is_lost = false;
@@ -172,18 +175,18 @@ void Engine::NoteNewDisk(const Entry& entry, Index index, Effects& effects) {
     return;
   }
   if (own_disk_.is_lost && entry.payload == Opening()) {
-    own_disk_.disk = delivered_[origin.value()].disk;
+    own_disk_.disk = log_.applied_sessions()[origin.value()].disk;
     own_disk_.let_in_at = index;
     MaybeJoin(effects);  // The next view may have begun before this was known.
   } else if (own_disk_.has_joined &&
-             delivered_[origin.value()].disk > own_disk_.disk) {
+             log_.applied_sessions()[origin.value()].disk > own_disk_.disk) {
     LoseDisk(effects);
   }
 }
 
 bool Engine::IsTooSoon(const Entry& entry) const {
   const NodeId origin = entry.instance.origin;
-  const uint32_t disk = log_.SessionOf(origin).disk;
+  const uint32_t disk = log_.entries().SessionOf(origin).disk;
   return entry.LetsInDisk() && disk >= 2 &&
          now_ < PeerOf(origin).let_in_at + Pause(disk - 2);
 }

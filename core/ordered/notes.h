@@ -47,11 +47,6 @@ inline size_t UndecidedMax(const Config& config, int members) {
          static_cast<size_t>(members);
 }
 
-// What an entry counts for in the log, for all nodes alike.
-inline uint64_t BytesOf(const Entry& entry) {
-  return 64 + entry.payload.size();
-}
-
 // An ACCEPT: a log, and how much of it the node knew to be decided.
 struct Vote {
   Place place;

@@ -37,20 +37,20 @@ void Engine::Blame(NodeId node, Effects& effects) const {
 // --- The leader ---
 
 void Engine::OrderNext(Entry entry, Effects& effects) {
-  const Index index = log_.last() + 1;
+  const Index index = log_.last_index() + 1;
   const ordered::Order order{.view = view_, .life = entry.life, .index = index};
   if (!configuration_.others().empty()) {
     effects.send.push_back(
         {configuration_.others(), Tell(order, entry.instance, entry.payload)});
   }
   AppendEntry(std::move(entry), effects);
-  checked_ = index;  // It has looked at it before.
+  log_.MarkAllVerified();  // It has looked at it before.
 }
 
 void Engine::SealLine(Effects& effects) {
-  if (!IsLeading() || sealed_ >= log_.last()) return;
-  sealed_ = log_.last();
-  const Place place = chain_.PlaceAt(sealed_);
+  if (!IsLeading() || sealed_ >= log_.last_index()) return;
+  sealed_ = log_.last_index();
+  const Place place = log_.chain().PlaceAt(sealed_);
   const SignedPlace at{
       place, configuration_.notary().Sign(Purpose::kOrder, view_, place)};
   // Not to those without a vote: a sole voter may sign another log after a crash.
@@ -68,30 +68,21 @@ Digest Engine::ContentOf(const Entry& entry) const {
 void Engine::AppendHeld(const Entry& entry, Index index, ordered::View view,
                         Effects& effects, bool is_first) {
   ++written_.entries;
-  snapshots_.Append({.kind = RecordKind::kHeld,
-                     .instance = entry.instance,
-                     .digest = WriteNumbers(HeldRecord{.view = view,
-                                                       .begun = begun_.view,
-                                                       .life = entry.life,
-                                                       .index = index,
-                                                       .decided = decided_,
-                                                       .is_first = is_first}),
-                     .payload = entry.payload},
-                    effects);
-}
-
-void Engine::Link(const Digest& content) {
-  chain_.Append(content,
-                Extend(*config_.digester, *chain_.At(log_.last()), content));
+  snapshots_.Append(
+      {.kind = RecordKind::kHeld,
+       .instance = entry.instance,
+       .digest = WriteNumbers(HeldRecord{.view = view,
+                                         .begun = begun_.view,
+                                         .life = entry.life,
+                                         .index = index,
+                                         .decided = log_.commit_index(),
+                                         .is_first = is_first}),
+       .payload = entry.payload},
+      effects);
 }
 
 void Engine::AppendEntry(Entry entry, Effects& effects) {
-  Link(ContentOf(entry));
-  AppendLinked(std::move(entry), effects);
-}
-
-void Engine::AppendLinked(Entry entry, Effects& effects) {
-  AppendHeld(entry, log_.last() + 1, begun_.view, effects);
+  AppendHeld(entry, log_.last_index() + 1, begun_.view, effects);
   log_.Append(std::move(entry), written_.entries);
 }
 
@@ -102,10 +93,10 @@ void Engine::HandleOrder(NodeId from, const Message& message,
   // Also one that has left the view follows it, until the next one begins.
   if (order.view != begun_.view || from != LineLeader() || is_out_) return;
   if (HasTooMuchToDecide()) return;
-  if (order.index != log_.last() + 1) {
+  if (order.index != log_.last_index() + 1) {
     // What is missing is asked for, unless it comes in a moment.
-    const bool is_near =
-        order.index > log_.last() && order.index <= log_.last() + kEarlyMax;
+    const bool is_near = order.index > log_.last_index() &&
+                         order.index <= log_.last_index() + kEarlyMax;
     if (is_near) early_.emplace(order.index, message);
     return;
   }
@@ -114,23 +105,26 @@ void Engine::HandleOrder(NodeId from, const Message& message,
               .life = order.life,
               .instance = message.instance,
               .payload = message.payload};
-  if (EndsAt(log_.last()) || !validator_.CanFollow(entry, log_.sessions())) {
+  if (EndsAt(log_.last_index()) ||
+      !validator_.CanFollow(entry, log_.entries().sessions())) {
     return LeaveLine(effects);
   }
   // One clock may be slow. Then it is asked for later.
   if (!validator_.IsTimely(entry)) return;
   AppendEntry(std::move(entry), effects);
   behind_since_ = now_;
-  early_.erase(early_.begin(), early_.upper_bound(log_.last()));
-  if (early_.empty() || early_.begin()->first != log_.last() + 1) return;
+  early_.erase(early_.begin(), early_.upper_bound(log_.last_index()));
+  if (early_.empty() || early_.begin()->first != log_.last_index() + 1) return;
   const Message next = early_.extract(early_.begin()).mapped();
   HandleOrder(from, next, effects);
 }
 
 bool Engine::HasTooMuchToDecide() const {
-  const Index from = std::clamp(decided_, log_.base(), log_.last());
-  return log_.last() - from >= UndecidedEntriesMax(configuration_.quorums()) ||
-         log_.BytesBetween(from, log_.last()) >
+  const Index from =
+      std::clamp(log_.commit_index(), log_.entries().base(), log_.last_index());
+  return log_.last_index() - from >=
+             UndecidedEntriesMax(configuration_.quorums()) ||
+         log_.entries().BytesBetween(from, log_.last_index()) >
              UndecidedMax(config_, configuration_.others().size() + 1);
 }
 
@@ -144,8 +138,8 @@ void Engine::LeaveLine(Effects& effects) {
 void Engine::HandleSeal(NodeId from, const Message& message, Effects& effects) {
   const auto seal = ReadNumbers<Seal>(message.digest);
   if (!configuration_.IsVoter()) return;  // It goes by the votes.
-  if (seal.view != begun_.view || seal.index <= accepted_ ||
-      seal.index < chain_.base() || seals_.size() >= kVotesMax ||
+  if (seal.view != begun_.view || seal.index <= log_.accepted_index() ||
+      seal.index < log_.chain().base() || seals_.size() >= kVotesMax ||
       (!seals_.empty() && seals_.back().at.place.index >= seal.index)) {
     return;
   }
@@ -178,32 +172,32 @@ void Engine::MatchSeals(Effects& effects) {
     Sealed& seal = seals_[i];
     if (seal.record != 0) continue;
     const Place& place = seal.at.place;
-    if (place.index > log_.last()) break;
-    if (!chain_.Has(place)) {
+    if (place.index > log_.last_index()) break;
+    if (!log_.Has(place)) {
       // It has signed another log than it has sent. Or this is no word of it.
       const bool has_lied = configuration_.notary().Verify(
           LineLeader(), Purpose::kOrder, begun_.view, place, seal.at.signature);
       seals_.resize(i);
       if (!has_lied) return;
       // What has come from others may be of a later view.
-      if (restored_ <= begun_.place.index) {
+      if (log_.foreign_index() <= begun_.place.index) {
         effects.faults.push_back(
             {.node = LineLeader(),
              .kind = FaultKind::kConflictingSend,
              .instance = {config_.epoch, LineLeader(), Seq(place.index)},
-             .first = *chain_.At(place.index),
+             .first = *log_.chain().At(place.index),
              .second = place.digest});
       }
       return LeaveLine(effects);
     }
     // A view only adds to its first log. What a later view has decided may have replaced that here.
     const Place& first = begun_.place;
-    if (first.index >= chain_.base() &&
-        (place.index < first.index || !chain_.Has(first))) {
+    if (first.index >= log_.chain().base() &&
+        (place.index < first.index || !log_.Has(first))) {
       seals_.resize(i);
       return LeaveLine(effects);
     }
-    seal.record = AppendSeal(seal.at, locked_, effects);
+    seal.record = AppendSeal(seal.at, log_.locked_index(), effects);
   }
 }
 
@@ -213,7 +207,7 @@ bool Engine::HasToCheck() const {
       std::find_if(seals_.rbegin(), seals_.rend(),
                    [](const Sealed& seal) { return seal.record != 0; });
   return last != seals_.rend() &&
-         (!last->is_true || last->at.place.index > checked_);
+         (!last->is_true || last->at.place.index > log_.verified_index());
 }
 
 void Engine::CheckSignatures(Effects& effects) {
@@ -235,25 +229,20 @@ void Engine::CheckSignatures(Effects& effects) {
     seals_.erase(seals_.begin() + static_cast<ptrdiff_t>(last));
     return;
   }
-  if (AreSignedUpTo(place.index)) return;
+  if (log_.VerifyUpTo(place.index, validator_)) return;
   Blame(LineLeader(), effects);
   LeaveLine(effects);
-}
-
-bool Engine::AreSignedUpTo(Index index) {
-  while (checked_ < index && validator_.IsSigned(log_.At(checked_ + 1)))
-    ++checked_;
-  return checked_ >= index;
 }
 
 void Engine::MaybeAccept(Effects& effects) {
   if (!IsAtWork() || is_out_ || !TakesPart() || seals_.empty()) return;
   // A node that is far behind first hears what is decided.
-  const Index most =
-      std::clamp(begun_.place.index,
-                 decided_ + UndecidedEntriesMax(configuration_.quorums()),
-                 decided_ + ContentsMax(configuration_.quorums()));
-  const Index end = std::min({log_.durable(), checked_, most});
+  const Index most = std::clamp(
+      begun_.place.index,
+      log_.commit_index() + UndecidedEntriesMax(configuration_.quorums()),
+      log_.commit_index() + ContentsMax(configuration_.quorums()));
+  const Index end =
+      std::min({log_.entries().durable(), log_.verified_index(), most});
   const auto last =
       std::find_if(seals_.rbegin(), seals_.rend(), [&](const Sealed& seal) {
         return seal.is_true && seal.record != 0 &&
@@ -264,20 +253,22 @@ void Engine::MaybeAccept(Effects& effects) {
   const SignedPlace order = last->at;
   // It speaks for those before it.
   seals_.erase(seals_.begin(), last.base());
-  if (order.place.index <= accepted_) return;
-  order_ = order;
-  accepted_ = seen_ = order_.place.index;
+  if (order.place.index <= log_.accepted_index()) return;
+  log_.Accept(order);
   SayAccepted(configuration_.others(), effects);
 }
 
 void Engine::SayAccepted(NodeSet to, Effects& effects) {
   // Who does not vote says what it has.
   if (configuration_.IsVoter() && !TakesPart()) return;
-  told_ = applied_;
+  told_ = log_.applied_index();
   // What it has accepted is void where another log is decided. It does not call that decided.
-  const bool is_void = !chain_.Has(order_.place);
-  Say(to, Accept{begun_.view, is_void ? 0 : accepted_, applied_, locked_},
-      effects, WriteDigest(is_void ? Digest() : order_.place.digest));
+  const bool is_void = !log_.Has(log_.accepted_head().place);
+  Say(to,
+      Accept{begun_.view, is_void ? 0 : log_.accepted_index(),
+             log_.applied_index(), log_.locked_index()},
+      effects,
+      WriteDigest(is_void ? Digest() : log_.accepted_head().place.digest));
 }
 
 // --- Votes ---
@@ -294,7 +285,7 @@ void Engine::HandleAccept(NodeId from, const Message& message,
       accept.index <= accept.decided && accept.decided == peer.decided;
   if (!configuration_.IsVoter() &&
       configuration_.quorums().voters.Contains(from) && is_repeated &&
-      accept.decided <= applied_) {
+      accept.decided <= log_.applied_index()) {
     told_ = 0;
   }
   peer.decided = std::max(peer.decided, accept.decided);
@@ -327,10 +318,10 @@ void Engine::CountVotes(Peer& peer) {
   if (peer.votes_in != begun_.view) return;
   // Those that differ stay: enough of them tell that this node has been lied to.
   auto vote = peer.votes.begin();
-  while (vote != peer.votes.end() && vote->place.index <= log_.last()) {
+  while (vote != peer.votes.end() && vote->place.index <= log_.last_index()) {
     const Index index = vote->place.index;
-    const bool is_same = chain_.Has(vote->place);
-    if (!is_same && index > decided_) {
+    const bool is_same = log_.Has(vote->place);
+    if (!is_same && index > log_.commit_index()) {
       ++vote;
       continue;
     }
@@ -367,19 +358,20 @@ void Engine::MaybeLock(Effects& effects) {
   }
   if (lock_.record != 0 && lock_.record <= written_.durable_seals) {
     lock_.record = 0;
-    locked_ = lock_.up_to;
+    log_.Lock(lock_.up_to);
     SayAccepted(configuration_.others(), effects);
   }
-  if (accepted_ <= lock_.up_to) {
+  if (log_.accepted_index() <= lock_.up_to) {
     lock_.at = kNever;
     return;
   }
-  const Index reached = std::min(
-      ReachedBy(configuration_.quorums().most, accepted_, &Peer::accepted),
-      accepted_);
+  const Index reached =
+      std::min(ReachedBy(configuration_.quorums().most, log_.accepted_index(),
+                         &Peer::accepted),
+               log_.accepted_index());
   // What is decided here may wait for this node's word elsewhere.
   const bool is_wanted =
-      reached > decided_ ||
+      reached > log_.commit_index() ||
       std::any_of(peers_.begin(), peers_.end(), [&](const Peer& peer) {
         return peer.up && peer.votes_in == begun_.view &&
                peer.decided < reached;
@@ -392,24 +384,27 @@ void Engine::MaybeLock(Effects& effects) {
     // The votes that are missing may be a little late, and then save a sync.
     const Duration soon = std::min(std::max(UsualTime(leader()), kMillisecond),
                                    OwnInterval() / 4);
-    lock_.at = now_ + (reached > decided_ ? soon : OwnInterval());
+    lock_.at = now_ + (reached > log_.commit_index() ? soon : OwnInterval());
   }
   if (now_ < lock_.at) return;
   lock_.up_to = reached;
   lock_.at = kNever;
-  lock_.record = AppendSeal(order_, lock_.up_to, effects);
+  lock_.record = AppendSeal(log_.accepted_head(), lock_.up_to, effects);
 }
 
 void Engine::MaybeDecide() {
-  if (decided_ >= log_.last()) return;  // Votes count for the own log alone.
-  const Index decided = std::max(
-      {ReachedBy(configuration_.quorums().decides, accepted_, &Peer::accepted),
-       ReachedBy(configuration_.quorums().most, locked_, &Peer::locked),
-       // So many do not all lie.
-       ReachedBy(configuration_.quorums().faults + 1, /*self=*/0,
-                 &Peer::knows)});
-  if (decided <= decided_) return;
-  decided_ = decided;
+  if (log_.commit_index() >= log_.last_index())
+    return;  // Votes count for the own log alone.
+  const Index decided =
+      std::max({ReachedBy(configuration_.quorums().decides,
+                          log_.accepted_index(), &Peer::accepted),
+                ReachedBy(configuration_.quorums().most, log_.locked_index(),
+                          &Peer::locked),
+                // So many do not all lie.
+                ReachedBy(configuration_.quorums().faults + 1, /*self=*/0,
+                          &Peer::knows)});
+  if (decided <= log_.commit_index()) return;
+  log_.Commit(decided);
   wait_.since = now_;
   // Where leaders were given up too early, it stays patient for a while.
   if (wait_.vain > 0 && now_ >= wait_.eased_at + kEaseTime) {
@@ -418,40 +413,34 @@ void Engine::MaybeDecide() {
   }
 }
 
-Delivery Engine::DeliveryOf(Index index) const {
-  const Entry& entry = log_.At(index);
-  return {.instance = entry.instance,
-          .digest = Digest(),
-          .payload = Payload(std::string(BodyOf(entry.payload.bytes()))),
-          .position = index};
-}
-
 void Engine::Deliver(Effects& effects) {
-  const Index end = std::min(decided_, log_.durable());
-  if (applied_ >= end) return;
+  const Index end = std::min(log_.commit_index(), log_.entries().durable());
+  if (log_.applied_index() >= end) return;
   const Duration usual = UsualTime(leader());
   // A snapshot is of one place of the log. What follows is delivered next.
-  while (applied_ < end && !at_mark_) {
-    const Entry& entry = log_.At(++applied_);
-    entry.Take(delivered_);
+  while (log_.applied_index() < end && !at_mark_) {
+    const uint64_t before = log_.applied_bytes();
+    const Entry& entry = log_.ApplyNext();
     pace_.NoteApplied(now_, entry, usual, Patience());
-    if (entry.LetsInDisk()) NoteNewDisk(entry, applied_, effects);
-    const uint64_t bytes = BytesOf(entry);
+    if (entry.LetsInDisk()) NoteNewDisk(entry, log_.applied_index(), effects);
+
     if (entry.LetsInDisk()) {
       MarkHere();
-    } else if ((log_bytes_ + bytes) / MarkBytes() > log_bytes_ / MarkBytes()) {
+    } else if (log_.applied_bytes() / MarkBytes() > before / MarkBytes()) {
       at_mark_ = MayBeginSnapshot(/*soon=*/true);
     }
-    log_bytes_ += bytes;
+
     if (entry.ListsMembers()) {
-      configuration_.NoteApplied(log_.At(applied_), applied_);
+      configuration_.NoteApplied(log_.entries().At(log_.applied_index()),
+                                 log_.applied_index());
       SayEnd(configuration_.others(), effects);
       break;  // Others decide what follows.
     }
-    if (entry.IsWrite()) effects.delivered.push_back(DeliveryOf(applied_));
+    if (entry.IsWrite())
+      effects.delivered.push_back(log_.DeliveryOf(log_.applied_index()));
     if (entry.instance.origin == config_.self) NoteOwn(&entry);
   }
-  checked_ = std::max(checked_, applied_);  // By others.
+  // By others.
   FindReadable();
   NoteFloor();
 }

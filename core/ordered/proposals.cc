@@ -110,7 +110,7 @@ void Engine::HandOverAll(bool to_all, Effects& effects) {
     HandOver({config_.epoch, config_.self, Seq(0)}, proposals_.session(),
              Opening(), to_all, effects);
   }
-  const Session& session = log_.SessionOf(config_.self);
+  const Session& session = log_.entries().SessionOf(config_.self);
   // Others have to see what is in the log and not decided.
   const Seq has = IsAtWork() && session.life == proposals_.session() && !to_all
                       ? session.seq
@@ -150,7 +150,7 @@ void Engine::HandlePropose(NodeId from, const Message& message,
     return;
   }
   // What does not come next was there before, or comes again.
-  const bool is_next = validator_.CanFollow(entry, log_.sessions());
+  const bool is_next = validator_.CanFollow(entry, log_.entries().sessions());
   if (!is_next || IsTooSoon(entry)) return;
   const auto known = pleas_.find(id.origin);
   const bool is_known =
@@ -194,13 +194,14 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
     const Timestamp time(static_cast<uint64_t>(times_.time().value()));
     entry.payload = Payload(WithTimestamp(payload.bytes(), time));
   }
-  if (EndsAt(log_.last()) || !validator_.CanFollow(entry, log_.sessions()))
+  if (EndsAt(log_.last_index()) ||
+      !validator_.CanFollow(entry, log_.entries().sessions()))
     return;
   OrderNext(std::move(entry), effects);
 }
 
 void Engine::NoteOwn(const Entry* last) {
-  const Session& session = delivered_[config_.self.value()];
+  const Session& session = log_.applied_sessions()[config_.self.value()];
   if (proposals_.is_open() && proposals_.Complete(session.seq))
     proposals_.RestartTimer(now_, OwnInterval());
   const auto change = proposals_.Reconcile(

@@ -29,28 +29,29 @@
 namespace distdb::ordered {
 
 void Engine::NoteFloor() {
-  Index floor = applied_;
+  Index floor = log_.applied_index();
   for (const NodeId other : configuration_.others()) {
     floor = std::min(floor, PeerOf(other).decided);
   }
-  log_.Trim(compactor_.Advance(floor, log_, applied_));
-  if (compactor_.ExceedsSoftLimit(log_)) ForgetMore();
+  log_.Compact(compactor_.Advance(floor, log_.entries(), log_.applied_index()));
+  if (compactor_.ExceedsSoftLimit(log_.entries())) ForgetMore();
   // A start computes the digests of the entries that are left.
-  chain_.Trim(std::min(applied_, log_.base() + Chain::kKept));
+  log_.CompactDigests();
   std::erase_if(seals_, [this](const Sealed& seal) {
-    return seal.record == 0 && seal.at.place.index < chain_.base();
+    return seal.record == 0 && seal.at.place.index < log_.chain().base();
   });
 }
 
 void Engine::ForgetMore() {
   shelf_.Clean(now_, 4 * config_.resend_interval_max);
-  Index end = std::min({shelf_.first(), shelf_.stable(), applied_});
+  Index end = std::min({shelf_.first(), shelf_.stable(), log_.applied_index()});
   // Who is up and nearly has what would go need not be sent a state soon.
   std::vector<Index> connected;
   for (const NodeId other : configuration_.others()) {
     if (PeerOf(other).up) connected.push_back(PeerOf(other).decided);
   }
-  log_.Trim(compactor_.Shed(log_, applied_, end, connected));
+  log_.Compact(
+      compactor_.Shed(log_.entries(), log_.applied_index(), end, connected));
 }
 
 bool Engine::WantsEntries() const {
@@ -94,10 +95,10 @@ void Engine::MaybeBeginSnapshot(Effects& effects) {
   if (at_mark_ && snapshots_.IsSettling()) return;
   const bool is_due = std::exchange(at_mark_, false) || snapshots_.IsOverdue();
   if (!is_due || !MayBeginSnapshot()) return;
-  BeginSnapshot({.place = chain_.PlaceAt(applied_),
+  BeginSnapshot({.place = log_.chain().PlaceAt(log_.applied_index()),
                  .sum = {},
-                 .log_bytes = log_bytes_,
-                 .sessions = delivered_,
+                 .log_bytes = log_.applied_bytes(),
+                 .sessions = log_.applied_sessions(),
                  .members = configuration_.number() == 0
                                 ? std::nullopt
                                 : std::optional(configuration_.members()),
@@ -107,17 +108,19 @@ void Engine::MaybeBeginSnapshot(Effects& effects) {
 
 void Engine::BeginSnapshot(const State& state, Effects& effects) {
   const Index index = state.place.index;
-  const Place base =
-      IsWritingIntake() ? state.place : chain_.PlaceAt(log_.base());
+  const Place base = IsWritingIntake()
+                         ? state.place
+                         : log_.chain().PlaceAt(log_.entries().base());
   std::string header = WriteCheckpointHeader(
-      {state, base, view_, begun_, accepted_, order_, locked_, seen_,
+      {state, base, view_, begun_, log_.accepted_index(), log_.accepted_head(),
+       log_.locked_index(), log_.read_index(),
        own_disk_.has_joined ? own_disk_.disk : 0, configuration_.history()});
   snapshot_of_ = state;
   // An entry may stand behind one that was written later.
   compactor_.BeginSnapshot(journal_.FirstPending());
-  for (Index i = std::max(base.index, log_.base()) + 1; i <= log_.durable();
-       ++i) {
-    compactor_.Pin(log_.RecordOf(i));
+  for (Index i = std::max(base.index, log_.entries().base()) + 1;
+       i <= log_.entries().durable(); ++i) {
+    compactor_.Pin(log_.entries().RecordOf(i));
   }
   const auto need = [this](const Draft& draft) {
     for (const Draft::Item& item : draft.items) {

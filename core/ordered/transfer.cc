@@ -48,7 +48,8 @@ void Engine::SayVouches(NodeSet to, Effects& effects) {
   const bool lacks_members = last < configuration_.first_view().place.index;
   // A liar may ask for ever.
   const Duration wait = long_time << std::min(lists_.states, kDoubledMax);
-  const bool is_time = last < applied_ && now_ >= lists_.state_at + wait;
+  const bool is_time =
+      last < log_.applied_index() && now_ >= lists_.state_at + wait;
   if (is_time) ++lists_.states;
   if (lacks_members || is_time) {
     lists_.state_at = now_;
@@ -89,8 +90,7 @@ void Engine::FindStable(Effects& effects) {
 void Engine::LoseState(Effects& effects) {
   if (snapshots_.is_under_way() && !snapshots_.IsEnding()) snapshots_.GiveUp();
   writing_ = {};
-  log_ = sequence::Log(config_.nodes);
-  chain_.Begin({});
+
   shelf_ = Shelf();
   seals_.clear();
   draft_.reset();
@@ -102,11 +102,12 @@ void Engine::LoseState(Effects& effects) {
     peer.UncountBehind(0);
     peer.votes.clear();
   }
-  delivered_.assign(peers_.size(), Session());
+
   // The log may come from its beginning.
-  effects.restored = {.after = applied_, .position = 0, .entries = {}};
-  applied_ = decided_ = accepted_ = locked_ = checked_ = sealed_ = 0;
-  log_bytes_ = 0;
+  effects.restored = {
+      .after = log_.applied_index(), .position = 0, .entries = {}};
+  log_.Reset();
+  sealed_ = 0;
   LoseDisk(effects);
 }
 
@@ -139,7 +140,7 @@ void Engine::HandleVouch(NodeId from, const Message& message,
   if (states.size() == Shelf::kMax) states.pop_front();
   states.push_back({vouch.index, vouch.pieces, message.payload});
   FindStable(effects);
-  if (vouch.index <= decided_) return;
+  if (vouch.index <= log_.commit_index()) return;
   // Others may have the same.
   if (is_first) Say(configuration_.others().Without(from), Get(), effects);
   MaybeTakeState(effects);
@@ -148,9 +149,10 @@ void Engine::HandleVouch(NodeId from, const Message& message,
 bool Engine::IsStateTold() const {
   const auto tells = [this](NodeId other) {
     const std::deque<Vouched>& states = PeerOf(other).states;
-    return std::any_of(
-        states.begin(), states.end(),
-        [this](const Vouched& each) { return each.index > decided_; });
+    return std::any_of(states.begin(), states.end(),
+                       [this](const Vouched& each) {
+                         return each.index > log_.commit_index();
+                       });
   };
   return !configuration_.others().Where(tells).empty();
 }
@@ -172,7 +174,7 @@ const Vouched* Engine::FindState() const {
   const Vouched* best = nullptr;
   for (const Peer& peer : peers_) {
     for (const Vouched& each : peer.states) {
-      if (each.index <= decided_ || each.pieces == 0 ||
+      if (each.index <= log_.commit_index() || each.pieces == 0 ||
           (best != nullptr && each.index <= best->index) ||
           WhoVouches(each, /*has_pieces=*/false).size() <=
               configuration_.Attesters().faults) {
@@ -197,8 +199,8 @@ void Engine::MaybeTakeState(Effects& effects) {
       HowManyHaveLaterMembers() > configuration_.quorums().faults) {
     return;
   }
-  if (state->place.index <= log_.last() && chain_.Has(state->place)) {
-    decided_ = state->place.index;  // It only did not know that.
+  if (state->place.index <= log_.last_index() && log_.Has(state->place)) {
+    log_.Commit(state->place.index);  // It only did not know that.
     return;
   }
   intake_ = {.told = *best, .state = *state};
@@ -306,7 +308,7 @@ bool Engine::IsWritingIntake() const {
 
 void Engine::WriteIntake(Effects& effects) {
   if (intake_.has_value() && !intake_->has_begun &&
-      intake_->told.index <= decided_) {
+      intake_->told.index <= log_.commit_index()) {
     intake_.reset();  // The entries have come.
   }
   if (!intake_.has_value() || !intake_->is_true) return;
@@ -333,44 +335,32 @@ void Engine::Install(Effects& effects) {
   Intake intake = *std::exchange(intake_, std::nullopt);
   const Place& place = intake.state.place;
   const std::optional<Members> members = intake.state.members;
-  if (place.index <= applied_) {
+  if (place.index <= log_.applied_index()) {
     // The log has got there by itself in the meantime. But the disk has forgotten it.
-    log_.Trim(std::max(log_.base(), place.index));
+    log_.Compact(std::max(log_.entries().base(), place.index));
     return;
   }
-  effects.restored = {.after = applied_,
+  effects.restored = {.after = log_.applied_index(),
                       .position = place.index,
                       .entries = std::move(intake.runs)};
-  if (place.index <= log_.last() && chain_.Has(place)) {
-    log_.Cover(place.index);
-  } else {
+  if (!log_.Has(place)) {
     // It was lied to, or has led a view that is over.
-    if (accepted_ > place.index || IsLeading()) LeaveLine(effects);
-    accepted_ = std::min(accepted_, place.index);
-    locked_ = std::min(locked_, accepted_);
-    log_ = sequence::Log(config_.nodes);
-    log_.Begin(place.index, 0);
-    log_.SetSessions(place.index, intake.state.sessions);
-    chain_.Begin(place);
+    if (log_.accepted_index() > place.index || IsLeading()) LeaveLine(effects);
+
     seals_.clear();
     // It may have known more to be decided. That comes again.
-    decided_ = checked_ = sealed_ = restored_ = place.index;
+    sealed_ = place.index;
     for (Peer& peer : peers_) peer.UncountBehind(0);
   }
-  log_.Trim(std::max(log_.base(), place.index));
   const bool has_later_members =
       members.has_value() && members->number > configuration_.number();
   for (size_t node = 0; has_later_members && node < peers_.size(); ++node) {
     const bool is_same =
-        intake.state.sessions[node].disk == delivered_[node].disk;
+        intake.state.sessions[node].disk == log_.applied_sessions()[node].disk;
     if (!is_same && node != config_.self.value()) peers_[node].ForgetWords();
   }
-  delivered_ = std::move(intake.state.sessions);
-  log_bytes_ = intake.state.log_bytes;
-  applied_ = place.index;
-  decided_ = std::max(decided_, applied_);
-  seen_ = std::max(seen_, applied_);
-  checked_ = std::max(checked_, applied_);
+  log_.Install(intake.state);
+
   fetch_.reset();
   draft_.reset();
   if (has_later_members) {
@@ -378,7 +368,7 @@ void Engine::Install(Effects& effects) {
     BeginMembers(effects);
   }
   // It was lost when it drew this life (OpenAnew).
-  const Session& own = delivered_[config_.self.value()];
+  const Session& own = log_.applied_sessions()[config_.self.value()];
   if (own_disk_.AsksToBeLetIn() && own.disk > 1 &&
       own.life == proposals_.session()) {
     own_disk_.disk = own.disk;

@@ -89,7 +89,8 @@ Time Engine::ImpatientAt() const {
 
 bool Engine::Waits() const {
   if (IsAtWork()) {
-    return proposals_.IsWaiting() || !pleas_.empty() || log_.last() > decided_;
+    return proposals_.IsWaiting() || !pleas_.empty() ||
+           log_.last_index() > log_.commit_index();
   }
   // The next leader can begin once enough have left the last one.
   int with_it = 1;
@@ -176,25 +177,25 @@ void Engine::MaybeLeave(Effects& effects) {
 
 void Engine::AppendView(Effects& effects) {
   ++written_.views;
-  snapshots_.Append(
-      {.kind = RecordKind::kView,
-       .instance = Self(),
-       .digest = WriteNumbers(ViewRecord{
-           view_, accepted_, own_disk_.has_joined ? own_disk_.disk : 0}),
-       .payload = {}},
-      effects);
+  snapshots_.Append({.kind = RecordKind::kView,
+                     .instance = Self(),
+                     .digest = WriteNumbers(
+                         ViewRecord{view_, log_.accepted_index(),
+                                    own_disk_.has_joined ? own_disk_.disk : 0}),
+                     .payload = {}},
+                    effects);
 }
 
 std::string Engine::MyStatement() const {
-  const Index base = std::max(decided_, chain_.base());
+  const Index base = std::max(log_.commit_index(), log_.chain().base());
   Statement statement{.disk = own_disk_.disk,
                       .begun = begun_,
-                      .base = chain_.PlaceAt(base),
-                      .order = order_,
+                      .base = log_.chain().PlaceAt(base),
+                      .order = log_.accepted_head(),
                       .contents = {},
                       .locked = lock_.up_to};  // On its way to the disk, too.
-  for (Index index = base + 1; index <= accepted_; ++index) {
-    statement.contents.push_back(chain_.ContentAt(index));
+  for (Index index = base + 1; index <= log_.accepted_index(); ++index) {
+    statement.contents.push_back(log_.chain().ContentAt(index));
   }
   return WriteStatement(configuration_.notary(), view_, statement);
 }
@@ -251,14 +252,15 @@ Line Engine::LineTo(const Place& place) {
   // In a draft stands what comes behind its fork.
   const Draft* const draft = DraftOf(place);
   const Index fork = draft != nullptr ? draft->fork.index : place.index;
-  return {.forgotten = chain_.base(),
+  return {.forgotten = log_.chain().base(),
           .at = [this, draft, place, fork](Index index) -> const Digest* {
             if (index > place.index) return nullptr;
-            if (index <= fork) return chain_.At(index);
+            if (index <= fork) return log_.chain().At(index);
             return &draft->items[index - fork - 1].digest;
           },
-          .disk = [sessions = draft != nullptr ? draft->sessions
-                                               : log_.SessionsAt(place.index)](
+          .disk = [sessions = draft != nullptr
+                                  ? draft->sessions
+                                  : log_.entries().SessionsAt(place.index)](
                       NodeId node) { return sessions[node.value()].disk; }};
 }
 
@@ -292,10 +294,10 @@ void Engine::MaybeChoose(Effects& effects) {
       configuration_.quorums().decides)
     return;
   // The state of a later view may have replaced the log with which its own began.
-  const Index own =
-      std::min(std::max(decided_, begun_.place.index), chain_.last());
+  const Index own = std::min(std::max(log_.commit_index(), begun_.place.index),
+                             log_.chain().last());
   std::vector<std::pair<Place, NodeId>> places = {
-      {chain_.PlaceAt(own), config_.self}};
+      {log_.chain().PlaceAt(own), config_.self}};
   for (const Witness& witness : witnesses) {
     places.emplace_back(witness.LastPlace(), witness.node);
     places.emplace_back(witness.begun, witness.node);
@@ -303,12 +305,12 @@ void Engine::MaybeChoose(Effects& effects) {
   // The others would not fetch that (fetch.cc). If it has to be so long, a later leader holds it.
   std::erase_if(places, [this](const auto& shown) {
     const Place& place = shown.first;
-    if (chain_.Has(place)) return false;
+    if (log_.Has(place)) return false;
     const Draft* const draft = DraftOf(place);
-    return place.index >
-               decided_ + UndecidedEntriesMax(configuration_.quorums()) ||
+    return place.index > log_.commit_index() +
+                             UndecidedEntriesMax(configuration_.quorums()) ||
            (draft != nullptr &&
-            draft->BytesAfter(decided_) >
+            draft->BytesAfter(log_.commit_index()) >
                 UndecidedMax(config_, configuration_.others().size() + 2));
   });
   const auto is_false = [this](const Place& place) {
@@ -322,9 +324,10 @@ void Engine::MaybeChoose(Effects& effects) {
   // Others may know that who speaks of what is forgotten here lies. To begin with, it waits
   // for more words, and does without those.
   for (const auto& [place, node] : places) {
-    if (place.index < decided_ || is_false(place) || !Holds(place)) continue;
+    if (place.index < log_.commit_index() || is_false(place) || !Holds(place))
+      continue;
     Line line = LineTo(place);
-    if (is_patient) line.verifiable = chain_.base();
+    if (is_patient) line.verifiable = log_.chain().base();
     const std::vector<Witness> enough =
         FindEnough(configuration_.quorums(), witnesses, line);
     if (enough.empty()) continue;
@@ -348,16 +351,20 @@ void Engine::MaybeChoose(Effects& effects) {
         absl::c_linear_search(next_log_.fetched, place)) {
       continue;
     }
-    const Line line{
-        .forgotten = chain_.base(),
-        .at = [&, end = place.index](Index index) -> const Digest* {
-          if (index > end) return nullptr;
-          if (index == shown->base.index) return &shown->base.digest;
-          if (index < shown->base.index) return chain_.At(index);
-          return &shown->accepted[index - shown->base.index - 1];
-        },
-        // What it lets in is seen once it is here.
-        .disk = [&](NodeId origin) { return log_.SessionOf(origin).disk; }};
+    const Line line{.forgotten = log_.chain().base(),
+                    .at = [&, end = place.index](Index index) -> const Digest* {
+                      if (index > end) return nullptr;
+                      if (index == shown->base.index)
+                        return &shown->base.digest;
+                      if (index < shown->base.index)
+                        return log_.chain().At(index);
+                      return &shown->accepted[index - shown->base.index - 1];
+                    },
+                    // What it lets in is seen once it is here.
+                    .disk =
+                        [&](NodeId origin) {
+                          return log_.entries().SessionOf(origin).disk;
+                        }};
     if (!FindEnough(configuration_.quorums(), witnesses, line).empty()) {
       next_log_.fetched.push_back(place);
       return Want(view_, place, /*decided=*/0, node, effects);
@@ -369,7 +376,7 @@ void Engine::MaybeChoose(Effects& effects) {
 bool Engine::IsAllSigned(const Place& place) {
   const Draft* const draft = DraftOf(place);
   const Index own = draft != nullptr ? draft->fork.index : place.index;
-  return AreSignedUpTo(own) &&
+  return log_.VerifyUpTo(own, validator_) &&
          (draft == nullptr ||
           std::all_of(draft->items.begin(), draft->items.end(),
                       [&](const Draft::Item& item) {
@@ -452,7 +459,7 @@ bool Engine::IsTrueChoice(const Place& place, ByteReader& reader,
     witnesses.push_back(*witness);
   }
   ConvictLeader(config_, configuration_.quorums(), witnesses, effects);
-  return reader.ok() && place.index >= decided_ &&
+  return reader.ok() && place.index >= log_.commit_index() &&
          IsSafe(configuration_.quorums(), witnesses, LineTo(place)) &&
          IsAllSigned(place);
 }
@@ -555,7 +562,7 @@ void Engine::MaybeBegin(Effects& effects) {
   if (!next_.has_value()) return;
   // What this node knows to be decided, by the state that others have sent, has the log with
   // which the view began.
-  if (Holds(next_->place) || next_->place.index <= decided_) {
+  if (Holds(next_->place) || next_->place.index <= log_.commit_index()) {
     return Begin(*std::exchange(next_, std::nullopt), effects);
   }
   // To follow an earlier view is less urgent than to begin this one.
@@ -572,13 +579,11 @@ void Engine::MaybeBegin(Effects& effects) {
 
 void Engine::Begin(Beginning begun, Effects& effects) {
   Draft* const draft = DraftOf(begun.place);
-  if (draft != nullptr && begun.place.index > decided_) {
+  if (draft != nullptr && begun.place.index > log_.commit_index()) {
     WriteDraft(*draft, begun.view, effects);
-    TakeDraft(std::move(*draft), decided_);
   }
-  const Index end = std::max(begun.place.index, decided_);
-  log_.Cut(end + 1);
-  chain_.Cut(end + 1);
+  const Index end = std::max(begun.place.index, log_.commit_index());
+
   // With what the first view of a list begins is decided.
   const bool is_mine =
       configuration_.quorums().LeaderOf(begun.view) == config_.self &&
@@ -593,7 +598,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   snapshots_.Append({.kind = RecordKind::kBegin,
                      .instance = Self(),
                      .digest = WriteNumbers(BeginRecord{
-                         begun_.view, begun_.place.index, decided_}),
+                         begun_.view, begun_.place.index, log_.commit_index()}),
                      .payload = Payload(std::move(payload))},
                     effects);
   // Nobody has written that it came to the first view of a list. And none is led twice.
@@ -601,10 +606,11 @@ void Engine::Begin(Beginning begun, Effects& effects) {
     AppendView(effects);
   }
   leads_ = is_mine ? view_ : 0;
-  sealed_ = checked_ = end;
-  seen_ = end;  // All that was decided before is in it.
-  accepted_ = locked_ = lock_.up_to = 0;
-  order_ = {};
+  if (draft != nullptr && begun_.place.index > log_.commit_index())
+    log_.Replace(std::move(*draft), written_.durable_entries);
+  log_.StartView(begun_.place.index);
+  sealed_ = end;
+  lock_.up_to = 0;
   is_out_ = false;
   if (IsAtWork()) next_log_.is_refused = false;
   early_.clear();
