@@ -51,9 +51,7 @@ void Engine::GoOn(Effects& effects) {
     fetch_.reset();
     draft_.reset();
   }
-  for (Peer& peer : peers_) {
-    if (!peer.votes.empty()) CountVotes(peer);
-  }
+  votes_.Count(begun_.view);
   MatchSeals(effects);
   MaybeAccept(effects);
   MaybeLock(effects);
@@ -352,11 +350,7 @@ bool Engine::Lacks() const {
   const bool lacks_sealed =
       !seals_.empty() && seals_.back().at.place.index > log_.last_index();
   return fetch_.has_value() || lacks_sealed || intake_.has_value() ||
-         IsStateTold() ||
-         std::any_of(peers_.begin(), peers_.end(), [&](const Peer& peer) {
-           return peer.votes_in > begun_.view ||
-                  (peer.votes_in == begun_.view && !peer.votes.empty());
-         });
+         IsStateTold() || votes_.IsAnyAhead(begun_.view);
 }
 
 // --- What others ask ---
@@ -495,6 +489,11 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
                      : log_.last_index();
   if (!IsAtWork()) next_log_.statement = MyStatement();
   return absl::OkStatus();
+}
+
+void Engine::ForgetPeer(NodeId node) {
+  PeerOf(node).ForgetWords();
+  votes_.Forget(node);
 }
 
 }  // namespace distdb::ordered

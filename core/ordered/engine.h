@@ -54,6 +54,7 @@
 #include "core/ordered/shelf.h"
 #include "core/ordered/state_sum.h"
 #include "core/ordered/times.h"
+#include "core/ordered/vote_tally.h"
 #include "core/ordered/voted_log.h"
 #include "core/replicator.h"
 #include "core/sequence/compactor.h"
@@ -168,13 +169,10 @@ class Engine final : public Replicator {
   bool HasToCheck() const;
   void MaybeAccept(Effects& effects);
   void HandleAccept(NodeId from, const Message& message, Effects& effects);
-  void CountVotes(Peer& peer);
   // Where it takes more votes to decide than most nodes have, and some are missing, a
   // second round decides, too.
   void MaybeLock(Effects& effects);
   void SayAccepted(NodeSet to, Effects& effects);
-  // Up to where so many nodes have come.
-  Index ReachedBy(int nodes, Index self, Index Peer::*its) const;
   void MaybeDecide();
   void Deliver(Effects& effects);
 
@@ -230,7 +228,6 @@ class Engine final : public Replicator {
   bool MayChangeTo(const Members& next);
   void PleadForMembers(const Entry& entry, bool of_listener, Effects& effects);
   void AskToCount(Effects& effects);
-  int HowManyHaveLaterMembers() const;
 
   // fetch.cc
   bool Holds(const Place& place);      // That log, as its own or in a draft.
@@ -305,6 +302,8 @@ class Engine final : public Replicator {
   absl::Status Recover(absl::Span<const Record> records,
                        std::vector<Delivery>& recovered);
 
+  void ForgetPeer(NodeId node);
+
   const Config config_;
   const WellFormed well_formed_;
   Lists lists_;
@@ -366,6 +365,7 @@ class Engine final : public Replicator {
   EntryValidator validator_{config_, well_formed_, configuration_, times_,
                             proposals_};
   VotedLog log_{config_};
+  VoteTally votes_{config_.nodes, configuration_, log_};
 };
 
 }  // namespace distdb::ordered

@@ -260,7 +260,7 @@ void Engine::TakeAnswers(Effects& effects) {
   if (is_of_line) Adopt(effects);
   fetch_.reset();
   fetch_wait_ = 0;
-  const std::deque<Vote>& its = PeerOf(LineLeader()).votes;
+  const auto& its = votes_.Unmatched(LineLeader());
   const bool has_more = !its.empty() && its.back().place.index > place.index;
   if (!is_of_line || is_out_ || !has_more || log_.last_index() != place.index)
     return;
@@ -308,7 +308,7 @@ void Engine::Adopt(Effects& effects) {
       if (index <= stays || IsLeading()) LeaveLine(effects);
 
       // Others have accepted what is void now, too.
-      for (Peer& peer : peers_) peer.UncountBehind(index - 1);
+      votes_.UncountAfter(index - 1);
       // So is what its leader has signed of that.
       std::erase_if(seals_, [index](const Sealed& seal) {
         return seal.record != 0 && seal.at.place.index >= index;
@@ -337,7 +337,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     Say(configuration_.others(), Get(), effects);
   }
   for (const NodeId other : configuration_.others()) {
-    if (PeerOf(other).votes_in <= std::max(begun_.view, LaterView())) continue;
+    if (votes_.ViewOf(other) <= std::max(begun_.view, LaterView())) continue;
     Say(NodeSet::Of(other), Ask{.view = begun_.view}, effects,
         WriteDigest(Digest()));
   }
@@ -394,7 +394,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     fetch_->from = NextAfter(fetch_->from, configuration_.others());
     // A leader that lies may have begun the view with another log there.
     if (LaterView() == fetch_->view &&
-        PeerOf(fetch_->from).votes_in == fetch_->view) {
+        votes_.ViewOf(fetch_->from) == fetch_->view) {
       Say(NodeSet::Of(fetch_->from), Ask{.view = begun_.view}, effects,
           WriteDigest(Digest()));
     }
@@ -406,9 +406,8 @@ void Engine::FindWhatIsLacking(Effects& effects) {
   };
   std::map<std::pair<Index, Digest>, Voters> places;
   for (const NodeId other : configuration_.OtherVoters()) {
-    const Peer& peer = PeerOf(other);
-    if (peer.votes_in != begun_.view) continue;
-    for (const auto& [place, decided] : peer.votes) {
+    if (votes_.ViewOf(other) != begun_.view) continue;
+    for (const auto& [place, decided] : votes_.Unmatched(other)) {
       Voters& voters = places[{place.index, place.digest}];
       voters.all.Insert(other);
       voters.decided.push_back(decided);

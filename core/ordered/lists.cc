@@ -139,9 +139,9 @@ void Engine::MaybeTakeMembers(Effects& effects) {
   // accepted since is on its disk.
   const NodeSet have_gone_on =
       configuration_.OtherVoters().Where([&](NodeId other) {
-        const Peer& peer = PeerOf(other);
-        return ListOf(peer.votes_in) > configuration_.number() &&
-               !peer.votes.empty() && peer.votes.back().place.index > 0;
+        return ListOf(votes_.ViewOf(other)) > configuration_.number() &&
+               !votes_.Unmatched(other).empty() &&
+               votes_.Unmatched(other).back().place.index > 0;
       });
   const NodeSet have_to = configuration_.OtherVoters().Where(
       [&](NodeId other) { return PeerOf(other).up; });
@@ -162,6 +162,7 @@ void Engine::TakeMembers(Effects& effects) {
     own_disk_ = Membership();
   } else if (next.changed != config_.self && !stays) {
     // What the machine before it has said counts no more.
+    ForgetPeer(next.changed);
     Peer& peer = PeerOf(next.changed);
     peer = {.up = peer.up, .way = peer.way, .is_new = true};
   }
@@ -292,13 +293,6 @@ void Engine::AskToCount(Effects& effects) {
   // It may not know yet who leads.
   effects.send.push_back(
       {configuration_.OtherVoters(), ProposalOf(view_, entry)});
-}
-
-int Engine::HowManyHaveLaterMembers() const {
-  const NodeSet later = configuration_.OtherVoters().Where([&](NodeId other) {
-    return ListOf(PeerOf(other).votes_in) > configuration_.number();
-  });
-  return later.size();
 }
 
 }  // namespace distdb::ordered

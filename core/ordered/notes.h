@@ -47,12 +47,6 @@ inline size_t UndecidedMax(const Config& config, int members) {
          static_cast<size_t>(members);
 }
 
-// An ACCEPT: a log, and how much of it the node knew to be decided.
-struct Vote {
-  Place place;
-  Index decided = 0;
-};
-
 // A state for which a node vouches.
 struct Vouched {
   Index index = 0;
@@ -74,21 +68,6 @@ struct Peer {
   View view = 0;             // To which it has come, by its last LEFT,
   View gives_up = 0;         // and which it wants to leave.
   Index decided = 0;  // It knows so much to be decided, and has it on disk.
-
-  // Its ACCEPTs of one view: up to where they are for the own log, and those that are not, or
-  // not yet.
-  View votes_in = 0;
-  Index accepted = 0;
-  Index locked = 0;
-  Index locks = 0;  // As it says.
-  Index knows = 0;  // To be decided, in the own log.
-  std::deque<Vote> votes;
-  // The own log is another one behind `same`: what was counted there counts no more.
-  void UncountBehind(Index same) {
-    accepted = std::min(accepted, same);
-    locked = std::min(locked, same);
-    knows = std::min(knows, same);
-  }
 
   // What it has shown for `view`, and what that says once it is read.
   Payload statement;

@@ -295,59 +295,7 @@ void Engine::HandleAccept(NodeId from, const Message& message,
     if (ListOf(accept.view) == configuration_.number()) peer.has_spoken = true;
     peer.is_new = false;
   }
-  if (accept.view < peer.votes_in) return;
-  if (accept.view > peer.votes_in) {
-    peer.votes_in = accept.view;
-    peer.accepted = peer.locked = peer.locks = peer.knows = 0;
-    peer.votes.clear();
-  }
-  // It has that much as the vote says, which is looked at in its turn.
-  peer.locks = std::max(peer.locks, accept.locked);
-  // Who has been lied to may know that another log is decided than it has accepted.
-  const Index decided = accept.decided <= place.index ? accept.decided : 0;
-  if (!peer.votes.empty() && peer.votes.back().place == place) {
-    peer.votes.back().decided = std::max(peer.votes.back().decided, decided);
-  } else if (peer.votes.empty() ||
-             peer.votes.back().place.index < place.index) {
-    if (peer.votes.size() >= kVotesMax) peer.votes.pop_front();
-    peer.votes.push_back({place, decided});
-  }
-}
-
-void Engine::CountVotes(Peer& peer) {
-  if (peer.votes_in != begun_.view) return;
-  // Those that differ stay: enough of them tell that this node has been lied to.
-  auto vote = peer.votes.begin();
-  while (vote != peer.votes.end() && vote->place.index <= log_.last_index()) {
-    const Index index = vote->place.index;
-    const bool is_same = log_.Has(vote->place);
-    if (!is_same && index > log_.commit_index()) {
-      ++vote;
-      continue;
-    }
-    if (is_same) {
-      peer.accepted = std::max(peer.accepted, index);
-      peer.knows = std::max(peer.knows, vote->decided);
-    }
-    vote = peer.votes.erase(vote);
-  }
-  peer.locked = std::min(peer.locks, peer.accepted);
-}
-
-Index Engine::ReachedBy(int nodes, Index self, Index Peer::*its) const {
-  std::array<Index, kNodesMax> reached;
-  size_t count = 0;
-  if (configuration_.IsVoter()) reached[count++] = self;
-  for (const NodeId other : configuration_.OtherVoters()) {
-    const Peer& peer = PeerOf(other);
-    reached[count++] = peer.votes_in == begun_.view ? peer.*its : 0;
-  }
-  // Of those who vote, this may be the only one, and its number was another machine's.
-  if (count < static_cast<size_t>(nodes)) return 0;
-  const auto last = reached.begin() + nodes - 1;
-  std::nth_element(reached.begin(), last, reached.begin() + count,
-                   std::greater<>());
-  return *last;
+  votes_.Add(from, accept, place.digest);
 }
 
 void Engine::MaybeLock(Effects& effects) {
@@ -365,17 +313,16 @@ void Engine::MaybeLock(Effects& effects) {
     lock_.at = kNever;
     return;
   }
-  const Index reached =
-      std::min(ReachedBy(configuration_.quorums().most, log_.accepted_index(),
-                         &Peer::accepted),
-               log_.accepted_index());
+  const Index reached = votes_.LockableIndex(begun_.view);
   // What is decided here may wait for this node's word elsewhere.
-  const bool is_wanted =
-      reached > log_.commit_index() ||
-      std::any_of(peers_.begin(), peers_.end(), [&](const Peer& peer) {
-        return peer.up && peer.votes_in == begun_.view &&
-               peer.decided < reached;
-      });
+  const bool is_wanted = reached > log_.commit_index() ||
+                         !NodeSet::FirstN(config_.nodes)
+                              .Where([&](NodeId other) {
+                                return PeerOf(other).up &&
+                                       votes_.ViewOf(other) == begun_.view &&
+                                       PeerOf(other).decided < reached;
+                              })
+                              .empty();
   if (reached <= lock_.up_to || !is_wanted || lock_.record != 0) {
     lock_.at = kNever;
     return;
@@ -395,14 +342,7 @@ void Engine::MaybeLock(Effects& effects) {
 void Engine::MaybeDecide() {
   if (log_.commit_index() >= log_.last_index())
     return;  // Votes count for the own log alone.
-  const Index decided =
-      std::max({ReachedBy(configuration_.quorums().decides,
-                          log_.accepted_index(), &Peer::accepted),
-                ReachedBy(configuration_.quorums().most, log_.locked_index(),
-                          &Peer::locked),
-                // So many do not all lie.
-                ReachedBy(configuration_.quorums().faults + 1, /*self=*/0,
-                          &Peer::knows)});
+  const Index decided = votes_.CommitIndex(begun_.view);
   if (decided <= log_.commit_index()) return;
   log_.Commit(decided);
   wait_.since = now_;

@@ -75,8 +75,7 @@ bool Engine::MayBeginSnapshot(bool soon) const {
       snapshots_.MayBegin() || (soon && snapshots_.IsSettling());
   return !intake_.has_value() && has_room &&
          !configuration_.pending().has_value() &&
-         (own_disk_.has_joined ||
-          HowManyHaveLaterMembers() <= configuration_.quorums().faults);
+         (own_disk_.has_joined || !votes_.IsConfigurationStale());
 }
 
 void Engine::MarkHere() {

@@ -36,11 +36,6 @@ void FieldsOf(Archive& archive, State& state) {
 }
 
 template <typename Archive>
-void FieldsOf(Archive& archive, Vote& vote) {
-  archive(vote.place, vote.decided);
-}
-
-template <typename Archive>
 void FieldsOf(Archive& archive, Vouched& state) {
   archive(state.index, state.pieces, state.state);
 }
@@ -49,10 +44,9 @@ template <typename Archive>
 void FieldsOf(Archive& archive, Peer& peer) {
   archive(peer.up, peer.way, peer.has_spoken, peer.is_new, peer.knows_life,
           peer.next_members, peer.next_told, peer.let_in_at, peer.waits,
-          peer.view, peer.gives_up, peer.decided, peer.votes_in, peer.accepted,
-          peer.locked, peer.locks, peer.knows, peer.votes, peer.statement,
-          peer.witness, peer.is_read, peer.states, peer.forgotten, peer.choice,
-          peer.safe_in, peer.safe, peer.is_safe_true);
+          peer.view, peer.gives_up, peer.decided, peer.statement, peer.witness,
+          peer.is_read, peer.states, peer.forgotten, peer.choice, peer.safe_in,
+          peer.safe, peer.is_safe_true);
 }
 
 template <typename Archive>
@@ -126,7 +120,8 @@ void Engine::Fields(Archive& archive) {
           is_leader_gone_, heir_, wait_, pace_, next_log_, next_, again_at_,
           again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_, lacks_,
           behind_since_, pleas_, at_mark_, snapshot_of_, sum_, writing_, shelf_,
-          intake_, proposals_, compactor_, configuration_, reads_, log_);
+          intake_, proposals_, compactor_, configuration_, reads_, log_,
+          votes_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

@@ -98,10 +98,7 @@ void Engine::LoseState(Effects& effects) {
   fetch_.reset();
   intake_.reset();
   configuration_.DropPending();
-  for (Peer& peer : peers_) {
-    peer.UncountBehind(0);
-    peer.votes.clear();
-  }
+  votes_.DropVotes();
 
   // The log may come from its beginning.
   effects.restored = {
@@ -195,8 +192,7 @@ void Engine::MaybeTakeState(Effects& effects) {
   // Somebody correct has said it.
   if (!state.has_value() || state->place.index != best->index) return;
   // Whose log that was, only those know who were there.
-  if (!state->members.has_value() &&
-      HowManyHaveLaterMembers() > configuration_.quorums().faults) {
+  if (!state->members.has_value() && votes_.IsConfigurationStale()) {
     return;
   }
   if (state->place.index <= log_.last_index() && log_.Has(state->place)) {
@@ -350,14 +346,15 @@ void Engine::Install(Effects& effects) {
     seals_.clear();
     // It may have known more to be decided. That comes again.
     sealed_ = place.index;
-    for (Peer& peer : peers_) peer.UncountBehind(0);
+    votes_.UncountAfter(0);
   }
   const bool has_later_members =
       members.has_value() && members->number > configuration_.number();
   for (size_t node = 0; has_later_members && node < peers_.size(); ++node) {
     const bool is_same =
         intake.state.sessions[node].disk == log_.applied_sessions()[node].disk;
-    if (!is_same && node != config_.self.value()) peers_[node].ForgetWords();
+    if (!is_same && node != config_.self.value())
+      ForgetPeer(NodeId(static_cast<uint32_t>(node)));
   }
   log_.Install(intake.state);
 

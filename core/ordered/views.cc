@@ -627,9 +627,8 @@ void Engine::Begin(Beginning begun, Effects& effects) {
     Say(configuration_.others(), GiveUp{0}, effects);
     gave_up_ = 0;
   }
+  votes_.StartView(begun_.view);
   for (Peer& peer : peers_) {
-    peer.UncountBehind(0);
-    if (peer.votes_in < begun_.view) peer.votes.clear();
     if (peer.ChoiceFor(view_) == nullptr || IsAtWork()) peer.choice.reset();
   }
   proposals_.SetRetryInterval(OwnInterval());
