@@ -26,9 +26,7 @@ Engine::Engine(const Config& config, WellFormed well_formed)
       again_wait_(config.resend_interval),
       sum_(config.digester) {}
 
-bool Engine::IsLeading() const {
-  return IsAtWork() && leads_ == view_ && !is_out_ && TakesPart();
-}
+bool Engine::IsLeading() const { return views_.Leads() && TakesPart(); }
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
     const Config& config, WellFormed well_formed,
@@ -46,12 +44,12 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
 // --- Events ---
 
 void Engine::GoOn(Effects& effects) {
-  if (fetch_.has_value() && fetch_->view == begun_.view &&
+  if (fetch_.has_value() && fetch_->view == views_.installed().view &&
       fetch_->place.index <= log_.commit_index()) {
     fetch_.reset();
     draft_.reset();
   }
-  votes_.Count(begun_.view);
+  votes_.Count(views_.installed().view);
   MatchSeals(effects);
   MaybeAccept(effects);
   MaybeLock(effects);
@@ -60,7 +58,7 @@ void Engine::GoOn(Effects& effects) {
   if (log_.commit_index() > decided)
     MaybeAccept(effects);  // It may have waited for that.
   Deliver(effects);
-  if (pace_.IsSlow(now_) && IsAtWork()) GiveUpLeader(effects);
+  if (pace_.IsSlow(now_) && views_.IsNormal()) GiveUpLeader(effects);
   MaybeTakeMembers(effects);
   MaybeLeave(effects);
   DropLostDrafts();
@@ -84,7 +82,7 @@ void Engine::GoOn(Effects& effects) {
     again_at_ = kNever;
     again_wait_ = configuration_.IsVoter() ? config_.resend_interval
                                            : config_.watermark_interval;
-  } else if (configuration_.IsVoter() && IsAtWork() &&
+  } else if (configuration_.IsVoter() && views_.IsNormal() &&
              told_ < log_.applied_index()) {
     // A node that lacks the votes of liars learns from this word alone what is decided. So news
     // does not wait as long as what has been said in vain.
@@ -156,16 +154,16 @@ void Engine::HandleTick(Time now, Effects& effects) {
 void Engine::GiveUpInTime(Effects& effects) {
   const bool is_mine = leader() == config_.self;
   // An earlier process may have led this view.
-  const bool cannot_lead = is_mine && view_ <= recovered_;
+  const bool cannot_lead = is_mine && !views_.MayLead();
   const bool is_gone = is_leader_gone_ && !is_mine && !PeerOf(leader()).up;
   const bool is_late = now_ >= ImpatientAt();
-  if (is_late && gave_up_ != view_ && TakesPart()) {
+  if (is_late && gave_up_ != views_.current() && TakesPart()) {
     wait_.vain = std::min(wait_.vain + 1, kVainMax);
     wait_.eased_at = now_;
   }
-  const bool is_over = view_ <= over_;
+  const bool is_over = views_.current() <= over_;
   const bool lets_time_stand =
-      IsAtWork() && now_ >= times_.OverdueAt(wait_.begun_at);
+      views_.IsNormal() && now_ >= times_.OverdueAt(wait_.begun_at);
   if (cannot_lead || is_gone || is_late || is_over || lets_time_stand) {
     GiveUpLeader(effects);
   }
@@ -310,7 +308,8 @@ void Engine::HandleTransit(const Transit& transit) {
 
 bool Engine::HasToSayAgain() const {
   if (!configuration_.IsVoter()) return told_ < log_.applied_index();
-  return !IsAtWork() || gave_up_ != 0 || configuration_.pending().has_value() ||
+  return !views_.IsNormal() || gave_up_ != 0 ||
+         configuration_.pending().has_value() ||
          log_.last_index() > log_.commit_index() ||
          told_ < log_.applied_index() ||
          std::any_of(peers_.begin(), peers_.end(), [&](const Peer& peer) {
@@ -322,23 +321,24 @@ void Engine::SayAgain(NodeSet to, Effects& effects) {
   if (!configuration_.IsVoter()) return SayAccepted(to, effects);
   if (!TakesPart()) return;
   SayEnd(to, effects);
-  if (!IsAtWork() && written_.durable_views == written_.views) {
-    Say(to, Left{view_}, effects, next_log_.statement);
-    const Message* const own = PeerOf(config_.self).ChoiceFor(view_);
+  if (!views_.IsNormal() && written_.durable_views == written_.views) {
+    Say(to, Left{views_.current()}, effects, next_log_.statement);
+    const Message* const own = PeerOf(config_.self).ChoiceFor(views_.current());
     if (own != nullptr) effects.send.push_back({to, *own});
     if (next_log_.safe.has_value() &&
         written_.durable_entries >= next_log_.safe_needs) {
-      Say(to, Safe{view_, next_log_.safe->place.index}, effects,
+      Say(to, Safe{views_.current(), next_log_.safe->place.index}, effects,
           WriteSigned(*next_log_.safe));
     }
   }
   if (gave_up_ != 0) Say(to, GiveUp{gave_up_}, effects);
   SayAccepted(to, effects);
-  if (!IsLeading() || sealed_ == begun_.place.index) return;
+  if (!IsLeading() || sealed_ == views_.installed().place.index) return;
   const Place place = log_.chain().PlaceAt(sealed_);
-  Say(to & configuration_.quorums().voters, Seal{view_, sealed_}, effects,
-      WriteSigned({place, configuration_.notary().Sign(Purpose::kOrder, view_,
-                                                       place)}));
+  Say(to & configuration_.quorums().voters, Seal{views_.current(), sealed_},
+      effects,
+      WriteSigned({place, configuration_.notary().Sign(
+                              Purpose::kOrder, views_.current(), place)}));
 }
 
 void Engine::FindReadable() {
@@ -350,7 +350,7 @@ bool Engine::Lacks() const {
   const bool lacks_sealed =
       !seals_.empty() && seals_.back().at.place.index > log_.last_index();
   return fetch_.has_value() || lacks_sealed || intake_.has_value() ||
-         IsStateTold() || votes_.IsAnyAhead(begun_.view);
+         IsStateTold() || votes_.IsAnyAhead(views_.installed().view);
 }
 
 // --- What others ask ---
@@ -370,10 +370,11 @@ Time Engine::NextDeadline() const {
   if (configuration_.members().listeners.Contains(config_.self)) {
     next = std::min(next, lists_.count_at);
   }
-  if (gave_up_ != view_ && !configuration_.OtherVoters().empty() &&
+  if (gave_up_ != views_.current() && !configuration_.OtherVoters().empty() &&
       TakesPart()) {
-    next = std::min(next, view_ <= over_ ? now_ : ImpatientAt());
-    if (IsAtWork()) next = std::min(next, times_.OverdueAt(wait_.begun_at));
+    next = std::min(next, views_.current() <= over_ ? now_ : ImpatientAt());
+    if (views_.IsNormal())
+      next = std::min(next, times_.OverdueAt(wait_.begun_at));
   }
   const Duration interval = OwnInterval();
   if (reads_.waits()) next = std::min(next, reads_.asked_at() + interval);
@@ -391,9 +392,10 @@ absl::Status Engine::Admission() const {
 
 std::optional<Leadership> Engine::Leads() const {
   // Who has started again does not lead the view in which it finds itself.
-  const bool has_led = leader() == config_.self && view_ <= recovered_;
-  if (!IsAtWork() || has_led) return Leadership{std::nullopt, view_};
-  return Leadership{leader(), view_};
+  const bool has_led = leader() == config_.self && !views_.MayLead();
+  if (!views_.IsNormal() || has_led)
+    return Leadership{std::nullopt, views_.current()};
+  return Leadership{leader(), views_.current()};
 }
 
 Seq Engine::Watermark(NodeId origin) const {
@@ -416,16 +418,17 @@ MemoryUse Engine::Memory() const {
 }
 
 void Engine::Describe(StateListener& listener) const {
-  listener.OnLine("ordered", IsAtWork() ? "is in" : "comes to",
-                  absl::StrCat("view ", view_, ", led by p", leader().value()));
-  if (gave_up_ == view_) {
+  listener.OnLine(
+      "ordered", views_.IsNormal() ? "is in" : "comes to",
+      absl::StrCat("view ", views_.current(), ", led by p", leader().value()));
+  if (gave_up_ == views_.current()) {
     listener.OnLine("ordered", "leader", "is given up by this node");
   }
-  if (!IsAtWork() && LineLeader() != config_.self) {
+  if (!views_.IsNormal() && LineLeader() != config_.self) {
     const char* why = "was given up";
     if (pace_.IsSlow(now_)) why = "was slow";
     if (now_ >= times_.OverdueAt(wait_.begun_at)) why = "let nothing expire";
-    if (is_out_) why = "broke a rule";
+    if (views_.is_abandoned()) why = "broke a rule";
     if (!PeerOf(LineLeader()).up) why = "is out of reach";
     listener.OnLine("ordered", "last leader", why);
   }
@@ -452,8 +455,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
     if (IsOfSnapshot(record.kind)) NoteSnapshotRecord(record);
   }
   log_.Restore(*state);
-  view_ = state->view;
-  begun_ = state->installed;
+  views_.Restore(state->view, state->installed);
   vouched_ = std::move(state->endorsed);
   PeerOf(config_.self).safe_in = state->endorsed_view;
   own_disk_.has_joined = state->is_admitted;
@@ -482,12 +484,12 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
           1,
       now_);
   const bool is_alone = configuration_.OtherVoters().empty();
-  if (!records.empty() && !is_alone) recovered_ = view_;
-  if (recovered_ == 0 && leader() == config_.self) leads_ = view_;
+  if (!records.empty() && !is_alone) views_.Fence();
+  if (views_.MayLead() && leader() == config_.self) views_.Lead();
   lock_.up_to = log_.locked_index();
   sealed_ = is_alone ? std::max(log_.accepted_index(), log_.entries().base())
                      : log_.last_index();
-  if (!IsAtWork()) next_log_.statement = MyStatement();
+  if (!views_.IsNormal()) next_log_.statement = MyStatement();
   return absl::OkStatus();
 }
 

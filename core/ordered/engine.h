@@ -54,6 +54,7 @@
 #include "core/ordered/shelf.h"
 #include "core/ordered/state_sum.h"
 #include "core/ordered/times.h"
+#include "core/ordered/view_state.h"
 #include "core/ordered/vote_tally.h"
 #include "core/ordered/voted_log.h"
 #include "core/replicator.h"
@@ -124,15 +125,17 @@ class Engine final : public Replicator {
 
   Peer& PeerOf(NodeId node) { return peers_[node.value()]; }
   const Peer& PeerOf(NodeId node) const { return peers_[node.value()]; }
-  NodeId leader() const { return configuration_.quorums().LeaderOf(view_); }
+  NodeId leader() const {
+    return configuration_.quorums().LeaderOf(views_.current());
+  }
   // Of the view that has begun last here, and with it of the log.
   NodeId LineLeader() const {
-    return configuration_.quorums().LeaderOf(begun_.view);
+    return configuration_.quorums().LeaderOf(views_.installed().view);
   }
-  // Whether the view that it is in has begun here.
-  bool IsAtWork() const { return view_ == begun_.view; }
   bool IsLeading() const;
-  InstanceId Self() const { return {config_.epoch, config_.self, Seq(view_)}; }
+  InstanceId Self() const {
+    return {config_.epoch, config_.self, Seq(views_.current())};
+  }
   template <typename T>
   void Say(NodeSet to, const T& message, Effects& effects,
            std::string payload = {}) const {
@@ -241,8 +244,6 @@ class Engine final : public Replicator {
   void HandleAsk(NodeId from, const Message& message, Effects& effects);
   void HandleAnswer(NodeId, const ordered::Order&, const Message&, Effects&);
   void TakeAnswers(Effects& effects);
-  // That is known to have begun, though the log is not here yet; else 0.
-  ordered::View LaterView() const;
   void FindWhatIsLacking(Effects& effects);
   // What the disk needs to take the draft for the log once `view` begins.
   void WriteDraft(Draft& draft, ordered::View view, Effects& effects);
@@ -313,16 +314,11 @@ class Engine final : public Replicator {
   Journal journal_;
   SnapshotWriter snapshots_;  // Of the journal: all records go through it.
 
-  ordered::View view_ = 1;
-  Beginning begun_;
-  ordered::View leads_ = 0;      // In which this process leads,
-  ordered::View recovered_ = 0;  // and up to which an earlier one may have.
   Written written_;
 
   std::map<Index, Message> early_;  // ORDERs that have overtaken others.
   std::deque<Sealed> seals_;        // Behind what is accepted.
   Index sealed_ = 0;                // As a leader: so much is signed.
-  bool is_out_ = false;  // It takes nothing more from the leader of this line.
   Locking lock_;
   Index told_ = 0;  // As others have heard.
   std::vector<Peer> peers_;
@@ -337,7 +333,6 @@ class Engine final : public Replicator {
   Waiting wait_;
   Pace pace_;
   NextLog next_log_;
-  std::optional<Beginning> next_;  // Proven, but the log is not here yet.
   Time again_at_ = kNever;
   Duration again_wait_ = 0;
 
@@ -366,6 +361,7 @@ class Engine final : public Replicator {
                             proposals_};
   VotedLog log_{config_};
   VoteTally votes_{config_.nodes, configuration_, log_};
+  ViewState views_;
 };
 
 }  // namespace distdb::ordered

@@ -115,8 +115,8 @@ void Engine::AskAgain(Effects& effects) {
 void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
   const auto ask = ReadNumbers<Ask>(message.digest);
   if (ask.index == 0) {
-    if (ask.view >= begun_.view) return;
-    Beginning told = begun_;
+    if (ask.view >= views_.installed().view) return;
+    Beginning told = views_.installed();
     if (ListOf(ask.view) < configuration_.number()) {
       // First it is to know who the next ones are.
       const auto next = configuration_.history().find(ListOf(ask.view) + 1);
@@ -141,7 +141,7 @@ void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
   // Who has all that it names gets the rest from its leader, as the others have got it.
   const bool goes_on = ask.after == ask.index &&
                        ask.after >= log_.entries().base() && IsLeading() &&
-                       ask.view == view_ && draft == nullptr;
+                       ask.view == views_.current() && draft == nullptr;
   const Index last = goes_on ? log_.last_index() : place.index;
   const Index fork = draft != nullptr ? draft->fork.index : last;
   size_t bytes = 0;
@@ -162,9 +162,11 @@ void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
               entry.instance, entry.payload)});
   }
   // With its leader's word it can be accepted.
-  if (ask.view != begun_.view || !log_.accepted_head().place.index) return;
-  Say(NodeSet::Of(from), Seal{begun_.view, log_.accepted_head().place.index},
-      effects, WriteSigned(log_.accepted_head()));
+  if (ask.view != views_.installed().view || !log_.accepted_head().place.index)
+    return;
+  Say(NodeSet::Of(from),
+      Seal{views_.installed().view, log_.accepted_head().place.index}, effects,
+      WriteSigned(log_.accepted_head()));
 }
 
 void Engine::HandleAnswer(NodeId from, const ordered::Order& order,
@@ -189,18 +191,19 @@ void Engine::HandleAnswer(NodeId from, const ordered::Order& order,
 void Engine::TakeAnswers(Effects& effects) {
   std::map<Index, Entry>& ahead = fetch_->ahead;
   // Where f + 1 nodes have accepted the log, a correct one has checked its times.
-  const bool is_certain = fetch_->decided > 0 ||
-                          (next_.has_value() && next_->place == fetch_->place);
+  const bool is_certain =
+      fetch_->decided > 0 || (views_.certified().has_value() &&
+                              views_.certified()->place == fetch_->place);
   // Else only so much is taken behind what is decided. A view may have to begin with the log of a
   // node that alone knows more to be. But f + 1 correct nodes hold that part. Or an earlier view
   // began with that log, as the node's statement proves.
-  const bool is_of_line = fetch_->view == begun_.view;
+  const bool is_of_line = fetch_->view == views_.installed().view;
   Index known = std::max(DecidedElsewhere(peers_, configuration_.OtherVoters(),
                                           configuration_.quorums().faults),
                          log_.commit_index());
   for (const NodeId other : configuration_.OtherVoters()) {
     const Witness* const witness = is_of_line ? nullptr : WitnessOf(other);
-    if (witness == nullptr || witness->view < begun_.view) continue;
+    if (witness == nullptr || witness->view < views_.installed().view) continue;
     known = std::max(known, witness->begun.index);
   }
   const auto is_known = [&](Index index) {
@@ -262,15 +265,18 @@ void Engine::TakeAnswers(Effects& effects) {
   fetch_wait_ = 0;
   const auto& its = votes_.Unmatched(LineLeader());
   const bool has_more = !its.empty() && its.back().place.index > place.index;
-  if (!is_of_line || is_out_ || !has_more || log_.last_index() != place.index)
+  if (!is_of_line || views_.is_abandoned() || !has_more ||
+      log_.last_index() != place.index)
     return;
   Say(NodeSet::Of(LineLeader()),
-      Ask{.view = begun_.view, .after = place.index, .index = place.index},
+      Ask{.view = views_.installed().view,
+          .after = place.index,
+          .index = place.index},
       effects, WriteDigest(place.digest));
 }
 
 void Engine::EndFetch(Effects& effects) {
-  const bool is_of_line = fetch_->view == begun_.view;
+  const bool is_of_line = fetch_->view == views_.installed().view;
   fetch_.reset();
   draft_.reset();
   std::erase_if(seals_, [](const Sealed& seal) { return seal.record == 0; });
@@ -296,8 +302,9 @@ void Engine::Adopt(Effects& effects) {
   if (!log_.Has(draft_->fork)) return draft_.reset();
   // What it has accepted stays, but where another log is decided. So does the log with which the
   // view began, also before it is accepted: it may have decided entries that nobody here knows of.
-  const Index stays = std::max(log_.accepted_index(),
-                               log_.Has(begun_.place) ? begun_.place.index : 0);
+  const Index stays = std::max(
+      log_.accepted_index(),
+      log_.Has(views_.installed().place) ? views_.installed().place.index : 0);
   Index index = draft_->fork.index;
   for (Draft::Item& item : draft_->items) {
     ++index;
@@ -315,15 +322,14 @@ void Engine::Adopt(Effects& effects) {
       });
       log_.Truncate(index - 1);
     }
-    AppendHeld(item.entry, log_.last_index() + 1, begun_.view, effects);
+    AppendHeld(item.entry, log_.last_index() + 1, views_.installed().view,
+               effects);
     item.record = written_.entries;
     log_.Append(std::move(item));
   }
   log_.Commit(std::max(log_.commit_index(), fetch_->decided));
   draft_.reset();
 }
-
-View Engine::LaterView() const { return next_.has_value() ? next_->view : 0; }
 
 void Engine::FindWhatIsLacking(Effects& effects) {
   behind_since_ = now_;
@@ -337,8 +343,10 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     Say(configuration_.others(), Get(), effects);
   }
   for (const NodeId other : configuration_.others()) {
-    if (votes_.ViewOf(other) <= std::max(begun_.view, LaterView())) continue;
-    Say(NodeSet::Of(other), Ask{.view = begun_.view}, effects,
+    if (votes_.ViewOf(other) <=
+        std::max(views_.installed().view, views_.CertifiedView()))
+      continue;
+    Say(NodeSet::Of(other), Ask{.view = views_.installed().view}, effects,
         WriteDigest(Digest()));
   }
   if (fetch_.has_value()) {
@@ -360,7 +368,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
       const Index before = fetch_->ahead.begin()->first - 1;
       if (before >= log_.entries().base() && before <= log_.last_index()) {
         BeginDraft(before);
-        if (fetch_->view == begun_.view) {
+        if (fetch_->view == views_.installed().view) {
           const Index known =
               std::max(log_.commit_index(),
                        DecidedElsewhere(peers_, configuration_.OtherVoters(),
@@ -378,7 +386,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
       if (is_gone && own_disk_.has_joined) LoseDisk(effects);
       fetch_.reset();
       draft_.reset();
-      next_.reset();
+      views_.DropCertificate();
       std::erase_if(seals_,
                     [](const Sealed& seal) { return seal.record == 0; });
       return;
@@ -393,10 +401,10 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     // Another one may have it, too.
     fetch_->from = NextAfter(fetch_->from, configuration_.others());
     // A leader that lies may have begun the view with another log there.
-    if (LaterView() == fetch_->view &&
+    if (views_.CertifiedView() == fetch_->view &&
         votes_.ViewOf(fetch_->from) == fetch_->view) {
-      Say(NodeSet::Of(fetch_->from), Ask{.view = begun_.view}, effects,
-          WriteDigest(Digest()));
+      Say(NodeSet::Of(fetch_->from), Ask{.view = views_.installed().view},
+          effects, WriteDigest(Digest()));
     }
     return AskAgain(effects);
   }
@@ -406,7 +414,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
   };
   std::map<std::pair<Index, Digest>, Voters> places;
   for (const NodeId other : configuration_.OtherVoters()) {
-    if (votes_.ViewOf(other) != begun_.view) continue;
+    if (votes_.ViewOf(other) != views_.installed().view) continue;
     for (const auto& [place, decided] : votes_.Unmatched(other)) {
       Voters& voters = places[{place.index, place.digest}];
       voters.all.Insert(other);
@@ -425,7 +433,8 @@ void Engine::FindWhatIsLacking(Effects& effects) {
             ? found.index
             : Largest(voters.decided, configuration_.quorums().faults + 1);
     if (decided > log_.commit_index()) {
-      return Want(begun_.view, found, decided, *nodes.begin(), effects);
+      return Want(views_.installed().view, found, decided, *nodes.begin(),
+                  effects);
     }
     if (!accepted.has_value() && found.index > log_.accepted_index()) {
       accepted = {found, *nodes.begin()};
@@ -435,14 +444,16 @@ void Engine::FindWhatIsLacking(Effects& effects) {
   if (!seals_.empty() && seals_.back().at.place.index > log_.last_index()) {
     const SignedPlace& at = seals_.back().at;
     if (configuration_.notary().Verify(LineLeader(), Purpose::kOrder,
-                                       begun_.view, at.place, at.signature)) {
-      return Want(begun_.view, at.place, /*decided=*/0, LineLeader(), effects);
+                                       views_.installed().view, at.place,
+                                       at.signature)) {
+      return Want(views_.installed().view, at.place, /*decided=*/0,
+                  LineLeader(), effects);
     }
     seals_.pop_back();
   }
   if (accepted.has_value()) {
-    Want(begun_.view, accepted->first, /*decided=*/0, accepted->second,
-         effects);
+    Want(views_.installed().view, accepted->first, /*decided=*/0,
+         accepted->second, effects);
   }
 }
 

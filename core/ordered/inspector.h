@@ -17,8 +17,8 @@ class Inspector {
       : engine_(static_cast<const Engine&>(replicator)) {}
 
   // To which the node has come, and the last one that has begun there.
-  View view() const { return engine_.view_; }
-  const Beginning& begun() const { return engine_.begun_; }
+  View view() const { return engine_.views_.current(); }
+  const Beginning& begun() const { return engine_.views_.installed(); }
   Notary notary() const { return engine_.configuration_.notary(); }
   const Chain& chain() const { return engine_.log_.chain(); }
   // In the view that has begun. These are void where the chain lacks that place.

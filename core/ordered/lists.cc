@@ -113,14 +113,14 @@ void Engine::HearOfNextMembers(const Beginning& begun, NodeId from,
     log_.Commit(place.index);  // It only did not know that.
     return;
   }
-  next_.reset();  // What came after that view is in there, too.
+  views_.DropCertificate();  // What came after that view is in there, too.
   log_.NoteForeign(place.index);
   if (fetch_.has_value() && fetch_->place == place) {
     // It may have asked before it knew that. Then it would keep what it has accepted.
-    if (fetch_->view == begun_.view) fetch_->decided = place.index;
+    if (fetch_->view == views_.installed().view) fetch_->decided = place.index;
     return;
   }
-  Want(begun_.view, place, /*decided=*/place.index, from, effects);
+  Want(views_.installed().view, place, /*decided=*/place.index, from, effects);
 }
 
 void Engine::MaybeTakeMembers(Effects& effects) {
@@ -176,9 +176,8 @@ void Engine::BeginMembers(Effects& effects) {
   lists_.counted = configuration_.first_view().place.index;
   lists_.given_up = 0;
   reads_.SetQuorums(configuration_.quorums());
-  view_ = configuration_.first_view().view;
+  views_.EnterConfiguration(configuration_.number());
   next_log_ = NextLog();
-  next_.reset();
   pleas_.clear();  // Who is there still says it again.
   Begin(configuration_.first_view(), effects);
   own_disk_.ask_at = kNever;
@@ -212,13 +211,13 @@ void Engine::HandleChangeMembers(const ChangeMembers& change,
       .payload = Payload(WriteMembers(change.next) + change.signature)};
   if (leader() != config_.self) {
     effects.send.push_back(
-        {configuration_.OtherVoters(), ProposalOf(view_, entry)});
+        {configuration_.OtherVoters(), ProposalOf(views_.current(), entry)});
   }
   OrderMembers(entry, effects);
 }
 
 void Engine::OrderMembers(const Entry& entry, Effects& effects) {
-  if (!TakesPart() || !IsAtWork() || EndsAt(log_.last_index()) ||
+  if (!TakesPart() || !views_.IsNormal() || EndsAt(log_.last_index()) ||
       !configuration_.IsNext(entry) || !validator_.IsSigned(entry)) {
     return;
   }
@@ -264,8 +263,8 @@ void Engine::PleadForMembers(const Entry& entry, bool of_listener,
   const Duration waited = now_ - lists_.asked_at;
   // A listener that lies could have one correct leader after the other given up.
   const Duration patience = Patience() << (of_listener ? lists_.given_up : 0);
-  if (waited >= 2 * patience && over_ < view_) {
-    over_ = view_;
+  if (waited >= 2 * patience && over_ < views_.current()) {
+    over_ = views_.current();
     // It may only have been slow.
     uint32_t& doubled = of_listener ? lists_.given_up : wait_.vain;
     doubled = std::min(doubled + 1, kDoubledMax);
@@ -273,7 +272,8 @@ void Engine::PleadForMembers(const Entry& entry, bool of_listener,
   }
   if (waited < patience) return;
   // It may have been kept from the leader.
-  effects.send.push_back({NodeSet::Of(leader()), ProposalOf(view_, entry)});
+  effects.send.push_back(
+      {NodeSet::Of(leader()), ProposalOf(views_.current(), entry)});
 }
 
 void Engine::AskToCount(Effects& effects) {
@@ -292,7 +292,7 @@ void Engine::AskToCount(Effects& effects) {
                     .payload = Payload(std::move(list))};
   // It may not know yet who leads.
   effects.send.push_back(
-      {configuration_.OtherVoters(), ProposalOf(view_, entry)});
+      {configuration_.OtherVoters(), ProposalOf(views_.current(), entry)});
 }
 
 }  // namespace distdb::ordered

@@ -89,7 +89,7 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
     if (!was_let_in || now_ < peer.let_in_at + Pause(peer.waits)) return;
     peer.let_in_at = now_;
     ++peer.waits;
-    over_ = begun_.view;
+    over_ = views_.installed().view;
     return;
   }
   if (own_disk_.has_joined || own_disk_.let_in_at != 0) return;
@@ -137,8 +137,7 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
 
 void Engine::LoseDisk(Effects& effects) {
   // What it has led, it does not lead again.
-  recovered_ = std::max(recovered_, view_);
-  leads_ = 0;
+  views_.Fence();
   own_disk_.has_joined = false;
   own_disk_.let_in_at = 0;
   own_disk_.known_by = own_disk_.new_to = NodeSet();
@@ -161,7 +160,7 @@ void Engine::Join(Effects& effects) {
 
 void Engine::MaybeJoin(Effects& effects) {
   if (own_disk_.is_lost && own_disk_.let_in_at != 0 &&
-      begun_.place.index >= own_disk_.let_in_at) {
+      views_.installed().place.index >= own_disk_.let_in_at) {
     Join(effects);
   }
 }
@@ -171,7 +170,7 @@ void Engine::NoteNewDisk(const Entry& entry, Index index, Effects& effects) {
   PeerOf(origin).let_in_at = now_;
   if (origin != config_.self) {
     // Where the view has changed since, nothing has to end.
-    if (index > begun_.place.index) over_ = begun_.view;
+    if (index > views_.installed().place.index) over_ = views_.installed().view;
     return;
   }
   if (own_disk_.is_lost && entry.payload == Opening()) {

@@ -29,16 +29,18 @@ constexpr Duration kEaseTime = 10 * kSecond;
 }  // namespace
 
 void Engine::Blame(NodeId node, Effects& effects) const {
-  effects.faults.push_back({.node = node,
-                            .kind = FaultKind::kMalformedPayload,
-                            .instance = {config_.epoch, node, Seq(view_)}});
+  effects.faults.push_back(
+      {.node = node,
+       .kind = FaultKind::kMalformedPayload,
+       .instance = {config_.epoch, node, Seq(views_.current())}});
 }
 
 // --- The leader ---
 
 void Engine::OrderNext(Entry entry, Effects& effects) {
   const Index index = log_.last_index() + 1;
-  const ordered::Order order{.view = view_, .life = entry.life, .index = index};
+  const ordered::Order order{
+      .view = views_.current(), .life = entry.life, .index = index};
   if (!configuration_.others().empty()) {
     effects.send.push_back(
         {configuration_.others(), Tell(order, entry.instance, entry.payload)});
@@ -51,10 +53,10 @@ void Engine::SealLine(Effects& effects) {
   if (!IsLeading() || sealed_ >= log_.last_index()) return;
   sealed_ = log_.last_index();
   const Place place = log_.chain().PlaceAt(sealed_);
-  const SignedPlace at{
-      place, configuration_.notary().Sign(Purpose::kOrder, view_, place)};
+  const SignedPlace at{place, configuration_.notary().Sign(
+                                  Purpose::kOrder, views_.current(), place)};
   // Not to those without a vote: a sole voter may sign another log after a crash.
-  Say(configuration_.OtherVoters(), Seal{view_, sealed_}, effects,
+  Say(configuration_.OtherVoters(), Seal{views_.current(), sealed_}, effects,
       WriteSigned(at));
   seals_.push_back({.at = at, .is_true = true});
 }
@@ -72,7 +74,7 @@ void Engine::AppendHeld(const Entry& entry, Index index, ordered::View view,
       {.kind = RecordKind::kHeld,
        .instance = entry.instance,
        .digest = WriteNumbers(HeldRecord{.view = view,
-                                         .begun = begun_.view,
+                                         .begun = views_.installed().view,
                                          .life = entry.life,
                                          .index = index,
                                          .decided = log_.commit_index(),
@@ -82,7 +84,7 @@ void Engine::AppendHeld(const Entry& entry, Index index, ordered::View view,
 }
 
 void Engine::AppendEntry(Entry entry, Effects& effects) {
-  AppendHeld(entry, log_.last_index() + 1, begun_.view, effects);
+  AppendHeld(entry, log_.last_index() + 1, views_.installed().view, effects);
   log_.Append(std::move(entry), written_.entries);
 }
 
@@ -91,7 +93,9 @@ void Engine::HandleOrder(NodeId from, const Message& message,
   const auto order = ReadNumbers<ordered::Order>(message.digest);
   if (order.asked != 0) return HandleAnswer(from, order, message, effects);
   // Also one that has left the view follows it, until the next one begins.
-  if (order.view != begun_.view || from != LineLeader() || is_out_) return;
+  if (order.view != views_.installed().view || from != LineLeader() ||
+      views_.is_abandoned())
+    return;
   if (HasTooMuchToDecide()) return;
   if (order.index != log_.last_index() + 1) {
     // What is missing is asked for, unless it comes in a moment.
@@ -129,8 +133,8 @@ bool Engine::HasTooMuchToDecide() const {
 }
 
 void Engine::LeaveLine(Effects& effects) {
-  is_out_ = true;
-  if (IsAtWork()) GiveUpLeader(effects);
+  views_.Abandon();
+  if (views_.IsNormal()) GiveUpLeader(effects);
 }
 
 // --- What is signed ---
@@ -138,8 +142,9 @@ void Engine::LeaveLine(Effects& effects) {
 void Engine::HandleSeal(NodeId from, const Message& message, Effects& effects) {
   const auto seal = ReadNumbers<Seal>(message.digest);
   if (!configuration_.IsVoter()) return;  // It goes by the votes.
-  if (seal.view != begun_.view || seal.index <= log_.accepted_index() ||
-      seal.index < log_.chain().base() || seals_.size() >= kVotesMax ||
+  if (seal.view != views_.installed().view ||
+      seal.index <= log_.accepted_index() || seal.index < log_.chain().base() ||
+      seals_.size() >= kVotesMax ||
       (!seals_.empty() && seals_.back().at.place.index >= seal.index)) {
     return;
   }
@@ -147,27 +152,27 @@ void Engine::HandleSeal(NodeId from, const Message& message, Effects& effects) {
   const SignedPlace at = ReadSigned(seal.index, reader);
   if (!reader.ok() || reader.remaining() > 0) return Blame(from, effects);
   // Others pass on what it has signed, or say so.
-  const bool is_its_own =
-      from == LineLeader() ||
-      configuration_.notary().Verify(LineLeader(), Purpose::kOrder, begun_.view,
-                                     at.place, at.signature);
+  const bool is_its_own = from == LineLeader() ||
+                          configuration_.notary().Verify(
+                              LineLeader(), Purpose::kOrder,
+                              views_.installed().view, at.place, at.signature);
   if (is_its_own) seals_.push_back({.at = at});
 }
 
 uint64_t Engine::AppendSeal(const SignedPlace& at, Index locked,
                             Effects& effects) {
-  snapshots_.Append(
-      {.kind = RecordKind::kSealed,
-       .instance = Self(),
-       .digest = WriteNumbers(SealRecord{begun_.view, at.place.index, locked}),
-       .payload = Payload(WriteSigned(at))},
-      effects);
+  snapshots_.Append({.kind = RecordKind::kSealed,
+                     .instance = Self(),
+                     .digest = WriteNumbers(SealRecord{views_.installed().view,
+                                                       at.place.index, locked}),
+                     .payload = Payload(WriteSigned(at))},
+                    effects);
   pace_.NoteWritten(now_, ++written_.seals);
   return written_.seals;
 }
 
 void Engine::MatchSeals(Effects& effects) {
-  if (!IsAtWork()) return;
+  if (!views_.IsNormal()) return;
   for (size_t i = 0; i < seals_.size(); ++i) {
     Sealed& seal = seals_[i];
     if (seal.record != 0) continue;
@@ -176,11 +181,12 @@ void Engine::MatchSeals(Effects& effects) {
     if (!log_.Has(place)) {
       // It has signed another log than it has sent. Or this is no word of it.
       const bool has_lied = configuration_.notary().Verify(
-          LineLeader(), Purpose::kOrder, begun_.view, place, seal.at.signature);
+          LineLeader(), Purpose::kOrder, views_.installed().view, place,
+          seal.at.signature);
       seals_.resize(i);
       if (!has_lied) return;
       // What has come from others may be of a later view.
-      if (log_.foreign_index() <= begun_.place.index) {
+      if (log_.foreign_index() <= views_.installed().place.index) {
         effects.faults.push_back(
             {.node = LineLeader(),
              .kind = FaultKind::kConflictingSend,
@@ -191,7 +197,7 @@ void Engine::MatchSeals(Effects& effects) {
       return LeaveLine(effects);
     }
     // A view only adds to its first log. What a later view has decided may have replaced that here.
-    const Place& first = begun_.place;
+    const Place& first = views_.installed().place;
     if (first.index >= log_.chain().base() &&
         (place.index < first.index || !log_.Has(first))) {
       seals_.resize(i);
@@ -202,7 +208,7 @@ void Engine::MatchSeals(Effects& effects) {
 }
 
 bool Engine::HasToCheck() const {
-  if (!IsAtWork() || is_out_) return false;
+  if (!views_.IsNormal() || views_.is_abandoned()) return false;
   const auto last =
       std::find_if(seals_.rbegin(), seals_.rend(),
                    [](const Sealed& seal) { return seal.record != 0; });
@@ -222,9 +228,10 @@ void Engine::CheckSignatures(Effects& effects) {
   if (last == seals_.size()) return;
   Sealed& seal = seals_[last];
   const Place place = seal.at.place;
-  seal.is_true = seal.is_true || configuration_.notary().Verify(
-                                     LineLeader(), Purpose::kOrder, begun_.view,
-                                     place, seal.at.signature);
+  seal.is_true = seal.is_true ||
+                 configuration_.notary().Verify(LineLeader(), Purpose::kOrder,
+                                                views_.installed().view, place,
+                                                seal.at.signature);
   if (!seal.is_true) {
     seals_.erase(seals_.begin() + static_cast<ptrdiff_t>(last));
     return;
@@ -235,10 +242,12 @@ void Engine::CheckSignatures(Effects& effects) {
 }
 
 void Engine::MaybeAccept(Effects& effects) {
-  if (!IsAtWork() || is_out_ || !TakesPart() || seals_.empty()) return;
+  if (!views_.IsNormal() || views_.is_abandoned() || !TakesPart() ||
+      seals_.empty())
+    return;
   // A node that is far behind first hears what is decided.
   const Index most = std::clamp(
-      begun_.place.index,
+      views_.installed().place.index,
       log_.commit_index() + UndecidedEntriesMax(configuration_.quorums()),
       log_.commit_index() + ContentsMax(configuration_.quorums()));
   const Index end =
@@ -265,7 +274,7 @@ void Engine::SayAccepted(NodeSet to, Effects& effects) {
   // What it has accepted is void where another log is decided. It does not call that decided.
   const bool is_void = !log_.Has(log_.accepted_head().place);
   Say(to,
-      Accept{begun_.view, is_void ? 0 : log_.accepted_index(),
+      Accept{views_.installed().view, is_void ? 0 : log_.accepted_index(),
              log_.applied_index(), log_.locked_index()},
       effects,
       WriteDigest(is_void ? Digest() : log_.accepted_head().place.digest));
@@ -300,7 +309,7 @@ void Engine::HandleAccept(NodeId from, const Message& message,
 
 void Engine::MaybeLock(Effects& effects) {
   if (configuration_.quorums().decides == configuration_.quorums().most ||
-      !IsAtWork() || is_out_ || !TakesPart()) {
+      !views_.IsNormal() || views_.is_abandoned() || !TakesPart()) {
     lock_.at = kNever;
     return;
   }
@@ -313,16 +322,17 @@ void Engine::MaybeLock(Effects& effects) {
     lock_.at = kNever;
     return;
   }
-  const Index reached = votes_.LockableIndex(begun_.view);
+  const Index reached = votes_.LockableIndex(views_.installed().view);
   // What is decided here may wait for this node's word elsewhere.
-  const bool is_wanted = reached > log_.commit_index() ||
-                         !NodeSet::FirstN(config_.nodes)
-                              .Where([&](NodeId other) {
-                                return PeerOf(other).up &&
-                                       votes_.ViewOf(other) == begun_.view &&
-                                       PeerOf(other).decided < reached;
-                              })
-                              .empty();
+  const bool is_wanted =
+      reached > log_.commit_index() ||
+      !NodeSet::FirstN(config_.nodes)
+           .Where([&](NodeId other) {
+             return PeerOf(other).up &&
+                    votes_.ViewOf(other) == views_.installed().view &&
+                    PeerOf(other).decided < reached;
+           })
+           .empty();
   if (reached <= lock_.up_to || !is_wanted || lock_.record != 0) {
     lock_.at = kNever;
     return;
@@ -342,7 +352,7 @@ void Engine::MaybeLock(Effects& effects) {
 void Engine::MaybeDecide() {
   if (log_.commit_index() >= log_.last_index())
     return;  // Votes count for the own log alone.
-  const Index decided = votes_.CommitIndex(begun_.view);
+  const Index decided = votes_.CommitIndex(views_.installed().view);
   if (decided <= log_.commit_index()) return;
   log_.Commit(decided);
   wait_.since = now_;

@@ -97,7 +97,7 @@ void Engine::HandOver(const InstanceId& id, uint32_t life,
   NodeSet to = NodeSet::Of(leader()).With(LineLeader()).Without(config_.self);
   if (to_all || to.empty()) to = configuration_.others();
   effects.send.push_back(
-      {to, Tell(sequence::Propose{view_, life}, id, payload)});
+      {to, Tell(sequence::Propose{views_.current(), life}, id, payload)});
 }
 
 void Engine::HandOverAll(bool to_all, Effects& effects) {
@@ -112,9 +112,10 @@ void Engine::HandOverAll(bool to_all, Effects& effects) {
   }
   const Session& session = log_.entries().SessionOf(config_.self);
   // Others have to see what is in the log and not decided.
-  const Seq has = IsAtWork() && session.life == proposals_.session() && !to_all
-                      ? session.seq
-                      : Seq(0);
+  const Seq has =
+      views_.IsNormal() && session.life == proposals_.session() && !to_all
+          ? session.seq
+          : Seq(0);
   if (proposals_.is_open()) {
     proposals_.Retry(
         has,

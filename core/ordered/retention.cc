@@ -111,8 +111,8 @@ void Engine::BeginSnapshot(const State& state, Effects& effects) {
                          ? state.place
                          : log_.chain().PlaceAt(log_.entries().base());
   std::string header = WriteCheckpointHeader(
-      {state, base, view_, begun_, log_.accepted_index(), log_.accepted_head(),
-       log_.locked_index(), log_.read_index(),
+      {state, base, views_.current(), views_.installed(), log_.accepted_index(),
+       log_.accepted_head(), log_.locked_index(), log_.read_index(),
        own_disk_.has_joined ? own_disk_.disk : 0, configuration_.history()});
   snapshot_of_ = state;
   // An entry may stand behind one that was written later.

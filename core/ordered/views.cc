@@ -72,11 +72,11 @@ Duration Engine::Patience() const {
 Time Engine::ImpatientAt() const {
   if (!wait_.is_on) return kNever;
   // In a view that has not begun, nobody gets a place.
-  Time left_out = IsAtWork() ? LeftOutSince() : kNever;
+  Time left_out = views_.IsNormal() ? LeftOutSince() : kNever;
   for (const auto& [origin, plea] : pleas_) {
     // Its origin has waited for half of its patience before.
     const Time since = plea.since + -config_.raft.election_timeout / 2;
-    if (IsAtWork()) left_out = std::min(left_out, since);
+    if (views_.IsNormal()) left_out = std::min(left_out, since);
   }
   const Time since = std::min(wait_.since, std::max(left_out, wait_.begun_at));
   // Where disks are slow, a view change only adds to the delay. But a node whose
@@ -88,14 +88,14 @@ Time Engine::ImpatientAt() const {
 }
 
 bool Engine::Waits() const {
-  if (IsAtWork()) {
+  if (views_.IsNormal()) {
     return proposals_.IsWaiting() || !pleas_.empty() ||
            log_.last_index() > log_.commit_index();
   }
   // The next leader can begin once enough have left the last one.
   int with_it = 1;
   for (const NodeId other : configuration_.OtherVoters()) {
-    if (PeerOf(other).view >= view_) ++with_it;
+    if (PeerOf(other).view >= views_.current()) ++with_it;
   }
   return with_it >= configuration_.quorums().most;
 }
@@ -114,10 +114,11 @@ Duration Engine::UsualTime(NodeId leader) const {
 }
 
 void Engine::GiveUpLeader(Effects& effects) {
-  if (gave_up_ == view_ || configuration_.OtherVoters().empty() || !TakesPart())
+  if (gave_up_ == views_.current() || configuration_.OtherVoters().empty() ||
+      !TakesPart())
     return;
-  gave_up_ = view_;
-  Say(configuration_.others(), GiveUp{view_}, effects);
+  gave_up_ = views_.current();
+  Say(configuration_.others(), GiveUp{views_.current()}, effects);
 }
 
 void Engine::HandleLetLead(NodeId node, Effects& effects) {
@@ -125,7 +126,7 @@ void Engine::HandleLetLead(NodeId node, Effects& effects) {
   heir_ = {node, now_ + kHeirTimeOuts * config_.raft.election_timeout};
   // Otherwise a liar could stall writes twice as long each time that it is
   // chosen. What slow links and disks call for stays.
-  while (IsAtWork() && wait_.vain > 0 &&
+  while (views_.IsNormal() && wait_.vain > 0 &&
          Patience() / 2 >= kUsualTimesMin * UsualTime(node)) {
     --wait_.vain;
   }
@@ -135,9 +136,10 @@ void Engine::HandleLetLead(NodeId node, Effects& effects) {
 void Engine::MaybeTakeBack(Effects& effects) {
   const bool is_there =
       leader() == config_.self ? IsLeading() : PeerOf(leader()).up;
-  if (gave_up_ != view_ || !is_there || is_out_ || next_log_.is_refused ||
-      view_ <= over_ || now_ < heir_.until || Waits() || pace_.IsSlow(now_) ||
-      (IsAtWork() && now_ >= times_.OverdueAt(wait_.begun_at))) {
+  if (gave_up_ != views_.current() || !is_there || views_.is_abandoned() ||
+      next_log_.is_refused || views_.current() <= over_ || now_ < heir_.until ||
+      Waits() || pace_.IsSlow(now_) ||
+      (views_.IsNormal() && now_ >= times_.OverdueAt(wait_.begun_at))) {
     return;
   }
   gave_up_ = 0;
@@ -151,28 +153,31 @@ void Engine::HandleGiveUp(NodeId from, const GiveUp& said) {
 void Engine::MaybeLeave(Effects& effects) {
   if (!TakesPart()) return;
   const auto leaves = [this](NodeId other) {
-    return PeerOf(other).gives_up == view_ || IsAhead(PeerOf(other), view_);
+    return PeerOf(other).gives_up == views_.current() ||
+           IsAhead(PeerOf(other), views_.current());
   };
   const int others = configuration_.OtherVoters().Where(leaves).size();
   // A liar may vote for some nodes alone. These are content, and the others need them to leave.
   // That is not taken back: two nodes could follow each other to and fro.
   if (configuration_.quorums().faults > 0 &&
       others > configuration_.quorums().faults)
-    over_ = view_;
+    over_ = views_.current();
   if (heir_.node == leader() ||
       !configuration_.quorums().voters.Contains(heir_.node)) {
     heir_ = Heir();
   }
-  if (view_ <= over_ || now_ < heir_.until) GiveUpLeader(effects);
-  const int leave = others + (gave_up_ == view_ ? 1 : 0);
-  if (leave >= configuration_.quorums().most) Enter(view_ + 1, effects);
+  if (views_.current() <= over_ || now_ < heir_.until) GiveUpLeader(effects);
+  const int leave = others + (gave_up_ == views_.current() ? 1 : 0);
+  if (leave >= configuration_.quorums().most)
+    Enter(views_.current() + 1, effects);
   std::vector<ordered::View> later;
   for (const NodeId other : configuration_.OtherVoters()) {
-    if (IsAhead(PeerOf(other), view_)) later.push_back(PeerOf(other).view);
+    if (IsAhead(PeerOf(other), views_.current()))
+      later.push_back(PeerOf(other).view);
   }
   const ordered::View told =
       Largest(std::move(later), configuration_.quorums().faults + 1);
-  if (told > view_) Enter(told, effects);
+  if (told > views_.current()) Enter(told, effects);
 }
 
 void Engine::AppendView(Effects& effects) {
@@ -180,7 +185,7 @@ void Engine::AppendView(Effects& effects) {
   snapshots_.Append({.kind = RecordKind::kView,
                      .instance = Self(),
                      .digest = WriteNumbers(
-                         ViewRecord{view_, log_.accepted_index(),
+                         ViewRecord{views_.current(), log_.accepted_index(),
                                     own_disk_.has_joined ? own_disk_.disk : 0}),
                      .payload = {}},
                     effects);
@@ -189,7 +194,7 @@ void Engine::AppendView(Effects& effects) {
 std::string Engine::MyStatement() const {
   const Index base = std::max(log_.commit_index(), log_.chain().base());
   Statement statement{.disk = own_disk_.disk,
-                      .begun = begun_,
+                      .begun = views_.installed(),
                       .base = log_.chain().PlaceAt(base),
                       .order = log_.accepted_head(),
                       .contents = {},
@@ -197,14 +202,13 @@ std::string Engine::MyStatement() const {
   for (Index index = base + 1; index <= log_.accepted_index(); ++index) {
     statement.contents.push_back(log_.chain().ContentAt(index));
   }
-  return WriteStatement(configuration_.notary(), view_, statement);
+  return WriteStatement(configuration_.notary(), views_.current(), statement);
 }
 
 void Engine::Enter(ordered::View view, Effects& effects) {
-  view_ = view;
+  views_.Enter(view);
   wait_.since = now_;
   next_log_ = NextLog();
-  next_.reset();
   draft_.reset();
   fetch_.reset();
   fetch_wait_ = 0;
@@ -213,9 +217,9 @@ void Engine::Enter(ordered::View view, Effects& effects) {
   if (!configuration_.others().empty()) {
     effects.send_after_persist.push_back(
         {configuration_.others(),
-         Tell(Left{view_}, Self(), Payload(next_log_.statement))});
+         Tell(Left{views_.current()}, Self(), Payload(next_log_.statement))});
   }
-  const bool has_led = leader() == config_.self && view_ <= recovered_;
+  const bool has_led = leader() == config_.self && !views_.MayLead();
   if (heir_.node == leader()) heir_ = Heir();
   if (has_led || now_ < heir_.until ||
       (leader() != config_.self && !PeerOf(leader()).up)) {
@@ -237,10 +241,10 @@ void Engine::HandleLeft(NodeId from, const Message& message) {
 
 const Witness* Engine::WitnessOf(NodeId node) {
   Peer& peer = PeerOf(node);
-  if (peer.view != view_) return nullptr;
+  if (peer.view != views_.current()) return nullptr;
   if (!peer.is_read) {
-    peer.witness = ReadStatement(configuration_.notary(), node, view_,
-                                 peer.statement.bytes());
+    peer.witness = ReadStatement(configuration_.notary(), node,
+                                 views_.current(), peer.statement.bytes());
     peer.is_read = true;
   }
   return peer.witness.has_value() ? &*peer.witness : nullptr;
@@ -265,20 +269,21 @@ Line Engine::LineTo(const Place& place) {
 }
 
 void Engine::MaybeChoose(Effects& effects) {
-  const bool may_choose = !IsAtWork() && leader() == config_.self &&
-                          TakesPart() && view_ > recovered_ &&
+  const bool may_choose = !views_.IsNormal() && leader() == config_.self &&
+                          TakesPart() && views_.MayLead() &&
                           written_.durable_views == written_.views;
-  const bool is_fetching = fetch_.has_value() && fetch_->view == view_;
+  const bool is_fetching =
+      fetch_.has_value() && fetch_->view == views_.current();
   const bool is_patient = now_ < wait_.since + Patience() / 4;
   // Who lies may have shown a log that nobody can get, or send it slowly.
   const bool is_coming = is_fetching && fetch_->failed == 0 && is_patient;
   if (!may_choose || next_log_.chosen.has_value() || is_coming ||
-      LaterView() >= view_) {
+      views_.CertifiedView() >= views_.current()) {
     return;
   }
   Peer& self = PeerOf(config_.self);
-  if (self.view != view_) {
-    self.view = view_;
+  if (self.view != views_.current()) {
+    self.view = views_.current();
     self.statement = Payload(next_log_.statement);
     self.is_read = false;
   }
@@ -294,8 +299,9 @@ void Engine::MaybeChoose(Effects& effects) {
       configuration_.quorums().decides)
     return;
   // The state of a later view may have replaced the log with which its own began.
-  const Index own = std::min(std::max(log_.commit_index(), begun_.place.index),
-                             log_.chain().last());
+  const Index own =
+      std::min(std::max(log_.commit_index(), views_.installed().place.index),
+               log_.chain().last());
   std::vector<std::pair<Place, NodeId>> places = {
       {log_.chain().PlaceAt(own), config_.self}};
   for (const Witness& witness : witnesses) {
@@ -367,7 +373,7 @@ void Engine::MaybeChoose(Effects& effects) {
                         }};
     if (!FindEnough(configuration_.quorums(), witnesses, line).empty()) {
       next_log_.fetched.push_back(place);
-      return Want(view_, place, /*decided=*/0, node, effects);
+      return Want(views_.current(), place, /*decided=*/0, node, effects);
     }
   }
 }
@@ -386,16 +392,17 @@ bool Engine::IsAllSigned(const Place& place) {
 
 void Engine::Choose(const Place& place, absl::Span<const Witness> witnesses,
                     Effects& effects) {
-  std::string payload = WriteSigned(
-      {place, configuration_.notary().Sign(Purpose::kOrder, view_, place)});
+  std::string payload =
+      WriteSigned({place, configuration_.notary().Sign(
+                              Purpose::kOrder, views_.current(), place)});
   for (const Witness& witness : witnesses) {
     const Payload& statement = PeerOf(witness.node).statement;
     AppendNumbers(payload, static_cast<uint8_t>(witness.node.value()),
                   static_cast<uint32_t>(statement.size()));
     absl::StrAppend(&payload, statement.bytes());
   }
-  const Message choice =
-      Tell(Choice{view_, place.index}, Self(), Payload(std::move(payload)));
+  const Message choice = Tell(Choice{views_.current(), place.index}, Self(),
+                              Payload(std::move(payload)));
   PeerOf(config_.self).choice = choice;
   if (!configuration_.others().empty())
     effects.send.push_back({configuration_.others(), choice});
@@ -408,17 +415,18 @@ void Engine::HandleChoice(NodeId from, const Message& message) {
   const auto choice = ReadNumbers<Choice>(message.digest);
   if (ListOf(choice.view) != configuration_.number() ||
       from != configuration_.quorums().LeaderOf(choice.view) ||
-      choice.view < view_) {
+      choice.view < views_.current()) {
     return;
   }
   PeerOf(from).choice = message;
 }
 
 void Engine::MaybeJudge(Effects& effects) {
-  const Message* const choice = PeerOf(leader()).ChoiceFor(view_);
-  if (!TakesPart() || IsAtWork() || LaterView() >= view_ || choice == nullptr ||
+  const Message* const choice = PeerOf(leader()).ChoiceFor(views_.current());
+  if (!TakesPart() || views_.IsNormal() ||
+      views_.CertifiedView() >= views_.current() || choice == nullptr ||
       next_log_.chosen.has_value() || leader() == config_.self ||
-      gave_up_ == view_ || next_log_.is_refused) {
+      gave_up_ == views_.current() || next_log_.is_refused) {
     return;
   }
   ByteReader reader(choice->payload.bytes());
@@ -426,10 +434,11 @@ void Engine::MaybeJudge(Effects& effects) {
                     ReadDigest(reader)};
   if (!Holds(place)) {
     // For an earlier view it may be asking a liar for the same.
-    if (fetch_.has_value() && fetch_->place == place && fetch_->view == view_) {
+    if (fetch_.has_value() && fetch_->place == place &&
+        fetch_->view == views_.current()) {
       return;
     }
-    return Want(view_, place, /*decided=*/0, leader(), effects);
+    return Want(views_.current(), place, /*decided=*/0, leader(), effects);
   }
   if (IsTrueChoice(place, reader, effects)) return SaySafe(place, effects);
   next_log_.is_refused = true;
@@ -438,7 +447,8 @@ void Engine::MaybeJudge(Effects& effects) {
 
 bool Engine::IsTrueChoice(const Place& place, ByteReader& reader,
                           Effects& effects) {
-  if (!configuration_.notary().Verify(leader(), Purpose::kOrder, view_, place,
+  if (!configuration_.notary().Verify(leader(), Purpose::kOrder,
+                                      views_.current(), place,
                                       ReadSignature(reader))) {
     return false;
   }
@@ -454,7 +464,7 @@ bool Engine::IsTrueChoice(const Place& place, ByteReader& reader,
     }
     nodes.Insert(node);
     const std::optional<Witness> witness =
-        ReadStatement(configuration_.notary(), node, view_, bytes);
+        ReadStatement(configuration_.notary(), node, views_.current(), bytes);
     if (!witness.has_value()) return false;
     witnesses.push_back(*witness);
   }
@@ -466,23 +476,27 @@ bool Engine::IsTrueChoice(const Place& place, ByteReader& reader,
 
 void Engine::SaySafe(const Place& place, Effects& effects) {
   next_log_.chosen = place;
-  PeerOf(config_.self).safe_in = view_;
+  PeerOf(config_.self).safe_in = views_.current();
   // It follows no earlier one any more.
-  if (next_.has_value() && next_->view < view_) next_.reset();
+  if (views_.certified().has_value() &&
+      views_.certified()->view < views_.current())
+    views_.DropCertificate();
   // By its word the view may begin, and nobody else have that log.
   if (draft_.has_value() && draft_->LastPlace() == place) {
     if (vouched_.size() == kVouchedMax) vouched_.pop_front();
     vouched_.push_back(*std::exchange(draft_, std::nullopt));
     fetch_.reset();
   }
-  if (Draft* const draft = DraftOf(place)) WriteDraft(*draft, view_, effects);
-  next_log_.safe = {place,
-                    configuration_.notary().Sign(Purpose::kSafe, view_, place)};
+  if (Draft* const draft = DraftOf(place))
+    WriteDraft(*draft, views_.current(), effects);
+  next_log_.safe = {place, configuration_.notary().Sign(
+                               Purpose::kSafe, views_.current(), place)};
   next_log_.safe_needs = written_.entries;
   if (configuration_.others().empty()) return;
   effects.send_after_persist.push_back(
-      {configuration_.others(), Tell(Safe{view_, place.index}, Self(),
-                                     Payload(WriteSigned(*next_log_.safe)))});
+      {configuration_.others(),
+       Tell(Safe{views_.current(), place.index}, Self(),
+            Payload(WriteSigned(*next_log_.safe)))});
 }
 
 void Engine::HandleSafe(NodeId from, const Message& message, Effects& effects) {
@@ -517,27 +531,31 @@ void Engine::HandleBegun(NodeId from, const Message& message,
   }
   // A view may have two first logs, of which one is lost. Each node that is asked for one in its
   // turn may name the other.
-  const bool is_other = next_.has_value() && next_->view == begun->view &&
-                        next_->place != begun->place && fetch_.has_value() &&
-                        fetch_->place == next_->place && fetch_->from == from &&
-                        fetch_->failed > 0;
+  const bool is_other = views_.certified().has_value() &&
+                        views_.certified()->view == begun->view &&
+                        views_.certified()->place != begun->place &&
+                        fetch_.has_value() &&
+                        fetch_->place == views_.certified()->place &&
+                        fetch_->from == from && fetch_->failed > 0;
   // Also one that has left it follows it, but for its votes, until it has vouched for the
   // log of the next one.
   if (begun->view < PeerOf(config_.self).safe_in ||
-      begun->view <= begun_.view || (LaterView() >= begun->view && !is_other) ||
+      begun->view <= views_.installed().view ||
+      (views_.CertifiedView() >= begun->view && !is_other) ||
       !begun->IsProven(configuration_.notary())) {
     return;
   }
-  next_ = *begun;
+  views_.Certify(*begun);
   if (is_other) Want(begun->view, begun->place, /*decided=*/0, from, effects);
 }
 
 void Engine::MaybeBegin(Effects& effects) {
-  if (!next_.has_value() && !IsAtWork()) {
+  if (!views_.certified().has_value() && !views_.IsNormal()) {
     for (const NodeId node : configuration_.OtherVoters()) {
       const Peer& peer = PeerOf(node);
-      if (peer.safe_in != view_ || !peer.is_safe_true) continue;
-      Beginning begun{.view = view_, .place = peer.safe.place, .safes = {}};
+      if (peer.safe_in != views_.current() || !peer.is_safe_true) continue;
+      Beginning begun{
+          .view = views_.current(), .place = peer.safe.place, .safes = {}};
       const bool is_durable = written_.durable_entries >= next_log_.safe_needs;
       if (next_log_.safe.has_value() && is_durable &&
           next_log_.safe->place == begun.place) {
@@ -545,7 +563,7 @@ void Engine::MaybeBegin(Effects& effects) {
       }
       for (const NodeId other : configuration_.OtherVoters()) {
         const Peer& each = PeerOf(other);
-        if (each.safe_in == view_ && each.is_safe_true &&
+        if (each.safe_in == views_.current() && each.is_safe_true &&
             each.safe.place == begun.place &&
             static_cast<int>(begun.safes.size()) <=
                 configuration_.quorums().faults) {
@@ -555,25 +573,29 @@ void Engine::MaybeBegin(Effects& effects) {
       if (static_cast<int>(begun.safes.size()) <=
           configuration_.quorums().faults)
         continue;
-      next_ = std::move(begun);
+      views_.Certify(std::move(begun));
       break;
     }
   }
-  if (!next_.has_value()) return;
+  if (!views_.certified().has_value()) return;
   // What this node knows to be decided, by the state that others have sent, has the log with
   // which the view began.
-  if (Holds(next_->place) || next_->place.index <= log_.commit_index()) {
-    return Begin(*std::exchange(next_, std::nullopt), effects);
+  if (Holds(views_.certified()->place) ||
+      views_.certified()->place.index <= log_.commit_index()) {
+    return Begin(*views_.certified(), effects);
   }
   // To follow an earlier view is less urgent than to begin this one.
-  const bool is_urgent =
-      next_->view >= view_ && fetch_.has_value() &&
-      (fetch_->place != next_->place || fetch_->view != next_->view);
+  const bool is_urgent = views_.certified()->view >= views_.current() &&
+                         fetch_.has_value() &&
+                         (fetch_->place != views_.certified()->place ||
+                          fetch_->view != views_.certified()->view);
   if (fetch_.has_value() && !is_urgent) return;
   // Who vouches for it has it. But a liar may name itself first, and then send nothing.
-  const NodeId its_leader = configuration_.quorums().LeaderOf(next_->view);
-  Want(next_->view, next_->place, /*decided=*/0,
-       PeerOf(its_leader).up ? its_leader : next_->safes.front().first,
+  const NodeId its_leader =
+      configuration_.quorums().LeaderOf(views_.certified()->view);
+  Want(views_.certified()->view, views_.certified()->place, /*decided=*/0,
+       PeerOf(its_leader).up ? its_leader
+                             : views_.certified()->safes.front().first,
        effects);
 }
 
@@ -587,49 +609,52 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   // With what the first view of a list begins is decided.
   const bool is_mine =
       configuration_.quorums().LeaderOf(begun.view) == config_.self &&
-      begun.view == view_ &&
+      begun.view == views_.current() &&
       (begun.view == configuration_.first_view().view ||
        next_log_.chosen == begun.place) &&
-      view_ > recovered_;
-  view_ = std::max(view_, begun.view);
-  begun_ = std::move(begun);
+      views_.MayLead();
+  views_.Install(std::move(begun));
   std::string payload;
-  AppendBeginning(payload, begun_);
+  AppendBeginning(payload, views_.installed());
   snapshots_.Append({.kind = RecordKind::kBegin,
                      .instance = Self(),
                      .digest = WriteNumbers(BeginRecord{
-                         begun_.view, begun_.place.index, log_.commit_index()}),
+                         views_.installed().view,
+                         views_.installed().place.index, log_.commit_index()}),
                      .payload = Payload(std::move(payload))},
                     effects);
   // Nobody has written that it came to the first view of a list. And none is led twice.
-  if (begun_.view == configuration_.first_view().view && own_disk_.has_joined) {
+  if (views_.installed().view == configuration_.first_view().view &&
+      own_disk_.has_joined) {
     AppendView(effects);
   }
-  leads_ = is_mine ? view_ : 0;
-  if (draft != nullptr && begun_.place.index > log_.commit_index())
+  if (is_mine) views_.Lead();
+  if (draft != nullptr && views_.installed().place.index > log_.commit_index())
     log_.Replace(std::move(*draft), written_.durable_entries);
-  log_.StartView(begun_.place.index);
+  log_.StartView(views_.installed().place.index);
   sealed_ = end;
   lock_.up_to = 0;
-  is_out_ = false;
-  if (IsAtWork()) next_log_.is_refused = false;
+
+  if (views_.IsNormal()) next_log_.is_refused = false;
   early_.clear();
   seals_.clear();
-  seals_.push_back(
-      {.at = {begun_.place, {}}, .record = ++written_.seals, .is_true = true});
+  seals_.push_back({.at = {views_.installed().place, {}},
+                    .record = ++written_.seals,
+                    .is_true = true});
   draft_.reset();
   vouched_.clear();
   fetch_.reset();
   wait_.since = wait_.begun_at = now_;
   pace_.NoteNewLeader(now_);
   again_wait_ = config_.resend_interval;
-  if (IsAtWork() && gave_up_ != 0) {
+  if (views_.IsNormal() && gave_up_ != 0) {
     Say(configuration_.others(), GiveUp{0}, effects);
     gave_up_ = 0;
   }
-  votes_.StartView(begun_.view);
+  votes_.StartView(views_.installed().view);
   for (Peer& peer : peers_) {
-    if (peer.ChoiceFor(view_) == nullptr || IsAtWork()) peer.choice.reset();
+    if (peer.ChoiceFor(views_.current()) == nullptr || views_.IsNormal())
+      peer.choice.reset();
   }
   proposals_.SetRetryInterval(OwnInterval());
   MaybeJoin(effects);
