@@ -19,8 +19,6 @@ constexpr uint32_t kVainMax = 12;
 Engine::Engine(const Config& config, WellFormed well_formed)
     : config_(config),
       well_formed_(well_formed),
-      journal_(config.resend_interval),
-      snapshots_(config, &journal_),
       peers_(static_cast<size_t>(config.nodes)),
       pace_(config.nodes),
       again_wait_(config.resend_interval),
@@ -118,7 +116,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   if (now_ >= own_disk_.ask_at)
     AskWhoKnows(configuration_.OtherVoters(), effects);
   AskToCount(effects);
-  journal_.HandleTick(now, effects);
+  wal_.Tick(now, effects);
   CheckSignatures(effects);
   SealLine(effects);
   GiveUpInTime(effects);
@@ -247,25 +245,25 @@ void Engine::HandleMessage(NodeId from, const Message& message,
 }
 
 void Engine::HandlePersisted(Token token, Effects& effects) {
-  while (const std::optional<Record> record = journal_.PopDurable(token)) {
+  while (const std::optional<Record> record = wal_.PopDurable(token)) {
     switch (record->kind) {
       case RecordKind::kView:
-        if (++written_.durable_views == own_disk_.joined_with)
+        if (wal_.durable_views() == own_disk_.joined_with)
           SayAgain(configuration_.others(), effects);
         break;
       case RecordKind::kHeld:
-        ++written_.durable_entries;
-        log_.NoteDurable(written_.durable_entries, record->token);
+
+        log_.NoteDurable(wal_.durable_entries(), record->token);
         if (draft_.has_value()) {
-          draft_->NoteDurable(written_.durable_entries, record->token);
+          draft_->NoteDurable(wal_.durable_entries(), record->token);
         }
         for (Draft& draft : vouched_) {
-          draft.NoteDurable(written_.durable_entries, record->token);
+          draft.NoteDurable(wal_.durable_entries(), record->token);
         }
         break;
       case RecordKind::kSealed:
       case RecordKind::kBegin:
-        pace_.NoteDurable(now_, ++written_.durable_seals);
+        pace_.NoteDurable(now_, wal_.durable_seals());
         break;
       default:
         FinishSnapshotRecord(*record, effects);
@@ -275,7 +273,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
 }
 
 void Engine::HandlePersistFailed(Token token, Effects&) {
-  snapshots_.Refuse(token, now_);
+  wal_.snapshots().Refuse(token, now_);
 }
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
@@ -321,12 +319,12 @@ void Engine::SayAgain(NodeSet to, Effects& effects) {
   if (!configuration_.IsVoter()) return SayAccepted(to, effects);
   if (!TakesPart()) return;
   SayEnd(to, effects);
-  if (!views_.IsNormal() && written_.durable_views == written_.views) {
+  if (!views_.IsNormal() && wal_.IsViewDurable()) {
     Say(to, Left{views_.current()}, effects, next_log_.statement);
     const Message* const own = PeerOf(config_.self).ChoiceFor(views_.current());
     if (own != nullptr) effects.send.push_back({to, *own});
     if (next_log_.safe.has_value() &&
-        written_.durable_entries >= next_log_.safe_needs) {
+        wal_.durable_entries() >= next_log_.safe_needs) {
       Say(to, Safe{views_.current(), next_log_.safe->place.index}, effects,
           WriteSigned(*next_log_.safe));
     }
@@ -360,12 +358,12 @@ Time Engine::NextDeadline() const {
   const bool has_more =
       !at_mark_ && log_.applied_index() <
                        std::min(log_.commit_index(), log_.entries().durable());
-  const bool has_to_save = snapshots_.IsOverdue() && MayBeginSnapshot();
+  const bool has_to_save = wal_.snapshots().IsOverdue() && MayBeginSnapshot();
   if (has_more || has_to_save || reads_.is_wanted() || has_to_seal ||
       is_leader_gone_ || HasToCheck()) {
     return now_;
   }
-  Time next = std::min({journal_.NextDeadline(), again_at_, HandOverAt(),
+  Time next = std::min({wal_.journal().NextDeadline(), again_at_, HandOverAt(),
                         lock_.at, own_disk_.ask_at});
   if (configuration_.members().listeners.Contains(config_.self)) {
     next = std::min(next, lists_.count_at);
@@ -387,7 +385,7 @@ absl::Status Engine::Admission() const {
     return absl::UnavailableError(
         "this node has yet to get its data; ask another");
   }
-  return snapshots_.Admission();
+  return wal_.snapshots().Admission();
 }
 
 std::optional<Leadership> Engine::Leads() const {
@@ -411,10 +409,10 @@ PeerView Engine::View(NodeId peer) const {
 }
 
 MemoryUse Engine::Memory() const {
-  return {
-      .open_payloads = proposals_.bytes(),
-      .retained_payloads = log_.entries().bytes(),
-      .journal = journal_.size() * sizeof(Record) + snapshots_.payload_bytes()};
+  return {.open_payloads = proposals_.bytes(),
+          .retained_payloads = log_.entries().bytes(),
+          .journal = wal_.journal().size() * sizeof(Record) +
+                     wal_.snapshots().payload_bytes()};
 }
 
 void Engine::Describe(StateListener& listener) const {
@@ -450,8 +448,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
       RecoverState(config_, records, validator_, configuration_);
   if (!state.ok()) return state.status();
   for (const Record& record : records) {
-    snapshots_.Recover(record);
-    if (!journal_.Recover(record.token)) return NoSuchInstance(record);
+    if (!wal_.Recover(record)) return NoSuchInstance(record);
     if (IsOfSnapshot(record.kind)) NoteSnapshotRecord(record);
   }
   log_.Restore(*state);

@@ -57,6 +57,7 @@
 #include "core/ordered/view_state.h"
 #include "core/ordered/vote_tally.h"
 #include "core/ordered/voted_log.h"
+#include "core/ordered/wal.h"
 #include "core/replicator.h"
 #include "core/sequence/compactor.h"
 #include "core/sequence/log.h"
@@ -92,8 +93,10 @@ class Engine final : public Replicator {
   void HandleRoundTrip(NodeId peer, Duration time) override;
   void HandleTransit(const Transit& transit) override;
 
-  bool IsMakingRoom() const override { return snapshots_.IsMakingRoom(); }
-  size_t SnapshotBytesMax() const override { return snapshots_.BytesMax(); }
+  bool IsMakingRoom() const override { return wal_.snapshots().IsMakingRoom(); }
+  size_t SnapshotBytesMax() const override {
+    return wal_.snapshots().BytesMax();
+  }
   bool WantsEntries() const override;
   SnapshotPoint SnapshotOf() const override;
   void NotePassed(absl::string_view key) override { sum_.Pass(key); }
@@ -156,8 +159,6 @@ class Engine final : public Replicator {
   // orders.cc
   void OrderNext(Entry entry, Effects& effects);
   void AppendEntry(Entry entry, Effects& effects);
-  void AppendHeld(const Entry& entry, Index index, ordered::View view,
-                  Effects& effects, bool is_first = false);
   void SealLine(Effects& effects);
   void HandleOrder(NodeId from, const Message& message, Effects& effects);
   // The leader of the line has lied: this node takes nothing more from it.
@@ -189,7 +190,6 @@ class Engine final : public Replicator {
   void MaybeLeave(Effects& effects);
   void Enter(ordered::View view, Effects& effects);
   std::string MyStatement() const;
-  void AppendView(Effects& effects);
   void HandleGiveUp(NodeId from, const GiveUp& said);
   void HandleLeft(NodeId from, const Message& message);
   // What it has shown for the view that this node is in; null: nothing true.
@@ -245,8 +245,6 @@ class Engine final : public Replicator {
   void HandleAnswer(NodeId, const ordered::Order&, const Message&, Effects&);
   void TakeAnswers(Effects& effects);
   void FindWhatIsLacking(Effects& effects);
-  // What the disk needs to take the draft for the log once `view` begins.
-  void WriteDraft(Draft& draft, ordered::View view, Effects& effects);
   // The same in the view that has begun, where it has what this node lacks.
   void Adopt(Effects& effects);
 
@@ -311,10 +309,6 @@ class Engine final : public Replicator {
   Time now_;
   Times times_;
   bool has_ticked_ = false;
-  Journal journal_;
-  SnapshotWriter snapshots_;  // Of the journal: all records go through it.
-
-  Written written_;
 
   std::map<Index, Message> early_;  // ORDERs that have overtaken others.
   std::deque<Sealed> seals_;        // Behind what is accepted.
@@ -362,6 +356,7 @@ class Engine final : public Replicator {
   VotedLog log_{config_};
   VoteTally votes_{config_.nodes, configuration_, log_};
   ViewState views_;
+  Wal wal_{config_, views_, log_};
 };
 
 }  // namespace distdb::ordered

@@ -285,17 +285,6 @@ void Engine::EndFetch(Effects& effects) {
   if (leader() != config_.self) next_log_.is_refused = true;
 }
 
-void Engine::WriteDraft(Draft& draft, ordered::View view, Effects& effects) {
-  Index index = draft.fork.index;
-  for (Draft::Item& item : draft.items) {
-    ++index;
-    if (item.record != 0) continue;
-    AppendHeld(item.entry, index, view, effects,
-               /*is_first=*/&item == &draft.items.front());
-    item.record = written_.entries;
-  }
-}
-
 void Engine::Adopt(Effects& effects) {
   draft_->SkipTo(log_.commit_index());
   // While it came, another log may have been decided.
@@ -322,9 +311,8 @@ void Engine::Adopt(Effects& effects) {
       });
       log_.Truncate(index - 1);
     }
-    AppendHeld(item.entry, log_.last_index() + 1, views_.installed().view,
-               effects);
-    item.record = written_.entries;
+    wal_.AppendEntry(item.entry, effects);
+    item.record = wal_.appended_entries();
     log_.Append(std::move(item));
   }
   log_.Commit(std::max(log_.commit_index(), fetch_->decided));

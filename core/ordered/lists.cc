@@ -227,8 +227,8 @@ void Engine::OrderMembers(const Entry& entry, Effects& effects) {
     return PleadForMembers(entry, OnlyLetsCount(configuration_.members(), next),
                            effects);
   }
-  const bool may_order = IsLeading() && !snapshots_.IsMakingRoom() &&
-                         written_.durable_views == written_.views;
+  const bool may_order =
+      IsLeading() && !wal_.snapshots().IsMakingRoom() && wal_.IsViewDurable();
   if (may_order) OrderNext(entry, effects);
 }
 

@@ -41,7 +41,7 @@ Duration Pause(uint32_t earlier) {
 // Whatever it says as one that takes part waits for the record that it does.
 bool Engine::TakesPart() const {
   return own_disk_.has_joined && configuration_.IsVoter() &&
-         written_.durable_views >= own_disk_.joined_with;
+         wal_.durable_views() >= own_disk_.joined_with;
 }
 
 bool Engine::Counts(NodeId node) const {
@@ -141,7 +141,8 @@ void Engine::LoseDisk(Effects& effects) {
   own_disk_.has_joined = false;
   own_disk_.let_in_at = 0;
   own_disk_.known_by = own_disk_.new_to = NodeSet();
-  AppendView(effects);  // No restart forgets it.
+  wal_.AppendView(own_disk_.has_joined ? own_disk_.disk : 0,
+                  effects);  // No restart forgets it.
   AskWhoKnows(configuration_.OtherVoters(), effects);
 }
 
@@ -152,8 +153,8 @@ void Engine::Join(Effects& effects) {
   own_disk_.has_joined = true;
   own_disk_.is_lost = false;
   own_disk_.ask_at = kNever;
-  AppendView(effects);
-  own_disk_.joined_with = written_.views;
+  own_disk_.joined_with =
+      wal_.AppendView(own_disk_.has_joined ? own_disk_.disk : 0, effects);
   wait_.since = now_;
   proposals_.RestartTimer(now_, 0);
 }

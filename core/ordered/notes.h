@@ -143,16 +143,6 @@ struct Locking {
   Time at = kNever;
 };
 
-// How many records of each kind this process has appended, and how many are durable.
-struct Written {
-  uint64_t views = 0;
-  uint64_t durable_views = 0;
-  uint64_t entries = 0;
-  uint64_t durable_entries = 0;
-  uint64_t seals = 0;
-  uint64_t durable_seals = 0;
-};
-
 // A write that another node's leader may leave out. This one hands it over, too, and waits
 // for it.
 struct Plea {

@@ -67,25 +67,9 @@ Digest Engine::ContentOf(const Entry& entry) const {
   return config_.digester->Compute(entry.instance, entry.payload.bytes());
 }
 
-void Engine::AppendHeld(const Entry& entry, Index index, ordered::View view,
-                        Effects& effects, bool is_first) {
-  ++written_.entries;
-  snapshots_.Append(
-      {.kind = RecordKind::kHeld,
-       .instance = entry.instance,
-       .digest = WriteNumbers(HeldRecord{.view = view,
-                                         .begun = views_.installed().view,
-                                         .life = entry.life,
-                                         .index = index,
-                                         .decided = log_.commit_index(),
-                                         .is_first = is_first}),
-       .payload = entry.payload},
-      effects);
-}
-
 void Engine::AppendEntry(Entry entry, Effects& effects) {
-  AppendHeld(entry, log_.last_index() + 1, views_.installed().view, effects);
-  log_.Append(std::move(entry), written_.entries);
+  wal_.AppendEntry(entry, effects);
+  log_.Append(std::move(entry), wal_.appended_entries());
 }
 
 void Engine::HandleOrder(NodeId from, const Message& message,
@@ -104,7 +88,7 @@ void Engine::HandleOrder(NodeId from, const Message& message,
     if (is_near) early_.emplace(order.index, message);
     return;
   }
-  if (snapshots_.IsMakingRoom() && message.instance.seq != Seq(0)) return;
+  if (wal_.snapshots().IsMakingRoom() && message.instance.seq != Seq(0)) return;
   Entry entry{.term = 0,
               .life = order.life,
               .instance = message.instance,
@@ -161,14 +145,9 @@ void Engine::HandleSeal(NodeId from, const Message& message, Effects& effects) {
 
 uint64_t Engine::AppendSeal(const SignedPlace& at, Index locked,
                             Effects& effects) {
-  snapshots_.Append({.kind = RecordKind::kSealed,
-                     .instance = Self(),
-                     .digest = WriteNumbers(SealRecord{views_.installed().view,
-                                                       at.place.index, locked}),
-                     .payload = Payload(WriteSigned(at))},
-                    effects);
-  pace_.NoteWritten(now_, ++written_.seals);
-  return written_.seals;
+  const uint64_t record = wal_.AppendSeal(at, locked, effects);
+  pace_.NoteWritten(now_, record);
+  return record;
 }
 
 void Engine::MatchSeals(Effects& effects) {
@@ -255,7 +234,7 @@ void Engine::MaybeAccept(Effects& effects) {
   const auto last =
       std::find_if(seals_.rbegin(), seals_.rend(), [&](const Sealed& seal) {
         return seal.is_true && seal.record != 0 &&
-               seal.record <= written_.durable_seals &&
+               seal.record <= wal_.durable_seals() &&
                seal.at.place.index <= end;
       });
   if (last == seals_.rend()) return;
@@ -313,7 +292,7 @@ void Engine::MaybeLock(Effects& effects) {
     lock_.at = kNever;
     return;
   }
-  if (lock_.record != 0 && lock_.record <= written_.durable_seals) {
+  if (lock_.record != 0 && lock_.record <= wal_.durable_seals()) {
     lock_.record = 0;
     log_.Lock(lock_.up_to);
     SayAccepted(configuration_.others(), effects);

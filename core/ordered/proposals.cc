@@ -186,10 +186,9 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
                     Effects& effects) {
   // The room that is left is for the snapshot. And a new log waits until its time is known.
   const bool may_write =
-      !snapshots_.IsMakingRoom() && times_.time() != WallTime(0);
+      !wal_.snapshots().IsMakingRoom() && times_.time() != WallTime(0);
   if ((id.seq != Seq(0) && !may_write) || HasTooMuchToDecide()) return;
-  if (written_.durable_views < written_.views)
-    return;  // It might lead this view twice.
+  if (!wal_.IsViewDurable()) return;  // It might lead this view twice.
   Entry entry{.term = 0, .life = life, .instance = id, .payload = payload};
   if (entry.IsWrite()) {
     const Timestamp time(static_cast<uint64_t>(times_.time().value()));

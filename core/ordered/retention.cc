@@ -55,24 +55,24 @@ void Engine::ForgetMore() {
 }
 
 bool Engine::WantsEntries() const {
-  return !IsWritingIntake() && snapshots_.WantsEntries();
+  return !IsWritingIntake() && wal_.snapshots().WantsEntries();
 }
 
 SnapshotPoint Engine::SnapshotOf() const {
-  const bool is_own = snapshots_.is_under_way() && !IsWritingIntake();
-  return {snapshots_.number(),
+  const bool is_own = wal_.snapshots().is_under_way() && !IsWritingIntake();
+  return {wal_.snapshots().number(),
           is_own ? std::optional(snapshot_of_.place.index) : std::nullopt};
 }
 
 // Where the settings of nodes differ, or their last snapshots do, each still has some of the
 // places of the others.
 uint64_t Engine::MarkBytes() const {
-  return std::bit_ceil(uint64_t{snapshots_.LogBytes()});
+  return std::bit_ceil(uint64_t{wal_.snapshots().LogBytes()});
 }
 
 bool Engine::MayBeginSnapshot(bool soon) const {
   const bool has_room =
-      snapshots_.MayBegin() || (soon && snapshots_.IsSettling());
+      wal_.snapshots().MayBegin() || (soon && wal_.snapshots().IsSettling());
   return !intake_.has_value() && has_room &&
          !configuration_.pending().has_value() &&
          (own_disk_.has_joined || !votes_.IsConfigurationStale());
@@ -81,9 +81,9 @@ bool Engine::MayBeginSnapshot(bool soon) const {
 void Engine::MarkHere() {
   lists_.state_at = now_;
   // One that is under way is of an earlier place.
-  if (snapshots_.is_under_way() && !snapshots_.IsEnding() &&
-      !snapshots_.IsMakingRoom() && !IsWritingIntake()) {
-    snapshots_.GiveUp();
+  if (wal_.snapshots().is_under_way() && !wal_.snapshots().IsEnding() &&
+      !wal_.snapshots().IsMakingRoom() && !IsWritingIntake()) {
+    wal_.snapshots().GiveUp();
   }
   at_mark_ = MayBeginSnapshot(/*soon=*/true);
 }
@@ -91,8 +91,9 @@ void Engine::MarkHere() {
 void Engine::MaybeBeginSnapshot(Effects& effects) {
   if (configuration_.pending().has_value()) return;  // The state has them.
   // Nothing more is delivered here until it begins: others have theirs at this place.
-  if (at_mark_ && snapshots_.IsSettling()) return;
-  const bool is_due = std::exchange(at_mark_, false) || snapshots_.IsOverdue();
+  if (at_mark_ && wal_.snapshots().IsSettling()) return;
+  const bool is_due =
+      std::exchange(at_mark_, false) || wal_.snapshots().IsOverdue();
   if (!is_due || !MayBeginSnapshot()) return;
   BeginSnapshot({.place = log_.chain().PlaceAt(log_.applied_index()),
                  .sum = {},
@@ -116,7 +117,7 @@ void Engine::BeginSnapshot(const State& state, Effects& effects) {
        own_disk_.has_joined ? own_disk_.disk : 0, configuration_.history()});
   snapshot_of_ = state;
   // An entry may stand behind one that was written later.
-  compactor_.BeginSnapshot(journal_.FirstPending());
+  compactor_.BeginSnapshot(wal_.journal().FirstPending());
   for (Index i = std::max(base.index, log_.entries().base()) + 1;
        i <= log_.entries().durable(); ++i) {
     compactor_.Pin(log_.entries().RecordOf(i));
@@ -130,8 +131,8 @@ void Engine::BeginSnapshot(const State& state, Effects& effects) {
   std::for_each(vouched_.begin(), vouched_.end(), need);
   if (draft_.has_value()) need(*draft_);
   sum_ = StateSum(config_.digester);
-  snapshots_.Begin(Payload(std::move(header)), effects);
-  writing_ = {.number = snapshots_.number(), .index = index};
+  wal_.snapshots().Begin(Payload(std::move(header)), effects);
+  writing_ = {.number = wal_.snapshots().number(), .index = index};
 }
 
 void Engine::AppendEntries(Payload entries, bool last, Effects& effects) {
@@ -141,7 +142,8 @@ void Engine::AppendEntries(Payload entries, bool last, Effects& effects) {
     snapshot_of_.sum = sum_.Finish();
     writing_.state = Payload(WriteState(snapshot_of_));
   }
-  snapshots_.AppendEntries(std::move(entries), last, effects, writing_.state);
+  wal_.snapshots().AppendEntries(std::move(entries), last, effects,
+                                 writing_.state);
 }
 
 void Engine::NoteSnapshotRecord(const Record& record) {
@@ -162,7 +164,7 @@ void Engine::NoteSnapshotRecord(const Record& record) {
 }
 
 void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
-  const bool is_complete = snapshots_.Finish(record);
+  const bool is_complete = wal_.snapshots().Finish(record);
   NoteSnapshotRecord(record);
   if (!is_complete) return;
   if (IsWritingIntake()) Install(effects);
@@ -175,7 +177,7 @@ void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
   NoteFloor();
   if (shelf_.all().empty()) return;
   effects.discard_before =
-      std::min({snapshots_.begin(), compactor_.pinned(), shelf_.begin()});
+      std::min({wal_.snapshots().begin(), compactor_.pinned(), shelf_.begin()});
 }
 
 }  // namespace distdb::ordered

@@ -76,12 +76,6 @@ void FieldsOf(Archive& archive, Locking& lock) {
 }
 
 template <typename Archive>
-void FieldsOf(Archive& archive, Written& written) {
-  archive(written.views, written.durable_views, written.entries,
-          written.durable_entries, written.seals, written.durable_seals);
-}
-
-template <typename Archive>
 void FieldsOf(Archive& archive, Plea& plea) {
   archive(plea.life, plea.seq, plea.payload, plea.since);
 }
@@ -114,13 +108,12 @@ void FieldsOf(Archive& archive, Membership& disk) {
 
 template <typename Archive>
 void Engine::Fields(Archive& archive) {
-  archive(lists_, now_, times_, has_ticked_, journal_, snapshots_, written_,
-          early_, seals_, sealed_, lock_, told_, InPlace{peers_}, own_disk_,
-          over_, gave_up_, is_leader_gone_, heir_, wait_, pace_, next_log_,
-          again_at_, again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_,
-          lacks_, behind_since_, pleas_, at_mark_, snapshot_of_, sum_, writing_,
-          shelf_, intake_, proposals_, compactor_, configuration_, reads_, log_,
-          votes_, views_);
+  archive(lists_, now_, times_, has_ticked_, early_, seals_, sealed_, lock_,
+          told_, InPlace{peers_}, own_disk_, over_, gave_up_, is_leader_gone_,
+          heir_, wait_, pace_, next_log_, again_at_, again_wait_, draft_,
+          vouched_, fetch_, asks_, fetch_wait_, lacks_, behind_since_, pleas_,
+          at_mark_, snapshot_of_, sum_, writing_, shelf_, intake_, proposals_,
+          compactor_, configuration_, reads_, log_, votes_, views_, wal_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

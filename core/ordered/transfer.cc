@@ -88,7 +88,8 @@ void Engine::FindStable(Effects& effects) {
 // Somebody correct has another state: a bit has flipped here, in memory or on the way to the
 // disk. What this node holds is worth nothing, and reads wait until it has the state of others.
 void Engine::LoseState(Effects& effects) {
-  if (snapshots_.is_under_way() && !snapshots_.IsEnding()) snapshots_.GiveUp();
+  if (wal_.snapshots().is_under_way() && !wal_.snapshots().IsEnding())
+    wal_.snapshots().GiveUp();
   writing_ = {};
 
   shelf_ = Shelf();
@@ -117,7 +118,7 @@ void Engine::HandleLoaded(const Record& record, Effects& effects) {
 
 void Engine::HandleLoadFailed(Token token, Effects& effects) {
   if (token != Token(0) && !shelf_.NoteUnread(token)) return;
-  snapshots_.Want();  // Another one takes its place.
+  wal_.snapshots().Want();  // Another one takes its place.
   MaybeBeginSnapshot(effects);
 }
 
@@ -311,20 +312,21 @@ void Engine::WriteIntake(Effects& effects) {
   Intake& intake = *intake_;
   if (!intake.has_begun) {
     // An own one would be of an old state.
-    if (snapshots_.is_under_way() && !snapshots_.IsEnding()) {
-      snapshots_.GiveUp();
+    if (wal_.snapshots().is_under_way() && !wal_.snapshots().IsEnding()) {
+      wal_.snapshots().GiveUp();
     }
-    if (!snapshots_.MayBegin()) return;
+    if (!wal_.snapshots().MayBegin()) return;
     intake.has_begun = true;
     return BeginSnapshot(intake.state, effects);
   }
-  if (!snapshots_.WantsEntries() || intake.written == intake.runs.size()) {
+  if (!wal_.snapshots().WantsEntries() ||
+      intake.written == intake.runs.size()) {
     return;
   }
   const Payload& run = intake.runs[intake.written++];
   writing_.state = intake.told.state;
-  snapshots_.AppendEntries(run, intake.written == intake.runs.size(), effects,
-                           writing_.state);
+  wal_.snapshots().AppendEntries(run, intake.written == intake.runs.size(),
+                                 effects, writing_.state);
 }
 
 void Engine::Install(Effects& effects) {

@@ -180,17 +180,6 @@ void Engine::MaybeLeave(Effects& effects) {
   if (told > views_.current()) Enter(told, effects);
 }
 
-void Engine::AppendView(Effects& effects) {
-  ++written_.views;
-  snapshots_.Append({.kind = RecordKind::kView,
-                     .instance = Self(),
-                     .digest = WriteNumbers(
-                         ViewRecord{views_.current(), log_.accepted_index(),
-                                    own_disk_.has_joined ? own_disk_.disk : 0}),
-                     .payload = {}},
-                    effects);
-}
-
 std::string Engine::MyStatement() const {
   const Index base = std::max(log_.commit_index(), log_.chain().base());
   Statement statement{.disk = own_disk_.disk,
@@ -212,7 +201,7 @@ void Engine::Enter(ordered::View view, Effects& effects) {
   draft_.reset();
   fetch_.reset();
   fetch_wait_ = 0;
-  AppendView(effects);
+  wal_.AppendView(own_disk_.has_joined ? own_disk_.disk : 0, effects);
   next_log_.statement = MyStatement();
   if (!configuration_.others().empty()) {
     effects.send_after_persist.push_back(
@@ -271,7 +260,7 @@ Line Engine::LineTo(const Place& place) {
 void Engine::MaybeChoose(Effects& effects) {
   const bool may_choose = !views_.IsNormal() && leader() == config_.self &&
                           TakesPart() && views_.MayLead() &&
-                          written_.durable_views == written_.views;
+                          wal_.IsViewDurable();
   const bool is_fetching =
       fetch_.has_value() && fetch_->view == views_.current();
   const bool is_patient = now_ < wait_.since + Patience() / 4;
@@ -488,10 +477,10 @@ void Engine::SaySafe(const Place& place, Effects& effects) {
     fetch_.reset();
   }
   if (Draft* const draft = DraftOf(place))
-    WriteDraft(*draft, views_.current(), effects);
+    wal_.AppendDraft(*draft, views_.current(), effects);
   next_log_.safe = {place, configuration_.notary().Sign(
                                Purpose::kSafe, views_.current(), place)};
-  next_log_.safe_needs = written_.entries;
+  next_log_.safe_needs = wal_.appended_entries();
   if (configuration_.others().empty()) return;
   effects.send_after_persist.push_back(
       {configuration_.others(),
@@ -556,7 +545,7 @@ void Engine::MaybeBegin(Effects& effects) {
       if (peer.safe_in != views_.current() || !peer.is_safe_true) continue;
       Beginning begun{
           .view = views_.current(), .place = peer.safe.place, .safes = {}};
-      const bool is_durable = written_.durable_entries >= next_log_.safe_needs;
+      const bool is_durable = wal_.durable_entries() >= next_log_.safe_needs;
       if (next_log_.safe.has_value() && is_durable &&
           next_log_.safe->place == begun.place) {
         begun.safes.emplace_back(config_.self, next_log_.safe->signature);
@@ -602,7 +591,7 @@ void Engine::MaybeBegin(Effects& effects) {
 void Engine::Begin(Beginning begun, Effects& effects) {
   Draft* const draft = DraftOf(begun.place);
   if (draft != nullptr && begun.place.index > log_.commit_index()) {
-    WriteDraft(*draft, begun.view, effects);
+    wal_.AppendDraft(*draft, begun.view, effects);
   }
   const Index end = std::max(begun.place.index, log_.commit_index());
 
@@ -614,23 +603,15 @@ void Engine::Begin(Beginning begun, Effects& effects) {
        next_log_.chosen == begun.place) &&
       views_.MayLead();
   views_.Install(std::move(begun));
-  std::string payload;
-  AppendBeginning(payload, views_.installed());
-  snapshots_.Append({.kind = RecordKind::kBegin,
-                     .instance = Self(),
-                     .digest = WriteNumbers(BeginRecord{
-                         views_.installed().view,
-                         views_.installed().place.index, log_.commit_index()}),
-                     .payload = Payload(std::move(payload))},
-                    effects);
+  const uint64_t record = wal_.AppendInstalledView(effects);
   // Nobody has written that it came to the first view of a list. And none is led twice.
   if (views_.installed().view == configuration_.first_view().view &&
       own_disk_.has_joined) {
-    AppendView(effects);
+    wal_.AppendView(own_disk_.has_joined ? own_disk_.disk : 0, effects);
   }
   if (is_mine) views_.Lead();
   if (draft != nullptr && views_.installed().place.index > log_.commit_index())
-    log_.Replace(std::move(*draft), written_.durable_entries);
+    log_.Replace(std::move(*draft), wal_.durable_entries());
   log_.StartView(views_.installed().place.index);
   sealed_ = end;
   lock_.up_to = 0;
@@ -639,7 +620,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   early_.clear();
   seals_.clear();
   seals_.push_back({.at = {views_.installed().place, {}},
-                    .record = ++written_.seals,
+                    .record = record,
                     .is_true = true});
   draft_.reset();
   vouched_.clear();

@@ -1,0 +1,94 @@
+#include "core/ordered/wal.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/check.h"
+#include "core/numbers.h"
+
+namespace distdb::ordered {
+
+bool Wal::Recover(const Record& record) {
+  snapshots_.Recover(record);
+  return journal_.Recover(record.token);
+}
+
+template <typename Numbers>
+void Wal::Append(const Numbers& numbers, Payload payload, Effects& effects) {
+  snapshots_.Append(
+      {.kind = Numbers::kKind,
+       .instance = {config_.epoch, config_.self, Seq(views_.current())},
+       .digest = WriteNumbers(numbers),
+       .payload = std::move(payload)},
+      effects);
+}
+
+uint64_t Wal::AppendHeld(const Entry& entry, HeldRecord held,
+                         Effects& effects) {
+  held.begun = views_.installed().view;
+  held.life = entry.life;
+  held.decided = log_.commit_index();
+  snapshots_.Append({.kind = RecordKind::kHeld,
+                     .instance = entry.instance,
+                     .digest = WriteNumbers(held),
+                     .payload = entry.payload},
+                    effects);
+  return ++entries_.appended;
+}
+
+uint64_t Wal::AppendEntry(const Entry& entry, Effects& effects) {
+  return AppendHeld(
+      entry, {.view = views_.installed().view, .index = log_.last_index() + 1},
+      effects);
+}
+
+uint64_t Wal::AppendSeal(const SignedPlace& head, Index locked,
+                         Effects& effects) {
+  Append(SealRecord{views_.installed().view, head.place.index, locked},
+         Payload(WriteSigned(head)), effects);
+  return ++seals_.appended;
+}
+
+uint64_t Wal::AppendInstalledView(Effects& effects) {
+  const Beginning& installed = views_.installed();
+  std::string certificate;
+  AppendBeginning(certificate, installed);
+  Append(
+      BeginRecord{installed.view, installed.place.index, log_.commit_index()},
+      Payload(std::move(certificate)), effects);
+  return ++seals_.appended;
+}
+
+uint64_t Wal::AppendView(uint32_t disk, Effects& effects) {
+  Append(ViewRecord{views_.current(), log_.accepted_index(), disk}, {},
+         effects);
+  return ++view_records_.appended;
+}
+
+void Wal::AppendDraft(Draft& draft, View view, Effects& effects) {
+  Index index = draft.fork.index;
+  for (Draft::Item& item : draft.items) {
+    const bool is_first = index++ == draft.fork.index;
+    if (item.record != 0) continue;
+    item.record = AppendHeld(
+        item.entry, {.view = view, .index = index, .is_first = is_first},
+        effects);
+  }
+}
+
+std::optional<Record> Wal::PopDurable(Token token) {
+  std::optional<Record> record = journal_.PopDurable(token);
+  if (record.has_value() && !IsOfSnapshot(record->kind)) {
+    Count& count = record->kind == RecordKind::kHeld   ? entries_
+                   : record->kind == RecordKind::kView ? view_records_
+                                                       : seals_;
+    DISTDB_CHECK(count.durable < count.appended,
+                 "a durable record was appended");
+    ++count.durable;
+  }
+  return record;
+}
+
+}  // namespace distdb::ordered

@@ -1,0 +1,104 @@
+// Wal: writes the records of mode ordered (messages.h) to the write-ahead log,
+// and tracks which of them are durable.
+//
+// A record that a full disk refuses gets a new token. So records are identified
+// by number instead: each process counts its entries, seals and views from 1.
+//
+// Invariant: no more records of a kind become durable than were appended.
+
+#ifndef DISTDB_CORE_ORDERED_WAL_H_
+#define DISTDB_CORE_ORDERED_WAL_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "core/config.h"
+#include "core/effects.h"
+#include "core/journal.h"
+#include "core/ordered/draft.h"
+#include "core/ordered/messages.h"
+#include "core/ordered/proofs.h"
+#include "core/ordered/quorums.h"
+#include "core/ordered/view_state.h"
+#include "core/ordered/voted_log.h"
+#include "core/payload.h"
+#include "core/record.h"
+#include "core/sequence/index.h"
+#include "core/sequence/log.h"
+#include "core/snapshot_writer.h"
+#include "core/types.h"
+
+namespace distdb::ordered {
+
+class Wal {
+ public:
+  // All references outlive this object.
+  Wal(const Config& config, const ViewState& views, const VotedLog& log)
+      : config_(config),
+        views_(views),
+        log_(log),
+        journal_(config.resend_interval),
+        snapshots_(config, &journal_) {}
+
+  // Takes note of a record that survived. Returns false unless tokens ascend.
+  bool Recover(const Record& record);
+
+  // Each of these returns the number of its record.
+  //
+  // The entry that is about to be appended to the log.
+  uint64_t AppendEntry(const Entry& entry, Effects& effects);
+  // A signed log head of the installed view, and the index locked in it.
+  uint64_t AppendSeal(const SignedPlace& head, Index locked, Effects& effects);
+  // The view just installed. It counts as the seal of the initial log.
+  uint64_t AppendInstalledView(Effects& effects);
+  // The current view, and the generation of the disk if it may vote.
+  uint64_t AppendView(uint32_t disk, Effects& effects);
+  // Writes the items that have no record yet. They take effect with `view`.
+  void AppendDraft(Draft& draft, View view, Effects& effects);
+
+  // Returns the next record that is durable now that `token` is.
+  std::optional<Record> PopDurable(Token token);
+  void Tick(Time now, Effects& effects) { journal_.HandleTick(now, effects); }
+
+  uint64_t appended_entries() const { return entries_.appended; }
+  uint64_t durable_entries() const { return entries_.durable; }
+  uint64_t durable_seals() const { return seals_.durable; }
+  uint64_t durable_views() const { return view_records_.durable; }
+  bool IsViewDurable() const {
+    return view_records_.durable == view_records_.appended;
+  }
+
+  const Journal& journal() const { return journal_; }
+  // Checkpoints are written into the same log.
+  SnapshotWriter& snapshots() { return snapshots_; }
+  const SnapshotWriter& snapshots() const { return snapshots_; }
+
+  void Fields(auto& archive) {
+    archive(journal_, snapshots_, entries_, seals_, view_records_);
+  }
+
+ private:
+  struct Count {
+    uint64_t appended = 0;
+    uint64_t durable = 0;
+
+    void Fields(auto& archive) { archive(appended, durable); }
+  };
+
+  uint64_t AppendHeld(const Entry& entry, HeldRecord held, Effects& effects);
+  template <typename Numbers>
+  void Append(const Numbers& numbers, Payload payload, Effects& effects);
+
+  const Config& config_;
+  const ViewState& views_;
+  const VotedLog& log_;
+  Journal journal_;
+  SnapshotWriter snapshots_;
+  Count entries_;
+  Count seals_;
+  Count view_records_;
+};
+
+}  // namespace distdb::ordered
+
+#endif  // DISTDB_CORE_ORDERED_WAL_H_
