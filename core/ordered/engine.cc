@@ -107,9 +107,9 @@ void Engine::HandleTick(Time now, Effects& effects) {
     has_ticked_ = true;
     wait_.since = wait_.begun_at = now_;
     proposals_.RestartWait(now_);
-    if (!own_disk_.has_joined && configuration_.IsVoter()) {
+    if (!disk_.is_admitted() && configuration_.IsVoter()) {
       if (configuration_.OtherVoters().empty()) Join(effects);
-      if (!own_disk_.has_joined)
+      if (!disk_.is_admitted())
         AskWhoKnows(configuration_.OtherVoters(), effects);
     }
   }
@@ -248,7 +248,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
   while (const std::optional<Record> record = wal_.PopDurable(token)) {
     switch (record->kind) {
       case RecordKind::kView:
-        if (wal_.durable_views() == own_disk_.joined_with)
+        if (wal_.durable_views() == disk_.admission_record())
           SayAgain(configuration_.others(), effects);
         break;
       case RecordKind::kHeld:
@@ -455,8 +455,8 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   views_.Restore(state->view, state->installed);
   vouched_ = std::move(state->endorsed);
   PeerOf(config_.self).safe_in = state->endorsed_view;
-  own_disk_.has_joined = state->is_admitted;
-  own_disk_.disk = state->disk;
+  disk_.Admit(state->disk, /*record=*/0);
+  if (!state->is_admitted) disk_.Revoke();
   lists_.counted = configuration_.first_view().place.index;
   reads_.SetQuorums(configuration_.quorums());
   while (log_.applied_index() < log_.commit_index()) {
@@ -470,9 +470,9 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
                                log_.applied_index());
   const bool goes = configuration_.pending().has_value() &&
                     configuration_.pending()->changed == config_.self;
-  if (log_.applied_sessions()[config_.self.value()].disk > own_disk_.disk &&
+  if (log_.applied_sessions()[config_.self.value()].disk > disk_.generation() &&
       !goes) {
-    own_disk_.has_joined = false;
+    disk_.Revoke();
   }
   proposals_.Renew(
       log_.entries()

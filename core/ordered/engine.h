@@ -44,6 +44,7 @@
 #include "core/ordered/chain.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/configuration.h"
+#include "core/ordered/disk_status.h"
 #include "core/ordered/entry_validator.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/notes.h"
@@ -357,6 +358,7 @@ class Engine final : public Replicator {
   VoteTally votes_{config_.nodes, configuration_, log_};
   ViewState views_;
   Wal wal_{config_, views_, log_};
+  DiskStatus disk_;
 };
 
 }  // namespace distdb::ordered

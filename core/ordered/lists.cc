@@ -160,6 +160,7 @@ void Engine::TakeMembers(Effects& effects) {
       !next.is_new_machine && configuration_.others().Contains(next.changed);
   if (next.changed == config_.self && next.is_new_machine) {
     own_disk_ = Membership();
+    disk_ = DiskStatus();
   } else if (next.changed != config_.self && !stays) {
     // What the machine before it has said counts no more.
     ForgetPeer(next.changed);
@@ -181,7 +182,7 @@ void Engine::BeginMembers(Effects& effects) {
   pleas_.clear();  // Who is there still says it again.
   Begin(configuration_.first_view(), effects);
   own_disk_.ask_at = kNever;
-  if (configuration_.IsVoter() && !own_disk_.has_joined) {
+  if (configuration_.IsVoter() && !disk_.is_admitted()) {
     if (configuration_.OtherVoters().empty()) return Join(effects);
     // Liars that have gone would count beside those that stay.
     own_disk_.known_by = own_disk_.known_by & configuration_.quorums().voters;

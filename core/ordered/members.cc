@@ -40,8 +40,8 @@ Duration Pause(uint32_t earlier) {
 
 // Whatever it says as one that takes part waits for the record that it does.
 bool Engine::TakesPart() const {
-  return own_disk_.has_joined && configuration_.IsVoter() &&
-         wal_.durable_views() >= own_disk_.joined_with;
+  return disk_.is_admitted() && configuration_.IsVoter() &&
+         wal_.durable_views() >= disk_.admission_record();
 }
 
 bool Engine::Counts(NodeId node) const {
@@ -56,10 +56,10 @@ bool Engine::Counts(NodeId node) const {
 }
 
 void Engine::AskWhoKnows(NodeSet to, Effects& effects) {
-  own_disk_.ask_at = now_ + (own_disk_.is_lost ? config_.resend_interval_max
-                                               : config_.resend_interval);
-  const bool waits = own_disk_.is_lost && own_disk_.let_in_at != 0;
-  Say(to, waits ? Know{Know::kWaits, own_disk_.disk} : Know{}, effects);
+  own_disk_.ask_at = now_ + (disk_.is_lost() ? config_.resend_interval_max
+                                             : config_.resend_interval);
+  const bool waits = disk_.is_lost() && disk_.readmitted_at() != 0;
+  Say(to, waits ? Know{Know::kWaits, disk_.generation()} : Know{}, effects);
 }
 
 void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
@@ -92,14 +92,14 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
     over_ = views_.installed().view;
     return;
   }
-  if (own_disk_.has_joined || own_disk_.let_in_at != 0) return;
+  if (disk_.is_admitted() || disk_.readmitted_at() != 0) return;
   // That is of the members that the other one knows.
   if (know.answer == Know::kIsNew && know.life != configuration_.number())
     return;
   if (know.answer == Know::kIsNew) {
     own_disk_.new_to.Insert(from);
     const bool is_new =
-        !own_disk_.is_lost &&
+        !disk_.is_lost() &&
         own_disk_.new_to.size() + 1 >=
             configuration_.quorums().nodes - configuration_.quorums().faults;
     if (is_new) Join(effects);
@@ -122,8 +122,9 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   if (own_disk_.known_by.size() <= configuration_.quorums().faults &&
       !is_undecided)
     return;
-  if (!own_disk_.is_lost) own_disk_.ask_at = now_ + config_.resend_interval_max;
-  const bool was_lost = std::exchange(own_disk_.is_lost, true);
+  if (!disk_.is_lost()) own_disk_.ask_at = now_ + config_.resend_interval_max;
+  const bool was_lost = disk_.is_lost();
+  disk_.MarkLost();
   // Of the last session that somebody correct knows.
   std::vector<uint32_t> lives;
   for (const NodeId other : configuration_.OtherVoters())
@@ -138,30 +139,27 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
 void Engine::LoseDisk(Effects& effects) {
   // What it has led, it does not lead again.
   views_.Fence();
-  own_disk_.has_joined = false;
-  own_disk_.let_in_at = 0;
+  disk_.Revoke();
+
   own_disk_.known_by = own_disk_.new_to = NodeSet();
-  wal_.AppendView(own_disk_.has_joined ? own_disk_.disk : 0,
+  wal_.AppendView(disk_.Recorded(),
                   effects);  // No restart forgets it.
   AskWhoKnows(configuration_.OtherVoters(), effects);
 }
 
 void Engine::Join(Effects& effects) {
-  if (!own_disk_.is_lost) {
-    own_disk_.disk = log_.applied_sessions()[config_.self.value()].disk;
-  }
-  own_disk_.has_joined = true;
-  own_disk_.is_lost = false;
+  const uint32_t disk = disk_.is_lost()
+                            ? disk_.generation()
+                            : log_.AppliedSession(config_.self).disk;
+  disk_.Admit(disk, wal_.AppendView(disk, effects));
   own_disk_.ask_at = kNever;
-  own_disk_.joined_with =
-      wal_.AppendView(own_disk_.has_joined ? own_disk_.disk : 0, effects);
   wait_.since = now_;
   proposals_.RestartTimer(now_, 0);
 }
 
 void Engine::MaybeJoin(Effects& effects) {
-  if (own_disk_.is_lost && own_disk_.let_in_at != 0 &&
-      views_.installed().place.index >= own_disk_.let_in_at) {
+  if (disk_.is_lost() && disk_.readmitted_at() != 0 &&
+      views_.installed().place.index >= disk_.readmitted_at()) {
     Join(effects);
   }
 }
@@ -174,12 +172,12 @@ void Engine::NoteNewDisk(const Entry& entry, Index index, Effects& effects) {
     if (index > views_.installed().place.index) over_ = views_.installed().view;
     return;
   }
-  if (own_disk_.is_lost && entry.payload == Opening()) {
-    own_disk_.disk = log_.applied_sessions()[origin.value()].disk;
-    own_disk_.let_in_at = index;
+  if (disk_.is_lost() && entry.payload == Opening()) {
+    disk_.NoteReadmission(log_.applied_sessions()[origin.value()].disk, index);
     MaybeJoin(effects);  // The next view may have begun before this was known.
-  } else if (own_disk_.has_joined &&
-             log_.applied_sessions()[origin.value()].disk > own_disk_.disk) {
+  } else if (disk_.is_admitted() &&
+             log_.applied_sessions()[origin.value()].disk >
+                 disk_.generation()) {
     LoseDisk(effects);
   }
 }

@@ -200,16 +200,9 @@ struct Lists {
 
 // Whether this node takes part, or has lost what it knew (members.cc).
 struct Membership {
-  bool has_joined = false;
-  uint64_t joined_with = 0;  // From this VIEW record of this process on.
-  bool is_lost = false;      // It had another disk.
-  uint32_t disk = 1;         // As the log counts them.
-  Index let_in_at = 0;       // By this entry; 0: not yet.
-  NodeSet new_to;            // As they have answered.
+  NodeSet new_to;  // As they have answered.
   NodeSet known_by;
   Time ask_at = kNever;
-
-  bool AsksToBeLetIn() const { return is_lost && let_in_at == 0; }
 };
 
 }  // namespace distdb::ordered

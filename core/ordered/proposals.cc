@@ -61,7 +61,7 @@ InstanceId Engine::Propose(Payload payload, Effects& effects) {
 
 Payload Engine::Opening() const {
   std::string bytes = WriteOpening(config_.raft.process, proposals_.session(),
-                                   own_disk_.AsksToBeLetIn());
+                                   disk_.NeedsReadmission());
   bytes +=
       Sign({config_.epoch, config_.self, Seq(0)}, proposals_.session(), bytes);
   return Payload(std::move(bytes));
@@ -103,7 +103,7 @@ void Engine::HandOver(const InstanceId& id, uint32_t life,
 void Engine::HandOverAll(bool to_all, Effects& effects) {
   proposals_.NoteSent(now_);
   const bool may_write =
-      TakesPart() || own_disk_.is_lost ||
+      TakesPart() || disk_.is_lost() ||
       configuration_.members().observers.Contains(config_.self);
   if (!may_write) return;
   if (!proposals_.is_open()) {
@@ -217,7 +217,7 @@ void Engine::OpenAnew(uint32_t life) {
   // of its lost disk. So it skips some, up to 1,023, by which its own is most likely none of them.
   const uint32_t skipped =
       static_cast<uint32_t>(config_.raft.process * 0x9e3779b97f4a7c15 >> 54);
-  proposals_.Renew(life + (own_disk_.AsksToBeLetIn() ? skipped : 0), now_);
+  proposals_.Renew(life + (disk_.NeedsReadmission() ? skipped : 0), now_);
   proposals_.SignAgain([this](Seq seq, absl::string_view body) {
     return Sign({config_.epoch, config_.self, seq}, proposals_.session(), body);
   });

@@ -75,7 +75,7 @@ bool Engine::MayBeginSnapshot(bool soon) const {
       wal_.snapshots().MayBegin() || (soon && wal_.snapshots().IsSettling());
   return !intake_.has_value() && has_room &&
          !configuration_.pending().has_value() &&
-         (own_disk_.has_joined || !votes_.IsConfigurationStale());
+         (disk_.is_admitted() || !votes_.IsConfigurationStale());
 }
 
 void Engine::MarkHere() {
@@ -114,7 +114,7 @@ void Engine::BeginSnapshot(const State& state, Effects& effects) {
   std::string header = WriteCheckpointHeader(
       {state, base, views_.current(), views_.installed(), log_.accepted_index(),
        log_.accepted_head(), log_.locked_index(), log_.read_index(),
-       own_disk_.has_joined ? own_disk_.disk : 0, configuration_.history()});
+       disk_.Recorded(), configuration_.history()});
   snapshot_of_ = state;
   // An entry may stand behind one that was written later.
   compactor_.BeginSnapshot(wal_.journal().FirstPending());

@@ -102,8 +102,7 @@ void FieldsOf(Archive& archive, Lists& lists) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Membership& disk) {
-  archive(disk.has_joined, disk.joined_with, disk.is_lost, disk.disk,
-          disk.let_in_at, disk.new_to, disk.known_by, disk.ask_at);
+  archive(disk.new_to, disk.known_by, disk.ask_at);
 }
 
 template <typename Archive>
@@ -113,7 +112,8 @@ void Engine::Fields(Archive& archive) {
           heir_, wait_, pace_, next_log_, again_at_, again_wait_, draft_,
           vouched_, fetch_, asks_, fetch_wait_, lacks_, behind_since_, pleas_,
           at_mark_, snapshot_of_, sum_, writing_, shelf_, intake_, proposals_,
-          compactor_, configuration_, reads_, log_, votes_, views_, wal_);
+          compactor_, configuration_, reads_, log_, votes_, views_, wal_,
+          disk_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

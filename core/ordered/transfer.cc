@@ -368,15 +368,14 @@ void Engine::Install(Effects& effects) {
   }
   // It was lost when it drew this life (OpenAnew).
   const Session& own = log_.applied_sessions()[config_.self.value()];
-  if (own_disk_.AsksToBeLetIn() && own.disk > 1 &&
+  if (disk_.NeedsReadmission() && own.disk > 1 &&
       own.life == proposals_.session()) {
-    own_disk_.disk = own.disk;
-    own_disk_.let_in_at = place.index;
+    disk_.NoteReadmission(own.disk, place.index);
     own_disk_.ask_at = now_ + config_.resend_interval_max;
     MaybeJoin(effects);
   }
   // The log knows another one than it took its own for.
-  if (own_disk_.has_joined && own.disk > own_disk_.disk) LoseDisk(effects);
+  if (disk_.is_admitted() && own.disk > disk_.generation()) LoseDisk(effects);
   NoteOwn(nullptr);
   FindReadable();
 }

@@ -182,7 +182,7 @@ void Engine::MaybeLeave(Effects& effects) {
 
 std::string Engine::MyStatement() const {
   const Index base = std::max(log_.commit_index(), log_.chain().base());
-  Statement statement{.disk = own_disk_.disk,
+  Statement statement{.disk = disk_.generation(),
                       .begun = views_.installed(),
                       .base = log_.chain().PlaceAt(base),
                       .order = log_.accepted_head(),
@@ -201,7 +201,7 @@ void Engine::Enter(ordered::View view, Effects& effects) {
   draft_.reset();
   fetch_.reset();
   fetch_wait_ = 0;
-  wal_.AppendView(own_disk_.has_joined ? own_disk_.disk : 0, effects);
+  wal_.AppendView(disk_.Recorded(), effects);
   next_log_.statement = MyStatement();
   if (!configuration_.others().empty()) {
     effects.send_after_persist.push_back(
@@ -606,8 +606,8 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   const uint64_t record = wal_.AppendInstalledView(effects);
   // Nobody has written that it came to the first view of a list. And none is led twice.
   if (views_.installed().view == configuration_.first_view().view &&
-      own_disk_.has_joined) {
-    wal_.AppendView(own_disk_.has_joined ? own_disk_.disk : 0, effects);
+      disk_.is_admitted()) {
+    wal_.AppendView(disk_.Recorded(), effects);
   }
   if (is_mine) views_.Lead();
   if (draft != nullptr && views_.installed().place.index > log_.commit_index())
