@@ -47,6 +47,7 @@
 #include "core/ordered/disk_status.h"
 #include "core/ordered/entry_validator.h"
 #include "core/ordered/messages.h"
+#include "core/ordered/node_state.h"
 #include "core/ordered/notes.h"
 #include "core/ordered/pace.h"
 #include "core/ordered/proofs.h"
@@ -80,9 +81,9 @@ class Engine final : public Replicator {
   uint64_t BeginRead() override { return reads_.Begin(); }
   uint64_t ReadableUpTo() const override { return reads_.readable(); }
 
-  void NoteTime(WallTime time) override { times_.NoteTime(time); }
-  void NoteClocks(WallTime latest) override { times_.NoteClocks(latest); }
-  void NoteFirstExpiry(int64_t at) override { times_.NoteFirstExpiry(at); }
+  void NoteTime(WallTime time) override { node_.times.NoteTime(time); }
+  void NoteClocks(WallTime latest) override { node_.times.NoteClocks(latest); }
+  void NoteFirstExpiry(int64_t at) override { node_.times.NoteFirstExpiry(at); }
   void HandleTick(Time now, Effects& effects) override;
   void HandleMessage(NodeId from, const Message&, Effects&) override;
   void HandlePersisted(Token token, Effects& effects) override;
@@ -94,9 +95,11 @@ class Engine final : public Replicator {
   void HandleRoundTrip(NodeId peer, Duration time) override;
   void HandleTransit(const Transit& transit) override;
 
-  bool IsMakingRoom() const override { return wal_.snapshots().IsMakingRoom(); }
+  bool IsMakingRoom() const override {
+    return node_.wal.snapshots().IsMakingRoom();
+  }
   size_t SnapshotBytesMax() const override {
-    return wal_.snapshots().BytesMax();
+    return node_.wal.snapshots().BytesMax();
   }
   bool WantsEntries() const override;
   SnapshotPoint SnapshotOf() const override;
@@ -109,10 +112,10 @@ class Engine final : public Replicator {
   std::optional<Leadership> Leads() const override;
   bool Counts(NodeId node) const override;
   const Members* AppliedMembers() const override {
-    return &configuration_.members();
+    return &node_.configuration.members();
   }
   const Members* LastMembers() const override {
-    return &configuration_.members();
+    return &node_.configuration.members();
   }
   void HandleChangeMembers(const ChangeMembers&, Effects& effects) override;
   void HandleLetLead(NodeId node, Effects& effects) override;
@@ -129,24 +132,9 @@ class Engine final : public Replicator {
 
   Peer& PeerOf(NodeId node) { return peers_[node.value()]; }
   const Peer& PeerOf(NodeId node) const { return peers_[node.value()]; }
-  NodeId leader() const {
-    return configuration_.quorums().LeaderOf(views_.current());
-  }
-  // Of the view that has begun last here, and with it of the log.
-  NodeId LineLeader() const {
-    return configuration_.quorums().LeaderOf(views_.installed().view);
-  }
-  bool IsLeading() const;
   InstanceId Self() const {
-    return {config_.epoch, config_.self, Seq(views_.current())};
+    return {node_.config.epoch, node_.config.self, Seq(node_.views.current())};
   }
-  template <typename T>
-  void Say(NodeSet to, const T& message, Effects& effects,
-           std::string payload = {}) const {
-    if (to.empty()) return;
-    effects.send.push_back({to, Tell(message, Self(), Payload(payload))});
-  }
-  void Blame(NodeId node, Effects& effects) const;
 
   void GoOn(Effects& effects);  // Does whatever can be done now.
   void GiveUpInTime(Effects& effects);
@@ -210,7 +198,6 @@ class Engine final : public Replicator {
   void MaybeBegin(Effects& effects);
   void Begin(Beginning begun, Effects& effects);
 
-  bool TakesPart() const;
   void AskWhoKnows(NodeSet to, Effects& effects);
   void HandleKnow(NodeId from, const Know& know, Effects& effects);
   void Join(Effects& effects);
@@ -227,7 +214,6 @@ class Engine final : public Replicator {
   void MaybeTakeMembers(Effects& effects);
   void TakeMembers(Effects& effects);
   void BeginMembers(Effects& effects);
-  bool EndsAt(Index index) const;  // With a list that has yet to hold.
   void OrderMembers(const Entry& entry, Effects& effects);
   bool MayChangeTo(const Members& next);
   void PleadForMembers(const Entry& entry, bool of_listener, Effects& effects);
@@ -261,7 +247,6 @@ class Engine final : public Replicator {
   void HandOverAll(bool to_all, Effects& effects);
   void NoteOwn(const Entry* last);
   void OpenAnew(uint32_t life);
-  Duration OwnInterval() const;
   // Since when a write waits for its place in the log, or a session for its beginning,
   // though others get theirs; kNever: none does.
   Time LeftOutSince() const;
@@ -304,11 +289,8 @@ class Engine final : public Replicator {
 
   void ForgetPeer(NodeId node);
 
-  const Config config_;
-  const WellFormed well_formed_;
+  NodeState node_;
   Lists lists_;
-  Time now_;
-  Times times_;
   bool has_ticked_ = false;
 
   std::map<Index, Message> early_;  // ORDERs that have overtaken others.
@@ -347,18 +329,9 @@ class Engine final : public Replicator {
   Snapshot writing_;
   Shelf shelf_;
   std::optional<Intake> intake_;
-  sequence::ProposalQueue proposals_{sizeof(Signature::bytes)};
-  sequence::Compactor compactor_{config_};
-  Configuration configuration_{config_};
-  Reads reads_{configuration_.quorums(), config_.nodes, config_.self,
-               config_.raft.process};
-  EntryValidator validator_{config_, well_formed_, configuration_, times_,
-                            proposals_};
-  VotedLog log_{config_};
-  VoteTally votes_{config_.nodes, configuration_, log_};
-  ViewState views_;
-  Wal wal_{config_, views_, log_};
-  DiskStatus disk_;
+  sequence::Compactor compactor_{node_.config};
+  Reads reads_{node_.configuration.quorums(), node_.config.nodes,
+               node_.config.self, node_.config.raft.process};
 };
 
 }  // namespace distdb::ordered

@@ -17,18 +17,20 @@ class Inspector {
       : engine_(static_cast<const Engine&>(replicator)) {}
 
   // To which the node has come, and the last one that has begun there.
-  View view() const { return engine_.views_.current(); }
-  const Beginning& begun() const { return engine_.views_.installed(); }
-  Notary notary() const { return engine_.configuration_.notary(); }
-  const Chain& chain() const { return engine_.log_.chain(); }
+  View view() const { return engine_.node_.view(); }
+  const Beginning& begun() const { return engine_.node_.views.installed(); }
+  Notary notary() const { return engine_.node_.notary(); }
+  const Chain& chain() const { return engine_.node_.log.chain(); }
   // In the view that has begun. These are void where the chain lacks that place.
-  const Place& accepted() const { return engine_.log_.accepted_head().place; }
-  Index locked() const { return engine_.log_.locked_index(); }
-  Index decided() const { return engine_.log_.commit_index(); }
-  Index applied() const { return engine_.log_.applied_index(); }
-  const sequence::Log& log() const { return engine_.log_.entries(); }
+  const Place& accepted() const {
+    return engine_.node_.log.accepted_head().place;
+  }
+  Index locked() const { return engine_.node_.log.locked_index(); }
+  Index decided() const { return engine_.node_.log.commit_index(); }
+  Index applied() const { return engine_.node_.log.applied_index(); }
+  const sequence::Log& log() const { return engine_.node_.log.entries(); }
   Delivery DeliveryOf(Index index) const {
-    return engine_.log_.DeliveryOf(index);
+    return engine_.node_.log.DeliveryOf(index);
   }
 
   // The digest at `index` of the log that ends at `end`, which may stand beside the node's own

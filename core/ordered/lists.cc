@@ -50,102 +50,105 @@ bool MayBeEnd(const Configuration& configuration, const Place& place) {
 }  // namespace
 
 SignedPlace Engine::EndOfMembers() const {
-  const Place place = log_.chain().PlaceAt(configuration_.pending_index());
-  return {place,
-          configuration_.notary().Sign(
-              Purpose::kSafe, FirstViewOf(configuration_.number() + 1), place)};
+  const Place place =
+      node_.log.chain().PlaceAt(node_.configuration.pending_index());
+  return {place, node_.notary().Sign(
+                     Purpose::kSafe,
+                     FirstViewOf(node_.configuration.number() + 1), place)};
 }
 
 void Engine::SayEnd(NodeSet to, Effects& effects) const {
-  if (!configuration_.pending().has_value() || !TakesPart()) return;
-  Say(to,
-      Safe{FirstViewOf(configuration_.number() + 1),
-           configuration_.pending_index()},
-      effects, WriteSigned(EndOfMembers()));
+  if (!node_.configuration.pending().has_value() || !node_.CanVote()) return;
+  node_.Send(to,
+             Safe{FirstViewOf(node_.configuration.number() + 1),
+                  node_.configuration.pending_index()},
+             effects, WriteSigned(EndOfMembers()));
 }
 
 void Engine::HearOfEnd(NodeId from, const SignedPlace& at, Effects& effects) {
-  const ordered::View view = FirstViewOf(configuration_.number() + 1);
-  if (!configuration_.quorums().voters.Contains(from) ||
-      !MayBeEnd(configuration_, at.place) ||
-      !configuration_.notary().Verify(from, Purpose::kSafe, view, at.place,
-                                      at.signature)) {
+  const ordered::View view = FirstViewOf(node_.configuration.number() + 1);
+  if (!node_.quorums().voters.Contains(from) ||
+      !MayBeEnd(node_.configuration, at.place) ||
+      !node_.notary().Verify(from, Purpose::kSafe, view, at.place,
+                             at.signature)) {
     return;
   }
   PeerOf(from).next_members = at;
   Beginning begun{.view = view, .place = at.place, .safes = {}};
-  if (configuration_.pending().has_value() && TakesPart() &&
-      log_.Has(at.place) && at.place.index == configuration_.pending_index()) {
-    begun.safes.emplace_back(config_.self, EndOfMembers().signature);
+  if (node_.configuration.pending().has_value() && node_.CanVote() &&
+      node_.log.Has(at.place) &&
+      at.place.index == node_.configuration.pending_index()) {
+    begun.safes.emplace_back(node_.self(), EndOfMembers().signature);
   }
-  for (const NodeId other : configuration_.OtherVoters()) {
+  for (const NodeId other : node_.OtherVoters()) {
     const SignedPlace& its = PeerOf(other).next_members;
     if (its.place == at.place) begun.safes.emplace_back(other, its.signature);
   }
-  if (static_cast<int>(begun.safes.size()) > configuration_.quorums().faults) {
+  if (static_cast<int>(begun.safes.size()) > node_.quorums().faults) {
     HearOfNextMembers(begun, from, effects);
   }
 }
 
 bool Engine::ProvesNextMembers(const Beginning& begun) const {
   // Who has only come does not know who was there first. It believes those whom its files name.
-  const bool is_new = configuration_.number() == 0 && !configuration_.IsVoter();
-  const NodeSet say_so =
-      configuration_.quorums().voters.Where([&](NodeId other) {
-        if (is_new) return PeerOf(other).next_told == begun.place;
-        const auto its =
-            std::find_if(begun.safes.begin(), begun.safes.end(),
-                         [&](const auto& safe) { return safe.first == other; });
-        return its != begun.safes.end() &&
-               configuration_.notary().Verify(other, Purpose::kSafe, begun.view,
-                                              begun.place, its->second);
-      });
-  return MayBeEnd(configuration_, begun.place) &&
-         say_so.size() > configuration_.quorums().faults;
+  const bool is_new =
+      node_.configuration.number() == 0 && !node_.configuration.IsVoter();
+  const NodeSet say_so = node_.quorums().voters.Where([&](NodeId other) {
+    if (is_new) return PeerOf(other).next_told == begun.place;
+    const auto its =
+        std::find_if(begun.safes.begin(), begun.safes.end(),
+                     [&](const auto& safe) { return safe.first == other; });
+    return its != begun.safes.end() &&
+           node_.notary().Verify(other, Purpose::kSafe, begun.view, begun.place,
+                                 its->second);
+  });
+  return MayBeEnd(node_.configuration, begun.place) &&
+         say_so.size() > node_.quorums().faults;
 }
 
 void Engine::HearOfNextMembers(const Beginning& begun, NodeId from,
                                Effects& effects) {
-  configuration_.Certify(begun);
+  node_.configuration.Certify(begun);
   const Place& place = begun.place;
-  if (place.index <= log_.commit_index()) return;
-  if (place.index <= log_.last_index() && log_.Has(place)) {
-    log_.Commit(place.index);  // It only did not know that.
+  if (place.index <= node_.log.commit_index()) return;
+  if (place.index <= node_.log.last_index() && node_.log.Has(place)) {
+    node_.log.Commit(place.index);  // It only did not know that.
     return;
   }
-  views_.DropCertificate();  // What came after that view is in there, too.
-  log_.NoteForeign(place.index);
+  node_.views.DropCertificate();  // What came after that view is in there, too.
+  node_.log.NoteForeign(place.index);
   if (fetch_.has_value() && fetch_->place == place) {
     // It may have asked before it knew that. Then it would keep what it has accepted.
-    if (fetch_->view == views_.installed().view) fetch_->decided = place.index;
+    if (fetch_->view == node_.installed_view()) fetch_->decided = place.index;
     return;
   }
-  Want(views_.installed().view, place, /*decided=*/place.index, from, effects);
+  Want(node_.installed_view(), place, /*decided=*/place.index, from, effects);
 }
 
 void Engine::MaybeTakeMembers(Effects& effects) {
-  if (!configuration_.pending().has_value()) return;
-  if (configuration_.IsVoter() && configuration_.OtherVoters().empty()) {
+  if (!node_.configuration.pending().has_value()) return;
+  if (node_.configuration.IsVoter() && node_.OtherVoters().empty()) {
     const SignedPlace end = EndOfMembers();
-    configuration_.Certify({.view = FirstViewOf(configuration_.number() + 1),
-                            .place = end.place,
-                            .safes = {{config_.self, end.signature}}});
+    node_.configuration.Certify(
+        {.view = FirstViewOf(node_.configuration.number() + 1),
+         .place = end.place,
+         .safes = {{node_.self(), end.signature}}});
   }
-  if (!configuration_.certificate().has_value()) return;
-  const bool goes = configuration_.pending()->changed == config_.self &&
-                    (configuration_.pending()->is_new_machine ||
-                     !configuration_.pending()->All().Contains(config_.self));
+  if (!node_.configuration.certificate().has_value()) return;
+  const bool goes =
+      node_.configuration.pending()->changed == node_.self() &&
+      (node_.configuration.pending()->is_new_machine ||
+       !node_.configuration.pending()->All().Contains(node_.self()));
   // Who goes is the last to do so: somebody has to be there who can show it. What that one has
   // accepted since is on its disk.
-  const NodeSet have_gone_on =
-      configuration_.OtherVoters().Where([&](NodeId other) {
-        return ListOf(votes_.ViewOf(other)) > configuration_.number() &&
-               !votes_.Unmatched(other).empty() &&
-               votes_.Unmatched(other).back().place.index > 0;
-      });
-  const NodeSet have_to = configuration_.OtherVoters().Where(
-      [&](NodeId other) { return PeerOf(other).up; });
-  if (goes && configuration_.IsVoter() &&
+  const NodeSet have_gone_on = node_.OtherVoters().Where([&](NodeId other) {
+    return ListOf(node_.votes.ViewOf(other)) > node_.configuration.number() &&
+           !node_.votes.Unmatched(other).empty() &&
+           node_.votes.Unmatched(other).back().place.index > 0;
+  });
+  const NodeSet have_to = node_.OtherVoters().Where(
+      [&](NodeId other) { return node_.peers.IsUp(other); });
+  if (goes && node_.configuration.IsVoter() &&
       (have_gone_on.empty() || (have_gone_on | have_to) != have_gone_on)) {
     return;
   }
@@ -153,19 +156,21 @@ void Engine::MaybeTakeMembers(Effects& effects) {
 }
 
 void Engine::TakeMembers(Effects& effects) {
-  Members next = *configuration_.pending();
-  configuration_.AdoptEntry(next, log_.chain().PlaceAt(log_.applied_index()),
-                            log_.applied_sessions());
+  Members next = *node_.configuration.pending();
+  node_.configuration.AdoptEntry(
+      next, node_.log.chain().PlaceAt(node_.log.applied_index()),
+      node_.log.applied_sessions());
   const bool stays =
-      !next.is_new_machine && configuration_.others().Contains(next.changed);
-  if (next.changed == config_.self && next.is_new_machine) {
+      !next.is_new_machine && node_.others().Contains(next.changed);
+  if (next.changed == node_.self() && next.is_new_machine) {
     own_disk_ = Membership();
-    disk_ = DiskStatus();
-  } else if (next.changed != config_.self && !stays) {
+    node_.disk = DiskStatus();
+  } else if (next.changed != node_.self() && !stays) {
     // What the machine before it has said counts no more.
     ForgetPeer(next.changed);
     Peer& peer = PeerOf(next.changed);
-    peer = {.up = peer.up, .way = peer.way, .is_new = true};
+    node_.peers.ForgetCommitIndex(next.changed);
+    peer = {.is_new = true};
   }
   BeginMembers(effects);
   // A machine that is new, or loses its disk later, learns who votes from f + 1 equal
@@ -174,30 +179,25 @@ void Engine::TakeMembers(Effects& effects) {
 }
 
 void Engine::BeginMembers(Effects& effects) {
-  lists_.counted = configuration_.first_view().place.index;
+  lists_.counted = node_.configuration.first_view().place.index;
   lists_.given_up = 0;
-  reads_.SetQuorums(configuration_.quorums());
-  views_.EnterConfiguration(configuration_.number());
+  reads_.SetQuorums(node_.quorums());
+  node_.views.EnterConfiguration(node_.configuration.number());
   next_log_ = NextLog();
   pleas_.clear();  // Who is there still says it again.
-  Begin(configuration_.first_view(), effects);
+  Begin(node_.configuration.first_view(), effects);
   own_disk_.ask_at = kNever;
-  if (configuration_.IsVoter() && !disk_.is_admitted()) {
-    if (configuration_.OtherVoters().empty()) return Join(effects);
+  if (node_.configuration.IsVoter() && !node_.disk.is_admitted()) {
+    if (node_.OtherVoters().empty()) return Join(effects);
     // Liars that have gone would count beside those that stay.
-    own_disk_.known_by = own_disk_.known_by & configuration_.quorums().voters;
-    own_disk_.new_to = own_disk_.new_to & configuration_.quorums().voters;
-    proposals_.RestartWait(now_);  // These members get their time to answer.
-    AskWhoKnows(configuration_.OtherVoters(), effects);
+    own_disk_.known_by = own_disk_.known_by & node_.quorums().voters;
+    own_disk_.new_to = own_disk_.new_to & node_.quorums().voters;
+    node_.proposals.RestartWait(
+        node_.now);  // These members get their time to answer.
+    AskWhoKnows(node_.OtherVoters(), effects);
   }
-  if (leader() != config_.self && !PeerOf(leader()).up) GiveUpLeader(effects);
-}
-
-bool Engine::EndsAt(Index index) const {
-  return (configuration_.pending().has_value() &&
-          index == configuration_.pending_index()) ||
-         (index > log_.applied_index() &&
-          log_.entries().At(index).ListsMembers());
+  if (node_.leader() != node_.self() && !node_.peers.IsUp(node_.leader()))
+    GiveUpLeader(effects);
 }
 
 // --- A change ---
@@ -208,48 +208,54 @@ void Engine::HandleChangeMembers(const ChangeMembers& change,
   const Entry entry{
       .term = 0,
       .life = 0,
-      .instance = {config_.epoch, change.next.changed, Seq(0)},
+      .instance = {node_.config.epoch, change.next.changed, Seq(0)},
       .payload = Payload(WriteMembers(change.next) + change.signature)};
-  if (leader() != config_.self) {
+  if (node_.leader() != node_.self()) {
     effects.send.push_back(
-        {configuration_.OtherVoters(), ProposalOf(views_.current(), entry)});
+        {node_.OtherVoters(), ProposalOf(node_.view(), entry)});
   }
   OrderMembers(entry, effects);
 }
 
 void Engine::OrderMembers(const Entry& entry, Effects& effects) {
-  if (!TakesPart() || !views_.IsNormal() || EndsAt(log_.last_index()) ||
-      !configuration_.IsNext(entry) || !validator_.IsSigned(entry)) {
+  if (!node_.CanVote() || !node_.views.IsNormal() ||
+      node_.ConfigurationEndsAt(node_.log.last_index()) ||
+      !node_.configuration.IsNext(entry) || !node_.validator.IsSigned(entry)) {
     return;
   }
   const Members next = *ReadMembers(BodyOf(entry.payload.bytes()));
   if (!MayChangeTo(next)) return;
-  if (leader() != config_.self) {
-    return PleadForMembers(entry, OnlyLetsCount(configuration_.members(), next),
-                           effects);
+  if (node_.leader() != node_.self()) {
+    return PleadForMembers(
+        entry, OnlyLetsCount(node_.configuration.members(), next), effects);
   }
-  const bool may_order =
-      IsLeading() && !wal_.snapshots().IsMakingRoom() && wal_.IsViewDurable();
+  const bool may_order = node_.IsLeading() &&
+                         !node_.wal.snapshots().IsMakingRoom() &&
+                         node_.wal.IsViewDurable();
   if (may_order) OrderNext(entry, effects);
 }
 
 bool Engine::MayChangeTo(const Members& next) {
-  if (OnlyLetsCount(configuration_.members(), next)) {
+  if (OnlyLetsCount(node_.configuration.members(), next)) {
     // A listener has to reach what was decided a moment ago. Who was late tries again.
-    const Peer& listener = PeerOf(next.changed);
-    if (listener.decided >= lists_.counted && now_ > lists_.count_at) {
-      lists_.counted = log_.commit_index();
-      lists_.count_at = now_ + kLagMax;
+
+    if (node_.peers.CommitIndexOf(next.changed) >= lists_.counted &&
+        node_.now > lists_.count_at) {
+      lists_.counted = node_.log.commit_index();
+      lists_.count_at = node_.now + kLagMax;
     }
-    if (!listener.up || listener.decided < lists_.counted) return false;
+    if (!node_.peers.IsUp(next.changed) ||
+        node_.peers.CommitIndexOf(next.changed) < lists_.counted)
+      return false;
   }
   // Nothing begins that too few could go on with: most have to know the members that hold.
   const auto is_there = [&](NodeId node) {
     if (node == next.changed) return !next.is_new_machine;  // It has listened.
     const Peer& peer = PeerOf(node);
-    return node == config_.self ||
-           (peer.up && !peer.is_new &&
-            peer.decided >= configuration_.first_view().place.index);
+    return node == node_.self() ||
+           (node_.peers.IsUp(node) && !peer.is_new &&
+            node_.peers.CommitIndexOf(node) >=
+                node_.configuration.first_view().place.index);
   };
   return next.voters.Where(is_there).size() >= Quorums(next.voters).most;
 }
@@ -258,14 +264,14 @@ bool Engine::MayChangeTo(const Members& next) {
 void Engine::PleadForMembers(const Entry& entry, bool of_listener,
                              Effects& effects) {
   const bool is_new =
-      now_ >= std::exchange(lists_.asked_last, now_) + kAskedFor;
+      node_.now >= std::exchange(lists_.asked_last, node_.now) + kAskedFor;
   // Each leader has its time from the first request in its view.
-  if (is_new || lists_.asked_at <= wait_.begun_at) lists_.asked_at = now_;
-  const Duration waited = now_ - lists_.asked_at;
+  if (is_new || lists_.asked_at <= wait_.begun_at) lists_.asked_at = node_.now;
+  const Duration waited = node_.now - lists_.asked_at;
   // A listener that lies could have one correct leader after the other given up.
   const Duration patience = Patience() << (of_listener ? lists_.given_up : 0);
-  if (waited >= 2 * patience && over_ < views_.current()) {
-    over_ = views_.current();
+  if (waited >= 2 * patience && over_ < node_.view()) {
+    over_ = node_.view();
     // It may only have been slow.
     uint32_t& doubled = of_listener ? lists_.given_up : wait_.vain;
     doubled = std::min(doubled + 1, kDoubledMax);
@@ -274,26 +280,26 @@ void Engine::PleadForMembers(const Entry& entry, bool of_listener,
   if (waited < patience) return;
   // It may have been kept from the leader.
   effects.send.push_back(
-      {NodeSet::Of(leader()), ProposalOf(views_.current(), entry)});
+      {NodeSet::Of(node_.leader()), ProposalOf(node_.view(), entry)});
 }
 
 void Engine::AskToCount(Effects& effects) {
-  if (!configuration_.members().listeners.Contains(config_.self) ||
-      now_ < lists_.count_at) {
+  if (!node_.configuration.members().listeners.Contains(node_.self()) ||
+      node_.now < lists_.count_at) {
     return;
   }
-  lists_.count_at = now_ + config_.resend_interval;
+  lists_.count_at = node_.now + node_.config.resend_interval;
   std::string list =
-      WriteMembers(ListWithVoter(configuration_.members(), config_.self));
-  AppendSignature(list,
-                  config_.signer->Sign(OperatorsText(config_.epoch, list)));
+      WriteMembers(ListWithVoter(node_.configuration.members(), node_.self()));
+  AppendSignature(
+      list, node_.config.signer->Sign(OperatorsText(node_.config.epoch, list)));
   const Entry entry{.term = 0,
                     .life = 0,
-                    .instance = {config_.epoch, config_.self, Seq(0)},
+                    .instance = {node_.config.epoch, node_.self(), Seq(0)},
                     .payload = Payload(std::move(list))};
   // It may not know yet who leads.
   effects.send.push_back(
-      {configuration_.OtherVoters(), ProposalOf(views_.current(), entry)});
+      {node_.OtherVoters(), ProposalOf(node_.view(), entry)});
 }
 
 }  // namespace distdb::ordered

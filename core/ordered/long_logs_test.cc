@@ -13,8 +13,8 @@
 #include "core/config.h"
 #include "core/event.h"
 #include "core/ordered/liar.h"
+#include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
-#include "core/ordered/notes.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
 #include "core/sequence/messages.h"
@@ -86,7 +86,7 @@ void ExpectThatWritesGoOnWithout(Liar& liar, View view) {
   cluster.DropWhere(nullptr);
 }
 
-const Index kMost = UndecidedEntriesMax(Quorums(4));
+const Index kMost = UncommittedEntriesMax(Quorums(4));
 
 // Node 1 leads. It has each node accept a long log of its own, and falls silent.
 TEST(LongLogsTest, NoStatementIsTooLongToBeRead) {
@@ -195,7 +195,7 @@ TEST(LongLogsTest, AViewBeginsWithLargeWritesBehindWhatOneNodeHasDecided) {
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
   const std::string value(500'000, 'v');
-  const size_t most = UndecidedMax(cluster.config(0), 4) / value.size();
+  const size_t most = UncommittedBytesMax(cluster.config(0), 4) / value.size();
   const LongLog log(liar, 2 * most, value);
   cluster.DropWhere([](const InFlight& sent) {
     return sent.from % 2 == 1 || sent.to % 2 == 1;

@@ -38,76 +38,75 @@ Duration Pause(uint32_t earlier) {
 
 }  // namespace
 
-// Whatever it says as one that takes part waits for the record that it does.
-bool Engine::TakesPart() const {
-  return disk_.is_admitted() && configuration_.IsVoter() &&
-         wal_.durable_views() >= disk_.admission_record();
-}
-
 bool Engine::Counts(NodeId node) const {
-  if (configuration_.quorums().voters.Contains(node)) {
-    return node == config_.self ? TakesPart() : !PeerOf(node).is_new;
+  if (node_.quorums().voters.Contains(node)) {
+    return node == node_.self() ? node_.CanVote() : !PeerOf(node).is_new;
   }
   // Once it has the list that names it.
-  const Index has =
-      node == config_.self ? log_.applied_index() : PeerOf(node).decided;
-  return configuration_.members().All().Contains(node) &&
-         has >= configuration_.first_view().place.index;
+  const Index has = node == node_.self() ? node_.log.applied_index()
+                                         : node_.peers.CommitIndexOf(node);
+  return node_.configuration.members().All().Contains(node) &&
+         has >= node_.configuration.first_view().place.index;
 }
 
 void Engine::AskWhoKnows(NodeSet to, Effects& effects) {
-  own_disk_.ask_at = now_ + (disk_.is_lost() ? config_.resend_interval_max
-                                             : config_.resend_interval);
-  const bool waits = disk_.is_lost() && disk_.readmitted_at() != 0;
-  Say(to, waits ? Know{Know::kWaits, disk_.generation()} : Know{}, effects);
+  own_disk_.ask_at =
+      node_.now + (node_.disk.is_lost() ? node_.config.resend_interval_max
+                                        : node_.config.resend_interval);
+  const bool waits = node_.disk.is_lost() && node_.disk.readmitted_at() != 0;
+  node_.Send(to, waits ? Know{Know::kWaits, node_.disk.generation()} : Know{},
+             effects);
 }
 
 void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
-  if (!configuration_.quorums().voters.Contains(from)) return;
+  if (!node_.quorums().voters.Contains(from)) return;
   Peer& peer = PeerOf(from);
   if (know.answer == Know::kAsks) {
     peer.is_new = true;
     // Behind what is checked, a leader may have forged any life.
-    const Index checked = std::clamp(log_.verified_index(),
-                                     log_.applied_index(), log_.last_index());
-    const uint32_t life = log_.entries().SessionsAt(checked)[from.value()].life;
-    const auto before = configuration_.members().lives.find(from);
-    const bool is_known = peer.has_spoken ||
-                          life > (before == configuration_.members().lives.end()
-                                      ? 0
-                                      : before->second);
-    return Say(NodeSet::Of(from),
-               is_known ? Know{Know::kIsKnown, life}
-                        : Know{Know::kIsNew, configuration_.number()},
-               effects);
+    const Index checked =
+        std::clamp(node_.log.verified_index(), node_.log.applied_index(),
+                   node_.log.last_index());
+    const uint32_t life =
+        node_.log.entries().SessionsAt(checked)[from.value()].life;
+    const auto before = node_.configuration.members().lives.find(from);
+    const bool is_known =
+        peer.has_spoken ||
+        life > (before == node_.configuration.members().lives.end()
+                    ? 0
+                    : before->second);
+    return node_.Send(NodeSet::Of(from),
+                      is_known
+                          ? Know{Know::kIsKnown, life}
+                          : Know{Know::kIsNew, node_.configuration.number()},
+                      effects);
   }
   if (know.answer == Know::kWaits) {
     // Who has started since does not know that the view was to end.
     const bool was_let_in =
         know.life > 1 &&
-        know.life == log_.applied_sessions()[from.value()].disk;
-    if (!was_let_in || now_ < peer.let_in_at + Pause(peer.waits)) return;
-    peer.let_in_at = now_;
+        know.life == node_.log.applied_sessions()[from.value()].disk;
+    if (!was_let_in || node_.now < peer.let_in_at + Pause(peer.waits)) return;
+    peer.let_in_at = node_.now;
     ++peer.waits;
-    over_ = views_.installed().view;
+    over_ = node_.installed_view();
     return;
   }
-  if (disk_.is_admitted() || disk_.readmitted_at() != 0) return;
+  if (node_.disk.is_admitted() || node_.disk.readmitted_at() != 0) return;
   // That is of the members that the other one knows.
-  if (know.answer == Know::kIsNew && know.life != configuration_.number())
+  if (know.answer == Know::kIsNew && know.life != node_.configuration.number())
     return;
   if (know.answer == Know::kIsNew) {
     own_disk_.new_to.Insert(from);
-    const bool is_new =
-        !disk_.is_lost() &&
-        own_disk_.new_to.size() + 1 >=
-            configuration_.quorums().nodes - configuration_.quorums().faults;
+    const bool is_new = !node_.disk.is_lost() &&
+                        own_disk_.new_to.size() + 1 >=
+                            node_.quorums().nodes - node_.quorums().faults;
     if (is_new) Join(effects);
     return;
   }
   // A later answer may name the session that this process has asked for meanwhile.
   const bool is_first = !(own_disk_.known_by | own_disk_.new_to).Contains(from);
-  if (is_first || know.life != proposals_.session()) {
+  if (is_first || know.life != node_.proposals.session()) {
     peer.knows_life = std::max(peer.knows_life, know.life);
   }
   own_disk_.new_to.Erase(from);
@@ -116,77 +115,79 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   // without this node, it does no harm to be let in.
   const bool is_undecided =
       (own_disk_.known_by | own_disk_.new_to).size() >=
-          configuration_.quorums().nodes - configuration_.quorums().faults &&
-      log_.applied_index() > 0 &&
-      now_ >= proposals_.waiting_since() + 4 * config_.resend_interval_max;
-  if (own_disk_.known_by.size() <= configuration_.quorums().faults &&
-      !is_undecided)
+          node_.quorums().nodes - node_.quorums().faults &&
+      node_.log.applied_index() > 0 &&
+      node_.now >= node_.proposals.waiting_since() +
+                       4 * node_.config.resend_interval_max;
+  if (own_disk_.known_by.size() <= node_.quorums().faults && !is_undecided)
     return;
-  if (!disk_.is_lost()) own_disk_.ask_at = now_ + config_.resend_interval_max;
-  const bool was_lost = disk_.is_lost();
-  disk_.MarkLost();
+  if (!node_.disk.is_lost())
+    own_disk_.ask_at = node_.now + node_.config.resend_interval_max;
+  const bool was_lost = node_.disk.is_lost();
+  node_.disk.MarkLost();
   // Of the last session that somebody correct knows.
   std::vector<uint32_t> lives;
-  for (const NodeId other : configuration_.OtherVoters())
+  for (const NodeId other : node_.OtherVoters())
     lives.push_back(PeerOf(other).knows_life);
-  const uint32_t told =
-      Largest(std::move(lives), configuration_.quorums().faults + 1);
-  if (!was_lost || told >= proposals_.session()) {
-    OpenAnew(std::max(proposals_.session(), told + 1));
+  const uint32_t told = Largest(std::move(lives), node_.quorums().faults + 1);
+  if (!was_lost || told >= node_.proposals.session()) {
+    OpenAnew(std::max(node_.proposals.session(), told + 1));
   }
 }
 
 void Engine::LoseDisk(Effects& effects) {
   // What it has led, it does not lead again.
-  views_.Fence();
-  disk_.Revoke();
+  node_.views.Fence();
+  node_.disk.Revoke();
 
   own_disk_.known_by = own_disk_.new_to = NodeSet();
-  wal_.AppendView(disk_.Recorded(),
-                  effects);  // No restart forgets it.
-  AskWhoKnows(configuration_.OtherVoters(), effects);
+  node_.wal.AppendView(node_.disk.Recorded(),
+                       effects);  // No restart forgets it.
+  AskWhoKnows(node_.OtherVoters(), effects);
 }
 
 void Engine::Join(Effects& effects) {
-  const uint32_t disk = disk_.is_lost()
-                            ? disk_.generation()
-                            : log_.AppliedSession(config_.self).disk;
-  disk_.Admit(disk, wal_.AppendView(disk, effects));
+  const uint32_t disk = node_.disk.is_lost()
+                            ? node_.disk.generation()
+                            : node_.log.AppliedSession(node_.self()).disk;
+  node_.disk.Admit(disk, node_.wal.AppendView(disk, effects));
   own_disk_.ask_at = kNever;
-  wait_.since = now_;
-  proposals_.RestartTimer(now_, 0);
+  wait_.since = node_.now;
+  node_.proposals.RestartTimer(node_.now, 0);
 }
 
 void Engine::MaybeJoin(Effects& effects) {
-  if (disk_.is_lost() && disk_.readmitted_at() != 0 &&
-      views_.installed().place.index >= disk_.readmitted_at()) {
+  if (node_.disk.is_lost() && node_.disk.readmitted_at() != 0 &&
+      node_.views.installed().place.index >= node_.disk.readmitted_at()) {
     Join(effects);
   }
 }
 
 void Engine::NoteNewDisk(const Entry& entry, Index index, Effects& effects) {
   const NodeId origin = entry.instance.origin;
-  PeerOf(origin).let_in_at = now_;
-  if (origin != config_.self) {
+  PeerOf(origin).let_in_at = node_.now;
+  if (origin != node_.self()) {
     // Where the view has changed since, nothing has to end.
-    if (index > views_.installed().place.index) over_ = views_.installed().view;
+    if (index > node_.views.installed().place.index)
+      over_ = node_.installed_view();
     return;
   }
-  if (disk_.is_lost() && entry.payload == Opening()) {
-    disk_.NoteReadmission(log_.applied_sessions()[origin.value()].disk, index);
+  if (node_.disk.is_lost() && entry.payload == Opening()) {
+    node_.disk.NoteReadmission(
+        node_.log.applied_sessions()[origin.value()].disk, index);
     MaybeJoin(effects);  // The next view may have begun before this was known.
-  } else if (disk_.is_admitted() &&
-             log_.applied_sessions()[origin.value()].disk >
-                 disk_.generation()) {
+  } else if (node_.disk.is_admitted() &&
+             node_.log.applied_sessions()[origin.value()].disk >
+                 node_.disk.generation()) {
     LoseDisk(effects);
   }
 }
 
 bool Engine::IsTooSoon(const Entry& entry) const {
   const NodeId origin = entry.instance.origin;
-  const uint32_t disk = log_.entries().SessionOf(origin).disk;
+  const uint32_t disk = node_.log.entries().SessionOf(origin).disk;
   return entry.LetsInDisk() && disk >= 2 &&
-         now_ < PeerOf(origin).let_in_at + Pause(disk - 2);
+         node_.now < PeerOf(origin).let_in_at + Pause(disk - 2);
 }
 
 }  // namespace distdb::ordered

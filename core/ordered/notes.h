@@ -18,6 +18,7 @@
 #include "core/message.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/draft.h"
+#include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/payload.h"
@@ -33,20 +34,6 @@ using sequence::Session;
 // So long a node believes another one that something is on its way.
 inline constexpr Duration kOnItsWayMax = 60 * kSecond;
 
-// So many entries a node accepts behind those that it knows to be decided. But a view may have to
-// begin with more, and all that must fit into a statement. Each of f liars that lead in a row can
-// add twice as many: to its first log, and at a node for which alone it votes.
-inline Index UndecidedEntriesMax(const Quorums& quorums) {
-  return ContentsMax(quorums) /
-         static_cast<Index>(2 * std::max(quorums.faults, 1) + 2);
-}
-
-// No more than all members together may have under way.
-inline size_t UndecidedMax(const Config& config, int members) {
-  return (config.window_bytes_max + config.payload_bytes_max) *
-         static_cast<size_t>(members);
-}
-
 // A state for which a node vouches.
 struct Vouched {
   Index index = 0;
@@ -56,8 +43,6 @@ struct Vouched {
 
 // What this node knows of another one.
 struct Peer {
-  bool up = false;
-  Way way;
   bool has_spoken = false;   // As one that takes part.
   bool is_new = false;       // Its disk is, and it does not take part yet.
   uint32_t knows_life = 0;   // Of this node's last session.
@@ -67,7 +52,6 @@ struct Peer {
   uint32_t waits = 0;        // and how often it had to ask for the next view.
   View view = 0;             // To which it has come, by its last LEFT,
   View gives_up = 0;         // and which it wants to leave.
-  Index decided = 0;  // It knows so much to be decided, and has it on disk.
 
   // What it has shown for `view`, and what that says once it is read.
   Payload statement;
@@ -92,13 +76,7 @@ struct Peer {
 
   // Another machine may have had its number. What that one has said of views, logs and states
   // counts no more. The one that is there now says again what is needed.
-  void ForgetWords() {
-    *this = {.up = up,
-             .way = way,
-             .has_spoken = has_spoken,
-             .is_new = is_new,
-             .decided = decided};
-  }
+  void ForgetWords() { *this = {.has_spoken = has_spoken, .is_new = is_new}; }
 };
 
 // What the leader has signed of this node's log.

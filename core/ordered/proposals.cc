@@ -22,57 +22,56 @@
 namespace distdb::ordered {
 bool Engine::HasRoom() const {
   // The windows of all nodes stay well below what a leader may leave undecided.
-  const auto nodes = static_cast<Index>(configuration_.others().size()) + 1;
-  const Index window = std::clamp<Index>(
-      UndecidedEntriesMax(configuration_.quorums()) / (2 * nodes), 1,
-      config_.window);
-  return proposals_.HasRoom(window, config_.window_bytes_max);
+  const auto nodes = static_cast<Index>(node_.others().size()) + 1;
+  const Index window =
+      std::clamp<Index>(UncommittedEntriesMax(node_.quorums()) / (2 * nodes), 1,
+                        node_.config.window);
+  return node_.proposals.HasRoom(window, node_.config.window_bytes_max);
 }
 
 std::string Engine::Sign(const InstanceId& id, uint32_t life,
                          absl::string_view content) const {
-  const Digest digest = config_.digester->Compute(id, content);
+  const Digest digest = node_.config.digester->Compute(id, content);
   std::string signature;
-  AppendSignature(signature,
-                  configuration_.notary().Sign(Purpose::kWrite, life,
-                                               {id.seq.value(), digest}));
+  AppendSignature(signature, node_.notary().Sign(Purpose::kWrite, life,
+                                                 {id.seq.value(), digest}));
   return signature;
 }
 
 InstanceId Engine::Propose(Payload payload, Effects& effects) {
   DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
-  const InstanceId id{config_.epoch, config_.self, proposals_.next_seq()};
+  const InstanceId id{node_.config.epoch, node_.self(),
+                      node_.proposals.next_seq()};
 
   // Without a time: the leader writes one into it.
   std::string bytes = WithTimestamp(payload.bytes(), Timestamp(0));
   // A leader that has left its own log has no first try: the write goes to the others.
-  if (!IsLeading()) {
+  if (!node_.IsLeading()) {
     if (auto other = sequence::ForSecondTry(bytes)) bytes = *std::move(other);
   }
-  bytes += Sign(id, proposals_.session(), bytes);
+  bytes += Sign(id, node_.proposals.session(), bytes);
   payload = Payload(std::move(bytes));
-  proposals_.Push(payload, now_, OwnInterval());
-  if (!IsLeading()) pace_.NoteSent(now_, id, proposals_.session());
-  HandOver(id, proposals_.session(), payload,
-           /*to_all=*/pace_.IsSlow(now_), effects);
+  node_.proposals.Push(payload, node_.now, node_.RetryInterval());
+  if (!node_.IsLeading())
+    pace_.NoteSent(node_.now, id, node_.proposals.session());
+  HandOver(id, node_.proposals.session(), payload,
+           /*to_all=*/pace_.IsSlow(node_.now), effects);
   NoteWaiting();
   return id;
 }
 
 Payload Engine::Opening() const {
-  std::string bytes = WriteOpening(config_.raft.process, proposals_.session(),
-                                   disk_.NeedsReadmission());
-  bytes +=
-      Sign({config_.epoch, config_.self, Seq(0)}, proposals_.session(), bytes);
+  std::string bytes =
+      WriteOpening(node_.config.raft.process, node_.proposals.session(),
+                   node_.disk.NeedsReadmission());
+  bytes += Sign({node_.config.epoch, node_.self(), Seq(0)},
+                node_.proposals.session(), bytes);
   return Payload(std::move(bytes));
 }
 
-Duration Engine::OwnInterval() const {
-  return PeerOf(leader()).way.ResendInterval(config_, proposals_.bytes());
-}
-
 Time Engine::LeftOutSince() const {
-  Time since = proposals_.IsWaiting() ? proposals_.waiting_since() : kNever;
+  Time since =
+      node_.proposals.IsWaiting() ? node_.proposals.waiting_since() : kNever;
   for (const auto& [origin, plea] : pleas_) {
     since = std::min(since, plea.since);
   }
@@ -80,56 +79,60 @@ Time Engine::LeftOutSince() const {
 }
 
 Time Engine::HandOverAt() const {
-  const bool has_some = proposals_.IsWaiting() || !pleas_.empty();
+  const bool has_some = node_.proposals.IsWaiting() || !pleas_.empty();
   if (!has_some) return kNever;
   // Large ones may take long. But a leader may also read nothing.
-  const bool is_on_its_way = !IsLeading() && PeerOf(leader()).way.sends();
-  const Time to_all = LeftOutSince() + config_.raft.election_timeout / 2;
-  return std::max(std::min(proposals_.sent_at() + proposals_.retry_interval(),
-                           to_all > proposals_.sent_at() ? to_all : kNever),
-                  is_on_its_way ? LeftOutSince() + 4 * OwnInterval() : Time());
+  const bool is_on_its_way =
+      !node_.IsLeading() && node_.peers.WayTo(node_.leader()).sends();
+  const Time to_all = LeftOutSince() + node_.config.raft.election_timeout / 2;
+  return std::max(
+      std::min(node_.proposals.sent_at() + node_.proposals.retry_interval(),
+               to_all > node_.proposals.sent_at() ? to_all : kNever),
+      is_on_its_way ? LeftOutSince() + 4 * node_.RetryInterval() : Time());
 }
 
 void Engine::HandOver(const InstanceId& id, uint32_t life,
                       const Payload& payload, bool to_all, Effects& effects) {
-  if (IsLeading()) return TakeIn(id, life, payload, effects);
+  if (node_.IsLeading()) return TakeIn(id, life, payload, effects);
   // Others may go on without this node in the view that it has left.
-  NodeSet to = NodeSet::Of(leader()).With(LineLeader()).Without(config_.self);
-  if (to_all || to.empty()) to = configuration_.others();
+  NodeSet to = NodeSet::Of(node_.leader())
+                   .With(node_.InstalledLeader())
+                   .Without(node_.self());
+  if (to_all || to.empty()) to = node_.others();
   effects.send.push_back(
-      {to, Tell(sequence::Propose{views_.current(), life}, id, payload)});
+      {to, Tell(sequence::Propose{node_.view(), life}, id, payload)});
 }
 
 void Engine::HandOverAll(bool to_all, Effects& effects) {
-  proposals_.NoteSent(now_);
+  node_.proposals.NoteSent(node_.now);
   const bool may_write =
-      TakesPart() || disk_.is_lost() ||
-      configuration_.members().observers.Contains(config_.self);
+      node_.CanVote() || node_.disk.is_lost() ||
+      node_.configuration.members().observers.Contains(node_.self());
   if (!may_write) return;
-  if (!proposals_.is_open()) {
-    HandOver({config_.epoch, config_.self, Seq(0)}, proposals_.session(),
-             Opening(), to_all, effects);
+  if (!node_.proposals.is_open()) {
+    HandOver({node_.config.epoch, node_.self(), Seq(0)},
+             node_.proposals.session(), Opening(), to_all, effects);
   }
-  const Session& session = log_.entries().SessionOf(config_.self);
+  const Session& session = node_.log.entries().SessionOf(node_.self());
   // Others have to see what is in the log and not decided.
-  const Seq has =
-      views_.IsNormal() && session.life == proposals_.session() && !to_all
-          ? session.seq
-          : Seq(0);
-  if (proposals_.is_open()) {
-    proposals_.Retry(
+  const Seq has = node_.views.IsNormal() &&
+                          session.life == node_.proposals.session() && !to_all
+                      ? session.seq
+                      : Seq(0);
+  if (node_.proposals.is_open()) {
+    node_.proposals.Retry(
         has,
         [this](Seq seq, absl::string_view body) {
-          return Sign({config_.epoch, config_.self, seq}, proposals_.session(),
-                      body);
+          return Sign({node_.config.epoch, node_.self(), seq},
+                      node_.proposals.session(), body);
         },
         [&](Seq seq, const Payload& payload) {
-          HandOver({config_.epoch, config_.self, seq}, proposals_.session(),
-                   payload, to_all, effects);
+          HandOver({node_.config.epoch, node_.self(), seq},
+                   node_.proposals.session(), payload, to_all, effects);
         });
   }
   for (const auto& [origin, plea] : pleas_) {
-    HandOver({config_.epoch, origin, plea.seq}, plea.life, plea.payload,
+    HandOver({node_.config.epoch, origin, plea.seq}, plea.life, plea.payload,
              /*to_all=*/false, effects);
   }
 }
@@ -142,29 +145,31 @@ void Engine::HandlePropose(NodeId from, const Message& message,
                     .instance = message.instance,
                     .payload = message.payload};
   const InstanceId& id = entry.instance;
-  if (validator_.IsMalformed(entry)) {
-    return Blame(from, effects);
+  if (node_.validator.IsMalformed(entry)) {
+    return node_.ReportMalformed(from, effects);
   }
   if (entry.ListsMembers()) {
     // What the leader passes on would go back to it, and so to and fro.
-    if (from != leader()) OrderMembers(entry, effects);
+    if (from != node_.leader()) OrderMembers(entry, effects);
     return;
   }
   // What does not come next was there before, or comes again.
-  const bool is_next = validator_.CanFollow(entry, log_.entries().sessions());
+  const bool is_next =
+      node_.validator.CanFollow(entry, node_.log.entries().sessions());
   if (!is_next || IsTooSoon(entry)) return;
   const auto known = pleas_.find(id.origin);
   const bool is_known =
       known != pleas_.end() && known->second.life == propose.life &&
       known->second.seq == id.seq && known->second.payload == entry.payload;
-  if (!is_known && !validator_.IsSigned(entry)) {
+  if (!is_known && !node_.validator.IsSigned(entry)) {
     // Under another list its origin may have had another key, or been a member still.
-    if (configuration_.IsVoter() &&
-        ListOf(propose.term) == configuration_.number())
-      Blame(from, effects);
+    if (node_.configuration.IsVoter() &&
+        ListOf(propose.term) == node_.configuration.number())
+      node_.ReportMalformed(from, effects);
     return;
   }
-  if (IsLeading()) return TakeIn(id, propose.life, entry.payload, effects);
+  if (node_.IsLeading())
+    return TakeIn(id, propose.life, entry.payload, effects);
   // The first one that a liar names so is enough. And what an earlier process has said would
   // take turns with this for ever, where both are on their way.
   const bool is_another =
@@ -175,9 +180,9 @@ void Engine::HandlePropose(NodeId from, const Message& message,
   pleas_[id.origin] = {.life = propose.life,
                        .seq = id.seq,
                        .payload = entry.payload,
-                       .since = now_};
-  if (leader() != from) {
-    pace_.NoteSent(now_, id, propose.life);
+                       .since = node_.now};
+  if (node_.leader() != from) {
+    pace_.NoteSent(node_.now, id, propose.life);
     HandOver(id, propose.life, entry.payload, /*to_all=*/false, effects);
   }
 }
@@ -185,26 +190,26 @@ void Engine::HandlePropose(NodeId from, const Message& message,
 void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
                     Effects& effects) {
   // The room that is left is for the snapshot. And a new log waits until its time is known.
-  const bool may_write =
-      !wal_.snapshots().IsMakingRoom() && times_.time() != WallTime(0);
+  const bool may_write = !node_.wal.snapshots().IsMakingRoom() &&
+                         node_.times.time() != WallTime(0);
   if ((id.seq != Seq(0) && !may_write) || HasTooMuchToDecide()) return;
-  if (!wal_.IsViewDurable()) return;  // It might lead this view twice.
+  if (!node_.wal.IsViewDurable()) return;  // It might lead this view twice.
   Entry entry{.term = 0, .life = life, .instance = id, .payload = payload};
   if (entry.IsWrite()) {
-    const Timestamp time(static_cast<uint64_t>(times_.time().value()));
+    const Timestamp time(static_cast<uint64_t>(node_.times.time().value()));
     entry.payload = Payload(WithTimestamp(payload.bytes(), time));
   }
-  if (EndsAt(log_.last_index()) ||
-      !validator_.CanFollow(entry, log_.entries().sessions()))
+  if (node_.ConfigurationEndsAt(node_.log.last_index()) ||
+      !node_.validator.CanFollow(entry, node_.log.entries().sessions()))
     return;
   OrderNext(std::move(entry), effects);
 }
 
 void Engine::NoteOwn(const Entry* last) {
-  const Session& session = log_.applied_sessions()[config_.self.value()];
-  if (proposals_.is_open() && proposals_.Complete(session.seq))
-    proposals_.RestartTimer(now_, OwnInterval());
-  const auto change = proposals_.Reconcile(
+  const Session& session = node_.log.applied_sessions()[node_.self().value()];
+  if (node_.proposals.is_open() && node_.proposals.Complete(session.seq))
+    node_.proposals.RestartTimer(node_.now, node_.RetryInterval());
+  const auto change = node_.proposals.Reconcile(
       session, [&] { return last != nullptr && last->payload == Opening(); });
   if (change == sequence::ProposalQueue::SessionChange::kSuperseded) {
     // Of an earlier process, which knew more than the records that are left.
@@ -215,13 +220,15 @@ void Engine::NoteOwn(const Entry* last) {
 void Engine::OpenAnew(uint32_t life) {
   // Who is let in may see that by a state alone, and then by its life. It does not know the lives
   // of its lost disk. So it skips some, up to 1,023, by which its own is most likely none of them.
-  const uint32_t skipped =
-      static_cast<uint32_t>(config_.raft.process * 0x9e3779b97f4a7c15 >> 54);
-  proposals_.Renew(life + (disk_.NeedsReadmission() ? skipped : 0), now_);
-  proposals_.SignAgain([this](Seq seq, absl::string_view body) {
-    return Sign({config_.epoch, config_.self, seq}, proposals_.session(), body);
+  const uint32_t skipped = static_cast<uint32_t>(
+      node_.config.raft.process * 0x9e3779b97f4a7c15 >> 54);
+  node_.proposals.Renew(life + (node_.disk.NeedsReadmission() ? skipped : 0),
+                        node_.now);
+  node_.proposals.SignAgain([this](Seq seq, absl::string_view body) {
+    return Sign({node_.config.epoch, node_.self(), seq},
+                node_.proposals.session(), body);
   });
-  proposals_.SetRetryInterval(0);
+  node_.proposals.SetRetryInterval(0);
 }
 
 }  // namespace distdb::ordered

@@ -29,98 +29,104 @@
 namespace distdb::ordered {
 
 void Engine::NoteFloor() {
-  Index floor = log_.applied_index();
-  for (const NodeId other : configuration_.others()) {
-    floor = std::min(floor, PeerOf(other).decided);
+  Index floor = node_.log.applied_index();
+  for (const NodeId other : node_.others()) {
+    floor = std::min(floor, node_.peers.CommitIndexOf(other));
   }
-  log_.Compact(compactor_.Advance(floor, log_.entries(), log_.applied_index()));
-  if (compactor_.ExceedsSoftLimit(log_.entries())) ForgetMore();
+  node_.log.Compact(compactor_.Advance(floor, node_.log.entries(),
+                                       node_.log.applied_index()));
+  if (compactor_.ExceedsSoftLimit(node_.log.entries())) ForgetMore();
   // A start computes the digests of the entries that are left.
-  log_.CompactDigests();
+  node_.log.CompactDigests();
   std::erase_if(seals_, [this](const Sealed& seal) {
-    return seal.record == 0 && seal.at.place.index < log_.chain().base();
+    return seal.record == 0 && seal.at.place.index < node_.log.chain().base();
   });
 }
 
 void Engine::ForgetMore() {
-  shelf_.Clean(now_, 4 * config_.resend_interval_max);
-  Index end = std::min({shelf_.first(), shelf_.stable(), log_.applied_index()});
+  shelf_.Clean(node_.now, 4 * node_.config.resend_interval_max);
+  Index end =
+      std::min({shelf_.first(), shelf_.stable(), node_.log.applied_index()});
   // Who is up and nearly has what would go need not be sent a state soon.
   std::vector<Index> connected;
-  for (const NodeId other : configuration_.others()) {
-    if (PeerOf(other).up) connected.push_back(PeerOf(other).decided);
+  for (const NodeId other : node_.others()) {
+    if (node_.peers.IsUp(other))
+      connected.push_back(node_.peers.CommitIndexOf(other));
   }
-  log_.Compact(
-      compactor_.Shed(log_.entries(), log_.applied_index(), end, connected));
+  node_.log.Compact(compactor_.Shed(node_.log.entries(),
+                                    node_.log.applied_index(), end, connected));
 }
 
 bool Engine::WantsEntries() const {
-  return !IsWritingIntake() && wal_.snapshots().WantsEntries();
+  return !IsWritingIntake() && node_.wal.snapshots().WantsEntries();
 }
 
 SnapshotPoint Engine::SnapshotOf() const {
-  const bool is_own = wal_.snapshots().is_under_way() && !IsWritingIntake();
-  return {wal_.snapshots().number(),
+  const bool is_own =
+      node_.wal.snapshots().is_under_way() && !IsWritingIntake();
+  return {node_.wal.snapshots().number(),
           is_own ? std::optional(snapshot_of_.place.index) : std::nullopt};
 }
 
 // Where the settings of nodes differ, or their last snapshots do, each still has some of the
 // places of the others.
 uint64_t Engine::MarkBytes() const {
-  return std::bit_ceil(uint64_t{wal_.snapshots().LogBytes()});
+  return std::bit_ceil(uint64_t{node_.wal.snapshots().LogBytes()});
 }
 
 bool Engine::MayBeginSnapshot(bool soon) const {
-  const bool has_room =
-      wal_.snapshots().MayBegin() || (soon && wal_.snapshots().IsSettling());
+  const bool has_room = node_.wal.snapshots().MayBegin() ||
+                        (soon && node_.wal.snapshots().IsSettling());
   return !intake_.has_value() && has_room &&
-         !configuration_.pending().has_value() &&
-         (disk_.is_admitted() || !votes_.IsConfigurationStale());
+         !node_.configuration.pending().has_value() &&
+         (node_.disk.is_admitted() || !node_.votes.IsConfigurationStale());
 }
 
 void Engine::MarkHere() {
-  lists_.state_at = now_;
+  lists_.state_at = node_.now;
   // One that is under way is of an earlier place.
-  if (wal_.snapshots().is_under_way() && !wal_.snapshots().IsEnding() &&
-      !wal_.snapshots().IsMakingRoom() && !IsWritingIntake()) {
-    wal_.snapshots().GiveUp();
+  if (node_.wal.snapshots().is_under_way() &&
+      !node_.wal.snapshots().IsEnding() &&
+      !node_.wal.snapshots().IsMakingRoom() && !IsWritingIntake()) {
+    node_.wal.snapshots().GiveUp();
   }
   at_mark_ = MayBeginSnapshot(/*soon=*/true);
 }
 
 void Engine::MaybeBeginSnapshot(Effects& effects) {
-  if (configuration_.pending().has_value()) return;  // The state has them.
+  if (node_.configuration.pending().has_value()) return;  // The state has them.
   // Nothing more is delivered here until it begins: others have theirs at this place.
-  if (at_mark_ && wal_.snapshots().IsSettling()) return;
+  if (at_mark_ && node_.wal.snapshots().IsSettling()) return;
   const bool is_due =
-      std::exchange(at_mark_, false) || wal_.snapshots().IsOverdue();
+      std::exchange(at_mark_, false) || node_.wal.snapshots().IsOverdue();
   if (!is_due || !MayBeginSnapshot()) return;
-  BeginSnapshot({.place = log_.chain().PlaceAt(log_.applied_index()),
+  BeginSnapshot({.place = node_.log.chain().PlaceAt(node_.log.applied_index()),
                  .sum = {},
-                 .log_bytes = log_.applied_bytes(),
-                 .sessions = log_.applied_sessions(),
-                 .members = configuration_.number() == 0
+                 .log_bytes = node_.log.applied_bytes(),
+                 .sessions = node_.log.applied_sessions(),
+                 .members = node_.configuration.number() == 0
                                 ? std::nullopt
-                                : std::optional(configuration_.members()),
-                 .listed = configuration_.first_view().place},
+                                : std::optional(node_.configuration.members()),
+                 .listed = node_.configuration.first_view().place},
                 effects);
 }
 
 void Engine::BeginSnapshot(const State& state, Effects& effects) {
   const Index index = state.place.index;
-  const Place base = IsWritingIntake()
-                         ? state.place
-                         : log_.chain().PlaceAt(log_.entries().base());
+  const Place base =
+      IsWritingIntake() ? state.place
+                        : node_.log.chain().PlaceAt(node_.log.entries().base());
   std::string header = WriteCheckpointHeader(
-      {state, base, views_.current(), views_.installed(), log_.accepted_index(),
-       log_.accepted_head(), log_.locked_index(), log_.read_index(),
-       disk_.Recorded(), configuration_.history()});
+      {state, base, node_.view(), node_.views.installed(),
+       node_.log.accepted_index(), node_.log.accepted_head(),
+       node_.log.locked_index(), node_.log.read_index(), node_.disk.Recorded(),
+       node_.configuration.history()});
   snapshot_of_ = state;
   // An entry may stand behind one that was written later.
-  compactor_.BeginSnapshot(wal_.journal().FirstPending());
-  for (Index i = std::max(base.index, log_.entries().base()) + 1;
-       i <= log_.entries().durable(); ++i) {
-    compactor_.Pin(log_.entries().RecordOf(i));
+  compactor_.BeginSnapshot(node_.wal.journal().FirstPending());
+  for (Index i = std::max(base.index, node_.log.entries().base()) + 1;
+       i <= node_.log.entries().durable(); ++i) {
+    compactor_.Pin(node_.log.entries().RecordOf(i));
   }
   const auto need = [this](const Draft& draft) {
     for (const Draft::Item& item : draft.items) {
@@ -130,9 +136,9 @@ void Engine::BeginSnapshot(const State& state, Effects& effects) {
   };
   std::for_each(vouched_.begin(), vouched_.end(), need);
   if (draft_.has_value()) need(*draft_);
-  sum_ = StateSum(config_.digester);
-  wal_.snapshots().Begin(Payload(std::move(header)), effects);
-  writing_ = {.number = wal_.snapshots().number(), .index = index};
+  sum_ = StateSum(node_.config.digester);
+  node_.wal.snapshots().Begin(Payload(std::move(header)), effects);
+  writing_ = {.number = node_.wal.snapshots().number(), .index = index};
 }
 
 void Engine::AppendEntries(Payload entries, bool last, Effects& effects) {
@@ -142,8 +148,8 @@ void Engine::AppendEntries(Payload entries, bool last, Effects& effects) {
     snapshot_of_.sum = sum_.Finish();
     writing_.state = Payload(WriteState(snapshot_of_));
   }
-  wal_.snapshots().AppendEntries(std::move(entries), last, effects,
-                                 writing_.state);
+  node_.wal.snapshots().AppendEntries(std::move(entries), last, effects,
+                                      writing_.state);
 }
 
 void Engine::NoteSnapshotRecord(const Record& record) {
@@ -164,20 +170,20 @@ void Engine::NoteSnapshotRecord(const Record& record) {
 }
 
 void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
-  const bool is_complete = wal_.snapshots().Finish(record);
+  const bool is_complete = node_.wal.snapshots().Finish(record);
   NoteSnapshotRecord(record);
   if (!is_complete) return;
   if (IsWritingIntake()) Install(effects);
   if (shelf_.all().empty()) return;  // It was of a state that has proven wrong.
   const Snapshot& last = shelf_.all().back();
-  Say(configuration_.others(),
-      Vouch{.index = last.index, .pieces = last.runs.size()}, effects,
-      std::string(last.state.bytes()));
+  node_.Send(node_.others(),
+             Vouch{.index = last.index, .pieces = last.runs.size()}, effects,
+             std::string(last.state.bytes()));
   FindStable(effects);
   NoteFloor();
   if (shelf_.all().empty()) return;
-  effects.discard_before =
-      std::min({wal_.snapshots().begin(), compactor_.pinned(), shelf_.begin()});
+  effects.discard_before = std::min(
+      {node_.wal.snapshots().begin(), compactor_.pinned(), shelf_.begin()});
 }
 
 }  // namespace distdb::ordered

@@ -42,11 +42,11 @@ void FieldsOf(Archive& archive, Vouched& state) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Peer& peer) {
-  archive(peer.up, peer.way, peer.has_spoken, peer.is_new, peer.knows_life,
-          peer.next_members, peer.next_told, peer.let_in_at, peer.waits,
-          peer.view, peer.gives_up, peer.decided, peer.statement, peer.witness,
-          peer.is_read, peer.states, peer.forgotten, peer.choice, peer.safe_in,
-          peer.safe, peer.is_safe_true);
+  archive(peer.has_spoken, peer.is_new, peer.knows_life, peer.next_members,
+          peer.next_told, peer.let_in_at, peer.waits, peer.view, peer.gives_up,
+          peer.statement, peer.witness, peer.is_read, peer.states,
+          peer.forgotten, peer.choice, peer.safe_in, peer.safe,
+          peer.is_safe_true);
 }
 
 template <typename Archive>
@@ -107,13 +107,11 @@ void FieldsOf(Archive& archive, Membership& disk) {
 
 template <typename Archive>
 void Engine::Fields(Archive& archive) {
-  archive(lists_, now_, times_, has_ticked_, early_, seals_, sealed_, lock_,
-          told_, InPlace{peers_}, own_disk_, over_, gave_up_, is_leader_gone_,
-          heir_, wait_, pace_, next_log_, again_at_, again_wait_, draft_,
-          vouched_, fetch_, asks_, fetch_wait_, lacks_, behind_since_, pleas_,
-          at_mark_, snapshot_of_, sum_, writing_, shelf_, intake_, proposals_,
-          compactor_, configuration_, reads_, log_, votes_, views_, wal_,
-          disk_);
+  archive(node_, lists_, has_ticked_, early_, seals_, sealed_, lock_, told_,
+          InPlace{peers_}, own_disk_, over_, gave_up_, is_leader_gone_, heir_,
+          wait_, pace_, next_log_, again_at_, again_wait_, draft_, vouched_,
+          fetch_, asks_, fetch_wait_, lacks_, behind_since_, pleas_, at_mark_,
+          snapshot_of_, sum_, writing_, shelf_, intake_, compactor_, reads_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

@@ -40,56 +40,57 @@ void Engine::SayVouches(NodeSet to, Effects& effects) {
   std::deque<Snapshot> snapshots = shelf_.all();
   // Its disk may have been full when the members changed. And where all have snapshots of other
   // places, nobody can believe one: soon they have some of the same, if nobody writes.
-  const Duration long_time = 4 * config_.resend_interval_max;
+  const Duration long_time = 4 * node_.config.resend_interval_max;
   const bool is_first =
-      now_ >= std::exchange(lists_.wanted_at, now_) + long_time;
-  if (is_first) lists_.state_at = now_;
+      node_.now >= std::exchange(lists_.wanted_at, node_.now) + long_time;
+  if (is_first) lists_.state_at = node_.now;
   const Index last = snapshots.empty() ? 0 : snapshots.back().index;
-  const bool lacks_members = last < configuration_.first_view().place.index;
+  const bool lacks_members =
+      last < node_.configuration.first_view().place.index;
   // A liar may ask for ever.
   const Duration wait = long_time << std::min(lists_.states, kDoubledMax);
   const bool is_time =
-      last < log_.applied_index() && now_ >= lists_.state_at + wait;
+      last < node_.log.applied_index() && node_.now >= lists_.state_at + wait;
   if (is_time) ++lists_.states;
   if (lacks_members || is_time) {
-    lists_.state_at = now_;
+    lists_.state_at = node_.now;
     at_mark_ = MayBeginSnapshot(/*soon=*/true);
   }
   // An old state may have members who are gone: who takes that one finds nobody.
-  if (configuration_.number() > 0)
+  if (node_.configuration.number() > 0)
     std::reverse(snapshots.begin(), snapshots.end());
   for (const Snapshot& snapshot : snapshots) {
-    Say(to, Vouch{.index = snapshot.index, .pieces = snapshot.runs.size()},
-        effects, std::string(snapshot.state.bytes()));
+    node_.Send(to,
+               Vouch{.index = snapshot.index, .pieces = snapshot.runs.size()},
+               effects, std::string(snapshot.state.bytes()));
   }
 }
 
 void Engine::FindStable(Effects& effects) {
   for (const Snapshot& snapshot : shelf_.all()) {
     const Vouched own{snapshot.index, 0, snapshot.state};
-    const int same =
-        WhoVouches(own, /*has_pieces=*/false).size() + configuration_.IsVoter();
-    if (same > 2 * configuration_.quorums().faults)
-      shelf_.SetStable(snapshot.index);
+    const int same = WhoVouches(own, /*has_pieces=*/false).size() +
+                     node_.configuration.IsVoter();
+    if (same > 2 * node_.quorums().faults) shelf_.SetStable(snapshot.index);
     for (const Peer& peer : peers_) {
       for (const Vouched& other : peer.states) {
         const bool contradicts =
             other.index == own.index && other.state != own.state;
         if (contradicts && WhoVouches(other, /*has_pieces=*/false).size() >
-                               configuration_.Attesters().faults) {
+                               node_.configuration.Attesters().faults) {
           return LoseState(effects);
         }
       }
     }
   }
-  shelf_.Clean(now_, 4 * config_.resend_interval_max);
+  shelf_.Clean(node_.now, 4 * node_.config.resend_interval_max);
 }
 
 // Somebody correct has another state: a bit has flipped here, in memory or on the way to the
 // disk. What this node holds is worth nothing, and reads wait until it has the state of others.
 void Engine::LoseState(Effects& effects) {
-  if (wal_.snapshots().is_under_way() && !wal_.snapshots().IsEnding())
-    wal_.snapshots().GiveUp();
+  if (node_.wal.snapshots().is_under_way() && !node_.wal.snapshots().IsEnding())
+    node_.wal.snapshots().GiveUp();
   writing_ = {};
 
   shelf_ = Shelf();
@@ -98,13 +99,13 @@ void Engine::LoseState(Effects& effects) {
   vouched_.clear();
   fetch_.reset();
   intake_.reset();
-  configuration_.DropPending();
-  votes_.DropVotes();
+  node_.configuration.DropPending();
+  node_.votes.DropVotes();
 
   // The log may come from its beginning.
   effects.restored = {
-      .after = log_.applied_index(), .position = 0, .entries = {}};
-  log_.Reset();
+      .after = node_.log.applied_index(), .position = 0, .entries = {}};
+  node_.log.Reset();
   sealed_ = 0;
   LoseDisk(effects);
 }
@@ -118,7 +119,7 @@ void Engine::HandleLoaded(const Record& record, Effects& effects) {
 
 void Engine::HandleLoadFailed(Token token, Effects& effects) {
   if (token != Token(0) && !shelf_.NoteUnread(token)) return;
-  wal_.snapshots().Want();  // Another one takes its place.
+  node_.wal.snapshots().Want();  // Another one takes its place.
   MaybeBeginSnapshot(effects);
 }
 
@@ -138,9 +139,9 @@ void Engine::HandleVouch(NodeId from, const Message& message,
   if (states.size() == Shelf::kMax) states.pop_front();
   states.push_back({vouch.index, vouch.pieces, message.payload});
   FindStable(effects);
-  if (vouch.index <= log_.commit_index()) return;
+  if (vouch.index <= node_.log.commit_index()) return;
   // Others may have the same.
-  if (is_first) Say(configuration_.others().Without(from), Get(), effects);
+  if (is_first) node_.Send(node_.others().Without(from), Get(), effects);
   MaybeTakeState(effects);
 }
 
@@ -149,16 +150,16 @@ bool Engine::IsStateTold() const {
     const std::deque<Vouched>& states = PeerOf(other).states;
     return std::any_of(states.begin(), states.end(),
                        [this](const Vouched& each) {
-                         return each.index > log_.commit_index();
+                         return each.index > node_.log.commit_index();
                        });
   };
-  return !configuration_.others().Where(tells).empty();
+  return !node_.others().Where(tells).empty();
 }
 
 NodeSet Engine::WhoVouches(const Vouched& state, bool has_pieces) const {
   NodeSet nodes;
   for (const NodeId other :
-       configuration_.Attesters().voters.Without(config_.self)) {
+       node_.configuration.Attesters().voters.Without(node_.self())) {
     for (const Vouched& each : PeerOf(other).states) {
       const bool is_same =
           each.index == state.index && each.state == state.state;
@@ -172,10 +173,10 @@ const Vouched* Engine::FindState() const {
   const Vouched* best = nullptr;
   for (const Peer& peer : peers_) {
     for (const Vouched& each : peer.states) {
-      if (each.index <= log_.commit_index() || each.pieces == 0 ||
+      if (each.index <= node_.log.commit_index() || each.pieces == 0 ||
           (best != nullptr && each.index <= best->index) ||
           WhoVouches(each, /*has_pieces=*/false).size() <=
-              configuration_.Attesters().faults) {
+              node_.configuration.Attesters().faults) {
         continue;
       }
       best = &each;
@@ -189,15 +190,16 @@ void Engine::MaybeTakeState(Effects& effects) {
   const Vouched* const best = FindState();
   if (best == nullptr) return;
   const std::optional<State> state =
-      ReadState(best->state.bytes(), config_.nodes);
+      ReadState(best->state.bytes(), node_.config.nodes);
   // Somebody correct has said it.
   if (!state.has_value() || state->place.index != best->index) return;
   // Whose log that was, only those know who were there.
-  if (!state->members.has_value() && votes_.IsConfigurationStale()) {
+  if (!state->members.has_value() && node_.votes.IsConfigurationStale()) {
     return;
   }
-  if (state->place.index <= log_.last_index() && log_.Has(state->place)) {
-    log_.Commit(state->place.index);  // It only did not know that.
+  if (state->place.index <= node_.log.last_index() &&
+      node_.log.Has(state->place)) {
+    node_.log.Commit(state->place.index);  // It only did not know that.
     return;
   }
   intake_ = {.told = *best, .state = *state};
@@ -216,7 +218,7 @@ void Engine::TakeFromNext(Effects& effects) {
     for (const Vouched& each : PeerOf(node).states) {
       if (each.index != intake.told.index) continue;
       counts.push_back(each.pieces);
-      if (intake.tried.Contains(node) || !PeerOf(node).up) continue;
+      if (intake.tried.Contains(node) || !node_.peers.IsUp(node)) continue;
       if (!next.has_value() || each.pieces < next->first) {
         next = {each.pieces, node};
       }
@@ -224,7 +226,7 @@ void Engine::TakeFromNext(Effects& effects) {
   }
   // Nor does it take many more than somebody correct has: all stay in memory.
   const uint64_t usual =
-      Largest(std::move(counts), configuration_.Attesters().faults + 1);
+      Largest(std::move(counts), node_.configuration.Attesters().faults + 1);
   if (next.has_value() && next->first / kMorePieces <= usual + kMorePieces) {
     std::tie(intake.pieces, intake.from) = *next;
     intake.tried.Insert(intake.from);
@@ -238,20 +240,20 @@ void Engine::TakeFromNext(Effects& effects) {
     peer.forgotten =
         0;  // Without its checkpoints, that would suggest a lost disk.
   }
-  Say(configuration_.others(), Get(), effects);
+  node_.Send(node_.others(), Get(), effects);
 }
 
 void Engine::AskForPieces(Effects& effects) {
   Intake& intake = *intake_;
-  intake.asked_at = now_;
+  intake.asked_at = node_.now;
   intake.asked = intake.runs.size();
   const uint64_t count =
       std::min<uint64_t>(Shelf::kPiecesMax, intake.pieces - intake.asked);
-  Say(NodeSet::Of(intake.from),
-      Get{.index = intake.told.index,
-          .piece = intake.asked,
-          .count = static_cast<uint32_t>(count)},
-      effects);
+  node_.Send(NodeSet::Of(intake.from),
+             Get{.index = intake.told.index,
+                 .piece = intake.asked,
+                 .count = static_cast<uint32_t>(count)},
+             effects);
   intake.asked += count;
 }
 
@@ -267,7 +269,7 @@ void Engine::HandlePiece(NodeId from, const Message& message,
   if (piece.piece < runs.size() || piece.piece >= intake.asked) return;
   // The disk there may read one sooner than an earlier one.
   if (!intake.ahead.emplace(piece.piece, message.payload).second) return;
-  intake.asked_at = now_;
+  intake.asked_at = node_.now;
   intake.tries = 0;
   while (!intake.ahead.empty() && intake.ahead.begin()->first == runs.size()) {
     runs.push_back(std::move(intake.ahead.begin()->second));
@@ -277,7 +279,7 @@ void Engine::HandlePiece(NodeId from, const Message& message,
     if (runs.size() == intake.asked) AskForPieces(effects);
     return;
   }
-  StateSum sum(config_.digester);
+  StateSum sum(node_.config.digester);
   const bool is_whole = std::all_of(
       runs.begin(), runs.end(),
       [&](const Payload& run) { return sum.Add(run.bytes()).ok(); });
@@ -288,14 +290,15 @@ void Engine::HandlePiece(NodeId from, const Message& message,
 
 void Engine::GoOnWithIntake(Effects& effects) {
   Intake& intake = *intake_;
-  const Peer& from = PeerOf(intake.from);
-  const bool is_on_its_way =
-      from.way.brings() && now_ < intake.asked_at + kOnItsWayMax;
+
+  const bool is_on_its_way = node_.peers.WayTo(intake.from).brings() &&
+                             node_.now < intake.asked_at + kOnItsWayMax;
   if (intake.is_true || is_on_its_way ||
-      now_ < intake.asked_at + 2 * OwnInterval()) {
+      node_.now < intake.asked_at + 2 * node_.RetryInterval()) {
     return;
   }
-  if (++intake.tries > kTries || !from.up) return TakeFromNext(effects);
+  if (++intake.tries > kTries || !node_.peers.IsUp(intake.from))
+    return TakeFromNext(effects);
   AskForPieces(effects);
 }
 
@@ -305,77 +308,80 @@ bool Engine::IsWritingIntake() const {
 
 void Engine::WriteIntake(Effects& effects) {
   if (intake_.has_value() && !intake_->has_begun &&
-      intake_->told.index <= log_.commit_index()) {
+      intake_->told.index <= node_.log.commit_index()) {
     intake_.reset();  // The entries have come.
   }
   if (!intake_.has_value() || !intake_->is_true) return;
   Intake& intake = *intake_;
   if (!intake.has_begun) {
     // An own one would be of an old state.
-    if (wal_.snapshots().is_under_way() && !wal_.snapshots().IsEnding()) {
-      wal_.snapshots().GiveUp();
+    if (node_.wal.snapshots().is_under_way() &&
+        !node_.wal.snapshots().IsEnding()) {
+      node_.wal.snapshots().GiveUp();
     }
-    if (!wal_.snapshots().MayBegin()) return;
+    if (!node_.wal.snapshots().MayBegin()) return;
     intake.has_begun = true;
     return BeginSnapshot(intake.state, effects);
   }
-  if (!wal_.snapshots().WantsEntries() ||
+  if (!node_.wal.snapshots().WantsEntries() ||
       intake.written == intake.runs.size()) {
     return;
   }
   const Payload& run = intake.runs[intake.written++];
   writing_.state = intake.told.state;
-  wal_.snapshots().AppendEntries(run, intake.written == intake.runs.size(),
-                                 effects, writing_.state);
+  node_.wal.snapshots().AppendEntries(run, intake.written == intake.runs.size(),
+                                      effects, writing_.state);
 }
 
 void Engine::Install(Effects& effects) {
   Intake intake = *std::exchange(intake_, std::nullopt);
   const Place& place = intake.state.place;
   const std::optional<Members> members = intake.state.members;
-  if (place.index <= log_.applied_index()) {
+  if (place.index <= node_.log.applied_index()) {
     // The log has got there by itself in the meantime. But the disk has forgotten it.
-    log_.Compact(std::max(log_.entries().base(), place.index));
+    node_.log.Compact(std::max(node_.log.entries().base(), place.index));
     return;
   }
-  effects.restored = {.after = log_.applied_index(),
+  effects.restored = {.after = node_.log.applied_index(),
                       .position = place.index,
                       .entries = std::move(intake.runs)};
-  if (!log_.Has(place)) {
+  if (!node_.log.Has(place)) {
     // It was lied to, or has led a view that is over.
-    if (log_.accepted_index() > place.index || IsLeading()) LeaveLine(effects);
+    if (node_.log.accepted_index() > place.index || node_.IsLeading())
+      LeaveLine(effects);
 
     seals_.clear();
     // It may have known more to be decided. That comes again.
     sealed_ = place.index;
-    votes_.UncountAfter(0);
+    node_.votes.UncountAfter(0);
   }
   const bool has_later_members =
-      members.has_value() && members->number > configuration_.number();
+      members.has_value() && members->number > node_.configuration.number();
   for (size_t node = 0; has_later_members && node < peers_.size(); ++node) {
-    const bool is_same =
-        intake.state.sessions[node].disk == log_.applied_sessions()[node].disk;
-    if (!is_same && node != config_.self.value())
+    const bool is_same = intake.state.sessions[node].disk ==
+                         node_.log.applied_sessions()[node].disk;
+    if (!is_same && node != node_.self().value())
       ForgetPeer(NodeId(static_cast<uint32_t>(node)));
   }
-  log_.Install(intake.state);
+  node_.log.Install(intake.state);
 
   fetch_.reset();
   draft_.reset();
   if (has_later_members) {
-    configuration_.Adopt(*members, intake.state.listed);
+    node_.configuration.Adopt(*members, intake.state.listed);
     BeginMembers(effects);
   }
   // It was lost when it drew this life (OpenAnew).
-  const Session& own = log_.applied_sessions()[config_.self.value()];
-  if (disk_.NeedsReadmission() && own.disk > 1 &&
-      own.life == proposals_.session()) {
-    disk_.NoteReadmission(own.disk, place.index);
-    own_disk_.ask_at = now_ + config_.resend_interval_max;
+  const Session& own = node_.log.applied_sessions()[node_.self().value()];
+  if (node_.disk.NeedsReadmission() && own.disk > 1 &&
+      own.life == node_.proposals.session()) {
+    node_.disk.NoteReadmission(own.disk, place.index);
+    own_disk_.ask_at = node_.now + node_.config.resend_interval_max;
     MaybeJoin(effects);
   }
   // The log knows another one than it took its own for.
-  if (disk_.is_admitted() && own.disk > disk_.generation()) LoseDisk(effects);
+  if (node_.disk.is_admitted() && own.disk > node_.disk.generation())
+    LoseDisk(effects);
   NoteOwn(nullptr);
   FindReadable();
 }

@@ -65,68 +65,68 @@ void ConvictLeader(const Config& config, const Quorums& quorums,
 }  // namespace
 
 Duration Engine::Patience() const {
-  const Duration least = config_.raft.election_timeout;
+  const Duration least = node_.config.raft.election_timeout;
   return std::min(least << wait_.vain, std::max(least, kPatienceMax));
 }
 
 Time Engine::ImpatientAt() const {
   if (!wait_.is_on) return kNever;
   // In a view that has not begun, nobody gets a place.
-  Time left_out = views_.IsNormal() ? LeftOutSince() : kNever;
+  Time left_out = node_.views.IsNormal() ? LeftOutSince() : kNever;
   for (const auto& [origin, plea] : pleas_) {
     // Its origin has waited for half of its patience before.
-    const Time since = plea.since + -config_.raft.election_timeout / 2;
-    if (views_.IsNormal()) left_out = std::min(left_out, since);
+    const Time since = plea.since + -node_.config.raft.election_timeout / 2;
+    if (node_.views.IsNormal()) left_out = std::min(left_out, since);
   }
   const Time since = std::min(wait_.since, std::max(left_out, wait_.begun_at));
   // Where disks are slow, a view change only adds to the delay. But a node whose
   // own disk hangs must still help to depose a faulty leader.
   return since +
          std::max(Patience(),
-                  std::min(kSyncsAllowed * pace_.SyncAt(now_),
-                           kSlowDiskMax * config_.raft.election_timeout));
+                  std::min(kSyncsAllowed * pace_.SyncAt(node_.now),
+                           kSlowDiskMax * node_.config.raft.election_timeout));
 }
 
 bool Engine::Waits() const {
-  if (views_.IsNormal()) {
-    return proposals_.IsWaiting() || !pleas_.empty() ||
-           log_.last_index() > log_.commit_index();
+  if (node_.views.IsNormal()) {
+    return node_.proposals.IsWaiting() || !pleas_.empty() ||
+           node_.log.last_index() > node_.log.commit_index();
   }
   // The next leader can begin once enough have left the last one.
   int with_it = 1;
-  for (const NodeId other : configuration_.OtherVoters()) {
-    if (PeerOf(other).view >= views_.current()) ++with_it;
+  for (const NodeId other : node_.OtherVoters()) {
+    if (PeerOf(other).view >= node_.view()) ++with_it;
   }
-  return with_it >= configuration_.quorums().most;
+  return with_it >= node_.quorums().most;
 }
 
 Duration Engine::UsualTime(NodeId leader) const {
   // The leader may make its own round trips long, and so may f − 1 others.
   std::array<Duration, kNodesMax> trips{};
   size_t count = 0;
-  for (const NodeId other : configuration_.OtherVoters().Without(leader)) {
-    trips[count++] = PeerOf(other).way.round_trip();
+  for (const NodeId other : node_.OtherVoters().Without(leader)) {
+    trips[count++] = node_.peers.WayTo(other).round_trip();
   }
-  const auto usual =
-      trips.begin() + std::max(configuration_.quorums().faults - 1, 0);
+  const auto usual = trips.begin() + std::max(node_.quorums().faults - 1, 0);
   std::sort(trips.begin(), trips.begin() + count, std::greater<>());
   return *usual + pace_.sync();
 }
 
 void Engine::GiveUpLeader(Effects& effects) {
-  if (gave_up_ == views_.current() || configuration_.OtherVoters().empty() ||
-      !TakesPart())
+  if (gave_up_ == node_.view() || node_.OtherVoters().empty() ||
+      !node_.CanVote())
     return;
-  gave_up_ = views_.current();
-  Say(configuration_.others(), GiveUp{views_.current()}, effects);
+  gave_up_ = node_.view();
+  node_.Send(node_.others(), GiveUp{node_.view()}, effects);
 }
 
 void Engine::HandleLetLead(NodeId node, Effects& effects) {
-  if (!configuration_.quorums().voters.Contains(node)) return;
-  heir_ = {node, now_ + kHeirTimeOuts * config_.raft.election_timeout};
+  if (!node_.quorums().voters.Contains(node)) return;
+  heir_ = {node,
+           node_.now + kHeirTimeOuts * node_.config.raft.election_timeout};
   // Otherwise a liar could stall writes twice as long each time that it is
   // chosen. What slow links and disks call for stays.
-  while (views_.IsNormal() && wait_.vain > 0 &&
+  while (node_.views.IsNormal() && wait_.vain > 0 &&
          Patience() / 2 >= kUsualTimesMin * UsualTime(node)) {
     --wait_.vain;
   }
@@ -134,16 +134,18 @@ void Engine::HandleLetLead(NodeId node, Effects& effects) {
 }
 
 void Engine::MaybeTakeBack(Effects& effects) {
-  const bool is_there =
-      leader() == config_.self ? IsLeading() : PeerOf(leader()).up;
-  if (gave_up_ != views_.current() || !is_there || views_.is_abandoned() ||
-      next_log_.is_refused || views_.current() <= over_ || now_ < heir_.until ||
-      Waits() || pace_.IsSlow(now_) ||
-      (views_.IsNormal() && now_ >= times_.OverdueAt(wait_.begun_at))) {
+  const bool is_there = node_.leader() == node_.self()
+                            ? node_.IsLeading()
+                            : node_.peers.IsUp(node_.leader());
+  if (gave_up_ != node_.view() || !is_there || node_.views.is_abandoned() ||
+      next_log_.is_refused || node_.view() <= over_ ||
+      node_.now < heir_.until || Waits() || pace_.IsSlow(node_.now) ||
+      (node_.views.IsNormal() &&
+       node_.now >= node_.times.OverdueAt(wait_.begun_at))) {
     return;
   }
   gave_up_ = 0;
-  Say(configuration_.others(), GiveUp{0}, effects);
+  node_.Send(node_.others(), GiveUp{0}, effects);
 }
 
 void Engine::HandleGiveUp(NodeId from, const GiveUp& said) {
@@ -151,67 +153,66 @@ void Engine::HandleGiveUp(NodeId from, const GiveUp& said) {
 }
 
 void Engine::MaybeLeave(Effects& effects) {
-  if (!TakesPart()) return;
+  if (!node_.CanVote()) return;
   const auto leaves = [this](NodeId other) {
-    return PeerOf(other).gives_up == views_.current() ||
-           IsAhead(PeerOf(other), views_.current());
+    return PeerOf(other).gives_up == node_.view() ||
+           IsAhead(PeerOf(other), node_.view());
   };
-  const int others = configuration_.OtherVoters().Where(leaves).size();
+  const int others = node_.OtherVoters().Where(leaves).size();
   // A liar may vote for some nodes alone. These are content, and the others need them to leave.
   // That is not taken back: two nodes could follow each other to and fro.
-  if (configuration_.quorums().faults > 0 &&
-      others > configuration_.quorums().faults)
-    over_ = views_.current();
-  if (heir_.node == leader() ||
-      !configuration_.quorums().voters.Contains(heir_.node)) {
+  if (node_.quorums().faults > 0 && others > node_.quorums().faults)
+    over_ = node_.view();
+  if (heir_.node == node_.leader() ||
+      !node_.quorums().voters.Contains(heir_.node)) {
     heir_ = Heir();
   }
-  if (views_.current() <= over_ || now_ < heir_.until) GiveUpLeader(effects);
-  const int leave = others + (gave_up_ == views_.current() ? 1 : 0);
-  if (leave >= configuration_.quorums().most)
-    Enter(views_.current() + 1, effects);
+  if (node_.view() <= over_ || node_.now < heir_.until) GiveUpLeader(effects);
+  const int leave = others + (gave_up_ == node_.view() ? 1 : 0);
+  if (leave >= node_.quorums().most) Enter(node_.view() + 1, effects);
   std::vector<ordered::View> later;
-  for (const NodeId other : configuration_.OtherVoters()) {
-    if (IsAhead(PeerOf(other), views_.current()))
+  for (const NodeId other : node_.OtherVoters()) {
+    if (IsAhead(PeerOf(other), node_.view()))
       later.push_back(PeerOf(other).view);
   }
   const ordered::View told =
-      Largest(std::move(later), configuration_.quorums().faults + 1);
-  if (told > views_.current()) Enter(told, effects);
+      Largest(std::move(later), node_.quorums().faults + 1);
+  if (told > node_.view()) Enter(told, effects);
 }
 
 std::string Engine::MyStatement() const {
-  const Index base = std::max(log_.commit_index(), log_.chain().base());
-  Statement statement{.disk = disk_.generation(),
-                      .begun = views_.installed(),
-                      .base = log_.chain().PlaceAt(base),
-                      .order = log_.accepted_head(),
+  const Index base =
+      std::max(node_.log.commit_index(), node_.log.chain().base());
+  Statement statement{.disk = node_.disk.generation(),
+                      .begun = node_.views.installed(),
+                      .base = node_.log.chain().PlaceAt(base),
+                      .order = node_.log.accepted_head(),
                       .contents = {},
                       .locked = lock_.up_to};  // On its way to the disk, too.
-  for (Index index = base + 1; index <= log_.accepted_index(); ++index) {
-    statement.contents.push_back(log_.chain().ContentAt(index));
+  for (Index index = base + 1; index <= node_.log.accepted_index(); ++index) {
+    statement.contents.push_back(node_.log.chain().ContentAt(index));
   }
-  return WriteStatement(configuration_.notary(), views_.current(), statement);
+  return WriteStatement(node_.notary(), node_.view(), statement);
 }
 
 void Engine::Enter(ordered::View view, Effects& effects) {
-  views_.Enter(view);
-  wait_.since = now_;
+  node_.views.Enter(view);
+  wait_.since = node_.now;
   next_log_ = NextLog();
   draft_.reset();
   fetch_.reset();
   fetch_wait_ = 0;
-  wal_.AppendView(disk_.Recorded(), effects);
+  node_.wal.AppendView(node_.disk.Recorded(), effects);
   next_log_.statement = MyStatement();
-  if (!configuration_.others().empty()) {
+  if (!node_.others().empty()) {
     effects.send_after_persist.push_back(
-        {configuration_.others(),
-         Tell(Left{views_.current()}, Self(), Payload(next_log_.statement))});
+        {node_.others(),
+         Tell(Left{node_.view()}, Self(), Payload(next_log_.statement))});
   }
-  const bool has_led = leader() == config_.self && !views_.MayLead();
-  if (heir_.node == leader()) heir_ = Heir();
-  if (has_led || now_ < heir_.until ||
-      (leader() != config_.self && !PeerOf(leader()).up)) {
+  const bool has_led = node_.leader() == node_.self() && !node_.views.MayLead();
+  if (heir_.node == node_.leader()) heir_ = Heir();
+  if (has_led || node_.now < heir_.until ||
+      (node_.leader() != node_.self() && !node_.peers.IsUp(node_.leader()))) {
     GiveUpLeader(effects);
   }
 }
@@ -219,8 +220,7 @@ void Engine::Enter(ordered::View view, Effects& effects) {
 void Engine::HandleLeft(NodeId from, const Message& message) {
   const auto left = ReadNumbers<Left>(message.digest);
   Peer& peer = PeerOf(from);
-  peer.has_spoken =
-      peer.has_spoken || configuration_.quorums().voters.Contains(from);
+  peer.has_spoken = peer.has_spoken || node_.quorums().voters.Contains(from);
   if (left.view <= peer.view) return;
   peer.view = left.view;
   peer.statement = message.payload;
@@ -230,10 +230,10 @@ void Engine::HandleLeft(NodeId from, const Message& message) {
 
 const Witness* Engine::WitnessOf(NodeId node) {
   Peer& peer = PeerOf(node);
-  if (peer.view != views_.current()) return nullptr;
+  if (peer.view != node_.view()) return nullptr;
   if (!peer.is_read) {
-    peer.witness = ReadStatement(configuration_.notary(), node,
-                                 views_.current(), peer.statement.bytes());
+    peer.witness = ReadStatement(node_.notary(), node, node_.view(),
+                                 peer.statement.bytes());
     peer.is_read = true;
   }
   return peer.witness.has_value() ? &*peer.witness : nullptr;
@@ -245,54 +245,50 @@ Line Engine::LineTo(const Place& place) {
   // In a draft stands what comes behind its fork.
   const Draft* const draft = DraftOf(place);
   const Index fork = draft != nullptr ? draft->fork.index : place.index;
-  return {.forgotten = log_.chain().base(),
+  return {.forgotten = node_.log.chain().base(),
           .at = [this, draft, place, fork](Index index) -> const Digest* {
             if (index > place.index) return nullptr;
-            if (index <= fork) return log_.chain().At(index);
+            if (index <= fork) return node_.log.chain().At(index);
             return &draft->items[index - fork - 1].digest;
           },
-          .disk = [sessions = draft != nullptr
-                                  ? draft->sessions
-                                  : log_.entries().SessionsAt(place.index)](
+          .disk = [sessions = draft != nullptr ? draft->sessions
+                                               : node_.log.entries().SessionsAt(
+                                                     place.index)](
                       NodeId node) { return sessions[node.value()].disk; }};
 }
 
 void Engine::MaybeChoose(Effects& effects) {
-  const bool may_choose = !views_.IsNormal() && leader() == config_.self &&
-                          TakesPart() && views_.MayLead() &&
-                          wal_.IsViewDurable();
-  const bool is_fetching =
-      fetch_.has_value() && fetch_->view == views_.current();
-  const bool is_patient = now_ < wait_.since + Patience() / 4;
+  const bool may_choose = !node_.views.IsNormal() &&
+                          node_.leader() == node_.self() && node_.CanVote() &&
+                          node_.views.MayLead() && node_.wal.IsViewDurable();
+  const bool is_fetching = fetch_.has_value() && fetch_->view == node_.view();
+  const bool is_patient = node_.now < wait_.since + Patience() / 4;
   // Who lies may have shown a log that nobody can get, or send it slowly.
   const bool is_coming = is_fetching && fetch_->failed == 0 && is_patient;
   if (!may_choose || next_log_.chosen.has_value() || is_coming ||
-      views_.CertifiedView() >= views_.current()) {
+      node_.views.CertifiedView() >= node_.view()) {
     return;
   }
-  Peer& self = PeerOf(config_.self);
-  if (self.view != views_.current()) {
-    self.view = views_.current();
+  Peer& self = PeerOf(node_.self());
+  if (self.view != node_.view()) {
+    self.view = node_.view();
     self.statement = Payload(next_log_.statement);
     self.is_read = false;
   }
   std::vector<Witness> witnesses;
-  for (const NodeId node : configuration_.quorums().voters) {
+  for (const NodeId node : node_.quorums().voters) {
     const Witness* const witness = WitnessOf(node);
     if (witness != nullptr) witnesses.push_back(*witness);
   }
   // So many are needed whatever they say.
-  const int doubt =
-      configuration_.quorums().nodes - static_cast<int>(witnesses.size());
-  if (doubt + configuration_.quorums().faults - 1 >=
-      configuration_.quorums().decides)
-    return;
+  const int doubt = node_.quorums().nodes - static_cast<int>(witnesses.size());
+  if (doubt + node_.quorums().faults - 1 >= node_.quorums().decides) return;
   // The state of a later view may have replaced the log with which its own began.
-  const Index own =
-      std::min(std::max(log_.commit_index(), views_.installed().place.index),
-               log_.chain().last());
+  const Index own = std::min(
+      std::max(node_.log.commit_index(), node_.views.installed().place.index),
+      node_.log.chain().last());
   std::vector<std::pair<Place, NodeId>> places = {
-      {log_.chain().PlaceAt(own), config_.self}};
+      {node_.log.chain().PlaceAt(own), node_.self()}};
   for (const Witness& witness : witnesses) {
     places.emplace_back(witness.LastPlace(), witness.node);
     places.emplace_back(witness.begun, witness.node);
@@ -300,13 +296,13 @@ void Engine::MaybeChoose(Effects& effects) {
   // The others would not fetch that (fetch.cc). If it has to be so long, a later leader holds it.
   std::erase_if(places, [this](const auto& shown) {
     const Place& place = shown.first;
-    if (log_.Has(place)) return false;
+    if (node_.log.Has(place)) return false;
     const Draft* const draft = DraftOf(place);
-    return place.index > log_.commit_index() +
-                             UndecidedEntriesMax(configuration_.quorums()) ||
+    return place.index > node_.log.commit_index() +
+                             UncommittedEntriesMax(node_.quorums()) ||
            (draft != nullptr &&
-            draft->BytesAfter(log_.commit_index()) >
-                UndecidedMax(config_, configuration_.others().size() + 2));
+            draft->BytesAfter(node_.log.commit_index()) >
+                UncommittedBytesMax(node_.config, node_.others().size() + 2));
   });
   const auto is_false = [this](const Place& place) {
     return absl::c_linear_search(next_log_.false_ones, place);
@@ -319,18 +315,19 @@ void Engine::MaybeChoose(Effects& effects) {
   // Others may know that who speaks of what is forgotten here lies. To begin with, it waits
   // for more words, and does without those.
   for (const auto& [place, node] : places) {
-    if (place.index < log_.commit_index() || is_false(place) || !Holds(place))
+    if (place.index < node_.log.commit_index() || is_false(place) ||
+        !Holds(place))
       continue;
     Line line = LineTo(place);
-    if (is_patient) line.verifiable = log_.chain().base();
+    if (is_patient) line.verifiable = node_.log.chain().base();
     const std::vector<Witness> enough =
-        FindEnough(configuration_.quorums(), witnesses, line);
+        FindEnough(node_.quorums(), witnesses, line);
     if (enough.empty()) continue;
     if (!IsAllSigned(place)) {
       next_log_.false_ones.push_back(place);
       continue;
     }
-    ConvictLeader(config_, configuration_.quorums(), witnesses, effects);
+    ConvictLeader(node_.config, node_.quorums(), witnesses, effects);
     return Choose(place, enough, effects);
   }
   if (is_fetching) return;
@@ -346,23 +343,23 @@ void Engine::MaybeChoose(Effects& effects) {
         absl::c_linear_search(next_log_.fetched, place)) {
       continue;
     }
-    const Line line{.forgotten = log_.chain().base(),
+    const Line line{.forgotten = node_.log.chain().base(),
                     .at = [&, end = place.index](Index index) -> const Digest* {
                       if (index > end) return nullptr;
                       if (index == shown->base.index)
                         return &shown->base.digest;
                       if (index < shown->base.index)
-                        return log_.chain().At(index);
+                        return node_.log.chain().At(index);
                       return &shown->accepted[index - shown->base.index - 1];
                     },
                     // What it lets in is seen once it is here.
                     .disk =
                         [&](NodeId origin) {
-                          return log_.entries().SessionOf(origin).disk;
+                          return node_.log.entries().SessionOf(origin).disk;
                         }};
-    if (!FindEnough(configuration_.quorums(), witnesses, line).empty()) {
+    if (!FindEnough(node_.quorums(), witnesses, line).empty()) {
       next_log_.fetched.push_back(place);
-      return Want(views_.current(), place, /*decided=*/0, node, effects);
+      return Want(node_.view(), place, /*decided=*/0, node, effects);
     }
   }
 }
@@ -371,30 +368,28 @@ void Engine::MaybeChoose(Effects& effects) {
 bool Engine::IsAllSigned(const Place& place) {
   const Draft* const draft = DraftOf(place);
   const Index own = draft != nullptr ? draft->fork.index : place.index;
-  return log_.VerifyUpTo(own, validator_) &&
+  return node_.log.VerifyUpTo(own, node_.validator) &&
          (draft == nullptr ||
           std::all_of(draft->items.begin(), draft->items.end(),
                       [&](const Draft::Item& item) {
-                        return validator_.IsSigned(item.entry);
+                        return node_.validator.IsSigned(item.entry);
                       }));
 }
 
 void Engine::Choose(const Place& place, absl::Span<const Witness> witnesses,
                     Effects& effects) {
-  std::string payload =
-      WriteSigned({place, configuration_.notary().Sign(
-                              Purpose::kOrder, views_.current(), place)});
+  std::string payload = WriteSigned(
+      {place, node_.notary().Sign(Purpose::kOrder, node_.view(), place)});
   for (const Witness& witness : witnesses) {
     const Payload& statement = PeerOf(witness.node).statement;
     AppendNumbers(payload, static_cast<uint8_t>(witness.node.value()),
                   static_cast<uint32_t>(statement.size()));
     absl::StrAppend(&payload, statement.bytes());
   }
-  const Message choice = Tell(Choice{views_.current(), place.index}, Self(),
+  const Message choice = Tell(Choice{node_.view(), place.index}, Self(),
                               Payload(std::move(payload)));
-  PeerOf(config_.self).choice = choice;
-  if (!configuration_.others().empty())
-    effects.send.push_back({configuration_.others(), choice});
+  PeerOf(node_.self()).choice = choice;
+  if (!node_.others().empty()) effects.send.push_back({node_.others(), choice});
   SaySafe(place, effects);
 }
 
@@ -402,20 +397,20 @@ void Engine::Choose(const Place& place, absl::Span<const Witness> witnesses,
 
 void Engine::HandleChoice(NodeId from, const Message& message) {
   const auto choice = ReadNumbers<Choice>(message.digest);
-  if (ListOf(choice.view) != configuration_.number() ||
-      from != configuration_.quorums().LeaderOf(choice.view) ||
-      choice.view < views_.current()) {
+  if (ListOf(choice.view) != node_.configuration.number() ||
+      from != node_.quorums().LeaderOf(choice.view) ||
+      choice.view < node_.view()) {
     return;
   }
   PeerOf(from).choice = message;
 }
 
 void Engine::MaybeJudge(Effects& effects) {
-  const Message* const choice = PeerOf(leader()).ChoiceFor(views_.current());
-  if (!TakesPart() || views_.IsNormal() ||
-      views_.CertifiedView() >= views_.current() || choice == nullptr ||
-      next_log_.chosen.has_value() || leader() == config_.self ||
-      gave_up_ == views_.current() || next_log_.is_refused) {
+  const Message* const choice = PeerOf(node_.leader()).ChoiceFor(node_.view());
+  if (!node_.CanVote() || node_.views.IsNormal() ||
+      node_.views.CertifiedView() >= node_.view() || choice == nullptr ||
+      next_log_.chosen.has_value() || node_.leader() == node_.self() ||
+      gave_up_ == node_.view() || next_log_.is_refused) {
     return;
   }
   ByteReader reader(choice->payload.bytes());
@@ -424,10 +419,10 @@ void Engine::MaybeJudge(Effects& effects) {
   if (!Holds(place)) {
     // For an earlier view it may be asking a liar for the same.
     if (fetch_.has_value() && fetch_->place == place &&
-        fetch_->view == views_.current()) {
+        fetch_->view == node_.view()) {
       return;
     }
-    return Want(views_.current(), place, /*decided=*/0, leader(), effects);
+    return Want(node_.view(), place, /*decided=*/0, node_.leader(), effects);
   }
   if (IsTrueChoice(place, reader, effects)) return SaySafe(place, effects);
   next_log_.is_refused = true;
@@ -436,9 +431,8 @@ void Engine::MaybeJudge(Effects& effects) {
 
 bool Engine::IsTrueChoice(const Place& place, ByteReader& reader,
                           Effects& effects) {
-  if (!configuration_.notary().Verify(leader(), Purpose::kOrder,
-                                      views_.current(), place,
-                                      ReadSignature(reader))) {
+  if (!node_.notary().Verify(node_.leader(), Purpose::kOrder, node_.view(),
+                             place, ReadSignature(reader))) {
     return false;
   }
   std::vector<Witness> witnesses;
@@ -446,30 +440,30 @@ bool Engine::IsTrueChoice(const Place& place, ByteReader& reader,
   while (reader.ok() && reader.remaining() > 0) {
     const NodeId node(reader.ReadU8());
     const absl::string_view bytes = reader.ReadBytes(reader.ReadU32());
-    if (!reader.ok() || node.value() >= static_cast<uint32_t>(config_.nodes) ||
-        !configuration_.quorums().voters.Contains(node) ||
-        nodes.Contains(node)) {
+    if (!reader.ok() ||
+        node.value() >= static_cast<uint32_t>(node_.config.nodes) ||
+        !node_.quorums().voters.Contains(node) || nodes.Contains(node)) {
       return false;
     }
     nodes.Insert(node);
     const std::optional<Witness> witness =
-        ReadStatement(configuration_.notary(), node, views_.current(), bytes);
+        ReadStatement(node_.notary(), node, node_.view(), bytes);
     if (!witness.has_value()) return false;
     witnesses.push_back(*witness);
   }
-  ConvictLeader(config_, configuration_.quorums(), witnesses, effects);
-  return reader.ok() && place.index >= log_.commit_index() &&
-         IsSafe(configuration_.quorums(), witnesses, LineTo(place)) &&
+  ConvictLeader(node_.config, node_.quorums(), witnesses, effects);
+  return reader.ok() && place.index >= node_.log.commit_index() &&
+         IsSafe(node_.quorums(), witnesses, LineTo(place)) &&
          IsAllSigned(place);
 }
 
 void Engine::SaySafe(const Place& place, Effects& effects) {
   next_log_.chosen = place;
-  PeerOf(config_.self).safe_in = views_.current();
+  PeerOf(node_.self()).safe_in = node_.view();
   // It follows no earlier one any more.
-  if (views_.certified().has_value() &&
-      views_.certified()->view < views_.current())
-    views_.DropCertificate();
+  if (node_.views.certified().has_value() &&
+      node_.views.certified()->view < node_.view())
+    node_.views.DropCertificate();
   // By its word the view may begin, and nobody else have that log.
   if (draft_.has_value() && draft_->LastPlace() == place) {
     if (vouched_.size() == kVouchedMax) vouched_.pop_front();
@@ -477,33 +471,32 @@ void Engine::SaySafe(const Place& place, Effects& effects) {
     fetch_.reset();
   }
   if (Draft* const draft = DraftOf(place))
-    wal_.AppendDraft(*draft, views_.current(), effects);
-  next_log_.safe = {place, configuration_.notary().Sign(
-                               Purpose::kSafe, views_.current(), place)};
-  next_log_.safe_needs = wal_.appended_entries();
-  if (configuration_.others().empty()) return;
+    node_.wal.AppendDraft(*draft, node_.view(), effects);
+  next_log_.safe = {place,
+                    node_.notary().Sign(Purpose::kSafe, node_.view(), place)};
+  next_log_.safe_needs = node_.wal.appended_entries();
+  if (node_.others().empty()) return;
   effects.send_after_persist.push_back(
-      {configuration_.others(),
-       Tell(Safe{views_.current(), place.index}, Self(),
-            Payload(WriteSigned(*next_log_.safe)))});
+      {node_.others(), Tell(Safe{node_.view(), place.index}, Self(),
+                            Payload(WriteSigned(*next_log_.safe)))});
 }
 
 void Engine::HandleSafe(NodeId from, const Message& message, Effects& effects) {
   const auto safe = ReadNumbers<Safe>(message.digest);
-  if (safe.view == FirstViewOf(configuration_.number() + 1)) {
+  if (safe.view == FirstViewOf(node_.configuration.number() + 1)) {
     ByteReader end(message.payload.bytes());
     return HearOfEnd(from, ReadSigned(safe.index, end), effects);
   }
   Peer& peer = PeerOf(from);
   if (safe.view <= peer.safe_in ||
-      ListOf(safe.view) != configuration_.number() ||
-      !configuration_.quorums().voters.Contains(from)) {
+      ListOf(safe.view) != node_.configuration.number() ||
+      !node_.quorums().voters.Contains(from)) {
     return;
   }
   ByteReader reader(message.payload.bytes());
   peer.safe_in = safe.view;
   peer.safe = ReadSigned(safe.index, reader);
-  peer.is_safe_true = reader.ok() && configuration_.notary().Verify(
+  peer.is_safe_true = reader.ok() && node_.notary().Verify(
                                          from, Purpose::kSafe, safe.view,
                                          peer.safe.place, peer.safe.signature);
 }
@@ -511,133 +504,136 @@ void Engine::HandleSafe(NodeId from, const Message& message, Effects& effects) {
 void Engine::HandleBegun(NodeId from, const Message& message,
                          Effects& effects) {
   ByteReader reader(message.payload.bytes());
-  const std::optional<Beginning> begun = ReadBeginning(reader, config_.nodes);
-  if (!begun.has_value() || reader.remaining() > 0) return Blame(from, effects);
-  if (begun->view == FirstViewOf(configuration_.number() + 1)) {
+  const std::optional<Beginning> begun =
+      ReadBeginning(reader, node_.config.nodes);
+  if (!begun.has_value() || reader.remaining() > 0)
+    return node_.ReportMalformed(from, effects);
+  if (begun->view == FirstViewOf(node_.configuration.number() + 1)) {
     PeerOf(from).next_told = begun->place;
     if (!ProvesNextMembers(*begun)) return;
     return HearOfNextMembers(*begun, from, effects);
   }
   // A view may have two first logs, of which one is lost. Each node that is asked for one in its
   // turn may name the other.
-  const bool is_other = views_.certified().has_value() &&
-                        views_.certified()->view == begun->view &&
-                        views_.certified()->place != begun->place &&
+  const bool is_other = node_.views.certified().has_value() &&
+                        node_.views.certified()->view == begun->view &&
+                        node_.views.certified()->place != begun->place &&
                         fetch_.has_value() &&
-                        fetch_->place == views_.certified()->place &&
+                        fetch_->place == node_.views.certified()->place &&
                         fetch_->from == from && fetch_->failed > 0;
   // Also one that has left it follows it, but for its votes, until it has vouched for the
   // log of the next one.
-  if (begun->view < PeerOf(config_.self).safe_in ||
-      begun->view <= views_.installed().view ||
-      (views_.CertifiedView() >= begun->view && !is_other) ||
-      !begun->IsProven(configuration_.notary())) {
+  if (begun->view < PeerOf(node_.self()).safe_in ||
+      begun->view <= node_.installed_view() ||
+      (node_.views.CertifiedView() >= begun->view && !is_other) ||
+      !begun->IsProven(node_.notary())) {
     return;
   }
-  views_.Certify(*begun);
+  node_.views.Certify(*begun);
   if (is_other) Want(begun->view, begun->place, /*decided=*/0, from, effects);
 }
 
 void Engine::MaybeBegin(Effects& effects) {
-  if (!views_.certified().has_value() && !views_.IsNormal()) {
-    for (const NodeId node : configuration_.OtherVoters()) {
+  if (!node_.views.certified().has_value() && !node_.views.IsNormal()) {
+    for (const NodeId node : node_.OtherVoters()) {
       const Peer& peer = PeerOf(node);
-      if (peer.safe_in != views_.current() || !peer.is_safe_true) continue;
+      if (peer.safe_in != node_.view() || !peer.is_safe_true) continue;
       Beginning begun{
-          .view = views_.current(), .place = peer.safe.place, .safes = {}};
-      const bool is_durable = wal_.durable_entries() >= next_log_.safe_needs;
+          .view = node_.view(), .place = peer.safe.place, .safes = {}};
+      const bool is_durable =
+          node_.wal.durable_entries() >= next_log_.safe_needs;
       if (next_log_.safe.has_value() && is_durable &&
           next_log_.safe->place == begun.place) {
-        begun.safes.emplace_back(config_.self, next_log_.safe->signature);
+        begun.safes.emplace_back(node_.self(), next_log_.safe->signature);
       }
-      for (const NodeId other : configuration_.OtherVoters()) {
+      for (const NodeId other : node_.OtherVoters()) {
         const Peer& each = PeerOf(other);
-        if (each.safe_in == views_.current() && each.is_safe_true &&
+        if (each.safe_in == node_.view() && each.is_safe_true &&
             each.safe.place == begun.place &&
-            static_cast<int>(begun.safes.size()) <=
-                configuration_.quorums().faults) {
+            static_cast<int>(begun.safes.size()) <= node_.quorums().faults) {
           begun.safes.emplace_back(other, each.safe.signature);
         }
       }
-      if (static_cast<int>(begun.safes.size()) <=
-          configuration_.quorums().faults)
+      if (static_cast<int>(begun.safes.size()) <= node_.quorums().faults)
         continue;
-      views_.Certify(std::move(begun));
+      node_.views.Certify(std::move(begun));
       break;
     }
   }
-  if (!views_.certified().has_value()) return;
+  if (!node_.views.certified().has_value()) return;
   // What this node knows to be decided, by the state that others have sent, has the log with
   // which the view began.
-  if (Holds(views_.certified()->place) ||
-      views_.certified()->place.index <= log_.commit_index()) {
-    return Begin(*views_.certified(), effects);
+  if (Holds(node_.views.certified()->place) ||
+      node_.views.certified()->place.index <= node_.log.commit_index()) {
+    return Begin(*node_.views.certified(), effects);
   }
   // To follow an earlier view is less urgent than to begin this one.
-  const bool is_urgent = views_.certified()->view >= views_.current() &&
+  const bool is_urgent = node_.views.certified()->view >= node_.view() &&
                          fetch_.has_value() &&
-                         (fetch_->place != views_.certified()->place ||
-                          fetch_->view != views_.certified()->view);
+                         (fetch_->place != node_.views.certified()->place ||
+                          fetch_->view != node_.views.certified()->view);
   if (fetch_.has_value() && !is_urgent) return;
   // Who vouches for it has it. But a liar may name itself first, and then send nothing.
   const NodeId its_leader =
-      configuration_.quorums().LeaderOf(views_.certified()->view);
-  Want(views_.certified()->view, views_.certified()->place, /*decided=*/0,
-       PeerOf(its_leader).up ? its_leader
-                             : views_.certified()->safes.front().first,
+      node_.quorums().LeaderOf(node_.views.certified()->view);
+  Want(node_.views.certified()->view, node_.views.certified()->place,
+       /*decided=*/0,
+       node_.peers.IsUp(its_leader)
+           ? its_leader
+           : node_.views.certified()->safes.front().first,
        effects);
 }
 
 void Engine::Begin(Beginning begun, Effects& effects) {
   Draft* const draft = DraftOf(begun.place);
-  if (draft != nullptr && begun.place.index > log_.commit_index()) {
-    wal_.AppendDraft(*draft, begun.view, effects);
+  if (draft != nullptr && begun.place.index > node_.log.commit_index()) {
+    node_.wal.AppendDraft(*draft, begun.view, effects);
   }
-  const Index end = std::max(begun.place.index, log_.commit_index());
+  const Index end = std::max(begun.place.index, node_.log.commit_index());
 
   // With what the first view of a list begins is decided.
-  const bool is_mine =
-      configuration_.quorums().LeaderOf(begun.view) == config_.self &&
-      begun.view == views_.current() &&
-      (begun.view == configuration_.first_view().view ||
-       next_log_.chosen == begun.place) &&
-      views_.MayLead();
-  views_.Install(std::move(begun));
-  const uint64_t record = wal_.AppendInstalledView(effects);
+  const bool is_mine = node_.quorums().LeaderOf(begun.view) == node_.self() &&
+                       begun.view == node_.view() &&
+                       (begun.view == node_.configuration.first_view().view ||
+                        next_log_.chosen == begun.place) &&
+                       node_.views.MayLead();
+  node_.views.Install(std::move(begun));
+  const uint64_t record = node_.wal.AppendInstalledView(effects);
   // Nobody has written that it came to the first view of a list. And none is led twice.
-  if (views_.installed().view == configuration_.first_view().view &&
-      disk_.is_admitted()) {
-    wal_.AppendView(disk_.Recorded(), effects);
+  if (node_.installed_view() == node_.configuration.first_view().view &&
+      node_.disk.is_admitted()) {
+    node_.wal.AppendView(node_.disk.Recorded(), effects);
   }
-  if (is_mine) views_.Lead();
-  if (draft != nullptr && views_.installed().place.index > log_.commit_index())
-    log_.Replace(std::move(*draft), wal_.durable_entries());
-  log_.StartView(views_.installed().place.index);
+  if (is_mine) node_.views.Lead();
+  if (draft != nullptr &&
+      node_.views.installed().place.index > node_.log.commit_index())
+    node_.log.Replace(std::move(*draft), node_.wal.durable_entries());
+  node_.log.StartView(node_.views.installed().place.index);
   sealed_ = end;
   lock_.up_to = 0;
 
-  if (views_.IsNormal()) next_log_.is_refused = false;
+  if (node_.views.IsNormal()) next_log_.is_refused = false;
   early_.clear();
   seals_.clear();
-  seals_.push_back({.at = {views_.installed().place, {}},
+  seals_.push_back({.at = {node_.views.installed().place, {}},
                     .record = record,
                     .is_true = true});
   draft_.reset();
   vouched_.clear();
   fetch_.reset();
-  wait_.since = wait_.begun_at = now_;
-  pace_.NoteNewLeader(now_);
-  again_wait_ = config_.resend_interval;
-  if (views_.IsNormal() && gave_up_ != 0) {
-    Say(configuration_.others(), GiveUp{0}, effects);
+  wait_.since = wait_.begun_at = node_.now;
+  pace_.NoteNewLeader(node_.now);
+  again_wait_ = node_.config.resend_interval;
+  if (node_.views.IsNormal() && gave_up_ != 0) {
+    node_.Send(node_.others(), GiveUp{0}, effects);
     gave_up_ = 0;
   }
-  votes_.StartView(views_.installed().view);
+  node_.votes.StartView(node_.installed_view());
   for (Peer& peer : peers_) {
-    if (peer.ChoiceFor(views_.current()) == nullptr || views_.IsNormal())
+    if (peer.ChoiceFor(node_.view()) == nullptr || node_.views.IsNormal())
       peer.choice.reset();
   }
-  proposals_.SetRetryInterval(OwnInterval());
+  node_.proposals.SetRetryInterval(node_.RetryInterval());
   MaybeJoin(effects);
   HandOverAll(/*to_all=*/false, effects);
 }

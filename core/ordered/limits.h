@@ -1,0 +1,33 @@
+// How much of the log may be uncommitted in mode ordered.
+
+#ifndef DISTDB_CORE_ORDERED_LIMITS_H_
+#define DISTDB_CORE_ORDERED_LIMITS_H_
+
+#include <algorithm>
+#include <cstddef>
+
+#include "core/config.h"
+#include "core/ordered/proofs.h"
+#include "core/ordered/quorums.h"
+#include "core/sequence/index.h"
+
+namespace distdb::ordered {
+
+// A node accepts this many entries past its commit index. A view may have to
+// start with more, and they must all fit into a view-change message. Each of f
+// consecutive Byzantine leaders can add twice this number: once to its initial
+// log, and once at a node for which alone it votes.
+inline Index UncommittedEntriesMax(const Quorums& quorums) {
+  return ContentsMax(quorums) /
+         static_cast<Index>(2 * std::max(quorums.faults, 1) + 2);
+}
+
+// This is what that many members can have in flight together.
+inline size_t UncommittedBytesMax(const Config& config, int members) {
+  return (config.window_bytes_max + config.payload_bytes_max) *
+         static_cast<size_t>(members);
+}
+
+}  // namespace distdb::ordered
+
+#endif  // DISTDB_CORE_ORDERED_LIMITS_H_

@@ -1,0 +1,108 @@
+// NodeState: the state that all sub-protocols of mode ordered read.
+//
+// They hold it by const reference. A sub-protocol that changes a part gets that
+// part as a separate constructor argument, so engine.h lists who writes what.
+
+#ifndef DISTDB_CORE_ORDERED_NODE_STATE_H_
+#define DISTDB_CORE_ORDERED_NODE_STATE_H_
+
+#include <string>
+#include <utility>
+
+#include "core/config.h"
+#include "core/effects.h"
+#include "core/message.h"
+#include "core/node_set.h"
+#include "core/ordered/choice.h"
+#include "core/ordered/configuration.h"
+#include "core/ordered/disk_status.h"
+#include "core/ordered/entry_validator.h"
+#include "core/ordered/peers.h"
+#include "core/ordered/proofs.h"
+#include "core/ordered/quorums.h"
+#include "core/ordered/times.h"
+#include "core/ordered/view_state.h"
+#include "core/ordered/vote_tally.h"
+#include "core/ordered/voted_log.h"
+#include "core/ordered/wal.h"
+#include "core/payload.h"
+#include "core/replicator.h"
+#include "core/sequence/index.h"
+#include "core/sequence/proposal_queue.h"
+#include "core/signer.h"
+#include "core/types.h"
+
+namespace distdb::ordered {
+
+struct NodeState {
+  NodeState(const Config& settings, WellFormed well_formed)
+      : config(settings),
+        validator(config, well_formed, configuration, times, proposals) {}
+  NodeState(const NodeState&) = delete;
+  NodeState& operator=(const NodeState&) = delete;
+
+  NodeId self() const { return config.self; }
+  NodeSet others() const { return configuration.others(); }
+  NodeSet OtherVoters() const { return configuration.OtherVoters(); }
+  const Quorums& quorums() const { return configuration.quorums(); }
+  Notary notary() const { return configuration.notary(); }
+
+  View view() const { return views.current(); }
+  View installed_view() const { return views.installed().view; }
+  NodeId leader() const { return quorums().LeaderOf(view()); }
+  // The leader whose log this node follows. It differs during a view change.
+  NodeId InstalledLeader() const {
+    return quorums().LeaderOf(installed_view());
+  }
+
+  bool CanVote() const {
+    return disk.is_admitted() && configuration.IsVoter() &&
+           wal.durable_views() >= disk.admission_record();
+  }
+  bool IsLeading() const { return views.Leads() && CanVote(); }
+  // Whether the entry at `index` is a reconfiguration that is not in force yet.
+  // No entry may follow it until then.
+  bool ConfigurationEndsAt(Index index) const;
+  // How long to wait for an answer before a request is repeated.
+  Duration RetryInterval() const {
+    return peers.WayTo(leader()).ResendInterval(config, proposals.bytes());
+  }
+
+  // Builds a message that names this node and its view as the sender.
+  template <typename Numbers>
+  Message MessageOf(const Numbers& numbers, Payload payload) const {
+    return Tell(numbers, {config.epoch, self(), Seq(view())},
+                std::move(payload));
+  }
+  template <typename Numbers>
+  void Send(NodeSet to, const Numbers& numbers, Effects& effects,
+            std::string payload = {}) const {
+    if (to.empty()) return;
+    effects.send.push_back(
+        {to, MessageOf(numbers, Payload(std::move(payload)))});
+  }
+  void ReportMalformed(NodeId sender, Effects& effects) const;
+  void ReportEquivocation(const TwoLogs& logs, Effects& effects) const;
+
+  void Fields(auto& archive) {
+    archive(now, times, configuration, peers, disk, views, log, votes, wal,
+            proposals);
+  }
+
+  const Config config;
+  Time now;
+  Times times;
+  Configuration configuration{config};
+  Peers peers{config.nodes};
+  DiskStatus disk;
+  ViewState views;
+  VotedLog log{config};
+  VoteTally votes{config.nodes, configuration, log};
+  Wal wal{config, views, log};
+  sequence::ProposalQueue proposals{sizeof(Signature::bytes)};
+  const EntryValidator validator;
+};
+
+}  // namespace distdb::ordered
+
+#endif  // DISTDB_CORE_ORDERED_NODE_STATE_H_
