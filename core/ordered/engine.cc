@@ -9,17 +9,10 @@
 #include "core/ordered/recovery.h"
 
 namespace distdb::ordered {
-namespace {
-
-// Each view that is too slow doubles the patience with later ones, up to this.
-constexpr uint32_t kVainMax = 12;
-
-}  // namespace
 
 Engine::Engine(const Config& config, WellFormed well_formed)
     : node_(config, well_formed),
       peers_(static_cast<size_t>(config.nodes)),
-      pace_(config.nodes),
       again_wait_(config.resend_interval),
       sum_(config.digester) {}
 
@@ -53,7 +46,8 @@ void Engine::GoOn(Effects& effects) {
   if (node_.log.commit_index() > decided)
     MaybeAccept(effects);  // It may have waited for that.
   Deliver(effects);
-  if (pace_.IsSlow(node_.now) && node_.views.IsNormal()) GiveUpLeader(effects);
+  if (monitor_.pace().IsSlow(node_.now) && node_.views.IsNormal())
+    monitor_.Suspect(effects);
   MaybeTakeMembers(effects);
   MaybeLeave(effects);
   DropLostDrafts();
@@ -66,12 +60,8 @@ void Engine::GoOn(Effects& effects) {
     MaybeJudge(effects);
     MaybeBegin(effects);
   }
-  MaybeTakeBack(effects);
-  std::erase_if(pleas_, [&](const auto& plea) {
-    const Session& session = node_.log.entries().SessionOf(plea.first);
-    return session.life > plea.second.life ||
-           (session.life == plea.second.life && session.seq >= plea.second.seq);
-  });
+  if (!next_log_.is_refused) monitor_.MaybeWithdraw(effects);
+  monitor_.UnwatchOrdered();
   NoteWaiting();
   if (!HasToSayAgain()) {
     again_at_ = kNever;
@@ -92,8 +82,7 @@ void Engine::GoOn(Effects& effects) {
 }
 
 void Engine::NoteWaiting() {
-  if (!std::exchange(wait_.is_on, Waits()) && wait_.is_on)
-    wait_.since = node_.now;
+  monitor_.UpdateTimer();
   if (!std::exchange(lacks_, Lacks()) && lacks_) behind_since_ = node_.now;
 }
 
@@ -104,7 +93,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   if (has_ticked_ && !is_due) return;
   if (!has_ticked_) {
     has_ticked_ = true;
-    wait_.since = wait_.begun_at = node_.now;
+    monitor_.Start();
     node_.proposals.RestartWait(node_.now);
     if (!node_.disk.is_admitted() && node_.configuration.IsVoter()) {
       if (node_.OtherVoters().empty()) Join(effects);
@@ -116,13 +105,13 @@ void Engine::HandleTick(Time now, Effects& effects) {
   node_.wal.Tick(now, effects);
   CheckSignatures(effects);
   SealLine(effects);
-  GiveUpInTime(effects);
+  monitor_.Tick(effects);
   if (node_.now >= HandOverAt()) {
     node_.proposals.SetRetryInterval(
         std::clamp(2 * node_.proposals.retry_interval(), node_.RetryInterval(),
                    node_.config.resend_interval_max));
     HandOverAll(
-        /*to_all=*/node_.now - LeftOutSince() >=
+        /*to_all=*/node_.now - monitor_.ProposalPendingSince() >=
             node_.config.raft.election_timeout / 2,
         effects);
   }
@@ -146,27 +135,6 @@ void Engine::HandleTick(Time now, Effects& effects) {
     again_at_ = node_.now + again_wait_;
   }
   GoOn(effects);
-}
-
-void Engine::GiveUpInTime(Effects& effects) {
-  const bool is_mine = node_.leader() == node_.self();
-  // An earlier process may have led this view.
-  const bool cannot_lead = is_mine && !node_.views.MayLead();
-  const bool is_gone =
-      is_leader_gone_ && !is_mine && !node_.peers.IsUp(node_.leader());
-  const bool is_late = node_.now >= ImpatientAt();
-  if (is_late && gave_up_ != node_.view() && node_.CanVote()) {
-    wait_.vain = std::min(wait_.vain + 1, kVainMax);
-    wait_.eased_at = node_.now;
-  }
-  const bool is_over = node_.view() <= over_;
-  const bool lets_time_stand =
-      node_.views.IsNormal() &&
-      node_.now >= node_.times.OverdueAt(wait_.begun_at);
-  if (cannot_lead || is_gone || is_late || is_over || lets_time_stand) {
-    GiveUpLeader(effects);
-  }
-  is_leader_gone_ = false;
 }
 
 void Engine::HandleMessage(NodeId from, const Message& message,
@@ -200,7 +168,7 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       HandleAsk(from, message, effects);
       break;
     case MessageKind::kGiveUp:
-      HandleGiveUp(from, ReadNumbers<GiveUp>(numbers));
+      monitor_.NoteRequest(from, ReadNumbers<GiveUp>(numbers).view);
       break;
     case MessageKind::kLeft:
       HandleLeft(from, message);
@@ -264,7 +232,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
         break;
       case RecordKind::kSealed:
       case RecordKind::kBegin:
-        pace_.NoteDurable(node_.now, node_.wal.durable_seals());
+        monitor_.pace().NoteDurable(node_.now, node_.wal.durable_seals());
         break;
       default:
         FinishSnapshotRecord(*record, effects);
@@ -290,9 +258,7 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
 
 void Engine::HandlePeerDown(NodeId peer) {
   node_.peers.SetLink(peer, false);
-  PeerOf(peer).gives_up = 0;  // It says so again, if it still does.
-
-  is_leader_gone_ = is_leader_gone_ || peer == node_.leader();
+  monitor_.NoteLinkDown(peer);
 }
 
 void Engine::HandleRoundTrip(NodeId peer, Duration time) {
@@ -307,7 +273,7 @@ void Engine::HandleTransit(const Transit& transit) {
 
 bool Engine::HasToSayAgain() const {
   if (!node_.configuration.IsVoter()) return told_ < node_.log.applied_index();
-  return !node_.views.IsNormal() || gave_up_ != 0 ||
+  return !node_.views.IsNormal() || monitor_.suspected_view() != 0 ||
          node_.configuration.pending().has_value() ||
          node_.log.last_index() > node_.log.commit_index() ||
          told_ < node_.log.applied_index() ||
@@ -328,7 +294,8 @@ void Engine::SayAgain(NodeSet to, Effects& effects) {
                  WriteSigned(*next_log_.safe));
     }
   }
-  if (gave_up_ != 0) node_.Send(to, GiveUp{gave_up_}, effects);
+  if (monitor_.suspected_view() != 0)
+    node_.Send(to, GiveUp{monitor_.suspected_view()}, effects);
   SayAccepted(to, effects);
   if (!node_.IsLeading() || sealed_ == node_.views.installed().place.index)
     return;
@@ -363,7 +330,7 @@ Time Engine::NextDeadline() const {
   const bool has_to_save =
       node_.wal.snapshots().IsOverdue() && MayBeginSnapshot();
   if (has_more || has_to_save || reads_.is_wanted() || has_to_seal ||
-      is_leader_gone_ || HasToCheck()) {
+      HasToCheck()) {
     return node_.now;
   }
   Time next = std::min({node_.wal.journal().NextDeadline(), again_at_,
@@ -371,12 +338,7 @@ Time Engine::NextDeadline() const {
   if (node_.configuration.members().listeners.Contains(node_.self())) {
     next = std::min(next, lists_.count_at);
   }
-  if (gave_up_ != node_.view() && !node_.OtherVoters().empty() &&
-      node_.CanVote()) {
-    next = std::min(next, node_.view() <= over_ ? node_.now : ImpatientAt());
-    if (node_.views.IsNormal())
-      next = std::min(next, node_.times.OverdueAt(wait_.begun_at));
-  }
+  next = std::min(next, monitor_.NextDeadline());
   const Duration interval = node_.RetryInterval();
   if (reads_.waits()) next = std::min(next, reads_.asked_at() + interval);
   if (lacks_) next = std::min(next, behind_since_ + interval);
@@ -422,16 +384,11 @@ void Engine::Describe(StateListener& listener) const {
   listener.OnLine("ordered", node_.views.IsNormal() ? "is in" : "comes to",
                   absl::StrCat("view ", node_.view(), ", led by p",
                                node_.leader().value()));
-  if (gave_up_ == node_.view()) {
+  if (monitor_.suspected_view() == node_.view()) {
     listener.OnLine("ordered", "leader", "is given up by this node");
   }
   if (!node_.views.IsNormal() && node_.InstalledLeader() != node_.self()) {
-    const char* why = "was given up";
-    if (pace_.IsSlow(node_.now)) why = "was slow";
-    if (node_.now >= node_.times.OverdueAt(wait_.begun_at))
-      why = "let nothing expire";
-    if (node_.views.is_abandoned()) why = "broke a rule";
-    if (!node_.peers.IsUp(node_.InstalledLeader())) why = "is out of reach";
+    const char* why = monitor_.Verdict();
     listener.OnLine("ordered", "last leader", why);
   }
   listener.OnLine("ordered", "log",
@@ -501,6 +458,8 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
 void Engine::ForgetPeer(NodeId node) {
   PeerOf(node).ForgetWords();
   node_.votes.Forget(node);
+  view_changes_.Forget(node);
+  monitor_.NoteRequest(node, 0);
 }
 
 }  // namespace distdb::ordered

@@ -46,6 +46,7 @@
 #include "core/ordered/configuration.h"
 #include "core/ordered/disk_status.h"
 #include "core/ordered/entry_validator.h"
+#include "core/ordered/leader_monitor.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/notes.h"
@@ -56,6 +57,7 @@
 #include "core/ordered/shelf.h"
 #include "core/ordered/state_sum.h"
 #include "core/ordered/times.h"
+#include "core/ordered/view_change_messages.h"
 #include "core/ordered/view_state.h"
 #include "core/ordered/vote_tally.h"
 #include "core/ordered/voted_log.h"
@@ -137,8 +139,7 @@ class Engine final : public Replicator {
   }
 
   void GoOn(Effects& effects);  // Does whatever can be done now.
-  void GiveUpInTime(Effects& effects);
-  void NoteWaiting();  // Since when something waits, or is lacking.
+  void NoteWaiting();           // Since when something waits, or is lacking.
   // Says again what others may not have heard, where something is not done.
   bool HasToSayAgain() const;
   bool Lacks() const;  // Whether others have accepted what is not here.
@@ -150,8 +151,6 @@ class Engine final : public Replicator {
   void AppendEntry(Entry entry, Effects& effects);
   void SealLine(Effects& effects);
   void HandleOrder(NodeId from, const Message& message, Effects& effects);
-  // The leader of the line has lied: this node takes nothing more from it.
-  void LeaveLine(Effects& effects);
   bool HasTooMuchToDecide() const;
   void HandleSeal(NodeId from, const Message& message, Effects& effects);
   Digest ContentOf(const Entry& entry) const;
@@ -169,20 +168,10 @@ class Engine final : public Replicator {
   void MaybeDecide();
   void Deliver(Effects& effects);
 
-  // views.cc
-  Duration Patience() const;
-  Time ImpatientAt() const;  // When it gives up the leader, if nothing changes.
-  bool Waits() const;
-  Duration UsualTime(NodeId leader) const;  // Of a round trip and a sync.
-  void GiveUpLeader(Effects& effects);
-  void MaybeTakeBack(Effects& effects);
   void MaybeLeave(Effects& effects);
   void Enter(ordered::View view, Effects& effects);
   std::string MyStatement() const;
-  void HandleGiveUp(NodeId from, const GiveUp& said);
   void HandleLeft(NodeId from, const Message& message);
-  // What it has shown for the view that this node is in; null: nothing true.
-  const Witness* WitnessOf(NodeId node);
   // The log up to there, which this node holds.
   Line LineTo(const Place& place);
   void MaybeChoose(Effects& effects);
@@ -247,9 +236,6 @@ class Engine final : public Replicator {
   void HandOverAll(bool to_all, Effects& effects);
   void NoteOwn(const Entry* last);
   void OpenAnew(uint32_t life);
-  // Since when a write waits for its place in the log, or a session for its beginning,
-  // though others get theirs; kNever: none does.
-  Time LeftOutSince() const;
   Time HandOverAt() const;  // When they are handed over again.
 
   // retention.cc
@@ -301,14 +287,7 @@ class Engine final : public Replicator {
   std::vector<Peer> peers_;
 
   Membership own_disk_;
-  ordered::View over_ = 0;  // Views up to this one are to end.
 
-  // Leaving, and beginning.
-  ordered::View gave_up_ = 0;
-  bool is_leader_gone_ = false;  // Its link has closed.
-  Heir heir_;
-  Waiting wait_;
-  Pace pace_;
   NextLog next_log_;
   Time again_at_ = kNever;
   Duration again_wait_ = 0;
@@ -321,8 +300,6 @@ class Engine final : public Replicator {
   bool lacks_ = false;
   Time behind_since_;  // Or since it last asked, or got more.
 
-  std::map<NodeId, Plea> pleas_;
-
   bool at_mark_ = false;  // There all nodes begin a snapshot.
   State snapshot_of_;     // But for the sum.
   StateSum sum_;
@@ -332,6 +309,8 @@ class Engine final : public Replicator {
   sequence::Compactor compactor_{node_.config};
   Reads reads_{node_.configuration.quorums(), node_.config.nodes,
                node_.config.self, node_.config.raft.process};
+  ViewChangeMessages view_changes_{node_};
+  LeaderMonitor monitor_{node_, view_changes_, &node_.views};
 };
 
 }  // namespace distdb::ordered

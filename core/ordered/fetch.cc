@@ -206,7 +206,8 @@ void Engine::TakeAnswers(Effects& effects) {
                                           node_.quorums().faults),
                          node_.log.commit_index());
   for (const NodeId other : node_.OtherVoters()) {
-    const Witness* const witness = is_of_line ? nullptr : WitnessOf(other);
+    const Witness* const witness =
+        is_of_line ? nullptr : view_changes_.WitnessOf(other);
     if (witness == nullptr || witness->view < node_.installed_view()) continue;
     known = std::max(known, witness->begun.index);
   }
@@ -284,7 +285,7 @@ void Engine::EndFetch(Effects& effects) {
   fetch_.reset();
   draft_.reset();
   std::erase_if(seals_, [](const Sealed& seal) { return seal.record == 0; });
-  if (is_of_line) return LeaveLine(effects);
+  if (is_of_line) return monitor_.Abandon(effects);
   // The leader may be correct, and others hold more of its log. Then their word begins the view.
   if (node_.leader() != node_.self()) next_log_.is_refused = true;
 }
@@ -307,7 +308,7 @@ void Engine::Adopt(Effects& effects) {
     if (index <= node_.log.last_index()) {
       if (index <= stays && index > fetch_->decided) break;
       // It has led a view that the others had left.
-      if (index <= stays || node_.IsLeading()) LeaveLine(effects);
+      if (index <= stays || node_.IsLeading()) monitor_.Abandon(effects);
 
       // Others have accepted what is void now, too.
       node_.votes.UncountAfter(index - 1);

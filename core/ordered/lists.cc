@@ -184,7 +184,7 @@ void Engine::BeginMembers(Effects& effects) {
   reads_.SetQuorums(node_.quorums());
   node_.views.EnterConfiguration(node_.configuration.number());
   next_log_ = NextLog();
-  pleas_.clear();  // Who is there still says it again.
+  monitor_.UnwatchAll();  // Who is there still says it again.
   Begin(node_.configuration.first_view(), effects);
   own_disk_.ask_at = kNever;
   if (node_.configuration.IsVoter() && !node_.disk.is_admitted()) {
@@ -197,7 +197,7 @@ void Engine::BeginMembers(Effects& effects) {
     AskWhoKnows(node_.OtherVoters(), effects);
   }
   if (node_.leader() != node_.self() && !node_.peers.IsUp(node_.leader()))
-    GiveUpLeader(effects);
+    monitor_.Suspect(effects);
 }
 
 // --- A change ---
@@ -266,16 +266,21 @@ void Engine::PleadForMembers(const Entry& entry, bool of_listener,
   const bool is_new =
       node_.now >= std::exchange(lists_.asked_last, node_.now) + kAskedFor;
   // Each leader has its time from the first request in its view.
-  if (is_new || lists_.asked_at <= wait_.begun_at) lists_.asked_at = node_.now;
+  if (is_new || lists_.asked_at <= monitor_.installed_at())
+    lists_.asked_at = node_.now;
   const Duration waited = node_.now - lists_.asked_at;
   // A listener that lies could have one correct leader after the other given up.
-  const Duration patience = Patience() << (of_listener ? lists_.given_up : 0);
-  if (waited >= 2 * patience && over_ < node_.view()) {
-    over_ = node_.view();
+  const Duration patience = monitor_.Timeout()
+                            << (of_listener ? lists_.given_up : 0);
+  if (waited >= 2 * patience && !monitor_.MustViewEnd()) {
+    monitor_.EndView(node_.view());
     // It may only have been slow.
-    uint32_t& doubled = of_listener ? lists_.given_up : wait_.vain;
-    doubled = std::min(doubled + 1, kDoubledMax);
-    GiveUpLeader(effects);
+    if (of_listener) {
+      lists_.given_up = std::min(lists_.given_up + 1, kDoubledMax);
+    } else {
+      monitor_.BackOff();
+    }
+    monitor_.Suspect(effects);
   }
   if (waited < patience) return;
   // It may have been kept from the leader.

@@ -89,7 +89,7 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
     if (!was_let_in || node_.now < peer.let_in_at + Pause(peer.waits)) return;
     peer.let_in_at = node_.now;
     ++peer.waits;
-    over_ = node_.installed_view();
+    monitor_.EndView(node_.installed_view());
     return;
   }
   if (node_.disk.is_admitted() || node_.disk.readmitted_at() != 0) return;
@@ -152,7 +152,7 @@ void Engine::Join(Effects& effects) {
                             : node_.log.AppliedSession(node_.self()).disk;
   node_.disk.Admit(disk, node_.wal.AppendView(disk, effects));
   own_disk_.ask_at = kNever;
-  wait_.since = node_.now;
+  monitor_.RestartTimer();
   node_.proposals.RestartTimer(node_.now, 0);
 }
 
@@ -169,7 +169,7 @@ void Engine::NoteNewDisk(const Entry& entry, Index index, Effects& effects) {
   if (origin != node_.self()) {
     // Where the view has changed since, nothing has to end.
     if (index > node_.views.installed().place.index)
-      over_ = node_.installed_view();
+      monitor_.EndView(node_.installed_view());
     return;
   }
   if (node_.disk.is_lost() && entry.payload == Opening()) {

@@ -50,13 +50,6 @@ struct Peer {
   Place next_told;           // and as it says.
   Time let_in_at;            // When it was let in with another disk,
   uint32_t waits = 0;        // and how often it had to ask for the next view.
-  View view = 0;             // To which it has come, by its last LEFT,
-  View gives_up = 0;         // and which it wants to leave.
-
-  // What it has shown for `view`, and what that says once it is read.
-  Payload statement;
-  std::optional<Witness> witness;
-  bool is_read = false;
 
   std::deque<Vouched> states;  // The last ones.
   Index forgotten = 0;         // It has no entries up to there.
@@ -87,21 +80,6 @@ struct Sealed {
   bool is_true = false;
 };
 
-// Since when this node waits for its leader.
-struct Waiting {
-  bool is_on = false;
-  Time since;         // Or since the last progress.
-  Time begun_at;      // When the last view began here.
-  uint32_t vain = 0;  // So many were too slow.
-  Time eased_at;      // When that last changed.
-};
-
-// The node that the operator wants to lead. Other leaders are given up, for a while.
-struct Heir {
-  NodeId node;
-  Time until;
-};
-
 // With which log the next view begins.
 struct NextLog {
   std::string statement;          // What this node shows for it.
@@ -119,15 +97,6 @@ struct Locking {
   Index up_to = 0;
   uint64_t record = 0;  // Where that is written.
   Time at = kNever;
-};
-
-// A write that another node's leader may leave out. This one hands it over, too, and waits
-// for it.
-struct Plea {
-  uint32_t life = 0;
-  Seq seq;
-  Payload payload;
-  Time since;
 };
 
 // Why and from whom.

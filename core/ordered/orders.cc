@@ -24,7 +24,6 @@ namespace {
 constexpr Index kEarlyMax = 16;
 // What is noted of each node: ACCEPTs for a log that is not here, and signed places.
 constexpr size_t kVotesMax = 1024;
-constexpr Duration kEaseTime = 10 * kSecond;
 
 }  // namespace
 
@@ -89,7 +88,7 @@ void Engine::HandleOrder(NodeId from, const Message& message,
               .payload = message.payload};
   if (node_.ConfigurationEndsAt(node_.log.last_index()) ||
       !node_.validator.CanFollow(entry, node_.log.entries().sessions())) {
-    return LeaveLine(effects);
+    return monitor_.Abandon(effects);
   }
   // One clock may be slow. Then it is asked for later.
   if (!node_.validator.IsTimely(entry)) return;
@@ -110,11 +109,6 @@ bool Engine::HasTooMuchToDecide() const {
              UncommittedEntriesMax(node_.quorums()) ||
          node_.log.entries().BytesBetween(from, node_.log.last_index()) >
              UncommittedBytesMax(node_.config, node_.others().size() + 1);
-}
-
-void Engine::LeaveLine(Effects& effects) {
-  node_.views.Abandon();
-  if (node_.views.IsNormal()) GiveUpLeader(effects);
 }
 
 // --- What is signed ---
@@ -143,7 +137,7 @@ void Engine::HandleSeal(NodeId from, const Message& message, Effects& effects) {
 uint64_t Engine::AppendSeal(const SignedPlace& at, Index locked,
                             Effects& effects) {
   const uint64_t record = node_.wal.AppendSeal(at, locked, effects);
-  pace_.NoteWritten(node_.now, record);
+  monitor_.pace().NoteWritten(node_.now, record);
   return record;
 }
 
@@ -171,14 +165,14 @@ void Engine::MatchSeals(Effects& effects) {
              .first = *node_.log.chain().At(place.index),
              .second = place.digest});
       }
-      return LeaveLine(effects);
+      return monitor_.Abandon(effects);
     }
     // A view only adds to its first log. What a later view has decided may have replaced that here.
     const Place& first = node_.views.installed().place;
     if (first.index >= node_.log.chain().base() &&
         (place.index < first.index || !node_.log.Has(first))) {
       seals_.resize(i);
-      return LeaveLine(effects);
+      return monitor_.Abandon(effects);
     }
     seal.record = AppendSeal(seal.at, node_.log.locked_index(), effects);
   }
@@ -215,7 +209,7 @@ void Engine::CheckSignatures(Effects& effects) {
   }
   if (node_.log.VerifyUpTo(place.index, node_.validator)) return;
   node_.ReportMalformed(node_.InstalledLeader(), effects);
-  LeaveLine(effects);
+  monitor_.Abandon(effects);
 }
 
 void Engine::MaybeAccept(Effects& effects) {
@@ -320,7 +314,7 @@ void Engine::MaybeLock(Effects& effects) {
   if (lock_.at == kNever) {
     // The votes that are missing may be a little late, and then save a sync.
     const Duration soon =
-        std::min(std::max(UsualTime(node_.leader()), kMillisecond),
+        std::min(std::max(monitor_.UsualLatency(node_.leader()), kMillisecond),
                  node_.RetryInterval() / 4);
     lock_.at =
         node_.now +
@@ -338,24 +332,19 @@ void Engine::MaybeDecide() {
   const Index decided = node_.votes.CommitIndex(node_.installed_view());
   if (decided <= node_.log.commit_index()) return;
   node_.log.Commit(decided);
-  wait_.since = node_.now;
-  // Where leaders were given up too early, it stays patient for a while.
-  if (wait_.vain > 0 && node_.now >= wait_.eased_at + kEaseTime) {
-    --wait_.vain;
-    wait_.eased_at = node_.now;
-  }
+  monitor_.NoteCommit();
 }
 
 void Engine::Deliver(Effects& effects) {
   const Index end =
       std::min(node_.log.commit_index(), node_.log.entries().durable());
   if (node_.log.applied_index() >= end) return;
-  const Duration usual = UsualTime(node_.leader());
+  const Duration usual = monitor_.UsualLatency(node_.leader());
   // A snapshot is of one place of the log. What follows is delivered next.
   while (node_.log.applied_index() < end && !at_mark_) {
     const uint64_t before = node_.log.applied_bytes();
     const Entry& entry = node_.log.ApplyNext();
-    pace_.NoteApplied(node_.now, entry, usual, Patience());
+    monitor_.pace().NoteApplied(node_.now, entry, usual, monitor_.Timeout());
     if (entry.LetsInDisk())
       NoteNewDisk(entry, node_.log.applied_index(), effects);
 

@@ -53,9 +53,9 @@ InstanceId Engine::Propose(Payload payload, Effects& effects) {
   payload = Payload(std::move(bytes));
   node_.proposals.Push(payload, node_.now, node_.RetryInterval());
   if (!node_.IsLeading())
-    pace_.NoteSent(node_.now, id, node_.proposals.session());
+    monitor_.pace().NoteSent(node_.now, id, node_.proposals.session());
   HandOver(id, node_.proposals.session(), payload,
-           /*to_all=*/pace_.IsSlow(node_.now), effects);
+           /*to_all=*/monitor_.pace().IsSlow(node_.now), effects);
   NoteWaiting();
   return id;
 }
@@ -69,26 +69,21 @@ Payload Engine::Opening() const {
   return Payload(std::move(bytes));
 }
 
-Time Engine::LeftOutSince() const {
-  Time since =
-      node_.proposals.IsWaiting() ? node_.proposals.waiting_since() : kNever;
-  for (const auto& [origin, plea] : pleas_) {
-    since = std::min(since, plea.since);
-  }
-  return since;
-}
-
 Time Engine::HandOverAt() const {
-  const bool has_some = node_.proposals.IsWaiting() || !pleas_.empty();
+  const bool has_some =
+      node_.proposals.IsWaiting() || !monitor_.forwarded().empty();
   if (!has_some) return kNever;
   // Large ones may take long. But a leader may also read nothing.
   const bool is_on_its_way =
       !node_.IsLeading() && node_.peers.WayTo(node_.leader()).sends();
-  const Time to_all = LeftOutSince() + node_.config.raft.election_timeout / 2;
+  const Time to_all =
+      monitor_.ProposalPendingSince() + node_.config.raft.election_timeout / 2;
   return std::max(
       std::min(node_.proposals.sent_at() + node_.proposals.retry_interval(),
                to_all > node_.proposals.sent_at() ? to_all : kNever),
-      is_on_its_way ? LeftOutSince() + 4 * node_.RetryInterval() : Time());
+      is_on_its_way
+          ? monitor_.ProposalPendingSince() + 4 * node_.RetryInterval()
+          : Time());
 }
 
 void Engine::HandOver(const InstanceId& id, uint32_t life,
@@ -131,8 +126,8 @@ void Engine::HandOverAll(bool to_all, Effects& effects) {
                    node_.proposals.session(), payload, to_all, effects);
         });
   }
-  for (const auto& [origin, plea] : pleas_) {
-    HandOver({node_.config.epoch, origin, plea.seq}, plea.life, plea.payload,
+  for (const auto& [origin, plea] : monitor_.forwarded()) {
+    HandOver({node_.config.epoch, origin, plea.seq}, plea.session, plea.payload,
              /*to_all=*/false, effects);
   }
 }
@@ -157,10 +152,11 @@ void Engine::HandlePropose(NodeId from, const Message& message,
   const bool is_next =
       node_.validator.CanFollow(entry, node_.log.entries().sessions());
   if (!is_next || IsTooSoon(entry)) return;
-  const auto known = pleas_.find(id.origin);
-  const bool is_known =
-      known != pleas_.end() && known->second.life == propose.life &&
-      known->second.seq == id.seq && known->second.payload == entry.payload;
+  const auto known = monitor_.forwarded().find(id.origin);
+  const bool is_known = known != monitor_.forwarded().end() &&
+                        known->second.session == propose.life &&
+                        known->second.seq == id.seq &&
+                        known->second.payload == entry.payload;
   if (!is_known && !node_.validator.IsSigned(entry)) {
     // Under another list its origin may have had another key, or been a member still.
     if (node_.configuration.IsVoter() &&
@@ -173,16 +169,13 @@ void Engine::HandlePropose(NodeId from, const Message& message,
   // The first one that a liar names so is enough. And what an earlier process has said would
   // take turns with this for ever, where both are on their way.
   const bool is_another =
-      known != pleas_.end() &&
-      (known->second.life > propose.life ||
-       (known->second.life == propose.life && known->second.seq == id.seq));
+      known != monitor_.forwarded().end() &&
+      (known->second.session > propose.life ||
+       (known->second.session == propose.life && known->second.seq == id.seq));
   if (is_known || is_another) return;
-  pleas_[id.origin] = {.life = propose.life,
-                       .seq = id.seq,
-                       .payload = entry.payload,
-                       .since = node_.now};
+  monitor_.Watch(entry);
   if (node_.leader() != from) {
-    pace_.NoteSent(node_.now, id, propose.life);
+    monitor_.pace().NoteSent(node_.now, id, propose.life);
     HandOver(id, propose.life, entry.payload, /*to_all=*/false, effects);
   }
 }

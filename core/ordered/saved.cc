@@ -43,8 +43,7 @@ void FieldsOf(Archive& archive, Vouched& state) {
 template <typename Archive>
 void FieldsOf(Archive& archive, Peer& peer) {
   archive(peer.has_spoken, peer.is_new, peer.knows_life, peer.next_members,
-          peer.next_told, peer.let_in_at, peer.waits, peer.view, peer.gives_up,
-          peer.statement, peer.witness, peer.is_read, peer.states,
+          peer.next_told, peer.let_in_at, peer.waits, peer.states,
           peer.forgotten, peer.choice, peer.safe_in, peer.safe,
           peer.is_safe_true);
 }
@@ -52,16 +51,6 @@ void FieldsOf(Archive& archive, Peer& peer) {
 template <typename Archive>
 void FieldsOf(Archive& archive, Sealed& seal) {
   archive(seal.at, seal.record, seal.is_on_its_way, seal.is_true);
-}
-
-template <typename Archive>
-void FieldsOf(Archive& archive, Waiting& wait) {
-  archive(wait.is_on, wait.since, wait.begun_at, wait.vain, wait.eased_at);
-}
-
-template <typename Archive>
-void FieldsOf(Archive& archive, Heir& heir) {
-  archive(heir.node, heir.until);
 }
 
 template <typename Archive>
@@ -73,11 +62,6 @@ void FieldsOf(Archive& archive, NextLog& log) {
 template <typename Archive>
 void FieldsOf(Archive& archive, Locking& lock) {
   archive(lock.up_to, lock.record, lock.at);
-}
-
-template <typename Archive>
-void FieldsOf(Archive& archive, Plea& plea) {
-  archive(plea.life, plea.seq, plea.payload, plea.since);
 }
 
 template <typename Archive>
@@ -108,10 +92,10 @@ void FieldsOf(Archive& archive, Membership& disk) {
 template <typename Archive>
 void Engine::Fields(Archive& archive) {
   archive(node_, lists_, has_ticked_, early_, seals_, sealed_, lock_, told_,
-          InPlace{peers_}, own_disk_, over_, gave_up_, is_leader_gone_, heir_,
-          wait_, pace_, next_log_, again_at_, again_wait_, draft_, vouched_,
-          fetch_, asks_, fetch_wait_, lacks_, behind_since_, pleas_, at_mark_,
-          snapshot_of_, sum_, writing_, shelf_, intake_, compactor_, reads_);
+          InPlace{peers_}, own_disk_, next_log_, again_at_, again_wait_, draft_,
+          vouched_, fetch_, asks_, fetch_wait_, lacks_, behind_since_, at_mark_,
+          snapshot_of_, sum_, writing_, shelf_, intake_, compactor_, reads_,
+          view_changes_, monitor_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

@@ -348,7 +348,7 @@ void Engine::Install(Effects& effects) {
   if (!node_.log.Has(place)) {
     // It was lied to, or has led a view that is over.
     if (node_.log.accepted_index() > place.index || node_.IsLeading())
-      LeaveLine(effects);
+      monitor_.Abandon(effects);
 
     seals_.clear();
     // It may have known more to be decided. That comes again.

@@ -15,7 +15,7 @@
 // later view, take others along as soon as they are too many to be liars.
 //
 // The operator may want another leader. Each node that is told so gives up one leader after the
-// other, until it is that node's turn. No member can ask this of the others. Patience that
+// other, until it is that node's turn. No member can ask this of the others. monitor_.Timeout that
 // has grown under earlier leaders shrinks again.
 //
 // Who has started again leads no view that an earlier process may have led: it does not know
@@ -34,20 +34,7 @@
 namespace distdb::ordered {
 namespace {
 
-constexpr Duration kPatienceMax = 60 * kSecond;
-// A commit may take so many of this node's syncs, up to so many election timeouts.
-constexpr int kSyncsAllowed = 4;
-constexpr int kSlowDiskMax = 30;
 constexpr size_t kVouchedMax = 4;
-// A node keeps the operator's wish for so many time-outs. Meanwhile the others are told.
-constexpr int kHeirTimeOuts = 4;
-// That wish leaves it patience for so many round trips and syncs.
-constexpr int kUsualTimesMin = 8;
-
-// Those of later members begin with what is decided.
-bool IsAhead(const Peer& peer, View view) {
-  return peer.view > view && ListOf(peer.view) == ListOf(view);
-}
 
 // Two nodes may have been told different logs, and neither of them knows. Here that is seen.
 void ConvictLeader(const Config& config, const Quorums& quorums,
@@ -64,119 +51,16 @@ void ConvictLeader(const Config& config, const Quorums& quorums,
 
 }  // namespace
 
-Duration Engine::Patience() const {
-  const Duration least = node_.config.raft.election_timeout;
-  return std::min(least << wait_.vain, std::max(least, kPatienceMax));
-}
-
-Time Engine::ImpatientAt() const {
-  if (!wait_.is_on) return kNever;
-  // In a view that has not begun, nobody gets a place.
-  Time left_out = node_.views.IsNormal() ? LeftOutSince() : kNever;
-  for (const auto& [origin, plea] : pleas_) {
-    // Its origin has waited for half of its patience before.
-    const Time since = plea.since + -node_.config.raft.election_timeout / 2;
-    if (node_.views.IsNormal()) left_out = std::min(left_out, since);
-  }
-  const Time since = std::min(wait_.since, std::max(left_out, wait_.begun_at));
-  // Where disks are slow, a view change only adds to the delay. But a node whose
-  // own disk hangs must still help to depose a faulty leader.
-  return since +
-         std::max(Patience(),
-                  std::min(kSyncsAllowed * pace_.SyncAt(node_.now),
-                           kSlowDiskMax * node_.config.raft.election_timeout));
-}
-
-bool Engine::Waits() const {
-  if (node_.views.IsNormal()) {
-    return node_.proposals.IsWaiting() || !pleas_.empty() ||
-           node_.log.last_index() > node_.log.commit_index();
-  }
-  // The next leader can begin once enough have left the last one.
-  int with_it = 1;
-  for (const NodeId other : node_.OtherVoters()) {
-    if (PeerOf(other).view >= node_.view()) ++with_it;
-  }
-  return with_it >= node_.quorums().most;
-}
-
-Duration Engine::UsualTime(NodeId leader) const {
-  // The leader may make its own round trips long, and so may f − 1 others.
-  std::array<Duration, kNodesMax> trips{};
-  size_t count = 0;
-  for (const NodeId other : node_.OtherVoters().Without(leader)) {
-    trips[count++] = node_.peers.WayTo(other).round_trip();
-  }
-  const auto usual = trips.begin() + std::max(node_.quorums().faults - 1, 0);
-  std::sort(trips.begin(), trips.begin() + count, std::greater<>());
-  return *usual + pace_.sync();
-}
-
-void Engine::GiveUpLeader(Effects& effects) {
-  if (gave_up_ == node_.view() || node_.OtherVoters().empty() ||
-      !node_.CanVote())
-    return;
-  gave_up_ = node_.view();
-  node_.Send(node_.others(), GiveUp{node_.view()}, effects);
-}
-
 void Engine::HandleLetLead(NodeId node, Effects& effects) {
   if (!node_.quorums().voters.Contains(node)) return;
-  heir_ = {node,
-           node_.now + kHeirTimeOuts * node_.config.raft.election_timeout};
-  // Otherwise a liar could stall writes twice as long each time that it is
-  // chosen. What slow links and disks call for stays.
-  while (node_.views.IsNormal() && wait_.vain > 0 &&
-         Patience() / 2 >= kUsualTimesMin * UsualTime(node)) {
-    --wait_.vain;
-  }
+  monitor_.TransferLeadership(node);
   GoOn(effects);
-}
-
-void Engine::MaybeTakeBack(Effects& effects) {
-  const bool is_there = node_.leader() == node_.self()
-                            ? node_.IsLeading()
-                            : node_.peers.IsUp(node_.leader());
-  if (gave_up_ != node_.view() || !is_there || node_.views.is_abandoned() ||
-      next_log_.is_refused || node_.view() <= over_ ||
-      node_.now < heir_.until || Waits() || pace_.IsSlow(node_.now) ||
-      (node_.views.IsNormal() &&
-       node_.now >= node_.times.OverdueAt(wait_.begun_at))) {
-    return;
-  }
-  gave_up_ = 0;
-  node_.Send(node_.others(), GiveUp{0}, effects);
-}
-
-void Engine::HandleGiveUp(NodeId from, const GiveUp& said) {
-  PeerOf(from).gives_up = said.view;
 }
 
 void Engine::MaybeLeave(Effects& effects) {
   if (!node_.CanVote()) return;
-  const auto leaves = [this](NodeId other) {
-    return PeerOf(other).gives_up == node_.view() ||
-           IsAhead(PeerOf(other), node_.view());
-  };
-  const int others = node_.OtherVoters().Where(leaves).size();
-  // A liar may vote for some nodes alone. These are content, and the others need them to leave.
-  // That is not taken back: two nodes could follow each other to and fro.
-  if (node_.quorums().faults > 0 && others > node_.quorums().faults)
-    over_ = node_.view();
-  if (heir_.node == node_.leader() ||
-      !node_.quorums().voters.Contains(heir_.node)) {
-    heir_ = Heir();
-  }
-  if (node_.view() <= over_ || node_.now < heir_.until) GiveUpLeader(effects);
-  const int leave = others + (gave_up_ == node_.view() ? 1 : 0);
-  if (leave >= node_.quorums().most) Enter(node_.view() + 1, effects);
-  std::vector<ordered::View> later;
-  for (const NodeId other : node_.OtherVoters()) {
-    if (IsAhead(PeerOf(other), node_.view()))
-      later.push_back(PeerOf(other).view);
-  }
-  const ordered::View told =
-      Largest(std::move(later), node_.quorums().faults + 1);
+  if (monitor_.CountRequests(effects)) Enter(node_.view() + 1, effects);
+  const ordered::View told = monitor_.ViewOfPeers();
   if (told > node_.view()) Enter(told, effects);
 }
 
@@ -197,7 +81,7 @@ std::string Engine::MyStatement() const {
 
 void Engine::Enter(ordered::View view, Effects& effects) {
   node_.views.Enter(view);
-  wait_.since = node_.now;
+  monitor_.RestartTimer();
   next_log_ = NextLog();
   draft_.reset();
   fetch_.reset();
@@ -209,34 +93,14 @@ void Engine::Enter(ordered::View view, Effects& effects) {
         {node_.others(),
          Tell(Left{node_.view()}, Self(), Payload(next_log_.statement))});
   }
-  const bool has_led = node_.leader() == node_.self() && !node_.views.MayLead();
-  if (heir_.node == node_.leader()) heir_ = Heir();
-  if (has_led || node_.now < heir_.until ||
-      (node_.leader() != node_.self() && !node_.peers.IsUp(node_.leader()))) {
-    GiveUpLeader(effects);
-  }
+  monitor_.NoteViewEntered(effects);
 }
 
 void Engine::HandleLeft(NodeId from, const Message& message) {
   const auto left = ReadNumbers<Left>(message.digest);
   Peer& peer = PeerOf(from);
   peer.has_spoken = peer.has_spoken || node_.quorums().voters.Contains(from);
-  if (left.view <= peer.view) return;
-  peer.view = left.view;
-  peer.statement = message.payload;
-  peer.witness.reset();
-  peer.is_read = false;
-}
-
-const Witness* Engine::WitnessOf(NodeId node) {
-  Peer& peer = PeerOf(node);
-  if (peer.view != node_.view()) return nullptr;
-  if (!peer.is_read) {
-    peer.witness = ReadStatement(node_.notary(), node, node_.view(),
-                                 peer.statement.bytes());
-    peer.is_read = true;
-  }
-  return peer.witness.has_value() ? &*peer.witness : nullptr;
+  view_changes_.Add(from, left.view, message.payload);
 }
 
 // --- The next leader ---
@@ -262,22 +126,18 @@ void Engine::MaybeChoose(Effects& effects) {
                           node_.leader() == node_.self() && node_.CanVote() &&
                           node_.views.MayLead() && node_.wal.IsViewDurable();
   const bool is_fetching = fetch_.has_value() && fetch_->view == node_.view();
-  const bool is_patient = node_.now < wait_.since + Patience() / 4;
+  const bool is_patient =
+      node_.now < monitor_.waiting_since() + monitor_.Timeout() / 4;
   // Who lies may have shown a log that nobody can get, or send it slowly.
   const bool is_coming = is_fetching && fetch_->failed == 0 && is_patient;
   if (!may_choose || next_log_.chosen.has_value() || is_coming ||
       node_.views.CertifiedView() >= node_.view()) {
     return;
   }
-  Peer& self = PeerOf(node_.self());
-  if (self.view != node_.view()) {
-    self.view = node_.view();
-    self.statement = Payload(next_log_.statement);
-    self.is_read = false;
-  }
+  view_changes_.Add(node_.self(), node_.view(), Payload(next_log_.statement));
   std::vector<Witness> witnesses;
   for (const NodeId node : node_.quorums().voters) {
-    const Witness* const witness = WitnessOf(node);
+    const Witness* const witness = view_changes_.WitnessOf(node);
     if (witness != nullptr) witnesses.push_back(*witness);
   }
   // So many are needed whatever they say.
@@ -381,7 +241,7 @@ void Engine::Choose(const Place& place, absl::Span<const Witness> witnesses,
   std::string payload = WriteSigned(
       {place, node_.notary().Sign(Purpose::kOrder, node_.view(), place)});
   for (const Witness& witness : witnesses) {
-    const Payload& statement = PeerOf(witness.node).statement;
+    const Payload& statement = view_changes_.StatementOf(witness.node);
     AppendNumbers(payload, static_cast<uint8_t>(witness.node.value()),
                   static_cast<uint32_t>(statement.size()));
     absl::StrAppend(&payload, statement.bytes());
@@ -410,7 +270,7 @@ void Engine::MaybeJudge(Effects& effects) {
   if (!node_.CanVote() || node_.views.IsNormal() ||
       node_.views.CertifiedView() >= node_.view() || choice == nullptr ||
       next_log_.chosen.has_value() || node_.leader() == node_.self() ||
-      gave_up_ == node_.view() || next_log_.is_refused) {
+      monitor_.suspected_view() == node_.view() || next_log_.is_refused) {
     return;
   }
   ByteReader reader(choice->payload.bytes());
@@ -426,7 +286,7 @@ void Engine::MaybeJudge(Effects& effects) {
   }
   if (IsTrueChoice(place, reader, effects)) return SaySafe(place, effects);
   next_log_.is_refused = true;
-  GiveUpLeader(effects);
+  monitor_.Suspect(effects);
 }
 
 bool Engine::IsTrueChoice(const Place& place, ByteReader& reader,
@@ -621,13 +481,8 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   draft_.reset();
   vouched_.clear();
   fetch_.reset();
-  wait_.since = wait_.begun_at = node_.now;
-  pace_.NoteNewLeader(node_.now);
   again_wait_ = node_.config.resend_interval;
-  if (node_.views.IsNormal() && gave_up_ != 0) {
-    node_.Send(node_.others(), GiveUp{0}, effects);
-    gave_up_ = 0;
-  }
+  monitor_.NoteViewInstalled(effects);
   node_.votes.StartView(node_.installed_view());
   for (Peer& peer : peers_) {
     if (peer.ChoiceFor(node_.view()) == nullptr || node_.views.IsNormal())

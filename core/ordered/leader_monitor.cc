@@ -1,0 +1,239 @@
+#include "core/ordered/leader_monitor.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "core/check.h"
+#include "core/largest.h"
+#include "core/node_set.h"
+#include "core/ordered/messages.h"
+
+namespace distdb::ordered {
+namespace {
+
+constexpr uint32_t kBackoffMax = 12;
+constexpr Duration kBackoffDecay = 10 * kSecond;
+constexpr Duration kTimeoutMax = 60 * kSecond;
+// A commit may take this many local fsyncs, up to this many election timeouts.
+constexpr int kSyncsAllowed = 4;
+constexpr int kSlowDiskMax = 30;
+// The operator has this many election timeouts to tell all nodes of a transfer.
+constexpr int kTransferTimeouts = 4;
+// A transfer shortens the timeout to no less than this many usual latencies.
+constexpr int kLatenciesMin = 8;
+
+}  // namespace
+
+Duration LeaderMonitor::Timeout() const {
+  DISTDB_CHECK(backoff_ <= kBackoffMax, "the backoff is bounded");
+  const Duration least = node_.config.raft.election_timeout;
+  return std::min(least << backoff_, std::max(least, kTimeoutMax));
+}
+
+Duration LeaderMonitor::UsualLatency(NodeId leader) const {
+  // The leader can delay its pings, and so can f − 1 accomplices.
+  std::array<Duration, kNodesMax> trips{};
+  size_t count = 0;
+  for (const NodeId other : node_.OtherVoters().Without(leader)) {
+    trips[count++] = node_.peers.WayTo(other).round_trip();
+  }
+  const auto usual = trips.begin() + std::max(node_.quorums().faults - 1, 0);
+  std::sort(trips.begin(), trips.begin() + count, std::greater<>());
+  return *usual + pace_.sync();
+}
+
+Time LeaderMonitor::ProposalPendingSince() const {
+  Time since =
+      node_.proposals.IsWaiting() ? node_.proposals.waiting_since() : kNever;
+  for (const auto& [origin, proposal] : forwarded_) {
+    since = std::min(since, proposal.since);
+  }
+  return since;
+}
+
+bool LeaderMonitor::IsWorkPending() const {
+  if (views_.IsNormal()) {
+    return node_.proposals.IsWaiting() || !forwarded_.empty() ||
+           node_.log.last_index() > node_.log.commit_index();
+  }
+  // A new leader can act only once a quorum has entered its view.
+  const NodeSet entered = node_.OtherVoters().Where(
+      [this](NodeId other) { return messages_.ViewOf(other) >= node_.view(); });
+  return entered.size() + 1 >= node_.quorums().most;
+}
+
+Time LeaderMonitor::TimeoutAt() const {
+  if (!is_timer_running_) return kNever;
+  const Duration least = node_.config.raft.election_timeout;
+  Time since = waiting_since_;
+  if (views_.IsNormal()) {
+    Time censored = ProposalPendingSince();
+    for (const auto& [origin, proposal] : forwarded_) {
+      // The origin has already waited for half a timeout.
+      censored = std::min(censored, proposal.since - least / 2);
+    }
+    since = std::min(since, std::max(censored, installed_at_));
+  }
+  // Where disks are slow, a view change only adds to the delay. But a node whose
+  // own disk hangs must still help to depose a faulty leader.
+  const Duration syncs =
+      std::min(kSyncsAllowed * pace_.SyncAt(node_.now), kSlowDiskMax * least);
+  return since + std::max(Timeout(), syncs);
+}
+
+Time LeaderMonitor::NextDeadline() const {
+  if (has_lost_leader_) return node_.now;
+  if (Suspects() || node_.OtherVoters().empty() || !node_.CanVote())
+    return kNever;
+  if (MustViewEnd()) return node_.now;
+  return std::min(TimeoutAt(), views_.IsNormal() ? ClockStalledAt() : kNever);
+}
+
+const char* LeaderMonitor::Verdict() const {
+  if (!node_.peers.IsUp(node_.InstalledLeader())) return "is out of reach";
+  if (views_.is_abandoned()) return "broke a rule";
+  if (node_.now >= ClockStalledAt()) return "let nothing expire";
+  return IsLeaderSlow() ? "was slow" : "was given up";
+}
+
+void LeaderMonitor::Tick(Effects& effects) {
+  const bool has_timed_out = node_.now >= TimeoutAt();
+  if (has_timed_out && !Suspects() && node_.CanVote()) {
+    BackOff();
+    backoff_changed_at_ = node_.now;
+  }
+  if (has_timed_out || StallsClock() || IsFencedLeader() || MustViewEnd()) {
+    Suspect(effects);
+  }
+  if (std::exchange(has_lost_leader_, false)) SuspectIfUnreachable(effects);
+}
+
+void LeaderMonitor::Suspect(Effects& effects) {
+  if (Suspects() || node_.OtherVoters().empty() || !node_.CanVote()) return;
+  suspected_view_ = node_.view();
+  node_.Send(node_.others(), GiveUp{suspected_view_}, effects);
+}
+
+void LeaderMonitor::SuspectIfUnreachable(Effects& effects) {
+  const NodeId leader = node_.leader();
+  if (leader != node_.self() && !node_.peers.IsUp(leader)) Suspect(effects);
+}
+
+void LeaderMonitor::Abandon(Effects& effects) {
+  views_.Abandon();
+  if (views_.IsNormal()) Suspect(effects);
+}
+
+void LeaderMonitor::TransferLeadership(NodeId transferee) {
+  transferee_ = transferee;
+  transfer_until_ =
+      node_.now + kTransferTimeouts * node_.config.raft.election_timeout;
+  // Otherwise a Byzantine node could stall writes twice as long each time that
+  // it is chosen. The backoff that slow links and disks need stays.
+  while (views_.IsNormal() && backoff_ > 0 &&
+         Timeout() / 2 >= kLatenciesMin * UsualLatency(transferee)) {
+    --backoff_;
+  }
+}
+
+void LeaderMonitor::MaybeWithdraw(Effects& effects) {
+  if (!Suspects()) return;
+  const NodeId leader = node_.leader();
+  const bool is_there =
+      leader == node_.self() ? node_.IsLeading() : node_.peers.IsUp(leader);
+  if (!is_there || views_.is_abandoned() || MustViewEnd() || IsTransferring() ||
+      IsWorkPending() || IsLeaderSlow() || StallsClock()) {
+    return;
+  }
+  suspected_view_ = 0;
+  node_.Send(node_.others(), GiveUp{0}, effects);
+}
+
+void LeaderMonitor::NoteLinkDown(NodeId peer) {
+  NoteRequest(peer, 0);  // The peer repeats its request when it reconnects.
+  if (peer == node_.leader()) has_lost_leader_ = true;
+}
+
+// The views of a later configuration are reached by reconfiguration only.
+bool LeaderMonitor::IsAhead(NodeId peer) const {
+  const View view = messages_.ViewOf(peer);
+  return view > node_.view() && ListOf(view) == ListOf(node_.view());
+}
+
+bool LeaderMonitor::CountRequests(Effects& effects) {
+  const Quorums& quorums = node_.quorums();
+  const auto wants_change = [this](NodeId other) {
+    return requests_[other.value()] == node_.view() || IsAhead(other);
+  };
+  const int others = node_.OtherVoters().Where(wants_change).size();
+  // A Byzantine leader can serve some nodes only, and the others need these to
+  // join them. Joining is final, or two nodes could follow each other for ever.
+  if (quorums.faults > 0 && others > quorums.faults) EndView(node_.view());
+  if (IsTransferring() && (transferee_ == node_.leader() ||
+                           !quorums.voters.Contains(transferee_))) {
+    transfer_until_ = Time();
+  }
+  if (MustViewEnd() || IsTransferring()) Suspect(effects);
+  return others + (Suspects() ? 1 : 0) >= quorums.most;
+}
+
+View LeaderMonitor::ViewOfPeers() const {
+  std::vector<View> later;
+  for (const NodeId other : node_.OtherVoters()) {
+    if (IsAhead(other)) later.push_back(messages_.ViewOf(other));
+  }
+  return Largest(std::move(later), node_.quorums().faults + 1);
+}
+
+void LeaderMonitor::UpdateTimer() {
+  const bool was_running = std::exchange(is_timer_running_, IsWorkPending());
+  if (is_timer_running_ && !was_running) RestartTimer();
+}
+
+void LeaderMonitor::BackOff() {
+  backoff_ = std::min(backoff_ + 1, kBackoffMax);
+}
+
+void LeaderMonitor::NoteCommit() {
+  RestartTimer();
+  if (backoff_ > 0 && node_.now >= backoff_changed_at_ + kBackoffDecay) {
+    --backoff_;
+    backoff_changed_at_ = node_.now;
+  }
+}
+
+void LeaderMonitor::NoteViewEntered(Effects& effects) {
+  RestartTimer();
+  if (transferee_ == node_.leader()) transfer_until_ = Time();
+  if (IsFencedLeader() || IsTransferring()) Suspect(effects);
+  SuspectIfUnreachable(effects);
+}
+
+void LeaderMonitor::NoteViewInstalled(Effects& effects) {
+  Start();
+  pace_.NoteNewLeader(node_.now);
+  if (views_.IsNormal() && std::exchange(suspected_view_, 0) != 0) {
+    node_.Send(node_.others(), GiveUp{0}, effects);
+  }
+}
+
+void LeaderMonitor::Watch(const Entry& proposal) {
+  forwarded_[proposal.instance.origin] = {proposal.life, proposal.instance.seq,
+                                          proposal.payload, node_.now};
+}
+
+void LeaderMonitor::UnwatchOrdered() {
+  std::erase_if(forwarded_, [this](const auto& each) {
+    const auto& [origin, proposal] = each;
+    const Session& ordered = node_.log.entries().SessionOf(origin);
+    return ordered.life > proposal.session ||
+           (ordered.life == proposal.session && ordered.seq >= proposal.seq);
+  });
+}
+
+}  // namespace distdb::ordered

@@ -1,0 +1,156 @@
+// LeaderMonitor: decides when this node suspects the leader, and when enough
+// nodes do for a view change. Only liveness depends on it.
+//
+// A voter suspects the leader of its view, and broadcasts GIVE_UP, when
+//   1. work has been pending for Timeout() without a commit, or one proposal has
+//      been pending that long while others commit (censorship);
+//   2. the link to the leader closes, or is down as the view is entered;
+//   3. the leader breaks a rule (Abandon), or proposes an unsafe initial log;
+//   4. the leader is consistently slow (pace.h), or stalls the log clock (times.h);
+//   5. it is this node's turn to lead, but an earlier process may have done so;
+//   6. the view must end (EndView): f + 1 others suspect the leader, a node was
+//      readmitted, or the leader ignores a reconfiguration; or
+//   7. the operator has asked for another leader.
+//
+// Suspicion promises nothing: the node keeps voting, and withdraws it once the
+// cause is gone. It leaves the view when a quorum suspects the leader, or when
+// f + 1 nodes are in later views. So f Byzantine nodes cannot force a view change.
+//
+// The timeout doubles each time it expires, so that all correct nodes eventually
+// meet in one view. While entries commit, it halves every ten seconds.
+
+#ifndef DISTDB_CORE_ORDERED_LEADER_MONITOR_H_
+#define DISTDB_CORE_ORDERED_LEADER_MONITOR_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "core/effects.h"
+#include "core/fields.h"
+#include "core/ordered/node_state.h"
+#include "core/ordered/pace.h"
+#include "core/ordered/quorums.h"
+#include "core/ordered/view_change_messages.h"
+#include "core/ordered/view_state.h"
+#include "core/payload.h"
+#include "core/sequence/log.h"
+#include "core/types.h"
+
+namespace distdb::ordered {
+
+class LeaderMonitor {
+ public:
+  // A proposal that another node has broadcast because the leader ignored it.
+  struct Forwarded {
+    uint32_t session = 0;
+    Seq seq;
+    Payload payload;
+    Time since;
+
+    void Fields(auto& archive) { archive(session, seq, payload, since); }
+  };
+
+  LeaderMonitor(const NodeState& node, const ViewChangeMessages& messages,
+                ViewState* views)
+      : node_(node),
+        messages_(messages),
+        views_(*views),
+        pace_(node.config.nodes),
+        requests_(static_cast<size_t>(node.config.nodes)) {}
+
+  // The view whose leader this node suspects, or 0.
+  View suspected_view() const { return suspected_view_; }
+  bool Suspects() const { return suspected_view_ == node_.view(); }
+  bool MustViewEnd() const { return node_.view() <= ended_view_; }
+  bool IsLeaderSlow() const { return pace_.IsSlow(node_.now); }
+  Time installed_at() const { return installed_at_; }
+  Time waiting_since() const { return waiting_since_; }
+  Duration Timeout() const;
+  // A round trip and an fsync, measured so that `leader` cannot inflate them.
+  Duration UsualLatency(NodeId leader) const;
+  // Since when the oldest own or forwarded proposal is pending, or kNever.
+  Time ProposalPendingSince() const;
+  Time NextDeadline() const;
+  // Tells the operator why the leader of the installed view was replaced.
+  const char* Verdict() const;
+
+  // Reasons for suspicion.
+  void Tick(Effects& effects);
+  void Suspect(Effects& effects);
+  void SuspectIfSlow(Effects& effects) {
+    if (IsLeaderSlow() && views_.IsNormal()) Suspect(effects);
+  }
+  void SuspectIfUnreachable(Effects& effects);
+  // Stops following the leader of the installed view, for good.
+  void Abandon(Effects& effects);
+  void EndView(View view) { ended_view_ = view; }
+  void TransferLeadership(NodeId transferee);
+  void MaybeWithdraw(Effects& effects);
+
+  // The requests of other nodes. View 0 withdraws a request.
+  void NoteRequest(NodeId from, View view) { requests_[from.value()] = view; }
+  void NoteLinkDown(NodeId peer);
+  // Joins f + 1 requests, and returns whether a quorum wants to leave the view.
+  bool CountRequests(Effects& effects);
+  // The highest later view that f + 1 nodes have entered, or 0.
+  View ViewOfPeers() const;
+
+  // The timer. UpdateTimer starts it if work has become pending.
+  void Start() { waiting_since_ = installed_at_ = node_.now; }
+  void UpdateTimer();
+  void RestartTimer() { waiting_since_ = node_.now; }
+  void BackOff();
+  void NoteCommit();
+  void NoteViewEntered(Effects& effects);
+  void NoteViewInstalled(Effects& effects);
+  Pace& pace() { return pace_; }
+
+  // The leader must order these as if they were this node's own: one per origin.
+  const std::map<NodeId, Forwarded>& forwarded() const { return forwarded_; }
+  void Watch(const Entry& proposal);
+  void UnwatchOrdered();
+  void UnwatchAll() { forwarded_.clear(); }
+
+  void Fields(auto& archive) {
+    archive(pace_, suspected_view_, ended_view_, InPlace{requests_},
+            has_lost_leader_, is_timer_running_, waiting_since_, installed_at_,
+            backoff_, backoff_changed_at_, transferee_, transfer_until_,
+            forwarded_);
+  }
+
+ private:
+  bool IsWorkPending() const;
+  Time TimeoutAt() const;
+  Time ClockStalledAt() const { return node_.times.OverdueAt(installed_at_); }
+  bool StallsClock() const {
+    return views_.IsNormal() && node_.now >= ClockStalledAt();
+  }
+  bool IsFencedLeader() const {
+    return !views_.MayLead() && node_.leader() == node_.self();
+  }
+  bool IsTransferring() const { return node_.now < transfer_until_; }
+  bool IsAhead(NodeId peer) const;
+
+  const NodeState& node_;
+  const ViewChangeMessages& messages_;
+  ViewState& views_;
+  Pace pace_;
+  View suspected_view_ = 0;
+  View ended_view_ = 0;
+  std::vector<View> requests_;    // By node.
+  bool has_lost_leader_ = false;  // The link has closed since the last tick.
+  bool is_timer_running_ = false;
+  Time waiting_since_;
+  Time installed_at_;
+  uint32_t backoff_ = 0;  // The timeout is doubled this many times.
+  Time backoff_changed_at_;
+  NodeId transferee_;
+  Time transfer_until_;
+  std::map<NodeId, Forwarded> forwarded_;
+};
+
+}  // namespace distdb::ordered
+
+#endif  // DISTDB_CORE_ORDERED_LEADER_MONITOR_H_
