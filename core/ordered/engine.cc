@@ -37,14 +37,7 @@ void Engine::GoOn(Effects& effects) {
     fetch_.reset();
     draft_.reset();
   }
-  node_.votes.Count(node_.installed_view());
-  MatchSeals(effects);
-  MaybeAccept(effects);
-  MaybeLock(effects);
-  const Index decided = node_.log.commit_index();
-  MaybeDecide();
-  if (node_.log.commit_index() > decided)
-    MaybeAccept(effects);  // It may have waited for that.
+  normal_case_.Advance(effects);
   Deliver(effects);
   if (monitor_.pace().IsSlow(node_.now) && node_.views.IsNormal())
     monitor_.Suspect(effects);
@@ -69,7 +62,7 @@ void Engine::GoOn(Effects& effects) {
                       ? node_.config.resend_interval
                       : node_.config.watermark_interval;
   } else if (node_.configuration.IsVoter() && node_.views.IsNormal() &&
-             told_ < node_.log.applied_index()) {
+             normal_case_.HasUnreportedProgress()) {
     // A node that lacks the votes of liars learns from this word alone what is decided. So news
     // does not wait as long as what has been said in vain.
     again_wait_ = node_.config.resend_interval;
@@ -103,8 +96,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   if (node_.now >= own_disk_.ask_at) AskWhoKnows(node_.OtherVoters(), effects);
   AskToCount(effects);
   node_.wal.Tick(now, effects);
-  CheckSignatures(effects);
-  SealLine(effects);
+  normal_case_.Tick(effects);
   monitor_.Tick(effects);
   if (node_.now >= HandOverAt()) {
     node_.proposals.SetRetryInterval(
@@ -153,16 +145,26 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       HandlePropose(from, message, effects);
       break;
     case MessageKind::kOrder:
-      HandleOrder(from, message, effects);
+      if (const auto order = ReadNumbers<Order>(numbers); order.asked != 0) {
+        HandleAnswer(from, order, message, effects);
+      } else if (normal_case_.HandleOrder(from, message, effects)) {
+        behind_since_ = node_.now;
+      }
       // Nothing follows from a part of a log. And to weigh long statements anew for each is slow.
       if (fetch_.has_value() && ReadNumbers<ordered::Order>(numbers).asked != 0)
         return;
       break;
     case MessageKind::kSeal:
-      HandleSeal(from, message, effects);
+      normal_case_.HandleSeal(from, message, effects);
       break;
     case MessageKind::kAccept:
-      HandleAccept(from, message, effects);
+      if (normal_case_.HandleAccept(from, message, effects) &&
+          node_.quorums().voters.Contains(from)) {
+        const uint32_t list = ListOf(ReadNumbers<Accept>(numbers).view);
+        if (list == node_.configuration.number())
+          PeerOf(from).has_spoken = true;
+        if (list >= node_.configuration.number()) PeerOf(from).is_new = false;
+      }
       break;
     case MessageKind::kAsk:
       HandleAsk(from, message, effects);
@@ -272,16 +274,18 @@ void Engine::HandleTransit(const Transit& transit) {
 // --- What others may not have heard ---
 
 bool Engine::HasToSayAgain() const {
-  if (!node_.configuration.IsVoter()) return told_ < node_.log.applied_index();
+  if (!node_.configuration.IsVoter())
+    return normal_case_.HasUnreportedProgress();
   return !node_.views.IsNormal() || monitor_.suspected_view() != 0 ||
          node_.configuration.pending().has_value() ||
          node_.log.last_index() > node_.log.commit_index() ||
-         told_ < node_.log.applied_index() ||
+         normal_case_.HasUnreportedProgress() ||
          node_.peers.IsAnyBehind(node_.log.commit_index());
 }
 
 void Engine::SayAgain(NodeSet to, Effects& effects) {
-  if (!node_.configuration.IsVoter()) return SayAccepted(to, effects);
+  if (!node_.configuration.IsVoter())
+    return normal_case_.Retransmit(to, effects);
   if (!node_.CanVote()) return;
   SayEnd(to, effects);
   if (!node_.views.IsNormal() && node_.wal.IsViewDurable()) {
@@ -296,13 +300,7 @@ void Engine::SayAgain(NodeSet to, Effects& effects) {
   }
   if (monitor_.suspected_view() != 0)
     node_.Send(to, GiveUp{monitor_.suspected_view()}, effects);
-  SayAccepted(to, effects);
-  if (!node_.IsLeading() || sealed_ == node_.views.installed().place.index)
-    return;
-  const Place place = node_.log.chain().PlaceAt(sealed_);
-  node_.Send(to & node_.quorums().voters, Seal{node_.view(), sealed_}, effects,
-             WriteSigned({place, node_.notary().Sign(Purpose::kOrder,
-                                                     node_.view(), place)}));
+  normal_case_.Retransmit(to, effects);
 }
 
 void Engine::FindReadable() {
@@ -312,8 +310,7 @@ void Engine::FindReadable() {
 }
 
 bool Engine::Lacks() const {
-  const bool lacks_sealed =
-      !seals_.empty() && seals_.back().at.place.index > node_.log.last_index();
+  const bool lacks_sealed = normal_case_.LacksSealedEntries();
   return fetch_.has_value() || lacks_sealed || intake_.has_value() ||
          IsStateTold() || node_.votes.IsAnyAhead(node_.installed_view());
 }
@@ -321,20 +318,18 @@ bool Engine::Lacks() const {
 // --- What others ask ---
 
 Time Engine::NextDeadline() const {
-  const bool has_to_seal =
-      node_.IsLeading() && sealed_ < node_.log.last_index();
   const bool has_more =
       !at_mark_ &&
       node_.log.applied_index() <
           std::min(node_.log.commit_index(), node_.log.entries().durable());
   const bool has_to_save =
       node_.wal.snapshots().IsOverdue() && MayBeginSnapshot();
-  if (has_more || has_to_save || reads_.is_wanted() || has_to_seal ||
-      HasToCheck()) {
+  if (has_more || has_to_save || reads_.is_wanted()) {
     return node_.now;
   }
-  Time next = std::min({node_.wal.journal().NextDeadline(), again_at_,
-                        HandOverAt(), lock_.at, own_disk_.ask_at});
+  Time next =
+      std::min({node_.wal.journal().NextDeadline(), again_at_, HandOverAt(),
+                normal_case_.NextDeadline(), own_disk_.ask_at});
   if (node_.configuration.members().listeners.Contains(node_.self())) {
     next = std::min(next, lists_.count_at);
   }
@@ -447,10 +442,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   if (!records.empty() && !is_alone) node_.views.Fence();
   if (node_.views.MayLead() && node_.leader() == node_.self())
     node_.views.Lead();
-  lock_.up_to = node_.log.locked_index();
-  sealed_ = is_alone ? std::max(node_.log.accepted_index(),
-                                node_.log.entries().base())
-                     : node_.log.last_index();
+  normal_case_.Resume();
   if (!node_.views.IsNormal()) next_log_.statement = MyStatement();
   return absl::OkStatus();
 }
@@ -460,6 +452,42 @@ void Engine::ForgetPeer(NodeId node) {
   node_.votes.Forget(node);
   view_changes_.Forget(node);
   monitor_.NoteRequest(node, 0);
+}
+
+void Engine::Deliver(Effects& effects) {
+  const Index end =
+      std::min(node_.log.commit_index(), node_.log.entries().durable());
+  if (node_.log.applied_index() >= end) return;
+  const Duration usual = monitor_.UsualLatency(node_.leader());
+  // A snapshot is of one place of the log. What follows is delivered next.
+  while (node_.log.applied_index() < end && !at_mark_) {
+    const uint64_t before = node_.log.applied_bytes();
+    const Entry& entry = node_.log.ApplyNext();
+    monitor_.pace().NoteApplied(node_.now, entry, usual, monitor_.Timeout());
+    if (entry.LetsInDisk())
+      NoteNewDisk(entry, node_.log.applied_index(), effects);
+
+    if (entry.LetsInDisk()) {
+      MarkHere();
+    } else if (node_.log.applied_bytes() / MarkBytes() > before / MarkBytes()) {
+      at_mark_ = MayBeginSnapshot(/*soon=*/true);
+    }
+
+    if (entry.ListsMembers()) {
+      node_.configuration.NoteApplied(
+          node_.log.entries().At(node_.log.applied_index()),
+          node_.log.applied_index());
+      SayEnd(node_.others(), effects);
+      break;  // Others decide what follows.
+    }
+    if (entry.IsWrite())
+      effects.delivered.push_back(
+          node_.log.DeliveryOf(node_.log.applied_index()));
+    if (entry.instance.origin == node_.self()) NoteOwn(&entry);
+  }
+  // By others.
+  FindReadable();
+  NoteFloor();
 }
 
 }  // namespace distdb::ordered

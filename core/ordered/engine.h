@@ -49,6 +49,7 @@
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
+#include "core/ordered/normal_case.h"
 #include "core/ordered/notes.h"
 #include "core/ordered/pace.h"
 #include "core/ordered/proofs.h"
@@ -146,28 +147,6 @@ class Engine final : public Replicator {
   void FindReadable();
   void SayAgain(NodeSet to, Effects& effects);
 
-  // orders.cc
-  void OrderNext(Entry entry, Effects& effects);
-  void AppendEntry(Entry entry, Effects& effects);
-  void SealLine(Effects& effects);
-  void HandleOrder(NodeId from, const Message& message, Effects& effects);
-  bool HasTooMuchToDecide() const;
-  void HandleSeal(NodeId from, const Message& message, Effects& effects);
-  Digest ContentOf(const Entry& entry) const;
-  // Returns which record it is, of those that `written_` counts.
-  uint64_t AppendSeal(const SignedPlace& at, Index locked, Effects& effects);
-  void MatchSeals(Effects& effects);
-  void CheckSignatures(Effects& effects);  // While the disk works.
-  bool HasToCheck() const;
-  void MaybeAccept(Effects& effects);
-  void HandleAccept(NodeId from, const Message& message, Effects& effects);
-  // Where it takes more votes to decide than most nodes have, and some are missing, a
-  // second round decides, too.
-  void MaybeLock(Effects& effects);
-  void SayAccepted(NodeSet to, Effects& effects);
-  void MaybeDecide();
-  void Deliver(Effects& effects);
-
   void MaybeLeave(Effects& effects);
   void Enter(ordered::View view, Effects& effects);
   std::string MyStatement() const;
@@ -221,8 +200,6 @@ class Engine final : public Replicator {
   void HandleAnswer(NodeId, const ordered::Order&, const Message&, Effects&);
   void TakeAnswers(Effects& effects);
   void FindWhatIsLacking(Effects& effects);
-  // The same in the view that has begun, where it has what this node lacks.
-  void Adopt(Effects& effects);
 
   // proposals.cc
   std::string Sign(const InstanceId& id, uint32_t life,
@@ -275,15 +252,12 @@ class Engine final : public Replicator {
 
   void ForgetPeer(NodeId node);
 
+  void Deliver(Effects& effects);
+
   NodeState node_;
   Lists lists_;
   bool has_ticked_ = false;
 
-  std::map<Index, Message> early_;  // ORDERs that have overtaken others.
-  std::deque<Sealed> seals_;        // Behind what is accepted.
-  Index sealed_ = 0;                // As a leader: so much is signed.
-  Locking lock_;
-  Index told_ = 0;  // As others have heard.
   std::vector<Peer> peers_;
 
   Membership own_disk_;
@@ -311,6 +285,8 @@ class Engine final : public Replicator {
                node_.config.self, node_.config.raft.process};
   ViewChangeMessages view_changes_{node_};
   LeaderMonitor monitor_{node_, view_changes_, &node_.views};
+  NormalCase normal_case_{node_,        &node_.log, &node_.votes,
+                          &node_.peers, &node_.wal, &monitor_};
 };
 
 }  // namespace distdb::ordered

@@ -236,7 +236,8 @@ void Engine::TakeAnswers(Effects& effects) {
       continue;
     }
     entry.Take(draft_->sessions);
-    const Digest content = ContentOf(entry);
+    const Digest content =
+        node_.config.digester->Compute(entry.instance, entry.payload.bytes());
     const Digest digest =
         Extend(*node_.config.digester, draft_->LastPlace().digest, content);
     const size_t bytes = entry.payload.size();
@@ -265,7 +266,9 @@ void Engine::TakeAnswers(Effects& effects) {
     return;
   }
   const Place place = fetch_->place;
-  if (is_of_line) Adopt(effects);
+  if (is_of_line)
+    normal_case_.Merge(*std::exchange(draft_, std::nullopt), fetch_->decided,
+                       effects);
   fetch_.reset();
   fetch_wait_ = 0;
   const auto& its = node_.votes.Unmatched(node_.InstalledLeader());
@@ -284,46 +287,10 @@ void Engine::EndFetch(Effects& effects) {
   const bool is_of_line = fetch_->view == node_.installed_view();
   fetch_.reset();
   draft_.reset();
-  std::erase_if(seals_, [](const Sealed& seal) { return seal.record == 0; });
+  normal_case_.DropUnmatchedSeals();
   if (is_of_line) return monitor_.Abandon(effects);
   // The leader may be correct, and others hold more of its log. Then their word begins the view.
   if (node_.leader() != node_.self()) next_log_.is_refused = true;
-}
-
-void Engine::Adopt(Effects& effects) {
-  draft_->SkipTo(node_.log.commit_index());
-  // While it came, another log may have been decided.
-  if (!node_.log.Has(draft_->fork)) return draft_.reset();
-  // What it has accepted stays, but where another log is decided. So does the log with which the
-  // view began, also before it is accepted: it may have decided entries that nobody here knows of.
-  const Index stays = std::max(node_.log.accepted_index(),
-                               node_.log.Has(node_.views.installed().place)
-                                   ? node_.views.installed().place.index
-                                   : 0);
-  Index index = draft_->fork.index;
-  for (Draft::Item& item : draft_->items) {
-    ++index;
-    if (index <= node_.log.last_index() && node_.log.Has({index, item.digest}))
-      continue;
-    if (index <= node_.log.last_index()) {
-      if (index <= stays && index > fetch_->decided) break;
-      // It has led a view that the others had left.
-      if (index <= stays || node_.IsLeading()) monitor_.Abandon(effects);
-
-      // Others have accepted what is void now, too.
-      node_.votes.UncountAfter(index - 1);
-      // So is what its leader has signed of that.
-      std::erase_if(seals_, [index](const Sealed& seal) {
-        return seal.record != 0 && seal.at.place.index >= index;
-      });
-      node_.log.Truncate(index - 1);
-    }
-    node_.wal.AppendEntry(item.entry, effects);
-    item.record = node_.wal.appended_entries();
-    node_.log.Append(std::move(item));
-  }
-  node_.log.Commit(std::max(node_.log.commit_index(), fetch_->decided));
-  draft_.reset();
 }
 
 void Engine::FindWhatIsLacking(Effects& effects) {
@@ -384,8 +351,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
       fetch_.reset();
       draft_.reset();
       node_.views.DropCertificate();
-      std::erase_if(seals_,
-                    [](const Sealed& seal) { return seal.record == 0; });
+      normal_case_.DropUnmatchedSeals();
       return;
     }
     if (!fetch_->ahead.empty() || !draft_->items.empty()) {
@@ -438,15 +404,9 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     }
   }
   // What the leader has signed, it has.
-  if (!seals_.empty() &&
-      seals_.back().at.place.index > node_.log.last_index()) {
-    const SignedPlace& at = seals_.back().at;
-    if (node_.notary().Verify(node_.InstalledLeader(), Purpose::kOrder,
-                              node_.installed_view(), at.place, at.signature)) {
-      return Want(node_.installed_view(), at.place, /*decided=*/0,
-                  node_.InstalledLeader(), effects);
-    }
-    seals_.pop_back();
+  if (const auto head = normal_case_.VerifyMissingHead()) {
+    return Want(node_.installed_view(), *head, /*decided=*/0,
+                node_.InstalledLeader(), effects);
   }
   if (accepted.has_value()) {
     Want(node_.installed_view(), accepted->first, /*decided=*/0,

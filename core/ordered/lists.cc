@@ -232,7 +232,7 @@ void Engine::OrderMembers(const Entry& entry, Effects& effects) {
   const bool may_order = node_.IsLeading() &&
                          !node_.wal.snapshots().IsMakingRoom() &&
                          node_.wal.IsViewDurable();
-  if (may_order) OrderNext(entry, effects);
+  if (may_order) normal_case_.OrderEntry(entry, effects);
 }
 
 bool Engine::MayChangeTo(const Members& next) {

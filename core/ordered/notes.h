@@ -72,14 +72,6 @@ struct Peer {
   void ForgetWords() { *this = {.has_spoken = has_spoken, .is_new = is_new}; }
 };
 
-// What the leader has signed of this node's log.
-struct Sealed {
-  SignedPlace at;
-  uint64_t record = 0;  // Counts those of this process; 0: not written yet.
-  bool is_on_its_way = false;  // To the disk, since an earlier turn.
-  bool is_true = false;
-};
-
 // With which log the next view begins.
 struct NextLog {
   std::string statement;          // What this node shows for it.
@@ -90,13 +82,6 @@ struct NextLog {
   size_t known = 0;
   std::optional<SignedPlace> safe;  // Own word,
   uint64_t safe_needs = 0;          // once so many entries are on disk.
-};
-
-// What this node is about to lock.
-struct Locking {
-  Index up_to = 0;
-  uint64_t record = 0;  // Where that is written.
-  Time at = kNever;
 };
 
 // Why and from whom.

@@ -185,7 +185,7 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
   // The room that is left is for the snapshot. And a new log waits until its time is known.
   const bool may_write = !node_.wal.snapshots().IsMakingRoom() &&
                          node_.times.time() != WallTime(0);
-  if ((id.seq != Seq(0) && !may_write) || HasTooMuchToDecide()) return;
+  if ((id.seq != Seq(0) && !may_write) || normal_case_.IsWindowFull()) return;
   if (!node_.wal.IsViewDurable()) return;  // It might lead this view twice.
   Entry entry{.term = 0, .life = life, .instance = id, .payload = payload};
   if (entry.IsWrite()) {
@@ -195,7 +195,7 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
   if (node_.ConfigurationEndsAt(node_.log.last_index()) ||
       !node_.validator.CanFollow(entry, node_.log.entries().sessions()))
     return;
-  OrderNext(std::move(entry), effects);
+  normal_case_.OrderEntry(std::move(entry), effects);
 }
 
 void Engine::NoteOwn(const Entry* last) {

@@ -38,9 +38,8 @@ void Engine::NoteFloor() {
   if (compactor_.ExceedsSoftLimit(node_.log.entries())) ForgetMore();
   // A start computes the digests of the entries that are left.
   node_.log.CompactDigests();
-  std::erase_if(seals_, [this](const Sealed& seal) {
-    return seal.record == 0 && seal.at.place.index < node_.log.chain().base();
-  });
+  if (node_.log.chain().base() > 0)
+    normal_case_.DropUnmatchedSeals(node_.log.chain().base() - 1);
 }
 
 void Engine::ForgetMore() {

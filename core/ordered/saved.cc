@@ -49,19 +49,9 @@ void FieldsOf(Archive& archive, Peer& peer) {
 }
 
 template <typename Archive>
-void FieldsOf(Archive& archive, Sealed& seal) {
-  archive(seal.at, seal.record, seal.is_on_its_way, seal.is_true);
-}
-
-template <typename Archive>
 void FieldsOf(Archive& archive, NextLog& log) {
   archive(log.statement, log.chosen, log.is_refused, log.false_ones,
           log.fetched, log.known, log.safe, log.safe_needs);
-}
-
-template <typename Archive>
-void FieldsOf(Archive& archive, Locking& lock) {
-  archive(lock.up_to, lock.record, lock.at);
 }
 
 template <typename Archive>
@@ -91,11 +81,10 @@ void FieldsOf(Archive& archive, Membership& disk) {
 
 template <typename Archive>
 void Engine::Fields(Archive& archive) {
-  archive(node_, lists_, has_ticked_, early_, seals_, sealed_, lock_, told_,
-          InPlace{peers_}, own_disk_, next_log_, again_at_, again_wait_, draft_,
-          vouched_, fetch_, asks_, fetch_wait_, lacks_, behind_since_, at_mark_,
-          snapshot_of_, sum_, writing_, shelf_, intake_, compactor_, reads_,
-          view_changes_, monitor_);
+  archive(node_, lists_, has_ticked_, InPlace{peers_}, own_disk_, next_log_,
+          again_at_, again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_,
+          lacks_, behind_since_, at_mark_, snapshot_of_, sum_, writing_, shelf_,
+          intake_, compactor_, reads_, view_changes_, monitor_, normal_case_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

@@ -94,19 +94,18 @@ void Engine::LoseState(Effects& effects) {
   writing_ = {};
 
   shelf_ = Shelf();
-  seals_.clear();
+  normal_case_.Reset();
   draft_.reset();
   vouched_.clear();
   fetch_.reset();
   intake_.reset();
   node_.configuration.DropPending();
-  node_.votes.DropVotes();
 
   // The log may come from its beginning.
   effects.restored = {
       .after = node_.log.applied_index(), .position = 0, .entries = {}};
   node_.log.Reset();
-  sealed_ = 0;
+
   LoseDisk(effects);
 }
 
@@ -347,13 +346,7 @@ void Engine::Install(Effects& effects) {
                       .entries = std::move(intake.runs)};
   if (!node_.log.Has(place)) {
     // It was lied to, or has led a view that is over.
-    if (node_.log.accepted_index() > place.index || node_.IsLeading())
-      monitor_.Abandon(effects);
-
-    seals_.clear();
-    // It may have known more to be decided. That comes again.
-    sealed_ = place.index;
-    node_.votes.UncountAfter(0);
+    normal_case_.YieldToCheckpoint(place.index, effects);
   }
   const bool has_later_members =
       members.has_value() && members->number > node_.configuration.number();

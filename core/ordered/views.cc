@@ -67,12 +67,13 @@ void Engine::MaybeLeave(Effects& effects) {
 std::string Engine::MyStatement() const {
   const Index base =
       std::max(node_.log.commit_index(), node_.log.chain().base());
-  Statement statement{.disk = node_.disk.generation(),
-                      .begun = node_.views.installed(),
-                      .base = node_.log.chain().PlaceAt(base),
-                      .order = node_.log.accepted_head(),
-                      .contents = {},
-                      .locked = lock_.up_to};  // On its way to the disk, too.
+  Statement statement{
+      .disk = node_.disk.generation(),
+      .begun = node_.views.installed(),
+      .base = node_.log.chain().PlaceAt(base),
+      .order = node_.log.accepted_head(),
+      .contents = {},
+      .locked = normal_case_.written_lock()};  // On its way to the disk, too.
   for (Index index = base + 1; index <= node_.log.accepted_index(); ++index) {
     statement.contents.push_back(node_.log.chain().ContentAt(index));
   }
@@ -449,7 +450,6 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   if (draft != nullptr && begun.place.index > node_.log.commit_index()) {
     node_.wal.AppendDraft(*draft, begun.view, effects);
   }
-  const Index end = std::max(begun.place.index, node_.log.commit_index());
 
   // With what the first view of a list begins is decided.
   const bool is_mine = node_.quorums().LeaderOf(begun.view) == node_.self() &&
@@ -469,21 +469,15 @@ void Engine::Begin(Beginning begun, Effects& effects) {
       node_.views.installed().place.index > node_.log.commit_index())
     node_.log.Replace(std::move(*draft), node_.wal.durable_entries());
   node_.log.StartView(node_.views.installed().place.index);
-  sealed_ = end;
-  lock_.up_to = 0;
 
   if (node_.views.IsNormal()) next_log_.is_refused = false;
-  early_.clear();
-  seals_.clear();
-  seals_.push_back({.at = {node_.views.installed().place, {}},
-                    .record = record,
-                    .is_true = true});
+  normal_case_.StartView(record);
   draft_.reset();
   vouched_.clear();
   fetch_.reset();
   again_wait_ = node_.config.resend_interval;
   monitor_.NoteViewInstalled(effects);
-  node_.votes.StartView(node_.installed_view());
+
   for (Peer& peer : peers_) {
     if (peer.ChoiceFor(node_.view()) == nullptr || node_.views.IsNormal())
       peer.choice.reset();

@@ -1,0 +1,403 @@
+#include "core/ordered/normal_case.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "core/check.h"
+#include "core/digest.h"
+#include "core/little_endian.h"
+#include "core/numbers.h"
+#include "core/ordered/limits.h"
+#include "core/ordered/messages.h"
+#include "core/ordered/quorums.h"
+
+namespace distdb::ordered {
+namespace {
+
+// An entry is kept if it has overtaken fewer than this many. Else it is fetched.
+constexpr Index kReorderMax = 16;
+constexpr size_t kSealsMax = 1024;
+
+}  // namespace
+
+void NormalCase::Resume() {
+  written_lock_ = log_.locked_index();
+  // Only a sole voter goes on leading after a restart.
+  sealed_index_ = node_.OtherVoters().empty()
+                      ? std::max(log_.accepted_index(), log_.entries().base())
+                      : log_.last_index();
+}
+
+bool NormalCase::IsViewActive() const {
+  return node_.views.IsNormal() && !node_.views.is_abandoned();
+}
+
+bool NormalCase::IsWindowFull() const {
+  const Index commit = log_.commit_index();
+  const Index last = log_.last_index();
+  return last - commit >= UncommittedEntriesMax(node_.quorums()) ||
+         log_.entries().BytesBetween(commit, last) >
+             UncommittedBytesMax(node_.config, node_.others().size() + 1);
+}
+
+Time NormalCase::NextDeadline() const {
+  return HasUnsealedEntries() || HasUnverifiedSeal() ? node_.now : lock_at_;
+}
+
+void NormalCase::Tick(Effects& effects) {
+  if (HasUnverifiedSeal()) VerifySeals(effects);
+  if (!HasUnsealedEntries()) return;
+  sealed_index_ = log_.last_index();
+  const SignedPlace head = SignHead();
+  // Learners get no seal: after a crash, a sole voter may sign a different log.
+  node_.Send(node_.OtherVoters(), Seal{node_.view(), sealed_index_}, effects,
+             WriteSigned(head));
+  seals_.push_back({.head = head, .is_verified = true});
+}
+
+void NormalCase::Advance(Effects& effects) {
+  votes_.Count(node_.installed_view());
+  if (node_.views.IsNormal()) MatchSeals(effects);
+  MaybeAccept(effects);
+  MaybeLock(effects);
+  if (log_.commit_index() >= log_.last_index()) return;
+  const Index committed = votes_.CommitIndex(node_.installed_view());
+  if (committed <= log_.commit_index()) return;
+  log_.Commit(committed);
+  monitor_.NoteCommit();
+  MaybeAccept(effects);  // The window has moved.
+}
+
+void NormalCase::Retransmit(NodeSet to, Effects& effects) {
+  SendVote(to, effects);
+  if (node_.IsLeading() &&
+      sealed_index_ != node_.views.installed().place.index) {
+    node_.Send(to & node_.quorums().voters, Seal{node_.view(), sealed_index_},
+               effects, WriteSigned(SignHead()));
+  }
+}
+
+// --- Entries ---
+
+void NormalCase::Append(Entry entry, Effects& effects) {
+  const uint64_t record = wal_.AppendEntry(entry, effects);
+  log_.Append(std::move(entry), record);
+}
+
+void NormalCase::OrderEntry(Entry entry, Effects& effects) {
+  DISTDB_CHECK(node_.IsLeading(), "only the leader orders entries");
+  DISTDB_CHECK(wal_.IsViewDurable(), "a restart finds the view that was led");
+  const Order order{
+      .view = node_.view(), .life = entry.life, .index = log_.last_index() + 1};
+  if (!node_.others().empty()) {
+    effects.send.push_back(
+        {node_.others(), Tell(order, entry.instance, entry.payload)});
+  }
+  Append(std::move(entry), effects);
+  log_.MarkAllVerified();
+}
+
+bool NormalCase::HandleOrder(NodeId from, const Message& message,
+                             Effects& effects) {
+  const auto order = ReadNumbers<Order>(message.digest);
+  if (order.view != node_.installed_view() || from != node_.InstalledLeader() ||
+      node_.views.is_abandoned() || IsWindowFull()) {
+    return false;
+  }
+  const Index last = log_.last_index();
+  if (order.index != last + 1) {
+    if (order.index > last && order.index <= last + kReorderMax) {
+      out_of_order_.emplace(order.index, message);
+    }
+    return false;
+  }
+  Entry entry{.life = order.life,
+              .instance = message.instance,
+              .payload = message.payload};
+  if (entry.IsWrite() && wal_.snapshots().IsMakingRoom()) return false;
+  if (node_.ConfigurationEndsAt(last) ||
+      !node_.validator.CanFollow(entry, log_.entries().sessions())) {
+    monitor_.Abandon(effects);
+    return false;
+  }
+  // The local clock may be the wrong one. Then the entry is fetched later.
+  if (!node_.validator.IsTimely(entry)) return false;
+  Append(std::move(entry), effects);
+  out_of_order_.erase(out_of_order_.begin(),
+                      out_of_order_.upper_bound(order.index));
+  if (const auto next = out_of_order_.extract(order.index + 1)) {
+    HandleOrder(from, next.mapped(), effects);
+  }
+  return true;
+}
+
+void NormalCase::Merge(Draft draft, Index committed, Effects& effects) {
+  draft.SkipTo(log_.commit_index());
+  // A different log may have been committed during the fetch.
+  if (!log_.Has(draft.fork)) return;
+  // The view's initial log is protected even before it is accepted: it may hold
+  // entries that an earlier view committed without this node's knowledge.
+  const Place& initial = node_.views.installed().place;
+  const Index promised =
+      std::max(log_.accepted_index(), log_.Has(initial) ? initial.index : 0);
+  Index index = draft.fork.index;
+  for (Draft::Item& item : draft.items) {
+    if (log_.Has({++index, item.digest})) continue;
+    if (index <= log_.last_index()) {
+      if (index <= promised && index > committed) break;
+      // This node must not vote for a second log in the view, nor sign one.
+      if (index <= promised || node_.IsLeading()) monitor_.Abandon(effects);
+      log_.Truncate(index - 1);
+      votes_.UncountAfter(index - 1);
+      std::erase_if(seals_, [index](const PendingSeal& seal) {
+        return seal.record != 0 && seal.head.place.index >= index;
+      });
+    }
+    item.record = wal_.AppendEntry(item.entry, effects);
+    log_.Append(std::move(item));
+  }
+  log_.Commit(committed);
+}
+
+// --- Seals ---
+
+SignedPlace NormalCase::SignHead() const {
+  const Place place = log_.chain().PlaceAt(sealed_index_);
+  return {place, node_.notary().Sign(Purpose::kOrder, node_.view(), place)};
+}
+
+bool NormalCase::IsSignedByLeader(const SignedPlace& head) const {
+  return node_.notary().Verify(node_.InstalledLeader(), Purpose::kOrder,
+                               node_.installed_view(), head.place,
+                               head.signature);
+}
+
+void NormalCase::HandleSeal(NodeId from, const Message& message,
+                            Effects& effects) {
+  const auto seal = ReadNumbers<Seal>(message.digest);
+  if (!node_.configuration.IsVoter() || seal.view != node_.installed_view() ||
+      seal.index <= log_.accepted_index() || seal.index < log_.chain().base() ||
+      seals_.size() >= kSealsMax ||
+      (!seals_.empty() && seals_.back().head.place.index >= seal.index)) {
+    return;
+  }
+  ByteReader reader(message.payload.bytes());
+  const SignedPlace head = ReadSigned(seal.index, reader);
+  if (!reader.ok() || reader.remaining() > 0) {
+    return node_.ReportMalformed(from, effects);
+  }
+  // A relayed seal is verified at once, or a forged one could block real ones.
+  if (from == node_.InstalledLeader() || IsSignedByLeader(head)) {
+    seals_.push_back({.head = head});
+  }
+}
+
+uint64_t NormalCase::WriteSeal(const SignedPlace& head, Index locked,
+                               Effects& effects) {
+  const uint64_t record = wal_.AppendSeal(head, locked, effects);
+  monitor_.pace().NoteWritten(node_.now, record);
+  return record;
+}
+
+// Writes the seals whose entries have arrived.
+void NormalCase::MatchSeals(Effects& effects) {
+  const Place& initial = node_.views.installed().place;
+  for (size_t i = 0; i < seals_.size(); ++i) {
+    PendingSeal& seal = seals_[i];
+    if (seal.record != 0) continue;
+    const Place place = seal.head.place;
+    if (place.index > log_.last_index()) break;
+    if (!log_.Has(place)) {
+      const bool is_authentic = IsSignedByLeader(seal.head);
+      seals_.resize(i);
+      if (!is_authentic) return;
+      // The leader has signed a different log than it has sent.
+      if (log_.foreign_index() <= initial.index) {
+        node_.ReportEquivocation({node_.installed_view(), place.index,
+                                  *log_.chain().At(place.index), place.digest},
+                                 effects);
+      }
+      return monitor_.Abandon(effects);
+    }
+    // A view may only extend its initial log. Entries that a later view has
+    // committed may have replaced that log here.
+    if (initial.index >= log_.chain().base() &&
+        (place.index < initial.index || !log_.Has(initial))) {
+      seals_.resize(i);
+      return monitor_.Abandon(effects);
+    }
+    seal.record = WriteSeal(seal.head, log_.locked_index(), effects);
+  }
+}
+
+bool NormalCase::HasUnverifiedSeal() const {
+  if (seals_.empty() || !IsViewActive()) return false;
+  const auto last =
+      std::find_if(seals_.rbegin(), seals_.rend(),
+                   [](const PendingSeal& seal) { return seal.record != 0; });
+  return last != seals_.rend() &&
+         (!last->is_verified || last->head.place.index > log_.verified_index());
+}
+
+void NormalCase::VerifySeals(Effects& effects) {
+  // A seal goes to disk at the end of one iteration and is verified in the next,
+  // during the fsync. The last one suffices, as its digest covers the others.
+  auto last = seals_.end();
+  for (auto seal = seals_.begin(); seal != seals_.end(); ++seal) {
+    if (seal->record != 0 && std::exchange(seal->is_syncing, true)) last = seal;
+  }
+  if (last == seals_.end()) return;
+  if (!last->is_verified && !IsSignedByLeader(last->head)) {
+    seals_.erase(last);
+    return;
+  }
+  last->is_verified = true;
+  if (log_.VerifyUpTo(last->head.place.index, node_.validator)) return;
+  node_.ReportMalformed(node_.InstalledLeader(), effects);
+  monitor_.Abandon(effects);
+}
+
+std::optional<Place> NormalCase::VerifyMissingHead() {
+  if (!LacksSealedEntries()) return std::nullopt;
+  if (IsSignedByLeader(seals_.back().head)) return seals_.back().head.place;
+  seals_.pop_back();
+  return std::nullopt;
+}
+
+void NormalCase::DropUnmatchedSeals(Index index) {
+  std::erase_if(seals_, [index](const PendingSeal& seal) {
+    return seal.record == 0 && seal.head.place.index <= index;
+  });
+}
+
+// --- Votes ---
+
+void NormalCase::MaybeAccept(Effects& effects) {
+  if (seals_.empty() || !IsViewActive() || !node_.CanVote()) return;
+  // What is accepted past the commit index must fit into a view-change message.
+  const Index window_end =
+      std::clamp(node_.views.installed().place.index,
+                 log_.commit_index() + UncommittedEntriesMax(node_.quorums()),
+                 log_.commit_index() + ContentsMax(node_.quorums()));
+  const Index end =
+      std::min({log_.entries().durable(), log_.verified_index(), window_end});
+  const auto last = std::find_if(
+      seals_.rbegin(), seals_.rend(), [&](const PendingSeal& seal) {
+        return seal.is_verified && seal.record != 0 &&
+               seal.record <= wal_.durable_seals() &&
+               seal.head.place.index <= end;
+      });
+  if (last == seals_.rend()) return;
+  const SignedPlace head = last->head;
+  seals_.erase(seals_.begin(), last.base());
+  if (head.place.index <= log_.accepted_index()) return;
+  log_.Accept(head);
+  SendVote(node_.others(), effects);
+}
+
+void NormalCase::MaybeLock(Effects& effects) {
+  Time due = std::exchange(lock_at_, kNever);
+  const Quorums& quorums = node_.quorums();
+  if (quorums.decides == quorums.most || !IsViewActive() || !node_.CanVote()) {
+    return;
+  }
+  if (lock_record_ != 0) {
+    if (lock_record_ > wal_.durable_seals()) return;
+    lock_record_ = 0;
+    log_.Lock(written_lock_);
+    SendVote(node_.others(), effects);
+  }
+  if (log_.accepted_index() <= written_lock_) return;
+  const Index lockable = votes_.LockableIndex(node_.installed_view());
+  if (lockable <= written_lock_) return;
+  // A peer may need this lock for entries that are already committed here.
+  const bool is_needed_here = lockable > log_.commit_index();
+  const auto needs_it = [&](NodeId peer) {
+    return votes_.ViewOf(peer) == node_.installed_view() &&
+           peers_.CommitIndexOf(peer) < lockable;
+  };
+  if (!is_needed_here && peers_.up().Where(needs_it).empty()) return;
+  if (due == kNever) {
+    // The missing votes may be just a little late, and would save an fsync.
+    const Duration retry = node_.RetryInterval();
+    const Duration latency =
+        std::max(monitor_.UsualLatency(node_.leader()), kMillisecond);
+    due = node_.now + (is_needed_here ? std::min(latency, retry / 4) : retry);
+  }
+  if (node_.now < due) {
+    lock_at_ = due;
+    return;
+  }
+  written_lock_ = lockable;
+  lock_record_ = WriteSeal(log_.accepted_head(), lockable, effects);
+}
+
+// Learners and observers send this too, to report their progress.
+void NormalCase::SendVote(NodeSet to, Effects& effects) {
+  DISTDB_CHECK(node_.CanVote() || !node_.configuration.IsVoter(),
+               "a voter is silent until its disk is admitted");
+  reported_index_ = log_.applied_index();
+  // A vote for a log that was replaced must not be reported as committed.
+  const Place& head = log_.accepted_head().place;
+  const Place vote =
+      log_.Has(head) ? Place{log_.accepted_index(), head.digest} : Place();
+  node_.Send(to,
+             Accept{node_.installed_view(), vote.index, reported_index_,
+                    log_.locked_index()},
+             effects, WriteDigest(vote.digest));
+}
+
+bool NormalCase::HandleAccept(NodeId from, const Message& message,
+                              Effects& effects) {
+  const auto accept = ReadNumbers<Accept>(message.digest);
+  ByteReader reader(message.payload.bytes());
+  const Digest digest = ReadDigest(reader);
+  if (!reader.ok() || reader.remaining() > 0) {
+    node_.ReportMalformed(from, effects);
+    return false;
+  }
+  // A voter repeats its vote until all have caught up, so it has missed a report.
+  if (!node_.configuration.IsVoter() && node_.quorums().voters.Contains(from) &&
+      accept.index <= accept.decided &&
+      accept.decided == peers_.CommitIndexOf(from) &&
+      accept.decided <= log_.applied_index()) {
+    reported_index_ = 0;
+  }
+  peers_.NoteCommitIndex(from, accept.decided);
+  votes_.Add(from, accept, digest);
+  return true;
+}
+
+// --- A new log ---
+
+void NormalCase::StartView(uint64_t record) {
+  votes_.StartView(node_.installed_view());
+  sealed_index_ = log_.last_index();
+  written_lock_ = 0;
+  out_of_order_.clear();
+  // The progress certificate stands in for the leader's signature.
+  seals_ = {{.head = {node_.views.installed().place, {}},
+             .record = record,
+             .is_verified = true}};
+}
+
+void NormalCase::YieldToCheckpoint(Index index, Effects& effects) {
+  // This node has accepted or signed a log that can no longer be committed.
+  if (log_.accepted_index() > index || node_.IsLeading()) {
+    monitor_.Abandon(effects);
+  }
+  votes_.UncountAfter(0);
+  seals_.clear();
+  sealed_index_ = index;
+}
+
+void NormalCase::Reset() {
+  votes_.DropVotes();
+  seals_.clear();
+  sealed_index_ = 0;
+}
+
+}  // namespace distdb::ordered
