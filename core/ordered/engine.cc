@@ -98,15 +98,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   node_.wal.Tick(now, effects);
   normal_case_.Tick(effects);
   monitor_.Tick(effects);
-  if (node_.now >= HandOverAt()) {
-    node_.proposals.SetRetryInterval(
-        std::clamp(2 * node_.proposals.retry_interval(), node_.RetryInterval(),
-                   node_.config.resend_interval_max));
-    HandOverAll(
-        /*to_all=*/node_.now - monitor_.ProposalPendingSince() >=
-            node_.config.raft.election_timeout / 2,
-        effects);
-  }
+  proposer_.Tick(effects);
   const bool is_overdue =
       reads_.waits() && node_.now >= reads_.asked_at() + node_.RetryInterval();
   if (reads_.is_wanted() || is_overdue) {
@@ -327,9 +319,9 @@ Time Engine::NextDeadline() const {
   if (has_more || has_to_save || reads_.is_wanted()) {
     return node_.now;
   }
-  Time next =
-      std::min({node_.wal.journal().NextDeadline(), again_at_, HandOverAt(),
-                normal_case_.NextDeadline(), own_disk_.ask_at});
+  Time next = std::min({node_.wal.journal().NextDeadline(), again_at_,
+                        proposer_.NextDeadline(), normal_case_.NextDeadline(),
+                        own_disk_.ask_at});
   if (node_.configuration.members().listeners.Contains(node_.self())) {
     next = std::min(next, lists_.count_at);
   }
@@ -483,11 +475,34 @@ void Engine::Deliver(Effects& effects) {
     if (entry.IsWrite())
       effects.delivered.push_back(
           node_.log.DeliveryOf(node_.log.applied_index()));
-    if (entry.instance.origin == node_.self()) NoteOwn(&entry);
+    if (entry.instance.origin == node_.self()) proposer_.NoteApplied(&entry);
   }
   // By others.
   FindReadable();
   NoteFloor();
+}
+
+InstanceId Engine::Propose(Payload payload, Effects& effects) {
+  DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
+  const InstanceId id = proposer_.Propose(payload, effects);
+  NoteWaiting();
+  return id;
+}
+
+void Engine::HandlePropose(NodeId from, const Message& message,
+                           Effects& effects) {
+  const auto propose = ReadNumbers<sequence::Propose>(message.digest);
+  const Entry entry{.life = propose.life,
+                    .instance = message.instance,
+                    .payload = message.payload};
+  if (node_.validator.IsMalformed(entry)) {
+    node_.ReportMalformed(from, effects);
+  } else if (entry.ListsMembers()) {
+    // A request from the leader would only be forwarded back to it.
+    if (from != node_.leader()) OrderMembers(entry, effects);
+  } else if (!IsTooSoon(entry)) {
+    proposer_.HandleProposal(from, propose.term, entry, effects);
+  }
 }
 
 }  // namespace distdb::ordered

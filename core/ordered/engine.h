@@ -53,6 +53,7 @@
 #include "core/ordered/notes.h"
 #include "core/ordered/pace.h"
 #include "core/ordered/proofs.h"
+#include "core/ordered/proposer.h"
 #include "core/ordered/quorums.h"
 #include "core/ordered/reads.h"
 #include "core/ordered/shelf.h"
@@ -79,7 +80,7 @@ class Engine final : public Replicator {
       absl::Span<const Record> records, std::vector<Delivery>& recovered);
 
   absl::Status Admission() const override;
-  bool HasRoom() const override;
+  bool HasRoom() const override { return proposer_.HasRoom(); }
   InstanceId Propose(Payload payload, Effects& effects) override;
   uint64_t BeginRead() override { return reads_.Begin(); }
   uint64_t ReadableUpTo() const override { return reads_.readable(); }
@@ -201,20 +202,6 @@ class Engine final : public Replicator {
   void TakeAnswers(Effects& effects);
   void FindWhatIsLacking(Effects& effects);
 
-  // proposals.cc
-  std::string Sign(const InstanceId& id, uint32_t life,
-                   absl::string_view content) const;
-  Payload Opening() const;
-  void TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
-              Effects& effects);
-  void HandlePropose(NodeId from, const Message& message, Effects& effects);
-  void HandOver(const InstanceId& id, uint32_t life, const Payload& payload,
-                bool to_all, Effects& effects);
-  void HandOverAll(bool to_all, Effects& effects);
-  void NoteOwn(const Entry* last);
-  void OpenAnew(uint32_t life);
-  Time HandOverAt() const;  // When they are handed over again.
-
   // retention.cc
   void NoteFloor();
   void ForgetMore();  // Though some members lack it.
@@ -254,6 +241,8 @@ class Engine final : public Replicator {
 
   void Deliver(Effects& effects);
 
+  void HandlePropose(NodeId from, const Message& message, Effects& effects);
+
   NodeState node_;
   Lists lists_;
   bool has_ticked_ = false;
@@ -287,6 +276,7 @@ class Engine final : public Replicator {
   LeaderMonitor monitor_{node_, view_changes_, &node_.views};
   NormalCase normal_case_{node_,        &node_.log, &node_.votes,
                           &node_.peers, &node_.wal, &monitor_};
+  Proposer proposer_{node_, &node_.proposals, &normal_case_, &monitor_};
 };
 
 }  // namespace distdb::ordered

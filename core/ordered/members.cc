@@ -131,7 +131,7 @@ void Engine::HandleKnow(NodeId from, const Know& know, Effects& effects) {
     lives.push_back(PeerOf(other).knows_life);
   const uint32_t told = Largest(std::move(lives), node_.quorums().faults + 1);
   if (!was_lost || told >= node_.proposals.session()) {
-    OpenAnew(std::max(node_.proposals.session(), told + 1));
+    proposer_.RenewSession(std::max(node_.proposals.session(), told + 1));
   }
 }
 
@@ -172,7 +172,7 @@ void Engine::NoteNewDisk(const Entry& entry, Index index, Effects& effects) {
       monitor_.EndView(node_.installed_view());
     return;
   }
-  if (node_.disk.is_lost() && entry.payload == Opening()) {
+  if (node_.disk.is_lost() && entry.payload == proposer_.Opening()) {
     node_.disk.NoteReadmission(
         node_.log.applied_sessions()[origin.value()].disk, index);
     MaybeJoin(effects);  // The next view may have begun before this was known.

@@ -364,7 +364,7 @@ void Engine::Install(Effects& effects) {
     node_.configuration.Adopt(*members, intake.state.listed);
     BeginMembers(effects);
   }
-  // It was lost when it drew this life (OpenAnew).
+  // It was lost when it drew this life (proposer_.RenewSession).
   const Session& own = node_.log.applied_sessions()[node_.self().value()];
   if (node_.disk.NeedsReadmission() && own.disk > 1 &&
       own.life == node_.proposals.session()) {
@@ -375,7 +375,7 @@ void Engine::Install(Effects& effects) {
   // The log knows another one than it took its own for.
   if (node_.disk.is_admitted() && own.disk > node_.disk.generation())
     LoseDisk(effects);
-  NoteOwn(nullptr);
+  proposer_.NoteApplied(nullptr);
   FindReadable();
 }
 

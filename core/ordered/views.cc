@@ -484,7 +484,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
   }
   node_.proposals.SetRetryInterval(node_.RetryInterval());
   MaybeJoin(effects);
-  HandOverAll(/*to_all=*/false, effects);
+  proposer_.Retry(/*broadcast=*/false, effects);
 }
 
 }  // namespace distdb::ordered

@@ -1,0 +1,211 @@
+#include "core/ordered/proposer.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/string_view.h"
+#include "core/digest.h"
+#include "core/message.h"
+#include "core/node_set.h"
+#include "core/ordered/limits.h"
+#include "core/ordered/proofs.h"
+#include "core/sequence/index.h"
+#include "core/sequence/second_try.h"
+#include "core/store/batch.h"
+#include "core/store/hybrid_clock.h"
+
+namespace distdb::ordered {
+
+bool Proposer::HasRoom() const {
+  // The windows of all nodes together stay well below the uncommitted limit.
+  const auto nodes = static_cast<Index>(node_.others().size()) + 1;
+  const Index window =
+      std::clamp<Index>(UncommittedEntriesMax(node_.quorums()) / (2 * nodes), 1,
+                        node_.config.window);
+  return queue_.HasRoom(window, node_.config.window_bytes_max);
+}
+
+Entry Proposer::OwnEntry(Seq seq, Payload payload) const {
+  return {.life = queue_.session(),
+          .instance = {node_.config.epoch, node_.self(), seq},
+          .payload = std::move(payload)};
+}
+
+std::string Proposer::Sign(Seq seq, absl::string_view body) const {
+  const Digest digest = node_.config.digester->Compute(
+      {node_.config.epoch, node_.self(), seq}, body);
+  std::string signature;
+  AppendSignature(signature,
+                  node_.notary().Sign(Purpose::kWrite, queue_.session(),
+                                      {seq.value(), digest}));
+  return signature;
+}
+
+Payload Proposer::Opening() const {
+  std::string bytes = WriteOpening(node_.config.raft.process, queue_.session(),
+                                   node_.disk.NeedsReadmission());
+  bytes += Sign(Seq(0), bytes);
+  return Payload(std::move(bytes));
+}
+
+InstanceId Proposer::Propose(const Payload& batch, Effects& effects) {
+  const Seq seq = queue_.next_seq();
+  // The leader fills in the timestamp.
+  std::string bytes = WithTimestamp(batch.bytes(), Timestamp(0));
+  // A deposed leader has no first attempt: another leader orders this.
+  if (!node_.IsLeading()) {
+    if (auto other = sequence::ForSecondTry(bytes)) bytes = *std::move(other);
+  }
+  bytes += Sign(seq, bytes);
+  Entry proposal = OwnEntry(seq, Payload(std::move(bytes)));
+  const InstanceId id = proposal.instance;
+  queue_.Push(proposal.payload, node_.now, node_.RetryInterval());
+  if (!node_.IsLeading())
+    monitor_.pace().NoteSent(node_.now, id, proposal.life);
+  Submit(std::move(proposal), monitor_.IsLeaderSlow(), effects);
+  return id;
+}
+
+void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
+  if (node_.IsLeading()) return Admit(std::move(proposal), effects);
+  // The others may still be working in the view that this node has left.
+  NodeSet to = NodeSet::Of(node_.leader())
+                   .With(node_.InstalledLeader())
+                   .Without(node_.self());
+  if (broadcast || to.empty()) to = node_.others();
+  effects.send.push_back(
+      {to, Tell(sequence::Propose{node_.view(), proposal.life},
+                proposal.instance, std::move(proposal.payload))});
+}
+
+// A proposal that is refused here is retried by its origin.
+void Proposer::Admit(Entry proposal, Effects& effects) {
+  if (normal_case_.IsWindowFull() || !node_.wal.IsViewDurable()) return;
+  if (proposal.IsWrite()) {
+    // The last free space on a disk is reserved for the checkpoint.
+    const WallTime time = node_.times.time();
+    if (node_.wal.snapshots().IsMakingRoom() || time == WallTime(0)) return;
+    proposal.payload =
+        Payload(WithTimestamp(proposal.payload.bytes(),
+                              Timestamp(static_cast<uint64_t>(time.value()))));
+  }
+  if (!node_.ConfigurationEndsAt(node_.log.last_index()) &&
+      node_.validator.CanFollow(proposal, node_.log.entries().sessions())) {
+    normal_case_.OrderEntry(std::move(proposal), effects);
+  }
+}
+
+void Proposer::HandleProposal(NodeId from, View view, const Entry& proposal,
+                              Effects& effects) {
+  if (!node_.validator.CanFollow(proposal, node_.log.entries().sessions())) {
+    return;
+  }
+  const InstanceId& id = proposal.instance;
+  const auto found = monitor_.forwarded().find(id.origin);
+  const auto* watched =
+      found == monitor_.forwarded().end() ? nullptr : &found->second;
+  const bool has_same_id = watched != nullptr &&
+                           watched->session == proposal.life &&
+                           watched->seq == id.seq;
+  const bool is_verified = has_same_id && watched->payload == proposal.payload;
+  if (!is_verified && !node_.validator.IsSigned(proposal)) {
+    // In another configuration, the origin may have had another key.
+    if (node_.configuration.IsVoter() &&
+        ListOf(view) == node_.configuration.number()) {
+      node_.ReportMalformed(from, effects);
+    }
+    return;
+  }
+  if (node_.IsLeading()) return Admit(proposal, effects);
+  // Otherwise two proposals of one origin could displace each other for ever.
+  if (has_same_id || (watched != nullptr && watched->session > proposal.life)) {
+    return;
+  }
+  monitor_.Watch(proposal);
+  if (from == node_.leader()) return;
+  monitor_.pace().NoteSent(node_.now, id, proposal.life);
+  Submit(proposal, /*broadcast=*/false, effects);
+}
+
+Time Proposer::BroadcastAt() const {
+  return monitor_.ProposalPendingSince() +
+         node_.config.raft.election_timeout / 2;
+}
+
+Time Proposer::NextDeadline() const {
+  if (!queue_.IsWaiting() && monitor_.forwarded().empty()) return kNever;
+  Time next = queue_.sent_at() + queue_.retry_interval();
+  if (const Time at = BroadcastAt(); at > queue_.sent_at()) {
+    next = std::min(next, at);
+  }
+  if (node_.IsLeading() || !node_.peers.WayTo(node_.leader()).sends()) {
+    return next;
+  }
+  // A large proposal may still be in transit, unless the leader refuses to read.
+  return std::max(next,
+                  monitor_.ProposalPendingSince() + 4 * node_.RetryInterval());
+}
+
+void Proposer::Tick(Effects& effects) {
+  if (node_.now < NextDeadline()) return;
+  queue_.SetRetryInterval(std::clamp(2 * queue_.retry_interval(),
+                                     node_.RetryInterval(),
+                                     node_.config.resend_interval_max));
+  Retry(/*broadcast=*/node_.now >= BroadcastAt(), effects);
+}
+
+void Proposer::Retry(bool broadcast, Effects& effects) {
+  queue_.NoteSent(node_.now);
+  const bool is_observer =
+      node_.configuration.members().observers.Contains(node_.self());
+  if (!node_.CanVote() && !node_.disk.is_lost() && !is_observer) return;
+  const auto submit = [&](Seq seq, const Payload& payload) {
+    Submit(OwnEntry(seq, payload), broadcast, effects);
+  };
+  if (queue_.is_open()) {
+    // A broadcast includes ordered proposals: the others may not have got them.
+    const Session& ordered = node_.log.entries().SessionOf(node_.self());
+    const bool skips = !broadcast && node_.views.IsNormal() &&
+                       ordered.life == queue_.session();
+    queue_.Retry(skips ? ordered.seq : Seq(0),
+                 std::bind_front(&Proposer::Sign, this), submit);
+  } else {
+    submit(Seq(0), Opening());
+  }
+  for (const auto& [origin, each] : monitor_.forwarded()) {
+    Submit({.life = each.session,
+            .instance = {node_.config.epoch, origin, each.seq},
+            .payload = each.payload},
+           /*broadcast=*/false, effects);
+  }
+}
+
+void Proposer::NoteApplied(const Entry* entry) {
+  const Session& applied = node_.log.AppliedSession(node_.self());
+  if (queue_.is_open() && queue_.Complete(applied.seq)) {
+    queue_.RestartTimer(node_.now, node_.RetryInterval());
+  }
+  const auto change = queue_.Reconcile(
+      applied, [&] { return entry != nullptr && entry->payload == Opening(); });
+  if (change == sequence::ProposalQueue::SessionChange::kSuperseded) {
+    RenewSession(applied.life + 1);
+  }
+}
+
+void Proposer::RenewSession(uint32_t session) {
+  // A node may learn of its readmission from a checkpoint, by the session number
+  // alone. Skipping up to 1,023 numbers makes it unlikely that a process of the
+  // lost disk has used the same one.
+  if (node_.disk.NeedsReadmission()) {
+    session += static_cast<uint32_t>(
+        node_.config.raft.process * 0x9e3779b97f4a7c15 >> 54);
+  }
+  queue_.Renew(session, node_.now);
+  queue_.SignAgain(std::bind_front(&Proposer::Sign, this));
+  queue_.SetRetryInterval(0);
+}
+
+}  // namespace distdb::ordered
