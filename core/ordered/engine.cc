@@ -88,12 +88,9 @@ void Engine::HandleTick(Time now, Effects& effects) {
     has_ticked_ = true;
     monitor_.Start();
     node_.proposals.RestartWait(node_.now);
-    if (!node_.disk.is_admitted() && node_.configuration.IsVoter()) {
-      if (node_.OtherVoters().empty()) Join(effects);
-      if (!node_.disk.is_admitted()) AskWhoKnows(node_.OtherVoters(), effects);
-    }
+    readmission_.Start(effects);
   }
-  if (node_.now >= own_disk_.ask_at) AskWhoKnows(node_.OtherVoters(), effects);
+  readmission_.Tick(effects);
   AskToCount(effects);
   node_.wal.Tick(now, effects);
   normal_case_.Tick(effects);
@@ -150,13 +147,8 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       normal_case_.HandleSeal(from, message, effects);
       break;
     case MessageKind::kAccept:
-      if (normal_case_.HandleAccept(from, message, effects) &&
-          node_.quorums().voters.Contains(from)) {
-        const uint32_t list = ListOf(ReadNumbers<Accept>(numbers).view);
-        if (list == node_.configuration.number())
-          PeerOf(from).has_spoken = true;
-        if (list >= node_.configuration.number()) PeerOf(from).is_new = false;
-      }
+      if (normal_case_.HandleAccept(from, message, effects))
+        readmission_.NoteVote(from, ReadNumbers<Accept>(numbers).view);
       break;
     case MessageKind::kAsk:
       HandleAsk(from, message, effects);
@@ -199,7 +191,7 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       HandlePiece(from, message, effects);
       break;
     case MessageKind::kKnow:
-      HandleKnow(from, ReadNumbers<Know>(numbers), effects);
+      readmission_.HandleKnow(from, ReadNumbers<Know>(numbers), effects);
       break;
     default:
       return;
@@ -245,7 +237,7 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   if (!node_.others().Contains(peer))
     return;  // It is about to come, or has gone.
   if (peer == node_.leader()) node_.proposals.SetRetryInterval(0);
-  if (own_disk_.ask_at != kNever) AskWhoKnows(NodeSet::Of(peer), effects);
+  readmission_.NoteLinkUp(peer, effects);
   SayAgain(NodeSet::Of(peer), effects);
   GoOn(effects);
 }
@@ -321,7 +313,7 @@ Time Engine::NextDeadline() const {
   }
   Time next = std::min({node_.wal.journal().NextDeadline(), again_at_,
                         proposer_.NextDeadline(), normal_case_.NextDeadline(),
-                        own_disk_.ask_at});
+                        readmission_.NextDeadline()});
   if (node_.configuration.members().listeners.Contains(node_.self())) {
     next = std::min(next, lists_.count_at);
   }
@@ -403,8 +395,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   node_.views.Restore(state->view, state->installed);
   vouched_ = std::move(state->endorsed);
   PeerOf(node_.self()).safe_in = state->endorsed_view;
-  node_.disk.Admit(state->disk, /*record=*/0);
-  if (!state->is_admitted) node_.disk.Revoke();
+
   lists_.counted = node_.configuration.first_view().place.index;
   reads_.SetQuorums(node_.quorums());
   while (node_.log.applied_index() < node_.log.commit_index()) {
@@ -417,13 +408,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
     node_.configuration.NoteApplied(
         node_.log.entries().At(node_.log.applied_index()),
         node_.log.applied_index());
-  const bool goes = node_.configuration.pending().has_value() &&
-                    node_.configuration.pending()->changed == node_.self();
-  if (node_.log.applied_sessions()[node_.self().value()].disk >
-          node_.disk.generation() &&
-      !goes) {
-    node_.disk.Revoke();
-  }
+  readmission_.Restore(*state);
   node_.proposals.Renew(
       node_.log.entries()
               .SessionsAt(node_.log.verified_index())[node_.self().value()]
@@ -442,6 +427,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
 void Engine::ForgetPeer(NodeId node) {
   PeerOf(node).ForgetWords();
   node_.votes.Forget(node);
+  readmission_.Forget(node);
   view_changes_.Forget(node);
   monitor_.NoteRequest(node, 0);
 }
@@ -456,8 +442,7 @@ void Engine::Deliver(Effects& effects) {
     const uint64_t before = node_.log.applied_bytes();
     const Entry& entry = node_.log.ApplyNext();
     monitor_.pace().NoteApplied(node_.now, entry, usual, monitor_.Timeout());
-    if (entry.LetsInDisk())
-      NoteNewDisk(entry, node_.log.applied_index(), effects);
+    if (entry.LetsInDisk()) readmission_.NoteApplied(entry, effects);
 
     if (entry.LetsInDisk()) {
       MarkHere();
@@ -500,9 +485,21 @@ void Engine::HandlePropose(NodeId from, const Message& message,
   } else if (entry.ListsMembers()) {
     // A request from the leader would only be forwarded back to it.
     if (from != node_.leader()) OrderMembers(entry, effects);
-  } else if (!IsTooSoon(entry)) {
+  } else if (!readmission_.IsThrottled(entry)) {
     proposer_.HandleProposal(from, propose.term, entry, effects);
   }
+}
+
+bool Engine::Counts(NodeId node) const {
+  if (node_.quorums().voters.Contains(node)) {
+    return node == node_.self() ? node_.CanVote()
+                                : !readmission_.IsAwaited(node);
+  }
+  // Once it has the list that names it.
+  const Index has = node == node_.self() ? node_.log.applied_index()
+                                         : node_.peers.CommitIndexOf(node);
+  return node_.configuration.members().All().Contains(node) &&
+         has >= node_.configuration.first_view().place.index;
 }
 
 }  // namespace distdb::ordered

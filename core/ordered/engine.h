@@ -55,6 +55,7 @@
 #include "core/ordered/proofs.h"
 #include "core/ordered/proposer.h"
 #include "core/ordered/quorums.h"
+#include "core/ordered/readmission.h"
 #include "core/ordered/reads.h"
 #include "core/ordered/shelf.h"
 #include "core/ordered/state_sum.h"
@@ -167,14 +168,6 @@ class Engine final : public Replicator {
   void MaybeBegin(Effects& effects);
   void Begin(Beginning begun, Effects& effects);
 
-  void AskWhoKnows(NodeSet to, Effects& effects);
-  void HandleKnow(NodeId from, const Know& know, Effects& effects);
-  void Join(Effects& effects);
-  void MaybeJoin(Effects& effects);  // Where it was let in.
-  void NoteNewDisk(const Entry& entry, Index index, Effects& effects);
-  void LoseDisk(Effects& effects);  // It has another one than it took it for.
-  bool IsTooSoon(const Entry& entry) const;
-
   SignedPlace EndOfMembers() const;
   void SayEnd(NodeSet to, Effects& effects) const;
   void HearOfEnd(NodeId from, const SignedPlace& at, Effects& effects);
@@ -249,8 +242,6 @@ class Engine final : public Replicator {
 
   std::vector<Peer> peers_;
 
-  Membership own_disk_;
-
   NextLog next_log_;
   Time again_at_ = kNever;
   Duration again_wait_ = 0;
@@ -277,6 +268,9 @@ class Engine final : public Replicator {
   NormalCase normal_case_{node_,        &node_.log, &node_.votes,
                           &node_.peers, &node_.wal, &monitor_};
   Proposer proposer_{node_, &node_.proposals, &normal_case_, &monitor_};
+  Readmission readmission_{node_,      &node_.disk,      &node_.views,
+                           &node_.wal, &node_.proposals, &proposer_,
+                           &monitor_};
 };
 
 }  // namespace distdb::ordered

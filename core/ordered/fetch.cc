@@ -347,7 +347,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
       // Perhaps nobody has it who is up. Or all have forgotten it, as this node had it once.
       // Where a later checkpoint is on offer, it only lags, and must keep its vote.
       const bool is_gone = is_forgotten && !IsStateTold();
-      if (is_gone && node_.disk.is_admitted()) LoseDisk(effects);
+      if (is_gone && node_.disk.is_admitted()) readmission_.Revoke(effects);
       fetch_.reset();
       draft_.reset();
       node_.views.DropCertificate();

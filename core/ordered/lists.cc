@@ -163,14 +163,13 @@ void Engine::TakeMembers(Effects& effects) {
   const bool stays =
       !next.is_new_machine && node_.others().Contains(next.changed);
   if (next.changed == node_.self() && next.is_new_machine) {
-    own_disk_ = Membership();
-    node_.disk = DiskStatus();
+    readmission_.NoteReplaced(next.changed);
   } else if (next.changed != node_.self() && !stays) {
     // What the machine before it has said counts no more.
     ForgetPeer(next.changed);
-    Peer& peer = PeerOf(next.changed);
+
     node_.peers.ForgetCommitIndex(next.changed);
-    peer = {.is_new = true};
+    readmission_.NoteReplaced(next.changed);
   }
   BeginMembers(effects);
   // A machine that is new, or loses its disk later, learns who votes from f + 1 equal
@@ -186,16 +185,7 @@ void Engine::BeginMembers(Effects& effects) {
   next_log_ = NextLog();
   monitor_.UnwatchAll();  // Who is there still says it again.
   Begin(node_.configuration.first_view(), effects);
-  own_disk_.ask_at = kNever;
-  if (node_.configuration.IsVoter() && !node_.disk.is_admitted()) {
-    if (node_.OtherVoters().empty()) return Join(effects);
-    // Liars that have gone would count beside those that stay.
-    own_disk_.known_by = own_disk_.known_by & node_.quorums().voters;
-    own_disk_.new_to = own_disk_.new_to & node_.quorums().voters;
-    node_.proposals.RestartWait(
-        node_.now);  // These members get their time to answer.
-    AskWhoKnows(node_.OtherVoters(), effects);
-  }
+  readmission_.NoteConfigurationStarted(effects);
   if (node_.leader() != node_.self() && !node_.peers.IsUp(node_.leader()))
     monitor_.Suspect(effects);
 }
@@ -251,9 +241,8 @@ bool Engine::MayChangeTo(const Members& next) {
   // Nothing begins that too few could go on with: most have to know the members that hold.
   const auto is_there = [&](NodeId node) {
     if (node == next.changed) return !next.is_new_machine;  // It has listened.
-    const Peer& peer = PeerOf(node);
     return node == node_.self() ||
-           (node_.peers.IsUp(node) && !peer.is_new &&
+           (node_.peers.IsUp(node) && !readmission_.IsAwaited(node) &&
             node_.peers.CommitIndexOf(node) >=
                 node_.configuration.first_view().place.index);
   };

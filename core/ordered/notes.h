@@ -43,13 +43,8 @@ struct Vouched {
 
 // What this node knows of another one.
 struct Peer {
-  bool has_spoken = false;   // As one that takes part.
-  bool is_new = false;       // Its disk is, and it does not take part yet.
-  uint32_t knows_life = 0;   // Of this node's last session.
   SignedPlace next_members;  // Where the next list stands, as it has signed,
   Place next_told;           // and as it says.
-  Time let_in_at;            // When it was let in with another disk,
-  uint32_t waits = 0;        // and how often it had to ask for the next view.
 
   std::deque<Vouched> states;  // The last ones.
   Index forgotten = 0;         // It has no entries up to there.
@@ -69,7 +64,7 @@ struct Peer {
 
   // Another machine may have had its number. What that one has said of views, logs and states
   // counts no more. The one that is there now says again what is needed.
-  void ForgetWords() { *this = {.has_spoken = has_spoken, .is_new = is_new}; }
+  void ForgetWords() { *this = {}; }
 };
 
 // With which log the next view begins.
@@ -128,13 +123,6 @@ struct Lists {
   Time state_at;   // Since when this node is asked for a state that it lacks,
   Time wanted_at;  // and when it was last.
   uint32_t states = 0;  // So many snapshots it has written for that.
-};
-
-// Whether this node takes part, or has lost what it knew (members.cc).
-struct Membership {
-  NodeSet new_to;  // As they have answered.
-  NodeSet known_by;
-  Time ask_at = kNever;
 };
 
 }  // namespace distdb::ordered

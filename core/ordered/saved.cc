@@ -42,10 +42,8 @@ void FieldsOf(Archive& archive, Vouched& state) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Peer& peer) {
-  archive(peer.has_spoken, peer.is_new, peer.knows_life, peer.next_members,
-          peer.next_told, peer.let_in_at, peer.waits, peer.states,
-          peer.forgotten, peer.choice, peer.safe_in, peer.safe,
-          peer.is_safe_true);
+  archive(peer.next_members, peer.next_told, peer.states, peer.forgotten,
+          peer.choice, peer.safe_in, peer.safe, peer.is_safe_true);
 }
 
 template <typename Archive>
@@ -75,16 +73,12 @@ void FieldsOf(Archive& archive, Lists& lists) {
 }
 
 template <typename Archive>
-void FieldsOf(Archive& archive, Membership& disk) {
-  archive(disk.new_to, disk.known_by, disk.ask_at);
-}
-
-template <typename Archive>
 void Engine::Fields(Archive& archive) {
-  archive(node_, lists_, has_ticked_, InPlace{peers_}, own_disk_, next_log_,
-          again_at_, again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_,
-          lacks_, behind_since_, at_mark_, snapshot_of_, sum_, writing_, shelf_,
-          intake_, compactor_, reads_, view_changes_, monitor_, normal_case_);
+  archive(node_, lists_, has_ticked_, InPlace{peers_}, next_log_, again_at_,
+          again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_, lacks_,
+          behind_since_, at_mark_, snapshot_of_, sum_, writing_, shelf_,
+          intake_, compactor_, reads_, view_changes_, monitor_, normal_case_,
+          readmission_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

@@ -106,7 +106,7 @@ void Engine::LoseState(Effects& effects) {
       .after = node_.log.applied_index(), .position = 0, .entries = {}};
   node_.log.Reset();
 
-  LoseDisk(effects);
+  readmission_.Revoke(effects);
 }
 
 void Engine::HandleLoaded(const Record& record, Effects& effects) {
@@ -365,16 +365,7 @@ void Engine::Install(Effects& effects) {
     BeginMembers(effects);
   }
   // It was lost when it drew this life (proposer_.RenewSession).
-  const Session& own = node_.log.applied_sessions()[node_.self().value()];
-  if (node_.disk.NeedsReadmission() && own.disk > 1 &&
-      own.life == node_.proposals.session()) {
-    node_.disk.NoteReadmission(own.disk, place.index);
-    own_disk_.ask_at = node_.now + node_.config.resend_interval_max;
-    MaybeJoin(effects);
-  }
-  // The log knows another one than it took its own for.
-  if (node_.disk.is_admitted() && own.disk > node_.disk.generation())
-    LoseDisk(effects);
+  readmission_.NoteCheckpointInstalled(effects);
   proposer_.NoteApplied(nullptr);
   FindReadable();
 }

@@ -99,8 +99,7 @@ void Engine::Enter(ordered::View view, Effects& effects) {
 
 void Engine::HandleLeft(NodeId from, const Message& message) {
   const auto left = ReadNumbers<Left>(message.digest);
-  Peer& peer = PeerOf(from);
-  peer.has_spoken = peer.has_spoken || node_.quorums().voters.Contains(from);
+  readmission_.NoteViewChange(from);
   view_changes_.Add(from, left.view, message.payload);
 }
 
@@ -483,7 +482,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
       peer.choice.reset();
   }
   node_.proposals.SetRetryInterval(node_.RetryInterval());
-  MaybeJoin(effects);
+  readmission_.MaybeRejoin(effects);
   proposer_.Retry(/*broadcast=*/false, effects);
 }
 
