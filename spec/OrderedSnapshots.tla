@@ -24,7 +24,7 @@ CONSTANTS
     Nodes,  \* The correct ones.
     f,      \* So many others lie.
     Last,   \* So many entries are decided at most. Behind each is a place for a snapshot.
-    Kept,   \* Shelf::kMax.
+    Kept,   \* CheckpointStore::kMax.
     Skips,  \* Whether a node may pass such a place, as when its disk is busy.
     Wrong   \* The rule that is broken; see Rules.
 
@@ -69,7 +69,7 @@ Init ==
 ---------------------------------------------------------------------------
 (* Who has it.                                                           *)
 
-\* Shelf::Clean. From a shelf that is too full the oldest goes, but not the stable one.
+\* CheckpointStore::Clean. From a full store the oldest goes, but not the stable one.
 Clean(s) ==
     LET needed == {i \in s.shelf : i >= s.stable}
     IN  [s EXCEPT !.shelf = IF Cardinality(needed) > Kept

@@ -188,7 +188,7 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       }
       break;
     case MessageKind::kPiece:
-      HandlePiece(from, message, effects);
+      if (transfer_.HandlePiece(from, message, effects)) WriteIntake(effects);
       break;
     case MessageKind::kKnow:
       readmission_.HandleKnow(from, ReadNumbers<Know>(numbers), effects);
@@ -295,8 +295,9 @@ void Engine::FindReadable() {
 
 bool Engine::Lacks() const {
   const bool lacks_sealed = normal_case_.LacksSealedEntries();
-  return fetch_.has_value() || lacks_sealed || intake_.has_value() ||
-         IsStateTold() || node_.votes.IsAnyAhead(node_.installed_view());
+  return fetch_.has_value() || lacks_sealed || transfer_.IsActive() ||
+         attestations_.IsAnyAhead() ||
+         node_.votes.IsAnyAhead(node_.installed_view());
 }
 
 // --- What others ask ---
@@ -427,6 +428,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
 void Engine::ForgetPeer(NodeId node) {
   PeerOf(node).ForgetWords();
   node_.votes.Forget(node);
+  attestations_.Forget(node);
   readmission_.Forget(node);
   view_changes_.Forget(node);
   monitor_.NoteRequest(node, 0);

@@ -17,7 +17,7 @@
 //   reads.h       reads that see all that was answered before them
 //   retention.cc  what is forgotten, and the snapshots that allow it
 //   recovery.cc   what a start makes of the records
-//   transfer.cc   the state, for who lacks what is forgotten; shelf.h has the snapshots
+//   transfer.cc   the state, for who lacks what is forgotten; checkpoint_store.h has the snapshots
 //
 // Guarantees, while at most f = ⌊(n−1)/3⌋ nodes lie or are down: as in mode raft. What a
 // correct node answers is true, whoever leads.
@@ -41,7 +41,9 @@
 #include "core/little_endian.h"
 #include "core/message.h"
 #include "core/node_set.h"
+#include "core/ordered/attestations.h"
 #include "core/ordered/chain.h"
+#include "core/ordered/checkpoint_store.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/configuration.h"
 #include "core/ordered/disk_status.h"
@@ -57,8 +59,8 @@
 #include "core/ordered/quorums.h"
 #include "core/ordered/readmission.h"
 #include "core/ordered/reads.h"
-#include "core/ordered/shelf.h"
 #include "core/ordered/state_sum.h"
+#include "core/ordered/state_transfer.h"
 #include "core/ordered/times.h"
 #include "core/ordered/view_change_messages.h"
 #include "core/ordered/view_state.h"
@@ -67,6 +69,7 @@
 #include "core/ordered/wal.h"
 #include "core/replicator.h"
 #include "core/sequence/compactor.h"
+#include "core/sequence/index.h"
 #include "core/sequence/log.h"
 #include "core/sequence/proposal_queue.h"
 #include "core/snapshot_writer.h"
@@ -212,18 +215,6 @@ class Engine final : public Replicator {
   void FindStable(Effects& effects);
   void LoseState(Effects& effects);
   void HandleVouch(NodeId from, const Message& message, Effects& effects);
-  // Whether somebody has vouched for a state that this node lacks.
-  bool IsStateTold() const;
-  NodeSet WhoVouches(const Vouched& state, bool has_pieces) const;
-  // The last one for which enough nodes vouch; null: there is none.
-  const Vouched* FindState() const;
-  void MaybeTakeState(Effects& effects);
-  void TakeFromNext(Effects& effects);
-  void AskForPieces(Effects& effects);
-  void HandlePiece(NodeId from, const Message& message, Effects& effects);
-  void GoOnWithIntake(Effects& effects);
-  // Whether the snapshot under way is the state of others.
-  bool IsWritingIntake() const;
   void WriteIntake(Effects& effects);
   void Install(Effects& effects);
 
@@ -257,9 +248,8 @@ class Engine final : public Replicator {
   bool at_mark_ = false;  // There all nodes begin a snapshot.
   State snapshot_of_;     // But for the sum.
   StateSum sum_;
-  Snapshot writing_;
-  Shelf shelf_;
-  std::optional<Intake> intake_;
+  Checkpoint writing_;
+  CheckpointStore shelf_;
   sequence::Compactor compactor_{node_.config};
   Reads reads_{node_.configuration.quorums(), node_.config.nodes,
                node_.config.self, node_.config.raft.process};
@@ -271,6 +261,9 @@ class Engine final : public Replicator {
   Readmission readmission_{node_,      &node_.disk,      &node_.views,
                            &node_.wal, &node_.proposals, &proposer_,
                            &monitor_};
+  Attestations attestations_{node_};
+  StateTransfer transfer_{node_, &attestations_};
+  Index pieces_written_ = 0;
 };
 
 }  // namespace distdb::ordered

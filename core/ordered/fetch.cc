@@ -295,13 +295,11 @@ void Engine::EndFetch(Effects& effects) {
 
 void Engine::FindWhatIsLacking(Effects& effects) {
   behind_since_ = node_.now;
-  if (intake_.has_value()) return GoOnWithIntake(effects);
-  const NodeSet lack_it = node_.OtherVoters().Where([&](NodeId other) {
-    return PeerOf(other).forgotten > node_.log.last_index();
-  });
-  const bool is_forgotten = lack_it.size() > node_.quorums().faults;
+  if (transfer_.IsActive()) return transfer_.Retry(effects);
+  const bool is_forgotten = attestations_.AreNeededEntriesCompacted();
   // A voter is let in anew, below. Any other node asks until the voters make a new state for it.
-  if (IsStateTold() || (is_forgotten && !node_.configuration.IsVoter())) {
+  if (attestations_.IsAnyAhead() ||
+      (is_forgotten && !node_.configuration.IsVoter())) {
     node_.Send(node_.others(), Get(), effects);
   }
   for (const NodeId other : node_.others()) {
@@ -346,7 +344,7 @@ void Engine::FindWhatIsLacking(Effects& effects) {
     if (++fetch_->failed > node_.others().size()) {
       // Perhaps nobody has it who is up. Or all have forgotten it, as this node had it once.
       // Where a later checkpoint is on offer, it only lags, and must keep its vote.
-      const bool is_gone = is_forgotten && !IsStateTold();
+      const bool is_gone = is_forgotten && !attestations_.IsAnyAhead();
       if (is_gone && node_.disk.is_admitted()) readmission_.Revoke(effects);
       fetch_.reset();
       draft_.reset();

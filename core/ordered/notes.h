@@ -34,20 +34,10 @@ using sequence::Session;
 // So long a node believes another one that something is on its way.
 inline constexpr Duration kOnItsWayMax = 60 * kSecond;
 
-// A state for which a node vouches.
-struct Vouched {
-  Index index = 0;
-  uint64_t pieces = 0;  // That it can send.
-  Payload state;        // As WriteState has it.
-};
-
 // What this node knows of another one.
 struct Peer {
   SignedPlace next_members;  // Where the next list stands, as it has signed,
   Place next_told;           // and as it says.
-
-  std::deque<Vouched> states;  // The last ones.
-  Index forgotten = 0;         // It has no entries up to there.
 
   // As the leader of a view: with which log that begins.
   std::optional<Message> choice;
@@ -94,23 +84,6 @@ struct Fetch {
   int short_ones = 0;    // Answers of `from` that had little.
   size_t bytes = 0;      // That have come since.
   std::map<Index, Entry> ahead = {};  // Those that do not come next.
-};
-
-// A state on its way here.
-struct Intake {
-  Vouched told;
-  State state;
-  NodeId from;
-  NodeSet tried = {};
-  uint64_t pieces = 0;
-  uint64_t asked = 0;
-  Time asked_at;
-  int tries = 0;
-  std::vector<Payload> runs = {};
-  std::map<uint64_t, Payload> ahead = {};
-  bool is_true = false;    // All of it is here, and its sum is right.
-  bool has_begun = false;  // To be written.
-  size_t written = 0;
 };
 
 // Which members there are, and were (lists.cc).

@@ -57,12 +57,12 @@ void Engine::ForgetMore() {
 }
 
 bool Engine::WantsEntries() const {
-  return !IsWritingIntake() && node_.wal.snapshots().WantsEntries();
+  return !transfer_.IsWriting() && node_.wal.snapshots().WantsEntries();
 }
 
 SnapshotPoint Engine::SnapshotOf() const {
   const bool is_own =
-      node_.wal.snapshots().is_under_way() && !IsWritingIntake();
+      node_.wal.snapshots().is_under_way() && !transfer_.IsWriting();
   return {node_.wal.snapshots().number(),
           is_own ? std::optional(snapshot_of_.place.index) : std::nullopt};
 }
@@ -76,7 +76,7 @@ uint64_t Engine::MarkBytes() const {
 bool Engine::MayBeginSnapshot(bool soon) const {
   const bool has_room = node_.wal.snapshots().MayBegin() ||
                         (soon && node_.wal.snapshots().IsSettling());
-  return !intake_.has_value() && has_room &&
+  return !transfer_.IsActive() && has_room &&
          !node_.configuration.pending().has_value() &&
          (node_.disk.is_admitted() || !node_.votes.IsConfigurationStale());
 }
@@ -86,7 +86,7 @@ void Engine::MarkHere() {
   // One that is under way is of an earlier place.
   if (node_.wal.snapshots().is_under_way() &&
       !node_.wal.snapshots().IsEnding() &&
-      !node_.wal.snapshots().IsMakingRoom() && !IsWritingIntake()) {
+      !node_.wal.snapshots().IsMakingRoom() && !transfer_.IsWriting()) {
     node_.wal.snapshots().GiveUp();
   }
   at_mark_ = MayBeginSnapshot(/*soon=*/true);
@@ -113,8 +113,9 @@ void Engine::MaybeBeginSnapshot(Effects& effects) {
 void Engine::BeginSnapshot(const State& state, Effects& effects) {
   const Index index = state.place.index;
   const Place base =
-      IsWritingIntake() ? state.place
-                        : node_.log.chain().PlaceAt(node_.log.entries().base());
+      transfer_.IsWriting()
+          ? state.place
+          : node_.log.chain().PlaceAt(node_.log.entries().base());
   std::string header = WriteCheckpointHeader(
       {state, base, node_.view(), node_.views.installed(),
        node_.log.accepted_index(), node_.log.accepted_head(),
@@ -172,9 +173,9 @@ void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
   const bool is_complete = node_.wal.snapshots().Finish(record);
   NoteSnapshotRecord(record);
   if (!is_complete) return;
-  if (IsWritingIntake()) Install(effects);
+  if (transfer_.IsWriting()) Install(effects);
   if (shelf_.all().empty()) return;  // It was of a state that has proven wrong.
-  const Snapshot& last = shelf_.all().back();
+  const Checkpoint& last = shelf_.all().back();
   node_.Send(node_.others(),
              Vouch{.index = last.index, .pieces = last.runs.size()}, effects,
              std::string(last.state.bytes()));

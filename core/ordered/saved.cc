@@ -36,14 +36,9 @@ void FieldsOf(Archive& archive, State& state) {
 }
 
 template <typename Archive>
-void FieldsOf(Archive& archive, Vouched& state) {
-  archive(state.index, state.pieces, state.state);
-}
-
-template <typename Archive>
 void FieldsOf(Archive& archive, Peer& peer) {
-  archive(peer.next_members, peer.next_told, peer.states, peer.forgotten,
-          peer.choice, peer.safe_in, peer.safe, peer.is_safe_true);
+  archive(peer.next_members, peer.next_told, peer.choice, peer.safe_in,
+          peer.safe, peer.is_safe_true);
 }
 
 template <typename Archive>
@@ -60,13 +55,6 @@ void FieldsOf(Archive& archive, Fetch& fetch) {
 }
 
 template <typename Archive>
-void FieldsOf(Archive& archive, Intake& intake) {
-  archive(intake.told, intake.state, intake.from, intake.tried, intake.pieces,
-          intake.asked, intake.asked_at, intake.tries, intake.runs,
-          intake.ahead, intake.is_true, intake.has_begun, intake.written);
-}
-
-template <typename Archive>
 void FieldsOf(Archive& archive, Lists& lists) {
   archive(lists.counted, lists.count_at, lists.asked_at, lists.given_up,
           lists.asked_last, lists.states, lists.wanted_at, lists.state_at);
@@ -77,8 +65,8 @@ void Engine::Fields(Archive& archive) {
   archive(node_, lists_, has_ticked_, InPlace{peers_}, next_log_, again_at_,
           again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_, lacks_,
           behind_since_, at_mark_, snapshot_of_, sum_, writing_, shelf_,
-          intake_, compactor_, reads_, view_changes_, monitor_, normal_case_,
-          readmission_);
+          compactor_, reads_, view_changes_, monitor_, normal_case_,
+          readmission_, attestations_, transfer_, pieces_written_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

@@ -12,7 +12,7 @@
 //
 // A snapshot is *stable* here once 2f + 1 nodes, this one among them, vouch for the same. Then
 // f + 1 correct ones have it, and may forget the entries before it. They keep it until a later one
-// is stable (shelf.h).
+// is stable (checkpoint_store.h).
 
 #include <algorithm>
 #include <optional>
@@ -27,17 +27,14 @@
 namespace distdb::ordered {
 namespace {
 
-// A node is asked so often for a piece.
-constexpr int kTries = 4;
 constexpr uint32_t kDoubledMax = 6;
-constexpr uint64_t kMorePieces = 8;
 
 }  // namespace
 
 // --- Who has it ---
 
 void Engine::SayVouches(NodeSet to, Effects& effects) {
-  std::deque<Snapshot> snapshots = shelf_.all();
+  std::deque<Checkpoint> snapshots = shelf_.all();
   // Its disk may have been full when the members changed. And where all have snapshots of other
   // places, nobody can believe one: soon they have some of the same, if nobody writes.
   const Duration long_time = 4 * node_.config.resend_interval_max;
@@ -59,7 +56,7 @@ void Engine::SayVouches(NodeSet to, Effects& effects) {
   // An old state may have members who are gone: who takes that one finds nobody.
   if (node_.configuration.number() > 0)
     std::reverse(snapshots.begin(), snapshots.end());
-  for (const Snapshot& snapshot : snapshots) {
+  for (const Checkpoint& snapshot : snapshots) {
     node_.Send(to,
                Vouch{.index = snapshot.index, .pieces = snapshot.runs.size()},
                effects, std::string(snapshot.state.bytes()));
@@ -67,21 +64,13 @@ void Engine::SayVouches(NodeSet to, Effects& effects) {
 }
 
 void Engine::FindStable(Effects& effects) {
-  for (const Snapshot& snapshot : shelf_.all()) {
-    const Vouched own{snapshot.index, 0, snapshot.state};
-    const int same = WhoVouches(own, /*has_pieces=*/false).size() +
-                     node_.configuration.IsVoter();
+  for (const Checkpoint& snapshot : shelf_.all()) {
+    const int same =
+        attestations_.AttestersOf(snapshot.index, snapshot.state).size() +
+        node_.configuration.IsVoter();
     if (same > 2 * node_.quorums().faults) shelf_.SetStable(snapshot.index);
-    for (const Peer& peer : peers_) {
-      for (const Vouched& other : peer.states) {
-        const bool contradicts =
-            other.index == own.index && other.state != own.state;
-        if (contradicts && WhoVouches(other, /*has_pieces=*/false).size() >
-                               node_.configuration.Attesters().faults) {
-          return LoseState(effects);
-        }
-      }
-    }
+    if (attestations_.Contradict(snapshot.index, snapshot.state))
+      return LoseState(effects);
   }
   shelf_.Clean(node_.now, 4 * node_.config.resend_interval_max);
 }
@@ -93,12 +82,12 @@ void Engine::LoseState(Effects& effects) {
     node_.wal.snapshots().GiveUp();
   writing_ = {};
 
-  shelf_ = Shelf();
+  shelf_ = CheckpointStore();
   normal_case_.Reset();
   draft_.reset();
   vouched_.clear();
   fetch_.reset();
-  intake_.reset();
+  transfer_.Cancel();
   node_.configuration.DropPending();
 
   // The log may come from its beginning.
@@ -110,7 +99,8 @@ void Engine::LoseState(Effects& effects) {
 }
 
 void Engine::HandleLoaded(const Record& record, Effects& effects) {
-  const std::optional<Shelf::Served> served = shelf_.Take(record.token);
+  const std::optional<CheckpointStore::Served> served =
+      shelf_.Take(record.token);
   if (!served.has_value()) return;
   effects.send.push_back(
       {served->to, Tell(served->piece, Self(), record.payload)});
@@ -128,212 +118,45 @@ void Engine::HandleVouch(NodeId from, const Message& message,
                          Effects& effects) {
   const auto vouch = ReadNumbers<Vouch>(message.digest);
   if (message.payload.size() == 0) {
-    PeerOf(from).forgotten = vouch.index;
+    attestations_.NoteCompacted(from, vouch.index);
     return;
   }
-  std::deque<Vouched>& states = PeerOf(from).states;
-  std::erase_if(states,
-                [&](const Vouched& each) { return each.index == vouch.index; });
-  const bool is_first = !IsStateTold();
-  if (states.size() == Shelf::kMax) states.pop_front();
-  states.push_back({vouch.index, vouch.pieces, message.payload});
+  const bool is_first =
+      attestations_.Add(from, {vouch.index, vouch.pieces, message.payload});
   FindStable(effects);
   if (vouch.index <= node_.log.commit_index()) return;
   // Others may have the same.
   if (is_first) node_.Send(node_.others().Without(from), Get(), effects);
-  MaybeTakeState(effects);
-}
-
-bool Engine::IsStateTold() const {
-  const auto tells = [this](NodeId other) {
-    const std::deque<Vouched>& states = PeerOf(other).states;
-    return std::any_of(states.begin(), states.end(),
-                       [this](const Vouched& each) {
-                         return each.index > node_.log.commit_index();
-                       });
-  };
-  return !node_.others().Where(tells).empty();
-}
-
-NodeSet Engine::WhoVouches(const Vouched& state, bool has_pieces) const {
-  NodeSet nodes;
-  for (const NodeId other :
-       node_.configuration.Attesters().voters.Without(node_.self())) {
-    for (const Vouched& each : PeerOf(other).states) {
-      const bool is_same =
-          each.index == state.index && each.state == state.state;
-      if (is_same && (each.pieces > 0 || !has_pieces)) nodes.Insert(other);
-    }
-  }
-  return nodes;
-}
-
-const Vouched* Engine::FindState() const {
-  const Vouched* best = nullptr;
-  for (const Peer& peer : peers_) {
-    for (const Vouched& each : peer.states) {
-      if (each.index <= node_.log.commit_index() || each.pieces == 0 ||
-          (best != nullptr && each.index <= best->index) ||
-          WhoVouches(each, /*has_pieces=*/false).size() <=
-              node_.configuration.Attesters().faults) {
-        continue;
-      }
-      best = &each;
-    }
-  }
-  return best;
-}
-
-void Engine::MaybeTakeState(Effects& effects) {
-  if (intake_.has_value()) return;
-  const Vouched* const best = FindState();
-  if (best == nullptr) return;
-  const std::optional<State> state =
-      ReadState(best->state.bytes(), node_.config.nodes);
-  // Somebody correct has said it.
-  if (!state.has_value() || state->place.index != best->index) return;
-  // Whose log that was, only those know who were there.
-  if (!state->members.has_value() && node_.votes.IsConfigurationStale()) {
-    return;
-  }
-  if (state->place.index <= node_.log.last_index() &&
-      node_.log.Has(state->place)) {
-    node_.log.Commit(state->place.index);  // It only did not know that.
-    return;
-  }
-  intake_ = {.told = *best, .state = *state};
-  TakeFromNext(effects);
-}
-
-void Engine::TakeFromNext(Effects& effects) {
-  Intake& intake = *intake_;
-  intake.runs.clear();
-  intake.ahead.clear();
-  intake.tries = 0;
-  // A liar may say that it has more of them than ever come. So the fewest are asked for first.
-  std::optional<std::pair<uint64_t, NodeId>> next;
-  std::vector<uint64_t> counts;
-  for (const NodeId node : WhoVouches(intake.told, /*has_pieces=*/true)) {
-    for (const Vouched& each : PeerOf(node).states) {
-      if (each.index != intake.told.index) continue;
-      counts.push_back(each.pieces);
-      if (intake.tried.Contains(node) || !node_.peers.IsUp(node)) continue;
-      if (!next.has_value() || each.pieces < next->first) {
-        next = {each.pieces, node};
-      }
-    }
-  }
-  // Nor does it take many more than somebody correct has: all stay in memory.
-  const uint64_t usual =
-      Largest(std::move(counts), node_.configuration.Attesters().faults + 1);
-  if (next.has_value() && next->first / kMorePieces <= usual + kMorePieces) {
-    std::tie(intake.pieces, intake.from) = *next;
-    intake.tried.Insert(intake.from);
-    return AskForPieces(effects);
-  }
-  intake_.reset();
-  if (next.has_value()) return;  // More may vouch for that number.
-  // Those that have it may have later ones by now.
-  for (Peer& peer : peers_) {
-    peer.states.clear();
-    peer.forgotten =
-        0;  // Without its checkpoints, that would suggest a lost disk.
-  }
-  node_.Send(node_.others(), Get(), effects);
-}
-
-void Engine::AskForPieces(Effects& effects) {
-  Intake& intake = *intake_;
-  intake.asked_at = node_.now;
-  intake.asked = intake.runs.size();
-  const uint64_t count =
-      std::min<uint64_t>(Shelf::kPiecesMax, intake.pieces - intake.asked);
-  node_.Send(NodeSet::Of(intake.from),
-             Get{.index = intake.told.index,
-                 .piece = intake.asked,
-                 .count = static_cast<uint32_t>(count)},
-             effects);
-  intake.asked += count;
-}
-
-void Engine::HandlePiece(NodeId from, const Message& message,
-                         Effects& effects) {
-  const auto piece = ReadNumbers<Piece>(message.digest);
-  if (!intake_.has_value() || intake_->from != from || intake_->is_true ||
-      intake_->told.index != piece.index) {
-    return;
-  }
-  Intake& intake = *intake_;
-  std::vector<Payload>& runs = intake.runs;
-  if (piece.piece < runs.size() || piece.piece >= intake.asked) return;
-  // The disk there may read one sooner than an earlier one.
-  if (!intake.ahead.emplace(piece.piece, message.payload).second) return;
-  intake.asked_at = node_.now;
-  intake.tries = 0;
-  while (!intake.ahead.empty() && intake.ahead.begin()->first == runs.size()) {
-    runs.push_back(std::move(intake.ahead.begin()->second));
-    intake.ahead.erase(intake.ahead.begin());
-  }
-  if (runs.size() < intake.pieces) {
-    if (runs.size() == intake.asked) AskForPieces(effects);
-    return;
-  }
-  StateSum sum(node_.config.digester);
-  const bool is_whole = std::all_of(
-      runs.begin(), runs.end(),
-      [&](const Payload& run) { return sum.Add(run.bytes()).ok(); });
-  intake.is_true = is_whole && sum.Finish() == intake.state.sum;
-  if (!intake.is_true) return TakeFromNext(effects);
-  WriteIntake(effects);
-}
-
-void Engine::GoOnWithIntake(Effects& effects) {
-  Intake& intake = *intake_;
-
-  const bool is_on_its_way = node_.peers.WayTo(intake.from).brings() &&
-                             node_.now < intake.asked_at + kOnItsWayMax;
-  if (intake.is_true || is_on_its_way ||
-      node_.now < intake.asked_at + 2 * node_.RetryInterval()) {
-    return;
-  }
-  if (++intake.tries > kTries || !node_.peers.IsUp(intake.from))
-    return TakeFromNext(effects);
-  AskForPieces(effects);
-}
-
-bool Engine::IsWritingIntake() const {
-  return intake_.has_value() && intake_->has_begun;
+  node_.log.Commit(transfer_.MaybeStart(effects));
 }
 
 void Engine::WriteIntake(Effects& effects) {
-  if (intake_.has_value() && !intake_->has_begun &&
-      intake_->told.index <= node_.log.commit_index()) {
-    intake_.reset();  // The entries have come.
-  }
-  if (!intake_.has_value() || !intake_->is_true) return;
-  Intake& intake = *intake_;
-  if (!intake.has_begun) {
+  transfer_.CancelIfObsolete();
+  if (!transfer_.IsVerified()) return;
+  const auto& intake = transfer_.download();
+  if (!transfer_.IsWriting()) {
     // An own one would be of an old state.
     if (node_.wal.snapshots().is_under_way() &&
         !node_.wal.snapshots().IsEnding()) {
       node_.wal.snapshots().GiveUp();
     }
     if (!node_.wal.snapshots().MayBegin()) return;
-    intake.has_begun = true;
+    transfer_.StartWriting();
+    pieces_written_ = 0;
     return BeginSnapshot(intake.state, effects);
   }
   if (!node_.wal.snapshots().WantsEntries() ||
-      intake.written == intake.runs.size()) {
+      pieces_written_ == intake.pieces.size()) {
     return;
   }
-  const Payload& run = intake.runs[intake.written++];
-  writing_.state = intake.told.state;
-  node_.wal.snapshots().AppendEntries(run, intake.written == intake.runs.size(),
-                                      effects, writing_.state);
+  const Payload& run = intake.pieces[pieces_written_++];
+  writing_.state = intake.attestation.state;
+  node_.wal.snapshots().AppendEntries(
+      run, pieces_written_ == intake.pieces.size(), effects, writing_.state);
 }
 
 void Engine::Install(Effects& effects) {
-  Intake intake = *std::exchange(intake_, std::nullopt);
+  auto intake = transfer_.Finish();
   const Place& place = intake.state.place;
   const std::optional<Members> members = intake.state.members;
   if (place.index <= node_.log.applied_index()) {
@@ -343,7 +166,7 @@ void Engine::Install(Effects& effects) {
   }
   effects.restored = {.after = node_.log.applied_index(),
                       .position = place.index,
-                      .entries = std::move(intake.runs)};
+                      .entries = std::move(intake.pieces)};
   if (!node_.log.Has(place)) {
     // It was lied to, or has led a view that is over.
     normal_case_.YieldToCheckpoint(place.index, effects);

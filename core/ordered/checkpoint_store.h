@@ -1,11 +1,11 @@
-// Shelf: the snapshots of a node that others may take over (transfer.cc), and which of them is
-// stable: enough nodes have the same.
+// CheckpointStore: the checkpoints that this node can send to others.
 //
-// It keeps the stable one until a later one is, the last one, and for a while one that somebody is
-// getting. Their records stay in the log, and are read back piece by piece.
+// It keeps the stable checkpoint until a later one is stable, the latest ones, and
+// for a while one that is being transferred. Their records stay in the write-ahead
+// log, and are read back piece by piece.
 
-#ifndef DISTDB_CORE_ORDERED_SHELF_H_
-#define DISTDB_CORE_ORDERED_SHELF_H_
+#ifndef DISTDB_CORE_ORDERED_CHECKPOINT_STORE_H_
+#define DISTDB_CORE_ORDERED_CHECKPOINT_STORE_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -22,7 +22,7 @@
 
 namespace distdb::ordered {
 
-struct Snapshot {
+struct Checkpoint {
   Seq number;
   Index index = 0;          // It is of the state after this entry.
   Token begin;              // Its first record,
@@ -35,20 +35,20 @@ struct Snapshot {
   }
 };
 
-class Shelf {
+class CheckpointStore {
  public:
   static constexpr size_t kMax = 4;
   // Pieces that one message asks for at most.
   static constexpr uint64_t kPiecesMax = 16;
 
   // Ascending.
-  const std::deque<Snapshot>& all() const { return all_; }
+  const std::deque<Checkpoint>& all() const { return all_; }
   Index stable() const { return stable_; }
   // Entries behind the first one are needed, and so are records from there on.
   Index first() const { return all_.empty() ? 0 : all_.front().index; }
   Token begin() const { return all_.front().begin; }
 
-  void Add(Snapshot snapshot);
+  void Add(Checkpoint checkpoint);
   void SetStable(Index index) { stable_ = index > stable_ ? index : stable_; }
   // Forgets what nobody needs any more. Who has asked for nothing for `patience` does not.
   void Clean(Time now, Duration patience);
@@ -71,7 +71,7 @@ class Shelf {
   }
 
  private:
-  std::deque<Snapshot> all_;
+  std::deque<Checkpoint> all_;
   Index stable_ = 0;
   Index served_ = 0;  // Which one was asked for last, and when.
   Time served_at_;
@@ -81,4 +81,4 @@ class Shelf {
 
 }  // namespace distdb::ordered
 
-#endif  // DISTDB_CORE_ORDERED_SHELF_H_
+#endif  // DISTDB_CORE_ORDERED_CHECKPOINT_STORE_H_

@@ -1,4 +1,4 @@
-#include "core/ordered/shelf.h"
+#include "core/ordered/checkpoint_store.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,14 +11,15 @@ constexpr int kUnreadMax = 8;
 
 }  // namespace
 
-void Shelf::Add(Snapshot snapshot) {
+void CheckpointStore::Add(Checkpoint checkpoint) {
   // Another one may be of the same entry, where nothing was written since.
-  std::erase_if(
-      all_, [&](const Snapshot& each) { return each.index >= snapshot.index; });
-  all_.push_back(std::move(snapshot));
+  std::erase_if(all_, [&](const Checkpoint& each) {
+    return each.index >= checkpoint.index;
+  });
+  all_.push_back(std::move(checkpoint));
 }
 
-void Shelf::Clean(Time now, Duration patience) {
+void CheckpointStore::Clean(Time now, Duration patience) {
   Index needed = stable_;
   if (now < served_at_ + patience) needed = std::min(needed, served_);
   while (!all_.empty() && all_.front().index < needed) all_.pop_front();
@@ -30,10 +31,11 @@ void Shelf::Clean(Time now, Duration patience) {
   unread_.erase(unread_.begin(), gone);
 }
 
-bool Shelf::Serve(NodeId to, const Get& get, Time now, Effects& effects) {
+bool CheckpointStore::Serve(NodeId to, const Get& get, Time now,
+                            Effects& effects) {
   const auto found = std::find_if(
       all_.begin(), all_.end(),
-      [&](const Snapshot& each) { return each.index == get.index; });
+      [&](const Checkpoint& each) { return each.index == get.index; });
   if (get.index == 0 || found == all_.end() || found->runs.empty()) {
     return false;
   }
@@ -49,29 +51,29 @@ bool Shelf::Serve(NodeId to, const Get& get, Time now, Effects& effects) {
   return true;
 }
 
-std::optional<Shelf::Served> Shelf::Take(Token record) {
+std::optional<CheckpointStore::Served> CheckpointStore::Take(Token record) {
   unread_.erase(record);
   const auto wanted = wanted_.extract(record);
   if (wanted.empty()) return std::nullopt;
-  for (const Snapshot& snapshot : all_) {
-    const std::vector<Token>& runs = snapshot.runs;
+  for (const Checkpoint& checkpoint : all_) {
+    const std::vector<Token>& runs = checkpoint.runs;
     const auto found = std::lower_bound(runs.begin(), runs.end(), record);
     if (found == runs.end() || *found != record) continue;
     return Served{wanted.mapped(),
-                  {.index = snapshot.index,
+                  {.index = checkpoint.index,
                    .piece = static_cast<uint64_t>(found - runs.begin())}};
   }
   return std::nullopt;
 }
 
-bool Shelf::NoteUnread(Token record) {
+bool CheckpointStore::NoteUnread(Token record) {
   wanted_.erase(record);  // It is asked for again.
   if (++unread_[record] < kUnreadMax) return false;
   // Others may send it.
-  for (Snapshot& snapshot : all_) {
-    if (std::binary_search(snapshot.runs.begin(), snapshot.runs.end(),
+  for (Checkpoint& checkpoint : all_) {
+    if (std::binary_search(checkpoint.runs.begin(), checkpoint.runs.end(),
                            record)) {
-      snapshot.runs.clear();
+      checkpoint.runs.clear();
     }
   }
   return true;

@@ -1,0 +1,81 @@
+#include "core/ordered/attestations.h"
+
+#include <utility>
+#include <vector>
+
+#include "core/ordered/checkpoint_store.h"
+
+namespace distdb::ordered {
+
+const Attestation* Attestations::Find(NodeId peer, Index index) const {
+  for (const Attestation& each : peers_[peer.value()].latest) {
+    if (each.index == index) return &each;
+  }
+  return nullptr;
+}
+
+NodeSet Attestations::AttestersOf(Index index, const Payload& state) const {
+  const NodeSet voters = node_.configuration.Attesters().voters;
+  return voters.Without(node_.self()).Where([&](NodeId voter) {
+    const Attestation* const found = Find(voter, index);
+    return found != nullptr && found->state == state;
+  });
+}
+
+bool Attestations::IsTrusted(const Attestation& attestation) const {
+  return AttestersOf(attestation.index, attestation.state).size() >
+         node_.configuration.Attesters().faults;
+}
+
+bool Attestations::IsAnyAhead() const {
+  for (const NodeId peer : node_.others()) {
+    for (const Attestation& each : peers_[peer.value()].latest) {
+      if (each.index > node_.log.commit_index()) return true;
+    }
+  }
+  return false;
+}
+
+const Attestation* Attestations::FindBest() const {
+  const Attestation* best = nullptr;
+  Index floor = node_.log.commit_index();
+  for (const Peer& peer : peers_) {
+    for (const Attestation& each : peer.latest) {
+      if (each.index <= floor || each.pieces == 0 || !IsTrusted(each)) continue;
+      best = &each;
+      floor = each.index;
+    }
+  }
+  return best;
+}
+
+bool Attestations::Contradict(Index index, const Payload& state) const {
+  for (const Peer& peer : peers_) {
+    for (const Attestation& each : peer.latest) {
+      if (each.index == index && each.state != state && IsTrusted(each)) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+bool Attestations::AreNeededEntriesCompacted() const {
+  const NodeSet compacted = node_.OtherVoters().Where([this](NodeId voter) {
+    return peers_[voter.value()].compacted > node_.log.last_index();
+  });
+  return compacted.size() > node_.quorums().faults;
+}
+
+bool Attestations::Add(NodeId from, Attestation attestation) {
+  std::vector<Attestation>& latest = peers_[from.value()].latest;
+  std::erase_if(latest, [&](const Attestation& each) {
+    return each.index == attestation.index;
+  });
+  const bool is_first = !IsAnyAhead();
+  if (latest.size() == CheckpointStore::kMax) latest.erase(latest.begin());
+  latest.push_back(std::move(attestation));
+  return is_first;
+}
+
+}  // namespace distdb::ordered

@@ -1,0 +1,158 @@
+#include "core/ordered/state_transfer.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/largest.h"
+#include "core/numbers.h"
+#include "core/ordered/checkpoint_store.h"
+#include "core/ordered/messages.h"
+#include "core/ordered/state_sum.h"
+
+namespace distdb::ordered {
+namespace {
+
+constexpr int kRetriesMax = 4;
+// A source may have about this many times the pieces of a correct node.
+constexpr uint64_t kPiecesFactor = 8;
+
+}  // namespace
+
+Index StateTransfer::MaybeStart(Effects& effects) {
+  const Attestation* const best =
+      IsActive() ? nullptr : attestations_.FindBest();
+  if (best == nullptr) return 0;
+  const std::optional<State> state =
+      ReadState(best->state.bytes(), node_.config.nodes);
+  if (!state.has_value() || state->place.index != best->index) return 0;
+  // Such a checkpoint does not name its voters, and a new machine cannot know them.
+  if (!state->members.has_value() && node_.votes.IsConfigurationStale()) {
+    return 0;
+  }
+  if (node_.log.Has(state->place)) return best->index;
+  phase_ = Phase::kDownloading;
+  download_ = {.attestation = *best, .state = *state};
+  tried_ = NodeSet();
+  TryNextSource(effects);
+  return 0;
+}
+
+void StateTransfer::TryNextSource(Effects& effects) {
+  download_.pieces.clear();
+  out_of_order_.clear();
+  retries_ = 0;
+  // A Byzantine source may announce pieces without end, so the fewest come first.
+  const Attestation& wanted = download_.attestation;
+  std::vector<uint64_t> totals;
+  total_ = 0;
+  for (const NodeId peer :
+       attestations_.AttestersOf(wanted.index, wanted.state)) {
+    const uint64_t pieces = attestations_.Find(peer, wanted.index)->pieces;
+    totals.push_back(pieces);
+    if (pieces == 0 || tried_.Contains(peer) || !node_.peers.IsUp(peer)) {
+      continue;
+    }
+    if (total_ == 0 || pieces < total_) {
+      total_ = pieces;
+      source_ = peer;
+    }
+  }
+  if (total_ == 0) {
+    // The attesters may have later checkpoints by now.
+    Cancel();
+    attestations_.Clear();
+    return node_.Send(node_.others(), Get(), effects);
+  }
+  // All pieces stay in memory. Further attesters may still confirm the number.
+  const uint64_t usual =
+      Largest(std::move(totals), node_.configuration.Attesters().faults + 1);
+  if (total_ / kPiecesFactor > usual + kPiecesFactor) return Cancel();
+  tried_.Insert(source_);
+  Request(effects);
+}
+
+void StateTransfer::Request(Effects& effects) {
+  const uint64_t first = download_.pieces.size();
+  DISTDB_CHECK(first < total_, "only missing pieces are requested");
+  const uint64_t count = std::min(CheckpointStore::kPiecesMax, total_ - first);
+  progress_at_ = node_.now;
+  requested_ = first + count;
+  node_.Send(
+      NodeSet::Of(source_),
+      Get{download_.attestation.index, first, static_cast<uint32_t>(count)},
+      effects);
+}
+
+bool StateTransfer::HandlePiece(NodeId from, const Message& message,
+                                Effects& effects) {
+  const auto piece = ReadNumbers<Piece>(message.digest);
+  std::vector<Payload>& pieces = download_.pieces;
+  if (phase_ != Phase::kDownloading || from != source_ ||
+      piece.index != download_.attestation.index ||
+      piece.piece < pieces.size() || piece.piece >= requested_ ||
+      !out_of_order_.emplace(piece.piece, message.payload).second) {
+    return false;
+  }
+  progress_at_ = node_.now;
+  retries_ = 0;
+  while (auto next = out_of_order_.extract(pieces.size())) {
+    pieces.push_back(std::move(next.mapped()));
+  }
+  if (pieces.size() < total_) {
+    if (pieces.size() == requested_) Request(effects);
+    return false;
+  }
+  StateSum sum(node_.config.digester);
+  const auto add = [&](const Payload& each) {
+    return sum.Add(each.bytes()).ok();
+  };
+  if (!std::all_of(pieces.begin(), pieces.end(), add) ||
+      sum.Finish() != download_.state.sum) {
+    TryNextSource(effects);
+    return false;
+  }
+  phase_ = Phase::kVerified;
+  return true;
+}
+
+void StateTransfer::Retry(Effects& effects) {
+  if (phase_ != Phase::kDownloading ||
+      node_.peers.IsAnswering(source_, progress_at_, node_.now) ||
+      node_.now < progress_at_ + 2 * node_.RetryInterval()) {
+    return;
+  }
+  if (++retries_ > kRetriesMax || !node_.peers.IsUp(source_)) {
+    return TryNextSource(effects);
+  }
+  Request(effects);
+}
+
+void StateTransfer::CancelIfObsolete() {
+  if (IsActive() && !IsWriting() &&
+      download_.attestation.index <= node_.log.commit_index()) {
+    Cancel();
+  }
+}
+
+void StateTransfer::Cancel() {
+  phase_ = Phase::kIdle;
+  download_ = {};
+  out_of_order_.clear();
+}
+
+void StateTransfer::StartWriting() {
+  DISTDB_CHECK(phase_ == Phase::kVerified,
+               "only a verified checkpoint is written");
+  phase_ = Phase::kWriting;
+}
+
+StateTransfer::Download StateTransfer::Finish() {
+  DISTDB_CHECK(IsWriting(), "only a written checkpoint is installed");
+  phase_ = Phase::kIdle;
+  return std::exchange(download_, {});
+}
+
+}  // namespace distdb::ordered

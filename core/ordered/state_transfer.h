@@ -1,0 +1,92 @@
+// StateTransfer: downloads a checkpoint when the entries that this node lacks
+// are compacted.
+//
+//   f + 1 equal VOUCH ─► GET from one attester ─► PIECE … ─► verify the digest
+//
+// One of the f + 1 attesters is correct, so it does not matter who sends the
+// pieces. If their digest is wrong, the next attester is tried. Checkpoints then
+// writes the pieces to disk, and the engine installs them.
+//
+// Invariant: pieces leave this class only after their digest is verified.
+
+#ifndef DISTDB_CORE_ORDERED_STATE_TRANSFER_H_
+#define DISTDB_CORE_ORDERED_STATE_TRANSFER_H_
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "core/check.h"
+#include "core/effects.h"
+#include "core/message.h"
+#include "core/node_set.h"
+#include "core/ordered/attestations.h"
+#include "core/ordered/node_state.h"
+#include "core/ordered/proofs.h"
+#include "core/payload.h"
+#include "core/sequence/index.h"
+#include "core/types.h"
+
+namespace distdb::ordered {
+
+class StateTransfer {
+ public:
+  struct Download {
+    Attestation attestation;
+    State state;  // The decoded attestation.
+    std::vector<Payload> pieces;
+
+    void Fields(auto& archive) { archive(attestation, state, pieces); }
+  };
+
+  StateTransfer(const NodeState& node, Attestations* attestations)
+      : node_(node), attestations_(*attestations) {}
+
+  bool IsActive() const { return phase_ != Phase::kIdle; }
+  bool IsVerified() const { return phase_ >= Phase::kVerified; }
+  bool IsWriting() const { return phase_ == Phase::kWriting; }
+  const Download& download() const {
+    DISTDB_CHECK(IsVerified(), "only a verified checkpoint is used");
+    return download_;
+  }
+
+  // Starts on the best attested checkpoint. If the local log already has its
+  // entries, returns its index instead, which is committed. Otherwise returns 0.
+  Index MaybeStart(Effects& effects);
+  // Returns whether the piece has completed a valid checkpoint.
+  bool HandlePiece(NodeId from, const Message& message, Effects& effects);
+  // Repeats an unanswered request, or turns to another attester.
+  void Retry(Effects& effects);
+  // Cancels the transfer if the log has caught up before any of it is written.
+  void CancelIfObsolete();
+  void Cancel();
+  void StartWriting();
+  Download Finish();
+
+  void Fields(auto& archive) {
+    archive(phase_, download_, source_, tried_, total_, requested_,
+            out_of_order_, progress_at_, retries_);
+  }
+
+ private:
+  enum class Phase : uint8_t { kIdle, kDownloading, kVerified, kWriting };
+
+  void TryNextSource(Effects& effects);
+  void Request(Effects& effects);
+
+  const NodeState& node_;
+  Attestations& attestations_;
+  Phase phase_ = Phase::kIdle;
+  Download download_;
+  NodeId source_;
+  NodeSet tried_;
+  uint64_t total_ = 0;  // The number of pieces differs between sources.
+  uint64_t requested_ = 0;
+  std::map<uint64_t, Payload> out_of_order_;
+  Time progress_at_;
+  int retries_ = 0;
+};
+
+}  // namespace distdb::ordered
+
+#endif  // DISTDB_CORE_ORDERED_STATE_TRANSFER_H_
