@@ -32,22 +32,19 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
 // --- Events ---
 
 void Engine::GoOn(Effects& effects) {
-  if (fetch_.has_value() && fetch_->view == node_.installed_view() &&
-      fetch_->place.index <= node_.log.commit_index()) {
-    fetch_.reset();
-    draft_.reset();
-  }
+  fetcher_.CancelIfCommitted();
   normal_case_.Advance(effects);
   Deliver(effects);
   if (monitor_.pace().IsSlow(node_.now) && node_.views.IsNormal())
     monitor_.Suspect(effects);
   MaybeTakeMembers(effects);
   MaybeLeave(effects);
-  DropLostDrafts();
+  fetcher_.DropConflictingDrafts();
   // A new view would have it fetch another log, and drop the one that it needs.
   const bool fetches_end =
-      fetch_.has_value() && node_.configuration.certificate().has_value() &&
-      fetch_->place == node_.configuration.certificate()->place;
+      fetcher_.target() != nullptr &&
+      node_.configuration.certificate().has_value() &&
+      fetcher_.target()->head == node_.configuration.certificate()->place;
   if (!fetches_end) {
     MaybeChoose(effects);
     MaybeJudge(effects);
@@ -106,7 +103,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
     FindReadable();
   }
   if (lacks_ && node_.now >= behind_since_ + node_.RetryInterval()) {
-    FindWhatIsLacking(effects);
+    CatchUp(effects);
   }
   if (node_.now >= again_at_) {
     SayAgain(node_.others(), effects);
@@ -135,12 +132,14 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       break;
     case MessageKind::kOrder:
       if (const auto order = ReadNumbers<Order>(numbers); order.asked != 0) {
-        HandleAnswer(from, order, message, effects);
+        HandleFetchFailure(fetcher_.HandleEntry(from, message, effects),
+                           effects);
       } else if (normal_case_.HandleOrder(from, message, effects)) {
         behind_since_ = node_.now;
       }
       // Nothing follows from a part of a log. And to weigh long statements anew for each is slow.
-      if (fetch_.has_value() && ReadNumbers<ordered::Order>(numbers).asked != 0)
+      if (fetcher_.target() != nullptr &&
+          ReadNumbers<ordered::Order>(numbers).asked != 0)
         return;
       break;
     case MessageKind::kSeal:
@@ -209,12 +208,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
       case RecordKind::kHeld:
 
         node_.log.NoteDurable(node_.wal.durable_entries(), record->token);
-        if (draft_.has_value()) {
-          draft_->NoteDurable(node_.wal.durable_entries(), record->token);
-        }
-        for (Draft& draft : vouched_) {
-          draft.NoteDurable(node_.wal.durable_entries(), record->token);
-        }
+        fetcher_.NoteDurable(node_.wal.durable_entries(), record->token);
         break;
       case RecordKind::kSealed:
       case RecordKind::kBegin:
@@ -295,7 +289,7 @@ void Engine::FindReadable() {
 
 bool Engine::Lacks() const {
   const bool lacks_sealed = normal_case_.LacksSealedEntries();
-  return fetch_.has_value() || lacks_sealed || transfer_.IsActive() ||
+  return fetcher_.target() != nullptr || lacks_sealed || transfer_.IsActive() ||
          attestations_.IsAnyAhead() ||
          node_.votes.IsAnyAhead(node_.installed_view());
 }
@@ -394,7 +388,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   }
   node_.log.Restore(*state);
   node_.views.Restore(state->view, state->installed);
-  vouched_ = std::move(state->endorsed);
+  fetcher_.Restore(std::move(state->endorsed));
   PeerOf(node_.self()).safe_in = state->endorsed_view;
 
   lists_.counted = node_.configuration.first_view().place.index;
@@ -502,6 +496,34 @@ bool Engine::Counts(NodeId node) const {
                                          : node_.peers.CommitIndexOf(node);
   return node_.configuration.members().All().Contains(node) &&
          has >= node_.configuration.first_view().place.index;
+}
+
+void Engine::CatchUp(Effects& effects) {
+  behind_since_ = node_.now;
+  if (transfer_.IsActive()) return transfer_.Retry(effects);
+  // A learner or observer asks until the voters take a checkpoint for it.
+  if (attestations_.IsAnyAhead() ||
+      (!node_.configuration.IsVoter() &&
+       attestations_.AreNeededEntriesCompacted())) {
+    node_.Send(node_.others(), Get(), effects);
+  }
+  fetcher_.AskForCertificates(effects);
+  if (fetcher_.target() == nullptr) return fetcher_.FetchMissing(effects);
+  HandleFetchFailure(fetcher_.Retry(effects), effects);
+}
+
+void Engine::HandleFetchFailure(LogFetcher::Failure failure, Effects& effects) {
+  if (failure == LogFetcher::Failure::kTooLong &&
+      node_.leader() != node_.self())
+    next_log_.is_refused = true;
+  if (failure != LogFetcher::Failure::kUnavailable) return;
+  node_.views.DropCertificate();
+  // Entries are compacted without a checkpoint only once every member has
+  // reported them. So this node had them, and runs on an old copy of its disk.
+  if (node_.disk.is_admitted() && attestations_.AreNeededEntriesCompacted() &&
+      !attestations_.IsAnyAhead()) {
+    readmission_.Revoke(effects);
+  }
 }
 
 }  // namespace distdb::ordered

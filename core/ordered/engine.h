@@ -49,6 +49,7 @@
 #include "core/ordered/disk_status.h"
 #include "core/ordered/entry_validator.h"
 #include "core/ordered/leader_monitor.h"
+#include "core/ordered/log_fetcher.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/normal_case.h"
@@ -184,19 +185,7 @@ class Engine final : public Replicator {
   void PleadForMembers(const Entry& entry, bool of_listener, Effects& effects);
   void AskToCount(Effects& effects);
 
-  // fetch.cc
-  bool Holds(const Place& place);      // That log, as its own or in a draft.
-  Draft* DraftOf(const Place& place);  // Null: no draft has it.
-  // Gets it from that node, or from others after a while.
-  void Want(ordered::View, const Place&, Index decided, NodeId from, Effects&);
-  void BeginDraft(Index fork);
-  void DropLostDrafts();  // Those in whose place another log is decided.
-  void EndFetch(Effects& effects);  // It brings more than a correct node has.
-  void AskAgain(Effects& effects);
   void HandleAsk(NodeId from, const Message& message, Effects& effects);
-  void HandleAnswer(NodeId, const ordered::Order&, const Message&, Effects&);
-  void TakeAnswers(Effects& effects);
-  void FindWhatIsLacking(Effects& effects);
 
   // retention.cc
   void NoteFloor();
@@ -227,6 +216,9 @@ class Engine final : public Replicator {
 
   void HandlePropose(NodeId from, const Message& message, Effects& effects);
 
+  void CatchUp(Effects& effects);
+  void HandleFetchFailure(LogFetcher::Failure failure, Effects& effects);
+
   NodeState node_;
   Lists lists_;
   bool has_ticked_ = false;
@@ -237,11 +229,6 @@ class Engine final : public Replicator {
   Time again_at_ = kNever;
   Duration again_wait_ = 0;
 
-  std::optional<Draft> draft_;
-  std::deque<Draft> vouched_;  // With these, views may have begun.
-  std::optional<Fetch> fetch_;
-  uint32_t asks_ = 0;
-  Duration fetch_wait_ = 0;  // So long others may take to answer.
   bool lacks_ = false;
   Time behind_since_;  // Or since it last asked, or got more.
 
@@ -264,6 +251,7 @@ class Engine final : public Replicator {
   Attestations attestations_{node_};
   StateTransfer transfer_{node_, &attestations_};
   Index pieces_written_ = 0;
+  LogFetcher fetcher_{node_, &view_changes_, &normal_case_, &monitor_};
 };
 
 }  // namespace distdb::ordered

@@ -37,7 +37,7 @@ class Inspector {
   // log. Null where the node does not know it.
   const Digest* At(const Place& end, Index index) const {
     if (index > end.index) return nullptr;
-    for (const Draft& draft : engine_.vouched_) {
+    for (const Draft& draft : engine_.fetcher_.endorsed()) {
       if (draft.LastPlace() != end) continue;
       if (index <= draft.fork.index) return chain().At(index);
       return &draft.items[index - draft.fork.index - 1].digest;

@@ -1,4 +1,4 @@
-// How much of the log may be uncommitted in mode ordered.
+// Limits that all nodes of mode ordered must agree on.
 
 #ifndef DISTDB_CORE_ORDERED_LIMITS_H_
 #define DISTDB_CORE_ORDERED_LIMITS_H_
@@ -27,6 +27,9 @@ inline size_t UncommittedBytesMax(const Config& config, int members) {
   return (config.window_bytes_max + config.payload_bytes_max) *
          static_cast<size_t>(members);
 }
+
+// A node answers a request for entries with this much, if it has that much.
+inline constexpr size_t kFetchBytes = 1024 * 1024;
 
 }  // namespace distdb::ordered
 

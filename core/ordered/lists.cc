@@ -117,12 +117,7 @@ void Engine::HearOfNextMembers(const Beginning& begun, NodeId from,
   }
   node_.views.DropCertificate();  // What came after that view is in there, too.
   node_.log.NoteForeign(place.index);
-  if (fetch_.has_value() && fetch_->place == place) {
-    // It may have asked before it knew that. Then it would keep what it has accepted.
-    if (fetch_->view == node_.installed_view()) fetch_->decided = place.index;
-    return;
-  }
-  Want(node_.installed_view(), place, /*decided=*/place.index, from, effects);
+  fetcher_.FetchCommitted(place, from, effects);
 }
 
 void Engine::MaybeTakeMembers(Effects& effects) {

@@ -69,23 +69,6 @@ struct NextLog {
   uint64_t safe_needs = 0;          // once so many entries are on disk.
 };
 
-// Why and from whom.
-struct Fetch {
-  View view = 0;
-  Place place;  // Up to here.
-  // So much of that log is known to be decided: what this node has instead is void.
-  Index decided = 0;
-  NodeId from;
-  uint32_t number = 0;
-  Time asked_at;
-  Index had = 0;         // How much was here then.
-  size_t undecided = 0;  // Bytes, as far as somebody correct knows.
-  int failed = 0;        // So many had nothing.
-  int short_ones = 0;    // Answers of `from` that had little.
-  size_t bytes = 0;      // That have come since.
-  std::map<Index, Entry> ahead = {};  // Those that do not come next.
-};
-
 // Which members there are, and were (lists.cc).
 struct Lists {
   Index counted = 0;      // Who listens and has so much may count.

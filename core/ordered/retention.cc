@@ -134,8 +134,8 @@ void Engine::BeginSnapshot(const State& state, Effects& effects) {
       compactor_.Pin(item.token);
     }
   };
-  std::for_each(vouched_.begin(), vouched_.end(), need);
-  if (draft_.has_value()) need(*draft_);
+  std::for_each(fetcher_.endorsed().begin(), fetcher_.endorsed().end(), need);
+
   sum_ = StateSum(node_.config.digester);
   node_.wal.snapshots().Begin(Payload(std::move(header)), effects);
   writing_ = {.number = node_.wal.snapshots().number(), .index = index};

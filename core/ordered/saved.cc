@@ -48,13 +48,6 @@ void FieldsOf(Archive& archive, NextLog& log) {
 }
 
 template <typename Archive>
-void FieldsOf(Archive& archive, Fetch& fetch) {
-  archive(fetch.view, fetch.place, fetch.decided, fetch.from, fetch.number,
-          fetch.asked_at, fetch.had, fetch.undecided, fetch.failed,
-          fetch.short_ones, fetch.bytes, fetch.ahead);
-}
-
-template <typename Archive>
 void FieldsOf(Archive& archive, Lists& lists) {
   archive(lists.counted, lists.count_at, lists.asked_at, lists.given_up,
           lists.asked_last, lists.states, lists.wanted_at, lists.state_at);
@@ -63,10 +56,10 @@ void FieldsOf(Archive& archive, Lists& lists) {
 template <typename Archive>
 void Engine::Fields(Archive& archive) {
   archive(node_, lists_, has_ticked_, InPlace{peers_}, next_log_, again_at_,
-          again_wait_, draft_, vouched_, fetch_, asks_, fetch_wait_, lacks_,
-          behind_since_, at_mark_, snapshot_of_, sum_, writing_, shelf_,
-          compactor_, reads_, view_changes_, monitor_, normal_case_,
-          readmission_, attestations_, transfer_, pieces_written_);
+          again_wait_, lacks_, behind_since_, at_mark_, snapshot_of_, sum_,
+          writing_, shelf_, compactor_, reads_, view_changes_, monitor_,
+          normal_case_, readmission_, attestations_, transfer_, pieces_written_,
+          fetcher_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

@@ -84,9 +84,7 @@ void Engine::LoseState(Effects& effects) {
 
   shelf_ = CheckpointStore();
   normal_case_.Reset();
-  draft_.reset();
-  vouched_.clear();
-  fetch_.reset();
+  fetcher_.Clear();
   transfer_.Cancel();
   node_.configuration.DropPending();
 
@@ -181,8 +179,7 @@ void Engine::Install(Effects& effects) {
   }
   node_.log.Install(intake.state);
 
-  fetch_.reset();
-  draft_.reset();
+  fetcher_.Cancel();
   if (has_later_members) {
     node_.configuration.Adopt(*members, intake.state.listed);
     BeginMembers(effects);
@@ -191,6 +188,66 @@ void Engine::Install(Effects& effects) {
   readmission_.NoteCheckpointInstalled(effects);
   proposer_.NoteApplied(nullptr);
   FindReadable();
+}
+
+void Engine::HandleAsk(NodeId from, const Message& message, Effects& effects) {
+  const auto ask = ReadNumbers<Ask>(message.digest);
+  if (ask.index == 0) {
+    if (ask.view >= node_.installed_view()) return;
+    Beginning told = node_.views.installed();
+    if (ListOf(ask.view) < node_.configuration.number()) {
+      // First it is to know who the next ones are.
+      const auto next =
+          node_.configuration.history().find(ListOf(ask.view) + 1);
+      if (next == node_.configuration.history().end()) {
+        return SayVouches(NodeSet::Of(from), effects);
+      }
+      told = next->second;
+    }
+    std::string payload;
+    AppendBeginning(payload, told);
+    return node_.Send(NodeSet::Of(from), Begun{told.view, told.place.index},
+                      effects, std::move(payload));
+  }
+  if (ask.after < node_.log.entries().base()) {
+    node_.Send(NodeSet::Of(from), Vouch{.index = node_.log.entries().base()},
+               effects);
+    SayVouches(NodeSet::Of(from), effects);
+  }
+  ByteReader reader(message.payload.bytes());
+  const Place place{ask.index, ReadDigest(reader)};
+  if (!reader.ok() || !fetcher_.Holds(place)) return;
+  const Draft* const draft = fetcher_.DraftOf(place);
+  // Who has all that it names gets the rest from its leader, as the others have got it.
+  const bool goes_on =
+      ask.after == ask.index && ask.after >= node_.log.entries().base() &&
+      node_.IsLeading() && ask.view == node_.view() && draft == nullptr;
+  const Index last = goes_on ? node_.log.last_index() : place.index;
+  const Index fork = draft != nullptr ? draft->fork.index : last;
+  size_t bytes = 0;
+  // What is forgotten here was on the disks of all.
+  const Index after =
+      std::min(std::max(ask.after, node_.log.entries().base()), place.index);
+  for (Index index = after + 1; index <= last && bytes < kFetchBytes; ++index) {
+    const Entry& entry = index <= fork ? node_.log.entries().At(index)
+                                       : draft->items[index - fork - 1].entry;
+    bytes += entry.payload.size();
+    effects.send.push_back(
+        {NodeSet::Of(from),
+         Tell(ordered::Order{.view = ask.view,
+                             .life = entry.life,
+                             .index = index,
+                             .asked = goes_on ? 0 : ask.number},
+              entry.instance, entry.payload)});
+  }
+  // With its leader's word it can be accepted.
+  if (ask.view != node_.installed_view() ||
+      !node_.log.accepted_head().place.index)
+    return;
+  node_.Send(
+      NodeSet::Of(from),
+      Seal{node_.installed_view(), node_.log.accepted_head().place.index},
+      effects, WriteSigned(node_.log.accepted_head()));
 }
 
 }  // namespace distdb::ordered

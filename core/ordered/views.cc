@@ -34,8 +34,6 @@
 namespace distdb::ordered {
 namespace {
 
-constexpr size_t kVouchedMax = 4;
-
 // Two nodes may have been told different logs, and neither of them knows. Here that is seen.
 void ConvictLeader(const Config& config, const Quorums& quorums,
                    absl::Span<const Witness> witnesses, Effects& effects) {
@@ -84,9 +82,7 @@ void Engine::Enter(ordered::View view, Effects& effects) {
   node_.views.Enter(view);
   monitor_.RestartTimer();
   next_log_ = NextLog();
-  draft_.reset();
-  fetch_.reset();
-  fetch_wait_ = 0;
+  fetcher_.NoteViewEntered();
   node_.wal.AppendView(node_.disk.Recorded(), effects);
   next_log_.statement = MyStatement();
   if (!node_.others().empty()) {
@@ -107,7 +103,7 @@ void Engine::HandleLeft(NodeId from, const Message& message) {
 
 Line Engine::LineTo(const Place& place) {
   // In a draft stands what comes behind its fork.
-  const Draft* const draft = DraftOf(place);
+  const Draft* const draft = fetcher_.DraftOf(place);
   const Index fork = draft != nullptr ? draft->fork.index : place.index;
   return {.forgotten = node_.log.chain().base(),
           .at = [this, draft, place, fork](Index index) -> const Digest* {
@@ -125,11 +121,12 @@ void Engine::MaybeChoose(Effects& effects) {
   const bool may_choose = !node_.views.IsNormal() &&
                           node_.leader() == node_.self() && node_.CanVote() &&
                           node_.views.MayLead() && node_.wal.IsViewDurable();
-  const bool is_fetching = fetch_.has_value() && fetch_->view == node_.view();
+  const bool is_fetching =
+      fetcher_.target() != nullptr && fetcher_.target()->view == node_.view();
   const bool is_patient =
       node_.now < monitor_.waiting_since() + monitor_.Timeout() / 4;
   // Who lies may have shown a log that nobody can get, or send it slowly.
-  const bool is_coming = is_fetching && fetch_->failed == 0 && is_patient;
+  const bool is_coming = is_fetching && !fetcher_.has_stalled() && is_patient;
   if (!may_choose || next_log_.chosen.has_value() || is_coming ||
       node_.views.CertifiedView() >= node_.view()) {
     return;
@@ -157,7 +154,7 @@ void Engine::MaybeChoose(Effects& effects) {
   std::erase_if(places, [this](const auto& shown) {
     const Place& place = shown.first;
     if (node_.log.Has(place)) return false;
-    const Draft* const draft = DraftOf(place);
+    const Draft* const draft = fetcher_.DraftOf(place);
     return place.index > node_.log.commit_index() +
                              UncommittedEntriesMax(node_.quorums()) ||
            (draft != nullptr &&
@@ -176,7 +173,7 @@ void Engine::MaybeChoose(Effects& effects) {
   // for more words, and does without those.
   for (const auto& [place, node] : places) {
     if (place.index < node_.log.commit_index() || is_false(place) ||
-        !Holds(place))
+        !fetcher_.Holds(place))
       continue;
     Line line = LineTo(place);
     if (is_patient) line.verifiable = node_.log.chain().base();
@@ -199,7 +196,7 @@ void Engine::MaybeChoose(Effects& effects) {
         witnesses.begin(), witnesses.end(),
         [&, node = node](const Witness& each) { return each.node == node; });
     if (shown == witnesses.end() || place != shown->LastPlace() ||
-        is_false(place) || Holds(place) ||
+        is_false(place) || fetcher_.Holds(place) ||
         absl::c_linear_search(next_log_.fetched, place)) {
       continue;
     }
@@ -219,14 +216,14 @@ void Engine::MaybeChoose(Effects& effects) {
                         }};
     if (!FindEnough(node_.quorums(), witnesses, line).empty()) {
       next_log_.fetched.push_back(place);
-      return Want(node_.view(), place, /*decided=*/0, node, effects);
+      return fetcher_.Fetch({node_.view(), place}, node, effects);
     }
   }
 }
 
 // Nobody correct has accepted an entry in the name of somebody else.
 bool Engine::IsAllSigned(const Place& place) {
-  const Draft* const draft = DraftOf(place);
+  const Draft* const draft = fetcher_.DraftOf(place);
   const Index own = draft != nullptr ? draft->fork.index : place.index;
   return node_.log.VerifyUpTo(own, node_.validator) &&
          (draft == nullptr ||
@@ -276,13 +273,13 @@ void Engine::MaybeJudge(Effects& effects) {
   ByteReader reader(choice->payload.bytes());
   const Place place{ReadNumbers<Choice>(choice->digest).index,
                     ReadDigest(reader)};
-  if (!Holds(place)) {
+  if (!fetcher_.Holds(place)) {
     // For an earlier view it may be asking a liar for the same.
-    if (fetch_.has_value() && fetch_->place == place &&
-        fetch_->view == node_.view()) {
+    if (fetcher_.target() != nullptr && fetcher_.target()->head == place &&
+        fetcher_.target()->view == node_.view()) {
       return;
     }
-    return Want(node_.view(), place, /*decided=*/0, node_.leader(), effects);
+    return fetcher_.Fetch({node_.view(), place}, node_.leader(), effects);
   }
   if (IsTrueChoice(place, reader, effects)) return SaySafe(place, effects);
   next_log_.is_refused = true;
@@ -325,13 +322,7 @@ void Engine::SaySafe(const Place& place, Effects& effects) {
       node_.views.certified()->view < node_.view())
     node_.views.DropCertificate();
   // By its word the view may begin, and nobody else have that log.
-  if (draft_.has_value() && draft_->LastPlace() == place) {
-    if (vouched_.size() == kVouchedMax) vouched_.pop_front();
-    vouched_.push_back(*std::exchange(draft_, std::nullopt));
-    fetch_.reset();
-  }
-  if (Draft* const draft = DraftOf(place))
-    node_.wal.AppendDraft(*draft, node_.view(), effects);
+  fetcher_.Endorse(place, node_.wal, effects);
   next_log_.safe = {place,
                     node_.notary().Sign(Purpose::kSafe, node_.view(), place)};
   next_log_.safe_needs = node_.wal.appended_entries();
@@ -375,12 +366,13 @@ void Engine::HandleBegun(NodeId from, const Message& message,
   }
   // A view may have two first logs, of which one is lost. Each node that is asked for one in its
   // turn may name the other.
-  const bool is_other = node_.views.certified().has_value() &&
-                        node_.views.certified()->view == begun->view &&
-                        node_.views.certified()->place != begun->place &&
-                        fetch_.has_value() &&
-                        fetch_->place == node_.views.certified()->place &&
-                        fetch_->from == from && fetch_->failed > 0;
+  const bool is_other =
+      node_.views.certified().has_value() &&
+      node_.views.certified()->view == begun->view &&
+      node_.views.certified()->place != begun->place &&
+      fetcher_.target() != nullptr &&
+      fetcher_.target()->head == node_.views.certified()->place &&
+      fetcher_.source() == from && fetcher_.has_stalled();
   // Also one that has left it follows it, but for its votes, until it has vouched for the
   // log of the next one.
   if (begun->view < PeerOf(node_.self()).safe_in ||
@@ -390,7 +382,7 @@ void Engine::HandleBegun(NodeId from, const Message& message,
     return;
   }
   node_.views.Certify(*begun);
-  if (is_other) Want(begun->view, begun->place, /*decided=*/0, from, effects);
+  if (is_other) fetcher_.Fetch({begun->view, begun->place}, from, effects);
 }
 
 void Engine::MaybeBegin(Effects& effects) {
@@ -423,29 +415,31 @@ void Engine::MaybeBegin(Effects& effects) {
   if (!node_.views.certified().has_value()) return;
   // What this node knows to be decided, by the state that others have sent, has the log with
   // which the view began.
-  if (Holds(node_.views.certified()->place) ||
+  if (fetcher_.Holds(node_.views.certified()->place) ||
       node_.views.certified()->place.index <= node_.log.commit_index()) {
     return Begin(*node_.views.certified(), effects);
   }
   // To follow an earlier view is less urgent than to begin this one.
-  const bool is_urgent = node_.views.certified()->view >= node_.view() &&
-                         fetch_.has_value() &&
-                         (fetch_->place != node_.views.certified()->place ||
-                          fetch_->view != node_.views.certified()->view);
-  if (fetch_.has_value() && !is_urgent) return;
+  const bool is_urgent =
+      node_.views.certified()->view >= node_.view() &&
+      fetcher_.target() != nullptr &&
+      (fetcher_.target()->head != node_.views.certified()->place ||
+       fetcher_.target()->view != node_.views.certified()->view);
+  if (fetcher_.target() != nullptr && !is_urgent) return;
   // Who vouches for it has it. But a liar may name itself first, and then send nothing.
   const NodeId its_leader =
       node_.quorums().LeaderOf(node_.views.certified()->view);
-  Want(node_.views.certified()->view, node_.views.certified()->place,
-       /*decided=*/0,
-       node_.peers.IsUp(its_leader)
-           ? its_leader
-           : node_.views.certified()->safes.front().first,
-       effects);
+  fetcher_.Fetch(
+      {node_.views.certified()->view, node_.views.certified()->place},
+      node_.peers.IsUp(its_leader)
+          ? its_leader
+          : node_.views.certified()->safes.front().first,
+      effects);
 }
 
 void Engine::Begin(Beginning begun, Effects& effects) {
-  Draft* const draft = DraftOf(begun.place);
+  const Draft* const held = fetcher_.DraftOf(begun.place);
+  const auto draft = held == nullptr ? nullptr : std::make_unique<Draft>(*held);
   if (draft != nullptr && begun.place.index > node_.log.commit_index()) {
     node_.wal.AppendDraft(*draft, begun.view, effects);
   }
@@ -471,9 +465,7 @@ void Engine::Begin(Beginning begun, Effects& effects) {
 
   if (node_.views.IsNormal()) next_log_.is_refused = false;
   normal_case_.StartView(record);
-  draft_.reset();
-  vouched_.clear();
-  fetch_.reset();
+  fetcher_.Clear();
   again_wait_ = node_.config.resend_interval;
   monitor_.NoteViewInstalled(effects);
 

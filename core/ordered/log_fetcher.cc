@@ -1,0 +1,376 @@
+#include "core/ordered/log_fetcher.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/check.h"
+#include "core/digest.h"
+#include "core/largest.h"
+#include "core/node_set.h"
+#include "core/numbers.h"
+#include "core/ordered/chain.h"
+#include "core/ordered/limits.h"
+#include "core/ordered/messages.h"
+#include "core/ordered/proofs.h"
+
+namespace distdb::ordered {
+namespace {
+
+constexpr size_t kReceivedMax = 1 << 16;
+constexpr size_t kEndorsedMax = 4;
+// A source that sends less than it should this many times has failed.
+constexpr int kShortAnswersMax = 8;
+
+}  // namespace
+
+// --- Drafts ---
+
+const Draft* LogFetcher::DraftOf(const Place& head) const {
+  const Chain& chain = node_.log.chain();
+  if (has_draft_ && draft_.Connects(chain, head)) return &draft_;
+  for (const Draft& draft : endorsed_) {
+    if (draft.Connects(chain, head)) return &draft;
+  }
+  return nullptr;
+}
+
+void LogFetcher::Endorse(const Place& head, Wal& wal, Effects& effects) {
+  if (has_draft_ && draft_.LastPlace() == head) {
+    if (endorsed_.size() == kEndorsedMax) endorsed_.pop_front();
+    endorsed_.push_back(std::exchange(draft_, {}));
+    Cancel();
+  }
+  for (Draft& draft : endorsed_) {
+    if (draft.Connects(node_.log.chain(), head)) {
+      return wal.AppendDraft(draft, node_.view(), effects);
+    }
+  }
+}
+
+// Otherwise the rest of such a draft could be appended to the committed log,
+// under digests that do not cover that log.
+void LogFetcher::DropConflictingDrafts() {
+  if (!has_draft_ && endorsed_.empty()) return;
+  const Place committed = node_.log.chain().PlaceAt(node_.log.commit_index());
+  std::erase_if(endorsed_, [&](const Draft& draft) {
+    return draft.Contradicts(committed);
+  });
+  if (has_draft_ && draft_.Contradicts(committed)) Cancel();
+}
+
+void LogFetcher::StartDraft(Index fork) {
+  has_draft_ = true;
+  draft_.fork = node_.log.chain().PlaceAt(fork);
+  draft_.items.clear();
+  draft_.sessions = node_.log.entries().SessionsAt(fork);
+}
+
+void LogFetcher::Stop() {
+  is_active_ = false;
+  fetch_.received.clear();
+}
+
+void LogFetcher::Cancel() {
+  Stop();
+  has_draft_ = false;
+  draft_.items.clear();
+}
+
+void LogFetcher::NoteViewEntered() {
+  Cancel();
+  timeout_ = 0;
+}
+
+void LogFetcher::Clear() {
+  Cancel();
+  endorsed_.clear();
+}
+
+// --- Requests ---
+
+NodeId LogFetcher::NextAfter(NodeId source) const {
+  for (const NodeId other : node_.others()) {
+    if (other > source) return other;
+  }
+  return *node_.others().begin();
+}
+
+void LogFetcher::Fetch(const Target& target, NodeId source, Effects& effects) {
+  DISTDB_CHECK(target.commit_index <= target.head.index,
+               "the committed part lies within the log");
+  is_active_ = true;
+  fetch_ = {.target = target,
+            .source = source == node_.self() ? NextAfter(source) : source};
+  ++request_number_;
+  StartDraft(node_.log.commit_index());
+  Request(effects);
+}
+
+void LogFetcher::FetchCommitted(const Place& head, NodeId source,
+                                Effects& effects) {
+  const View view = node_.installed_view();
+  if (!IsFetching(head))
+    return Fetch({view, head, head.index}, source, effects);
+  if (IsFetching(view)) fetch_.target.commit_index = head.index;
+}
+
+void LogFetcher::FetchMissing(Effects& effects) {
+  const View view = node_.installed_view();
+  const Quorums& quorums = node_.quorums();
+  struct Support {
+    NodeSet voters;
+    std::vector<Index> commit_indexes;
+  };
+  std::map<std::pair<Index, Digest>, Support, std::greater<>> heads;
+  for (const NodeId voter : node_.OtherVoters()) {
+    if (node_.votes.ViewOf(voter) != view) continue;
+    for (const auto& [place, commit_index] : node_.votes.Unmatched(voter)) {
+      Support& support = heads[{place.index, place.digest}];
+      support.voters.Insert(voter);
+      support.commit_indexes.push_back(commit_index);
+    }
+  }
+  std::optional<std::pair<Place, NodeId>> accepted;  // By a correct node.
+  for (const auto& [key, support] : heads) {
+    if (support.voters.size() <= quorums.faults) continue;
+    const Place head{key.first, key.second};
+    const NodeId source = *support.voters.begin();
+    // Under steady load, no vote is for a log that is committed to its end.
+    const Index committed =
+        support.voters.size() >= quorums.decides
+            ? head.index
+            : Largest(support.commit_indexes, quorums.faults + 1);
+    if (committed > node_.log.commit_index()) {
+      return Fetch({view, head, committed}, source, effects);
+    }
+    if (!accepted.has_value() && head.index > node_.log.accepted_index()) {
+      accepted = {head, source};
+    }
+  }
+  if (const std::optional<Place> sealed = normal_case_.VerifyMissingHead()) {
+    Fetch({view, *sealed}, node_.InstalledLeader(), effects);
+  } else if (accepted.has_value()) {
+    Fetch({view, accepted->first}, accepted->second, effects);
+  }
+}
+
+void LogFetcher::AskForCertificate(NodeId peer, Effects& effects) const {
+  node_.Send(NodeSet::Of(peer), Ask{.view = node_.installed_view()}, effects,
+             WriteDigest(Digest()));
+}
+
+void LogFetcher::AskForCertificates(Effects& effects) const {
+  const View known =
+      std::max(node_.installed_view(), node_.views.CertifiedView());
+  for (const NodeId peer : node_.others()) {
+    if (node_.votes.ViewOf(peer) > known) AskForCertificate(peer, effects);
+  }
+}
+
+void LogFetcher::Request(Effects& effects) {
+  const Target& target = fetch_.target;
+  fetch_.asked_at = node_.now;
+  fetch_.asked_after = draft_.last();
+  fetch_.answer_bytes = 0;
+  node_.Send(
+      NodeSet::Of(fetch_.source),
+      Ask{target.view, request_number_, draft_.last(), target.head.index},
+      effects, WriteDigest(target.head.digest));
+}
+
+LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
+  DISTDB_CHECK(is_active_ && has_draft_, "only a running fetch is retried");
+  const Duration interval = node_.RetryInterval();
+  if (node_.peers.IsAnswering(fetch_.source, fetch_.asked_at, node_.now) ||
+      node_.now < fetch_.asked_at + std::max(timeout_, interval)) {
+    return Failure::kNone;
+  }
+  timeout_ =
+      std::clamp(2 * timeout_, interval, node_.config.resend_interval_max);
+  if (draft_.last() > fetch_.asked_after &&
+      fetch_.short_answers++ < kShortAnswersMax) {
+    Request(effects);
+    return Failure::kNone;
+  }
+  fetch_.short_answers = 0;
+  if (draft_.items.empty() && !fetch_.received.empty()) {
+    // The source has compacted the first entries, but the local log may have the
+    // same ones. If it does not, the last digest will not match.
+    const sequence::Log& entries = node_.log.entries();
+    const Index fork = fetch_.received.begin()->first - 1;
+    if (fork >= entries.base() && fork <= entries.last()) {
+      StartDraft(fork);
+      if (IsFetching(node_.installed_view())) {
+        fetch_.unproven_bytes =
+            entries.BytesBetween(std::min(KnownCommitIndex(), fork), fork);
+      }
+      return Drain(effects);
+    }
+  }
+  if (++fetch_.failed_sources > node_.others().size()) {
+    Cancel();
+    normal_case_.DropUnmatchedSeals();
+    return Failure::kUnavailable;
+  }
+  if (!fetch_.received.empty() || !draft_.items.empty()) {
+    // What the failed source has sent may be false.
+    StartDraft(node_.log.commit_index());
+    fetch_.received.clear();
+    fetch_.unproven_bytes = 0;
+    ++request_number_;
+  }
+  fetch_.source = NextAfter(fetch_.source);
+  // A Byzantine leader may have started the view with a different log there.
+  const View view = fetch_.target.view;
+  if (node_.views.CertifiedView() == view &&
+      node_.votes.ViewOf(fetch_.source) == view) {
+    AskForCertificate(fetch_.source, effects);
+  }
+  Request(effects);
+  return Failure::kNone;
+}
+
+// --- Answers ---
+
+LogFetcher::Failure LogFetcher::HandleEntry(NodeId from, const Message& message,
+                                            Effects& effects) {
+  const auto order = ReadNumbers<Order>(message.digest);
+  if (!is_active_ || order.asked != request_number_ || from != fetch_.source ||
+      order.index > fetch_.target.head.index ||
+      fetch_.received.size() >= kReceivedMax ||
+      fetch_.answer_bytes > kFetchBytes + node_.config.payload_bytes_max) {
+    return Failure::kNone;
+  }
+  fetch_.received.emplace(order.index, Entry{.life = order.life,
+                                             .instance = message.instance,
+                                             .payload = message.payload});
+  fetch_.answer_bytes += message.payload.size();
+  return Drain(effects);
+}
+
+// The highest commit index that some correct node is known to have reached.
+Index LogFetcher::KnownCommitIndex() const {
+  std::vector<Index> reported;
+  for (const NodeId voter : node_.OtherVoters()) {
+    reported.push_back(node_.peers.CommitIndexOf(voter));
+  }
+  return std::max(node_.log.commit_index(),
+                  Largest(std::move(reported), node_.quorums().faults + 1));
+}
+
+// Some correct node is known to have a log of this length.
+Index LogFetcher::ProvenIndex() {
+  Index proven = KnownCommitIndex();
+  if (IsFetching(node_.installed_view())) return proven;
+  // A view-change message proves the initial log of an earlier view.
+  for (const NodeId voter : node_.OtherVoters()) {
+    const Witness* const witness = messages_.WitnessOf(voter);
+    if (witness == nullptr || witness->view < node_.installed_view()) continue;
+    proven = std::max(proven, witness->begun.index);
+  }
+  return proven;
+}
+
+bool LogFetcher::AppendToDraft(Entry entry) {
+  const bool has_ended = draft_.items.empty()
+                             ? node_.ConfigurationEndsAt(draft_.fork.index)
+                             : draft_.items.back().entry.ListsMembers();
+  if (has_ended || !node_.validator.CanFollow(entry, draft_.sessions)) {
+    return false;
+  }
+  entry.Take(draft_.sessions);
+  const Digester& digester = *node_.config.digester;
+  const Digest content =
+      digester.Compute(entry.instance, entry.payload.bytes());
+  const Digest digest = Extend(digester, draft_.LastPlace().digest, content);
+  draft_.items.push_back({std::move(entry), content, digest});
+  return true;
+}
+
+// Moves the received entries that come next into the draft.
+LogFetcher::Failure LogFetcher::Drain(Effects& effects) {
+  DISTDB_CHECK(has_draft_, "a fetch has a draft");
+  // A correct node has checked the timestamps and the length of such a log.
+  const std::optional<Beginning>& certified = node_.views.certified();
+  const bool is_trusted =
+      fetch_.target.commit_index > 0 ||
+      (certified.has_value() && IsFetching(certified->place));
+  const bool is_installed = IsFetching(node_.installed_view());
+  const Index proven = ProvenIndex();
+  const auto is_proven = [&](Index index) {
+    if (index <= proven) return true;
+    // A new view may have to start with the log of a node that alone knows a
+    // higher commit index. Then f + 1 correct nodes hold that part themselves.
+    return !is_installed && (index <= draft_.fork.index ||
+                             node_.log.Has({index, draft_.At(index).digest}));
+  };
+  const Index entries_max = UncommittedEntriesMax(node_.quorums());
+  const size_t bytes_max =
+      UncommittedBytesMax(node_.config, node_.others().size() + 2);
+  std::map<Index, Entry>& received = fetch_.received;
+  while (!received.empty() && received.begin()->first <= draft_.last() + 1) {
+    if (!is_trusted && !node_.validator.IsTimely(received.begin()->second)) {
+      fetch_.failed_sources = std::max(fetch_.failed_sources, 1);
+      return Failure::kNone;
+    }
+    auto next = received.extract(received.begin());
+    const Index index = next.key();
+    if (index <= draft_.last() || !AppendToDraft(std::move(next.mapped())) ||
+        is_trusted || is_proven(index)) {
+      continue;
+    }
+    fetch_.unproven_bytes += draft_.At(index).entry.payload.size();
+    if (fetch_.unproven_bytes > bytes_max ||
+        (index > entries_max && !is_proven(index - entries_max))) {
+      Cancel();
+      normal_case_.DropUnmatchedSeals();
+      if (!is_installed) return Failure::kTooLong;
+      monitor_.Abandon(effects);
+      return Failure::kNone;
+    }
+  }
+  ContinueOrFinish(effects);
+  return Failure::kNone;
+}
+
+void LogFetcher::ContinueOrFinish(Effects& effects) {
+  const Target& target = fetch_.target;
+  const Place& head = target.head;
+  if (draft_.last() < head.index) {
+    // Duplicates and invalid entries gain their sender no time.
+    if (fetch_.answer_bytes >= kFetchBytes &&
+        draft_.BytesAfter(fetch_.asked_after) >= kFetchBytes) {
+      fetch_.short_answers = 0;
+      Request(effects);
+    }
+    return;
+  }
+  if (draft_.LastPlace() != head) {
+    fetch_.short_answers =
+        kShortAnswersMax;  // The next retry changes the source.
+    return;
+  }
+  Stop();
+  timeout_ = 0;
+  if (target.view != node_.installed_view()) return;
+  has_draft_ = false;
+  normal_case_.Merge(std::exchange(draft_, {}), target.commit_index, effects);
+  // What the leader ordered during the fetch did not fit, and was dropped. Unless
+  // it sends that again now, this node stays behind as long as clients write.
+  const NodeId leader = node_.InstalledLeader();
+  const auto& votes = node_.votes.Unmatched(leader);
+  if (!node_.views.is_abandoned() && node_.log.last_index() == head.index &&
+      !votes.empty() && votes.back().place.index > head.index) {
+    node_.Send(
+        NodeSet::Of(leader),
+        Ask{.view = target.view, .after = head.index, .index = head.index},
+        effects, WriteDigest(head.digest));
+  }
+}
+
+}  // namespace distdb::ordered

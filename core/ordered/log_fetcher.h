@@ -1,0 +1,163 @@
+// LogFetcher: fetches entries that this node lacks, and holds them as drafts.
+//
+// A fetch names the log that it wants by its digest, so any node may send the
+// entries: they are used only once the last digest matches. A log of the
+// installed view is then merged into the local one. That of a later view stays a
+// draft until the view is installed.
+//
+// A Byzantine node can name a log that does not exist, or an endless one. So a
+// fetch moves on to the next node when it stalls, ends when all have failed, and
+// takes only a bounded amount that no correct node is known to hold.
+//
+// Invariant: there is at most one fetch, and it has a draft.
+
+#ifndef DISTDB_CORE_ORDERED_LOG_FETCHER_H_
+#define DISTDB_CORE_ORDERED_LOG_FETCHER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <utility>
+
+#include "core/effects.h"
+#include "core/message.h"
+#include "core/ordered/choice.h"
+#include "core/ordered/draft.h"
+#include "core/ordered/leader_monitor.h"
+#include "core/ordered/node_state.h"
+#include "core/ordered/normal_case.h"
+#include "core/ordered/quorums.h"
+#include "core/ordered/view_change_messages.h"
+#include "core/ordered/wal.h"
+#include "core/sequence/index.h"
+#include "core/sequence/log.h"
+#include "core/types.h"
+
+namespace distdb::ordered {
+
+class LogFetcher {
+ public:
+  struct Target {
+    View view = 0;
+    Place head;
+    // The log is known to be committed up to here, whatever this node has accepted.
+    Index commit_index = 0;
+
+    void Fields(auto& archive) { archive(view, head, commit_index); }
+  };
+  enum class Failure : uint8_t {
+    kNone,
+    kTooLong,      // The log proposed for a new view exceeds the limits.
+    kUnavailable,  // No node has sent the log.
+  };
+
+  LogFetcher(const NodeState& node, ViewChangeMessages* messages,
+             NormalCase* normal_case, LeaderMonitor* monitor)
+      : node_(node),
+        messages_(*messages),
+        normal_case_(*normal_case),
+        monitor_(*monitor) {}
+  void Restore(std::deque<Draft> endorsed) { endorsed_ = std::move(endorsed); }
+
+  // What is being fetched, or null.
+  const Target* target() const { return is_active_ ? &fetch_.target : nullptr; }
+  bool IsFetching(const Place& head) const {
+    return is_active_ && fetch_.target.head == head;
+  }
+  bool IsFetching(View view) const {
+    return is_active_ && fetch_.target.view == view;
+  }
+  // These two describe the fetch in progress.
+  NodeId source() const { return fetch_.source; }
+  bool has_stalled() const { return fetch_.failed_sources > 0; }
+
+  // The draft that leads from the local log to `head`, or null.
+  const Draft* DraftOf(const Place& head) const;
+  bool Holds(const Place& head) const {
+    return node_.log.Has(head) || DraftOf(head) != nullptr;
+  }
+  // A view may start with one of these logs, and no other correct node have it.
+  const std::deque<Draft>& endorsed() const { return endorsed_; }
+
+  // Replaces the fetch in progress, and asks `source` first.
+  void Fetch(const Target& target, NodeId source, Effects& effects);
+  // The same for a log that is committed up to its head.
+  void FetchCommitted(const Place& head, NodeId source, Effects& effects);
+  // Fetches what f + 1 votes or the leader's seal show to be missing, if anything.
+  void FetchMissing(Effects& effects);
+  // Asks the nodes that vote in later views for their progress certificates.
+  void AskForCertificates(Effects& effects) const;
+  Failure HandleEntry(NodeId from, const Message& message, Effects& effects);
+  // Repeats an unanswered request, or turns to the next node. Requires a fetch.
+  Failure Retry(Effects& effects);
+
+  // Keeps the draft of `head`, if there is one, until a view is installed, and
+  // writes it to disk.
+  void Endorse(const Place& head, Wal& wal, Effects& effects);
+  void NoteDurable(uint64_t record, Token token) {
+    for (Draft& draft : endorsed_) draft.NoteDurable(record, token);
+  }
+  void CancelIfCommitted() {
+    if (IsFetching(node_.installed_view()) &&
+        fetch_.target.head.index <= node_.log.commit_index()) {
+      Cancel();
+    }
+  }
+  void DropConflictingDrafts();
+  void Cancel();
+  void NoteViewEntered();
+  // Cancels the fetch, and drops the endorsed drafts too.
+  void Clear();
+
+  void Fields(auto& archive) {
+    archive(is_active_, fetch_, has_draft_, draft_, endorsed_, request_number_,
+            timeout_);
+  }
+
+ private:
+  struct Progress {
+    Target target;
+    NodeId source;
+    Time asked_at;
+    Index asked_after = 0;
+    size_t answer_bytes = 0;  // Received since the last request.
+    size_t unproven_bytes =
+        0;  // Drafted, and not known to be at a correct node.
+    int failed_sources = 0;
+    int short_answers = 0;
+    std::map<Index, Entry> received;  // Not drafted yet.
+
+    void Fields(auto& archive) {
+      archive(target, source, asked_at, asked_after, answer_bytes,
+              unproven_bytes, failed_sources, short_answers, received);
+    }
+  };
+
+  NodeId NextAfter(NodeId source) const;
+  Index KnownCommitIndex() const;
+  Index ProvenIndex();
+  void AskForCertificate(NodeId peer, Effects& effects) const;
+  void StartDraft(Index fork);
+  void Request(Effects& effects);
+  bool AppendToDraft(Entry entry);
+  Failure Drain(Effects& effects);
+  void ContinueOrFinish(Effects& effects);
+  void Stop();
+
+  const NodeState& node_;
+  ViewChangeMessages& messages_;
+  NormalCase& normal_case_;
+  LeaderMonitor& monitor_;
+  bool is_active_ = false;
+  Progress fetch_;
+  bool has_draft_ = false;
+  Draft draft_;
+  std::deque<Draft> endorsed_;
+  uint32_t request_number_ = 0;
+  Duration timeout_ = 0;
+};
+
+}  // namespace distdb::ordered
+
+#endif  // DISTDB_CORE_ORDERED_LOG_FETCHER_H_
