@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/check.h"
 #include "core/foreign_record.h"
+#include "core/ordered/log_server.h"
 #include "core/ordered/recovery.h"
 
 namespace distdb::ordered {
@@ -13,8 +14,7 @@ namespace distdb::ordered {
 Engine::Engine(const Config& config, WellFormed well_formed)
     : node_(config, well_formed),
       peers_(static_cast<size_t>(config.nodes)),
-      again_wait_(config.resend_interval),
-      sum_(config.digester) {}
+      again_wait_(config.resend_interval) {}
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
     const Config& config, WellFormed well_formed,
@@ -67,8 +67,8 @@ void Engine::GoOn(Effects& effects) {
   } else if (again_at_ == kNever) {
     again_at_ = node_.now + again_wait_;
   }
-  WriteIntake(effects);
-  MaybeBeginSnapshot(effects);
+  checkpoints_.WriteDownload(effects);
+  checkpoints_.MaybeStart(effects);
 }
 
 void Engine::NoteWaiting() {
@@ -150,7 +150,7 @@ void Engine::HandleMessage(NodeId from, const Message& message,
         readmission_.NoteVote(from, ReadNumbers<Accept>(numbers).view);
       break;
     case MessageKind::kAsk:
-      HandleAsk(from, message, effects);
+      AnswerFetch(node_, fetcher_, checkpoints_, from, message, effects);
       break;
     case MessageKind::kGiveUp:
       monitor_.NoteRequest(from, ReadNumbers<GiveUp>(numbers).view);
@@ -182,12 +182,11 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       HandleVouch(from, message, effects);
       break;
     case MessageKind::kGet:
-      if (!shelf_.Serve(from, ReadNumbers<Get>(numbers), node_.now, effects)) {
-        SayVouches(NodeSet::Of(from), effects);
-      }
+      checkpoints_.HandleGet(from, ReadNumbers<Get>(numbers), effects);
       break;
     case MessageKind::kPiece:
-      if (transfer_.HandlePiece(from, message, effects)) WriteIntake(effects);
+      if (transfer_.HandlePiece(from, message, effects))
+        checkpoints_.WriteDownload(effects);
       break;
     case MessageKind::kKnow:
       readmission_.HandleKnow(from, ReadNumbers<Know>(numbers), effects);
@@ -215,7 +214,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
         monitor_.pace().NoteDurable(node_.now, node_.wal.durable_seals());
         break;
       default:
-        FinishSnapshotRecord(*record, effects);
+        if (checkpoints_.NoteDurable(*record)) CompleteCheckpoint(effects);
     }
   }
   GoOn(effects);
@@ -298,11 +297,10 @@ bool Engine::Lacks() const {
 
 Time Engine::NextDeadline() const {
   const bool has_more =
-      !at_mark_ &&
+      !checkpoints_.IsDue() &&
       node_.log.applied_index() <
           std::min(node_.log.commit_index(), node_.log.entries().durable());
-  const bool has_to_save =
-      node_.wal.snapshots().IsOverdue() && MayBeginSnapshot();
+  const bool has_to_save = checkpoints_.IsOverdue();
   if (has_more || has_to_save || reads_.is_wanted()) {
     return node_.now;
   }
@@ -343,7 +341,7 @@ PeerView Engine::View(NodeId peer) const {
   return {.up = node_.peers.IsUp(peer),
           .watermarks = node_.log.entries().WritesUpTo(
               std::max(node_.peers.CommitIndexOf(peer),
-                       compactor_.replicated_index()),
+                       checkpoints_.replicated_index()),
               node_.log.applied_index(), node_.log.applied_sessions())};
 }
 
@@ -384,7 +382,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   if (!state.ok()) return state.status();
   for (const Record& record : records) {
     if (!node_.wal.Recover(record)) return NoSuchInstance(record);
-    if (IsOfSnapshot(record.kind)) NoteSnapshotRecord(record);
+    if (IsOfSnapshot(record.kind)) checkpoints_.Track(record);
   }
   node_.log.Restore(*state);
   node_.views.Restore(state->view, state->installed);
@@ -434,16 +432,16 @@ void Engine::Deliver(Effects& effects) {
   if (node_.log.applied_index() >= end) return;
   const Duration usual = monitor_.UsualLatency(node_.leader());
   // A snapshot is of one place of the log. What follows is delivered next.
-  while (node_.log.applied_index() < end && !at_mark_) {
+  while (node_.log.applied_index() < end && !checkpoints_.IsDue()) {
     const uint64_t before = node_.log.applied_bytes();
     const Entry& entry = node_.log.ApplyNext();
     monitor_.pace().NoteApplied(node_.now, entry, usual, monitor_.Timeout());
     if (entry.LetsInDisk()) readmission_.NoteApplied(entry, effects);
 
     if (entry.LetsInDisk()) {
-      MarkHere();
-    } else if (node_.log.applied_bytes() / MarkBytes() > before / MarkBytes()) {
-      at_mark_ = MayBeginSnapshot(/*soon=*/true);
+      checkpoints_.TakeHere();
+    } else {
+      checkpoints_.NoteApplied(before);
     }
 
     if (entry.ListsMembers()) {
@@ -460,7 +458,7 @@ void Engine::Deliver(Effects& effects) {
   }
   // By others.
   FindReadable();
-  NoteFloor();
+  Compact();
 }
 
 InstanceId Engine::Propose(Payload payload, Effects& effects) {
@@ -524,6 +522,78 @@ void Engine::HandleFetchFailure(LogFetcher::Failure failure, Effects& effects) {
       !attestations_.IsAnyAhead()) {
     readmission_.Revoke(effects);
   }
+}
+
+void Engine::HandleVouch(NodeId from, const Message& message,
+                         Effects& effects) {
+  const auto vouch = ReadNumbers<Vouch>(message.digest);
+  if (message.payload.size() == 0) {
+    return attestations_.NoteCompacted(from, vouch.index);
+  }
+  const bool is_first =
+      attestations_.Add(from, {vouch.index, vouch.pieces, message.payload});
+  if (!checkpoints_.CompareWithPeers()) DiscardState(effects);
+  if (vouch.index <= node_.log.commit_index()) return;
+  // A transfer needs the attestations of f more nodes.
+  if (is_first) node_.Send(node_.others().Without(from), Get(), effects);
+  node_.log.Commit(transfer_.MaybeStart(effects));
+}
+
+void Engine::CompleteCheckpoint(Effects& effects) {
+  if (transfer_.IsWriting()) InstallCheckpoint(effects);
+  if (checkpoints_.empty()) return;  // Its state was discarded meanwhile.
+  checkpoints_.AttestLatest(effects);
+  if (!checkpoints_.CompareWithPeers()) DiscardState(effects);
+  Compact();
+  checkpoints_.DiscardRecords(effects);
+}
+
+void Engine::InstallCheckpoint(Effects& effects) {
+  StateTransfer::Download download = transfer_.Finish();
+  const State& state = download.state;
+  const Index index = state.place.index;
+  VotedLog& log = node_.log;
+  // The log may have caught up meanwhile, but the disk no longer has its start.
+  if (index <= log.applied_index()) return log.Compact(index);
+
+  effects.restored = {.after = log.applied_index(),
+                      .position = index,
+                      .entries = std::move(download.pieces)};
+  if (!log.Has(state.place)) normal_case_.YieldToCheckpoint(index, effects);
+  const std::vector<Session> before = log.applied_sessions();
+  log.Install(state);
+  fetcher_.Cancel();
+  if (state.members.has_value() &&
+      state.members->number > node_.configuration.number()) {
+    for (const NodeId peer :
+         NodeSet::FirstN(node_.config.nodes).Without(node_.self())) {
+      if (log.AppliedSession(peer).disk != before[peer.value()].disk) {
+        ForgetPeer(peer);
+      }
+    }
+    node_.configuration.Adopt(*state.members, state.listed);
+    BeginMembers(effects);
+  }
+  readmission_.NoteCheckpointInstalled(effects);
+  proposer_.NoteApplied(nullptr);
+  FindReadable();
+}
+
+// The node starts over as if it had lost its disk.
+void Engine::DiscardState(Effects& effects) {
+  effects.restored = {.after = node_.log.applied_index(), .position = 0};
+  node_.log.Reset();
+  node_.configuration.DropPending();
+  checkpoints_.Reset();
+  normal_case_.Reset();
+  fetcher_.Clear();
+  readmission_.Revoke(effects);
+}
+
+void Engine::Compact() {
+  checkpoints_.CompactLog();
+  const Index oldest = node_.log.chain().base();
+  if (oldest > 0) normal_case_.DropUnmatchedSeals(oldest - 1);
 }
 
 }  // namespace distdb::ordered

@@ -44,6 +44,7 @@
 #include "core/ordered/attestations.h"
 #include "core/ordered/chain.h"
 #include "core/ordered/checkpoint_store.h"
+#include "core/ordered/checkpoints.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/configuration.h"
 #include "core/ordered/disk_status.h"
@@ -97,8 +98,12 @@ class Engine final : public Replicator {
   void HandleMessage(NodeId from, const Message&, Effects&) override;
   void HandlePersisted(Token token, Effects& effects) override;
   void HandlePersistFailed(Token token, Effects& effects) override;
-  void HandleLoaded(const Record& record, Effects& effects) override;
-  void HandleLoadFailed(Token token, Effects& effects) override;
+  void HandleLoaded(const Record& record, Effects& effects) override {
+    checkpoints_.HandleLoaded(record, effects);
+  }
+  void HandleLoadFailed(Token token, Effects& effects) override {
+    checkpoints_.HandleLoadFailed(token, effects);
+  }
   void HandlePeerUp(NodeId peer, Effects& effects) override;
   void HandlePeerDown(NodeId peer) override;
   void HandleRoundTrip(NodeId peer, Duration time) override;
@@ -110,10 +115,14 @@ class Engine final : public Replicator {
   size_t SnapshotBytesMax() const override {
     return node_.wal.snapshots().BytesMax();
   }
-  bool WantsEntries() const override;
-  SnapshotPoint SnapshotOf() const override;
-  void NotePassed(absl::string_view key) override { sum_.Pass(key); }
-  void AppendEntries(Payload entries, bool last, Effects& effects) override;
+  bool WantsEntries() const override { return checkpoints_.WantsEntries(); }
+  SnapshotPoint SnapshotOf() const override { return checkpoints_.Point(); }
+  void NotePassed(absl::string_view key) override {
+    checkpoints_.NotePassed(key);
+  }
+  void AppendEntries(Payload entries, bool last, Effects& effects) override {
+    checkpoints_.AppendEntries(std::move(entries), last, effects);
+  }
 
   Time NextDeadline() const override;
   Seq Watermark(NodeId origin) const override;
@@ -185,28 +194,6 @@ class Engine final : public Replicator {
   void PleadForMembers(const Entry& entry, bool of_listener, Effects& effects);
   void AskToCount(Effects& effects);
 
-  void HandleAsk(NodeId from, const Message& message, Effects& effects);
-
-  // retention.cc
-  void NoteFloor();
-  void ForgetMore();  // Though some members lack it.
-  // After so much log there is a place at which all nodes begin a snapshot.
-  uint64_t MarkBytes() const;
-  bool MayBeginSnapshot(bool soon = false) const;
-  void MarkHere();  // For a machine that needs the state of this place.
-  void MaybeBeginSnapshot(Effects& effects);
-  void BeginSnapshot(const State& state, Effects& effects);
-  void FinishSnapshotRecord(const Record& record, Effects& effects);
-  void NoteSnapshotRecord(const Record& record);
-
-  // transfer.cc
-  void SayVouches(NodeSet to, Effects& effects);
-  void FindStable(Effects& effects);
-  void LoseState(Effects& effects);
-  void HandleVouch(NodeId from, const Message& message, Effects& effects);
-  void WriteIntake(Effects& effects);
-  void Install(Effects& effects);
-
   absl::Status Recover(absl::Span<const Record> records,
                        std::vector<Delivery>& recovered);
 
@@ -218,6 +205,12 @@ class Engine final : public Replicator {
 
   void CatchUp(Effects& effects);
   void HandleFetchFailure(LogFetcher::Failure failure, Effects& effects);
+
+  void HandleVouch(NodeId from, const Message& message, Effects& effects);
+  void CompleteCheckpoint(Effects& effects);
+  void InstallCheckpoint(Effects& effects);
+  void DiscardState(Effects& effects);
+  void Compact();
 
   NodeState node_;
   Lists lists_;
@@ -232,12 +225,6 @@ class Engine final : public Replicator {
   bool lacks_ = false;
   Time behind_since_;  // Or since it last asked, or got more.
 
-  bool at_mark_ = false;  // There all nodes begin a snapshot.
-  State snapshot_of_;     // But for the sum.
-  StateSum sum_;
-  Checkpoint writing_;
-  CheckpointStore shelf_;
-  sequence::Compactor compactor_{node_.config};
   Reads reads_{node_.configuration.quorums(), node_.config.nodes,
                node_.config.self, node_.config.raft.process};
   ViewChangeMessages view_changes_{node_};
@@ -250,8 +237,9 @@ class Engine final : public Replicator {
                            &monitor_};
   Attestations attestations_{node_};
   StateTransfer transfer_{node_, &attestations_};
-  Index pieces_written_ = 0;
   LogFetcher fetcher_{node_, &view_changes_, &normal_case_, &monitor_};
+  Checkpoints checkpoints_{node_,      attestations_,          fetcher_,
+                           &node_.log, &node_.wal.snapshots(), &transfer_};
 };
 
 }  // namespace distdb::ordered

@@ -169,7 +169,7 @@ void Engine::TakeMembers(Effects& effects) {
   BeginMembers(effects);
   // A machine that is new, or loses its disk later, learns who votes from f + 1 equal
   // checkpoints. Those that are made on request differ while clients write.
-  MarkHere();
+  checkpoints_.TakeHere();
 }
 
 void Engine::BeginMembers(Effects& effects) {

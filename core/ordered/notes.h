@@ -76,9 +76,6 @@ struct Lists {
   Time asked_at;          // Since when the next list is asked for,
   Time asked_last;        // and when it was last.
   uint32_t given_up = 0;  // So many leaders were given up for a listener.
-  Time state_at;   // Since when this node is asked for a state that it lacks,
-  Time wanted_at;  // and when it was last.
-  uint32_t states = 0;  // So many snapshots it has written for that.
 };
 
 }  // namespace distdb::ordered

@@ -92,7 +92,7 @@ constexpr size_t ContentsMax(const Quorums& quorums) {
 struct State {
   Place place;             // After this entry.
   Digest sum;              // Of the store (state_sum.h).
-  uint64_t log_bytes = 0;  // See Engine::MarkBytes.
+  uint64_t log_bytes = 0;  // See VotedLog::applied_bytes.
   std::vector<sequence::Session> sessions;
   std::optional<Members> members;  // Where they have changed,
   Place listed;                    // and which entry says so.

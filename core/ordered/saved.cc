@@ -50,16 +50,15 @@ void FieldsOf(Archive& archive, NextLog& log) {
 template <typename Archive>
 void FieldsOf(Archive& archive, Lists& lists) {
   archive(lists.counted, lists.count_at, lists.asked_at, lists.given_up,
-          lists.asked_last, lists.states, lists.wanted_at, lists.state_at);
+          lists.asked_last);
 }
 
 template <typename Archive>
 void Engine::Fields(Archive& archive) {
   archive(node_, lists_, has_ticked_, InPlace{peers_}, next_log_, again_at_,
-          again_wait_, lacks_, behind_since_, at_mark_, snapshot_of_, sum_,
-          writing_, shelf_, compactor_, reads_, view_changes_, monitor_,
-          normal_case_, readmission_, attestations_, transfer_, pieces_written_,
-          fetcher_);
+          again_wait_, lacks_, behind_since_, reads_, view_changes_, monitor_,
+          normal_case_, readmission_, attestations_, transfer_, fetcher_,
+          checkpoints_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

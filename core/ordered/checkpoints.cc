@@ -1,0 +1,256 @@
+#include "core/ordered/checkpoints.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/check.h"
+#include "core/little_endian.h"
+#include "core/ordered/checkpoint_header.h"
+#include "core/ordered/configuration.h"
+#include "core/ordered/draft.h"
+#include "core/sequence/log.h"
+
+namespace distdb::ordered {
+
+bool Checkpoints::CanStart(bool soon) const {
+  return (writer_.MayBegin() || (soon && writer_.IsSettling())) &&
+         !transfer_.IsActive() && !node_.configuration.pending().has_value() &&
+         (node_.disk.is_admitted() || !node_.votes.IsConfigurationStale());
+}
+
+void Checkpoints::NoteApplied(uint64_t bytes_before) {
+  DISTDB_CHECK(!is_due_, "no entry is applied while a checkpoint is due");
+  // With powers of two, nodes with different intervals still share some entries.
+  const uint64_t interval = std::bit_ceil(uint64_t{writer_.LogBytes()});
+  if (log_.applied_bytes() / interval > bytes_before / interval) {
+    is_due_ = CanStart(/*soon=*/true);
+  }
+}
+
+void Checkpoints::TakeHere() {
+  requested_since_ = node_.now;
+  if (!writer_.IsMakingRoom() && !transfer_.IsWriting()) Abort();
+  is_due_ = CanStart(/*soon=*/true);
+}
+
+void Checkpoints::Abort() {
+  if (writer_.is_under_way() && !writer_.IsEnding()) writer_.GiveUp();
+}
+
+void Checkpoints::MaybeStart(Effects& effects) {
+  // The state after a reconfiguration entry must name the new members.
+  const Configuration& configuration = node_.configuration;
+  if (configuration.pending().has_value() ||
+      (is_due_ && writer_.IsSettling())) {
+    return;
+  }
+  const bool is_wanted = std::exchange(is_due_, false) || writer_.IsOverdue();
+  if (!is_wanted || !CanStart()) return;
+  State state{.place = log_.chain().PlaceAt(log_.applied_index()),
+              .log_bytes = log_.applied_bytes(),
+              .sessions = log_.applied_sessions(),
+              .listed = configuration.first_view().place};
+  if (configuration.number() > 0) state.members = configuration.members();
+  Start(state, effects);
+}
+
+void Checkpoints::Start(const State& state, Effects& effects) {
+  const sequence::Log& entries = log_.entries();
+  const CheckpointHeader header{
+      .state = state,
+      .base = transfer_.IsWriting() ? state.place
+                                    : log_.chain().PlaceAt(entries.base()),
+      .view = node_.view(),
+      .installed = node_.views.installed(),
+      .accepted_index = log_.accepted_index(),
+      .accepted_head = log_.accepted_head(),
+      .locked_index = log_.locked_index(),
+      .read_index = log_.read_index(),
+      .disk = node_.disk.Recorded(),
+      .configurations = node_.configuration.history()};
+  // Records are not in log order: a draft is written before it joins the log.
+  compactor_.BeginSnapshot(node_.wal.journal().FirstPending());
+  for (Index i = std::max(header.base.index, entries.base()) + 1;
+       i <= entries.durable(); ++i) {
+    compactor_.Pin(entries.RecordOf(i));
+  }
+  for (const Draft& draft : fetcher_.endorsed()) {
+    for (const Draft::Item& item : draft.items) {
+      if (item.token != Token()) compactor_.Pin(item.token);
+    }
+  }
+  writer_.Begin(Payload(WriteCheckpointHeader(header)), effects);
+  writing_ = {.number = writer_.number(), .index = state.place.index};
+  state_ = state;
+  sum_ = StateSum(node_.config.digester);
+  pieces_written_ = 0;
+}
+
+SnapshotPoint Checkpoints::Point() const {
+  const bool is_local = writer_.is_under_way() && !transfer_.IsWriting();
+  return {writer_.number(),
+          is_local ? std::optional(state_.place.index) : std::nullopt};
+}
+
+void Checkpoints::AppendEntries(Payload entries, bool last, Effects& effects) {
+  const absl::Status added = sum_.Add(entries.bytes());
+  DISTDB_CHECK(added.ok(), "the store's own entries are well formed");
+  if (last) {
+    state_.sum = sum_.Finish();
+    writing_.state = Payload(WriteState(state_));
+  }
+  writer_.AppendEntries(std::move(entries), last, effects, writing_.state);
+}
+
+void Checkpoints::WriteDownload(Effects& effects) {
+  transfer_.CancelIfObsolete();
+  if (!transfer_.IsVerified()) return;
+  const StateTransfer::Download& download = transfer_.download();
+  if (!transfer_.IsWriting()) {
+    Abort();  // A local checkpoint would be of an older state.
+    if (!writer_.MayBegin()) return;
+    transfer_.StartWriting();
+    return Start(download.state, effects);
+  }
+  const size_t total = download.pieces.size();
+  if (!writer_.WantsEntries() || pieces_written_ == total) return;
+  const Payload& piece = download.pieces[pieces_written_++];
+  writer_.AppendEntries(piece, pieces_written_ == total, effects,
+                        download.attestation.state);
+}
+
+bool Checkpoints::NoteDurable(const Record& record) {
+  const bool is_complete = writer_.Finish(record);
+  Track(record);
+  return is_complete;
+}
+
+void Checkpoints::Track(const Record& record) {
+  const bool is_current = writing_.number == record.instance.seq;
+  if (record.kind == RecordKind::kSnapshotBegin) {
+    if (!is_current) {
+      ByteReader header(record.payload.bytes());
+      writing_ = {.number = record.instance.seq, .index = header.ReadU64()};
+    }
+    writing_.begin = record.token;
+  } else if (record.kind == RecordKind::kSnapshotEntries && is_current) {
+    writing_.runs.push_back(record.token);
+  } else if (record.kind == RecordKind::kSnapshotEnd && is_current) {
+    writing_.state = record.payload;
+    store_.Add(std::exchange(writing_, {}));
+  }
+}
+
+// --- Serving other nodes ---
+
+void Checkpoints::Attest(NodeSet to, const Checkpoint& checkpoint,
+                         Effects& effects) const {
+  node_.Send(to, Vouch{checkpoint.index, checkpoint.runs.size()}, effects,
+             std::string(checkpoint.state.bytes()));
+}
+
+void Checkpoints::AttestLatest(Effects& effects) const {
+  DISTDB_CHECK(!empty(), "only a durable checkpoint is attested");
+  Attest(node_.others(), store_.all().back(), effects);
+}
+
+void Checkpoints::Offer(NodeId peer, Effects& effects) {
+  const Time now = node_.now;
+  if (now >= std::exchange(last_request_at_, now) + IdleTime()) {
+    requested_since_ = now;
+  }
+  const std::deque<Checkpoint>& all = store_.all();
+  const Index latest = all.empty() ? 0 : all.back().index;
+  // If requests go on, no f + 1 nodes may have a checkpoint in common. New ones
+  // match once writes pause. They back off, as a Byzantine node may ask for ever.
+  const Duration wait = IdleTime() << std::min(taken_on_request_, 6u);
+  const bool has_waited =
+      latest < log_.applied_index() && now >= requested_since_ + wait;
+  if (has_waited) ++taken_on_request_;
+  // The disk may have been full at the last reconfiguration.
+  if (has_waited || latest < node_.configuration.first_view().place.index) {
+    requested_since_ = now;
+    is_due_ = CanStart(/*soon=*/true);
+  }
+  // After a reconfiguration the latest comes first: the members of an old
+  // checkpoint may all be gone.
+  const bool latest_first = node_.configuration.number() > 0;
+  for (size_t i = 0; i < all.size(); ++i) {
+    Attest(NodeSet::Of(peer), all[latest_first ? all.size() - 1 - i : i],
+           effects);
+  }
+}
+
+void Checkpoints::HandleGet(NodeId from, const Get& get, Effects& effects) {
+  if (!store_.Serve(from, get, node_.now, effects)) Offer(from, effects);
+}
+
+void Checkpoints::HandleLoaded(const Record& record, Effects& effects) {
+  if (const auto served = store_.Take(record.token)) {
+    effects.send.push_back(
+        {served->to, node_.MessageOf(served->piece, record.payload)});
+  }
+}
+
+void Checkpoints::HandleLoadFailed(Token token, Effects& effects) {
+  if (token != Token(0) && !store_.NoteUnread(token)) return;
+  writer_.Want();  // A new checkpoint replaces the unreadable one.
+  MaybeStart(effects);
+}
+
+// --- Stability and compaction ---
+
+bool Checkpoints::CompareWithPeers() {
+  for (const Checkpoint& own : store_.all()) {
+    if (attestations_.Contradict(own.index, own.state)) return false;
+    const int attesters =
+        attestations_.AttestersOf(own.index, own.state).size() +
+        (node_.configuration.IsVoter() ? 1 : 0);
+    if (attesters > 2 * node_.quorums().faults) store_.SetStable(own.index);
+  }
+  store_.Clean(node_.now, IdleTime());
+  return true;
+}
+
+void Checkpoints::CompactLog() {
+  const sequence::Log& entries = log_.entries();
+  const Index applied = log_.applied_index();
+  Index replicated = applied;
+  for (const NodeId peer : node_.others()) {
+    replicated = std::min(replicated, node_.peers.CommitIndexOf(peer));
+  }
+  log_.Compact(compactor_.Advance(replicated, entries, applied));
+  if (compactor_.ExceedsSoftLimit(entries)) {
+    store_.Clean(node_.now, IdleTime());
+    std::vector<Index> connected;
+    for (const NodeId peer : node_.others() & node_.peers.up()) {
+      connected.push_back(node_.peers.CommitIndexOf(peer));
+    }
+    const Index covered = std::min(store_.first(), store_.stable());
+    log_.Compact(compactor_.Shed(entries, applied, covered, connected));
+  }
+  log_.CompactDigests();
+}
+
+void Checkpoints::DiscardRecords(Effects& effects) const {
+  if (empty()) return;
+  effects.discard_before =
+      std::min({writer_.begin(), compactor_.pinned(), store_.begin()});
+}
+
+void Checkpoints::Reset() {
+  Abort();
+  transfer_.Cancel();
+  writing_ = {};
+  store_ = CheckpointStore();
+}
+
+}  // namespace distdb::ordered

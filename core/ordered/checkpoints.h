@@ -1,0 +1,134 @@
+// Checkpoints: takes, attests and serves checkpoints, and compacts the log.
+//
+// All nodes take checkpoints at the same entries: whenever the applied log has
+// grown by a power of two in bytes, and after a readmission or reconfiguration.
+// They broadcast the digest of the state (VOUCH). As in PBFT, a checkpoint is
+// *stable* once 2f + 1 nodes attest it. Then f + 1 correct nodes can send it, so
+// the entries before it may be compacted although some member still lacks them.
+//
+// The comparison also detects a local state that is corrupted.
+//
+// Invariant: no entry is applied between the decision to take a checkpoint and
+// its start (IsDue), so that it is of the same entry as those of other nodes.
+
+#ifndef DISTDB_CORE_ORDERED_CHECKPOINTS_H_
+#define DISTDB_CORE_ORDERED_CHECKPOINTS_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/strings/string_view.h"
+#include "core/effects.h"
+#include "core/node_set.h"
+#include "core/ordered/attestations.h"
+#include "core/ordered/checkpoint_store.h"
+#include "core/ordered/log_fetcher.h"
+#include "core/ordered/messages.h"
+#include "core/ordered/node_state.h"
+#include "core/ordered/proofs.h"
+#include "core/ordered/state_sum.h"
+#include "core/ordered/state_transfer.h"
+#include "core/ordered/voted_log.h"
+#include "core/payload.h"
+#include "core/record.h"
+#include "core/sequence/compactor.h"
+#include "core/sequence/index.h"
+#include "core/snapshot_writer.h"
+#include "core/streams.h"
+#include "core/types.h"
+
+namespace distdb::ordered {
+
+class Checkpoints {
+ public:
+  Checkpoints(const NodeState& node, const Attestations& attestations,
+              const LogFetcher& fetcher, VotedLog* log, SnapshotWriter* writer,
+              StateTransfer* transfer)
+      : node_(node),
+        attestations_(attestations),
+        fetcher_(fetcher),
+        log_(*log),
+        writer_(*writer),
+        transfer_(*transfer),
+        compactor_(node.config),
+        sum_(node.config.digester) {}
+
+  bool IsDue() const { return is_due_; }
+  // Whether the log has grown so much that it cannot wait for a common entry.
+  bool IsOverdue() const { return writer_.IsOverdue() && CanStart(); }
+  bool empty() const { return store_.all().empty(); }
+  Index replicated_index() const { return compactor_.replicated_index(); }
+
+  // Taking checkpoints. An entry was applied to a log of `bytes_before`.
+  void NoteApplied(uint64_t bytes_before);
+  // Takes one at the applied index, for a machine that needs exactly this state.
+  void TakeHere();
+  void MaybeStart(Effects& effects);
+  // Writes the next part of a downloaded checkpoint.
+  void WriteDownload(Effects& effects);
+  // Replica supplies the store's entries through these; see replicator.h.
+  bool WantsEntries() const {
+    return !transfer_.IsWriting() && writer_.WantsEntries();
+  }
+  SnapshotPoint Point() const;
+  void NotePassed(absl::string_view key) { sum_.Pass(key); }
+  void AppendEntries(Payload entries, bool last, Effects& effects);
+  // A checkpoint's record is durable. Returns whether that completes it.
+  bool NoteDurable(const Record& record);
+  // Takes note of a durable record, also of one that an earlier process wrote.
+  void Track(const Record& record);
+
+  // Serving other nodes.
+  void AttestLatest(Effects& effects) const;
+  // Attests all checkpoints to `peer`, and takes a new one if none may help it.
+  void Offer(NodeId peer, Effects& effects);
+  void HandleGet(NodeId from, const Get& get, Effects& effects);
+  void HandleLoaded(const Record& record, Effects& effects);
+  void HandleLoadFailed(Token token, Effects& effects);
+
+  // Finds the stable checkpoint. Returns false if f + 1 nodes contradict a local
+  // one: then a bit has flipped here, in memory or on the way to the disk.
+  bool CompareWithPeers();
+  void CompactLog();
+  // Frees the records that neither recovery nor a kept checkpoint needs.
+  void DiscardRecords(Effects& effects) const;
+  void Reset();
+
+  void Fields(auto& archive) {
+    archive(compactor_, store_, is_due_, writing_, state_, sum_,
+            pieces_written_, requested_since_, last_request_at_,
+            taken_on_request_);
+  }
+
+ private:
+  // A node that asks for nothing for this long has stopped its transfer.
+  Duration IdleTime() const { return 4 * node_.config.resend_interval_max; }
+  // With `soon`, the previous checkpoint may still be on its way to the disk.
+  bool CanStart(bool soon = false) const;
+  void Start(const State& state, Effects& effects);
+  void Abort();
+  void Attest(NodeSet to, const Checkpoint& checkpoint, Effects& effects) const;
+
+  const NodeState& node_;
+  const Attestations& attestations_;
+  const LogFetcher& fetcher_;
+  VotedLog& log_;
+  SnapshotWriter& writer_;
+  StateTransfer& transfer_;
+  sequence::Compactor compactor_;
+  CheckpointStore store_;
+  bool is_due_ = false;
+  // The checkpoint being written.
+  Checkpoint writing_;
+  State state_;
+  StateSum sum_;
+  size_t pieces_written_ = 0;
+  // Checkpoints that are taken on request.
+  Time requested_since_;
+  Time last_request_at_;
+  uint32_t taken_on_request_ = 0;
+};
+
+}  // namespace distdb::ordered
+
+#endif  // DISTDB_CORE_ORDERED_CHECKPOINTS_H_
