@@ -38,7 +38,7 @@ void Engine::GoOn(Effects& effects) {
   if (monitor_.pace().IsSlow(node_.now) && node_.views.IsNormal())
     monitor_.Suspect(effects);
   MaybeTakeMembers(effects);
-  MaybeLeave(effects);
+  view_changer_.MaybeEnterView(effects);
   fetcher_.DropConflictingDrafts();
   // A new view would have it fetch another log, and drop the one that it needs.
   const bool fetches_end =
@@ -46,11 +46,9 @@ void Engine::GoOn(Effects& effects) {
       node_.configuration.certificate().has_value() &&
       fetcher_.target()->head == node_.configuration.certificate()->place;
   if (!fetches_end) {
-    MaybeChoose(effects);
-    MaybeJudge(effects);
-    MaybeBegin(effects);
+    if (view_changer_.Advance(effects)) StartView(effects);
   }
-  if (!next_log_.is_refused) monitor_.MaybeWithdraw(effects);
+  if (!view_changer_.has_rejected()) monitor_.MaybeWithdraw(effects);
   monitor_.UnwatchOrdered();
   NoteWaiting();
   if (!HasToSayAgain()) {
@@ -156,10 +154,11 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       monitor_.NoteRequest(from, ReadNumbers<GiveUp>(numbers).view);
       break;
     case MessageKind::kLeft:
-      HandleLeft(from, message);
+      readmission_.NoteViewChange(from);
+      view_changes_.Add(from, ReadNumbers<Left>(numbers).view, message.payload);
       break;
     case MessageKind::kChoice:
-      HandleChoice(from, message);
+      view_changer_.HandleProposal(from, message);
       break;
     case MessageKind::kSafe:
       HandleSafe(from, message, effects);
@@ -265,16 +264,7 @@ void Engine::SayAgain(NodeSet to, Effects& effects) {
     return normal_case_.Retransmit(to, effects);
   if (!node_.CanVote()) return;
   SayEnd(to, effects);
-  if (!node_.views.IsNormal() && node_.wal.IsViewDurable()) {
-    node_.Send(to, Left{node_.view()}, effects, next_log_.statement);
-    const Message* const own = PeerOf(node_.self()).ChoiceFor(node_.view());
-    if (own != nullptr) effects.send.push_back({to, *own});
-    if (next_log_.safe.has_value() &&
-        node_.wal.durable_entries() >= next_log_.safe_needs) {
-      node_.Send(to, Safe{node_.view(), next_log_.safe->place.index}, effects,
-                 WriteSigned(*next_log_.safe));
-    }
-  }
+  view_changer_.Retransmit(to, effects);
   if (monitor_.suspected_view() != 0)
     node_.Send(to, GiveUp{monitor_.suspected_view()}, effects);
   normal_case_.Retransmit(to, effects);
@@ -385,9 +375,8 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
     if (IsOfSnapshot(record.kind)) checkpoints_.Track(record);
   }
   node_.log.Restore(*state);
-  node_.views.Restore(state->view, state->installed);
+
   fetcher_.Restore(std::move(state->endorsed));
-  PeerOf(node_.self()).safe_in = state->endorsed_view;
 
   lists_.counted = node_.configuration.first_view().place.index;
   reads_.SetQuorums(node_.quorums());
@@ -408,18 +397,16 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
               .life +
           1,
       node_.now);
-  const bool is_alone = node_.OtherVoters().empty();
-  if (!records.empty() && !is_alone) node_.views.Fence();
-  if (node_.views.MayLead() && node_.leader() == node_.self())
-    node_.views.Lead();
+
   normal_case_.Resume();
-  if (!node_.views.IsNormal()) next_log_.statement = MyStatement();
+  view_changer_.Restore(*state, /*has_run=*/!records.empty());
   return absl::OkStatus();
 }
 
 void Engine::ForgetPeer(NodeId node) {
   PeerOf(node).ForgetWords();
   node_.votes.Forget(node);
+  view_changer_.Forget(node);
   attestations_.Forget(node);
   readmission_.Forget(node);
   view_changes_.Forget(node);
@@ -511,9 +498,7 @@ void Engine::CatchUp(Effects& effects) {
 }
 
 void Engine::HandleFetchFailure(LogFetcher::Failure failure, Effects& effects) {
-  if (failure == LogFetcher::Failure::kTooLong &&
-      node_.leader() != node_.self())
-    next_log_.is_refused = true;
+  if (failure == LogFetcher::Failure::kTooLong) view_changer_.RejectProposal();
   if (failure != LogFetcher::Failure::kUnavailable) return;
   node_.views.DropCertificate();
   // Entries are compacted without a checkpoint only once every member has
@@ -594,6 +579,43 @@ void Engine::Compact() {
   checkpoints_.CompactLog();
   const Index oldest = node_.log.chain().base();
   if (oldest > 0) normal_case_.DropUnmatchedSeals(oldest - 1);
+}
+
+void Engine::HandleLetLead(NodeId node, Effects& effects) {
+  if (!node_.quorums().voters.Contains(node)) return;
+  monitor_.TransferLeadership(node);
+  GoOn(effects);
+}
+
+void Engine::HandleSafe(NodeId from, const Message& message, Effects& effects) {
+  const auto safe = ReadNumbers<Safe>(message.digest);
+  if (safe.view != node_.configuration.NextFirstView()) {
+    return view_changer_.HandleEndorsement(from, message);
+  }
+  ByteReader reader(message.payload.bytes());
+  HearOfEnd(from, ReadSigned(safe.index, reader), effects);
+}
+
+void Engine::HandleBegun(NodeId from, const Message& message,
+                         Effects& effects) {
+  ByteReader reader(message.payload.bytes());
+  const auto certificate = ReadBeginning(reader, node_.config.nodes);
+  if (!certificate.has_value() || reader.remaining() > 0) {
+    node_.ReportMalformed(from, effects);
+  } else if (certificate->view == node_.configuration.NextFirstView()) {
+    PeerOf(from).next_told = certificate->place;
+    if (ProvesNextMembers(*certificate))
+      HearOfNextMembers(*certificate, from, effects);
+  } else {
+    view_changer_.HandleCertificate(from, *certificate, effects);
+  }
+}
+
+void Engine::StartView(Effects& effects) {
+  again_wait_ = node_.config.resend_interval;
+  node_.proposals.SetRetryInterval(node_.RetryInterval());
+  readmission_.MaybeRejoin(effects);
+  proposer_.Retry(/*broadcast=*/false, effects);
 }
 
 }  // namespace distdb::ordered

@@ -65,6 +65,7 @@
 #include "core/ordered/state_transfer.h"
 #include "core/ordered/times.h"
 #include "core/ordered/view_change_messages.h"
+#include "core/ordered/view_changer.h"
 #include "core/ordered/view_state.h"
 #include "core/ordered/vote_tally.h"
 #include "core/ordered/voted_log.h"
@@ -150,9 +151,6 @@ class Engine final : public Replicator {
 
   Peer& PeerOf(NodeId node) { return peers_[node.value()]; }
   const Peer& PeerOf(NodeId node) const { return peers_[node.value()]; }
-  InstanceId Self() const {
-    return {node_.config.epoch, node_.config.self, Seq(node_.views.current())};
-  }
 
   void GoOn(Effects& effects);  // Does whatever can be done now.
   void NoteWaiting();           // Since when something waits, or is lacking.
@@ -161,25 +159,6 @@ class Engine final : public Replicator {
   bool Lacks() const;  // Whether others have accepted what is not here.
   void FindReadable();
   void SayAgain(NodeSet to, Effects& effects);
-
-  void MaybeLeave(Effects& effects);
-  void Enter(ordered::View view, Effects& effects);
-  std::string MyStatement() const;
-  void HandleLeft(NodeId from, const Message& message);
-  // The log up to there, which this node holds.
-  Line LineTo(const Place& place);
-  void MaybeChoose(Effects& effects);
-  bool IsAllSigned(const Place& place);
-  void Choose(const Place&, absl::Span<const Witness> witnesses, Effects&);
-  void HandleChoice(NodeId from, const Message& message);
-  void MaybeJudge(Effects& effects);
-  // Whether the statements that `reader` has make that log safe, and all in it is signed.
-  bool IsTrueChoice(const Place& place, ByteReader& reader, Effects&);
-  void SaySafe(const Place& place, Effects& effects);
-  void HandleSafe(NodeId from, const Message& message, Effects& effects);
-  void HandleBegun(NodeId from, const Message& message, Effects& effects);
-  void MaybeBegin(Effects& effects);
-  void Begin(Beginning begun, Effects& effects);
 
   SignedPlace EndOfMembers() const;
   void SayEnd(NodeSet to, Effects& effects) const;
@@ -212,13 +191,16 @@ class Engine final : public Replicator {
   void DiscardState(Effects& effects);
   void Compact();
 
+  void HandleSafe(NodeId from, const Message& message, Effects& effects);
+  void HandleBegun(NodeId from, const Message& message, Effects& effects);
+  void StartView(Effects& effects);
+
   NodeState node_;
   Lists lists_;
   bool has_ticked_ = false;
 
   std::vector<Peer> peers_;
 
-  NextLog next_log_;
   Time again_at_ = kNever;
   Duration again_wait_ = 0;
 
@@ -240,6 +222,9 @@ class Engine final : public Replicator {
   LogFetcher fetcher_{node_, &view_changes_, &normal_case_, &monitor_};
   Checkpoints checkpoints_{node_,      attestations_,          fetcher_,
                            &node_.log, &node_.wal.snapshots(), &transfer_};
+  ViewChanger view_changer_{node_,         &node_.views,   &node_.log,
+                            &node_.wal,    &view_changes_, &monitor_,
+                            &normal_case_, &fetcher_};
 };
 
 }  // namespace distdb::ordered

@@ -176,10 +176,10 @@ void Engine::BeginMembers(Effects& effects) {
   lists_.counted = node_.configuration.first_view().place.index;
   lists_.given_up = 0;
   reads_.SetQuorums(node_.quorums());
-  node_.views.EnterConfiguration(node_.configuration.number());
-  next_log_ = NextLog();
+
   monitor_.UnwatchAll();  // Who is there still says it again.
-  Begin(node_.configuration.first_view(), effects);
+  view_changer_.InstallFirstView(effects);
+  StartView(effects);
   readmission_.NoteConfigurationStarted(effects);
   if (node_.leader() != node_.self() && !node_.peers.IsUp(node_.leader()))
     monitor_.Suspect(effects);

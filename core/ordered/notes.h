@@ -39,34 +39,9 @@ struct Peer {
   SignedPlace next_members;  // Where the next list stands, as it has signed,
   Place next_told;           // and as it says.
 
-  // As the leader of a view: with which log that begins.
-  std::optional<Message> choice;
-  const Message* ChoiceFor(View next) const {  // Null: there is none.
-    const bool is_there =
-        choice.has_value() && ReadNumbers<Choice>(choice->digest).view == next;
-    return is_there ? &*choice : nullptr;
-  }
-
-  // "`view` may begin with this log." Of this node, too.
-  View safe_in = 0;
-  SignedPlace safe;
-  bool is_safe_true = false;
-
   // Another machine may have had its number. What that one has said of views, logs and states
   // counts no more. The one that is there now says again what is needed.
   void ForgetWords() { *this = {}; }
-};
-
-// With which log the next view begins.
-struct NextLog {
-  std::string statement;          // What this node shows for it.
-  std::optional<Place> chosen;    // By its leader, once it is judged,
-  bool is_refused = false;        // unless it is not safe.
-  std::vector<Place> false_ones;  // Logs with entries that nobody has signed.
-  std::vector<Place> fetched;  // Not again, while it knows no more than this.
-  size_t known = 0;
-  std::optional<SignedPlace> safe;  // Own word,
-  uint64_t safe_needs = 0;          // once so many entries are on disk.
 };
 
 // Which members there are, and were (lists.cc).

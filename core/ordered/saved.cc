@@ -37,14 +37,7 @@ void FieldsOf(Archive& archive, State& state) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Peer& peer) {
-  archive(peer.next_members, peer.next_told, peer.choice, peer.safe_in,
-          peer.safe, peer.is_safe_true);
-}
-
-template <typename Archive>
-void FieldsOf(Archive& archive, NextLog& log) {
-  archive(log.statement, log.chosen, log.is_refused, log.false_ones,
-          log.fetched, log.known, log.safe, log.safe_needs);
+  archive(peer.next_members, peer.next_told);
 }
 
 template <typename Archive>
@@ -55,10 +48,10 @@ void FieldsOf(Archive& archive, Lists& lists) {
 
 template <typename Archive>
 void Engine::Fields(Archive& archive) {
-  archive(node_, lists_, has_ticked_, InPlace{peers_}, next_log_, again_at_,
-          again_wait_, lacks_, behind_since_, reads_, view_changes_, monitor_,
-          normal_case_, readmission_, attestations_, transfer_, fetcher_,
-          checkpoints_);
+  archive(node_, lists_, has_ticked_, InPlace{peers_}, again_at_, again_wait_,
+          lacks_, behind_since_, reads_, view_changes_, monitor_, normal_case_,
+          readmission_, attestations_, transfer_, fetcher_, checkpoints_,
+          view_changer_);
 }
 
 void Engine::Save(FieldWriter& writer) const {

@@ -1,0 +1,142 @@
+#include "core/ordered/log_selector.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/types/span.h"
+#include "core/check.h"
+#include "core/digest.h"
+#include "core/ordered/draft.h"
+#include "core/ordered/limits.h"
+#include "core/ordered/quorums.h"
+#include "core/sequence/index.h"
+#include "core/types.h"
+
+namespace distdb::ordered {
+
+std::optional<LogSelector::Selection> LogSelector::Select(
+    const std::vector<Witness>& witnesses, bool is_strict, Effects& effects) {
+  // With this many messages missing, no log can be safe.
+  const Quorums& quorums = node_.quorums();
+  const int missing = quorums.nodes - static_cast<int>(witnesses.size());
+  if (missing + quorums.faults - 1 >= quorums.decides) return std::nullopt;
+
+  const std::vector<Candidate> candidates = Candidates(witnesses);
+  for (const auto& [head, holder] : candidates) {
+    if (head.index < log_.commit_index() || IsForged(head) ||
+        !fetcher_.Holds(head)) {
+      continue;
+    }
+    Line line = HeldLog(head);
+    if (is_strict) line.verifiable = log_.chain().base();
+    std::vector<Witness> enough = FindEnough(quorums, witnesses, line);
+    if (enough.empty()) continue;
+    if (VerifySignatures(head)) return Selection{head, std::move(enough)};
+    forged_.push_back(head);
+  }
+
+  if (fetcher_.IsFetching(node_.view())) return std::nullopt;
+  const size_t evidence = 2 * witnesses.size() + (is_strict ? 0 : 1);
+  if (std::exchange(evidence_, evidence) != evidence) fetched_.clear();
+  for (const auto& [head, holder] : candidates) {
+    if (holder == nullptr || IsForged(head) || fetcher_.Holds(head) ||
+        absl::c_linear_search(fetched_, head) ||
+        FindEnough(quorums, witnesses, ClaimedLog(*holder)).empty()) {
+      continue;
+    }
+    fetched_.push_back(head);
+    fetcher_.Fetch({node_.view(), head}, holder->node, effects);
+    break;
+  }
+  return std::nullopt;
+}
+
+bool LogSelector::IsValid(const Place& head,
+                          absl::Span<const Witness> witnesses) {
+  DISTDB_CHECK(fetcher_.Holds(head), "a log is judged once it is here");
+  return head.index >= log_.commit_index() &&
+         IsSafe(node_.quorums(), witnesses, HeldLog(head)) &&
+         VerifySignatures(head);
+}
+
+void LogSelector::Reset() {
+  forged_.clear();
+  fetched_.clear();
+  evidence_ = 0;
+}
+
+// Returns the longest first.
+std::vector<LogSelector::Candidate> LogSelector::Candidates(
+    const std::vector<Witness>& witnesses) const {
+  const Index commit = log_.commit_index();
+  // A checkpoint of a later view may have replaced this view's initial log.
+  const Index own = std::min(
+      std::max(commit, node_.views.installed().place.index), log_.last_index());
+  std::vector<Candidate> candidates = {{log_.chain().PlaceAt(own)}};
+  for (const Witness& witness : witnesses) {
+    candidates.push_back({witness.LastPlace(), &witness});
+    candidates.push_back({witness.begun});
+  }
+  // The others would refuse to fetch so much. If the initial log has to be that
+  // long, a later leader holds it already.
+  const size_t bytes_max =
+      UncommittedBytesMax(node_.config, node_.others().size() + 2);
+  std::erase_if(candidates, [&](const Candidate& each) {
+    if (log_.Has(each.head)) return false;
+    const Draft* const draft = fetcher_.DraftOf(each.head);
+    return each.head.index > commit + UncommittedEntriesMax(node_.quorums()) ||
+           (draft != nullptr && draft->BytesAfter(commit) > bytes_max);
+  });
+  std::stable_sort(candidates.begin(), candidates.end(),
+                   [](const Candidate& a, const Candidate& b) {
+                     return a.head.index > b.head.index;
+                   });
+  return candidates;
+}
+
+Line LogSelector::HeldLog(const Place& head) const {
+  const Draft* const draft = fetcher_.DraftOf(head);
+  Line line{.forgotten = log_.chain().base()};
+  line.at = [this, draft, end = head.index](Index index) -> const Digest* {
+    if (index > end) return nullptr;
+    const bool is_drafted = draft != nullptr && index > draft->fork.index;
+    return is_drafted ? &draft->At(index).digest : log_.chain().At(index);
+  };
+  auto sessions = draft != nullptr ? draft->sessions
+                                   : log_.entries().SessionsAt(head.index);
+  line.disk = [all = std::move(sessions)](NodeId node) {
+    return all[node.value()].disk;
+  };
+  return line;
+}
+
+Line LogSelector::ClaimedLog(const Witness& holder) const {
+  Line line{.forgotten = log_.chain().base()};
+  line.at = [this, &holder](Index index) -> const Digest* {
+    if (index > holder.last()) return nullptr;
+    if (index < holder.base.index) return log_.chain().At(index);
+    if (index == holder.base.index) return &holder.base.digest;
+    return &holder.accepted[index - holder.base.index - 1];
+  };
+  // Readmissions in that log are taken into account once it is fetched.
+  line.disk = [this](NodeId node) {
+    return log_.entries().SessionOf(node).disk;
+  };
+  return line;
+}
+
+// No correct node has accepted a forged entry, so such a log is never needed.
+bool LogSelector::VerifySignatures(const Place& head) {
+  const Draft* const draft = fetcher_.DraftOf(head);
+  if (draft == nullptr) return log_.VerifyUpTo(head.index, node_.validator);
+  return log_.VerifyUpTo(draft->fork.index, node_.validator) &&
+         absl::c_all_of(draft->items, [this](const Draft::Item& item) {
+           return node_.validator.IsSigned(item.entry);
+         });
+}
+
+}  // namespace distdb::ordered
