@@ -21,6 +21,11 @@ struct Signature {
   std::array<uint8_t, 64> bytes{};
 
   friend bool operator==(const Signature&, const Signature&) = default;
+
+  // See core/fields.h.
+  void Fields(auto& archive) {
+    for (uint8_t& byte : bytes) archive(byte);
+  }
 };
 
 // Who changes the members of a cluster signs under this number.

@@ -63,6 +63,10 @@ struct Witness {
   Place LastPlace() const {
     return accepted.empty() ? base : Place{last(), accepted.back()};
   }
+
+  void Fields(auto& archive) {
+    archive(node, disk, view, begun, base, accepted, ordered, locked);
+  }
 };
 
 // A log, as far as who judges it knows its digests.

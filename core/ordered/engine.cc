@@ -1,20 +1,31 @@
 #include "core/ordered/engine.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
 #include <utility>
+#include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
 #include "core/check.h"
+#include "core/digest.h"
+#include "core/fault.h"
 #include "core/foreign_record.h"
+#include "core/little_endian.h"
+#include "core/numbers.h"
 #include "core/ordered/log_server.h"
+#include "core/ordered/messages.h"
+#include "core/ordered/proofs.h"
 #include "core/ordered/recovery.h"
+#include "core/ordered/voted_log.h"
+#include "core/sequence/log.h"
+#include "core/value_fields.h"
 
 namespace distdb::ordered {
-
-Engine::Engine(const Config& config, WellFormed well_formed)
-    : node_(config, well_formed),
-      peers_(static_cast<size_t>(config.nodes)),
-      again_wait_(config.resend_interval) {}
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
     const Config& config, WellFormed well_formed,
@@ -29,88 +40,77 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
   return engine;
 }
 
-// --- Events ---
-
-void Engine::GoOn(Effects& effects) {
-  fetcher_.CancelIfCommitted();
-  normal_case_.Advance(effects);
-  Deliver(effects);
-  if (monitor_.pace().IsSlow(node_.now) && node_.views.IsNormal())
-    monitor_.Suspect(effects);
-  MaybeTakeMembers(effects);
-  view_changer_.MaybeEnterView(effects);
-  fetcher_.DropConflictingDrafts();
-  // A new view would have it fetch another log, and drop the one that it needs.
-  const bool fetches_end =
-      fetcher_.target() != nullptr &&
-      node_.configuration.certificate().has_value() &&
-      fetcher_.target()->head == node_.configuration.certificate()->place;
-  if (!fetches_end) {
-    if (view_changer_.Advance(effects)) StartView(effects);
+absl::Status Engine::Recover(absl::Span<const Record> records,
+                             std::vector<Delivery>& recovered) {
+  absl::StatusOr<RecoveredState> state =
+      RecoverState(node_.config, records, node_.validator, node_.configuration);
+  if (!state.ok()) return state.status();
+  for (const Record& record : records) {
+    if (!node_.wal.Recover(record)) return NoSuchInstance(record);
+    if (IsOfSnapshot(record.kind)) checkpoints_.Track(record);
   }
-  if (!view_changer_.has_rejected()) monitor_.MaybeWithdraw(effects);
-  monitor_.UnwatchOrdered();
-  NoteWaiting();
-  if (!HasToSayAgain()) {
-    again_at_ = kNever;
-    again_wait_ = node_.configuration.IsVoter()
-                      ? node_.config.resend_interval
-                      : node_.config.watermark_interval;
-  } else if (node_.configuration.IsVoter() && node_.views.IsNormal() &&
-             normal_case_.HasUnreportedProgress()) {
-    // A node that lacks the votes of liars learns from this word alone what is decided. So news
-    // does not wait as long as what has been said in vain.
-    again_wait_ = node_.config.resend_interval;
-    again_at_ = std::min(again_at_, node_.now + again_wait_);
-  } else if (again_at_ == kNever) {
-    again_at_ = node_.now + again_wait_;
+  VotedLog& log = node_.log;
+  log.Restore(*state);
+  while (log.CanApply()) {
+    if (log.ApplyNext().IsWrite()) {
+      recovered.push_back(log.DeliveryOf(log.applied_index()));
+    }
   }
-  checkpoints_.WriteDownload(effects);
-  checkpoints_.MaybeStart(effects);
+  if (const Index last = log.applied_index(); log.entries().Holds(last)) {
+    node_.configuration.NoteApplied(log.entries().At(last), last);
+  }
+  // In unverified entries, a leader may have forged a session of this node.
+  const auto sessions = log.entries().SessionsAt(log.verified_index());
+  node_.proposals.Renew(sessions[node_.self().value()].life + 1, node_.now);
+  reads_.SetQuorums(node_.quorums());
+  reconfiguration_.NoteConfigurationStarted();
+  readmission_.Restore(*state);
+  fetcher_.Restore(std::move(state->endorsed));
+  normal_case_.Resume();
+  view_changer_.Restore(*state, /*has_run=*/!records.empty());
+  return absl::OkStatus();
 }
 
-void Engine::NoteWaiting() {
-  monitor_.UpdateTimer();
-  if (!std::exchange(lacks_, Lacks()) && lacks_) behind_since_ = node_.now;
+// --- Events ---
+
+InstanceId Engine::Propose(Payload payload, Effects& effects) {
+  DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
+  const InstanceId id = proposer_.Propose(payload, effects);
+  UpdateTimers();
+  return id;
 }
 
 void Engine::HandleTick(Time now, Effects& effects) {
   node_.times.Tick(now);
   const bool is_due = now >= NextDeadline();
   node_.now = now;
-  if (has_ticked_ && !is_due) return;
-  if (!has_ticked_) {
-    has_ticked_ = true;
+  if (!std::exchange(has_ticked_, true)) {
     monitor_.Start();
-    node_.proposals.RestartWait(node_.now);
+    node_.proposals.RestartWait(now);
     readmission_.Start(effects);
+  } else if (!is_due) {
+    return;
   }
   readmission_.Tick(effects);
-  AskToCount(effects);
+  reconfiguration_.Tick(effects);
   node_.wal.Tick(now, effects);
   normal_case_.Tick(effects);
   monitor_.Tick(effects);
   proposer_.Tick(effects);
-  const bool is_overdue =
-      reads_.waits() && node_.now >= reads_.asked_at() + node_.RetryInterval();
-  if (reads_.is_wanted() || is_overdue) {
-    const Look look = reads_.Ask(
-        node_.now,
-        node_.CanVote() ? std::optional(node_.log.read_index()) : std::nullopt);
-    node_.Send(node_.others(), look, effects);
-    FindReadable();
+  if (now >= ReadRoundAt()) {
+    node_.Send(node_.others(), reads_.Ask(now, OwnReadIndex()), effects);
+    ReleaseReads();
   }
-  if (lacks_ && node_.now >= behind_since_ + node_.RetryInterval()) {
-    CatchUp(effects);
-  }
-  if (node_.now >= again_at_) {
-    SayAgain(node_.others(), effects);
+  if (now >= CatchUpAt()) CatchUp(effects);
+  if (now >= retransmit_at_) {
+    Retransmit(node_.others(), effects);
     if (node_.configuration.IsVoter()) {
-      again_wait_ = std::min(2 * again_wait_, node_.config.resend_interval_max);
+      retransmit_interval_ =
+          std::min(2 * retransmit_interval_, node_.config.resend_interval_max);
     }
-    again_at_ = node_.now + again_wait_;
+    retransmit_at_ = now + retransmit_interval_;
   }
-  GoOn(effects);
+  Advance(effects);
 }
 
 void Engine::HandleMessage(NodeId from, const Message& message,
@@ -129,23 +129,22 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       HandlePropose(from, message, effects);
       break;
     case MessageKind::kOrder:
-      if (const auto order = ReadNumbers<Order>(numbers); order.asked != 0) {
+      if (ReadNumbers<Order>(numbers).asked != 0) {
         HandleFetchFailure(fetcher_.HandleEntry(from, message, effects),
                            effects);
+        // Part of a log changes nothing, and Advance is slow in a view change.
+        if (fetcher_.target() != nullptr) return;
       } else if (normal_case_.HandleOrder(from, message, effects)) {
         behind_since_ = node_.now;
       }
-      // Nothing follows from a part of a log. And to weigh long statements anew for each is slow.
-      if (fetcher_.target() != nullptr &&
-          ReadNumbers<ordered::Order>(numbers).asked != 0)
-        return;
       break;
     case MessageKind::kSeal:
       normal_case_.HandleSeal(from, message, effects);
       break;
     case MessageKind::kAccept:
-      if (normal_case_.HandleAccept(from, message, effects))
+      if (normal_case_.HandleAccept(from, message, effects)) {
         readmission_.NoteVote(from, ReadNumbers<Accept>(numbers).view);
+      }
       break;
     case MessageKind::kAsk:
       AnswerFetch(node_, fetcher_, checkpoints_, from, message, effects);
@@ -167,15 +166,14 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       HandleBegun(from, message, effects);
       break;
     case MessageKind::kLook:
-      if (!node_.CanVote()) break;
-      node_.Send(
-          NodeSet::Of(from),
-          Looked{ReadNumbers<Look>(numbers).ticket, node_.log.read_index()},
-          effects);
+      if (const std::optional<Index> index = OwnReadIndex()) {
+        node_.Send(NodeSet::Of(from),
+                   Looked{ReadNumbers<Look>(numbers).ticket, *index}, effects);
+      }
       break;
     case MessageKind::kLooked:
       reads_.Hear(from, ReadNumbers<Looked>(numbers));
-      FindReadable();
+      ReleaseReads();
       break;
     case MessageKind::kVouch:
       HandleVouch(from, message, effects);
@@ -184,8 +182,9 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       checkpoints_.HandleGet(from, ReadNumbers<Get>(numbers), effects);
       break;
     case MessageKind::kPiece:
-      if (transfer_.HandlePiece(from, message, effects))
+      if (transfer_.HandlePiece(from, message, effects)) {
         checkpoints_.WriteDownload(effects);
+      }
       break;
     case MessageKind::kKnow:
       readmission_.HandleKnow(from, ReadNumbers<Know>(numbers), effects);
@@ -193,7 +192,61 @@ void Engine::HandleMessage(NodeId from, const Message& message,
     default:
       return;
   }
-  GoOn(effects);
+  Advance(effects);
+}
+
+void Engine::HandlePropose(NodeId from, const Message& message,
+                           Effects& effects) {
+  const auto propose = ReadNumbers<sequence::Propose>(message.digest);
+  const Entry entry{.life = propose.life,
+                    .instance = message.instance,
+                    .payload = message.payload};
+  if (node_.validator.IsMalformed(entry)) {
+    node_.ReportMalformed(from, effects);
+  } else if (entry.ListsMembers()) {
+    // A request from the leader would only be forwarded back to it.
+    if (from != node_.leader()) reconfiguration_.HandleRequest(entry, effects);
+  } else if (!readmission_.IsThrottled(entry)) {
+    proposer_.HandleProposal(from, propose.term, entry, effects);
+  }
+}
+
+void Engine::HandleSafe(NodeId from, const Message& message, Effects& effects) {
+  const auto safe = ReadNumbers<Safe>(message.digest);
+  if (safe.view != node_.configuration.NextFirstView()) {
+    return view_changer_.HandleEndorsement(from, message);
+  }
+  ByteReader reader(message.payload.bytes());
+  reconfiguration_.HandleEndorsement(from, ReadSigned(safe.index, reader),
+                                     effects);
+}
+
+void Engine::HandleBegun(NodeId from, const Message& message,
+                         Effects& effects) {
+  ByteReader reader(message.payload.bytes());
+  const auto certificate = ReadBeginning(reader, node_.config.nodes);
+  if (!certificate.has_value() || reader.remaining() > 0) {
+    node_.ReportMalformed(from, effects);
+  } else if (certificate->view == node_.configuration.NextFirstView()) {
+    reconfiguration_.HandleCertificate(from, *certificate, effects);
+  } else {
+    view_changer_.HandleCertificate(from, *certificate, effects);
+  }
+}
+
+void Engine::HandleVouch(NodeId from, const Message& message,
+                         Effects& effects) {
+  const auto vouch = ReadNumbers<Vouch>(message.digest);
+  if (message.payload.size() == 0) {
+    return attestations_.NoteCompacted(from, vouch.index);
+  }
+  const bool is_first =
+      attestations_.Add(from, {vouch.index, vouch.pieces, message.payload});
+  if (!checkpoints_.CompareWithPeers()) DiscardState(effects);
+  if (vouch.index <= node_.log.commit_index()) return;
+  // A transfer needs the attestations of f more nodes.
+  if (is_first) node_.Send(node_.others().Without(from), Get(), effects);
+  node_.log.Commit(transfer_.MaybeStart(effects));
 }
 
 void Engine::HandlePersisted(Token token, Effects& effects) {
@@ -201,7 +254,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
     switch (record->kind) {
       case RecordKind::kView:
         if (node_.wal.durable_views() == node_.disk.admission_record())
-          SayAgain(node_.others(), effects);
+          Retransmit(node_.others(), effects);
         break;
       case RecordKind::kHeld:
 
@@ -216,7 +269,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
         if (checkpoints_.NoteDurable(*record)) CompleteCheckpoint(effects);
     }
   }
-  GoOn(effects);
+  Advance(effects);
 }
 
 void Engine::HandlePersistFailed(Token token, Effects&) {
@@ -226,12 +279,11 @@ void Engine::HandlePersistFailed(Token token, Effects&) {
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   node_.peers.SetLink(peer, true);
 
-  if (!node_.others().Contains(peer))
-    return;  // It is about to come, or has gone.
+  if (!node_.others().Contains(peer)) return;  // It is no member.
   if (peer == node_.leader()) node_.proposals.SetRetryInterval(0);
   readmission_.NoteLinkUp(peer, effects);
-  SayAgain(NodeSet::Of(peer), effects);
-  GoOn(effects);
+  Retransmit(NodeSet::Of(peer), effects);
+  Advance(effects);
 }
 
 void Engine::HandlePeerDown(NodeId peer) {
@@ -247,65 +299,274 @@ void Engine::HandleTransit(const Transit& transit) {
   node_.peers.NoteTransit(transit);
 }
 
-// --- What others may not have heard ---
-
-bool Engine::HasToSayAgain() const {
-  if (!node_.configuration.IsVoter())
-    return normal_case_.HasUnreportedProgress();
-  return !node_.views.IsNormal() || monitor_.suspected_view() != 0 ||
-         node_.configuration.pending().has_value() ||
-         node_.log.last_index() > node_.log.commit_index() ||
-         normal_case_.HasUnreportedProgress() ||
-         node_.peers.IsAnyBehind(node_.log.commit_index());
+void Engine::HandleLetLead(NodeId node, Effects& effects) {
+  if (!node_.quorums().voters.Contains(node)) return;
+  monitor_.TransferLeadership(node);
+  Advance(effects);
 }
 
-void Engine::SayAgain(NodeSet to, Effects& effects) {
-  if (!node_.configuration.IsVoter())
-    return normal_case_.Retransmit(to, effects);
-  if (!node_.CanVote()) return;
-  SayEnd(to, effects);
-  view_changer_.Retransmit(to, effects);
-  if (monitor_.suspected_view() != 0)
-    node_.Send(to, GiveUp{monitor_.suspected_view()}, effects);
+void Engine::HandleChangeMembers(const ChangeMembers& change,
+                                 Effects& effects) {
+  reconfiguration_.Request(change, effects);
+}
+
+// --- Steps that span several components ---
+
+void Engine::Advance(Effects& effects) {
+  fetcher_.CancelIfCommitted();
+  normal_case_.Advance(effects);
+  if (node_.log.CanApply()) ApplyCommitted(effects);
+  monitor_.SuspectIfSlow(effects);
+  if (reconfiguration_.MaybeSwitch()) CompleteReconfiguration(effects);
+  view_changer_.MaybeEnterView(effects);
+  fetcher_.DropConflictingDrafts();
+  if (!reconfiguration_.IsFetchingEnd() && view_changer_.Advance(effects)) {
+    StartView(effects);
+  }
+  if (!view_changer_.has_rejected()) monitor_.MaybeWithdraw(effects);
+  monitor_.UnwatchOrdered();
+  UpdateTimers();
+  ScheduleRetransmission();
+  checkpoints_.WriteDownload(effects);
+  checkpoints_.MaybeStart(effects);
+}
+
+void Engine::ApplyCommitted(Effects& effects) {
+  VotedLog& log = node_.log;
+  const Duration latency = monitor_.UsualLatency(node_.leader());
+  while (log.CanApply() && !checkpoints_.IsDue()) {
+    const uint64_t bytes_before = log.applied_bytes();
+    const Entry& entry = log.ApplyNext();
+    monitor_.pace().NoteApplied(node_.now, entry, latency, monitor_.Timeout());
+    if (entry.LetsInDisk()) {
+      readmission_.NoteApplied(entry, effects);
+      checkpoints_.TakeHere();
+    } else {
+      checkpoints_.NoteApplied(bytes_before);
+    }
+    if (entry.ListsMembers()) {
+      reconfiguration_.NoteApplied(entry, effects);
+      break;  // The next configuration commits what follows.
+    }
+    if (entry.IsWrite()) {
+      effects.delivered.push_back(log.DeliveryOf(log.applied_index()));
+    }
+    if (entry.instance.origin == node_.self()) proposer_.NoteApplied(&entry);
+  }
+  ReleaseReads();
+  Compact();
+}
+
+void Engine::Compact() {
+  checkpoints_.CompactLog();
+  const Index oldest = node_.log.chain().base();
+  if (oldest > 0) normal_case_.DropUnmatchedSeals(oldest - 1);
+}
+
+void Engine::StartView(Effects& effects) {
+  retransmit_interval_ = node_.config.resend_interval;
+  node_.proposals.SetRetryInterval(node_.RetryInterval());
+  readmission_.MaybeRejoin(effects);
+  proposer_.Retry(/*broadcast=*/false, effects);
+}
+
+void Engine::CompleteReconfiguration(Effects& effects) {
+  const Members& members = node_.configuration.members();
+  const NodeId changed = members.changed;
+  if (changed == node_.self()) {
+    if (members.is_new_machine) readmission_.NoteReplaced(changed);
+  } else if (members.is_new_machine || !node_.others().Contains(changed)) {
+    ForgetPeer(changed);
+    node_.peers.ForgetCommitIndex(changed);
+    readmission_.NoteReplaced(changed);
+  }
+  StartConfiguration(effects);
+  // A machine that is new, or loses its disk later, learns who votes from f + 1
+  // equal checkpoints. Those that are taken on request differ while clients write.
+  checkpoints_.TakeHere();
+}
+
+void Engine::StartConfiguration(Effects& effects) {
+  reconfiguration_.NoteConfigurationStarted();
+  reads_.SetQuorums(node_.quorums());
+  monitor_.UnwatchAll();  // Origins that are still members broadcast again.
+  view_changer_.InstallFirstView(effects);
+  StartView(effects);
+  readmission_.NoteConfigurationStarted(effects);
+  monitor_.SuspectIfUnreachable(effects);
+}
+
+// Another machine has this node number now, so the old one's messages are void.
+void Engine::ForgetPeer(NodeId node) {
+  reconfiguration_.Forget(node);
+  node_.votes.Forget(node);
+  view_changer_.Forget(node);
+  attestations_.Forget(node);
+  readmission_.Forget(node);
+  view_changes_.Forget(node);
+  monitor_.NoteRequest(node, 0);
+}
+
+void Engine::CompleteCheckpoint(Effects& effects) {
+  if (transfer_.IsWriting()) InstallCheckpoint(effects);
+  if (checkpoints_.empty()) return;  // Its state was discarded meanwhile.
+  checkpoints_.AttestLatest(effects);
+  if (!checkpoints_.CompareWithPeers()) DiscardState(effects);
+  Compact();
+  checkpoints_.DiscardRecords(effects);
+}
+
+void Engine::InstallCheckpoint(Effects& effects) {
+  StateTransfer::Download download = transfer_.Finish();
+  const State& state = download.state;
+  const Index index = state.place.index;
+  VotedLog& log = node_.log;
+  // The log may have caught up meanwhile, but the disk no longer has its start.
+  if (index <= log.applied_index()) return log.Compact(index);
+
+  effects.restored = {.after = log.applied_index(),
+                      .position = index,
+                      .entries = std::move(download.pieces)};
+  if (!log.Has(state.place)) normal_case_.YieldToCheckpoint(index, effects);
+  const std::vector<Session> before = log.applied_sessions();
+  log.Install(state);
+  fetcher_.Cancel();
+  if (state.members.has_value() &&
+      state.members->number > node_.configuration.number()) {
+    for (const NodeId peer :
+         NodeSet::FirstN(node_.config.nodes).Without(node_.self())) {
+      if (log.AppliedSession(peer).disk != before[peer.value()].disk) {
+        ForgetPeer(peer);
+      }
+    }
+    node_.configuration.Adopt(*state.members, state.listed);
+    StartConfiguration(effects);
+  }
+  readmission_.NoteCheckpointInstalled(effects);
+  proposer_.NoteApplied(nullptr);
+  ReleaseReads();
+}
+
+// The node starts over as if it had lost its disk.
+void Engine::DiscardState(Effects& effects) {
+  effects.restored = {.after = node_.log.applied_index(), .position = 0};
+  node_.log.Reset();
+  node_.configuration.DropPending();
+  checkpoints_.Reset();
+  normal_case_.Reset();
+  fetcher_.Clear();
+  readmission_.Revoke(effects);
+}
+
+void Engine::CatchUp(Effects& effects) {
+  behind_since_ = node_.now;
+  if (transfer_.IsActive()) return transfer_.Retry(effects);
+  // A learner or observer asks until the voters take a checkpoint for it.
+  if (attestations_.IsAnyAhead() ||
+      (!node_.configuration.IsVoter() &&
+       attestations_.AreNeededEntriesCompacted())) {
+    node_.Send(node_.others(), Get(), effects);
+  }
+  fetcher_.AskForCertificates(effects);
+  if (fetcher_.target() == nullptr) return fetcher_.FetchMissing(effects);
+  HandleFetchFailure(fetcher_.Retry(effects), effects);
+}
+
+void Engine::HandleFetchFailure(LogFetcher::Failure failure, Effects& effects) {
+  if (failure == LogFetcher::Failure::kTooLong) view_changer_.RejectProposal();
+  if (failure != LogFetcher::Failure::kUnavailable) return;
+  node_.views.DropCertificate();
+  // Entries are compacted without a checkpoint only once every member has
+  // reported them. So this node had them, and runs on an old copy of its disk.
+  if (node_.disk.is_admitted() && attestations_.AreNeededEntriesCompacted() &&
+      !attestations_.IsAnyAhead()) {
+    readmission_.Revoke(effects);
+  }
+}
+
+std::optional<Index> Engine::OwnReadIndex() const {
+  if (!node_.CanVote()) return std::nullopt;
+  return node_.log.read_index();
+}
+
+void Engine::ReleaseReads() {
+  // The next configuration may already have acknowledged later writes.
+  if (node_.configuration.pending().has_value()) return;
+  reads_.Find(node_.log.applied_index());
+}
+
+// Lost messages are never queued. A node repeats its current state instead.
+void Engine::Retransmit(NodeSet to, Effects& effects) {
+  if (node_.configuration.IsVoter()) {
+    if (!node_.CanVote()) return;
+    reconfiguration_.SendEndorsement(to, effects);
+    view_changer_.Retransmit(to, effects);
+    if (monitor_.suspected_view() != 0) {
+      node_.Send(to, GiveUp{monitor_.suspected_view()}, effects);
+    }
+  }
   normal_case_.Retransmit(to, effects);
 }
 
-void Engine::FindReadable() {
-  // Those that the next list names may have answered later writes.
-  if (!node_.configuration.pending().has_value())
-    reads_.Find(node_.log.applied_index());
+// --- Timers ---
+
+void Engine::ScheduleRetransmission() {
+  const Config& config = node_.config;
+  const bool is_voter = node_.configuration.IsVoter();
+  const bool has_news = normal_case_.HasUnreportedProgress();
+  const Index commit = node_.log.commit_index();
+  const bool is_needed =
+      has_news ||
+      (is_voter && (node_.log.last_index() > commit ||
+                    !node_.views.IsNormal() || monitor_.suspected_view() != 0 ||
+                    node_.configuration.pending().has_value() ||
+                    node_.peers.IsAnyBehind(commit)));
+  if (!is_needed) {
+    retransmit_at_ = kNever;
+    retransmit_interval_ =
+        is_voter ? config.resend_interval : config.watermark_interval;
+  } else if (has_news && is_voter && node_.views.IsNormal()) {
+    // A node that Byzantine voters ignore learns of commits from this report
+    // alone, so a new commit index resets the backoff.
+    retransmit_interval_ = config.resend_interval;
+    retransmit_at_ = std::min(retransmit_at_, node_.now + retransmit_interval_);
+  } else if (retransmit_at_ == kNever) {
+    retransmit_at_ = node_.now + retransmit_interval_;
+  }
 }
 
-bool Engine::Lacks() const {
-  const bool lacks_sealed = normal_case_.LacksSealedEntries();
-  return fetcher_.target() != nullptr || lacks_sealed || transfer_.IsActive() ||
-         attestations_.IsAnyAhead() ||
-         node_.votes.IsAnyAhead(node_.installed_view());
+void Engine::UpdateTimers() {
+  monitor_.UpdateTimer();
+  if (!is_behind_) behind_since_ = node_.now;
+  is_behind_ = fetcher_.target() != nullptr || transfer_.IsActive() ||
+               normal_case_.LacksSealedEntries() ||
+               attestations_.IsAnyAhead() ||
+               node_.votes.IsAnyAhead(node_.installed_view());
 }
 
-// --- What others ask ---
+Time Engine::CatchUpAt() const {
+  return is_behind_ ? behind_since_ + node_.RetryInterval() : kNever;
+}
+
+Time Engine::ReadRoundAt() const {
+  if (reads_.is_wanted()) return node_.now;
+  return reads_.waits() ? reads_.asked_at() + node_.RetryInterval() : kNever;
+}
 
 Time Engine::NextDeadline() const {
-  const bool has_more =
-      !checkpoints_.IsDue() &&
-      node_.log.applied_index() <
-          std::min(node_.log.commit_index(), node_.log.entries().durable());
-  const bool has_to_save = checkpoints_.IsOverdue();
-  if (has_more || has_to_save || reads_.is_wanted()) {
+  if ((node_.log.CanApply() && !checkpoints_.IsDue()) ||
+      checkpoints_.IsOverdue()) {
     return node_.now;
   }
-  Time next = std::min({node_.wal.journal().NextDeadline(), again_at_,
-                        proposer_.NextDeadline(), normal_case_.NextDeadline(),
-                        readmission_.NextDeadline()});
-  if (node_.configuration.members().listeners.Contains(node_.self())) {
-    next = std::min(next, lists_.count_at);
-  }
-  next = std::min(next, monitor_.NextDeadline());
-  const Duration interval = node_.RetryInterval();
-  if (reads_.waits()) next = std::min(next, reads_.asked_at() + interval);
-  if (lacks_) next = std::min(next, behind_since_ + interval);
-  return std::max(next, node_.now);
+  return std::max(
+      node_.now,
+      std::min({node_.wal.journal().NextDeadline(), normal_case_.NextDeadline(),
+                monitor_.NextDeadline(), proposer_.NextDeadline(),
+                readmission_.NextDeadline(), reconfiguration_.NextDeadline(),
+                ReadRoundAt(), CatchUpAt(), retransmit_at_}));
 }
+
+// --- Queries ---
 
 absl::Status Engine::Admission() const {
   if (node_.configuration.members().listeners.Contains(node_.self())) {
@@ -316,11 +577,23 @@ absl::Status Engine::Admission() const {
 }
 
 std::optional<Leadership> Engine::Leads() const {
-  // Who has started again does not lead the view in which it finds itself.
+  // A restarted node does not lead the view in which it finds itself.
   const bool has_led = node_.leader() == node_.self() && !node_.views.MayLead();
   if (!node_.views.IsNormal() || has_led)
     return Leadership{std::nullopt, node_.view()};
   return Leadership{node_.leader(), node_.view()};
+}
+
+bool Engine::Counts(NodeId node) const {
+  if (node_.quorums().voters.Contains(node)) {
+    return node == node_.self() ? node_.CanVote()
+                                : !readmission_.IsAwaited(node);
+  }
+  // Any other member counts once it has the configuration that names it.
+  const Index has = node == node_.self() ? node_.log.applied_index()
+                                         : node_.peers.CommitIndexOf(node);
+  return node_.configuration.members().All().Contains(node) &&
+         has >= node_.configuration.first_view().place.index;
 }
 
 Seq Engine::Watermark(NodeId origin) const {
@@ -365,257 +638,8 @@ void Engine::Describe(StateListener& listener) const {
   }
 }
 
-absl::Status Engine::Recover(absl::Span<const Record> records,
-                             std::vector<Delivery>& recovered) {
-  absl::StatusOr<RecoveredState> state =
-      RecoverState(node_.config, records, node_.validator, node_.configuration);
-  if (!state.ok()) return state.status();
-  for (const Record& record : records) {
-    if (!node_.wal.Recover(record)) return NoSuchInstance(record);
-    if (IsOfSnapshot(record.kind)) checkpoints_.Track(record);
-  }
-  node_.log.Restore(*state);
+void Engine::Save(FieldWriter& writer) const { writer(*this); }
 
-  fetcher_.Restore(std::move(state->endorsed));
-
-  lists_.counted = node_.configuration.first_view().place.index;
-  reads_.SetQuorums(node_.quorums());
-  while (node_.log.applied_index() < node_.log.commit_index()) {
-    const Entry& entry = node_.log.ApplyNext();
-
-    if (entry.IsWrite())
-      recovered.push_back(node_.log.DeliveryOf(node_.log.applied_index()));
-  }
-  if (node_.log.applied_index() > node_.log.entries().base())
-    node_.configuration.NoteApplied(
-        node_.log.entries().At(node_.log.applied_index()),
-        node_.log.applied_index());
-  readmission_.Restore(*state);
-  node_.proposals.Renew(
-      node_.log.entries()
-              .SessionsAt(node_.log.verified_index())[node_.self().value()]
-              .life +
-          1,
-      node_.now);
-
-  normal_case_.Resume();
-  view_changer_.Restore(*state, /*has_run=*/!records.empty());
-  return absl::OkStatus();
-}
-
-void Engine::ForgetPeer(NodeId node) {
-  PeerOf(node).ForgetWords();
-  node_.votes.Forget(node);
-  view_changer_.Forget(node);
-  attestations_.Forget(node);
-  readmission_.Forget(node);
-  view_changes_.Forget(node);
-  monitor_.NoteRequest(node, 0);
-}
-
-void Engine::Deliver(Effects& effects) {
-  const Index end =
-      std::min(node_.log.commit_index(), node_.log.entries().durable());
-  if (node_.log.applied_index() >= end) return;
-  const Duration usual = monitor_.UsualLatency(node_.leader());
-  // A snapshot is of one place of the log. What follows is delivered next.
-  while (node_.log.applied_index() < end && !checkpoints_.IsDue()) {
-    const uint64_t before = node_.log.applied_bytes();
-    const Entry& entry = node_.log.ApplyNext();
-    monitor_.pace().NoteApplied(node_.now, entry, usual, monitor_.Timeout());
-    if (entry.LetsInDisk()) readmission_.NoteApplied(entry, effects);
-
-    if (entry.LetsInDisk()) {
-      checkpoints_.TakeHere();
-    } else {
-      checkpoints_.NoteApplied(before);
-    }
-
-    if (entry.ListsMembers()) {
-      node_.configuration.NoteApplied(
-          node_.log.entries().At(node_.log.applied_index()),
-          node_.log.applied_index());
-      SayEnd(node_.others(), effects);
-      break;  // Others decide what follows.
-    }
-    if (entry.IsWrite())
-      effects.delivered.push_back(
-          node_.log.DeliveryOf(node_.log.applied_index()));
-    if (entry.instance.origin == node_.self()) proposer_.NoteApplied(&entry);
-  }
-  // By others.
-  FindReadable();
-  Compact();
-}
-
-InstanceId Engine::Propose(Payload payload, Effects& effects) {
-  DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
-  const InstanceId id = proposer_.Propose(payload, effects);
-  NoteWaiting();
-  return id;
-}
-
-void Engine::HandlePropose(NodeId from, const Message& message,
-                           Effects& effects) {
-  const auto propose = ReadNumbers<sequence::Propose>(message.digest);
-  const Entry entry{.life = propose.life,
-                    .instance = message.instance,
-                    .payload = message.payload};
-  if (node_.validator.IsMalformed(entry)) {
-    node_.ReportMalformed(from, effects);
-  } else if (entry.ListsMembers()) {
-    // A request from the leader would only be forwarded back to it.
-    if (from != node_.leader()) OrderMembers(entry, effects);
-  } else if (!readmission_.IsThrottled(entry)) {
-    proposer_.HandleProposal(from, propose.term, entry, effects);
-  }
-}
-
-bool Engine::Counts(NodeId node) const {
-  if (node_.quorums().voters.Contains(node)) {
-    return node == node_.self() ? node_.CanVote()
-                                : !readmission_.IsAwaited(node);
-  }
-  // Once it has the list that names it.
-  const Index has = node == node_.self() ? node_.log.applied_index()
-                                         : node_.peers.CommitIndexOf(node);
-  return node_.configuration.members().All().Contains(node) &&
-         has >= node_.configuration.first_view().place.index;
-}
-
-void Engine::CatchUp(Effects& effects) {
-  behind_since_ = node_.now;
-  if (transfer_.IsActive()) return transfer_.Retry(effects);
-  // A learner or observer asks until the voters take a checkpoint for it.
-  if (attestations_.IsAnyAhead() ||
-      (!node_.configuration.IsVoter() &&
-       attestations_.AreNeededEntriesCompacted())) {
-    node_.Send(node_.others(), Get(), effects);
-  }
-  fetcher_.AskForCertificates(effects);
-  if (fetcher_.target() == nullptr) return fetcher_.FetchMissing(effects);
-  HandleFetchFailure(fetcher_.Retry(effects), effects);
-}
-
-void Engine::HandleFetchFailure(LogFetcher::Failure failure, Effects& effects) {
-  if (failure == LogFetcher::Failure::kTooLong) view_changer_.RejectProposal();
-  if (failure != LogFetcher::Failure::kUnavailable) return;
-  node_.views.DropCertificate();
-  // Entries are compacted without a checkpoint only once every member has
-  // reported them. So this node had them, and runs on an old copy of its disk.
-  if (node_.disk.is_admitted() && attestations_.AreNeededEntriesCompacted() &&
-      !attestations_.IsAnyAhead()) {
-    readmission_.Revoke(effects);
-  }
-}
-
-void Engine::HandleVouch(NodeId from, const Message& message,
-                         Effects& effects) {
-  const auto vouch = ReadNumbers<Vouch>(message.digest);
-  if (message.payload.size() == 0) {
-    return attestations_.NoteCompacted(from, vouch.index);
-  }
-  const bool is_first =
-      attestations_.Add(from, {vouch.index, vouch.pieces, message.payload});
-  if (!checkpoints_.CompareWithPeers()) DiscardState(effects);
-  if (vouch.index <= node_.log.commit_index()) return;
-  // A transfer needs the attestations of f more nodes.
-  if (is_first) node_.Send(node_.others().Without(from), Get(), effects);
-  node_.log.Commit(transfer_.MaybeStart(effects));
-}
-
-void Engine::CompleteCheckpoint(Effects& effects) {
-  if (transfer_.IsWriting()) InstallCheckpoint(effects);
-  if (checkpoints_.empty()) return;  // Its state was discarded meanwhile.
-  checkpoints_.AttestLatest(effects);
-  if (!checkpoints_.CompareWithPeers()) DiscardState(effects);
-  Compact();
-  checkpoints_.DiscardRecords(effects);
-}
-
-void Engine::InstallCheckpoint(Effects& effects) {
-  StateTransfer::Download download = transfer_.Finish();
-  const State& state = download.state;
-  const Index index = state.place.index;
-  VotedLog& log = node_.log;
-  // The log may have caught up meanwhile, but the disk no longer has its start.
-  if (index <= log.applied_index()) return log.Compact(index);
-
-  effects.restored = {.after = log.applied_index(),
-                      .position = index,
-                      .entries = std::move(download.pieces)};
-  if (!log.Has(state.place)) normal_case_.YieldToCheckpoint(index, effects);
-  const std::vector<Session> before = log.applied_sessions();
-  log.Install(state);
-  fetcher_.Cancel();
-  if (state.members.has_value() &&
-      state.members->number > node_.configuration.number()) {
-    for (const NodeId peer :
-         NodeSet::FirstN(node_.config.nodes).Without(node_.self())) {
-      if (log.AppliedSession(peer).disk != before[peer.value()].disk) {
-        ForgetPeer(peer);
-      }
-    }
-    node_.configuration.Adopt(*state.members, state.listed);
-    BeginMembers(effects);
-  }
-  readmission_.NoteCheckpointInstalled(effects);
-  proposer_.NoteApplied(nullptr);
-  FindReadable();
-}
-
-// The node starts over as if it had lost its disk.
-void Engine::DiscardState(Effects& effects) {
-  effects.restored = {.after = node_.log.applied_index(), .position = 0};
-  node_.log.Reset();
-  node_.configuration.DropPending();
-  checkpoints_.Reset();
-  normal_case_.Reset();
-  fetcher_.Clear();
-  readmission_.Revoke(effects);
-}
-
-void Engine::Compact() {
-  checkpoints_.CompactLog();
-  const Index oldest = node_.log.chain().base();
-  if (oldest > 0) normal_case_.DropUnmatchedSeals(oldest - 1);
-}
-
-void Engine::HandleLetLead(NodeId node, Effects& effects) {
-  if (!node_.quorums().voters.Contains(node)) return;
-  monitor_.TransferLeadership(node);
-  GoOn(effects);
-}
-
-void Engine::HandleSafe(NodeId from, const Message& message, Effects& effects) {
-  const auto safe = ReadNumbers<Safe>(message.digest);
-  if (safe.view != node_.configuration.NextFirstView()) {
-    return view_changer_.HandleEndorsement(from, message);
-  }
-  ByteReader reader(message.payload.bytes());
-  HearOfEnd(from, ReadSigned(safe.index, reader), effects);
-}
-
-void Engine::HandleBegun(NodeId from, const Message& message,
-                         Effects& effects) {
-  ByteReader reader(message.payload.bytes());
-  const auto certificate = ReadBeginning(reader, node_.config.nodes);
-  if (!certificate.has_value() || reader.remaining() > 0) {
-    node_.ReportMalformed(from, effects);
-  } else if (certificate->view == node_.configuration.NextFirstView()) {
-    PeerOf(from).next_told = certificate->place;
-    if (ProvesNextMembers(*certificate))
-      HearOfNextMembers(*certificate, from, effects);
-  } else {
-    view_changer_.HandleCertificate(from, *certificate, effects);
-  }
-}
-
-void Engine::StartView(Effects& effects) {
-  again_wait_ = node_.config.resend_interval;
-  node_.proposals.SetRetryInterval(node_.RetryInterval());
-  readmission_.MaybeRejoin(effects);
-  proposer_.Retry(/*broadcast=*/false, effects);
-}
+void Engine::Load(FieldReader& reader) { reader(*this); }
 
 }  // namespace distdb::ordered

@@ -1,81 +1,54 @@
-// Engine: one node of mode ordered. There is one log, as in mode raft, though f of the
-// nodes lie. A leader signs what comes next, and one round of votes decides it.
+// Engine: one node of mode ordered, a replicated log that tolerates
+// f = ⌊(n−1)/3⌋ Byzantine nodes. README.md describes the protocol.
 //
-//   Propose ── PROPOSE ──► leader ── ORDER, SEAL ──► all ── ACCEPT ──► all: decided
-//                          its own disk at the same time
+// The engine dispatches events to the components listed at the end of this file,
+// and runs the steps that span several of them. A component uses only those
+// listed before it, and changes only what it is given a pointer to.
 //
-// The parts, one idea per file, beside the log (sequence/log.h):
-//   choice.h      which log a new view may begin with
-//   proofs.h      what is signed, and what nodes show each other
-//   orders.cc     the leader's line, the votes on it, and what is decided
-//   views.cc      when a leader is given up, and how the next one begins
-//   pace.h        whether a leader is slow; times.h: whether its time is true
-//   members.cc    nodes whose disk is new
-//   lists.cc      nodes that come and go
-//   fetch.cc      what this node lacks, and gets from others
-//   proposals.cc  the own writes, handed to one leader after the other
-//   reads.h       reads that see all that was answered before them
-//   retention.cc  what is forgotten, and the snapshots that allow it
-//   recovery.cc   what a start makes of the records
-//   transfer.cc   the state, for who lacks what is forgotten; checkpoint_store.h has the snapshots
-//
-// Guarantees, while at most f = ⌊(n−1)/3⌋ nodes lie or are down: as in mode raft. What a
-// correct node answers is true, whoever leads.
+// For safety, start with voted_log.h. For liveness, start with leader_monitor.h.
 
 #ifndef DISTDB_CORE_ORDERED_ENGINE_H_
 #define DISTDB_CORE_ORDERED_ENGINE_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <map>
 #include <memory>
 #include <optional>
-#include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "core/config.h"
-#include "core/journal.h"
-#include "core/little_endian.h"
+#include "core/effects.h"
+#include "core/event.h"
+#include "core/fields.h"
+#include "core/members.h"
+#include "core/memory_use.h"
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/ordered/attestations.h"
-#include "core/ordered/chain.h"
-#include "core/ordered/checkpoint_store.h"
 #include "core/ordered/checkpoints.h"
-#include "core/ordered/choice.h"
-#include "core/ordered/configuration.h"
-#include "core/ordered/disk_status.h"
-#include "core/ordered/entry_validator.h"
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/log_fetcher.h"
-#include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/normal_case.h"
-#include "core/ordered/notes.h"
-#include "core/ordered/pace.h"
-#include "core/ordered/proofs.h"
 #include "core/ordered/proposer.h"
-#include "core/ordered/quorums.h"
 #include "core/ordered/readmission.h"
 #include "core/ordered/reads.h"
-#include "core/ordered/state_sum.h"
+#include "core/ordered/reconfiguration.h"
 #include "core/ordered/state_transfer.h"
-#include "core/ordered/times.h"
 #include "core/ordered/view_change_messages.h"
 #include "core/ordered/view_changer.h"
-#include "core/ordered/view_state.h"
-#include "core/ordered/vote_tally.h"
-#include "core/ordered/voted_log.h"
-#include "core/ordered/wal.h"
+#include "core/payload.h"
+#include "core/record.h"
 #include "core/replicator.h"
-#include "core/sequence/compactor.h"
 #include "core/sequence/index.h"
-#include "core/sequence/log.h"
-#include "core/sequence/proposal_queue.h"
-#include "core/snapshot_writer.h"
+#include "core/state_listener.h"
+#include "core/streams.h"
+#include "core/types.h"
 
 namespace distdb::ordered {
 
@@ -143,72 +116,52 @@ class Engine final : public Replicator {
   void Save(FieldWriter& writer) const override;
   void Load(FieldReader& reader) override;
 
+  void Fields(auto& archive) {
+    archive(node_, reads_, view_changes_, monitor_, normal_case_, readmission_,
+            attestations_, transfer_, fetcher_, checkpoints_, view_changer_,
+            reconfiguration_, has_ticked_, retransmit_at_, retransmit_interval_,
+            is_behind_, behind_since_);
+  }
+
  private:
-  friend class Inspector;
-  Engine(const Config& config, WellFormed well_formed);
-  template <typename Archive>
-  void Fields(Archive& archive);  // saved.cc
+  friend class Inspector;  // Read-only, for tests and checkers.
 
-  Peer& PeerOf(NodeId node) { return peers_[node.value()]; }
-  const Peer& PeerOf(NodeId node) const { return peers_[node.value()]; }
-
-  void GoOn(Effects& effects);  // Does whatever can be done now.
-  void NoteWaiting();           // Since when something waits, or is lacking.
-  // Says again what others may not have heard, where something is not done.
-  bool HasToSayAgain() const;
-  bool Lacks() const;  // Whether others have accepted what is not here.
-  void FindReadable();
-  void SayAgain(NodeSet to, Effects& effects);
-
-  SignedPlace EndOfMembers() const;
-  void SayEnd(NodeSet to, Effects& effects) const;
-  void HearOfEnd(NodeId from, const SignedPlace& at, Effects& effects);
-  bool ProvesNextMembers(const Beginning& begun) const;
-  void HearOfNextMembers(const Beginning& begun, NodeId from, Effects& effects);
-  void MaybeTakeMembers(Effects& effects);
-  void TakeMembers(Effects& effects);
-  void BeginMembers(Effects& effects);
-  void OrderMembers(const Entry& entry, Effects& effects);
-  bool MayChangeTo(const Members& next);
-  void PleadForMembers(const Entry& entry, bool of_listener, Effects& effects);
-  void AskToCount(Effects& effects);
-
+  Engine(const Config& config, WellFormed well_formed)
+      : node_(config, well_formed) {}
   absl::Status Recover(absl::Span<const Record> records,
                        std::vector<Delivery>& recovered);
 
-  void ForgetPeer(NodeId node);
-
-  void Deliver(Effects& effects);
-
+  // These messages concern more than one component.
   void HandlePropose(NodeId from, const Message& message, Effects& effects);
-
-  void CatchUp(Effects& effects);
-  void HandleFetchFailure(LogFetcher::Failure failure, Effects& effects);
-
+  void HandleSafe(NodeId from, const Message& message, Effects& effects);
+  void HandleBegun(NodeId from, const Message& message, Effects& effects);
   void HandleVouch(NodeId from, const Message& message, Effects& effects);
+
+  // Takes every step that the last event has enabled.
+  void Advance(Effects& effects);
+  void ApplyCommitted(Effects& effects);
+  void Compact();
+  void StartView(Effects& effects);
+  void CompleteReconfiguration(Effects& effects);
+  void StartConfiguration(Effects& effects);
+  void ForgetPeer(NodeId node);
   void CompleteCheckpoint(Effects& effects);
   void InstallCheckpoint(Effects& effects);
   void DiscardState(Effects& effects);
-  void Compact();
+  void CatchUp(Effects& effects);
+  void HandleFetchFailure(LogFetcher::Failure failure, Effects& effects);
+  std::optional<Index> OwnReadIndex() const;
+  void ReleaseReads();
+  void Retransmit(NodeSet to, Effects& effects);
 
-  void HandleSafe(NodeId from, const Message& message, Effects& effects);
-  void HandleBegun(NodeId from, const Message& message, Effects& effects);
-  void StartView(Effects& effects);
+  void ScheduleRetransmission();
+  void UpdateTimers();
+  Time CatchUpAt() const;
+  Time ReadRoundAt() const;
 
   NodeState node_;
-  Lists lists_;
-  bool has_ticked_ = false;
-
-  std::vector<Peer> peers_;
-
-  Time again_at_ = kNever;
-  Duration again_wait_ = 0;
-
-  bool lacks_ = false;
-  Time behind_since_;  // Or since it last asked, or got more.
-
-  Reads reads_{node_.configuration.quorums(), node_.config.nodes,
-               node_.config.self, node_.config.raft.process};
+  Reads reads_{node_.quorums(), node_.config.nodes, node_.self(),
+               node_.config.raft.process};
   ViewChangeMessages view_changes_{node_};
   LeaderMonitor monitor_{node_, view_changes_, &node_.views};
   NormalCase normal_case_{node_,        &node_.log, &node_.votes,
@@ -225,6 +178,16 @@ class Engine final : public Replicator {
   ViewChanger view_changer_{node_,         &node_.views,   &node_.log,
                             &node_.wal,    &view_changes_, &monitor_,
                             &normal_case_, &fetcher_};
+  Reconfiguration reconfiguration_{
+      node_,      readmission_, &node_.configuration, &node_.views,
+      &node_.log, &monitor_,    &normal_case_,        &fetcher_};
+
+  bool has_ticked_ = false;
+  Time retransmit_at_ = kNever;
+  Duration retransmit_interval_ = node_.config.resend_interval;
+  // Missing entries get one retry interval to arrive before they are fetched.
+  bool is_behind_ = false;
+  Time behind_since_;
 };
 
 }  // namespace distdb::ordered

@@ -55,6 +55,8 @@ struct Notary {
 struct SignedPlace {
   Place place;
   Signature signature;
+
+  void Fields(auto& archive) { archive(place, signature); }
 };
 
 // With which log a view began: f + 1 nodes have found it safe. The first one needs no proof.
@@ -64,6 +66,8 @@ struct Beginning {
   std::vector<std::pair<NodeId, Signature>> safes;
 
   bool IsProven(const Notary& notary) const;
+
+  void Fields(auto& archive) { archive(view, place, safes); }
 };
 
 // What a node shows as it leaves a view.
@@ -96,6 +100,10 @@ struct State {
   std::vector<sequence::Session> sessions;
   std::optional<Members> members;  // Where they have changed,
   Place listed;                    // and which entry says so.
+
+  void Fields(auto& archive) {
+    archive(place, sum, log_bytes, sessions, members, listed);
+  }
 };
 
 // The end of a snapshot's header, and of a State:  [place] origins    (sequence/log.h). The
