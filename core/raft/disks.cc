@@ -72,8 +72,7 @@ void Engine::HandleBlank(NodeId from, Effects& effects) {
   votes_.Insert(from);
   if ((votes_ & members_.voters()) != members_.voters()) return;
   disk_ = 1;
-  AppendBallot(effects);
-  written_.disk_ballot = written_.ballots;
+  disk_ballot_ = AppendBallot(effects);
   StepDown();
   HurryAtFirst();
 }
@@ -89,8 +88,7 @@ void Engine::BeLetIn(Effects& effects) {
   disk_ = delivered_[config_.self.value()].disk;
   // It may have voted in this term.
   if (!vote_.has_value()) vote_ = config_.self;
-  AppendBallot(effects);
-  written_.disk_ballot = written_.ballots;
+  disk_ballot_ = AppendBallot(effects);
 }
 
 void Engine::NoteDisk(NodeId from, uint32_t disk) {

@@ -119,14 +119,9 @@ bool Engine::IsUpToDate(Term last_term, Index last) const {
          (last_term == log_.last_term() && last >= log_.last());
 }
 
-void Engine::AppendBallot(Effects& effects) {
-  ++written_.ballots;
+uint64_t Engine::AppendBallot(Effects& effects) {
   const uint32_t vote = vote_.has_value() ? vote_->value() + 1 : 0;
-  AppendRecord({.kind = RecordKind::kBallot,
-                .instance = {config_.epoch, config_.self, Seq(term_)},
-                .digest = WriteNumbers(BallotRecord{term_, vote, disk_}),
-                .payload = {}},
-               effects);
+  return wal_.AppendBallot({term_, vote, disk_}, effects);
 }
 
 void Engine::NoteTerm(Term term, Effects& effects) {
@@ -161,8 +156,8 @@ void Engine::StepDown() {
 void Engine::AskForVotes(Effects& effects) {
   const bool hurries = hurries_ > 0;
   const bool awaits_ballot = hurries && role_ == Role::kCandidate;
-  if ((awaits_ballot || (written_.slow_sync > 0 && !leader_.has_value())) &&
-      written_.durable_ballots < written_.ballots) {
+  if ((awaits_ballot || (wal_.slow_sync() > 0 && !leader_.has_value())) &&
+      !wal_.IsBallotDurable()) {
     // Its own vote is on its way to the disk, and so may be those of others.
     elect_at_ = now_ + Draw(config_.raft.heartbeat_interval);
     return;
@@ -188,7 +183,8 @@ void Engine::AskForVotes(Effects& effects) {
     --hurries_;
     elect_at_ = now_ + Draw(config_.raft.heartbeat_interval);
   }
-  if (IsDiskStuck() || journal_.full()) return;  // It could not even vote.
+  if (IsDiskStuck() || wal_.journal().full())
+    return;  // It could not even vote.
   if (disk_ == 0) return AskWhoIsBlank(effects);
   if (!TakesPart() || !members_.MayStand()) return;
   role_ = Role::kAsking;
@@ -235,7 +231,7 @@ void Engine::WantVotes(Effects& effects) const {
 
 void Engine::MaybeWin(Effects& effects) {
   if (role_ != Role::kCandidate) return;
-  if (written_.durable_ballots == written_.ballots) votes_.Insert(config_.self);
+  if (wal_.IsBallotDurable()) votes_.Insert(config_.self);
   if (members_.IsMajority(votes_)) Lead(effects);
 }
 

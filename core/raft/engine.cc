@@ -15,8 +15,6 @@ namespace distdb::raft {
 Engine::Engine(const Config& config, WellFormed well_formed)
     : config_(config),
       well_formed_(well_formed),
-      journal_(config.resend_interval),
-      snapshots_(config, &journal_),
       log_(config.nodes),
       members_(config),
       peers_(static_cast<size_t>(config.nodes)),
@@ -33,7 +31,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
 
 // --- Requests ---
 
-absl::Status Engine::Admission() const { return snapshots_.Admission(); }
+absl::Status Engine::Admission() const { return wal_.snapshots().Admission(); }
 
 bool Engine::HasRoom() const {
   return proposals_.HasRoom(config_.window, config_.window_bytes_max);
@@ -51,15 +49,12 @@ void Engine::HandleTick(Time now, Effects& effects) {
     proposals_.SetRetryInterval(OwnInterval());
     WaitForLeader();
   }
-  const bool was_full = journal_.full();
-  journal_.HandleTick(now, effects);
+
   // A full disk that is tried again has taken nothing yet. But where the others
   // commit nothing without it, their disks may be full, too: then nobody else
   // could be elected, and this leader still answers reads.
   const bool is_needed = IsLeader() && commit_ <= log_.durable();
-  if (journal_.size() == 0 || (was_full && !journal_.full() && is_needed)) {
-    written_.since = now;
-  }
+  wal_.Tick(now, is_needed, effects);
   if (IsLeader() && now >= speak_at_) {
     const bool is_heard = Rarely(config_.rare_events, RareEvent::kLeadOn,
                                  {config_.epoch, config_.self, Seq(term_)}) ||
@@ -106,7 +101,7 @@ void Engine::NotePause(Time now) {
                                     : deadline;
   };
   elect_at_ = put_off(elect_at_);
-  written_.since = std::max(written_.since, now);
+  wal_.NotePause(now);
   served_at_ = now;
   for (Peer& peer : peers_) {
     peer.heard_at = put_off(peer.heard_at + patience_) - patience_;
@@ -168,20 +163,15 @@ void Engine::HandleMessage(NodeId from, const Message& message,
 }
 
 void Engine::HandlePersisted(Token token, Effects& effects) {
-  constexpr Duration kSlowSyncMin = 200 * kMillisecond;
-  const Duration took = now_ - std::exchange(written_.since, now_);
-  const bool is_slow =
-      took >= kSlowSyncMin && took <= config_.raft.SlowSyncMax();
-  written_.slow_sync = is_slow ? took : 0;
-  while (const std::optional<Record> record = journal_.PopDurable(token)) {
+  wal_.NoteSync(now_);
+  const Duration took = wal_.slow_sync();
+  while (const std::optional<Record> record = wal_.PopDurable(token)) {
     if (record->kind == RecordKind::kBallot) {
-      ++written_.durable_ballots;
       // The ballots of others may take as long, and wait for one fsync before.
-      if (is_slow && !leader_.has_value())
+      if (took > 0 && !leader_.has_value())
         elect_at_ = std::max(elect_at_, now_ + Draw(2 * took));
     } else if (record->kind == RecordKind::kEntry) {
-      ++written_.durable_entries;
-      log_.NoteDurable(written_.durable_entries, record->token);
+      log_.NoteDurable(wal_.durable_entries(), record->token);
     } else if (IsOfSnapshot(record->kind)) {
       FinishSnapshotRecord(*record, effects);
     }
@@ -196,7 +186,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
 
 void Engine::HandlePersistFailed(Token token, Effects&) {
   GiveUpIncoming();  // There is no room for it, and an own one may make some.
-  snapshots_.Refuse(token, now_);
+  wal_.snapshots().Refuse(token, now_);
 }
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
@@ -254,19 +244,15 @@ void Engine::HandleTransit(const Transit& transit) {
 
 // --- Records ---
 
-void Engine::AppendRecord(Record record, Effects& effects) {
-  snapshots_.Append(std::move(record), effects);
-}
-
 bool Engine::IsDiskStuck() const {
   // Nobody could do better.
   if (members_.voters() == NodeSet::Of(config_.self)) return false;
   Duration patience = std::max(
-      {patience_, config_.raft.election_timeout, 2 * written_.slow_sync});
+      {patience_, config_.raft.election_timeout, 2 * wal_.slow_sync()});
   // While the others commit nothing without this disk, theirs are no faster.
-  if (IsLeader() && commit_ <= log_.durable() && !journal_.full())
+  if (IsLeader() && commit_ <= log_.durable() && !wal_.journal().full())
     patience = std::max(patience, config_.raft.SlowSyncMax());
-  return journal_.size() > 0 && now_ - written_.since >= patience;
+  return wal_.journal().size() > 0 && now_ - wal_.stalled_since() >= patience;
 }
 
 absl::Status Engine::Recover(absl::Span<const Record> records,
@@ -280,9 +266,9 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   for (size_t i = 0; i < records.size(); ++i) {
     const Record& record = records[i];
     const bool is_before_end = place.has_value() && i < place->end;
-    snapshots_.Recover(record);
+
     const InstanceId& id = record.instance;
-    if (!journal_.Recover(record.token) || id.epoch != config_.epoch ||
+    if (!wal_.Recover(record) || id.epoch != config_.epoch ||
         id.origin.value() >= static_cast<uint32_t>(config_.nodes)) {
       return NoSuchInstance(record);
     }
@@ -371,7 +357,7 @@ absl::Status Engine::RecoverEntry(const Record& record, bool may_jump) {
 // --- What others ask ---
 
 Time Engine::NextDeadline() const {
-  Time next = journal_.NextDeadline();
+  Time next = wal_.journal().NextDeadline();
   if (IsLeader()) {
     next = std::min(next, speak_at_);
     const bool has_to_tend = heir_.has_value() ||
@@ -390,7 +376,7 @@ Time Engine::NextDeadline() const {
     next = std::min(next, elect_at_);
   }
   next = std::min(next, HandOverAt());
-  if (!snapshots_.IsEnding()) next = std::min(next, GiveUpIncomingAt());
+  if (!wal_.snapshots().IsEnding()) next = std::min(next, GiveUpIncomingAt());
   if (proposals_.is_open() && reads_.is_wanted) return now_;
   if (proposals_.is_open() && reads_.readable < reads_.ticket) {
     next = std::min(next, reads_.sent_at + OwnInterval());
@@ -410,10 +396,10 @@ PeerView Engine::View(NodeId peer) const {
 }
 
 MemoryUse Engine::Memory() const {
-  return {
-      .open_payloads = proposals_.bytes(),
-      .retained_payloads = log_.bytes(),
-      .journal = journal_.size() * sizeof(Record) + snapshots_.payload_bytes()};
+  return {.open_payloads = proposals_.bytes(),
+          .retained_payloads = log_.bytes(),
+          .journal = wal_.journal().size() * sizeof(Record) +
+                     wal_.snapshots().payload_bytes()};
 }
 
 void Engine::Describe(StateListener& listener) const {

@@ -48,9 +48,11 @@
 #include "core/raft/membership.h"
 #include "core/raft/messages.h"
 #include "core/raft/notes.h"
+#include "core/raft/wal.h"
 #include "core/record.h"
 #include "core/replicator.h"
 #include "core/sequence/compactor.h"
+#include "core/sequence/index.h"
 #include "core/sequence/proposal_queue.h"
 #include "core/snapshot_writer.h"
 #include "core/state_listener.h"
@@ -85,18 +87,21 @@ class Engine final : public Replicator {
   void HandleRoundTrip(NodeId peer, Duration time) override;
   void HandleTransit(const Transit& transit) override;
 
-  bool IsMakingRoom() const override { return snapshots_.IsMakingRoom(); }
-  size_t SnapshotBytesMax() const override { return snapshots_.BytesMax(); }
+  bool IsMakingRoom() const override { return wal_.snapshots().IsMakingRoom(); }
+  size_t SnapshotBytesMax() const override {
+    return wal_.snapshots().BytesMax();
+  }
   bool WantsEntries() const override {
-    return !incoming_.has_value() && snapshots_.WantsEntries();
+    return !incoming_.has_value() && wal_.snapshots().WantsEntries();
   }
   SnapshotPoint SnapshotOf() const override {
-    const bool is_own = snapshots_.is_under_way() && !incoming_.has_value();
-    return {snapshots_.number(),
+    const bool is_own =
+        wal_.snapshots().is_under_way() && !incoming_.has_value();
+    return {wal_.snapshots().number(),
             is_own ? std::optional(writing_.index) : std::nullopt};
   }
   void AppendEntries(Payload entries, bool last, Effects& effects) override {
-    snapshots_.AppendEntries(std::move(entries), last, effects);
+    wal_.snapshots().AppendEntries(std::move(entries), last, effects);
   }
 
   Time NextDeadline() const override;
@@ -119,14 +124,14 @@ class Engine final : public Replicator {
   // All that is not const. See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(now_, time_, has_ticked_, journal_, snapshots_, log_, term_, vote_,
-            disk_, role_, leader_, uncounted_, heard_at_, served_at_,
-            is_leader_full_, is_in_vain_, elect_at_, hurries_, draws_, votes_,
-            trip_, patience_, failed_, given_up_, hasty_, hasty_at_, written_,
-            members_, heir_, wanted_in_, told_commit_, peers_, commit_,
-            applied_, verified_, acknowledged_, delivered_, term_begin_,
-            speak_at_, writing_, complete_, transfer_, incoming_, round_,
-            confirmed_, readers_, reads_, proposals_, compactor_);
+    archive(now_, time_, has_ticked_, log_, term_, vote_, disk_, role_, leader_,
+            uncounted_, heard_at_, served_at_, is_leader_full_, is_in_vain_,
+            elect_at_, hurries_, draws_, votes_, trip_, patience_, failed_,
+            given_up_, hasty_, hasty_at_, members_, heir_, wanted_in_,
+            told_commit_, peers_, commit_, applied_, verified_, acknowledged_,
+            delivered_, term_begin_, speak_at_, writing_, complete_, transfer_,
+            incoming_, round_, confirmed_, readers_, reads_, proposals_,
+            compactor_, wal_, disk_ballot_);
   }
 
   // For an operator and for checkers.
@@ -162,7 +167,6 @@ class Engine final : public Replicator {
   }
   // Whether the disk has taken nothing for longer than a leader may.
   bool IsDiskStuck() const;
-  void AppendRecord(Record record, Effects& effects);
 
   // election.cc
   // A random time from `from` to twice that.
@@ -188,7 +192,7 @@ class Engine final : public Replicator {
   void StepDown();
   // A larger term is taken over from whoever tells of it.
   void NoteTerm(Term term, Effects& effects);
-  void AppendBallot(Effects& effects);
+  uint64_t AppendBallot(Effects& effects);
   bool HearsLeader() const;
   // For one that it would vote for.
   void MakeWay(NodeId candidate);
@@ -205,7 +209,7 @@ class Engine final : public Replicator {
   bool IsBlank() const { return term_ == 0 && log_.last() == 0; }
   // Whether it has a disk, and no crash makes it forget that.
   bool TakesPart() const {
-    return disk_ != 0 && written_.durable_ballots >= written_.disk_ballot;
+    return disk_ != 0 && wal_.durable_ballots() >= disk_ballot_;
   }
   uint32_t DurableDisk() const { return TakesPart() ? disk_ : 0; }
   void AskWhoIsBlank(Effects& effects);
@@ -329,8 +333,6 @@ class Engine final : public Replicator {
   Time now_;
   WallTime time_;  // Of the writes that it puts into the log.
   bool has_ticked_ = false;
-  Journal journal_;
-  SnapshotWriter snapshots_;  // Of the journal: all records go through it.
   Log log_;
 
   Term term_ = 0;
@@ -355,7 +357,6 @@ class Engine final : public Replicator {
   Term given_up_ = 0;      // The term of a leader that has fallen silent.
   uint32_t hasty_ = 0;     // How often it then spoke again, and when.
   Time hasty_at_;
-  Written written_;
 
   Membership members_;
   std::optional<Heir> heir_;  // As a leader.
@@ -382,6 +383,8 @@ class Engine final : public Replicator {
   OwnReads reads_;
   sequence::ProposalQueue proposals_{/*signature_bytes=*/0};
   sequence::Compactor compactor_{config_};
+  Wal wal_{config_};
+  Index disk_ballot_ = 0;
 };
 
 }  // namespace distdb::raft

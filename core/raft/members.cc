@@ -56,7 +56,7 @@ bool Engine::HasMajority(const Members& next) const {
 
 void Engine::ChangeTo(const Members& next, Effects& effects) {
   const bool is_settled = members_.last_index() <= commit_ && KnowsCommitted();
-  if (!is_settled || snapshots_.IsMakingRoom() ||
+  if (!is_settled || wal_.snapshots().IsMakingRoom() ||
       !MayFollow(members_.last(), next) || !HasMajority(next)) {
     return;
   }
@@ -69,11 +69,7 @@ void Engine::ChangeTo(const Members& next, Effects& effects) {
     uncounted_.Insert(next.changed);  // Until it is let in.
   }
   // An earlier release does not see that the entry is another one.
-  AppendRecord({.kind = RecordKind::kMembers,
-                .instance = {config_.epoch, config_.self, Seq(next.number)},
-                .digest = {},
-                .payload = {}},
-               effects);
+  wal_.AppendMembersMarker(next.number, effects);
   Order({.term = term_,
          .life = 0,
          .instance = {config_.epoch, next.changed, Seq(0)},
@@ -154,7 +150,8 @@ void Engine::HandleCampaign(NodeId from, const raft::Campaign& told,
   }
   if (IsLeader()) return HandleLetLead(NodeId(told.node), effects);
   const bool is_heir = leader_ == from && NodeId(told.node) == config_.self;
-  if (!is_heir || !TakesPart() || IsDiskStuck() || journal_.full()) return;
+  if (!is_heir || !TakesPart() || IsDiskStuck() || wal_.journal().full())
+    return;
   wanted_in_ = term_ + 1;
   // It has asked nobody first, so only its leader knows how long an election takes here.
   RaisePatienceTo(static_cast<Duration>(told.patience));

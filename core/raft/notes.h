@@ -104,24 +104,6 @@ struct OwnReads {
   }
 };
 
-// How many records of either kind this process has appended, and how many of them are
-// durable. And how long the disk takes for that.
-struct Written {
-  uint64_t ballots = 0;
-  uint64_t durable_ballots = 0;
-  uint64_t disk_ballot = 0;  // The one that first had the number of this disk.
-  uint64_t entries = 0;
-  uint64_t durable_entries = 0;
-  Time since;  // Since when the oldest record on its way waits, or later.
-  Duration slow_sync = 0;  // How long the last fsync took, if that was long.
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(ballots, durable_ballots, disk_ballot, entries, durable_entries,
-            since, slow_sync);
-  }
-};
-
 // So much was committed then.
 struct Mark {
   Index index = 0;

@@ -108,7 +108,8 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
   if (heir_.has_value()) return;  // For that one to take.
   // The room that is left is for the snapshot. And a new log waits until its time is
   // known. Writes are handed over again.
-  const bool may_write = !snapshots_.IsMakingRoom() && time_ != WallTime(0);
+  const bool may_write =
+      !wal_.snapshots().IsMakingRoom() && time_ != WallTime(0);
   if (id.seq != Seq(0) && !may_write) return;
   const Session& session = log_.SessionOf(id.origin);
   const bool is_next = session.IsNext(id.seq, life);

@@ -72,7 +72,7 @@ void Engine::MaybeSpeak(Effects& effects) {
 Message Engine::Heartbeat(uint64_t round) const {
   NodeSet uncounted = Uncounted();
   // Of itself it says so while it takes nothing new into the log.
-  if (snapshots_.IsMakingRoom()) uncounted.Insert(config_.self);
+  if (wal_.snapshots().IsMakingRoom()) uncounted.Insert(config_.self);
   return Tell(
       raft::Heartbeat{
           .term = term_,

@@ -29,19 +29,16 @@ constexpr Index kFlyingAfterGap = 64;
 // --- The leader ---
 
 void Engine::AppendEntry(Entry entry, Effects& effects) {
-  AppendRecord(
-      {.kind = RecordKind::kEntry,
-       .instance = entry.instance,
-       .digest = WriteNumbers(EntryRecord{.term = term_,
-                                          .entry_term = entry.term,
-                                          .previous_term = log_.last_term(),
-                                          .life = entry.life,
-                                          .index = log_.last() + 1,
-                                          .commit = commit_}),
-       .payload = entry.payload},
-      effects);
+  const uint64_t record =
+      wal_.AppendEntry(EntryRecord{.term = term_,
+                                   .entry_term = entry.term,
+                                   .previous_term = log_.last_term(),
+                                   .life = entry.life,
+                                   .index = log_.last() + 1,
+                                   .commit = commit_},
+                       entry, effects);
   members_.Note(log_.last() + 1, entry);
-  log_.Append(std::move(entry), ++written_.entries);
+  log_.Append(std::move(entry), record);
 }
 
 void Engine::Order(Entry entry, Effects& effects) {
@@ -247,7 +244,7 @@ void Engine::HandleAppend(NodeId from, const Message& message,
   const auto append = ReadNumbers<Append>(message.digest);
   if (!HearLeader(from, append.term, effects) || append.index == 0) return;
   // A snapshot is about to void what stands here, and what came behind it.
-  if (incoming_.has_value() && snapshots_.IsEnding()) return;
+  if (incoming_.has_value() && wal_.snapshots().IsEnding()) return;
   const Index index = append.index;
   bool is_new = false;
   if (index > commit_) {  // What is committed is the same everywhere.
@@ -259,7 +256,7 @@ void Engine::HandleAppend(NodeId from, const Message& message,
     // The room that is left is for the snapshot. Writes come again. What else is
     // in the log is short, and reads may wait for it.
     const bool is_write = message.instance.seq != Seq(0);
-    if (is_new && is_write && snapshots_.IsMakingRoom()) {
+    if (is_new && is_write && wal_.snapshots().IsMakingRoom()) {
       return LearnCommit(append.commit, effects);
     }
     if (is_new) {

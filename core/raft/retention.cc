@@ -53,7 +53,7 @@ void Engine::NoteFloor(Index floor) {
 }
 
 void Engine::MaybeBeginSnapshot(Effects& effects) {
-  if (incoming_.has_value() || !snapshots_.IsDue()) return;
+  if (incoming_.has_value() || !wal_.snapshots().IsDue()) return;
   const Members& members = members_.applied();
   BeginSnapshot(applied_, log_.TermAt(applied_), delivered_,
                 members.number == 0 ? std::nullopt : std::optional(members),
@@ -79,23 +79,23 @@ void Engine::BeginSnapshot(Index index, Term term,
       header, sessions,
       !members.has_value() && has_more ? members_.applied() : members, first);
   // What a start needs beside it.
-  compactor_.BeginSnapshot(journal_.FirstPending());
+  compactor_.BeginSnapshot(wal_.journal().FirstPending());
   if (applied_ < log_.durable()) {
     compactor_.Pin(log_.RecordOf(applied_ + 1));
   }
-  snapshots_.Begin(Payload(std::move(header)), effects);
-  writing_ = {snapshots_.number(), index, term, {}};
+  wal_.snapshots().Begin(Payload(std::move(header)), effects);
+  writing_ = {wal_.snapshots().number(), index, term, {}};
 }
 
 void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
-  const bool is_complete = snapshots_.Finish(record);
+  const bool is_complete = wal_.snapshots().Finish(record);
   if (record.instance.seq == writing_.number) NoteSnapshotRecord(record);
   if (!is_complete) return;
   if (incoming_.has_value() && record.kind == RecordKind::kSnapshotEnd) {
     Install(effects);
   }
   NoteFloor(compactor_.replicated_index());
-  Token needed = std::min(snapshots_.begin(), compactor_.pinned());
+  Token needed = std::min(wal_.snapshots().begin(), compactor_.pinned());
   if (log_.base() < log_.durable()) {
     needed = std::min(needed, log_.RecordOf(log_.base() + 1));
   }

@@ -65,7 +65,7 @@ void Engine::SendSnapshot(NodeId to, Effects& effects) {
   }
   if (complete_.records.empty() || complete_.index < log_.base()) {
     // All had what is gone, and this one has lost it; or it cannot be read.
-    if (!snapshots_.is_under_way()) snapshots_.Want();
+    if (!wal_.snapshots().is_under_way()) wal_.snapshots().Want();
     return MaybeBeginSnapshot(effects);
   }
   transfer_ = {.to = to,
@@ -108,7 +108,7 @@ void Engine::HandleLoaded(const Record& record, Effects& effects) {
 
 void Engine::HandleLoadFailed(Token token, Effects& effects) {
   if (token == Token(0)) {
-    snapshots_.Want();
+    wal_.snapshots().Want();
     return MaybeBeginSnapshot(effects);
   }
   if (!transfer_.has_value()) return;
@@ -170,7 +170,7 @@ void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
   // What room a full disk has is for an own one, which frees it. Nothing is said, so that
   // the leader goes on to others that wait.
   if (!Admission().ok()) return;
-  if (!is_known && snapshots_.IsEnding()) return;  // It comes again.
+  if (!is_known && wal_.snapshots().IsEnding()) return;  // It comes again.
   if (message.kind == MessageKind::kSnapshot && !is_known) {
     Incoming incoming{.from = from,
                       .snapshot = {.number = number,
@@ -187,7 +187,7 @@ void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
       return;
     }
     // An own one would be of an old state, and so is what came of another.
-    if (snapshots_.is_under_way()) snapshots_.GiveUp();
+    if (wal_.snapshots().is_under_way()) wal_.snapshots().GiveUp();
     incoming_ = std::move(incoming);
   } else if (!is_known) {
     return SayTaken(from, number, 0, effects);
@@ -222,23 +222,23 @@ void Engine::WriteIncoming(Effects& effects) {
   if (!incoming_.has_value()) return;
   Incoming& incoming = *incoming_;
   if (!incoming.has_begun) {
-    if (!snapshots_.MayBegin()) return;
+    if (!wal_.snapshots().MayBegin()) return;
     incoming.has_begun = true;
     return BeginSnapshot(incoming.snapshot.index, incoming.snapshot.term,
                          incoming.sessions, incoming.members, effects);
   }
-  if (!snapshots_.WantsEntries() ||
+  if (!wal_.snapshots().WantsEntries() ||
       incoming.written == incoming.entries.size()) {
     return;
   }
   const Payload& entries = incoming.entries[incoming.written++];
-  snapshots_.AppendEntries(entries, incoming.written + 1 == incoming.parts,
-                           effects);
+  wal_.snapshots().AppendEntries(
+      entries, incoming.written + 1 == incoming.parts, effects);
 }
 
 void Engine::GiveUpIncoming() {
-  if (!incoming_.has_value() || snapshots_.IsEnding()) return;
-  if (incoming_->has_begun) snapshots_.GiveUp();
+  if (!incoming_.has_value() || wal_.snapshots().IsEnding()) return;
+  if (incoming_->has_begun) wal_.snapshots().GiveUp();
   incoming_.reset();
 }
 
