@@ -6,6 +6,7 @@
 #include "core/check.h"
 #include "core/fields.h"
 #include "core/foreign_record.h"
+#include "core/raft/recovery.h"
 #include "core/rare_event.h"
 #include "core/snapshot.h"
 #include "core/value_fields.h"
@@ -257,67 +258,26 @@ bool Engine::IsDiskStuck() const {
 
 absl::Status Engine::Recover(absl::Span<const Record> records,
                              std::vector<Delivery>& recovered) {
-  const std::optional<SnapshotPlace> place = FindSnapshot(records);
-  if (place.has_value()) {
-    absl::Status status = RecoverSnapshot(records[place->begin]);
-    if (!status.ok()) return status;
+  absl::StatusOr<RecoveredState> state = RecoverState(config_, records);
+  if (!state.ok()) return state.status();
+  for (const Record& record : records) {
+    if (!wal_.Recover(record)) return NoSuchInstance(record);
   }
-  bool has_entries = false;
-  for (size_t i = 0; i < records.size(); ++i) {
-    const Record& record = records[i];
-    const bool is_before_end = place.has_value() && i < place->end;
-
-    const InstanceId& id = record.instance;
-    if (!wal_.Recover(record) || id.epoch != config_.epoch ||
-        id.origin.value() >= static_cast<uint32_t>(config_.nodes)) {
-      return NoSuchInstance(record);
-    }
-    if (record.kind == RecordKind::kBallot) {
-      const auto ballot = ReadNumbers<BallotRecord>(record.digest);
-      // The last one counts: a node may have learned that its disk does not. A
-      // snapshot knows what those before it said.
-      if (!place.has_value() || i > place->begin) {
-        disk_ = static_cast<uint32_t>(ballot.disk);
-      }
-      if (ballot.term < term_ || (ballot.term == term_ && ballot.vote == 0)) {
-        continue;
-      }
-      term_ = ballot.term;
-      vote_.reset();
-      if (ballot.vote != 0) vote_ = NodeId(ballot.vote - 1);
-    } else if (record.kind == RecordKind::kEntry) {
-      absl::Status status = RecoverEntry(record, !has_entries || is_before_end);
-      if (!status.ok()) return status;
-      has_entries = true;
-    } else if (!IsOfSnapshot(record.kind) &&
-               record.kind != RecordKind::kMembers) {
-      return OfAnotherMode(record);
-    }
-    if (!place.has_value() || i < place->begin || i > place->end) continue;
-    if (IsOfSnapshot(record.kind)) NoteSnapshotRecord(record);
-    if (i == place->end) {
-      // Where a leader had sent it, what stood before it is void.
-      if (!log_.Fits(complete_.index, complete_.term)) {
-        log_ = Log(config_.nodes);
-        log_.Begin(complete_.index, complete_.term);
-      }
-      has_entries = true;
-    }
-  }
-  if (applied_ < log_.base() || applied_ > log_.last()) {
-    return absl::DataLossError(absl::StrCat(
-        "the log has the entries ", log_.base() + 1, " to ", log_.last(),
-        ", and the state is that of entry ", applied_));
-  }
+  term_ = state->ballot.term;
+  disk_ = static_cast<uint32_t>(state->ballot.disk);
+  if (state->ballot.vote != 0) vote_ = NodeId(state->ballot.vote - 1);
+  complete_ = state->snapshot;
+  log_ = std::move(state->entries);
+  verified_ = commit_ = state->commit_index;
+  applied_ = state->applied.index;
+  delivered_ = state->applied.sessions;
+  members_.Begin(applied_, state->applied.members);
   if (!NoteLists(applied_)) {
     return absl::DataLossError("the log has a list of members that is none");
   }
   const bool is_new = records.empty() && config_.raft.has_its_disk;
   if (is_new || members_.others().empty()) disk_ = std::max(disk_, 1u);
-  log_.SetSessions(applied_, delivered_);
-  term_ = std::max(term_, log_.last_term());
-  commit_ = std::clamp(commit_, applied_, log_.last());
-  verified_ = commit_;
+
   proposals_.Renew(log_.SessionOf(config_.self).life + 1, now_);
   while (applied_ < commit_) {
     const Entry& entry = log_.At(++applied_);
@@ -325,32 +285,6 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
     if (entry.IsWrite()) recovered.push_back(DeliveryOf(applied_));
   }
   members_.Apply(applied_);
-  return absl::OkStatus();
-}
-
-absl::Status Engine::RecoverEntry(const Record& record, bool may_jump) {
-  const auto entry = ReadNumbers<EntryRecord>(record.digest);
-  const bool jumps = entry.index > log_.last() + 1;
-  if (entry.index == 0 || (jumps && !may_jump)) {
-    return absl::DataLossError(absl::StrCat("record ", record.token.value(),
-                                            ": entry ", entry.index,
-                                            " follows entry ", log_.last()));
-  }
-  // The log begins with the first that is left; or an earlier one has taken the
-  // place of all that stood there. So has a snapshot that a leader had sent, if
-  // what stands before this one is another entry than it was written behind.
-  const bool is_behind_it = log_.Fits(entry.index - 1, entry.previous_term);
-  if (jumps || entry.index <= log_.base() || !is_behind_it) {
-    log_ = Log(config_.nodes);
-    log_.Begin(entry.index - 1, entry.previous_term);
-  }
-  if (log_.Holds(entry.index)) log_.Cut(entry.index);
-  log_.Append({.term = entry.entry_term,
-               .life = entry.life,
-               .instance = record.instance,
-               .payload = record.payload},
-              /*record=*/0, record.token);
-  commit_ = std::max(commit_, entry.commit);
   return absl::OkStatus();
 }
 

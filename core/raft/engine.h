@@ -153,8 +153,6 @@ class Engine final : public Replicator {
 
   absl::Status Recover(absl::Span<const Record> records,
                        std::vector<Delivery>& recovered);
-  // `may_jump`: what came before it may be void.
-  absl::Status RecoverEntry(const Record& record, bool may_jump);
 
   Peer& PeerOf(NodeId node) { return peers_[node.value()]; }
   const Peer& PeerOf(NodeId node) const { return peers_[node.value()]; }
@@ -309,10 +307,6 @@ class Engine final : public Replicator {
   void NoteSnapshotRecord(const Record& record);
   // All members have what stands up to there.
   void NoteFloor(Index floor);
-  // False where it is none of this membership.
-  bool ReadHeader(absl::string_view header, std::vector<Session>& sessions,
-                  std::optional<Members>& members) const;
-  absl::Status RecoverSnapshot(const Record& begin);
 
   // transfer.cc
   Duration TransferPatience() const;
@@ -371,8 +365,8 @@ class Engine final : public Replicator {
   Index term_begin_ = 0;            // As a leader: its first entry.
   Time speak_at_;                   // As a leader.
 
-  Snapshot writing_;
-  Snapshot complete_;  // Without records: none that can be sent.
+  StoredSnapshot writing_;
+  StoredSnapshot complete_;  // Without records: none that can be sent.
   std::optional<Transfer> transfer_;
   std::optional<Incoming> incoming_;
 

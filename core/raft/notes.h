@@ -14,6 +14,7 @@
 #include "core/members.h"
 #include "core/payload.h"
 #include "core/raft/messages.h"
+#include "core/raft/snapshot_header.h"
 #include "core/sequence/log.h"
 #include "core/types.h"
 #include "core/way.h"
@@ -126,25 +127,11 @@ struct Heir {
   }
 };
 
-// One that this node has on disk, or is to have.
-struct Snapshot {
-  Seq number;
-  Index index = 0;  // The state is that after this entry.
-  Term term = 0;    // Of that entry.
-  // The first one, and those of the store's entries.
-  std::vector<Token> records;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(number, index, term, records);
-  }
-};
-
 // As a leader: a snapshot on its way to a node, in as many parts as it has
 // records.
 struct Transfer {
   NodeId to;
-  Snapshot snapshot;
+  StoredSnapshot snapshot;
   uint32_t taken = 0;  // So many parts has the node,
   uint32_t asked = 0;  // and so many are on their way, or have been.
   Time heard_at;       // Of the transfer.
@@ -158,7 +145,8 @@ struct Transfer {
 // The same at that node.
 struct Incoming {
   NodeId from;
-  Snapshot snapshot;  // As the leader has numbered it, and without records.
+  StoredSnapshot
+      snapshot;  // As the leader has numbered it, and without records.
   uint64_t parts = 0;
   std::vector<Session> sessions;
   std::optional<Members> members;  // Not set: those of the configuration.

@@ -26,11 +26,6 @@
 #include "core/raft/engine.h"
 
 namespace distdb::raft {
-namespace {
-
-constexpr size_t kBeforeOrigins = 24;
-
-}  // namespace
 
 void Engine::NoteFloor(Index floor) {
   log_.Trim(compactor_.Advance(floor, log_, applied_));
@@ -64,20 +59,16 @@ void Engine::BeginSnapshot(Index index, Term term,
                            const std::vector<Session>& sessions,
                            const std::optional<Members>& members,
                            Effects& effects) {
-  std::string header;
-  AppendU64(header, index);
-  AppendU32(header, term);
-  AppendU32(header, term_);
-  AppendU32(header, vote_.has_value() ? vote_->value() + 1 : 0);
-  AppendU32(header, disk_);
   // A machine that has come later may know fewer numbers than there were at first. Then the
   // list says how many sessions there are.
   const int first = NumbersAtFirst(config_);
   const bool has_more =
       sequence::NumbersInUse(sessions) > static_cast<size_t>(first);
-  sequence::AppendOrigins(
-      header, sessions,
-      !members.has_value() && has_more ? members_.applied() : members, first);
+  std::string header = WriteSnapshotHeader(
+      {{index, term, sessions,
+        !members.has_value() && has_more ? members_.applied() : members},
+       {term_, vote_.has_value() ? vote_->value() + 1 : 0, disk_}},
+      config_);
   // What a start needs beside it.
   compactor_.BeginSnapshot(wal_.journal().FirstPending());
   if (applied_ < log_.durable()) {
@@ -110,15 +101,7 @@ void Engine::NoteSnapshotRecord(const Record& record) {
     return writing_.records.push_back(record.token);
   }
   complete_ = std::move(writing_);
-  writing_ = Snapshot();
-}
-
-bool Engine::ReadHeader(absl::string_view header,
-                        std::vector<Session>& sessions,
-                        std::optional<Members>& members) const {
-  return header.size() > kBeforeOrigins &&
-         sequence::ReadOrigins(header.substr(kBeforeOrigins), sessions,
-                               members);
+  writing_ = StoredSnapshot();
 }
 
 bool Engine::NoteLists(Index after) {
@@ -126,27 +109,6 @@ bool Engine::NoteLists(Index after) {
     if (!members_.Note(index, log_.At(index))) return false;
   }
   return true;
-}
-
-absl::Status Engine::RecoverSnapshot(const Record& begin) {
-  ByteReader reader(begin.payload.bytes());
-  applied_ = reader.ReadU64();
-  writing_ = {begin.instance.seq, applied_, reader.ReadU32(), {}};
-  log_.Begin(applied_, writing_.term);
-  term_ = reader.ReadU32();
-  const uint32_t vote = reader.ReadU32();
-  disk_ = reader.ReadU32();
-  if (vote != 0) vote_ = NodeId(vote - 1);
-  std::optional<Members> members;
-  const size_t sessions_bytes =
-      static_cast<size_t>(NumbersAtFirst(config_)) * sequence::kSessionBytes;
-  if (!ReadHeader(begin.payload.bytes(), delivered_, members) ||
-      (!members.has_value() &&
-       begin.payload.size() != kBeforeOrigins + sessions_bytes)) {
-    return OfAnotherCluster(begin);
-  }
-  members_.Begin(applied_, members);
-  return absl::OkStatus();
 }
 
 }  // namespace distdb::raft

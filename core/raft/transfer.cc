@@ -90,7 +90,7 @@ void Engine::AskForParts(Effects& effects) {
 
 void Engine::HandleLoaded(const Record& record, Effects& effects) {
   if (!transfer_.has_value()) return;
-  const Snapshot& snapshot = transfer_->snapshot;
+  const StoredSnapshot& snapshot = transfer_->snapshot;
   const auto found = std::lower_bound(snapshot.records.begin(),
                                       snapshot.records.end(), record.token);
   if (found == snapshot.records.end() || *found != record.token) return;
@@ -179,8 +179,8 @@ void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
                                    .records = {}},
                       .parts = part.parts,
                       .sessions = std::vector<Session>(delivered_.size())};
-    if (!ReadHeader(message.payload.bytes(), incoming.sessions,
-                    incoming.members)) {
+    const auto header = ReadSnapshotHeader(message.payload.bytes(), config_);
+    if (!header.has_value()) {
       effects.faults.push_back({.node = from,
                                 .kind = FaultKind::kMalformedPayload,
                                 .instance = message.instance});
@@ -188,6 +188,8 @@ void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
     }
     // An own one would be of an old state, and so is what came of another.
     if (wal_.snapshots().is_under_way()) wal_.snapshots().GiveUp();
+    incoming.sessions = header->metadata.sessions;
+    incoming.members = header->metadata.members;
     incoming_ = std::move(incoming);
   } else if (!is_known) {
     return SayTaken(from, number, 0, effects);
