@@ -55,13 +55,13 @@ void Engine::AskWhoIsBlank(Effects& effects) {
     role_ = Role::kAsking;
     votes_ = NodeSet::Of(config_.self);
   }
-  Say(members_.others(), PreVote(), effects);
+  Say(log_.members().others(), PreVote(), effects);
 }
 
 void Engine::HandleWhoIsBlank(NodeId from, Effects& effects) {
   if (!IsBlank()) uncounted_.Insert(from);
   // Who is to be added later does not begin a cluster.
-  if (IsBlank() && members_.others().Contains(from)) {
+  if (IsBlank() && log_.members().others().Contains(from)) {
     return Say(NodeSet::Of(from), PreVoted(), effects);
   }
   Say(NodeSet::Of(from), Denied(), effects);
@@ -70,7 +70,7 @@ void Engine::HandleWhoIsBlank(NodeId from, Effects& effects) {
 void Engine::HandleBlank(NodeId from, Effects& effects) {
   if (disk_ != 0 || role_ != Role::kAsking || !IsBlank()) return;
   votes_.Insert(from);
-  if ((votes_ & members_.voters()) != members_.voters()) return;
+  if ((votes_ & log_.members().voters()) != log_.members().voters()) return;
   disk_ = 1;
   disk_ballot_ = AppendBallot(effects);
   StepDown();
@@ -85,7 +85,7 @@ Payload Engine::Opening() const {
 }
 
 void Engine::BeLetIn(Effects& effects) {
-  disk_ = delivered_[config_.self.value()].disk;
+  disk_ = log_.applied_sessions()[config_.self.value()].disk;
   // It may have voted in this term.
   if (!vote_.has_value()) vote_ = config_.self;
   disk_ballot_ = AppendBallot(effects);
@@ -100,7 +100,7 @@ void Engine::NoteDisk(NodeId from, uint32_t disk) {
   peer.match = 0;
   peer.round = 0;
   peer.is_known = false;
-  peer.next = std::max<Index>(1, std::min(peer.next, log_.last()));
+  peer.next = std::max<Index>(1, std::min(peer.next, log_.last_index()));
   peer.sent_at = now_;
   peer.wait = config_.resend_interval;
 }
@@ -121,7 +121,8 @@ void Engine::LearnOfLoss(Effects& effects) {
   disk_ = 0;
   AppendBallot(effects);  // No restart forgets it.
   proposals_.Renew(
-      std::max(proposals_.session(), delivered_[config_.self.value()].life + 1),
+      std::max(proposals_.session(),
+               log_.applied_sessions()[config_.self.value()].life + 1),
       now_);
   proposals_.NoteSent(now_);
 }
@@ -132,12 +133,12 @@ bool Engine::Counts(NodeId node) const {
   const Peer& peer = peers_[node.value()];
   // It has confirmed nothing yet, either.
   if (!peer.has_spoken) return !uncounted_.Contains(node);
-  return peer.disk != 0 && peer.disk >= log_.SessionOf(node).disk;
+  return peer.disk != 0 && peer.disk >= log_.entries().SessionOf(node).disk;
 }
 
 NodeSet Engine::Uncounted() const {
   NodeSet uncounted;
-  for (const NodeId other : members_.others()) {
+  for (const NodeId other : log_.members().others()) {
     if (!Counts(other)) uncounted.Insert(other);
   }
   return uncounted;

@@ -97,10 +97,11 @@ void Engine::HurryAtFirst() {
   // A leader would speak up at once.
   const bool has_heard = heard_at_ != Time() || IsLeader();
   NodeSet up = NodeSet::Of(config_.self);
-  for (const NodeId other : members_.others()) {
+  for (const NodeId other : log_.members().others()) {
     if (PeerOf(other).up) up.Insert(other);
   }
-  if (config_.raft.first_wait > 0 && !has_heard && members_.IsMajority(up)) {
+  if (config_.raft.first_wait > 0 && !has_heard &&
+      log_.members().IsMajority(up)) {
     Hurry(config_.raft.first_wait);
   }
 }
@@ -114,11 +115,6 @@ bool Engine::HearsLeader() const {
   return IsLeader() || (leader_.has_value() && now_ - heard_at_ < Silence());
 }
 
-bool Engine::IsUpToDate(Term last_term, Index last) const {
-  return last_term > log_.last_term() ||
-         (last_term == log_.last_term() && last >= log_.last());
-}
-
 uint64_t Engine::AppendBallot(Effects& effects) {
   const uint32_t vote = vote_.has_value() ? vote_->value() + 1 : 0;
   return wal_.AppendBallot({term_, vote, disk_}, effects);
@@ -127,7 +123,7 @@ uint64_t Engine::AppendBallot(Effects& effects) {
 void Engine::NoteTerm(Term term, Effects& effects) {
   if (term <= term_) return;
   term_ = term;
-  verified_ = commit_;
+  log_.NoteNewTerm();
   vote_.reset();
   AppendBallot(effects);
   StepDown();
@@ -186,7 +182,7 @@ void Engine::AskForVotes(Effects& effects) {
   if (IsDiskStuck() || wal_.journal().full())
     return;  // It could not even vote.
   if (disk_ == 0) return AskWhoIsBlank(effects);
-  if (!TakesPart() || !members_.MayStand()) return;
+  if (!TakesPart() || !log_.members().MayStand()) return;
   role_ = Role::kAsking;
   votes_ = NodeSet::Of(config_.self);
   trip_ = 0;
@@ -194,11 +190,12 @@ void Engine::AskForVotes(Effects& effects) {
   const bool stands_at_once =
       term_ > 0 && failed_ == 0 &&
       Rarely(config_.rare_events, RareEvent::kStandAtOnce, about);
-  if (members_.IsMajority(votes_) || stands_at_once) return Campaign(effects);
-  Say(members_.others(),
+  if (log_.members().IsMajority(votes_) || stands_at_once)
+    return Campaign(effects);
+  Say(log_.members().others(),
       PreVote{.term = term_ + 1,
-              .last_term = log_.last_term(),
-              .last = log_.last(),
+              .last_term = log_.entries().last_term(),
+              .last = log_.last_index(),
               .asked_at = static_cast<uint64_t>(now_.value())},
       effects);
 }
@@ -213,26 +210,27 @@ void Engine::Campaign(Effects& effects) {
                                            config_.raft.heartbeat_interval));
   votes_ = NodeSet();
   ++term_;
-  verified_ = commit_;
+  log_.NoteNewTerm();
   vote_ = config_.self;
   AppendBallot(effects);
   WantVotes(effects);
 }
 
 void Engine::WantVotes(Effects& effects) const {
-  if (members_.others().empty()) return;
+  if (log_.members().others().empty()) return;
   effects.send_after_persist.push_back(
-      {members_.others(), Tell(Vote{.term = term_,
-                                    .last_term = log_.last_term(),
-                                    .is_wanted = wanted_in_ == term_ ? 1u : 0u,
-                                    .last = log_.last()},
-                               {config_.epoch, config_.self, Seq(term_)})});
+      {log_.members().others(),
+       Tell(Vote{.term = term_,
+                 .last_term = log_.entries().last_term(),
+                 .is_wanted = wanted_in_ == term_ ? 1u : 0u,
+                 .last = log_.last_index()},
+            {config_.epoch, config_.self, Seq(term_)})});
 }
 
 void Engine::MaybeWin(Effects& effects) {
   if (role_ != Role::kCandidate) return;
   if (wal_.IsBallotDurable()) votes_.Insert(config_.self);
-  if (members_.IsMajority(votes_)) Lead(effects);
+  if (log_.members().IsMajority(votes_)) Lead(effects);
 }
 
 void Engine::Lead(Effects& effects) {
@@ -240,13 +238,13 @@ void Engine::Lead(Effects& effects) {
   leader_ = config_.self;
   GiveUpIncoming();
   failed_ = 0;
-  term_begin_ = log_.last() + 1;
+  term_begin_ = log_.last_index() + 1;
   round_ = confirmed_ = 0;
   readers_.clear();
-  for (const NodeId other : members_.others()) {
+  for (const NodeId other : log_.members().others()) {
     Meet(other);
   }
-  told_commit_ = {log_.last(), now_};
+  told_commit_ = {log_.last_index(), now_};
   // With it all earlier entries are committed, and reads may begin.
   Order({.term = term_,
          .life = 0,
@@ -272,7 +270,7 @@ void Engine::MakeWay(NodeId candidate) {
 void Engine::HandlePreVote(NodeId from, const PreVote& asks, Effects& effects) {
   if (asks.term == 0) return HandleWhoIsBlank(from, effects);
   if (TakesPart() && asks.term > term_ && !HearsLeader() &&
-      IsUpToDate(asks.last_term, asks.last)) {
+      log_.IsUpToDate(asks.last_term, asks.last)) {
     MakeWay(from);
     return Say(NodeSet::Of(from), PreVoted{asks.term, asks.asked_at}, effects);
   }
@@ -293,7 +291,7 @@ void Engine::HandleVote(NodeId from, const Vote& asks, Effects& effects) {
   }
   NoteTerm(asks.term, effects);
   const bool may_vote = asks.term == term_ && vote_.value_or(from) == from &&
-                        IsUpToDate(asks.last_term, asks.last);
+                        log_.IsUpToDate(asks.last_term, asks.last);
   if (!may_vote) {
     return Say(NodeSet::Of(from), Denied(), effects);
   }
@@ -321,14 +319,14 @@ void Engine::HandlePreVoted(NodeId from, const PreVoted& voted,
   votes_.Insert(from);
   const Duration trip = now_ - Time(static_cast<int64_t>(voted.asked_at));
   trip_ = std::clamp(trip, trip_, config_.resend_interval_max);
-  if (members_.IsMajority(votes_)) Campaign(effects);
+  if (log_.members().IsMajority(votes_)) Campaign(effects);
 }
 
 void Engine::HandleVoted(NodeId from, const Voted& voted, Effects& effects) {
   if (role_ != Role::kCandidate || voted.term != term_) return;
   // Another machine has taken the place of this one. Earlier releases name no disk.
   const bool is_gone =
-      voted.disk != 0 && voted.disk < log_.SessionOf(from).disk;
+      voted.disk != 0 && voted.disk < log_.entries().SessionOf(from).disk;
   if (is_gone) return;
   votes_.Insert(from);
   // A node that votes counts. A new leader needs to know that before its first heartbeat.
@@ -339,8 +337,9 @@ void Engine::HandleVoted(NodeId from, const Voted& voted, Effects& effects) {
 bool Engine::IsLetDown() const {
   // An entry of this term, as earlier ones are not committed without one. Others may be on
   // their way to the disk: clients try again.
-  const Index done = log_.durable();
-  const bool waits = done > commit_ && log_.TermAt(done) == term_;
+  const Index done = log_.durable_index();
+  const bool waits =
+      done > log_.commit_index() && log_.entries().TermAt(done) == term_;
   return (waits || is_leader_full_) && Admission().ok();
 }
 

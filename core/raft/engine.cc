@@ -16,10 +16,7 @@ namespace distdb::raft {
 Engine::Engine(const Config& config, WellFormed well_formed)
     : config_(config),
       well_formed_(well_formed),
-      log_(config.nodes),
-      members_(config),
-      peers_(static_cast<size_t>(config.nodes)),
-      delivered_(static_cast<size_t>(config.nodes)) {}
+      peers_(static_cast<size_t>(config.nodes)) {}
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
     const Config& config, WellFormed well_formed,
@@ -54,7 +51,8 @@ void Engine::HandleTick(Time now, Effects& effects) {
   // A full disk that is tried again has taken nothing yet. But where the others
   // commit nothing without it, their disks may be full, too: then nobody else
   // could be elected, and this leader still answers reads.
-  const bool is_needed = IsLeader() && commit_ <= log_.durable();
+  const bool is_needed =
+      IsLeader() && log_.commit_index() <= log_.durable_index();
   wal_.Tick(now, is_needed, effects);
   if (IsLeader() && now >= speak_at_) {
     const bool is_heard = Rarely(config_.rare_events, RareEvent::kLeadOn,
@@ -172,7 +170,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
       if (took > 0 && !leader_.has_value())
         elect_at_ = std::max(elect_at_, now_ + Draw(2 * took));
     } else if (record->kind == RecordKind::kEntry) {
-      log_.NoteDurable(wal_.durable_entries(), record->token);
+      log_.NoteDurable(record->token);
     } else if (IsOfSnapshot(record->kind)) {
       FinishSnapshotRecord(*record, effects);
     }
@@ -247,11 +245,12 @@ void Engine::HandleTransit(const Transit& transit) {
 
 bool Engine::IsDiskStuck() const {
   // Nobody could do better.
-  if (members_.voters() == NodeSet::Of(config_.self)) return false;
+  if (log_.members().voters() == NodeSet::Of(config_.self)) return false;
   Duration patience = std::max(
       {patience_, config_.raft.election_timeout, 2 * wal_.slow_sync()});
   // While the others commit nothing without this disk, theirs are no faster.
-  if (IsLeader() && commit_ <= log_.durable() && !wal_.journal().full())
+  if (IsLeader() && log_.commit_index() <= log_.durable_index() &&
+      !wal_.journal().full())
     patience = std::max(patience, config_.raft.SlowSyncMax());
   return wal_.journal().size() > 0 && now_ - wal_.stalled_since() >= patience;
 }
@@ -267,24 +266,18 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   disk_ = static_cast<uint32_t>(state->ballot.disk);
   if (state->ballot.vote != 0) vote_ = NodeId(state->ballot.vote - 1);
   complete_ = state->snapshot;
-  log_ = std::move(state->entries);
-  verified_ = commit_ = state->commit_index;
-  applied_ = state->applied.index;
-  delivered_ = state->applied.sessions;
-  members_.Begin(applied_, state->applied.members);
-  if (!NoteLists(applied_)) {
+  if (!log_.Restore(*state)) {
     return absl::DataLossError("the log has a list of members that is none");
   }
   const bool is_new = records.empty() && config_.raft.has_its_disk;
-  if (is_new || members_.others().empty()) disk_ = std::max(disk_, 1u);
+  if (is_new || log_.members().others().empty()) disk_ = std::max(disk_, 1u);
 
-  proposals_.Renew(log_.SessionOf(config_.self).life + 1, now_);
-  while (applied_ < commit_) {
-    const Entry& entry = log_.At(++applied_);
-    entry.Take(delivered_);
-    if (entry.IsWrite()) recovered.push_back(DeliveryOf(applied_));
+  proposals_.Renew(log_.entries().SessionOf(config_.self).life + 1, now_);
+  while (log_.applied_index() < log_.commit_index()) {
+    const Entry& entry = log_.ApplyNext();
+    if (entry.IsWrite()) recovered.push_back(DeliveryOf(log_.applied_index()));
   }
-  members_.Apply(applied_);
+
   return absl::OkStatus();
 }
 
@@ -295,14 +288,14 @@ Time Engine::NextDeadline() const {
   if (IsLeader()) {
     next = std::min(next, speak_at_);
     const bool has_to_tend = heir_.has_value() ||
-                             !members_.last().listeners.empty() ||
-                             !members_.voters().Contains(config_.self);
+                             !log_.members().last().listeners.empty() ||
+                             !log_.members().voters().Contains(config_.self);
     if (has_to_tend && TakesPart()) {
       next = std::min(next, told_commit_.at + config_.raft.heartbeat_interval);
     }
-    for (const NodeId other : members_.others()) {
+    for (const NodeId other : log_.members().others()) {
       const Peer& peer = peers_[other.value()];
-      if (peer.up && peer.match < log_.last() && !peer.way.sends()) {
+      if (peer.up && peer.match < log_.last_index() && !peer.way.sends()) {
         next = std::min(next, peer.sent_at + peer.wait);
       }
     }
@@ -322,16 +315,18 @@ Time Engine::NextDeadline() const {
 PeerView Engine::View(NodeId peer) const {
   const Peer& other = peers_[peer.value()];
   // Of what is delivered here, it may lack what stands behind this.
-  const Index known = IsLeader() ? other.match : peer == leader_ ? commit_ : 0;
+  const Index known = IsLeader()        ? other.match
+                      : peer == leader_ ? log_.commit_index()
+                                        : 0;
   return {.up = other.up,
-          .watermarks =
-              log_.WritesUpTo(std::max(known, compactor_.replicated_index()),
-                              applied_, delivered_)};
+          .watermarks = log_.entries().WritesUpTo(
+              std::max(known, compactor_.replicated_index()),
+              log_.applied_index(), log_.applied_sessions())};
 }
 
 MemoryUse Engine::Memory() const {
   return {.open_payloads = proposals_.bytes(),
-          .retained_payloads = log_.bytes(),
+          .retained_payloads = log_.entries().bytes(),
           .journal = wal_.journal().size() * sizeof(Record) +
                      wal_.snapshots().payload_bytes()};
 }
@@ -349,9 +344,9 @@ void Engine::Describe(StateListener& listener) const {
                     "was empty: this node does not count until the others have "
                     "let it in");
   }
-  listener.OnLine(
-      "raft", "log",
-      absl::StrCat("up to ", log_.last(), ", committed up to ", commit_));
+  listener.OnLine("raft", "log",
+                  absl::StrCat("up to ", log_.last_index(),
+                               ", committed up to ", log_.commit_index()));
 }
 
 void Engine::Save(FieldWriter& writer) const { writer(*this); }
@@ -359,19 +354,13 @@ void Engine::Save(FieldWriter& writer) const { writer(*this); }
 void Engine::Load(FieldReader& reader) {
   reader(*this);
   const size_t nodes = static_cast<size_t>(config_.nodes);
-  const bool fits = peers_.size() == nodes && delivered_.size() == nodes &&
-                    log_.sessions().size() == nodes &&
-                    log_.base() <= applied_ && applied_ <= log_.last() &&
+  const bool fits = peers_.size() == nodes &&
+                    log_.applied_sessions().size() == nodes &&
+                    log_.entries().sessions().size() == nodes &&
+                    log_.entries().base() <= log_.applied_index() &&
+                    log_.applied_index() <= log_.last_index() &&
                     failed_ <= kFailedMax && hasty_ <= kHastyMax;
   if (!fits) reader.Fail();
-}
-
-Delivery Engine::DeliveryOf(Index index) const {
-  const Entry& entry = log_.At(index);
-  return {.instance = entry.instance,
-          .digest = Digest(),
-          .payload = entry.payload,
-          .position = index};
 }
 
 }  // namespace distdb::raft

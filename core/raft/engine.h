@@ -48,6 +48,7 @@
 #include "core/raft/membership.h"
 #include "core/raft/messages.h"
 #include "core/raft/notes.h"
+#include "core/raft/raft_log.h"
 #include "core/raft/wal.h"
 #include "core/record.h"
 #include "core/replicator.h"
@@ -106,14 +107,16 @@ class Engine final : public Replicator {
 
   Time NextDeadline() const override;
   Seq Watermark(NodeId origin) const override {
-    return delivered_[origin.value()].seq;
+    return log_.AppliedSession(origin).seq;
   }
   PeerView View(NodeId peer) const override;
   std::optional<Leadership> Leads() const override {
     return Leadership{leader_, term_};
   }
-  const Members* AppliedMembers() const override { return &members_.applied(); }
-  const Members* LastMembers() const override { return &members_.last(); }
+  const Members* AppliedMembers() const override {
+    return &log_.members().applied();
+  }
+  const Members* LastMembers() const override { return &log_.members().last(); }
   void HandleChangeMembers(const ChangeMembers&, Effects& effects) override;
   void HandleLetLead(NodeId node, Effects& effects) override;
   MemoryUse Memory() const override;
@@ -124,14 +127,13 @@ class Engine final : public Replicator {
   // All that is not const. See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(now_, time_, has_ticked_, log_, term_, vote_, disk_, role_, leader_,
+    archive(now_, time_, has_ticked_, term_, vote_, disk_, role_, leader_,
             uncounted_, heard_at_, served_at_, is_leader_full_, is_in_vain_,
             elect_at_, hurries_, draws_, votes_, trip_, patience_, failed_,
-            given_up_, hasty_, hasty_at_, members_, heir_, wanted_in_,
-            told_commit_, peers_, commit_, applied_, verified_, acknowledged_,
-            delivered_, term_begin_, speak_at_, writing_, complete_, transfer_,
-            incoming_, round_, confirmed_, readers_, reads_, proposals_,
-            compactor_, wal_, disk_ballot_);
+            given_up_, hasty_, hasty_at_, heir_, wanted_in_, told_commit_,
+            peers_, acknowledged_, term_begin_, speak_at_, writing_, complete_,
+            transfer_, incoming_, round_, confirmed_, readers_, reads_,
+            proposals_, compactor_, wal_, disk_ballot_, log_);
   }
 
   // For an operator and for checkers.
@@ -139,10 +141,10 @@ class Engine final : public Replicator {
   Term term() const { return term_; }
   // Not set: none is known.
   std::optional<NodeId> leader() const { return leader_; }
-  const Log& log() const { return log_; }
-  Index commit() const { return commit_; }
-  Index applied() const { return applied_; }
-  Delivery DeliveryOf(Index index) const;
+  const Log& log() const { return log_.entries(); }
+  Index commit() const { return log_.commit_index(); }
+  Index applied() const { return log_.applied_index(); }
+  Delivery DeliveryOf(Index index) const { return log_.DeliveryOf(index); }
 
  private:
   Engine(const Config& config, WellFormed well_formed);
@@ -194,7 +196,6 @@ class Engine final : public Replicator {
   bool HearsLeader() const;
   // For one that it would vote for.
   void MakeWay(NodeId candidate);
-  bool IsUpToDate(Term last_term, Index last) const;
   void HandlePreVote(NodeId from, const PreVote& asks, Effects& effects);
   void HandlePreVoted(NodeId from, const PreVoted& voted, Effects& effects);
   void HandleVote(NodeId from, const Vote& asks, Effects& effects);
@@ -204,7 +205,7 @@ class Engine final : public Replicator {
   bool HearLeader(NodeId from, Term term, Effects& effects);
 
   // disks.cc
-  bool IsBlank() const { return term_ == 0 && log_.last() == 0; }
+  bool IsBlank() const { return term_ == 0 && log_.last_index() == 0; }
   // Whether it has a disk, and no crash makes it forget that.
   bool TakesPart() const {
     return disk_ != 0 && wal_.durable_ballots() >= disk_ballot_;
@@ -234,13 +235,10 @@ class Engine final : public Replicator {
   void Retire(Effects& effects);
   void MaybeHandOver(Effects& effects);
   void HandleCampaign(NodeId from, const raft::Campaign& told, Effects&);
-  // Those that stand behind that entry.
-  bool NoteLists(Index after);
 
   // replication.cc
   // Puts an entry at the end of the log that this node leads.
   void Order(Entry entry, Effects& effects);
-  void AppendEntry(Entry entry, Effects& effects);
   Message MessageOf(Index index) const;
   // Round 0 asks for no answer.
   Message Heartbeat(uint64_t round) const;
@@ -327,7 +325,6 @@ class Engine final : public Replicator {
   Time now_;
   WallTime time_;  // Of the writes that it puts into the log.
   bool has_ticked_ = false;
-  Log log_;
 
   Term term_ = 0;
   std::optional<NodeId> vote_;  // In this term.
@@ -352,18 +349,13 @@ class Engine final : public Replicator {
   uint32_t hasty_ = 0;     // How often it then spoke again, and when.
   Time hasty_at_;
 
-  Membership members_;
   std::optional<Heir> heir_;  // As a leader.
   Term wanted_in_ = 0;        // Its leader wanted it to stand for that term.
   Mark told_commit_;          // As a leader: when it last tended the members.
   std::vector<Peer> peers_;   // By node.
-  Index commit_ = 0;
-  Index applied_ = 0;
-  Index verified_ = 0;  // Up to here the log is as that of the term's leader.
-  Index acknowledged_ = 0;          // The leader has been told so.
-  std::vector<Session> delivered_;  // As of applied_.
-  Index term_begin_ = 0;            // As a leader: its first entry.
-  Time speak_at_;                   // As a leader.
+  Index acknowledged_ = 0;    // The leader has been told so.
+  Index term_begin_ = 0;      // As a leader: its first entry.
+  Time speak_at_;             // As a leader.
 
   StoredSnapshot writing_;
   StoredSnapshot complete_;  // Without records: none that can be sent.
@@ -379,6 +371,7 @@ class Engine final : public Replicator {
   sequence::Compactor compactor_{config_};
   Wal wal_{config_};
   Index disk_ballot_ = 0;
+  RaftLog log_{config_, &wal_};
 };
 
 }  // namespace distdb::raft

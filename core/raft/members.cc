@@ -55,9 +55,10 @@ bool Engine::HasMajority(const Members& next) const {
 }
 
 void Engine::ChangeTo(const Members& next, Effects& effects) {
-  const bool is_settled = members_.last_index() <= commit_ && KnowsCommitted();
+  const bool is_settled =
+      log_.members().last_index() <= log_.commit_index() && KnowsCommitted();
   if (!is_settled || wal_.snapshots().IsMakingRoom() ||
-      !MayFollow(members_.last(), next) || !HasMajority(next)) {
+      !MayFollow(log_.members().last(), next) || !HasMajority(next)) {
     return;
   }
   if (next.changed == config_.self && !next.voters.Contains(config_.self)) {
@@ -88,21 +89,23 @@ void Engine::Meet(NodeId node) {
 }
 
 void Engine::TendMembers(Effects& effects) {
-  const Index told = std::exchange(told_commit_, {commit_, now_}).index;
+  const Index told =
+      std::exchange(told_commit_, {log_.commit_index(), now_}).index;
   if (heir_.has_value() && now_ >= heir_->until) {
     PeerOf(heir_->node).has_declined = true;  // Perhaps its disk is full.
     heir_.reset();
   }
   if (heir_.has_value()) return MaybeHandOver(effects);
-  const bool is_settled = members_.last_index() <= commit_ && KnowsCommitted();
+  const bool is_settled =
+      log_.members().last_index() <= log_.commit_index() && KnowsCommitted();
   if (!is_settled) return;
-  if (!members_.voters().Contains(config_.self)) return Retire(effects);
-  for (const NodeId listener : members_.last().listeners) {
+  if (!log_.members().voters().Contains(config_.self)) return Retire(effects);
+  for (const NodeId listener : log_.members().last().listeners) {
     const Peer& peer = PeerOf(listener);
     if (!peer.up || peer.disk == 0 || !Counts(listener) || peer.match < told) {
       continue;
     }
-    return ChangeTo(ListWithVoter(members_.last(), listener), effects);
+    return ChangeTo(ListWithVoter(log_.members().last(), listener), effects);
   }
 }
 
@@ -110,7 +113,7 @@ void Engine::TendMembers(Effects& effects) {
 
 void Engine::Retire(Effects& effects) {
   std::optional<NodeId> best;
-  for (const NodeId node : members_.voters().Without(config_.self)) {
+  for (const NodeId node : log_.members().voters().Without(config_.self)) {
     const Peer& peer = PeerOf(node);
     if (!peer.up || !peer.has_spoken || !Counts(node)) continue;
     const auto rank = [this](NodeId each) {
@@ -127,8 +130,9 @@ void Engine::HandleLetLead(NodeId node, Effects& effects) {
     return Say(NodeSet::Of(*leader_), raft::Campaign{.node = node.value()},
                effects);
   }
-  if (heir_.has_value() || !members_.others().Contains(node) ||
-      !members_.voters().Contains(node) || !PeerOf(node).up || !Counts(node)) {
+  if (heir_.has_value() || !log_.members().others().Contains(node) ||
+      !log_.members().voters().Contains(node) || !PeerOf(node).up ||
+      !Counts(node)) {
     return;
   }
   heir_ = {node, now_ + config_.raft.election_timeout};
@@ -136,7 +140,8 @@ void Engine::HandleLetLead(NodeId node, Effects& effects) {
 }
 
 void Engine::MaybeHandOver(Effects& effects) {
-  if (!heir_.has_value() || PeerOf(heir_->node).match < log_.last()) return;
+  if (!heir_.has_value() || PeerOf(heir_->node).match < log_.last_index())
+    return;
   Say(NodeSet::Of(heir_->node),
       raft::Campaign{.node = heir_->node.value(),
                      .patience = static_cast<uint64_t>(patience_)},

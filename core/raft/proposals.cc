@@ -69,8 +69,9 @@ void Engine::HandOverAll(Effects& effects) {
     return HandOver(Seq(0), Opening(), effects);
   }
   // What has come back from the leader is in its log.
-  const Session& session = log_.SessionOf(config_.self);
-  const bool is_certain = IsLeader() || verified_ == log_.last();
+  const Session& session = log_.entries().SessionOf(config_.self);
+  const bool is_certain =
+      IsLeader() || log_.matched_index() == log_.last_index();
   const Seq has =
       is_certain && session.life == proposals_.session() ? session.seq : Seq(0);
   proposals_.Retry(
@@ -84,7 +85,7 @@ void Engine::HandlePropose(NodeId from, const Message& message,
                            Effects& effects) {
   const auto propose = ReadNumbers<raft::Propose>(message.digest);
   const InstanceId& id = message.instance;
-  if (!members_.others().Contains(from)) return;  // It was told so.
+  if (!log_.members().others().Contains(from)) return;  // It was told so.
   if (id.seq == Seq(0) && propose.life == 0 && message.payload.size() > 0) {
     const std::optional<Members> next = ReadMembers(message.payload.bytes());
     if (next.has_value() && IsLeader()) ChangeTo(*next, effects);
@@ -111,7 +112,7 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
   const bool may_write =
       !wal_.snapshots().IsMakingRoom() && time_ != WallTime(0);
   if (id.seq != Seq(0) && !may_write) return;
-  const Session& session = log_.SessionOf(id.origin);
+  const Session& session = log_.entries().SessionOf(id.origin);
   const bool is_next = session.IsNext(id.seq, life);
   if (!is_next) return;
   // It says when it got its place, by the time of the log.
@@ -126,7 +127,7 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
 }
 
 void Engine::NoteOwn(const Entry* last, Effects& effects) {
-  const Session& session = delivered_[config_.self.value()];
+  const Session& session = log_.applied_sessions()[config_.self.value()];
   if (proposals_.Complete(session.seq))
     proposals_.RestartTimer(now_, OwnInterval());
   using enum sequence::ProposalQueue::SessionChange;

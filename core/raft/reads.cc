@@ -76,15 +76,17 @@ Message Engine::Heartbeat(uint64_t round) const {
   return Tell(
       raft::Heartbeat{
           .term = term_,
-          .commit_term = log_.TermAt(commit_),
+          .commit_term = log_.entries().TermAt(log_.commit_index()),
           .uncounted_high = static_cast<uint32_t>(uncounted.bits() >> 32),
           .uncounted_low = static_cast<uint32_t>(uncounted.bits()),
           .round = round,
-          .commit = commit_},
+          .commit = log_.commit_index()},
       {config_.epoch, config_.self, Seq(compactor_.replicated_index())});
 }
 
-bool Engine::KnowsCommitted() const { return commit_ >= term_begin_; }
+bool Engine::KnowsCommitted() const {
+  return log_.commit_index() >= term_begin_;
+}
 
 void Engine::Speak(Effects& effects) {
   ++round_;
@@ -93,11 +95,11 @@ void Engine::Speak(Effects& effects) {
     for (Reader& reader : readers_) {
       if (reader.round != 0) continue;
       reader.round = round_;
-      reader.index = commit_;
+      reader.index = log_.commit_index();
     }
   }
-  if (!members_.others().empty())
-    effects.send.push_back({members_.others(), Heartbeat(round_)});
+  if (!log_.members().others().empty())
+    effects.send.push_back({log_.members().others(), Heartbeat(round_)});
   ConfirmRounds(effects);
 }
 
@@ -115,7 +117,7 @@ void Engine::HandleHeard(NodeId from, const Heard& heard, Effects& effects) {
 void Engine::ConfirmRounds(Effects& effects) {
   if (round_ <= confirmed_) return;  // No other node is further.
   std::vector<uint64_t> rounds;
-  for (const NodeId node : members_.voters()) {
+  for (const NodeId node : log_.members().voters()) {
     const bool is_own = node == config_.self;
     rounds.push_back(is_own ? round_ : Counts(node) ? PeerOf(node).round : 0);
   }
@@ -164,7 +166,7 @@ void Engine::NoteAnswer(uint64_t ticket, Index index) {
 
 void Engine::FindReadable() {
   for (const ReadPermit& answer : reads_.answers) {
-    if (answer.index > applied_) continue;
+    if (answer.index > log_.applied_index()) continue;
     reads_.readable = std::max(reads_.readable, answer.ticket);
   }
   std::erase_if(reads_.answers, [&](const ReadPermit& answer) {

@@ -28,24 +28,11 @@ constexpr Index kFlyingAfterGap = 64;
 
 // --- The leader ---
 
-void Engine::AppendEntry(Entry entry, Effects& effects) {
-  const uint64_t record =
-      wal_.AppendEntry(EntryRecord{.term = term_,
-                                   .entry_term = entry.term,
-                                   .previous_term = log_.last_term(),
-                                   .life = entry.life,
-                                   .index = log_.last() + 1,
-                                   .commit = commit_},
-                       entry, effects);
-  members_.Note(log_.last() + 1, entry);
-  log_.Append(std::move(entry), record);
-}
-
 void Engine::Order(Entry entry, Effects& effects) {
-  AppendEntry(std::move(entry), effects);
-  const Index index = log_.last();
+  log_.Append(std::move(entry), term_, effects);
+  const Index index = log_.last_index();
   NodeSet to;
-  for (const NodeId other : members_.others()) {
+  for (const NodeId other : log_.members().others()) {
     Peer& peer = PeerOf(other);
     if (!peer.up || peer.next != index || !MayFly(peer)) continue;
     if (!peer.is_known || peer.match + 1 == index) peer.sent_at = now_;
@@ -57,38 +44,40 @@ void Engine::Order(Entry entry, Effects& effects) {
 }
 
 Message Engine::MessageOf(Index index) const {
-  const Entry& entry = log_.At(index);
+  const Entry& entry = log_.entries().At(index);
   return Tell(Append{.term = term_,
                      .entry_term = entry.term,
-                     .previous_term = log_.TermAt(index - 1),
+                     .previous_term = log_.entries().TermAt(index - 1),
                      .life = entry.life,
                      .index = index,
-                     .commit = commit_},
+                     .commit = log_.commit_index()},
               entry.instance, entry.payload);
 }
 
 bool Engine::MayFly(const Peer& peer) const {
   if (!peer.is_known) return true;  // One at a time.
-  const Index has = std::max(peer.match, log_.base());
+  const Index has = std::max(peer.match, log_.entries().base());
   return peer.next - has <= peer.may_fly &&
-         log_.BytesBetween(has, peer.next - 1) < config_.window_bytes_max;
+         log_.entries().BytesBetween(has, peer.next - 1) <
+             config_.window_bytes_max;
 }
 
 Duration Engine::WaitFor(const Peer& peer) const {
-  const Index has = std::max(peer.match, log_.base());
+  const Index has = std::max(peer.match, log_.entries().base());
   const Index sent =
-      std::min(peer.is_known ? peer.next - 1 : peer.next, log_.last());
-  return peer.way.ResendInterval(config_,
-                                 sent > has ? log_.BytesBetween(has, sent) : 0);
+      std::min(peer.is_known ? peer.next - 1 : peer.next, log_.last_index());
+  return peer.way.ResendInterval(
+      config_, sent > has ? log_.entries().BytesBetween(has, sent) : 0);
 }
 
 void Engine::SendOne(NodeId to, Effects& effects) {
   Peer& peer = PeerOf(to);
-  if (!peer.up || peer.next > log_.last()) return;
-  if (peer.next <= log_.base()) {
-    const Index first = log_.base() + 1;
+  if (!peer.up || peer.next > log_.last_index()) return;
+  if (peer.next <= log_.entries().base()) {
+    const Index first = log_.entries().base() + 1;
     const bool lacks_more = peer.refused != 0 && peer.refused <= first;
-    if (lacks_more || first > log_.last()) return SendSnapshot(to, effects);
+    if (lacks_more || first > log_.last_index())
+      return SendSnapshot(to, effects);
     peer.next = first;
   }
   peer.sent_at = now_;
@@ -98,8 +87,8 @@ void Engine::SendOne(NodeId to, Effects& effects) {
 
 void Engine::SendMore(NodeId to, Effects& effects) {
   Peer& peer = PeerOf(to);
-  if (peer.next <= log_.base()) return SendOne(to, effects);
-  while (peer.next <= log_.last() && MayFly(peer)) {
+  if (peer.next <= log_.entries().base()) return SendOne(to, effects);
+  while (peer.next <= log_.last_index() && MayFly(peer)) {
     effects.send.push_back({NodeSet::Of(to), MessageOf(peer.next)});
     ++peer.next;
   }
@@ -148,7 +137,7 @@ void Engine::HandleAppended(NodeId from, const Appended& appended,
   if (!IsLeader() || appended.term != term_)
     return NoteTerm(appended.term, effects);
   Peer& peer = HearPeer(from, appended.disk);
-  if (appended.index < peer.match || appended.index > log_.last()) return;
+  if (appended.index < peer.match || appended.index > log_.last_index()) return;
   if (appended.index > peer.match) {
     peer.may_fly = std::min(peer.may_fly + (appended.index - peer.match),
                             kFlyingEntriesMax);
@@ -171,15 +160,15 @@ void Engine::HandleAppended(NodeId from, const Appended& appended,
 }
 
 Index Engine::LeastMatch() const {
-  Index least = log_.durable();
-  for (const NodeId other : members_.others()) {
+  Index least = log_.durable_index();
+  for (const NodeId other : log_.members().others()) {
     least = std::min(least, peers_[other.value()].match);
   }
   return least;
 }
 
 uint64_t Engine::OfMajority(std::vector<uint64_t> reached) const {
-  const auto last = reached.begin() + members_.Majority() - 1;
+  const auto last = reached.begin() + log_.members().Majority() - 1;
   std::nth_element(reached.begin(), last, reached.end(), std::greater<>());
   return *last;
 }
@@ -187,23 +176,23 @@ uint64_t Engine::OfMajority(std::vector<uint64_t> reached) const {
 void Engine::MaybeCommit(Effects& effects) {
   if (!IsLeader()) return;
   std::vector<Index> have;
-  for (const NodeId node : members_.voters()) {
+  for (const NodeId node : log_.members().voters()) {
     const bool is_own = node == config_.self;
-    have.push_back(is_own         ? log_.durable()
+    have.push_back(is_own         ? log_.durable_index()
                    : Counts(node) ? PeerOf(node).match
                                   : 0);
   }
   const Index committed = OfMajority(std::move(have));
-  if (committed <= commit_) return;
+  if (committed <= log_.commit_index()) return;
   if (committed < term_begin_) return;
   // Who has clients that wait hears of it at once.
   NodeSet wait;
-  for (Index index = commit_ + 1; index <= committed; ++index) {
-    const Entry& entry = log_.At(index);
+  for (Index index = log_.commit_index() + 1; index <= committed; ++index) {
+    const Entry& entry = log_.entries().At(index);
     if (entry.life != 0) wait.Insert(entry.instance.origin);
-    if (entry.ListsMembers()) wait = wait | members_.others();
+    if (entry.ListsMembers()) wait = wait | log_.members().others();
   }
-  commit_ = committed;
+  log_.Commit(committed);
   wait = wait.Without(config_.self);
   if (!wait.empty()) effects.send.push_back({wait, Heartbeat(0)});
   Deliver(effects);
@@ -212,19 +201,19 @@ void Engine::MaybeCommit(Effects& effects) {
 
 bool Engine::IsHeard() const {
   NodeSet heard = NodeSet::Of(config_.self);
-  for (const NodeId other : members_.others()) {
+  for (const NodeId other : log_.members().others()) {
     // Who does not count keeps no leader that can commit nothing.
     if (Counts(other) && now_ - peers_[other.value()].heard_at < patience_) {
       heard.Insert(other);
     }
   }
-  return members_.IsMajority(heard);
+  return log_.members().IsMajority(heard);
 }
 
 void Engine::SendAgain(Effects& effects) {
-  for (const NodeId other : members_.others()) {
+  for (const NodeId other : log_.members().others()) {
     Peer& peer = PeerOf(other);
-    if (!peer.up || peer.match >= log_.last() || peer.way.sends() ||
+    if (!peer.up || peer.match >= log_.last_index() || peer.way.sends() ||
         now_ < peer.sent_at + peer.wait) {
       continue;
     }
@@ -247,12 +236,15 @@ void Engine::HandleAppend(NodeId from, const Message& message,
   if (incoming_.has_value() && wal_.snapshots().IsEnding()) return;
   const Index index = append.index;
   bool is_new = false;
-  if (index > commit_) {  // What is committed is the same everywhere.
+  if (index >
+      log_.commit_index()) {  // What is committed is the same everywhere.
     const Index before = index - 1;
-    if (before > log_.last() || log_.TermAt(before) != append.previous_term) {
+    if (before > log_.last_index() ||
+        log_.entries().TermAt(before) != append.previous_term) {
       return Differ(from, index, effects);
     }
-    is_new = !log_.Holds(index) || log_.TermAt(index) != append.entry_term;
+    is_new = !log_.entries().Holds(index) ||
+             log_.entries().TermAt(index) != append.entry_term;
     // The room that is left is for the snapshot. Writes come again. What else is
     // in the log is short, and reads may wait for it.
     const bool is_write = message.instance.seq != Seq(0);
@@ -260,28 +252,28 @@ void Engine::HandleAppend(NodeId from, const Message& message,
       return LearnCommit(append.commit, effects);
     }
     if (is_new) {
-      if (log_.Holds(index)) {
-        log_.Cut(index);
-        members_.Cut(index);
+      if (log_.entries().Holds(index)) {
+        log_.Truncate(index - 1);
       }
-      AppendEntry({.term = append.entry_term,
+      log_.Append({.term = append.entry_term,
                    .life = append.life,
                    .instance = message.instance,
                    .payload = message.payload},
-                  effects);
+                  term_, effects);
     }
-    verified_ = std::max(verified_, index);
+    log_.NoteLeaderHas(index, append.entry_term);
   }
   if (!is_new) Acknowledge(/*again=*/true, effects);
   LearnCommit(append.commit, effects);
 }
 
 void Engine::Differ(NodeId from, Index refused, Effects& effects) {
-  Index from_here = std::min(log_.last() + 1, refused - 1);
+  Index from_here = std::min(log_.last_index() + 1, refused - 1);
   // Of a term that differs, all entries may.
-  if (from_here <= log_.last()) {
-    const Term term = log_.TermAt(from_here);
-    while (from_here > commit_ + 1 && log_.TermAt(from_here - 1) == term) {
+  if (from_here <= log_.last_index()) {
+    const Term term = log_.entries().TermAt(from_here);
+    while (from_here > log_.commit_index() + 1 &&
+           log_.entries().TermAt(from_here - 1) == term) {
       --from_here;
     }
   }
@@ -292,7 +284,7 @@ void Engine::Differ(NodeId from, Index refused, Effects& effects) {
 
 void Engine::Acknowledge(bool again, Effects& effects) {
   if (!leader_.has_value() || IsLeader()) return;
-  Index index = std::min(log_.durable(), verified_);
+  Index index = std::min(log_.durable_index(), log_.matched_index());
   if (index <= acknowledged_ && !again) return;
   acknowledged_ = index;
   Say(NodeSet::Of(*leader_), Appended{.disk = DurableDisk(), .index = index},
@@ -300,27 +292,25 @@ void Engine::Acknowledge(bool again, Effects& effects) {
 }
 
 void Engine::LearnCommit(Index commit, Effects& effects) {
-  const Index known = verified_;
-  if (std::min(commit, known) > commit_) {
-    commit_ = std::min(commit, known);
+  if (log_.LearnCommit(commit)) {
     served_at_ = now_;
   }
   Deliver(effects);
 }
 
 void Engine::Deliver(Effects& effects) {
-  const Index end = std::min(commit_, log_.durable());
-  if (applied_ >= end) return;
-  while (applied_ < end) {
-    const Entry& entry = log_.At(++applied_);
-    entry.Take(delivered_);
-    if (entry.IsWrite()) effects.delivered.push_back(DeliveryOf(applied_));
+  const Index end = std::min(log_.commit_index(), log_.durable_index());
+  if (log_.applied_index() >= end) return;
+  while (log_.applied_index() < end) {
+    const Entry& entry = log_.ApplyNext();
+    if (entry.IsWrite())
+      effects.delivered.push_back(DeliveryOf(log_.applied_index()));
     if (entry.instance.origin != config_.self) continue;
     // Others take it for another machine than it was.
     if (entry.BringsMachine()) proposals_.Close();
     NoteOwn(&entry, effects);
   }
-  members_.Apply(applied_);
+
   FindReadable();
   NoteFloor(compactor_.replicated_index());
 }
@@ -335,17 +325,14 @@ void Engine::HandleHeartbeat(NodeId from, const Message& message,
   is_leader_full_ = uncounted.Contains(from);
   // Where that entry is the leader's, all before it are.
   const Index index = told.commit;
-  if (index >= log_.base() && index <= log_.last() &&
-      log_.TermAt(index) == told.commit_term) {
-    verified_ = std::max(verified_, index);
-  }
+  log_.NoteLeaderHas(index, told.commit_term);
   LearnCommit(index, effects);
   NoteFloor(message.instance.seq.value());
   if (told.round == 0) return;
   Say(NodeSet::Of(from),
       Heard{.disk = DurableDisk(),
             .round = told.round,
-            .durable = log_.durable()},
+            .durable = log_.durable_index()},
       effects);
 }
 

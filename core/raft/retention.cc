@@ -28,31 +28,33 @@
 namespace distdb::raft {
 
 void Engine::NoteFloor(Index floor) {
-  log_.Trim(compactor_.Advance(floor, log_, applied_));
-  if (!compactor_.ExceedsSoftLimit(log_)) return;
+  log_.Compact(compactor_.Advance(floor, log_.entries(), log_.applied_index()));
+  if (!compactor_.ExceedsSoftLimit(log_.entries())) return;
   // A transfer that takes so long has to begin anew.
-  const bool is_urgent = compactor_.ExceedsHardLimit(log_);
+  const bool is_urgent = compactor_.ExceedsHardLimit(log_.entries());
   if (is_urgent && transfer_.has_value() &&
       transfer_->snapshot.index < complete_.index) {
     transfer_.reset();  // Else nothing more could go.
   }
-  Index end = std::min(complete_.index, applied_);
+  Index end = std::min(complete_.index, log_.applied_index());
   if (transfer_.has_value()) end = std::min(end, transfer_->snapshot.index);
   // Who is up and has what is gone need not be sent a snapshot soon.
   std::vector<Index> connected;
-  for (const NodeId other : members_.others()) {
+  for (const NodeId other : log_.members().others()) {
     if (IsLeader() && PeerOf(other).up)
       connected.push_back(PeerOf(other).match);
   }
-  log_.Trim(compactor_.Shed(log_, applied_, end, connected));
+  log_.Compact(
+      compactor_.Shed(log_.entries(), log_.applied_index(), end, connected));
 }
 
 void Engine::MaybeBeginSnapshot(Effects& effects) {
   if (incoming_.has_value() || !wal_.snapshots().IsDue()) return;
-  const Members& members = members_.applied();
-  BeginSnapshot(applied_, log_.TermAt(applied_), delivered_,
-                members.number == 0 ? std::nullopt : std::optional(members),
-                effects);
+  const Members& members = log_.members().applied();
+  BeginSnapshot(
+      log_.applied_index(), log_.entries().TermAt(log_.applied_index()),
+      log_.applied_sessions(),
+      members.number == 0 ? std::nullopt : std::optional(members), effects);
 }
 
 void Engine::BeginSnapshot(Index index, Term term,
@@ -66,13 +68,13 @@ void Engine::BeginSnapshot(Index index, Term term,
       sequence::NumbersInUse(sessions) > static_cast<size_t>(first);
   std::string header = WriteSnapshotHeader(
       {{index, term, sessions,
-        !members.has_value() && has_more ? members_.applied() : members},
+        !members.has_value() && has_more ? log_.members().applied() : members},
        {term_, vote_.has_value() ? vote_->value() + 1 : 0, disk_}},
       config_);
   // What a start needs beside it.
   compactor_.BeginSnapshot(wal_.journal().FirstPending());
-  if (applied_ < log_.durable()) {
-    compactor_.Pin(log_.RecordOf(applied_ + 1));
+  if (log_.applied_index() < log_.durable_index()) {
+    compactor_.Pin(log_.entries().RecordOf(log_.applied_index() + 1));
   }
   wal_.snapshots().Begin(Payload(std::move(header)), effects);
   writing_ = {wal_.snapshots().number(), index, term, {}};
@@ -87,8 +89,9 @@ void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
   }
   NoteFloor(compactor_.replicated_index());
   Token needed = std::min(wal_.snapshots().begin(), compactor_.pinned());
-  if (log_.base() < log_.durable()) {
-    needed = std::min(needed, log_.RecordOf(log_.base() + 1));
+  if (log_.entries().base() < log_.durable_index()) {
+    needed =
+        std::min(needed, log_.entries().RecordOf(log_.entries().base() + 1));
   }
   if (transfer_.has_value()) {
     needed = std::min(needed, transfer_->snapshot.records.front());
@@ -102,13 +105,6 @@ void Engine::NoteSnapshotRecord(const Record& record) {
   }
   complete_ = std::move(writing_);
   writing_ = StoredSnapshot();
-}
-
-bool Engine::NoteLists(Index after) {
-  for (Index index = after + 1; index <= log_.last(); ++index) {
-    if (!members_.Note(index, log_.At(index))) return false;
-  }
-  return true;
 }
 
 }  // namespace distdb::raft

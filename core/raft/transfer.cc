@@ -63,7 +63,7 @@ void Engine::SendSnapshot(NodeId to, Effects& effects) {
     transfer_->asked = std::min(transfer_->taken, static_cast<uint32_t>(last));
     return AskForParts(effects);
   }
-  if (complete_.records.empty() || complete_.index < log_.base()) {
+  if (complete_.records.empty() || complete_.index < log_.entries().base()) {
     // All had what is gone, and this one has lost it; or it cannot be read.
     if (!wal_.snapshots().is_under_way()) wal_.snapshots().Want();
     return MaybeBeginSnapshot(effects);
@@ -156,12 +156,12 @@ void Engine::EndTransfer(NodeId to) {
 void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
   const auto part = ReadNumbers<Part>(message.digest);
   if (!HearLeader(from, part.term, effects)) return;
-  if (log_.Fits(part.index, part.entry_term)) {
+  if (log_.entries().Fits(part.index, part.entry_term)) {
     // Nothing is missing up to there, and all of it is committed.
-    verified_ = std::max(verified_, part.index);
+    log_.NoteLeaderHas(part.index, part.entry_term);
     LearnCommit(part.index, effects);
   }
-  const bool is_older = part.index <= commit_;
+  const bool is_older = part.index <= log_.commit_index();
   if (is_older) return Acknowledge(/*again=*/true, effects);
   const Seq number = message.instance.seq;
   const bool is_known = incoming_.has_value() && incoming_->from == from &&
@@ -172,13 +172,14 @@ void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
   if (!Admission().ok()) return;
   if (!is_known && wal_.snapshots().IsEnding()) return;  // It comes again.
   if (message.kind == MessageKind::kSnapshot && !is_known) {
-    Incoming incoming{.from = from,
-                      .snapshot = {.number = number,
-                                   .index = part.index,
-                                   .term = part.entry_term,
-                                   .records = {}},
-                      .parts = part.parts,
-                      .sessions = std::vector<Session>(delivered_.size())};
+    Incoming incoming{
+        .from = from,
+        .snapshot = {.number = number,
+                     .index = part.index,
+                     .term = part.entry_term,
+                     .records = {}},
+        .parts = part.parts,
+        .sessions = std::vector<Session>(log_.applied_sessions().size())};
     const auto header = ReadSnapshotHeader(message.payload.bytes(), config_);
     if (!header.has_value()) {
       effects.faults.push_back({.node = from,
@@ -249,21 +250,12 @@ void Engine::Install(Effects& effects) {
   incoming_.reset();
   const Index index = incoming.snapshot.index;
   // The log may have got there by itself in the meantime.
-  if (index > applied_) {
-    effects.restored = {.after = applied_,
+  if (index > log_.applied_index()) {
+    effects.restored = {.after = log_.applied_index(),
                         .position = index,
                         .entries = std::move(incoming.entries)};
-    if (!log_.Fits(index, incoming.snapshot.term)) {
-      log_ = Log(config_.nodes);
-      log_.Begin(index, incoming.snapshot.term);
-      log_.SetSessions(index, incoming.sessions);
-    }
-    delivered_ = std::move(incoming.sessions);
-    members_.Begin(index, incoming.members);
-    NoteLists(index);
-    applied_ = index;
-    commit_ = std::max(commit_, index);
-    verified_ = std::max(verified_, index);
+    log_.Install(
+        {index, incoming.snapshot.term, incoming.sessions, incoming.members});
     NoteOwn(nullptr, effects);
     FindReadable();
   }
