@@ -68,11 +68,10 @@ void Engine::HandleWhoIsBlank(NodeId from, Effects& effects) {
 }
 
 void Engine::HandleBlank(NodeId from, Effects& effects) {
-  if (disk_ != 0 || role_ != Role::kAsking || !IsBlank()) return;
+  if (hard_.disk() != 0 || role_ != Role::kAsking || !IsBlank()) return;
   votes_.Insert(from);
   if ((votes_ & log_.members().voters()) != log_.members().voters()) return;
-  disk_ = 1;
-  disk_ballot_ = AppendBallot(effects);
+  hard_.Admit(1, effects);
   StepDown();
   HurryAtFirst();
 }
@@ -80,15 +79,8 @@ void Engine::HandleBlank(NodeId from, Effects& effects) {
 Payload Engine::Opening() const {
   std::string payload;
   AppendU64(payload, config_.raft.process);
-  if (disk_ == 0) AppendU8(payload, 1);
+  if (hard_.disk() == 0) AppendU8(payload, 1);
   return Payload(std::move(payload));
-}
-
-void Engine::BeLetIn(Effects& effects) {
-  disk_ = log_.applied_sessions()[config_.self.value()].disk;
-  // It may have voted in this term.
-  if (!vote_.has_value()) vote_ = config_.self;
-  disk_ballot_ = AppendBallot(effects);
 }
 
 void Engine::NoteDisk(NodeId from, uint32_t disk) {
@@ -117,9 +109,8 @@ bool Engine::NoteLoss(NodeId from, const Heard& heard) {
 }
 
 void Engine::LearnOfLoss(Effects& effects) {
-  proposals_.Close();  // Its session may have opened before it heard this.
-  disk_ = 0;
-  AppendBallot(effects);  // No restart forgets it.
+  proposals_.Close();     // Its session may have opened before it heard this.
+  hard_.Revoke(effects);  // No restart forgets it.
   proposals_.Renew(
       std::max(proposals_.session(),
                log_.applied_sessions()[config_.self.value()].life + 1),
@@ -128,7 +119,7 @@ void Engine::LearnOfLoss(Effects& effects) {
 }
 
 bool Engine::Counts(NodeId node) const {
-  if (node == config_.self) return TakesPart();
+  if (node == config_.self) return hard_.IsAdmitted();
   if (!IsLeader()) return !uncounted_.Contains(node);
   const Peer& peer = peers_[node.value()];
   // It has confirmed nothing yet, either.

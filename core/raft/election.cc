@@ -107,7 +107,7 @@ void Engine::HurryAtFirst() {
 }
 
 void Engine::WaitForLeader() {
-  const bool is_asking = disk_ == 0 && IsBlank();
+  const bool is_asking = hard_.disk() == 0 && IsBlank();
   elect_at_ = now_ + Draw(is_asking ? config_.resend_interval : Patience(0));
 }
 
@@ -115,17 +115,11 @@ bool Engine::HearsLeader() const {
   return IsLeader() || (leader_.has_value() && now_ - heard_at_ < Silence());
 }
 
-uint64_t Engine::AppendBallot(Effects& effects) {
-  const uint32_t vote = vote_.has_value() ? vote_->value() + 1 : 0;
-  return wal_.AppendBallot({term_, vote, disk_}, effects);
-}
-
 void Engine::NoteTerm(Term term, Effects& effects) {
-  if (term <= term_) return;
-  term_ = term;
+  if (term <= hard_.term()) return;
+
   log_.NoteNewTerm();
-  vote_.reset();
-  AppendBallot(effects);
+  hard_.AdvanceTerm(term, effects);
   StepDown();
 }
 
@@ -158,7 +152,7 @@ void Engine::AskForVotes(Effects& effects) {
     elect_at_ = now_ + Draw(config_.raft.heartbeat_interval);
     return;
   }
-  const InstanceId about{config_.epoch, config_.self, Seq(term_)};
+  const InstanceId about{config_.epoch, config_.self, Seq(hard_.term())};
   // Once, or it might never go on to another term.
   if (role_ == Role::kCandidate && failed_ == 0 &&
       Rarely(config_.rare_events, RareEvent::kWantVotesAgain, about)) {
@@ -168,7 +162,7 @@ void Engine::AskForVotes(Effects& effects) {
   }
   // Else it follows that one until there is a better one, or no more word of it.
   if (!std::exchange(is_in_vain_, false)) {
-    if (leader_.has_value()) given_up_ = term_;
+    if (leader_.has_value()) given_up_ = hard_.term();
     leader_.reset();
   }
   if (role_ == Role::kCandidate && !hurries) {
@@ -181,19 +175,19 @@ void Engine::AskForVotes(Effects& effects) {
   }
   if (IsDiskStuck() || wal_.journal().full())
     return;  // It could not even vote.
-  if (disk_ == 0) return AskWhoIsBlank(effects);
-  if (!TakesPart() || !log_.members().MayStand()) return;
+  if (hard_.disk() == 0) return AskWhoIsBlank(effects);
+  if (!hard_.IsAdmitted() || !log_.members().MayStand()) return;
   role_ = Role::kAsking;
   votes_ = NodeSet::Of(config_.self);
   trip_ = 0;
   // Once, too: who cannot win would keep raising the term of those who can.
   const bool stands_at_once =
-      term_ > 0 && failed_ == 0 &&
+      hard_.term() > 0 && failed_ == 0 &&
       Rarely(config_.rare_events, RareEvent::kStandAtOnce, about);
   if (log_.members().IsMajority(votes_) || stands_at_once)
     return Campaign(effects);
   Say(log_.members().others(),
-      PreVote{.term = term_ + 1,
+      PreVote{.term = hard_.term() + 1,
               .last_term = log_.entries().last_term(),
               .last = log_.last_index(),
               .asked_at = static_cast<uint64_t>(now_.value())},
@@ -209,10 +203,9 @@ void Engine::Campaign(Effects& effects) {
                                 : std::max(kTripsMax * trip_,
                                            config_.raft.heartbeat_interval));
   votes_ = NodeSet();
-  ++term_;
+
   log_.NoteNewTerm();
-  vote_ = config_.self;
-  AppendBallot(effects);
+  hard_.VoteForSelfInNextTerm(effects);
   WantVotes(effects);
 }
 
@@ -220,11 +213,11 @@ void Engine::WantVotes(Effects& effects) const {
   if (log_.members().others().empty()) return;
   effects.send_after_persist.push_back(
       {log_.members().others(),
-       Tell(Vote{.term = term_,
+       Tell(Vote{.term = hard_.term(),
                  .last_term = log_.entries().last_term(),
-                 .is_wanted = wanted_in_ == term_ ? 1u : 0u,
+                 .is_wanted = wanted_in_ == hard_.term() ? 1u : 0u,
                  .last = log_.last_index()},
-            {config_.epoch, config_.self, Seq(term_)})});
+            {config_.epoch, config_.self, Seq(hard_.term())})});
 }
 
 void Engine::MaybeWin(Effects& effects) {
@@ -246,7 +239,7 @@ void Engine::Lead(Effects& effects) {
   }
   told_commit_ = {log_.last_index(), now_};
   // With it all earlier entries are committed, and reads may begin.
-  Order({.term = term_,
+  Order({.term = hard_.term(),
          .life = 0,
          .instance = {config_.epoch, config_.self, Seq(0)},
          .payload = Payload(std::string())},
@@ -269,7 +262,7 @@ void Engine::MakeWay(NodeId candidate) {
 
 void Engine::HandlePreVote(NodeId from, const PreVote& asks, Effects& effects) {
   if (asks.term == 0) return HandleWhoIsBlank(from, effects);
-  if (TakesPart() && asks.term > term_ && !HearsLeader() &&
+  if (hard_.IsAdmitted() && asks.term > hard_.term() && !HearsLeader() &&
       log_.IsUpToDate(asks.last_term, asks.last)) {
     MakeWay(from);
     return Say(NodeSet::Of(from), PreVoted{asks.term, asks.asked_at}, effects);
@@ -280,33 +273,35 @@ void Engine::HandlePreVote(NodeId from, const PreVote& asks, Effects& effects) {
 
 void Engine::HandleVote(NodeId from, const Vote& asks, Effects& effects) {
   const bool hears_another = HearsLeader() && leader_ != from;
-  if (disk_ == 0 || (hears_another && asks.is_wanted == 0)) {
+  if (hard_.disk() == 0 || (hears_another && asks.is_wanted == 0)) {
     return Say(NodeSet::Of(from), Denied(), effects);
   }
   // Once, or nobody might ever win.
-  if (asks.term == term_ + 1 && term_ > 0 && failed_ == 0 &&
+  if (asks.term == hard_.term() + 1 && hard_.term() > 0 && failed_ == 0 &&
       Rarely(config_.rare_events, RareEvent::kStandAgainst,
-             {config_.epoch, config_.self, Seq(term_)})) {
+             {config_.epoch, config_.self, Seq(hard_.term())})) {
     Campaign(effects);
   }
   NoteTerm(asks.term, effects);
-  const bool may_vote = asks.term == term_ && vote_.value_or(from) == from &&
+  const bool may_vote = asks.term == hard_.term() &&
+                        hard_.vote().value_or(from) == from &&
                         log_.IsUpToDate(asks.last_term, asks.last);
   if (!may_vote) {
     return Say(NodeSet::Of(from), Denied(), effects);
   }
-  if (!vote_.has_value()) {
-    vote_ = from;
-    AppendBallot(effects);
+  if (!hard_.vote().has_value()) {
+    hard_.VoteFor(from, effects);
     WaitForLeader();
   }
   effects.send_after_persist.push_back(
       {NodeSet::Of(from),
-       Tell(Voted{term_, disk_}, {config_.epoch, config_.self, Seq(term_)})});
+       Tell(Voted{hard_.term(), hard_.disk()},
+            {config_.epoch, config_.self, Seq(hard_.term())})});
 }
 
 void Engine::HandleDenied(NodeId from, const Denied& denied, Effects& effects) {
-  if (disk_ != 0 && denied.lost_disk == disk_ && leader_ == from) {
+  if (hard_.disk() != 0 && denied.lost_disk == hard_.disk() &&
+      leader_ == from) {
     LearnOfLoss(effects);
   }
   NoteTerm(denied.term, effects);
@@ -315,7 +310,7 @@ void Engine::HandleDenied(NodeId from, const Denied& denied, Effects& effects) {
 void Engine::HandlePreVoted(NodeId from, const PreVoted& voted,
                             Effects& effects) {
   if (voted.term == 0) return HandleBlank(from, effects);
-  if (role_ != Role::kAsking || voted.term != term_ + 1) return;
+  if (role_ != Role::kAsking || voted.term != hard_.term() + 1) return;
   votes_.Insert(from);
   const Duration trip = now_ - Time(static_cast<int64_t>(voted.asked_at));
   trip_ = std::clamp(trip, trip_, config_.resend_interval_max);
@@ -323,7 +318,7 @@ void Engine::HandlePreVoted(NodeId from, const PreVoted& voted,
 }
 
 void Engine::HandleVoted(NodeId from, const Voted& voted, Effects& effects) {
-  if (role_ != Role::kCandidate || voted.term != term_) return;
+  if (role_ != Role::kCandidate || voted.term != hard_.term()) return;
   // Another machine has taken the place of this one. Earlier releases name no disk.
   const bool is_gone =
       voted.disk != 0 && voted.disk < log_.entries().SessionOf(from).disk;
@@ -339,13 +334,13 @@ bool Engine::IsLetDown() const {
   // their way to the disk: clients try again.
   const Index done = log_.durable_index();
   const bool waits =
-      done > log_.commit_index() && log_.entries().TermAt(done) == term_;
+      done > log_.commit_index() && log_.entries().TermAt(done) == hard_.term();
   return (waits || is_leader_full_) && Admission().ok();
 }
 
 bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
   NoteHaste(term);
-  if (term < term_ || (IsLeader() && term == term_)) {
+  if (term < hard_.term() || (IsLeader() && term == hard_.term())) {
     Say(NodeSet::Of(from), Denied(), effects);
     return false;
   }

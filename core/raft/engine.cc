@@ -55,11 +55,12 @@ void Engine::HandleTick(Time now, Effects& effects) {
       IsLeader() && log_.commit_index() <= log_.durable_index();
   wal_.Tick(now, is_needed, effects);
   if (IsLeader() && now >= speak_at_) {
-    const bool is_heard = Rarely(config_.rare_events, RareEvent::kLeadOn,
-                                 {config_.epoch, config_.self, Seq(term_)}) ||
-                          IsHeard();
+    const bool is_heard =
+        Rarely(config_.rare_events, RareEvent::kLeadOn,
+               {config_.epoch, config_.self, Seq(hard_.term())}) ||
+        IsHeard();
     // It takes no part where it has found out that its disk is an old copy.
-    if (is_heard && !IsDiskStuck() && TakesPart()) {
+    if (is_heard && !IsDiskStuck() && hard_.IsAdmitted()) {
       // This node may have been the last to have an entry, or be alone.
       NoteFloor(LeastMatch());
       Speak(effects);
@@ -68,7 +69,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
     }
   }
   // Also while entries make heartbeats needless.
-  if (IsLeader() && TakesPart() &&
+  if (IsLeader() && hard_.IsAdmitted() &&
       now >= told_commit_.at + config_.raft.heartbeat_interval) {
     TendMembers(effects);
   }
@@ -262,15 +263,16 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   for (const Record& record : records) {
     if (!wal_.Recover(record)) return NoSuchInstance(record);
   }
-  term_ = state->ballot.term;
-  disk_ = static_cast<uint32_t>(state->ballot.disk);
-  if (state->ballot.vote != 0) vote_ = NodeId(state->ballot.vote - 1);
+
   complete_ = state->snapshot;
   if (!log_.Restore(*state)) {
     return absl::DataLossError("the log has a list of members that is none");
   }
   const bool is_new = records.empty() && config_.raft.has_its_disk;
-  if (is_new || log_.members().others().empty()) disk_ = std::max(disk_, 1u);
+  if (is_new || log_.members().others().empty()) {
+    state->ballot.disk = std::max<uint64_t>(state->ballot.disk, 1);
+  }
+  hard_.Restore(state->ballot);
 
   proposals_.Renew(log_.entries().SessionOf(config_.self).life + 1, now_);
   while (log_.applied_index() < log_.commit_index()) {
@@ -290,7 +292,7 @@ Time Engine::NextDeadline() const {
     const bool has_to_tend = heir_.has_value() ||
                              !log_.members().last().listeners.empty() ||
                              !log_.members().voters().Contains(config_.self);
-    if (has_to_tend && TakesPart()) {
+    if (has_to_tend && hard_.IsAdmitted()) {
       next = std::min(next, told_commit_.at + config_.raft.heartbeat_interval);
     }
     for (const NodeId other : log_.members().others()) {
@@ -335,11 +337,11 @@ void Engine::Describe(StateListener& listener) const {
   static constexpr absl::string_view kRoles[] = {"?", "follows", "asks",
                                                  "stands", "leads"};
   listener.OnLine("raft", kRoles[static_cast<size_t>(role_)],
-                  absl::StrCat("in term ", term_));
+                  absl::StrCat("in term ", hard_.term()));
   if (leader_.has_value() && !IsLeader()) {
     listener.OnLine("raft", "leader", absl::StrCat("p", leader_->value()));
   }
-  if (disk_ == 0) {
+  if (hard_.disk() == 0) {
     listener.OnLine("raft", "disk",
                     "was empty: this node does not count until the others have "
                     "let it in");

@@ -45,6 +45,7 @@
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/payload.h"
+#include "core/raft/hard_state.h"
 #include "core/raft/membership.h"
 #include "core/raft/messages.h"
 #include "core/raft/notes.h"
@@ -111,7 +112,7 @@ class Engine final : public Replicator {
   }
   PeerView View(NodeId peer) const override;
   std::optional<Leadership> Leads() const override {
-    return Leadership{leader_, term_};
+    return Leadership{leader_, hard_.term()};
   }
   const Members* AppliedMembers() const override {
     return &log_.members().applied();
@@ -127,18 +128,18 @@ class Engine final : public Replicator {
   // All that is not const. See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(now_, time_, has_ticked_, term_, vote_, disk_, role_, leader_,
-            uncounted_, heard_at_, served_at_, is_leader_full_, is_in_vain_,
-            elect_at_, hurries_, draws_, votes_, trip_, patience_, failed_,
-            given_up_, hasty_, hasty_at_, heir_, wanted_in_, told_commit_,
-            peers_, acknowledged_, term_begin_, speak_at_, writing_, complete_,
-            transfer_, incoming_, round_, confirmed_, readers_, reads_,
-            proposals_, compactor_, wal_, disk_ballot_, log_);
+    archive(now_, time_, has_ticked_, role_, leader_, uncounted_, heard_at_,
+            served_at_, is_leader_full_, is_in_vain_, elect_at_, hurries_,
+            draws_, votes_, trip_, patience_, failed_, given_up_, hasty_,
+            hasty_at_, heir_, wanted_in_, told_commit_, peers_, acknowledged_,
+            term_begin_, speak_at_, writing_, complete_, transfer_, incoming_,
+            round_, confirmed_, readers_, reads_, proposals_, compactor_, wal_,
+            log_, hard_);
   }
 
   // For an operator and for checkers.
   Role role() const { return role_; }
-  Term term() const { return term_; }
+  Term term() const { return hard_.term(); }
   // Not set: none is known.
   std::optional<NodeId> leader() const { return leader_; }
   const Log& log() const { return log_.entries(); }
@@ -161,7 +162,7 @@ class Engine final : public Replicator {
   bool IsLeader() const { return role_ == Role::kLeader; }
   template <typename T>
   void Say(NodeSet to, T message, Effects& effects) const {
-    if (message.term == 0) message.term = term_;
+    if (message.term == 0) message.term = hard_.term();
     const InstanceId self{config_.epoch, config_.self, Seq(message.term)};
     effects.send.push_back({to, Tell(message, self)});
   }
@@ -192,7 +193,6 @@ class Engine final : public Replicator {
   void StepDown();
   // A larger term is taken over from whoever tells of it.
   void NoteTerm(Term term, Effects& effects);
-  uint64_t AppendBallot(Effects& effects);
   bool HearsLeader() const;
   // For one that it would vote for.
   void MakeWay(NodeId candidate);
@@ -205,18 +205,12 @@ class Engine final : public Replicator {
   bool HearLeader(NodeId from, Term term, Effects& effects);
 
   // disks.cc
-  bool IsBlank() const { return term_ == 0 && log_.last_index() == 0; }
-  // Whether it has a disk, and no crash makes it forget that.
-  bool TakesPart() const {
-    return disk_ != 0 && wal_.durable_ballots() >= disk_ballot_;
-  }
-  uint32_t DurableDisk() const { return TakesPart() ? disk_ : 0; }
+  bool IsBlank() const { return hard_.term() == 0 && log_.last_index() == 0; }
   void AskWhoIsBlank(Effects& effects);
   void HandleWhoIsBlank(NodeId from, Effects& effects);
   void HandleBlank(NodeId from, Effects& effects);
   // What the entry says that opens this node's session.
   Payload Opening() const;
-  void BeLetIn(Effects& effects);
   void NoteDisk(NodeId from, uint32_t disk);
   // The others of which this node says that they do not count.
   NodeSet Uncounted() const;
@@ -326,11 +320,6 @@ class Engine final : public Replicator {
   WallTime time_;  // Of the writes that it puts into the log.
   bool has_ticked_ = false;
 
-  Term term_ = 0;
-  std::optional<NodeId> vote_;  // In this term.
-  // Which disk of this node this is, as the log counts them, from 1. 0: one that
-  // may have taken the place of another. It neither votes nor counts.
-  uint32_t disk_ = 0;
   Role role_ = Role::kFollower;
   std::optional<NodeId> leader_;
   NodeSet uncounted_;  // By the last word of a leader.
@@ -370,8 +359,8 @@ class Engine final : public Replicator {
   sequence::ProposalQueue proposals_{/*signature_bytes=*/0};
   sequence::Compactor compactor_{config_};
   Wal wal_{config_};
-  Index disk_ballot_ = 0;
   RaftLog log_{config_, &wal_};
+  HardState hard_{config_.self, &wal_};
 };
 
 }  // namespace distdb::raft

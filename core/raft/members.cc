@@ -37,7 +37,7 @@ void Engine::HandleChangeMembers(const ChangeMembers& change,
   if (IsLeader()) return ChangeTo(change.next, effects);
   if (!leader_.has_value()) return;
   effects.send.push_back(
-      {NodeSet::Of(*leader_), Tell(raft::Propose{term_, /*life=*/0},
+      {NodeSet::Of(*leader_), Tell(raft::Propose{hard_.term(), /*life=*/0},
                                    {config_.epoch, config_.self, Seq(0)},
                                    Payload(WriteMembers(change.next)))});
 }
@@ -71,7 +71,7 @@ void Engine::ChangeTo(const Members& next, Effects& effects) {
   }
   // An earlier release does not see that the entry is another one.
   wal_.AppendMembersMarker(next.number, effects);
-  Order({.term = term_,
+  Order({.term = hard_.term(),
          .life = 0,
          .instance = {config_.epoch, next.changed, Seq(0)},
          .payload = Payload(WriteMembers(next))},
@@ -150,14 +150,15 @@ void Engine::MaybeHandOver(Effects& effects) {
 
 void Engine::HandleCampaign(NodeId from, const raft::Campaign& told,
                             Effects& effects) {
-  if (told.term != term_ || told.node >= static_cast<uint32_t>(config_.nodes)) {
+  if (told.term != hard_.term() ||
+      told.node >= static_cast<uint32_t>(config_.nodes)) {
     return;
   }
   if (IsLeader()) return HandleLetLead(NodeId(told.node), effects);
   const bool is_heir = leader_ == from && NodeId(told.node) == config_.self;
-  if (!is_heir || !TakesPart() || IsDiskStuck() || wal_.journal().full())
+  if (!is_heir || !hard_.IsAdmitted() || IsDiskStuck() || wal_.journal().full())
     return;
-  wanted_in_ = term_ + 1;
+  wanted_in_ = hard_.term() + 1;
   // It has asked nobody first, so only its leader knows how long an election takes here.
   RaisePatienceTo(static_cast<Duration>(told.patience));
   Campaign(effects);

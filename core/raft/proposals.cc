@@ -60,7 +60,7 @@ void Engine::HandOver(Seq seq, const Payload& payload, Effects& effects) {
   if (IsLeader()) return TakeIn(id, proposals_.session(), payload, effects);
   effects.send.push_back(
       {NodeSet::Of(*leader_),
-       Tell(raft::Propose{term_, proposals_.session()}, id, payload)});
+       Tell(raft::Propose{hard_.term(), proposals_.session()}, id, payload)});
 }
 
 void Engine::HandOverAll(Effects& effects) {
@@ -118,7 +118,7 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
   // It says when it got its place, by the time of the log.
   const bool is_write = id.seq != Seq(0);
   const Timestamp time(static_cast<uint64_t>(time_.value()));
-  Order({.term = term_,
+  Order({.term = hard_.term(),
          .life = life,
          .instance = id,
          .payload = is_write ? Payload(WithTimestamp(payload.bytes(), time))
@@ -131,15 +131,15 @@ void Engine::NoteOwn(const Entry* last, Effects& effects) {
   if (proposals_.Complete(session.seq))
     proposals_.RestartTimer(now_, OwnInterval());
   using enum sequence::ProposalQueue::SessionChange;
-  const bool is_old_disk = disk_ != 0 && session.disk > disk_;
+  const bool is_old_disk = hard_.disk() != 0 && session.disk > hard_.disk();
   const auto change = proposals_.Reconcile(session, [&] {
     return last != nullptr && last->payload == Opening() && !is_old_disk;
   });
-  if (change == kOpened && disk_ == 0) BeLetIn(effects);
+  if (change == kOpened && hard_.disk() == 0)
+    hard_.Admit(session.disk, effects);
   if (change == kSuperseded) {
     if (is_old_disk) {
-      disk_ = 0;
-      AppendBallot(effects);
+      hard_.Revoke(effects);
     }
     proposals_.Renew(session.life + 1, now_);
   }

@@ -75,7 +75,7 @@ Message Engine::Heartbeat(uint64_t round) const {
   if (wal_.snapshots().IsMakingRoom()) uncounted.Insert(config_.self);
   return Tell(
       raft::Heartbeat{
-          .term = term_,
+          .term = hard_.term(),
           .commit_term = log_.entries().TermAt(log_.commit_index()),
           .uncounted_high = static_cast<uint32_t>(uncounted.bits() >> 32),
           .uncounted_low = static_cast<uint32_t>(uncounted.bits()),
@@ -104,7 +104,8 @@ void Engine::Speak(Effects& effects) {
 }
 
 void Engine::HandleHeard(NodeId from, const Heard& heard, Effects& effects) {
-  if (!IsLeader() || heard.term != term_) return NoteTerm(heard.term, effects);
+  if (!IsLeader() || heard.term != hard_.term())
+    return NoteTerm(heard.term, effects);
   Peer& peer = HearPeer(from, heard.disk);
   if (NoteLoss(from, heard)) {
     return Say(NodeSet::Of(from), Denied{.lost_disk = heard.disk}, effects);

@@ -29,7 +29,7 @@ constexpr Index kFlyingAfterGap = 64;
 // --- The leader ---
 
 void Engine::Order(Entry entry, Effects& effects) {
-  log_.Append(std::move(entry), term_, effects);
+  log_.Append(std::move(entry), hard_.term(), effects);
   const Index index = log_.last_index();
   NodeSet to;
   for (const NodeId other : log_.members().others()) {
@@ -45,7 +45,7 @@ void Engine::Order(Entry entry, Effects& effects) {
 
 Message Engine::MessageOf(Index index) const {
   const Entry& entry = log_.entries().At(index);
-  return Tell(Append{.term = term_,
+  return Tell(Append{.term = hard_.term(),
                      .entry_term = entry.term,
                      .previous_term = log_.entries().TermAt(index - 1),
                      .life = entry.life,
@@ -112,7 +112,7 @@ Peer& Engine::HearPeer(NodeId from, uint32_t disk) {
 
 void Engine::HandleDiffers(NodeId from, const Differs& differs,
                            Effects& effects) {
-  if (!IsLeader() || differs.term != term_)
+  if (!IsLeader() || differs.term != hard_.term())
     return NoteTerm(differs.term, effects);
   Peer& peer = HearPeer(from, differs.disk);
   // It answers an entry that was sent before the last news of it.
@@ -134,7 +134,7 @@ void Engine::HandleDiffers(NodeId from, const Differs& differs,
 
 void Engine::HandleAppended(NodeId from, const Appended& appended,
                             Effects& effects) {
-  if (!IsLeader() || appended.term != term_)
+  if (!IsLeader() || appended.term != hard_.term())
     return NoteTerm(appended.term, effects);
   Peer& peer = HearPeer(from, appended.disk);
   if (appended.index < peer.match || appended.index > log_.last_index()) return;
@@ -259,7 +259,7 @@ void Engine::HandleAppend(NodeId from, const Message& message,
                    .life = append.life,
                    .instance = message.instance,
                    .payload = message.payload},
-                  term_, effects);
+                  hard_.term(), effects);
     }
     log_.NoteLeaderHas(index, append.entry_term);
   }
@@ -278,7 +278,8 @@ void Engine::Differ(NodeId from, Index refused, Effects& effects) {
     }
   }
   Say(NodeSet::Of(from),
-      Differs{.disk = DurableDisk(), .next = from_here, .refused = refused},
+      Differs{
+          .disk = hard_.DurableDisk(), .next = from_here, .refused = refused},
       effects);
 }
 
@@ -287,8 +288,8 @@ void Engine::Acknowledge(bool again, Effects& effects) {
   Index index = std::min(log_.durable_index(), log_.matched_index());
   if (index <= acknowledged_ && !again) return;
   acknowledged_ = index;
-  Say(NodeSet::Of(*leader_), Appended{.disk = DurableDisk(), .index = index},
-      effects);
+  Say(NodeSet::Of(*leader_),
+      Appended{.disk = hard_.DurableDisk(), .index = index}, effects);
 }
 
 void Engine::LearnCommit(Index commit, Effects& effects) {
@@ -330,7 +331,7 @@ void Engine::HandleHeartbeat(NodeId from, const Message& message,
   NoteFloor(message.instance.seq.value());
   if (told.round == 0) return;
   Say(NodeSet::Of(from),
-      Heard{.disk = DurableDisk(),
+      Heard{.disk = hard_.DurableDisk(),
             .round = told.round,
             .durable = log_.durable_index()},
       effects);

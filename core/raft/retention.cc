@@ -69,7 +69,7 @@ void Engine::BeginSnapshot(Index index, Term term,
   std::string header = WriteSnapshotHeader(
       {{index, term, sessions,
         !members.has_value() && has_more ? log_.members().applied() : members},
-       {term_, vote_.has_value() ? vote_->value() + 1 : 0, disk_}},
+       hard_.Ballot()},
       config_);
   // What a start needs beside it.
   compactor_.BeginSnapshot(wal_.journal().FirstPending());

@@ -96,7 +96,7 @@ void Engine::HandleLoaded(const Record& record, Effects& effects) {
   if (found == snapshot.records.end() || *found != record.token) return;
   const auto part = static_cast<uint32_t>(found - snapshot.records.begin());
   Message message =
-      Tell(Part{.term = term_,
+      Tell(Part{.term = hard_.term(),
                 .entry_term = snapshot.term,
                 .part = part,
                 .index = snapshot.index,
@@ -124,7 +124,8 @@ void Engine::HandleLoadFailed(Token token, Effects& effects) {
 void Engine::HandleTaken(NodeId from, const Message& message,
                          Effects& effects) {
   const auto said = ReadNumbers<Taken>(message.digest);
-  if (!IsLeader() || said.term != term_) return NoteTerm(said.term, effects);
+  if (!IsLeader() || said.term != hard_.term())
+    return NoteTerm(said.term, effects);
   PeerOf(from).heard_at = now_;
   if (!transfer_.has_value() || transfer_->to != from ||
       transfer_->snapshot.number != message.instance.seq ||
@@ -217,8 +218,8 @@ void Engine::TakePart(uint64_t part, const Payload& payload) {
 void Engine::SayTaken(NodeId to, Seq number, uint64_t parts,
                       Effects& effects) const {
   effects.send.push_back(
-      {NodeSet::Of(to),
-       Tell(Taken{term_, parts}, {config_.epoch, config_.self, number})});
+      {NodeSet::Of(to), Tell(Taken{hard_.term(), parts},
+                             {config_.epoch, config_.self, number})});
 }
 
 void Engine::WriteIncoming(Effects& effects) {
