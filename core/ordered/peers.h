@@ -10,22 +10,18 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/event.h"
 #include "core/fields.h"
-#include "core/node_set.h"
 #include "core/sequence/index.h"
+#include "core/sequence/links.h"
 #include "core/types.h"
-#include "core/way.h"
 
 namespace distdb::ordered {
 
-class Peers {
+class Peers : public sequence::Links {
  public:
-  explicit Peers(int nodes) : peers_(static_cast<size_t>(nodes)) {}
+  explicit Peers(int nodes)
+      : Links(nodes), commit_indexes_(static_cast<size_t>(nodes)) {}
 
-  NodeSet up() const { return up_; }
-  bool IsUp(NodeId node) const { return up_.Contains(node); }
-  const Way& WayTo(NodeId node) const { return peers_[node.value()].way; }
   // Whether the answer to a request may still be in transit. A peer can fake
   // that, so it is believed for a minute only.
   bool IsAnswering(NodeId node, Time asked_at, Time now) const {
@@ -33,42 +29,27 @@ class Peers {
   }
   // The peer reports the entries up to this index as committed and durable.
   sequence::Index CommitIndexOf(NodeId node) const {
-    return peers_[node.value()].commit_index;
+    return commit_indexes_[node.value()];
   }
   bool IsAnyBehind(sequence::Index index) const {
-    for (const NodeId node : up_) {
+    for (const NodeId node : up()) {
       if (CommitIndexOf(node) < index) return true;
     }
     return false;
   }
 
-  void SetLink(NodeId node, bool is_up) {
-    up_ = is_up ? up_.With(node) : up_.Without(node);
-    peers_[node.value()].way.Reopen();
-  }
-  void NoteRoundTrip(NodeId node, Duration time) {
-    peers_[node.value()].way.HearRoundTrip(time);
-  }
-  void NoteTransit(const Transit& transit) {
-    peers_[transit.peer.value()].way.HearTransit(transit);
-  }
   void NoteCommitIndex(NodeId node, sequence::Index index) {
-    peers_[node.value()].commit_index = std::max(CommitIndexOf(node), index);
+    commit_indexes_[node.value()] = std::max(CommitIndexOf(node), index);
   }
-  void ForgetCommitIndex(NodeId node) { peers_[node.value()].commit_index = 0; }
+  void ForgetCommitIndex(NodeId node) { commit_indexes_[node.value()] = 0; }
 
-  void Fields(auto& archive) { archive(up_, InPlace{peers_}); }
+  void Fields(auto& archive) {
+    Links::Fields(archive);
+    archive(InPlace{commit_indexes_});
+  }
 
  private:
-  struct Peer {
-    Way way;
-    sequence::Index commit_index = 0;
-
-    void Fields(auto& archive) { archive(way, commit_index); }
-  };
-
-  NodeSet up_;
-  std::vector<Peer> peers_;  // By node.
+  std::vector<sequence::Index> commit_indexes_;  // By node.
 };
 
 }  // namespace distdb::ordered

@@ -51,35 +51,37 @@ namespace distdb::raft {
 // The question is a PRE_VOTE for term 0, and PRE_VOTED says "so am I".
 void Engine::AskWhoIsBlank(Effects& effects) {
   if (!IsBlank()) return;  // There is a cluster, and its leader will speak up.
-  if (role_ != Role::kAsking) {
-    role_ = Role::kAsking;
-    votes_ = NodeSet::Of(config_.self);
+  if (node_.soft.role != Role::kPreCandidate) {
+    node_.soft.role = Role::kPreCandidate;
+    votes_ = NodeSet::Of(node_.self());
   }
-  Say(log_.members().others(), PreVote(), effects);
+  node_.Send(node_.others(), PreVote(), effects);
 }
 
 void Engine::HandleWhoIsBlank(NodeId from, Effects& effects) {
   if (!IsBlank()) uncounted_.Insert(from);
   // Who is to be added later does not begin a cluster.
-  if (IsBlank() && log_.members().others().Contains(from)) {
-    return Say(NodeSet::Of(from), PreVoted(), effects);
+  if (IsBlank() && node_.others().Contains(from)) {
+    return node_.Send(NodeSet::Of(from), PreVoted(), effects);
   }
-  Say(NodeSet::Of(from), Denied(), effects);
+  node_.Send(NodeSet::Of(from), Denied(), effects);
 }
 
 void Engine::HandleBlank(NodeId from, Effects& effects) {
-  if (hard_.disk() != 0 || role_ != Role::kAsking || !IsBlank()) return;
+  if (node_.hard.disk() != 0 || node_.soft.role != Role::kPreCandidate ||
+      !IsBlank())
+    return;
   votes_.Insert(from);
-  if ((votes_ & log_.members().voters()) != log_.members().voters()) return;
-  hard_.Admit(1, effects);
+  if ((votes_ & node_.members().voters()) != node_.members().voters()) return;
+  node_.hard.Admit(1, effects);
   StepDown();
   HurryAtFirst();
 }
 
 Payload Engine::Opening() const {
   std::string payload;
-  AppendU64(payload, config_.raft.process);
-  if (hard_.disk() == 0) AppendU8(payload, 1);
+  AppendU64(payload, node_.config.raft.process);
+  if (node_.hard.disk() == 0) AppendU8(payload, 1);
   return Payload(std::move(payload));
 }
 
@@ -92,9 +94,9 @@ void Engine::NoteDisk(NodeId from, uint32_t disk) {
   peer.match = 0;
   peer.round = 0;
   peer.is_known = false;
-  peer.next = std::max<Index>(1, std::min(peer.next, log_.last_index()));
-  peer.sent_at = now_;
-  peer.wait = config_.resend_interval;
+  peer.next = std::max<Index>(1, std::min(peer.next, node_.log.last_index()));
+  peer.sent_at = node_.now;
+  peer.wait = node_.config.resend_interval;
 }
 
 bool Engine::NoteLoss(NodeId from, const Heard& heard) {
@@ -109,27 +111,28 @@ bool Engine::NoteLoss(NodeId from, const Heard& heard) {
 }
 
 void Engine::LearnOfLoss(Effects& effects) {
-  proposals_.Close();     // Its session may have opened before it heard this.
-  hard_.Revoke(effects);  // No restart forgets it.
-  proposals_.Renew(
-      std::max(proposals_.session(),
-               log_.applied_sessions()[config_.self.value()].life + 1),
-      now_);
-  proposals_.NoteSent(now_);
+  node_.proposals.Close();  // Its session may have opened before it heard this.
+  node_.hard.Revoke(effects);  // No restart forgets it.
+  node_.proposals.Renew(
+      std::max(node_.proposals.session(),
+               node_.log.applied_sessions()[node_.self().value()].life + 1),
+      node_.now);
+  node_.proposals.NoteSent(node_.now);
 }
 
 bool Engine::Counts(NodeId node) const {
-  if (node == config_.self) return hard_.IsAdmitted();
-  if (!IsLeader()) return !uncounted_.Contains(node);
+  if (node == node_.self()) return node_.hard.IsAdmitted();
+  if (!node_.IsLeader()) return !uncounted_.Contains(node);
   const Peer& peer = peers_[node.value()];
   // It has confirmed nothing yet, either.
   if (!peer.has_spoken) return !uncounted_.Contains(node);
-  return peer.disk != 0 && peer.disk >= log_.entries().SessionOf(node).disk;
+  return peer.disk != 0 &&
+         peer.disk >= node_.log.entries().SessionOf(node).disk;
 }
 
 NodeSet Engine::Uncounted() const {
   NodeSet uncounted;
-  for (const NodeId other : log_.members().others()) {
+  for (const NodeId other : node_.others()) {
     if (!Counts(other)) uncounted.Insert(other);
   }
   return uncounted;

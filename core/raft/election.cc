@@ -59,7 +59,7 @@ constexpr int kTimeoutsInVain = 4;
 
 Duration Engine::Draw(Duration from) {
   // Differs from node to node and from time to time, and from nothing else.
-  const uint64_t number = Mix64(Mix64(config_.self.value() + 1) + ++draws_);
+  const uint64_t number = Mix64(Mix64(node_.self().value() + 1) + ++draws_);
   return from + static_cast<Duration>(number % static_cast<uint64_t>(from));
 }
 
@@ -73,7 +73,7 @@ void Engine::RaisePatienceTo(Duration patience) {
 }
 
 Duration Engine::Silence() const {
-  const Duration least = config_.raft.election_timeout;
+  const Duration least = node_.config.raft.election_timeout;
   return std::min(least << hasty_, std::max(least, kPatienceMax));
 }
 
@@ -81,60 +81,64 @@ void Engine::NoteHaste(Term term) {
   if (given_up_ != 0 && term <= given_up_) {
     given_up_ = 0;
     hasty_ = std::min(hasty_ + 1, kHastyMax);
-    hasty_at_ = now_;
-  } else if (hasty_ > 0 && now_ - hasty_at_ >= kHastyTime) {
+    hasty_at_ = node_.now;
+  } else if (hasty_ > 0 && node_.now - hasty_at_ >= kHastyTime) {
     --hasty_;
-    hasty_at_ = now_;
+    hasty_at_ = node_.now;
   }
 }
 
 void Engine::Hurry(Duration wait) {
   hurries_ = kHurries;
-  elect_at_ = std::min(elect_at_, now_ + Draw(wait));
+  elect_at_ = std::min(elect_at_, node_.now + Draw(wait));
 }
 
 void Engine::HurryAtFirst() {
   // A leader would speak up at once.
-  const bool has_heard = heard_at_ != Time() || IsLeader();
-  NodeSet up = NodeSet::Of(config_.self);
-  for (const NodeId other : log_.members().others()) {
+  const bool has_heard = heard_at_ != Time() || node_.IsLeader();
+  NodeSet up = NodeSet::Of(node_.self());
+  for (const NodeId other : node_.others()) {
     if (PeerOf(other).up) up.Insert(other);
   }
-  if (config_.raft.first_wait > 0 && !has_heard &&
-      log_.members().IsMajority(up)) {
-    Hurry(config_.raft.first_wait);
+  if (node_.config.raft.first_wait > 0 && !has_heard &&
+      node_.members().IsMajority(up)) {
+    Hurry(node_.config.raft.first_wait);
   }
 }
 
 void Engine::WaitForLeader() {
-  const bool is_asking = hard_.disk() == 0 && IsBlank();
-  elect_at_ = now_ + Draw(is_asking ? config_.resend_interval : Patience(0));
+  const bool is_asking = node_.hard.disk() == 0 && IsBlank();
+  elect_at_ =
+      node_.now + Draw(is_asking ? node_.config.resend_interval : Patience(0));
 }
 
 bool Engine::HearsLeader() const {
-  return IsLeader() || (leader_.has_value() && now_ - heard_at_ < Silence());
+  return node_.IsLeader() ||
+         (node_.soft.leader.has_value() && node_.now - heard_at_ < Silence());
 }
 
 void Engine::NoteTerm(Term term, Effects& effects) {
-  if (term <= hard_.term()) return;
+  if (term <= node_.term()) return;
 
-  log_.NoteNewTerm();
-  hard_.AdvanceTerm(term, effects);
+  node_.log.NoteNewTerm();
+  node_.hard.AdvanceTerm(term, effects);
   StepDown();
 }
 
 void Engine::StepDown() {
   // Perhaps votes take longer here than others wait, as they go to disk.
-  if (role_ == Role::kCandidate) failed_ = std::min(failed_ + 1, kFailedMax);
-  if (IsLeader()) uncounted_ = Uncounted();
+  if (node_.soft.role == Role::kCandidate)
+    failed_ = std::min(failed_ + 1, kFailedMax);
+  if (node_.IsLeader()) uncounted_ = Uncounted();
   // An heir may need as long to win as this node did. So may one that was thought to decline.
   const auto is_late = [](const Peer& peer) { return peer.has_declined; };
   if (heir_.has_value() ||
-      (IsLeader() && std::any_of(peers_.begin(), peers_.end(), is_late))) {
+      (node_.IsLeader() &&
+       std::any_of(peers_.begin(), peers_.end(), is_late))) {
     RaisePatienceTo(patience_);
   }
-  role_ = Role::kFollower;
-  leader_.reset();
+  node_.soft.role = Role::kFollower;
+  node_.soft.leader.reset();
   readers_.clear();
   transfer_.reset();
   heir_.reset();
@@ -145,103 +149,105 @@ void Engine::StepDown() {
 
 void Engine::AskForVotes(Effects& effects) {
   const bool hurries = hurries_ > 0;
-  const bool awaits_ballot = hurries && role_ == Role::kCandidate;
-  if ((awaits_ballot || (wal_.slow_sync() > 0 && !leader_.has_value())) &&
-      !wal_.IsBallotDurable()) {
+  const bool awaits_ballot = hurries && node_.soft.role == Role::kCandidate;
+  if ((awaits_ballot ||
+       (node_.wal.slow_sync() > 0 && !node_.soft.leader.has_value())) &&
+      !node_.wal.IsBallotDurable()) {
     // Its own vote is on its way to the disk, and so may be those of others.
-    elect_at_ = now_ + Draw(config_.raft.heartbeat_interval);
+    elect_at_ = node_.now + Draw(node_.config.raft.heartbeat_interval);
     return;
   }
-  const InstanceId about{config_.epoch, config_.self, Seq(hard_.term())};
+  const InstanceId about{node_.config.epoch, node_.self(), Seq(node_.term())};
   // Once, or it might never go on to another term.
-  if (role_ == Role::kCandidate && failed_ == 0 &&
-      Rarely(config_.rare_events, RareEvent::kWantVotesAgain, about)) {
+  if (node_.soft.role == Role::kCandidate && failed_ == 0 &&
+      Rarely(node_.config.rare_events, RareEvent::kWantVotesAgain, about)) {
     ++failed_;
-    elect_at_ = now_ + Draw(patience_);
+    elect_at_ = node_.now + Draw(patience_);
     return WantVotes(effects);
   }
   // Else it follows that one until there is a better one, or no more word of it.
   if (!std::exchange(is_in_vain_, false)) {
-    if (leader_.has_value()) given_up_ = hard_.term();
-    leader_.reset();
+    if (node_.soft.leader.has_value()) given_up_ = node_.term();
+    node_.soft.leader.reset();
   }
-  if (role_ == Role::kCandidate && !hurries) {
+  if (node_.soft.role == Role::kCandidate && !hurries) {
     failed_ = std::min(failed_ + 1, kFailedMax);
   }
   WaitForLeader();
   if (hurries) {
     --hurries_;
-    elect_at_ = now_ + Draw(config_.raft.heartbeat_interval);
+    elect_at_ = node_.now + Draw(node_.config.raft.heartbeat_interval);
   }
-  if (IsDiskStuck() || wal_.journal().full())
+  if (IsDiskStuck() || node_.wal.journal().full())
     return;  // It could not even vote.
-  if (hard_.disk() == 0) return AskWhoIsBlank(effects);
-  if (!hard_.IsAdmitted() || !log_.members().MayStand()) return;
-  role_ = Role::kAsking;
-  votes_ = NodeSet::Of(config_.self);
+  if (node_.hard.disk() == 0) return AskWhoIsBlank(effects);
+  if (!node_.hard.IsAdmitted() || !node_.members().MayStand()) return;
+  node_.soft.role = Role::kPreCandidate;
+  votes_ = NodeSet::Of(node_.self());
   trip_ = 0;
   // Once, too: who cannot win would keep raising the term of those who can.
   const bool stands_at_once =
-      hard_.term() > 0 && failed_ == 0 &&
-      Rarely(config_.rare_events, RareEvent::kStandAtOnce, about);
-  if (log_.members().IsMajority(votes_) || stands_at_once)
+      node_.term() > 0 && failed_ == 0 &&
+      Rarely(node_.config.rare_events, RareEvent::kStandAtOnce, about);
+  if (node_.members().IsMajority(votes_) || stands_at_once)
     return Campaign(effects);
-  Say(log_.members().others(),
-      PreVote{.term = hard_.term() + 1,
-              .last_term = log_.entries().last_term(),
-              .last = log_.last_index(),
-              .asked_at = static_cast<uint64_t>(now_.value())},
-      effects);
+  node_.Send(node_.others(),
+             PreVote{.term = node_.term() + 1,
+                     .last_term = node_.log.entries().last_term(),
+                     .last = node_.log.last_index(),
+                     .asked_at = static_cast<uint64_t>(node_.now.value())},
+             effects);
 }
 
 void Engine::Campaign(Effects& effects) {
-  role_ = Role::kCandidate;
-  leader_.reset();
+  node_.soft.role = Role::kCandidate;
+  node_.soft.leader.reset();
   patience_ = Patience(kTripsMax * trip_);
   elect_at_ =
-      now_ + Draw(hurries_ == 0 ? patience_
-                                : std::max(kTripsMax * trip_,
-                                           config_.raft.heartbeat_interval));
+      node_.now + Draw(hurries_ == 0
+                           ? patience_
+                           : std::max(kTripsMax * trip_,
+                                      node_.config.raft.heartbeat_interval));
   votes_ = NodeSet();
 
-  log_.NoteNewTerm();
-  hard_.VoteForSelfInNextTerm(effects);
+  node_.log.NoteNewTerm();
+  node_.hard.VoteForSelfInNextTerm(effects);
   WantVotes(effects);
 }
 
 void Engine::WantVotes(Effects& effects) const {
-  if (log_.members().others().empty()) return;
+  if (node_.others().empty()) return;
   effects.send_after_persist.push_back(
-      {log_.members().others(),
-       Tell(Vote{.term = hard_.term(),
-                 .last_term = log_.entries().last_term(),
-                 .is_wanted = wanted_in_ == hard_.term() ? 1u : 0u,
-                 .last = log_.last_index()},
-            {config_.epoch, config_.self, Seq(hard_.term())})});
+      {node_.others(),
+       Tell(Vote{.term = node_.term(),
+                 .last_term = node_.log.entries().last_term(),
+                 .is_wanted = wanted_in_ == node_.term() ? 1u : 0u,
+                 .last = node_.log.last_index()},
+            {node_.config.epoch, node_.self(), Seq(node_.term())})});
 }
 
 void Engine::MaybeWin(Effects& effects) {
-  if (role_ != Role::kCandidate) return;
-  if (wal_.IsBallotDurable()) votes_.Insert(config_.self);
-  if (log_.members().IsMajority(votes_)) Lead(effects);
+  if (node_.soft.role != Role::kCandidate) return;
+  if (node_.wal.IsBallotDurable()) votes_.Insert(node_.self());
+  if (node_.members().IsMajority(votes_)) Lead(effects);
 }
 
 void Engine::Lead(Effects& effects) {
-  role_ = Role::kLeader;
-  leader_ = config_.self;
+  node_.soft.role = Role::kLeader;
+  node_.soft.leader = node_.self();
   GiveUpIncoming();
   failed_ = 0;
-  term_begin_ = log_.last_index() + 1;
+  node_.soft.term_start = node_.log.last_index() + 1;
   round_ = confirmed_ = 0;
   readers_.clear();
-  for (const NodeId other : log_.members().others()) {
+  for (const NodeId other : node_.others()) {
     Meet(other);
   }
-  told_commit_ = {log_.last_index(), now_};
+  told_commit_ = {node_.log.last_index(), node_.now};
   // With it all earlier entries are committed, and reads may begin.
-  Order({.term = hard_.term(),
+  Order({.term = node_.term(),
          .life = 0,
-         .instance = {config_.epoch, config_.self, Seq(0)},
+         .instance = {node_.config.epoch, node_.self(), Seq(0)},
          .payload = Payload(std::string())},
         effects);
   Speak(effects);
@@ -253,55 +259,57 @@ void Engine::Lead(Effects& effects) {
 
 void Engine::MakeWay(NodeId candidate) {
   if (hurries_ == 0) return;  // Others seldom ask at the same time.
-  if (role_ == Role::kAsking && candidate < config_.self) {
-    role_ = Role::kFollower;
+  if (node_.soft.role == Role::kPreCandidate && candidate < node_.self()) {
+    node_.soft.role = Role::kFollower;
   }
-  if (role_ != Role::kFollower) return;
-  elect_at_ = std::max(elect_at_, now_ + Draw(config_.raft.heartbeat_interval));
+  if (node_.soft.role != Role::kFollower) return;
+  elect_at_ = std::max(elect_at_,
+                       node_.now + Draw(node_.config.raft.heartbeat_interval));
 }
 
 void Engine::HandlePreVote(NodeId from, const PreVote& asks, Effects& effects) {
   if (asks.term == 0) return HandleWhoIsBlank(from, effects);
-  if (hard_.IsAdmitted() && asks.term > hard_.term() && !HearsLeader() &&
-      log_.IsUpToDate(asks.last_term, asks.last)) {
+  if (node_.hard.IsAdmitted() && asks.term > node_.term() && !HearsLeader() &&
+      node_.log.IsUpToDate(asks.last_term, asks.last)) {
     MakeWay(from);
-    return Say(NodeSet::Of(from), PreVoted{asks.term, asks.asked_at}, effects);
+    return node_.Send(NodeSet::Of(from), PreVoted{asks.term, asks.asked_at},
+                      effects);
   }
   // It may have the newest log, and only lack the term.
-  Say(NodeSet::Of(from), Denied(), effects);
+  node_.Send(NodeSet::Of(from), Denied(), effects);
 }
 
 void Engine::HandleVote(NodeId from, const Vote& asks, Effects& effects) {
-  const bool hears_another = HearsLeader() && leader_ != from;
-  if (hard_.disk() == 0 || (hears_another && asks.is_wanted == 0)) {
-    return Say(NodeSet::Of(from), Denied(), effects);
+  const bool hears_another = HearsLeader() && node_.soft.leader != from;
+  if (node_.hard.disk() == 0 || (hears_another && asks.is_wanted == 0)) {
+    return node_.Send(NodeSet::Of(from), Denied(), effects);
   }
   // Once, or nobody might ever win.
-  if (asks.term == hard_.term() + 1 && hard_.term() > 0 && failed_ == 0 &&
-      Rarely(config_.rare_events, RareEvent::kStandAgainst,
-             {config_.epoch, config_.self, Seq(hard_.term())})) {
+  if (asks.term == node_.term() + 1 && node_.term() > 0 && failed_ == 0 &&
+      Rarely(node_.config.rare_events, RareEvent::kStandAgainst,
+             {node_.config.epoch, node_.self(), Seq(node_.term())})) {
     Campaign(effects);
   }
   NoteTerm(asks.term, effects);
-  const bool may_vote = asks.term == hard_.term() &&
-                        hard_.vote().value_or(from) == from &&
-                        log_.IsUpToDate(asks.last_term, asks.last);
+  const bool may_vote = asks.term == node_.term() &&
+                        node_.hard.vote().value_or(from) == from &&
+                        node_.log.IsUpToDate(asks.last_term, asks.last);
   if (!may_vote) {
-    return Say(NodeSet::Of(from), Denied(), effects);
+    return node_.Send(NodeSet::Of(from), Denied(), effects);
   }
-  if (!hard_.vote().has_value()) {
-    hard_.VoteFor(from, effects);
+  if (!node_.hard.vote().has_value()) {
+    node_.hard.VoteFor(from, effects);
     WaitForLeader();
   }
   effects.send_after_persist.push_back(
       {NodeSet::Of(from),
-       Tell(Voted{hard_.term(), hard_.disk()},
-            {config_.epoch, config_.self, Seq(hard_.term())})});
+       Tell(Voted{node_.term(), node_.hard.disk()},
+            {node_.config.epoch, node_.self(), Seq(node_.term())})});
 }
 
 void Engine::HandleDenied(NodeId from, const Denied& denied, Effects& effects) {
-  if (hard_.disk() != 0 && denied.lost_disk == hard_.disk() &&
-      leader_ == from) {
+  if (node_.hard.disk() != 0 && denied.lost_disk == node_.hard.disk() &&
+      node_.soft.leader == from) {
     LearnOfLoss(effects);
   }
   NoteTerm(denied.term, effects);
@@ -310,18 +318,19 @@ void Engine::HandleDenied(NodeId from, const Denied& denied, Effects& effects) {
 void Engine::HandlePreVoted(NodeId from, const PreVoted& voted,
                             Effects& effects) {
   if (voted.term == 0) return HandleBlank(from, effects);
-  if (role_ != Role::kAsking || voted.term != hard_.term() + 1) return;
+  if (node_.soft.role != Role::kPreCandidate || voted.term != node_.term() + 1)
+    return;
   votes_.Insert(from);
-  const Duration trip = now_ - Time(static_cast<int64_t>(voted.asked_at));
-  trip_ = std::clamp(trip, trip_, config_.resend_interval_max);
-  if (log_.members().IsMajority(votes_)) Campaign(effects);
+  const Duration trip = node_.now - Time(static_cast<int64_t>(voted.asked_at));
+  trip_ = std::clamp(trip, trip_, node_.config.resend_interval_max);
+  if (node_.members().IsMajority(votes_)) Campaign(effects);
 }
 
 void Engine::HandleVoted(NodeId from, const Voted& voted, Effects& effects) {
-  if (role_ != Role::kCandidate || voted.term != hard_.term()) return;
+  if (node_.soft.role != Role::kCandidate || voted.term != node_.term()) return;
   // Another machine has taken the place of this one. Earlier releases name no disk.
   const bool is_gone =
-      voted.disk != 0 && voted.disk < log_.entries().SessionOf(from).disk;
+      voted.disk != 0 && voted.disk < node_.log.entries().SessionOf(from).disk;
   if (is_gone) return;
   votes_.Insert(from);
   // A node that votes counts. A new leader needs to know that before its first heartbeat.
@@ -332,34 +341,34 @@ void Engine::HandleVoted(NodeId from, const Voted& voted, Effects& effects) {
 bool Engine::IsLetDown() const {
   // An entry of this term, as earlier ones are not committed without one. Others may be on
   // their way to the disk: clients try again.
-  const Index done = log_.durable_index();
-  const bool waits =
-      done > log_.commit_index() && log_.entries().TermAt(done) == hard_.term();
+  const Index done = node_.log.durable_index();
+  const bool waits = done > node_.log.commit_index() &&
+                     node_.log.entries().TermAt(done) == node_.term();
   return (waits || is_leader_full_) && Admission().ok();
 }
 
 bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
   NoteHaste(term);
-  if (term < hard_.term() || (IsLeader() && term == hard_.term())) {
-    Say(NodeSet::Of(from), Denied(), effects);
+  if (term < node_.term() || (node_.IsLeader() && term == node_.term())) {
+    node_.Send(NodeSet::Of(from), Denied(), effects);
     return false;
   }
   NoteTerm(term, effects);
-  if (leader_ != from || !IsLetDown()) served_at_ = now_;
-  is_in_vain_ =
-      now_ - served_at_ >=
-      std::max(kPatienceMax, kTimeoutsInVain * config_.raft.election_timeout);
+  if (node_.soft.leader != from || !IsLetDown()) served_at_ = node_.now;
+  is_in_vain_ = node_.now - served_at_ >=
+                std::max(kPatienceMax,
+                         kTimeoutsInVain * node_.config.raft.election_timeout);
   if (!is_in_vain_) {
-    heard_at_ = now_;
-    role_ = Role::kFollower;
+    heard_at_ = node_.now;
+    node_.soft.role = Role::kFollower;
     failed_ = 0;
     hurries_ = 0;
     WaitForLeader();
   }
-  if (leader_ == from) return true;
-  leader_ = from;
+  if (node_.soft.leader == from) return true;
+  node_.soft.leader = from;
   acknowledged_ = 0;
-  proposals_.SetRetryInterval(OwnInterval());
+  node_.proposals.SetRetryInterval(node_.RetryInterval());
   HandOverAll(effects);
   if (reads_.readable < reads_.ticket) AskToRead(effects);
   return true;

@@ -14,7 +14,7 @@
 namespace distdb::raft {
 
 Engine::Engine(const Config& config, WellFormed well_formed)
-    : config_(config),
+    : node_(config),
       well_formed_(well_formed),
       peers_(static_cast<size_t>(config.nodes)) {}
 
@@ -29,22 +29,25 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
 
 // --- Requests ---
 
-absl::Status Engine::Admission() const { return wal_.snapshots().Admission(); }
+absl::Status Engine::Admission() const {
+  return node_.wal.snapshots().Admission();
+}
 
 bool Engine::HasRoom() const {
-  return proposals_.HasRoom(config_.window, config_.window_bytes_max);
+  return node_.proposals.HasRoom(node_.config.window,
+                                 node_.config.window_bytes_max);
 }
 
 // --- Events ---
 
 void Engine::HandleTick(Time now, Effects& effects) {
-  if (now >= NextDeadline() + config_.raft.election_timeout / 2) {
+  if (now >= NextDeadline() + node_.config.raft.election_timeout / 2) {
     NotePause(now);
   }
-  now_ = now;
+  node_.now = now;
   if (!has_ticked_) {
     has_ticked_ = true;
-    proposals_.SetRetryInterval(OwnInterval());
+    node_.proposals.SetRetryInterval(node_.RetryInterval());
     WaitForLeader();
   }
 
@@ -52,15 +55,15 @@ void Engine::HandleTick(Time now, Effects& effects) {
   // commit nothing without it, their disks may be full, too: then nobody else
   // could be elected, and this leader still answers reads.
   const bool is_needed =
-      IsLeader() && log_.commit_index() <= log_.durable_index();
-  wal_.Tick(now, is_needed, effects);
-  if (IsLeader() && now >= speak_at_) {
+      node_.IsLeader() && node_.log.commit_index() <= node_.log.durable_index();
+  node_.wal.Tick(now, is_needed, effects);
+  if (node_.IsLeader() && now >= speak_at_) {
     const bool is_heard =
-        Rarely(config_.rare_events, RareEvent::kLeadOn,
-               {config_.epoch, config_.self, Seq(hard_.term())}) ||
+        Rarely(node_.config.rare_events, RareEvent::kLeadOn,
+               {node_.config.epoch, node_.self(), Seq(node_.term())}) ||
         IsHeard();
     // It takes no part where it has found out that its disk is an old copy.
-    if (is_heard && !IsDiskStuck() && hard_.IsAdmitted()) {
+    if (is_heard && !IsDiskStuck() && node_.hard.IsAdmitted()) {
       // This node may have been the last to have an entry, or be alone.
       NoteFloor(LeastMatch());
       Speak(effects);
@@ -69,39 +72,40 @@ void Engine::HandleTick(Time now, Effects& effects) {
     }
   }
   // Also while entries make heartbeats needless.
-  if (IsLeader() && hard_.IsAdmitted() &&
-      now >= told_commit_.at + config_.raft.heartbeat_interval) {
+  if (node_.IsLeader() && node_.hard.IsAdmitted() &&
+      now >= told_commit_.at + node_.config.raft.heartbeat_interval) {
     TendMembers(effects);
   }
   if (now >= GiveUpIncomingAt()) {
     GiveUpIncoming();
     MaybeBeginSnapshot(effects);  // It may have waited for that one.
   }
-  if (IsLeader()) {
+  if (node_.IsLeader()) {
     SendAgain(effects);
   } else if (now >= elect_at_) {
     AskForVotes(effects);
   }
   if (now >= HandOverAt()) {
-    proposals_.SetRetryInterval(
-        std::min(2 * proposals_.retry_interval(), config_.resend_interval_max));
+    node_.proposals.SetRetryInterval(
+        std::min(2 * node_.proposals.retry_interval(),
+                 node_.config.resend_interval_max));
     HandOverAll(effects);
   }
-  const bool is_overdue =
-      reads_.readable < reads_.ticket && now >= reads_.sent_at + OwnInterval();
-  if (proposals_.is_open() && (reads_.is_wanted || is_overdue))
+  const bool is_overdue = reads_.readable < reads_.ticket &&
+                          now >= reads_.sent_at + node_.RetryInterval();
+  if (node_.proposals.is_open() && (reads_.is_wanted || is_overdue))
     AskToRead(effects);
 }
 
 void Engine::NotePause(Time now) {
-  const Duration moment = config_.raft.heartbeat_interval;
+  const Duration moment = node_.config.raft.heartbeat_interval;
   // Once: who is late at each Tick would else wait for ever.
   const auto put_off = [&](Time deadline) {
-    return deadline - now_ > moment ? std::max(deadline, now + moment)
-                                    : deadline;
+    return deadline - node_.now > moment ? std::max(deadline, now + moment)
+                                         : deadline;
   };
   elect_at_ = put_off(elect_at_);
-  wal_.NotePause(now);
+  node_.wal.NotePause(now);
   served_at_ = now;
   for (Peer& peer : peers_) {
     peer.heard_at = put_off(peer.heard_at + patience_) - patience_;
@@ -110,12 +114,12 @@ void Engine::NotePause(Time now) {
 
 void Engine::HandleMessage(NodeId from, const Message& message,
                            Effects& effects) {
-  DISTDB_CHECK(from != config_.self, "a channel is that of another node");
+  DISTDB_CHECK(from != node_.self(), "a channel is that of another node");
   const InstanceId& id = message.instance;
-  if (id.epoch != config_.epoch) return;
+  if (id.epoch != node_.config.epoch) return;
   const bool is_known =
       Has(message.kind, message_traits::kNumbers) &&
-      id.origin.value() < static_cast<uint32_t>(config_.nodes);
+      id.origin.value() < static_cast<uint32_t>(node_.config.nodes);
   if (!is_known) {
     effects.faults.push_back(
         {.node = from, .kind = FaultKind::kMalformedMessage, .instance = id});
@@ -163,15 +167,15 @@ void Engine::HandleMessage(NodeId from, const Message& message,
 }
 
 void Engine::HandlePersisted(Token token, Effects& effects) {
-  wal_.NoteSync(now_);
-  const Duration took = wal_.slow_sync();
-  while (const std::optional<Record> record = wal_.PopDurable(token)) {
+  node_.wal.NoteSync(node_.now);
+  const Duration took = node_.wal.slow_sync();
+  while (const std::optional<Record> record = node_.wal.PopDurable(token)) {
     if (record->kind == RecordKind::kBallot) {
       // The ballots of others may take as long, and wait for one fsync before.
-      if (took > 0 && !leader_.has_value())
-        elect_at_ = std::max(elect_at_, now_ + Draw(2 * took));
+      if (took > 0 && !node_.soft.leader.has_value())
+        elect_at_ = std::max(elect_at_, node_.now + Draw(2 * took));
     } else if (record->kind == RecordKind::kEntry) {
-      log_.NoteDurable(record->token);
+      node_.log.NoteDurable(record->token);
     } else if (IsOfSnapshot(record->kind)) {
       FinishSnapshotRecord(*record, effects);
     }
@@ -186,59 +190,64 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
 
 void Engine::HandlePersistFailed(Token token, Effects&) {
   GiveUpIncoming();  // There is no room for it, and an own one may make some.
-  wal_.snapshots().Refuse(token, now_);
+  node_.wal.snapshots().Refuse(token, node_.now);
 }
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
-  DISTDB_CHECK(peer != config_.self, "a channel is that of another node");
+  DISTDB_CHECK(peer != node_.self(), "a channel is that of another node");
   Peer& other = PeerOf(peer);
   other.up = true;
+  node_.links.SetLink(peer, true);
   // What was under way to it is lost. If its disk does not count, it may be another one.
   if (other.disk == 0) other.match = 0;
   other.is_known = false;
-  other.next = other.match > 0 ? other.match + 1 : term_begin_;
+  other.next = other.match > 0 ? other.match + 1 : node_.soft.term_start;
   other.refused = 0;
   EndTransfer(peer);
   other.way.Reopen();
-  other.wait = other.way.ResendInterval(config_);
-  if (IsLeader()) {
-    speak_at_ = now_;
+  other.wait = other.way.ResendInterval(node_.config);
+  if (node_.IsLeader()) {
+    speak_at_ = node_.now;
     SendOne(peer, effects);
   }
   HurryAtFirst();
 }
 
 void Engine::HandlePeerDown(NodeId peer) {
-  DISTDB_CHECK(peer != config_.self, "a channel is that of another node");
+  DISTDB_CHECK(peer != node_.self(), "a channel is that of another node");
   PeerOf(peer).up = false;
+  node_.links.SetLink(peer, false);
   PeerOf(peer).way.Reopen();
   EndTransfer(peer);
-  if (leader_ != peer) return;
-  leader_.reset();
-  Hurry(config_.raft.heartbeat_interval / 8 + 1);
+  if (node_.soft.leader != peer) return;
+  node_.soft.leader.reset();
+  Hurry(node_.config.raft.heartbeat_interval / 8 + 1);
 }
 
 void Engine::HandleRoundTrip(NodeId peer, Duration time) {
   PeerOf(peer).way.HearRoundTrip(time);
+  node_.links.NoteRoundTrip(peer, time);
 }
 
 void Engine::HandleTransit(const Transit& transit) {
-  DISTDB_CHECK(transit.peer != config_.self,
+  DISTDB_CHECK(transit.peer != node_.self(),
                "a channel is that of another node");
   Peer& peer = PeerOf(transit.peer);
   const bool has_arrived = peer.way.sends() && !transit.to_peer;
   peer.way.HearTransit(transit);
+  node_.links.NoteTransit(transit);
   // It may take as long as ever to show progress.
   if (has_arrived) {
-    peer.sent_at = now_;
+    peer.sent_at = node_.now;
     if (transfer_.has_value() && transfer_->to == transit.peer) {
-      transfer_->heard_at = now_;
+      transfer_->heard_at = node_.now;
     }
   }
   const bool has_all = !transit.to_peer && !transit.from_peer;
-  if (leader_ == transit.peer && has_all) proposals_.NoteSent(now_);
+  if (node_.soft.leader == transit.peer && has_all)
+    node_.proposals.NoteSent(node_.now);
   if (incoming_.has_value() && incoming_->from == transit.peer) {
-    incoming_->heard_at = now_;
+    incoming_->heard_at = node_.now;
   }
 }
 
@@ -246,38 +255,42 @@ void Engine::HandleTransit(const Transit& transit) {
 
 bool Engine::IsDiskStuck() const {
   // Nobody could do better.
-  if (log_.members().voters() == NodeSet::Of(config_.self)) return false;
-  Duration patience = std::max(
-      {patience_, config_.raft.election_timeout, 2 * wal_.slow_sync()});
+  if (node_.members().voters() == NodeSet::Of(node_.self())) return false;
+  Duration patience = std::max({patience_, node_.config.raft.election_timeout,
+                                2 * node_.wal.slow_sync()});
   // While the others commit nothing without this disk, theirs are no faster.
-  if (IsLeader() && log_.commit_index() <= log_.durable_index() &&
-      !wal_.journal().full())
-    patience = std::max(patience, config_.raft.SlowSyncMax());
-  return wal_.journal().size() > 0 && now_ - wal_.stalled_since() >= patience;
+  if (node_.IsLeader() &&
+      node_.log.commit_index() <= node_.log.durable_index() &&
+      !node_.wal.journal().full())
+    patience = std::max(patience, node_.config.raft.SlowSyncMax());
+  return node_.wal.journal().size() > 0 &&
+         node_.now - node_.wal.stalled_since() >= patience;
 }
 
 absl::Status Engine::Recover(absl::Span<const Record> records,
                              std::vector<Delivery>& recovered) {
-  absl::StatusOr<RecoveredState> state = RecoverState(config_, records);
+  absl::StatusOr<RecoveredState> state = RecoverState(node_.config, records);
   if (!state.ok()) return state.status();
   for (const Record& record : records) {
-    if (!wal_.Recover(record)) return NoSuchInstance(record);
+    if (!node_.wal.Recover(record)) return NoSuchInstance(record);
   }
 
   complete_ = state->snapshot;
-  if (!log_.Restore(*state)) {
+  if (!node_.log.Restore(*state)) {
     return absl::DataLossError("the log has a list of members that is none");
   }
-  const bool is_new = records.empty() && config_.raft.has_its_disk;
-  if (is_new || log_.members().others().empty()) {
+  const bool is_new = records.empty() && node_.config.raft.has_its_disk;
+  if (is_new || node_.others().empty()) {
     state->ballot.disk = std::max<uint64_t>(state->ballot.disk, 1);
   }
-  hard_.Restore(state->ballot);
+  node_.hard.Restore(state->ballot);
 
-  proposals_.Renew(log_.entries().SessionOf(config_.self).life + 1, now_);
-  while (log_.applied_index() < log_.commit_index()) {
-    const Entry& entry = log_.ApplyNext();
-    if (entry.IsWrite()) recovered.push_back(DeliveryOf(log_.applied_index()));
+  node_.proposals.Renew(node_.log.entries().SessionOf(node_.self()).life + 1,
+                        node_.now);
+  while (node_.log.applied_index() < node_.log.commit_index()) {
+    const Entry& entry = node_.log.ApplyNext();
+    if (entry.IsWrite())
+      recovered.push_back(DeliveryOf(node_.log.applied_index()));
   }
 
   return absl::OkStatus();
@@ -286,18 +299,19 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
 // --- What others ask ---
 
 Time Engine::NextDeadline() const {
-  Time next = wal_.journal().NextDeadline();
-  if (IsLeader()) {
+  Time next = node_.wal.journal().NextDeadline();
+  if (node_.IsLeader()) {
     next = std::min(next, speak_at_);
     const bool has_to_tend = heir_.has_value() ||
-                             !log_.members().last().listeners.empty() ||
-                             !log_.members().voters().Contains(config_.self);
-    if (has_to_tend && hard_.IsAdmitted()) {
-      next = std::min(next, told_commit_.at + config_.raft.heartbeat_interval);
+                             !node_.members().last().listeners.empty() ||
+                             !node_.members().voters().Contains(node_.self());
+    if (has_to_tend && node_.hard.IsAdmitted()) {
+      next = std::min(next,
+                      told_commit_.at + node_.config.raft.heartbeat_interval);
     }
-    for (const NodeId other : log_.members().others()) {
+    for (const NodeId other : node_.others()) {
       const Peer& peer = peers_[other.value()];
-      if (peer.up && peer.match < log_.last_index() && !peer.way.sends()) {
+      if (peer.up && peer.match < node_.log.last_index() && !peer.way.sends()) {
         next = std::min(next, peer.sent_at + peer.wait);
       }
     }
@@ -305,62 +319,64 @@ Time Engine::NextDeadline() const {
     next = std::min(next, elect_at_);
   }
   next = std::min(next, HandOverAt());
-  if (!wal_.snapshots().IsEnding()) next = std::min(next, GiveUpIncomingAt());
-  if (proposals_.is_open() && reads_.is_wanted) return now_;
-  if (proposals_.is_open() && reads_.readable < reads_.ticket) {
-    next = std::min(next, reads_.sent_at + OwnInterval());
+  if (!node_.wal.snapshots().IsEnding())
+    next = std::min(next, GiveUpIncomingAt());
+  if (node_.proposals.is_open() && reads_.is_wanted) return node_.now;
+  if (node_.proposals.is_open() && reads_.readable < reads_.ticket) {
+    next = std::min(next, reads_.sent_at + node_.RetryInterval());
   }
   // A wait may have ended as it became shorter: another leader is not as far away.
-  return std::max(next, now_);
+  return std::max(next, node_.now);
 }
 
 PeerView Engine::View(NodeId peer) const {
   const Peer& other = peers_[peer.value()];
   // Of what is delivered here, it may lack what stands behind this.
-  const Index known = IsLeader()        ? other.match
-                      : peer == leader_ ? log_.commit_index()
-                                        : 0;
+  const Index known = node_.IsLeader()            ? other.match
+                      : peer == node_.soft.leader ? node_.log.commit_index()
+                                                  : 0;
   return {.up = other.up,
-          .watermarks = log_.entries().WritesUpTo(
-              std::max(known, compactor_.replicated_index()),
-              log_.applied_index(), log_.applied_sessions())};
+          .watermarks = node_.log.entries().WritesUpTo(
+              std::max(known, node_.compactor.replicated_index()),
+              node_.log.applied_index(), node_.log.applied_sessions())};
 }
 
 MemoryUse Engine::Memory() const {
-  return {.open_payloads = proposals_.bytes(),
-          .retained_payloads = log_.entries().bytes(),
-          .journal = wal_.journal().size() * sizeof(Record) +
-                     wal_.snapshots().payload_bytes()};
+  return {.open_payloads = node_.proposals.bytes(),
+          .retained_payloads = node_.log.entries().bytes(),
+          .journal = node_.wal.journal().size() * sizeof(Record) +
+                     node_.wal.snapshots().payload_bytes()};
 }
 
 void Engine::Describe(StateListener& listener) const {
   static constexpr absl::string_view kRoles[] = {"?", "follows", "asks",
                                                  "stands", "leads"};
-  listener.OnLine("raft", kRoles[static_cast<size_t>(role_)],
-                  absl::StrCat("in term ", hard_.term()));
-  if (leader_.has_value() && !IsLeader()) {
-    listener.OnLine("raft", "leader", absl::StrCat("p", leader_->value()));
+  listener.OnLine("raft", kRoles[static_cast<size_t>(node_.soft.role)],
+                  absl::StrCat("in term ", node_.term()));
+  if (node_.soft.leader.has_value() && !node_.IsLeader()) {
+    listener.OnLine("raft", "leader",
+                    absl::StrCat("p", node_.soft.leader->value()));
   }
-  if (hard_.disk() == 0) {
+  if (node_.hard.disk() == 0) {
     listener.OnLine("raft", "disk",
                     "was empty: this node does not count until the others have "
                     "let it in");
   }
   listener.OnLine("raft", "log",
-                  absl::StrCat("up to ", log_.last_index(),
-                               ", committed up to ", log_.commit_index()));
+                  absl::StrCat("up to ", node_.log.last_index(),
+                               ", committed up to ", node_.log.commit_index()));
 }
 
 void Engine::Save(FieldWriter& writer) const { writer(*this); }
 
 void Engine::Load(FieldReader& reader) {
   reader(*this);
-  const size_t nodes = static_cast<size_t>(config_.nodes);
+  const size_t nodes = static_cast<size_t>(node_.config.nodes);
   const bool fits = peers_.size() == nodes &&
-                    log_.applied_sessions().size() == nodes &&
-                    log_.entries().sessions().size() == nodes &&
-                    log_.entries().base() <= log_.applied_index() &&
-                    log_.applied_index() <= log_.last_index() &&
+                    node_.log.applied_sessions().size() == nodes &&
+                    node_.log.entries().sessions().size() == nodes &&
+                    node_.log.entries().base() <= node_.log.applied_index() &&
+                    node_.log.applied_index() <= node_.log.last_index() &&
                     failed_ <= kFailedMax && hasty_ <= kHastyMax;
   if (!fits) reader.Fail();
 }

@@ -48,6 +48,7 @@
 #include "core/raft/hard_state.h"
 #include "core/raft/membership.h"
 #include "core/raft/messages.h"
+#include "core/raft/node_state.h"
 #include "core/raft/notes.h"
 #include "core/raft/raft_log.h"
 #include "core/raft/wal.h"
@@ -89,35 +90,39 @@ class Engine final : public Replicator {
   void HandleRoundTrip(NodeId peer, Duration time) override;
   void HandleTransit(const Transit& transit) override;
 
-  bool IsMakingRoom() const override { return wal_.snapshots().IsMakingRoom(); }
+  bool IsMakingRoom() const override {
+    return node_.wal.snapshots().IsMakingRoom();
+  }
   size_t SnapshotBytesMax() const override {
-    return wal_.snapshots().BytesMax();
+    return node_.wal.snapshots().BytesMax();
   }
   bool WantsEntries() const override {
-    return !incoming_.has_value() && wal_.snapshots().WantsEntries();
+    return !incoming_.has_value() && node_.wal.snapshots().WantsEntries();
   }
   SnapshotPoint SnapshotOf() const override {
     const bool is_own =
-        wal_.snapshots().is_under_way() && !incoming_.has_value();
-    return {wal_.snapshots().number(),
+        node_.wal.snapshots().is_under_way() && !incoming_.has_value();
+    return {node_.wal.snapshots().number(),
             is_own ? std::optional(writing_.index) : std::nullopt};
   }
   void AppendEntries(Payload entries, bool last, Effects& effects) override {
-    wal_.snapshots().AppendEntries(std::move(entries), last, effects);
+    node_.wal.snapshots().AppendEntries(std::move(entries), last, effects);
   }
 
   Time NextDeadline() const override;
   Seq Watermark(NodeId origin) const override {
-    return log_.AppliedSession(origin).seq;
+    return node_.log.AppliedSession(origin).seq;
   }
   PeerView View(NodeId peer) const override;
   std::optional<Leadership> Leads() const override {
-    return Leadership{leader_, hard_.term()};
+    return Leadership{node_.soft.leader, node_.hard.term()};
   }
   const Members* AppliedMembers() const override {
-    return &log_.members().applied();
+    return &node_.log.members().applied();
   }
-  const Members* LastMembers() const override { return &log_.members().last(); }
+  const Members* LastMembers() const override {
+    return &node_.log.members().last();
+  }
   void HandleChangeMembers(const ChangeMembers&, Effects& effects) override;
   void HandleLetLead(NodeId node, Effects& effects) override;
   MemoryUse Memory() const override;
@@ -128,24 +133,23 @@ class Engine final : public Replicator {
   // All that is not const. See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(now_, time_, has_ticked_, role_, leader_, uncounted_, heard_at_,
-            served_at_, is_leader_full_, is_in_vain_, elect_at_, hurries_,
-            draws_, votes_, trip_, patience_, failed_, given_up_, hasty_,
-            hasty_at_, heir_, wanted_in_, told_commit_, peers_, acknowledged_,
-            term_begin_, speak_at_, writing_, complete_, transfer_, incoming_,
-            round_, confirmed_, readers_, reads_, proposals_, compactor_, wal_,
-            log_, hard_);
+    archive(node_, time_, has_ticked_, uncounted_, heard_at_, served_at_,
+            is_leader_full_, is_in_vain_, elect_at_, hurries_, draws_, votes_,
+            trip_, patience_, failed_, given_up_, hasty_, hasty_at_, heir_,
+            wanted_in_, told_commit_, peers_, acknowledged_, speak_at_,
+            writing_, complete_, transfer_, incoming_, round_, confirmed_,
+            readers_, reads_);
   }
 
   // For an operator and for checkers.
-  Role role() const { return role_; }
-  Term term() const { return hard_.term(); }
+  Role role() const { return node_.soft.role; }
+  Term term() const { return node_.hard.term(); }
   // Not set: none is known.
-  std::optional<NodeId> leader() const { return leader_; }
-  const Log& log() const { return log_.entries(); }
-  Index commit() const { return log_.commit_index(); }
-  Index applied() const { return log_.applied_index(); }
-  Delivery DeliveryOf(Index index) const { return log_.DeliveryOf(index); }
+  std::optional<NodeId> leader() const { return node_.soft.leader; }
+  const Log& log() const { return node_.log.entries(); }
+  Index commit() const { return node_.log.commit_index(); }
+  Index applied() const { return node_.log.applied_index(); }
+  Delivery DeliveryOf(Index index) const { return node_.log.DeliveryOf(index); }
 
  private:
   Engine(const Config& config, WellFormed well_formed);
@@ -159,13 +163,6 @@ class Engine final : public Replicator {
 
   Peer& PeerOf(NodeId node) { return peers_[node.value()]; }
   const Peer& PeerOf(NodeId node) const { return peers_[node.value()]; }
-  bool IsLeader() const { return role_ == Role::kLeader; }
-  template <typename T>
-  void Say(NodeSet to, T message, Effects& effects) const {
-    if (message.term == 0) message.term = hard_.term();
-    const InstanceId self{config_.epoch, config_.self, Seq(message.term)};
-    effects.send.push_back({to, Tell(message, self)});
-  }
   // Whether the disk has taken nothing for longer than a leader may.
   bool IsDiskStuck() const;
 
@@ -205,7 +202,9 @@ class Engine final : public Replicator {
   bool HearLeader(NodeId from, Term term, Effects& effects);
 
   // disks.cc
-  bool IsBlank() const { return hard_.term() == 0 && log_.last_index() == 0; }
+  bool IsBlank() const {
+    return node_.hard.term() == 0 && node_.log.last_index() == 0;
+  }
   void AskWhoIsBlank(Effects& effects);
   void HandleWhoIsBlank(NodeId from, Effects& effects);
   void HandleBlank(NodeId from, Effects& effects);
@@ -264,8 +263,6 @@ class Engine final : public Replicator {
   void TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
               Effects& effects);
   void HandlePropose(NodeId from, const Message& message, Effects& effects);
-  // After how long without progress the own writes are handed over again,
-  Duration OwnInterval() const;
   // and when that is.
   Time HandOverAt() const;
   void HandOver(Seq seq, const Payload& payload, Effects& effects);
@@ -275,9 +272,6 @@ class Engine final : public Replicator {
   // by a snapshot.
   void NoteOwn(const Entry* last, Effects& effects);
 
-  // reads.cc
-  // Whether a leader knows all that was committed before it.
-  bool KnowsCommitted() const;
   void Speak(Effects& effects);
   void MaybeSpeak(Effects& effects);
   void HandleHeard(NodeId from, const Heard& heard, Effects& effects);
@@ -300,8 +294,6 @@ class Engine final : public Replicator {
   // All members have what stands up to there.
   void NoteFloor(Index floor);
 
-  // transfer.cc
-  Duration TransferPatience() const;
   void SendSnapshot(NodeId to, Effects& effects);
   void AskForParts(Effects& effects);
   void EndTransfer(NodeId to);
@@ -314,14 +306,11 @@ class Engine final : public Replicator {
   void GiveUpIncoming();
   void Install(Effects& effects);
 
-  const Config config_;
+  NodeState node_;
   const WellFormed well_formed_;
-  Time now_;
   WallTime time_;  // Of the writes that it puts into the log.
   bool has_ticked_ = false;
 
-  Role role_ = Role::kFollower;
-  std::optional<NodeId> leader_;
   NodeSet uncounted_;  // By the last word of a leader.
   Time heard_at_;      // The leader, but for one that it hears in vain.
   Time served_at_;     // When this node last had nothing to wait for from it.
@@ -343,7 +332,6 @@ class Engine final : public Replicator {
   Mark told_commit_;          // As a leader: when it last tended the members.
   std::vector<Peer> peers_;   // By node.
   Index acknowledged_ = 0;    // The leader has been told so.
-  Index term_begin_ = 0;      // As a leader: its first entry.
   Time speak_at_;             // As a leader.
 
   StoredSnapshot writing_;
@@ -356,11 +344,6 @@ class Engine final : public Replicator {
   uint64_t confirmed_ = 0;
   std::vector<Reader> readers_;
   OwnReads reads_;
-  sequence::ProposalQueue proposals_{/*signature_bytes=*/0};
-  sequence::Compactor compactor_{config_};
-  Wal wal_{config_};
-  RaftLog log_{config_, &wal_};
-  HardState hard_{config_.self, &wal_};
 };
 
 }  // namespace distdb::raft

@@ -34,12 +34,12 @@ namespace distdb::raft {
 
 void Engine::HandleChangeMembers(const ChangeMembers& change,
                                  Effects& effects) {
-  if (IsLeader()) return ChangeTo(change.next, effects);
-  if (!leader_.has_value()) return;
-  effects.send.push_back(
-      {NodeSet::Of(*leader_), Tell(raft::Propose{hard_.term(), /*life=*/0},
-                                   {config_.epoch, config_.self, Seq(0)},
-                                   Payload(WriteMembers(change.next)))});
+  if (node_.IsLeader()) return ChangeTo(change.next, effects);
+  if (!node_.soft.leader.has_value()) return;
+  effects.send.push_back({NodeSet::Of(*node_.soft.leader),
+                          Tell(raft::Propose{node_.term(), /*life=*/0},
+                               {node_.config.epoch, node_.self(), Seq(0)},
+                               Payload(WriteMembers(change.next)))});
 }
 
 bool Engine::HasMajority(const Members& next) const {
@@ -47,7 +47,7 @@ bool Engine::HasMajority(const Members& next) const {
   for (const NodeId node : next.voters) {
     const bool is_new = next.is_new_machine && next.changed == node;
     const bool is_there =
-        node == config_.self ||
+        node == node_.self() ||
         (PeerOf(node).up && PeerOf(node).has_spoken && !is_new && Counts(node));
     if (is_there) ++there;
   }
@@ -56,24 +56,25 @@ bool Engine::HasMajority(const Members& next) const {
 
 void Engine::ChangeTo(const Members& next, Effects& effects) {
   const bool is_settled =
-      log_.members().last_index() <= log_.commit_index() && KnowsCommitted();
-  if (!is_settled || wal_.snapshots().IsMakingRoom() ||
-      !MayFollow(log_.members().last(), next) || !HasMajority(next)) {
+      node_.members().last_index() <= node_.log.commit_index() &&
+      node_.HasCommittedInTerm();
+  if (!is_settled || node_.wal.snapshots().IsMakingRoom() ||
+      !MayFollow(node_.members().last(), next) || !HasMajority(next)) {
     return;
   }
-  if (next.changed == config_.self && !next.voters.Contains(config_.self)) {
+  if (next.changed == node_.self() && !next.voters.Contains(node_.self())) {
     return Retire(effects);
   }
   if (next.is_new_machine) {
-    if (next.changed == config_.self) return Retire(effects);
+    if (next.changed == node_.self()) return Retire(effects);
     Meet(next.changed);
     uncounted_.Insert(next.changed);  // Until it is let in.
   }
   // An earlier release does not see that the entry is another one.
-  wal_.AppendMembersMarker(next.number, effects);
-  Order({.term = hard_.term(),
+  node_.wal.AppendMembersMarker(next.number, effects);
+  Order({.term = node_.term(),
          .life = 0,
-         .instance = {config_.epoch, next.changed, Seq(0)},
+         .instance = {node_.config.epoch, next.changed, Seq(0)},
          .payload = Payload(WriteMembers(next))},
         effects);
 }
@@ -81,31 +82,32 @@ void Engine::ChangeTo(const Members& next, Effects& effects) {
 void Engine::Meet(NodeId node) {
   Peer& peer = PeerOf(node);
   peer = {.up = peer.up,
-          .next = term_begin_,
-          .sent_at = now_,
-          .wait = peer.way.ResendInterval(config_),
-          .heard_at = now_,
+          .next = node_.soft.term_start,
+          .sent_at = node_.now,
+          .wait = peer.way.ResendInterval(node_.config),
+          .heard_at = node_.now,
           .way = peer.way};
 }
 
 void Engine::TendMembers(Effects& effects) {
   const Index told =
-      std::exchange(told_commit_, {log_.commit_index(), now_}).index;
-  if (heir_.has_value() && now_ >= heir_->until) {
+      std::exchange(told_commit_, {node_.log.commit_index(), node_.now}).index;
+  if (heir_.has_value() && node_.now >= heir_->until) {
     PeerOf(heir_->node).has_declined = true;  // Perhaps its disk is full.
     heir_.reset();
   }
   if (heir_.has_value()) return MaybeHandOver(effects);
   const bool is_settled =
-      log_.members().last_index() <= log_.commit_index() && KnowsCommitted();
+      node_.members().last_index() <= node_.log.commit_index() &&
+      node_.HasCommittedInTerm();
   if (!is_settled) return;
-  if (!log_.members().voters().Contains(config_.self)) return Retire(effects);
-  for (const NodeId listener : log_.members().last().listeners) {
+  if (!node_.members().voters().Contains(node_.self())) return Retire(effects);
+  for (const NodeId listener : node_.members().last().listeners) {
     const Peer& peer = PeerOf(listener);
     if (!peer.up || peer.disk == 0 || !Counts(listener) || peer.match < told) {
       continue;
     }
-    return ChangeTo(ListWithVoter(log_.members().last(), listener), effects);
+    return ChangeTo(ListWithVoter(node_.members().last(), listener), effects);
   }
 }
 
@@ -113,7 +115,7 @@ void Engine::TendMembers(Effects& effects) {
 
 void Engine::Retire(Effects& effects) {
   std::optional<NodeId> best;
-  for (const NodeId node : log_.members().voters().Without(config_.self)) {
+  for (const NodeId node : node_.members().voters().Without(node_.self())) {
     const Peer& peer = PeerOf(node);
     if (!peer.up || !peer.has_spoken || !Counts(node)) continue;
     const auto rank = [this](NodeId each) {
@@ -125,40 +127,42 @@ void Engine::Retire(Effects& effects) {
 }
 
 void Engine::HandleLetLead(NodeId node, Effects& effects) {
-  if (!IsLeader()) {
-    if (!leader_.has_value()) return;
-    return Say(NodeSet::Of(*leader_), raft::Campaign{.node = node.value()},
-               effects);
+  if (!node_.IsLeader()) {
+    if (!node_.soft.leader.has_value()) return;
+    return node_.Send(NodeSet::Of(*node_.soft.leader),
+                      raft::Campaign{.node = node.value()}, effects);
   }
-  if (heir_.has_value() || !log_.members().others().Contains(node) ||
-      !log_.members().voters().Contains(node) || !PeerOf(node).up ||
+  if (heir_.has_value() || !node_.others().Contains(node) ||
+      !node_.members().voters().Contains(node) || !PeerOf(node).up ||
       !Counts(node)) {
     return;
   }
-  heir_ = {node, now_ + config_.raft.election_timeout};
+  heir_ = {node, node_.now + node_.config.raft.election_timeout};
   MaybeHandOver(effects);
 }
 
 void Engine::MaybeHandOver(Effects& effects) {
-  if (!heir_.has_value() || PeerOf(heir_->node).match < log_.last_index())
+  if (!heir_.has_value() || PeerOf(heir_->node).match < node_.log.last_index())
     return;
-  Say(NodeSet::Of(heir_->node),
-      raft::Campaign{.node = heir_->node.value(),
-                     .patience = static_cast<uint64_t>(patience_)},
-      effects);
+  node_.Send(NodeSet::Of(heir_->node),
+             raft::Campaign{.node = heir_->node.value(),
+                            .patience = static_cast<uint64_t>(patience_)},
+             effects);
 }
 
 void Engine::HandleCampaign(NodeId from, const raft::Campaign& told,
                             Effects& effects) {
-  if (told.term != hard_.term() ||
-      told.node >= static_cast<uint32_t>(config_.nodes)) {
+  if (told.term != node_.term() ||
+      told.node >= static_cast<uint32_t>(node_.config.nodes)) {
     return;
   }
-  if (IsLeader()) return HandleLetLead(NodeId(told.node), effects);
-  const bool is_heir = leader_ == from && NodeId(told.node) == config_.self;
-  if (!is_heir || !hard_.IsAdmitted() || IsDiskStuck() || wal_.journal().full())
+  if (node_.IsLeader()) return HandleLetLead(NodeId(told.node), effects);
+  const bool is_heir =
+      node_.soft.leader == from && NodeId(told.node) == node_.self();
+  if (!is_heir || !node_.hard.IsAdmitted() || IsDiskStuck() ||
+      node_.wal.journal().full())
     return;
-  wanted_in_ = hard_.term() + 1;
+  wanted_in_ = node_.term() + 1;
   // It has asked nobody first, so only its leader knows how long an election takes here.
   RaisePatienceTo(static_cast<Duration>(told.patience));
   Campaign(effects);

@@ -30,13 +30,6 @@ inline constexpr uint32_t kFailedMax = 6;
 // The same for each leader that was given up too early.
 inline constexpr uint32_t kHastyMax = 12;
 
-enum class Role : uint8_t {
-  kFollower = 1,
-  kAsking = 2,     // Whether others would vote for it: nothing is promised yet.
-  kCandidate = 3,  // It wants their votes.
-  kLeader = 4,
-};
-
 // Entries that may be on their way to a node.
 inline constexpr Index kFlyingEntriesMax = 1024;
 

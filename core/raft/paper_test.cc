@@ -127,7 +127,7 @@ class Node {
 
   // Elects it, with the vote of kOther.
   void Elect() {
-    PassUntil(Role::kAsking);
+    PassUntil(Role::kPreCandidate);
     Hear(kOther, PreVoted{.term = term() + 1,
                           .asked_at = static_cast<Index>(now_.value())});
     Sync();
@@ -281,12 +281,12 @@ TEST(PaperTest, AFollowerStandsWhenItHearsOfNoLeaderForATimeOut) {
     EXPECT_EQ(node.role(), Role::kFollower);
   }
   node.Pass(kSecond);
-  EXPECT_EQ(node.role(), Role::kAsking);
+  EXPECT_EQ(node.role(), Role::kPreCandidate);
 }
 
 TEST(PaperTest, ACandidateVotesForItselfInTheNextTermAndAsksAll) {
   Node node;
-  node.PassUntil(Role::kAsking);
+  node.PassUntil(Role::kPreCandidate);
   EXPECT_EQ(node.term(), 0u);
   node.Hear(kOther, PreVoted{.term = 1, .asked_at = 1});
   EXPECT_EQ(node.role(), Role::kCandidate);
@@ -300,7 +300,7 @@ TEST(PaperTest, ACandidateVotesForItselfInTheNextTermAndAsksAll) {
 
 TEST(PaperTest, TheVotesOfAMajorityMakeALeader) {
   Node node;
-  node.PassUntil(Role::kAsking);
+  node.PassUntil(Role::kPreCandidate);
   node.Hear(kOther, PreVoted{.term = 1, .asked_at = 1});
   node.Sync();
   EXPECT_EQ(node.role(), Role::kCandidate);  // It has its own.
@@ -310,7 +310,7 @@ TEST(PaperTest, TheVotesOfAMajorityMakeALeader) {
 
 TEST(PaperTest, ALeaderOfTheTermMakesACandidateAFollower) {
   Node node;
-  node.PassUntil(Role::kAsking);
+  node.PassUntil(Role::kPreCandidate);
   node.Hear(kOther, PreVoted{.term = 1, .asked_at = 1});
   node.Hear(kThird, Heartbeat{.term = 1});
   EXPECT_EQ(node.role(), Role::kFollower);
@@ -319,10 +319,10 @@ TEST(PaperTest, ALeaderOfTheTermMakesACandidateAFollower) {
 
 TEST(PaperTest, AnElectionThatNobodyWinsIsFollowedByAnother) {
   Node node;
-  node.PassUntil(Role::kAsking);
+  node.PassUntil(Role::kPreCandidate);
   node.Hear(kOther, PreVoted{.term = 1, .asked_at = 1});
   node.Sync();
-  node.PassUntil(Role::kAsking);
+  node.PassUntil(Role::kPreCandidate);
   EXPECT_EQ(node.Said<PreVote>().term, 2u);
 }
 

@@ -25,56 +25,55 @@ namespace distdb::raft {
 
 InstanceId Engine::Propose(Payload payload, Effects& effects) {
   DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
-  const InstanceId id{config_.epoch, config_.self, proposals_.next_seq()};
-  proposals_.Push(payload, now_, OwnInterval());
-  proposals_.SetRetryInterval(
-      std::max(proposals_.retry_interval(), OwnInterval()));
+  const InstanceId id{node_.config.epoch, node_.self(),
+                      node_.proposals.next_seq()};
+  node_.proposals.Push(payload, node_.now, node_.RetryInterval());
+  node_.proposals.SetRetryInterval(
+      std::max(node_.proposals.retry_interval(), node_.RetryInterval()));
   HandOver(id.seq, payload, effects);
   return id;
 }
 
-Duration Engine::OwnInterval() const {
-  return leader_.has_value() ? peers_[leader_->value()].way.ResendInterval(
-                                   config_, proposals_.bytes())
-                             : config_.resend_interval;
-}
-
 Time Engine::HandOverAt() const {
-  if (!proposals_.IsWaiting()) return kNever;
-  if (leader_.has_value() && !IsLeader()) {
-    const Way& way = peers_[leader_->value()].way;
+  if (!node_.proposals.IsWaiting()) return kNever;
+  if (node_.soft.leader.has_value() && !node_.IsLeader()) {
+    const Way& way = peers_[node_.soft.leader->value()].way;
     if (way.sends()) return kNever;
     // It comes back as an entry, perhaps behind many others. But a leader that makes
     // room on its disk has not taken it.
     if (way.brings()) {
-      return proposals_.sent_at() +
-             std::max(proposals_.retry_interval(), TransferPatience());
+      return node_.proposals.sent_at() +
+             std::max(node_.proposals.retry_interval(),
+                      node_.TransferTimeout());
     }
   }
-  return proposals_.sent_at() + proposals_.retry_interval();
+  return node_.proposals.sent_at() + node_.proposals.retry_interval();
 }
 
 void Engine::HandOver(Seq seq, const Payload& payload, Effects& effects) {
-  if (!leader_.has_value()) return;
-  const InstanceId id{config_.epoch, config_.self, seq};
-  if (IsLeader()) return TakeIn(id, proposals_.session(), payload, effects);
+  if (!node_.soft.leader.has_value()) return;
+  const InstanceId id{node_.config.epoch, node_.self(), seq};
+  if (node_.IsLeader())
+    return TakeIn(id, node_.proposals.session(), payload, effects);
   effects.send.push_back(
-      {NodeSet::Of(*leader_),
-       Tell(raft::Propose{hard_.term(), proposals_.session()}, id, payload)});
+      {NodeSet::Of(*node_.soft.leader),
+       Tell(raft::Propose{node_.term(), node_.proposals.session()}, id,
+            payload)});
 }
 
 void Engine::HandOverAll(Effects& effects) {
-  proposals_.NoteSent(now_);
-  if (!proposals_.is_open()) {
+  node_.proposals.NoteSent(node_.now);
+  if (!node_.proposals.is_open()) {
     return HandOver(Seq(0), Opening(), effects);
   }
   // What has come back from the leader is in its log.
-  const Session& session = log_.entries().SessionOf(config_.self);
+  const Session& session = node_.log.entries().SessionOf(node_.self());
   const bool is_certain =
-      IsLeader() || log_.matched_index() == log_.last_index();
-  const Seq has =
-      is_certain && session.life == proposals_.session() ? session.seq : Seq(0);
-  proposals_.Retry(
+      node_.IsLeader() || node_.log.matched_index() == node_.log.last_index();
+  const Seq has = is_certain && session.life == node_.proposals.session()
+                      ? session.seq
+                      : Seq(0);
+  node_.proposals.Retry(
       has, [](Seq, absl::string_view) { return std::string(); },
       [&](Seq seq, const Payload& payload) {
         HandOver(seq, payload, effects);
@@ -85,15 +84,15 @@ void Engine::HandlePropose(NodeId from, const Message& message,
                            Effects& effects) {
   const auto propose = ReadNumbers<raft::Propose>(message.digest);
   const InstanceId& id = message.instance;
-  if (!log_.members().others().Contains(from)) return;  // It was told so.
+  if (!node_.others().Contains(from)) return;  // It was told so.
   if (id.seq == Seq(0) && propose.life == 0 && message.payload.size() > 0) {
     const std::optional<Members> next = ReadMembers(message.payload.bytes());
-    if (next.has_value() && IsLeader()) ChangeTo(*next, effects);
+    if (next.has_value() && node_.IsLeader()) ChangeTo(*next, effects);
     return;
   }
   const bool is_well_formed =
       id.origin == from && propose.life != 0 &&
-      message.payload.size() <= config_.payload_bytes_max &&
+      message.payload.size() <= node_.config.payload_bytes_max &&
       (id.seq == Seq(0) || well_formed_(message.payload.bytes()));
   if (!is_well_formed) {
     effects.faults.push_back(
@@ -101,7 +100,7 @@ void Engine::HandlePropose(NodeId from, const Message& message,
     return;
   }
   // Who leads will hear of it again.
-  if (IsLeader()) TakeIn(id, propose.life, message.payload, effects);
+  if (node_.IsLeader()) TakeIn(id, propose.life, message.payload, effects);
 }
 
 void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
@@ -110,15 +109,15 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
   // The room that is left is for the snapshot. And a new log waits until its time is
   // known. Writes are handed over again.
   const bool may_write =
-      !wal_.snapshots().IsMakingRoom() && time_ != WallTime(0);
+      !node_.wal.snapshots().IsMakingRoom() && time_ != WallTime(0);
   if (id.seq != Seq(0) && !may_write) return;
-  const Session& session = log_.entries().SessionOf(id.origin);
+  const Session& session = node_.log.entries().SessionOf(id.origin);
   const bool is_next = session.IsNext(id.seq, life);
   if (!is_next) return;
   // It says when it got its place, by the time of the log.
   const bool is_write = id.seq != Seq(0);
   const Timestamp time(static_cast<uint64_t>(time_.value()));
-  Order({.term = hard_.term(),
+  Order({.term = node_.term(),
          .life = life,
          .instance = id,
          .payload = is_write ? Payload(WithTimestamp(payload.bytes(), time))
@@ -127,21 +126,22 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
 }
 
 void Engine::NoteOwn(const Entry* last, Effects& effects) {
-  const Session& session = log_.applied_sessions()[config_.self.value()];
-  if (proposals_.Complete(session.seq))
-    proposals_.RestartTimer(now_, OwnInterval());
+  const Session& session = node_.log.applied_sessions()[node_.self().value()];
+  if (node_.proposals.Complete(session.seq))
+    node_.proposals.RestartTimer(node_.now, node_.RetryInterval());
   using enum sequence::ProposalQueue::SessionChange;
-  const bool is_old_disk = hard_.disk() != 0 && session.disk > hard_.disk();
-  const auto change = proposals_.Reconcile(session, [&] {
+  const bool is_old_disk =
+      node_.hard.disk() != 0 && session.disk > node_.hard.disk();
+  const auto change = node_.proposals.Reconcile(session, [&] {
     return last != nullptr && last->payload == Opening() && !is_old_disk;
   });
-  if (change == kOpened && hard_.disk() == 0)
-    hard_.Admit(session.disk, effects);
+  if (change == kOpened && node_.hard.disk() == 0)
+    node_.hard.Admit(session.disk, effects);
   if (change == kSuperseded) {
     if (is_old_disk) {
-      hard_.Revoke(effects);
+      node_.hard.Revoke(effects);
     }
-    proposals_.Renew(session.life + 1, now_);
+    node_.proposals.Renew(session.life + 1, node_.now);
   }
 }
 

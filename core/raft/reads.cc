@@ -36,18 +36,19 @@ uint64_t Engine::BeginRead() {
 void Engine::AskToRead(Effects& effects) {
   if (reads_.is_wanted) ++reads_.ticket;
   reads_.is_wanted = false;
-  reads_.sent_at = now_;
-  if (!proposals_.is_open() || !leader_.has_value()) return;
-  if (IsLeader())
-    return NoteReader(config_.self, proposals_.session(), reads_.ticket,
+  reads_.sent_at = node_.now;
+  if (!node_.proposals.is_open() || !node_.soft.leader.has_value()) return;
+  if (node_.IsLeader())
+    return NoteReader(node_.self(), node_.proposals.session(), reads_.ticket,
                       effects);
-  Say(NodeSet::Of(*leader_),
-      Read{.life = proposals_.session(), .ticket = reads_.ticket}, effects);
+  node_.Send(NodeSet::Of(*node_.soft.leader),
+             Read{.life = node_.proposals.session(), .ticket = reads_.ticket},
+             effects);
 }
 
 void Engine::NoteReader(NodeId node, uint32_t life, uint64_t ticket,
                         Effects& effects) {
-  if (!IsLeader()) return;
+  if (!node_.IsLeader()) return;
   // Whoever asks for a later one is answered for all.
   const auto found = std::find_if(
       readers_.begin(), readers_.end(),
@@ -63,52 +64,50 @@ void Engine::NoteReader(NodeId node, uint32_t life, uint64_t ticket,
 
 void Engine::MaybeSpeak(Effects& effects) {
   const bool has_news =
-      KnowsCommitted() &&
+      node_.HasCommittedInTerm() &&
       std::any_of(readers_.begin(), readers_.end(),
                   [](const Reader& reader) { return reader.round == 0; });
-  if (IsLeader() && has_news && confirmed_ == round_) Speak(effects);
+  if (node_.IsLeader() && has_news && confirmed_ == round_) Speak(effects);
 }
 
 Message Engine::Heartbeat(uint64_t round) const {
   NodeSet uncounted = Uncounted();
   // Of itself it says so while it takes nothing new into the log.
-  if (wal_.snapshots().IsMakingRoom()) uncounted.Insert(config_.self);
+  if (node_.wal.snapshots().IsMakingRoom()) uncounted.Insert(node_.self());
   return Tell(
       raft::Heartbeat{
-          .term = hard_.term(),
-          .commit_term = log_.entries().TermAt(log_.commit_index()),
+          .term = node_.term(),
+          .commit_term = node_.log.entries().TermAt(node_.log.commit_index()),
           .uncounted_high = static_cast<uint32_t>(uncounted.bits() >> 32),
           .uncounted_low = static_cast<uint32_t>(uncounted.bits()),
           .round = round,
-          .commit = log_.commit_index()},
-      {config_.epoch, config_.self, Seq(compactor_.replicated_index())});
-}
-
-bool Engine::KnowsCommitted() const {
-  return log_.commit_index() >= term_begin_;
+          .commit = node_.log.commit_index()},
+      {node_.config.epoch, node_.self(),
+       Seq(node_.compactor.replicated_index())});
 }
 
 void Engine::Speak(Effects& effects) {
   ++round_;
-  speak_at_ = now_ + config_.raft.heartbeat_interval;
-  if (KnowsCommitted()) {
+  speak_at_ = node_.now + node_.config.raft.heartbeat_interval;
+  if (node_.HasCommittedInTerm()) {
     for (Reader& reader : readers_) {
       if (reader.round != 0) continue;
       reader.round = round_;
-      reader.index = log_.commit_index();
+      reader.index = node_.log.commit_index();
     }
   }
-  if (!log_.members().others().empty())
-    effects.send.push_back({log_.members().others(), Heartbeat(round_)});
+  if (!node_.others().empty())
+    effects.send.push_back({node_.others(), Heartbeat(round_)});
   ConfirmRounds(effects);
 }
 
 void Engine::HandleHeard(NodeId from, const Heard& heard, Effects& effects) {
-  if (!IsLeader() || heard.term != hard_.term())
+  if (!node_.IsLeader() || heard.term != node_.term())
     return NoteTerm(heard.term, effects);
   Peer& peer = HearPeer(from, heard.disk);
   if (NoteLoss(from, heard)) {
-    return Say(NodeSet::Of(from), Denied{.lost_disk = heard.disk}, effects);
+    return node_.Send(NodeSet::Of(from), Denied{.lost_disk = heard.disk},
+                      effects);
   }
   if (heard.round <= peer.round || heard.round > round_) return;
   peer.round = heard.round;
@@ -118,8 +117,8 @@ void Engine::HandleHeard(NodeId from, const Heard& heard, Effects& effects) {
 void Engine::ConfirmRounds(Effects& effects) {
   if (round_ <= confirmed_) return;  // No other node is further.
   std::vector<uint64_t> rounds;
-  for (const NodeId node : log_.members().voters()) {
-    const bool is_own = node == config_.self;
+  for (const NodeId node : node_.members().voters()) {
+    const bool is_own = node == node_.self();
     rounds.push_back(is_own ? round_ : Counts(node) ? PeerOf(node).round : 0);
   }
   const uint64_t confirmed = OfMajority(std::move(rounds));
@@ -130,15 +129,15 @@ void Engine::ConfirmRounds(Effects& effects) {
   };
   for (const Reader& reader : readers_) {
     if (!is_confirmed(reader)) continue;
-    if (reader.node == config_.self) {
+    if (reader.node == node_.self()) {
       NoteAnswer(reader.ticket, reader.index);
       continue;
     }
-    Say(NodeSet::Of(reader.node),
-        ReadAt{.life = reader.life,
-               .ticket = reader.ticket,
-               .commit = reader.index},
-        effects);
+    node_.Send(NodeSet::Of(reader.node),
+               ReadAt{.life = reader.life,
+                      .ticket = reader.ticket,
+                      .commit = reader.index},
+               effects);
   }
   std::erase_if(readers_, is_confirmed);
   MaybeSpeak(effects);
@@ -150,7 +149,7 @@ void Engine::HandleRead(NodeId from, const Read& read, Effects& effects) {
 
 void Engine::HandleReadAt(NodeId from, const ReadAt& read, Effects& effects) {
   if (!HearLeader(from, read.term, effects) ||
-      read.life != proposals_.session())
+      read.life != node_.proposals.session())
     return;
   LearnCommit(read.commit, effects);
   NoteAnswer(read.ticket, read.commit);
@@ -167,7 +166,7 @@ void Engine::NoteAnswer(uint64_t ticket, Index index) {
 
 void Engine::FindReadable() {
   for (const ReadPermit& answer : reads_.answers) {
-    if (answer.index > log_.applied_index()) continue;
+    if (answer.index > node_.log.applied_index()) continue;
     reads_.readable = std::max(reads_.readable, answer.ticket);
   }
   std::erase_if(reads_.answers, [&](const ReadPermit& answer) {

@@ -29,13 +29,13 @@ constexpr Index kFlyingAfterGap = 64;
 // --- The leader ---
 
 void Engine::Order(Entry entry, Effects& effects) {
-  log_.Append(std::move(entry), hard_.term(), effects);
-  const Index index = log_.last_index();
+  node_.log.Append(std::move(entry), node_.term(), effects);
+  const Index index = node_.log.last_index();
   NodeSet to;
-  for (const NodeId other : log_.members().others()) {
+  for (const NodeId other : node_.others()) {
     Peer& peer = PeerOf(other);
     if (!peer.up || peer.next != index || !MayFly(peer)) continue;
-    if (!peer.is_known || peer.match + 1 == index) peer.sent_at = now_;
+    if (!peer.is_known || peer.match + 1 == index) peer.sent_at = node_.now;
     if (peer.is_known) ++peer.next;
     peer.wait = std::max(peer.wait, WaitFor(peer));
     to.Insert(other);
@@ -44,51 +44,52 @@ void Engine::Order(Entry entry, Effects& effects) {
 }
 
 Message Engine::MessageOf(Index index) const {
-  const Entry& entry = log_.entries().At(index);
-  return Tell(Append{.term = hard_.term(),
+  const Entry& entry = node_.log.entries().At(index);
+  return Tell(Append{.term = node_.term(),
                      .entry_term = entry.term,
-                     .previous_term = log_.entries().TermAt(index - 1),
+                     .previous_term = node_.log.entries().TermAt(index - 1),
                      .life = entry.life,
                      .index = index,
-                     .commit = log_.commit_index()},
+                     .commit = node_.log.commit_index()},
               entry.instance, entry.payload);
 }
 
 bool Engine::MayFly(const Peer& peer) const {
   if (!peer.is_known) return true;  // One at a time.
-  const Index has = std::max(peer.match, log_.entries().base());
+  const Index has = std::max(peer.match, node_.log.entries().base());
   return peer.next - has <= peer.may_fly &&
-         log_.entries().BytesBetween(has, peer.next - 1) <
-             config_.window_bytes_max;
+         node_.log.entries().BytesBetween(has, peer.next - 1) <
+             node_.config.window_bytes_max;
 }
 
 Duration Engine::WaitFor(const Peer& peer) const {
-  const Index has = std::max(peer.match, log_.entries().base());
-  const Index sent =
-      std::min(peer.is_known ? peer.next - 1 : peer.next, log_.last_index());
+  const Index has = std::max(peer.match, node_.log.entries().base());
+  const Index sent = std::min(peer.is_known ? peer.next - 1 : peer.next,
+                              node_.log.last_index());
   return peer.way.ResendInterval(
-      config_, sent > has ? log_.entries().BytesBetween(has, sent) : 0);
+      node_.config,
+      sent > has ? node_.log.entries().BytesBetween(has, sent) : 0);
 }
 
 void Engine::SendOne(NodeId to, Effects& effects) {
   Peer& peer = PeerOf(to);
-  if (!peer.up || peer.next > log_.last_index()) return;
-  if (peer.next <= log_.entries().base()) {
-    const Index first = log_.entries().base() + 1;
+  if (!peer.up || peer.next > node_.log.last_index()) return;
+  if (peer.next <= node_.log.entries().base()) {
+    const Index first = node_.log.entries().base() + 1;
     const bool lacks_more = peer.refused != 0 && peer.refused <= first;
-    if (lacks_more || first > log_.last_index())
+    if (lacks_more || first > node_.log.last_index())
       return SendSnapshot(to, effects);
     peer.next = first;
   }
-  peer.sent_at = now_;
+  peer.sent_at = node_.now;
   peer.wait = std::max(peer.wait, WaitFor(peer));
   effects.send.push_back({NodeSet::Of(to), MessageOf(peer.next)});
 }
 
 void Engine::SendMore(NodeId to, Effects& effects) {
   Peer& peer = PeerOf(to);
-  if (peer.next <= log_.entries().base()) return SendOne(to, effects);
-  while (peer.next <= log_.last_index() && MayFly(peer)) {
+  if (peer.next <= node_.log.entries().base()) return SendOne(to, effects);
+  while (peer.next <= node_.log.last_index() && MayFly(peer)) {
     effects.send.push_back({NodeSet::Of(to), MessageOf(peer.next)});
     ++peer.next;
   }
@@ -98,21 +99,21 @@ Peer& Engine::HearPeer(NodeId from, uint32_t disk) {
   NoteDisk(from, disk);
   Peer& peer = PeerOf(from);
   // It was cut off, and what it lacks was sent in vain.
-  const bool was_silent =
-      now_ - peer.heard_at >= std::max(peer.way.ResendInterval(config_),
-                                       2 * config_.raft.heartbeat_interval);
+  const bool was_silent = node_.now - peer.heard_at >=
+                          std::max(peer.way.ResendInterval(node_.config),
+                                   2 * node_.config.raft.heartbeat_interval);
   if (was_silent) {
-    peer.wait = peer.way.ResendInterval(config_);
-    peer.sent_at = std::max(peer.sent_at, now_ - peer.wait);
+    peer.wait = peer.way.ResendInterval(node_.config);
+    peer.sent_at = std::max(peer.sent_at, node_.now - peer.wait);
   }
   peer.has_spoken = true;
-  peer.heard_at = now_;
+  peer.heard_at = node_.now;
   return peer;
 }
 
 void Engine::HandleDiffers(NodeId from, const Differs& differs,
                            Effects& effects) {
-  if (!IsLeader() || differs.term != hard_.term())
+  if (!node_.IsLeader() || differs.term != node_.term())
     return NoteTerm(differs.term, effects);
   Peer& peer = HearPeer(from, differs.disk);
   // It answers an entry that was sent before the last news of it.
@@ -134,17 +135,18 @@ void Engine::HandleDiffers(NodeId from, const Differs& differs,
 
 void Engine::HandleAppended(NodeId from, const Appended& appended,
                             Effects& effects) {
-  if (!IsLeader() || appended.term != hard_.term())
+  if (!node_.IsLeader() || appended.term != node_.term())
     return NoteTerm(appended.term, effects);
   Peer& peer = HearPeer(from, appended.disk);
-  if (appended.index < peer.match || appended.index > log_.last_index()) return;
+  if (appended.index < peer.match || appended.index > node_.log.last_index())
+    return;
   if (appended.index > peer.match) {
     peer.may_fly = std::min(peer.may_fly + (appended.index - peer.match),
                             kFlyingEntriesMax);
     peer.match = appended.index;
     peer.told_in = round_;
     peer.refused = 0;
-    peer.sent_at = now_;
+    peer.sent_at = node_.now;
     peer.wait = WaitFor(peer);
     if (transfer_.has_value() && transfer_->snapshot.index <= appended.index) {
       EndTransfer(from);
@@ -160,64 +162,66 @@ void Engine::HandleAppended(NodeId from, const Appended& appended,
 }
 
 Index Engine::LeastMatch() const {
-  Index least = log_.durable_index();
-  for (const NodeId other : log_.members().others()) {
+  Index least = node_.log.durable_index();
+  for (const NodeId other : node_.others()) {
     least = std::min(least, peers_[other.value()].match);
   }
   return least;
 }
 
 uint64_t Engine::OfMajority(std::vector<uint64_t> reached) const {
-  const auto last = reached.begin() + log_.members().Majority() - 1;
+  const auto last = reached.begin() + node_.members().Majority() - 1;
   std::nth_element(reached.begin(), last, reached.end(), std::greater<>());
   return *last;
 }
 
 void Engine::MaybeCommit(Effects& effects) {
-  if (!IsLeader()) return;
+  if (!node_.IsLeader()) return;
   std::vector<Index> have;
-  for (const NodeId node : log_.members().voters()) {
-    const bool is_own = node == config_.self;
-    have.push_back(is_own         ? log_.durable_index()
+  for (const NodeId node : node_.members().voters()) {
+    const bool is_own = node == node_.self();
+    have.push_back(is_own         ? node_.log.durable_index()
                    : Counts(node) ? PeerOf(node).match
                                   : 0);
   }
   const Index committed = OfMajority(std::move(have));
-  if (committed <= log_.commit_index()) return;
-  if (committed < term_begin_) return;
+  if (committed <= node_.log.commit_index()) return;
+  if (committed < node_.soft.term_start) return;
   // Who has clients that wait hears of it at once.
   NodeSet wait;
-  for (Index index = log_.commit_index() + 1; index <= committed; ++index) {
-    const Entry& entry = log_.entries().At(index);
+  for (Index index = node_.log.commit_index() + 1; index <= committed;
+       ++index) {
+    const Entry& entry = node_.log.entries().At(index);
     if (entry.life != 0) wait.Insert(entry.instance.origin);
-    if (entry.ListsMembers()) wait = wait | log_.members().others();
+    if (entry.ListsMembers()) wait = wait | node_.others();
   }
-  log_.Commit(committed);
-  wait = wait.Without(config_.self);
+  node_.log.Commit(committed);
+  wait = wait.Without(node_.self());
   if (!wait.empty()) effects.send.push_back({wait, Heartbeat(0)});
   Deliver(effects);
   MaybeSpeak(effects);
 }
 
 bool Engine::IsHeard() const {
-  NodeSet heard = NodeSet::Of(config_.self);
-  for (const NodeId other : log_.members().others()) {
+  NodeSet heard = NodeSet::Of(node_.self());
+  for (const NodeId other : node_.others()) {
     // Who does not count keeps no leader that can commit nothing.
-    if (Counts(other) && now_ - peers_[other.value()].heard_at < patience_) {
+    if (Counts(other) &&
+        node_.now - peers_[other.value()].heard_at < patience_) {
       heard.Insert(other);
     }
   }
-  return log_.members().IsMajority(heard);
+  return node_.members().IsMajority(heard);
 }
 
 void Engine::SendAgain(Effects& effects) {
-  for (const NodeId other : log_.members().others()) {
+  for (const NodeId other : node_.others()) {
     Peer& peer = PeerOf(other);
-    if (!peer.up || peer.match >= log_.last_index() || peer.way.sends() ||
-        now_ < peer.sent_at + peer.wait) {
+    if (!peer.up || peer.match >= node_.log.last_index() || peer.way.sends() ||
+        node_.now < peer.sent_at + peer.wait) {
       continue;
     }
-    peer.wait = std::min(2 * peer.wait, config_.resend_interval_max);
+    peer.wait = std::min(2 * peer.wait, node_.config.resend_interval_max);
     if (peer.is_known) {
       peer.is_known = false;
       peer.next = peer.match + 1;
@@ -233,87 +237,90 @@ void Engine::HandleAppend(NodeId from, const Message& message,
   const auto append = ReadNumbers<Append>(message.digest);
   if (!HearLeader(from, append.term, effects) || append.index == 0) return;
   // A snapshot is about to void what stands here, and what came behind it.
-  if (incoming_.has_value() && wal_.snapshots().IsEnding()) return;
+  if (incoming_.has_value() && node_.wal.snapshots().IsEnding()) return;
   const Index index = append.index;
   bool is_new = false;
   if (index >
-      log_.commit_index()) {  // What is committed is the same everywhere.
+      node_.log.commit_index()) {  // What is committed is the same everywhere.
     const Index before = index - 1;
-    if (before > log_.last_index() ||
-        log_.entries().TermAt(before) != append.previous_term) {
+    if (before > node_.log.last_index() ||
+        node_.log.entries().TermAt(before) != append.previous_term) {
       return Differ(from, index, effects);
     }
-    is_new = !log_.entries().Holds(index) ||
-             log_.entries().TermAt(index) != append.entry_term;
+    is_new = !node_.log.entries().Holds(index) ||
+             node_.log.entries().TermAt(index) != append.entry_term;
     // The room that is left is for the snapshot. Writes come again. What else is
     // in the log is short, and reads may wait for it.
     const bool is_write = message.instance.seq != Seq(0);
-    if (is_new && is_write && wal_.snapshots().IsMakingRoom()) {
+    if (is_new && is_write && node_.wal.snapshots().IsMakingRoom()) {
       return LearnCommit(append.commit, effects);
     }
     if (is_new) {
-      if (log_.entries().Holds(index)) {
-        log_.Truncate(index - 1);
+      if (node_.log.entries().Holds(index)) {
+        node_.log.Truncate(index - 1);
       }
-      log_.Append({.term = append.entry_term,
-                   .life = append.life,
-                   .instance = message.instance,
-                   .payload = message.payload},
-                  hard_.term(), effects);
+      node_.log.Append({.term = append.entry_term,
+                        .life = append.life,
+                        .instance = message.instance,
+                        .payload = message.payload},
+                       node_.term(), effects);
     }
-    log_.NoteLeaderHas(index, append.entry_term);
+    node_.log.NoteLeaderHas(index, append.entry_term);
   }
   if (!is_new) Acknowledge(/*again=*/true, effects);
   LearnCommit(append.commit, effects);
 }
 
 void Engine::Differ(NodeId from, Index refused, Effects& effects) {
-  Index from_here = std::min(log_.last_index() + 1, refused - 1);
+  Index from_here = std::min(node_.log.last_index() + 1, refused - 1);
   // Of a term that differs, all entries may.
-  if (from_here <= log_.last_index()) {
-    const Term term = log_.entries().TermAt(from_here);
-    while (from_here > log_.commit_index() + 1 &&
-           log_.entries().TermAt(from_here - 1) == term) {
+  if (from_here <= node_.log.last_index()) {
+    const Term term = node_.log.entries().TermAt(from_here);
+    while (from_here > node_.log.commit_index() + 1 &&
+           node_.log.entries().TermAt(from_here - 1) == term) {
       --from_here;
     }
   }
-  Say(NodeSet::Of(from),
-      Differs{
-          .disk = hard_.DurableDisk(), .next = from_here, .refused = refused},
-      effects);
+  node_.Send(NodeSet::Of(from),
+             Differs{.disk = node_.hard.DurableDisk(),
+                     .next = from_here,
+                     .refused = refused},
+             effects);
 }
 
 void Engine::Acknowledge(bool again, Effects& effects) {
-  if (!leader_.has_value() || IsLeader()) return;
-  Index index = std::min(log_.durable_index(), log_.matched_index());
+  if (!node_.soft.leader.has_value() || node_.IsLeader()) return;
+  Index index = std::min(node_.log.durable_index(), node_.log.matched_index());
   if (index <= acknowledged_ && !again) return;
   acknowledged_ = index;
-  Say(NodeSet::Of(*leader_),
-      Appended{.disk = hard_.DurableDisk(), .index = index}, effects);
+  node_.Send(NodeSet::Of(*node_.soft.leader),
+             Appended{.disk = node_.hard.DurableDisk(), .index = index},
+             effects);
 }
 
 void Engine::LearnCommit(Index commit, Effects& effects) {
-  if (log_.LearnCommit(commit)) {
-    served_at_ = now_;
+  if (node_.log.LearnCommit(commit)) {
+    served_at_ = node_.now;
   }
   Deliver(effects);
 }
 
 void Engine::Deliver(Effects& effects) {
-  const Index end = std::min(log_.commit_index(), log_.durable_index());
-  if (log_.applied_index() >= end) return;
-  while (log_.applied_index() < end) {
-    const Entry& entry = log_.ApplyNext();
+  const Index end =
+      std::min(node_.log.commit_index(), node_.log.durable_index());
+  if (node_.log.applied_index() >= end) return;
+  while (node_.log.applied_index() < end) {
+    const Entry& entry = node_.log.ApplyNext();
     if (entry.IsWrite())
-      effects.delivered.push_back(DeliveryOf(log_.applied_index()));
-    if (entry.instance.origin != config_.self) continue;
+      effects.delivered.push_back(DeliveryOf(node_.log.applied_index()));
+    if (entry.instance.origin != node_.self()) continue;
     // Others take it for another machine than it was.
-    if (entry.BringsMachine()) proposals_.Close();
+    if (entry.BringsMachine()) node_.proposals.Close();
     NoteOwn(&entry, effects);
   }
 
   FindReadable();
-  NoteFloor(compactor_.replicated_index());
+  NoteFloor(node_.compactor.replicated_index());
 }
 
 void Engine::HandleHeartbeat(NodeId from, const Message& message,
@@ -326,15 +333,15 @@ void Engine::HandleHeartbeat(NodeId from, const Message& message,
   is_leader_full_ = uncounted.Contains(from);
   // Where that entry is the leader's, all before it are.
   const Index index = told.commit;
-  log_.NoteLeaderHas(index, told.commit_term);
+  node_.log.NoteLeaderHas(index, told.commit_term);
   LearnCommit(index, effects);
   NoteFloor(message.instance.seq.value());
   if (told.round == 0) return;
-  Say(NodeSet::Of(from),
-      Heard{.disk = hard_.DurableDisk(),
-            .round = told.round,
-            .durable = log_.durable_index()},
-      effects);
+  node_.Send(NodeSet::Of(from),
+             Heard{.disk = node_.hard.DurableDisk(),
+                   .round = told.round,
+                   .durable = node_.log.durable_index()},
+             effects);
 }
 
 }  // namespace distdb::raft

@@ -28,33 +28,35 @@
 namespace distdb::raft {
 
 void Engine::NoteFloor(Index floor) {
-  log_.Compact(compactor_.Advance(floor, log_.entries(), log_.applied_index()));
-  if (!compactor_.ExceedsSoftLimit(log_.entries())) return;
+  node_.log.Compact(node_.compactor.Advance(floor, node_.log.entries(),
+                                            node_.log.applied_index()));
+  if (!node_.compactor.ExceedsSoftLimit(node_.log.entries())) return;
   // A transfer that takes so long has to begin anew.
-  const bool is_urgent = compactor_.ExceedsHardLimit(log_.entries());
+  const bool is_urgent = node_.compactor.ExceedsHardLimit(node_.log.entries());
   if (is_urgent && transfer_.has_value() &&
       transfer_->snapshot.index < complete_.index) {
     transfer_.reset();  // Else nothing more could go.
   }
-  Index end = std::min(complete_.index, log_.applied_index());
+  Index end = std::min(complete_.index, node_.log.applied_index());
   if (transfer_.has_value()) end = std::min(end, transfer_->snapshot.index);
   // Who is up and has what is gone need not be sent a snapshot soon.
   std::vector<Index> connected;
-  for (const NodeId other : log_.members().others()) {
-    if (IsLeader() && PeerOf(other).up)
+  for (const NodeId other : node_.others()) {
+    if (node_.IsLeader() && PeerOf(other).up)
       connected.push_back(PeerOf(other).match);
   }
-  log_.Compact(
-      compactor_.Shed(log_.entries(), log_.applied_index(), end, connected));
+  node_.log.Compact(node_.compactor.Shed(
+      node_.log.entries(), node_.log.applied_index(), end, connected));
 }
 
 void Engine::MaybeBeginSnapshot(Effects& effects) {
-  if (incoming_.has_value() || !wal_.snapshots().IsDue()) return;
-  const Members& members = log_.members().applied();
-  BeginSnapshot(
-      log_.applied_index(), log_.entries().TermAt(log_.applied_index()),
-      log_.applied_sessions(),
-      members.number == 0 ? std::nullopt : std::optional(members), effects);
+  if (incoming_.has_value() || !node_.wal.snapshots().IsDue()) return;
+  const Members& members = node_.members().applied();
+  BeginSnapshot(node_.log.applied_index(),
+                node_.log.entries().TermAt(node_.log.applied_index()),
+                node_.log.applied_sessions(),
+                members.number == 0 ? std::nullopt : std::optional(members),
+                effects);
 }
 
 void Engine::BeginSnapshot(Index index, Term term,
@@ -63,35 +65,37 @@ void Engine::BeginSnapshot(Index index, Term term,
                            Effects& effects) {
   // A machine that has come later may know fewer numbers than there were at first. Then the
   // list says how many sessions there are.
-  const int first = NumbersAtFirst(config_);
+  const int first = NumbersAtFirst(node_.config);
   const bool has_more =
       sequence::NumbersInUse(sessions) > static_cast<size_t>(first);
   std::string header = WriteSnapshotHeader(
       {{index, term, sessions,
-        !members.has_value() && has_more ? log_.members().applied() : members},
-       hard_.Ballot()},
-      config_);
+        !members.has_value() && has_more ? node_.members().applied() : members},
+       node_.hard.Ballot()},
+      node_.config);
   // What a start needs beside it.
-  compactor_.BeginSnapshot(wal_.journal().FirstPending());
-  if (log_.applied_index() < log_.durable_index()) {
-    compactor_.Pin(log_.entries().RecordOf(log_.applied_index() + 1));
+  node_.compactor.BeginSnapshot(node_.wal.journal().FirstPending());
+  if (node_.log.applied_index() < node_.log.durable_index()) {
+    node_.compactor.Pin(
+        node_.log.entries().RecordOf(node_.log.applied_index() + 1));
   }
-  wal_.snapshots().Begin(Payload(std::move(header)), effects);
-  writing_ = {wal_.snapshots().number(), index, term, {}};
+  node_.wal.snapshots().Begin(Payload(std::move(header)), effects);
+  writing_ = {node_.wal.snapshots().number(), index, term, {}};
 }
 
 void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
-  const bool is_complete = wal_.snapshots().Finish(record);
+  const bool is_complete = node_.wal.snapshots().Finish(record);
   if (record.instance.seq == writing_.number) NoteSnapshotRecord(record);
   if (!is_complete) return;
   if (incoming_.has_value() && record.kind == RecordKind::kSnapshotEnd) {
     Install(effects);
   }
-  NoteFloor(compactor_.replicated_index());
-  Token needed = std::min(wal_.snapshots().begin(), compactor_.pinned());
-  if (log_.entries().base() < log_.durable_index()) {
-    needed =
-        std::min(needed, log_.entries().RecordOf(log_.entries().base() + 1));
+  NoteFloor(node_.compactor.replicated_index());
+  Token needed =
+      std::min(node_.wal.snapshots().begin(), node_.compactor.pinned());
+  if (node_.log.entries().base() < node_.log.durable_index()) {
+    needed = std::min(
+        needed, node_.log.entries().RecordOf(node_.log.entries().base() + 1));
   }
   if (transfer_.has_value()) {
     needed = std::min(needed, transfer_->snapshot.records.front());

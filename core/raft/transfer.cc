@@ -34,23 +34,19 @@ constexpr uint32_t kFlyingMax = 8;
 
 }  // namespace
 
-Duration Engine::TransferPatience() const {
-  return 4 * config_.resend_interval_max;
-}
-
 Time Engine::GiveUpIncomingAt() const {
   if (!incoming_.has_value() || PeerOf(incoming_->from).way.brings()) {
     return kNever;
   }
-  return incoming_->heard_at + TransferPatience();
+  return incoming_->heard_at + node_.TransferTimeout();
 }
 
 // --- The leader ---
 
 void Engine::SendSnapshot(NodeId to, Effects& effects) {
-  PeerOf(to).sent_at = now_;
+  PeerOf(to).sent_at = node_.now;
   if (transfer_.has_value() &&
-      now_ >= transfer_->heard_at + TransferPatience()) {
+      node_.now >= transfer_->heard_at + node_.TransferTimeout()) {
     const bool was_its = transfer_->to == to;
     transfer_.reset();
     if (was_its) return;  // Others may have their turn.
@@ -63,22 +59,23 @@ void Engine::SendSnapshot(NodeId to, Effects& effects) {
     transfer_->asked = std::min(transfer_->taken, static_cast<uint32_t>(last));
     return AskForParts(effects);
   }
-  if (complete_.records.empty() || complete_.index < log_.entries().base()) {
+  if (complete_.records.empty() ||
+      complete_.index < node_.log.entries().base()) {
     // All had what is gone, and this one has lost it; or it cannot be read.
-    if (!wal_.snapshots().is_under_way()) wal_.snapshots().Want();
+    if (!node_.wal.snapshots().is_under_way()) node_.wal.snapshots().Want();
     return MaybeBeginSnapshot(effects);
   }
   transfer_ = {.to = to,
                .snapshot = complete_,
                .taken = 0,
                .asked = 0,
-               .heard_at = now_};
+               .heard_at = node_.now};
   AskForParts(effects);
 }
 
 void Engine::AskForParts(Effects& effects) {
   Transfer& transfer = *transfer_;
-  PeerOf(transfer.to).sent_at = now_;
+  PeerOf(transfer.to).sent_at = node_.now;
   const auto all = static_cast<uint32_t>(transfer.snapshot.records.size());
   // Without the first part the node can do nothing with the others.
   const uint32_t end =
@@ -96,19 +93,19 @@ void Engine::HandleLoaded(const Record& record, Effects& effects) {
   if (found == snapshot.records.end() || *found != record.token) return;
   const auto part = static_cast<uint32_t>(found - snapshot.records.begin());
   Message message =
-      Tell(Part{.term = hard_.term(),
+      Tell(Part{.term = node_.term(),
                 .entry_term = snapshot.term,
                 .part = part,
                 .index = snapshot.index,
                 .parts = snapshot.records.size()},
-           {config_.epoch, config_.self, snapshot.number}, record.payload);
+           {node_.config.epoch, node_.self(), snapshot.number}, record.payload);
   if (part == 0) message.kind = MessageKind::kSnapshot;
   effects.send.push_back({NodeSet::Of(transfer_->to), std::move(message)});
 }
 
 void Engine::HandleLoadFailed(Token token, Effects& effects) {
   if (token == Token(0)) {
-    wal_.snapshots().Want();
+    node_.wal.snapshots().Want();
     return MaybeBeginSnapshot(effects);
   }
   if (!transfer_.has_value()) return;
@@ -124,15 +121,15 @@ void Engine::HandleLoadFailed(Token token, Effects& effects) {
 void Engine::HandleTaken(NodeId from, const Message& message,
                          Effects& effects) {
   const auto said = ReadNumbers<Taken>(message.digest);
-  if (!IsLeader() || said.term != hard_.term())
+  if (!node_.IsLeader() || said.term != node_.term())
     return NoteTerm(said.term, effects);
-  PeerOf(from).heard_at = now_;
+  PeerOf(from).heard_at = node_.now;
   if (!transfer_.has_value() || transfer_->to != from ||
       transfer_->snapshot.number != message.instance.seq ||
       said.parts > transfer_->snapshot.records.size()) {
     return;
   }
-  transfer_->heard_at = now_;
+  transfer_->heard_at = node_.now;
   const auto taken = static_cast<uint32_t>(said.parts);
   const bool begins_anew = taken == 0 && transfer_->taken > 0;
   if (begins_anew) {
@@ -144,7 +141,7 @@ void Engine::HandleTaken(NodeId from, const Message& message,
   }
   transfer_->taken = taken;
   transfer_->asked = std::max(transfer_->asked, taken);
-  PeerOf(from).wait = PeerOf(from).way.ResendInterval(config_);
+  PeerOf(from).wait = PeerOf(from).way.ResendInterval(node_.config);
   AskForParts(effects);
 }
 
@@ -157,12 +154,12 @@ void Engine::EndTransfer(NodeId to) {
 void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
   const auto part = ReadNumbers<Part>(message.digest);
   if (!HearLeader(from, part.term, effects)) return;
-  if (log_.entries().Fits(part.index, part.entry_term)) {
+  if (node_.log.entries().Fits(part.index, part.entry_term)) {
     // Nothing is missing up to there, and all of it is committed.
-    log_.NoteLeaderHas(part.index, part.entry_term);
+    node_.log.NoteLeaderHas(part.index, part.entry_term);
     LearnCommit(part.index, effects);
   }
-  const bool is_older = part.index <= log_.commit_index();
+  const bool is_older = part.index <= node_.log.commit_index();
   if (is_older) return Acknowledge(/*again=*/true, effects);
   const Seq number = message.instance.seq;
   const bool is_known = incoming_.has_value() && incoming_->from == from &&
@@ -171,7 +168,7 @@ void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
   // What room a full disk has is for an own one, which frees it. Nothing is said, so that
   // the leader goes on to others that wait.
   if (!Admission().ok()) return;
-  if (!is_known && wal_.snapshots().IsEnding()) return;  // It comes again.
+  if (!is_known && node_.wal.snapshots().IsEnding()) return;  // It comes again.
   if (message.kind == MessageKind::kSnapshot && !is_known) {
     Incoming incoming{
         .from = from,
@@ -180,8 +177,9 @@ void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
                      .term = part.entry_term,
                      .records = {}},
         .parts = part.parts,
-        .sessions = std::vector<Session>(log_.applied_sessions().size())};
-    const auto header = ReadSnapshotHeader(message.payload.bytes(), config_);
+        .sessions = std::vector<Session>(node_.log.applied_sessions().size())};
+    const auto header =
+        ReadSnapshotHeader(message.payload.bytes(), node_.config);
     if (!header.has_value()) {
       effects.faults.push_back({.node = from,
                                 .kind = FaultKind::kMalformedPayload,
@@ -189,7 +187,7 @@ void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
       return;
     }
     // An own one would be of an old state, and so is what came of another.
-    if (wal_.snapshots().is_under_way()) wal_.snapshots().GiveUp();
+    if (node_.wal.snapshots().is_under_way()) node_.wal.snapshots().GiveUp();
     incoming.sessions = header->metadata.sessions;
     incoming.members = header->metadata.members;
     incoming_ = std::move(incoming);
@@ -198,7 +196,7 @@ void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
   } else if (part.part < incoming_->parts) {
     TakePart(part.part, message.payload);
   }
-  incoming_->heard_at = now_;
+  incoming_->heard_at = node_.now;
   SayTaken(from, number, incoming_->entries.size() + 1, effects);
   WriteIncoming(effects);
 }
@@ -218,31 +216,31 @@ void Engine::TakePart(uint64_t part, const Payload& payload) {
 void Engine::SayTaken(NodeId to, Seq number, uint64_t parts,
                       Effects& effects) const {
   effects.send.push_back(
-      {NodeSet::Of(to), Tell(Taken{hard_.term(), parts},
-                             {config_.epoch, config_.self, number})});
+      {NodeSet::Of(to), Tell(Taken{node_.term(), parts},
+                             {node_.config.epoch, node_.self(), number})});
 }
 
 void Engine::WriteIncoming(Effects& effects) {
   if (!incoming_.has_value()) return;
   Incoming& incoming = *incoming_;
   if (!incoming.has_begun) {
-    if (!wal_.snapshots().MayBegin()) return;
+    if (!node_.wal.snapshots().MayBegin()) return;
     incoming.has_begun = true;
     return BeginSnapshot(incoming.snapshot.index, incoming.snapshot.term,
                          incoming.sessions, incoming.members, effects);
   }
-  if (!wal_.snapshots().WantsEntries() ||
+  if (!node_.wal.snapshots().WantsEntries() ||
       incoming.written == incoming.entries.size()) {
     return;
   }
   const Payload& entries = incoming.entries[incoming.written++];
-  wal_.snapshots().AppendEntries(
+  node_.wal.snapshots().AppendEntries(
       entries, incoming.written + 1 == incoming.parts, effects);
 }
 
 void Engine::GiveUpIncoming() {
-  if (!incoming_.has_value() || wal_.snapshots().IsEnding()) return;
-  if (incoming_->has_begun) wal_.snapshots().GiveUp();
+  if (!incoming_.has_value() || node_.wal.snapshots().IsEnding()) return;
+  if (incoming_->has_begun) node_.wal.snapshots().GiveUp();
   incoming_.reset();
 }
 
@@ -251,11 +249,11 @@ void Engine::Install(Effects& effects) {
   incoming_.reset();
   const Index index = incoming.snapshot.index;
   // The log may have got there by itself in the meantime.
-  if (index > log_.applied_index()) {
-    effects.restored = {.after = log_.applied_index(),
+  if (index > node_.log.applied_index()) {
+    effects.restored = {.after = node_.log.applied_index(),
                         .position = index,
                         .entries = std::move(incoming.entries)};
-    log_.Install(
+    node_.log.Install(
         {index, incoming.snapshot.term, incoming.sessions, incoming.members});
     NoteOwn(nullptr, effects);
     FindReadable();
