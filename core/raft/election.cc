@@ -140,7 +140,7 @@ void Engine::StepDown() {
   node_.soft.role = Role::kFollower;
   node_.soft.leader.reset();
   readers_.clear();
-  transfer_.reset();
+  sender_.Cancel();
   heir_.reset();
   WaitForLeader();
 }
@@ -235,7 +235,7 @@ void Engine::MaybeWin(Effects& effects) {
 void Engine::Lead(Effects& effects) {
   node_.soft.role = Role::kLeader;
   node_.soft.leader = node_.self();
-  GiveUpIncoming();
+  receiver_.Abort();
   failed_ = 0;
   node_.soft.term_start = node_.log.last_index() + 1;
   round_ = confirmed_ = 0;

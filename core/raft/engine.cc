@@ -65,7 +65,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
     // It takes no part where it has found out that its disk is an old copy.
     if (is_heard && !IsDiskStuck() && node_.hard.IsAdmitted()) {
       // This node may have been the last to have an entry, or be alone.
-      NoteFloor(LeastMatch());
+      Compact(LeastMatch());
       Speak(effects);
     } else {
       StepDown();
@@ -76,9 +76,9 @@ void Engine::HandleTick(Time now, Effects& effects) {
       now >= told_commit_.at + node_.config.raft.heartbeat_interval) {
     TendMembers(effects);
   }
-  if (now >= GiveUpIncomingAt()) {
-    GiveUpIncoming();
-    MaybeBeginSnapshot(effects);  // It may have waited for that one.
+  if (now >= receiver_.AbortAt()) {
+    receiver_.Abort();
+    snapshotter_.MaybeStart(effects);  // It may have waited for that one.
   }
   if (node_.IsLeader()) {
     SendAgain(effects);
@@ -177,19 +177,19 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
     } else if (record->kind == RecordKind::kEntry) {
       node_.log.NoteDurable(record->token);
     } else if (IsOfSnapshot(record->kind)) {
-      FinishSnapshotRecord(*record, effects);
+      if (snapshotter_.NoteDurable(*record)) CompleteSnapshot(effects);
     }
   }
   MaybeWin(effects);
   MaybeCommit(effects);
   Acknowledge(/*again=*/false, effects);
   Deliver(effects);
-  WriteIncoming(effects);
-  MaybeBeginSnapshot(effects);
+  snapshotter_.WriteReceived(effects);
+  snapshotter_.MaybeStart(effects);
 }
 
 void Engine::HandlePersistFailed(Token token, Effects&) {
-  GiveUpIncoming();  // There is no room for it, and an own one may make some.
+  receiver_.Abort();  // There is no room for it, and an own one may make some.
   node_.wal.snapshots().Refuse(token, node_.now);
 }
 
@@ -203,7 +203,7 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   other.is_known = false;
   other.next = other.match > 0 ? other.match + 1 : node_.soft.term_start;
   other.refused = 0;
-  EndTransfer(peer);
+  sender_.CancelTo(peer);
   other.way.Reopen();
   other.wait = other.way.ResendInterval(node_.config);
   if (node_.IsLeader()) {
@@ -218,7 +218,7 @@ void Engine::HandlePeerDown(NodeId peer) {
   PeerOf(peer).up = false;
   node_.links.SetLink(peer, false);
   PeerOf(peer).way.Reopen();
-  EndTransfer(peer);
+  sender_.CancelTo(peer);
   if (node_.soft.leader != peer) return;
   node_.soft.leader.reset();
   Hurry(node_.config.raft.heartbeat_interval / 8 + 1);
@@ -239,16 +239,12 @@ void Engine::HandleTransit(const Transit& transit) {
   // It may take as long as ever to show progress.
   if (has_arrived) {
     peer.sent_at = node_.now;
-    if (transfer_.has_value() && transfer_->to == transit.peer) {
-      transfer_->heard_at = node_.now;
-    }
+    sender_.NoteProgress(transit.peer);
   }
   const bool has_all = !transit.to_peer && !transit.from_peer;
   if (node_.soft.leader == transit.peer && has_all)
     node_.proposals.NoteSent(node_.now);
-  if (incoming_.has_value() && incoming_->from == transit.peer) {
-    incoming_->heard_at = node_.now;
-  }
+  receiver_.NoteTransit(transit.peer);
 }
 
 // --- Records ---
@@ -275,7 +271,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
     if (!node_.wal.Recover(record)) return NoSuchInstance(record);
   }
 
-  complete_ = state->snapshot;
+  snapshotter_.Restore(state->snapshot);
   if (!node_.log.Restore(*state)) {
     return absl::DataLossError("the log has a list of members that is none");
   }
@@ -320,7 +316,7 @@ Time Engine::NextDeadline() const {
   }
   next = std::min(next, HandOverAt());
   if (!node_.wal.snapshots().IsEnding())
-    next = std::min(next, GiveUpIncomingAt());
+    next = std::min(next, receiver_.AbortAt());
   if (node_.proposals.is_open() && reads_.is_wanted) return node_.now;
   if (node_.proposals.is_open() && reads_.readable < reads_.ticket) {
     next = std::min(next, reads_.sent_at + node_.RetryInterval());
@@ -379,6 +375,95 @@ void Engine::Load(FieldReader& reader) {
                     node_.log.applied_index() <= node_.log.last_index() &&
                     failed_ <= kFailedMax && hasty_ <= kHastyMax;
   if (!fits) reader.Fail();
+}
+
+void Engine::Compact(Index replicated) {
+  const Log& entries = node_.log.entries();
+  const Index applied = node_.log.applied_index();
+  sequence::Compactor& compactor = node_.compactor;
+  node_.log.Compact(compactor.Advance(replicated, entries, applied));
+  if (!compactor.ExceedsSoftLimit(entries)) return;
+  Index covered = snapshotter_.latest().index;
+  if (const StoredSnapshot* const sent = sender_.snapshot();
+      sent != nullptr && sent->index < covered) {
+    // A transfer holds back compaction only up to the hard limit.
+    if (compactor.ExceedsHardLimit(entries)) {
+      sender_.Cancel();
+    } else {
+      covered = sent->index;
+    }
+  }
+  std::vector<Index> connected;
+  for (const NodeId peer : node_.others() & node_.links.up()) {
+    if (node_.IsLeader()) connected.push_back(PeerOf(peer).match);
+  }
+  node_.log.Compact(compactor.Shed(entries, applied, covered, connected));
+}
+
+void Engine::CompleteSnapshot(Effects& effects) {
+  if (receiver_.IsActive()) InstallSnapshot(effects);
+  Compact(node_.compactor.replicated_index());
+  effects.discard_before = snapshotter_.FirstNeededRecord();
+  if (const StoredSnapshot* const sent = sender_.snapshot()) {
+    effects.discard_before =
+        std::min(effects.discard_before, sent->records.front());
+  }
+}
+
+void Engine::InstallSnapshot(Effects& effects) {
+  SnapshotReceiver::Received snapshot = receiver_.Finish();
+  // The log may have caught up meanwhile.
+  if (snapshot.metadata.index > node_.log.applied_index()) {
+    effects.restored = {.after = node_.log.applied_index(),
+                        .position = snapshot.metadata.index,
+                        .entries = std::move(snapshot.entries)};
+    node_.log.Install(snapshot.metadata);
+    NoteOwn(nullptr, effects);
+    FindReadable();
+  }
+  Acknowledge(/*again=*/true, effects);
+}
+
+void Engine::SendSnapshot(NodeId to, Effects& effects) {
+  PeerOf(to).sent_at = node_.now;
+  sender_.Send(to, effects);
+}
+
+void Engine::HandleLoaded(const Record& record, Effects& effects) {
+  sender_.HandleLoaded(record, effects);
+}
+
+void Engine::HandleLoadFailed(Token token, Effects& effects) {
+  if (token == Token(0)) return snapshotter_.Request(effects);
+  if (const auto follower = sender_.HandleLoadFailed(token)) {
+    SendSnapshot(*follower, effects);
+  }
+}
+
+void Engine::HandleTaken(NodeId from, const Message& message,
+                         Effects& effects) {
+  const auto taken = ReadNumbers<Taken>(message.digest);
+  if (!node_.IsLeader() || taken.term != node_.term())
+    return NoteTerm(taken.term, effects);
+  PeerOf(from).heard_at = node_.now;
+  if (!sender_.HandleTaken(from, message.instance.seq, taken.parts, effects))
+    return;
+  PeerOf(from).sent_at = node_.now;
+  PeerOf(from).wait = PeerOf(from).way.ResendInterval(node_.config);
+}
+
+void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
+  const auto part = ReadNumbers<Part>(message.digest);
+  if (!HearLeader(from, part.term, effects)) return;
+  // A snapshot is of a committed entry, which the log may have already.
+  if (node_.log.NoteLeaderHas(part.index, part.entry_term)) {
+    LearnCommit(part.index, effects);
+  }
+  if (part.index <= node_.log.commit_index()) {
+    Acknowledge(/*again=*/true, effects);
+  } else if (receiver_.HandlePart(from, message, effects)) {
+    snapshotter_.WriteReceived(effects);
+  }
 }
 
 }  // namespace distdb::raft

@@ -51,6 +51,9 @@
 #include "core/raft/node_state.h"
 #include "core/raft/notes.h"
 #include "core/raft/raft_log.h"
+#include "core/raft/snapshot_receiver.h"
+#include "core/raft/snapshot_sender.h"
+#include "core/raft/snapshotter.h"
 #include "core/raft/wal.h"
 #include "core/record.h"
 #include "core/replicator.h"
@@ -96,15 +99,8 @@ class Engine final : public Replicator {
   size_t SnapshotBytesMax() const override {
     return node_.wal.snapshots().BytesMax();
   }
-  bool WantsEntries() const override {
-    return !incoming_.has_value() && node_.wal.snapshots().WantsEntries();
-  }
-  SnapshotPoint SnapshotOf() const override {
-    const bool is_own =
-        node_.wal.snapshots().is_under_way() && !incoming_.has_value();
-    return {node_.wal.snapshots().number(),
-            is_own ? std::optional(writing_.index) : std::nullopt};
-  }
+  bool WantsEntries() const override { return snapshotter_.WantsEntries(); }
+  SnapshotPoint SnapshotOf() const override { return snapshotter_.Point(); }
   void AppendEntries(Payload entries, bool last, Effects& effects) override {
     node_.wal.snapshots().AppendEntries(std::move(entries), last, effects);
   }
@@ -136,9 +132,8 @@ class Engine final : public Replicator {
     archive(node_, time_, has_ticked_, uncounted_, heard_at_, served_at_,
             is_leader_full_, is_in_vain_, elect_at_, hurries_, draws_, votes_,
             trip_, patience_, failed_, given_up_, hasty_, hasty_at_, heir_,
-            wanted_in_, told_commit_, peers_, acknowledged_, speak_at_,
-            writing_, complete_, transfer_, incoming_, round_, confirmed_,
-            readers_, reads_);
+            wanted_in_, told_commit_, peers_, acknowledged_, speak_at_, round_,
+            confirmed_, readers_, reads_, receiver_, snapshotter_, sender_);
   }
 
   // For an operator and for checkers.
@@ -284,27 +279,12 @@ class Engine final : public Replicator {
   void NoteAnswer(uint64_t ticket, Index index);
   void FindReadable();
 
-  // retention.cc
-  void MaybeBeginSnapshot(Effects& effects);
-  void BeginSnapshot(Index index, Term term,
-                     const std::vector<Session>& sessions,
-                     const std::optional<Members>& members, Effects& effects);
-  void FinishSnapshotRecord(const Record& record, Effects& effects);
-  void NoteSnapshotRecord(const Record& record);
-  // All members have what stands up to there.
-  void NoteFloor(Index floor);
-
+  void Compact(Index replicated);
+  void CompleteSnapshot(Effects& effects);
+  void InstallSnapshot(Effects& effects);
   void SendSnapshot(NodeId to, Effects& effects);
-  void AskForParts(Effects& effects);
-  void EndTransfer(NodeId to);
   void HandleTaken(NodeId from, const Message& message, Effects& effects);
   void HandlePart(NodeId from, const Message& message, Effects& effects);
-  void TakePart(uint64_t part, const Payload& payload);
-  void SayTaken(NodeId to, Seq number, uint64_t parts, Effects& effects) const;
-  void WriteIncoming(Effects& effects);
-  Time GiveUpIncomingAt() const;
-  void GiveUpIncoming();
-  void Install(Effects& effects);
 
   NodeState node_;
   const WellFormed well_formed_;
@@ -334,16 +314,15 @@ class Engine final : public Replicator {
   Index acknowledged_ = 0;    // The leader has been told so.
   Time speak_at_;             // As a leader.
 
-  StoredSnapshot writing_;
-  StoredSnapshot complete_;  // Without records: none that can be sent.
-  std::optional<Transfer> transfer_;
-  std::optional<Incoming> incoming_;
-
   // Rounds of heartbeats, by which a leader finds out whether it still leads.
   uint64_t round_ = 0;
   uint64_t confirmed_ = 0;
   std::vector<Reader> readers_;
   OwnReads reads_;
+  SnapshotReceiver receiver_{node_, &node_.wal.snapshots()};
+  Snapshotter snapshotter_{node_, &node_.wal.snapshots(), &node_.compactor,
+                           &receiver_};
+  SnapshotSender sender_{node_, &snapshotter_};
 };
 
 }  // namespace distdb::raft

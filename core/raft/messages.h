@@ -268,6 +268,9 @@ struct Part {
   }
 };
 
+// So many parts may be sent before the first of them is acknowledged.
+inline constexpr uint32_t kPartsInFlightMax = 8;
+
 // "I have its first `parts` parts."
 struct Taken {
   static constexpr MessageKind kKind = MessageKind::kTaken;

@@ -120,43 +120,6 @@ struct Heir {
   }
 };
 
-// As a leader: a snapshot on its way to a node, in as many parts as it has
-// records.
-struct Transfer {
-  NodeId to;
-  StoredSnapshot snapshot;
-  uint32_t taken = 0;  // So many parts has the node,
-  uint32_t asked = 0;  // and so many are on their way, or have been.
-  Time heard_at;       // Of the transfer.
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(to, snapshot, taken, asked, heard_at);
-  }
-};
-
-// The same at that node.
-struct Incoming {
-  NodeId from;
-  StoredSnapshot
-      snapshot;  // As the leader has numbered it, and without records.
-  uint64_t parts = 0;
-  std::vector<Session> sessions;
-  std::optional<Members> members;  // Not set: those of the configuration.
-  std::vector<Payload> entries;    // All parts but the first.
-  // Those that have overtaken others, by their numbers.
-  std::map<uint64_t, Payload> ahead;
-  size_t written = 0;      // So many of them.
-  bool has_begun = false;  // To be written.
-  Time heard_at;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(from, snapshot, parts, sessions, members, entries, ahead, written,
-            has_begun, heard_at);
-  }
-};
-
 }  // namespace distdb::raft
 
 #endif  // DISTDB_CORE_RAFT_NOTES_H_

@@ -148,10 +148,8 @@ void Engine::HandleAppended(NodeId from, const Appended& appended,
     peer.refused = 0;
     peer.sent_at = node_.now;
     peer.wait = WaitFor(peer);
-    if (transfer_.has_value() && transfer_->snapshot.index <= appended.index) {
-      EndTransfer(from);
-    }
-    NoteFloor(LeastMatch());
+    sender_.NoteMatch(from, appended.index);
+    Compact(LeastMatch());
     MaybeCommit(effects);
     MaybeHandOver(effects);
   }
@@ -237,7 +235,7 @@ void Engine::HandleAppend(NodeId from, const Message& message,
   const auto append = ReadNumbers<Append>(message.digest);
   if (!HearLeader(from, append.term, effects) || append.index == 0) return;
   // A snapshot is about to void what stands here, and what came behind it.
-  if (incoming_.has_value() && node_.wal.snapshots().IsEnding()) return;
+  if (receiver_.IsActive() && node_.wal.snapshots().IsEnding()) return;
   const Index index = append.index;
   bool is_new = false;
   if (index >
@@ -320,7 +318,7 @@ void Engine::Deliver(Effects& effects) {
   }
 
   FindReadable();
-  NoteFloor(node_.compactor.replicated_index());
+  Compact(node_.compactor.replicated_index());
 }
 
 void Engine::HandleHeartbeat(NodeId from, const Message& message,
@@ -335,7 +333,7 @@ void Engine::HandleHeartbeat(NodeId from, const Message& message,
   const Index index = told.commit;
   node_.log.NoteLeaderHas(index, told.commit_term);
   LearnCommit(index, effects);
-  NoteFloor(message.instance.seq.value());
+  Compact(message.instance.seq.value());
   if (told.round == 0) return;
   node_.Send(NodeSet::Of(from),
              Heard{.disk = node_.hard.DurableDisk(),

@@ -1,0 +1,95 @@
+#include "core/raft/snapshot_sender.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/check.h"
+#include "core/message.h"
+#include "core/node_set.h"
+#include "core/raft/messages.h"
+
+namespace distdb::raft {
+
+void SnapshotSender::Send(NodeId to, Effects& effects) {
+  if (follower_.has_value() &&
+      node_.now >= progress_at_ + node_.TransferTimeout()) {
+    // The follower that has stalled lets others go first.
+    if (std::exchange(follower_, std::nullopt) == to) return;
+  }
+  if (follower_.has_value()) {
+    if (follower_ != to) return;
+    // A part may be lost, or the final APPENDED, which any part elicits again.
+    next_part_ = std::min(acknowledged_, snapshot_.records.size() - 1);
+    return LoadParts(effects);
+  }
+  const StoredSnapshot& latest = snapshotter_.latest();
+  if (latest.records.empty() || latest.index < node_.log.entries().base()) {
+    // It is unreadable, or the follower has lost entries that all members had.
+    if (!node_.wal.snapshots().is_under_way()) snapshotter_.Request(effects);
+    return;
+  }
+  follower_ = to;
+  snapshot_ = latest;
+  acknowledged_ = next_part_ = 0;
+  progress_at_ = node_.now;
+  LoadParts(effects);
+}
+
+void SnapshotSender::LoadParts(Effects& effects) {
+  const std::vector<Token>& records = snapshot_.records;
+  DISTDB_CHECK(acknowledged_ <= records.size(), "acknowledged parts exist");
+  // The follower can use no other part before it has the header.
+  const size_t end =
+      acknowledged_ == 0
+          ? 1
+          : std::min(records.size(), acknowledged_ + kPartsInFlightMax);
+  while (next_part_ < end) effects.load.push_back(records[next_part_++]);
+}
+
+bool SnapshotSender::HandleTaken(NodeId from, Seq number, uint64_t parts,
+                                 Effects& effects) {
+  if (follower_ != from || number != snapshot_.number ||
+      parts > snapshot_.records.size()) {
+    return false;
+  }
+  progress_at_ = node_.now;
+  const bool has_restarted = parts == 0 && acknowledged_ > 0;
+  if (parts <= acknowledged_ && !has_restarted) return false;
+  acknowledged_ = parts;
+  next_part_ = has_restarted ? 0 : std::max(next_part_, acknowledged_);
+  LoadParts(effects);
+  return true;
+}
+
+std::optional<uint32_t> SnapshotSender::PartOf(Token token) const {
+  const std::vector<Token>& records = snapshot_.records;
+  const auto found = std::lower_bound(records.begin(), records.end(), token);
+  if (found == records.end() || *found != token) return std::nullopt;
+  return static_cast<uint32_t>(found - records.begin());
+}
+
+void SnapshotSender::HandleLoaded(const Record& record,
+                                  Effects& effects) const {
+  const std::optional<uint32_t> part = PartOf(record.token);
+  if (!follower_.has_value() || !part.has_value()) return;
+  Message message = Tell(Part{.term = node_.term(),
+                              .entry_term = snapshot_.term,
+                              .part = *part,
+                              .index = snapshot_.index,
+                              .parts = snapshot_.records.size()},
+                         node_.Instance(snapshot_.number), record.payload);
+  if (*part == 0) message.kind = MessageKind::kSnapshot;
+  effects.send.push_back({NodeSet::Of(*follower_), std::move(message)});
+}
+
+std::optional<NodeId> SnapshotSender::HandleLoadFailed(Token token) {
+  if (!follower_.has_value() || !PartOf(token).has_value()) return std::nullopt;
+  snapshotter_.NoteUnreadable(snapshot_.number);
+  return std::exchange(follower_, std::nullopt);
+}
+
+}  // namespace distdb::raft
