@@ -59,7 +59,7 @@ void Engine::AskWhoIsBlank(Effects& effects) {
 }
 
 void Engine::HandleWhoIsBlank(NodeId from, Effects& effects) {
-  if (!IsBlank()) uncounted_.Insert(from);
+  if (!IsBlank()) replication_.SetCounted(from, false);
   // Who is to be added later does not begin a cluster.
   if (IsBlank() && node_.others().Contains(from)) {
     return node_.Send(NodeSet::Of(from), PreVoted(), effects);
@@ -85,31 +85,6 @@ Payload Engine::Opening() const {
   return Payload(std::move(payload));
 }
 
-void Engine::NoteDisk(NodeId from, uint32_t disk) {
-  Peer& peer = PeerOf(from);
-  if (disk == peer.lost) disk = 0;
-  if (peer.disk == disk) return;
-  // What another one had is gone.
-  peer.disk = disk;
-  peer.match = 0;
-  peer.round = 0;
-  peer.is_known = false;
-  peer.next = std::max<Index>(1, std::min(peer.next, node_.log.last_index()));
-  peer.sent_at = node_.now;
-  peer.wait = node_.config.resend_interval;
-}
-
-bool Engine::NoteLoss(NodeId from, const Heard& heard) {
-  Peer& peer = PeerOf(from);
-  // It answers a round that began when it had told this.
-  if (heard.disk != 0 && heard.round > peer.told_in &&
-      heard.durable < peer.match) {
-    peer.lost = heard.disk;
-    NoteDisk(from, heard.disk);
-  }
-  return heard.disk != 0 && heard.disk == peer.lost;
-}
-
 void Engine::LearnOfLoss(Effects& effects) {
   node_.proposals.Close();  // Its session may have opened before it heard this.
   node_.hard.Revoke(effects);  // No restart forgets it.
@@ -118,24 +93,6 @@ void Engine::LearnOfLoss(Effects& effects) {
                node_.log.applied_sessions()[node_.self().value()].life + 1),
       node_.now);
   node_.proposals.NoteSent(node_.now);
-}
-
-bool Engine::Counts(NodeId node) const {
-  if (node == node_.self()) return node_.hard.IsAdmitted();
-  if (!node_.IsLeader()) return !uncounted_.Contains(node);
-  const Peer& peer = peers_[node.value()];
-  // It has confirmed nothing yet, either.
-  if (!peer.has_spoken) return !uncounted_.Contains(node);
-  return peer.disk != 0 &&
-         peer.disk >= node_.log.entries().SessionOf(node).disk;
-}
-
-NodeSet Engine::Uncounted() const {
-  NodeSet uncounted;
-  for (const NodeId other : node_.others()) {
-    if (!Counts(other)) uncounted.Insert(other);
-  }
-  return uncounted;
 }
 
 }  // namespace distdb::raft

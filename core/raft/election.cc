@@ -98,7 +98,7 @@ void Engine::HurryAtFirst() {
   const bool has_heard = heard_at_ != Time() || node_.IsLeader();
   NodeSet up = NodeSet::Of(node_.self());
   for (const NodeId other : node_.others()) {
-    if (PeerOf(other).up) up.Insert(other);
+    if (node_.links.IsUp(other)) up.Insert(other);
   }
   if (node_.config.raft.first_wait > 0 && !has_heard &&
       node_.members().IsMajority(up)) {
@@ -129,12 +129,10 @@ void Engine::StepDown() {
   // Perhaps votes take longer here than others wait, as they go to disk.
   if (node_.soft.role == Role::kCandidate)
     failed_ = std::min(failed_ + 1, kFailedMax);
-  if (node_.IsLeader()) uncounted_ = Uncounted();
+  if (node_.IsLeader()) replication_.SetUncounted(replication_.Uncounted());
   // An heir may need as long to win as this node did. So may one that was thought to decline.
-  const auto is_late = [](const Peer& peer) { return peer.has_declined; };
-  if (heir_.has_value() ||
-      (node_.IsLeader() &&
-       std::any_of(peers_.begin(), peers_.end(), is_late))) {
+
+  if (heir_.has_value() || (node_.IsLeader() && !declined_.empty())) {
     RaisePatienceTo(patience_);
   }
   node_.soft.role = Role::kFollower;
@@ -238,18 +236,19 @@ void Engine::Lead(Effects& effects) {
   receiver_.Abort();
   failed_ = 0;
   node_.soft.term_start = node_.log.last_index() + 1;
-  round_ = confirmed_ = 0;
+  replication_.StartTerm();
+  confirmed_ = 0;
   readers_.clear();
   for (const NodeId other : node_.others()) {
-    Meet(other);
+    declined_.Erase(other);
   }
   told_commit_ = {node_.log.last_index(), node_.now};
   // With it all earlier entries are committed, and reads may begin.
-  Order({.term = node_.term(),
-         .life = 0,
-         .instance = {node_.config.epoch, node_.self(), Seq(0)},
-         .payload = Payload(std::string())},
-        effects);
+  replication_.Append({.term = node_.term(),
+                       .life = 0,
+                       .instance = {node_.config.epoch, node_.self(), Seq(0)},
+                       .payload = Payload(std::string())},
+                      effects);
   Speak(effects);
   HandOverAll(effects);
   if (reads_.readable < reads_.ticket) AskToRead(effects);
@@ -334,7 +333,7 @@ void Engine::HandleVoted(NodeId from, const Voted& voted, Effects& effects) {
   if (is_gone) return;
   votes_.Insert(from);
   // A node that votes counts. A new leader needs to know that before its first heartbeat.
-  uncounted_.Erase(from);
+  replication_.SetCounted(from, true);
   MaybeWin(effects);
 }
 

@@ -14,9 +14,7 @@
 namespace distdb::raft {
 
 Engine::Engine(const Config& config, WellFormed well_formed)
-    : node_(config),
-      well_formed_(well_formed),
-      peers_(static_cast<size_t>(config.nodes)) {}
+    : node_(config), well_formed_(well_formed) {}
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
     const Config& config, WellFormed well_formed,
@@ -57,15 +55,15 @@ void Engine::HandleTick(Time now, Effects& effects) {
   const bool is_needed =
       node_.IsLeader() && node_.log.commit_index() <= node_.log.durable_index();
   node_.wal.Tick(now, is_needed, effects);
-  if (node_.IsLeader() && now >= speak_at_) {
+  if (node_.IsLeader() && now >= replication_.heartbeat_at()) {
     const bool is_heard =
         Rarely(node_.config.rare_events, RareEvent::kLeadOn,
                {node_.config.epoch, node_.self(), Seq(node_.term())}) ||
-        IsHeard();
+        replication_.HasQuorum(patience_);
     // It takes no part where it has found out that its disk is an old copy.
     if (is_heard && !IsDiskStuck() && node_.hard.IsAdmitted()) {
       // This node may have been the last to have an entry, or be alone.
-      Compact(LeastMatch());
+      Compact(replication_.ReplicatedIndex());
       Speak(effects);
     } else {
       StepDown();
@@ -81,7 +79,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
     snapshotter_.MaybeStart(effects);  // It may have waited for that one.
   }
   if (node_.IsLeader()) {
-    SendAgain(effects);
+    replication_.RetryStalled(effects);
   } else if (now >= elect_at_) {
     AskForVotes(effects);
   }
@@ -107,9 +105,7 @@ void Engine::NotePause(Time now) {
   elect_at_ = put_off(elect_at_);
   node_.wal.NotePause(now);
   served_at_ = now;
-  for (Peer& peer : peers_) {
-    peer.heard_at = put_off(peer.heard_at + patience_) - patience_;
-  }
+  replication_.NotePause(now, patience_);
 }
 
 void Engine::HandleMessage(NodeId from, const Message& message,
@@ -145,13 +141,13 @@ void Engine::HandleMessage(NodeId from, const Message& message,
     case MessageKind::kAppend:
       return HandleAppend(from, message, effects);
     case MessageKind::kAppended:
-      return HandleAppended(from, ReadNumbers<Appended>(numbers), effects);
     case MessageKind::kDiffers:
-      return HandleDiffers(from, ReadNumbers<Differs>(numbers), effects);
+    case MessageKind::kHeard:
+    case MessageKind::kTaken:
+      return HandleAnswer(from, message, effects);
     case MessageKind::kHeartbeat:
       return HandleHeartbeat(from, message, effects);
-    case MessageKind::kHeard:
-      return HandleHeard(from, ReadNumbers<Heard>(numbers), effects);
+
     case MessageKind::kRead:
       return HandleRead(from, ReadNumbers<Read>(numbers), effects);
     case MessageKind::kReadAt:
@@ -159,8 +155,7 @@ void Engine::HandleMessage(NodeId from, const Message& message,
     case MessageKind::kSnapshot:
     case MessageKind::kPart:
       return HandlePart(from, message, effects);
-    case MessageKind::kTaken:
-      return HandleTaken(from, message, effects);
+
     default:
       return;
   }
@@ -195,29 +190,17 @@ void Engine::HandlePersistFailed(Token token, Effects&) {
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   DISTDB_CHECK(peer != node_.self(), "a channel is that of another node");
-  Peer& other = PeerOf(peer);
-  other.up = true;
   node_.links.SetLink(peer, true);
-  // What was under way to it is lost. If its disk does not count, it may be another one.
-  if (other.disk == 0) other.match = 0;
-  other.is_known = false;
-  other.next = other.match > 0 ? other.match + 1 : node_.soft.term_start;
-  other.refused = 0;
   sender_.CancelTo(peer);
-  other.way.Reopen();
-  other.wait = other.way.ResendInterval(node_.config);
-  if (node_.IsLeader()) {
-    speak_at_ = node_.now;
-    SendOne(peer, effects);
-  }
+  replication_.NoteLinkUp(peer, effects);
   HurryAtFirst();
 }
 
 void Engine::HandlePeerDown(NodeId peer) {
   DISTDB_CHECK(peer != node_.self(), "a channel is that of another node");
-  PeerOf(peer).up = false;
+
   node_.links.SetLink(peer, false);
-  PeerOf(peer).way.Reopen();
+
   sender_.CancelTo(peer);
   if (node_.soft.leader != peer) return;
   node_.soft.leader.reset();
@@ -225,22 +208,16 @@ void Engine::HandlePeerDown(NodeId peer) {
 }
 
 void Engine::HandleRoundTrip(NodeId peer, Duration time) {
-  PeerOf(peer).way.HearRoundTrip(time);
   node_.links.NoteRoundTrip(peer, time);
 }
 
 void Engine::HandleTransit(const Transit& transit) {
   DISTDB_CHECK(transit.peer != node_.self(),
                "a channel is that of another node");
-  Peer& peer = PeerOf(transit.peer);
-  const bool has_arrived = peer.way.sends() && !transit.to_peer;
-  peer.way.HearTransit(transit);
-  node_.links.NoteTransit(transit);
-  // It may take as long as ever to show progress.
-  if (has_arrived) {
-    peer.sent_at = node_.now;
-    sender_.NoteProgress(transit.peer);
+  if (node_.links.WayTo(transit.peer).sends() && !transit.to_peer) {
+    replication_.NoteArrived(transit.peer);
   }
+  node_.links.NoteTransit(transit);
   const bool has_all = !transit.to_peer && !transit.from_peer;
   if (node_.soft.leader == transit.peer && has_all)
     node_.proposals.NoteSent(node_.now);
@@ -297,7 +274,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
 Time Engine::NextDeadline() const {
   Time next = node_.wal.journal().NextDeadline();
   if (node_.IsLeader()) {
-    next = std::min(next, speak_at_);
+    next = std::min(next, replication_.heartbeat_at());
     const bool has_to_tend = heir_.has_value() ||
                              !node_.members().last().listeners.empty() ||
                              !node_.members().voters().Contains(node_.self());
@@ -305,12 +282,7 @@ Time Engine::NextDeadline() const {
       next = std::min(next,
                       told_commit_.at + node_.config.raft.heartbeat_interval);
     }
-    for (const NodeId other : node_.others()) {
-      const Peer& peer = peers_[other.value()];
-      if (peer.up && peer.match < node_.log.last_index() && !peer.way.sends()) {
-        next = std::min(next, peer.sent_at + peer.wait);
-      }
-    }
+    next = std::min(next, replication_.NextDeadline());
   } else {
     next = std::min(next, elect_at_);
   }
@@ -326,12 +298,11 @@ Time Engine::NextDeadline() const {
 }
 
 PeerView Engine::View(NodeId peer) const {
-  const Peer& other = peers_[peer.value()];
   // Of what is delivered here, it may lack what stands behind this.
-  const Index known = node_.IsLeader()            ? other.match
+  const Index known = node_.IsLeader()            ? replication_.MatchOf(peer)
                       : peer == node_.soft.leader ? node_.log.commit_index()
                                                   : 0;
-  return {.up = other.up,
+  return {.up = node_.links.IsUp(peer),
           .watermarks = node_.log.entries().WritesUpTo(
               std::max(known, node_.compactor.replicated_index()),
               node_.log.applied_index(), node_.log.applied_sessions())};
@@ -368,8 +339,7 @@ void Engine::Save(FieldWriter& writer) const { writer(*this); }
 void Engine::Load(FieldReader& reader) {
   reader(*this);
   const size_t nodes = static_cast<size_t>(node_.config.nodes);
-  const bool fits = peers_.size() == nodes &&
-                    node_.log.applied_sessions().size() == nodes &&
+  const bool fits = node_.log.applied_sessions().size() == nodes &&
                     node_.log.entries().sessions().size() == nodes &&
                     node_.log.entries().base() <= node_.log.applied_index() &&
                     node_.log.applied_index() <= node_.log.last_index() &&
@@ -395,7 +365,7 @@ void Engine::Compact(Index replicated) {
   }
   std::vector<Index> connected;
   for (const NodeId peer : node_.others() & node_.links.up()) {
-    if (node_.IsLeader()) connected.push_back(PeerOf(peer).match);
+    if (node_.IsLeader()) connected.push_back(replication_.MatchOf(peer));
   }
   node_.log.Compact(compactor.Shed(entries, applied, covered, connected));
 }
@@ -424,11 +394,6 @@ void Engine::InstallSnapshot(Effects& effects) {
   Acknowledge(/*again=*/true, effects);
 }
 
-void Engine::SendSnapshot(NodeId to, Effects& effects) {
-  PeerOf(to).sent_at = node_.now;
-  sender_.Send(to, effects);
-}
-
 void Engine::HandleLoaded(const Record& record, Effects& effects) {
   sender_.HandleLoaded(record, effects);
 }
@@ -436,20 +401,8 @@ void Engine::HandleLoaded(const Record& record, Effects& effects) {
 void Engine::HandleLoadFailed(Token token, Effects& effects) {
   if (token == Token(0)) return snapshotter_.Request(effects);
   if (const auto follower = sender_.HandleLoadFailed(token)) {
-    SendSnapshot(*follower, effects);
+    replication_.SendSnapshot(*follower, effects);
   }
-}
-
-void Engine::HandleTaken(NodeId from, const Message& message,
-                         Effects& effects) {
-  const auto taken = ReadNumbers<Taken>(message.digest);
-  if (!node_.IsLeader() || taken.term != node_.term())
-    return NoteTerm(taken.term, effects);
-  PeerOf(from).heard_at = node_.now;
-  if (!sender_.HandleTaken(from, message.instance.seq, taken.parts, effects))
-    return;
-  PeerOf(from).sent_at = node_.now;
-  PeerOf(from).wait = PeerOf(from).way.ResendInterval(node_.config);
 }
 
 void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
@@ -464,6 +417,153 @@ void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
   } else if (receiver_.HandlePart(from, message, effects)) {
     snapshotter_.WriteReceived(effects);
   }
+}
+
+void Engine::HandleAppend(NodeId from, const Message& message,
+                          Effects& effects) {
+  const auto append = ReadNumbers<Append>(message.digest);
+  if (!HearLeader(from, append.term, effects) || append.index == 0) return;
+  // A snapshot is about to void what stands here, and what came behind it.
+  if (receiver_.IsActive() && node_.wal.snapshots().IsEnding()) return;
+  const Index index = append.index;
+  bool is_new = false;
+  if (index >
+      node_.log.commit_index()) {  // What is committed is the same everywhere.
+    const Index before = index - 1;
+    if (before > node_.log.last_index() ||
+        node_.log.entries().TermAt(before) != append.previous_term) {
+      return Differ(from, index, effects);
+    }
+    is_new = !node_.log.entries().Holds(index) ||
+             node_.log.entries().TermAt(index) != append.entry_term;
+    // The room that is left is for the snapshot. Writes come again. What else is
+    // in the log is short, and reads may wait for it.
+    const bool is_write = message.instance.seq != Seq(0);
+    if (is_new && is_write && node_.wal.snapshots().IsMakingRoom()) {
+      return LearnCommit(append.commit, effects);
+    }
+    if (is_new) {
+      if (node_.log.entries().Holds(index)) {
+        node_.log.Truncate(index - 1);
+      }
+      node_.log.Append({.term = append.entry_term,
+                        .life = append.life,
+                        .instance = message.instance,
+                        .payload = message.payload},
+                       node_.term(), effects);
+    }
+    node_.log.NoteLeaderHas(index, append.entry_term);
+  }
+  if (!is_new) Acknowledge(/*again=*/true, effects);
+  LearnCommit(append.commit, effects);
+}
+
+void Engine::Differ(NodeId from, Index refused, Effects& effects) {
+  Index from_here = std::min(node_.log.last_index() + 1, refused - 1);
+  // Of a term that differs, all entries may.
+  if (from_here <= node_.log.last_index()) {
+    const Term term = node_.log.entries().TermAt(from_here);
+    while (from_here > node_.log.commit_index() + 1 &&
+           node_.log.entries().TermAt(from_here - 1) == term) {
+      --from_here;
+    }
+  }
+  node_.Send(NodeSet::Of(from),
+             Differs{.disk = node_.hard.DurableDisk(),
+                     .next = from_here,
+                     .refused = refused},
+             effects);
+}
+
+void Engine::Acknowledge(bool again, Effects& effects) {
+  if (!node_.soft.leader.has_value() || node_.IsLeader()) return;
+  Index index = std::min(node_.log.durable_index(), node_.log.matched_index());
+  if (index <= acknowledged_ && !again) return;
+  acknowledged_ = index;
+  node_.Send(NodeSet::Of(*node_.soft.leader),
+             Appended{.disk = node_.hard.DurableDisk(), .index = index},
+             effects);
+}
+
+void Engine::LearnCommit(Index commit, Effects& effects) {
+  if (node_.log.LearnCommit(commit)) {
+    served_at_ = node_.now;
+  }
+  Deliver(effects);
+}
+
+void Engine::Deliver(Effects& effects) {
+  const Index end =
+      std::min(node_.log.commit_index(), node_.log.durable_index());
+  if (node_.log.applied_index() >= end) return;
+  while (node_.log.applied_index() < end) {
+    const Entry& entry = node_.log.ApplyNext();
+    if (entry.IsWrite())
+      effects.delivered.push_back(DeliveryOf(node_.log.applied_index()));
+    if (entry.instance.origin != node_.self()) continue;
+    // Others take it for another machine than it was.
+    if (entry.BringsMachine()) node_.proposals.Close();
+    NoteOwn(&entry, effects);
+  }
+
+  FindReadable();
+  Compact(node_.compactor.replicated_index());
+}
+
+void Engine::HandleHeartbeat(NodeId from, const Message& message,
+                             Effects& effects) {
+  const auto told = ReadNumbers<raft::Heartbeat>(message.digest);
+  if (!HearLeader(from, told.term, effects)) return;
+  const NodeSet uncounted(uint64_t{told.uncounted_high} << 32 |
+                          told.uncounted_low);
+  replication_.SetUncounted(uncounted.Without(from));
+  is_leader_full_ = uncounted.Contains(from);
+  // Where that entry is the leader's, all before it are.
+  const Index index = told.commit;
+  node_.log.NoteLeaderHas(index, told.commit_term);
+  LearnCommit(index, effects);
+  Compact(message.instance.seq.value());
+  if (told.round == 0) return;
+  node_.Send(NodeSet::Of(from),
+             Heard{.disk = node_.hard.DurableDisk(),
+                   .round = told.round,
+                   .durable = node_.log.durable_index()},
+             effects);
+}
+
+void Engine::HandleAnswer(NodeId from, const Message& message,
+                          Effects& effects) {
+  // Every message of this mode has the term in the same place.
+  const Digest& numbers = message.digest;
+  const Term term = ReadNumbers<Taken>(numbers).term;
+  if (!node_.IsLeader() || term != node_.term()) {
+    return NoteTerm(term, effects);
+  }
+  if (message.kind == MessageKind::kAppended) {
+    const auto match =
+        replication_.HandleAppended(from, ReadNumbers<Appended>(numbers));
+    if (match == Replication::Match::kStale) return;
+    if (match == Replication::Match::kAdvanced) {
+      Compact(replication_.ReplicatedIndex());
+      MaybeCommit(effects);
+      MaybeHandOver(effects);
+    }
+    replication_.SendMore(from, effects);
+  } else if (message.kind == MessageKind::kDiffers) {
+    replication_.HandleDiffers(from, ReadNumbers<Differs>(numbers), effects);
+  } else if (message.kind == MessageKind::kTaken) {
+    replication_.HandleTaken(from, message.instance.seq,
+                             ReadNumbers<Taken>(numbers).parts, effects);
+  } else if (replication_.HandleHeard(from, ReadNumbers<Heard>(numbers),
+                                      effects)) {
+    ConfirmRounds(effects);
+  }
+}
+
+void Engine::MaybeCommit(Effects& effects) {
+  if (!replication_.MaybeCommit(effects)) return;
+  Deliver(effects);
+  MaybeSpeak(effects);
 }
 
 }  // namespace distdb::raft

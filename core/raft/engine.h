@@ -51,6 +51,7 @@
 #include "core/raft/node_state.h"
 #include "core/raft/notes.h"
 #include "core/raft/raft_log.h"
+#include "core/raft/replication.h"
 #include "core/raft/snapshot_receiver.h"
 #include "core/raft/snapshot_sender.h"
 #include "core/raft/snapshotter.h"
@@ -75,7 +76,7 @@ class Engine final : public Replicator {
 
   absl::Status Admission() const override;
   bool HasRoom() const override;
-  bool Counts(NodeId node) const override;
+  bool Counts(NodeId node) const override { return replication_.Counts(node); }
   InstanceId Propose(Payload payload, Effects& effects) override;
   uint64_t BeginRead() override;
   uint64_t ReadableUpTo() const override { return reads_.readable; }
@@ -129,11 +130,11 @@ class Engine final : public Replicator {
   // All that is not const. See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(node_, time_, has_ticked_, uncounted_, heard_at_, served_at_,
-            is_leader_full_, is_in_vain_, elect_at_, hurries_, draws_, votes_,
-            trip_, patience_, failed_, given_up_, hasty_, hasty_at_, heir_,
-            wanted_in_, told_commit_, peers_, acknowledged_, speak_at_, round_,
-            confirmed_, readers_, reads_, receiver_, snapshotter_, sender_);
+    archive(node_, time_, has_ticked_, heard_at_, served_at_, is_leader_full_,
+            is_in_vain_, elect_at_, hurries_, draws_, votes_, trip_, patience_,
+            failed_, given_up_, hasty_, hasty_at_, heir_, wanted_in_,
+            told_commit_, acknowledged_, confirmed_, readers_, reads_,
+            receiver_, snapshotter_, sender_, replication_, declined_);
   }
 
   // For an operator and for checkers.
@@ -156,8 +157,6 @@ class Engine final : public Replicator {
   absl::Status Recover(absl::Span<const Record> records,
                        std::vector<Delivery>& recovered);
 
-  Peer& PeerOf(NodeId node) { return peers_[node.value()]; }
-  const Peer& PeerOf(NodeId node) const { return peers_[node.value()]; }
   // Whether the disk has taken nothing for longer than a leader may.
   bool IsDiskStuck() const;
 
@@ -205,54 +204,24 @@ class Engine final : public Replicator {
   void HandleBlank(NodeId from, Effects& effects);
   // What the entry says that opens this node's session.
   Payload Opening() const;
-  void NoteDisk(NodeId from, uint32_t disk);
-  // The others of which this node says that they do not count.
-  NodeSet Uncounted() const;
-  // Whether what a node has on disk is less than it had told to have.
-  bool NoteLoss(NodeId from, const Heard& heard);
   // As its leader says.
   void LearnOfLoss(Effects& effects);
 
   // members.cc
   void ChangeTo(const Members& next, Effects& effects);
   bool HasMajority(const Members& next) const;
-  // A leader begins to talk to a node, or to another machine in its place.
-  void Meet(NodeId node);
   // Each heartbeat.
   void TendMembers(Effects& effects);
   void Retire(Effects& effects);
   void MaybeHandOver(Effects& effects);
   void HandleCampaign(NodeId from, const raft::Campaign& told, Effects&);
 
-  // replication.cc
-  // Puts an entry at the end of the log that this node leads.
-  void Order(Entry entry, Effects& effects);
-  Message MessageOf(Index index) const;
-  // Round 0 asks for no answer.
-  Message Heartbeat(uint64_t round) const;
-  bool MayFly(const Peer& peer) const;
-  // After how long without progress it is sent again what it lacks.
-  Duration WaitFor(const Peer& peer) const;
-  // As a leader: what a node answers, from this disk.
-  Peer& HearPeer(NodeId from, uint32_t disk);
-  void SendOne(NodeId to, Effects& effects);
-  void SendMore(NodeId to, Effects& effects);
   void HandleAppend(NodeId from, const Message& message, Effects& effects);
   void Differ(NodeId from, Index refused, Effects& effects);
-  void HandleDiffers(NodeId from, const Differs& differs, Effects& effects);
-  void HandleAppended(NodeId from, const Appended& appended, Effects& effects);
   void Acknowledge(bool again, Effects& effects);
   void LearnCommit(Index commit, Effects& effects);
-  // What a majority has reached, of what each node has.
-  uint64_t OfMajority(std::vector<uint64_t> reached) const;
-  void MaybeCommit(Effects& effects);
   void Deliver(Effects& effects);
   void HandleHeartbeat(NodeId from, const Message& message, Effects& effects);
-  // What all members have on disk.
-  Index LeastMatch() const;
-  // Whether a majority has spoken to its leader lately.
-  bool IsHeard() const;
-  void SendAgain(Effects& effects);
 
   // proposals.cc
   void TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
@@ -269,7 +238,6 @@ class Engine final : public Replicator {
 
   void Speak(Effects& effects);
   void MaybeSpeak(Effects& effects);
-  void HandleHeard(NodeId from, const Heard& heard, Effects& effects);
   void HandleRead(NodeId from, const Read& read, Effects& effects);
   void HandleReadAt(NodeId from, const ReadAt& read, Effects& effects);
   void ConfirmRounds(Effects& effects);
@@ -282,18 +250,18 @@ class Engine final : public Replicator {
   void Compact(Index replicated);
   void CompleteSnapshot(Effects& effects);
   void InstallSnapshot(Effects& effects);
-  void SendSnapshot(NodeId to, Effects& effects);
-  void HandleTaken(NodeId from, const Message& message, Effects& effects);
   void HandlePart(NodeId from, const Message& message, Effects& effects);
+
+  void HandleAnswer(NodeId from, const Message& message, Effects& effects);
+  void MaybeCommit(Effects& effects);
 
   NodeState node_;
   const WellFormed well_formed_;
   WallTime time_;  // Of the writes that it puts into the log.
   bool has_ticked_ = false;
 
-  NodeSet uncounted_;  // By the last word of a leader.
-  Time heard_at_;      // The leader, but for one that it hears in vain.
-  Time served_at_;     // When this node last had nothing to wait for from it.
+  Time heard_at_;   // The leader, but for one that it hears in vain.
+  Time served_at_;  // When this node last had nothing to wait for from it.
   bool is_leader_full_ = false;  // It makes room on its disk.
   bool is_in_vain_ = false;
   Time elect_at_ = kNever;  // But for a leader.
@@ -310,12 +278,8 @@ class Engine final : public Replicator {
   std::optional<Heir> heir_;  // As a leader.
   Term wanted_in_ = 0;        // Its leader wanted it to stand for that term.
   Mark told_commit_;          // As a leader: when it last tended the members.
-  std::vector<Peer> peers_;   // By node.
   Index acknowledged_ = 0;    // The leader has been told so.
-  Time speak_at_;             // As a leader.
 
-  // Rounds of heartbeats, by which a leader finds out whether it still leads.
-  uint64_t round_ = 0;
   uint64_t confirmed_ = 0;
   std::vector<Reader> readers_;
   OwnReads reads_;
@@ -323,6 +287,8 @@ class Engine final : public Replicator {
   Snapshotter snapshotter_{node_, &node_.wal.snapshots(), &node_.compactor,
                            &receiver_};
   SnapshotSender sender_{node_, &snapshotter_};
+  Replication replication_{node_, &node_.log, &sender_};
+  NodeSet declined_;
 };
 
 }  // namespace distdb::raft

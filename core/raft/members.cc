@@ -46,9 +46,9 @@ bool Engine::HasMajority(const Members& next) const {
   int there = 0;
   for (const NodeId node : next.voters) {
     const bool is_new = next.is_new_machine && next.changed == node;
-    const bool is_there =
-        node == node_.self() ||
-        (PeerOf(node).up && PeerOf(node).has_spoken && !is_new && Counts(node));
+    const bool is_there = node == node_.self() || (node_.links.IsUp(node) &&
+                                                   replication_.IsLive(node) &&
+                                                   !is_new && Counts(node));
     if (is_there) ++there;
   }
   return there > next.voters.size() / 2;
@@ -67,33 +67,24 @@ void Engine::ChangeTo(const Members& next, Effects& effects) {
   }
   if (next.is_new_machine) {
     if (next.changed == node_.self()) return Retire(effects);
-    Meet(next.changed);
-    uncounted_.Insert(next.changed);  // Until it is let in.
+    replication_.ResetProgress(next.changed);
+    declined_.Erase(next.changed);
+    replication_.SetCounted(next.changed, false);  // Until it is let in.
   }
   // An earlier release does not see that the entry is another one.
   node_.wal.AppendMembersMarker(next.number, effects);
-  Order({.term = node_.term(),
-         .life = 0,
-         .instance = {node_.config.epoch, next.changed, Seq(0)},
-         .payload = Payload(WriteMembers(next))},
-        effects);
-}
-
-void Engine::Meet(NodeId node) {
-  Peer& peer = PeerOf(node);
-  peer = {.up = peer.up,
-          .next = node_.soft.term_start,
-          .sent_at = node_.now,
-          .wait = peer.way.ResendInterval(node_.config),
-          .heard_at = node_.now,
-          .way = peer.way};
+  replication_.Append({.term = node_.term(),
+                       .life = 0,
+                       .instance = {node_.config.epoch, next.changed, Seq(0)},
+                       .payload = Payload(WriteMembers(next))},
+                      effects);
 }
 
 void Engine::TendMembers(Effects& effects) {
   const Index told =
       std::exchange(told_commit_, {node_.log.commit_index(), node_.now}).index;
   if (heir_.has_value() && node_.now >= heir_->until) {
-    PeerOf(heir_->node).has_declined = true;  // Perhaps its disk is full.
+    declined_.Insert(heir_->node);  // Perhaps its disk is full.
     heir_.reset();
   }
   if (heir_.has_value()) return MaybeHandOver(effects);
@@ -103,8 +94,8 @@ void Engine::TendMembers(Effects& effects) {
   if (!is_settled) return;
   if (!node_.members().voters().Contains(node_.self())) return Retire(effects);
   for (const NodeId listener : node_.members().last().listeners) {
-    const Peer& peer = PeerOf(listener);
-    if (!peer.up || peer.disk == 0 || !Counts(listener) || peer.match < told) {
+    if (!replication_.IsLive(listener) ||
+        replication_.MatchOf(listener) < told) {
       continue;
     }
     return ChangeTo(ListWithVoter(node_.members().last(), listener), effects);
@@ -116,10 +107,9 @@ void Engine::TendMembers(Effects& effects) {
 void Engine::Retire(Effects& effects) {
   std::optional<NodeId> best;
   for (const NodeId node : node_.members().voters().Without(node_.self())) {
-    const Peer& peer = PeerOf(node);
-    if (!peer.up || !peer.has_spoken || !Counts(node)) continue;
+    if (!replication_.IsLive(node)) continue;
     const auto rank = [this](NodeId each) {
-      return std::pair(!PeerOf(each).has_declined, PeerOf(each).match);
+      return std::pair(!declined_.Contains(each), replication_.MatchOf(each));
     };
     if (!best.has_value() || rank(node) > rank(*best)) best = node;
   }
@@ -133,7 +123,7 @@ void Engine::HandleLetLead(NodeId node, Effects& effects) {
                       raft::Campaign{.node = node.value()}, effects);
   }
   if (heir_.has_value() || !node_.others().Contains(node) ||
-      !node_.members().voters().Contains(node) || !PeerOf(node).up ||
+      !node_.members().voters().Contains(node) || !node_.links.IsUp(node) ||
       !Counts(node)) {
     return;
   }
@@ -142,7 +132,8 @@ void Engine::HandleLetLead(NodeId node, Effects& effects) {
 }
 
 void Engine::MaybeHandOver(Effects& effects) {
-  if (!heir_.has_value() || PeerOf(heir_->node).match < node_.log.last_index())
+  if (!heir_.has_value() ||
+      replication_.MatchOf(heir_->node) < node_.log.last_index())
     return;
   node_.Send(NodeSet::Of(heir_->node),
              raft::Campaign{.node = heir_->node.value(),

@@ -58,6 +58,10 @@ struct NodeState {
   // How long a large message or a snapshot may make no progress.
   Duration TransferTimeout() const { return 4 * config.resend_interval_max; }
 
+  // After a pause of this process, messages that have queued up are handled only
+  // after the next tick. This gives them a moment to arrive before `deadline`.
+  Time AfterPause(Time deadline, Time resumed_at) const;
+
   InstanceId Instance(Seq seq) const { return {config.epoch, self(), seq}; }
   // A message without a term gets the current one.
   template <typename Numbers>

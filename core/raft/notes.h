@@ -33,32 +33,6 @@ inline constexpr uint32_t kHastyMax = 12;
 // Entries that may be on their way to a node.
 inline constexpr Index kFlyingEntriesMax = 1024;
 
-// What this node knows of another one; all but `up` and `way` as its leader.
-struct Peer {
-  bool up = false;
-  uint32_t disk = 0;      // Of which it spoke last; see disk_.
-  uint32_t lost = 0;      // One that has less than it said; 0: none.
-  Index match = 0;        // It has all up to here on disk, as it said,
-  uint64_t told_in = 0;   // before this round began to be answered.
-  Index next = 1;         // To be sent next.
-  Index refused = 0;      // It lacks something before this; 0: not known.
-  bool is_known = false;  // Its log fits up to next - 1: entries may flow.
-  Index may_fly = kFlyingEntriesMax;  // So many may be on their way.
-  Time sent_at;             // When it was last sent an entry, or made progress,
-  Duration wait = 0;        // and how long it may take to make more.
-  bool has_spoken = false;  // To this node as its leader,
-  Time heard_at;            // and when it last did.
-  uint64_t round = 0;       // The last one that it has confirmed.
-  bool has_declined = false;  // It was to lead next, and did not stand.
-  Way way;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(up, disk, lost, match, told_in, next, refused, is_known, may_fly,
-            sent_at, wait, has_spoken, heard_at, round, has_declined, way);
-  }
-};
-
 // A node that asked its leader from where on it may read.
 struct Reader {
   NodeId node;

@@ -37,7 +37,7 @@ InstanceId Engine::Propose(Payload payload, Effects& effects) {
 Time Engine::HandOverAt() const {
   if (!node_.proposals.IsWaiting()) return kNever;
   if (node_.soft.leader.has_value() && !node_.IsLeader()) {
-    const Way& way = peers_[node_.soft.leader->value()].way;
+    const Way& way = node_.links.WayTo(*node_.soft.leader);
     if (way.sends()) return kNever;
     // It comes back as an entry, perhaps behind many others. But a leader that makes
     // room on its disk has not taken it.
@@ -117,12 +117,13 @@ void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
   // It says when it got its place, by the time of the log.
   const bool is_write = id.seq != Seq(0);
   const Timestamp time(static_cast<uint64_t>(time_.value()));
-  Order({.term = node_.term(),
-         .life = life,
-         .instance = id,
-         .payload = is_write ? Payload(WithTimestamp(payload.bytes(), time))
-                             : payload},
-        effects);
+  replication_.Append(
+      {.term = node_.term(),
+       .life = life,
+       .instance = id,
+       .payload =
+           is_write ? Payload(WithTimestamp(payload.bytes(), time)) : payload},
+      effects);
 }
 
 void Engine::NoteOwn(const Entry* last, Effects& effects) {

@@ -67,61 +67,26 @@ void Engine::MaybeSpeak(Effects& effects) {
       node_.HasCommittedInTerm() &&
       std::any_of(readers_.begin(), readers_.end(),
                   [](const Reader& reader) { return reader.round == 0; });
-  if (node_.IsLeader() && has_news && confirmed_ == round_) Speak(effects);
-}
-
-Message Engine::Heartbeat(uint64_t round) const {
-  NodeSet uncounted = Uncounted();
-  // Of itself it says so while it takes nothing new into the log.
-  if (node_.wal.snapshots().IsMakingRoom()) uncounted.Insert(node_.self());
-  return Tell(
-      raft::Heartbeat{
-          .term = node_.term(),
-          .commit_term = node_.log.entries().TermAt(node_.log.commit_index()),
-          .uncounted_high = static_cast<uint32_t>(uncounted.bits() >> 32),
-          .uncounted_low = static_cast<uint32_t>(uncounted.bits()),
-          .round = round,
-          .commit = node_.log.commit_index()},
-      {node_.config.epoch, node_.self(),
-       Seq(node_.compactor.replicated_index())});
+  if (node_.IsLeader() && has_news && confirmed_ == replication_.round())
+    Speak(effects);
 }
 
 void Engine::Speak(Effects& effects) {
-  ++round_;
-  speak_at_ = node_.now + node_.config.raft.heartbeat_interval;
+  replication_.SendHeartbeat(effects);
   if (node_.HasCommittedInTerm()) {
     for (Reader& reader : readers_) {
       if (reader.round != 0) continue;
-      reader.round = round_;
+      reader.round = replication_.round();
       reader.index = node_.log.commit_index();
     }
   }
-  if (!node_.others().empty())
-    effects.send.push_back({node_.others(), Heartbeat(round_)});
-  ConfirmRounds(effects);
-}
 
-void Engine::HandleHeard(NodeId from, const Heard& heard, Effects& effects) {
-  if (!node_.IsLeader() || heard.term != node_.term())
-    return NoteTerm(heard.term, effects);
-  Peer& peer = HearPeer(from, heard.disk);
-  if (NoteLoss(from, heard)) {
-    return node_.Send(NodeSet::Of(from), Denied{.lost_disk = heard.disk},
-                      effects);
-  }
-  if (heard.round <= peer.round || heard.round > round_) return;
-  peer.round = heard.round;
   ConfirmRounds(effects);
 }
 
 void Engine::ConfirmRounds(Effects& effects) {
-  if (round_ <= confirmed_) return;  // No other node is further.
-  std::vector<uint64_t> rounds;
-  for (const NodeId node : node_.members().voters()) {
-    const bool is_own = node == node_.self();
-    rounds.push_back(is_own ? round_ : Counts(node) ? PeerOf(node).round : 0);
-  }
-  const uint64_t confirmed = OfMajority(std::move(rounds));
+  if (replication_.round() <= confirmed_) return;  // No other node is further.
+  const uint64_t confirmed = replication_.ConfirmedRound();
   if (confirmed <= confirmed_) return;
   confirmed_ = confirmed;
   const auto is_confirmed = [&](const Reader& reader) {

@@ -1,345 +1,356 @@
-// How the leader's log gets to the others, and what is committed.
-//
-// An entry goes out as it is appended, while the disk is still busy with it, and
-// others behind it before it is acknowledged. A node takes an entry only where
-// its log is the leader's up to there. Else it says from where on to send again,
-// and the leader tries one entry at a time until one fits. Where that one is
-// gone, and the first that is left does not fit, it sends a snapshot.
-//
-// What a node acknowledges is on its disk, and as the leader has it. What a
-// majority has acknowledged is committed once that holds of an entry of the
-// leader's own term: an earlier one could still be overwritten.
+#include "core/raft/replication.h"
 
 #include <algorithm>
+#include <array>
+#include <cstdint>
 #include <functional>
 #include <utility>
-#include <vector>
 
-#include "core/raft/engine.h"
+#include "core/check.h"
 
 namespace distdb::raft {
 namespace {
 
-// A node drops all that follows a gap. So after one, only so many entries may be on their way to
-// it, and one more for each that it acknowledges.
-constexpr Index kFlyingAfterGap = 64;
+// A follower drops all entries after a gap. So the window shrinks to this after
+// one, and grows again by one for each acknowledged entry.
+constexpr Index kInFlightAfterGap = 64;
 
 }  // namespace
 
-// --- The leader ---
+// --- Majorities ---
 
-void Engine::Order(Entry entry, Effects& effects) {
-  node_.log.Append(std::move(entry), node_.term(), effects);
-  const Index index = node_.log.last_index();
-  NodeSet to;
-  for (const NodeId other : node_.others()) {
-    Peer& peer = PeerOf(other);
-    if (!peer.up || peer.next != index || !MayFly(peer)) continue;
-    if (!peer.is_known || peer.match + 1 == index) peer.sent_at = node_.now;
-    if (peer.is_known) ++peer.next;
-    peer.wait = std::max(peer.wait, WaitFor(peer));
-    to.Insert(other);
+bool Replication::Counts(NodeId node) const {
+  if (node == node_.self()) return node_.hard.IsAdmitted();
+  const Progress& progress = Of(node);
+  if (!node_.IsLeader() || !progress.has_answered) {
+    return !uncounted_.Contains(node);
   }
-  if (!to.empty()) effects.send.push_back({to, MessageOf(index)});
+  return progress.disk != 0 &&
+         progress.disk >= log_.entries().SessionOf(node).disk;
 }
 
-Message Engine::MessageOf(Index index) const {
-  const Entry& entry = node_.log.entries().At(index);
-  return Tell(Append{.term = node_.term(),
-                     .entry_term = entry.term,
-                     .previous_term = node_.log.entries().TermAt(index - 1),
-                     .life = entry.life,
-                     .index = index,
-                     .commit = node_.log.commit_index()},
-              entry.instance, entry.payload);
+NodeSet Replication::Uncounted() const {
+  return node_.others().Where([this](NodeId peer) { return !Counts(peer); });
 }
 
-bool Engine::MayFly(const Peer& peer) const {
-  if (!peer.is_known) return true;  // One at a time.
-  const Index has = std::max(peer.match, node_.log.entries().base());
-  return peer.next - has <= peer.may_fly &&
-         node_.log.entries().BytesBetween(has, peer.next - 1) <
-             node_.config.window_bytes_max;
-}
-
-Duration Engine::WaitFor(const Peer& peer) const {
-  const Index has = std::max(peer.match, node_.log.entries().base());
-  const Index sent = std::min(peer.is_known ? peer.next - 1 : peer.next,
-                              node_.log.last_index());
-  return peer.way.ResendInterval(
-      node_.config,
-      sent > has ? node_.log.entries().BytesBetween(has, sent) : 0);
-}
-
-void Engine::SendOne(NodeId to, Effects& effects) {
-  Peer& peer = PeerOf(to);
-  if (!peer.up || peer.next > node_.log.last_index()) return;
-  if (peer.next <= node_.log.entries().base()) {
-    const Index first = node_.log.entries().base() + 1;
-    const bool lacks_more = peer.refused != 0 && peer.refused <= first;
-    if (lacks_more || first > node_.log.last_index())
-      return SendSnapshot(to, effects);
-    peer.next = first;
+uint64_t Replication::ReachedByMajority(uint64_t own,
+                                        uint64_t Progress::*reached) const {
+  std::array<uint64_t, kNodesMax> values;
+  auto end = values.begin();
+  for (const NodeId voter : node_.members().voters()) {
+    *end++ = voter == node_.self() ? own
+             : Counts(voter)       ? Of(voter).*reached
+                                   : 0;
   }
-  peer.sent_at = node_.now;
-  peer.wait = std::max(peer.wait, WaitFor(peer));
-  effects.send.push_back({NodeSet::Of(to), MessageOf(peer.next)});
+  const auto nth = values.begin() + node_.members().Majority() - 1;
+  std::nth_element(values.begin(), nth, end, std::greater<>());
+  return *nth;
 }
 
-void Engine::SendMore(NodeId to, Effects& effects) {
-  Peer& peer = PeerOf(to);
-  if (peer.next <= node_.log.entries().base()) return SendOne(to, effects);
-  while (peer.next <= node_.log.last_index() && MayFly(peer)) {
-    effects.send.push_back({NodeSet::Of(to), MessageOf(peer.next)});
-    ++peer.next;
+bool Replication::MaybeCommit(Effects& effects) {
+  if (!node_.IsLeader()) return false;
+  const Index committed =
+      ReachedByMajority(log_.durable_index(), &Progress::match);
+  if (committed <= log_.commit_index()) return false;
+  if (committed < node_.soft.term_start) return false;
+  // Nodes whose clients are waiting do not have to wait for the next heartbeat.
+  NodeSet waiting;
+  for (Index index = log_.commit_index() + 1; index <= committed; ++index) {
+    const Entry& entry = log_.entries().At(index);
+    if (entry.life != 0) waiting.Insert(entry.instance.origin);
+    if (entry.ListsMembers()) waiting = waiting | node_.others();
   }
+  log_.Commit(committed);
+  waiting.Erase(node_.self());
+  if (!waiting.empty()) effects.send.push_back({waiting, HeartbeatMessage(0)});
+  return true;
 }
 
-Peer& Engine::HearPeer(NodeId from, uint32_t disk) {
-  NoteDisk(from, disk);
-  Peer& peer = PeerOf(from);
-  // It was cut off, and what it lacks was sent in vain.
-  const bool was_silent = node_.now - peer.heard_at >=
-                          std::max(peer.way.ResendInterval(node_.config),
-                                   2 * node_.config.raft.heartbeat_interval);
-  if (was_silent) {
-    peer.wait = peer.way.ResendInterval(node_.config);
-    peer.sent_at = std::max(peer.sent_at, node_.now - peer.wait);
-  }
-  peer.has_spoken = true;
-  peer.heard_at = node_.now;
-  return peer;
-}
-
-void Engine::HandleDiffers(NodeId from, const Differs& differs,
-                           Effects& effects) {
-  if (!node_.IsLeader() || differs.term != node_.term())
-    return NoteTerm(differs.term, effects);
-  Peer& peer = HearPeer(from, differs.disk);
-  // It answers an entry that was sent before the last news of it.
-  const Index refused = differs.refused;
-  const bool is_late =
-      peer.is_known ? refused >= peer.next : refused != peer.next;
-  // It goes back over all entries of one term, also over some that it has said to
-  // have as they are here.
-  const Index next = std::max(differs.next, peer.match + 1);
-  if (is_late || next >= refused) return;
-  if (peer.is_known && peer.next - next > kFlyingAfterGap) {
-    peer.may_fly = kFlyingAfterGap;
-  }
-  peer.is_known = false;
-  peer.next = next;
-  peer.refused = refused;
-  SendOne(from, effects);
-}
-
-void Engine::HandleAppended(NodeId from, const Appended& appended,
-                            Effects& effects) {
-  if (!node_.IsLeader() || appended.term != node_.term())
-    return NoteTerm(appended.term, effects);
-  Peer& peer = HearPeer(from, appended.disk);
-  if (appended.index < peer.match || appended.index > node_.log.last_index())
-    return;
-  if (appended.index > peer.match) {
-    peer.may_fly = std::min(peer.may_fly + (appended.index - peer.match),
-                            kFlyingEntriesMax);
-    peer.match = appended.index;
-    peer.told_in = round_;
-    peer.refused = 0;
-    peer.sent_at = node_.now;
-    peer.wait = WaitFor(peer);
-    sender_.NoteMatch(from, appended.index);
-    Compact(LeastMatch());
-    MaybeCommit(effects);
-    MaybeHandOver(effects);
-  }
-  if (!peer.is_known && peer.match < peer.next) return;  // An earlier answer.
-  peer.is_known = true;
-  peer.next = std::max(peer.next, peer.match + 1);
-  SendMore(from, effects);
-}
-
-Index Engine::LeastMatch() const {
-  Index least = node_.log.durable_index();
-  for (const NodeId other : node_.others()) {
-    least = std::min(least, peers_[other.value()].match);
+Index Replication::ReplicatedIndex() const {
+  Index least = log_.durable_index();
+  for (const NodeId peer : node_.others()) {
+    least = std::min(least, MatchOf(peer));
   }
   return least;
 }
 
-uint64_t Engine::OfMajority(std::vector<uint64_t> reached) const {
-  const auto last = reached.begin() + node_.members().Majority() - 1;
-  std::nth_element(reached.begin(), last, reached.end(), std::greater<>());
-  return *last;
+bool Replication::HasQuorum(Duration timeout) const {
+  const NodeSet active = node_.others().Where([&](NodeId peer) {
+    return Counts(peer) && node_.now - Of(peer).answered_at < timeout;
+  });
+  return node_.members().IsMajority(active.With(node_.self()));
 }
 
-void Engine::MaybeCommit(Effects& effects) {
+uint64_t Replication::ConfirmedRound() const {
+  return ReachedByMajority(round_, &Progress::round);
+}
+
+// --- Sending ---
+
+void Replication::StartTerm() {
+  round_ = 0;
+  for (const NodeId peer : node_.others()) ResetProgress(peer);
+}
+
+void Replication::ResetProgress(NodeId peer) {
+  Of(peer) = {.next = node_.soft.term_start,
+              .sent_at = node_.now,
+              .timeout = BaseTimeout(peer),
+              .answered_at = node_.now};
+}
+
+void Replication::Append(Entry entry, Effects& effects) {
+  DISTDB_CHECK(node_.IsLeader() && entry.term == node_.term(),
+               "only the leader of a term creates its entries");
+  log_.Append(std::move(entry), node_.term(), effects);
+  const Index index = log_.last_index();
+  NodeSet to;
+  for (const NodeId peer : node_.others() & node_.links.up()) {
+    Progress& progress = Of(peer);
+    if (progress.next != index || !HasWindow(progress)) continue;
+    if (!progress.is_pipelining || progress.match + 1 == index) {
+      progress.sent_at = node_.now;
+    }
+    if (progress.is_pipelining) ++progress.next;
+    progress.timeout = std::max(progress.timeout, TimeoutFor(peer));
+    to.Insert(peer);
+  }
+  if (!to.empty()) effects.send.push_back({to, AppendMessage(index)});
+}
+
+Message Replication::AppendMessage(Index index) const {
+  const Entry& entry = log_.entries().At(index);
+  return Tell(raft::Append{.term = node_.term(),
+                           .entry_term = entry.term,
+                           .previous_term = log_.entries().TermAt(index - 1),
+                           .life = entry.life,
+                           .index = index,
+                           .commit = log_.commit_index()},
+              entry.instance, entry.payload);
+}
+
+// Round 0 asks for no answer.
+Message Replication::HeartbeatMessage(uint64_t round) const {
+  NodeSet uncounted = Uncounted();
+  // The leader's own bit says that its disk is too full to take writes.
+  if (node_.wal.snapshots().IsMakingRoom()) uncounted.Insert(node_.self());
+  const Index commit = log_.commit_index();
+  return Tell(
+      Heartbeat{.term = node_.term(),
+                .commit_term = log_.entries().TermAt(commit),
+                .uncounted_high = static_cast<uint32_t>(uncounted.bits() >> 32),
+                .uncounted_low = static_cast<uint32_t>(uncounted.bits()),
+                .round = round,
+                .commit = commit},
+      node_.Instance(Seq(node_.compactor.replicated_index())));
+}
+
+void Replication::SendHeartbeat(Effects& effects) {
+  DISTDB_CHECK(node_.IsLeader(), "only a leader sends heartbeats");
+  ++round_;
+  heartbeat_at_ = node_.now + node_.config.raft.heartbeat_interval;
+  if (node_.others().empty()) return;
+  effects.send.push_back({node_.others(), HeartbeatMessage(round_)});
+}
+
+bool Replication::HasWindow(const Progress& progress) const {
+  if (!progress.is_pipelining) return true;
+  const Index from = std::max(progress.match, log_.entries().base());
+  return progress.next - from <= progress.in_flight_max &&
+         log_.entries().BytesBetween(from, progress.next - 1) <
+             node_.config.window_bytes_max;
+}
+
+// The timeout grows with the bytes in flight.
+Duration Replication::TimeoutFor(NodeId peer) const {
+  const Progress& progress = Of(peer);
+  const Log& log = log_.entries();
+  const Index from = std::max(progress.match, log.base());
+  const Index sent =
+      std::min(progress.next - (progress.is_pipelining ? 1 : 0), log.last());
+  return node_.links.WayTo(peer).ResendInterval(
+      node_.config, sent > from ? log.BytesBetween(from, sent) : 0);
+}
+
+void Replication::Probe(NodeId to, Effects& effects) {
+  Progress& progress = Of(to);
+  if (!node_.links.IsUp(to) || progress.next > log_.last_index()) return;
+  if (const Index first = log_.entries().base() + 1; progress.next < first) {
+    const bool was_rejected =
+        progress.rejected != 0 && progress.rejected <= first;
+    if (was_rejected || first > log_.last_index()) {
+      return SendSnapshot(to, effects);
+    }
+    progress.next = first;
+  }
+  progress.sent_at = node_.now;
+  progress.timeout = std::max(progress.timeout, TimeoutFor(to));
+  effects.send.push_back({NodeSet::Of(to), AppendMessage(progress.next)});
+}
+
+void Replication::SendMore(NodeId to, Effects& effects) {
+  Progress& progress = Of(to);
+  // The answer is older than the probe.
+  if (!progress.is_pipelining && progress.match < progress.next) return;
+  progress.is_pipelining = true;
+  progress.next = std::max(progress.next, progress.match + 1);
+  if (progress.next <= log_.entries().base()) return Probe(to, effects);
+  while (progress.next <= log_.last_index() && HasWindow(progress)) {
+    effects.send.push_back({NodeSet::Of(to), AppendMessage(progress.next++)});
+  }
+}
+
+void Replication::SendSnapshot(NodeId to, Effects& effects) {
+  Of(to).sent_at = node_.now;
+  sender_.Send(to, effects);
+}
+
+Time Replication::RetryAt(NodeId peer) const {
+  const Progress& progress = Of(peer);
+  if (progress.match >= log_.last_index() || node_.links.WayTo(peer).sends()) {
+    return kNever;
+  }
+  return progress.sent_at + progress.timeout;
+}
+
+Time Replication::NextDeadline() const {
+  Time next = heartbeat_at_;
+  for (const NodeId peer : node_.others() & node_.links.up()) {
+    next = std::min(next, RetryAt(peer));
+  }
+  return next;
+}
+
+void Replication::RetryStalled(Effects& effects) {
+  for (const NodeId peer : node_.others() & node_.links.up()) {
+    if (node_.now < RetryAt(peer)) continue;
+    Progress& progress = Of(peer);
+    progress.timeout =
+        std::min(2 * progress.timeout, node_.config.resend_interval_max);
+    if (std::exchange(progress.is_pipelining, false)) {
+      progress.next = progress.match + 1;
+    }
+    Probe(peer, effects);
+  }
+}
+
+// --- Answers ---
+
+void Replication::NoteDisk(Progress& progress, uint32_t disk) const {
+  if (disk == progress.lost_disk) disk = 0;
+  if (progress.disk == disk) return;
+  // What another disk has acknowledged is gone.
+  progress.disk = disk;
+  progress.match = progress.round = 0;
+  progress.is_pipelining = false;
+  progress.next =
+      std::max<Index>(1, std::min(progress.next, log_.last_index()));
+  progress.sent_at = node_.now;
+  progress.timeout = node_.config.resend_interval;
+}
+
+Replication::Progress& Replication::NoteAnswer(NodeId from, uint32_t disk) {
+  Progress& progress = Of(from);
+  NoteDisk(progress, disk);
+  // After a partition, the backoff says nothing about the follower's speed.
+  const Duration timeout = BaseTimeout(from);
+  if (node_.now - progress.answered_at >=
+      std::max(timeout, 2 * node_.config.raft.heartbeat_interval)) {
+    progress.timeout = timeout;
+    progress.sent_at = std::max(progress.sent_at, node_.now - timeout);
+  }
+  progress.has_answered = true;
+  progress.answered_at = node_.now;
+  return progress;
+}
+
+Replication::Match Replication::HandleAppended(NodeId from,
+                                               const Appended& appended) {
+  Progress& progress = NoteAnswer(from, appended.disk);
+  const Index index = appended.index;
+  if (index < progress.match || index > log_.last_index()) return Match::kStale;
+  if (index == progress.match) return Match::kSame;
+  progress.in_flight_max =
+      std::min(progress.in_flight_max + (index - progress.match), kInFlightMax);
+  progress.match = index;
+  progress.match_round = round_;
+  progress.rejected = 0;
+  progress.sent_at = node_.now;
+  progress.timeout = TimeoutFor(from);
+  sender_.NoteMatch(from, index);
+  return Match::kAdvanced;
+}
+
+void Replication::HandleDiffers(NodeId from, const Differs& differs,
+                                Effects& effects) {
+  Progress& progress = NoteAnswer(from, differs.disk);
+  const Index rejected = differs.refused;
+  const bool is_stale = progress.is_pipelining ? rejected >= progress.next
+                                               : rejected != progress.next;
+  // The hint skips a whole term, which may include entries that are known to match.
+  const Index next = std::max(differs.next, progress.match + 1);
+  if (is_stale || next >= rejected) return;
+  if (progress.is_pipelining && progress.next - next > kInFlightAfterGap) {
+    progress.in_flight_max = kInFlightAfterGap;
+  }
+  progress.is_pipelining = false;
+  progress.next = next;
+  progress.rejected = rejected;
+  Probe(from, effects);
+}
+
+bool Replication::HandleHeard(NodeId from, const Heard& heard,
+                              Effects& effects) {
+  Progress& progress = NoteAnswer(from, heard.disk);
+  // A follower that has less than it acknowledged before runs on an old copy.
+  const bool has_regressed =
+      heard.round > progress.match_round && heard.durable < progress.match;
+  if (heard.disk != 0 && (has_regressed || heard.disk == progress.lost_disk)) {
+    progress.lost_disk = heard.disk;
+    NoteDisk(progress, heard.disk);
+    node_.Send(NodeSet::Of(from), Denied{.lost_disk = heard.disk}, effects);
+    return false;
+  }
+  if (heard.round <= progress.round || heard.round > round_) return false;
+  progress.round = heard.round;
+  return true;
+}
+
+void Replication::HandleTaken(NodeId from, Seq number, uint64_t parts,
+                              Effects& effects) {
+  Progress& progress = Of(from);
+  progress.answered_at = node_.now;
+  if (!sender_.HandleTaken(from, number, parts, effects)) return;
+  progress.sent_at = node_.now;
+  progress.timeout = BaseTimeout(from);
+}
+
+// --- Links ---
+
+void Replication::NoteLinkUp(NodeId peer, Effects& effects) {
+  Progress& progress = Of(peer);
+  // All that was in flight is lost. Generation 0 may be yet another disk by now.
+  if (progress.disk == 0) progress.match = 0;
+  progress.is_pipelining = false;
+  progress.next =
+      progress.match > 0 ? progress.match + 1 : node_.soft.term_start;
+  progress.rejected = 0;
+  progress.timeout = BaseTimeout(peer);
   if (!node_.IsLeader()) return;
-  std::vector<Index> have;
-  for (const NodeId node : node_.members().voters()) {
-    const bool is_own = node == node_.self();
-    have.push_back(is_own         ? node_.log.durable_index()
-                   : Counts(node) ? PeerOf(node).match
-                                  : 0);
-  }
-  const Index committed = OfMajority(std::move(have));
-  if (committed <= node_.log.commit_index()) return;
-  if (committed < node_.soft.term_start) return;
-  // Who has clients that wait hears of it at once.
-  NodeSet wait;
-  for (Index index = node_.log.commit_index() + 1; index <= committed;
-       ++index) {
-    const Entry& entry = node_.log.entries().At(index);
-    if (entry.life != 0) wait.Insert(entry.instance.origin);
-    if (entry.ListsMembers()) wait = wait | node_.others();
-  }
-  node_.log.Commit(committed);
-  wait = wait.Without(node_.self());
-  if (!wait.empty()) effects.send.push_back({wait, Heartbeat(0)});
-  Deliver(effects);
-  MaybeSpeak(effects);
+  heartbeat_at_ = node_.now;
+  Probe(peer, effects);
 }
 
-bool Engine::IsHeard() const {
-  NodeSet heard = NodeSet::Of(node_.self());
-  for (const NodeId other : node_.others()) {
-    // Who does not count keeps no leader that can commit nothing.
-    if (Counts(other) &&
-        node_.now - peers_[other.value()].heard_at < patience_) {
-      heard.Insert(other);
-    }
+void Replication::NoteArrived(NodeId peer) {
+  Of(peer).sent_at = node_.now;
+  sender_.NoteProgress(peer);
+}
+
+void Replication::NotePause(Time now, Duration timeout) {
+  for (Progress& progress : progress_) {
+    progress.answered_at =
+        node_.AfterPause(progress.answered_at + timeout, now) - timeout;
   }
-  return node_.members().IsMajority(heard);
-}
-
-void Engine::SendAgain(Effects& effects) {
-  for (const NodeId other : node_.others()) {
-    Peer& peer = PeerOf(other);
-    if (!peer.up || peer.match >= node_.log.last_index() || peer.way.sends() ||
-        node_.now < peer.sent_at + peer.wait) {
-      continue;
-    }
-    peer.wait = std::min(2 * peer.wait, node_.config.resend_interval_max);
-    if (peer.is_known) {
-      peer.is_known = false;
-      peer.next = peer.match + 1;
-    }
-    SendOne(other, effects);
-  }
-}
-
-// --- The others ---
-
-void Engine::HandleAppend(NodeId from, const Message& message,
-                          Effects& effects) {
-  const auto append = ReadNumbers<Append>(message.digest);
-  if (!HearLeader(from, append.term, effects) || append.index == 0) return;
-  // A snapshot is about to void what stands here, and what came behind it.
-  if (receiver_.IsActive() && node_.wal.snapshots().IsEnding()) return;
-  const Index index = append.index;
-  bool is_new = false;
-  if (index >
-      node_.log.commit_index()) {  // What is committed is the same everywhere.
-    const Index before = index - 1;
-    if (before > node_.log.last_index() ||
-        node_.log.entries().TermAt(before) != append.previous_term) {
-      return Differ(from, index, effects);
-    }
-    is_new = !node_.log.entries().Holds(index) ||
-             node_.log.entries().TermAt(index) != append.entry_term;
-    // The room that is left is for the snapshot. Writes come again. What else is
-    // in the log is short, and reads may wait for it.
-    const bool is_write = message.instance.seq != Seq(0);
-    if (is_new && is_write && node_.wal.snapshots().IsMakingRoom()) {
-      return LearnCommit(append.commit, effects);
-    }
-    if (is_new) {
-      if (node_.log.entries().Holds(index)) {
-        node_.log.Truncate(index - 1);
-      }
-      node_.log.Append({.term = append.entry_term,
-                        .life = append.life,
-                        .instance = message.instance,
-                        .payload = message.payload},
-                       node_.term(), effects);
-    }
-    node_.log.NoteLeaderHas(index, append.entry_term);
-  }
-  if (!is_new) Acknowledge(/*again=*/true, effects);
-  LearnCommit(append.commit, effects);
-}
-
-void Engine::Differ(NodeId from, Index refused, Effects& effects) {
-  Index from_here = std::min(node_.log.last_index() + 1, refused - 1);
-  // Of a term that differs, all entries may.
-  if (from_here <= node_.log.last_index()) {
-    const Term term = node_.log.entries().TermAt(from_here);
-    while (from_here > node_.log.commit_index() + 1 &&
-           node_.log.entries().TermAt(from_here - 1) == term) {
-      --from_here;
-    }
-  }
-  node_.Send(NodeSet::Of(from),
-             Differs{.disk = node_.hard.DurableDisk(),
-                     .next = from_here,
-                     .refused = refused},
-             effects);
-}
-
-void Engine::Acknowledge(bool again, Effects& effects) {
-  if (!node_.soft.leader.has_value() || node_.IsLeader()) return;
-  Index index = std::min(node_.log.durable_index(), node_.log.matched_index());
-  if (index <= acknowledged_ && !again) return;
-  acknowledged_ = index;
-  node_.Send(NodeSet::Of(*node_.soft.leader),
-             Appended{.disk = node_.hard.DurableDisk(), .index = index},
-             effects);
-}
-
-void Engine::LearnCommit(Index commit, Effects& effects) {
-  if (node_.log.LearnCommit(commit)) {
-    served_at_ = node_.now;
-  }
-  Deliver(effects);
-}
-
-void Engine::Deliver(Effects& effects) {
-  const Index end =
-      std::min(node_.log.commit_index(), node_.log.durable_index());
-  if (node_.log.applied_index() >= end) return;
-  while (node_.log.applied_index() < end) {
-    const Entry& entry = node_.log.ApplyNext();
-    if (entry.IsWrite())
-      effects.delivered.push_back(DeliveryOf(node_.log.applied_index()));
-    if (entry.instance.origin != node_.self()) continue;
-    // Others take it for another machine than it was.
-    if (entry.BringsMachine()) node_.proposals.Close();
-    NoteOwn(&entry, effects);
-  }
-
-  FindReadable();
-  Compact(node_.compactor.replicated_index());
-}
-
-void Engine::HandleHeartbeat(NodeId from, const Message& message,
-                             Effects& effects) {
-  const auto told = ReadNumbers<raft::Heartbeat>(message.digest);
-  if (!HearLeader(from, told.term, effects)) return;
-  const NodeSet uncounted(uint64_t{told.uncounted_high} << 32 |
-                          told.uncounted_low);
-  uncounted_ = uncounted.Without(from);
-  is_leader_full_ = uncounted.Contains(from);
-  // Where that entry is the leader's, all before it are.
-  const Index index = told.commit;
-  node_.log.NoteLeaderHas(index, told.commit_term);
-  LearnCommit(index, effects);
-  Compact(message.instance.seq.value());
-  if (told.round == 0) return;
-  node_.Send(NodeSet::Of(from),
-             Heard{.disk = node_.hard.DurableDisk(),
-                   .round = told.round,
-                   .durable = node_.log.durable_index()},
-             effects);
 }
 
 }  // namespace distdb::raft
