@@ -137,7 +137,7 @@ void Engine::StepDown() {
   }
   node_.soft.role = Role::kFollower;
   node_.soft.leader.reset();
-  readers_.clear();
+  reads_.DropRequests();
   sender_.Cancel();
   heir_.reset();
   WaitForLeader();
@@ -237,8 +237,8 @@ void Engine::Lead(Effects& effects) {
   failed_ = 0;
   node_.soft.term_start = node_.log.last_index() + 1;
   replication_.StartTerm();
-  confirmed_ = 0;
-  readers_.clear();
+
+  reads_.DropRequests();
   for (const NodeId other : node_.others()) {
     declined_.Erase(other);
   }
@@ -249,9 +249,9 @@ void Engine::Lead(Effects& effects) {
                        .instance = {node_.config.epoch, node_.self(), Seq(0)},
                        .payload = Payload(std::string())},
                       effects);
-  Speak(effects);
+  reads_.StartRound(effects);
   HandOverAll(effects);
-  if (reads_.readable < reads_.ticket) AskToRead(effects);
+  reads_.NoteNewLeader(effects);
 }
 
 // --- The voters ---
@@ -369,7 +369,7 @@ bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
   acknowledged_ = 0;
   node_.proposals.SetRetryInterval(node_.RetryInterval());
   HandOverAll(effects);
-  if (reads_.readable < reads_.ticket) AskToRead(effects);
+  reads_.NoteNewLeader(effects);
   return true;
 }
 

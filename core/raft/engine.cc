@@ -64,7 +64,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
     if (is_heard && !IsDiskStuck() && node_.hard.IsAdmitted()) {
       // This node may have been the last to have an entry, or be alone.
       Compact(replication_.ReplicatedIndex());
-      Speak(effects);
+      reads_.StartRound(effects);
     } else {
       StepDown();
     }
@@ -89,10 +89,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
                  node_.config.resend_interval_max));
     HandOverAll(effects);
   }
-  const bool is_overdue = reads_.readable < reads_.ticket &&
-                          now >= reads_.sent_at + node_.RetryInterval();
-  if (node_.proposals.is_open() && (reads_.is_wanted || is_overdue))
-    AskToRead(effects);
+  reads_.Tick(effects);
 }
 
 void Engine::NotePause(Time now) {
@@ -149,7 +146,7 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       return HandleHeartbeat(from, message, effects);
 
     case MessageKind::kRead:
-      return HandleRead(from, ReadNumbers<Read>(numbers), effects);
+      return reads_.HandleRequest(from, ReadNumbers<Read>(numbers), effects);
     case MessageKind::kReadAt:
       return HandleReadAt(from, ReadNumbers<ReadAt>(numbers), effects);
     case MessageKind::kSnapshot:
@@ -289,10 +286,7 @@ Time Engine::NextDeadline() const {
   next = std::min(next, HandOverAt());
   if (!node_.wal.snapshots().IsEnding())
     next = std::min(next, receiver_.AbortAt());
-  if (node_.proposals.is_open() && reads_.is_wanted) return node_.now;
-  if (node_.proposals.is_open() && reads_.readable < reads_.ticket) {
-    next = std::min(next, reads_.sent_at + node_.RetryInterval());
-  }
+  next = std::min(next, reads_.NextDeadline());
   // A wait may have ended as it became shorter: another leader is not as far away.
   return std::max(next, node_.now);
 }
@@ -389,7 +383,7 @@ void Engine::InstallSnapshot(Effects& effects) {
                         .entries = std::move(snapshot.entries)};
     node_.log.Install(snapshot.metadata);
     NoteOwn(nullptr, effects);
-    FindReadable();
+    reads_.Release();
   }
   Acknowledge(/*again=*/true, effects);
 }
@@ -506,7 +500,7 @@ void Engine::Deliver(Effects& effects) {
     NoteOwn(&entry, effects);
   }
 
-  FindReadable();
+  reads_.Release();
   Compact(node_.compactor.replicated_index());
 }
 
@@ -556,14 +550,22 @@ void Engine::HandleAnswer(NodeId from, const Message& message,
                              ReadNumbers<Taken>(numbers).parts, effects);
   } else if (replication_.HandleHeard(from, ReadNumbers<Heard>(numbers),
                                       effects)) {
-    ConfirmRounds(effects);
+    reads_.GrantConfirmed(effects);
   }
 }
 
 void Engine::MaybeCommit(Effects& effects) {
   if (!replication_.MaybeCommit(effects)) return;
   Deliver(effects);
-  MaybeSpeak(effects);
+  reads_.MaybeStartRound(effects);
+}
+
+void Engine::HandleReadAt(NodeId from, const ReadAt& read, Effects& effects) {
+  if (!HearLeader(from, read.term, effects) ||
+      read.life != node_.proposals.session())
+    return;
+  LearnCommit(read.commit, effects);
+  reads_.HandleGrant(read.ticket, read.commit);
 }
 
 }  // namespace distdb::raft

@@ -51,6 +51,7 @@
 #include "core/raft/node_state.h"
 #include "core/raft/notes.h"
 #include "core/raft/raft_log.h"
+#include "core/raft/read_index.h"
 #include "core/raft/replication.h"
 #include "core/raft/snapshot_receiver.h"
 #include "core/raft/snapshot_sender.h"
@@ -78,8 +79,8 @@ class Engine final : public Replicator {
   bool HasRoom() const override;
   bool Counts(NodeId node) const override { return replication_.Counts(node); }
   InstanceId Propose(Payload payload, Effects& effects) override;
-  uint64_t BeginRead() override;
-  uint64_t ReadableUpTo() const override { return reads_.readable; }
+  uint64_t BeginRead() override { return reads_.Begin(); }
+  uint64_t ReadableUpTo() const override { return reads_.readable(); }
 
   void NoteTime(WallTime time) override { time_ = time; }
   void HandleTick(Time now, Effects& effects) override;
@@ -133,8 +134,8 @@ class Engine final : public Replicator {
     archive(node_, time_, has_ticked_, heard_at_, served_at_, is_leader_full_,
             is_in_vain_, elect_at_, hurries_, draws_, votes_, trip_, patience_,
             failed_, given_up_, hasty_, hasty_at_, heir_, wanted_in_,
-            told_commit_, acknowledged_, confirmed_, readers_, reads_,
-            receiver_, snapshotter_, sender_, replication_, declined_);
+            told_commit_, acknowledged_, receiver_, snapshotter_, sender_,
+            replication_, declined_, reads_);
   }
 
   // For an operator and for checkers.
@@ -236,16 +237,7 @@ class Engine final : public Replicator {
   // by a snapshot.
   void NoteOwn(const Entry* last, Effects& effects);
 
-  void Speak(Effects& effects);
-  void MaybeSpeak(Effects& effects);
-  void HandleRead(NodeId from, const Read& read, Effects& effects);
   void HandleReadAt(NodeId from, const ReadAt& read, Effects& effects);
-  void ConfirmRounds(Effects& effects);
-  void AskToRead(Effects& effects);
-  void NoteReader(NodeId node, uint32_t life, uint64_t ticket,
-                  Effects& effects);
-  void NoteAnswer(uint64_t ticket, Index index);
-  void FindReadable();
 
   void Compact(Index replicated);
   void CompleteSnapshot(Effects& effects);
@@ -280,15 +272,13 @@ class Engine final : public Replicator {
   Mark told_commit_;          // As a leader: when it last tended the members.
   Index acknowledged_ = 0;    // The leader has been told so.
 
-  uint64_t confirmed_ = 0;
-  std::vector<Reader> readers_;
-  OwnReads reads_;
   SnapshotReceiver receiver_{node_, &node_.wal.snapshots()};
   Snapshotter snapshotter_{node_, &node_.wal.snapshots(), &node_.compactor,
                            &receiver_};
   SnapshotSender sender_{node_, &snapshotter_};
   Replication replication_{node_, &node_.log, &sender_};
   NodeSet declined_;
+  ReadIndex reads_{node_, &replication_};
 };
 
 }  // namespace distdb::raft

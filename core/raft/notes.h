@@ -33,45 +33,6 @@ inline constexpr uint32_t kHastyMax = 12;
 // Entries that may be on their way to a node.
 inline constexpr Index kFlyingEntriesMax = 1024;
 
-// A node that asked its leader from where on it may read.
-struct Reader {
-  NodeId node;
-  uint32_t life = 0;
-  uint64_t ticket = 0;
-  uint64_t round = 0;  // That must be confirmed; 0: not begun.
-  Index index = 0;     // What had been committed when it began.
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(node, life, ticket, round, index);
-  }
-};
-
-// Once all up to `index` is applied, reads up to `ticket` may be served.
-struct ReadPermit {
-  uint64_t ticket = 0;
-  Index index = 0;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(ticket, index);
-  }
-};
-
-// The reads of this node's clients have tickets, ascending.
-struct OwnReads {
-  uint64_t ticket = 0;  // The last one for which the leader was asked.
-  bool is_wanted = false;
-  uint64_t readable = 0;
-  std::vector<ReadPermit> answers;
-  Time sent_at;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(ticket, is_wanted, readable, answers, sent_at);
-  }
-};
-
 // So much was committed then.
 struct Mark {
   Index index = 0;
