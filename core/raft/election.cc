@@ -47,51 +47,11 @@
 namespace distdb::raft {
 namespace {
 
-// Round trips that an election may take.
-constexpr Duration kTripsMax = 4;
 constexpr Duration kPatienceMax = 4 * kSecond;
-constexpr Duration kHastyTime = 60 * kSecond;
-constexpr uint32_t kHurries = 4;
 // A leader may commit nothing for so many time-outs, and for kPatienceMax.
 constexpr int kTimeoutsInVain = 4;
 
 }  // namespace
-
-Duration Engine::Draw(Duration from) {
-  // Differs from node to node and from time to time, and from nothing else.
-  const uint64_t number = Mix64(Mix64(node_.self().value() + 1) + ++draws_);
-  return from + static_cast<Duration>(number % static_cast<uint64_t>(from));
-}
-
-Duration Engine::Patience(Duration least) const {
-  const Duration first = std::max(Silence(), least);
-  return std::min(first << failed_, std::max(first, kPatienceMax));
-}
-
-void Engine::RaisePatienceTo(Duration patience) {
-  while (Patience(0) < patience && failed_ < kFailedMax) ++failed_;
-}
-
-Duration Engine::Silence() const {
-  const Duration least = node_.config.raft.election_timeout;
-  return std::min(least << hasty_, std::max(least, kPatienceMax));
-}
-
-void Engine::NoteHaste(Term term) {
-  if (given_up_ != 0 && term <= given_up_) {
-    given_up_ = 0;
-    hasty_ = std::min(hasty_ + 1, kHastyMax);
-    hasty_at_ = node_.now;
-  } else if (hasty_ > 0 && node_.now - hasty_at_ >= kHastyTime) {
-    --hasty_;
-    hasty_at_ = node_.now;
-  }
-}
-
-void Engine::Hurry(Duration wait) {
-  hurries_ = kHurries;
-  elect_at_ = std::min(elect_at_, node_.now + Draw(wait));
-}
 
 void Engine::HurryAtFirst() {
   // A leader would speak up at once.
@@ -102,19 +62,19 @@ void Engine::HurryAtFirst() {
   }
   if (node_.config.raft.first_wait > 0 && !has_heard &&
       node_.members().IsMajority(up)) {
-    Hurry(node_.config.raft.first_wait);
+    timer_.Hurry(node_.config.raft.first_wait);
   }
 }
 
 void Engine::WaitForLeader() {
   const bool is_asking = node_.hard.disk() == 0 && IsBlank();
-  elect_at_ =
-      node_.now + Draw(is_asking ? node_.config.resend_interval : Patience(0));
+  timer_.Restart(is_asking ? node_.config.resend_interval
+                           : timer_.ElectionTimeout(0));
 }
 
 bool Engine::HearsLeader() const {
-  return node_.IsLeader() ||
-         (node_.soft.leader.has_value() && node_.now - heard_at_ < Silence());
+  return node_.IsLeader() || (node_.soft.leader.has_value() &&
+                              node_.now - heard_at_ < timer_.LeaderTimeout());
 }
 
 void Engine::NoteTerm(Term term, Effects& effects) {
@@ -127,13 +87,12 @@ void Engine::NoteTerm(Term term, Effects& effects) {
 
 void Engine::StepDown() {
   // Perhaps votes take longer here than others wait, as they go to disk.
-  if (node_.soft.role == Role::kCandidate)
-    failed_ = std::min(failed_ + 1, kFailedMax);
+  if (node_.soft.role == Role::kCandidate) timer_.NoteFailure();
   if (node_.IsLeader()) replication_.SetUncounted(replication_.Uncounted());
   // An heir may need as long to win as this node did. So may one that was thought to decline.
 
   if (heir_.has_value() || (node_.IsLeader() && !declined_.empty())) {
-    RaisePatienceTo(patience_);
+    timer_.BackOffTo(timer_.campaign_timeout());
   }
   node_.soft.role = Role::kFollower;
   node_.soft.leader.reset();
@@ -146,35 +105,34 @@ void Engine::StepDown() {
 // --- The candidate ---
 
 void Engine::AskForVotes(Effects& effects) {
-  const bool hurries = hurries_ > 0;
+  const bool hurries = timer_.is_hurrying();
   const bool awaits_ballot = hurries && node_.soft.role == Role::kCandidate;
   if ((awaits_ballot ||
        (node_.wal.slow_sync() > 0 && !node_.soft.leader.has_value())) &&
       !node_.wal.IsBallotDurable()) {
     // Its own vote is on its way to the disk, and so may be those of others.
-    elect_at_ = node_.now + Draw(node_.config.raft.heartbeat_interval);
+    timer_.Restart(node_.config.raft.heartbeat_interval);
     return;
   }
   const InstanceId about{node_.config.epoch, node_.self(), Seq(node_.term())};
   // Once, or it might never go on to another term.
-  if (node_.soft.role == Role::kCandidate && failed_ == 0 &&
+  if (node_.soft.role == Role::kCandidate && !timer_.has_failed() &&
       Rarely(node_.config.rare_events, RareEvent::kWantVotesAgain, about)) {
-    ++failed_;
-    elect_at_ = node_.now + Draw(patience_);
+    timer_.NoteFailure();
+    timer_.Restart(timer_.campaign_timeout());
     return WantVotes(effects);
   }
   // Else it follows that one until there is a better one, or no more word of it.
   if (!std::exchange(is_in_vain_, false)) {
-    if (node_.soft.leader.has_value()) given_up_ = node_.term();
+    if (node_.soft.leader.has_value()) timer_.NoteLeaderGivenUp();
     node_.soft.leader.reset();
   }
   if (node_.soft.role == Role::kCandidate && !hurries) {
-    failed_ = std::min(failed_ + 1, kFailedMax);
+    timer_.NoteFailure();
   }
   WaitForLeader();
   if (hurries) {
-    --hurries_;
-    elect_at_ = node_.now + Draw(node_.config.raft.heartbeat_interval);
+    timer_.UseHurriedAttempt();
   }
   if (IsDiskStuck() || node_.wal.journal().full())
     return;  // It could not even vote.
@@ -185,7 +143,7 @@ void Engine::AskForVotes(Effects& effects) {
   trip_ = 0;
   // Once, too: who cannot win would keep raising the term of those who can.
   const bool stands_at_once =
-      node_.term() > 0 && failed_ == 0 &&
+      node_.term() > 0 && !timer_.has_failed() &&
       Rarely(node_.config.rare_events, RareEvent::kStandAtOnce, about);
   if (node_.members().IsMajority(votes_) || stands_at_once)
     return Campaign(effects);
@@ -200,12 +158,7 @@ void Engine::AskForVotes(Effects& effects) {
 void Engine::Campaign(Effects& effects) {
   node_.soft.role = Role::kCandidate;
   node_.soft.leader.reset();
-  patience_ = Patience(kTripsMax * trip_);
-  elect_at_ =
-      node_.now + Draw(hurries_ == 0
-                           ? patience_
-                           : std::max(kTripsMax * trip_,
-                                      node_.config.raft.heartbeat_interval));
+  timer_.StartCampaign(trip_);
   votes_ = NodeSet();
 
   node_.log.NoteNewTerm();
@@ -234,7 +187,7 @@ void Engine::Lead(Effects& effects) {
   node_.soft.role = Role::kLeader;
   node_.soft.leader = node_.self();
   receiver_.Abort();
-  failed_ = 0;
+  timer_.NoteVictory();
   node_.soft.term_start = node_.log.last_index() + 1;
   replication_.StartTerm();
 
@@ -257,13 +210,12 @@ void Engine::Lead(Effects& effects) {
 // --- The voters ---
 
 void Engine::MakeWay(NodeId candidate) {
-  if (hurries_ == 0) return;  // Others seldom ask at the same time.
+  if (!timer_.is_hurrying()) return;  // Others seldom ask at the same time.
   if (node_.soft.role == Role::kPreCandidate && candidate < node_.self()) {
     node_.soft.role = Role::kFollower;
   }
   if (node_.soft.role != Role::kFollower) return;
-  elect_at_ = std::max(elect_at_,
-                       node_.now + Draw(node_.config.raft.heartbeat_interval));
+  timer_.Postpone((node_.config.raft.heartbeat_interval));
 }
 
 void Engine::HandlePreVote(NodeId from, const PreVote& asks, Effects& effects) {
@@ -284,7 +236,8 @@ void Engine::HandleVote(NodeId from, const Vote& asks, Effects& effects) {
     return node_.Send(NodeSet::Of(from), Denied(), effects);
   }
   // Once, or nobody might ever win.
-  if (asks.term == node_.term() + 1 && node_.term() > 0 && failed_ == 0 &&
+  if (asks.term == node_.term() + 1 && node_.term() > 0 &&
+      !timer_.has_failed() &&
       Rarely(node_.config.rare_events, RareEvent::kStandAgainst,
              {node_.config.epoch, node_.self(), Seq(node_.term())})) {
     Campaign(effects);
@@ -347,7 +300,7 @@ bool Engine::IsLetDown() const {
 }
 
 bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
-  NoteHaste(term);
+  timer_.NoteLeaderAlive(term);
   if (term < node_.term() || (node_.IsLeader() && term == node_.term())) {
     node_.Send(NodeSet::Of(from), Denied(), effects);
     return false;
@@ -360,8 +313,7 @@ bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
   if (!is_in_vain_) {
     heard_at_ = node_.now;
     node_.soft.role = Role::kFollower;
-    failed_ = 0;
-    hurries_ = 0;
+    timer_.NoteLeaderFollowed();
     WaitForLeader();
   }
   if (node_.soft.leader == from) return true;

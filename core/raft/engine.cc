@@ -59,7 +59,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
     const bool is_heard =
         Rarely(node_.config.rare_events, RareEvent::kLeadOn,
                {node_.config.epoch, node_.self(), Seq(node_.term())}) ||
-        replication_.HasQuorum(patience_);
+        replication_.HasQuorum(timer_.campaign_timeout());
     // It takes no part where it has found out that its disk is an old copy.
     if (is_heard && !IsDiskStuck() && node_.hard.IsAdmitted()) {
       // This node may have been the last to have an entry, or be alone.
@@ -80,7 +80,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   }
   if (node_.IsLeader()) {
     replication_.RetryStalled(effects);
-  } else if (now >= elect_at_) {
+  } else if (now >= timer_.deadline()) {
     AskForVotes(effects);
   }
   if (now >= HandOverAt()) {
@@ -93,16 +93,10 @@ void Engine::HandleTick(Time now, Effects& effects) {
 }
 
 void Engine::NotePause(Time now) {
-  const Duration moment = node_.config.raft.heartbeat_interval;
-  // Once: who is late at each Tick would else wait for ever.
-  const auto put_off = [&](Time deadline) {
-    return deadline - node_.now > moment ? std::max(deadline, now + moment)
-                                         : deadline;
-  };
-  elect_at_ = put_off(elect_at_);
+  timer_.NotePause(now);
   node_.wal.NotePause(now);
   served_at_ = now;
-  replication_.NotePause(now, patience_);
+  replication_.NotePause(now, timer_.campaign_timeout());
 }
 
 void Engine::HandleMessage(NodeId from, const Message& message,
@@ -165,7 +159,7 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
     if (record->kind == RecordKind::kBallot) {
       // The ballots of others may take as long, and wait for one fsync before.
       if (took > 0 && !node_.soft.leader.has_value())
-        elect_at_ = std::max(elect_at_, node_.now + Draw(2 * took));
+        timer_.Postpone((2 * took));
     } else if (record->kind == RecordKind::kEntry) {
       node_.log.NoteDurable(record->token);
     } else if (IsOfSnapshot(record->kind)) {
@@ -201,7 +195,7 @@ void Engine::HandlePeerDown(NodeId peer) {
   sender_.CancelTo(peer);
   if (node_.soft.leader != peer) return;
   node_.soft.leader.reset();
-  Hurry(node_.config.raft.heartbeat_interval / 8 + 1);
+  timer_.Hurry(node_.config.raft.heartbeat_interval / 8 + 1);
 }
 
 void Engine::HandleRoundTrip(NodeId peer, Duration time) {
@@ -226,8 +220,9 @@ void Engine::HandleTransit(const Transit& transit) {
 bool Engine::IsDiskStuck() const {
   // Nobody could do better.
   if (node_.members().voters() == NodeSet::Of(node_.self())) return false;
-  Duration patience = std::max({patience_, node_.config.raft.election_timeout,
-                                2 * node_.wal.slow_sync()});
+  Duration patience =
+      std::max({timer_.campaign_timeout(), node_.config.raft.election_timeout,
+                2 * node_.wal.slow_sync()});
   // While the others commit nothing without this disk, theirs are no faster.
   if (node_.IsLeader() &&
       node_.log.commit_index() <= node_.log.durable_index() &&
@@ -281,7 +276,7 @@ Time Engine::NextDeadline() const {
     }
     next = std::min(next, replication_.NextDeadline());
   } else {
-    next = std::min(next, elect_at_);
+    next = std::min(next, timer_.deadline());
   }
   next = std::min(next, HandOverAt());
   if (!node_.wal.snapshots().IsEnding())
@@ -330,16 +325,7 @@ void Engine::Describe(StateListener& listener) const {
 
 void Engine::Save(FieldWriter& writer) const { writer(*this); }
 
-void Engine::Load(FieldReader& reader) {
-  reader(*this);
-  const size_t nodes = static_cast<size_t>(node_.config.nodes);
-  const bool fits = node_.log.applied_sessions().size() == nodes &&
-                    node_.log.entries().sessions().size() == nodes &&
-                    node_.log.entries().base() <= node_.log.applied_index() &&
-                    node_.log.applied_index() <= node_.log.last_index() &&
-                    failed_ <= kFailedMax && hasty_ <= kHastyMax;
-  if (!fits) reader.Fail();
-}
+void Engine::Load(FieldReader& reader) { reader(*this); }
 
 void Engine::Compact(Index replicated) {
   const Log& entries = node_.log.entries();

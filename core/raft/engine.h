@@ -45,6 +45,7 @@
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/payload.h"
+#include "core/raft/election_timer.h"
 #include "core/raft/hard_state.h"
 #include "core/raft/membership.h"
 #include "core/raft/messages.h"
@@ -132,10 +133,9 @@ class Engine final : public Replicator {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(node_, time_, has_ticked_, heard_at_, served_at_, is_leader_full_,
-            is_in_vain_, elect_at_, hurries_, draws_, votes_, trip_, patience_,
-            failed_, given_up_, hasty_, hasty_at_, heir_, wanted_in_,
-            told_commit_, acknowledged_, receiver_, snapshotter_, sender_,
-            replication_, declined_, reads_);
+            is_in_vain_, votes_, trip_, heir_, wanted_in_, told_commit_,
+            acknowledged_, receiver_, snapshotter_, sender_, replication_,
+            declined_, reads_, timer_);
   }
 
   // For an operator and for checkers.
@@ -161,21 +161,10 @@ class Engine final : public Replicator {
   // Whether the disk has taken nothing for longer than a leader may.
   bool IsDiskStuck() const;
 
-  // election.cc
-  // A random time from `from` to twice that.
-  Duration Draw(Duration from);
-  // Asks to be elected after that long, or up to twice that.
-  void Hurry(Duration wait);
   // The same soon after the start, where a majority is up.
   void HurryAtFirst();
-  // How long others may take, from `least` on.
-  Duration Patience(Duration least) const;
-  void RaisePatienceTo(Duration patience);  // Until it hears a leader.
-  Duration Silence() const;  // For so long a leader may be silent.
   // Whether this node has done its part, and its leader has not yet.
   bool IsLetDown() const;
-  // A leader of this term has spoken.
-  void NoteHaste(Term term);
   void WaitForLeader();
   void AskForVotes(Effects& effects);
   void Campaign(Effects& effects);
@@ -256,16 +245,8 @@ class Engine final : public Replicator {
   Time served_at_;  // When this node last had nothing to wait for from it.
   bool is_leader_full_ = false;  // It makes room on its disk.
   bool is_in_vain_ = false;
-  Time elect_at_ = kNever;  // But for a leader.
-  uint32_t hurries_ = 0;    // So many times it does not wait that long.
-  uint64_t draws_ = 0;
-  NodeSet votes_;          // For what this node asks or stands for.
-  Duration trip_ = 0;      // To them and back.
-  Duration patience_ = 0;  // With others, as a candidate and as a leader.
-  uint32_t failed_ = 0;    // Candidacies in a row.
-  Term given_up_ = 0;      // The term of a leader that has fallen silent.
-  uint32_t hasty_ = 0;     // How often it then spoke again, and when.
-  Time hasty_at_;
+  NodeSet votes_;      // For what this node asks or stands for.
+  Duration trip_ = 0;  // To them and back.
 
   std::optional<Heir> heir_;  // As a leader.
   Term wanted_in_ = 0;        // Its leader wanted it to stand for that term.
@@ -279,6 +260,7 @@ class Engine final : public Replicator {
   Replication replication_{node_, &node_.log, &sender_};
   NodeSet declined_;
   ReadIndex reads_{node_, &replication_};
+  ElectionTimer timer_{node_};
 };
 
 }  // namespace distdb::raft

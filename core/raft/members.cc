@@ -136,8 +136,9 @@ void Engine::MaybeHandOver(Effects& effects) {
       replication_.MatchOf(heir_->node) < node_.log.last_index())
     return;
   node_.Send(NodeSet::Of(heir_->node),
-             raft::Campaign{.node = heir_->node.value(),
-                            .patience = static_cast<uint64_t>(patience_)},
+             raft::Campaign{
+                 .node = heir_->node.value(),
+                 .patience = static_cast<uint64_t>(timer_.campaign_timeout())},
              effects);
 }
 
@@ -155,7 +156,7 @@ void Engine::HandleCampaign(NodeId from, const raft::Campaign& told,
     return;
   wanted_in_ = node_.term() + 1;
   // It has asked nobody first, so only its leader knows how long an election takes here.
-  RaisePatienceTo(static_cast<Duration>(told.patience));
+  timer_.BackOffTo(static_cast<Duration>(told.patience));
   Campaign(effects);
 }
 
