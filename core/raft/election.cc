@@ -91,14 +91,14 @@ void Engine::StepDown() {
   if (node_.IsLeader()) replication_.SetUncounted(replication_.Uncounted());
   // An heir may need as long to win as this node did. So may one that was thought to decline.
 
-  if (heir_.has_value() || (node_.IsLeader() && !declined_.empty())) {
+  if (reconfiguration_.ExpectsSuccessor()) {
     timer_.BackOffTo(timer_.campaign_timeout());
   }
   node_.soft.role = Role::kFollower;
   node_.soft.leader.reset();
   reads_.DropRequests();
   sender_.Cancel();
-  heir_.reset();
+  reconfiguration_.CancelTransfer();
   WaitForLeader();
 }
 
@@ -192,10 +192,7 @@ void Engine::Lead(Effects& effects) {
   replication_.StartTerm();
 
   reads_.DropRequests();
-  for (const NodeId other : node_.others()) {
-    declined_.Erase(other);
-  }
-  told_commit_ = {node_.log.last_index(), node_.now};
+  reconfiguration_.StartTerm();
   // With it all earlier entries are committed, and reads may begin.
   replication_.Append({.term = node_.term(),
                        .life = 0,
@@ -323,6 +320,24 @@ bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
   HandOverAll(effects);
   reads_.NoteNewLeader(effects);
   return true;
+}
+
+void Engine::HandleCampaign(NodeId from, const raft::Campaign& told,
+                            Effects& effects) {
+  if (told.term != node_.term() ||
+      told.node >= static_cast<uint32_t>(node_.config.nodes)) {
+    return;
+  }
+  if (node_.IsLeader()) return HandleLetLead(NodeId(told.node), effects);
+  const bool is_heir =
+      node_.soft.leader == from && NodeId(told.node) == node_.self();
+  if (!is_heir || !node_.hard.IsAdmitted() || IsDiskStuck() ||
+      node_.wal.journal().full())
+    return;
+  wanted_in_ = node_.term() + 1;
+  // It has asked nobody first, so only its leader knows how long an election takes here.
+  timer_.BackOffTo(static_cast<Duration>(told.patience));
+  Campaign(effects);
 }
 
 }  // namespace distdb::raft

@@ -70,10 +70,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
     }
   }
   // Also while entries make heartbeats needless.
-  if (node_.IsLeader() && node_.hard.IsAdmitted() &&
-      now >= told_commit_.at + node_.config.raft.heartbeat_interval) {
-    TendMembers(effects);
-  }
+  reconfiguration_.Tick(effects);
   if (now >= receiver_.AbortAt()) {
     receiver_.Abort();
     snapshotter_.MaybeStart(effects);  // It may have waited for that one.
@@ -267,13 +264,7 @@ Time Engine::NextDeadline() const {
   Time next = node_.wal.journal().NextDeadline();
   if (node_.IsLeader()) {
     next = std::min(next, replication_.heartbeat_at());
-    const bool has_to_tend = heir_.has_value() ||
-                             !node_.members().last().listeners.empty() ||
-                             !node_.members().voters().Contains(node_.self());
-    if (has_to_tend && node_.hard.IsAdmitted()) {
-      next = std::min(next,
-                      told_commit_.at + node_.config.raft.heartbeat_interval);
-    }
+    next = std::min(next, reconfiguration_.NextDeadline());
     next = std::min(next, replication_.NextDeadline());
   } else {
     next = std::min(next, timer_.deadline());
@@ -526,7 +517,7 @@ void Engine::HandleAnswer(NodeId from, const Message& message,
     if (match == Replication::Match::kAdvanced) {
       Compact(replication_.ReplicatedIndex());
       MaybeCommit(effects);
-      MaybeHandOver(effects);
+      reconfiguration_.MaybeCompleteTransfer(effects);
     }
     replication_.SendMore(from, effects);
   } else if (message.kind == MessageKind::kDiffers) {

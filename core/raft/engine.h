@@ -53,6 +53,7 @@
 #include "core/raft/notes.h"
 #include "core/raft/raft_log.h"
 #include "core/raft/read_index.h"
+#include "core/raft/reconfiguration.h"
 #include "core/raft/replication.h"
 #include "core/raft/snapshot_receiver.h"
 #include "core/raft/snapshot_sender.h"
@@ -122,8 +123,13 @@ class Engine final : public Replicator {
   const Members* LastMembers() const override {
     return &node_.log.members().last();
   }
-  void HandleChangeMembers(const ChangeMembers&, Effects& effects) override;
-  void HandleLetLead(NodeId node, Effects& effects) override;
+  void HandleChangeMembers(const ChangeMembers& change,
+                           Effects& effects) override {
+    reconfiguration_.RequestChange(change.next, effects);
+  }
+  void HandleLetLead(NodeId node, Effects& effects) override {
+    reconfiguration_.RequestTransfer(node, effects);
+  }
   MemoryUse Memory() const override;
   void Describe(StateListener& listener) const override;
 
@@ -133,9 +139,9 @@ class Engine final : public Replicator {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(node_, time_, has_ticked_, heard_at_, served_at_, is_leader_full_,
-            is_in_vain_, votes_, trip_, heir_, wanted_in_, told_commit_,
-            acknowledged_, receiver_, snapshotter_, sender_, replication_,
-            declined_, reads_, timer_);
+            is_in_vain_, votes_, trip_, wanted_in_, acknowledged_, receiver_,
+            snapshotter_, sender_, replication_, reads_, timer_,
+            reconfiguration_);
   }
 
   // For an operator and for checkers.
@@ -197,13 +203,6 @@ class Engine final : public Replicator {
   // As its leader says.
   void LearnOfLoss(Effects& effects);
 
-  // members.cc
-  void ChangeTo(const Members& next, Effects& effects);
-  bool HasMajority(const Members& next) const;
-  // Each heartbeat.
-  void TendMembers(Effects& effects);
-  void Retire(Effects& effects);
-  void MaybeHandOver(Effects& effects);
   void HandleCampaign(NodeId from, const raft::Campaign& told, Effects&);
 
   void HandleAppend(NodeId from, const Message& message, Effects& effects);
@@ -248,19 +247,17 @@ class Engine final : public Replicator {
   NodeSet votes_;      // For what this node asks or stands for.
   Duration trip_ = 0;  // To them and back.
 
-  std::optional<Heir> heir_;  // As a leader.
-  Term wanted_in_ = 0;        // Its leader wanted it to stand for that term.
-  Mark told_commit_;          // As a leader: when it last tended the members.
-  Index acknowledged_ = 0;    // The leader has been told so.
+  Term wanted_in_ = 0;      // Its leader wanted it to stand for that term.
+  Index acknowledged_ = 0;  // The leader has been told so.
 
   SnapshotReceiver receiver_{node_, &node_.wal.snapshots()};
   Snapshotter snapshotter_{node_, &node_.wal.snapshots(), &node_.compactor,
                            &receiver_};
   SnapshotSender sender_{node_, &snapshotter_};
   Replication replication_{node_, &node_.log, &sender_};
-  NodeSet declined_;
   ReadIndex reads_{node_, &replication_};
   ElectionTimer timer_{node_};
+  Reconfiguration reconfiguration_{node_, timer_, &node_.wal, &replication_};
 };
 
 }  // namespace distdb::raft

@@ -33,28 +33,6 @@ inline constexpr uint32_t kHastyMax = 12;
 // Entries that may be on their way to a node.
 inline constexpr Index kFlyingEntriesMax = 1024;
 
-// So much was committed then.
-struct Mark {
-  Index index = 0;
-  Time at;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(index, at);
-  }
-};
-
-// Who is to lead next, unless that takes too long.
-struct Heir {
-  NodeId node;
-  Time until;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(node, until);
-  }
-};
-
 }  // namespace distdb::raft
 
 #endif  // DISTDB_CORE_RAFT_NOTES_H_

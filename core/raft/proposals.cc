@@ -87,7 +87,8 @@ void Engine::HandlePropose(NodeId from, const Message& message,
   if (!node_.others().Contains(from)) return;  // It was told so.
   if (id.seq == Seq(0) && propose.life == 0 && message.payload.size() > 0) {
     const std::optional<Members> next = ReadMembers(message.payload.bytes());
-    if (next.has_value() && node_.IsLeader()) ChangeTo(*next, effects);
+    if (next.has_value() && node_.IsLeader())
+      reconfiguration_.RequestChange(*next, effects);
     return;
   }
   const bool is_well_formed =
@@ -105,7 +106,7 @@ void Engine::HandlePropose(NodeId from, const Message& message,
 
 void Engine::TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
                     Effects& effects) {
-  if (heir_.has_value()) return;  // For that one to take.
+  if (reconfiguration_.IsTransferring()) return;  // For that one to take.
   // The room that is left is for the snapshot. And a new log waits until its time is
   // known. Writes are handed over again.
   const bool may_write =
