@@ -78,21 +78,4 @@ void Engine::HandleBlank(NodeId from, Effects& effects) {
   HurryAtFirst();
 }
 
-Payload Engine::Opening() const {
-  std::string payload;
-  AppendU64(payload, node_.config.raft.process);
-  if (node_.hard.disk() == 0) AppendU8(payload, 1);
-  return Payload(std::move(payload));
-}
-
-void Engine::LearnOfLoss(Effects& effects) {
-  node_.proposals.Close();  // Its session may have opened before it heard this.
-  node_.hard.Revoke(effects);  // No restart forgets it.
-  node_.proposals.Renew(
-      std::max(node_.proposals.session(),
-               node_.log.applied_sessions()[node_.self().value()].life + 1),
-      node_.now);
-  node_.proposals.NoteSent(node_.now);
-}
-
 }  // namespace distdb::raft

@@ -200,7 +200,7 @@ void Engine::Lead(Effects& effects) {
                        .payload = Payload(std::string())},
                       effects);
   reads_.StartRound(effects);
-  HandOverAll(effects);
+  proposer_.Retry(effects);
   reads_.NoteNewLeader(effects);
 }
 
@@ -259,7 +259,7 @@ void Engine::HandleVote(NodeId from, const Vote& asks, Effects& effects) {
 void Engine::HandleDenied(NodeId from, const Denied& denied, Effects& effects) {
   if (node_.hard.disk() != 0 && denied.lost_disk == node_.hard.disk() &&
       node_.soft.leader == from) {
-    LearnOfLoss(effects);
+    proposer_.RequestReadmission(effects);
   }
   NoteTerm(denied.term, effects);
 }
@@ -317,7 +317,7 @@ bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
   node_.soft.leader = from;
   acknowledged_ = 0;
   node_.proposals.SetRetryInterval(node_.RetryInterval());
-  HandOverAll(effects);
+  proposer_.Retry(effects);
   reads_.NoteNewLeader(effects);
   return true;
 }

@@ -80,12 +80,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   } else if (now >= timer_.deadline()) {
     AskForVotes(effects);
   }
-  if (now >= HandOverAt()) {
-    node_.proposals.SetRetryInterval(
-        std::min(2 * node_.proposals.retry_interval(),
-                 node_.config.resend_interval_max));
-    HandOverAll(effects);
-  }
+  proposer_.Tick(effects);
   reads_.Tick(effects);
 }
 
@@ -125,7 +120,7 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       return HandleCampaign(from, ReadNumbers<raft::Campaign>(numbers),
                             effects);
     case MessageKind::kPropose:
-      return HandlePropose(from, message, effects);
+      return proposer_.HandleProposal(from, message, effects);
     case MessageKind::kAppend:
       return HandleAppend(from, message, effects);
     case MessageKind::kAppended:
@@ -269,7 +264,7 @@ Time Engine::NextDeadline() const {
   } else {
     next = std::min(next, timer_.deadline());
   }
-  next = std::min(next, HandOverAt());
+  next = std::min(next, proposer_.NextDeadline());
   if (!node_.wal.snapshots().IsEnding())
     next = std::min(next, receiver_.AbortAt());
   next = std::min(next, reads_.NextDeadline());
@@ -359,7 +354,7 @@ void Engine::InstallSnapshot(Effects& effects) {
                         .position = snapshot.metadata.index,
                         .entries = std::move(snapshot.entries)};
     node_.log.Install(snapshot.metadata);
-    NoteOwn(nullptr, effects);
+    proposer_.NoteApplied(nullptr, effects);
     reads_.Release();
   }
   Acknowledge(/*again=*/true, effects);
@@ -472,9 +467,7 @@ void Engine::Deliver(Effects& effects) {
     if (entry.IsWrite())
       effects.delivered.push_back(DeliveryOf(node_.log.applied_index()));
     if (entry.instance.origin != node_.self()) continue;
-    // Others take it for another machine than it was.
-    if (entry.BringsMachine()) node_.proposals.Close();
-    NoteOwn(&entry, effects);
+    proposer_.NoteApplied(&entry, effects);
   }
 
   reads_.Release();
@@ -543,6 +536,11 @@ void Engine::HandleReadAt(NodeId from, const ReadAt& read, Effects& effects) {
     return;
   LearnCommit(read.commit, effects);
   reads_.HandleGrant(read.ticket, read.commit);
+}
+
+InstanceId Engine::Propose(Payload payload, Effects& effects) {
+  DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
+  return proposer_.Propose(payload, effects);
 }
 
 }  // namespace distdb::raft

@@ -51,6 +51,7 @@
 #include "core/raft/messages.h"
 #include "core/raft/node_state.h"
 #include "core/raft/notes.h"
+#include "core/raft/proposer.h"
 #include "core/raft/raft_log.h"
 #include "core/raft/read_index.h"
 #include "core/raft/reconfiguration.h"
@@ -84,7 +85,7 @@ class Engine final : public Replicator {
   uint64_t BeginRead() override { return reads_.Begin(); }
   uint64_t ReadableUpTo() const override { return reads_.readable(); }
 
-  void NoteTime(WallTime time) override { time_ = time; }
+  void NoteTime(WallTime time) override { proposer_.NoteTime(time); }
   void HandleTick(Time now, Effects& effects) override;
   void HandleMessage(NodeId from, const Message& message,
                      Effects& effects) override;
@@ -138,10 +139,10 @@ class Engine final : public Replicator {
   // All that is not const. See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(node_, time_, has_ticked_, heard_at_, served_at_, is_leader_full_,
+    archive(node_, has_ticked_, heard_at_, served_at_, is_leader_full_,
             is_in_vain_, votes_, trip_, wanted_in_, acknowledged_, receiver_,
             snapshotter_, sender_, replication_, reads_, timer_,
-            reconfiguration_);
+            reconfiguration_, proposer_);
   }
 
   // For an operator and for checkers.
@@ -198,10 +199,6 @@ class Engine final : public Replicator {
   void AskWhoIsBlank(Effects& effects);
   void HandleWhoIsBlank(NodeId from, Effects& effects);
   void HandleBlank(NodeId from, Effects& effects);
-  // What the entry says that opens this node's session.
-  Payload Opening() const;
-  // As its leader says.
-  void LearnOfLoss(Effects& effects);
 
   void HandleCampaign(NodeId from, const raft::Campaign& told, Effects&);
 
@@ -211,19 +208,6 @@ class Engine final : public Replicator {
   void LearnCommit(Index commit, Effects& effects);
   void Deliver(Effects& effects);
   void HandleHeartbeat(NodeId from, const Message& message, Effects& effects);
-
-  // proposals.cc
-  void TakeIn(const InstanceId& id, uint32_t life, const Payload& payload,
-              Effects& effects);
-  void HandlePropose(NodeId from, const Message& message, Effects& effects);
-  // and when that is.
-  Time HandOverAt() const;
-  void HandOver(Seq seq, const Payload& payload, Effects& effects);
-  // All that the leader may not have.
-  void HandOverAll(Effects& effects);
-  // More of this node's session is delivered, and with it the entry `last`. Null:
-  // by a snapshot.
-  void NoteOwn(const Entry* last, Effects& effects);
 
   void HandleReadAt(NodeId from, const ReadAt& read, Effects& effects);
 
@@ -237,7 +221,6 @@ class Engine final : public Replicator {
 
   NodeState node_;
   const WellFormed well_formed_;
-  WallTime time_;  // Of the writes that it puts into the log.
   bool has_ticked_ = false;
 
   Time heard_at_;   // The leader, but for one that it hears in vain.
@@ -258,6 +241,8 @@ class Engine final : public Replicator {
   ReadIndex reads_{node_, &replication_};
   ElectionTimer timer_{node_};
   Reconfiguration reconfiguration_{node_, timer_, &node_.wal, &replication_};
+  Proposer proposer_{node_,       well_formed_,  &node_.proposals,
+                     &node_.hard, &replication_, &reconfiguration_};
 };
 
 }  // namespace distdb::raft
