@@ -38,59 +38,6 @@ bool Engine::HasRoom() const {
 
 // --- Events ---
 
-void Engine::HandleTick(Time now, Effects& effects) {
-  if (now >= NextDeadline() + node_.config.raft.election_timeout / 2) {
-    NotePause(now);
-  }
-  node_.now = now;
-  if (!has_ticked_) {
-    has_ticked_ = true;
-    node_.proposals.SetRetryInterval(node_.RetryInterval());
-    WaitForLeader();
-  }
-
-  // A full disk that is tried again has taken nothing yet. But where the others
-  // commit nothing without it, their disks may be full, too: then nobody else
-  // could be elected, and this leader still answers reads.
-  const bool is_needed =
-      node_.IsLeader() && node_.log.commit_index() <= node_.log.durable_index();
-  node_.wal.Tick(now, is_needed, effects);
-  if (node_.IsLeader() && now >= replication_.heartbeat_at()) {
-    const bool is_heard =
-        Rarely(node_.config.rare_events, RareEvent::kLeadOn,
-               {node_.config.epoch, node_.self(), Seq(node_.term())}) ||
-        replication_.HasQuorum(timer_.campaign_timeout());
-    // It takes no part where it has found out that its disk is an old copy.
-    if (is_heard && !IsDiskStuck() && node_.hard.IsAdmitted()) {
-      // This node may have been the last to have an entry, or be alone.
-      Compact(replication_.ReplicatedIndex());
-      reads_.StartRound(effects);
-    } else {
-      StepDown();
-    }
-  }
-  // Also while entries make heartbeats needless.
-  reconfiguration_.Tick(effects);
-  if (now >= receiver_.AbortAt()) {
-    receiver_.Abort();
-    snapshotter_.MaybeStart(effects);  // It may have waited for that one.
-  }
-  if (node_.IsLeader()) {
-    replication_.RetryStalled(effects);
-  } else if (now >= timer_.deadline()) {
-    AskForVotes(effects);
-  }
-  proposer_.Tick(effects);
-  reads_.Tick(effects);
-}
-
-void Engine::NotePause(Time now) {
-  timer_.NotePause(now);
-  node_.wal.NotePause(now);
-  served_at_ = now;
-  replication_.NotePause(now, timer_.campaign_timeout());
-}
-
 void Engine::HandleMessage(NodeId from, const Message& message,
                            Effects& effects) {
   DISTDB_CHECK(from != node_.self(), "a channel is that of another node");
@@ -107,18 +54,23 @@ void Engine::HandleMessage(NodeId from, const Message& message,
   const Digest& numbers = message.digest;
   switch (message.kind) {
     case MessageKind::kPreVote:
-      return HandlePreVote(from, ReadNumbers<PreVote>(numbers), effects);
+      return election_.HandlePreVote(from, ReadNumbers<PreVote>(numbers),
+                                     effects);
     case MessageKind::kPreVoted:
-      return HandlePreVoted(from, ReadNumbers<PreVoted>(numbers), effects);
+      return election_.HandlePreVoted(from, ReadNumbers<PreVoted>(numbers),
+                                      effects);
     case MessageKind::kVote:
-      return HandleVote(from, ReadNumbers<Vote>(numbers), effects);
+      return election_.HandleVote(from, ReadNumbers<Vote>(numbers), effects);
     case MessageKind::kVoted:
-      return HandleVoted(from, ReadNumbers<Voted>(numbers), effects);
+      if (election_.HandleVoted(from, ReadNumbers<Voted>(numbers))) {
+        StartLeading(effects);
+      }
+      return;
     case MessageKind::kDenied:
       return HandleDenied(from, ReadNumbers<Denied>(numbers), effects);
     case MessageKind::kCampaign:
-      return HandleCampaign(from, ReadNumbers<raft::Campaign>(numbers),
-                            effects);
+      return election_.HandleCampaign(
+          from, ReadNumbers<raft::Campaign>(numbers), effects);
     case MessageKind::kPropose:
       return proposer_.HandleProposal(from, message, effects);
     case MessageKind::kAppend:
@@ -146,19 +98,17 @@ void Engine::HandleMessage(NodeId from, const Message& message,
 
 void Engine::HandlePersisted(Token token, Effects& effects) {
   node_.wal.NoteSync(node_.now);
-  const Duration took = node_.wal.slow_sync();
+
   while (const std::optional<Record> record = node_.wal.PopDurable(token)) {
     if (record->kind == RecordKind::kBallot) {
-      // The ballots of others may take as long, and wait for one fsync before.
-      if (took > 0 && !node_.soft.leader.has_value())
-        timer_.Postpone((2 * took));
+      election_.NoteBallotDurable();
     } else if (record->kind == RecordKind::kEntry) {
       node_.log.NoteDurable(record->token);
     } else if (IsOfSnapshot(record->kind)) {
       if (snapshotter_.NoteDurable(*record)) CompleteSnapshot(effects);
     }
   }
-  MaybeWin(effects);
+  if (election_.MaybeWin()) StartLeading(effects);
   MaybeCommit(effects);
   Acknowledge(/*again=*/false, effects);
   Deliver(effects);
@@ -176,7 +126,7 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   node_.links.SetLink(peer, true);
   sender_.CancelTo(peer);
   replication_.NoteLinkUp(peer, effects);
-  HurryAtFirst();
+  election_.NoteLinkUp();
 }
 
 void Engine::HandlePeerDown(NodeId peer) {
@@ -185,9 +135,7 @@ void Engine::HandlePeerDown(NodeId peer) {
   node_.links.SetLink(peer, false);
 
   sender_.CancelTo(peer);
-  if (node_.soft.leader != peer) return;
-  node_.soft.leader.reset();
-  timer_.Hurry(node_.config.raft.heartbeat_interval / 8 + 1);
+  election_.NoteLinkDown(peer);
 }
 
 void Engine::HandleRoundTrip(NodeId peer, Duration time) {
@@ -208,21 +156,6 @@ void Engine::HandleTransit(const Transit& transit) {
 }
 
 // --- Records ---
-
-bool Engine::IsDiskStuck() const {
-  // Nobody could do better.
-  if (node_.members().voters() == NodeSet::Of(node_.self())) return false;
-  Duration patience =
-      std::max({timer_.campaign_timeout(), node_.config.raft.election_timeout,
-                2 * node_.wal.slow_sync()});
-  // While the others commit nothing without this disk, theirs are no faster.
-  if (node_.IsLeader() &&
-      node_.log.commit_index() <= node_.log.durable_index() &&
-      !node_.wal.journal().full())
-    patience = std::max(patience, node_.config.raft.SlowSyncMax());
-  return node_.wal.journal().size() > 0 &&
-         node_.now - node_.wal.stalled_since() >= patience;
-}
 
 absl::Status Engine::Recover(absl::Span<const Record> records,
                              std::vector<Delivery>& recovered) {
@@ -453,7 +386,7 @@ void Engine::Acknowledge(bool again, Effects& effects) {
 
 void Engine::LearnCommit(Index commit, Effects& effects) {
   if (node_.log.LearnCommit(commit)) {
-    served_at_ = node_.now;
+    election_.NoteCommit();
   }
   Deliver(effects);
 }
@@ -481,7 +414,7 @@ void Engine::HandleHeartbeat(NodeId from, const Message& message,
   const NodeSet uncounted(uint64_t{told.uncounted_high} << 32 |
                           told.uncounted_low);
   replication_.SetUncounted(uncounted.Without(from));
-  is_leader_full_ = uncounted.Contains(from);
+  election_.NoteLeaderFull(uncounted.Contains(from));
   // Where that entry is the leader's, all before it are.
   const Index index = told.commit;
   node_.log.NoteLeaderHas(index, told.commit_term);
@@ -501,7 +434,7 @@ void Engine::HandleAnswer(NodeId from, const Message& message,
   const Digest& numbers = message.digest;
   const Term term = ReadNumbers<Taken>(numbers).term;
   if (!node_.IsLeader() || term != node_.term()) {
-    return NoteTerm(term, effects);
+    return election_.NoteTerm(term, effects);
   }
   if (message.kind == MessageKind::kAppended) {
     const auto match =
@@ -541,6 +474,71 @@ void Engine::HandleReadAt(NodeId from, const ReadAt& read, Effects& effects) {
 InstanceId Engine::Propose(Payload payload, Effects& effects) {
   DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
   return proposer_.Propose(payload, effects);
+}
+
+void Engine::HandleTick(Time now, Effects& effects) {
+  if (now >= NextDeadline() + node_.config.raft.election_timeout / 2) {
+    // This process was not running, so others only seem to have been silent.
+    election_.NotePause(now);
+    node_.wal.NotePause(now);
+  }
+  node_.now = now;
+  if (!std::exchange(has_ticked_, true)) {
+    node_.proposals.SetRetryInterval(node_.RetryInterval());
+    election_.RestartTimer();
+  }
+  node_.wal.Tick(now, /*retry_is_progress=*/election_.IsDiskNeeded(), effects);
+  if (node_.IsLeader() && now >= replication_.heartbeat_at() &&
+      election_.CheckLeadership()) {
+    Compact(replication_.ReplicatedIndex());
+    reads_.StartRound(effects);
+  }
+  reconfiguration_.Tick(effects);
+  if (now >= receiver_.AbortAt()) {
+    receiver_.Abort();
+    snapshotter_.MaybeStart(effects);
+  }
+  if (node_.IsLeader()) {
+    replication_.RetryStalled(effects);
+  } else if (now >= timer_.deadline()) {
+    election_.HandleTimeout(effects);
+  }
+  proposer_.Tick(effects);
+  reads_.Tick(effects);
+}
+
+bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
+  const Election::Sender sender = election_.HearLeader(from, term, effects);
+  if (sender == Election::Sender::kNewLeader) {
+    acknowledged_ = 0;
+    node_.proposals.SetRetryInterval(node_.RetryInterval());
+    proposer_.Retry(effects);
+    reads_.NoteNewLeader(effects);
+  }
+  return sender != Election::Sender::kStaleLeader;
+}
+
+void Engine::StartLeading(Effects& effects) {
+  receiver_.Abort();
+  replication_.StartTerm();
+  reconfiguration_.StartTerm();
+  reads_.DropRequests();
+  // Committing this empty entry commits those of earlier terms.
+  replication_.Append({.term = node_.term(),
+                       .instance = node_.Instance(Seq(0)),
+                       .payload = Payload(std::string())},
+                      effects);
+  reads_.StartRound(effects);
+  proposer_.Retry(effects);
+  reads_.NoteNewLeader(effects);
+}
+
+void Engine::HandleDenied(NodeId from, const Denied& denied, Effects& effects) {
+  if (denied.lost_disk != 0 && denied.lost_disk == node_.hard.disk() &&
+      node_.soft.leader == from) {
+    proposer_.RequestReadmission(effects);
+  }
+  election_.NoteTerm(denied.term, effects);
 }
 
 }  // namespace distdb::raft

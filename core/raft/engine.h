@@ -45,12 +45,12 @@
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/payload.h"
+#include "core/raft/election.h"
 #include "core/raft/election_timer.h"
 #include "core/raft/hard_state.h"
 #include "core/raft/membership.h"
 #include "core/raft/messages.h"
 #include "core/raft/node_state.h"
-#include "core/raft/notes.h"
 #include "core/raft/proposer.h"
 #include "core/raft/raft_log.h"
 #include "core/raft/read_index.h"
@@ -139,10 +139,9 @@ class Engine final : public Replicator {
   // All that is not const. See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(node_, has_ticked_, heard_at_, served_at_, is_leader_full_,
-            is_in_vain_, votes_, trip_, wanted_in_, acknowledged_, receiver_,
-            snapshotter_, sender_, replication_, reads_, timer_,
-            reconfiguration_, proposer_);
+    archive(node_, has_ticked_, acknowledged_, receiver_, snapshotter_, sender_,
+            replication_, reads_, timer_, reconfiguration_, proposer_,
+            election_);
   }
 
   // For an operator and for checkers.
@@ -158,49 +157,8 @@ class Engine final : public Replicator {
  private:
   Engine(const Config& config, WellFormed well_formed);
 
-  // This node did not run for a while. What came meanwhile is handled behind this
-  // Tick, so nobody has been silent yet.
-  void NotePause(Time now);
-
   absl::Status Recover(absl::Span<const Record> records,
                        std::vector<Delivery>& recovered);
-
-  // Whether the disk has taken nothing for longer than a leader may.
-  bool IsDiskStuck() const;
-
-  // The same soon after the start, where a majority is up.
-  void HurryAtFirst();
-  // Whether this node has done its part, and its leader has not yet.
-  bool IsLetDown() const;
-  void WaitForLeader();
-  void AskForVotes(Effects& effects);
-  void Campaign(Effects& effects);
-  void WantVotes(Effects& effects) const;
-  void MaybeWin(Effects& effects);
-  void Lead(Effects& effects);
-  void StepDown();
-  // A larger term is taken over from whoever tells of it.
-  void NoteTerm(Term term, Effects& effects);
-  bool HearsLeader() const;
-  // For one that it would vote for.
-  void MakeWay(NodeId candidate);
-  void HandlePreVote(NodeId from, const PreVote& asks, Effects& effects);
-  void HandlePreVoted(NodeId from, const PreVoted& voted, Effects& effects);
-  void HandleVote(NodeId from, const Vote& asks, Effects& effects);
-  void HandleVoted(NodeId from, const Voted& voted, Effects& effects);
-  void HandleDenied(NodeId from, const Denied& denied, Effects& effects);
-  // Of a message that only a leader sends: false if it no longer is one.
-  bool HearLeader(NodeId from, Term term, Effects& effects);
-
-  // disks.cc
-  bool IsBlank() const {
-    return node_.hard.term() == 0 && node_.log.last_index() == 0;
-  }
-  void AskWhoIsBlank(Effects& effects);
-  void HandleWhoIsBlank(NodeId from, Effects& effects);
-  void HandleBlank(NodeId from, Effects& effects);
-
-  void HandleCampaign(NodeId from, const raft::Campaign& told, Effects&);
 
   void HandleAppend(NodeId from, const Message& message, Effects& effects);
   void Differ(NodeId from, Index refused, Effects& effects);
@@ -219,18 +177,14 @@ class Engine final : public Replicator {
   void HandleAnswer(NodeId from, const Message& message, Effects& effects);
   void MaybeCommit(Effects& effects);
 
+  bool HearLeader(NodeId from, Term term, Effects& effects);
+  void StartLeading(Effects& effects);
+  void HandleDenied(NodeId from, const Denied& denied, Effects& effects);
+
   NodeState node_;
   const WellFormed well_formed_;
   bool has_ticked_ = false;
 
-  Time heard_at_;   // The leader, but for one that it hears in vain.
-  Time served_at_;  // When this node last had nothing to wait for from it.
-  bool is_leader_full_ = false;  // It makes room on its disk.
-  bool is_in_vain_ = false;
-  NodeSet votes_;      // For what this node asks or stands for.
-  Duration trip_ = 0;  // To them and back.
-
-  Term wanted_in_ = 0;      // Its leader wanted it to stand for that term.
   Index acknowledged_ = 0;  // The leader has been told so.
 
   SnapshotReceiver receiver_{node_, &node_.wal.snapshots()};
@@ -243,6 +197,9 @@ class Engine final : public Replicator {
   Reconfiguration reconfiguration_{node_, timer_, &node_.wal, &replication_};
   Proposer proposer_{node_,       well_formed_,  &node_.proposals,
                      &node_.hard, &replication_, &reconfiguration_};
+  Election election_{node_,         &node_.hard, &node_.soft,
+                     &node_.log,    &timer_,     &sender_,
+                     &replication_, &reads_,     &reconfiguration_};
 };
 
 }  // namespace distdb::raft
