@@ -1,20 +1,36 @@
 #include "core/raft/engine.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "core/check.h"
-#include "core/fields.h"
+#include "core/digest.h"
+#include "core/fault.h"
 #include "core/foreign_record.h"
+#include "core/node_set.h"
+#include "core/numbers.h"
 #include "core/raft/recovery.h"
-#include "core/rare_event.h"
-#include "core/snapshot.h"
+#include "core/raft/snapshot_header.h"
+#include "core/sequence/compactor.h"
 #include "core/value_fields.h"
 
 namespace distdb::raft {
 
 Engine::Engine(const Config& config, WellFormed well_formed)
-    : node_(config), well_formed_(well_formed) {}
+    : node_(config),
+      proposer_(node_, well_formed, &node_.proposals, &node_.hard,
+                &replication_, &reconfiguration_) {}
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
     const Config& config, WellFormed well_formed,
@@ -25,18 +41,72 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
   return engine;
 }
 
-// --- Requests ---
+absl::Status Engine::Recover(absl::Span<const Record> records,
+                             std::vector<Delivery>& recovered) {
+  absl::StatusOr<RecoveredState> state = RecoverState(node_.config, records);
+  if (!state.ok()) return state.status();
+  for (const Record& record : records) {
+    if (!node_.wal.Recover(record)) return NoSuchInstance(record);
+  }
 
-absl::Status Engine::Admission() const {
-  return node_.wal.snapshots().Admission();
-}
+  snapshotter_.Restore(state->snapshot);
+  if (!node_.log.Restore(*state)) {
+    return absl::DataLossError("the log has a list of members that is none");
+  }
+  const bool is_new = records.empty() && node_.config.raft.has_its_disk;
+  if (is_new || node_.others().empty()) {
+    state->ballot.disk = std::max<uint64_t>(state->ballot.disk, 1);
+  }
+  node_.hard.Restore(state->ballot);
 
-bool Engine::HasRoom() const {
-  return node_.proposals.HasRoom(node_.config.window,
-                                 node_.config.window_bytes_max);
+  node_.proposals.Renew(node_.log.entries().SessionOf(node_.self()).life + 1,
+                        node_.now);
+  while (node_.log.CanApply()) {
+    const Entry& entry = node_.log.ApplyNext();
+    if (entry.IsWrite())
+      recovered.push_back(DeliveryOf(node_.log.applied_index()));
+  }
+
+  return absl::OkStatus();
 }
 
 // --- Events ---
+
+InstanceId Engine::Propose(Payload payload, Effects& effects) {
+  DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
+  return proposer_.Propose(payload, effects);
+}
+
+void Engine::HandleTick(Time now, Effects& effects) {
+  if (now >= NextDeadline() + node_.config.raft.election_timeout / 2) {
+    // This process was not running, so others only seem to have been silent.
+    election_.NotePause(now);
+    node_.wal.NotePause(now);
+  }
+  node_.now = now;
+  if (!std::exchange(has_ticked_, true)) {
+    node_.proposals.SetRetryInterval(node_.RetryInterval());
+    election_.RestartTimer();
+  }
+  node_.wal.Tick(now, /*retry_is_progress=*/election_.IsDiskNeeded(), effects);
+  if (node_.IsLeader() && now >= replication_.heartbeat_at() &&
+      election_.CheckLeadership()) {
+    Compact(replication_.ReplicatedIndex());
+    reads_.StartRound(effects);
+  }
+  reconfiguration_.Tick(effects);
+  if (now >= receiver_.AbortAt()) {
+    receiver_.Abort();
+    snapshotter_.MaybeStart(effects);
+  }
+  if (node_.IsLeader()) {
+    replication_.RetryStalled(effects);
+  } else if (now >= timer_.deadline()) {
+    election_.HandleTimeout(effects);
+  }
+  proposer_.Tick(effects);
+  reads_.Tick(effects);
+}
 
 void Engine::HandleMessage(NodeId from, const Message& message,
                            Effects& effects) {
@@ -69,8 +139,8 @@ void Engine::HandleMessage(NodeId from, const Message& message,
     case MessageKind::kDenied:
       return HandleDenied(from, ReadNumbers<Denied>(numbers), effects);
     case MessageKind::kCampaign:
-      return election_.HandleCampaign(
-          from, ReadNumbers<raft::Campaign>(numbers), effects);
+      return election_.HandleCampaign(from, ReadNumbers<Campaign>(numbers),
+                                      effects);
     case MessageKind::kPropose:
       return proposer_.HandleProposal(from, message, effects);
     case MessageKind::kAppend:
@@ -96,6 +166,95 @@ void Engine::HandleMessage(NodeId from, const Message& message,
   }
 }
 
+void Engine::HandleAppend(NodeId from, const Message& message,
+                          Effects& effects) {
+  const auto append = ReadNumbers<Append>(message.digest);
+  if (!HearLeader(from, append.term, effects) || append.index == 0) return;
+  if (receiver_.IsInstalling()) return;
+  if (follower_.HandleAppend(from, message, effects)) {
+    LearnCommit(append.commit, effects);
+  }
+}
+
+void Engine::HandleHeartbeat(NodeId from, const Message& message,
+                             Effects& effects) {
+  const auto heartbeat = ReadNumbers<Heartbeat>(message.digest);
+  if (!HearLeader(from, heartbeat.term, effects)) return;
+  const NodeSet uncounted(uint64_t{heartbeat.uncounted_high} << 32 |
+                          heartbeat.uncounted_low);
+  replication_.SetUncounted(uncounted.Without(from));
+  election_.NoteLeaderFull(uncounted.Contains(from));
+  const Index index = heartbeat.commit;
+  node_.log.NoteLeaderHas(index, heartbeat.commit_term);
+  LearnCommit(index, effects);
+  Compact(message.instance.seq.value());
+  if (heartbeat.round == 0) return;
+  node_.Send(NodeSet::Of(from),
+             Heard{.disk = node_.hard.DurableDisk(),
+                   .round = heartbeat.round,
+                   .durable = node_.log.durable_index()},
+             effects);
+}
+
+void Engine::HandleReadAt(NodeId from, const ReadAt& read, Effects& effects) {
+  if (!HearLeader(from, read.term, effects) ||
+      read.life != node_.proposals.session())
+    return;
+  LearnCommit(read.commit, effects);
+  reads_.HandleGrant(read.ticket, read.commit);
+}
+
+void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
+  const auto part = ReadNumbers<Part>(message.digest);
+  if (!HearLeader(from, part.term, effects)) return;
+  // A snapshot is of a committed entry, which the log may have already.
+  if (node_.log.NoteLeaderHas(part.index, part.entry_term)) {
+    LearnCommit(part.index, effects);
+  }
+  if (part.index <= node_.log.commit_index()) {
+    follower_.Acknowledge(/*again=*/true, effects);
+  } else if (receiver_.HandlePart(from, message, effects)) {
+    snapshotter_.WriteReceived(effects);
+  }
+}
+
+void Engine::HandleAnswer(NodeId from, const Message& message,
+                          Effects& effects) {
+  // Every message of this mode has the term in the same place.
+  const Digest& numbers = message.digest;
+  const Term term = ReadNumbers<Taken>(numbers).term;
+  if (!node_.IsLeader() || term != node_.term()) {
+    return election_.NoteTerm(term, effects);
+  }
+  if (message.kind == MessageKind::kAppended) {
+    const auto match =
+        replication_.HandleAppended(from, ReadNumbers<Appended>(numbers));
+    if (match == Replication::Match::kStale) return;
+    if (match == Replication::Match::kAdvanced) {
+      Compact(replication_.ReplicatedIndex());
+      MaybeCommit(effects);
+      reconfiguration_.MaybeCompleteTransfer(effects);
+    }
+    replication_.SendMore(from, effects);
+  } else if (message.kind == MessageKind::kDiffers) {
+    replication_.HandleDiffers(from, ReadNumbers<Differs>(numbers), effects);
+  } else if (message.kind == MessageKind::kTaken) {
+    replication_.HandleTaken(from, message.instance.seq,
+                             ReadNumbers<Taken>(numbers).parts, effects);
+  } else if (replication_.HandleHeard(from, ReadNumbers<Heard>(numbers),
+                                      effects)) {
+    reads_.GrantConfirmed(effects);
+  }
+}
+
+void Engine::HandleDenied(NodeId from, const Denied& denied, Effects& effects) {
+  if (denied.lost_disk != 0 && denied.lost_disk == node_.hard.disk() &&
+      node_.soft.leader == from) {
+    proposer_.RequestReadmission(effects);
+  }
+  election_.NoteTerm(denied.term, effects);
+}
+
 void Engine::HandlePersisted(Token token, Effects& effects) {
   node_.wal.NoteSync(node_.now);
 
@@ -110,15 +269,26 @@ void Engine::HandlePersisted(Token token, Effects& effects) {
   }
   if (election_.MaybeWin()) StartLeading(effects);
   MaybeCommit(effects);
-  Acknowledge(/*again=*/false, effects);
-  Deliver(effects);
+  follower_.Acknowledge(/*again=*/false, effects);
+  ApplyCommitted(effects);
   snapshotter_.WriteReceived(effects);
   snapshotter_.MaybeStart(effects);
 }
 
 void Engine::HandlePersistFailed(Token token, Effects&) {
-  receiver_.Abort();  // There is no room for it, and an own one may make some.
+  receiver_.Abort();  // A local snapshot may free space instead.
   node_.wal.snapshots().Refuse(token, node_.now);
+}
+
+void Engine::HandleLoaded(const Record& record, Effects& effects) {
+  sender_.HandleLoaded(record, effects);
+}
+
+void Engine::HandleLoadFailed(Token token, Effects& effects) {
+  if (token == Token(0)) return snapshotter_.Request(effects);
+  if (const auto follower = sender_.HandleLoadFailed(token)) {
+    replication_.SendSnapshot(*follower, effects);
+  }
 }
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
@@ -155,96 +325,60 @@ void Engine::HandleTransit(const Transit& transit) {
   receiver_.NoteTransit(transit.peer);
 }
 
-// --- Records ---
+// --- Steps that span several components ---
 
-absl::Status Engine::Recover(absl::Span<const Record> records,
-                             std::vector<Delivery>& recovered) {
-  absl::StatusOr<RecoveredState> state = RecoverState(node_.config, records);
-  if (!state.ok()) return state.status();
-  for (const Record& record : records) {
-    if (!node_.wal.Recover(record)) return NoSuchInstance(record);
+bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
+  const Election::Sender sender = election_.HearLeader(from, term, effects);
+  if (sender == Election::Sender::kNewLeader) {
+    follower_.NoteNewLeader();
+    node_.proposals.SetRetryInterval(node_.RetryInterval());
+    proposer_.Retry(effects);
+    reads_.NoteNewLeader(effects);
   }
+  return sender != Election::Sender::kStaleLeader;
+}
 
-  snapshotter_.Restore(state->snapshot);
-  if (!node_.log.Restore(*state)) {
-    return absl::DataLossError("the log has a list of members that is none");
-  }
-  const bool is_new = records.empty() && node_.config.raft.has_its_disk;
-  if (is_new || node_.others().empty()) {
-    state->ballot.disk = std::max<uint64_t>(state->ballot.disk, 1);
-  }
-  node_.hard.Restore(state->ballot);
+void Engine::StartLeading(Effects& effects) {
+  receiver_.Abort();
+  replication_.StartTerm();
+  reconfiguration_.StartTerm();
+  reads_.DropRequests();
+  // Committing this empty entry commits those of earlier terms.
+  replication_.Append({.term = node_.term(),
+                       .instance = node_.Instance(Seq(0)),
+                       .payload = Payload(std::string())},
+                      effects);
+  reads_.StartRound(effects);
+  proposer_.Retry(effects);
+  reads_.NoteNewLeader(effects);
+}
 
-  node_.proposals.Renew(node_.log.entries().SessionOf(node_.self()).life + 1,
-                        node_.now);
-  while (node_.log.applied_index() < node_.log.commit_index()) {
+void Engine::MaybeCommit(Effects& effects) {
+  if (!replication_.MaybeCommit(effects)) return;
+  ApplyCommitted(effects);
+  reads_.MaybeStartRound(effects);
+}
+
+void Engine::LearnCommit(Index commit, Effects& effects) {
+  if (node_.log.LearnCommit(commit)) {
+    election_.NoteCommit();
+  }
+  ApplyCommitted(effects);
+}
+
+void Engine::ApplyCommitted(Effects& effects) {
+  if (!node_.log.CanApply()) return;
+  while (node_.log.CanApply()) {
     const Entry& entry = node_.log.ApplyNext();
     if (entry.IsWrite())
-      recovered.push_back(DeliveryOf(node_.log.applied_index()));
+      effects.delivered.push_back(DeliveryOf(node_.log.applied_index()));
+    if (entry.instance.origin != node_.self()) continue;
+    proposer_.NoteApplied(&entry, effects);
   }
 
-  return absl::OkStatus();
+  reads_.Release();
+  Compact(node_.compactor.replicated_index());
 }
-
-// --- What others ask ---
-
-Time Engine::NextDeadline() const {
-  Time next = node_.wal.journal().NextDeadline();
-  if (node_.IsLeader()) {
-    next = std::min(next, replication_.heartbeat_at());
-    next = std::min(next, reconfiguration_.NextDeadline());
-    next = std::min(next, replication_.NextDeadline());
-  } else {
-    next = std::min(next, timer_.deadline());
-  }
-  next = std::min(next, proposer_.NextDeadline());
-  if (!node_.wal.snapshots().IsEnding())
-    next = std::min(next, receiver_.AbortAt());
-  next = std::min(next, reads_.NextDeadline());
-  // A wait may have ended as it became shorter: another leader is not as far away.
-  return std::max(next, node_.now);
-}
-
-PeerView Engine::View(NodeId peer) const {
-  // Of what is delivered here, it may lack what stands behind this.
-  const Index known = node_.IsLeader()            ? replication_.MatchOf(peer)
-                      : peer == node_.soft.leader ? node_.log.commit_index()
-                                                  : 0;
-  return {.up = node_.links.IsUp(peer),
-          .watermarks = node_.log.entries().WritesUpTo(
-              std::max(known, node_.compactor.replicated_index()),
-              node_.log.applied_index(), node_.log.applied_sessions())};
-}
-
-MemoryUse Engine::Memory() const {
-  return {.open_payloads = node_.proposals.bytes(),
-          .retained_payloads = node_.log.entries().bytes(),
-          .journal = node_.wal.journal().size() * sizeof(Record) +
-                     node_.wal.snapshots().payload_bytes()};
-}
-
-void Engine::Describe(StateListener& listener) const {
-  static constexpr absl::string_view kRoles[] = {"?", "follows", "asks",
-                                                 "stands", "leads"};
-  listener.OnLine("raft", kRoles[static_cast<size_t>(node_.soft.role)],
-                  absl::StrCat("in term ", node_.term()));
-  if (node_.soft.leader.has_value() && !node_.IsLeader()) {
-    listener.OnLine("raft", "leader",
-                    absl::StrCat("p", node_.soft.leader->value()));
-  }
-  if (node_.hard.disk() == 0) {
-    listener.OnLine("raft", "disk",
-                    "was empty: this node does not count until the others have "
-                    "let it in");
-  }
-  listener.OnLine("raft", "log",
-                  absl::StrCat("up to ", node_.log.last_index(),
-                               ", committed up to ", node_.log.commit_index()));
-}
-
-void Engine::Save(FieldWriter& writer) const { writer(*this); }
-
-void Engine::Load(FieldReader& reader) { reader(*this); }
 
 void Engine::Compact(Index replicated) {
   const Log& entries = node_.log.entries();
@@ -290,255 +424,73 @@ void Engine::InstallSnapshot(Effects& effects) {
     proposer_.NoteApplied(nullptr, effects);
     reads_.Release();
   }
-  Acknowledge(/*again=*/true, effects);
+  follower_.Acknowledge(/*again=*/true, effects);
 }
 
-void Engine::HandleLoaded(const Record& record, Effects& effects) {
-  sender_.HandleLoaded(record, effects);
-}
+// --- Queries ---
 
-void Engine::HandleLoadFailed(Token token, Effects& effects) {
-  if (token == Token(0)) return snapshotter_.Request(effects);
-  if (const auto follower = sender_.HandleLoadFailed(token)) {
-    replication_.SendSnapshot(*follower, effects);
-  }
-}
-
-void Engine::HandlePart(NodeId from, const Message& message, Effects& effects) {
-  const auto part = ReadNumbers<Part>(message.digest);
-  if (!HearLeader(from, part.term, effects)) return;
-  // A snapshot is of a committed entry, which the log may have already.
-  if (node_.log.NoteLeaderHas(part.index, part.entry_term)) {
-    LearnCommit(part.index, effects);
-  }
-  if (part.index <= node_.log.commit_index()) {
-    Acknowledge(/*again=*/true, effects);
-  } else if (receiver_.HandlePart(from, message, effects)) {
-    snapshotter_.WriteReceived(effects);
-  }
-}
-
-void Engine::HandleAppend(NodeId from, const Message& message,
-                          Effects& effects) {
-  const auto append = ReadNumbers<Append>(message.digest);
-  if (!HearLeader(from, append.term, effects) || append.index == 0) return;
-  // A snapshot is about to void what stands here, and what came behind it.
-  if (receiver_.IsActive() && node_.wal.snapshots().IsEnding()) return;
-  const Index index = append.index;
-  bool is_new = false;
-  if (index >
-      node_.log.commit_index()) {  // What is committed is the same everywhere.
-    const Index before = index - 1;
-    if (before > node_.log.last_index() ||
-        node_.log.entries().TermAt(before) != append.previous_term) {
-      return Differ(from, index, effects);
-    }
-    is_new = !node_.log.entries().Holds(index) ||
-             node_.log.entries().TermAt(index) != append.entry_term;
-    // The room that is left is for the snapshot. Writes come again. What else is
-    // in the log is short, and reads may wait for it.
-    const bool is_write = message.instance.seq != Seq(0);
-    if (is_new && is_write && node_.wal.snapshots().IsMakingRoom()) {
-      return LearnCommit(append.commit, effects);
-    }
-    if (is_new) {
-      if (node_.log.entries().Holds(index)) {
-        node_.log.Truncate(index - 1);
-      }
-      node_.log.Append({.term = append.entry_term,
-                        .life = append.life,
-                        .instance = message.instance,
-                        .payload = message.payload},
-                       node_.term(), effects);
-    }
-    node_.log.NoteLeaderHas(index, append.entry_term);
-  }
-  if (!is_new) Acknowledge(/*again=*/true, effects);
-  LearnCommit(append.commit, effects);
-}
-
-void Engine::Differ(NodeId from, Index refused, Effects& effects) {
-  Index from_here = std::min(node_.log.last_index() + 1, refused - 1);
-  // Of a term that differs, all entries may.
-  if (from_here <= node_.log.last_index()) {
-    const Term term = node_.log.entries().TermAt(from_here);
-    while (from_here > node_.log.commit_index() + 1 &&
-           node_.log.entries().TermAt(from_here - 1) == term) {
-      --from_here;
-    }
-  }
-  node_.Send(NodeSet::Of(from),
-             Differs{.disk = node_.hard.DurableDisk(),
-                     .next = from_here,
-                     .refused = refused},
-             effects);
-}
-
-void Engine::Acknowledge(bool again, Effects& effects) {
-  if (!node_.soft.leader.has_value() || node_.IsLeader()) return;
-  Index index = std::min(node_.log.durable_index(), node_.log.matched_index());
-  if (index <= acknowledged_ && !again) return;
-  acknowledged_ = index;
-  node_.Send(NodeSet::Of(*node_.soft.leader),
-             Appended{.disk = node_.hard.DurableDisk(), .index = index},
-             effects);
-}
-
-void Engine::LearnCommit(Index commit, Effects& effects) {
-  if (node_.log.LearnCommit(commit)) {
-    election_.NoteCommit();
-  }
-  Deliver(effects);
-}
-
-void Engine::Deliver(Effects& effects) {
-  const Index end =
-      std::min(node_.log.commit_index(), node_.log.durable_index());
-  if (node_.log.applied_index() >= end) return;
-  while (node_.log.applied_index() < end) {
-    const Entry& entry = node_.log.ApplyNext();
-    if (entry.IsWrite())
-      effects.delivered.push_back(DeliveryOf(node_.log.applied_index()));
-    if (entry.instance.origin != node_.self()) continue;
-    proposer_.NoteApplied(&entry, effects);
-  }
-
-  reads_.Release();
-  Compact(node_.compactor.replicated_index());
-}
-
-void Engine::HandleHeartbeat(NodeId from, const Message& message,
-                             Effects& effects) {
-  const auto told = ReadNumbers<raft::Heartbeat>(message.digest);
-  if (!HearLeader(from, told.term, effects)) return;
-  const NodeSet uncounted(uint64_t{told.uncounted_high} << 32 |
-                          told.uncounted_low);
-  replication_.SetUncounted(uncounted.Without(from));
-  election_.NoteLeaderFull(uncounted.Contains(from));
-  // Where that entry is the leader's, all before it are.
-  const Index index = told.commit;
-  node_.log.NoteLeaderHas(index, told.commit_term);
-  LearnCommit(index, effects);
-  Compact(message.instance.seq.value());
-  if (told.round == 0) return;
-  node_.Send(NodeSet::Of(from),
-             Heard{.disk = node_.hard.DurableDisk(),
-                   .round = told.round,
-                   .durable = node_.log.durable_index()},
-             effects);
-}
-
-void Engine::HandleAnswer(NodeId from, const Message& message,
-                          Effects& effects) {
-  // Every message of this mode has the term in the same place.
-  const Digest& numbers = message.digest;
-  const Term term = ReadNumbers<Taken>(numbers).term;
-  if (!node_.IsLeader() || term != node_.term()) {
-    return election_.NoteTerm(term, effects);
-  }
-  if (message.kind == MessageKind::kAppended) {
-    const auto match =
-        replication_.HandleAppended(from, ReadNumbers<Appended>(numbers));
-    if (match == Replication::Match::kStale) return;
-    if (match == Replication::Match::kAdvanced) {
-      Compact(replication_.ReplicatedIndex());
-      MaybeCommit(effects);
-      reconfiguration_.MaybeCompleteTransfer(effects);
-    }
-    replication_.SendMore(from, effects);
-  } else if (message.kind == MessageKind::kDiffers) {
-    replication_.HandleDiffers(from, ReadNumbers<Differs>(numbers), effects);
-  } else if (message.kind == MessageKind::kTaken) {
-    replication_.HandleTaken(from, message.instance.seq,
-                             ReadNumbers<Taken>(numbers).parts, effects);
-  } else if (replication_.HandleHeard(from, ReadNumbers<Heard>(numbers),
-                                      effects)) {
-    reads_.GrantConfirmed(effects);
-  }
-}
-
-void Engine::MaybeCommit(Effects& effects) {
-  if (!replication_.MaybeCommit(effects)) return;
-  Deliver(effects);
-  reads_.MaybeStartRound(effects);
-}
-
-void Engine::HandleReadAt(NodeId from, const ReadAt& read, Effects& effects) {
-  if (!HearLeader(from, read.term, effects) ||
-      read.life != node_.proposals.session())
-    return;
-  LearnCommit(read.commit, effects);
-  reads_.HandleGrant(read.ticket, read.commit);
-}
-
-InstanceId Engine::Propose(Payload payload, Effects& effects) {
-  DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
-  return proposer_.Propose(payload, effects);
-}
-
-void Engine::HandleTick(Time now, Effects& effects) {
-  if (now >= NextDeadline() + node_.config.raft.election_timeout / 2) {
-    // This process was not running, so others only seem to have been silent.
-    election_.NotePause(now);
-    node_.wal.NotePause(now);
-  }
-  node_.now = now;
-  if (!std::exchange(has_ticked_, true)) {
-    node_.proposals.SetRetryInterval(node_.RetryInterval());
-    election_.RestartTimer();
-  }
-  node_.wal.Tick(now, /*retry_is_progress=*/election_.IsDiskNeeded(), effects);
-  if (node_.IsLeader() && now >= replication_.heartbeat_at() &&
-      election_.CheckLeadership()) {
-    Compact(replication_.ReplicatedIndex());
-    reads_.StartRound(effects);
-  }
-  reconfiguration_.Tick(effects);
-  if (now >= receiver_.AbortAt()) {
-    receiver_.Abort();
-    snapshotter_.MaybeStart(effects);
-  }
+Time Engine::NextDeadline() const {
+  Time next =
+      std::min({node_.wal.journal().NextDeadline(), proposer_.NextDeadline(),
+                receiver_.AbortAt(), reads_.NextDeadline()});
   if (node_.IsLeader()) {
-    replication_.RetryStalled(effects);
-  } else if (now >= timer_.deadline()) {
-    election_.HandleTimeout(effects);
+    next = std::min(
+        {next, replication_.NextDeadline(), reconfiguration_.NextDeadline()});
+  } else {
+    next = std::min(next, timer_.deadline());
   }
-  proposer_.Tick(effects);
-  reads_.Tick(effects);
+  // A retry interval may have shrunk, because the new leader is closer.
+  return std::max(next, node_.now);
 }
 
-bool Engine::HearLeader(NodeId from, Term term, Effects& effects) {
-  const Election::Sender sender = election_.HearLeader(from, term, effects);
-  if (sender == Election::Sender::kNewLeader) {
-    acknowledged_ = 0;
-    node_.proposals.SetRetryInterval(node_.RetryInterval());
-    proposer_.Retry(effects);
-    reads_.NoteNewLeader(effects);
-  }
-  return sender != Election::Sender::kStaleLeader;
+absl::Status Engine::Admission() const {
+  return node_.wal.snapshots().Admission();
 }
 
-void Engine::StartLeading(Effects& effects) {
-  receiver_.Abort();
-  replication_.StartTerm();
-  reconfiguration_.StartTerm();
-  reads_.DropRequests();
-  // Committing this empty entry commits those of earlier terms.
-  replication_.Append({.term = node_.term(),
-                       .instance = node_.Instance(Seq(0)),
-                       .payload = Payload(std::string())},
-                      effects);
-  reads_.StartRound(effects);
-  proposer_.Retry(effects);
-  reads_.NoteNewLeader(effects);
+bool Engine::HasRoom() const {
+  return node_.proposals.HasRoom(node_.config.window,
+                                 node_.config.window_bytes_max);
 }
 
-void Engine::HandleDenied(NodeId from, const Denied& denied, Effects& effects) {
-  if (denied.lost_disk != 0 && denied.lost_disk == node_.hard.disk() &&
-      node_.soft.leader == from) {
-    proposer_.RequestReadmission(effects);
-  }
-  election_.NoteTerm(denied.term, effects);
+PeerView Engine::View(NodeId peer) const {
+  // The peer may lack the applied entries after this index.
+  const Index known = node_.IsLeader()            ? replication_.MatchOf(peer)
+                      : peer == node_.soft.leader ? node_.log.commit_index()
+                                                  : 0;
+  return {.up = node_.links.IsUp(peer),
+          .watermarks = node_.log.entries().WritesUpTo(
+              std::max(known, node_.compactor.replicated_index()),
+              node_.log.applied_index(), node_.log.applied_sessions())};
 }
+
+MemoryUse Engine::Memory() const {
+  return {.open_payloads = node_.proposals.bytes(),
+          .retained_payloads = node_.log.entries().bytes(),
+          .journal = node_.wal.journal().size() * sizeof(Record) +
+                     node_.wal.snapshots().payload_bytes()};
+}
+
+void Engine::Describe(StateListener& listener) const {
+  static constexpr absl::string_view kRoles[] = {"?", "follows", "asks",
+                                                 "stands", "leads"};
+  listener.OnLine("raft", kRoles[static_cast<size_t>(node_.soft.role)],
+                  absl::StrCat("in term ", node_.term()));
+  if (node_.soft.leader.has_value() && !node_.IsLeader()) {
+    listener.OnLine("raft", "leader",
+                    absl::StrCat("p", node_.soft.leader->value()));
+  }
+  if (node_.hard.disk() == 0) {
+    listener.OnLine("raft", "disk",
+                    "was empty: this node does not count until the others have "
+                    "let it in");
+  }
+  listener.OnLine("raft", "log",
+                  absl::StrCat("up to ", node_.log.last_index(),
+                               ", committed up to ", node_.log.commit_index()));
+}
+
+void Engine::Save(FieldWriter& writer) const { writer(*this); }
+
+void Engine::Load(FieldReader& reader) { reader(*this); }
 
 }  // namespace distdb::raft

@@ -1,34 +1,18 @@
-// Engine: one node of mode raft. A leader that a majority has elected puts all
-// writes in one order; what a majority has on disk is committed, and delivered
-// everywhere in that order.
+// Engine: one node of mode raft, after D. Ongaro, "Consensus: Bridging Theory
+// and Practice", 2014. It tolerates ⌊(n−1)/2⌋ nodes that are down or have lost
+// their disks, and no Byzantine ones.
 //
-//   Propose ── PROPOSE ──► leader ── APPEND ──► all ── APPENDED ──► committed
-//                          its own disk at the same time
+// The engine dispatches events to the components listed at the end of this file,
+// and runs the steps that span several of them. A component uses only those
+// listed before it, and changes only what it is given a pointer to.
 //
-// The parts, one idea per file, beside the log (sequence/log.h):
-//   election.cc      terms and votes; when a leader is sought, when one gives up
-//   replication.cc   how the leader's log gets to the others; what is committed
-//   proposals.cc     the own writes, handed to one leader after the other
-//   reads.cc         reads that see all that was answered before them
-//   retention.cc     what is forgotten, and the snapshots that allow it
-//   transfer.cc      the snapshot for a node that lacks what is forgotten
-//   disks.cc         a node that has lost its disk, or is new
-//   members.cc       nodes that come, go, or lead next; membership.h has the lists
-//
-// Guarantees, while at most f = ⌊(n−1)/2⌋ nodes are down or have lost their
-// disks, and none lies: a write that is delivered survives; reads and writes are
-// linearizable; a write is delivered once, however often it was handed over.
-// After a restart a node may deliver again what it had delivered last, in the
-// same order.
-//
-// Source: D. Ongaro, "Consensus: Bridging Theory and Practice", 2014.
+// For safety, start with raft_log.h. For liveness, start with election.h.
 
 #ifndef DISTDB_CORE_RAFT_ENGINE_H_
 #define DISTDB_CORE_RAFT_ENGINE_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -36,37 +20,33 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/journal.h"
+#include "core/event.h"
+#include "core/fields.h"
+#include "core/members.h"
 #include "core/memory_use.h"
 #include "core/message.h"
-#include "core/node_set.h"
 #include "core/payload.h"
 #include "core/raft/election.h"
 #include "core/raft/election_timer.h"
-#include "core/raft/hard_state.h"
-#include "core/raft/membership.h"
+#include "core/raft/follower.h"
 #include "core/raft/messages.h"
 #include "core/raft/node_state.h"
 #include "core/raft/proposer.h"
-#include "core/raft/raft_log.h"
 #include "core/raft/read_index.h"
 #include "core/raft/reconfiguration.h"
 #include "core/raft/replication.h"
 #include "core/raft/snapshot_receiver.h"
 #include "core/raft/snapshot_sender.h"
 #include "core/raft/snapshotter.h"
-#include "core/raft/wal.h"
 #include "core/record.h"
 #include "core/replicator.h"
-#include "core/sequence/compactor.h"
 #include "core/sequence/index.h"
-#include "core/sequence/proposal_queue.h"
-#include "core/snapshot_writer.h"
+#include "core/sequence/log.h"
 #include "core/state_listener.h"
+#include "core/streams.h"
 #include "core/types.h"
 
 namespace distdb::raft {
@@ -136,12 +116,11 @@ class Engine final : public Replicator {
 
   void Save(FieldWriter& writer) const override;
   void Load(FieldReader& reader) override;
-  // All that is not const. See core/fields.h.
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(node_, has_ticked_, acknowledged_, receiver_, snapshotter_, sender_,
-            replication_, reads_, timer_, reconfiguration_, proposer_,
-            election_);
+
+  void Fields(auto& archive) {
+    archive(node_, follower_, receiver_, snapshotter_, sender_, replication_,
+            reads_, timer_, reconfiguration_, proposer_, election_,
+            has_ticked_);
   }
 
   // For an operator and for checkers.
@@ -156,37 +135,31 @@ class Engine final : public Replicator {
 
  private:
   Engine(const Config& config, WellFormed well_formed);
-
   absl::Status Recover(absl::Span<const Record> records,
                        std::vector<Delivery>& recovered);
 
+  // These messages concern more than one component.
   void HandleAppend(NodeId from, const Message& message, Effects& effects);
-  void Differ(NodeId from, Index refused, Effects& effects);
-  void Acknowledge(bool again, Effects& effects);
-  void LearnCommit(Index commit, Effects& effects);
-  void Deliver(Effects& effects);
   void HandleHeartbeat(NodeId from, const Message& message, Effects& effects);
-
   void HandleReadAt(NodeId from, const ReadAt& read, Effects& effects);
+  void HandlePart(NodeId from, const Message& message, Effects& effects);
+  // Any answer of a follower to its leader.
+  void HandleAnswer(NodeId from, const Message& message, Effects& effects);
+  void HandleDenied(NodeId from, const Denied& denied, Effects& effects);
 
+  // Returns false if the sender's term is over.
+  bool HearLeader(NodeId from, Term term, Effects& effects);
+  void StartLeading(Effects& effects);
+  void MaybeCommit(Effects& effects);
+  void LearnCommit(Index commit, Effects& effects);
+  void ApplyCommitted(Effects& effects);
+  // Every member has the log up to `replicated`.
   void Compact(Index replicated);
   void CompleteSnapshot(Effects& effects);
   void InstallSnapshot(Effects& effects);
-  void HandlePart(NodeId from, const Message& message, Effects& effects);
-
-  void HandleAnswer(NodeId from, const Message& message, Effects& effects);
-  void MaybeCommit(Effects& effects);
-
-  bool HearLeader(NodeId from, Term term, Effects& effects);
-  void StartLeading(Effects& effects);
-  void HandleDenied(NodeId from, const Denied& denied, Effects& effects);
 
   NodeState node_;
-  const WellFormed well_formed_;
-  bool has_ticked_ = false;
-
-  Index acknowledged_ = 0;  // The leader has been told so.
-
+  Follower follower_{node_, &node_.log};
   SnapshotReceiver receiver_{node_, &node_.wal.snapshots()};
   Snapshotter snapshotter_{node_, &node_.wal.snapshots(), &node_.compactor,
                            &receiver_};
@@ -195,11 +168,11 @@ class Engine final : public Replicator {
   ReadIndex reads_{node_, &replication_};
   ElectionTimer timer_{node_};
   Reconfiguration reconfiguration_{node_, timer_, &node_.wal, &replication_};
-  Proposer proposer_{node_,       well_formed_,  &node_.proposals,
-                     &node_.hard, &replication_, &reconfiguration_};
+  Proposer proposer_;
   Election election_{node_,         &node_.hard, &node_.soft,
                      &node_.log,    &timer_,     &sender_,
                      &replication_, &reads_,     &reconfiguration_};
+  bool has_ticked_ = false;
 };
 
 }  // namespace distdb::raft
