@@ -86,8 +86,6 @@ Replica::Replica(const Config& config, const ModeRow& mode,
       mode_(mode),
       replicator_(std::move(replicator)),
       evidence_(config.nodes),
-      clocks_(config.nodes),
-      log_clock_(mode.Liars(MembersOf(config).size())),
       recovery_(std::make_unique<transfer::Recovery>(
           config_,
           transfer::Recovery::Bounds{
@@ -99,7 +97,8 @@ Replica::Replica(const Config& config, const ModeRow& mode,
           *replicator_, store_, clock_)),
       calls_(mode.clients == nullptr
                  ? nullptr
-                 : std::make_unique<Calls>(config_.raft.process)) {
+                 : std::make_unique<Calls>(config_.raft.process)),
+      time_(config.nodes, mode.Liars(MembersOf(config).size()), store_) {
   static_assert(sizeof(PendingWrite) <= kWaitingWriteBytes);
   static_assert(sizeof(PendingBatch) <= kWaitingBatchBytes);
   static_assert(sizeof(PendingRead) <= kWaitingReadBytes);
@@ -201,7 +200,7 @@ void Replica::Step(const Event& event, Effects& effects) {
     if (members_.Contains(clock->peer)) {
       // Any number of the others may have false clocks.
       if (Voters().Contains(clock->peer))
-        clocks_.Hear(clock->peer, clock->wall_now);
+        time_.NotePeerClock(clock->peer, clock->wall_now);
       CompareStates(*clock, effects);
     }
     KeepTime();
@@ -256,7 +255,7 @@ void Replica::Step(const Event& event, Effects& effects) {
       event);
   if (calls_ != nullptr) {
     calls_->Address(effects.replies);
-    calls_->Expire(now_, effects.replies);
+    calls_->Expire(time_.now(), effects.replies);
   }
   if (!effects.faults.empty()) evidence_.Sift(effects.faults);
   if (effects.restored.has_value()) Restore(*effects.restored, effects);
@@ -376,8 +375,7 @@ void Replica::NoteMembers() {
     if (is_other || number > before + 1) evidence_.Forget(node);
   }
   members_ = Members();
-  clocks_.SetMembers(Voters().With(config_.self));
-  log_clock_.SetLiars(mode_.Liars(Voters().size()));
+  time_.SetVoters(Voters().With(config_.self), mode_.Liars(Voters().size()));
 }
 
 void Replica::CompareStates(const PeerClock& told, Effects& effects) {
@@ -389,17 +387,16 @@ void Replica::CompareStates(const PeerClock& told, Effects& effects) {
 
 void Replica::TellTime(const Tick& tick, Effects& effects) {
   NoteMembers();
-  now_ = tick.now;
-  clocks_.Tell(tick.now, tick.wall_now);
-  wall_now_ = clocks_.Now();
+  time_.Tick(tick.now, tick.wall_now);
   store_.FreeCleared();
   if (!MayTransact()) {
-    store_.TellTime(wall_now_.value() / kMillisecond);
-    if (may_expire_at_ == Time()) may_expire_at_ = now_ + kClocksPatience;
+    store_.TellTime(time_.wall_now().value() / kMillisecond);
+    if (may_expire_at_ == Time())
+      may_expire_at_ = time_.now() + kClocksPatience;
   }
   KeepTime();
-  replicator_->HandleTick(now_, effects);
-  recovery_->HandleTick(now_, wall_now_, effects);
+  replicator_->HandleTick(time_.now(), effects);
+  recovery_->HandleTick(time_.now(), time_.wall_now(), effects);
 }
 
 void Replica::HandleTick(const Tick& tick, Effects& effects) {
@@ -410,7 +407,7 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
   flush_due_ = false;
   MaybePropose(effects);
   if (is_due) MaybeExpire(effects);
-  if (now_ >= expire_at_) ExpireRequests(effects);
+  if (time_.now() >= expire_at_) ExpireRequests(effects);
 }
 
 void Replica::HandleRequest(const Request& request, Effects& effects) {
@@ -450,7 +447,7 @@ void Replica::HandleCall(const Request& request, const Call& call,
     return;
   }
   const CallId id = calls_->Add(request.client, request.request,
-                                now_ + config_.request_timeout);
+                                time_.now() + config_.request_timeout);
   replicator_->HandleCall(id, call.words, effects);
 }
 
@@ -546,7 +543,7 @@ size_t Replica::SnapshotBytesMax() const {
 }
 
 Time Replica::NextDeadline() const {
-  if (flush_due_) return now_;
+  if (flush_due_) return time_.now();
   return Earliest(replicator_->NextDeadline(), expire_at_, refuse_at_,
                   keys_expire_at_, recovery_->NextDeadline(),
                   calls_ == nullptr ? kNever : calls_->NextDeadline());

@@ -53,6 +53,7 @@
 #include "core/memory_use.h"
 #include "core/modes.h"
 #include "core/record.h"
+#include "core/replica/timekeeper.h"
 #include "core/replicator.h"
 #include "core/state_marks.h"
 #include "core/store/arrivals.h"
@@ -121,16 +122,16 @@ class Replica {
   PeerView View(NodeId peer) const { return replicator_->View(peer); }
   // The time that a write would get now, in milliseconds since the Unix epoch, in a mode
   // with one order of all writes.
-  int64_t LogTime() const;
+  int64_t LogTime() const { return time_.LogTime(); }
   // What time it is, as of the last Tick: by the own wall clock, or by those of others
   // where that one is wrong.
-  WallTime wall_now() const { return wall_now_; }
+  WallTime wall_now() const { return time_.wall_now(); }
   // What the wall clocks of the members show.
-  const Clocks& clocks() const { return clocks_; }
+  const Clocks& clocks() const { return time_.clocks(); }
   // How far the times at which keys expire here are ahead of the wall clocks, in
   // milliseconds: as the log is, where its time cannot be mended at once.
   int64_t ExpiriesAhead() const {
-    return MayTransact() ? log_clock_.Offset(clocks_) / kMillisecond : 0;
+    return MayTransact() ? time_.LogOffset() / kMillisecond : 0;
   }
   // See Replicator.
   bool IsMakingRoom() const { return replicator_->IsMakingRoom(); }
@@ -216,12 +217,11 @@ class Replica {
   // fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(clock_, evidence_, list_, now_, wall_now_, open_, in_flight_,
-            waiting_bytes_, writes_in_flight_, flush_due_, pending_reads_,
-            waiting_reads_bytes_, readable_, may_lack_all_, expire_at_,
-            refuse_at_, store_, clocks_, log_clock_, keys_expire_at_,
-            may_expire_at_, led_term_, extends_leases_, may_end_leases_at_,
-            marks_, *recovery_);
+    archive(clock_, evidence_, list_, open_, in_flight_, waiting_bytes_,
+            writes_in_flight_, flush_due_, pending_reads_, waiting_reads_bytes_,
+            readable_, may_lack_all_, expire_at_, refuse_at_, store_,
+            keys_expire_at_, may_expire_at_, led_term_, extends_leases_,
+            may_end_leases_at_, marks_, time_, *recovery_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -355,8 +355,6 @@ class Replica {
   Store store_;
   HybridClock clock_;
   Evidence evidence_;
-  Time now_;
-  WallTime wall_now_;
 
   std::deque<PendingBatch> open_;       // Not yet proposed.
   std::deque<PendingBatch> in_flight_;  // Proposed, ascending by seq.
@@ -375,9 +373,7 @@ class Replica {
   Time refuse_at_ = kNever;
   Time next_deadline_;  // As the last step has told; at first: at once.
   NodeSet members_;
-  uint32_t list_ = 0;  // Of members, the last one that was noted.
-  Clocks clocks_;
-  LogClock log_clock_;
+  uint32_t list_ = 0;             // Of members, the last one that was noted.
   Time keys_expire_at_ = kNever;  // As NextExpiry said last.
   // Not before: the last attempt has been refused, or the own clock is all that there is.
   Time may_expire_at_;
@@ -387,6 +383,7 @@ class Replica {
   Time may_end_leases_at_;
   const std::unique_ptr<transfer::Recovery> recovery_;
   const std::unique_ptr<Calls> calls_;  // Null where the mode has none.
+  Timekeeper time_;
 };
 
 }  // namespace distdb

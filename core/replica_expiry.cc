@@ -90,7 +90,7 @@ Time Replica::NextExpiry() const {
       !open_.empty() || !IsLeader()) {
     return leases;
   }
-  const Time keys = now_ + Left(store_.next_expiry() - LogTime());
+  const Time keys = time_.now() + Left(store_.next_expiry() - LogTime());
   return std::min(std::max(keys, may_expire_at_), leases);
 }
 
@@ -101,10 +101,12 @@ Time Replica::NextLeaseEnd() const {
   }
   const Duration left =
       extends_leases_ ? 0 : Left(leases->next_end() - LogTime());
-  const Time due = std::max({now_ + left, may_end_leases_at_, may_expire_at_});
+  const Time due =
+      std::max({time_.now() + left, may_end_leases_at_, may_expire_at_});
   // What is under way will show that the log goes on.
-  const bool waits = due <= now_ && !extends_leases_ && !in_flight_.empty() &&
-                     !HasGoneOn(store_, LogTime(), now_ - may_end_leases_at_);
+  const bool waits =
+      due <= time_.now() && !extends_leases_ && !in_flight_.empty() &&
+      !HasGoneOn(store_, LogTime(), time_.now() - may_end_leases_at_);
   return waits ? kNever : due;
 }
 
@@ -116,7 +118,7 @@ void Replica::NoteLeadership() {
   }
   led_term_ = leads->term;
   extends_leases_ = true;
-  may_end_leases_at_ = now_;
+  may_end_leases_at_ = time_.now();
 }
 
 void Replica::TellFirstExpiry() {
@@ -127,22 +129,22 @@ void Replica::TellFirstExpiry() {
 }
 
 void Replica::MaybeEndLeases(Effects& effects) {
-  if (NextLeaseEnd() > now_) return;
+  if (NextLeaseEnd() > time_.now()) return;
   // A new leader leaves clients some time. That runs from its election, also without a lease.
-  Duration renewal = kRenewal - (now_ - may_end_leases_at_);
+  Duration renewal = kRenewal - (time_.now() - may_end_leases_at_);
   extends_leases_ = extends_leases_ && renewal >= kMillisecond;
-  if (NextLeaseEnd() > now_) return;
+  if (NextLeaseEnd() > time_.now()) return;
   if (!replicator_->Admission().ok() || !replicator_->HasRoom()) {
-    may_expire_at_ = now_ + config_.resend_interval;
+    may_expire_at_ = time_.now() + config_.resend_interval;
     // Clients cannot write here either, so their time stands still.
     if (extends_leases_)
       may_end_leases_at_ = may_end_leases_at_ + config_.resend_interval;
     return;
   }
   if (!extends_leases_) {
-    const Duration waited = now_ - may_end_leases_at_;
+    const Duration waited = time_.now() - may_end_leases_at_;
     if (!HasGoneOn(store_, LogTime(), waited)) {
-      return ProposeOwn(EmptyBatch(clock_.Issue(wall_now_)), effects);
+      return ProposeOwn(EmptyBatch(clock_.Issue(time_.wall_now())), effects);
     }
     // The log has stood still for as long as costs an election, so clients get the same time.
     // Where it is always that slow, they get it once.
@@ -151,16 +153,16 @@ void Replica::MaybeEndLeases(Effects& effects) {
                       over_ms > config_.raft.election_timeout / kMillisecond;
     renewal = kRenewal;
   }
-  may_end_leases_at_ = now_ + config_.resend_interval;
+  may_end_leases_at_ = time_.now() + config_.resend_interval;
   etcd::Request request = etcd::EndLeases();
   if (std::exchange(extends_leases_, false)) {
     request = etcd::ExtendLeases{renewal / kMillisecond};
-    may_end_leases_at_ = now_ + renewal;
+    may_end_leases_at_ = time_.now() + renewal;
   }
   BatchBuilder builder;
   builder.Add(
       Transaction{.guards = {}, .operations = {etcd::AsOperation(request)}});
-  ProposeOwn(builder.Build(clock_.Issue(wall_now_)), effects);
+  ProposeOwn(builder.Build(clock_.Issue(time_.wall_now())), effects);
 }
 
 void Replica::ProposeOwn(std::string batch, Effects& effects) {
@@ -172,25 +174,25 @@ void Replica::ProposeOwn(std::string batch, Effects& effects) {
 
 Time Replica::NextBurial() const {
   if (store_.next_expiry() == kNoExpiry) return kNever;
-  const Time due =
-      now_ + Left(store_.next_expiry() + Store::kBuriedAfter - store_.time());
+  const Time due = time_.now() + Left(store_.next_expiry() +
+                                      Store::kBuriedAfter - store_.time());
   // With a wrong clock it would throw away what is to stay.
-  return clocks_.HasMiddle() ? due : std::max(due, may_expire_at_);
+  return time_.clocks().HasMiddle() ? due : std::max(due, may_expire_at_);
 }
 
 void Replica::MaybeExpire(Effects& effects) {
   if (!MayTransact()) {
-    if (NextBurial() <= now_) effects.expired = store_.Bury();
+    if (NextBurial() <= time_.now()) effects.expired = store_.Bury();
     keys_expire_at_ = NextExpiry();
     return;
   }
   NoteLeadership();  // It may have come to lead in this very step.
   MaybeEndLeases(effects);
-  const bool is_due = NextExpiry() <= now_;
+  const bool is_due = NextExpiry() <= time_.now();
   if (is_due && replicator_->Admission().ok() && replicator_->HasRoom()) {
-    ProposeOwn(EmptyBatch(clock_.Issue(wall_now_)), effects);
+    ProposeOwn(EmptyBatch(clock_.Issue(time_.wall_now())), effects);
   } else if (is_due) {
-    may_expire_at_ = now_ + config_.resend_interval;
+    may_expire_at_ = time_.now() + config_.resend_interval;
   }
   keys_expire_at_ = NextExpiry();
 }

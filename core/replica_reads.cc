@@ -69,7 +69,8 @@ void Replica::HandleRead(const Request& request, Dot at_least, bool stale,
         Answer(request.client, request.request, std::move(status)));
     return;
   }
-  const Time deadline = now_ + request.TimeoutOr(config_.request_timeout);
+  const Time deadline =
+      time_.now() + request.TimeoutOr(config_.request_timeout);
   waiting_reads_bytes_ += WaitingBytes(request.command);
   pending_reads_.push_back({request, at_least, number, deadline});
   expire_at_ =
@@ -162,7 +163,8 @@ void Replica::AnswerReads(Effects& effects) {
 
 void Replica::ExpireReads(Effects& effects) {
   std::erase_if(pending_reads_, [&](const PendingRead& read) {
-    if (const Time end = EndOf(read, *replicator_, config_); end > now_) {
+    if (const Time end = EndOf(read, *replicator_, config_);
+        end > time_.now()) {
       expire_at_ = std::min(expire_at_, end);
       return false;
     }

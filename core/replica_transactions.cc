@@ -37,33 +37,12 @@ void Replica::HandleTransaction(const Request& request,
 
 void Replica::KeepTime() {
   if (!MayTransact()) return;
-  // All whose clocks it knew may have gone. Members that can change do tell theirs, so a new log
-  // waits for one of them.
-  const bool awaits_clock =
-      list_ > 0 && !clocks_.IsAlone() && !clocks_.HasOthers();
-  log_clock_.Tick(
-      now_, Timestamp(static_cast<uint64_t>(store_.time()) * kMillisecond),
-      IsLeader() && !awaits_clock, clocks_);
   if (mode_.survives_liars) {
-    replicator_->NoteClocks(clocks_.LatestBut(mode_.Liars(Voters().size())));
+    replicator_->NoteClocks(
+        time_.clocks().LatestBut(mode_.Liars(Voters().size())));
   }
   replicator_->NoteTime(
-      WallTime(static_cast<int64_t>(log_clock_.time().value())));
-}
-
-int64_t Replica::LogTime() const {
-  const auto time = static_cast<int64_t>(log_clock_.time().value());
-  // The log may have been quiet for long.
-  if (time != 0) return std::max(store_.time(), time / kMillisecond);
-  // Or it is new. Else the next Tick goes on from its last time, whatever the own clock says.
-  if (store_.time() == 0) return wall_now_.value() / kMillisecond;
-  // It steps forward at once if a majority of the clocks is far ahead.
-  LogClock next = log_clock_;
-  next.Tick(now_,
-            Timestamp(static_cast<uint64_t>(store_.time()) * kMillisecond),
-            /*leads=*/false, clocks_);
-  return std::max(store_.time(),
-                  static_cast<int64_t>(next.time().value()) / kMillisecond);
+      time_.AdvanceLogClock(IsLeader(), /*has_reconfigured=*/list_ > 0));
 }
 
 bool Replica::IsLeader() const {

@@ -97,7 +97,8 @@ Replica::PendingBatch* Replica::Admit(const Request& request,
   PendingBatch& batch =
       OpenBatch(share.bytes, share.mutations + (share.transacts ? 1 : 0));
   waiting_bytes_ += share.bytes + kWriteCharge;
-  const Time deadline = now_ + request.TimeoutOr(config_.request_timeout);
+  const Time deadline =
+      time_.now() + request.TimeoutOr(config_.request_timeout);
   batch.writes.push_back({.client = request.client,
                           .request = request.request,
                           .mutations = static_cast<uint32_t>(share.mutations),
@@ -170,8 +171,8 @@ void Replica::MaybePropose(Effects& effects) {
   while (!open_.empty()) {
     const absl::Status admission = replicator_->Admission();
     if (!admission.ok()) {
-      refuse_at_ = std::min(refuse_at_, now_ + config_.resend_interval);
-      if (now_ >= refuse_at_) RefuseOpen(admission, effects);
+      refuse_at_ = std::min(refuse_at_, time_.now() + config_.resend_interval);
+      if (time_.now() >= refuse_at_) RefuseOpen(admission, effects);
       return;
     }
     refuse_at_ = kNever;
@@ -179,7 +180,7 @@ void Replica::MaybePropose(Effects& effects) {
     if (recall().IsUnderWay() && replicator_->HasVotesAhead()) return;
     PendingBatch& batch = open_.front();
     waiting_bytes_ -= QueuedBytes(batch);
-    Payload payload(batch.builder.Build(clock_.Issue(wall_now_)));
+    Payload payload(batch.builder.Build(clock_.Issue(time_.wall_now())));
     const InstanceId id = replicator_->Propose(payload, effects);
     batch.seq = id.seq;
     if (!MayTransact()) batch.payload = payload;
@@ -289,7 +290,7 @@ void Replica::ExpireRequests(Effects& effects) {
     for (PendingBatch& batch : *batches) {
       for (PendingWrite& write : batch.writes) {
         if (write.answered) continue;
-        if (write.deadline > now_) {
+        if (write.deadline > time_.now()) {
           expire_at_ = std::min(expire_at_, write.deadline);
           continue;
         }

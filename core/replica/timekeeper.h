@@ -1,0 +1,65 @@
+// Timekeeper: the times that a replica knows, all derived from its events.
+//
+//   now        The driver's monotonic time, for timeouts.
+//   wall_now   The local wall clock, corrected by those of the voters.
+//   LogTime    In modes with one log, the time that the leader gives to writes.
+//              Keys and leases expire by it.
+
+#ifndef DISTDB_CORE_REPLICA_TIMEKEEPER_H_
+#define DISTDB_CORE_REPLICA_TIMEKEEPER_H_
+
+#include <cstdint>
+
+#include "core/node_set.h"
+#include "core/store/clocks.h"
+#include "core/store/hybrid_clock.h"
+#include "core/store/log_clock.h"
+#include "core/store/store.h"
+#include "core/types.h"
+
+namespace distdb {
+
+class Timekeeper {
+ public:
+  // `liars` is the number of Byzantine voters that the mode tolerates.
+  Timekeeper(int nodes, int liars, const Store& store)
+      : store_(store), clocks_(nodes), log_clock_(liars) {}
+
+  Time now() const { return now_; }
+  WallTime wall_now() const { return wall_now_; }
+  const Clocks& clocks() const { return clocks_; }
+  // In milliseconds since the Unix epoch.
+  int64_t LogTime() const;
+  // How far the log's time is ahead of the wall clocks.
+  Duration LogOffset() const { return log_clock_.Offset(clocks_); }
+
+  void Tick(Time now, WallTime wall_now) {
+    now_ = now;
+    clocks_.Tell(now, wall_now);
+    wall_now_ = clocks_.Now();
+  }
+  void NotePeerClock(NodeId voter, WallTime time) { clocks_.Hear(voter, time); }
+  void SetVoters(NodeSet voters, int liars) {
+    clocks_.SetMembers(voters);
+    log_clock_.SetLiars(liars);
+  }
+  // Returns the time for the next write, or 0 while a new log has none.
+  WallTime AdvanceLogClock(bool is_leader, bool has_reconfigured);
+
+  void Fields(auto& archive) { archive(now_, wall_now_, clocks_, log_clock_); }
+
+ private:
+  Timestamp LastWrite() const {
+    return Timestamp(static_cast<uint64_t>(store_.time()) * kMillisecond);
+  }
+
+  const Store& store_;
+  Time now_;
+  WallTime wall_now_;
+  Clocks clocks_;
+  LogClock log_clock_;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_REPLICA_TIMEKEEPER_H_
