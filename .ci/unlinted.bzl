@@ -114,7 +114,6 @@ UNLINTED = [
     "core/recording/recording_writer.h",
     "core/replica.cc",
     "core/replica.h",
-    "core/replica_reads.cc",
     "core/replica_test.cc",
     "core/replicator.h",
     "core/snapshot.cc",

@@ -101,7 +101,6 @@ Replica::Replica(const Config& config, const ModeRow& mode,
       time_(config.nodes, mode.Liars(MembersOf(config).size()), store_) {
   static_assert(sizeof(PendingWrite) <= kWaitingWriteBytes);
   static_assert(sizeof(PendingBatch) <= kWaitingBatchBytes);
-  static_assert(sizeof(PendingRead) <= kWaitingReadBytes);
 }
 
 Replica::~Replica() = default;
@@ -264,12 +263,7 @@ void Replica::Step(const Event& event, Effects& effects) {
   if (has_mended) effects.skipped.push_back({config_.self, Seq(0)});
   if (!effects.delivered.empty()) recovery_->HandleDelivered();
   if (HasNews(effects)) ApplyNews(effects);
-  const bool knows_more =
-      std::exchange(may_lack_all_, recall().MayLackAll()) && !may_lack_all_;
-  if (!pending_reads_.empty() &&
-      (knows_more || replicator_->ReadableUpTo() != readable_)) {
-    AnswerReads(effects);
-  }
+  reads_.Poll(effects);
   // With what was delivered in this step.
   if (replicator_->WantsEntries()) SupplyEntries(effects);
   // A window or a budget may have room again: what waited for that need not
@@ -280,7 +274,7 @@ void Replica::Step(const Event& event, Effects& effects) {
   if (MayTransact() && mode_.survives_liars) TellFirstExpiry();
   if (tick == nullptr) keys_expire_at_ = NextExpiry();
   next_deadline_ = effects.next_deadline = NextDeadline();
-  if (waiting_reads_bytes_ > 0) effects.patient = 0;
+  if (reads_.bytes() > 0) effects.patient = 0;
 }
 
 bool Replica::HandleMessage(const Receive& receive, Effects& effects) {
@@ -294,7 +288,7 @@ bool Replica::HandleMessage(const Receive& receive, Effects& effects) {
       if (!replicator_->MaySkip()) break;
       const transfer::Recovery::Change change =
           recovery_->HandleCompared(from, message, effects);
-      if (change.doubts && !HasNews(effects)) AnswerReads(effects);
+      if (change.doubts && !HasNews(effects)) reads_.ServeReady(effects);
       return change.store;
     }
     case MessageKind::kHello:
@@ -407,7 +401,8 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
   flush_due_ = false;
   MaybePropose(effects);
   if (is_due) MaybeExpire(effects);
-  if (time_.now() >= expire_at_) ExpireRequests(effects);
+  if (time_.now() >= std::min(expire_at_, reads_.timeout_at()))
+    ExpireRequests(effects);
 }
 
 void Replica::HandleRequest(const Request& request, Effects& effects) {
@@ -425,10 +420,10 @@ void Replica::HandleRequest(const Request& request, Effects& effects) {
       Overloaded{
           [&](const Write& write) { HandleWrite(request, write, effects); },
           [&](const Get& get) {
-            HandleRead(request, get.at_least, get.stale, effects);
+            reads_.Add(request, get.at_least, get.stale, effects);
           },
           [&](const List& list) {
-            HandleRead(request, list.at_least, list.stale, effects);
+            reads_.Add(request, list.at_least, list.stale, effects);
           },
           [&](const Transaction& transaction) {
             HandleTransaction(request, transaction, effects);
@@ -464,7 +459,7 @@ void Replica::Restore(Restoration& restored, Effects& effects) {
   if (arrivals != nullptr) arrivals->NoteAll();
   AnswerUnseen(Watermark(config_.self), effects);
   // A read sees all that this step brings.
-  if (!HasNews(effects)) AnswerReads(effects);
+  if (!HasNews(effects)) reads_.ServeReady(effects);
 }
 
 void Replica::TakeSkipped(Effects& effects) {
@@ -475,7 +470,7 @@ void Replica::TakeSkipped(Effects& effects) {
   recovery_->HandleSkipped(has_skipped);
   AnswerUnseen(Watermark(config_.self), effects);
   // A read sees all that this step brings.
-  if (!HasNews(effects)) AnswerReads(effects);
+  if (!HasNews(effects)) reads_.ServeReady(effects);
 }
 
 void Replica::ApplyNews(Effects& effects) {
@@ -488,7 +483,7 @@ void Replica::ApplyNews(Effects& effects) {
       AnswerWrites(delivery, std::move(applied), effects);
     }
   });
-  AnswerReads(effects);
+  reads_.ServeReady(effects);
 }
 
 Applied Replica::Apply(const Delivery& delivery) {
@@ -530,10 +525,6 @@ Applied Replica::Apply(const InstanceId& instance, const BatchView& batch) {
   return applied;
 }
 
-bool Replica::HasApplied(Dot dot) const {
-  return dot.seq == Seq(0) || replicator_->Seen(dot.origin) >= dot.seq;
-}
-
 size_t Replica::SnapshotBytesMax() const {
   const size_t bytes = replicator_->SnapshotBytesMax();
   if (bytes == 0) return 0;
@@ -544,8 +535,8 @@ size_t Replica::SnapshotBytesMax() const {
 
 Time Replica::NextDeadline() const {
   if (flush_due_) return time_.now();
-  return Earliest(replicator_->NextDeadline(), expire_at_, refuse_at_,
-                  keys_expire_at_, recovery_->NextDeadline(),
+  return Earliest(replicator_->NextDeadline(), reads_.timeout_at(), expire_at_,
+                  refuse_at_, keys_expire_at_, recovery_->NextDeadline(),
                   calls_ == nullptr ? kNever : calls_->NextDeadline());
 }
 

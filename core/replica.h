@@ -53,6 +53,7 @@
 #include "core/memory_use.h"
 #include "core/modes.h"
 #include "core/record.h"
+#include "core/replica/read_queue.h"
 #include "core/replica/timekeeper.h"
 #include "core/replicator.h"
 #include "core/state_marks.h"
@@ -63,18 +64,10 @@
 #include "core/store/log_clock.h"
 #include "core/store/ordered_batch.h"
 #include "core/store/store.h"
+#include "core/transfer/recovery.h"
 #include "core/types.h"
 
 namespace distdb {
-
-namespace transfer {
-class TombstoneHorizon;
-class VoteRecovery;
-class Recovery;
-class Scrub;
-class Server;
-class Transfer;
-}  // namespace transfer
 
 class Calls;
 
@@ -160,7 +153,7 @@ class Replica {
     use.waiting_writes = waiting_bytes_ +
                          in_flight_.size() * kWaitingBatchBytes +
                          writes_in_flight_ * kWaitingWriteBytes;
-    use.waiting_reads = waiting_reads_bytes_;
+    use.waiting_reads = reads_.bytes();
     return use;
   }
 
@@ -196,20 +189,6 @@ class Replica {
     }
   };
 
-  // A read that waits for a write to be applied here, for the word of others, or
-  // for a key that is in doubt.
-  struct PendingRead {
-    Request request;
-    Dot at_least;
-    uint64_t number = 0;  // See Replicator::BeginRead; 0: it may be stale.
-    Time deadline;
-
-    template <typename Archive>
-    void Fields(Archive& archive) {
-      archive(request, at_least, number, deadline);
-    }
-  };
-
   Replica(const Config& config, const ModeRow& mode,
           std::unique_ptr<Replicator> replicator);
 
@@ -218,10 +197,9 @@ class Replica {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(clock_, evidence_, list_, open_, in_flight_, waiting_bytes_,
-            writes_in_flight_, flush_due_, pending_reads_, waiting_reads_bytes_,
-            readable_, may_lack_all_, expire_at_, refuse_at_, store_,
+            writes_in_flight_, flush_due_, expire_at_, refuse_at_, store_,
             keys_expire_at_, may_expire_at_, led_term_, extends_leases_,
-            may_end_leases_at_, marks_, time_, *recovery_);
+            may_end_leases_at_, marks_, time_, reads_, *recovery_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -255,11 +233,6 @@ class Replica {
                          Effects& effects, bool is_write = false);
   absl::Status CheckTransaction(const Transaction& transaction) const;
   void HandleCall(const Request& request, const Call& call, Effects& effects);
-  void HandleRead(const Request& request, Dot at_least, bool stale,
-                  Effects& effects);
-  void ServeRead(const Request& request, Effects& effects) const;
-  // Adds what only modes with transactions say of a key.
-  void NoteEntry(const Entry& entry, Reply& reply) const;
 
   // What a write or a transaction takes in a batch.
   struct Share {
@@ -273,9 +246,6 @@ class Replica {
                       const Share& share, Effects& effects);
   absl::Status CheckSize(const Share& share) const;
   absl::Status CheckWrite(const Write& write) const;
-  absl::Status CheckRead(const Command& command, Dot at_least) const;
-  // Whether another read may wait.
-  absl::Status AdmitRead(const Command& command) const;
   // The open batch that has room for so many bytes and mutations more.
   PendingBatch& OpenBatch(size_t bytes, size_t mutations);
   // Proposes open batches while the replicator has room. Where it goes on to
@@ -310,15 +280,9 @@ class Replica {
   Applied Apply(const InstanceId& instance, const BatchView& batch);
   void AnswerWrites(const Delivery& delivery, Applied applied,
                     Effects& effects);
-  void AnswerReads(Effects& effects);
   // Answers who waited too long. Open batches in which nobody waits any more are
   // forgotten: who asks again would else make the queue longer each time.
   void ExpireRequests(Effects& effects);
-  void ExpireReads(Effects& effects);
-  bool HasApplied(Dot dot) const;
-  // Whether it would see less than this node has told to have.
-  bool IsDoubtful(const Command& read) const;
-  bool MayServe(const Command& read, Dot at_least, uint64_t number) const;
   Time NextDeadline() const;
 
   // --- When keys expire ---
@@ -361,12 +325,7 @@ class Replica {
   size_t waiting_bytes_ = 0;            // Of the open batches.
   size_t writes_in_flight_ = 0;         // Of those that are proposed.
   bool flush_due_ = false;
-  std::deque<PendingRead> pending_reads_;
-  size_t waiting_reads_bytes_ = 0;
-  // The replicator's ReadableUpTo when reads were looked at last.
-  uint64_t readable_ = 0;
-  StateMarks marks_;           // Only with one order of all writes.
-  bool may_lack_all_ = false;  // As it was after the last step.
+  StateMarks marks_;  // Only with one order of all writes.
   // No request that waits has an earlier deadline.
   Time expire_at_ = kNever;
   // When open batches are refused, if nothing new is admitted until then.
@@ -384,6 +343,8 @@ class Replica {
   const std::unique_ptr<transfer::Recovery> recovery_;
   const std::unique_ptr<Calls> calls_;  // Null where the mode has none.
   Timekeeper time_;
+  ReadQueue reads_{config_, MayTransact(), time_,
+                   store_,  *recovery_,    replicator_.get()};
 };
 
 }  // namespace distdb

@@ -314,7 +314,7 @@ void Replica::ExpireRequests(Effects& effects) {
   }
   open_.erase(open_.begin(), first_wanted);
   if (open_.empty()) refuse_at_ = kNever;
-  ExpireReads(effects);
+  reads_.TimeOut(effects);
 }
 
 }  // namespace distdb

@@ -1,0 +1,183 @@
+#include "core/replica/read_queue.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/answer.h"
+#include "core/check.h"
+#include "core/store/entry.h"
+
+namespace distdb {
+namespace {
+
+size_t WaitingBytes(const Command& command) {
+  if (const Get* get = std::get_if<Get>(&command)) {
+    return kWaitingReadBytes + get->key.size();
+  }
+  const List& list = std::get<List>(command);
+  return kWaitingReadBytes + list.prefix.size() + list.start.size();
+}
+
+absl::Status CheckKey(absl::string_view what, absl::string_view key,
+                      size_t bytes_max) {
+  if (key.size() <= bytes_max) return absl::OkStatus();
+  return TooLong(what, key.size(), bytes_max);
+}
+
+}  // namespace
+
+void ReadQueue::Add(const Request& request, Dot at_least, bool stale,
+                    Effects& effects) {
+  const auto refuse = [&](absl::Status why) {
+    effects.replies.push_back(
+        Answer(request.client, request.request, std::move(why)));
+  };
+  if (absl::Status status = Validate(request.command, at_least); !status.ok()) {
+    return refuse(std::move(status));
+  }
+  const uint64_t ticket = stale ? 0 : replicator_.BeginRead();
+  if (IsReady(request.command, at_least, ticket)) {
+    return Serve(request, effects);
+  }
+  const size_t bytes = WaitingBytes(request.command);
+  if (bytes_ + bytes > config_.waiting_reads_bytes_max) {
+    return refuse(absl::ResourceExhaustedError(
+        absl::StrCat(waiting_.size(),
+                     " reads wait already for writes that they are to see, of ",
+                     bytes_, " bytes: try again")));
+  }
+  bytes_ += bytes;
+  waiting_.push_back({request, at_least, ticket, time_.now()});
+  timeout_at_ = std::min(timeout_at_, DeadlineOf(waiting_.back()));
+}
+
+absl::Status ReadQueue::Validate(const Command& command, Dot at_least) const {
+  if (at_least.origin.value() >= static_cast<uint32_t>(config_.nodes)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the token names node ", at_least.origin.value() + 1,
+                     " of a cluster of ", config_.nodes));
+  }
+  absl::Status status;
+  if (const Get* get = std::get_if<Get>(&command)) {
+    status = CheckKey("a key", get->key, kKeyBytesMax);
+  } else if (const List* list = std::get_if<List>(&command)) {
+    if (list->limit < 1 || list->limit > kListLimitMax) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("a limit of ", list->limit, " keys: give between 1 and ",
+                       kListLimitMax));
+    }
+    status = CheckKey("a prefix", list->prefix, kKeyBytesMax);
+    // The next page starts at a key with a zero byte appended.
+    status.Update(CheckKey("a start", list->start, kKeyBytesMax + 1));
+  }
+  return status;
+}
+
+bool ReadQueue::HasApplied(Dot dot) const {
+  return dot.seq == Seq(0) || replicator_.Seen(dot.origin) >= dot.seq;
+}
+
+// Whether the read could see less than this node has reported to have.
+bool ReadQueue::IsInDoubt(const Command& read) const {
+  const transfer::Doubts& doubts = recovery_.transfer().doubts();
+  const bool is_all = recovery_.MayLackAll();
+  if (const Get* get = std::get_if<Get>(&read)) {
+    return !get->stale && (is_all || doubts.IsAbout(get->key));
+  }
+  const List& list = std::get<List>(read);
+  return !list.stale && (is_all || doubts.IsAbout(list));
+}
+
+bool ReadQueue::IsReady(const Command& read, Dot at_least,
+                        uint64_t ticket) const {
+  return HasApplied(at_least) && replicator_.ReadableUpTo() >= ticket &&
+         !IsInDoubt(read);
+}
+
+void ReadQueue::Serve(const Request& request, Effects& effects) const {
+  Reply reply = Answer(request.client, request.request, absl::OkStatus());
+  const Get* const get = std::get_if<Get>(&request.command);
+  if (get == nullptr) {
+    reply.entries = store_.Page(std::get<List>(request.command), reply.more);
+  } else if (const EntryPtr entry = store_.Find(get->key); entry != nullptr) {
+    reply.entries.push_back({get->key, std::string(entry->value)});
+    if (has_one_log_) reply.version = entry->version.timestamp.value();
+    if (entry->expires_at != kNoExpiry) {
+      const int64_t time = has_one_log_ ? time_.LogTime() : store_.time();
+      reply.expires_at_ms = entry->expires_at;
+      reply.left = std::max<int64_t>(entry->expires_at - time, 0);
+    }
+  }
+  effects.replies.push_back(std::move(reply));
+}
+
+void ReadQueue::ServeReady(Effects& effects) {
+  readable_ = replicator_.ReadableUpTo();
+  if (waiting_.empty()) return;
+  std::erase_if(waiting_, [&](const Waiting& read) {
+    if (!IsReady(read.request.command, read.at_least, read.ticket)) {
+      return false;
+    }
+    bytes_ -= WaitingBytes(read.request.command);
+    Serve(read.request, effects);
+    return true;
+  });
+  DISTDB_CHECK(waiting_.empty() == (bytes_ == 0),
+               "only waiting reads take memory");
+}
+
+bool ReadQueue::WaitsForFullDisk(const Waiting& read) const {
+  return read.ticket > replicator_.ReadableUpTo() &&
+         absl::IsUnavailable(replicator_.Admission());
+}
+
+Time ReadQueue::DeadlineOf(const Waiting& read) const {
+  const Duration timeout = read.request.TimeoutOr(config_.request_timeout);
+  // The writes that it must see may never fit, so the client should move on soon.
+  return read.since + (WaitsForFullDisk(read)
+                           ? std::min(timeout, 2 * config_.resend_interval)
+                           : timeout);
+}
+
+absl::Status ReadQueue::TimeoutError(const Waiting& read) const {
+  if (WaitsForFullDisk(read)) {
+    return absl::UnavailableError(
+        "this node's disk is full, so it lacks what was written since; free "
+        "some room there, or ask another node");
+  }
+  if (!HasApplied(read.at_least)) {
+    return absl::DeadlineExceededError(
+        "the write that the token names has not come in time");
+  }
+  if (!recovery_.transfer().IsWhole() && IsInDoubt(read.request.command)) {
+    return absl::DeadlineExceededError(
+        "this node is still getting from others what it lacks; ask another "
+        "one, or again");
+  }
+  return absl::DeadlineExceededError(
+      "no majority of the nodes has answered in time, so this node may lack "
+      "what others were told; ask for what is here (--stale), or again");
+}
+
+void ReadQueue::TimeOut(Effects& effects) {
+  timeout_at_ = kNever;
+  std::erase_if(waiting_, [&](const Waiting& read) {
+    if (const Time deadline = DeadlineOf(read); deadline > time_.now()) {
+      timeout_at_ = std::min(timeout_at_, deadline);
+      return false;
+    }
+    bytes_ -= WaitingBytes(read.request.command);
+    effects.replies.push_back(
+        Answer(read.request.client, read.request.request, TimeoutError(read)));
+    return true;
+  });
+}
+
+}  // namespace distdb

@@ -1,0 +1,104 @@
+// ReadQueue: serves Get and List, at once or when they may be served.
+//
+// A read waits until
+//   * the write that its token names is applied,
+//   * the protocol has confirmed it, if it is to be linearizable, and
+//   * no state transfer leaves its keys in doubt.
+//
+// Invariants: each read is answered exactly once, and those that wait stay within
+// Config::waiting_reads_bytes_max.
+
+#ifndef DISTDB_CORE_REPLICA_READ_QUEUE_H_
+#define DISTDB_CORE_REPLICA_READ_QUEUE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "core/command.h"
+#include "core/config.h"
+#include "core/effects.h"
+#include "core/event.h"
+#include "core/memory_use.h"
+#include "core/replica/timekeeper.h"
+#include "core/replicator.h"
+#include "core/store/store.h"
+#include "core/transfer/recovery.h"
+#include "core/types.h"
+
+namespace distdb {
+
+class ReadQueue {
+ public:
+  // `has_one_log` says whether the mode puts all writes into one order.
+  ReadQueue(const Config& config, bool has_one_log, const Timekeeper& time,
+            const Store& store, const transfer::Recovery& recovery,
+            Replicator* replicator)
+      : config_(config),
+        has_one_log_(has_one_log),
+        time_(time),
+        store_(store),
+        recovery_(recovery),
+        replicator_(*replicator) {}
+
+  size_t bytes() const { return bytes_; }
+  // No read times out earlier.
+  Time timeout_at() const { return timeout_at_; }
+
+  void Add(const Request& request, Dot at_least, bool stale, Effects& effects);
+  // To be called when the store has changed, after all writes of the step.
+  void ServeReady(Effects& effects);
+  // Does the same if something else has changed that reads wait for.
+  void Poll(Effects& effects) {
+    const bool lacked_all =
+        std::exchange(may_lack_all_, recovery_.recall().MayLackAll());
+    if (!waiting_.empty() && ((lacked_all && !may_lack_all_) ||
+                              replicator_.ReadableUpTo() != readable_)) {
+      ServeReady(effects);
+    }
+  }
+  void TimeOut(Effects& effects);
+
+  void Fields(auto& archive) {
+    archive(waiting_, bytes_, timeout_at_, readable_, may_lack_all_);
+  }
+
+ private:
+  struct Waiting {
+    Request request;
+    Dot at_least;
+    uint64_t ticket = 0;  // See Replicator::BeginRead; 0 for a stale read.
+    Time since;
+
+    void Fields(auto& archive) { archive(request, at_least, ticket, since); }
+  };
+  static_assert(sizeof(Waiting) <= kWaitingReadBytes);
+
+  absl::Status Validate(const Command& command, Dot at_least) const;
+  bool HasApplied(Dot dot) const;
+  bool IsInDoubt(const Command& read) const;
+  bool IsReady(const Command& read, Dot at_least, uint64_t ticket) const;
+  bool WaitsForFullDisk(const Waiting& read) const;
+  Time DeadlineOf(const Waiting& read) const;
+  absl::Status TimeoutError(const Waiting& read) const;
+  void Serve(const Request& request, Effects& effects) const;
+
+  const Config& config_;
+  const bool has_one_log_;
+  const Timekeeper& time_;
+  const Store& store_;
+  const transfer::Recovery& recovery_;
+  Replicator& replicator_;
+  std::deque<Waiting> waiting_;
+  size_t bytes_ = 0;
+  Time timeout_at_ = kNever;
+  // What Poll saw last.
+  uint64_t readable_ = 0;
+  bool may_lack_all_ = false;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_REPLICA_READ_QUEUE_H_
