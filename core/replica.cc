@@ -98,10 +98,7 @@ Replica::Replica(const Config& config, const ModeRow& mode,
       calls_(mode.clients == nullptr
                  ? nullptr
                  : std::make_unique<Calls>(config_.raft.process)),
-      time_(config.nodes, mode.Liars(MembersOf(config).size()), store_) {
-  static_assert(sizeof(PendingWrite) <= kWaitingWriteBytes);
-  static_assert(sizeof(PendingBatch) <= kWaitingBatchBytes);
-}
+      time_(config.nodes, mode.Liars(MembersOf(config).size()), store_) {}
 
 Replica::~Replica() = default;
 
@@ -266,10 +263,7 @@ void Replica::Step(const Event& event, Effects& effects) {
   reads_.Poll(effects);
   // With what was delivered in this step.
   if (replicator_->WantsEntries()) SupplyEntries(effects);
-  // A window or a budget may have room again: what waited for that need not
-  // wait for a Tick.
-  const bool has_more = !open_.empty() || recovery_->HasSaid();
-  if (!flush_due_ && has_more) MaybePropose(effects);
+  writes_.Poll(effects);
   if (MayTransact()) NoteLeadership();
   if (MayTransact() && mode_.survives_liars) TellFirstExpiry();
   if (tick == nullptr) keys_expire_at_ = NextExpiry();
@@ -398,11 +392,12 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
       MayTransact() ? tick.now >= NextDeadline() : tick.now >= keys_expire_at_;
   TellTime(tick, effects);
   recovery_->ForgetDeleted(effects);
-  flush_due_ = false;
-  MaybePropose(effects);
+  writes_.Flush(effects);
   if (is_due) MaybeExpire(effects);
-  if (time_.now() >= std::min(expire_at_, reads_.timeout_at()))
-    ExpireRequests(effects);
+  if (time_.now() >= std::min(writes_.timeout_at(), reads_.timeout_at())) {
+    writes_.TimeOut(effects);
+    reads_.TimeOut(effects);
+  }
 }
 
 void Replica::HandleRequest(const Request& request, Effects& effects) {
@@ -418,7 +413,7 @@ void Replica::HandleRequest(const Request& request, Effects& effects) {
   }
   std::visit(
       Overloaded{
-          [&](const Write& write) { HandleWrite(request, write, effects); },
+          [&](const Write& write) { writes_.Add(request, write, effects); },
           [&](const Get& get) {
             reads_.Add(request, get.at_least, get.stale, effects);
           },
@@ -426,7 +421,7 @@ void Replica::HandleRequest(const Request& request, Effects& effects) {
             reads_.Add(request, list.at_least, list.stale, effects);
           },
           [&](const Transaction& transaction) {
-            HandleTransaction(request, transaction, effects);
+            writes_.Add(request, transaction, effects);
           },
           [&](const Call& call) { HandleCall(request, call, effects); },
       },
@@ -457,7 +452,7 @@ void Replica::Restore(Restoration& restored, Effects& effects) {
   }
   store_.set_arrivals(arrivals);
   if (arrivals != nullptr) arrivals->NoteAll();
-  AnswerUnseen(Watermark(config_.self), effects);
+  writes_.CompleteUnseen(Watermark(config_.self), effects);
   // A read sees all that this step brings.
   if (!HasNews(effects)) reads_.ServeReady(effects);
 }
@@ -468,7 +463,7 @@ void Replica::TakeSkipped(Effects& effects) {
       std::any_of(effects.skipped.begin(), effects.skipped.end(),
                   [](const Dot& last) { return last.seq != Seq(0); });
   recovery_->HandleSkipped(has_skipped);
-  AnswerUnseen(Watermark(config_.self), effects);
+  writes_.CompleteUnseen(Watermark(config_.self), effects);
   // A read sees all that this step brings.
   if (!HasNews(effects)) reads_.ServeReady(effects);
 }
@@ -480,7 +475,7 @@ void Replica::ApplyNews(Effects& effects) {
     std::move(applied.expired.begin(), applied.expired.end(),
               std::back_inserter(effects.expired));
     if (delivery.instance.origin == config_.self) {
-      AnswerWrites(delivery, std::move(applied), effects);
+      writes_.Complete(delivery, std::move(applied), effects);
     }
   });
   reads_.ServeReady(effects);
@@ -497,7 +492,7 @@ Applied Replica::Apply(const Delivery& delivery) {
   if (delivery.position == 0) return Apply(delivery.instance, *batch);
   marks_.BeforeEntry(delivery.position, store_.entries().checksum());
   const bool is_awaited =
-      delivery.instance.origin == config_.self && !in_flight_.empty();
+      delivery.instance.origin == config_.self && writes_.HasProposed();
   return ApplyInOrder(delivery.instance, delivery.position, *batch,
                       config_.value_bytes_max, store_, is_awaited,
                       EntryFormat(delivery.position));
@@ -534,10 +529,26 @@ size_t Replica::SnapshotBytesMax() const {
 }
 
 Time Replica::NextDeadline() const {
-  if (flush_due_) return time_.now();
-  return Earliest(replicator_->NextDeadline(), reads_.timeout_at(), expire_at_,
-                  refuse_at_, keys_expire_at_, recovery_->NextDeadline(),
+  if (writes_.is_flush_due()) return time_.now();
+  return Earliest(replicator_->NextDeadline(), reads_.timeout_at(),
+                  writes_.NextDeadline(), keys_expire_at_,
+                  recovery_->NextDeadline(),
                   calls_ == nullptr ? kNever : calls_->NextDeadline());
+}
+
+void Replica::KeepTime() {
+  if (!MayTransact()) return;
+  if (mode_.survives_liars) {
+    replicator_->NoteClocks(
+        time_.clocks().LatestBut(mode_.Liars(Voters().size())));
+  }
+  replicator_->NoteTime(
+      time_.AdvanceLogClock(IsLeader(), /*has_reconfigured=*/list_ > 0));
+}
+
+bool Replica::IsLeader() const {
+  const std::optional<Leadership> leads = replicator_->Leads();
+  return leads.has_value() && leads->leader == config_.self;
 }
 
 }  // namespace distdb

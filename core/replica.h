@@ -55,6 +55,7 @@
 #include "core/record.h"
 #include "core/replica/read_queue.h"
 #include "core/replica/timekeeper.h"
+#include "core/replica/write_queue.h"
 #include "core/replicator.h"
 #include "core/state_marks.h"
 #include "core/store/arrivals.h"
@@ -150,45 +151,12 @@ class Replica {
   MemoryUse Memory() const {
     MemoryUse use = replicator_->Memory();
     use.evidence = evidence_.Bytes();
-    use.waiting_writes = waiting_bytes_ +
-                         in_flight_.size() * kWaitingBatchBytes +
-                         writes_in_flight_ * kWaitingWriteBytes;
+    use.waiting_writes = writes_.bytes();
     use.waiting_reads = reads_.bytes();
     return use;
   }
 
  private:
-  // A write that waits for its instance to be delivered here.
-  struct PendingWrite {
-    ClientId client;
-    RequestId request;
-    uint32_t mutations = 0;
-    Time deadline;
-    bool answered = false;  // It has run out of time.
-    bool transacts = false;
-    bool is_write = false;  // Its mutations have become a transaction.
-
-    template <typename Archive>
-    void Fields(Archive& archive) {
-      archive(client, request, mutations, deadline, answered, transacts,
-              is_write);
-    }
-  };
-
-  // Writes that share an instance: open, then in flight as `seq`.
-  struct PendingBatch {
-    BatchBuilder builder;
-    std::vector<PendingWrite> writes;
-    Seq seq;
-    // As it was proposed. Not set in modes that stamp it anew on its way.
-    Payload payload;
-
-    template <typename Archive>
-    void Fields(Archive& archive) {
-      archive(builder, writes, seq, payload);
-    }
-  };
-
   Replica(const Config& config, const ModeRow& mode,
           std::unique_ptr<Replicator> replicator);
 
@@ -196,10 +164,9 @@ class Replica {
   // fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(clock_, evidence_, list_, open_, in_flight_, waiting_bytes_,
-            writes_in_flight_, flush_due_, expire_at_, refuse_at_, store_,
-            keys_expire_at_, may_expire_at_, led_term_, extends_leases_,
-            may_end_leases_at_, marks_, time_, reads_, *recovery_);
+    archive(clock_, evidence_, list_, store_, keys_expire_at_, may_expire_at_,
+            led_term_, extends_leases_, may_end_leases_at_, marks_, time_,
+            reads_, writes_, *recovery_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -226,71 +193,23 @@ class Replica {
   void TellTime(const Tick& tick, Effects& effects);
   void HandleTick(const Tick& tick, Effects& effects);
   void HandleRequest(const Request& request, Effects& effects);
-  void HandleWrite(const Request& request, const Write& write,
-                   Effects& effects);
-  // `is_write`: the client has asked for mutations.
-  void HandleTransaction(const Request& request, const Transaction& transaction,
-                         Effects& effects, bool is_write = false);
-  absl::Status CheckTransaction(const Transaction& transaction) const;
   void HandleCall(const Request& request, const Call& call, Effects& effects);
-
-  // What a write or a transaction takes in a batch.
-  struct Share {
-    size_t bytes = 0;
-    size_t mutations = 0;
-    bool transacts = false;
-  };
-  // Where it is to be added; null if it has been refused. `status`: what is
-  // wrong with the request itself.
-  PendingBatch* Admit(const Request& request, absl::Status status,
-                      const Share& share, Effects& effects);
-  absl::Status CheckSize(const Share& share) const;
-  absl::Status CheckWrite(const Write& write) const;
-  // The open batch that has room for so many bytes and mutations more.
-  PendingBatch& OpenBatch(size_t bytes, size_t mutations);
-  // Proposes open batches while the replicator has room. Where it goes on to
-  // admit nothing new for a moment, in which peers may tell that there is room
-  // again, they are refused as the next write is.
-  void MaybePropose(Effects& effects);
-  // What an open batch takes of Config::waiting_bytes_max.
-  static size_t QueuedBytes(const PendingBatch& batch);
-  // Proposes what this node had begun to say before it lost its disk. False where
-  // nothing else may be proposed yet.
-  bool SayAgain(Effects& effects);
-  // Forgets all open batches: nothing of them has left this node, or will.
-  void RefuseOpen(const absl::Status& why, Effects& effects);
-
-  // Notes that a batch will be delivered, or has been.
-  void AddInFlight(PendingBatch batch);
-  void DropInFlight();
 
   // Takes the state of another member in place of its own. The runs go as they are
   // read, as there may be no room for both.
   void Restore(Restoration& restored, Effects& effects);
   // Takes what peers have sent of streams that have skipped it.
   void TakeSkipped(Effects& effects);
-  // Answers the writes of this node up to `last`, which are in the store, where
-  // nobody here has seen what they did.
-  void AnswerUnseen(Seq last, Effects& effects);
   // Applies what this step brought, and answers who waited.
   void ApplyNews(Effects& effects);
   // What it has done; nothing where the payload is no batch.
   Applied Apply(const Delivery& delivery);
   // In modes without one order of all writes.
   Applied Apply(const InstanceId& instance, const BatchView& batch);
-  void AnswerWrites(const Delivery& delivery, Applied applied,
-                    Effects& effects);
-  // Answers who waited too long. Open batches in which nobody waits any more are
-  // forgotten: who asks again would else make the queue longer each time.
-  void ExpireRequests(Effects& effects);
   Time NextDeadline() const;
 
   // --- When keys expire ---
 
-  // Makes the expiries of these mutations such as a batch has, or says why none is
-  // possible.
-  absl::Status SettleExpiries(std::vector<Mutation>& mutations) const;
-  absl::Status MayLetExpire() const;
   // In modes with one order of all writes: when this node has to let the time go on, as
   // keys expire then. In others: when what has expired becomes deleted. To be asked
   // after each event but a Tick that is not due.
@@ -303,8 +222,6 @@ class Replica {
   void NoteLeadership();
   void TellFirstExpiry();  // A leader that lies may not end them.
   void MaybeEndLeases(Effects& effects);
-  // A batch that nobody waits for.
-  void ProposeOwn(std::string batch, Effects& effects);
 
   // --- Modes with one order of all writes ---
 
@@ -320,16 +237,7 @@ class Replica {
   HybridClock clock_;
   Evidence evidence_;
 
-  std::deque<PendingBatch> open_;       // Not yet proposed.
-  std::deque<PendingBatch> in_flight_;  // Proposed, ascending by seq.
-  size_t waiting_bytes_ = 0;            // Of the open batches.
-  size_t writes_in_flight_ = 0;         // Of those that are proposed.
-  bool flush_due_ = false;
-  StateMarks marks_;  // Only with one order of all writes.
-  // No request that waits has an earlier deadline.
-  Time expire_at_ = kNever;
-  // When open batches are refused, if nothing new is admitted until then.
-  Time refuse_at_ = kNever;
+  StateMarks marks_;    // Only with one order of all writes.
   Time next_deadline_;  // As the last step has told; at first: at once.
   NodeSet members_;
   uint32_t list_ = 0;             // Of members, the last one that was noted.
@@ -345,6 +253,8 @@ class Replica {
   Timekeeper time_;
   ReadQueue reads_{config_, MayTransact(), time_,
                    store_,  *recovery_,    replicator_.get()};
+  WriteQueue writes_{config_,         MayTransact(),    time_, store_, &clock_,
+                     recovery_.get(), replicator_.get()};
 };
 
 }  // namespace distdb

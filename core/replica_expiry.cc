@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/etcd/apply.h"
-#include "core/expiry_wait.h"
 #include "core/node_set.h"
 #include "core/replica.h"
+#include "core/replica/expiry_wait.h"
 
 namespace distdb {
 namespace {
@@ -37,57 +37,12 @@ bool HasGoneOn(const Store& store, int64_t log_time, Duration waited) {
 
 }  // namespace
 
-absl::Status Replica::SettleExpiries(std::vector<Mutation>& mutations) const {
-  if (MayTransact()) {
-    return absl::InvalidArgumentError(
-        "a write with an expiry: in this mode that takes a transaction");
-  }
-  bool expires = false;
-  // When each key ends, as the mutations so far leave it.
-  std::map<absl::string_view, int64_t> ends;
-  for (Mutation& mutation : mutations) {
-    const auto [known, is_first] = ends.emplace(mutation.key, kNoExpiry);
-    int64_t& end = known->second;
-    Expiry& expiry = mutation.expiry;
-    if (expiry.kind == Expiry::Kind::kIn) {
-      end = std::min(expiry.milliseconds, kExpiryMax) + store_.time();
-    } else if (expiry.kind == Expiry::Kind::kAt) {
-      end = expiry.milliseconds;
-    } else if (expiry.kind == Expiry::Kind::kKeep && is_first) {
-      const EntryPtr held = store_.Find(mutation.key);
-      if (held != nullptr) end = held->expires_at;
-    } else if (expiry.kind == Expiry::Kind::kNone || end <= store_.time()) {
-      end = kNoExpiry;  // Or it keeps that of a key that has ended already.
-    }
-    expiry = Expiry();
-    if (end == kNoExpiry) continue;
-    end = std::clamp<int64_t>(end, 0, kExpiryMax);
-    expiry = {Expiry::Kind::kAt, end};
-    expires = true;
-  }
-  return expires ? MayLetExpire() : absl::OkStatus();
-}
-
-absl::Status Replica::MayLetExpire() const {
-  const NodeSet strangers = ExpiryWaitsFor(config_, store_, *replicator_);
-  if (strangers.empty()) return absl::OkStatus();
-  const auto describe = [this](std::string* out, NodeId node) {
-    absl::StrAppend(out, "node ", node.value() + 1,
-                    replicator_->View(node).up
-                        ? " is of a release that does not know how"
-                        : " has not been up since this one started");
-  };
-  return absl::ResourceExhaustedError(absl::StrCat(
-      "no key can expire yet: ", absl::StrJoin(strangers, ", and ", describe),
-      "; start it with this release"));
-}
-
 Time Replica::NextExpiry() const {
   if (!MayTransact()) return NextBurial();
   const Time leases = NextLeaseEnd();
   // Whatever is under way from here lets the time go on, too.
-  if (store_.next_expiry() == kNoExpiry || !in_flight_.empty() ||
-      !open_.empty() || !IsLeader()) {
+  if (store_.next_expiry() == kNoExpiry || writes_.HasProposed() ||
+      !writes_.empty() || !IsLeader()) {
     return leases;
   }
   const Time keys = time_.now() + Left(store_.next_expiry() - LogTime());
@@ -105,7 +60,7 @@ Time Replica::NextLeaseEnd() const {
       std::max({time_.now() + left, may_end_leases_at_, may_expire_at_});
   // What is under way will show that the log goes on.
   const bool waits =
-      due <= time_.now() && !extends_leases_ && !in_flight_.empty() &&
+      due <= time_.now() && !extends_leases_ && writes_.HasProposed() &&
       !HasGoneOn(store_, LogTime(), time_.now() - may_end_leases_at_);
   return waits ? kNever : due;
 }
@@ -144,7 +99,7 @@ void Replica::MaybeEndLeases(Effects& effects) {
   if (!extends_leases_) {
     const Duration waited = time_.now() - may_end_leases_at_;
     if (!HasGoneOn(store_, LogTime(), waited)) {
-      return ProposeOwn(EmptyBatch(clock_.Issue(time_.wall_now())), effects);
+      return writes_.ProposeInternal({}, effects);
     }
     // The log has stood still for as long as costs an election, so clients get the same time.
     // Where it is always that slow, they get it once.
@@ -162,14 +117,7 @@ void Replica::MaybeEndLeases(Effects& effects) {
   BatchBuilder builder;
   builder.Add(
       Transaction{.guards = {}, .operations = {etcd::AsOperation(request)}});
-  ProposeOwn(builder.Build(clock_.Issue(time_.wall_now())), effects);
-}
-
-void Replica::ProposeOwn(std::string batch, Effects& effects) {
-  Payload payload(std::move(batch));
-  const InstanceId id = replicator_->Propose(payload, effects);
-  effects.proposed.push_back({id, std::move(payload)});
-  AddInFlight({.builder = {}, .writes = {}, .seq = id.seq});
+  writes_.ProposeInternal(std::move(builder), effects);
 }
 
 Time Replica::NextBurial() const {
@@ -190,7 +138,7 @@ void Replica::MaybeExpire(Effects& effects) {
   MaybeEndLeases(effects);
   const bool is_due = NextExpiry() <= time_.now();
   if (is_due && replicator_->Admission().ok() && replicator_->HasRoom()) {
-    ProposeOwn(EmptyBatch(clock_.Issue(time_.wall_now())), effects);
+    writes_.ProposeInternal({}, effects);
   } else if (is_due) {
     may_expire_at_ = time_.now() + config_.resend_interval;
   }

@@ -2,10 +2,10 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/expiry_wait.h"
 #include "core/hello.h"
 #include "core/node_set.h"
 #include "core/replica.h"
+#include "core/replica/expiry_wait.h"
 #include "core/store/store.h"
 #include "core/testing/cluster.h"
 #include "core/transfer/scrub.h"

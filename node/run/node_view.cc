@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "absl/time/clock.h"
-#include "core/expiry_wait.h"
 #include "core/fault.h"
 #include "core/health.h"
 #include "core/modes.h"
 #include "core/node_set.h"
 #include "core/replica.h"
+#include "core/replica/expiry_wait.h"
 #include "core/transfer/scrub.h"
 #include "core/transfer/tombstone_horizon.h"
 #include "core/transfer/transfer.h"

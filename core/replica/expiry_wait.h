@@ -1,7 +1,7 @@
 // For whom a cluster waits before keys can expire.
 
-#ifndef DISTDB_CORE_EXPIRY_WAIT_H_
-#define DISTDB_CORE_EXPIRY_WAIT_H_
+#ifndef DISTDB_CORE_REPLICA_EXPIRY_WAIT_H_
+#define DISTDB_CORE_REPLICA_EXPIRY_WAIT_H_
 
 #include "core/config.h"
 #include "core/node_set.h"
@@ -22,4 +22,4 @@ inline NodeSet ExpiryWaitsFor(const Config& config, const Store& store,
 
 }  // namespace distdb
 
-#endif  // DISTDB_CORE_EXPIRY_WAIT_H_
+#endif  // DISTDB_CORE_REPLICA_EXPIRY_WAIT_H_

@@ -1,0 +1,107 @@
+#include "core/replica/write_checks.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
+#include "core/answer.h"
+#include "core/node_set.h"
+#include "core/replica/expiry_wait.h"
+#include "core/store/entry.h"
+#include "core/store/transaction_codec.h"
+#include "core/types.h"
+
+namespace distdb {
+namespace {
+
+absl::Status CheckExpirySupport(const Config& config, const Store& store,
+                                const Replicator& replicator) {
+  const NodeSet strangers = ExpiryWaitsFor(config, store, replicator);
+  if (strangers.empty()) return absl::OkStatus();
+  const auto describe = [&](std::string* out, NodeId node) {
+    absl::StrAppend(out, "node ", node.value() + 1,
+                    replicator.View(node).up
+                        ? " is of a release that does not know how"
+                        : " has not been up since this one started");
+  };
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "no key can expire yet: ", absl::StrJoin(strangers, ", and ", describe),
+      "; start it with this release"));
+}
+
+}  // namespace
+
+absl::Status CheckWrite(const Write& write, const Config& config) {
+  if (write.mutations.empty()) {
+    return absl::InvalidArgumentError("a write without a mutation");
+  }
+  for (const Mutation& mutation : write.mutations) {
+    if (mutation.key.size() > kKeyBytesMax) {
+      return TooLong("a key", mutation.key.size(), kKeyBytesMax);
+    }
+    if (mutation.value.size() > config.value_bytes_max) {
+      return TooLong("a value", mutation.value.size(), config.value_bytes_max);
+    }
+    if (mutation.kind == MutationKind::kDelete &&
+        (!mutation.value.empty() || mutation.expiry != Expiry())) {
+      return absl::InvalidArgumentError("a delete with a value or an expiry");
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckTransaction(const Transaction& transaction,
+                              const Config& config) {
+  for (const Guard& guard : transaction.guards) {
+    if (guard.key.size() > kKeyBytesMax) {
+      return TooLong("a key", guard.key.size(), kKeyBytesMax);
+    }
+  }
+  for (size_t i = 0; i < transaction.operations.size(); ++i) {
+    if (const char* wrong =
+            WhatIsWrong(transaction.operations[i], config.value_bytes_max)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("operation ", i + 1, " has ", wrong));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ResolveExpiries(std::vector<Mutation>& mutations,
+                             const Config& config, const Store& store,
+                             const Replicator& replicator) {
+  bool expires = false;
+  // When each key ends, as the mutations so far leave it.
+  std::map<absl::string_view, int64_t> ends;
+  for (Mutation& mutation : mutations) {
+    const auto [known, is_first] = ends.emplace(mutation.key, kNoExpiry);
+    int64_t& end = known->second;
+    Expiry& expiry = mutation.expiry;
+    if (expiry.kind == Expiry::Kind::kIn) {
+      end = std::min(expiry.milliseconds, kExpiryMax) + store.time();
+    } else if (expiry.kind == Expiry::Kind::kAt) {
+      end = expiry.milliseconds;
+    } else if (expiry.kind == Expiry::Kind::kKeep && is_first) {
+      const EntryPtr held = store.Find(mutation.key);
+      if (held != nullptr) end = held->expires_at;
+    } else if (expiry.kind == Expiry::Kind::kNone || end <= store.time()) {
+      end = kNoExpiry;  // Or it keeps that of a key that has ended already.
+    }
+    expiry = Expiry();
+    if (end == kNoExpiry) continue;
+    end = std::clamp<int64_t>(end, 0, kExpiryMax);
+    expiry = {Expiry::Kind::kAt, end};
+    expires = true;
+  }
+  return expires ? CheckExpirySupport(config, store, replicator)
+                 : absl::OkStatus();
+}
+
+}  // namespace distdb

@@ -1,0 +1,28 @@
+// What a write or a transaction must satisfy before it is queued.
+
+#ifndef DISTDB_CORE_REPLICA_WRITE_CHECKS_H_
+#define DISTDB_CORE_REPLICA_WRITE_CHECKS_H_
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/command.h"
+#include "core/config.h"
+#include "core/replicator.h"
+#include "core/store/store.h"
+#include "core/transaction.h"
+
+namespace distdb {
+
+absl::Status CheckWrite(const Write& write, const Config& config);
+absl::Status CheckTransaction(const Transaction& transaction,
+                              const Config& config);
+// For modes without one log: turns every expiry into an absolute time, so that
+// all replicas apply the same. Fails while a member may not support expiry.
+absl::Status ResolveExpiries(std::vector<Mutation>& mutations,
+                             const Config& config, const Store& store,
+                             const Replicator& replicator);
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_REPLICA_WRITE_CHECKS_H_

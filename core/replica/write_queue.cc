@@ -1,0 +1,320 @@
+#include "core/replica/write_queue.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/answer.h"
+#include "core/check.h"
+#include "core/rare_event.h"
+#include "core/replica/write_checks.h"
+#include "core/store/operations.h"
+
+namespace distdb {
+namespace {
+
+constexpr absl::string_view kDoneUnseen =
+    "done, but this node was too far behind to see what it did";
+// What a waiting write takes beside its bytes, if it has a batch to itself.
+constexpr size_t kWriteOverhead = kWaitingWriteBytes + kWaitingBatchBytes;
+
+// Whether the previous value is unknown for one of these mutations.
+bool IsGuessed(const Applied& applied, size_t begin, size_t end) {
+  for (size_t i = begin; i < end && i < applied.guessed.size(); ++i) {
+    if (applied.guessed[i]) return true;
+  }
+  return false;
+}
+
+// Each operation with an integer result tells whether one key existed.
+Transaction AsTransaction(const Write& write) {
+  Transaction transaction;
+  for (const Mutation& mutation : write.mutations) {
+    const bool puts = mutation.kind == MutationKind::kPut;
+    transaction.operations.push_back(
+        {.kind = puts ? OperationKind::kLook : OperationKind::kDelete,
+         .key = mutation.key,
+         .value = ""});
+    if (!puts) continue;
+    transaction.operations.push_back({.kind = OperationKind::kSet,
+                                      .key = mutation.key,
+                                      .value = mutation.value});
+  }
+  return transaction;
+}
+
+void NoteExisted(const Outcome& outcome, Reply& reply) {
+  for (const Result& result : outcome.results) {
+    if (result.kind != Result::Kind::kInteger) continue;
+    reply.existed += result.integer != 0 ? 1 : 0;
+    reply.which_existed.push_back(result.integer != 0);
+  }
+}
+
+}  // namespace
+
+void WriteQueue::Add(const Request& request, const Write& write,
+                     Effects& effects) {
+  absl::Status status = CheckWrite(write, config_);
+  const bool expires = std::any_of(
+      write.mutations.begin(), write.mutations.end(), [](const Mutation& each) {
+        return each.expiry.kind != Expiry::Kind::kNone;
+      });
+  std::vector<Mutation> resolved;
+  if (expires && status.ok()) {
+    resolved = write.mutations;
+    status = has_one_log_
+                 ? absl::InvalidArgumentError(
+                       "a write with an expiry: in this mode that takes a "
+                       "transaction")
+                 : ResolveExpiries(resolved, config_, store_, replicator_);
+  }
+  if (status.ok() && store_.history() != nullptr &&
+      write.mutations.size() > 1) {
+    // As a transaction, the mutations share one revision.
+    return AddTransaction(request, AsTransaction(write),
+                          Kind::kWriteAsTransaction, effects);
+  }
+  const std::vector<Mutation>& mutations = expires ? resolved : write.mutations;
+  size_t bytes = 0;
+  for (const Mutation& mutation : mutations) bytes += EncodedBytes(mutation);
+  BatchBuilder* const builder = Admit(request, std::move(status), Kind::kWrite,
+                                      bytes, mutations.size(), effects);
+  if (builder == nullptr) return;
+  for (const Mutation& mutation : mutations) builder->Add(mutation);
+}
+
+void WriteQueue::Add(const Request& request, const Transaction& transaction,
+                     Effects& effects) {
+  AddTransaction(request, transaction, Kind::kTransaction, effects);
+}
+
+void WriteQueue::AddTransaction(const Request& request,
+                                const Transaction& transaction, Kind kind,
+                                Effects& effects) {
+  BatchBuilder* const builder =
+      Admit(request, CheckTransaction(transaction, config_), kind,
+            1 + EncodedBytes(transaction), /*mutations=*/0, effects);
+  if (builder != nullptr) builder->Add(transaction);
+}
+
+absl::Status WriteQueue::CheckRoom(Kind kind, size_t bytes,
+                                   size_t mutations) const {
+  const size_t bytes_max = config_.payload_bytes_max - kBatchHeaderBytes;
+  if (bytes > bytes_max || mutations > kBatchMutationsMax) {
+    return TooLong(kind == Kind::kWrite ? "a write" : "a transaction", bytes,
+                   bytes_max);
+  }
+  if (open_bytes_ + bytes + kWriteOverhead > config_.waiting_bytes_max) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat(open_bytes_, " bytes of writes wait already: try again"));
+  }
+  return replicator_.Admission();
+}
+
+BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
+                                Kind kind, size_t bytes, size_t mutations,
+                                Effects& effects) {
+  absl::Status status =
+      validity.ok() ? CheckRoom(kind, bytes, mutations) : std::move(validity);
+  if (!status.ok()) {
+    effects.replies.push_back(
+        Answer(request.client, request.request, std::move(status)));
+    return nullptr;
+  }
+  const size_t items = kind == Kind::kWrite ? mutations : 1;
+  if (open_.empty() ||
+      open_.back().builder.bytes() + bytes > config_.payload_bytes_max ||
+      open_.back().builder.count() + items > kBatchMutationsMax ||
+      Rarely(config_.rare_events, RareEvent::kBatchOfOne,
+             {config_.epoch, config_.self, Seq(0)})) {
+    open_.emplace_back();
+  }
+  const Time deadline =
+      time_.now() + request.TimeoutOr(config_.request_timeout);
+  Batch& batch = open_.back();
+  batch.writes.push_back({request.client, request.request,
+                          static_cast<uint32_t>(mutations), deadline, kind});
+  open_bytes_ += bytes + kWriteOverhead;
+  timeout_at_ = std::min(timeout_at_, deadline);
+  is_flush_due_ = true;
+  return &batch.builder;
+}
+
+// --- Proposing ---
+
+// A node that has lost its disk first repeats what its peers say it had proposed,
+// or it would equivocate. Returns whether new batches may follow.
+bool WriteQueue::ProposeRecovered(Effects& effects) {
+  if (!recovery_.MayPropose()) return false;
+  while (recovery_.HasSaid()) {
+    if (!replicator_.HasRoom() || !replicator_.Admission().ok()) return false;
+    Payload payload = recovery_.NextSaid();
+    if (!payload.has_value()) break;
+    const InstanceId id = replicator_.Propose(payload, effects);
+    effects.proposed.push_back({id, std::move(payload)});
+  }
+  return true;
+}
+
+void WriteQueue::Propose(Effects& effects) {
+  const bool may_propose = ProposeRecovered(effects);
+  while (!open_.empty()) {
+    if (const absl::Status admission = replicator_.Admission();
+        !admission.ok()) {
+      // Peers get a moment to report that there is room again.
+      refuse_at_ = std::min(refuse_at_, time_.now() + config_.resend_interval);
+      if (time_.now() < refuse_at_) return;
+      Fail(open_.front(), admission, effects);
+      DropFirstOpen(effects);
+      continue;
+    }
+    refuse_at_ = kNever;
+    if (!may_propose || !replicator_.HasRoom()) return;
+    if (recovery_.recall().IsUnderWay() && replicator_.HasVotesAhead()) return;
+    Batch& batch = proposed_.emplace_back(std::move(open_.front()));
+    open_.pop_front();
+    open_bytes_ -= QueuedBytes(batch);
+    proposed_writes_ += batch.writes.size();
+    Payload payload(batch.builder.Build(clock_.Issue(time_.wall_now())));
+    const InstanceId id = replicator_.Propose(payload, effects);
+    batch.seq = id.seq;
+    if (!has_one_log_) batch.payload = payload;
+    effects.proposed.push_back({id, std::move(payload)});
+  }
+}
+
+void WriteQueue::ProposeInternal(BatchBuilder builder, Effects& effects) {
+  const Timestamp time = clock_.Issue(time_.wall_now());
+  Payload payload(builder.count() == 0 ? EmptyBatch(time)
+                                       : builder.Build(time));
+  const InstanceId id = replicator_.Propose(payload, effects);
+  effects.proposed.push_back({id, std::move(payload)});
+  proposed_.push_back({.seq = id.seq});
+}
+
+size_t WriteQueue::QueuedBytes(const Batch& batch) {
+  return batch.builder.bytes() - kBatchHeaderBytes +
+         batch.writes.size() * kWriteOverhead;
+}
+
+void WriteQueue::DropFirstOpen(Effects& effects) {
+  const size_t bytes = QueuedBytes(open_.front());
+  DISTDB_CHECK(bytes <= open_bytes_, "every open batch is counted");
+  open_bytes_ -= bytes;
+  effects.forgotten += open_.front().writes.size();
+  open_.pop_front();
+  if (open_.empty()) refuse_at_ = kNever;
+}
+
+void WriteQueue::DropFirstProposed() {
+  proposed_writes_ -= proposed_.front().writes.size();
+  proposed_.pop_front();
+  DISTDB_CHECK(HasProposed() || proposed_writes_ == 0,
+               "only proposed writes are counted");
+}
+
+// --- Answering ---
+
+void WriteQueue::Fail(const Batch& batch, const absl::Status& why,
+                      Effects& effects) {
+  for (const Waiting& write : batch.writes) {
+    if (write.is_answered) continue;
+    effects.replies.push_back(Answer(write.client, write.request, why));
+  }
+}
+
+void WriteQueue::CompleteUnseen(Seq last, Effects& effects) {
+  while (!proposed_.empty() && proposed_.front().seq <= last) {
+    const absl::string_view why =
+        has_one_log_ ? kDoneUnseen
+                     : "this node was too far behind, or had lost its log, to "
+                       "see whether that was done: read it";
+    Fail(proposed_.front(), absl::DeadlineExceededError(why), effects);
+    DropFirstProposed();
+  }
+}
+
+void WriteQueue::Complete(const Delivery& delivery, Applied applied,
+                          Effects& effects) {
+  const Seq seq = delivery.instance.seq;
+  // Earlier batches were skipped, or their seq was already taken.
+  CompleteUnseen(seq - 1, effects);
+  // No client waits for a batch from before a restart.
+  if (proposed_.empty() || proposed_.front().seq != seq) return;
+  // A node that has lost its log may use a number again, under which the others
+  // know an earlier write.
+  const Payload& proposed = proposed_.front().payload;
+  const bool is_ours = !proposed.has_value() || proposed == delivery.payload;
+  const std::vector<bool>& existed = applied.existed;
+  size_t index = 0;
+  size_t transactions = 0;
+  for (const Waiting& write : proposed_.front().writes) {
+    const size_t end = index + write.mutations;
+    Reply reply = Answer(write.client, write.request, absl::OkStatus());
+    reply.token = {config_.self, seq};
+    const bool is_there =
+        is_ours &&
+        (write.kind != Kind::kWrite ? transactions < applied.transactions.size()
+                                    : end <= existed.size());
+    if (!is_there) {
+      reply.status = absl::DataLossError(
+          "not done: another write was delivered in its place, because this "
+          "node had lost its log, or more nodes lie than this cluster "
+          "survives");
+    }
+    const size_t begin = index;
+    if (is_there && IsGuessed(applied, begin, end)) {
+      reply.status = absl::DeadlineExceededError(kDoneUnseen);
+    }
+    for (; is_there && index < end && index < existed.size(); ++index) {
+      reply.existed += existed[index] ? 1 : 0;
+      if (write.mutations > 1) reply.which_existed.push_back(existed[index]);
+    }
+    index = end;
+    if (is_there && write.kind != Kind::kWrite) {
+      Outcome& outcome = applied.transactions[transactions++];
+      if (write.kind == Kind::kWriteAsTransaction) {
+        NoteExisted(outcome, reply);
+      } else {
+        reply.executed = outcome.executed;
+        reply.results = std::move(outcome.results);
+      }
+    }
+    if (!write.is_answered) effects.replies.push_back(std::move(reply));
+  }
+  DropFirstProposed();
+}
+
+void WriteQueue::TimeOut(Effects& effects) {
+  timeout_at_ = kNever;
+  for (std::deque<Batch>* batches : {&proposed_, &open_}) {
+    for (Batch& batch : *batches) {
+      for (Waiting& write : batch.writes) {
+        if (write.is_answered) continue;
+        if (write.deadline > time_.now()) {
+          timeout_at_ = std::min(timeout_at_, write.deadline);
+          continue;
+        }
+        write.is_answered = true;
+        effects.replies.push_back(
+            Answer(write.client, write.request,
+                   absl::DeadlineExceededError(
+                       "not delivered in time; it may still be, later")));
+      }
+    }
+  }
+  // Otherwise every retry of a client would make the queue longer.
+  while (!open_.empty() &&
+         std::ranges::all_of(open_.front().writes, &Waiting::is_answered)) {
+    DropFirstOpen(effects);
+  }
+}
+
+}  // namespace distdb
