@@ -25,10 +25,6 @@ struct Overloaded : Handlers... {
 template <typename... Handlers>
 Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
-// Where the others do not tell their clocks, as earlier releases, the own one is
-// believed after so long.
-constexpr Duration kClocksPatience = 60 * kSecond;
-
 // Whether there is something for the store.
 bool HasNews(const Effects& effects) {
   return !effects.delivered.empty() || !effects.decided.empty();
@@ -264,9 +260,12 @@ void Replica::Step(const Event& event, Effects& effects) {
   // With what was delivered in this step.
   if (replicator_->WantsEntries()) SupplyEntries(effects);
   writes_.Poll(effects);
-  if (MayTransact()) NoteLeadership();
-  if (MayTransact() && mode_.survives_liars) TellFirstExpiry();
-  if (tick == nullptr) keys_expire_at_ = NextExpiry();
+  if (MayTransact()) expiry_.NoteLeadership();
+  if (MayTransact() && mode_.survives_liars) {
+    // A Byzantine leader may refuse to let anything expire.
+    replicator.NoteFirstExpiry(expiry_.FirstExpiry());
+  }
+  if (tick == nullptr) expiry_.Reschedule();
   next_deadline_ = effects.next_deadline = NextDeadline();
   if (reads_.bytes() > 0) effects.patient = 0;
 }
@@ -377,23 +376,19 @@ void Replica::TellTime(const Tick& tick, Effects& effects) {
   NoteMembers();
   time_.Tick(tick.now, tick.wall_now);
   store_.FreeCleared();
-  if (!MayTransact()) {
-    store_.TellTime(time_.wall_now().value() / kMillisecond);
-    if (may_expire_at_ == Time())
-      may_expire_at_ = time_.now() + kClocksPatience;
-  }
+  if (!MayTransact()) expiry_.NoteWallTime();
   KeepTime();
   replicator_->HandleTick(time_.now(), effects);
   recovery_->HandleTick(time_.now(), time_.wall_now(), effects);
 }
 
 void Replica::HandleTick(const Tick& tick, Effects& effects) {
-  const bool is_due =
-      MayTransact() ? tick.now >= NextDeadline() : tick.now >= keys_expire_at_;
+  const bool is_due = MayTransact() ? tick.now >= NextDeadline()
+                                    : tick.now >= expiry_.deadline();
   TellTime(tick, effects);
   recovery_->ForgetDeleted(effects);
   writes_.Flush(effects);
-  if (is_due) MaybeExpire(effects);
+  if (is_due) expiry_.Expire(effects);
   if (time_.now() >= std::min(writes_.timeout_at(), reads_.timeout_at())) {
     writes_.TimeOut(effects);
     reads_.TimeOut(effects);
@@ -531,7 +526,7 @@ size_t Replica::SnapshotBytesMax() const {
 Time Replica::NextDeadline() const {
   if (writes_.is_flush_due()) return time_.now();
   return Earliest(replicator_->NextDeadline(), reads_.timeout_at(),
-                  writes_.NextDeadline(), keys_expire_at_,
+                  writes_.NextDeadline(), expiry_.deadline(),
                   recovery_->NextDeadline(),
                   calls_ == nullptr ? kNever : calls_->NextDeadline());
 }

@@ -35,7 +35,6 @@
 #define DISTDB_CORE_REPLICA_H_
 
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -53,6 +52,7 @@
 #include "core/memory_use.h"
 #include "core/modes.h"
 #include "core/record.h"
+#include "core/replica/expiry_scheduler.h"
 #include "core/replica/read_queue.h"
 #include "core/replica/timekeeper.h"
 #include "core/replica/write_queue.h"
@@ -62,7 +62,6 @@
 #include "core/store/batch.h"
 #include "core/store/clocks.h"
 #include "core/store/hybrid_clock.h"
-#include "core/store/log_clock.h"
 #include "core/store/ordered_batch.h"
 #include "core/store/store.h"
 #include "core/transfer/recovery.h"
@@ -164,9 +163,8 @@ class Replica {
   // fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(clock_, evidence_, list_, store_, keys_expire_at_, may_expire_at_,
-            led_term_, extends_leases_, may_end_leases_at_, marks_, time_,
-            reads_, writes_, *recovery_);
+    archive(clock_, evidence_, list_, store_, marks_, time_, reads_, writes_,
+            expiry_, *recovery_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -208,21 +206,6 @@ class Replica {
   Applied Apply(const InstanceId& instance, const BatchView& batch);
   Time NextDeadline() const;
 
-  // --- When keys expire ---
-
-  // In modes with one order of all writes: when this node has to let the time go on, as
-  // keys expire then. In others: when what has expired becomes deleted. To be asked
-  // after each event but a Tick that is not due.
-  Time NextExpiry() const;
-  Time NextBurial() const;
-  void MaybeExpire(Effects& effects);
-  // When this node has to end leases (store/leases.h), as their leader. One that has just
-  // been elected waits until they can be kept alive.
-  Time NextLeaseEnd() const;
-  void NoteLeadership();
-  void TellFirstExpiry();  // A leader that lies may not end them.
-  void MaybeEndLeases(Effects& effects);
-
   // --- Modes with one order of all writes ---
 
   bool MayTransact() const { return (mode_.commands & kMayTransact) != 0; }
@@ -240,14 +223,7 @@ class Replica {
   StateMarks marks_;    // Only with one order of all writes.
   Time next_deadline_;  // As the last step has told; at first: at once.
   NodeSet members_;
-  uint32_t list_ = 0;             // Of members, the last one that was noted.
-  Time keys_expire_at_ = kNever;  // As NextExpiry said last.
-  // Not before: the last attempt has been refused, or the own clock is all that there is.
-  Time may_expire_at_;
-  // The last one in which this node led, once there are leases.
-  uint64_t led_term_ = 0;
-  bool extends_leases_ = false;  // As it has begun to lead.
-  Time may_end_leases_at_;
+  uint32_t list_ = 0;  // Of members, the last one that was noted.
   const std::unique_ptr<transfer::Recovery> recovery_;
   const std::unique_ptr<Calls> calls_;  // Null where the mode has none.
   Timekeeper time_;
@@ -255,6 +231,8 @@ class Replica {
                    store_,  *recovery_,    replicator_.get()};
   WriteQueue writes_{config_,         MayTransact(),    time_, store_, &clock_,
                      recovery_.get(), replicator_.get()};
+  ExpiryScheduler expiry_{config_,      MayTransact(), time_,
+                          *replicator_, &store_,       &writes_};
 };
 
 }  // namespace distdb

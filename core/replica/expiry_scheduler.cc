@@ -1,0 +1,146 @@
+#include "core/replica/expiry_scheduler.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "core/check.h"
+#include "core/etcd/apply.h"
+#include "core/store/batch.h"
+#include "core/store/entry.h"
+#include "core/transaction.h"
+
+namespace distdb {
+namespace {
+
+constexpr Duration kGrace = etcd::kRenewalMs * kMillisecond;
+
+// Clocks may jump, so no wait is longer than a minute.
+Duration WaitFor(int64_t milliseconds) {
+  return std::clamp<int64_t>(milliseconds, 0, 60'000) * kMillisecond;
+}
+
+int64_t FirstLeaseEnd(const Store& store) {
+  return store.leases() == nullptr ? kNoExpiry : store.leases()->next_end();
+}
+
+}  // namespace
+
+int64_t ExpiryScheduler::FirstExpiry() const {
+  return std::min(store_.next_expiry(), FirstLeaseEnd(store_));
+}
+
+bool ExpiryScheduler::IsLeader() const {
+  const std::optional<Leadership> leads = replicator_.Leads();
+  return leads.has_value() && leads->leader == config_.self;
+}
+
+void ExpiryScheduler::NoteLeadership() {
+  const std::optional<Leadership> leads = replicator_.Leads();
+  if (!leads.has_value() || leads->leader != config_.self ||
+      leads->term == led_term_) {
+    return;
+  }
+  led_term_ = leads->term;
+  must_extend_leases_ = true;
+  leases_not_before_ = time_.now();
+}
+
+// Only a recently ordered entry that is committed shows that clients could have
+// renewed their leases. In mode ordered a partitioned leader stays the leader,
+// and what it orders then may be committed much later.
+bool ExpiryScheduler::HasLogProgressed() const {
+  // Both times are rounded down.
+  const int64_t waited = (time_.now() - leases_not_before_) / kMillisecond + 1;
+  return store_.time() >= FirstLeaseEnd(store_) &&
+         time_.LogTime() - store_.time() <= waited;
+}
+
+Time ExpiryScheduler::NextDeletion() const {
+  if (store_.next_expiry() == kNoExpiry) return kNever;
+  const Time due = time_.now() + WaitFor(store_.next_expiry() +
+                                         Store::kBuriedAfter - store_.time());
+  // A wrong clock must not delete keys that are still valid.
+  return time_.clocks().HasMiddle() ? due : std::max(due, not_before_);
+}
+
+Time ExpiryScheduler::NextLeaseProposal() const {
+  const int64_t end = FirstLeaseEnd(store_);
+  if (end == kNoExpiry || !IsLeader()) return kNever;
+  const Time earliest =
+      std::max({time_.now(), leases_not_before_, not_before_});
+  if (must_extend_leases_) return earliest;
+  const Time due =
+      std::max(earliest, time_.now() + WaitFor(end - time_.LogTime()));
+  // A batch in flight will show whether the log makes progress.
+  const bool waits =
+      due <= time_.now() && writes_.HasProposed() && !HasLogProgressed();
+  return waits ? kNever : due;
+}
+
+Time ExpiryScheduler::NextProposal() const {
+  const Time leases = NextLeaseProposal();
+  // Any pending write advances the log's time too.
+  if (store_.next_expiry() == kNoExpiry || !writes_.empty() || !IsLeader()) {
+    return leases;
+  }
+  const Time keys =
+      time_.now() + WaitFor(store_.next_expiry() - time_.LogTime());
+  return std::min(std::max(keys, not_before_), leases);
+}
+
+bool ExpiryScheduler::CanPropose() {
+  DISTDB_CHECK(IsLeader(), "only the leader proposes expiries");
+  if (replicator_.Admission().ok() && replicator_.HasRoom()) return true;
+  not_before_ = time_.now() + config_.resend_interval;
+  return false;
+}
+
+void ExpiryScheduler::Expire(Effects& effects) {
+  if (has_one_log_) {
+    NoteLeadership();  // The node may have become the leader in this very step.
+    MaybeExpireLeases(effects);
+    if (NextProposal() <= time_.now() && CanPropose()) {
+      writes_.ProposeInternal({}, effects);
+    }
+  } else if (NextDeletion() <= time_.now()) {
+    effects.expired = store_.Bury();
+  }
+  Reschedule();
+}
+
+void ExpiryScheduler::MaybeExpireLeases(Effects& effects) {
+  const Time now = time_.now();
+  if (NextLeaseProposal() > now) return;
+  // A new leader's grace period runs from its election, even without leases.
+  const Duration waited = now - leases_not_before_;
+  Duration grace = kGrace - waited;
+  if (grace < kMillisecond) must_extend_leases_ = false;
+  if (NextLeaseProposal() > now) return;
+  if (!CanPropose()) {
+    // Clients cannot renew here either, so the grace period does not run.
+    if (must_extend_leases_) {
+      leases_not_before_ = leases_not_before_ + config_.resend_interval;
+    }
+    return;
+  }
+  bool extends = std::exchange(must_extend_leases_, false);
+  if (!extends) {
+    if (!HasLogProgressed()) return writes_.ProposeInternal({}, effects);
+    // If the log has stalled for as long as an election takes, clients get the
+    // same grace period. If it is always that slow, they get it once.
+    const int64_t overdue = time_.LogTime() - FirstLeaseEnd(store_);
+    extends = waited > kGrace &&
+              overdue > config_.raft.election_timeout / kMillisecond;
+    grace = kGrace;
+  }
+  leases_not_before_ = now + (extends ? grace : config_.resend_interval);
+  etcd::Request request = etcd::EndLeases();
+  if (extends) request = etcd::ExtendLeases{grace / kMillisecond};
+  BatchBuilder builder;
+  builder.Add(Transaction{.operations = {etcd::AsOperation(request)}});
+  writes_.ProposeInternal(std::move(builder), effects);
+}
+
+}  // namespace distdb
