@@ -30,8 +30,10 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "core/entry_format.h"
+#include "core/membership/change_command.h"
 #include "core/modes.h"
 #include "core/node_set.h"
+#include "net/event_loop.h"
 #include "net/socket.h"
 #include "net/unique_fd.h"
 #include "node/command/command_line.h"
@@ -45,6 +47,8 @@
 #include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/config/members_file.h"
+#include "node/run/membership.h"
 
 ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_FLAG(std::string, host, "",
@@ -63,94 +67,28 @@ namespace {
 
 constexpr absl::Duration kLook = absl::Milliseconds(200);
 // A leader may have fallen silent with what it was asked.
-constexpr absl::Duration kAskAgain = absl::Seconds(2);
+constexpr Duration kAskAgain = 2 * kSecond;
 // For a node that is asked beside the first one.
 constexpr Duration kTellWait = 2 * kSecond;
 // How long to wait for a removed node to end; a liar may never.
 constexpr absl::Duration kEndWait = absl::Seconds(3);
 
-// A line of DISTDB.MEMBERS.
-struct Listed {
-  std::string client_address;
-  std::string state;  // "up", "down", "filling" or "expected".
-  bool listens = false;
-  bool observes = false;
-  bool leads = false;
-  std::string peer_address;
-  std::string key;
-
-  bool HasCome() const {
-    return !listens && state != "filling" && state != "expected";
-  }
-};
-
-struct Listing {
-  uint64_t cluster_id = 0;
-  uint32_t number = 0;                 // Of the list.
-  std::string admin_key;               // Of the node that was asked.
-  std::map<uint32_t, Listed> members;  // By number.
-
-  bool HasLeader() const {
-    return absl::c_any_of(members,
-                          [](const auto& each) { return each.second.leads; });
-  }
-  // Null where another machine has that number, or none.
-  const Listed* Find(uint32_t id, const std::string& key) const {
-    const auto found = members.find(id);
-    return found == members.end() || found->second.key != key ? nullptr
-                                                              : &found->second;
-  }
-};
-
-Listing ReadListing(absl::string_view text) {
-  Listing listing;
-  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
-    const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
-    absl::string_view first = words[0];
-    if (absl::ConsumePrefix(&first, "cluster=") &&
-        !absl::SimpleHexAtoi(first, &listing.cluster_id)) {
-      continue;
-    }
-    absl::string_view third = words.size() > 2 ? words[2] : "";
-    if (absl::ConsumePrefix(&third, "admin_key=")) {
-      listing.admin_key = std::string(third);
-    }
-    absl::string_view second = words.size() > 1 ? words[1] : "";
-    if (absl::ConsumePrefix(&second, "list=") &&
-        absl::SimpleAtoi(second, &listing.number)) {
-      continue;
-    }
-    uint32_t id = 0;
-    if (words.size() < 3 || !absl::SimpleAtoi(first, &id)) continue;
-    Listed& member = listing.members[id];
-    if (words[1] != "unknown") member.client_address = std::string(words[1]);
-    member.state = std::string(words[2]);
-    for (const absl::string_view word : words) {
-      member.listens |= word == "listens";
-      member.observes |= word == "observes";
-      member.leads |= word == "leads";
-      absl::string_view rest = word;
-      if (absl::ConsumePrefix(&rest, "peer=")) {
-        member.peer_address = std::string(rest);
-      }
-      if (absl::ConsumePrefix(&rest, "key=")) member.key = std::string(rest);
-    }
-  }
-  return listing;
-}
+using membership::ChangeCommand;
+using membership::Listed;
+using membership::Verb;
 
 // The first answer of a command. A node that knows no leader may be far behind, so one of the
 // others that does is asked in its place.
 absl::StatusOr<std::string> FirstLook(DatabaseClient& client) {
   absl::StatusOr<std::string> text = client.Members({});
   if (!text.ok()) return text;
-  const Listing first = ReadListing(*text);
+  const ClusterListing first = ReadListing(*text);
   if (first.HasLeader()) return text;
   for (const Endpoint& address : client.OtherNodes()) {
     absl::StatusOr<DatabaseClient> other = client.ConnectTo(address, kTellWait);
     if (!other.ok()) continue;
     absl::StatusOr<std::string> told = other->Members({});
-    const Listing listing = ReadListing(told.value_or(""));
+    const ClusterListing listing = ReadListing(told.value_or(""));
     if (listing.cluster_id == first.cluster_id && listing.HasLeader()) {
       client.TurnTo(address);
       return told;
@@ -160,7 +98,8 @@ absl::StatusOr<std::string> FirstLook(DatabaseClient& client) {
 }
 
 // Where `dir` has configurations, they have to be of the cluster that has answered.
-absl::Status CheckCluster(const std::string& dir, const Listing& listing) {
+absl::Status CheckCluster(const std::string& dir,
+                          const ClusterListing& listing) {
   if (dir.empty()) return absl::OkStatus();
   const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
   if (!config.ok() || config->cluster_id() == listing.cluster_id) {
@@ -173,13 +112,14 @@ absl::Status CheckCluster(const std::string& dir, const Listing& listing) {
 }
 
 // The members of that cluster. After a failure the next call has another connection.
-absl::StatusOr<Listing> Look(DatabaseClient& client, uint64_t cluster_id) {
+absl::StatusOr<ClusterListing> Look(DatabaseClient& client,
+                                    uint64_t cluster_id) {
   const absl::StatusOr<std::string> text = client.Members({});
   if (!text.ok()) {
     client.Reconnect();
     return text.status();
   }
-  Listing listing = ReadListing(*text);
+  ClusterListing listing = ReadListing(*text);
   if (listing.cluster_id == cluster_id) return listing;
   return absl::FailedPreconditionError(
       "a node of another cluster has answered; give the command again, with "
@@ -187,18 +127,18 @@ absl::StatusOr<Listing> Look(DatabaseClient& client, uint64_t cluster_id) {
 }
 
 // The node that was asked may be the one that goes. Then the others tell the rest.
-void AskOthersToo(DatabaseClient& client, const Listing& listing) {
+void AskOthersToo(DatabaseClient& client, const ClusterListing& listing) {
   for (const auto& [id, member] : listing.members) {
     const absl::StatusOr<Endpoint> address =
-        ParseEndpoint(member.client_address);
-    if (address.ok() && member.state == "up") client.AddNode(*address);
+        ParseEndpoint(member.location.client_address);
+    if (address.ok() && member.IsUp()) client.AddNode(*address);
   }
 }
 
 // Says `words` to each member that is up and `is_meant`, and returns the answers by number. All
 // are asked at once, so one that hangs keeps no other waiting.
 std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
-    const DatabaseClient& client, const Listing& listing,
+    const DatabaseClient& client, const membership::Listing& listing,
     const std::vector<std::string>& words,
     absl::FunctionRef<bool(uint32_t id, const Listed&)> is_meant) {
   const auto ask = [&](const Endpoint& address) -> absl::StatusOr<std::string> {
@@ -209,9 +149,8 @@ std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
   std::map<uint32_t, std::future<absl::StatusOr<std::string>>> asked;
   for (const auto& [id, member] : listing.members) {
     const absl::StatusOr<Endpoint> address =
-        ParseEndpoint(member.client_address);
-    if (!address.ok() || member.state != "up" || !is_meant(id, member))
-      continue;
+        ParseEndpoint(member.location.client_address);
+    if (!address.ok() || !member.IsUp() || !is_meant(id, member)) continue;
     asked[id] = std::async(std::launch::async, ask, *address);
   }
   std::map<uint32_t, absl::StatusOr<std::string>> answers;
@@ -229,7 +168,8 @@ absl::Status RefuseUnlessSure(const std::string& what) {
 }
 
 // What node `id` says of keys in `its`, and `asked` does not; empty: they agree.
-std::string OtherKeys(const Listing& asked, uint32_t id, const Listing& its) {
+std::string OtherKeys(const ClusterListing& asked, uint32_t id,
+                      const ClusterListing& its) {
   // It would take a change for a lie of its leader.
   if (!its.admin_key.empty() && !asked.admin_key.empty() &&
       its.admin_key != asked.admin_key) {
@@ -250,8 +190,8 @@ std::string OtherKeys(const Listing& asked, uint32_t id, const Listing& its) {
 }
 
 // The node `but` goes. A liar can name any key, and so the operator may overrule this.
-absl::Status CheckKeys(const DatabaseClient& client, const Listing& listing,
-                       uint32_t but) {
+absl::Status CheckKeys(const DatabaseClient& client,
+                       const ClusterListing& listing, uint32_t but) {
   if (listing.admin_key.empty() && listing.number > 0) return absl::OkStatus();
   const auto stays = [but](uint32_t id, const Listed&) { return id != but; };
   for (const auto& [id, answer] : AskEach(client, listing, {}, stays)) {
@@ -264,23 +204,12 @@ absl::Status CheckKeys(const DatabaseClient& client, const Listing& listing,
   return absl::OkStatus();
 }
 
-// Says each thing once.
-class Teller {
- public:
-  void Tell(const std::string& what) {
-    if (what != told_) std::fprintf(stderr, "%s\n", what.c_str());
-    told_ = what;
-  }
-
- private:
-  std::string told_;
-};
-
 // Says `words` to each node that votes and is up. More than f have to hear them.
-absl::Status TellEach(const DatabaseClient& client, const Listing& listing,
+absl::Status TellEach(const DatabaseClient& client,
+                      const membership::Listing& listing,
                       const std::vector<std::string>& words) {
   const auto votes = [](uint32_t, const Listed& member) {
-    return !member.listens && !member.observes;
+    return !member.is_learner && !member.is_observer;
   };
   int told = 0;
   absl::Status why = absl::UnavailableError("their addresses are not known");
@@ -298,7 +227,7 @@ absl::Status TellEach(const DatabaseClient& client, const Listing& listing,
 }
 
 // Where the members may lie, the operator signs a change, and tells each node who is to lead.
-absl::Status Ask(DatabaseClient& client, const Listing& listing,
+absl::Status Ask(DatabaseClient& client, const membership::Listing& listing,
                  const std::vector<std::string>& words) {
   const absl::StatusOr<std::string> answer = client.Members(words);
   if (!answer.ok()) return answer.status();
@@ -311,93 +240,6 @@ absl::Status Ask(DatabaseClient& client, const Listing& listing,
   if (!signed_words.ok()) return signed_words.status();
   if (tells_each) return TellEach(client, listing, *signed_words);
   return client.Members(*signed_words).status();
-}
-
-// Asks for a change, and again while it has come to nothing, until `is_done`.
-template <typename IsDone>
-absl::Status Change(DatabaseClient& client, uint64_t cluster_id,
-                    const std::vector<std::string>& words, IsDone is_done) {
-  Teller teller;
-  absl::Time ask_at = absl::InfinitePast();
-  while (true) {
-    absl::Status status;
-    const absl::StatusOr<Listing> listing = Look(client, cluster_id);
-    if (listing.ok()) {
-      if (is_done(*listing)) return absl::OkStatus();
-      if (absl::Now() >= ask_at) {
-        const bool is_again = ask_at != absl::InfinitePast();
-        status = Ask(client, *listing, words);
-        if (status.ok() && is_again)
-          teller.Tell("Waits: the nodes have not done it yet.");
-        ask_at = absl::Now() + kAskAgain;
-      }
-    } else {
-      status = listing.status();
-    }
-    if (!status.ok() && !absl::IsUnavailable(status) &&
-        !absl::IsDeadlineExceeded(status)) {
-      // What was asked for earlier may have come about since the last look.
-      const absl::StatusOr<Listing> now = Look(client, cluster_id);
-      return now.ok() && is_done(*now) ? absl::OkStatus() : status;
-    }
-    if (!status.ok()) teller.Tell(absl::StrCat("Waits: ", status.message()));
-    absl::SleepFor(kLook);
-  }
-}
-
-// Until the machine with that key has its data. No list before `named_by` says anything of it.
-absl::StatusOr<Listed> AwaitNode(DatabaseClient& client, uint64_t cluster_id,
-                                 uint32_t id, const std::string& key,
-                                 uint32_t named_by) {
-  Teller teller;
-  while (true) {
-    const absl::StatusOr<Listing> listing = Look(client, cluster_id);
-    if (listing.ok() && listing->number < named_by) {
-      // A node that starts has an earlier list, until it knows what is committed.
-      teller.Tell("Waits: the node that is asked is behind.");
-    } else if (listing.ok()) {
-      const Listed* const listed = listing->Find(id, key);
-      if (listed == nullptr) {
-        return absl::AbortedError(
-            absl::StrCat("somebody has removed node ", id, " again"));
-      }
-      if (listed->state == "up" && listed->HasCome()) return *listed;
-      teller.Tell(listed->state == "filling" || listed->state == "up"
-                      ? absl::StrCat("Node ", id, " gets its data.")
-                      : absl::StrCat("Node ", id, " is expected."));
-    } else if (absl::IsUnavailable(listing.status()) ||
-               absl::IsDeadlineExceeded(listing.status())) {
-      teller.Tell(absl::StrCat("Waits: ", listing.status().message()));
-    } else {
-      return listing.status();
-    }
-    absl::SleepFor(kLook);
-  }
-}
-
-std::vector<std::string> Sure(std::vector<std::string> words) {
-  if (absl::GetFlag(FLAGS_yes)) words.emplace_back("YES");
-  return words;
-}
-
-// How the files of a new node name the others.
-std::vector<Member> OthersIn(const Listing& listing, uint32_t but) {
-  std::vector<Member> members;
-  for (const auto& [number, listed] : listing.members) {
-    if (number == but) continue;
-    Member member;
-    member.set_id(number);
-    member.set_public_key(listed.key);
-    if (listed.listens || listed.observes) member.set_joins(true);
-    if (!listed.peer_address.empty()) {
-      member.set_peer_address(listed.peer_address);
-    }
-    if (!listed.client_address.empty()) {
-      member.set_client_address(listed.client_address);
-    }
-    members.push_back(std::move(member));
-  }
-  return members;
 }
 
 // Clients that talk TLS know the nodes by their certificates in DIR/ca.pem.
@@ -445,47 +287,11 @@ absl::Status CheckUsers(const DatabaseClient& client, const std::string& dir,
       "running nodes there"));
 }
 
-// The machine that is to be node `id` becomes a member, and gets a draft of its files. Where it
-// is refused, nothing has changed.
-absl::Status Enlist(DatabaseClient& client, const std::string& dir, uint32_t id,
-                    const std::string& verb, const Listing& listing) {
-  const std::string host = absl::GetFlag(FLAGS_host);
-  const absl::StatusOr<NodeConfig> draft =
-      DraftNode(dir, id, host, OthersIn(listing, id));
-  if (!draft.ok()) return draft.status();
-  const Member& added = FindMember(*draft, id);
-  const std::string& key = added.public_key();
-  absl::Status status = CheckUsers(client, dir, *draft);
-  if (status.ok()) {
-    status = Change(
-        client, listing.cluster_id,
-        Sure({verb, absl::StrCat(id), key, added.peer_address(),
-              added.client_address(),
-              absl::StrCat(absl::ToUnixSeconds(absl::Now()))}),
-        [&](const Listing& now) { return now.Find(id, key) != nullptr; });
-  }
-  if (!status.ok()) DropDraft(dir, id);
-  return status;
-}
-
-// Whether --host names another machine.
-bool IsElsewhere(const Listed& listed) {
-  const std::string host = absl::GetFlag(FLAGS_host);
-  return !host.empty() &&
-         ParseEndpoint(listed.peer_address).value_or(Endpoint()).host != host;
-}
-
-// The member whose command was interrupted after the cluster had agreed; else null.
-const Listed* Interrupted(const std::string& dir, uint32_t id,
-                          const Listing& listing) {
-  return IsAwaited(dir, id) ? listing.Find(id, PublicKeyIn(dir, id)) : nullptr;
-}
-
 // Users or the operator's key may have changed since an interrupted command wrote `config`.
 absl::Status CheckUpToDate(const std::string& dir, const NodeConfig& config,
-                           const Listing& listing) {
+                           const membership::Listing& listing) {
   const absl::StatusOr<NodeConfig> like =
-      ConfigOfMember(dir, OthersIn(listing, config.node_id()));
+      ConfigOfMember(dir, MembersIn(listing.OthersThan(config.node_id())));
   if (!like.ok() || (UsersOf(*like) == UsersOf(config) &&
                      like->admin_key() == config.admin_key())) {
     return absl::OkStatus();
@@ -496,32 +302,64 @@ absl::Status CheckUpToDate(const std::string& dir, const NodeConfig& config,
                    ConfigPath(dir, like->node_id()), ": copy them there"));
 }
 
-// `verb`: of DISTDB.MEMBERS.
-absl::Status BringIn(DatabaseClient& client, const std::string& dir,
-                     uint32_t id, const std::string& verb,
-                     const Listing& listing) {
-  // One that was interrupted goes on.
-  const Listed* listed = Interrupted(dir, id, listing);
-  // A machine that never came may be replaced like any other.
-  if (listed != nullptr && verb == "REPLACE" && IsElsewhere(*listed)) {
-    listed = nullptr;
+// A node that was removed tells the others so before it ends. The next command would ask it.
+void AwaitEnd(const DatabaseClient& client, const Listed& gone) {
+  const absl::StatusOr<Endpoint> address =
+      ParseEndpoint(gone.location.client_address);
+  if (!address.ok() || !gone.IsUp()) return;
+  const absl::Time until = absl::Now() + kEndWait;
+  while (absl::Now() < until) {
+    if (!client.ConnectTo(*address, kTellWait).ok()) return;
+    absl::SleepFor(kLook);
   }
-  if (listed != nullptr && verb != "REPLACE" &&
-      listed->observes != (verb == "OBSERVE")) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "node ", id, " is expected ",
-        listed->observes ? "as an observer: add --observer"
-                         : "as one that counts: leave --observer out",
-        ", or take it back: distdb members remove ", id));
+}
+
+absl::StatusOr<uint32_t> ReadNumber(const std::vector<std::string>& arguments,
+                                    size_t place) {
+  uint32_t id = 0;
+  if (arguments.size() != place + 1 ||
+      !absl::SimpleAtoi(arguments[place], &id) || id == 0 || id > kNodesMax) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "give the number of a node, as in: distdb ",
+        place == 0 ? "lead 2" : absl::StrCat("members ", arguments[0], " 4")));
   }
-  if (listed != nullptr && IsElsewhere(*listed)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "node ", id, " is expected at ", listed->peer_address,
-        "; leave --host out, or take it back: distdb members remove ", id));
+  return id;
+}
+
+// Two of these commands would draw a key each for the same node.
+absl::StatusOr<UniqueFd> LockFolder(const std::string& dir) {
+  UniqueFd folder(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!folder.is_open()) {
+    return absl::NotFoundError(
+        absl::StrCat(dir, ": ", std::strerror(errno),
+                     "; --dir is the folder that `distdb init` wrote"));
   }
-  absl::Status status;
-  if (listed == nullptr) status = Enlist(client, dir, id, verb, listing);
-  if (status.ok()) status = PlaceNode(dir, id);
+  if (flock(folder.get(), LOCK_EX | LOCK_NB) == 0) return folder;
+  return absl::FailedPreconditionError(
+      absl::StrCat("another `distdb members` brings a node into ", dir,
+                   ": wait for it, or stop it first"));
+}
+
+absl::StatusOr<Machine> Draft(const DatabaseClient& client,
+                              const std::string& dir, uint32_t id,
+                              const membership::Listing& listing) {
+  const bool had_draft = HasDraft(dir, id);
+  const absl::StatusOr<NodeConfig> draft = DraftNode(
+      dir, id, absl::GetFlag(FLAGS_host), MembersIn(listing.OthersThan(id)));
+  if (!draft.ok()) return draft.status();
+  if (absl::Status status = CheckUsers(client, dir, *draft); !status.ok()) {
+    if (!had_draft) DropDraft(dir, id);
+    return status;
+  }
+  Machine machine = RosterOf(*draft).at(NodeId(id - 1)).machine;
+  absl::StrAppend(&machine.place, " ", absl::ToUnixSeconds(absl::Now()));
+  return machine;
+}
+
+// Puts the files of a new node into place, and says how to start it.
+absl::Status Place(const std::string& dir, uint32_t id,
+                   const membership::Listing& listing) {
+  absl::Status status = PlaceNode(dir, id, listing.number);
   if (status.ok()) status = TrustNode(dir, id);
   if (!status.ok()) return status;
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
@@ -540,87 +378,112 @@ absl::Status BringIn(DatabaseClient& client, const std::string& dir,
                                : HowToInstall(dir, id, place->host))
                           .c_str());
   std::fflush(stdout);
-  const absl::StatusOr<Listed> come =
-      AwaitNode(client, listing.cluster_id, id, member.public_key(),
-                listing.number + (listed == nullptr ? 1 : 0));
-  if (!come.ok()) return come.status();
-  std::fprintf(stderr, "Node %u is a member, and %s.\n", id,
-               come->observes ? "observes" : "counts");
-  // Whoever has not read that gives the command again, and means no further node.
-  EndAwaiting(dir, id);
   return absl::OkStatus();
 }
 
-// A node that was removed tells the others so before it ends. The next command would ask it.
-void AwaitEnd(const DatabaseClient& client, const Listed& gone) {
-  const absl::StatusOr<Endpoint> address = ParseEndpoint(gone.client_address);
-  if (!address.ok() || gone.state != "up") return;
-  const absl::Time until = absl::Now() + kEndWait;
-  while (absl::Now() < until) {
-    if (!client.ConnectTo(*address, kTellWait).ok()) return;
-    absl::SleepFor(kLook);
-  }
+// Returns 0 for a release that does not report it.
+uint32_t EntryFormatAt(DatabaseClient& client) {
+  uint32_t format = 0;
+  const std::string status = client.Status().value_or("");
+  return absl::SimpleAtoi(ValueInStatus(status, "entry_format"), &format)
+             ? format
+             : 0;
 }
 
-absl::Status Remove(DatabaseClient& client, const Listing& before,
-                    uint32_t id) {
-  absl::Status status = Change(
-      client, before.cluster_id, Sure({"REMOVE", absl::StrCat(id)}),
-      [id](const Listing& listing) {
-        return !listing.members.empty() && listing.members.count(id) == 0;
-      });
-  if (!status.ok()) return status;
-  AwaitEnd(client, before.members.at(id));
-  std::fprintf(stderr, "Node %u has gone.\n", id);
-  return absl::OkStatus();
-}
-
-absl::StatusOr<uint32_t> ReadNumber(const std::vector<std::string>& arguments,
-                                    size_t place) {
-  uint32_t id = 0;
-  if (arguments.size() != place + 1 ||
-      !absl::SimpleAtoi(arguments[place], &id) || id == 0 || id > kNodesMax) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "give the number of a node, as in: distdb ",
-        place == 0 ? "lead 2" : absl::StrCat("members ", arguments[0], " 4")));
-  }
-  return id;
-}
-
-// The one that was interrupted, or else the smallest that nobody has.
-uint32_t NumberToAdd(const std::string& dir, const Listing& listing) {
-  uint32_t free = 0;
-  for (uint32_t id = kNodesMax; id > 0; --id) {
-    if (listing.members.count(id) == 0) {
-      if (HasDraft(dir, id)) return id;
-      free = id;
+// Does the I/O for the steps of a ChangeCommand.
+absl::Status Run(DatabaseClient& client, uint64_t cluster_id, Verb verb,
+                 uint32_t number) {
+  using Step = ChangeCommand::Step;
+  const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
+  std::map<uint32_t, membership::UnfinishedNode> unfinished;
+  if (BringsMachine(verb)) unfinished = UnfinishedNodes(dir);
+  ChangeCommand command(
+      {.verb = verb, .number = number, .is_sure = absl::GetFlag(FLAGS_yes)},
+      absl::GetFlag(FLAGS_host), std::move(unfinished), kAskAgain);
+  std::string shown;
+  while (true) {
+    if (std::exchange(shown, command.progress()) != command.progress() &&
+        !shown.empty()) {
+      std::fprintf(stderr, "%s\n", shown.c_str());
     }
-    const Listed* const listed = Interrupted(dir, id, listing);
-    if (listed == nullptr) continue;
-    // It may have come while no command waited, and now another node is meant.
-    const bool is_meant = !IsElsewhere(*listed) &&
-                          listed->observes == absl::GetFlag(FLAGS_observer);
-    if (is_meant || !listed->HasCome()) return id;
+    const uint32_t id = command.request().number;
+    const membership::Listing& listing = command.listing();
+    switch (command.step()) {
+      case Step::kLook: {
+        if (command.is_polling()) absl::SleepFor(kLook);
+        absl::StatusOr<ClusterListing> seen = Look(client, cluster_id);
+        if (seen.ok() && verb == Verb::kUpgrade) {
+          seen->entry_format = EntryFormatAt(client);
+        }
+        command.HandleListing(seen, EventLoop::ReadClock());
+        break;
+      }
+      case Step::kDraft:
+        command.HandleDraft(Draft(client, dir, id, listing));
+        break;
+      case Step::kRequest:
+        command.HandleResult(Ask(client, listing, WordsOf(command.request())));
+        break;
+      case Step::kDropDraft:
+        DropDraft(dir, id);
+        command.HandleResult(absl::OkStatus());
+        break;
+      case Step::kPlace:
+        command.HandleResult(Place(dir, id, listing));
+        break;
+      case Step::kConfirm:
+        // An operator who has not seen this repeats the command for the same node.
+        std::fprintf(
+            stderr, "Node %u is a member, and %s.\n", id,
+            listing.members.at(id).is_observer ? "observes" : "counts");
+        EndAwaiting(dir, id);
+        command.HandleResult(absl::OkStatus());
+        break;
+      case Step::kDone:
+        return command.result();
+    }
   }
-  return free;
 }
 
-// Two of these commands would draw a key each for the same node.
-absl::StatusOr<UniqueFd> LockFolder(const std::string& dir) {
-  UniqueFd folder(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!folder.is_open()) {
-    return absl::NotFoundError(
-        absl::StrCat(dir, ": ", std::strerror(errno),
-                     "; --dir is the folder that `distdb init` wrote"));
+int ExitCode(const absl::Status& status) {
+  return status.ok() ? kExitDone : Fail(kExitFailed, status);
+}
+
+int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
+           const ClusterListing& listing) {
+  const absl::Status status =
+      Run(client, listing.cluster_id, Verb::kRemove, id);
+  if (!status.ok()) return ExitCode(status);
+  AwaitEnd(client, listing.members.at(id));
+  std::fprintf(stderr, "Node %u has gone.\n", id);
+  if (!dir.empty()) {
+    // Its machine may never have come.
+    DropDraft(dir, id);
+    EndAwaiting(dir, id);
   }
-  if (flock(folder.get(), LOCK_EX | LOCK_NB) == 0) return folder;
-  return absl::FailedPreconditionError(
-      absl::StrCat("another `distdb members` brings a node into ", dir,
-                   ": wait for it, or stop it first"));
+  return kExitDone;
+}
+
+int Upgrade(DatabaseClient& client, const ClusterListing& listing) {
+  if (EntryFormatAt(client) == 0) {
+    return Fail(kExitFailed,
+                "the node that was asked runs an earlier release: restart each "
+                "node with this one first");
+  }
+  absl::Status status = CheckKeys(client, listing, /*but=*/0);
+  if (status.ok()) {
+    status =
+        Run(client, listing.cluster_id, Verb::kUpgrade, kLatestEntryFormat);
+  }
+  if (status.ok()) {
+    std::fprintf(stderr, "The cluster has entry format %u.\n",
+                 EntryFormatAt(client));
+  }
+  return ExitCode(status);
 }
 
 int ReplaceOrAdd(DatabaseClient& client, const std::string& dir, uint32_t id,
-                 const Listing& listing) {
+                 const ClusterListing& listing) {
   const std::string host = absl::GetFlag(FLAGS_host);
   if (dir.empty()) {
     return Fail(kExitBadUsage,
@@ -635,53 +498,26 @@ int ReplaceOrAdd(DatabaseClient& client, const std::string& dir, uint32_t id,
   if (!lock.ok()) return Fail(kExitBadUsage, lock.status());
   const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
   if (!config.ok()) return Fail(kExitBadUsage, config.status());
-  const bool observes = absl::GetFlag(FLAGS_observer);
-  const absl::Status status =
-      id != 0 ? BringIn(client, dir, id, "REPLACE", listing)
-              : BringIn(client, dir, NumberToAdd(dir, listing),
-                        observes ? "OBSERVE" : "ADD", listing);
-  return status.ok() ? kExitDone : Fail(kExitFailed, status);
-}
-
-absl::Status Upgrade(DatabaseClient& client, const Listing& listing) {
-  const auto format = [&] {
-    uint32_t number = 0;
-    return absl::SimpleAtoi(
-               ValueInStatus(client.Status().value_or(""), "entry_format"),
-               &number)
-               ? number
-               : 0;
-  };
-  if (format() == 0) {
-    return absl::FailedPreconditionError(
-        "the node that was asked runs an earlier release: restart each node "
-        "with this one first");
-  }
-  absl::Status status = CheckKeys(client, listing, /*but=*/0);
-  if (!status.ok()) return status;
-  status =
-      Change(client, listing.cluster_id,
-             Sure({"UPGRADE", absl::StrCat(kLatestEntryFormat)}),
-             [&](const Listing&) { return format() >= kLatestEntryFormat; });
-  if (status.ok())
-    std::fprintf(stderr, "The cluster has entry format %u.\n", format());
-  return status;
+  const Verb add = absl::GetFlag(FLAGS_observer) ? Verb::kObserve : Verb::kAdd;
+  return ExitCode(
+      Run(client, listing.cluster_id, id != 0 ? Verb::kReplace : add, id));
 }
 
 // Connects as the flags say, and returns the exit code.
+// It prefers another node than `leaving`, unless that is 0.
 int WithCluster(
-    absl::FunctionRef<absl::Status(DatabaseClient&, const Listing&)> run) {
+    uint32_t leaving,
+    absl::FunctionRef<int(DatabaseClient&, const ClusterListing&)> run) {
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
-  absl::StatusOr<DatabaseClient> client = ConnectAsAsked(dir);
+  absl::StatusOr<DatabaseClient> client = ConnectAsAsked(dir, leaving);
   if (!client.ok()) return FailToConnect(client.status());
   const absl::StatusOr<std::string> text = FirstLook(*client);
   if (!text.ok()) return Fail(kExitFailed, text.status());
-  const Listing listing = ReadListing(*text);
+  const ClusterListing listing = ReadListing(*text);
   if (const absl::Status same = CheckCluster(dir, listing); !same.ok()) {
     return Fail(kExitBadUsage, same);
   }
-  const absl::Status status = run(*client, listing);
-  return status.ok() ? kExitDone : Fail(kExitFailed, status);
+  return run(*client, listing);
 }
 
 }  // namespace
@@ -719,40 +555,31 @@ int RunMembers(const std::vector<std::string>& arguments) {
     if (!number.ok()) return Fail(kExitBadUsage, number.status());
     id = *number;
   }
-  absl::StatusOr<DatabaseClient> client = ConnectAsAsked(dir, id);
-  if (!client.ok()) return FailToConnect(client.status());
-  const absl::StatusOr<std::string> text = FirstLook(*client);
-  if (!text.ok()) return Fail(kExitFailed, text.status());
-  const Listing listing = ReadListing(*text);
-  if (const absl::Status same = CheckCluster(dir, listing); !same.ok()) {
-    return Fail(kExitBadUsage, same);
-  }
-  if (verb.empty()) {
-    std::fwrite(text->data(), 1, text->size(), stdout);
-    return kExitDone;
-  }
-  if (id != 0 && listing.members.count(id) == 0) {
-    return Fail(kExitFailed, absl::StrCat("node ", id, " is no member"));
-  }
-  if (const absl::Status same = CheckKeys(*client, listing, id); !same.ok()) {
-    return Fail(kExitFailed, same);
-  }
-  if (id != 0) AskOthersToo(*client, listing);
-  if (verb != "remove") return ReplaceOrAdd(*client, dir, id, listing);
-  const absl::Status status = Remove(*client, listing, id);
-  if (status.ok() && !dir.empty()) DropDraft(dir, id);  // It never came.
-  return status.ok() ? kExitDone : Fail(kExitFailed, status);
+  return WithCluster(
+      id, [&](DatabaseClient& client, const ClusterListing& listing) -> int {
+        if (verb.empty()) {
+          std::fwrite(listing.text.data(), 1, listing.text.size(), stdout);
+          return kExitDone;
+        }
+        if (id != 0 && listing.members.count(id) == 0) {
+          return Fail(kExitFailed, absl::StrCat("node ", id, " is no member"));
+        }
+        if (const absl::Status same = CheckKeys(client, listing, id);
+            !same.ok()) {
+          return Fail(kExitFailed, same);
+        }
+        if (id != 0) AskOthersToo(client, listing);
+        if (verb != "remove") return ReplaceOrAdd(client, dir, id, listing);
+        return Remove(client, dir, id, listing);
+      });
 }
 
 int RunLead(const std::vector<std::string>& arguments) {
   const absl::StatusOr<uint32_t> id = ReadNumber(arguments, 0);
   if (!id.ok()) return Fail(kExitBadUsage, id.status());
-  return WithCluster([&](DatabaseClient& client, const Listing& listing) {
-    return Change(client, listing.cluster_id, {"LEAD", absl::StrCat(*id)},
-                  [&](const Listing& now) {
-                    const auto found = now.members.find(*id);
-                    return found != now.members.end() && found->second.leads;
-                  });
+  return WithCluster(/*leaving=*/0, [&](DatabaseClient& client,
+                                        const ClusterListing& listing) {
+    return ExitCode(Run(client, listing.cluster_id, Verb::kLead, *id));
   });
 }
 
@@ -761,7 +588,7 @@ std::vector<absl::string_view> UpgradeFlags() {
 }
 
 int RunUpgrade(const std::vector<std::string>& /*arguments*/) {
-  return WithCluster(Upgrade);
+  return WithCluster(/*leaving=*/0, Upgrade);
 }
 
 }  // namespace distdb

@@ -179,8 +179,12 @@ void DropDraft(const std::string& dir, uint32_t id) {
   std::filesystem::remove_all(DraftPath(dir, id), none);
 }
 
-absl::Status PlaceNode(const std::string& dir, uint32_t id) {
+absl::Status PlaceNode(const std::string& dir, uint32_t id,
+                       uint32_t listed_in) {
   if (!HasDraft(dir, id)) return absl::OkStatus();
+  std::ofstream(DraftPath(dir, id) + kAwaited)
+      << listed_in
+      << " is the list that names this node; `distdb members` waits for it.\n";
   const std::string folder = absl::StrCat(dir, "/node-", id);
   std::error_code error;
   // The configuration goes first: where it has gone, an interrupted call goes on.
@@ -196,16 +200,20 @@ absl::Status PlaceNode(const std::string& dir, uint32_t id) {
                                              error.message()));
 }
 
-std::string PublicKeyIn(const std::string& dir, uint32_t id) {
-  const absl::StatusOr<PrivateKey> key = ReadKeyFile(
-      HasDraft(dir, id) ? DraftPath(dir, id) + "/key.pem" : KeyPath(dir, id));
-  return key.ok() ? ToString(key->public_key()) : "";
-}
-
-bool IsAwaited(const std::string& dir, uint32_t id) {
-  std::error_code none;
-  return HasDraft(dir, id) ||
-         std::filesystem::exists(AwaitedPath(dir, id), none);
+std::map<uint32_t, membership::UnfinishedNode> UnfinishedNodes(
+    const std::string& dir) {
+  std::map<uint32_t, membership::UnfinishedNode> nodes;
+  for (uint32_t id = 1; id <= kNodesMax; ++id) {
+    const bool is_draft = HasDraft(dir, id);
+    std::ifstream awaited(is_draft ? DraftPath(dir, id) + kAwaited
+                                   : AwaitedPath(dir, id));
+    if (!is_draft && !awaited) continue;
+    const absl::StatusOr<PrivateKey> key = ReadKeyFile(
+        is_draft ? DraftPath(dir, id) + "/key.pem" : KeyPath(dir, id));
+    nodes[id] = {key.ok() ? ToString(key->public_key()) : "", is_draft};
+    awaited >> nodes[id].listed_in;  // It stays 0 if the file has no number.
+  }
+  return nodes;
 }
 
 void EndAwaiting(const std::string& dir, uint32_t id) {

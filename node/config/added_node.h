@@ -10,11 +10,13 @@
 #define DISTDB_NODE_CONFIG_ADDED_NODE_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/membership/change_command.h"
 #include "node/config/config.pb.h"
 
 namespace distdb {
@@ -33,14 +35,12 @@ absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
                                      std::vector<Member> members);
 bool HasDraft(const std::string& dir, uint32_t id);
 void DropDraft(const std::string& dir, uint32_t id);
-// Of what has a draft, or has had one.
-absl::Status PlaceNode(const std::string& dir, uint32_t id);
+// Moves the draft into place, if there is one. Configuration `listed_in` names the node.
+absl::Status PlaceNode(const std::string& dir, uint32_t id, uint32_t listed_in);
 
-// The public half of the key that is there, in a draft where there is one; empty: none is.
-std::string PublicKeyIn(const std::string& dir, uint32_t id);
-
-// Whether a command has yet to say that it counts.
-bool IsAwaited(const std::string& dir, uint32_t id);
+// The nodes that no command has reported as members yet, by id.
+std::map<uint32_t, membership::UnfinishedNode> UnfinishedNodes(
+    const std::string& dir);
 void EndAwaiting(const std::string& dir, uint32_t id);
 
 }  // namespace distdb

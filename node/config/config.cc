@@ -27,6 +27,7 @@
 #include "net/tls/keys.h"
 #include "node/config/config.pb.h"
 #include "node/config/config_checks.h"
+#include "node/config/members_file.h"
 
 namespace distdb {
 namespace {
@@ -122,12 +123,7 @@ Config CoreConfig(const NodeConfig& config, const Digester* digester) {
   Config core;
   core.self = NodeId(config.node_id() - 1);
   core.nodes = NumbersOf(config);
-  core.members = MembersOf(config);
-  if (config.mode() == ORDERED) {
-    for (const Member& member : config.members()) {
-      if (member.joins()) core.members.Erase(NodeId(member.id() - 1));
-    }
-  }
+  core.members = FoundersOf(RosterOf(config), static_cast<Mode>(config.mode()));
   core.epoch = Epoch(config.epoch());
   core.mode = static_cast<Mode>(config.mode());
   core.entry_format = config.first_entry_format();

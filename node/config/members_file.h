@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/membership/roster.h"
 #include "node/config/config.pb.h"
 
 namespace distdb {
@@ -28,6 +29,11 @@ absl::Status WriteMembersFile(const NodeConfig& config, const std::string& name,
 // mend.
 absl::StatusOr<std::vector<Member>> ReadMembersFile(const NodeConfig& config,
                                                     const std::string& name);
+
+// Between the members of a configuration and a roster.
+membership::Roster RosterOf(const std::vector<Member>& members);
+membership::Roster RosterOf(const NodeConfig& config);
+std::vector<Member> MembersIn(const membership::Roster& roster);
 
 }  // namespace distdb
 

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <variant>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "net/tls/keys.h"
+#include "node/config/members_file.h"
 
 namespace distdb {
 namespace {
@@ -38,15 +40,32 @@ class MembershipTest : public ::testing::Test {
       member.set_client_address(absl::StrCat("10.0.0.", id, ":7001"));
     }
     list_.voters = up_ = know_ = NodeSet::FirstN(4);
+    tracker_ = std::make_unique<membership::Tracker>(Mode::kRaft, NodeId(0),
+                                                     RosterOf(config_), 0);
   }
 
-  MembersView View() const {
-    return {.config = config_,
+  void Apply() {
+    tracker_->Observe(list_, list_, Time());
+    tracker_->Relink();
+    const auto members = MembersIn(tracker_->roster());
+    config_.mutable_members()->Assign(members.begin(), members.end());
+  }
+  static absl::StatusOr<std::variant<ChangeMembers, LetLead>>
+  ReadMembersRequest(const membership::MembersView& view,
+                     const std::vector<std::string>& words) {
+    const auto request = ReadChangeRequest(words);
+    if (!request.ok()) return request.status();
+    return PlanChange(view, *request);
+  }
+
+  membership::MembersView View() const {
+    return {.mode = static_cast<Mode>(config_.mode()),
+            .tracker = *tracker_,
             .applied = list_,
             .last = list_,
             .up = up_,
             .lacking = NodeSet(),
-            .know = know_,
+            .can_reconfigure = know_,
             .leader = NodeId(0)};
   }
   absl::StatusOr<std::variant<ChangeMembers, LetLead>> Ask(
@@ -63,6 +82,7 @@ class MembershipTest : public ::testing::Test {
   }
 
   NodeConfig config_;
+  std::unique_ptr<membership::Tracker> tracker_;
   Members list_;
   NodeSet up_;
   NodeSet know_;
@@ -74,14 +94,14 @@ TEST_F(MembershipTest, EachChangeMakesTheNextList) {
   EXPECT_EQ(list_.number, 1u);
   EXPECT_EQ(list_.listeners, NodeSet::Of(NodeId(4)));
   EXPECT_TRUE(MayFollow(Members{.voters = NodeSet::FirstN(4)}, list_));
-  TakeMembers(list_, list_, config_);
+  Apply();
   ASSERT_EQ(config_.members_size(), 5);
   EXPECT_EQ(config_.members(4).public_key(), key);
   EXPECT_EQ(config_.members(0).client_address(), "10.0.0.1:7001");
   EXPECT_THAT(Refusal({"ADD", "6", DrawKey(), "", "", kNow}),
               HasSubstr("node 5 has yet to get its data"));
   list_ = Next({"REMOVE", "5"});
-  TakeMembers(list_, list_, config_);
+  Apply();
   EXPECT_EQ(config_.members_size(), 4);
 }
 
@@ -161,12 +181,14 @@ TEST_F(MembershipTest, WhoRemovesANodeThatIsUpHearsOfThoseThatAreDown) {
 }
 
 TEST_F(MembershipTest, TheListSaysSinceWhenEachMachineIsAMember) {
-  EXPECT_THAT(MembersText(View()), HasSubstr("4 10.0.0.4:7001 up since=init "));
+  EXPECT_THAT(MembersText(config_, View()),
+              HasSubstr("4 10.0.0.4:7001 up since=init "));
   list_ = Next({"REPLACE", "4", DrawKey(), "", "10.0.0.9:7001", kNow, "YES"});
   list_ = Next({"REMOVE", "2"});
-  TakeMembers(list_, list_, config_);
-  EXPECT_THAT(MembersText(View()), HasSubstr("3 10.0.0.3:7001 up since=init "));
-  EXPECT_THAT(MembersText(View()),
+  Apply();
+  EXPECT_THAT(MembersText(config_, View()),
+              HasSubstr("3 10.0.0.3:7001 up since=init "));
+  EXPECT_THAT(MembersText(config_, View()),
               HasSubstr("4 10.0.0.9:7001 up since=2023-11-14T22:13:20Z "));
 }
 
@@ -181,27 +203,17 @@ TEST_F(MembershipTest, TheKeyOfOneThatHasGoneComesBackNeverMore) {
 TEST_F(MembershipTest, WhoWasAwayIsToldWhoHasCome) {
   const std::string key = DrawKey();
   const Members later = Next({"ADD", "5", key, "10.0.0.5:7101", "", kNow});
-  const std::optional<ToldMembers> told = ReadToldMembers(TellMembers(later));
+  const auto told =
+      ReadAnnouncement(WriteAnnouncement({later.number, later.machines}));
   ASSERT_TRUE(told.has_value());
-  EXPECT_EQ(told->list, 1u);
-  AddMembers(*told, config_);
+  EXPECT_EQ(told->number, 1u);
+  tracker_->HandleAnnouncement(NodeId(1), *told, Time());
+  Apply();
   ASSERT_EQ(config_.members_size(), 5);
   EXPECT_EQ(config_.members(4).public_key(), key);
   EXPECT_EQ(config_.members(4).peer_address(), "10.0.0.5:7101");
-  EXPECT_FALSE(ReadToldMembers({"an address record"}).has_value());
-  EXPECT_FALSE(ReadToldMembers({"member 1 99 key "}).has_value());
-}
-
-TEST(LatestToldTest, IsTheLatestOnWhichEnoughAgreeWhoeverTellsIt) {
-  std::vector<uint32_t> lists = {2, 2, 5, 5, 9};
-  do {
-    std::map<NodeId, ToldMembers> told;
-    for (uint32_t i = 0; i < lists.size(); ++i) told[NodeId(i)].list = lists[i];
-    EXPECT_EQ(LatestTold(told, /*own=*/1, /*liars=*/0)->list, 9u);
-    EXPECT_EQ(LatestTold(told, /*own=*/1, /*liars=*/1)->list, 5u);
-    EXPECT_EQ(LatestTold(told, /*own=*/5, /*liars=*/1), nullptr);
-    EXPECT_EQ(LatestTold(told, /*own=*/1, /*liars=*/2), nullptr);
-  } while (absl::c_next_permutation(lists));
+  EXPECT_FALSE(ReadAnnouncement({"an address record"}).has_value());
+  EXPECT_FALSE(ReadAnnouncement({"member 1 99 key "}).has_value());
 }
 
 TEST_F(MembershipTest, WordsThatSayNothingAreRefused) {
@@ -246,7 +258,7 @@ TEST(SignedLeadTest, HoldsForOneRoundOfLeadersAndForThatNodeAlone) {
 }
 
 TEST_F(MembershipTest, AnUpgradeWaitsForAllMembersUnlessTheOperatorInsists) {
-  MembersView view = View();
+  membership::MembersView view = View();
   const auto refusal = [&](const std::string& last) {
     return std::string(
         ReadMembersRequest(view, {"UPGRADE", "2", last}).status().message());
@@ -266,7 +278,7 @@ TEST_F(MembershipTest, WithTwoOfFiveDownEitherCanBeRemoved) {
   list_.voters = NodeSet::FirstN(5);
   up_ = know_ = NodeSet::FirstN(3);
   for (const bool is_new : {false, true}) {
-    MembersView view = View();
+    membership::MembersView view = View();
     view.has_history = !is_new;
     if (is_new) view.entry_format = kLatestEntryFormat;
     for (const char* node : {"4", "5"})

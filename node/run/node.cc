@@ -104,79 +104,74 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Create(NodeOptions options) {
   std::unique_ptr<Node> node(new Node(std::move(options)));
   absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
-  node->loop_ = *std::move(loop);
+  node->parts_.loop = *std::move(loop);
   absl::StatusOr<std::unique_ptr<SignalWatch>> signals =
-      SignalWatch::Create(node->loop_.get());
+      SignalWatch::Create(node->parts_.loop.get());
   if (!signals.ok()) return signals.status();
   node->signals_ = *std::move(signals);
-  node->manager_ = std::make_unique<ServiceManager>(node->loop_.get());
-  absl::StatusOr<std::unique_ptr<Directory>> directory =
-      LockDirectory(node->config_.data_dir(), &node->progress_.bytes_read);
+  node->manager_ = std::make_unique<ServiceManager>(node->parts_.loop.get());
+  absl::StatusOr<std::unique_ptr<Directory>> directory = LockDirectory(
+      node->parts_.config.data_dir(), &node->parts_.progress.bytes_read);
   if (!directory.ok()) return directory.status();
   absl::Status status;
-  node->progress_.bytes = LogFilesBytes(**directory);
-  if (MayMembersChange(node->config_)) {
-    status = node->RecallMembers(/*has_log=*/node->progress_.bytes > 0);
-  }
+  node->parts_.progress.bytes = LogFilesBytes(**directory);
+  status =
+      node->members_.ReadFiles(/*has_log=*/node->parts_.progress.bytes > 0);
   if (status.ok()) status = node->OpenServer();
   if (!status.ok()) return status;
   status = node->OpenHttp();
   if (!status.ok()) return status;
   status = node->OpenLog(*std::move(directory));
   if (!status.ok()) return status;
-  if (MayMembersChange(node->config_)) status = node->TakeMembers();
+  status = node->members_.Start();
   if (status.ok()) status = node->BeginRecording();
   if (!status.ok()) return status;
   status = node->OpenLinks();
   if (!status.ok()) return status;
   node->TellHttp();
-  node->quorum_.emplace(node->driver_->replica().config(),
-                        EventLoop::ReadClock());
-  node->narrator_.Info("serving", node->Greeting());
+  node->parts_.quorum = std::make_unique<QuorumGate>(
+      node->parts_.replica().config(), EventLoop::ReadClock());
+  node->parts_.narrator.Info("serving", node->Greeting());
   return node;
 }
 
-Node::Node(NodeOptions options)
-    : options_(std::move(options)),
-      config_(options_.config),
-      narrator_(NodeId(config_.node_id() - 1), options_.log),
-      started_(EventLoop::ReadClock()) {
-  if (config_.has_memory_max()) return;
-  shared_memory_ = MachineMemory();
-  options_.config.set_memory_max(DefaultMemoryMax(config_, shared_memory_));
-}
+Node::Node(NodeOptions options) : parts_(std::move(options)) {}
 
 absl::Status Node::OpenLog(std::unique_ptr<Directory> directory) {
-  Config core = CoreConfig(config_, &digester_);
+  Config core = CoreConfig(parts_.config, &parts_.digester);
   core.raft.process = static_cast<uint64_t>(ReadClocks().wall.value());
-  if (options_.keys != nullptr) {
+  if (parts_.options.keys != nullptr) {
     std::optional<PublicKey> admin;
-    if (config_.has_admin_key()) admin = *ParsePublicKey(config_.admin_key());
-    signer_.emplace(options_.keys->key(), Pins(config_), admin);
-    core.signer = &noting_signer_.emplace(&*signer_);
+    if (parts_.config.has_admin_key())
+      admin = *ParsePublicKey(parts_.config.admin_key());
+    parts_.signer = std::make_unique<KeySigner>(parts_.options.keys->key(),
+                                                Pins(parts_.config), admin);
+    parts_.noting_signer = std::make_unique<NotingSigner>(parts_.signer.get());
+    core.signer = parts_.noting_signer.get();
   }
   Time tell_at;
   std::optional<LongStart> meanwhile;
-  meanwhile.emplace(loop_.get(), [&] { TurnWhileLoading(tell_at); });
+  meanwhile.emplace(parts_.loop.get(), [&] { TurnWhileLoading(tell_at); });
   RecoveredPayloads payloads;
   absl::StatusOr<SegmentedLog::Opened> opened = SegmentedLog::Open(
       std::move(directory),
-      LogIdentity{LogClusterId(config_), core.self, core.epoch},
-      config_.segment_bytes(), &payloads);
+      LogIdentity{LogClusterId(parts_.config), core.self, core.epoch},
+      parts_.config.segment_bytes(), &payloads);
   if (!opened.ok()) return opened.status();
   payloads.ReadFrom(opened->log.get());
   absl::StatusOr<std::unique_ptr<Replica>> replica =
       Replica::Create(core, opened->records);
   absl::Status settled;
   if (replica.ok()) {
-    (*replica)->TellArrivals(&arrivals_);
+    (*replica)->TellArrivals(&parts_.arrivals);
     settled = payloads.Settle(std::move(opened->records));
   }
   meanwhile.reset();
   if (opened->torn_bytes > 0) {
-    narrator_.Info("torn_tail",
-                   absl::StrCat(opened->torn_file, ": cut ", opened->torn_bytes,
-                                " bytes of a write that a crash cut short"));
+    parts_.narrator.Info(
+        "torn_tail",
+        absl::StrCat(opened->torn_file, ": cut ", opened->torn_bytes,
+                     " bytes of a write that a crash cut short"));
   }
   if (!replica.ok()) {
     return absl::Status(
@@ -184,15 +179,19 @@ absl::Status Node::OpenLog(std::unique_ptr<Directory> directory) {
         absl::StrCat(opened->log->path(), ": ", replica.status().message()));
   }
   if (!settled.ok()) return settled;
-  driver_ =
+  parts_.driver =
       std::make_unique<Driver>(*std::move(replica), std::move(opened->log),
                                ReadClocks, static_cast<DriverHost*>(this));
-  sync_ = std::make_unique<SyncThread>(loop_.get());
-  care_.emplace(config_.log_check_interval_ms() * kMillisecond, loop_.get(),
-                driver_.get(), &narrator_);
-  memory_.emplace(config_.memory_max(), loop_.get(), driver_.get(), &narrator_);
-  has_recovered_tail_ = CountUnapplied(driver_->replica()) > 0;
-  disk_.emplace(loop_.get(), driver_.get(), &narrator_);
+  parts_.sync = std::make_unique<SyncThread>(parts_.loop.get());
+  parts_.care = std::make_unique<LogCare>(
+      parts_.config.log_check_interval_ms() * kMillisecond, parts_.loop.get(),
+      parts_.driver.get(), &parts_.narrator);
+  parts_.memory = std::make_unique<MemoryCare>(
+      parts_.config.memory_max(), parts_.loop.get(), parts_.driver.get(),
+      &parts_.narrator);
+  has_recovered_tail_ = CountUnapplied(parts_.replica()) > 0;
+  parts_.disk = std::make_unique<DiskWatch>(
+      parts_.loop.get(), parts_.driver.get(), &parts_.narrator);
   return absl::OkStatus();
 }
 
@@ -201,14 +200,14 @@ void Node::TurnWhileLoading(Time& tell_at) {
   if (now >= tell_at) {
     tell_at = now + kNextWord;
     TellHttp();
-    const std::string what = Loading(progress_.Percent());
-    narrator_.Info("starting", what);
+    const std::string what = Loading(parts_.progress.Percent());
+    parts_.narrator.Info("starting", what);
     manager_->Starting(what);
   }
-  loop_->RunOnce(tell_at - now);
+  parts_.loop->RunOnce(tell_at - now);
   if (signals_->stops() > 0) {
     // What the log has is on disk, and nobody else has heard of this process.
-    narrator_.Info("closed", "closed before the log was read");
+    parts_.narrator.Info("closed", "closed before the log was read");
     std::_Exit(0);
   }
   AnswerRefused();
@@ -217,119 +216,125 @@ void Node::TurnWhileLoading(Time& tell_at) {
 }
 
 absl::Status Node::BeginRecording() {
-  if (config_.record_file().empty()) return absl::OkStatus();
-  absl::StatusOr<std::unique_ptr<FileRecorder>> recorder = FileRecorder::Create(
-      {.path = config_.record_file(),
-       .bytes = config_.record_bytes(),
-       .files = config_.record_files(),
-       .cluster = config_.cluster_id(),
-       .signer = noting_signer_.has_value() ? &*noting_signer_ : nullptr},
-      driver_->replica(), &narrator_);
+  if (parts_.config.record_file().empty()) return absl::OkStatus();
+  absl::StatusOr<std::unique_ptr<FileRecorder>> recorder =
+      FileRecorder::Create({.path = parts_.config.record_file(),
+                            .bytes = parts_.config.record_bytes(),
+                            .files = parts_.config.record_files(),
+                            .cluster = parts_.config.cluster_id(),
+                            .signer = parts_.noting_signer.get()},
+                           parts_.replica(), &parts_.narrator);
   if (!recorder.ok()) return recorder.status();
   if ((*recorder)->has_ended()) return absl::OkStatus();
-  recorder_ = *std::move(recorder);
-  driver_->SetObserver(recorder_.get());
-  narrator_.Info("recording",
-                 absl::StrCat("recording to ", config_.record_file()));
+  parts_.recorder = *std::move(recorder);
+  parts_.driver->SetObserver(parts_.recorder.get());
+  parts_.narrator.Info(
+      "recording", absl::StrCat("recording to ", parts_.config.record_file()));
   return absl::OkStatus();
 }
 
 absl::Status Node::Run() {
   absl::Status status;
   manager_->Ready(Greeting());
-  TellWhoMayEnter(!config_.users().empty());
+  TellWhoMayEnter(!parts_.config.users().empty());
   TellCertificate();
   while (status.ok() && !IsDrained()) {
-    const Time deadline =
-        std::min({driver_->NextDeadline(), gate_.OpensAt(HasWritesUnderWay()),
-                  quorum_->RefusesAt(), care_->NextDeadline(),
-                  disk_->NextDeadline(), mail_.ReleasesAt(), DrainedBy(),
-                  etcd_ == nullptr ? kNever : etcd_->NextDeadline()});
+    const Time deadline = std::min(
+        {parts_.driver->NextDeadline(), gate_.OpensAt(HasWritesUnderWay()),
+         parts_.quorum->RefusesAt(), parts_.care->NextDeadline(),
+         parts_.disk->NextDeadline(), parts_.mail.ReleasesAt(),
+         members_.tracker().relink_at(), DrainedBy(),
+         etcd_ == nullptr ? kNever : etcd_->NextDeadline()});
     // What is due now is found by one comparison; kNever must not overflow.
     const Time now = EventLoop::ReadClock();
-    loop_->RunOnce(deadline <= now ? 0 : deadline - now);
+    parts_.loop->RunOnce(deadline <= now ? 0 : deadline - now);
+    if (EventLoop::ReadClock() >= members_.tracker().relink_at())
+      members_.Relink();
     if (signals_->TakeReload()) Reload();
     if (signals_->stops() > 0 && !drains_since_.has_value()) BeginDrain();
     if (etcd_ != nullptr) etcd_->Tick();
     PassWrites();
-    care_->Turn();
-    disk_->Turn();
-    memory_->Turn();
-    status = driver_->FinishTurn();
+    parts_.care->Turn();
+    parts_.disk->Turn();
+    parts_.memory->Turn();
+    status = parts_.driver->FinishTurn();
     TellLeader();
     FollowMembers();
     AnswerRefused();
     if (drains_since_.has_value() ||
-        EventLoop::ReadClock() >= mail_.ReleasesAt()) {
-      mail_.Release();
+        EventLoop::ReadClock() >= parts_.mail.ReleasesAt()) {
+      parts_.mail.Release();
     }
-    links_->Flush();
+    parts_.links->Flush();
     clients_->Flush();
     if (http_ != nullptr) http_->Flush();
-    if (!membership_.ok()) {
-      narrator_.Error("gone", membership_.message());
-      driver_->AnswerWhoWaits();
+    if (!members_.status().ok()) {
+      parts_.narrator.Error("gone", members_.status().message());
+      parts_.driver->AnswerWhoWaits();
       clients_->Flush();
       if (http_ != nullptr) http_->Flush();
-      sync_->Stop();
-      return membership_;
+      parts_.sync->Stop();
+      return members_.status();
     }
   }
-  if (disk_->hangs()) {
-    narrator_.Error("closed",
-                    "closed without a word from the disk; what it lacks was "
-                    "promised to nobody");
+  if (parts_.disk->hangs()) {
+    parts_.narrator.Error(
+        "closed",
+        "closed without a word from the disk; what it lacks was "
+        "promised to nobody");
     std::_Exit(0);  // It would wait for the disk.
   }
-  sync_->Stop();
-  if (status.ok()) status = driver_->Close();
+  parts_.sync->Stop();
+  if (status.ok()) status = parts_.driver->Close();
   if (!status.ok()) {
     if (absl::IsAborted(status)) {
-      narrator_.Error("differs", status.message());
+      parts_.narrator.Error("differs", status.message());
     } else {
-      narrator_.Error("log_failed",
-                      absl::StrCat(status.message(),
-                                   "; what this node promises must be on disk, "
-                                   "so it ends here"));
+      parts_.narrator.Error(
+          "log_failed",
+          absl::StrCat(status.message(),
+                       "; what this node promises must be on disk, "
+                       "so it ends here"));
     }
     return status;
   }
-  narrator_.Info("closed", "closed");
+  parts_.narrator.Info("closed", "closed");
   return absl::OkStatus();
 }
 
 bool Node::HasWritesUnderWay() const {
-  return driver_->replica().Memory().waiting_writes > 0;
+  return parts_.replica().Memory().waiting_writes > 0;
 }
 
 void Node::PassWrites() {
-  const Time now = loop_->now();
-  quorum_->SetNeeded(NodesNeeded(driver_->replica(), links_->Up()),
-                     driver_->replica().Voters().size());
+  const Time now = parts_.loop->now();
+  parts_.quorum->SetNeeded(NodesNeeded(parts_.replica(), parts_.links->Up()),
+                           parts_.replica().Voters().size());
   for (Request& request : gate_.Open(now, HasWritesUnderWay())) {
-    quorum_->Add(std::move(request), now);
+    parts_.quorum->Add(std::move(request), now);
   }
-  for (Request& request : quorum_->TakePassing()) {
-    driver_->Handle(std::move(request));
+  for (Request& request : parts_.quorum->TakePassing()) {
+    parts_.driver->Handle(std::move(request));
   }
-  for (const Request& request : quorum_->TakeRefused(now)) {
-    Refuse(request.client, request.request, quorum_->Refusal(request.command));
+  for (const Request& request : parts_.quorum->TakeRefused(now)) {
+    Refuse(request.client, request.request,
+           parts_.quorum->Refusal(request.command));
   }
 }
 
 void Node::TellLeader() {
-  const std::optional<Leadership> now = LeadershipOf(driver_->replica());
+  const std::optional<Leadership> now = LeadershipOf(parts_.replica());
   if (now == leadership_) return;
   const std::optional<Leadership> last = std::exchange(leadership_, now);
   if (!now->leader.has_value()) {
-    const Replica& replica = driver_->replica();
+    const Replica& replica = parts_.replica();
     const int n = replica.Voters().size();
     const NodeId self = replica.config().self;
     const bool is_new = n > 1 && replica.Voters().Contains(self) &&
                         !replica.replicator().Counts(self);
     const std::string why = WhyLeaderWent(replica.replicator());
     const bool had_one = last.has_value() && last->leader.has_value();
-    return narrator_.Info(
+    return parts_.narrator.Info(
         "leader",
         absl::StrCat(
             "no leader is known",
@@ -343,9 +348,9 @@ void Node::TellLeader() {
         {{"term", now->term}});
   }
   const uint64_t leader = NumberOf(*now->leader);
-  narrator_.Info("leader",
-                 absl::StrCat("node ", leader, " leads in term ", now->term),
-                 {{"peer", leader}, {"term", now->term}});
+  parts_.narrator.Info(
+      "leader", absl::StrCat("node ", leader, " leads in term ", now->term),
+      {{"peer", leader}, {"term", now->term}});
 }
 
 void Node::SendEtcdClientsAway(absl::string_view why) {
@@ -355,19 +360,20 @@ void Node::SendEtcdClientsAway(absl::string_view why) {
 }
 
 void Node::BeginDrain() {
-  drains_since_ = loop_->now();
+  drains_since_ = parts_.loop->now();
   clients_->StopAccepting();
   SendEtcdClientsAway("this node is shutting down: ask another one");
   manager_->Stopping("answering what is in flight");
-  narrator_.Info("draining",
-                 "draining: answering what is in flight, refusing what is new");
+  parts_.narrator.Info(
+      "draining",
+      "draining: answering what is in flight, refusing what is new");
 }
 
 Time Node::DrainedBy() const {
   if (!drains_since_.has_value()) return kNever;
   // Where a whole cluster is told to stop, nobody is left to answer with.
-  const Time hopeless =
-      std::max(quorum_->HopelessAt(), *drains_since_ + QuorumGate::kPatience);
+  const Time hopeless = std::max(parts_.quorum->HopelessAt(),
+                                 *drains_since_ + QuorumGate::kPatience);
   return std::min(hopeless, *drains_since_ + kDrainMax);
 }
 
@@ -396,7 +402,7 @@ void Node::AnswerRefused() {
 void Node::Reload() {
   const absl::Status status = LoadAgain();
   if (!status.ok()) {
-    narrator_.Error(
+    parts_.narrator.Error(
         "keys",
         absl::StrCat("SIGHUP: keys, users and certificates stay as they were: ",
                      status.message()));
@@ -407,109 +413,102 @@ void Node::Reload() {
 }
 
 absl::Status Node::LoadAgain() {
-  if (options_.load_again == nullptr) return absl::OkStatus();
-  absl::StatusOr<NodeOptions::Credentials> now = options_.load_again();
+  if (parts_.options.load_again == nullptr) return absl::OkStatus();
+  absl::StatusOr<NodeOptions::Credentials> now = parts_.options.load_again();
   if (now.ok() &&
-      (now->client_tls == nullptr) != (options_.client_tls == nullptr)) {
+      (now->client_tls == nullptr) != (parts_.options.client_tls == nullptr)) {
     now = absl::FailedPreconditionError(
         "client_tls has changed; restart the node for that");
   }
   if (!now.ok()) return now.status();
   if (now->keys != nullptr) {
-    const absl::Status taken = TakeKeys(std::move(now->keys));
+    const absl::Status taken = members_.ReloadKeys(std::move(now->keys));
     if (!taken.ok()) return taken;
-    links_->SetTls(options_.keys);
-    finder_->discovery().SetTls(options_.keys);
-    narrator_.Info("keys", "SIGHUP: new links use the keys as they are now");
+    parts_.links->SetTls(parts_.options.keys);
+    parts_.finder->discovery().SetTls(parts_.options.keys);
+    parts_.narrator.Info("keys",
+                         "SIGHUP: new links use the keys as they are now");
   }
   if (now->client_tls != nullptr) {
-    options_.client_tls = std::move(now->client_tls);
-    clients_->SetTls(options_.client_tls);
-    if (http_ != nullptr) http_->SetTls(options_.client_tls);
+    parts_.options.client_tls = std::move(now->client_tls);
+    clients_->SetTls(parts_.options.client_tls);
+    if (http_ != nullptr) http_->SetTls(parts_.options.client_tls);
     TellCertificate();
   }
   const bool has_users = !now->users.empty();
   if (etcd_ != nullptr) etcd_->SetUsers(now->users);
   clients_->SetUsers(std::move(now->users));
-  narrator_.Info("clients",
-                 "SIGHUP: clients are looked at with the users, and "
-                 "the certificate, as they are now");
+  parts_.narrator.Info("clients",
+                       "SIGHUP: clients are looked at with the users, and "
+                       "the certificate, as they are now");
   TellWhoMayEnter(has_users);
   return absl::OkStatus();
 }
 
 void Node::OnPeerUp(NodeId peer) {
-  mail_.Forget(peer);
-  narrator_.Info("peer_up", absl::StrCat("node ", peer.value() + 1, " is up"),
-                 {{"peer", NumberOf(peer)}});
-  OnPeersChanged();
-  const Members* const members =
-      driver_->replica().replicator().AppliedMembers();
-  if (members != nullptr && members->number > 0) {
-    links_->TellRecords(NodeSet::Of(peer), TellMembers(*members));
-  }
-  care_->OnPeerUp();
-  driver_->Handle(PeerUp{peer});
+  parts_.mail.Forget(peer);
+  parts_.narrator.Info("peer_up",
+                       absl::StrCat("node ", peer.value() + 1, " is up"),
+                       {{"peer", NumberOf(peer)}});
+  members_.NotePeersChanged();
+  members_.Announce(NodeSet::Of(peer));
+  parts_.care->OnPeerUp();
+  parts_.driver->Handle(PeerUp{peer});
 }
 
 void Node::OnPeerDown(NodeId peer) {
   // Else a link takes the place of the way through another node.
-  if (!links_->Up().Contains(peer)) {
-    narrator_.Info("peer_down",
-                   absl::StrCat("node ", peer.value() + 1, " is down"),
-                   {{"peer", NumberOf(peer)}});
+  if (!parts_.links->Up().Contains(peer)) {
+    parts_.narrator.Info("peer_down",
+                         absl::StrCat("node ", peer.value() + 1, " is down"),
+                         {{"peer", NumberOf(peer)}});
   }
-  OnPeersChanged();
-  mail_.Forget(peer);
-  memory_->Forget(peer);
-  driver_->Handle(PeerDown{peer});
-}
-
-void Node::OnPeersChanged() {
-  quorum_->SetUp(VotersUp(), loop_->now());
-  if (finder_ != nullptr) finder_->discovery().OnPeersChanged();
+  members_.NotePeersChanged();
+  parts_.mail.Forget(peer);
+  parts_.memory->Forget(peer);
+  parts_.driver->Handle(PeerDown{peer});
 }
 
 void Node::OnMessage(NodeId from, Message message) {
   // An earlier message of this turn may have given that number to another machine. What the old
   // one has signed would then be taken for a lie.
-  FollowMembers();
-  if (replaced_.Contains(from)) return;
-  mail_.Hear(from, message, loop_->now());
-  driver_->Handle(Receive{from, std::move(message)});
+  members_.Observe();
+  if (members_.tracker().IsReplaced(from)) return;
+  parts_.mail.Hear(from, message, parts_.loop->now());
+  parts_.driver->Handle(Receive{from, std::move(message)});
 }
 
 void Node::OnRoundTrip(NodeId peer, Duration time) {
-  driver_->Handle(RoundTrip{peer, time});
+  parts_.driver->Handle(RoundTrip{peer, time});
 }
 
 void Node::OnTransit(NodeId peer, bool there, bool here) {
-  driver_->Handle(Transit{peer, there, here});
+  parts_.driver->Handle(Transit{peer, there, here});
 }
 
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {
-  memory_->Hear(peer, vitals);
-  urls_.Hear(peer, vitals.http_url, loop_->now());
+  parts_.memory->Hear(peer, vitals);
+  urls_.Hear(peer, vitals.http_url, parts_.loop->now());
   const WallTime clock =
       clock_watch_.Hear(peer, vitals.wall_now, EventLoop::ReadClock());
   if (clock == WallTime(0)) return;  // It is of an earlier release.
-  driver_->Handle(PeerClock{peer, clock, vitals.states});
-  const Replica& replica = driver_->replica();
+  parts_.driver->Handle(PeerClock{peer, clock, vitals.states});
+  const Replica& replica = parts_.replica();
   for (const ClockWatch::News& news : clock_watch_.Look(
            replica.clocks(), replica.config().self, replica.config().nodes)) {
     const Narrator::Fields fields = {{"peer", NumberOf(news.node)}};
     if (news.is_wrong) {
-      narrator_.Error("clock", news.what, fields);
+      parts_.narrator.Error("clock", news.what, fields);
     } else {
-      narrator_.Info("clock", news.what, fields);
+      parts_.narrator.Info("clock", news.what, fields);
     }
   }
 }
 
 void Node::OnRecords(NodeId from, std::vector<std::string> records) {
-  std::optional<ToldMembers> told = ReadToldMembers(records);
-  if (told.has_value()) return HearOfMembers(from, *std::move(told));
-  if (finder_ != nullptr) finder_->discovery().OnRecords(from, records);
+  if (members_.HandleRecords(from, records)) return;
+  if (parts_.finder != nullptr)
+    parts_.finder->discovery().OnRecords(from, records);
 }
 
 void Node::OnLinkReport(const LinkReport& report) {
@@ -520,17 +519,17 @@ void Node::OnLinkReport(const LinkReport& report) {
                          " more like it before)");
   const absl::string_view problem = LinkProblemName(report.problem);
   if (report.problem == LinkProblem::kHasGone && report.peer.has_value()) {
-    HearOfOwnEnd(*report.peer);
+    members_.HandleRejection(*report.peer);
   }
   // One that an operator must end.
   if (report.problem == LinkProblem::kSecondProcess) {
-    return narrator_.Error("link", what, {{"problem", problem}});
+    return parts_.narrator.Error("link", what, {{"problem", problem}});
   }
   if (!report.peer.has_value()) {
-    return narrator_.Info("link", what, {{"problem", problem}});
+    return parts_.narrator.Info("link", what, {{"problem", problem}});
   }
-  narrator_.Info("link", what,
-                 {{"problem", problem}, {"peer", NumberOf(*report.peer)}});
+  parts_.narrator.Info(
+      "link", what, {{"problem", problem}, {"peer", NumberOf(*report.peer)}});
 }
 
 void Node::Execute(ClientId client, RequestId request, Command command) {
@@ -551,14 +550,14 @@ void Node::Submit(Request asked) {
         absl::UnavailableError(
             "this node is shutting down, nothing was done; ask another"));
   }
-  if (is_leaving_) {
+  if (members_.tracker().is_leaving()) {
     return Refuse(client, request,
                   absl::UnavailableError("this node is a member no more, "
                                          "nothing was done; ask another"));
   }
   ToLogTime(ExpiriesAhead(), command);
   const bool writes = IsWrite(command);
-  if (writes && links_->StandsAside()) {
+  if (writes && parts_.links->StandsAside()) {
     return Refuse(
         client, request,
         absl::UnavailableError(
@@ -567,45 +566,46 @@ void Node::Submit(Request asked) {
   }
   const bool restores = writes && !service::Service::Owns(client) &&
                         IsOfRestore(command, *store());
-  if (restores && !config_.has_request_timeout_ms())
+  if (restores && !parts_.config.has_request_timeout_ms())
     asked.timeout = kRestoreTimeout;
-  if (writes && !memory_->Admits(command, restores)) {
+  if (writes && !parts_.memory->Admits(command, restores)) {
     return Refuse(client, request, OutOfMemory());
   }
-  if (writes && (asked.timeout > 0 ? disk_->is_lost() : disk_->hangs())) {
+  if (writes &&
+      (asked.timeout > 0 ? parts_.disk->is_lost() : parts_.disk->hangs())) {
     return Refuse(client, request,
                   absl::UnavailableError("the disk of this node does not "
                                          "answer, nothing was done; ask "
                                          "another node"));
   }
   if (writes) {
-    memory_->NoteTaken(asked);
-    return gate_.Add(std::move(asked), loop_->now());
+    parts_.memory->NoteTaken(asked);
+    return gate_.Add(std::move(asked), parts_.loop->now());
   }
-  if (quorum_->HopelessAt() != kNever && IsForALeader(asked.command)) {
-    return quorum_->Add(std::move(asked), loop_->now());
+  if (parts_.quorum->HopelessAt() != kNever && IsForALeader(asked.command)) {
+    return parts_.quorum->Add(std::move(asked), parts_.loop->now());
   }
-  driver_->Handle(std::move(asked));
+  parts_.driver->Handle(std::move(asked));
 }
 
 bool Node::IsForALeader(const Command& read) const {
-  if (!driver_->replica().replicator().Leads().has_value()) return false;
+  if (!parts_.replica().replicator().Leads().has_value()) return false;
   return !IsStaleRead(read);
 }
 
 bool Node::MayTransact() const {
-  return (RowOf(static_cast<Mode>(config_.mode())).commands & kMayTransact) !=
-         0;
+  return (RowOf(static_cast<Mode>(parts_.config.mode())).commands &
+          kMayTransact) != 0;
 }
 
 Duration Node::ClockCorrection() const {
   if (IsLoading()) return 0;
-  const Clocks& clocks = driver_->replica().clocks();
+  const Clocks& clocks = parts_.replica().clocks();
   return clocks.Now() - clocks.Own();
 }
 
 size_t Node::KeyCount() const {
-  return IsLoading() ? 0 : driver_->replica().store().CountKeys().all;
+  return IsLoading() ? 0 : parts_.replica().store().CountKeys().all;
 }
 
 std::string Node::Info(const std::string& section) const {
@@ -619,12 +619,13 @@ std::string Node::Status() const { return StatusText(View()); }
 std::string Node::StatusJson() const { return distdb::StatusJson(View()); }
 
 size_t Node::UnconfirmedEntries() const {
-  const bool is_unsure = has_recovered_tail_ || quorum_->HopelessAt() != kNever;
-  return is_unsure ? CountUnapplied(driver_->replica()) : 0;
+  const bool is_unsure =
+      has_recovered_tail_ || parts_.quorum->HopelessAt() != kNever;
+  return is_unsure ? CountUnapplied(parts_.replica()) : 0;
 }
 
 absl::StatusOr<BackupPage> Node::Backup(uint64_t session, bool with_history) {
-  if (!HasItsData(driver_->replica())) {
+  if (!HasItsData(parts_.replica())) {
     return absl::UnavailableError(
         "this node has yet to get its data from the others; ask another one");
   }
@@ -641,15 +642,15 @@ absl::StatusOr<BackupPage> Node::Backup(uint64_t session, bool with_history) {
     RunningBackup& added = backups_[session];
     if (const size_t entries = UnconfirmedEntries(); entries > 0) {
       added.copy =
-          std::make_unique<Store>(StoreWithUnapplied(driver_->replica()));
-      narrator_.Error(
+          std::make_unique<Store>(StoreWithUnapplied(parts_.replica()));
+      parts_.narrator.Error(
           "backup",
           absl::StrCat("there is no quorum, so this backup includes ", entries,
                        " log entries that are not known to be committed"));
     }
     added.session = std::make_unique<BackupSession>(
         added.copy != nullptr ? added.copy.get() : store(), with_history);
-    narrator_.Info("backup", absl::StrCat("backup ", session, " begins"));
+    parts_.narrator.Info("backup", absl::StrCat("backup ", session, " begins"));
   }
   const auto backup = backups_.find(session);
   if (backup == backups_.end()) {
@@ -657,31 +658,31 @@ absl::StatusOr<BackupPage> Node::Backup(uint64_t session, bool with_history) {
         absl::StrCat("backup ", session,
                      " is not under way: too many others have begun here"));
   }
-  backup->second.read_at = loop_->now();
+  backup->second.read_at = parts_.loop->now();
   absl::StatusOr<BackupSession::Page> page =
       backup->second.session->NextPage(ExpiriesAhead());
   if (!page.ok() || page->last) {
-    narrator_.Info("backup",
-                   absl::StrCat("backup ", session,
-                                page.ok() ? " is complete" : " has failed"));
+    parts_.narrator.Info(
+        "backup", absl::StrCat("backup ", session,
+                               page.ok() ? " is complete" : " has failed"));
     backups_.erase(backup);
   }
   if (!page.ok()) return page.status();
   return BackupPage{.session = session,
                     .last = page->last,
                     .bytes = std::move(page->bytes),
-                    .cluster_id = config_.cluster_id(),
-                    .node = driver_->replica().config().self};
+                    .cluster_id = parts_.config.cluster_id(),
+                    .node = parts_.replica().config().self};
 }
 
 void Node::Send(const Envelope& envelope) {
-  narrator_.Sent(envelope);
-  if (options_.lie == nullptr) {
-    return mail_.Send(envelope.to, envelope.message, loop_->now());
+  parts_.narrator.Sent(envelope);
+  if (parts_.options.lie == nullptr) {
+    return parts_.mail.Send(envelope.to, envelope.message, parts_.loop->now());
   }
   for (const NodeId to : envelope.to) {
-    mail_.Send(NodeSet::Of(to), options_.lie(to, envelope.message),
-               loop_->now());
+    parts_.mail.Send(NodeSet::Of(to), parts_.options.lie(to, envelope.message),
+                     parts_.loop->now());
   }
 }
 
@@ -690,19 +691,19 @@ void Node::OnDelivered(const Delivery& delivery) {
   for (auto& [number, backup] : backups_) {
     if (backup.copy == nullptr) backup.session->OnDelivered(delivery);
   }
-  narrator_.Delivered(delivery);
+  parts_.narrator.Delivered(delivery);
   const bool has_subscribers =
       clients_ != nullptr && clients_->HasSubscribers();
   const bool has_watches = etcd_ != nullptr && etcd_->service().NeedsKeys();
   std::vector<std::string> keys;
   if (has_subscribers || has_watches) {
-    TellKeyEvents(delivery, driver_->replica().store(), key_changes_,
+    TellKeyEvents(delivery, parts_.replica().store(), key_changes_,
                   [&](absl::string_view key, KeyEvent event) {
                     if (has_subscribers) clients_->Publish(key, event);
                     if (has_watches) keys.emplace_back(key);
                   });
   }
-  if (!has_subscribers) key_changes_.Skip(driver_->replica().store());
+  if (!has_subscribers) key_changes_.Skip(parts_.replica().store());
   if (etcd_ != nullptr) etcd_->service().OnDelivered(delivery, keys);
 }
 
@@ -715,41 +716,53 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
 }
 
 void Node::OnRestored() {
-  loop_->Post([this] { clients_->DisconnectSubscribers(); });
+  parts_.loop->Post([this] { clients_->DisconnectSubscribers(); });
   for (auto& [number, backup] : backups_) {
     if (backup.copy == nullptr) backup.session->OnRestored();
   }
   if (etcd_ != nullptr) etcd_->service().OnStateTransfer();
   const uint64_t before =
-      std::exchange(corrected_, driver_->replica().scrub().corrected());
+      std::exchange(corrected_, parts_.replica().scrub().corrected());
   if (corrected_ == before) {
-    return narrator_.Info("transfer",
-                          "was far behind, and has taken what it lacked");
+    return parts_.narrator.Info("transfer",
+                                "was far behind, and has taken what it lacked");
   }
-  narrator_.Error("scrub", absl::StrCat(KeysCorrected(corrected_ - before),
-                                        "; check the memory of this machine"));
+  parts_.narrator.Error("scrub",
+                        absl::StrCat(KeysCorrected(corrected_ - before),
+                                     "; check the memory of this machine"));
 }
 
-void Node::OnFault(const Fault& fault) { narrator_.Proven(fault); }
+void Node::OnFault(const Fault& fault) { parts_.narrator.Proven(fault); }
 
 void Node::OnDisk(const std::string& why) {
-  if (links_ != nullptr) links_->TellVitals();
-  if (why.empty()) return narrator_.Info("disk", "the disk takes writes again");
-  narrator_.Error("disk", why);
+  if (parts_.links != nullptr) parts_.links->TellVitals();
+  if (why.empty())
+    return parts_.narrator.Info("disk", "the disk takes writes again");
+  parts_.narrator.Error("disk", why);
 }
 
 void Node::StartSync() {
-  sync_->Start(
-      [log = &driver_->log()] { return log->Sync(); },
-      [this](const absl::Status& status) { driver_->OnSynced(status); });
+  parts_.sync->Start(
+      [log = &parts_.driver->log()] { return log->Sync(); },
+      [this](const absl::Status& status) { parts_.driver->OnSynced(status); });
 }
 
 void Node::Answer(Reply reply) {
-  if (memory_.has_value()) memory_->NoteAnswered(reply);
+  if (parts_.memory != nullptr) parts_.memory->NoteAnswered(reply);
   ToWallTime(ExpiriesAhead(), reply);
   if (service::Service::Owns(reply.client))
     return etcd_->service().OnReply(std::move(reply));
   clients_->OnReply(std::move(reply));
+}
+
+void Node::FollowMembers() {
+  members_.Observe();
+  if (!members_.tracker().is_leaving() || std::exchange(has_left_, true)) {
+    return;
+  }
+  const std::string what = "this node is a member no more: ask another one";
+  parts_.narrator.Info("leaving", what);
+  SendEtcdClientsAway(what);
 }
 
 }  // namespace distdb

@@ -69,9 +69,11 @@
 #include "node/run/history.h"
 #include "node/run/log_care.h"
 #include "node/run/long_start.h"
+#include "node/run/member_links.h"
 #include "node/run/member_urls.h"
 #include "node/run/membership.h"
 #include "node/run/memory_care.h"
+#include "node/run/node_parts.h"
 #include "node/run/observer_mail.h"
 #include "node/run/ports.h"
 #include "node/run/quorum_gate.h"
@@ -82,25 +84,6 @@
 #include "node/tell/service_manager.h"
 
 namespace distdb {
-
-struct NodeOptions {
-  // Has passed its checks.
-  NodeConfig config;
-  NarratorOptions log;
-  // What secures the links; null: in the clear.
-  std::shared_ptr<const TlsContext> keys;
-  // What secures the client port; null: in the clear.
-  ClientTls client_tls;
-  // Loads both again, and the users of the client port. Null: they stay.
-  struct Credentials {
-    std::shared_ptr<const TlsContext> keys;
-    ClientTls client_tls;
-    Users users;
-  };
-  std::function<absl::StatusOr<Credentials>()> load_again;
-  // For tests: what it says to a peer in place of this message.
-  std::function<Message(NodeId to, const Message&)> lie;
-};
 
 class Node : private PeerObserver, private Backend, private DriverHost {
  public:
@@ -118,7 +101,7 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   explicit Node(NodeOptions options);
 
   // Also says how far it is, at the node's log and wherever it is asked. `directory` counts
-  // in `progress_`.
+  // in `parts_.progress`.
   absl::Status OpenLog(std::unique_ptr<Directory> directory);
   // A turn of the loop until it is done, on another thread.
   void TurnWhileLoading(Time& tell_at);
@@ -159,34 +142,10 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   void BeginDrain();
   // To the log, where another one leads.
   void TellLeader();
-  // Talks to those whom the log names, where others have come or gone.
+  // Also sends etcd clients away once this node knows of its removal.
   void FollowMembers();
-  void TalkToMembers();
-  // Into the configuration, with their keys. Not OK: this node is none of them any more.
-  absl::Status TakeMembers();
-  // The same for a log that began, or is to begin, after the members had changed.
-  absl::Status RecallMembers(bool has_log);
-  // Not OK: by its log, or by what `peer` says, it is none of them any more.
-  absl::Status HasGone() const;
-  // Of a reload. Where they are refused, nothing has changed.
-  absl::Status TakeKeys(std::shared_ptr<const TlsContext> keys);
-  bool IsListedIn(const Members& list) const;
-  // Whether it has yet to get the list that names this machine.
-  bool IsJoining() const;
-  // In mode ordered the node that goes is the last to take the list without it, if at all.
-  bool IsToldToGo() const;
-  // From when it knows that it has gone, it serves no client.
-  void NoteLeaving();
   // They go on at other nodes, and calls that have begun are answered.
   void SendEtcdClientsAway(absl::string_view why);
-  void HearOfOwnEnd(NodeId peer);
-  // Of those who have come while this node was away.
-  void HearOfMembers(NodeId from, ToldMembers told);
-  // As enough nodes tell it; null: nobody tells of later ones.
-  const ToldMembers* LaterMembers() const;
-  MembersView ViewOfMembers() const;
-  // Those that are up, and whose word counts.
-  int VotersUp() const;
   // Calls `then` once `holds` says so, or with false after a while.
   void Await(std::function<bool()> holds, std::function<void(bool)> then);
   // When it ends at the latest; kNever: it does not drain.
@@ -196,7 +155,6 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   void Refuse(ClientId client, RequestId request, absl::Status why);
   void AnswerRefused();
 
-  void OnPeersChanged();
   // A read of a mode with a leader, which has to be asked.
   bool IsForALeader(const Command& read) const;
 
@@ -214,9 +172,9 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   // Backend.
   void Execute(ClientId client, RequestId request, Command command) override;
   bool MayTransact() const override;
-  uint64_t MemoryMax() const override { return config_.memory_max(); }
+  uint64_t MemoryMax() const override { return parts_.config.memory_max(); }
   Duration ClockCorrection() const override;
-  bool IsLoading() const override { return driver_ == nullptr; }
+  bool IsLoading() const override { return parts_.driver == nullptr; }
   size_t KeyCount() const override;
   std::string Info(const std::string& section) const override;
   std::string Nodes() const override;
@@ -225,15 +183,17 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   absl::StatusOr<BackupPage> Backup(uint64_t session,
                                     bool with_history) override;
   absl::StatusOr<std::string> ChangeMembers(
-      const std::vector<std::string>& words) override;
+      const std::vector<std::string>& words) override {
+    return members_.HandleCommand(words);
+  }
   bool MayKeepHistory() const override;
-  Arrivals* arrivals() override { return &arrivals_; }
-  const Store* store() const override { return &driver_->replica().store(); }
+  Arrivals* arrivals() override { return &parts_.arrivals; }
+  const Store* store() const override { return &parts_.replica().store(); }
   int64_t LogTime() const override {
-    return IsLoading() ? 0 : driver_->replica().LogTime() - ExpiriesAhead();
+    return IsLoading() ? 0 : parts_.replica().LogTime() - ExpiriesAhead();
   }
   int64_t ExpiriesAhead() const override {
-    return IsLoading() ? 0 : driver_->replica().ExpiriesAhead();
+    return IsLoading() ? 0 : parts_.replica().ExpiriesAhead();
   }
 
   // DriverHost.
@@ -246,34 +206,10 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   void StartSync() override;
   void Answer(Reply reply) override;
 
-  NodeOptions options_;
-  const NodeConfig& config_;  // Of those.
-  Narrator narrator_;
-  Sha256Digester digester_;
-  std::optional<KeySigner> signer_;            // Where the members have keys.
-  std::optional<NotingSigner> noting_signer_;  // The replica asks this one.
-  std::unique_ptr<EventLoop> loop_;
+  NodeParts parts_;
+  MemberLinks members_{&parts_};
   std::unique_ptr<SignalWatch> signals_;
-  std::unique_ptr<FileRecorder> recorder_;  // Null: nothing is recorded.
-  Arrivals arrivals_;
-  LoadProgress progress_;
-  std::unique_ptr<Driver> driver_;  // Null until the log is read.
   WriteGate gate_;
-  std::optional<QuorumGate> quorum_;  // Behind that one.
-  // After the log, which it uses.
-  std::unique_ptr<SyncThread> sync_;
-  std::optional<LogCare> care_;    // The same.
-  std::optional<DiskWatch> disk_;  // The same.
-  std::optional<MemoryCare> memory_;
-  // What the nodes of this machine share; 0: the configuration says this one's part.
-  uint64_t shared_memory_ = 0;
-  std::unique_ptr<PeerLinks> links_;
-  ObserverMail mail_{[this](NodeSet to, const Message& message) {
-    links_->Send(to, message);
-  }};
-  OwnAddresses own_;
-  // Null where links are in the clear: what is found could be anybody's.
-  std::unique_ptr<Finder> finder_;
   std::unique_ptr<RespServer> clients_;
   std::unique_ptr<EtcdApi> etcd_;  // Null with the next ones.
   std::unique_ptr<EtcdGateway> etcd_json_;
@@ -290,20 +226,18 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   };
   std::map<uint64_t, RunningBackup> backups_;
   ClockWatch clock_watch_;
-  MemberUrls urls_{&config_};
+  MemberUrls urls_{&parts_.config};
   // It started with unapplied writes, and nothing has committed since. Peers that are up
   // need not be a quorum: they may have lost their disks.
   bool has_recovered_tail_ = false;
+  bool has_left_ = false;
   uint64_t backup_number_ = 0;
   std::unique_ptr<ServiceManager> manager_;
-  Time started_;
   mutable CommandRate command_rate_{EventLoop::ReadClock()};
   mutable CommandRate input_rate_{EventLoop::ReadClock()};  // In bytes.
   mutable CommandRate output_rate_{EventLoop::ReadClock()};
   std::optional<Time> drains_since_;
   std::optional<Leadership> leadership_;  // As it was told.
-  // Which lists of members it follows: as applied, and as in its log.
-  std::pair<uint32_t, uint32_t> lists_;
   struct Awaited {
     std::function<bool()> holds;
     std::function<void(bool)> then;
@@ -312,18 +246,7 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   std::vector<Awaited> awaited_;
   TimerId awaited_timer_;
   void LookForAwaited();
-  TimerId members_timer_;
-  // Another machine has this number by the log. What the earlier one says until its link closes
-  // counts no more.
-  NodeSet replaced_;
-  bool has_counted_ = false;                    // In the eyes of the others.
-  std::map<NodeId, ToldMembers> told_members_;  // By who has told it.
-  uint32_t told_list_ = 0;  // The last one that it has told to all.
-  bool is_leaving_ =
-      false;  // It has gone, and tells the others before it ends.
-  NodeSet says_it_has_gone_;  // Who does.
-  absl::Status membership_;   // Not OK: it ends.
-  uint64_t corrected_ = 0;    // Keys, as it was told.
+  uint64_t corrected_ = 0;  // Keys, as it was told.
   TimerId certificate_timer_;
   std::string http_told_;  // What is yet to be told of it.
   std::string http_url_;   // Where others reach it; empty: nowhere.

@@ -45,6 +45,9 @@
 namespace distdb {
 namespace {
 
+// A change of the members takes some round trips, and sometimes an election.
+constexpr Duration kAwaitInterval = 20 * kMillisecond;
+constexpr Duration kAwaitMax = 5 * kSecond;
 constexpr Duration kDay = 24 * 3600 * kSecond;
 
 // For etcd requests that are being received, and again for those that wait.
@@ -56,117 +59,122 @@ size_t RequestMemory(const NodeConfig& config) {
 
 absl::Status Node::OpenLinks() {
   // Not earlier: others would wait there for an answer.
-  absl::StatusOr<UniqueFd> listener = OpenPeerPort(config_, own_);
+  absl::StatusOr<UniqueFd> listener = OpenPeerPort(parts_.config, parts_.own);
   if (!listener.ok()) return listener.status();
   PeerLinksOptions options;
   // With the mode: nodes in different ones would take each other for liars.
-  options.cluster_id = PeersClusterId(config_);
-  options.epoch = Epoch(config_.epoch());
-  options.self = NodeId(config_.node_id() - 1);
-  options.peers = ConfiguredPeers(config_);
-  if (MayMembersChange(config_)) {
-    options.members = MembersOf(config_);
+  options.cluster_id = PeersClusterId(parts_.config);
+  options.epoch = Epoch(parts_.config.epoch());
+  options.self = NodeId(parts_.config.node_id() - 1);
+  options.peers = ConfiguredPeers(parts_.config);
+  if (MayMembersChange(parts_.config)) {
+    options.members = MembersOf(parts_.config);
     options.have_members_changed = [this] {
-      return driver_->replica().replicator().LastMembers()->number > 0;
+      return parts_.replica().replicator().LastMembers()->number > 0;
     };
   }
-  options.liars_max = FaultBudget(driver_->replica().config());
+  options.liars_max = FaultBudget(parts_.replica().config());
   // In modes with a leader nobody lies, and all have to reach it.
-  options.relays = driver_->replica().replicator().Leads().has_value();
+  options.relays = parts_.replica().replicator().Leads().has_value();
   options.has_history = [this] {
-    return driver_->replica().store().history() != nullptr;
+    return parts_.replica().store().history() != nullptr;
   };
-  options.entry_format = [this] { return driver_->replica().EntryFormat(); };
+  options.entry_format = [this] { return parts_.replica().EntryFormat(); };
   options.listener = *std::move(listener);
-  options.tls = options_.keys;
+  options.tls = parts_.options.keys;
   // A message has a payload of the largest size, or an entry of a snapshot.
   options.frame_bytes_max = std::max(
       kUsualFrameBytesMax,
-      driver_->replica().config().payload_bytes_max + kUsualFrameBytesMax / 4);
-  options.queue_bytes_max = std::min(
-      config_.peer_queue_bytes_max(),
-      std::max(config_.memory_max() / 8, uint64_t{options.frame_bytes_max}));
-  options.handshake_timeout = config_.handshake_timeout_ms() * kMillisecond;
-  options.idle_timeout = config_.idle_timeout_ms() * kMillisecond;
+      parts_.replica().config().payload_bytes_max + kUsualFrameBytesMax / 4);
+  options.queue_bytes_max =
+      std::min(parts_.config.peer_queue_bytes_max(),
+               std::max(parts_.config.memory_max() / 8,
+                        uint64_t{options.frame_bytes_max}));
+  options.handshake_timeout =
+      parts_.config.handshake_timeout_ms() * kMillisecond;
+  options.idle_timeout = parts_.config.idle_timeout_ms() * kMillisecond;
   // Several pings may be lost before a peer is given up.
   options.ping_interval =
       std::min(options.ping_interval, options.idle_timeout / 5);
-  options.seed = config_.cluster_id() + config_.node_id();
+  options.seed = parts_.config.cluster_id() + parts_.config.node_id();
   std::random_device random;
   options.process = uint64_t{random()} << 32 | random() | 1;  // Not 0.
   absl::StatusOr<std::unique_ptr<PeerLinks>> links =
-      PeerLinks::Create(std::move(options), loop_.get(), this);
+      PeerLinks::Create(std::move(options), parts_.loop.get(), this);
   if (!links.ok()) return links.status();
-  links_ = *std::move(links);
-  if (options_.keys == nullptr) return absl::OkStatus();
-  absl::StatusOr<std::unique_ptr<Finder>> finder = Finder::Create(
-      config_, own_, options_.keys, loop_.get(), links_.get(), &narrator_);
+  parts_.links = *std::move(links);
+  if (parts_.options.keys == nullptr) return absl::OkStatus();
+  absl::StatusOr<std::unique_ptr<Finder>> finder =
+      Finder::Create(parts_.config, parts_.own, parts_.options.keys,
+                     parts_.loop.get(), parts_.links.get(), &parts_.narrator);
   if (!finder.ok()) return finder.status();
-  finder_ = *std::move(finder);
+  parts_.finder = *std::move(finder);
   return absl::OkStatus();
 }
 
 bool Node::MayKeepHistory() const {
   if (IsLoading() || !MayTransact()) return false;
-  return HistoryIsSupported(driver_->replica()) || AllKnowHistory();
+  return HistoryIsSupported(parts_.replica()) || AllKnowHistory();
 }
 
 bool Node::AllKnowHistory() const {
-  const Replica& replica = driver_->replica();
+  const Replica& replica = parts_.replica();
   for (const NodeId node : replica.Members().Without(replica.config().self)) {
-    if (!links_->Stats(node).knows_history) return false;
+    if (!parts_.links->Stats(node).knows_history) return false;
   }
   return true;
 }
 
 bool Node::CanMakeProgress() const {
   // In mode ordered an isolated node stays in its view, and so keeps its leader.
-  const std::optional<Leadership> leads = LeadershipOf(driver_->replica());
+  const std::optional<Leadership> leads = LeadershipOf(parts_.replica());
   return leads.has_value() && leads->leader.has_value() &&
-         quorum_->HopelessAt() == kNever && !disk_->is_lost() &&
-         !absl::IsUnavailable(driver_->replica().replicator().Admission());
+         parts_.quorum->HopelessAt() == kNever && !parts_.disk->is_lost() &&
+         !absl::IsUnavailable(parts_.replica().replicator().Admission());
 }
 
 absl::Status Node::OpenServer() {
-  absl::StatusOr<UniqueFd> listener = OpenClientPort(config_, own_);
+  absl::StatusOr<UniqueFd> listener = OpenClientPort(parts_.config, parts_.own);
   if (!listener.ok()) return listener.status();
   RespServerOptions server;
-  server.value_bytes_max = config_.value_bytes_max();
+  server.value_bytes_max = parts_.config.value_bytes_max();
   // Some of the memory that is not for data; but a few large requests must fit.
   server.all_clients_bytes_max = std::clamp(
-      config_.memory_max() / 4,
-      4 * uint64_t{CoreConfig(config_, &digester_).payload_bytes_max},
+      parts_.config.memory_max() / 4,
+      4 *
+          uint64_t{
+              CoreConfig(parts_.config, &parts_.digester).payload_bytes_max},
       uint64_t{server.all_clients_bytes_max});
   server.client_bytes_max =
       std::min(server.client_bytes_max, server.all_clients_bytes_max);
   server.clients_max =
-      ClientsMax(RaiseOpenFilesLimit(), !config_.http_address().empty());
+      ClientsMax(RaiseOpenFilesLimit(), !parts_.config.http_address().empty());
   server.listener = *std::move(listener);
-  server.users = UsersOf(config_);
-  server.tls = options_.client_tls;
-  if (config_.has_clients_per_address_max()) {
-    server.per_address_max = config_.clients_per_address_max();
+  server.users = UsersOf(parts_.config);
+  server.tls = parts_.options.client_tls;
+  if (parts_.config.has_clients_per_address_max()) {
+    server.per_address_max = parts_.config.clients_per_address_max();
   }
   server.report = [this](absl::string_view what) {
-    narrator_.Info("clients", what);
+    parts_.narrator.Info("clients", what);
   };
   absl::StatusOr<std::unique_ptr<RespServer>> clients =
-      RespServer::Create(std::move(server), loop_.get(), this);
+      RespServer::Create(std::move(server), parts_.loop.get(), this);
   if (!clients.ok()) return clients.status();
   clients_ = *std::move(clients);
   return absl::OkStatus();
 }
 
 Tokens::Keys Node::TokenKeys() const {
-  if (options_.keys == nullptr) return {};
+  if (parts_.options.keys == nullptr) return {};
   return {.sign =
               [this](absl::string_view text) {
-                return options_.keys->key().Sign(text);
+                return parts_.options.keys->key().Sign(text);
               },
           .of_member = [this](uint64_t member) -> std::optional<PublicKey> {
-            const std::vector<PublicKey>& keys = options_.keys->pins();
+            const std::vector<PublicKey>& keys = parts_.options.keys->pins();
             if (member == 0 || member > keys.size() ||
-                !MembersOf(config_).Contains(NodeId(member - 1))) {
+                !MembersOf(parts_.config).Contains(NodeId(member - 1))) {
               return std::nullopt;
             }
             return keys[member - 1];
@@ -175,16 +183,16 @@ Tokens::Keys Node::TokenKeys() const {
 
 std::function<void(absl::string_view)> Node::ClientLog() {
   return [this, next = Time()](absl::string_view what) mutable {
-    if (loop_->now() < next) return;
-    next = loop_->now() + 10 * kSecond;
-    narrator_.Error("clients", what);
+    if (parts_.loop->now() < next) return;
+    next = parts_.loop->now() + 10 * kSecond;
+    parts_.narrator.Error("clients", what);
   };
 }
 
 EtcdStatus Node::StatusForEtcd() const {
   const NodeView view = View();
   EtcdStatus status{.log_bytes = view.log_bytes};
-  if (const auto full = memory_->Alarm())
+  if (const auto full = parts_.memory->Alarm())
     status.full_member = full->value() + 1;
   for (const MemberView& member : view.members) {
     status.members.push_back(
@@ -205,30 +213,30 @@ EtcdStatus Node::StatusForEtcd() const {
 
 EtcdApi::Options Node::EtcdOptions(bool is_on_loopback) {
   EtcdApi::Options etcd{
-      .cluster = config_.cluster_id(),
-      .value_bytes_max = config_.value_bytes_max(),
-      .users = UsersOf(config_),
+      .cluster = parts_.config.cluster_id(),
+      .value_bytes_max = parts_.config.value_bytes_max(),
+      .users = UsersOf(parts_.config),
       .keys = TokenKeys(),
       .is_on_loopback = is_on_loopback,
       .service = {.request_bytes_max =
-                      config_.value_bytes_max() + kEtcdExtraBytes,
+                      parts_.config.value_bytes_max() + kEtcdExtraBytes,
                   .progress_interval =
-                      config_.watch_progress_interval_ms() * kMillisecond,
-                  .honours_deadlines = !config_.has_request_timeout_ms(),
-                  .queued_bytes_max = RequestMemory(config_)},
-      .admin = {.backend = this, .member = config_.node_id()}};
+                      parts_.config.watch_progress_interval_ms() * kMillisecond,
+                  .honours_deadlines = !parts_.config.has_request_timeout_ms(),
+                  .queued_bytes_max = RequestMemory(parts_.config)},
+      .admin = {.backend = this, .member = parts_.config.node_id()}};
   etcd.admin.status = [this] { return StatusForEtcd(); };
-  etcd.admin.disarm = [this] { memory_->Disarm(); };
+  etcd.admin.disarm = [this] { parts_.memory->Disarm(); };
   etcd.admin.await = std::bind_front(&Node::Await, this);
   etcd.submit = std::bind_front(&Node::Submit, this);
   etcd.term = [this] {
-    const auto leads = driver_->replica().replicator().Leads();
+    const auto leads = parts_.replica().replicator().Leads();
     return leads.has_value() ? leads->term : 0;
   };
-  etcd.first_format = config_.first_entry_format();
-  etcd.format = [this] { return driver_->replica().EntryFormat(); };
+  etcd.first_format = parts_.config.first_entry_format();
+  etcd.format = [this] { return parts_.replica().EntryFormat(); };
   etcd.has_leader = [this] { return CanMakeProgress(); };
-  etcd.has_data = [this] { return HasItsData(driver_->replica()); };
+  etcd.has_data = [this] { return HasItsData(parts_.replica()); };
   etcd.has_room = [this] {
     return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes() <=
            MemoryMax() / 4;
@@ -238,9 +246,9 @@ EtcdApi::Options Node::EtcdOptions(bool is_on_loopback) {
 }
 
 absl::Status Node::OpenHttp() {
-  if (config_.http_address().empty()) return absl::OkStatus();
+  if (parts_.config.http_address().empty()) return absl::OkStatus();
   // It was looked at with the configuration.
-  Endpoint address = *ParseEndpoint(config_.http_address());
+  Endpoint address = *ParseEndpoint(parts_.config.http_address());
   absl::StatusOr<UniqueFd> listener = Listen(address);
   if (!listener.ok()) {
     return absl::Status(
@@ -250,24 +258,28 @@ absl::Status Node::OpenHttp() {
   address.port = LocalPort(*listener).value_or(address.port);
   // Where it listens at all addresses, others come by that of its peers.
   const std::string peers =
-      ConfiguredPeer(config_, static_cast<uint32_t>(config_.node_id())).host;
+      ConfiguredPeer(parts_.config,
+                     static_cast<uint32_t>(parts_.config.node_id()))
+          .host;
   const bool is_at_all = address.host == "0.0.0.0" || address.host == "::";
   http_url_ = absl::StrCat(
-      options_.client_tls == nullptr ? "http://" : "https://",
+      parts_.options.client_tls == nullptr ? "http://" : "https://",
       ToString(Endpoint{is_at_all && !peers.empty() ? peers : address.host,
                         address.port}));
   etcd_ = std::make_unique<EtcdApi>(EtcdOptions(IsLoopback(address.host)));
   etcd_json_ = std::make_unique<EtcdGateway>(etcd_.get());
-  etcd_grpc_ = std::make_unique<EtcdGrpc>(
-      etcd_.get(), loop_.get(), GrpcConnectionsMax(RaiseOpenFilesLimit()));
-  history_ = std::make_unique<History>(loop_.get(), [this] {
+  etcd_grpc_ =
+      std::make_unique<EtcdGrpc>(etcd_.get(), parts_.loop.get(),
+                                 GrpcConnectionsMax(RaiseOpenFilesLimit()));
+  history_ = std::make_unique<History>(parts_.loop.get(), [this] {
     uint64_t requests = 0;
     for (const auto& [method, count] : etcd_->Requests()) requests += count;
-    return History::SampleOf(IsLoading() ? DriverStats() : driver_->stats(),
-                             clients_->Stats().commands, requests);
+    return History::SampleOf(
+        IsLoading() ? DriverStats() : parts_.driver->stats(),
+        clients_->Stats().commands, requests);
   });
   absl::StatusOr<std::unique_ptr<HttpServer>> http = HttpServer::Create(
-      *std::move(listener), loop_.get(),
+      *std::move(listener), parts_.loop.get(),
       [this](const HttpRequest& request) {
         if (request.path == "/history") {
           return HttpAnswer{.type = "application/json",
@@ -276,10 +288,12 @@ absl::Status Node::OpenHttp() {
         const auto etcd = EtcdGateway::AnswerGet(request.path);
         return etcd.has_value() ? *etcd : AnswerHttp(request, View());
       },
-      etcd_json_.get(), options_.client_tls,
+      etcd_json_.get(), parts_.options.client_tls,
       [this, log = ClientLog()](std::unique_ptr<Stream> connection) {
         // Else a client that was sent away would come back at once.
-        if (is_leaving_ || etcd_grpc_->Take(std::move(connection))) return;
+        if (members_.tracker().is_leaving() ||
+            etcd_grpc_->Take(std::move(connection)))
+          return;
         log("too many gRPC connections, so new ones are closed; spread clients "
             "over more nodes, or raise the limit of open files if it is below "
             "30,000");
@@ -289,12 +303,12 @@ absl::Status Node::OpenHttp() {
   http_ = *std::move(http);
   etcd_json_->SetReplies(http_.get());
   http_->SetLog(ClientLog());
-  etcd_grpc_->server().set_partial_bytes_max(RequestMemory(config_));
+  etcd_grpc_->server().set_partial_bytes_max(RequestMemory(parts_.config));
   etcd_grpc_->server().SetLog(ClientLog());
   const std::string there = ToString(address);
   http_told_ =
       absl::StrCat("monitoring on http://", there,
-                   options_.client_tls == nullptr
+                   parts_.options.client_tls == nullptr
                        ? ""
                        : absl::StrCat(", and with TLS on https://", there));
   return absl::OkStatus();
@@ -302,35 +316,59 @@ absl::Status Node::OpenHttp() {
 
 void Node::TellHttp() {
   const std::string what = std::exchange(http_told_, "");
-  if (!what.empty()) narrator_.Info("http", what);
+  if (!what.empty()) parts_.narrator.Info("http", what);
 }
 
 std::string Node::Greeting() const {
-  const Config& core = driver_->replica().config();
-  return absl::StrCat("serving clients on ", ToString(own_.client),
-                      options_.client_tls == nullptr ? "" : " with TLS",
-                      " and peers on ", ToString(own_.peer.front()), " (",
-                      RowOf(core.mode).name, ", node ", config_.node_id(),
-                      " of ", config_.members_size(),
-                      options_.keys == nullptr
+  const Config& core = parts_.replica().config();
+  return absl::StrCat("serving clients on ", ToString(parts_.own.client),
+                      parts_.options.client_tls == nullptr ? "" : " with TLS",
+                      " and peers on ", ToString(parts_.own.peer.front()), " (",
+                      RowOf(core.mode).name, ", node ", parts_.config.node_id(),
+                      " of ", parts_.config.members_size(),
+                      parts_.options.keys == nullptr
                           ? ", links in the clear: anybody on this machine can "
                             "speak for a node)"
                           : ", links with TLS 1.3)");
 }
 
 void Node::TellCertificate() {
-  if (options_.client_tls == nullptr) return;
-  loop_->Cancel(certificate_timer_);
-  certificate_timer_ = loop_->AddTimer(EventLoop::ReadClock() + kDay,
-                                       [this] { TellCertificate(); });
-  const std::string due =
-      TellCertificateIsDue(EndOfCertificate(options_.client_tls), absl::Now());
-  if (!due.empty()) narrator_.Error("clients", due);
+  if (parts_.options.client_tls == nullptr) return;
+  parts_.loop->Cancel(certificate_timer_);
+  certificate_timer_ = parts_.loop->AddTimer(EventLoop::ReadClock() + kDay,
+                                             [this] { TellCertificate(); });
+  const std::string due = TellCertificateIsDue(
+      EndOfCertificate(parts_.options.client_tls), absl::Now());
+  if (!due.empty()) parts_.narrator.Error("clients", due);
 }
 
 void Node::TellWhoMayEnter(bool has_users) {
-  const std::string open = TellWhatIsOpen(config_, own_.client.port, has_users);
-  if (!open.empty()) narrator_.Info("clients", open);
+  const std::string open =
+      TellWhatIsOpen(parts_.config, parts_.own.client.port, has_users);
+  if (!open.empty()) parts_.narrator.Info("clients", open);
+}
+
+void Node::Await(std::function<bool()> holds, std::function<void(bool)> then) {
+  awaited_.push_back(
+      {std::move(holds), std::move(then), parts_.loop->now() + kAwaitMax});
+  if (awaited_.size() == 1) LookForAwaited();
+}
+
+void Node::LookForAwaited() {
+  std::vector<Awaited> rest;
+  for (Awaited& each : std::exchange(awaited_, {})) {
+    const bool holds = each.holds();
+    if (holds || parts_.loop->now() >= each.until) {
+      each.then(holds);
+    } else {
+      rest.push_back(std::move(each));
+    }
+  }
+  awaited_.insert(awaited_.begin(), std::make_move_iterator(rest.begin()),
+                  std::make_move_iterator(rest.end()));
+  if (awaited_.empty()) return;
+  awaited_timer_ = parts_.loop->AddTimer(parts_.loop->now() + kAwaitInterval,
+                                         [this] { LookForAwaited(); });
 }
 
 }  // namespace distdb

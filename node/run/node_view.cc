@@ -52,28 +52,29 @@ std::string ClientAddressOf(const NodeConfig& config, NodeId node) {
 }  // namespace
 
 Vitals Node::OwnVitals() const {
-  return {.disk_is_full = driver_->disk_is_full(),
-          .disk_hangs = disk_->hangs(),
-          .disk_is_nearly_full = disk_->is_nearly_full(),
+  return {.disk_is_full = parts_.driver->disk_is_full(),
+          .disk_hangs = parts_.disk->hangs(),
+          .disk_is_nearly_full = parts_.disk->is_nearly_full(),
           .wall_now = WallTime(absl::GetCurrentTimeNanos()),
           .release = Release(),
-          .memory_max = memory_->max(),
-          .memory_used = memory_->used(),
+          .memory_max = parts_.memory->max(),
+          .memory_used = parts_.memory->used(),
           .http_url = http_url_,
-          .states = driver_->replica().Marks()};
+          .states = parts_.replica().Marks()};
 }
 
 NodeView Node::ViewWhileLoading() const {
   NodeView view;
-  view.loading = progress_.Percent();
-  view.self = NodeId(config_.node_id() - 1);
-  view.mode = static_cast<Mode>(config_.mode());
-  view.value_bytes_max = config_.value_bytes_max();
-  view.uptime = EventLoop::ReadClock() - started_;
+  view.loading = parts_.progress.Percent();
+  view.self = NodeId(parts_.config.node_id() - 1);
+  view.mode = static_cast<Mode>(parts_.config.mode());
+  view.value_bytes_max = parts_.config.value_bytes_max();
+  view.uptime = EventLoop::ReadClock() - parts_.started;
   view.clients = clients_->Stats();
-  view.nodes_needed = RowOf(view.mode).nodes_needed(config_.members_size());
-  view.secured = options_.keys != nullptr;
-  for (const NodeId node : MembersOf(config_)) {
+  view.nodes_needed =
+      RowOf(view.mode).nodes_needed(parts_.config.members_size());
+  view.secured = parts_.options.keys != nullptr;
+  for (const NodeId node : MembersOf(parts_.config)) {
     MemberView member;
     member.id = node;
     member.self = member.id == view.self;
@@ -81,8 +82,9 @@ NodeView Node::ViewWhileLoading() const {
     if (member.self) member.release = Release();
     member.since = view.uptime;
     member.client_address =
-        member.self ? ToString(own_.client)
-                    : FindMember(config_, node.value() + 1).client_address();
+        member.self
+            ? ToString(parts_.own.client)
+            : FindMember(parts_.config, node.value() + 1).client_address();
     view.members.push_back(std::move(member));
   }
   return view;
@@ -90,7 +92,7 @@ NodeView Node::ViewWhileLoading() const {
 
 NodeView Node::View() const {
   if (IsLoading()) return ViewWhileLoading();
-  const Replica& replica = driver_->replica();
+  const Replica& replica = parts_.replica();
   const Time now = EventLoop::ReadClock();
   NodeView view;
   view.self = replica.config().self;
@@ -99,12 +101,12 @@ NodeView Node::View() const {
   view.is_half_restored = replica.store().Find(kRestoreMarkerKey) != nullptr;
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
-  view.uptime = now - started_;
+  view.uptime = now - parts_.started;
   view.is_draining = drains_since_.has_value();
   const Store::KeyCounts keys = replica.store().CountKeys();
   view.keys = keys.all;
   view.keys_expiring = keys.expiring;
-  view.keys_expired = driver_->stats().expired;
+  view.keys_expired = parts_.driver->stats().expired;
   view.keys_deleted =
       replica.store().entries().size() - replica.store().live_keys();
   if (view.keys_deleted > 1) {  // One always stays.
@@ -115,12 +117,12 @@ NodeView Node::View() const {
   view.keys_corrected = replica.scrub().corrected();
   view.expiries_ahead = ExpiriesAhead();
   view.filling = replica.transfer().progress();
-  view.log_bytes = driver_->log().bytes();
-  view.log_segments = driver_->log().segments();
-  view.log_reserve_bytes = driver_->log().reserve_bytes();
-  view.log_damaged = care_->damaged();
-  view.disk_free_bytes = disk_->free_bytes();
-  view.driver = driver_->stats();
+  view.log_bytes = parts_.driver->log().bytes();
+  view.log_segments = parts_.driver->log().segments();
+  view.log_reserve_bytes = parts_.driver->log().reserve_bytes();
+  view.log_damaged = parts_.care->damaged();
+  view.disk_free_bytes = parts_.disk->free_bytes();
+  view.driver = parts_.driver->stats();
   view.clients = clients_->Stats();
   view.commands_per_second = command_rate_.Look(now, view.clients.commands);
   view.bytes_in_per_second = input_rate_.Look(now, view.clients.bytes_in);
@@ -129,31 +131,33 @@ NodeView Node::View() const {
     view.etcd_requests = etcd_->Requests();
     view.clients.failed_sign_ins += etcd_->failed_sign_ins();
   }
-  view.memory_used = memory_->used();
-  view.memory_max = memory_->max();
-  view.memory_tightest = memory_->Tightest();
+  view.memory_used = parts_.memory->used();
+  view.memory_max = parts_.memory->max();
+  view.memory_tightest = parts_.memory->Tightest();
   view.memory_bytes = replica.Memory().Total();
   if (const auto memory_bound = RowOf(view.mode).memory_bound) {
     view.memory_bytes_max = memory_bound(replica.config()).Total();
   }
   view.faults = FaultsProven(replica);
   view.leadership = LeadershipOf(replica);
-  const Health health = HealthOf(replica, links_->Up().With(view.self), now);
+  const Health health =
+      HealthOf(replica, parts_.links->Up().With(view.self), now);
   view.nodes_needed = health.needed;
-  view.secured = options_.keys != nullptr;
-  if (options_.client_tls != nullptr) {
-    view.certificate_ends = EndOfCertificate(options_.client_tls);
+  view.secured = parts_.options.keys != nullptr;
+  if (parts_.options.client_tls != nullptr) {
+    view.certificate_ends = EndOfCertificate(parts_.options.client_tls);
   }
-  view.links = links_->Totals();
-  if (finder_ != nullptr) {
-    view.records = finder_->book().All().size();
-    view.records_judged = finder_->book().counts();
+  view.links = parts_.links->Totals();
+  if (parts_.finder != nullptr) {
+    view.records = parts_.finder->book().All().size();
+    view.records_judged = parts_.finder->book().counts();
   }
-  if (MayMembersChange(config_)) {
+  if (MayMembersChange(parts_.config)) {
     view.members_list = replica.replicator().AppliedMembers()->number;
-    view.members_change = ChangeUnderWay(ViewOfMembers());
-    view.is_leaving = is_leaving_;
-    view.is_joining = !is_leaving_ && IsJoining();
+    view.members_change = ChangeUnderWay(members_.View());
+    view.is_leaving = members_.tracker().is_leaving();
+    view.is_joining =
+        !members_.tracker().is_leaving() && members_.tracker().IsJoining();
   }
   const distdb::Members* const listed = replica.replicator().AppliedMembers();
   const NodeSet members = replica.Members();
@@ -164,41 +168,44 @@ NodeView Node::View() const {
     member.id = node;
     member.listens = !replica.Voters().Contains(node);
     member.observes = listed != nullptr && listed->observers.Contains(node);
-    const AddressRecord* record =
-        finder_ == nullptr ? nullptr : finder_->book().Find(member.id);
-    member.client_address = record != nullptr ? ToString(record->client_address)
-                                              : ClientAddressOf(config_, node);
+    const AddressRecord* record = parts_.finder == nullptr
+                                      ? nullptr
+                                      : parts_.finder->book().Find(member.id);
+    member.client_address = record != nullptr
+                                ? ToString(record->client_address)
+                                : ClientAddressOf(parts_.config, node);
     member.self = member.id == view.self;
     member.is_filling = health.lacking.Contains(member.id);
     if (member.self) {
-      member.disk_is_full = driver_->disk_is_full();
-      member.disk_hangs = disk_->hangs();
-      member.disk_is_nearly_full = disk_->is_nearly_full();
+      member.disk_is_full = parts_.driver->disk_is_full();
+      member.disk_hangs = parts_.disk->hangs();
+      member.disk_is_nearly_full = parts_.disk->is_nearly_full();
       member.clock_offset = replica.clocks().OwnOffset();
       member.up = true;
       member.since = view.uptime;
-      member.client_address = ToString(own_.client);
-      member.peer_address = ToString(own_.peer.front());
+      member.client_address = ToString(parts_.own.client);
+      member.peer_address = ToString(parts_.own.peer.front());
       member.release = Release();
       for (size_t origin = 0; origin < numbers; ++origin) {
         member.watermarks.push_back(
             replica.Watermark(NodeId(static_cast<uint32_t>(origin))));
       }
     } else {
-      const PeerStats stats = links_->Stats(member.id);
+      const PeerStats stats = parts_.links->Stats(member.id);
       member.up = stats.up;
       member.heard_of = stats.connects > 0;
       member.since = now - stats.since;
       member.round_trip = stats.round_trip;
       member.peer_address =
-          finder_ == nullptr ? stats.address
-                             : finder_->PeerAddress(member.id, stats.address);
+          parts_.finder == nullptr
+              ? stats.address
+              : parts_.finder->PeerAddress(member.id, stats.address);
       member.release = stats.vitals.release;
       member.disk_is_full = stats.vitals.disk_is_full;
       member.disk_hangs = stats.vitals.disk_hangs;
       member.disk_is_nearly_full = stats.vitals.disk_is_nearly_full;
-      member.suspected = now - std::max(stats.last_heard, started_) >
-                         config_.idle_timeout_ms() * kMillisecond / 2;
+      member.suspected = now - std::max(stats.last_heard, parts_.started) >
+                         parts_.config.idle_timeout_ms() * kMillisecond / 2;
       if (stats.up) member.clock_offset = replica.clocks().OffsetOf(member.id);
       const PeerView peer = replica.View(member.id);
       member.watermarks = peer.latest.empty() ? peer.watermarks : peer.latest;

@@ -1,0 +1,85 @@
+// What `distdb members` and a node exchange. Nodes are numbered from 1 here, as
+// the operator sees them.
+
+#ifndef DISTDB_CORE_MEMBERSHIP_LISTING_H_
+#define DISTDB_CORE_MEMBERSHIP_LISTING_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "core/members.h"
+#include "core/membership/roster.h"
+#include "core/types.h"
+
+namespace distdb::membership {
+
+enum class Verb : uint8_t {
+  kAdd,
+  kObserve,
+  kReplace,
+  kRemove,
+  kLead,
+  kUpgrade
+};
+
+inline bool BringsMachine(Verb verb) { return verb <= Verb::kReplace; }
+
+struct ChangeRequest {
+  Verb verb = Verb::kAdd;
+  uint32_t number = 0;  // The node, or for kUpgrade the entry format.
+  Machine machine;
+  bool is_sure = false;  // The operator accepts less fault tolerance.
+};
+
+struct Listed {
+  enum class State : uint8_t { kUp, kDown, kFilling, kExpected };
+
+  bool IsUp() const { return state == State::kUp; }
+  bool HasJoined() const {
+    return !is_learner && (IsUp() || state == State::kDown);
+  }
+
+  std::string key;
+  Location location;
+  std::string host;  // That of the peer address. Only the command sets it.
+  State state = State::kDown;
+  bool is_learner = false;
+  bool is_observer = false;
+  bool leads = false;
+};
+
+// The applied configuration of one node, which may lag.
+struct Listing {
+  bool HasLeader() const {
+    return absl::c_any_of(members,
+                          [](const auto& each) { return each.second.leads; });
+  }
+  // Returns null unless the machine with this key has that number.
+  const Listed* Find(uint32_t id, const std::string& key) const {
+    const auto found = members.find(id);
+    return found != members.end() && found->second.key == key ? &found->second
+                                                              : nullptr;
+  }
+  // The other members, for the files of a new machine with the number `id`.
+  Roster OthersThan(uint32_t id) const {
+    Roster roster;
+    for (const auto& [other, listed] : members) {
+      if (other == id) continue;
+      const Location& at = listed.location;
+      roster[NodeId(other - 1)] = {
+          {listed.key, at.peer_address + " " + at.client_address},
+          listed.is_learner || listed.is_observer};
+    }
+    return roster;
+  }
+
+  uint32_t number = 0;
+  uint32_t entry_format = 0;
+  std::map<uint32_t, Listed> members;
+};
+
+}  // namespace distdb::membership
+
+#endif  // DISTDB_CORE_MEMBERSHIP_LISTING_H_

@@ -1,0 +1,354 @@
+#include "core/membership/planner.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
+#include "core/check.h"
+#include "core/health.h"
+#include "core/membership/roster.h"
+#include "core/modes.h"
+#include "core/next_members.h"
+#include "core/replicator.h"
+
+namespace distdb::membership {
+namespace {
+
+// "node 4", "nodes 3 and 4".
+std::string Names(NodeSet nodes) {
+  std::vector<uint32_t> numbers;
+  for (const NodeId node : nodes) numbers.push_back(node.value() + 1);
+  if (numbers.size() == 1) return absl::StrCat("node ", numbers[0]);
+  const uint32_t last = numbers.back();
+  numbers.pop_back();
+  return absl::StrCat("nodes ", absl::StrJoin(numbers, ", "), " and ", last);
+}
+
+// "node 4 is", "nodes 3 and 4 are".
+std::string NamesAre(NodeSet nodes) {
+  return absl::StrCat(Names(nodes), nodes.size() == 1 ? " is" : " are");
+}
+
+NodeSet Minus(NodeSet all, NodeSet some) {
+  return NodeSet(all.bits() & ~some.bits());
+}
+
+NodeSet VotersAway(const MembersView& view) {
+  return Minus(view.applied.voters, view.up);
+}
+
+// So many of the present voters have to be up.
+int VotersNeeded(const MembersView& view) {
+  return RowOf(view.mode).nodes_needed(view.applied.voters.size());
+}
+
+bool AreTooFewUp(const MembersView& view) {
+  return (view.applied.voters & view.up).size() < VotersNeeded(view);
+}
+
+// `old` are the nodes of an earlier release that would be needed.
+absl::Status CheckNoneIsOld(NodeSet old, absl::string_view which_release) {
+  if (old.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      Names(old), old.size() == 1 ? " runs" : " run", " a release ",
+      which_release, ": upgrade ", old.size() == 1 ? "it" : "them", " first"));
+}
+
+// Whether all know that members may change. After the first change, with a history or
+// with a later entry format, the handshake refuses a release that does not.
+absl::Status CheckReleases(const MembersView& view, NodeId changed) {
+  if (view.applied.number > 0 || view.mode != Mode::kRaft || view.has_history ||
+      view.entry_format > kFirstEntryFormat) {
+    return absl::OkStatus();
+  }
+  const NodeSet others = view.applied.All().Without(changed);
+  const NodeSet away = Minus(others, view.up);
+  if (!away.empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(Names(away),
+                     " may run a release whose members do not "
+                     "change: start it first, or if its machine is lost, "
+                     "replace that: distdb members replace ",
+                     (*away.begin()).value() + 1));
+  }
+  return CheckNoneIsOld(Minus(others, view.can_reconfigure),
+                        "whose members do not change");
+}
+
+// Why that member cannot be told to lead.
+absl::Status CheckTransferee(const MembersView& view, NodeId node) {
+  const std::string name = Names(NodeSet::Of(node));
+  if (view.applied.observers.Contains(node)) {
+    return absl::FailedPreconditionError(name + " observes, and never leads");
+  }
+  if (!view.up.Contains(node) || view.lacking.Contains(node) ||
+      !view.applied.voters.Contains(node)) {
+    return absl::FailedPreconditionError(name +
+                                         " is down or has yet to get its data");
+  }
+  if (AreTooFewUp(view)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("too few nodes are up for any node to lead: start ",
+                     Names(VotersAway(view)), " first"));
+  }
+  if (view.leader == node) return absl::OkStatus();
+  // The leader would hold writes back for a transferee that never answers.
+  const NodeSet both = NodeSet::Of(node).With(view.leader.value_or(node));
+  return CheckNoneIsOld(Minus(both & view.up, view.can_reconfigure),
+                        "without `distdb lead`");
+}
+
+// Why the members cannot change now, whatever is asked for.
+absl::Status CheckMoment(const MembersView& view, NodeId changed) {
+  if (!view.leader.has_value()) {
+    const NodeSet away = VotersAway(view);
+    return absl::UnavailableError(absl::StrCat(
+        "no node leads", away.empty()
+                             ? ""
+                             : absl::StrCat(": ", NamesAre(away),
+                                            " down, and most have to be up")));
+  }
+  if (absl::Status status = CheckReleases(view, changed); !status.ok()) {
+    return status;
+  }
+  if (view.last.number != view.applied.number) {
+    return absl::UnavailableError(
+        absl::StrCat("another change is under way, of node ",
+                     view.last.changed.value() + 1, ": wait a moment"));
+  }
+  const NodeSet listeners = view.applied.listeners.Without(changed);
+  if (!listeners.empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(Names(listeners),
+                     " has yet to get its data: wait for it, "
+                     "or remove it"));
+  }
+  return absl::OkStatus();
+}
+
+// Whether enough are left to go on with `next`, where the word of `out` does not count.
+absl::Status CheckRest(const MembersView& view, const Members& next,
+                       NodeSet out) {
+  const ModeRow& mode = RowOf(view.mode);
+  const int voters = next.voters.size();
+  const NodeSet there = Minus(next.voters & view.up, view.lacking | out);
+  if (there.size() < mode.nodes_needed(voters)) {
+    const NodeSet missing = Minus(Minus(next.voters, there), out);
+    return absl::FailedPreconditionError(absl::StrCat(
+        "too few would be left",
+        missing.empty()
+            ? std::string(" that have the data: add another node first")
+            : absl::StrCat(": ", NamesAre(missing),
+                           " down or without data, so start that first")));
+  }
+  if (AreTooFewUp(view)) {
+    return absl::UnavailableError(absl::StrCat(
+        NamesAre(VotersAway(view)), " down, and ", VotersNeeded(view), " of ",
+        view.applied.voters.size(), " have to be up for any change"));
+  }
+  return absl::OkStatus();
+}
+
+// Why fewer nodes may fail during the change to `next`, or after it.
+absl::Status CheckReserve(const MembersView& view, const Members& next) {
+  const NodeId node = next.changed;
+  const NodeSet before = view.applied.voters;
+  if (next.is_new_machine && view.applied.All().Contains(node) &&
+      view.up.Contains(node)) {
+    if (!before.Contains(node)) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "node ", node.value() + 1,
+          " is up, and its clients would lose it; add --yes if that is meant"));
+    }
+    return absl::FailedPreconditionError(absl::StrCat(
+        "node ", node.value() + 1,
+        " is up. Until the new machine has its data, one less may fail. "
+        "Better: add one, then remove this one; or add --yes"));
+  }
+  const NodeSet away = VotersAway(view);
+  if (!next.is_new_machine && (before & view.up).Contains(node) &&
+      !away.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "node ", node.value() + 1, " is up, and ", NamesAre(away),
+        " down. Start or remove what is down first; or add --yes"));
+  }
+  const ModeRow& mode = RowOf(view.mode);
+  const int voters = next.voters.size();
+  if (mode.faults_max(voters) == 0 && mode.faults_max(before.size()) > 0) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "with ", voters, voters == 1 ? " node" : " nodes", ", mode ", mode.name,
+        mode.survives_liars
+            ? " survives no liar, and may stop where a node is down"
+            : " survives no node that is down",
+        "; add --yes if that is meant"));
+  }
+  return absl::OkStatus();
+}
+
+// With its machines, which the first list takes from the configuration.
+Members NamedMembers(const MembersView& view) {
+  Members named = view.applied;
+  if (named.number > 0) return named;
+  for (const NodeId node : named.All()) {
+    named.machines[node] = view.tracker.initial_roster().at(node).machine;
+  }
+  return named;
+}
+
+absl::StatusOr<ChangeMembers> DraftUpgrade(const MembersView& view,
+                                           uint32_t format, bool is_sure) {
+  if (format != kLatestEntryFormat || format <= view.entry_format) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the cluster has entry format ", view.entry_format,
+                     ", and this node's latest is ", kLatestEntryFormat,
+                     "; run the command with the same release as the nodes"));
+  }
+  const NodeId any = view.leader.value_or(NodeId());
+  absl::Status status = CheckMoment(view, any);
+  const NodeSet down = Minus(view.applied.All(), view.up);
+  const NodeSet old =
+      Minus(view.applied.All() & view.up, view.know_latest_format);
+  // A Byzantine member can claim any release, and must have no veto.
+  if (!is_sure || view.mode == Mode::kRaft)
+    status.Update(
+        CheckNoneIsOld(old, absl::StrCat("without entry format ", format)));
+  if (!is_sure && !down.empty()) {
+    status.Update(absl::FailedPreconditionError(
+        absl::StrCat(NamesAre(down),
+                     " down, and could only come back with this release: start "
+                     "or remove what is down first; or add --yes")));
+  }
+  if ((view.applied.voters & view.know_latest_format).size() <
+      VotersNeeded(view)) {
+    status.Update(absl::FailedPreconditionError(absl::StrCat(
+        VotersNeeded(view), " voters have to be up with this release")));
+  }
+  if (!status.ok()) return status;
+  return ChangeMembers{ListWithFormat(NamedMembers(view), any, format)};
+}
+
+}  // namespace
+
+MembersView ViewOf(const Replica& replica, const Tracker& tracker,
+                   NodeSet connected, Time now) {
+  const Replicator& replicator = replica.replicator();
+  const NodeSet up = connected.With(replica.config().self);
+  const auto is_expected = [&](NodeId node) {
+    return !up.Contains(node) && !replicator.Counts(node);
+  };
+  return {
+      .mode = replica.config().mode,
+      .tracker = tracker,
+      .applied = *replicator.AppliedMembers(),
+      .last = *replicator.LastMembers(),
+      .up = up,
+      .lacking = HealthOf(replica, up, now).lacking,
+      .expected = replica.Members().Where(is_expected),
+      .can_reconfigure = up,
+      // Without a leader, a command asks a node whose configuration is current.
+      .leader = tracker.IsJoining()
+                    ? std::nullopt
+                    : LeadershipOf(replica).value_or(Leadership()).leader,
+      .entry_format = replica.EntryFormat(),
+      .know_latest_format = up,
+      .has_history = replica.store().history() != nullptr};
+}
+
+Listing ListingOf(const MembersView& view) {
+  using State = Listed::State;
+  Listing listing{view.applied.number, view.entry_format};
+  // The roster would also show machines that are not committed yet.
+  for (const auto& [node, machine] : NamedMembers(view).machines) {
+    const bool is_up = view.up.Contains(node);
+    listing.members[node.value() + 1] = {
+        .key = machine.key,
+        .location = LocationOf(machine),
+        .state = view.expected.Contains(node)  ? State::kExpected
+                 : !is_up                      ? State::kDown
+                 : view.lacking.Contains(node) ? State::kFilling
+                                               : State::kUp,
+        .is_learner = view.applied.listeners.Contains(node),
+        .is_observer = view.applied.observers.Contains(node),
+        .leads = is_up && view.leader == node};
+  }
+  return listing;
+}
+
+std::string ChangeUnderWay(const MembersView& view) {
+  if (view.last.number != view.applied.number) {
+    return absl::StrCat("node ", view.last.changed.value() + 1,
+                        " is about to change");
+  }
+  const NodeSet waits =
+      (view.last.listeners | view.expected | view.lacking) & view.last.All();
+  if (waits.empty()) return "none";
+  return absl::StrCat(Names(waits), waits.size() == 1 ? " has" : " have",
+                      " yet to get all data");
+}
+
+absl::StatusOr<std::variant<ChangeMembers, LetLead>> PlanChange(
+    const MembersView& view, const ChangeRequest& request) {
+  const auto& [verb, number, machine, is_sure] = request;
+  DISTDB_CHECK(number >= 1 && number <= kNodesMax,
+               "the caller checks the number");
+  if (verb == Verb::kUpgrade) return DraftUpgrade(view, number, is_sure);
+  const NodeId node(number - 1);
+  const bool adds = verb == Verb::kAdd || verb == Verb::kObserve;
+  const bool is_member = view.applied.All().Contains(node);
+  if (adds && is_member) {
+    return absl::AlreadyExistsError(
+        absl::StrCat("node ", number, " is a member already"));
+  }
+  if (!adds && !is_member) {
+    return absl::NotFoundError(absl::StrCat("node ", number, " is no member"));
+  }
+  if (verb == Verb::kLead) {
+    if (absl::Status status = CheckTransferee(view, node); !status.ok())
+      return status;
+    return LetLead{node};
+  }
+  if (absl::Status status = CheckMoment(view, node); !status.ok()) {
+    return status;
+  }
+  Members next = NamedMembers(view);
+  NodeSet out;
+  if (verb == Verb::kRemove) {
+    next = ListWithout(std::move(next), node);
+    if (next.voters.empty()) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("node ", number,
+                       " is the only one that counts: add another one first"));
+    }
+  } else {
+    for (const auto& [other, known] : next.machines) {
+      if (known.key == machine.key) {
+        return absl::AlreadyExistsError(absl::StrCat(
+            "node ", other.value() + 1, " has that key; draw another one"));
+      }
+    }
+    if (absl::c_linear_search(view.applied.gone, machine.key)) {
+      return absl::AlreadyExistsError(
+          "that key is of a node that has gone; draw another one");
+    }
+    if (verb == Verb::kReplace) out = NodeSet::Of(node);
+    next = ListWith(std::move(next), node, machine,
+                    verb == Verb::kAdd       ? Arrival::kListens
+                    : verb == Verb::kObserve ? Arrival::kObserves
+                                             : Arrival::kReplaces);
+  }
+  absl::Status status = CheckRest(view, next, out);
+  if (status.ok() && !is_sure) status = CheckReserve(view, next);
+  if (!status.ok()) return status;
+  return ChangeMembers{std::move(next)};
+}
+
+}  // namespace distdb::membership

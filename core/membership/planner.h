@@ -1,0 +1,56 @@
+// The node's side of `distdb members`: turns an operator's request into the next
+// configuration, or explains why that would endanger the cluster now.
+//
+// These checks protect availability. The protocols are safe without them.
+
+#ifndef DISTDB_CORE_MEMBERSHIP_PLANNER_H_
+#define DISTDB_CORE_MEMBERSHIP_PLANNER_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "absl/status/statusor.h"
+#include "core/config.h"
+#include "core/entry_format.h"
+#include "core/event.h"
+#include "core/members.h"
+#include "core/membership/listing.h"
+#include "core/membership/tracker.h"
+#include "core/node_set.h"
+#include "core/replica.h"
+#include "core/types.h"
+
+namespace distdb::membership {
+
+// What the node that is asked knows.
+struct MembersView {
+  Mode mode;
+  const Tracker& tracker;
+  const Members& applied;
+  const Members& last;      // The last one in its log.
+  NodeSet up;               // Includes the node itself.
+  NodeSet lacking;          // Up, but without their data or not yet admitted.
+  NodeSet expected;         // New machines that have not started yet.
+  NodeSet can_reconfigure;  // By the release that they run.
+  std::optional<NodeId> leader;
+  uint32_t entry_format = kFirstEntryFormat;
+  NodeSet know_latest_format;
+  bool has_history = false;
+};
+// Assumes that all nodes that are `connected` run this release.
+MembersView ViewOf(const Replica& replica, const Tracker& tracker,
+                   NodeSet connected, Time now);
+Listing ListingOf(const MembersView& view);
+// Returns "none", or a description for the operator.
+std::string ChangeUnderWay(const MembersView& view);
+
+// Returns the event for the replica. An error names the cause and the remedy, and
+// is Unavailable if waiting may be enough.
+absl::StatusOr<std::variant<ChangeMembers, LetLead>> PlanChange(
+    const MembersView& view, const ChangeRequest& request);
+
+}  // namespace distdb::membership
+
+#endif  // DISTDB_CORE_MEMBERSHIP_PLANNER_H_

@@ -1,0 +1,196 @@
+#include "core/membership/tracker.h"
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "core/check.h"
+#include "core/modes.h"
+
+namespace distdb::membership {
+
+Tracker::Tracker(Mode mode, NodeId self, Roster roster, Duration farewell)
+    : mode_(mode),
+      self_(self),
+      farewell_(farewell),
+      initial_(std::move(roster)),
+      roster_(initial_),
+      was_member_(!initial_.at(self).joins) {}
+
+bool Tracker::Accepts(NodeId node, const std::string& key) const {
+  const auto found = roster_.find(node);
+  return found != roster_.end() && found->second.machine.key == key;
+}
+
+bool Tracker::IsListedIn(const Members& members) const {
+  const auto own = members.machines.find(self_);
+  return own != members.machines.end() && own->second.key == key();
+}
+
+bool Tracker::IsJoining() const { return !was_member_ && !IsListedIn(last_); }
+
+bool Tracker::HasAppliedRemoval() const {
+  // Being absent proves nothing: a new machine also replays the configurations
+  // from before it joined.
+  return absl::c_linear_search(applied_.gone, key());
+}
+
+bool Tracker::Observe(const Members& applied, const Members& last, Time now) {
+  // In raft, an uncommitted configuration can be replaced by another one.
+  if (applied.number == applied_.number && last.number == last_.number &&
+      (last.number == applied.number || last == last_)) {
+    return false;
+  }
+  applied_ = applied;
+  last_ = last;
+  was_member_ = was_member_ || IsListedIn(applied);
+  UpdateLeaving();
+  replaced_ = NodesOf(roster_).Where([&](NodeId node) {
+    const auto machine = last.machines.find(node);
+    return machine != last.machines.end() &&
+           !Accepts(node, machine->second.key);
+  });
+  relink_at_ = Departing().empty() ? now : now + farewell_;
+  return true;
+}
+
+NodeSet Tracker::Departing() const {
+  const NodeSet staying = applied_.All() | last_.All();
+  return NodesOf(roster_).Where(
+      [&](NodeId node) { return !staying.Contains(node); });
+}
+
+// --- What peers say ---
+
+int Tracker::ByzantineMax() const {
+  const NodeSet voters =
+      last_.number > 0 ? last_.voters : FoundersOf(initial_, mode_).With(self_);
+  return RowOf(mode_).Liars(voters.size());
+}
+
+bool Tracker::IsWitness(NodeId peer) const {
+  if (!RowOf(mode_).survives_liars) return true;
+  // For a machine that is still joining, its files are newer than its log.
+  const bool trusts_files = last_.number == 0 || IsJoining();
+  return last_.voters.Contains(peer) ||
+         (trusts_files && FoundersOf(initial_, mode_).Contains(peer));
+}
+
+bool Tracker::HandleAnnouncement(NodeId from, Announcement announcement,
+                                 Time now) {
+  if (announcement.number <= last_.number ||
+      announcements_[from] == announcement) {
+    return false;
+  }
+  announcements_[from] = std::move(announcement);
+  UpdateLeaving();
+  relink_at_ = now;
+  return true;
+}
+
+// The latest one counts: a removed node may still announce an earlier one.
+const Announcement* Tracker::LaterConfiguration() const {
+  const Announcement* latest = nullptr;
+  for (const auto& candidate : announcements_) {
+    const Announcement& announced = candidate.second;
+    if (announced.number <=
+        (latest == nullptr ? last_.number : latest->number)) {
+      continue;
+    }
+    const auto agrees = [&](const auto& each) {
+      return IsWitness(each.first) && each.second == announced;
+    };
+    if (absl::c_count_if(announcements_, agrees) > ByzantineMax()) {
+      latest = &announced;
+    }
+  }
+  return latest;
+}
+
+void Tracker::UpdateLeaving() {
+  // In mode ordered, a voter that leaves is the last one to apply its removal.
+  const Announcement* const later = LaterConfiguration();
+  is_leaving_ = HasAppliedRemoval() || (was_member_ && later != nullptr &&
+                                        !later->machines.contains(self_));
+}
+
+void Tracker::HandleRejection(NodeId peer) {
+  if (IsWitness(peer)) rejected_by_.Insert(peer);
+  if (rejected_by_.size() <= ByzantineMax()) return;
+  status_.Update(absl::FailedPreconditionError(absl::StrCat(
+      "the others say that node ", self_.value() + 1,
+      " was removed from the cluster, or that another machine has taken its "
+      "place; `distdb members add` adds a node on this one")));
+}
+
+// --- The roster ---
+
+Roster Tracker::NextRoster() const {
+  // Configuration 0 names no machines. It returns if its successor is truncated.
+  Roster roster = applied_.number == 0 ? initial_ : Roster();
+  const auto add = [&](const std::map<NodeId, Machine>& machines) {
+    for (const auto& [node, machine] : machines) {
+      roster[node].machine = machine;
+    }
+  };
+  add(applied_.machines);
+  add(last_.machines);
+  if (const Announcement* const later = LaterConfiguration()) {
+    add(later->machines);
+  }
+  return roster;
+}
+
+Tracker::Update Tracker::Relink() {
+  relink_at_ = kNever;
+  if (HasAppliedRemoval()) {
+    status_.Update(absl::FailedPreconditionError(absl::StrCat(
+        "this machine is node ", self_.value() + 1,
+        " no more: that was removed from the cluster, or another machine has "
+        "taken its place; `distdb members add` adds a node on this one")));
+  }
+  if (!status_.ok()) return {};
+  Update update;
+  for (const auto& [node, before] : std::exchange(roster_, NextRoster())) {
+    if (roster_.contains(node) && !Accepts(node, before.machine.key)) {
+      update.rekeyed.Insert(node);
+    }
+  }
+  DISTDB_CHECK(!roster_.empty(), "every configuration has a member");
+  retired_ = applied_.gone;
+  replaced_ = NodeSet();
+  update.announces =
+      std::exchange(announced_, applied_.number) != applied_.number;
+  // A configuration from before this machine joined must not replace a later one.
+  if (applied_.number == last_.number && IsListedIn(applied_)) {
+    update.to_save = RosterToJoin(applied_, self_);
+  }
+  return update;
+}
+
+absl::Status Tracker::ReloadKeys(const std::map<NodeId, std::string>& keys) {
+  // Once the log has a configuration, only the node's own key comes from a file.
+  const bool has_configuration = last_.number > 0;
+  Roster reloaded = initial_;
+  for (auto& [node, entry] : reloaded) {
+    const auto found = keys.find(node);
+    if (found != keys.end() && (node == self_ || !has_configuration)) {
+      entry.machine.key = found->second;
+    }
+  }
+  if (reloaded != initial_ && (has_configuration || mode_ == Mode::kOrdered)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(has_configuration
+                         ? "the log names the keys of the nodes"
+                         : "in mode ordered the keys of the nodes sign the log",
+                     ": put the old key back; `distdb members replace` gives a "
+                     "node another one"));
+  }
+  initial_ = std::move(reloaded);
+  return absl::OkStatus();
+}
+
+}  // namespace distdb::membership

@@ -1,0 +1,272 @@
+#include "node/run/member_links.h"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/config.h"
+#include "core/entry_format.h"
+#include "core/event.h"
+#include "core/members.h"
+#include "core/membership/roster.h"
+#include "core/modes.h"
+#include "core/replica.h"
+#include "core/replicator.h"
+#include "net/event_loop.h"
+#include "net/peer_links.h"
+#include "net/tls/keys.h"
+#include "node/config/config.h"
+#include "node/config/members_file.h"
+#include "node/config/memory_limit.h"
+#include "node/run/finder.h"
+#include "node/run/membership.h"
+
+namespace distdb {
+namespace {
+
+constexpr Duration kFarewell = kSecond;
+
+absl::Status WhyMembersStay(const NodeConfig& config) {
+  if (config.mode() == RAFT) {
+    return absl::UnimplementedError(
+        "nodes without keys have members that stay: `distdb init` draws keys");
+  }
+  if (config.mode() == ORDERED) {
+    return absl::UnimplementedError(
+        "nobody may change the members yet: draw a key by `distdb key "
+        "DIR/admin.pem`, put what it prints as admin_key into each "
+        "configuration, and start the nodes again, one after the other");
+  }
+  return absl::UnimplementedError(
+      "in this mode members stay as they are, and none of them leads. `distdb "
+      "nodes` lists them. Another machine can take the place of a dead one, "
+      "with its key. For other "
+      "changes back this cluster up, and restore that into a new one. Members "
+      "can change where `distdb init` had --mode=ordered or --mode=raft");
+}
+
+}  // namespace
+
+MemberLinks::MemberLinks(NodeParts* parts)
+    : parts_(*parts), may_change_(MayMembersChange(parts->config)) {
+  if (parts_.config.has_memory_max()) return;
+  shared_memory_ = MachineMemory();
+  parts_.options.config.set_memory_max(
+      DefaultMemoryMax(parts_.config, shared_memory_));
+}
+
+absl::Status MemberLinks::ReadFiles(bool has_log) {
+  const NodeConfig& config = parts_.config;
+  absl::Status status;
+  if (may_change_) {
+    const auto saved =
+        ReadMembersFile(config, has_log ? kFirstMembers : kLastMembers);
+    if (!saved.ok()) return saved.status();
+    const membership::Roster roster =
+        RosterAtStart(RosterOf(config), RosterOf(*saved), parts_.self());
+    if (!has_log) {
+      status = WriteMembersFile(config, kFirstMembers, MembersIn(roster));
+    }
+    if (!roster.empty()) status.Update(Configure(roster, {}));
+    if (!roster.empty() && !has_log) {
+      parts_.narrator.Info(
+          "members",
+          absl::StrCat("there is no log: it gets one from the ",
+                       roster.size() - 1, " others that were members last"));
+    }
+  }
+  tracker_ = std::make_unique<membership::Tracker>(
+      static_cast<Mode>(config.mode()), parts_.self(), RosterOf(config),
+      kFarewell);
+  return status;
+}
+
+absl::Status MemberLinks::Start() {
+  Observe();
+  if (may_change_) Update();
+  return status();
+}
+
+absl::Status MemberLinks::Configure(const membership::Roster& roster,
+                                    const std::vector<std::string>& retired) {
+  NodeOptions& options = parts_.options;
+  const std::vector<Member> members = MembersIn(roster);
+  options.config.mutable_members()->Assign(members.begin(), members.end());
+  std::vector<PublicKey> revoked;
+  for (const std::string& key : retired) {
+    const absl::StatusOr<PublicKey> parsed = ParsePublicKey(key);
+    if (parsed.ok()) revoked.push_back(*parsed);
+  }
+  auto keys = TlsContext::Create(options.keys->key(), Pins(options.config),
+                                 std::move(revoked));
+  if (!keys.ok()) return keys.status();
+  options.keys = *std::move(keys);
+  return absl::OkStatus();
+}
+
+membership::Tracker::Update MemberLinks::Update() {
+  membership::Tracker::Update update = tracker_->Relink();
+  failure_.Update(Configure(tracker_->roster(), tracker_->retired_keys()));
+  if (!may_change_ || !status().ok()) return update;
+  const Replica& replica = parts_.replica();
+  parts_.mail.SetObservers(replica.replicator().LastMembers()->observers,
+                           replica.config().raft.heartbeat_interval);
+  if (shared_memory_ != 0 && !tracker_->is_leaving()) {
+    parts_.options.config.set_memory_max(
+        DefaultMemoryMax(parts_.config, shared_memory_));
+    parts_.memory->SetMax(parts_.config.memory_max());
+  }
+  if (!update.to_save.empty()) {
+    const absl::Status saved = WriteMembersFile(parts_.config, kLastMembers,
+                                                MembersIn(update.to_save));
+    if (!saved.ok()) parts_.narrator.Error("members", saved.message());
+  }
+  return update;
+}
+
+void MemberLinks::Observe() {
+  const Replicator& replicator = parts_.replica().replicator();
+  if (may_change_ &&
+      tracker_->Observe(*replicator.AppliedMembers(), *replicator.LastMembers(),
+                        parts_.loop->now()) &&
+      parts_.links != nullptr) {
+    parts_.mail.Release();  // Links may close in the next iteration.
+    Announce(tracker_->Departing());
+  }
+}
+
+void MemberLinks::Relink() {
+  const membership::Tracker::Update update = Update();
+  if (!status().ok()) return;
+  const NodeConfig& config = parts_.config;
+  parts_.links->SetTls(parts_.options.keys);
+  parts_.links->SetMembers(MembersOf(config), ConfiguredPeers(config),
+                           update.rekeyed);
+  parts_.finder->discovery().SetMembers(
+      MembersOf(config), ConfiguredPeers(config), parts_.options.keys);
+  NotePeersChanged();
+  if (!update.announces) return;
+  Announce(parts_.links->Up());
+  const Members& applied = *parts_.replica().replicator().AppliedMembers();
+  parts_.narrator.Info(
+      "members",
+      absl::StrCat("there are ", applied.All().size(), " members by list ",
+                   applied.number, "; voters: ", applied.voters.size()));
+}
+
+void MemberLinks::NotePeersChanged() {
+  const NodeSet up = parts_.links->Up().With(parts_.self());
+  parts_.quorum->SetUp((up & parts_.replica().Voters()).size(),
+                       parts_.loop->now());
+  if (parts_.finder != nullptr) parts_.finder->discovery().OnPeersChanged();
+}
+
+void MemberLinks::Announce(NodeSet to) {
+  const membership::Announcement announcement = tracker_->Announce();
+  if (announcement.number == 0) return;
+  parts_.links->TellRecords(to & parts_.links->Up(),
+                            WriteAnnouncement(announcement));
+}
+
+bool MemberLinks::HandleRecords(NodeId from,
+                                const std::vector<std::string>& records) {
+  const auto announcement = ReadAnnouncement(records);
+  if (announcement.has_value() && may_change_) {
+    tracker_->HandleAnnouncement(from, *announcement, parts_.loop->now());
+  }
+  return announcement.has_value();
+}
+
+void MemberLinks::HandleRejection(NodeId peer) {
+  if (may_change_) tracker_->HandleRejection(peer);
+}
+
+absl::Status MemberLinks::ReloadKeys(std::shared_ptr<const TlsContext> keys) {
+  std::map<NodeId, std::string> named;
+  for (uint32_t i = 0; i < keys->pins().size(); ++i) {
+    named[NodeId(i)] = ToString(keys->pins()[i]);
+  }
+  absl::Status refused = tracker_->ReloadKeys(named);
+  if (!refused.ok()) return refused;
+  parts_.options.keys = std::move(keys);
+  // A reconfiguration that is pending must close links. A reload alone does not.
+  if (tracker_->relink_at() != kNever) {
+    Relink();
+  } else {
+    Update();
+  }
+  return status();
+}
+
+membership::MembersView MemberLinks::View() const {
+  const PeerLinks& links = *parts_.links;
+  const NodeId self = parts_.self();
+  membership::MembersView view =
+      ViewOf(parts_.replica(), *tracker_, links.Up(), EventLoop::ReadClock());
+  view.can_reconfigure = view.up.Where([&](NodeId node) {
+    return node == self || links.Stats(node).knows_members;
+  });
+  view.know_latest_format = view.up.Where([&](NodeId node) {
+    return node == self || links.Stats(node).entry_format >= kLatestEntryFormat;
+  });
+  return view;
+}
+
+absl::StatusOr<std::string> MemberLinks::HandleCommand(
+    const std::vector<std::string>& words) {
+  if (parts_.IsLoading()) {
+    return absl::UnavailableError("this node is starting; ask another");
+  }
+  const ModeRow& mode = RowOf(static_cast<Mode>(parts_.config.mode()));
+  const bool wants_lead =
+      !words.empty() && absl::EqualsIgnoreCase(words[0], "lead");
+  if (wants_lead && !may_change_) {
+    return absl::UnimplementedError("in this mode nobody is told to lead");
+  }
+  if (!may_change_) return WhyMembersStay(parts_.config);
+  if (words.empty()) return MembersText(parts_.config, View());
+  if (mode.survives_liars && absl::EqualsIgnoreCase(words[0], "signed")) {
+    absl::StatusOr<ChangeMembers> change =
+        ReadSignedMembers(words, *parts_.signer, Epoch(parts_.config.epoch()));
+    if (!change.ok()) return change.status();
+    parts_.driver->Handle(*std::move(change));
+    return "OK";
+  }
+  const auto asked = ReadChangeRequest(words);
+  if (!asked.ok()) return asked.status();
+  auto request = PlanChange(View(), *asked);
+  if (!request.ok()) return request.status();
+  if (wants_lead && mode.survives_liars) {
+    const Replica& replica = parts_.replica();
+    const uint64_t view = replica.replicator().Leads()->term;
+    if (words.size() == 2) return absl::StrCat(kTellEach, view);
+    absl::Status status =
+        CheckSignedLead(words, *parts_.signer, view, replica.Voters().size());
+    if (!status.ok()) return status;
+  }
+  parts_.narrator.Info(
+      "members",
+      absl::StrCat("asked to ", absl::AsciiStrToLower(words[0]),
+                   absl::EqualsIgnoreCase(words[0], "upgrade") ? " to format "
+                                                               : " node ",
+                   words[1]));
+  if (mode.survives_liars && !wants_lead) {
+    return absl::StrCat("SIGN ", absl::BytesToHexString(WriteMembers(
+                                     std::get<ChangeMembers>(*request).next)));
+  }
+  std::visit([this](auto& event) { parts_.driver->Handle(std::move(event)); },
+             *request);
+  return "OK";
+}
+
+}  // namespace distdb

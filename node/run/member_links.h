@@ -1,0 +1,71 @@
+// MemberLinks: carries out what the membership tracker (core/membership/tracker.h)
+// decides, on the node's TLS keys, links and members files, and serves
+// DISTDB.MEMBERS.
+
+#ifndef DISTDB_NODE_RUN_MEMBER_LINKS_H_
+#define DISTDB_NODE_RUN_MEMBER_LINKS_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/membership/planner.h"
+#include "core/membership/tracker.h"
+#include "core/node_set.h"
+#include "core/types.h"
+#include "net/tls/context.h"
+#include "node/run/node_parts.h"
+
+namespace distdb {
+
+class MemberLinks {
+ public:
+  // `parts` outlives this object.
+  explicit MemberLinks(NodeParts* parts);
+
+  // To be called before the log is read, and after that.
+  absl::Status ReadFiles(bool has_log);
+  absl::Status Start();
+
+  const membership::Tracker& tracker() const { return *tracker_; }
+  // Requires a cluster whose members may change.
+  membership::MembersView View() const;
+
+  // Takes note of what the replica's last steps have changed.
+  void Observe();
+  void Relink();
+  // A link has opened or closed.
+  void NotePeersChanged();
+  void Announce(NodeSet to);
+  // Returns false if the records are no announcement.
+  bool HandleRecords(NodeId from, const std::vector<std::string>& records);
+  void HandleRejection(NodeId peer);
+  // If the keys are refused, nothing has changed.
+  absl::Status ReloadKeys(std::shared_ptr<const TlsContext> keys);
+  absl::StatusOr<std::string> HandleCommand(
+      const std::vector<std::string>& words);
+  // An error means that the process must exit.
+  absl::Status status() const {
+    return failure_.ok() ? tracker_->status() : failure_;
+  }
+
+ private:
+  absl::Status Configure(const membership::Roster& roster,
+                         const std::vector<std::string>& retired);
+  membership::Tracker::Update Update();
+
+  NodeParts& parts_;
+  const bool may_change_;
+  // The nodes on this machine share this much memory. It is 0 if the
+  // configuration sets the limit.
+  uint64_t shared_memory_ = 0;
+  std::unique_ptr<membership::Tracker> tracker_;
+  absl::Status failure_;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_RUN_MEMBER_LINKS_H_
