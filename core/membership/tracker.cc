@@ -65,18 +65,17 @@ NodeSet Tracker::Departing() const {
 
 // --- What peers say ---
 
-int Tracker::ByzantineMax() const {
-  const NodeSet voters =
-      last_.number > 0 ? last_.voters : FoundersOf(initial_, mode_).With(self_);
-  return RowOf(mode_).Liars(voters.size());
-}
-
-bool Tracker::IsWitness(NodeId peer) const {
-  if (!RowOf(mode_).survives_liars) return true;
-  // For a machine that is still joining, its files are newer than its log.
-  const bool trusts_files = last_.number == 0 || IsJoining();
-  return last_.voters.Contains(peer) ||
-         (trusts_files && FoundersOf(initial_, mode_).Contains(peer));
+bool Tracker::IncludeCorrectNode(NodeSet peers) const {
+  const ModeRow& mode = RowOf(mode_);
+  if (!mode.survives_liars) return !peers.empty();
+  // The bound on Byzantine nodes holds for each configuration, not for a union.
+  const auto exceed_bound = [&](NodeSet voters) {
+    return (peers & voters).size() > mode.Liars(voters.size());
+  };
+  if (last_.number > 0 && exceed_bound(last_.voters)) return true;
+  // For a machine that is still joining, its files may be newer than its log.
+  return (last_.number == 0 || IsJoining()) &&
+         exceed_bound(FoundersOf(initial_, mode_).With(self_));
 }
 
 bool Tracker::HandleAnnouncement(NodeId from, Announcement announcement,
@@ -100,10 +99,11 @@ const Announcement* Tracker::LaterConfiguration() const {
         (latest == nullptr ? last_.number : latest->number)) {
       continue;
     }
-    const auto agrees = [&](const auto& each) {
-      return IsWitness(each.first) && each.second == announced;
-    };
-    if (absl::c_count_if(announcements_, agrees) > ByzantineMax()) {
+    NodeSet agreeing;
+    for (const auto& [peer, each] : announcements_) {
+      if (each == announced) agreeing.Insert(peer);
+    }
+    if (IncludeCorrectNode(agreeing)) {
       latest = &announced;
     }
   }
@@ -118,8 +118,8 @@ void Tracker::UpdateLeaving() {
 }
 
 void Tracker::HandleRejection(NodeId peer) {
-  if (IsWitness(peer)) rejected_by_.Insert(peer);
-  if (rejected_by_.size() <= ByzantineMax()) return;
+  rejected_by_.Insert(peer);
+  if (!IncludeCorrectNode(rejected_by_)) return;
   status_.Update(absl::FailedPreconditionError(absl::StrCat(
       "the others say that node ", self_.value() + 1,
       " was removed from the cluster, or that another machine has taken its "

@@ -88,8 +88,7 @@ class Tracker {
   const std::string& key() const { return initial_.at(self_).machine.key; }
   bool IsListedIn(const Members& members) const;
   bool HasAppliedRemoval() const;
-  bool IsWitness(NodeId peer) const;
-  int ByzantineMax() const;
+  bool IncludeCorrectNode(NodeSet peers) const;
   const Announcement* LaterConfiguration() const;
   void UpdateLeaving();
   Roster NextRoster() const;

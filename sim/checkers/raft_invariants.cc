@@ -146,7 +146,14 @@ void RaftInvariants::CheckCommitted(Time at, const raft::Engine& engine,
     };
     // The step may have added a list, before it has committed or after.
     const NodeSet voters = VotersOf(engine);
-    if (!is_most_of(voters) && !is_most_of(voters_[node.value()])) {
+    // The steps of an old machine are not observed. As the leader, it may count by a
+    // configuration that this node lacks, with one voter less.
+    const bool may_be_fewer =
+        !leads && !population().first.empty() &&
+        !population().honest.Contains(engine.leader().value_or(node)) &&
+        (disks & voters).size() > (voters.size() - 1) / 2;
+    if (!may_be_fewer && !is_most_of(voters) &&
+        !is_most_of(voters_[node.value()])) {
       return Say(Property::kCommittedIsDurable, at, NodeSet::Of(node),
                  absl::StrCat(Describe(node), " commits entry ", index,
                               ", which is on ", (disks & voters).size(), " of ",

@@ -297,6 +297,8 @@ enum class Decision : uint16_t {
   kHandOverTime = 378,
   kChangeCut = 379,
   kChangeCutLength = 380,
+  kChangeHow = 383,
+  kOldMachineReturns = 384,
 
   // Disks, networks, joins and clocks, continued.
   kWriteWait = 170,

@@ -282,6 +282,8 @@ constexpr Named kNames[] = {
     {Decision::kHandOverTime, "hand_over_time"},
     {Decision::kChangeCut, "change_cut"},
     {Decision::kChangeCutLength, "change_cut_length"},
+    {Decision::kChangeHow, "change_how"},
+    {Decision::kOldMachineReturns, "old_machine_returns"},
     {Decision::kCall, "call"},
 };
 

@@ -102,7 +102,9 @@ namespace distdb::sim {
     "a write is refused, as its origin's share of what is kept is full")       \
   X(kHungDisk, "hung disk", "an fsync hangs")                                  \
   X(kBridge, "bridge", "only one other node can reach a node, for good")           \
-  X(kMembersChange, "members change", "a new list of members is applied")
+  X(kMembersChange, "members change", "a new list of members is applied") \
+  X(kOldMachine, "old machine", "a replaced machine restarts beside the new one") \
+  X(kInterruptedCommand, "interrupted command", "`distdb members` is killed between two steps")
 // clang-format on
 
 enum class FaultName : uint8_t {

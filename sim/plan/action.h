@@ -132,6 +132,8 @@ struct LoseDisk {
   // The first so many records are left, whatever `how` would leave; not given:
   // drawn.
   std::optional<uint64_t> keeps = {};
+  // With kNewMachine: the old machine restarts from its disk, beside the new one.
+  bool old_machine_returns = false;
 };
 
 // The operator changes the members, and asks until that is done (world/operator.h).
@@ -142,6 +144,10 @@ struct Change {
   NodeId node;
   // It does not wait until the changes before it are done.
   bool at_once = false;
+  // kDirect hands configurations to the nodes unchecked, which tests the protocols
+  // harder. The others run the real command (world/members_command.h).
+  enum class How : uint8_t { kDirect, kCommand, kInterrupted };
+  How how = How::kDirect;
 
   bool BringsMachine() const {
     return what != What::kRemove && what != What::kUpgrade;

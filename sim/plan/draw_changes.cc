@@ -125,6 +125,16 @@ void DrawChanges(Drawer& draw, bool may_bring_liars) {
 void DrawAroundChanges(Drawer& draw) {
   Plan& plan = draw.plan;
   const NodeSet first = MembersOf(plan.config);
+  // The real command would wait for ever for a Byzantine learner to catch up.
+  static constexpr Change::How kHows[] = {
+      Change::How::kDirect, Change::How::kDirect, Change::How::kCommand,
+      Change::How::kInterrupted};
+  const Change::How how =
+      kHows[draw.Choose(Decision::kChangeHow, std::size(kHows))];
+  for (Action& action : plan.actions) {
+    Change* const change = std::get_if<Change>(&action.body);
+    if (change != nullptr && NewLiars(plan).empty()) change->how = how;
+  }
   uint64_t number = 0;
   for (const Action& action : std::vector<Action>(plan.actions)) {
     const Change* change = std::get_if<Change>(&action.body);
@@ -141,7 +151,11 @@ void DrawAroundChanges(Drawer& draw) {
                                      static_cast<uint64_t>(2 * spread))),
                              1, draw.active - 2);
     if (first.Contains(node)) {
-      draw.Act(at, LoseDisk{node, LoseDisk::How::kNewMachine});
+      draw.Act(at, LoseDisk{.node = node,
+                            .how = LoseDisk::How::kNewMachine,
+                            .old_machine_returns =
+                                draw.ChooseFor(Decision::kOldMachineReturns,
+                                               node, 2) == 1});
       draw.Act(at + 1, Restart{node});
     } else {
       plan.joiners.Insert(node);

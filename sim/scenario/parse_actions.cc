@@ -112,11 +112,12 @@ ActionBody ReadFault(const Place& place, const Text& text, Reader& reader) {
     case Text::kLoseDisk: {
       const NodeId node = honest("lose_disk");
       reader.plan().amnesiacs.Insert(node);
-      return LoseDisk{.node = node,
-                      .how = text.lose_disk().new_machine()
-                                 ? LoseDisk::How::kNewMachine
-                                 : LoseDisk::How::kAll,
-                      .keeps = text.lose_disk().keeps()};
+      return LoseDisk{
+          .node = node,
+          .how = text.lose_disk().new_machine() ? LoseDisk::How::kNewMachine
+                                                : LoseDisk::How::kAll,
+          .keeps = text.lose_disk().keeps(),
+          .old_machine_returns = text.lose_disk().old_machine_returns()};
     }
     case Text::kJoin: {
       const NodeId node = honest("join");
@@ -160,7 +161,8 @@ void ReadAction(const Place& place, const Text& text, Reader& reader) {
           {when, Change{.what = Change::What{static_cast<uint8_t>(
                             text.change().what())},
                         .node = reader.Node(place.Child("change"), "node"),
-                        .at_once = text.change().at_once()}});
+                        .at_once = text.change().at_once(),
+                        .how = static_cast<Change::How>(text.change().how())}});
     case Text::kLead:
       return actions.push_back(
           {when, HandOver{reader.Node(place.Child("lead"), "node"),

@@ -131,6 +131,7 @@ struct ActionWriter {
     fields.Node("node", lost.node);
     if (lost.keeps.value_or(0) > 0) fields.Number("keeps", *lost.keeps);
     fields.Flag("new_machine", lost.how == LoseDisk::How::kNewMachine);
+    fields.Flag("old_machine_returns", lost.old_machine_returns);
     action.Message("lose_disk", fields);
   }
 
@@ -141,6 +142,10 @@ struct ActionWriter {
     fields.Symbol("what", kWhats[static_cast<size_t>(change.what)]);
     fields.Node("node", change.node);
     fields.Flag("at_once", change.at_once);
+    if (change.how != Change::How::kDirect) {
+      fields.Symbol("how", change.how == Change::How::kCommand ? "COMMAND"
+                                                               : "INTERRUPTED");
+    }
     action.Message("change", fields);
   }
 

@@ -93,7 +93,8 @@ std::string PropertyPhrase(Property property) {
       return "all nodes apply the same lists of members, and only those that "
              "the operator has asked for";
     case Property::kChangesEnd:
-      return "each change of the members is done in the end, at all of them";
+      return "each change of the members is done as asked, in the end at all "
+             "of them";
     case Property::kConfigurationIsInLog:
       return "a node counts by the last list of members that its log has";
     case Property::kLiveness:

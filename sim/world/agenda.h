@@ -39,15 +39,16 @@ class Agenda {
     kLie,            // node, a liar, says to other what lies in slot `number`
     kWakeLiars,
     kHeal,
-    kRequest,   // of a client, at node; number: which, as Clients counts
-    kClient,    // asks for something, wherever
-    kLook,      // whether the run is over
-    kTurn,      // node can go on with what waits for it
-    kTransit,   // whether payloads are on their way from node to other
-    kOperator,  // looks at its commands
-    kCommand,   // of the operator, at node; number: which, as Operator counts
-    kRelink,    // node talks to those of its lists; number: as Machines counts
-    kEtcdClient,   // number: which
+    kRequest,     // of a client, at node; number: which, as Clients counts
+    kClient,      // asks for something, wherever
+    kLook,        // whether the run is over
+    kTurn,        // node can go on with what waits for it
+    kTransit,     // whether payloads are on their way from node to other
+    kOperator,    // looks at its commands
+    kCommand,     // of the operator, at node; number: which, as Operator counts
+    kRelink,      // node updates its links; number: 1 for its old machine
+    kOldMachine,  // of node has a deadline
+    kEtcdClient,  // number: which
     kEtcdService,  // of node
   };
 

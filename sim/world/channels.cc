@@ -10,7 +10,8 @@ Channels::Channels(RunState* run)
     : run_(*run),
       nodes_(static_cast<size_t>(run->plan.nodes())),
       open_(nodes_ * nodes_),
-      latest_(nodes_ * nodes_) {}
+      latest_(nodes_ * nodes_),
+      old_(nodes_) {}
 
 uint64_t Channels::Latest(NodeId a, NodeId b) const {
   return latest_[At(std::min(a, b), std::max(a, b))];
@@ -52,7 +53,7 @@ bool Channels::HangUp(NodeId node, NodeId peer) {
 
 void Channels::CloseAll(NodeId node) {
   for (const NodeId peer : NodeSet::FirstN(run_.plan.nodes())) {
-    HangUp(node, peer);
+    if (!OfOldMachine(node).Contains(peer)) HangUp(node, peer);
   }
 }
 

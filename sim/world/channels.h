@@ -44,6 +44,13 @@ class Channels {
   // `node` has crashed: the same with all its peers.
   void CloseAll(NodeId node);
 
+  // The peers whose latest channel to `node` leads to its old machine.
+  NodeSet OfOldMachine(NodeId node) const { return old_[node.value()]; }
+  void SetEnd(NodeId node, NodeId peer, bool is_old) {
+    NodeSet& old = old_[node.value()];
+    old = is_old ? old.With(peer) : old.Without(peer);
+  }
+
  private:
   size_t At(NodeId node, NodeId peer) const {
     return node.value() * nodes_ + peer.value();
@@ -58,6 +65,7 @@ class Channels {
   size_t nodes_;
   std::vector<uint64_t> open_;    // Of each node to each other.
   std::vector<uint64_t> latest_;  // Of each pair, by its lower node first.
+  std::vector<NodeSet> old_;      // By node.
 };
 
 }  // namespace distdb::sim

@@ -1,12 +1,26 @@
 #include "sim/world/machines.h"
 
-#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "core/digest_signer.h"
 #include "core/modes.h"
+#include "core/node_set.h"
+#include "sim/checkers/claims.h"
+#include "sim/observe/describe.h"
+#include "sim/observe/fault_counters.h"
+#include "sim/observe/verdict.h"
 #include "sim/plan/changes.h"
+#include "sim/plan/fault_plan.h"
+#include "sim/plan/plan.h"
+#include "sim/world/agenda.h"
 
 namespace distdb::sim {
 namespace {
@@ -26,9 +40,10 @@ Signature Machines::Host::Sign(absl::string_view text) const {
 bool Machines::Host::Verify(NodeId node, absl::string_view text,
                             const Signature& signature) const {
   if (node == kOperator) return VerifyBy(FirstKey(node), text, signature);
-  const auto machine = files.machines.find(node);
-  return machine != files.machines.end() &&
-         VerifyBy(machine->second.key, text, signature);
+  const membership::Roster& roster = tracker->initial_roster();
+  const auto machine = roster.find(node);
+  return machine != roster.end() &&
+         VerifyBy(machine->second.machine.key, text, signature);
 }
 
 bool Machines::Host::VerifyBy(absl::string_view by, absl::string_view text,
@@ -40,10 +55,17 @@ Machines::Machines(RunState* run) : run_(*run) {
   if (!HasChanges(run_.plan)) return;
   latest_.voters = MembersOf(run_.plan.config);
   latest_ = Named(latest_);
+  for (const auto& [node, machine] : latest_.machines) {
+    founders_[node].machine = machine;
+  }
+  hosts_.resize(2 * static_cast<size_t>(run_.plan.nodes()));
+  for (Host& host : hosts_) {
+    host.digester = run_.digester;
+    host.saved = latest_;
+  }
   for (const NodeId node : NodeSet::FirstN(run_.plan.nodes())) {
-    Host& host = hosts_.emplace_back(run_.digester);
-    host.key = latest_.voters.Contains(node) ? FirstKey(node) : NewKey(node);
-    host.files = latest_;
+    HostOf({node}).key =
+        founders_.contains(node) ? FirstKey(node) : NewKey(node);
   }
 }
 
@@ -63,14 +85,15 @@ Members Machines::Named(Members members) const {
   return members;
 }
 
-void Machines::WriteFiles(NodeId node) {
-  Members& files = HostOf(node).new_files;
-  files = latest_;
-  files.machines[node].key = NewKey(node);
+void Machines::Renew(NodeId node) {
+  if (IsNew(node)) return;
+  std::swap(HostOf({node}), HostOf({node, /*is_old=*/true}));
+  HostOf({node}).key = NewKey(node);
 }
 
-bool Machines::MayStart(NodeId node) const {
-  return !IsNew(node) || !HostOf(node).new_files.voters.empty();
+void Machines::WriteFiles(NodeId node, membership::Roster others) {
+  others[node] = {{.key = NewKey(node)}, /*joins=*/true};
+  new_files_[node] = std::move(others);
 }
 
 bool Machines::WouldStrand(NodeId going) const {
@@ -83,9 +106,8 @@ bool Machines::WouldStrand(NodeId going) const {
            machine->second.key == key;
   };
   const auto is_stranded = [&](NodeId node) {
-    const Host& host = HostOf(node);
-    const Members& list =
-        host.last_files.number > 0 ? host.last_files : host.files;
+    const Host& host = HostOf({node});
+    const Members& list = host.saved;
     if (!stays(node, host.key) || list.number == latest_.number ||
         (IsNew(node) && !HasArrived(node))) {
       return false;
@@ -100,109 +122,108 @@ bool Machines::WouldStrand(NodeId going) const {
   return !latest_.All().Where(is_stranded).empty();
 }
 
-void Machines::Configure(NodeId node, bool has_log, Config& config) {
-  Host& host = HostOf(node);
-  if (IsNew(node) && !std::exchange(host.has_started_anew, true)) {
-    host.files = host.new_files;
-    host.last_files = Members();
-  }
-  if (!has_log && host.last_files.number > 0) host.files = host.last_files;
-  const bool joins = IsNew(node) || host.files.number > 0;
-  config.members = config.mode != Mode::kOrdered ? host.files.All().With(node)
-                   : joins ? host.files.voters.Without(node)
-                           : host.files.voters;
-  if (joins) config.raft.has_its_disk = false;
+void Machines::Configure(MachineId id, bool has_log, Config& config) {
+  Host& host = HostOf(id);
+  const membership::Roster& configured =
+      host.key == NewKey(id.node) ? new_files_.at(id.node) : founders_;
+  membership::Roster roster = RosterAtStart(
+      configured, has_log ? host.first_file : host.members_file, id.node);
+  if (!has_log) host.first_file = roster;
+  if (roster.empty()) roster = configured;
+  config.members = FoundersOf(roster, config.mode);
+  if (roster.at(id.node).joins) config.raft.has_its_disk = false;
   config.signer = &host;
-  host.known = host.files.machines;
-  host.told.clear();
-  ++host.relinks;
+  host.tracker = std::make_unique<membership::Tracker>(
+      config.mode, id.node, std::move(roster),
+      2 * config.raft.election_timeout);
 }
 
-const Members* Machines::LaterList(const Host& host,
-                                   const Members& last) const {
-  const int liars = RowOf(run_.plan.config.mode).Liars(last.voters.size());
-  const Members* latest = &last;
-  for (const auto& [peer, told] : host.told) {
-    const auto is_same = [number = told.number](const auto& each) {
-      return each.second.number == number;
-    };
-    if (told.number > latest->number &&
-        std::count_if(host.told.begin(), host.told.end(), is_same) > liars) {
-      latest = &told;
-    }
-  }
-  return latest == &last ? nullptr : latest;
+void Machines::NoteStart(MachineId id, const Replicator& replicator) {
+  NoteStep(id, replicator);
+  Update(id);
+  if (!tracker(id).status().ok()) Schedule(id, run_.now());
 }
 
-void Machines::Learn(NodeId node, const Replicator& replicator) {
-  Host& host = HostOf(node);
+void Machines::NoteStep(MachineId id, const Replicator& replicator) {
+  Host& host = HostOf(id);
   const Members& applied = *replicator.AppliedMembers();
-  const Members& last = *replicator.LastMembers();
-  host.lists = {applied.number, last.number};
-  if (last.number > 0) {
-    // Who goes is there until it has gone.
-    std::erase_if(host.known, [&](const auto& each) {
-      return !applied.All().Contains(each.first);
-    });
-    for (const Members* list : {&applied, &last}) {
-      for (const auto& [other, machine] : list->machines) {
-        host.known[other] = machine;
-      }
-    }
+  if (!host.tracker->Observe(applied, *replicator.LastMembers(), run_.now())) {
+    return;
   }
-  if (const Members* later = LaterList(host, last)) {
-    for (const auto& [other, machine] : later->machines) {
-      host.known[other] = machine;
-    }
-  }
-  const auto own = applied.machines.find(node);
-  if (applied.number == last.number && own != applied.machines.end() &&
-      own->second.key == host.key) {
-    host.last_files = applied;
-  }
-}
-
-void Machines::HearStep(NodeId node, const Replicator& replicator) {
-  Host& host = HostOf(node);
-  const Members& applied = *replicator.AppliedMembers();
-  const Members& last = *replicator.LastMembers();
+  host.applied = applied;
   if (applied.number > latest_.number) {
     latest_ = applied;
     run_.Count(FaultName::kMembersChange);
   }
-  const std::pair lists(applied.number, last.number);
-  if (std::exchange(host.lists, lists) == lists) return;
-  // Who goes is to hear that before its channel closes.
-  const NodeSet all = applied.All() | last.All();
-  const bool has_gone = std::any_of(
-      host.known.begin(), host.known.end(),
-      [all](const auto& each) { return !all.Contains(each.first); });
-  Relink(node, has_gone ? 2 * run_.plan.config.raft.election_timeout : 0);
+  Schedule(id, host.tracker->relink_at());
 }
 
-void Machines::HearOfList(NodeId node, NodeId peer, const Members& members) {
-  Host& host = HostOf(node);
-  if (members.number <= std::max(host.lists.second, host.told[peer].number))
+void Machines::Announce(MachineId from, MachineId to) {
+  if (run_.plan.liars.Contains(to.node)) return;
+  // A Byzantine node announces a configuration that locks everybody out.
+  membership::Announcement announcement{.number = UINT32_MAX};
+  if (run_.plan.liars.Contains(from.node)) {
+    for (const auto& [node, entry] : founders_) {
+      announcement.machines[node].key = "forged";
+    }
+  } else {
+    announcement = tracker(from).Announce();
+  }
+  if (HostOf(to).tracker->HandleAnnouncement(from.node, std::move(announcement),
+                                             run_.now())) {
+    Schedule(to, run_.now());
+  }
+}
+
+void Machines::Refuse(MachineId caller, MachineId callee) {
+  if (run_.plan.liars.Contains(caller.node) ||
+      run_.plan.liars.Contains(callee.node) || !Accepts(caller, callee) ||
+      !absl::c_linear_search(tracker(callee).retired_keys(),
+                             HostOf(caller).key)) {
     return;
-  host.told[peer] = members;
-  Relink(node, 0);
+  }
+  HostOf(caller).tracker->HandleRejection(callee.node);
+  if (!tracker(caller).status().ok()) Schedule(caller, run_.now());
 }
 
-void Machines::Relink(NodeId node, Duration after) {
-  run_.agenda.Push(run_.now() + after, Agenda::Kind::kRelink, node, NodeId(),
-                   ++HostOf(node).relinks);
+bool Machines::Relink(MachineId id) {
+  const bool is_due =
+      run_.now() >= tracker(id).relink_at() || !tracker(id).status().ok();
+  if (is_due) Update(id);
+  return is_due;
 }
 
-bool Machines::Knows(NodeId node, NodeId other) const {
-  if (run_.plan.liars.Contains(node)) return true;
-  const std::map<NodeId, Machine>& known = HostOf(node).known;
-  const auto machine = known.find(other);
-  return machine != known.end() && machine->second.key == HostOf(other).key;
+void Machines::Update(MachineId id) {
+  Host& host = HostOf(id);
+  membership::Roster to_save = host.tracker->Relink().to_save;
+  if (!to_save.empty()) {
+    host.members_file = std::move(to_save);
+    host.saved = host.applied;
+  }
+  const bool is_out =
+      host.tracker->is_leaving() || !host.tracker->status().ok();
+  if (is_out && !absl::c_linear_search(latest_.gone, host.key)) {
+    ReportWrongChange(run_, id.node, "stops serving, but was never removed");
+  }
 }
 
-bool Machines::HasGone(NodeId node, const Replicator& replicator) const {
-  const std::vector<std::string>& gone = replicator.AppliedMembers()->gone;
-  return std::find(gone.begin(), gone.end(), HostOf(node).key) != gone.end();
+void Machines::Schedule(MachineId id, Time at) {
+  run_.agenda.Push(at, Agenda::Kind::kRelink, id.node, NodeId(), id.is_old);
+}
+
+bool Machines::Accepts(MachineId id, MachineId other) const {
+  if (run_.plan.liars.Contains(id.node)) return true;
+  const Host& host = HostOf(id);
+  return host.tracker != nullptr &&
+         host.tracker->Accepts(other.node, HostOf(other).key);
+}
+
+void ReportWrongChange(RunState& run, NodeId node, absl::string_view what) {
+  if (!Claims(run.plan, Property::kChangesEnd)) return;
+  run.verdict->Report({.property = Property::kChangesEnd,
+                       .at = run.now(),
+                       .nodes = NodeSet::Of(node),
+                       .what = absl::StrCat(Describe(node), " ", what)});
 }
 
 }  // namespace distdb::sim

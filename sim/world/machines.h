@@ -1,114 +1,124 @@
-// Machines: which machine has each number, and whom it talks to, in a run whose members change.
+// Machines: the keys, files and membership trackers of a run whose members change.
 //
-// This does for simulated nodes what node/run/node_members.cc does for real ones. A machine has a
-// key, and two machines have a channel while each knows the other one's key. It knows the keys
-// of its lists of members, or of its files while it has no list. Its peers tell it of later
-// members. Liars talk to anybody.
+// Each machine runs the tracker of a real node (core/membership/tracker.h), which
+// decides whom it talks to. Byzantine nodes talk to anybody.
+//
+// A node number has at most two machines in a run. Usually the first one stops
+// before the second one starts. With LoseDisk::old_machine_returns, both run.
 
 #ifndef DISTDB_SIM_WORLD_MACHINES_H_
 #define DISTDB_SIM_WORLD_MACHINES_H_
 
-#include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
-#include <utility>
 
 #include "absl/strings/string_view.h"
 #include "core/config.h"
+#include "core/digest.h"
 #include "core/members.h"
+#include "core/membership/roster.h"
+#include "core/membership/tracker.h"
 #include "core/replicator.h"
 #include "core/signer.h"
 #include "core/types.h"
-#include "sim/world/agenda.h"
 #include "sim/world/run_state.h"
 
 namespace distdb::sim {
+
+// One of the machines with a node number.
+struct MachineId {
+  NodeId node;
+  bool is_old = false;  // It runs beside its replacement (old_machines.h).
+};
 
 class Machines {
  public:
   // `run` is not owned and outlives this.
   explicit Machines(RunState* run);
 
-  // False: the members stay, all know each other, and nothing else here may be called.
+  // If it is false, all nodes know each other, and nothing else here may be called.
   bool may_change() const { return !hosts_.empty(); }
 
-  // Of the machine that has the number first, and of the one that comes later.
+  // The keys of the first and the second machine with this number.
   static std::string FirstKey(NodeId node);
   static std::string NewKey(NodeId node);
-  // The last list that any node has applied. It names all machines.
+  // The last configuration that any node has applied. It names all machines.
   const Members& latest() const { return latest_; }
-  // `members`, and with the first machines where it names none.
+  // Adds the founding machines to a configuration that names none.
   Members Named(Members members) const;
 
-  // Whether the number has its new machine.
-  bool IsNew(NodeId node) const { return HostOf(node).key == NewKey(node); }
-  void Renew(NodeId node) { HostOf(node).key = NewKey(node); }
-  // The operator writes the files of its new machine, which starts only with these.
-  void WriteFiles(NodeId node);
-  bool MayStart(NodeId node) const;
-  // Whether its new machine has applied a list that names it.
-  bool HasArrived(NodeId node) const {
-    return HostOf(node).has_started_anew && HostOf(node).last_files.number > 0;
+  // Whether the number has its second machine.
+  bool IsNew(NodeId node) const { return HostOf({node}).key == NewKey(node); }
+  // The first machine becomes the old one.
+  void Renew(NodeId node);
+  // Writes the configuration file that the second machine needs to start.
+  void WriteFiles(NodeId node, membership::Roster others);
+  bool MayStart(NodeId node) const {
+    return !IsNew(node) || new_files_.contains(node);
   }
-
-  // Whether a member that is behind would know too few of the others, once this one has gone.
+  // Whether the second machine has applied a configuration that names it.
+  bool HasArrived(NodeId node) const {
+    return IsNew(node) && !HostOf({node}).members_file.empty();
+  }
+  // Whether a member that lags would know too few others once this one is gone.
   bool WouldStrand(NodeId going) const;
 
-  // The node starts with `config`. `has_log`: its disk has records.
-  void Configure(NodeId node, bool has_log, Config& config);
-  // It has started, or a kRelink has come up: it knows the machines of its lists.
-  void Learn(NodeId node, const Replicator& replicator);
-  // After each of its steps. A kRelink comes up where its lists have changed.
-  void HearStep(NodeId node, const Replicator& replicator);
-  // A peer has told the list that it has applied.
-  void HearOfList(NodeId node, NodeId peer, const Members& members);
-  // Whether no later one takes the place of this kRelink.
-  bool IsCurrent(const Agenda::Entry& relink) const {
-    return HostOf(relink.node).relinks == relink.number;
+  // A machine starts with `config`, and then has recovered its log.
+  void Configure(MachineId id, bool has_log, Config& config);
+  void NoteStart(MachineId id, const Replicator& replicator);
+  // The rest requires machines that have started.
+  const membership::Tracker& tracker(MachineId id) const {
+    return *HostOf(id).tracker;
   }
-
-  bool AreLinked(NodeId a, NodeId b) const {
-    return Knows(a, b) && Knows(b, a);
+  // Each of these three may put a kRelink on the agenda.
+  void NoteStep(MachineId id, const Replicator& replicator);
+  void Announce(MachineId from, MachineId to);
+  // A handshake has failed. `caller` may learn that its key is retired.
+  void Refuse(MachineId caller, MachineId callee);
+  // Returns whether the machine's roster or status was due for an update.
+  bool Relink(MachineId id);
+  bool AreLinked(MachineId a, MachineId b) const {
+    return Accepts(a, b) && Accepts(b, a);
   }
-  // Whether its own list says that the machine was removed or replaced.
-  bool HasGone(NodeId node, const Replicator& replicator) const;
 
  private:
   struct Host final : Signer {
-    explicit Host(const Digester* its_digester) : digester(its_digester) {}
-
     Signature Sign(absl::string_view text) const override;
-    // It has the keys of its files.
     bool Verify(NodeId node, absl::string_view text,
                 const Signature& signature) const override;
     bool VerifyBy(absl::string_view by, absl::string_view text,
                   const Signature& signature) const override;
 
-    const Digester* digester;
+    const Digester* digester = nullptr;
     std::string key;
-    Members files;      // With which its log began.
-    Members new_files;  // Of its new machine; without voters: not written yet.
-    // It keeps these beside its log, and starts with them where that is lost.
-    Members last_files;
-    bool has_started_anew = false;
-    std::map<NodeId, Machine> known;
-    std::map<NodeId, Members> told;       // By peer.
-    std::pair<uint32_t, uint32_t> lists;  // Applied, and the last of its log.
-    uint32_t relinks = 0;
+    // These files outlive the loss of the log (core/membership/roster.h).
+    membership::Roster members_file;
+    membership::Roster first_file;
+    // For WouldStrand: the applied configuration, and that of members_file.
+    Members applied;
+    Members saved;
+    std::unique_ptr<membership::Tracker> tracker;
   };
 
-  Host& HostOf(NodeId node) { return hosts_[node.value()]; }
-  const Host& HostOf(NodeId node) const { return hosts_[node.value()]; }
-  bool Knows(NodeId node, NodeId other) const;
-  // A later list than its own, of which it has heard from more peers than may lie.
-  const Members* LaterList(const Host& host, const Members& last) const;
-  void Relink(NodeId node, Duration after);
+  Host& HostOf(MachineId id) { return hosts_[2 * id.node.value() + id.is_old]; }
+  const Host& HostOf(MachineId id) const {
+    return hosts_[2 * id.node.value() + id.is_old];
+  }
+  bool Accepts(MachineId id, MachineId other) const;
+  void Update(MachineId id);
+  void Schedule(MachineId id, Time at);
 
   RunState& run_;
-  std::deque<Host> hosts_;  // By node.
+  std::deque<Host> hosts_;
+  membership::Roster founders_;
+  std::map<NodeId, membership::Roster> new_files_;
   Members latest_;
 };
+
+// Reports a violation of ChangesEnd. `what` follows the name of the node.
+void ReportWrongChange(RunState& run, NodeId node, absl::string_view what);
 
 }  // namespace distdb::sim
 

@@ -23,6 +23,7 @@ Nodes::Nodes(const Surroundings& around)
       script_(*around.script),
       clients_(*around.clients),
       machines_(*around.machines),
+      old_machines_(*around.old_machines),
       disk_faults_(around.run),
       order_(run_.plan.nodes()),
       streams_(run_.plan.nodes()) {
@@ -121,11 +122,8 @@ void Nodes::Handle(const Agenda::Entry& entry) {
 
 // --- Starts ---
 
-void Nodes::Start(NodeId node) {
-  Host& host = HostOf(node);
-  ++host.incarnation;
-  const absl::Status recovered = host.disk.Recover();
-  if (!recovered.ok()) return ReportDisk(node, recovered.message());
+Config Nodes::ConfigOf(NodeId node) {
+  const Host& host = HostOf(node);
   Config config = run_.plan.config;
   config.self = node;
   config.digester = run_.digester;
@@ -133,11 +131,20 @@ void Nodes::Start(NodeId node) {
   config.rare_events = host.rare_events.get();
   config.raft.process = host.incarnation;
   config.bracha.members_let_keys_expire = true;
+  if (host.lost_disk) config.raft.has_its_disk = false;
+  return config;
+}
+
+void Nodes::Start(NodeId node) {
+  Host& host = HostOf(node);
+  ++host.incarnation;
+  const absl::Status recovered = host.disk.Recover();
+  if (!recovered.ok()) return ReportDisk(node, recovered.message());
+  Config config = ConfigOf(node);
   const bool is_changed = host.incarnation > 1 && run_.plan.later.has_value();
   if (is_changed) Reconfigure(*run_.plan.later, config);
-  if (host.lost_disk) config.raft.has_its_disk = false;
   if (machines_.may_change()) {
-    machines_.Configure(node, !host.disk.kept().empty(), config);
+    machines_.Configure({node}, !host.disk.kept().empty(), config);
   }
   stepping_ = node;
   Recovered found;
@@ -156,7 +163,8 @@ void Nodes::Start(NodeId node) {
                                      replica.status().message()));
   }
   host.replica = *std::move(replica);
-  if (machines_.may_change()) machines_.Learn(node, host.replica->replicator());
+  if (machines_.may_change())
+    machines_.NoteStart({node}, host.replica->replicator());
   if (FindSnapshot(host.disk.kept()).has_value()) {
     run_.Count(FaultName::kSnapshotStart);
   }
@@ -251,8 +259,16 @@ void Nodes::Apply(const LoseDisk& lost) {
   HostOf(node).lost_disk = true;
   Apply(Crash{.node = node, .keeps = 0});
   TellIncident(node, Incident::kDiskForgets);
-  if (lost.how == LoseDisk::How::kNewMachine && machines_.may_change())
+  if (lost.how == LoseDisk::How::kNewMachine && machines_.may_change() &&
+      !machines_.IsNew(node)) {
     machines_.Renew(node);
+    Host& host = HostOf(node);
+    if (lost.old_machine_returns && host.disk.Recover().ok()) {
+      Config config = ConfigOf(node);
+      config.rare_events = nullptr;
+      old_machines_.Start(config, host.clock, host.disk.kept());
+    }
+  }
   const absl::Status read = disk_faults_.Lose(lost, HostOf(node).disk);
   if (!read.ok()) ReportDisk(node, read.message());
 }

@@ -33,6 +33,7 @@
 #include "sim/world/disk_faults.h"
 #include "sim/world/host.h"
 #include "sim/world/machines.h"
+#include "sim/world/old_machines.h"
 #include "sim/world/one_order.h"
 #include "sim/world/run_state.h"
 #include "sim/world/script.h"
@@ -53,6 +54,7 @@ class Nodes {
     Script* script;
     Clients* clients;
     Machines* machines;
+    OldMachines* old_machines = nullptr;
   };
   explicit Nodes(const Surroundings& around);
 
@@ -134,6 +136,7 @@ class Nodes {
   void TellIncident(NodeId node, Incident incident, Duration by = 0);
   // What no plan may bring about: a node that cannot start, or a log that does
   // not come back as it should.
+  Config ConfigOf(NodeId node);
   void Report(NodeId node, std::string what);
   void ReportDisk(NodeId node, absl::string_view problem);
 
@@ -173,6 +176,7 @@ class Nodes {
   Script& script_;
   Clients& clients_;
   Machines& machines_;
+  OldMachines& old_machines_;
   DiskFaults disk_faults_;
   OneOrder order_;
   AllStreams streams_;

@@ -46,7 +46,7 @@ void Nodes::Handle(NodeId node, Host& host, const Event& event) {
     }
   }
   if (machines_.may_change())
-    machines_.HearStep(node, host.replica->replicator());
+    machines_.NoteStep({node}, host.replica->replicator());
   turns_.BeginStep(node);
   CarryOut(node, host);
 }
@@ -140,6 +140,7 @@ bool Nodes::ReleaseHeld(NodeId node, Host& host) {
 }
 
 bool Nodes::Send(NodeId from, NodeSet to, Traffic::Slot slot) {
+  to = NodeSet(to.bits() & ~channels_.OfOldMachine(from).bits());
   script_.HearSent(from, traffic_.messages()[slot]);
   const bool crashes = run_.plan.crash.while_sending_per_mille > 0 &&
                        CrashesWhileSending(from, to, slot);

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/digest_signer.h"
+#include "core/mix.h"
 #include "core/next_members.h"
 
 namespace distdb::sim {
@@ -28,6 +29,10 @@ Operator::Operator(RunState* run, Machines* machines)
     if (const Change* change = std::get_if<Change>(&actions[i].body)) {
       commands_.push_back(
           {.action = i, .change = *change, .asked = change->node});
+      if (change->how != Change::How::kDirect) {
+        commands_.back().real =
+            std::make_unique<MembersCommand>(run, machines, *change);
+      }
     }
   }
 }
@@ -38,14 +43,6 @@ void Operator::Begin(uint32_t action) {
   }
   if (std::exchange(is_at_work_, true)) return;
   run_.agenda.Push(run_.now(), Agenda::Kind::kOperator);
-}
-
-bool Operator::Has(const Members& list, const Change& change) {
-  if (change.what == What::kUpgrade) return !list.formats.empty();
-  const auto machine = list.machines.find(change.node);
-  if (change.what == What::kRemove) return !list.All().Contains(change.node);
-  return machine != list.machines.end() &&
-         machine->second.key == Machines::NewKey(change.node);
 }
 
 bool Operator::IsMachineToCome(NodeId node) const {
@@ -69,8 +66,10 @@ NodeSet Operator::GoOn(NodeSet up) {
     if (command.is_done) continue;
     if (!command.is_due || !(are_done || change.at_once)) break;
     const bool brings_machine = change.BringsMachine();
-    if (!std::exchange(command.has_begun, true) && brings_machine) {
-      machines_.WriteFiles(change.node);
+    if (!std::exchange(command.has_begun, true) && brings_machine &&
+        command.real == nullptr) {
+      machines_.WriteFiles(change.node,
+                           membership::RosterToJoin(latest, change.node));
     }
     if (brings_machine && !IsMachineToCome(change.node)) {
       needed.Insert(change.node);
@@ -79,7 +78,8 @@ NodeSet Operator::GoOn(NodeSet up) {
                           machines_.HasArrived(change.node);
     // Nobody waits for a liar to catch up.
     command.is_done =
-        Has(latest, change) &&
+        (command.real == nullptr || command.real->has_succeeded()) &&
+        HasChange(latest, change) &&
         (!brings_machine || has_come || run_.plan.liars.Contains(change.node));
     if (command.is_done) continue;
     are_done = false;
@@ -88,8 +88,17 @@ NodeSet Operator::GoOn(NodeSet up) {
     const bool ends_machine =
         change.what == What::kRemove || change.what == What::kReplace;
     if (members.empty()) continue;
-    if (ends_machine && machines_.WouldStrand(change.node)) continue;
-    command.asked = NextOf(members, command.asked);
+    if (ends_machine &&
+        (command.real == nullptr || !HasChange(latest, change)) &&
+        machines_.WouldStrand(change.node))
+      continue;
+    // In strict rotation, the same step of a real command could always fall on the
+    // same partitioned node.
+    const uint64_t skips =
+        command.real == nullptr ? 0 : Mix64(run_.now().value()) % 2;
+    for (uint64_t k = 0; k <= skips; ++k) {
+      command.asked = NextOf(members, command.asked);
+    }
     run_.agenda.Push(run_.now(), Agenda::Kind::kCommand, command.asked,
                      NodeId(), i);
   }
@@ -101,25 +110,35 @@ NodeSet Operator::GoOn(NodeSet up) {
   return needed;
 }
 
-std::optional<ChangeMembers> Operator::Ask(uint32_t command,
-                                           const Members& last) const {
-  const Change& change = commands_[command].change;
+std::optional<Members> Operator::Next(const Change& change,
+                                      const Members& last) const {
   const NodeId node = change.node;
-  if (commands_[command].is_done || Has(last, change)) return std::nullopt;
+  if (HasChange(last, change)) return std::nullopt;
   const Arrival arrival = change.what == What::kAdd       ? Arrival::kListens
                           : change.what == What::kObserve ? Arrival::kObserves
                                                           : Arrival::kReplaces;
   const Members named = machines_.Named(last);
-  Members next =
-      change.what == What::kRemove ? ListWithout(named, node)
-      : change.what == What::kUpgrade
-          ? ListWithFormat(named, node, kLatestEntryFormat)
-          : ListWith(named, node, {.key = Machines::NewKey(node)}, arrival);
+  return change.what == What::kRemove ? ListWithout(named, node)
+         : change.what == What::kUpgrade
+             ? ListWithFormat(named, node, kLatestEntryFormat)
+             : ListWith(named, node, {.key = Machines::NewKey(node)}, arrival);
+}
+
+std::optional<ChangeMembers> Operator::Ask(uint32_t number,
+                                           const Replica& replica,
+                                           NodeSet connected) {
+  Command& command = commands_[number];
+  if (command.is_done) return std::nullopt;
+  std::optional<Members> next =
+      command.real != nullptr
+          ? command.real->Step(replica, connected)
+          : Next(command.change, *replica.replicator().LastMembers());
+  if (!next.has_value()) return std::nullopt;
   const Signature signature =
       DigestSigner(run_.digester, kOperator)
-          .Sign(OperatorsText(run_.plan.config.epoch, WriteMembers(next)));
-  return ChangeMembers{std::move(next), std::string(signature.bytes.begin(),
-                                                    signature.bytes.end())};
+          .Sign(OperatorsText(run_.plan.config.epoch, WriteMembers(*next)));
+  return ChangeMembers{*std::move(next), std::string(signature.bytes.begin(),
+                                                     signature.bytes.end())};
 }
 
 }  // namespace distdb::sim

@@ -1,4 +1,4 @@
-// Operator: makes the changes of a plan, as `distdb members` does.
+// Operator: makes the changes of a plan, directly or by members_command.h.
 //
 // A command begins when its time has come and the commands before it are done, or with
 // Change::at_once have begun. Until it is done it asks one node after the other for the list that
@@ -12,6 +12,7 @@
 #define DISTDB_SIM_WORLD_OPERATOR_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -21,6 +22,7 @@
 #include "core/types.h"
 #include "sim/plan/action.h"
 #include "sim/world/machines.h"
+#include "sim/world/members_command.h"
 #include "sim/world/run_state.h"
 
 namespace distdb::sim {
@@ -35,8 +37,9 @@ class Operator {
   // One has come up. Puts a kCommand on the agenda for each command under way, at one of the
   // nodes that are `up`. Returns the numbers that need their new machine now.
   NodeSet GoOn(NodeSet up);
-  // A kCommand has come up at a node with this list. Not set: there is nothing to ask of it.
-  std::optional<ChangeMembers> Ask(uint32_t command, const Members& last) const;
+  // A kCommand has come up at this node. Not set: there is nothing to ask of it.
+  std::optional<ChangeMembers> Ask(uint32_t number, const Replica& replica,
+                                   NodeSet connected);
 
  private:
   struct Command {
@@ -45,11 +48,12 @@ class Operator {
     bool is_due = false;
     bool has_begun = false;
     bool is_done = false;
-    NodeId asked = {};  // Last.
+    NodeId asked = {};                     // Last.
+    std::unique_ptr<MembersCommand> real;  // Null for Change::How::kDirect.
   };
 
-  // Whether the list has what the change asks for. A node that listens counts later by itself.
-  static bool Has(const Members& list, const Change& change);
+  // The configuration after `last`, without the checks of the real command.
+  std::optional<Members> Next(const Change& change, const Members& last) const;
   // Whether an action of the plan will bring the new machine of this number.
   bool IsMachineToCome(NodeId node) const;
 

@@ -52,6 +52,7 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kEtcdService:
       return entry.node;
     case Kind::kCrash:
+    case Kind::kOldMachine:
     case Kind::kRestart:
     case Kind::kLie:
     case Kind::kWakeLiars:

@@ -45,6 +45,7 @@ World::World(const Plan& plan, Chooser* chooser, Verdict* verdict)
       clients_(&run_),
       ending_(&run_, &clients_),
       machines_(&run_),
+      old_machines_(&run_, &machines_, &channels_, &traffic_),
       operator_(&run_, &machines_),
       nodes_({.run = &run_,
               .channels = &channels_,
@@ -52,7 +53,8 @@ World::World(const Plan& plan, Chooser* chooser, Verdict* verdict)
               .turns = &turns_,
               .script = &script_,
               .clients = &clients_,
-              .machines = &machines_}) {
+              .machines = &machines_,
+              .old_machines = &old_machines_}) {
   chooser->ExpectMessages(plan.nodes());
 }
 
@@ -73,6 +75,7 @@ inline void World::Arrive(uint64_t place) {
   if (run_.plan.liars.Contains(to)) {
     return liars_.HandleMessage(to, received.from, received.message);
   }
+  if (machines_.may_change() && Divert(to, received.from)) return;
   if (!is_up) return;
   nodes_.TellClock(to, received.from);
   nodes_.StepNow(to, received_);
@@ -187,21 +190,24 @@ void World::Handle(const Entry& entry) {
     case Kind::kEtcdService:
       return etcd_->Handle(entry);
     case Kind::kRelink:
-      if (machines_.IsCurrent(entry)) Relink(entry.node);
-      return;
+      return Relink({entry.node, /*is_old=*/entry.number != 0});
+    case Kind::kOldMachine:
+      return old_machines_.Wake(entry.node);
   }
 }
 
 // --- Channels ---
 
 void World::Connect(NodeId a, NodeId b) {
-  const auto are_up = [&] { return nodes_.IsUp(a) && nodes_.IsUp(b); };
-  if (!are_up() || channels_.IsOpen(a, b)) return;
-  if (machines_.may_change() && !machines_.AreLinked(a, b)) return;
+  if (channels_.IsOpen(a, b)) return;
+  const auto ends = Handshake(a, b);
+  if (!ends.has_value()) return;
   // An end that has not noticed yet that the former channel is gone.
   Disconnect(a, b, channels_.Of(a, b));
   Disconnect(b, a, channels_.Of(b, a));
-  if (!are_up()) return;
+  if (!IsUp(ends->first) || !IsUp(ends->second)) return;
+  channels_.SetEnd(a, b, ends->first.is_old);
+  channels_.SetEnd(b, a, ends->second.is_old);
   channels_.Open(a, b);
   traffic_.transits().Reset(a, b);
   TellPeerUp(a, b);
@@ -214,27 +220,29 @@ void World::TellPeerUp(NodeId node, NodeId peer) {
   if (run_.plan.liars.Contains(node)) {
     return liars_.HandlePeerUp(node, peer, channel);
   }
-  if (machines_.may_change()) TellList(node, peer);
-  nodes_.Step(node, PeerUp{peer});
+  if (machines_.may_change()) {
+    machines_.Announce(EndOf(peer, node), EndOf(node, peer));
+  }
+  Step(EndOf(node, peer), PeerUp{peer});
   if (!run_.plan.network.tells_transit) return;
   const std::vector<Duration>& delay = run_.plan.network.link_delay;
   const auto link = [&](NodeId from, NodeId to) {
     return delay[from.value() * static_cast<size_t>(run_.plan.nodes()) +
                  to.value()];
   };
-  nodes_.Step(node, RoundTrip{peer, link(node, peer) + link(peer, node)});
+  Step(EndOf(node, peer), RoundTrip{peer, link(node, peer) + link(peer, node)});
 }
 
 void World::TellTransit(NodeId node, NodeId peer) {
   const bool hears =
       channels_.Of(node, peer) != 0 && !run_.plan.liars.Contains(node);
-  if (hears) nodes_.Step(node, traffic_.transits().At(node, peer));
+  if (hears) Step(EndOf(node, peer), traffic_.transits().At(node, peer));
 }
 
 void World::Disconnect(NodeId node, NodeId peer, uint64_t channel) {
   if (!channels_.Close(node, peer, channel)) return;
   if (run_.plan.liars.Contains(node)) return liars_.HandlePeerDown(node, peer);
-  nodes_.Step(node, PeerDown{peer});
+  Step(EndOf(node, peer), PeerDown{peer});
 }
 
 void World::Start(NodeId node) {
@@ -242,7 +250,8 @@ void World::Start(NodeId node) {
   run_.Count(nodes_.HasStarted(node) ? FaultName::kRestart : FaultName::kJoin);
   nodes_.Start(node);
   for (const NodeId peer : NodeSet::FirstN(run_.plan.nodes()).Without(node)) {
-    if (nodes_.IsUp(peer)) channels_.Dial(node, peer);
+    if (nodes_.IsUp(peer) || old_machines_.IsUp(peer))
+      channels_.Dial(node, peer);
   }
 }
 

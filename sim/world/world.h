@@ -33,6 +33,8 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <utility>
 
 #include "core/digest.h"
 #include "core/event.h"
@@ -125,8 +127,19 @@ class World {
   bool MayStart(NodeId node);
   void GoOnWithChanges();
   void Command(NodeId node, uint32_t command);
-  void TellList(NodeId node, NodeId peer);
-  void Relink(NodeId node);
+  // The machine of `node` on its latest channel to `peer`.
+  MachineId EndOf(NodeId node, NodeId peer) const {
+    return {node, channels_.OfOldMachine(node).Contains(peer)};
+  }
+  bool IsUp(MachineId id) const {
+    return id.is_old ? old_machines_.IsUp(id.node) : nodes_.IsUp(id.node);
+  }
+  void Step(MachineId id, const Event& event);
+  // Finds two running machines of these nodes that accept each other's keys.
+  std::optional<std::pair<MachineId, MachineId>> Handshake(NodeId a, NodeId b);
+  // Returns whether the message just received is not for the usual replica of `to`.
+  bool Divert(NodeId to, NodeId from);
+  void Relink(MachineId id);
 
   // `action`: its index in the plan.
   void Perform(uint32_t action);
@@ -144,6 +157,7 @@ class World {
   Clients clients_;
   Ending ending_;
   Machines machines_;
+  OldMachines old_machines_;
   Operator operator_;
   Nodes nodes_;
   std::unique_ptr<EtcdWorkload> etcd_;  // Null without Plan::etcd_clients.

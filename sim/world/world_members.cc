@@ -29,31 +29,65 @@ void World::GoOnWithChanges() {
 
 void World::Command(NodeId node, uint32_t command) {
   if (!nodes_.TellTime(node)) return;
+  const NodeSet connected =
+      NodeSet::FirstN(run_.plan.nodes()).Where([&](NodeId peer) {
+        return channels_.Of(node, peer) != 0 && !EndOf(node, peer).is_old;
+      });
   const std::optional<ChangeMembers> change =
-      operator_.Ask(command, *replica(node)->replicator().LastMembers());
+      operator_.Ask(command, *replica(node), connected);
   if (change.has_value()) nodes_.StepNow(node, *change);
 }
 
-void World::TellList(NodeId node, NodeId peer) {
-  if (replica(peer) == nullptr) return;
-  machines_.HearOfList(node, peer,
-                       *replica(peer)->replicator().AppliedMembers());
+void World::Step(MachineId id, const Event& event) {
+  if (id.is_old) return old_machines_.Step(id.node, event);
+  nodes_.Step(id.node, event);
 }
 
-void World::Relink(NodeId node) {
-  if (replica(node) == nullptr) return;
-  if (machines_.HasGone(node, replica(node)->replicator())) {
-    // Its process ends. Somebody may start it again.
+std::optional<std::pair<MachineId, MachineId>> World::Handshake(NodeId a,
+                                                                NodeId b) {
+  std::optional<std::pair<MachineId, MachineId>> found;
+  for (const MachineId x : {MachineId{a, true}, MachineId{a, false}}) {
+    for (const MachineId y : {MachineId{b, true}, MachineId{b, false}}) {
+      if (!IsUp(x) || !IsUp(y)) continue;
+      if (!machines_.may_change() || machines_.AreLinked(x, y)) {
+        found = {x, y};
+      } else {
+        machines_.Refuse(x, y);
+        machines_.Refuse(y, x);
+      }
+    }
+  }
+  return found;
+}
+
+bool World::Divert(NodeId to, NodeId from) {
+  const MachineId receiver = EndOf(to, from);
+  if (!IsUp(receiver) || machines_.tracker(receiver).IsReplaced(from)) {
+    return true;
+  }
+  if (receiver.is_old) old_machines_.Step(to, received_);
+  return receiver.is_old;
+}
+
+void World::Relink(MachineId id) {
+  if (!IsUp(id) || !machines_.Relink(id)) return;
+  const NodeId node = id.node;
+  if (!machines_.tracker(id).status().ok()) {
+    // The process exits. Somebody may start it again.
+    if (id.is_old) return old_machines_.Stop(node);
     return nodes_.Apply(Crash{.node = node, .kind = Crash::Kind::kProcess});
   }
-  machines_.Learn(node, replica(node)->replicator());
   for (const NodeId peer : NodeSet::FirstN(run_.plan.nodes()).Without(node)) {
-    if (!machines_.AreLinked(node, peer)) {
-      if (channels_.HangUp(node, peer)) nodes_.Step(node, PeerDown{peer});
-    } else if (nodes_.IsUp(peer) && !channels_.IsOpen(node, peer)) {
+    const MachineId here = EndOf(node, peer);
+    const MachineId there = EndOf(peer, node);
+    if (!machines_.AreLinked(here, there) && channels_.HangUp(node, peer)) {
+      Step(here, PeerDown{peer});
+    }
+    if (!Handshake(node, peer).has_value()) continue;
+    if (channels_.IsOpen(node, peer)) {
+      machines_.Announce(here, there);
+    } else {
       channels_.Dial(node, peer);
-    } else if (replica(peer) != nullptr) {
-      TellList(peer, node);
     }
   }
 }

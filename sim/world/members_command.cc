@@ -1,0 +1,128 @@
+#include "sim/world/members_command.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/entry_format.h"
+#include "core/event.h"
+#include "core/membership/planner.h"
+#include "sim/observe/fault_counters.h"
+
+namespace distdb::sim {
+
+bool HasChange(const Members& list, const Change& change) {
+  if (change.what == Change::What::kUpgrade) return !list.formats.empty();
+  const auto machine = list.machines.find(change.node);
+  if (change.what == Change::What::kRemove)
+    return !list.All().Contains(change.node);
+  return machine != list.machines.end() &&
+         machine->second.key == Machines::NewKey(change.node);
+}
+
+void MembersCommand::Launch() {
+  using membership::Verb;
+  static constexpr Verb kVerbs[] = {Verb::kAdd, Verb::kObserve, Verb::kReplace,
+                                    Verb::kRemove, Verb::kUpgrade};
+  const Verb verb = kVerbs[static_cast<size_t>(change_.what)];
+  const uint32_t number =
+      verb == Verb::kUpgrade ? kLatestEntryFormat : change_.node.value() + 1;
+  command_ = std::make_unique<Command>(
+      membership::ChangeRequest{
+          .verb = verb, .number = number, .is_sure = true},
+      /*host=*/"", folder_, run_.plan.config.raft.election_timeout);
+}
+
+std::optional<Members> MembersCommand::Step(const Replica& replica,
+                                            NodeSet connected) {
+  if (has_succeeded_) return std::nullopt;
+  if (command_ == nullptr) Launch();
+  membership::MembersView view =
+      ViewOf(replica, machines_.tracker({replica.config().self}), connected,
+             run_.now());
+  view.has_history = true;  // So no node that is down can be of an old release.
+  std::optional<Members> next;
+  const Command::Step step = command_->step();
+  switch (step) {
+    case Command::Step::kLook:
+      command_->HandleListing(ListingOf(view), run_.now());
+      break;
+    case Command::Step::kDraft:
+      Draft();
+      break;
+    case Command::Step::kRequest: {
+      const auto planned = PlanChange(view, command_->request());
+      if (planned.ok()) next = std::get<ChangeMembers>(*planned).next;
+      was_proposed_ = was_proposed_ || planned.ok();
+      command_->HandleResult(planned.status());
+      break;
+    }
+    case Command::Step::kDropDraft:
+      DiscardKey();
+      command_->HandleResult(absl::OkStatus());
+      break;
+    case Command::Step::kPlace:
+      Place();
+      break;
+    case Command::Step::kConfirm:
+      has_succeeded_ = true;
+      break;
+    case Command::Step::kDone:
+      // "No member" is what an operator gets who repeats a finished removal.
+      has_succeeded_ =
+          command_->result().ok() || (change_.what == Change::What::kRemove &&
+                                      absl::IsNotFound(command_->result()) &&
+                                      HasChange(machines_.latest(), change_));
+      command_.reset();
+  }
+  if (has_succeeded_) ExpectCommitted("is reported as changed");
+  // A request that is refused leaves nothing to resume from.
+  const bool had_effect = step != Command::Step::kRequest || next.has_value();
+  if (change_.how == Change::How::kInterrupted && had_effect &&
+      interrupted_after_.insert(step).second) {
+    run_.Count(FaultName::kInterruptedCommand);
+    command_.reset();
+  }
+  return next;
+}
+
+void MembersCommand::Draft() {
+  const uint32_t id = command_->request().number;
+  if (!folder_.contains(id) || !folder_.at(id).is_draft) {
+    DiscardKey();
+    folder_[id] = {.key = Machines::NewKey(change_.node)};
+    drafted_ = command_->listing().OthersThan(id);
+  }
+  command_->HandleDraft(Machine{.key = folder_.at(id).key});
+}
+
+// A real command would go on with another key, which no machine here has.
+void MembersCommand::DiscardKey() {
+  folder_.clear();
+  if (!was_proposed_) return;
+  ReportWrongChange(run_, change_.node,
+                    "loses a key that the cluster was asked to admit");
+}
+
+void MembersCommand::Place() {
+  ExpectCommitted("gets its files");
+  membership::UnfinishedNode& files = folder_.at(command_->request().number);
+  if (std::exchange(files.is_draft, false)) {
+    files.listed_in = command_->listing().number;
+    machines_.WriteFiles(change_.node, drafted_);
+  }
+  command_->HandleResult(absl::OkStatus());
+}
+
+void MembersCommand::ExpectCommitted(absl::string_view what) {
+  if (HasChange(machines_.latest(), change_)) return;
+  ReportWrongChange(run_, change_.node,
+                    absl::StrCat(what, ", but no node has applied the change"));
+}
+
+}  // namespace distdb::sim
