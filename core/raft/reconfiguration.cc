@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "core/check.h"
@@ -99,8 +100,11 @@ void Reconfiguration::Change(const Members& next, Effects& effects) {
 // --- Leadership transfer ---
 
 void Reconfiguration::Retire(Effects& effects) {
+  // Among equals, the next one in a ring is chosen. Otherwise two nodes that are
+  // being removed at once could hand the leadership back and forth.
   const auto rank = [this](NodeId voter) {
-    return std::pair(!timed_out_.Contains(voter), replication_.MatchOf(voter));
+    return std::tuple(!timed_out_.Contains(voter), replication_.MatchOf(voter),
+                      voter > node_.self());
   };
   std::optional<NodeId> best;
   for (const NodeId voter : node_.members().voters().Without(node_.self())) {
