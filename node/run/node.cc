@@ -189,7 +189,7 @@ absl::Status Node::OpenLog(std::unique_ptr<Directory> directory) {
   parts_.memory = std::make_unique<MemoryCare>(
       parts_.config.memory_max(), parts_.loop.get(), parts_.driver.get(),
       &parts_.narrator);
-  has_recovered_tail_ = CountUnapplied(parts_.replica()) > 0;
+  backups_.NoteLogRead();
   parts_.disk = std::make_unique<DiskWatch>(
       parts_.loop.get(), parts_.driver.get(), &parts_.narrator);
   return absl::OkStatus();
@@ -618,63 +618,6 @@ std::string Node::Status() const { return StatusText(View()); }
 
 std::string Node::StatusJson() const { return distdb::StatusJson(View()); }
 
-size_t Node::UnconfirmedEntries() const {
-  const bool is_unsure =
-      has_recovered_tail_ || parts_.quorum->HopelessAt() != kNever;
-  return is_unsure ? CountUnapplied(parts_.replica()) : 0;
-}
-
-absl::StatusOr<BackupPage> Node::Backup(uint64_t session, bool with_history) {
-  if (!HasItsData(parts_.replica())) {
-    return absl::UnavailableError(
-        "this node has yet to get its data from the others; ask another one");
-  }
-  if (session == 0) {
-    // Nothing says that a client has abandoned its backup.
-    constexpr size_t kBackupsMax = 4;
-    if (backups_.size() == kBackupsMax) {
-      backups_.erase(std::min_element(
-          backups_.begin(), backups_.end(), [](const auto& a, const auto& b) {
-            return a.second.read_at < b.second.read_at;
-          }));
-    }
-    session = ++backup_number_;
-    RunningBackup& added = backups_[session];
-    if (const size_t entries = UnconfirmedEntries(); entries > 0) {
-      added.copy =
-          std::make_unique<Store>(StoreWithUnapplied(parts_.replica()));
-      parts_.narrator.Error(
-          "backup",
-          absl::StrCat("there is no quorum, so this backup includes ", entries,
-                       " log entries that are not known to be committed"));
-    }
-    added.session = std::make_unique<BackupSession>(
-        added.copy != nullptr ? added.copy.get() : store(), with_history);
-    parts_.narrator.Info("backup", absl::StrCat("backup ", session, " begins"));
-  }
-  const auto backup = backups_.find(session);
-  if (backup == backups_.end()) {
-    return absl::NotFoundError(
-        absl::StrCat("backup ", session,
-                     " is not under way: too many others have begun here"));
-  }
-  backup->second.read_at = parts_.loop->now();
-  absl::StatusOr<BackupSession::Page> page =
-      backup->second.session->NextPage(ExpiriesAhead());
-  if (!page.ok() || page->last) {
-    parts_.narrator.Info(
-        "backup", absl::StrCat("backup ", session,
-                               page.ok() ? " is complete" : " has failed"));
-    backups_.erase(backup);
-  }
-  if (!page.ok()) return page.status();
-  return BackupPage{.session = session,
-                    .last = page->last,
-                    .bytes = std::move(page->bytes),
-                    .cluster_id = parts_.config.cluster_id(),
-                    .node = parts_.replica().config().self};
-}
-
 void Node::Send(const Envelope& envelope) {
   parts_.narrator.Sent(envelope);
   if (parts_.options.lie == nullptr) {
@@ -687,10 +630,7 @@ void Node::Send(const Envelope& envelope) {
 }
 
 void Node::OnDelivered(const Delivery& delivery) {
-  has_recovered_tail_ = false;
-  for (auto& [number, backup] : backups_) {
-    if (backup.copy == nullptr) backup.session->OnDelivered(delivery);
-  }
+  backups_.NoteDelivered(delivery);
   parts_.narrator.Delivered(delivery);
   const bool has_subscribers =
       clients_ != nullptr && clients_->HasSubscribers();
@@ -717,9 +657,7 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
 
 void Node::OnRestored() {
   parts_.loop->Post([this] { clients_->DisconnectSubscribers(); });
-  for (auto& [number, backup] : backups_) {
-    if (backup.copy == nullptr) backup.session->OnRestored();
-  }
+  backups_.NoteStateTransfer();
   if (etcd_ != nullptr) etcd_->service().OnStateTransfer();
   const uint64_t before =
       std::exchange(corrected_, parts_.replica().scrub().corrected());

@@ -60,6 +60,7 @@
 #include "node/etcd/gateway.h"
 #include "node/etcd/grpc.h"
 #include "node/log/sync_thread.h"
+#include "node/run/backups.h"
 #include "node/run/clock_watch.h"
 #include "node/run/command_rate.h"
 #include "node/run/disk_watch.h"
@@ -113,8 +114,6 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   // node started, and is of a release that reads it.
   bool AllKnowHistory() const;
   Tokens::Keys TokenKeys() const;
-  // The log entries that only a quorum could confirm, while there is none.
-  size_t UnconfirmedEntries() const;
   EtcdApi::Options EtcdOptions(bool is_on_loopback);
   EtcdStatus StatusForEtcd() const;
   // Logs what clients cause, at most once in 10 s.
@@ -181,7 +180,9 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   std::string Status() const override;
   std::string StatusJson() const override;
   absl::StatusOr<BackupPage> Backup(uint64_t session,
-                                    bool with_history) override;
+                                    bool with_history) override {
+    return backups_.NextPage(session, with_history);
+  }
   absl::StatusOr<std::string> ChangeMembers(
       const std::vector<std::string>& words) override {
     return members_.HandleCommand(words);
@@ -208,6 +209,7 @@ class Node : private PeerObserver, private Backend, private DriverHost {
 
   NodeParts parts_;
   MemberLinks members_{&parts_};
+  Backups backups_{&parts_};
   std::unique_ptr<SignalWatch> signals_;
   WriteGate gate_;
   std::unique_ptr<RespServer> clients_;
@@ -217,21 +219,9 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   std::unique_ptr<HttpServer> http_;  // Null: it answers none.
   std::unique_ptr<History> history_;  // The same.
   ChangeCursor key_changes_;          // For who subscribes to keys.
-  // In progress, by number.
-  struct RunningBackup {
-    std::unique_ptr<Store>
-        copy;  // See core/log_tail.h. Null: it reads the store.
-    std::unique_ptr<BackupSession> session;
-    Time read_at;
-  };
-  std::map<uint64_t, RunningBackup> backups_;
   ClockWatch clock_watch_;
   MemberUrls urls_{&parts_.config};
-  // It started with unapplied writes, and nothing has committed since. Peers that are up
-  // need not be a quorum: they may have lost their disks.
-  bool has_recovered_tail_ = false;
   bool has_left_ = false;
-  uint64_t backup_number_ = 0;
   std::unique_ptr<ServiceManager> manager_;
   mutable CommandRate command_rate_{EventLoop::ReadClock()};
   mutable CommandRate input_rate_{EventLoop::ReadClock()};  // In bytes.

@@ -97,7 +97,7 @@ NodeView Node::View() const {
   NodeView view;
   view.self = replica.config().self;
   view.mode = replica.config().mode;
-  view.unconfirmed_entries = UnconfirmedEntries();
+  view.unconfirmed_entries = backups_.UnconfirmedEntries();
   view.is_half_restored = replica.store().Find(kRestoreMarkerKey) != nullptr;
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;

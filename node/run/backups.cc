@@ -1,0 +1,93 @@
+#include "node/run/backups.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "core/health.h"
+#include "core/log_tail.h"
+
+namespace distdb {
+
+size_t Backups::UnconfirmedEntries() const {
+  const bool is_unsure =
+      has_recovered_tail_ || parts_.quorum->HopelessAt() != kNever;
+  return is_unsure ? CountUnapplied(parts_.replica()) : 0;
+}
+
+absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
+                                             bool with_history) {
+  if (!HasItsData(parts_.replica())) {
+    return absl::UnavailableError(
+        "this node has yet to get its data from the others; ask another one");
+  }
+  if (session == 0) {
+    // Nothing says that a client has abandoned its backup.
+    constexpr size_t kBackupsMax = 4;
+    if (backups_.size() == kBackupsMax) {
+      backups_.erase(std::min_element(
+          backups_.begin(), backups_.end(), [](const auto& a, const auto& b) {
+            return a.second.read_at < b.second.read_at;
+          }));
+    }
+    session = ++backup_number_;
+    RunningBackup& added = backups_[session];
+    if (const size_t entries = UnconfirmedEntries(); entries > 0) {
+      added.copy =
+          std::make_unique<Store>(StoreWithUnapplied(parts_.replica()));
+      parts_.narrator.Error(
+          "backup",
+          absl::StrCat("there is no quorum, so this backup includes ", entries,
+                       " log entries that are not known to be committed"));
+    }
+    added.session = std::make_unique<BackupSession>(
+        added.copy != nullptr ? added.copy.get() : &parts_.replica().store(),
+        with_history);
+    parts_.narrator.Info("backup", absl::StrCat("backup ", session, " begins"));
+  }
+  const auto backup = backups_.find(session);
+  if (backup == backups_.end()) {
+    return absl::NotFoundError(
+        absl::StrCat("backup ", session,
+                     " is not under way: too many others have begun here"));
+  }
+  backup->second.read_at = parts_.loop->now();
+  absl::StatusOr<BackupSession::Page> page =
+      backup->second.session->NextPage(parts_.replica().ExpiriesAhead());
+  if (!page.ok() || page->last) {
+    parts_.narrator.Info(
+        "backup", absl::StrCat("backup ", session,
+                               page.ok() ? " is complete" : " has failed"));
+    backups_.erase(backup);
+  }
+  if (!page.ok()) return page.status();
+  return BackupPage{.session = session,
+                    .last = page->last,
+                    .bytes = std::move(page->bytes),
+                    .cluster_id = parts_.config.cluster_id(),
+                    .node = parts_.replica().config().self};
+}
+
+void Backups::NoteLogRead() {
+  has_recovered_tail_ = CountUnapplied(parts_.replica()) > 0;
+}
+
+void Backups::NoteDelivered(const Delivery& delivery) {
+  has_recovered_tail_ = false;
+  for (auto& [number, backup] : backups_) {
+    if (backup.copy == nullptr) backup.session->OnDelivered(delivery);
+  }
+}
+
+void Backups::NoteStateTransfer() {
+  for (auto& [number, backup] : backups_) {
+    if (backup.copy == nullptr) backup.session->OnRestored();
+  }
+}
+
+}  // namespace distdb

@@ -1,0 +1,55 @@
+// Backups: the backups that clients are reading from this node, page by page.
+//
+// Without a quorum, a backup also includes the entries at the end of the log that
+// are not known to be committed, since some may have been acknowledged.
+
+#ifndef DISTDB_NODE_RUN_BACKUPS_H_
+#define DISTDB_NODE_RUN_BACKUPS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "core/effects.h"
+#include "core/store/store.h"
+#include "core/types.h"
+#include "net/resp/backend.h"
+#include "node/backup/session.h"
+#include "node/run/node_parts.h"
+
+namespace distdb {
+
+class Backups {
+ public:
+  // `parts` outlives this object.
+  explicit Backups(NodeParts* parts) : parts_(*parts) {}
+
+  // The number of such entries, or 0 if there is a quorum.
+  size_t UnconfirmedEntries() const;
+  // See Backend::Backup.
+  absl::StatusOr<BackupPage> NextPage(uint64_t session, bool with_history);
+
+  void NoteLogRead();
+  void NoteDelivered(const Delivery& delivery);
+  void NoteStateTransfer();
+
+ private:
+  struct RunningBackup {
+    std::unique_ptr<Store> copy;  // Null if it reads the live store.
+    std::unique_ptr<BackupSession> session;
+    Time read_at;
+  };
+
+  NodeParts& parts_;
+  std::map<uint64_t, RunningBackup> backups_;
+  uint64_t backup_number_ = 0;
+  // The node started with unapplied entries, and nothing has committed since.
+  // Peers that are up need not be a quorum: they may have lost their disks.
+  bool has_recovered_tail_ = false;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_RUN_BACKUPS_H_
