@@ -18,6 +18,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
 #include "core/command.h"
 #include "core/effects.h"
 #include "core/event.h"
@@ -38,6 +39,7 @@
 #include "core/transfer/server.h"
 #include "core/transfer/transfer.h"
 #include "core/types.h"
+#include "core/version.h"
 #include "net/event_loop.h"
 #include "net/http/http_server.h"
 #include "net/peer_links.h"
@@ -251,7 +253,7 @@ absl::Status Node::Run() {
     if (EventLoop::ReadClock() >= members_.tracker().relink_at())
       members_.Relink();
     if (signals_->TakeReload()) Reload();
-    if (signals_->stops() > 0 && !drains_since_.has_value()) BeginDrain();
+    if (signals_->stops() > 0 && !parts_.drains_since.has_value()) BeginDrain();
     if (etcd_ != nullptr) etcd_->Tick();
     PassWrites();
     parts_.care->Turn();
@@ -261,7 +263,7 @@ absl::Status Node::Run() {
     TellLeader();
     FollowMembers();
     AnswerRefused();
-    if (drains_since_.has_value() ||
+    if (parts_.drains_since.has_value() ||
         EventLoop::ReadClock() >= parts_.mail.ReleasesAt()) {
       parts_.mail.Release();
     }
@@ -360,7 +362,7 @@ void Node::SendEtcdClientsAway(absl::string_view why) {
 }
 
 void Node::BeginDrain() {
-  drains_since_ = parts_.loop->now();
+  parts_.drains_since = parts_.loop->now();
   clients_->StopAccepting();
   SendEtcdClientsAway("this node is shutting down: ask another one");
   manager_->Stopping("answering what is in flight");
@@ -370,15 +372,15 @@ void Node::BeginDrain() {
 }
 
 Time Node::DrainedBy() const {
-  if (!drains_since_.has_value()) return kNever;
+  if (!parts_.drains_since.has_value()) return kNever;
   // Where a whole cluster is told to stop, nobody is left to answer with.
   const Time hopeless = std::max(parts_.quorum->HopelessAt(),
-                                 *drains_since_ + QuorumGate::kPatience);
-  return std::min(hopeless, *drains_since_ + kDrainMax);
+                                 *parts_.drains_since + QuorumGate::kPatience);
+  return std::min(hopeless, *parts_.drains_since + kDrainMax);
 }
 
 bool Node::IsDrained() const {
-  if (!drains_since_.has_value()) return false;
+  if (!parts_.drains_since.has_value()) return false;
   const bool is_idle =
       clients_->IsIdle() &&
       (http_ == nullptr || (etcd_->service().IsIdle() && http_->IsIdle() &&
@@ -544,7 +546,7 @@ void Node::Submit(Request asked) {
     return Refuse(client, request,
                   absl::UnavailableError("this node is starting; ask another"));
   }
-  if (drains_since_.has_value()) {
+  if (parts_.drains_since.has_value()) {
     return Refuse(
         client, request,
         absl::UnavailableError(
@@ -609,14 +611,16 @@ size_t Node::KeyCount() const {
 }
 
 std::string Node::Info(const std::string& section) const {
-  return InfoText(View(), section);
+  return InfoText(reporter_.View(), section);
 }
 
-std::string Node::Nodes() const { return NodesText(View()); }
+std::string Node::Nodes() const { return NodesText(reporter_.View()); }
 
-std::string Node::Status() const { return StatusText(View()); }
+std::string Node::Status() const { return StatusText(reporter_.View()); }
 
-std::string Node::StatusJson() const { return distdb::StatusJson(View()); }
+std::string Node::StatusJson() const {
+  return distdb::StatusJson(reporter_.View());
+}
 
 void Node::Send(const Envelope& envelope) {
   parts_.narrator.Sent(envelope);
@@ -701,6 +705,18 @@ void Node::FollowMembers() {
   const std::string what = "this node is a member no more: ask another one";
   parts_.narrator.Info("leaving", what);
   SendEtcdClientsAway(what);
+}
+
+Vitals Node::OwnVitals() const {
+  return {.disk_is_full = parts_.driver->disk_is_full(),
+          .disk_hangs = parts_.disk->hangs(),
+          .disk_is_nearly_full = parts_.disk->is_nearly_full(),
+          .wall_now = WallTime(absl::GetCurrentTimeNanos()),
+          .release = Release(),
+          .memory_max = parts_.memory->max(),
+          .memory_used = parts_.memory->used(),
+          .http_url = http_url_,
+          .states = parts_.replica().Marks()};
 }
 
 }  // namespace distdb

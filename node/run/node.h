@@ -78,6 +78,7 @@
 #include "node/run/observer_mail.h"
 #include "node/run/ports.h"
 #include "node/run/quorum_gate.h"
+#include "node/run/reporter.h"
 #include "node/run/signal_watch.h"
 #include "node/run/status_text.h"
 #include "node/run/write_gate.h"
@@ -125,8 +126,6 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   std::string Greeting() const;
   // To the log: where it answers HTTP. Once.
   void TellHttp();
-  NodeView View() const;
-  NodeView ViewWhileLoading() const;
   // Says in the log, and to the process that has asked for it, what it has refused.
   void Reload();
   absl::Status LoadAgain();
@@ -210,6 +209,7 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   NodeParts parts_;
   MemberLinks members_{&parts_};
   Backups backups_{&parts_};
+  Reporter reporter_{parts_, members_, backups_};
   std::unique_ptr<SignalWatch> signals_;
   WriteGate gate_;
   std::unique_ptr<RespServer> clients_;
@@ -223,10 +223,6 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   MemberUrls urls_{&parts_.config};
   bool has_left_ = false;
   std::unique_ptr<ServiceManager> manager_;
-  mutable CommandRate command_rate_{EventLoop::ReadClock()};
-  mutable CommandRate input_rate_{EventLoop::ReadClock()};  // In bytes.
-  mutable CommandRate output_rate_{EventLoop::ReadClock()};
-  std::optional<Time> drains_since_;
   std::optional<Leadership> leadership_;  // As it was told.
   struct Awaited {
     std::function<bool()> holds;

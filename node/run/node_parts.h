@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -74,6 +75,7 @@ struct NodeParts {
   const NodeConfig& config = options.config;
   Narrator narrator;
   const Time started = EventLoop::ReadClock();
+  std::optional<Time> drains_since;  // Set once it was told to stop.
   OwnAddresses own;
   Sha256Digester digester;
   std::unique_ptr<KeySigner> signer;  // Null if the members have no keys.

@@ -162,6 +162,7 @@ absl::Status Node::OpenServer() {
       RespServer::Create(std::move(server), parts_.loop.get(), this);
   if (!clients.ok()) return clients.status();
   clients_ = *std::move(clients);
+  reporter_.SetRedis(clients_.get());
   return absl::OkStatus();
 }
 
@@ -190,7 +191,7 @@ std::function<void(absl::string_view)> Node::ClientLog() {
 }
 
 EtcdStatus Node::StatusForEtcd() const {
-  const NodeView view = View();
+  const NodeView view = reporter_.View();
   EtcdStatus status{.log_bytes = view.log_bytes};
   if (const auto full = parts_.memory->Alarm())
     status.full_member = full->value() + 1;
@@ -267,6 +268,7 @@ absl::Status Node::OpenHttp() {
       ToString(Endpoint{is_at_all && !peers.empty() ? peers : address.host,
                         address.port}));
   etcd_ = std::make_unique<EtcdApi>(EtcdOptions(IsLoopback(address.host)));
+  reporter_.SetEtcd(etcd_.get());
   etcd_json_ = std::make_unique<EtcdGateway>(etcd_.get());
   etcd_grpc_ =
       std::make_unique<EtcdGrpc>(etcd_.get(), parts_.loop.get(),
@@ -286,7 +288,7 @@ absl::Status Node::OpenHttp() {
                             .body = history_->Json(EventLoop::ReadClock())};
         }
         const auto etcd = EtcdGateway::AnswerGet(request.path);
-        return etcd.has_value() ? *etcd : AnswerHttp(request, View());
+        return etcd.has_value() ? *etcd : AnswerHttp(request, reporter_.View());
       },
       etcd_json_.get(), parts_.options.client_tls,
       [this, log = ClientLog()](std::unique_ptr<Stream> connection) {

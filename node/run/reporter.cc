@@ -1,34 +1,30 @@
-// What a node knows of itself and the others, for who asks it: Node::View.
+#include "node/run/reporter.h"
 
 #include <algorithm>
+#include <bit>
+#include <cstddef>
 #include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/time/clock.h"
+#include "core/config.h"
 #include "core/fault.h"
 #include "core/health.h"
+#include "core/members.h"
 #include "core/modes.h"
-#include "core/node_set.h"
 #include "core/replica.h"
 #include "core/replica/expiry_wait.h"
-#include "core/transfer/scrub.h"
-#include "core/transfer/tombstone_horizon.h"
-#include "core/transfer/transfer.h"
-#include "core/types.h"
+#include "core/service/health.h"
+#include "core/store/store.h"
+#include "core/streams.h"
 #include "core/version.h"
-#include "net/codec/vitals.h"
-#include "net/discovery/address_record.h"
 #include "net/event_loop.h"
-#include "net/peer_links.h"
+#include "net/peer_stats.h"
 #include "net/resp/restore_command.h"
-#include "net/resp/server.h"
-#include "net/socket.h"
+#include "net/tls/client_port.h"
+#include "net/tls/keys.h"
 #include "node/config/config.h"
-#include "node/run/finder.h"
-#include "node/run/membership.h"
-#include "node/run/node.h"
-#include "node/run/status_text.h"
 
 namespace distdb {
 namespace {
@@ -51,19 +47,7 @@ std::string ClientAddressOf(const NodeConfig& config, NodeId node) {
 
 }  // namespace
 
-Vitals Node::OwnVitals() const {
-  return {.disk_is_full = parts_.driver->disk_is_full(),
-          .disk_hangs = parts_.disk->hangs(),
-          .disk_is_nearly_full = parts_.disk->is_nearly_full(),
-          .wall_now = WallTime(absl::GetCurrentTimeNanos()),
-          .release = Release(),
-          .memory_max = parts_.memory->max(),
-          .memory_used = parts_.memory->used(),
-          .http_url = http_url_,
-          .states = parts_.replica().Marks()};
-}
-
-NodeView Node::ViewWhileLoading() const {
+NodeView Reporter::ViewWhileLoading() const {
   NodeView view;
   view.loading = parts_.progress.Percent();
   view.self = NodeId(parts_.config.node_id() - 1);
@@ -90,8 +74,8 @@ NodeView Node::ViewWhileLoading() const {
   return view;
 }
 
-NodeView Node::View() const {
-  if (IsLoading()) return ViewWhileLoading();
+NodeView Reporter::View() const {
+  if (parts_.IsLoading()) return ViewWhileLoading();
   const Replica& replica = parts_.replica();
   const Time now = EventLoop::ReadClock();
   NodeView view;
@@ -102,7 +86,7 @@ NodeView Node::View() const {
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
   view.uptime = now - parts_.started;
-  view.is_draining = drains_since_.has_value();
+  view.is_draining = parts_.drains_since.has_value();
   const Store::KeyCounts keys = replica.store().CountKeys();
   view.keys = keys.all;
   view.keys_expiring = keys.expiring;
@@ -115,7 +99,7 @@ NodeView Node::View() const {
   view.expiry_waits_for =
       ExpiryWaitsFor(replica.config(), replica.store(), replica.replicator());
   view.keys_corrected = replica.scrub().corrected();
-  view.expiries_ahead = ExpiriesAhead();
+  view.expiries_ahead = replica.ExpiriesAhead();
   view.filling = replica.transfer().progress();
   view.log_bytes = parts_.driver->log().bytes();
   view.log_segments = parts_.driver->log().segments();
@@ -159,7 +143,13 @@ NodeView Node::View() const {
     view.is_joining =
         !members_.tracker().is_leaving() && members_.tracker().IsJoining();
   }
-  const distdb::Members* const listed = replica.replicator().AppliedMembers();
+  AddMembers(health.lacking, now, view);
+  return view;
+}
+
+void Reporter::AddMembers(NodeSet lacking, Time now, NodeView& view) const {
+  const Replica& replica = parts_.replica();
+  const Members* const listed = replica.replicator().AppliedMembers();
   const NodeSet members = replica.Members();
   // Numbers behind the last one say nothing.
   const auto numbers = static_cast<size_t>(std::bit_width(members.bits()));
@@ -175,7 +165,7 @@ NodeView Node::View() const {
                                 ? ToString(record->client_address)
                                 : ClientAddressOf(parts_.config, node);
     member.self = member.id == view.self;
-    member.is_filling = health.lacking.Contains(member.id);
+    member.is_filling = lacking.Contains(member.id);
     if (member.self) {
       member.disk_is_full = parts_.driver->disk_is_full();
       member.disk_hangs = parts_.disk->hangs();
@@ -213,7 +203,6 @@ NodeView Node::View() const {
     }
     view.members.push_back(std::move(member));
   }
-  return view;
 }
 
 }  // namespace distdb
