@@ -242,10 +242,9 @@ absl::Status Node::Run() {
   TellCertificate();
   while (status.ok() && !IsDrained()) {
     const Time deadline = std::min(
-        {parts_.driver->NextDeadline(), gate_.OpensAt(HasWritesUnderWay()),
-         parts_.quorum->RefusesAt(), parts_.care->NextDeadline(),
-         parts_.disk->NextDeadline(), parts_.mail.ReleasesAt(),
-         members_.tracker().relink_at(), DrainedBy(),
+        {parts_.driver->NextDeadline(), backend_.NextDeadline(),
+         parts_.care->NextDeadline(), parts_.disk->NextDeadline(),
+         parts_.mail.ReleasesAt(), members_.tracker().relink_at(), DrainedBy(),
          etcd_ == nullptr ? kNever : etcd_->NextDeadline()});
     // What is due now is found by one comparison; kNever must not overflow.
     const Time now = EventLoop::ReadClock();
@@ -255,7 +254,7 @@ absl::Status Node::Run() {
     if (signals_->TakeReload()) Reload();
     if (signals_->stops() > 0 && !parts_.drains_since.has_value()) BeginDrain();
     if (etcd_ != nullptr) etcd_->Tick();
-    PassWrites();
+    backend_.PassWrites();
     parts_.care->Turn();
     parts_.disk->Turn();
     parts_.memory->Turn();
@@ -302,26 +301,6 @@ absl::Status Node::Run() {
   }
   parts_.narrator.Info("closed", "closed");
   return absl::OkStatus();
-}
-
-bool Node::HasWritesUnderWay() const {
-  return parts_.replica().Memory().waiting_writes > 0;
-}
-
-void Node::PassWrites() {
-  const Time now = parts_.loop->now();
-  parts_.quorum->SetNeeded(NodesNeeded(parts_.replica(), parts_.links->Up()),
-                           parts_.replica().Voters().size());
-  for (Request& request : gate_.Open(now, HasWritesUnderWay())) {
-    parts_.quorum->Add(std::move(request), now);
-  }
-  for (Request& request : parts_.quorum->TakePassing()) {
-    parts_.driver->Handle(std::move(request));
-  }
-  for (const Request& request : parts_.quorum->TakeRefused(now)) {
-    Refuse(request.client, request.request,
-           parts_.quorum->Refusal(request.command));
-  }
 }
 
 void Node::TellLeader() {
@@ -389,16 +368,8 @@ bool Node::IsDrained() const {
          EventLoop::ReadClock() >= DrainedBy();
 }
 
-void Node::Refuse(ClientId client, RequestId request, absl::Status why) {
-  Reply reply;
-  reply.client = client;
-  reply.request = request;
-  reply.status = std::move(why);
-  refused_.push_back(std::move(reply));
-}
-
 void Node::AnswerRefused() {
-  for (Reply& reply : std::exchange(refused_, {})) Answer(std::move(reply));
+  for (Reply& reply : backend_.TakeRefused()) Answer(std::move(reply));
 }
 
 void Node::Reload() {
@@ -534,94 +505,6 @@ void Node::OnLinkReport(const LinkReport& report) {
       "link", what, {{"problem", problem}, {"peer", NumberOf(*report.peer)}});
 }
 
-void Node::Execute(ClientId client, RequestId request, Command command) {
-  Submit({client, request, std::move(command)});
-}
-
-void Node::Submit(Request asked) {
-  const ClientId client = asked.client;
-  const RequestId request = asked.request;
-  Command& command = asked.command;
-  if (IsLoading()) {
-    return Refuse(client, request,
-                  absl::UnavailableError("this node is starting; ask another"));
-  }
-  if (parts_.drains_since.has_value()) {
-    return Refuse(
-        client, request,
-        absl::UnavailableError(
-            "this node is shutting down, nothing was done; ask another"));
-  }
-  if (members_.tracker().is_leaving()) {
-    return Refuse(client, request,
-                  absl::UnavailableError("this node is a member no more, "
-                                         "nothing was done; ask another"));
-  }
-  ToLogTime(ExpiriesAhead(), command);
-  const bool writes = IsWrite(command);
-  if (writes && parts_.links->StandsAside()) {
-    return Refuse(
-        client, request,
-        absl::UnavailableError(
-            "another process is this node in the cluster, nothing was "
-            "done; this node's log says more"));
-  }
-  const bool restores = writes && !service::Service::Owns(client) &&
-                        IsOfRestore(command, *store());
-  if (restores && !parts_.config.has_request_timeout_ms())
-    asked.timeout = kRestoreTimeout;
-  if (writes && !parts_.memory->Admits(command, restores)) {
-    return Refuse(client, request, OutOfMemory());
-  }
-  if (writes &&
-      (asked.timeout > 0 ? parts_.disk->is_lost() : parts_.disk->hangs())) {
-    return Refuse(client, request,
-                  absl::UnavailableError("the disk of this node does not "
-                                         "answer, nothing was done; ask "
-                                         "another node"));
-  }
-  if (writes) {
-    parts_.memory->NoteTaken(asked);
-    return gate_.Add(std::move(asked), parts_.loop->now());
-  }
-  if (parts_.quorum->HopelessAt() != kNever && IsForALeader(asked.command)) {
-    return parts_.quorum->Add(std::move(asked), parts_.loop->now());
-  }
-  parts_.driver->Handle(std::move(asked));
-}
-
-bool Node::IsForALeader(const Command& read) const {
-  if (!parts_.replica().replicator().Leads().has_value()) return false;
-  return !IsStaleRead(read);
-}
-
-bool Node::MayTransact() const {
-  return (RowOf(static_cast<Mode>(parts_.config.mode())).commands &
-          kMayTransact) != 0;
-}
-
-Duration Node::ClockCorrection() const {
-  if (IsLoading()) return 0;
-  const Clocks& clocks = parts_.replica().clocks();
-  return clocks.Now() - clocks.Own();
-}
-
-size_t Node::KeyCount() const {
-  return IsLoading() ? 0 : parts_.replica().store().CountKeys().all;
-}
-
-std::string Node::Info(const std::string& section) const {
-  return InfoText(reporter_.View(), section);
-}
-
-std::string Node::Nodes() const { return NodesText(reporter_.View()); }
-
-std::string Node::Status() const { return StatusText(reporter_.View()); }
-
-std::string Node::StatusJson() const {
-  return distdb::StatusJson(reporter_.View());
-}
-
 void Node::Send(const Envelope& envelope) {
   parts_.narrator.Sent(envelope);
   if (parts_.options.lie == nullptr) {
@@ -691,7 +574,7 @@ void Node::StartSync() {
 
 void Node::Answer(Reply reply) {
   if (parts_.memory != nullptr) parts_.memory->NoteAnswered(reply);
-  ToWallTime(ExpiriesAhead(), reply);
+  ToWallTime(backend_.ExpiriesAhead(), reply);
   if (service::Service::Owns(reply.client))
     return etcd_->service().OnReply(std::move(reply));
   clients_->OnReply(std::move(reply));

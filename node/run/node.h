@@ -61,6 +61,7 @@
 #include "node/etcd/grpc.h"
 #include "node/log/sync_thread.h"
 #include "node/run/backups.h"
+#include "node/run/client_backend.h"
 #include "node/run/clock_watch.h"
 #include "node/run/command_rate.h"
 #include "node/run/disk_watch.h"
@@ -87,7 +88,7 @@
 
 namespace distdb {
 
-class Node : private PeerObserver, private Backend, private DriverHost {
+class Node : private PeerObserver, private DriverHost {
  public:
   // Opens ports and log. Errors are one line that says what is in the way and
   // the mend: AlreadyExists for a port in use, and those of LockDirectory and
@@ -111,18 +112,11 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   absl::Status OpenLinks();
   absl::Status OpenServer();
   absl::Status OpenHttp();
-  // Whether there may be a history (core/store/history.h): each member has been up since this
-  // node started, and is of a release that reads it.
-  bool AllKnowHistory() const;
   Tokens::Keys TokenKeys() const;
   EtcdApi::Options EtcdOptions(bool is_on_loopback);
   EtcdStatus StatusForEtcd() const;
   // Logs what clients cause, at most once in 10 s.
   std::function<void(absl::string_view)> ClientLog();
-  // Execute, for a request that may have a timeout of its own.
-  void Submit(Request asked);
-  // Whether a leader is known, a quorum is connected, and the disk responds.
-  bool CanMakeProgress() const;
   std::string Greeting() const;
   // To the log: where it answers HTTP. Once.
   void TellHttp();
@@ -133,10 +127,6 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   void TellCertificate();
   // To the log, where others than users may read and write.
   void TellWhoMayEnter(bool has_users);
-  // Whether a client waits for a write that the replica has been given.
-  bool HasWritesUnderWay() const;
-  // To the replica, whatever has waited long enough, while enough nodes are up.
-  void PassWrites();
   void BeginDrain();
   // To the log, where another one leads.
   void TellLeader();
@@ -149,12 +139,7 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   // When it ends at the latest; kNever: it does not drain.
   Time DrainedBy() const;
   bool IsDrained() const;
-  // Nothing was done for it; told at the end of the turn.
-  void Refuse(ClientId client, RequestId request, absl::Status why);
   void AnswerRefused();
-
-  // A read of a mode with a leader, which has to be asked.
-  bool IsForALeader(const Command& read) const;
 
   // PeerObserver.
   void OnPeerUp(NodeId peer) override;
@@ -166,35 +151,6 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   void OnVitals(NodeId peer, const Vitals& vitals) override;
   void OnRecords(NodeId from, std::vector<std::string> records) override;
   void OnLinkReport(const LinkReport& report) override;
-
-  // Backend.
-  void Execute(ClientId client, RequestId request, Command command) override;
-  bool MayTransact() const override;
-  uint64_t MemoryMax() const override { return parts_.config.memory_max(); }
-  Duration ClockCorrection() const override;
-  bool IsLoading() const override { return parts_.driver == nullptr; }
-  size_t KeyCount() const override;
-  std::string Info(const std::string& section) const override;
-  std::string Nodes() const override;
-  std::string Status() const override;
-  std::string StatusJson() const override;
-  absl::StatusOr<BackupPage> Backup(uint64_t session,
-                                    bool with_history) override {
-    return backups_.NextPage(session, with_history);
-  }
-  absl::StatusOr<std::string> ChangeMembers(
-      const std::vector<std::string>& words) override {
-    return members_.HandleCommand(words);
-  }
-  bool MayKeepHistory() const override;
-  Arrivals* arrivals() override { return &parts_.arrivals; }
-  const Store* store() const override { return &parts_.replica().store(); }
-  int64_t LogTime() const override {
-    return IsLoading() ? 0 : parts_.replica().LogTime() - ExpiriesAhead();
-  }
-  int64_t ExpiriesAhead() const override {
-    return IsLoading() ? 0 : parts_.replica().ExpiriesAhead();
-  }
 
   // DriverHost.
   void Send(const Envelope& envelope) override;
@@ -210,8 +166,8 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   MemberLinks members_{&parts_};
   Backups backups_{&parts_};
   Reporter reporter_{parts_, members_, backups_};
+  ClientBackend backend_{&parts_, &members_, &backups_, reporter_};
   std::unique_ptr<SignalWatch> signals_;
-  WriteGate gate_;
   std::unique_ptr<RespServer> clients_;
   std::unique_ptr<EtcdApi> etcd_;  // Null with the next ones.
   std::unique_ptr<EtcdGateway> etcd_json_;
@@ -236,7 +192,6 @@ class Node : private PeerObserver, private Backend, private DriverHost {
   TimerId certificate_timer_;
   std::string http_told_;  // What is yet to be told of it.
   std::string http_url_;   // Where others reach it; empty: nowhere.
-  std::vector<Reply> refused_;
 };
 
 }  // namespace distdb

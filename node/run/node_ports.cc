@@ -112,27 +112,6 @@ absl::Status Node::OpenLinks() {
   return absl::OkStatus();
 }
 
-bool Node::MayKeepHistory() const {
-  if (IsLoading() || !MayTransact()) return false;
-  return HistoryIsSupported(parts_.replica()) || AllKnowHistory();
-}
-
-bool Node::AllKnowHistory() const {
-  const Replica& replica = parts_.replica();
-  for (const NodeId node : replica.Members().Without(replica.config().self)) {
-    if (!parts_.links->Stats(node).knows_history) return false;
-  }
-  return true;
-}
-
-bool Node::CanMakeProgress() const {
-  // In mode ordered an isolated node stays in its view, and so keeps its leader.
-  const std::optional<Leadership> leads = LeadershipOf(parts_.replica());
-  return leads.has_value() && leads->leader.has_value() &&
-         parts_.quorum->HopelessAt() == kNever && !parts_.disk->is_lost() &&
-         !absl::IsUnavailable(parts_.replica().replicator().Admission());
-}
-
 absl::Status Node::OpenServer() {
   absl::StatusOr<UniqueFd> listener = OpenClientPort(parts_.config, parts_.own);
   if (!listener.ok()) return listener.status();
@@ -159,7 +138,7 @@ absl::Status Node::OpenServer() {
     parts_.narrator.Info("clients", what);
   };
   absl::StatusOr<std::unique_ptr<RespServer>> clients =
-      RespServer::Create(std::move(server), parts_.loop.get(), this);
+      RespServer::Create(std::move(server), parts_.loop.get(), &backend_);
   if (!clients.ok()) return clients.status();
   clients_ = *std::move(clients);
   reporter_.SetRedis(clients_.get());
@@ -225,22 +204,22 @@ EtcdApi::Options Node::EtcdOptions(bool is_on_loopback) {
                       parts_.config.watch_progress_interval_ms() * kMillisecond,
                   .honours_deadlines = !parts_.config.has_request_timeout_ms(),
                   .queued_bytes_max = RequestMemory(parts_.config)},
-      .admin = {.backend = this, .member = parts_.config.node_id()}};
+      .admin = {.backend = &backend_, .member = parts_.config.node_id()}};
   etcd.admin.status = [this] { return StatusForEtcd(); };
   etcd.admin.disarm = [this] { parts_.memory->Disarm(); };
   etcd.admin.await = std::bind_front(&Node::Await, this);
-  etcd.submit = std::bind_front(&Node::Submit, this);
+  etcd.submit = std::bind_front(&ClientBackend::Submit, &backend_);
   etcd.term = [this] {
     const auto leads = parts_.replica().replicator().Leads();
     return leads.has_value() ? leads->term : 0;
   };
   etcd.first_format = parts_.config.first_entry_format();
   etcd.format = [this] { return parts_.replica().EntryFormat(); };
-  etcd.has_leader = [this] { return CanMakeProgress(); };
+  etcd.has_leader = [this] { return backend_.CanMakeProgress(); };
   etcd.has_data = [this] { return HasItsData(parts_.replica()); };
   etcd.has_room = [this] {
     return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes() <=
-           MemoryMax() / 4;
+           backend_.MemoryMax() / 4;
   };
   etcd.log = ClientLog();
   return etcd;
@@ -277,7 +256,7 @@ absl::Status Node::OpenHttp() {
     uint64_t requests = 0;
     for (const auto& [method, count] : etcd_->Requests()) requests += count;
     return History::SampleOf(
-        IsLoading() ? DriverStats() : parts_.driver->stats(),
+        backend_.IsLoading() ? DriverStats() : parts_.driver->stats(),
         clients_->Stats().commands, requests);
   });
   absl::StatusOr<std::unique_ptr<HttpServer>> http = HttpServer::Create(

@@ -1,0 +1,166 @@
+#include "node/run/client_backend.h"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "core/config.h"
+#include "core/health.h"
+#include "core/modes.h"
+#include "core/replica.h"
+#include "core/replicator.h"
+#include "core/service/command_bytes.h"
+#include "core/service/out_of_memory.h"
+#include "core/service/service.h"
+#include "core/store/clocks.h"
+#include "net/resp/restore_command.h"
+#include "node/run/expiry_times.h"
+#include "node/run/http_answers.h"
+#include "node/run/status_text.h"
+
+namespace distdb {
+
+void ClientBackend::Execute(ClientId client, RequestId request,
+                            Command command) {
+  Submit({client, request, std::move(command)});
+}
+
+void ClientBackend::Submit(Request asked) {
+  const ClientId client = asked.client;
+  const RequestId request = asked.request;
+  Command& command = asked.command;
+  if (IsLoading()) {
+    return Refuse(client, request,
+                  absl::UnavailableError("this node is starting; ask another"));
+  }
+  if (parts_.drains_since.has_value()) {
+    return Refuse(
+        client, request,
+        absl::UnavailableError(
+            "this node is shutting down, nothing was done; ask another"));
+  }
+  if (members_.tracker().is_leaving()) {
+    return Refuse(client, request,
+                  absl::UnavailableError("this node is a member no more, "
+                                         "nothing was done; ask another"));
+  }
+  ToLogTime(ExpiriesAhead(), command);
+  const bool writes = IsWrite(command);
+  if (writes && parts_.links->StandsAside()) {
+    return Refuse(
+        client, request,
+        absl::UnavailableError(
+            "another process is this node in the cluster, nothing was "
+            "done; this node's log says more"));
+  }
+  const bool restores = writes && !service::Service::Owns(client) &&
+                        IsOfRestore(command, *store());
+  if (restores && !parts_.config.has_request_timeout_ms())
+    asked.timeout = kRestoreTimeout;
+  if (writes && !parts_.memory->Admits(command, restores)) {
+    return Refuse(client, request, OutOfMemory());
+  }
+  if (writes &&
+      (asked.timeout > 0 ? parts_.disk->is_lost() : parts_.disk->hangs())) {
+    return Refuse(client, request,
+                  absl::UnavailableError("the disk of this node does not "
+                                         "answer, nothing was done; ask "
+                                         "another node"));
+  }
+  if (writes) {
+    parts_.memory->NoteTaken(asked);
+    return gate_.Add(std::move(asked), parts_.loop->now());
+  }
+  if (parts_.quorum->HopelessAt() != kNever && IsForALeader(asked.command)) {
+    return parts_.quorum->Add(std::move(asked), parts_.loop->now());
+  }
+  parts_.driver->Handle(std::move(asked));
+}
+
+bool ClientBackend::IsForALeader(const Command& read) const {
+  if (!parts_.replica().replicator().Leads().has_value()) return false;
+  return !IsStaleRead(read);
+}
+
+void ClientBackend::Refuse(ClientId client, RequestId request,
+                           absl::Status why) {
+  Reply reply;
+  reply.client = client;
+  reply.request = request;
+  reply.status = std::move(why);
+  refused_.push_back(std::move(reply));
+}
+
+bool ClientBackend::HasWritesUnderWay() const {
+  return parts_.replica().Memory().waiting_writes > 0;
+}
+
+void ClientBackend::PassWrites() {
+  const Time now = parts_.loop->now();
+  parts_.quorum->SetNeeded(NodesNeeded(parts_.replica(), parts_.links->Up()),
+                           parts_.replica().Voters().size());
+  for (Request& request : gate_.Open(now, HasWritesUnderWay())) {
+    parts_.quorum->Add(std::move(request), now);
+  }
+  for (Request& request : parts_.quorum->TakePassing()) {
+    parts_.driver->Handle(std::move(request));
+  }
+  for (const Request& request : parts_.quorum->TakeRefused(now)) {
+    Refuse(request.client, request.request,
+           parts_.quorum->Refusal(request.command));
+  }
+}
+
+bool ClientBackend::CanMakeProgress() const {
+  // In mode ordered an isolated node stays in its view, and so keeps its leader.
+  const std::optional<Leadership> leads = LeadershipOf(parts_.replica());
+  return leads.has_value() && leads->leader.has_value() &&
+         parts_.quorum->HopelessAt() == kNever && !parts_.disk->is_lost() &&
+         !absl::IsUnavailable(parts_.replica().replicator().Admission());
+}
+
+bool ClientBackend::MayTransact() const {
+  return (RowOf(static_cast<Mode>(parts_.config.mode())).commands &
+          kMayTransact) != 0;
+}
+
+bool ClientBackend::MayKeepHistory() const {
+  if (IsLoading() || !MayTransact()) return false;
+  return HistoryIsSupported(parts_.replica()) || AllKnowHistory();
+}
+
+bool ClientBackend::AllKnowHistory() const {
+  const Replica& replica = parts_.replica();
+  for (const NodeId node : replica.Members().Without(replica.config().self)) {
+    if (!parts_.links->Stats(node).knows_history) return false;
+  }
+  return true;
+}
+
+Duration ClientBackend::ClockCorrection() const {
+  if (IsLoading()) return 0;
+  const Clocks& clocks = parts_.replica().clocks();
+  return clocks.Now() - clocks.Own();
+}
+
+size_t ClientBackend::KeyCount() const {
+  return IsLoading() ? 0 : parts_.replica().store().CountKeys().all;
+}
+
+std::string ClientBackend::Info(const std::string& section) const {
+  return InfoText(reporter_.View(), section);
+}
+
+std::string ClientBackend::Nodes() const { return NodesText(reporter_.View()); }
+
+std::string ClientBackend::Status() const {
+  return StatusText(reporter_.View());
+}
+
+std::string ClientBackend::StatusJson() const {
+  return distdb::StatusJson(reporter_.View());
+}
+
+}  // namespace distdb
