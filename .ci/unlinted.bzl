@@ -371,7 +371,7 @@ UNLINTED = [
     "node/run/finder.h",
     "node/run/node.cc",
     "node/run/node.h",
-    "node/run/node_ports.cc",
+    "node/run/http_port.cc",
     "node/run/ports.cc",
     "node/run/ports.h",
     "node/run/signal_watch.cc",

@@ -1,9 +1,9 @@
 #include "node/run/node.h"
 
-#include <signal.h>
-
 #include <algorithm>
 #include <chrono>
+#include <csignal>
+#include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
@@ -19,52 +19,42 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
-#include "core/command.h"
-#include "core/effects.h"
+#include "core/config.h"
 #include "core/event.h"
-#include "core/fault.h"
 #include "core/health.h"
-#include "core/log/directory.h"
 #include "core/log/log_format.h"
 #include "core/log/recovered_payloads.h"
 #include "core/log/segmented_log.h"
-#include "core/log_tail.h"
 #include "core/modes.h"
 #include "core/node_set.h"
 #include "core/replica.h"
-#include "core/replica/expiry_wait.h"
-#include "core/service/command_bytes.h"
-#include "core/service/out_of_memory.h"
-#include "core/transfer/scrub.h"
-#include "core/transfer/server.h"
-#include "core/transfer/transfer.h"
-#include "core/types.h"
+#include "core/service/service.h"
 #include "core/version.h"
-#include "net/event_loop.h"
-#include "net/http/http_server.h"
-#include "net/peer_links.h"
-#include "net/resp/restore_command.h"
-#include "net/resp/server.h"
+#include "net/peer_links_options.h"
 #include "net/resp/subscriptions.h"
+#include "net/tls/client_port.h"
+#include "net/tls/key_signer.h"
+#include "net/tls/keys.h"
+#include "net/unique_fd.h"
 #include "node/config/config.h"
-#include "node/config/memory_limit.h"
-#include "node/etcd/api.h"
 #include "node/log/directory.h"
-#include "node/run/clock_watch.h"
+#include "node/log/sync_thread.h"
+#include "node/run/client_notices.h"
 #include "node/run/disk_watch.h"
-#include "node/run/driver.h"
 #include "node/run/expiry_times.h"
+#include "node/run/file_recorder.h"
 #include "node/run/finder.h"
-#include "node/run/http_answers.h"
 #include "node/run/key_events.h"
 #include "node/run/last_leader.h"
+#include "node/run/log_care.h"
 #include "node/run/long_start.h"
+#include "node/run/memory_care.h"
+#include "node/run/port_options.h"
+#include "node/run/ports.h"
 #include "node/run/quorum_gate.h"
-#include "node/run/signal_watch.h"
 #include "node/run/status_text.h"
 #include "node/tell/datagram.h"
 #include "node/tell/narrator.h"
-#include "node/tell/service_manager.h"
 
 namespace distdb {
 namespace {
@@ -83,6 +73,7 @@ constexpr Duration kDrainMax = 5 * kSecond;
 
 // While it reads its log for long, it says so often how far it is.
 constexpr Duration kNextWord = 10 * kSecond;
+constexpr Duration kDay = 24 * 3600 * kSecond;
 
 // What a start has to read.
 uint64_t LogFilesBytes(const Directory& directory) {
@@ -130,7 +121,7 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Create(NodeOptions options) {
   if (!status.ok()) return status;
   status = node->OpenLinks();
   if (!status.ok()) return status;
-  node->TellHttp();
+  if (node->http_ != nullptr) node->http_->LogAddress();
   node->parts_.quorum = std::make_unique<QuorumGate>(
       node->parts_.replica().config(), EventLoop::ReadClock());
   node->parts_.narrator.Info("serving", node->Greeting());
@@ -201,7 +192,7 @@ void Node::TurnWhileLoading(Time& tell_at) {
   const Time now = EventLoop::ReadClock();
   if (now >= tell_at) {
     tell_at = now + kNextWord;
-    TellHttp();
+    if (http_ != nullptr) http_->LogAddress();
     const std::string what = Loading(parts_.progress.Percent());
     parts_.narrator.Info("starting", what);
     manager_->Starting(what);
@@ -233,6 +224,78 @@ absl::Status Node::BeginRecording() {
   parts_.narrator.Info(
       "recording", absl::StrCat("recording to ", parts_.config.record_file()));
   return absl::OkStatus();
+}
+
+absl::Status Node::OpenLinks() {
+  // Not earlier: others would wait there for an answer.
+  absl::StatusOr<UniqueFd> listener = OpenPeerPort(parts_.config, parts_.own);
+  if (!listener.ok()) return listener.status();
+  PeerLinksOptions options = PeerPortOptions(parts_);
+  options.listener = *std::move(listener);
+  absl::StatusOr<std::unique_ptr<PeerLinks>> links =
+      PeerLinks::Create(std::move(options), parts_.loop.get(), this);
+  if (!links.ok()) return links.status();
+  parts_.links = *std::move(links);
+  if (parts_.options.keys == nullptr) return absl::OkStatus();
+  absl::StatusOr<std::unique_ptr<Finder>> finder =
+      Finder::Create(parts_.config, parts_.own, parts_.options.keys,
+                     parts_.loop.get(), parts_.links.get(), &parts_.narrator);
+  if (!finder.ok()) return finder.status();
+  parts_.finder = *std::move(finder);
+  return absl::OkStatus();
+}
+
+absl::Status Node::OpenServer() {
+  absl::StatusOr<UniqueFd> listener = OpenClientPort(parts_.config, parts_.own);
+  if (!listener.ok()) return listener.status();
+  RespServerOptions server = RedisPortOptions(parts_);
+  server.listener = *std::move(listener);
+  absl::StatusOr<std::unique_ptr<RespServer>> clients =
+      RespServer::Create(std::move(server), parts_.loop.get(), &backend_);
+  if (!clients.ok()) return clients.status();
+  clients_ = *std::move(clients);
+  reporter_.SetRedis(clients_.get());
+  return absl::OkStatus();
+}
+
+std::string Node::Greeting() const {
+  const Config& core = parts_.replica().config();
+  return absl::StrCat("serving clients on ", ToString(parts_.own.client),
+                      parts_.options.client_tls == nullptr ? "" : " with TLS",
+                      " and peers on ", ToString(parts_.own.peer.front()), " (",
+                      RowOf(core.mode).name, ", node ", parts_.config.node_id(),
+                      " of ", parts_.config.members_size(),
+                      parts_.options.keys == nullptr
+                          ? ", links in the clear: anybody on this machine can "
+                            "speak for a node)"
+                          : ", links with TLS 1.3)");
+}
+
+void Node::TellCertificate() {
+  if (parts_.options.client_tls == nullptr) return;
+  parts_.loop->Cancel(certificate_timer_);
+  certificate_timer_ = parts_.loop->AddTimer(EventLoop::ReadClock() + kDay,
+                                             [this] { TellCertificate(); });
+  const std::string due = TellCertificateIsDue(
+      EndOfCertificate(parts_.options.client_tls), absl::Now());
+  if (!due.empty()) parts_.narrator.Error("clients", due);
+}
+
+void Node::TellWhoMayEnter(bool has_users) {
+  const std::string open =
+      TellWhatIsOpen(parts_.config, parts_.own.client.port, has_users);
+  if (!open.empty()) parts_.narrator.Info("clients", open);
+}
+
+absl::Status Node::OpenHttp() {
+  if (parts_.config.http_address().empty()) return absl::OkStatus();
+  http_ = std::make_unique<HttpPort>(&parts_, &backend_, members_, reporter_,
+                                     *clients_);
+  absl::Status status = http_->Open();
+  if (!status.ok()) return status;
+  etcd_ = &http_->etcd();
+  reporter_.SetEtcd(etcd_);
+  return status;
 }
 
 absl::Status Node::Run() {
@@ -334,16 +397,11 @@ void Node::TellLeader() {
       {{"peer", leader}, {"term", now->term}});
 }
 
-void Node::SendEtcdClientsAway(absl::string_view why) {
-  if (etcd_ == nullptr) return;
-  etcd_->EndLongCalls(why);
-  etcd_grpc_->server().SayGoodbye();
-}
-
 void Node::BeginDrain() {
   parts_.drains_since = parts_.loop->now();
   clients_->StopAccepting();
-  SendEtcdClientsAway("this node is shutting down: ask another one");
+  if (http_ != nullptr)
+    http_->SendClientsAway("this node is shutting down: ask another one");
   manager_->Stopping("answering what is in flight");
   parts_.narrator.Info(
       "draining",
@@ -361,9 +419,7 @@ Time Node::DrainedBy() const {
 bool Node::IsDrained() const {
   if (!parts_.drains_since.has_value()) return false;
   const bool is_idle =
-      clients_->IsIdle() &&
-      (http_ == nullptr || (etcd_->service().IsIdle() && http_->IsIdle() &&
-                            etcd_grpc_->server().IsIdle()));
+      clients_->IsIdle() && (http_ == nullptr || http_->IsIdle());
   return is_idle || signals_->stops() > 1 ||
          EventLoop::ReadClock() >= DrainedBy();
 }
@@ -461,7 +517,7 @@ void Node::OnTransit(NodeId peer, bool there, bool here) {
 
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   parts_.memory->Hear(peer, vitals);
-  urls_.Hear(peer, vitals.http_url, parts_.loop->now());
+  if (http_ != nullptr) http_->NotePeerUrl(peer, vitals.http_url);
   const WallTime clock =
       clock_watch_.Hear(peer, vitals.wall_now, EventLoop::ReadClock());
   if (clock == WallTime(0)) return;  // It is of an earlier release.
@@ -587,7 +643,7 @@ void Node::FollowMembers() {
   }
   const std::string what = "this node is a member no more: ask another one";
   parts_.narrator.Info("leaving", what);
-  SendEtcdClientsAway(what);
+  if (http_ != nullptr) http_->SendClientsAway(what);
 }
 
 Vitals Node::OwnVitals() const {
@@ -598,7 +654,7 @@ Vitals Node::OwnVitals() const {
           .release = Release(),
           .memory_max = parts_.memory->max(),
           .memory_used = parts_.memory->used(),
-          .http_url = http_url_,
+          .http_url = http_ == nullptr ? "" : http_->url(),
           .states = parts_.replica().Marks()};
 }
 

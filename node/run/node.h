@@ -1,6 +1,6 @@
-// Node: one running member of a cluster. It joins the event loop, the links to
-// its peers, the server for its clients and the driver of its replica, and adds
-// nothing of its own.
+// Node: one running member of a cluster. It starts the parts (node_parts.h), runs
+// the event loop, and routes events between the links, the replica's driver and
+// the two front ends.
 //
 //   auto node = Node::Create({config, log, keys});
 //   (*node)->Run();                        // until SIGTERM or SIGINT
@@ -22,14 +22,10 @@
 #ifndef DISTDB_NODE_RUN_NODE_H_
 #define DISTDB_NODE_RUN_NODE_H_
 
-#include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -39,51 +35,24 @@
 #include "core/fault.h"
 #include "core/log/directory.h"
 #include "core/message.h"
-#include "core/recording/signer_answers.h"
 #include "core/replicator.h"
-#include "core/store/arrivals.h"
+#include "core/store/change_cursor.h"
 #include "core/types.h"
-#include "net/codec/sha256.h"
 #include "net/codec/vitals.h"
 #include "net/event_loop.h"
-#include "net/http/http_server.h"
 #include "net/peer_links.h"
-#include "net/resp/backend.h"
+#include "net/peer_stats.h"
 #include "net/resp/server.h"
-#include "net/tls/client_port.h"
-#include "net/tls/context.h"
-#include "net/tls/key_signer.h"
-#include "net/unique_fd.h"
-#include "node/backup/session.h"
-#include "node/config/config.pb.h"
 #include "node/etcd/api.h"
-#include "node/etcd/gateway.h"
-#include "node/etcd/grpc.h"
-#include "node/log/sync_thread.h"
 #include "node/run/backups.h"
 #include "node/run/client_backend.h"
 #include "node/run/clock_watch.h"
-#include "node/run/command_rate.h"
-#include "node/run/disk_watch.h"
 #include "node/run/driver.h"
-#include "node/run/file_recorder.h"
-#include "node/run/finder.h"
-#include "node/run/history.h"
-#include "node/run/log_care.h"
-#include "node/run/long_start.h"
+#include "node/run/http_port.h"
 #include "node/run/member_links.h"
-#include "node/run/member_urls.h"
-#include "node/run/membership.h"
-#include "node/run/memory_care.h"
 #include "node/run/node_parts.h"
-#include "node/run/observer_mail.h"
-#include "node/run/ports.h"
-#include "node/run/quorum_gate.h"
 #include "node/run/reporter.h"
 #include "node/run/signal_watch.h"
-#include "node/run/status_text.h"
-#include "node/run/write_gate.h"
-#include "node/tell/narrator.h"
 #include "node/tell/service_manager.h"
 
 namespace distdb {
@@ -112,14 +81,7 @@ class Node : private PeerObserver, private DriverHost {
   absl::Status OpenLinks();
   absl::Status OpenServer();
   absl::Status OpenHttp();
-  Tokens::Keys TokenKeys() const;
-  EtcdApi::Options EtcdOptions(bool is_on_loopback);
-  EtcdStatus StatusForEtcd() const;
-  // Logs what clients cause, at most once in 10 s.
-  std::function<void(absl::string_view)> ClientLog();
   std::string Greeting() const;
-  // To the log: where it answers HTTP. Once.
-  void TellHttp();
   // Says in the log, and to the process that has asked for it, what it has refused.
   void Reload();
   absl::Status LoadAgain();
@@ -132,10 +94,6 @@ class Node : private PeerObserver, private DriverHost {
   void TellLeader();
   // Also sends etcd clients away once this node knows of its removal.
   void FollowMembers();
-  // They go on at other nodes, and calls that have begun are answered.
-  void SendEtcdClientsAway(absl::string_view why);
-  // Calls `then` once `holds` says so, or with false after a while.
-  void Await(std::function<bool()> holds, std::function<void(bool)> then);
   // When it ends at the latest; kNever: it does not drain.
   Time DrainedBy() const;
   bool IsDrained() const;
@@ -169,29 +127,16 @@ class Node : private PeerObserver, private DriverHost {
   ClientBackend backend_{&parts_, &members_, &backups_, reporter_};
   std::unique_ptr<SignalWatch> signals_;
   std::unique_ptr<RespServer> clients_;
-  std::unique_ptr<EtcdApi> etcd_;  // Null with the next ones.
-  std::unique_ptr<EtcdGateway> etcd_json_;
-  std::unique_ptr<EtcdGrpc> etcd_grpc_;
-  std::unique_ptr<HttpServer> http_;  // Null: it answers none.
-  std::unique_ptr<History> history_;  // The same.
-  ChangeCursor key_changes_;          // For who subscribes to keys.
+  std::unique_ptr<HttpPort> http_;  // Null without an http_address.
+  EtcdApi* etcd_ = nullptr;         // Owned by http_.
+  ChangeCursor key_changes_;        // For who subscribes to keys.
   ClockWatch clock_watch_;
-  MemberUrls urls_{&parts_.config};
   bool has_left_ = false;
   std::unique_ptr<ServiceManager> manager_;
   std::optional<Leadership> leadership_;  // As it was told.
-  struct Awaited {
-    std::function<bool()> holds;
-    std::function<void(bool)> then;
-    Time until;
-  };
-  std::vector<Awaited> awaited_;
-  TimerId awaited_timer_;
-  void LookForAwaited();
+
   uint64_t corrected_ = 0;  // Keys, as it was told.
   TimerId certificate_timer_;
-  std::string http_told_;  // What is yet to be told of it.
-  std::string http_url_;   // Where others reach it; empty: nowhere.
 };
 
 }  // namespace distdb

@@ -1,0 +1,229 @@
+#include "node/run/http_port.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/command.h"
+#include "core/health.h"
+#include "net/event_loop.h"
+#include "net/socket.h"
+#include "net/stream.h"
+#include "net/tls/keys.h"
+#include "net/unique_fd.h"
+#include "node/config/client_users.h"
+#include "node/config/config.h"
+#include "node/log/open_files.h"
+#include "node/run/driver.h"
+#include "node/run/finder.h"
+#include "node/run/http_answers.h"
+#include "node/run/status_text.h"
+
+namespace distdb {
+namespace {
+
+// A change of the members takes some round trips, and sometimes an election.
+constexpr Duration kAwaitInterval = 20 * kMillisecond;
+constexpr Duration kAwaitMax = 5 * kSecond;
+
+// For etcd requests that are being received, and again for those that wait.
+size_t RequestMemory(const NodeConfig& config) {
+  return std::max<size_t>(config.memory_max() / 8, size_t{64} * 1024 * 1024);
+}
+
+}  // namespace
+
+absl::Status HttpPort::Open() {
+  // It was looked at with the configuration.
+  Endpoint address = *ParseEndpoint(parts_.config.http_address());
+  absl::StatusOr<UniqueFd> listener = Listen(address);
+  if (!listener.ok()) {
+    return absl::Status(
+        listener.status().code(),
+        absl::StrCat("http_address: ", listener.status().message()));
+  }
+  address.port = LocalPort(*listener).value_or(address.port);
+  // Where it listens at all addresses, others come by that of its peers.
+  const std::string peers =
+      ConfiguredPeer(parts_.config,
+                     static_cast<uint32_t>(parts_.config.node_id()))
+          .host;
+  const bool is_at_all = address.host == "0.0.0.0" || address.host == "::";
+  url_ = absl::StrCat(
+      parts_.options.client_tls == nullptr ? "http://" : "https://",
+      ToString(Endpoint{is_at_all && !peers.empty() ? peers : address.host,
+                        address.port}));
+  etcd_ = std::make_unique<EtcdApi>(EtcdOptions(IsLoopback(address.host)));
+
+  etcd_json_ = std::make_unique<EtcdGateway>(etcd_.get());
+  etcd_grpc_ =
+      std::make_unique<EtcdGrpc>(etcd_.get(), parts_.loop.get(),
+                                 GrpcConnectionsMax(RaiseOpenFilesLimit()));
+  history_ = std::make_unique<History>(parts_.loop.get(), [this] {
+    uint64_t requests = 0;
+    for (const auto& [method, count] : etcd_->Requests()) requests += count;
+    return History::SampleOf(
+        backend_.IsLoading() ? DriverStats() : parts_.driver->stats(),
+        redis_.Stats().commands, requests);
+  });
+  absl::StatusOr<std::unique_ptr<HttpServer>> http = HttpServer::Create(
+      *std::move(listener), parts_.loop.get(),
+      [this](const HttpRequest& request) {
+        if (request.path == "/history") {
+          return HttpAnswer{.type = "application/json",
+                            .body = history_->Json(EventLoop::ReadClock())};
+        }
+        const auto etcd = EtcdGateway::AnswerGet(request.path);
+        return etcd.has_value() ? *etcd : AnswerHttp(request, reporter_.View());
+      },
+      etcd_json_.get(), parts_.options.client_tls,
+      [this, log = ClientLog()](std::unique_ptr<Stream> connection) {
+        // Else a client that was sent away would come back at once.
+        if (members_.tracker().is_leaving() ||
+            etcd_grpc_->Take(std::move(connection)))
+          return;
+        log("too many gRPC connections, so new ones are closed; spread clients "
+            "over more nodes, or raise the limit of open files if it is below "
+            "30,000");
+      },
+      HttpPlacesMax(RaiseOpenFilesLimit()));
+  if (!http.ok()) return http.status();
+  http_ = *std::move(http);
+  etcd_json_->SetReplies(http_.get());
+  http_->SetLog(ClientLog());
+  etcd_grpc_->server().set_partial_bytes_max(RequestMemory(parts_.config));
+  etcd_grpc_->server().SetLog(ClientLog());
+  const std::string there = ToString(address);
+  address_line_ =
+      absl::StrCat("monitoring on http://", there,
+                   parts_.options.client_tls == nullptr
+                       ? ""
+                       : absl::StrCat(", and with TLS on https://", there));
+  return absl::OkStatus();
+}
+
+EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
+  EtcdApi::Options etcd{
+      .cluster = parts_.config.cluster_id(),
+      .value_bytes_max = parts_.config.value_bytes_max(),
+      .users = UsersOf(parts_.config),
+      .keys = TokenKeys(),
+      .is_on_loopback = is_on_loopback,
+      .service = {.request_bytes_max =
+                      parts_.config.value_bytes_max() + kEtcdExtraBytes,
+                  .progress_interval =
+                      parts_.config.watch_progress_interval_ms() * kMillisecond,
+                  .honours_deadlines = !parts_.config.has_request_timeout_ms(),
+                  .queued_bytes_max = RequestMemory(parts_.config)},
+      .admin = {.backend = &backend_, .member = parts_.config.node_id()}};
+  etcd.admin.status = [this] { return StatusForEtcd(); };
+  etcd.admin.disarm = [this] { parts_.memory->Disarm(); };
+  etcd.admin.await = std::bind_front(&HttpPort::Await, this);
+  etcd.submit = std::bind_front(&ClientBackend::Submit, &backend_);
+  etcd.term = [this] {
+    const auto leads = parts_.replica().replicator().Leads();
+    return leads.has_value() ? leads->term : 0;
+  };
+  etcd.first_format = parts_.config.first_entry_format();
+  etcd.format = [this] { return parts_.replica().EntryFormat(); };
+  etcd.has_leader = [this] { return backend_.CanMakeProgress(); };
+  etcd.has_data = [this] { return HasItsData(parts_.replica()); };
+  etcd.has_room = [this] {
+    return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes() <=
+           backend_.MemoryMax() / 4;
+  };
+  etcd.log = ClientLog();
+  return etcd;
+}
+
+EtcdStatus HttpPort::StatusForEtcd() const {
+  const NodeView view = reporter_.View();
+  EtcdStatus status{.log_bytes = view.log_bytes};
+  if (const auto full = parts_.memory->Alarm())
+    status.full_member = full->value() + 1;
+  for (const MemberView& member : view.members) {
+    status.members.push_back(
+        {.id = uint64_t{member.id.value()} + 1,
+         .url = member.self ? url_ : urls_.Of(member.id),
+         .is_learner = member.listens,
+         .observes = member.observes,
+         .is_expected = member.listens && !member.observes && !member.up});
+  }
+  if (!view.leadership.has_value()) return status;
+  status.term = view.leadership->term;
+  const auto& leader = view.leadership->leader;
+  if (leader.has_value() && !etcd_->service().LacksLeader()) {
+    status.leader = leader->value() + 1;
+  }
+  return status;
+}
+
+Tokens::Keys HttpPort::TokenKeys() const {
+  if (parts_.options.keys == nullptr) return {};
+  return {.sign =
+              [this](absl::string_view text) {
+                return parts_.options.keys->key().Sign(text);
+              },
+          .of_member = [this](uint64_t member) -> std::optional<PublicKey> {
+            const std::vector<PublicKey>& keys = parts_.options.keys->pins();
+            if (member == 0 || member > keys.size() ||
+                !MembersOf(parts_.config).Contains(NodeId(member - 1))) {
+              return std::nullopt;
+            }
+            return keys[member - 1];
+          }};
+}
+
+std::function<void(absl::string_view)> HttpPort::ClientLog() {
+  return [this, next = Time()](absl::string_view what) mutable {
+    if (parts_.loop->now() < next) return;
+    next = parts_.loop->now() + 10 * kSecond;
+    parts_.narrator.Error("clients", what);
+  };
+}
+
+void HttpPort::LogAddress() {
+  const std::string what = std::exchange(address_line_, "");
+  if (!what.empty()) parts_.narrator.Info("http", what);
+}
+
+void HttpPort::SendClientsAway(absl::string_view why) {
+  etcd_->EndLongCalls(why);
+  etcd_grpc_->server().SayGoodbye();
+}
+
+void HttpPort::Await(std::function<bool()> holds,
+                     std::function<void(bool)> then) {
+  awaited_.push_back(
+      {std::move(holds), std::move(then), parts_.loop->now() + kAwaitMax});
+  if (awaited_.size() == 1) LookForAwaited();
+}
+
+void HttpPort::LookForAwaited() {
+  std::vector<Awaited> rest;
+  for (Awaited& each : std::exchange(awaited_, {})) {
+    const bool holds = each.holds();
+    if (holds || parts_.loop->now() >= each.until) {
+      each.then(holds);
+    } else {
+      rest.push_back(std::move(each));
+    }
+  }
+  awaited_.insert(awaited_.begin(), std::make_move_iterator(rest.begin()),
+                  std::make_move_iterator(rest.end()));
+  if (awaited_.empty()) return;
+  parts_.loop->AddTimer(parts_.loop->now() + kAwaitInterval,
+                        [this] { LookForAwaited(); });
+}
+
+}  // namespace distdb

@@ -1,0 +1,96 @@
+// HttpPort: the port for monitoring and for etcd's API, as gRPC and as JSON.
+
+#ifndef DISTDB_NODE_RUN_HTTP_PORT_H_
+#define DISTDB_NODE_RUN_HTTP_PORT_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/types.h"
+#include "net/http/http_server.h"
+#include "net/resp/server.h"
+#include "net/tls/client_port.h"
+#include "node/etcd/admin.h"
+#include "node/etcd/api.h"
+#include "node/etcd/gateway.h"
+#include "node/etcd/grpc.h"
+#include "node/etcd/tokens.h"
+#include "node/run/client_backend.h"
+#include "node/run/history.h"
+#include "node/run/member_links.h"
+#include "node/run/member_urls.h"
+#include "node/run/node_parts.h"
+#include "node/run/reporter.h"
+
+namespace distdb {
+
+class HttpPort {
+ public:
+  // All arguments outlive this object.
+  HttpPort(NodeParts* parts, ClientBackend* backend, const MemberLinks& members,
+           const Reporter& reporter, const RespServer& redis)
+      : parts_(*parts),
+        backend_(*backend),
+        members_(members),
+        reporter_(reporter),
+        redis_(redis) {}
+  // Must succeed before anything else is called.
+  absl::Status Open();
+
+  EtcdApi& etcd() { return *etcd_; }
+  // Where other machines reach this port.
+  const std::string& url() const { return url_; }
+  bool IsIdle() const {
+    return etcd_->service().IsIdle() && http_->IsIdle() &&
+           etcd_grpc_->server().IsIdle();
+  }
+
+  void Flush() { http_->Flush(); }
+  void SetTls(const ClientTls& tls) { http_->SetTls(tls); }
+  void NotePeerUrl(NodeId peer, const std::string& url) {
+    urls_.Hear(peer, url, parts_.loop->now());
+  }
+  // Logs the address, the first time that it is called.
+  void LogAddress();
+  // Clients go on at other nodes. Calls that have begun are still answered.
+  void SendClientsAway(absl::string_view why);
+
+ private:
+  struct Awaited {
+    std::function<bool()> holds;
+    std::function<void(bool)> then;
+    Time until;
+  };
+
+  EtcdApi::Options EtcdOptions(bool is_on_loopback);
+  EtcdStatus StatusForEtcd() const;
+  Tokens::Keys TokenKeys() const;
+  // Returns a logger for what clients cause, limited to a line in ten seconds.
+  std::function<void(absl::string_view)> ClientLog();
+  // Calls `then` once `holds` is true, or with false after a timeout.
+  void Await(std::function<bool()> holds, std::function<void(bool)> then);
+  void LookForAwaited();
+
+  NodeParts& parts_;
+  ClientBackend& backend_;
+  const MemberLinks& members_;
+  const Reporter& reporter_;
+  const RespServer& redis_;
+  std::unique_ptr<EtcdApi> etcd_;
+  std::unique_ptr<EtcdGateway> etcd_json_;
+  std::unique_ptr<EtcdGrpc> etcd_grpc_;
+  std::unique_ptr<HttpServer> http_;
+  std::unique_ptr<History> history_;
+  MemberUrls urls_{&parts_.config};
+  std::vector<Awaited> awaited_;
+  std::string url_;
+  std::string address_line_;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_RUN_HTTP_PORT_H_
