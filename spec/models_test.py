@@ -27,8 +27,7 @@ WITHOUT_SCENARIO = {
 
 # No scenario plants the wrong rules of these modules.
 MODULES_WITHOUT_SCENARIO = {'Amnesia', 'Ordered', 'OrderedMembers', 'OrderedSnapshots',
-                            'OrderedTimes', 'PassOver', 'Raft', 'RaftMembers', 'RaftSessions',
-                            'SkippedLast', 'StreamEnd', 'Transfer'}
+                            'OrderedTimes', 'Raft', 'RaftMembers', 'RaftSessions', 'Transfer'}
 
 
 class TableTest(unittest.TestCase):
