@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "core/service/out_of_memory.h"
+#include "net/codec/json.h"
 #include "net/http/grpc_server.h"
 #include "node/etcd/guard.h"
 #include "node/etcd/json.h"
@@ -76,7 +77,7 @@ class JsonReply final : public EtcdReply {
   void Send(const EtcdMessage& response) override {
     if (!method_.rpc->server_streaming())
       return http_.Answer(id_, JsonAnswer(200, ToJson(response)));
-    std::string line = absl::StrCat("{\"result\":", ToJson(response), "}");
+    std::string line = JsonObject("result", RawJson{ToJson(response)}).Finish();
     // This stream has only one response.
     if (method_.name == "lease/keepalive")
       return http_.Answer(id_, JsonAnswer(200, std::move(line)));
@@ -86,7 +87,8 @@ class JsonReply final : public EtcdReply {
   void Finish(const absl::Status& status) override {
     if (is_streaming_) {
       if (!status.ok())
-        http_.Say(id_, absl::StrCat("{\"error\":", ToJson(status), "}\n"));
+        http_.Say(id_,
+                  JsonObject("error", RawJson{ToJson(status)}).Finish() + "\n");
       http_.End(id_);
     } else if (!status.ok()) {
       http_.Answer(id_, ErrorAnswer(status));
@@ -110,9 +112,9 @@ std::optional<HttpAnswer> EtcdGateway::AnswerGet(absl::string_view path) {
                                " takes a POST with JSON: curl -d '{…}'"))));
   }
   if (path != "/version") return std::nullopt;
-  return JsonAnswer(200,
-                    absl::StrCat(R"({"etcdserver":")", kEtcdVersion,
-                                 R"(","etcdcluster":")", kEtcdVersion, "\"}"));
+  return JsonAnswer(
+      200, JsonObject("etcdserver", kEtcdVersion, "etcdcluster", kEtcdVersion)
+               .Finish());
 }
 
 bool EtcdGateway::Takes(absl::string_view path) const {

@@ -3,10 +3,9 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
 #include "core/types.h"
+#include "net/codec/json.h"
 #include "net/event_loop.h"
 
 namespace distdb {
@@ -43,10 +42,9 @@ void History::Note() {
 }
 
 std::string History::Json(Time now) const {
-  std::string json = "{\"samples\":[";
-  absl::string_view comma;
+  JsonArray samples;
   for (const auto& [at, sample] : noted_) {
-    absl::StrAppend(&json, comma, "{\"age_seconds\":", SecondsOf(now - at));
+    JsonObject json("age_seconds", SecondsOf(now - at));
     const std::pair<absl::string_view, double> fields[] = {
         {"total_commands_processed", sample.commands},
         {"total_etcd_requests", sample.etcd_requests},
@@ -55,13 +53,10 @@ std::string History::Json(Time now) const {
         {"distdb_write_duration_seconds_sum", sample.writes_seconds},
         {"distdb_log_sync_duration_seconds_count", sample.syncs},
         {"distdb_log_sync_duration_seconds_sum", sample.syncs_seconds}};
-    for (const auto& [name, value] : fields) {
-      absl::StrAppendFormat(&json, ",\"%s\":%.15g", name, value);
-    }
-    json += "}";
-    comma = ",";
+    for (const auto& [name, value] : fields) json.Add(name, value);
+    samples.Add(std::move(json));
   }
-  return json + "]}\n";
+  return JsonObject("samples", std::move(samples)).Finish() + "\n";
 }
 
 }  // namespace distdb

@@ -22,6 +22,7 @@
 #include "core/health.h"
 #include "core/modes.h"
 #include "core/types.h"
+#include "net/codec/json.h"
 #include "net/event_loop.h"
 #include "net/resp/token.h"
 #include "node/monitoring/page.h"
@@ -29,7 +30,6 @@
 #include "node/run/instance_times.h"
 #include "node/run/recent_instances.h"
 #include "node/run/status_fields.h"
-#include "node/tell/json.h"
 
 namespace distdb {
 namespace {
@@ -249,14 +249,11 @@ HttpAnswer EtcdHealth(const NodeView& view, bool serializable) {
     if (holds || !matters) continue;
     absl::StrAppend(&reason, reason.empty() ? "" : "; ", WhyNot(name, view));
   }
-  HttpAnswer answer{.type = "application/json",
-                    .body = "{\"health\":\"true\"}\n"};
-  if (reason.empty()) return answer;
-  answer.code = 503;
-  answer.body = "{\"health\":\"false\",\"reason\":";
-  AppendJsonString(reason, answer.body);
-  answer.body += "}\n";
-  return answer;
+  JsonObject json("health", reason.empty() ? "true" : "false");
+  if (!reason.empty()) json.Add("reason", reason);
+  return {.code = reason.empty() ? 200 : 503,
+          .type = "application/json",
+          .body = json.Finish() + "\n"};
 }
 
 }  // namespace
@@ -345,56 +342,43 @@ std::string MetricsText(const NodeView& view, const ProcessUse& process) {
 }
 
 std::string StatusJson(const NodeView& view) {
-  std::string json = "{\"summary\":";
-  bool is_first = true;
   const std::string status = StatusText(view);
-  for (const absl::string_view line :
-       absl::StrSplit(status, '\n', absl::SkipEmpty())) {
-    if (is_first) {
-      AppendJsonString(line, json);
-      is_first = false;
-      continue;
-    }
+  const std::vector<absl::string_view> lines =
+      absl::StrSplit(status, '\n', absl::SkipEmpty());
+  JsonObject json("summary", lines.front());
+  for (size_t i = 1; i < lines.size(); ++i) {
     const std::pair<absl::string_view, absl::string_view> field =
-        absl::StrSplit(line, absl::MaxSplits(": ", 1));
-    json += ",";
-    AppendJsonString(field.first, json);
-    json += ":";
-    uint64_t number = 0;
-    if (field.first == "healthy") {
-      json += field.second == "yes" ? "true" : "false";
-    } else if (absl::SimpleAtoi(field.second, &number)) {
-      absl::StrAppend(&json, number);
+        absl::StrSplit(lines[i], absl::MaxSplits(": ", 1));
+    const auto [name, value] = field;
+    if (name == "healthy") {
+      json.Add(name, value == "yes");
+    } else if (uint64_t number = 0; absl::SimpleAtoi(value, &number)) {
+      json.Add(name, number);
     } else {
-      AppendJsonString(field.second, json);
+      json.Add(name, value);
     }
   }
-  json += ",\"members\":[";
+  JsonArray members;
   for (const MemberView& member : view.members) {
-    absl::StrAppend(&json, json.back() == '[' ? "" : ",",
-                    "{\"node\":", NumberOf(member.id), ",\"client_address\":");
-    AppendJsonString(member.client_address, json);
-    absl::StrAppend(
-        &json, ",\"up\":", member.up ? "true" : "false",
-        ",\"filling\":", member.is_filling ? "true" : "false",
-        ",\"disk_full\":", member.disk_is_full ? "true" : "false",
-        ",\"disk_hangs\":", member.disk_hangs ? "true" : "false",
-        ",\"disk_nearly_full\":", member.disk_is_nearly_full ? "true" : "false",
-        ",\"since_seconds\":", member.since / kSecond);
+    JsonObject each("node", NumberOf(member.id), "client_address",
+                    member.client_address);
+    each.Add("up", member.up, "filling", member.is_filling);
+    each.Add("disk_full", member.disk_is_full, "disk_hangs", member.disk_hangs);
+    each.Add("disk_nearly_full", member.disk_is_nearly_full);
+    each.Add("since_seconds", member.since / kSecond);
     if (view.leadership.has_value()) {
-      const bool leads = view.leadership->leader == member.id;
-      absl::StrAppend(&json, ",\"leads\":", leads ? "true" : "false");
+      each.Add("leads", view.leadership->leader == member.id);
     }
-    json += ",\"release\":";
-    AppendJsonString(member.release, json);
-    absl::StrAppend(&json, ",\"clock_offset_seconds\":",
-                    Shortest(SecondsOf(member.clock_offset)), "}");
+    each.Add("release", member.release);
+    each.Add("clock_offset_seconds", SecondsOf(member.clock_offset));
+    members.Add(std::move(each));
   }
-  return json + "]}\n";
+  json.Add("members", std::move(members));
+  return json.Finish() + "\n";
 }
 
 std::string InstancesJson(const NodeView& view, Time now) {
-  std::string json = "{\"instances\":[";
+  JsonArray instances;
   const RecentInstances& recent = view.driver.instances.recent();
   for (size_t i = 0; i < recent.size(); ++i) {
     const RecentInstance& instance = recent[i];
@@ -402,21 +386,18 @@ std::string InstancesJson(const NodeView& view, Time now) {
     for (const Time time : instance.reached) {
       if (time != Time()) first = std::min(first, time);
     }
-    absl::StrAppend(&json, i == 0 ? "" : ",", "{\"instance\":\"",
-                    FormatToken({instance.id.origin, instance.id.seq}),
-                    "\",\"age_microseconds\":", (now - first) / kMicrosecond,
-                    ",\"reached\":{");
-    absl::string_view comma;
+    JsonObject reached;
     for (const Phase phase : kAllPhases) {
       const Time time = instance.At(phase);
       if (time == Time()) continue;
-      absl::StrAppend(&json, comma, "\"", PhaseName(phase, view),
-                      "\":", (time - first) / kMicrosecond);
-      comma = ",";
+      reached.Add(PhaseName(phase, view), (time - first) / kMicrosecond);
     }
-    json += "}}";
+    instances.Add(JsonObject("instance",
+                             FormatToken({instance.id.origin, instance.id.seq}),
+                             "age_microseconds", (now - first) / kMicrosecond,
+                             "reached", std::move(reached)));
   }
-  return json + "]}\n";
+  return JsonObject("instances", std::move(instances)).Finish() + "\n";
 }
 
 HttpAnswer AnswerHttp(const HttpRequest& request, const NodeView& view) {

@@ -22,9 +22,9 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "core/types.h"
+#include "net/codec/json.h"
 #include "net/token_bucket.h"
 #include "node/tell/journal.h"
-#include "node/tell/json.h"
 
 namespace distdb {
 namespace {
@@ -60,21 +60,10 @@ class JournalFlag : public spdlog::custom_flag_formatter {
 // spdlog adds time and level to what is given as %v.
 std::string PatternOf(LogFormat format, NodeId self) {
   if (format == LogFormat::kJson) {
-    return "%*{\"time\":\"%Y-%m-%dT%H:%M:%S.%fZ\",\"level\":\"%l\",%v}";
+    return "%*{\"time\":\"%Y-%m-%dT%H:%M:%S.%fZ\",\"level\":\"%l\",%v";
   }
   return absl::StrCat("%*%Y-%m-%dT%H:%M:%S.%eZ %l [node ", self.value() + 1,
                       "] %v");
-}
-
-void AppendMember(const LogField& field, std::string& json) {
-  json.push_back(',');
-  AppendJsonString(field.name, json);
-  json.push_back(':');
-  if (const auto* number = std::get_if<uint64_t>(&field.value)) {
-    absl::StrAppend(&json, *number);
-  } else {
-    AppendJsonString(std::get<absl::string_view>(field.value), json);
-  }
 }
 
 // A terminal says that it takes more where it has room for a part of a line, and
@@ -155,11 +144,13 @@ void Logger::Log(LogLevel level, absl::string_view event,
       absl::StrAppend(&line, " (and ", left_out, " more like it before)");
     }
   } else {
-    line = absl::StrCat("\"node\":", self_.value() + 1);
-    AppendMember({"event", event}, line);
-    AppendMember({"message", text}, line);
-    for (const LogField& field : fields) AppendMember(field, line);
-    if (left_out > 0) AppendMember({"left_out", left_out}, line);
+    JsonObject json("node", self_.value() + 1, "event", event, "message", text);
+    for (const LogField& field : fields) {
+      std::visit([&](auto value) { json.Add(field.name, value); }, field.value);
+    }
+    if (left_out > 0) json.Add("left_out", left_out);
+    // spdlog's pattern opens the object, with the time and the level.
+    line = json.Finish().substr(1);
   }
   lines_->log(Native(level), spdlog::string_view_t(line.data(), line.size()));
 }

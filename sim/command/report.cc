@@ -9,8 +9,8 @@
 #include "core/modes.h"
 #include "sim/command/program.h"
 #include "sim/plan/run_options.h"
+#include "sim/viewer/escape.h"
 #include "sim/viewer/frame.h"
-#include "sim/viewer/json.h"
 
 namespace distdb::sim {
 namespace {

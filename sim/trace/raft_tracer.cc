@@ -51,9 +51,10 @@ bool RaftTracer::CanTrace(const Plan& plan) {
 
 RaftTracer::RaftTracer(int nodes, std::string run)
     : nodes_(static_cast<size_t>(nodes)),
-      lines_(absl::StrCat(
-          "{\"event\":\"reset\"", Quoted("run", run), Quoted("mode", "raft"),
-          Plain("nodes", static_cast<uint64_t>(nodes)), "}\n")) {}
+      lines_(JsonObject("event", "reset", "run", run, "mode", "raft", "nodes",
+                        nodes)
+                 .Finish() +
+             "\n") {}
 
 void RaftTracer::OnStep(Time, NodeId node, const Event& event,
                         const Effects& effects) {
@@ -61,13 +62,12 @@ void RaftTracer::OnStep(Time, NodeId node, const Event& event,
     WriteDurable("durable", node, Token(persisted->token.value() + 1));
   }
   if (effects.restored.has_value()) {
-    absl::StrAppend(&lines_, BeginLine("install", node),
-                    Plain("index", effects.restored->position), "}\n");
+    lines_ += EventLine("install", node, "index", effects.restored->position);
   }
   for (const Record& record : effects.persist) WriteRecord(node, record);
   if (!effects.delivered.empty()) {
-    absl::StrAppend(&lines_, BeginLine("deliver", node),
-                    Plain("index", effects.delivered.back().position), "}\n");
+    lines_ +=
+        EventLine("deliver", node, "index", effects.delivered.back().position);
   }
   WriteSaid(node, effects.send, /*at_once=*/true);
   WriteSaid(node, effects.send_after_persist, /*at_once=*/false);
@@ -81,24 +81,19 @@ void RaftTracer::WriteDurable(absl::string_view event, NodeId node, Token end) {
     ++count;
   }
   if (count == 0 && event == "durable") return;
-  absl::StrAppend(&lines_, BeginLine(event, node), Plain("records", count),
-                  "}\n");
+  lines_ += EventLine(event, node, "records", count);
 }
 
 void RaftTracer::WriteRecord(NodeId node, const Record& record) {
   if (record.kind == RecordKind::kBallot) {
     const auto ballot = ReadNumbers<raft::BallotRecord>(record.digest);
-    absl::StrAppend(&lines_, BeginLine("ballot", node),
-                    Plain("term", ballot.term), Plain("vote", ballot.vote),
-                    "}\n");
+    lines_ +=
+        EventLine("ballot", node, "term", ballot.term, "vote", ballot.vote);
   } else if (record.kind == RecordKind::kEntry) {
     const auto entry = ReadNumbers<raft::EntryRecord>(record.digest);
-    absl::StrAppend(
-        &lines_, BeginLine("entry", node), Plain("index", entry.index),
-        Plain("term", entry.entry_term),
-        Quoted("what",
-               absl::StrCat(Describe(record.instance), " ", entry.life)),
-        "}\n");
+    lines_ += EventLine(
+        "entry", node, "index", entry.index, "term", entry.entry_term, "what",
+        absl::StrCat(Describe(record.instance), " ", entry.life));
   } else {
     return;
   }
@@ -108,8 +103,7 @@ void RaftTracer::WriteRecord(NodeId node, const Record& record) {
 template <typename T>
 void RaftTracer::WriteLeads(NodeId node, const T& said) {
   std::string line =
-      absl::StrCat(BeginLine("lead", node), Plain("term", said.term),
-                   Plain("commit", said.commit), "}\n");
+      EventLine("lead", node, "term", said.term, "commit", said.commit);
   if (line == Of(node).led) return;
   lines_ += line;
   Of(node).led = std::move(line);
@@ -117,27 +111,24 @@ void RaftTracer::WriteLeads(NodeId node, const T& said) {
 
 void RaftTracer::WriteSaid(NodeId node, const std::vector<Envelope>& envelopes,
                            bool at_once) {
-  const std::string when = Truth("at_once", at_once);
   for (const auto& [to, message] : envelopes) {
     switch (message.kind) {
       case MessageKind::kVote: {
         const auto vote = ReadNumbers<raft::Vote>(message.digest);
-        absl::StrAppend(&lines_, BeginLine("vote", node),
-                        Plain("term", vote.term), Plain("index", vote.last),
-                        Plain("last", vote.last_term), when, "}\n");
+        lines_ += EventLine("vote", node, "term", vote.term, "index", vote.last,
+                            "last", vote.last_term, "at_once", at_once);
         break;
       }
       case MessageKind::kVoted:
-        absl::StrAppend(
-            &lines_, BeginLine("voted", node),
-            Plain("term", ReadNumbers<raft::Voted>(message.digest).term),
-            Plain("to", (*to.begin()).value()), when, "}\n");
+        lines_ += EventLine("voted", node, "term",
+                            ReadNumbers<raft::Voted>(message.digest).term, "to",
+                            (*to.begin()).value(), "at_once", at_once);
         break;
       case MessageKind::kAppended: {
         const auto appended = ReadNumbers<raft::Appended>(message.digest);
-        std::string line = absl::StrCat(
-            BeginLine("appended", node), Plain("term", appended.term),
-            Plain("index", appended.index), when, "}\n");
+        std::string line =
+            EventLine("appended", node, "term", appended.term, "index",
+                      appended.index, "at_once", at_once);
         if (line == Of(node).appended) break;
         lines_ += line;
         Of(node).appended = std::move(line);
@@ -164,9 +155,8 @@ void RaftTracer::OnCrash(Time, NodeId node, Token lost_from) {
 void RaftTracer::OnStart(Time, NodeId node, absl::Span<const Record> records) {
   if (!std::exchange(Of(node).has_started, true)) return;
   const Found found = Read(records);
-  absl::StrAppend(&lines_, BeginLine("restart", node),
-                  Plain("term", found.term), Plain("vote", found.vote),
-                  Plain("index", found.snapshot), "}\n");
+  lines_ += EventLine("restart", node, "term", found.term, "vote", found.vote,
+                      "index", found.snapshot);
 }
 
 }  // namespace distdb::sim

@@ -6,23 +6,6 @@
 
 namespace distdb::sim {
 
-std::string Quoted(absl::string_view name, absl::string_view value) {
-  return absl::StrCat(",\"", name, "\":\"", value, "\"");
-}
-
-std::string Plain(absl::string_view name, uint64_t value) {
-  return absl::StrCat(",\"", name, "\":", value);
-}
-
-std::string Truth(absl::string_view name, bool value) {
-  return absl::StrCat(",\"", name, "\":", value ? "true" : "false");
-}
-
-std::string BeginLine(absl::string_view event, NodeId node) {
-  return absl::StrCat("{\"event\":\"", event, "\"",
-                      Plain("node", node.value()));
-}
-
 absl::string_view TracedName(MessageKind kind) {
   switch (kind) {
     case MessageKind::kSend:
@@ -49,62 +32,54 @@ std::string DigestName(size_t index) {
 }
 
 std::string TraceLine(const ResetLine& reset) {
-  const auto numbers = [](std::string* out, NodeId node) {
-    absl::StrAppend(out, node.value());
-  };
-  return absl::StrCat("{\"event\":\"reset\"", Quoted("run", reset.run),
-                      Quoted("instance", reset.instance),
-                      Plain("nodes", static_cast<uint64_t>(reset.nodes)),
-                      Plain("origin", reset.origin.value()), ",\"liars\":[",
-                      absl::StrJoin(reset.liars, ",", numbers), "]",
-                      Quoted("quorum_policy", QuorumPolicyName(reset.policy)),
-                      "}\n");
+  JsonArray liars;
+  for (const NodeId node : reset.liars) liars.Add(node.value());
+  JsonObject line("event", "reset", "run", reset.run, "instance",
+                  reset.instance);
+  line.Add("nodes", reset.nodes, "origin", reset.origin.value());
+  line.Add("liars", std::move(liars));
+  line.Add("quorum_policy", QuorumPolicyName(reset.policy));
+  return line.Finish() + "\n";
 }
 
 std::string TraceLine(const HandlerLine& handler) {
-  std::string line = BeginLine(handler.event, handler.node);
-  absl::StrAppend(&line, Plain("from", handler.from.value()));
-  if (handler.digest) absl::StrAppend(&line, Quoted("digest", *handler.digest));
-  absl::StrAppend(&line, Quoted("asks_echo", handler.asks_echo),
-                  Quoted("asks_ready", handler.asks_ready),
-                  Quoted("asks_delivered", handler.asks_delivered),
-                  Truth("turn", handler.turn),
-                  Truth("conflict", handler.conflict));
-  absl::StrAppend(&line, Quoted("echoed", handler.echoed),
-                  Quoted("readied", handler.readied),
-                  Quoted("decided", handler.decided), "}\n");
-  return line;
+  JsonObject line("event", handler.event, "node", handler.node.value());
+  line.Add("from", handler.from.value());
+  if (handler.digest) line.Add("digest", *handler.digest);
+  line.Add("asks_echo", handler.asks_echo);
+  line.Add("asks_ready", handler.asks_ready);
+  line.Add("asks_delivered", handler.asks_delivered);
+  line.Add("turn", handler.turn);
+  line.Add("conflict", handler.conflict);
+  line.Add("echoed", handler.echoed);
+  line.Add("readied", handler.readied);
+  line.Add("decided", handler.decided);
+  return line.Finish() + "\n";
 }
 
 std::string TraceLine(const EarlyLine& early) {
-  return absl::StrCat(BeginLine("early", early.node), Quoted("way", early.way),
-                      "}\n");
+  return EventLine("early", early.node, "way", early.way);
 }
 
 std::string TraceLine(const DiskLine& disk) {
-  return absl::StrCat(BeginLine(disk.event, disk.node),
-                      Quoted("echo", disk.echo), Quoted("ready", disk.ready),
-                      Quoted("delivered", disk.delivered), "}\n");
+  return EventLine(disk.event, disk.node, "echo", disk.echo, "ready",
+                   disk.ready, "delivered", disk.delivered);
 }
 
 std::string TraceLine(const TransmissionLine& transmission) {
-  return absl::StrCat(BeginLine(transmission.event, transmission.node),
-                      Plain("from", transmission.from.value()),
-                      Quoted("digest", transmission.digest),
-                      Quoted("kind", transmission.kind),
-                      Quoted("why", transmission.why), "}\n");
+  return EventLine(transmission.event, transmission.node, "from",
+                   transmission.from.value(), "digest", transmission.digest,
+                   "kind", transmission.kind, "why", transmission.why);
 }
 
 std::string TraceLine(const DeliverLine& deliver) {
-  return absl::StrCat(BeginLine("deliver", deliver.node),
-                      Quoted("digest", deliver.digest),
-                      Truth("turn", deliver.turn), "}\n");
+  return EventLine("deliver", deliver.node, "digest", deliver.digest, "turn",
+                   deliver.turn);
 }
 
 std::string TraceLine(const SayLine& say) {
-  return absl::StrCat(BeginLine("say", say.node), Quoted("kind", say.kind),
-                      Quoted("digest", say.digest),
-                      Truth("at_once", say.at_once), "}\n");
+  return EventLine("say", say.node, "kind", say.kind, "digest", say.digest,
+                   "at_once", say.at_once);
 }
 
 }  // namespace distdb::sim

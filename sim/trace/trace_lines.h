@@ -13,15 +13,17 @@
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/types.h"
+#include "net/codec/json.h"
 
 namespace distdb::sim {
 
-// Parts of a line: how it begins, and fields behind that. `}` and a newline end
-// it.
-std::string BeginLine(absl::string_view event, NodeId node);
-std::string Quoted(absl::string_view name, absl::string_view value);
-std::string Plain(absl::string_view name, uint64_t value);
-std::string Truth(absl::string_view name, bool value);
+// A line about an event at a node. Names and values alternate in `fields`.
+template <typename... Fields>
+std::string EventLine(absl::string_view event, NodeId node,
+                      const Fields&... fields) {
+  return JsonObject("event", event, "node", node.value(), fields...).Finish() +
+         "\n";
+}
 
 // The name of a message's kind, and of the event that is its receipt; "" for
 // what is not traced.

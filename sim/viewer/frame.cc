@@ -1,8 +1,8 @@
 #include "sim/viewer/frame.h"
 
 #include "absl/strings/str_cat.h"
+#include "sim/viewer/escape.h"
 #include "sim/viewer/files.h"
-#include "sim/viewer/json.h"
 
 namespace distdb::sim {
 

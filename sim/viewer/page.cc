@@ -2,55 +2,50 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/message.h"
+#include "net/codec/json.h"
 #include "sim/narration/phrases.h"
 #include "sim/observe/describe.h"
+#include "sim/viewer/escape.h"
 #include "sim/viewer/files.h"
 #include "sim/viewer/frame.h"
-#include "sim/viewer/json.h"
 
 namespace distdb::sim {
 namespace {
 
-template <typename T, typename Append>
-void AppendArray(const T& values, std::string& json, const Append& append) {
-  json += '[';
-  bool first = true;
-  for (const auto& value : values) {
-    if (!first) json += ',';
-    first = false;
-    append(value);
-  }
-  json += ']';
+std::vector<uint32_t> NumbersOf(NodeSet nodes) {
+  std::vector<uint32_t> numbers;
+  for (const NodeId node : nodes) numbers.push_back(node.value());
+  return numbers;
 }
 
+std::optional<std::string> NameOf(const auto& id) {
+  return id.has_value() ? std::optional(InstanceName(*id)) : std::nullopt;
+}
+
+// The data of a page, which data.js reads. Most texts are indexes into a table.
 class RunJson {
  public:
   RunJson(const Chronicle& chronicle, const PageAbout& about)
       : chronicle_(chronicle), about_(about) {}
 
   std::string Text() {
-    // First what uses strings, so that the table is complete.
-    std::string run;
-    AppendBase(run);
-    AppendHappenings(run);
-    AppendArrows(run);
-    std::string json = "{\"format\":1";
-    AppendAbout(json);
-    AppendNames(json);
-    absl::StrAppend(&json, ",\"strings\":");
-    std::vector<const std::string*> table(strings_.size());
+    AddAbout();
+    AddViolation();
+    AddNames();
+    AddBase();
+    AddHappenings();
+    AddArrows();
+    std::vector<absl::string_view> table(strings_.size());
     for (const auto& [text, index] : strings_) {
-      table[static_cast<size_t>(index)] = &text;
+      table[static_cast<size_t>(index)] = text;
     }
-    AppendArray(table, json, [&json](const std::string* text) {
-      AppendJsonString(*text, json);
-    });
-    absl::StrAppend(&json, run, "}\n");
-    return json;
+    json_.Add("strings", table);
+    return EscapeForScript(json_.Finish()) + "\n";
   }
 
  private:
@@ -58,142 +53,106 @@ class RunJson {
     const auto next = static_cast<int64_t>(strings_.size());
     return strings_.try_emplace(text, next).first->second;
   }
-
-  void AppendAbout(std::string& json) {
-    const auto text = [&json](absl::string_view name, absl::string_view value) {
-      absl::StrAppend(&json, ",\"", name, "\":");
-      AppendJsonString(value, json);
-    };
-    text("title", about_.title);
-    text("command", about_.command);
-    text("result", about_.result);
-    json += ",\"about\":";
-    AppendArray(about_.about, json, [&json](const std::string& line) {
-      AppendJsonString(line, json);
-    });
-    const Plan& plan = chronicle_.plan();
-    absl::StrAppend(&json, ",\"nodes\":", plan.nodes(), ",\"liars\":");
-    AppendNodes(plan.liars, json);
-    absl::StrAppend(&json, ",\"let_go\":", chronicle_.first(),
-                    ",\"late_factor\":", Chronicle::kLateFactor,
-                    ",\"knows_fates\":", about_.knows_fates ? "true" : "false",
-                    ",\"focus\":{\"instance\":");
-    const Focus& focus = about_.focus;
-    if (focus.instance.has_value()) {
-      absl::StrAppend(&json, "\"", InstanceName(*focus.instance), "\"");
-    } else {
-      json += "null";
-    }
-    absl::StrAppend(
-        &json, ",\"node\":",
-        focus.node.has_value() ? absl::StrCat(focus.node->value()) : "null",
-        "},\"violation\":");
-    AppendViolation(json);
+  std::vector<int64_t> Indexes(const std::vector<std::string>& texts) {
+    std::vector<int64_t> indexes;
+    for (const std::string& text : texts) indexes.push_back(Index(text));
+    return indexes;
   }
-
-  void AppendViolation(std::string& json) {
-    if (!about_.violation.has_value()) {
-      json += "null";
-      return;
-    }
-    const Violation& violation = *about_.violation;
-    absl::StrAppend(&json, "{\"property\":\"", PropertyName(violation.property),
-                    "\",\"at\":", violation.at.value(), ",\"what\":");
-    AppendJsonString(violation.what, json);
-    json += ",\"nodes\":";
-    AppendNodes(violation.nodes, json);
-    json += ",\"instance\":";
-    json += violation.instance.has_value()
-                ? absl::StrCat("\"", InstanceName(*violation.instance), "\"")
-                : "null";
-    const std::optional<uint64_t> broken = BrokenBy(chronicle_, violation);
-    absl::StrAppend(
-        &json, ",\"broken\":",
-        broken.has_value() ? absl::StrCat(Position(*broken)) : "null",
-        ",\"why\":");
-    AppendJsonString(about_.explanation, json);
-    json += "}";
-  }
-
-  void AppendNodes(NodeSet nodes, std::string& json) {
-    AppendArray(nodes, json,
-                [&json](NodeId node) { absl::StrAppend(&json, node.value()); });
-  }
-
-  void AppendNames(std::string& json) {
-    json += ",\"kinds\":[";
-    for (int i = 0; i <= static_cast<int>(Happening::Kind::kHeal); ++i) {
-      absl::StrAppend(&json, i == 0 ? "" : ",", "\"",
-                      HappeningKindName(static_cast<Happening::Kind>(i)), "\"");
-    }
-    // By their numbers; 0 is none.
-    const auto last = static_cast<int>(AllMessageKinds().back());
-    json += "],\"messages\":[\"?\"";
-    for (int i = 1; i <= last; ++i) {
-      absl::StrAppend(&json, ",\"", MessageKindName(MessageKind(i)), "\"");
-    }
-    // How each is drawn: its letter, and whether it only keeps things going.
-    json += "],\"letters\":\"?";
-    for (int i = 1; i <= last; ++i) json += MessageKindLetter(MessageKind(i));
-    json += "\",\"chatter\":[0";
-    for (int i = 1; i <= last; ++i) {
-      json += SaysNothing(MessageKind(i), InstanceId()) ? ",1" : ",0";
-    }
-    json += "],\"fates\":[\"?\"";
-    for (int i = 1; i <= static_cast<int>(Fate::kToCrashed); ++i) {
-      absl::StrAppend(&json, ",\"", FateName(static_cast<Fate>(i)), "\"");
-    }
-    json += "]";
-  }
-
-  void AppendBase(std::string& json) {
-    json += ",\"base\":";
-    AppendArray(chronicle_.base(), json, [&](const StateLines& lines) {
-      AppendArray(lines, json, [&](const auto& line) {
-        absl::StrAppend(&json, Index(line.first), ",", Index(line.second));
-      });
-    });
-  }
-
-  void AppendStrings(const std::vector<std::string>& texts, std::string& json) {
-    AppendArray(texts, json, [&](const std::string& text) {
-      absl::StrAppend(&json, Index(text));
-    });
-  }
-
-  void AppendHappenings(std::string& json) {
-    json += ",\"happenings\":";
-    AppendArray(chronicle_.happenings(), json, [&](const Happening& h) {
-      absl::StrAppend(
-          &json, "[", static_cast<int>(h.kind), ",", h.at.value(), ",",
-          h.node.has_value() ? static_cast<int>(h.node->value()) : -1, ",",
-          h.event, ",", Index(h.text), ",");
-      AppendStrings(h.effects, json);
-      json += ',';
-      AppendArray(h.instances, json, [&](const InstanceId& id) {
-        absl::StrAppend(&json, Index(InstanceName(id)));
-      });
-      json += ',';
-      AppendStrings(h.deliveries, json);
-      absl::StrAppend(&json, ",", h.convicts ? 1 : 0, ",");
-      AppendArray(h.changes, json, [&](const StateChange& change) {
-        absl::StrAppend(&json, Index(change.line), ",",
-                        change.value.empty() ? -1 : Index(change.value));
-      });
-      json += "]";
-    });
-  }
-
-  // Where a happening stands in the JSON; -1: it is not there.
+  // Returns -1 for a happening that is not on the page.
   int64_t Position(uint64_t happening) const {
     const bool is_kept =
         happening != Arrow::kNone && happening >= chronicle_.first();
     return is_kept ? static_cast<int64_t>(happening - chronicle_.first()) : -1;
   }
 
-  void AppendArrows(std::string& json) {
-    json += ",\"arrows\":[";
-    bool first = true;
+  void AddAbout() {
+    const Plan& plan = chronicle_.plan();
+    json_.Add("title", about_.title, "command", about_.command);
+    json_.Add("result", about_.result, "about", about_.about);
+    json_.Add("nodes", plan.nodes(), "liars", NumbersOf(plan.liars));
+    json_.Add("let_go", chronicle_.first());
+    json_.Add("late_factor", Chronicle::kLateFactor);
+    json_.Add("knows_fates", about_.knows_fates);
+    const Focus& focus = about_.focus;
+    std::optional<uint32_t> node;
+    if (focus.node.has_value()) node = focus.node->value();
+    json_.Add("focus",
+              JsonObject("instance", NameOf(focus.instance), "node", node));
+  }
+
+  void AddViolation() {
+    if (!about_.violation.has_value()) {
+      return json_.Add("violation", RawJson{"null"});
+    }
+    const Violation& violation = *about_.violation;
+    std::optional<int64_t> broken;
+    if (const auto by = BrokenBy(chronicle_, violation)) broken = Position(*by);
+    JsonObject json("property", PropertyName(violation.property));
+    json.Add("at", violation.at.value(), "what", violation.what);
+    json.Add("nodes", NumbersOf(violation.nodes));
+    json.Add("instance", NameOf(violation.instance));
+    json.Add("broken", broken, "why", about_.explanation);
+    json_.Add("violation", std::move(json));
+  }
+
+  void AddNames() {
+    JsonArray kinds;
+    for (int i = 0; i <= static_cast<int>(Happening::Kind::kHeal); ++i) {
+      kinds.Add(HappeningKindName(static_cast<Happening::Kind>(i)));
+    }
+    // Messages and fates are numbered from 1. Chatter only keeps things going.
+    JsonArray messages("?");
+    std::string letters = "?";
+    JsonArray chatter(0);
+    for (int i = 1; i <= static_cast<int>(AllMessageKinds().back()); ++i) {
+      messages.Add(MessageKindName(MessageKind(i)));
+      letters += MessageKindLetter(MessageKind(i));
+      chatter.Add(SaysNothing(MessageKind(i), InstanceId()) ? 1 : 0);
+    }
+    JsonArray fates("?");
+    for (int i = 1; i <= static_cast<int>(Fate::kToCrashed); ++i) {
+      fates.Add(FateName(static_cast<Fate>(i)));
+    }
+    json_.Add("kinds", std::move(kinds), "messages", std::move(messages));
+    json_.Add("letters", letters, "chatter", std::move(chatter));
+    json_.Add("fates", std::move(fates));
+  }
+
+  void AddBase() {
+    JsonArray base;
+    for (const StateLines& lines : chronicle_.base()) {
+      JsonArray state;
+      for (const auto& [line, value] : lines) {
+        state.Add(Index(line), Index(value));
+      }
+      base.Add(std::move(state));
+    }
+    json_.Add("base", std::move(base));
+  }
+
+  void AddHappenings() {
+    JsonArray happenings;
+    for (const Happening& h : chronicle_.happenings()) {
+      JsonArray instances;
+      for (const InstanceId& id : h.instances) {
+        instances.Add(Index(InstanceName(id)));
+      }
+      JsonArray changes;
+      for (const StateChange& change : h.changes) {
+        changes.Add(Index(change.line),
+                    change.value.empty() ? -1 : Index(change.value));
+      }
+      happenings.Add(JsonArray(
+          static_cast<int>(h.kind), h.at.value(),
+          h.node.has_value() ? static_cast<int>(h.node->value()) : -1, h.event,
+          Index(h.text), Indexes(h.effects), std::move(instances),
+          Indexes(h.deliveries), h.convicts ? 1 : 0, std::move(changes)));
+    }
+    json_.Add("happenings", std::move(happenings));
+  }
+
+  void AddArrows() {
+    JsonArray arrows;
     for (const Arrow& c : chronicle_.arrows()) {
       const int64_t said_by = Position(c.said_by);
       const int64_t heard_by = Position(c.heard_by);
@@ -202,18 +161,15 @@ class RunJson {
           c.instance.seq == Seq(0) ? "" : InstanceName(c.instance);
       const int flags = (c.lie ? 1 : 0) | (c.forged ? 2 : 0) |
                         (c.copy ? 4 : 0) | (c.late ? 8 : 0);
-      absl::StrAppend(&json, first ? "[" : ",[", static_cast<int>(c.kind), ",",
-                      c.from.value(), ",", c.to.value());
-      absl::StrAppend(&json, ",", Index(instance), ",", Index(c.value), ",",
-                      Index(c.content), ",", static_cast<int>(c.fate));
-      absl::StrAppend(&json, ",", flags, ",", c.said.value(), ",",
-                      c.ended.value());
-      absl::StrAppend(&json, ",", said_by, ",", heard_by, "]");
-      first = false;
+      arrows.Add(JsonArray(static_cast<int>(c.kind), c.from.value(),
+                           c.to.value(), Index(instance), Index(c.value),
+                           Index(c.content), static_cast<int>(c.fate), flags,
+                           c.said.value(), c.ended.value(), said_by, heard_by));
     }
-    json += "]";
+    json_.Add("arrows", std::move(arrows));
   }
 
+  JsonObject json_{"format", 1};
   const Chronicle& chronicle_;
   const PageAbout& about_;
   std::map<std::string, int64_t> strings_;
