@@ -7,10 +7,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/answer.h"
-#include "core/calls.h"
 #include "core/fields.h"
 #include "core/hello.h"
-#include "core/snapshot.h"
+#include "core/replica/calls.h"
+#include "core/snapshot/snapshot.h"
 #include "core/store/entries_codec.h"
 #include "core/transfer/recovery.h"
 #include "core/value_fields.h"

@@ -62,7 +62,7 @@
 #include "core/rare_event.h"
 #include "core/record.h"
 #include "core/replicator.h"
-#include "core/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/types.h"
 
 namespace distdb::bracha {

@@ -10,8 +10,8 @@
 #include "core/command.h"
 #include "core/evidence.h"
 #include "core/record.h"
-#include "core/snapshot.h"
-#include "core/snapshot_writer.h"
+#include "core/snapshot/snapshot.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"
 

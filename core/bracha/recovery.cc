@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/bracha/engine.h"
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 
 namespace distdb::bracha {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/bracha/engine.h"
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 
 namespace distdb::bracha {
 

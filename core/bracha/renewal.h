@@ -23,7 +23,7 @@
 // What this bounds. The log has two generations, and what comes while old payloads
 // are being written again. In two generations three times as much is delivered as is
 // kept, and what comes until the next snapshots begin. Snapshots take as much again at
-// most (core/snapshot_pace.h).
+// most (core/snapshot/snapshot_pace.h).
 //
 // What it costs. A payload is written again once in two generations at most: at most
 // a third of what is delivered meanwhile. Where all origins are busy it is hardly ever

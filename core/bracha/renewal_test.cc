@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/bracha/engine.h"
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 

@@ -1,8 +1,8 @@
-// What this mode adds to the snapshots of the replica (core/snapshot_writer.h):
+// What this mode adds to the snapshots of the replica (core/snapshot/snapshot_writer.h):
 // where each stream stood, and the own votes in open slots; and what of the log
 // before one is still needed.
 
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 
 #include <algorithm>
 #include <utility>

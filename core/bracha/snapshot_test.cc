@@ -1,7 +1,7 @@
 // Snapshots in the log: what a node that starts from one has, and what it may
 // throw away.
 
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 
 #include <algorithm>
 #include <cstddef>

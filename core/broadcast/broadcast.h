@@ -47,7 +47,7 @@
 #include "core/memory_use.h"
 #include "core/record.h"
 #include "core/replicator.h"
-#include "core/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/types.h"
 
 namespace distdb::broadcast {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 

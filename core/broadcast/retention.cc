@@ -19,7 +19,7 @@
 #include "core/broadcast/broadcast.h"
 #include "core/foreign_record.h"
 #include "core/little_endian.h"
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 
 namespace distdb::broadcast {
 

@@ -14,10 +14,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "core/check.h"
-#include "core/health.h"
 #include "core/membership/roster.h"
 #include "core/modes.h"
 #include "core/next_members.h"
+#include "core/replica/health.h"
 #include "core/replicator.h"
 
 namespace distdb::membership {

@@ -33,7 +33,7 @@
 #include "core/record.h"
 #include "core/sequence/compactor.h"
 #include "core/sequence/index.h"
-#include "core/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/streams.h"
 #include "core/types.h"
 

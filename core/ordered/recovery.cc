@@ -19,7 +19,7 @@
 #include "core/ordered/checkpoint_header.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/messages.h"
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 #include "core/types.h"
 
 namespace distdb::ordered {

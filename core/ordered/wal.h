@@ -25,7 +25,7 @@
 #include "core/record.h"
 #include "core/sequence/index.h"
 #include "core/sequence/log.h"
-#include "core/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/types.h"
 
 namespace distdb::ordered {

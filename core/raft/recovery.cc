@@ -11,7 +11,7 @@
 #include "absl/types/span.h"
 #include "core/foreign_record.h"
 #include "core/numbers.h"
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 #include "core/types.h"
 
 namespace distdb::raft {

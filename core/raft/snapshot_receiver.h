@@ -18,7 +18,7 @@
 #include "core/payload.h"
 #include "core/raft/node_state.h"
 #include "core/raft/snapshot_header.h"
-#include "core/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/types.h"
 
 namespace distdb::raft {

@@ -17,7 +17,7 @@
 #include "core/raft/snapshot_receiver.h"
 #include "core/record.h"
 #include "core/sequence/compactor.h"
-#include "core/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/streams.h"
 #include "core/types.h"
 

@@ -19,7 +19,7 @@
 #include "core/raft/messages.h"
 #include "core/record.h"
 #include "core/sequence/log.h"
-#include "core/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/types.h"
 
 namespace distdb::raft {

@@ -11,10 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/answer.h"
+#include "core/apply/operations.h"
 #include "core/check.h"
 #include "core/rare_event.h"
 #include "core/replica/write_checks.h"
-#include "core/store/operations.h"
 
 namespace distdb {
 namespace {

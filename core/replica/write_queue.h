@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/apply/ordered_batch.h"
 #include "core/command.h"
 #include "core/config.h"
 #include "core/effects.h"
@@ -29,7 +30,6 @@
 #include "core/replicator.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
-#include "core/store/ordered_batch.h"
 #include "core/store/store.h"
 #include "core/transaction.h"
 #include "core/transfer/recovery.h"

@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
+#include "core/apply/operations.h"
 #include "core/command.h"
 #include "core/store/arrivals.h"
-#include "core/store/operations.h"
 #include "core/store/store.h"
 #include "core/store/transaction_codec.h"
 #include "core/transaction.h"

@@ -9,10 +9,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/apply/operations.h"
 #include "core/command.h"
 #include "core/etcd/apply.h"
 #include "core/store/entry.h"
-#include "core/store/operations.h"
 #include "core/store/transaction_codec.h"
 #include "core/transaction.h"
 

@@ -1,6 +1,6 @@
 // ScriptSpace: what a script sees of the store, and what it does there.
 //
-// Operations are done by the code that also applies the log (core/store/operations.h),
+// Operations are done by the code that also applies the log (core/apply/operations.h),
 // to copies of the entries that they name. So each sees what those before it have
 // done, and nothing has happened yet:
 //

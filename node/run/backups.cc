@@ -9,8 +9,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/health.h"
-#include "core/log_tail.h"
+#include "core/replica/health.h"
+#include "core/replica/log_tail.h"
 
 namespace distdb {
 

@@ -7,9 +7,9 @@
 
 #include "absl/status/status.h"
 #include "core/config.h"
-#include "core/health.h"
 #include "core/modes.h"
 #include "core/replica.h"
+#include "core/replica/health.h"
 #include "core/replicator.h"
 #include "core/service/command_bytes.h"
 #include "core/service/out_of_memory.h"

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
-#include "core/health.h"
+#include "core/replica/health.h"
 #include "net/event_loop.h"
 #include "net/socket.h"
 #include "net/stream.h"

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/apply/ordered_batch.h"
 #include "core/command.h"
 #include "core/effects.h"
 #include "core/payload.h"
 #include "core/store/batch.h"
-#include "core/store/ordered_batch.h"
 #include "core/store/store.h"
 #include "core/transaction.h"
 #include "core/types.h"

@@ -10,11 +10,11 @@
 
 #include "core/config.h"
 #include "core/fault.h"
-#include "core/health.h"
 #include "core/members.h"
 #include "core/modes.h"
 #include "core/replica.h"
 #include "core/replica/expiry_wait.h"
+#include "core/replica/health.h"
 #include "core/service/health.h"
 #include "core/store/store.h"
 #include "core/streams.h"

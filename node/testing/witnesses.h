@@ -20,7 +20,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/history/register_history.h"
+#include "core/linearizability/register_history.h"
 #include "net/socket.h"
 #include "node/command/database_client.h"
 
@@ -39,7 +39,7 @@ class Witnesses {
   void ExpectWorkGoesOn() const;
 
   // Stops them, and fails the test where no order of what was asked explains what was
-  // answered (core/history/register_history.h).
+  // answered (core/linearizability/register_history.h).
   void ExpectOneOrder();
 
  private:

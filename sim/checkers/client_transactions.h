@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "core/command.h"
-#include "core/history/register_history.h"
-#include "core/history/transaction_history.h"
+#include "core/linearizability/register_history.h"
+#include "core/linearizability/transaction_history.h"
 
 namespace distdb::sim {
 

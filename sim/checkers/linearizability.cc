@@ -10,7 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
-#include "core/history/transaction_history.h"
+#include "core/linearizability/transaction_history.h"
 #include "core/service/command_bytes.h"
 #include "sim/observe/describe.h"
 

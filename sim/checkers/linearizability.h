@@ -33,7 +33,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/history/register_history.h"
+#include "core/linearizability/register_history.h"
 #include "core/replica.h"
 #include "core/types.h"
 #include "sim/checkers/applied_order.h"

@@ -7,7 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
-#include "core/history/transaction_history.h"
+#include "core/linearizability/transaction_history.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {

@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "core/client_model.h"
-#include "core/history/register_history.h"
+#include "core/linearizability/register_history.h"
 #include "sim/checkers/checker.h"
 
 namespace distdb::sim {

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/apply/ordered_batch.h"
 #include "core/etcd/apply.h"
 #include "core/mix.h"
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"
-#include "core/store/ordered_batch.h"
 #include "core/store/store.h"
 #include "gtest/gtest.h"
 #include "sim/checkers/batch_reader.h"

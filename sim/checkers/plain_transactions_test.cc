@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "core/apply/ordered_batch.h"
 #include "core/mix.h"
 #include "core/store/batch.h"
-#include "core/store/ordered_batch.h"
 #include "core/store/store.h"
 #include "gtest/gtest.h"
 

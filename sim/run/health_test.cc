@@ -1,6 +1,6 @@
 // What a node tells an operator about its cluster is true in the simulated world.
 
-#include "core/health.h"
+#include "core/replica/health.h"
 
 #include <cstdint>
 #include <vector>

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "core/replica.h"
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
 #include "gtest/gtest.h"

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/little_endian.h"
 #include "core/raft/messages.h"
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 #include "sim/observe/describe.h"
 #include "sim/trace/trace_lines.h"
 

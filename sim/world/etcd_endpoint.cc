@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/health.h"
+#include "core/replica/health.h"
 #include "sim/choice/mix.h"
 
 namespace distdb::sim {

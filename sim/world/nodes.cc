@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/check.h"
 #include "core/config.h"
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/settings.h"
 

@@ -10,8 +10,8 @@
 // A call or an answer has a number, its *place*. It keeps that while it is out.
 // 0 is before the first and behind the last.
 
-#ifndef DISTDB_CORE_HISTORY_TIMELINE_H_
-#define DISTDB_CORE_HISTORY_TIMELINE_H_
+#ifndef DISTDB_CORE_LINEARIZABILITY_TIMELINE_H_
+#define DISTDB_CORE_LINEARIZABILITY_TIMELINE_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -99,4 +99,4 @@ class Timeline {
 
 }  // namespace distdb::history
 
-#endif  // DISTDB_CORE_HISTORY_TIMELINE_H_
+#endif  // DISTDB_CORE_LINEARIZABILITY_TIMELINE_H_

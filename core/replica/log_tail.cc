@@ -1,14 +1,14 @@
-#include "core/log_tail.h"
+#include "core/replica/log_tail.h"
 
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/apply/ordered_batch.h"
 #include "core/ordered/inspector.h"
 #include "core/raft/engine.h"
 #include "core/store/batch.h"
-#include "core/store/ordered_batch.h"
 
 namespace distdb {
 namespace {

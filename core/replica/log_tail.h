@@ -3,8 +3,8 @@
 // The commit index is not durable. So after a restart a node may hold writes that it
 // has acknowledged, and cannot tell them from others that never committed.
 
-#ifndef DISTDB_CORE_LOG_TAIL_H_
-#define DISTDB_CORE_LOG_TAIL_H_
+#ifndef DISTDB_CORE_REPLICA_LOG_TAIL_H_
+#define DISTDB_CORE_REPLICA_LOG_TAIL_H_
 
 #include <cstddef>
 
@@ -21,4 +21,4 @@ Store StoreWithUnapplied(const Replica& replica);
 
 }  // namespace distdb
 
-#endif  // DISTDB_CORE_LOG_TAIL_H_
+#endif  // DISTDB_CORE_REPLICA_LOG_TAIL_H_

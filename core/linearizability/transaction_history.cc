@@ -1,4 +1,4 @@
-#include "core/history/transaction_history.h"
+#include "core/linearizability/transaction_history.h"
 
 #include <algorithm>
 #include <map>
@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
-#include "core/history/timeline.h"
+#include "core/linearizability/timeline.h"
 #include "core/mix.h"
 
 namespace distdb::history {

@@ -1,4 +1,4 @@
-#include "core/history/register_history.h"
+#include "core/linearizability/register_history.h"
 
 #include <algorithm>
 #include <map>
@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
-#include "core/history/timeline.h"
+#include "core/linearizability/timeline.h"
 #include "core/mix.h"
 
 namespace distdb::history {

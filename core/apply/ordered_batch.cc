@@ -1,4 +1,4 @@
-#include "core/store/ordered_batch.h"
+#include "core/apply/ordered_batch.h"
 
 #include <cstddef>
 

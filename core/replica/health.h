@@ -8,8 +8,8 @@
 // answer, lacks data, or has been proven to lie. Each counts once. What nobody could notice yet
 // does not count.
 
-#ifndef DISTDB_CORE_HEALTH_H_
-#define DISTDB_CORE_HEALTH_H_
+#ifndef DISTDB_CORE_REPLICA_HEALTH_H_
+#define DISTDB_CORE_REPLICA_HEALTH_H_
 
 #include <optional>
 
@@ -60,4 +60,4 @@ bool HistoryIsSupported(const Replica& replica);
 
 }  // namespace distdb
 
-#endif  // DISTDB_CORE_HEALTH_H_
+#endif  // DISTDB_CORE_REPLICA_HEALTH_H_

@@ -1,4 +1,4 @@
-#include "core/snapshot.h"
+#include "core/snapshot/snapshot.h"
 
 #include <string>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "core/health.h"
+#include "core/replica/health.h"
 
 #include <algorithm>
 #include <iterator>

@@ -20,15 +20,15 @@
 // 1993; G. Lowe, "Testing for linearizability", CCPE 2017: what was reached once
 // is not tried again. That is noted by a 128-bit fingerprint.
 
-#ifndef DISTDB_CORE_HISTORY_REGISTER_HISTORY_H_
-#define DISTDB_CORE_HISTORY_REGISTER_HISTORY_H_
+#ifndef DISTDB_CORE_LINEARIZABILITY_REGISTER_HISTORY_H_
+#define DISTDB_CORE_LINEARIZABILITY_REGISTER_HISTORY_H_
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
 #include "absl/types/span.h"
-#include "core/history/timeline.h"
+#include "core/linearizability/timeline.h"
 
 namespace distdb::history {
 
@@ -48,4 +48,4 @@ std::optional<size_t> FindUnexplained(absl::Span<const KeyOperation> history);
 
 }  // namespace distdb::history
 
-#endif  // DISTDB_CORE_HISTORY_REGISTER_HISTORY_H_
+#endif  // DISTDB_CORE_LINEARIZABILITY_REGISTER_HISTORY_H_

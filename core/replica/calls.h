@@ -4,8 +4,8 @@
 // replicator answers after that reaches nobody. More than kCallsMax wait nowhere: the
 // next one is refused.
 
-#ifndef DISTDB_CORE_CALLS_H_
-#define DISTDB_CORE_CALLS_H_
+#ifndef DISTDB_CORE_REPLICA_CALLS_H_
+#define DISTDB_CORE_REPLICA_CALLS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -85,4 +85,4 @@ class Calls {
 
 }  // namespace distdb
 
-#endif  // DISTDB_CORE_CALLS_H_
+#endif  // DISTDB_CORE_REPLICA_CALLS_H_

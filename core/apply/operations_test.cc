@@ -1,12 +1,12 @@
-#include "core/store/operations.h"
+#include "core/apply/operations.h"
 
 #include <limits>
 #include <string>
 #include <vector>
 
+#include "core/apply/ordered_batch.h"
 #include "core/command.h"
 #include "core/store/batch.h"
-#include "core/store/ordered_batch.h"
 #include "core/store/store.h"
 #include "gtest/gtest.h"
 

@@ -20,8 +20,8 @@
 // What was given up, or cut off by a crash, stays in the log until one is
 // complete. Once another one has begun behind it, it counts as log.
 
-#ifndef DISTDB_CORE_SNAPSHOT_PACE_H_
-#define DISTDB_CORE_SNAPSHOT_PACE_H_
+#ifndef DISTDB_CORE_SNAPSHOT_SNAPSHOT_PACE_H_
+#define DISTDB_CORE_SNAPSHOT_SNAPSHOT_PACE_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -116,4 +116,4 @@ class SnapshotPace {
 
 }  // namespace distdb
 
-#endif  // DISTDB_CORE_SNAPSHOT_PACE_H_
+#endif  // DISTDB_CORE_SNAPSHOT_SNAPSHOT_PACE_H_

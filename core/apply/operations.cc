@@ -1,4 +1,4 @@
-#include "core/store/operations.h"
+#include "core/apply/operations.h"
 
 #include <algorithm>
 #include <limits>

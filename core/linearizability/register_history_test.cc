@@ -1,4 +1,4 @@
-#include "core/history/register_history.h"
+#include "core/linearizability/register_history.h"
 
 #include <algorithm>
 #include <ctime>

@@ -1,7 +1,7 @@
 // The operations are those that a client of a database has: one key or two, and
 // answers that depend on what is there.
 
-#include "core/history/transaction_history.h"
+#include "core/linearizability/transaction_history.h"
 
 #include <algorithm>
 #include <ctime>

@@ -21,8 +21,8 @@
 // On a full disk everything waits; what was refused is appended again, and a
 // snapshot that would free enough comes before anything new (Admission).
 
-#ifndef DISTDB_CORE_SNAPSHOT_WRITER_H_
-#define DISTDB_CORE_SNAPSHOT_WRITER_H_
+#ifndef DISTDB_CORE_SNAPSHOT_SNAPSHOT_WRITER_H_
+#define DISTDB_CORE_SNAPSHOT_SNAPSHOT_WRITER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -34,7 +34,7 @@
 #include "core/journal.h"
 #include "core/payload.h"
 #include "core/record.h"
-#include "core/snapshot_pace.h"
+#include "core/snapshot/snapshot_pace.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -164,4 +164,4 @@ class SnapshotWriter {
 
 }  // namespace distdb
 
-#endif  // DISTDB_CORE_SNAPSHOT_WRITER_H_
+#endif  // DISTDB_CORE_SNAPSHOT_SNAPSHOT_WRITER_H_

@@ -32,8 +32,8 @@
 // is not tried again; A. Horn, D. Kroening, "Faster linearizability checking via
 // P-compositionality", FORTE 2015: parts that have nothing in common.
 
-#ifndef DISTDB_CORE_HISTORY_TRANSACTION_HISTORY_H_
-#define DISTDB_CORE_HISTORY_TRANSACTION_HISTORY_H_
+#ifndef DISTDB_CORE_LINEARIZABILITY_TRANSACTION_HISTORY_H_
+#define DISTDB_CORE_LINEARIZABILITY_TRANSACTION_HISTORY_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -43,7 +43,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
-#include "core/history/register_history.h"
+#include "core/linearizability/register_history.h"
 
 namespace distdb::history {
 
@@ -77,4 +77,4 @@ std::optional<size_t> FindUnexplained(
 
 }  // namespace distdb::history
 
-#endif  // DISTDB_CORE_HISTORY_TRANSACTION_HISTORY_H_
+#endif  // DISTDB_CORE_LINEARIZABILITY_TRANSACTION_HISTORY_H_

@@ -19,8 +19,8 @@
 // lie below `low`. Only END(k) makes it valid, and a crash before that leaves
 // k - 1 in force. The number k is the record's seq, the node its origin.
 
-#ifndef DISTDB_CORE_SNAPSHOT_H_
-#define DISTDB_CORE_SNAPSHOT_H_
+#ifndef DISTDB_CORE_SNAPSHOT_SNAPSHOT_H_
+#define DISTDB_CORE_SNAPSHOT_SNAPSHOT_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -68,4 +68,4 @@ std::optional<SnapshotPlace> FindSnapshot(absl::Span<const Record> records);
 
 }  // namespace distdb
 
-#endif  // DISTDB_CORE_SNAPSHOT_H_
+#endif  // DISTDB_CORE_SNAPSHOT_SNAPSHOT_H_

@@ -1,4 +1,4 @@
-#include "core/snapshot_pace.h"
+#include "core/snapshot/snapshot_pace.h"
 
 #include <cstddef>
 #include <string>

@@ -1,4 +1,4 @@
-#include "core/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 
 #include <cstddef>
 #include <cstdint>

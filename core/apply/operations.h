@@ -1,0 +1,35 @@
+// What the operations of a transaction do to the store, and what they answer.
+//
+// A function of the store, the log's time and the operation alone, the same on
+// every compiler and machine. Names and errors are those of Redis' commands
+// (core/transaction.h).
+
+#ifndef DISTDB_CORE_APPLY_OPERATIONS_H_
+#define DISTDB_CORE_APPLY_OPERATIONS_H_
+
+#include <cstddef>
+#include <vector>
+
+#include "core/entry_format.h"
+#include "core/store/entry.h"
+#include "core/store/store.h"
+#include "core/store/transaction_codec.h"
+#include "core/transaction.h"
+
+namespace distdb {
+
+struct Outcome {
+  bool executed = false;  // Whether all guards held.
+  std::vector<Result> results;
+};
+
+// Does the operations in order, at the store's time, as the write with this
+// version; or nothing, where a guard does not hold. No value gets larger than
+// `value_bytes_max`. Where nobody waits for the results, it does the same, and tells none.
+Outcome Transact(const TransactionView& transaction, const Version& version,
+                 size_t value_bytes_max, Store& store, bool is_awaited = true,
+                 uint32_t format = kLatestEntryFormat);
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_APPLY_OPERATIONS_H_

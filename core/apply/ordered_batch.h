@@ -1,0 +1,40 @@
+// Applies what is delivered in a mode with one order of all writes.
+
+#ifndef DISTDB_CORE_APPLY_ORDERED_BATCH_H_
+#define DISTDB_CORE_APPLY_ORDERED_BATCH_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/apply/operations.h"
+#include "core/entry_format.h"
+#include "core/store/batch.h"
+#include "core/store/store.h"
+#include "core/types.h"
+
+namespace distdb {
+
+// What a batch has done, for those who wait for it.
+struct Applied {
+  std::vector<bool> existed;  // Of each mutation: whether its key was there.
+  // Of each mutation: whether that is a guess. Empty: none is.
+  std::vector<bool> guessed;
+  std::vector<Outcome> transactions;
+  std::vector<std::string> expired;  // Before it did anything.
+};
+
+// First the time goes on to that of the batch, then all that it holds is done,
+// one after the other. `position` is its place in the order: it becomes the
+// version of what it writes.
+//
+// A few bytes can ask for many large values. So transactions have results only at the node where a
+// client waits for them.
+Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
+                     const BatchView& batch, size_t value_bytes_max,
+                     Store& store, bool is_awaited = true,
+                     uint32_t format = kLatestEntryFormat);
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_APPLY_ORDERED_BATCH_H_
