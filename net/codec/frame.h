@@ -63,7 +63,7 @@ struct Handshake {
   // Only to exchange address records.
   bool introduction = false;
   // Which process of the node speaks; 0: not told. And which one it is linked
-  // with as the node that it speaks to; 0: none (see net/claims.h).
+  // with as the node that it speaks to; 0: none (see net/peer/claims.h).
   uint64_t process = 0;
   uint64_t linked_process = 0;
   bool linked_process_lives = false;
@@ -129,7 +129,7 @@ struct Neighbours {
   friend bool operator==(const Neighbours&, const Neighbours&) = default;
 };
 
-// Messages that a third node passes on (net/routes.h).
+// Messages that a third node passes on (net/peer/routes.h).
 struct Relayed {
   NodeId node;  // To whom; or from whom, where they have arrived.
   uint64_t link = 0;

@@ -35,7 +35,7 @@
 #include "net/discovery/address_book.h"
 #include "net/discovery/multicast.h"
 #include "net/event_loop.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 #include "net/socket.h"
 #include "net/tls/context.h"
 #include "net/token_bucket.h"

@@ -8,7 +8,7 @@
 #include "core/node_set.h"
 #include "net/http/grpc_server.h"
 #include "net/http/http_server.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 
 namespace distdb {
 namespace {

@@ -11,7 +11,7 @@
 #include "core/node_set.h"
 #include "core/types.h"
 #include "net/event_loop.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 #include "net/socket.h"
 #include "net/tls/context.h"
 #include "net/tls/keys.h"

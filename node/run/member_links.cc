@@ -23,7 +23,7 @@
 #include "core/replica.h"
 #include "core/replicator.h"
 #include "net/event_loop.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 #include "net/tls/keys.h"
 #include "node/config/config.h"
 #include "node/config/members_file.h"

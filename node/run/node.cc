@@ -30,7 +30,7 @@
 #include "core/replica/health.h"
 #include "core/service/service.h"
 #include "core/version.h"
-#include "net/peer_links_options.h"
+#include "net/peer/peer_links_options.h"
 #include "net/resp/subscriptions.h"
 #include "net/tls/client_port.h"
 #include "net/tls/key_signer.h"

@@ -31,7 +31,7 @@ class ObserverMail {
  public:
   static constexpr Duration kIntervalMax = 20 * kMillisecond;
   // A bundle of this size leaves at once: in a larger one the link would let heartbeats overtake
-  // entries (net/outbox.h). Each message counts kMessageBytes beside its payload.
+  // entries (net/peer/outbox.h). Each message counts kMessageBytes beside its payload.
   static constexpr size_t kBytesMax = 8 * 1024;
   static constexpr size_t kMessageBytes = 64;
 

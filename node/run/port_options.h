@@ -4,7 +4,7 @@
 #ifndef DISTDB_NODE_RUN_PORT_OPTIONS_H_
 #define DISTDB_NODE_RUN_PORT_OPTIONS_H_
 
-#include "net/peer_links_options.h"
+#include "net/peer/peer_links_options.h"
 #include "net/resp/server.h"
 #include "node/run/node_parts.h"
 

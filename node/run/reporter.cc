@@ -20,7 +20,7 @@
 #include "core/streams.h"
 #include "core/version.h"
 #include "net/event_loop.h"
-#include "net/peer_stats.h"
+#include "net/peer/peer_stats.h"
 #include "net/resp/restore_command.h"
 #include "net/tls/client_port.h"
 #include "net/tls/keys.h"

@@ -16,7 +16,7 @@
 #include "core/node_set.h"
 #include "core/types.h"
 #include "net/discovery/address_book.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 #include "node/run/status_text.h"
 
 namespace distdb {

@@ -22,7 +22,7 @@
 #include "core/transfer/transfer.h"
 #include "core/types.h"
 #include "net/discovery/address_book.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 #include "net/resp/server.h"
 #include "node/run/driver.h"
 #include "node/tell/process_use.h"

@@ -28,7 +28,7 @@
 #include "core/types.h"
 #include "net/codec/sha256.h"
 #include "net/event_loop.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 
 namespace distdb {
 

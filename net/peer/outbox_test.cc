@@ -1,4 +1,4 @@
-#include "net/outbox.h"
+#include "net/peer/outbox.h"
 
 #include <string>
 #include <utility>

@@ -8,8 +8,8 @@
 // asks for more of them, and keep their order. A large one is cut into parts where the
 // other side takes them, and what is short leaves between two of these.
 
-#ifndef DISTDB_NET_OUTBOX_H_
-#define DISTDB_NET_OUTBOX_H_
+#ifndef DISTDB_NET_PEER_OUTBOX_H_
+#define DISTDB_NET_PEER_OUTBOX_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -70,4 +70,4 @@ class Outbox {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_OUTBOX_H_
+#endif  // DISTDB_NET_PEER_OUTBOX_H_

@@ -16,8 +16,8 @@
 #include "net/codec/frame.h"
 #include "net/codec/frame_reader.h"
 #include "net/codec/random_test_util.h"
-#include "net/peer_links.h"
-#include "net/peer_links_test_util.h"
+#include "net/peer/peer_links.h"
+#include "net/peer/peer_links_test_util.h"
 #include "net/socket.h"
 
 namespace distdb {

@@ -8,8 +8,8 @@
 //
 // Pure: time comes in. Not thread-safe.
 
-#ifndef DISTDB_NET_CLAIMS_H_
-#define DISTDB_NET_CLAIMS_H_
+#ifndef DISTDB_NET_PEER_CLAIMS_H_
+#define DISTDB_NET_PEER_CLAIMS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -62,4 +62,4 @@ class Claims {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_CLAIMS_H_
+#endif  // DISTDB_NET_PEER_CLAIMS_H_

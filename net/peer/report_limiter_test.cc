@@ -1,4 +1,4 @@
-#include "net/report_limiter.h"
+#include "net/peer/report_limiter.h"
 
 #include <optional>
 

@@ -9,8 +9,8 @@
 // has begun must be whole within frame_timeout. A link that is broken stays so;
 // its owner makes a new one (PeerLinks).
 //
-// Payloads leave as the network takes them (net/pace.h), and what is short overtakes
-// them (net/outbox.h). TCP loses nothing on a link that is up: so while payloads are
+// Payloads leave as the network takes them (net/peer/pace.h), and what is short overtakes
+// them (net/peer/outbox.h). TCP loses nothing on a link that is up: so while payloads are
 // still on their way after kMoment, both sides are told, and nobody sends or asks for
 // them again.
 //
@@ -18,8 +18,8 @@
 // it never is up, but carries address records once each way, within the same
 // handshake_timeout.
 
-#ifndef DISTDB_NET_LINK_H_
-#define DISTDB_NET_LINK_H_
+#ifndef DISTDB_NET_PEER_LINK_H_
+#define DISTDB_NET_PEER_LINK_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -35,9 +35,9 @@
 #include "net/codec/frame.h"
 #include "net/codec/frame_reader.h"
 #include "net/event_loop.h"
-#include "net/outbox.h"
-#include "net/pace.h"
-#include "net/peer_stats.h"
+#include "net/peer/outbox.h"
+#include "net/peer/pace.h"
+#include "net/peer/peer_stats.h"
 #include "net/stream.h"
 
 namespace distdb {
@@ -205,4 +205,4 @@ class Link : public FdHandler {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_LINK_H_
+#endif  // DISTDB_NET_PEER_LINK_H_

@@ -1,4 +1,4 @@
-#include "net/pace.h"
+#include "net/peer/pace.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "net/claims.h"
+#include "net/peer/claims.h"
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"

@@ -1,4 +1,4 @@
-#include "net/strangers.h"
+#include "net/peer/strangers.h"
 
 #include <algorithm>
 #include <memory>
@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/check.h"
-#include "net/link.h"
+#include "net/peer/link.h"
 
 namespace distdb {
 

@@ -1,4 +1,4 @@
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 
 #include <atomic>
 #include <future>
@@ -10,7 +10,7 @@
 #include "gtest/gtest.h"
 #include "net/codec/frame.h"
 #include "net/codec/frame_reader.h"
-#include "net/peer_links_test_util.h"
+#include "net/peer/peer_links_test_util.h"
 #include "net/resolver.h"
 #include "net/socket.h"
 

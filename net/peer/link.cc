@@ -1,4 +1,4 @@
-#include "net/link.h"
+#include "net/peer/link.h"
 
 #include <algorithm>
 #include <memory>

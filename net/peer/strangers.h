@@ -3,15 +3,15 @@
 // or only introduce themselves, and those that we have dialled for an
 // introduction.
 
-#ifndef DISTDB_NET_STRANGERS_H_
-#define DISTDB_NET_STRANGERS_H_
+#ifndef DISTDB_NET_PEER_STRANGERS_H_
+#define DISTDB_NET_PEER_STRANGERS_H_
 
 #include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "net/link.h"
+#include "net/peer/link.h"
 
 namespace distdb {
 
@@ -50,4 +50,4 @@ class Strangers {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_STRANGERS_H_
+#endif  // DISTDB_NET_PEER_STRANGERS_H_

@@ -3,8 +3,8 @@
 // What the configuration says comes first, then what has been found; each that
 // fails makes way for the next.
 
-#ifndef DISTDB_NET_DIAL_ADDRESSES_H_
-#define DISTDB_NET_DIAL_ADDRESSES_H_
+#ifndef DISTDB_NET_PEER_DIAL_ADDRESSES_H_
+#define DISTDB_NET_PEER_DIAL_ADDRESSES_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -64,4 +64,4 @@ class DialAddresses {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_DIAL_ADDRESSES_H_
+#endif  // DISTDB_NET_PEER_DIAL_ADDRESSES_H_

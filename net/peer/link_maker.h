@@ -1,8 +1,8 @@
 // LinkMaker: makes the links of one node, with its handshake, its limits and
 // the keys that it has at the moment.
 
-#ifndef DISTDB_NET_LINK_MAKER_H_
-#define DISTDB_NET_LINK_MAKER_H_
+#ifndef DISTDB_NET_PEER_LINK_MAKER_H_
+#define DISTDB_NET_PEER_LINK_MAKER_H_
 
 #include <memory>
 #include <utility>
@@ -11,8 +11,8 @@
 #include "core/node_set.h"
 #include "net/codec/frame.h"
 #include "net/event_loop.h"
-#include "net/link.h"
-#include "net/peer_links_options.h"
+#include "net/peer/link.h"
+#include "net/peer/peer_links_options.h"
 #include "net/socket.h"
 #include "net/tls/context.h"
 #include "net/unique_fd.h"
@@ -50,4 +50,4 @@ class LinkMaker {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_LINK_MAKER_H_
+#endif  // DISTDB_NET_PEER_LINK_MAKER_H_

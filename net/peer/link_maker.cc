@@ -1,4 +1,4 @@
-#include "net/link_maker.h"
+#include "net/peer/link_maker.h"
 
 #include <cstdint>
 #include <memory>
@@ -9,8 +9,8 @@
 #include "core/node_set.h"
 #include "net/codec/frame.h"
 #include "net/event_loop.h"
-#include "net/link.h"
-#include "net/peer_links_options.h"
+#include "net/peer/link.h"
+#include "net/peer/peer_links_options.h"
 #include "net/socket.h"
 #include "net/stream.h"
 #include "net/tls/stream.h"

@@ -1,7 +1,7 @@
 // What two nodes must agree on before they talk.
 
-#ifndef DISTDB_NET_HANDSHAKE_CHECK_H_
-#define DISTDB_NET_HANDSHAKE_CHECK_H_
+#ifndef DISTDB_NET_PEER_HANDSHAKE_CHECK_H_
+#define DISTDB_NET_PEER_HANDSHAKE_CHECK_H_
 
 #include <optional>
 
@@ -38,4 +38,4 @@ absl::Status CheckHandshake(const Handshake& ours, const Handshake& theirs,
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_HANDSHAKE_CHECK_H_
+#endif  // DISTDB_NET_PEER_HANDSHAKE_CHECK_H_

@@ -1,4 +1,4 @@
-#include "net/peer_links_options.h"
+#include "net/peer/peer_links_options.h"
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"

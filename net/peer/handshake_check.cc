@@ -1,4 +1,4 @@
-#include "net/handshake_check.h"
+#include "net/peer/handshake_check.h"
 
 #include <string>
 

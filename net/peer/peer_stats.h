@@ -1,7 +1,7 @@
 // What an operator sees of the links: counters per peer, and problems.
 
-#ifndef DISTDB_NET_PEER_STATS_H_
-#define DISTDB_NET_PEER_STATS_H_
+#ifndef DISTDB_NET_PEER_PEER_STATS_H_
+#define DISTDB_NET_PEER_PEER_STATS_H_
 
 #include <array>
 #include <cstddef>
@@ -49,7 +49,7 @@ enum class LinkProblem : uint8_t {
   kClosed = 5,         // The other side or the network ended the link.
   kTooMany = 6,        // More strangers at the door than we talk to at once.
   kWrongKey = 7,       // The other side's key is not the one expected there.
-  kSecondProcess = 8,  // Two processes hold one node's key (net/claims.h).
+  kSecondProcess = 8,  // Two processes hold one node's key (net/peer/claims.h).
   kHasGone = 9,        // They say that this node was a member once.
 };
 inline constexpr size_t kLinkProblems = 10;  // As indices; 0 is none.
@@ -85,4 +85,4 @@ struct LinkReport {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_PEER_STATS_H_
+#endif  // DISTDB_NET_PEER_PEER_STATS_H_

@@ -1,7 +1,7 @@
 // ReportLimiter: keeps a peer that fails over and over from filling the log.
 
-#ifndef DISTDB_NET_REPORT_LIMITER_H_
-#define DISTDB_NET_REPORT_LIMITER_H_
+#ifndef DISTDB_NET_PEER_REPORT_LIMITER_H_
+#define DISTDB_NET_PEER_REPORT_LIMITER_H_
 
 #include <cstdint>
 #include <map>
@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/types.h"
-#include "net/peer_stats.h"
+#include "net/peer/peer_stats.h"
 
 namespace distdb {
 
@@ -43,4 +43,4 @@ class ReportLimiter {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_REPORT_LIMITER_H_
+#endif  // DISTDB_NET_PEER_REPORT_LIMITER_H_

@@ -4,8 +4,8 @@
 // each time that it comes up: so nothing that was meant for an earlier process of a node
 // reaches a later one by a detour.
 
-#ifndef DISTDB_NET_ROUTES_H_
-#define DISTDB_NET_ROUTES_H_
+#ifndef DISTDB_NET_PEER_ROUTES_H_
+#define DISTDB_NET_PEER_ROUTES_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -57,4 +57,4 @@ class Routes {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_ROUTES_H_
+#endif  // DISTDB_NET_PEER_ROUTES_H_

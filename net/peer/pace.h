@@ -10,8 +10,8 @@
 //
 // It begins with little, and is as fast as a local network after some milliseconds.
 
-#ifndef DISTDB_NET_PACE_H_
-#define DISTDB_NET_PACE_H_
+#ifndef DISTDB_NET_PEER_PACE_H_
+#define DISTDB_NET_PEER_PACE_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -77,4 +77,4 @@ class Pace {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_PACE_H_
+#endif  // DISTDB_NET_PEER_PACE_H_

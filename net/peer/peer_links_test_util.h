@@ -1,8 +1,8 @@
 // PeerLinksTest: n nodes in one loop, each with its own links, and strangers
 // whose bytes are in the test's hands.
 
-#ifndef DISTDB_NET_PEER_LINKS_TEST_UTIL_H_
-#define DISTDB_NET_PEER_LINKS_TEST_UTIL_H_
+#ifndef DISTDB_NET_PEER_PEER_LINKS_TEST_UTIL_H_
+#define DISTDB_NET_PEER_PEER_LINKS_TEST_UTIL_H_
 
 #include <poll.h>
 
@@ -21,7 +21,7 @@
 #include "net/codec/frame_reader.h"
 #include "net/codec/vitals.h"
 #include "net/event_loop.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 #include "net/socket.h"
 
 namespace distdb {
@@ -242,4 +242,4 @@ class PeerLinksTest : public ::testing::Test {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_PEER_LINKS_TEST_UTIL_H_
+#endif  // DISTDB_NET_PEER_PEER_LINKS_TEST_UTIL_H_

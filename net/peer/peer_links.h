@@ -10,7 +10,7 @@
 //
 // When a peer comes in again, the newest link wins, where the old one is of the
 // same process, or of one that gives no sign of life any more. Otherwise two
-// processes hold one key, and the second is refused (net/claims.h). Told so by
+// processes hold one key, and the second is refused (net/peer/claims.h). Told so by
 // more peers than may lie together, a process stands aside: it dials and
 // accepts nobody any more. Without keys it is refused as well, and not told
 // why.
@@ -30,7 +30,7 @@
 // and of one address, and have handshake_timeout to do it.
 //
 // Where nobody lies, peers relay: a node that is cut off from another one reaches it by
-// way of a third, after a second (net/routes.h). Then it counts as up.
+// way of a third, after a second (net/peer/routes.h). Then it counts as up.
 //
 // Sending never blocks and never waits. Send queues; Flush, at the end of a
 // loop turn, writes everything that the turn had for a peer in as few frames
@@ -49,8 +49,8 @@
 //
 // Not thread-safe.
 
-#ifndef DISTDB_NET_PEER_LINKS_H_
-#define DISTDB_NET_PEER_LINKS_H_
+#ifndef DISTDB_NET_PEER_PEER_LINKS_H_
+#define DISTDB_NET_PEER_PEER_LINKS_H_
 
 #include <memory>
 #include <string>
@@ -62,8 +62,8 @@
 #include "core/types.h"
 #include "net/codec/vitals.h"
 #include "net/event_loop.h"
-#include "net/peer_links_options.h"
-#include "net/peer_stats.h"
+#include "net/peer/peer_links_options.h"
+#include "net/peer/peer_stats.h"
 #include "net/socket.h"
 #include "net/tls/context.h"
 
@@ -149,4 +149,4 @@ class PeerLinks {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_PEER_LINKS_H_
+#endif  // DISTDB_NET_PEER_PEER_LINKS_H_

@@ -1,7 +1,7 @@
 // What the links of a node are told when they are made.
 
-#ifndef DISTDB_NET_PEER_LINKS_OPTIONS_H_
-#define DISTDB_NET_PEER_LINKS_OPTIONS_H_
+#ifndef DISTDB_NET_PEER_PEER_LINKS_OPTIONS_H_
+#define DISTDB_NET_PEER_PEER_LINKS_OPTIONS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -87,4 +87,4 @@ absl::Status CheckOptions(const PeerLinksOptions& options);
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_PEER_LINKS_OPTIONS_H_
+#endif  // DISTDB_NET_PEER_PEER_LINKS_OPTIONS_H_
