@@ -24,11 +24,18 @@ MAY_INCLUDE = {
 
 # The wings of a folder, from the ground up: none includes from one that stands behind it here.
 WINGS = {
-    'node': ('config', 'log', 'tell', 'backup', 'etcd', 'run', 'command', 'demo'),
+    'core': ('store', 'etcd', 'apply', 'replica', 'membership'),
+    'node': ('api', 'config', 'log', 'tell', 'backup', 'etcd', 'redis', 'members', 'status',
+             'run', 'command', 'demo'),
     'sim': ('choice', 'mutants', 'observe', 'plan', 'adversary', 'checkers', 'schedules', 'world',
             'run', 'narration', 'trace', 'viewer', 'scenario', 'explore', 'shrink', 'recording',
             'command'),
 }
+
+# Wings that stand side by side: neither includes the other.
+SIDE_BY_SIDE = {'node/etcd', 'node/redis'}
+# These only forward a released path.
+FORWARDERS = ('core/store/operations.h', 'core/store/ordered_batch.h')
 
 # What is a protocol's own, and who may read it beside the protocol's folder.
 READERS = {
@@ -152,7 +159,7 @@ def layers(file):
 
 def wings(file):
     order = WINGS.get(file.top, ())
-    if not order or is_test(file.path):
+    if not order or is_test(file.path) or file.path in FORWARDERS:
         return
     here = file.path.split('/')[1]
     if here not in order:
@@ -160,7 +167,9 @@ def wings(file):
     for number, header in file.includes():
         top, _, rest = header.partition('/')
         there = rest.split('/')[0]
-        if top == file.top and there in order and order.index(there) > order.index(here):
+        if {f'{file.top}/{here}', f'{top}/{there}'} == SIDE_BY_SIDE:
+            yield number, f'{top}/{here} may not include {header}: share it in node/api'
+        elif top == file.top and there in order and order.index(there) > order.index(here):
             yield number, f'{top}/{here} may not include {header}, which builds on it'
 
 

@@ -24,7 +24,7 @@
 #include "absl/types/optional.h"
 #include "core/command.h"
 #include "core/types.h"
-#include "net/resp/token.h"
+#include "node/api/token.h"
 #include "node/command/command_line.h"
 #include "node/command/database_client.h"
 #include "node/command/exit.h"

@@ -36,7 +36,7 @@ absl::Status Unexpected(const RespValue& value) {
                                           "; is this a distdb node?"));
 }
 
-// Of the errors that are answers, those after which nothing has changed (net/resp/server.h)
+// Of the errors that are answers, those after which nothing has changed (node/redis/server.h)
 // and another node may do better.
 constexpr absl::string_view kNothingWasDone[] = {"LOADING", "TRYAGAIN",
                                                  "UNAVAILABLE"};

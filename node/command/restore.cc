@@ -18,8 +18,8 @@
 #include "core/command.h"
 #include "core/etcd/refusals.h"
 #include "core/types.h"
-#include "net/resp/restore_command.h"
 #include "node/backup/page.h"
+#include "node/redis/commands/restore_command.h"
 
 namespace distdb {
 namespace {

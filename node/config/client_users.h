@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "net/resp/users.h"
+#include "node/api/users.h"
 #include "node/config/config.pb.h"
 
 namespace distdb {

@@ -11,7 +11,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "net/resp/users.h"
+#include "node/api/users.h"
 #include "node/testing/http_client.h"
 #include "node/testing/program.h"
 #include "node/testing/test_cluster.h"

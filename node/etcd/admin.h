@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/service/user.h"
-#include "net/resp/backend.h"
+#include "node/api/backend.h"
 #include "node/etcd/methods.h"
 #include "node/etcd/rpc.pb.h"
 

@@ -17,7 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "core/service/permissions.h"
-#include "net/resp/network.h"
+#include "node/api/network.h"
 #include "node/etcd/messages.h"
 #include "node/etcd/rpc.pb.h"
 

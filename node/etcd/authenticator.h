@@ -10,8 +10,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/types.h"
-#include "net/resp/sign_in_pace.h"
-#include "net/resp/users.h"
+#include "node/api/sign_in_pace.h"
+#include "node/api/users.h"
 #include "node/etcd/rpc.pb.h"
 #include "node/etcd/tokens.h"
 

@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/etcd/apply.h"
-#include "net/resp/sign_in_pace.h"
+#include "node/api/sign_in_pace.h"
 #include "node/etcd/test_util.h"
 
 namespace distdb {

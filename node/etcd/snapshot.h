@@ -14,7 +14,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "net/resp/backend.h"
+#include "node/api/backend.h"
 #include "node/backup/format.h"
 
 namespace distdb {

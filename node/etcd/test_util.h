@@ -17,7 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "core/store/store.h"
 #include "net/http/http_server.h"
-#include "net/resp/backend.h"
+#include "node/api/backend.h"
 #include "node/etcd/api.h"
 #include "node/etcd/gateway.h"
 

@@ -24,8 +24,8 @@
 
 #include "absl/strings/string_view.h"
 #include "core/types.h"
-#include "net/resp/users.h"
 #include "net/tls/keys.h"
+#include "node/api/users.h"
 
 namespace distdb {
 

@@ -15,7 +15,7 @@
 #include "core/effects.h"
 #include "core/store/store.h"
 #include "core/types.h"
-#include "net/resp/backend.h"
+#include "node/api/backend.h"
 #include "node/backup/session.h"
 #include "node/run/node_parts.h"
 

@@ -15,7 +15,7 @@
 #include "core/service/out_of_memory.h"
 #include "core/service/service.h"
 #include "core/store/clocks.h"
-#include "net/resp/restore_command.h"
+#include "node/redis/commands/restore_command.h"
 #include "node/run/expiry_times.h"
 #include "node/run/http_answers.h"
 #include "node/run/status_text.h"

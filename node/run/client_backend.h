@@ -24,7 +24,7 @@
 #include "core/store/arrivals.h"
 #include "core/store/store.h"
 #include "core/types.h"
-#include "net/resp/backend.h"
+#include "node/api/backend.h"
 #include "node/run/backups.h"
 #include "node/run/member_links.h"
 #include "node/run/node_parts.h"

@@ -24,7 +24,7 @@
 #include "core/types.h"
 #include "net/codec/json.h"
 #include "net/event_loop.h"
-#include "net/resp/token.h"
+#include "node/api/token.h"
 #include "node/monitoring/page.h"
 #include "node/run/histogram.h"
 #include "node/run/instance_times.h"

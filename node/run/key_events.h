@@ -1,4 +1,4 @@
-// What clients hear that subscribe to changes of keys (net/resp/subscriptions.h),
+// What clients hear that subscribe to changes of keys (node/redis/subscriptions.h),
 // as a node's store goes on.
 
 #ifndef DISTDB_NODE_RUN_KEY_EVENTS_H_
@@ -9,7 +9,7 @@
 #include "core/effects.h"
 #include "core/store/change_cursor.h"
 #include "core/store/store.h"
-#include "net/resp/subscriptions.h"
+#include "node/redis/subscriptions.h"
 
 namespace distdb {
 

@@ -17,7 +17,7 @@
 #include "core/store/store.h"
 #include "core/transaction.h"
 #include "core/types.h"
-#include "net/resp/subscriptions.h"
+#include "node/redis/subscriptions.h"
 
 namespace distdb {
 namespace {

@@ -5,7 +5,7 @@
 #define DISTDB_NODE_RUN_PORT_OPTIONS_H_
 
 #include "net/peer/peer_links_options.h"
-#include "net/resp/server.h"
+#include "node/redis/server.h"
 #include "node/run/node_parts.h"
 
 namespace distdb {

@@ -21,10 +21,10 @@
 #include "core/version.h"
 #include "net/event_loop.h"
 #include "net/peer/peer_stats.h"
-#include "net/resp/restore_command.h"
 #include "net/tls/client_port.h"
 #include "net/tls/keys.h"
 #include "node/config/config.h"
+#include "node/redis/commands/restore_command.h"
 
 namespace distdb {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "core/node_set.h"
 #include "core/types.h"
-#include "net/resp/server.h"
 #include "node/etcd/api.h"
+#include "node/redis/server.h"
 #include "node/run/backups.h"
 #include "node/run/command_rate.h"
 #include "node/run/member_links.h"

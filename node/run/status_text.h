@@ -23,7 +23,7 @@
 #include "core/types.h"
 #include "net/discovery/address_book.h"
 #include "net/peer/peer_links.h"
-#include "net/resp/server.h"
+#include "node/redis/server.h"
 #include "node/run/driver.h"
 #include "node/tell/process_use.h"
 

@@ -17,7 +17,7 @@
 #include "core/store/batch.h"
 #include "core/types.h"
 #include "net/event_loop.h"
-#include "net/resp/token.h"
+#include "node/api/token.h"
 #include "node/tell/format.h"
 #include "node/tell/logger.h"
 

@@ -1,0 +1,106 @@
+// Backend: what the RESP server asks of the node behind it.
+
+#ifndef DISTDB_NODE_API_BACKEND_H_
+#define DISTDB_NODE_API_BACKEND_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/command.h"
+#include "core/store/arrivals.h"
+#include "core/types.h"
+
+namespace distdb {
+
+class Store;
+
+struct BackupPage {
+  uint64_t session = 0;
+  bool last = false;
+  std::string bytes;
+  // Where it is from.
+  uint64_t cluster_id = 0;
+  NodeId node;
+};
+
+class Backend {
+ public:
+  virtual ~Backend() = default;
+
+  // Starts `command`. Exactly one Reply with the same (client, request) must be
+  // given to RespServer::OnReply, at any later time but not before this call
+  // returns. Called from within the loop's RunOnce only, never from OnReply or
+  // Flush: what a reply makes possible (the next page of KEYS, a read that
+  // waited for a write) follows in the next turn.
+  //
+  // Requests of one client may be in flight together: writes and transactions,
+  // which must take effect in the order in which they were started, and reads,
+  // of other keys than those. A read must see what was answered before it was started;
+  // no write of its keys is started before it is answered.
+  virtual void Execute(ClientId client, RequestId request, Command command) = 0;
+
+  // Whether a Transaction may be executed (core/transaction.h); always the same.
+  virtual bool MayTransact() const = 0;
+
+  // Where MayTransact: tells which keys come into the store. Null: WATCH hears only of
+  // changes that are there still.
+  virtual Arrivals* arrivals() { return nullptr; }
+
+  // Where MayTransact: what this node holds, until it is told of something else, and the
+  // time that a write would get now, in milliseconds since the Unix epoch. Scripts look at
+  // it.
+  virtual const Store* store() const { return nullptr; }
+  virtual int64_t LogTime() const { return 0; }
+  // So many milliseconds the times at which the store lets keys expire are ahead of all
+  // others here: of LogTime, and of what Execute is given and answers.
+  virtual int64_t ExpiriesAhead() const { return 0; }
+
+  // Whether writes have revisions, or may have them from the next request on
+  // (core/store/history.h).
+  virtual bool MayKeepHistory() const { return false; }
+
+  // What TIME adds to the clock of this machine, which may be wrong.
+  virtual Duration ClockCorrection() const { return 0; }
+
+  // How many bytes its data may take; 0: as many as there are.
+  virtual uint64_t MemoryMax() const { return 0; }
+
+  // Whether it still reads its data from the disk. Then only what tells of the node is
+  // asked of it, and clients hear so, as from Redis.
+  virtual bool IsLoading() const { return false; }
+
+  // Live keys at this node.
+  virtual size_t KeyCount() const = 0;
+
+  // INFO: lines `name:value` and `# Section`, each ended by "\r\n". `sections`
+  // are in lower case, with spaces between them; none stands for all.
+  virtual std::string Info(const std::string& sections) const = 0;
+  // Lines for people and scripts, each ended by '\n'.
+  // DISTDB.NODES: one line per node.
+  virtual std::string Nodes() const = 0;
+  // DISTDB.STATUS, and with JSON.
+  virtual std::string Status() const = 0;
+  virtual std::string StatusJson() const = 0;
+
+  // DISTDB.MEMBERS, with what stands behind the name: who belongs to the cluster, or a
+  // change of that.
+  virtual absl::StatusOr<std::string> ChangeMembers(
+      const std::vector<std::string>& /*words*/) {
+    return absl::UnimplementedError("the members stay as they are");
+  }
+
+  // DISTDB.BACKUP: the next page of a backup of everything that this node
+  // holds; 0 begins one, and beyond four ends the one that has been idle longest.
+  // NotFound for a session that is not, or no longer, under way. With history: of one that
+  // begins, revisions and leases are part of it.
+  virtual absl::StatusOr<BackupPage> Backup(uint64_t session,
+                                            bool with_history) = 0;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_API_BACKEND_H_

@@ -1,0 +1,123 @@
+#include "node/redis/commands/acl.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "core/store/glob.h"
+#include "node/redis/commands/commands.h"
+
+namespace distdb {
+namespace {
+
+constexpr absl::string_view kNoAuth = "NOAUTH Authentication required.";
+
+// What somebody may send who has not signed in.
+constexpr absl::string_view kBefore[] = {"auth", "hello", "quit", "reset"};
+
+// They look at keys that they do not name.
+constexpr absl::string_view kOfAllKeys[] = {
+    "distdb.backup", "distdb.list", "distdb.members", "distdb.restore",
+    "flushall",      "flushdb",     "keys",           "randomkey",
+    "scan",          "slowlog"};
+
+// They write, and tell what was there or can make it be told: as Redis' key
+// specifications have it.
+constexpr absl::string_view kWritesAndReads[] = {
+    "decr", "decrby", "getdel",      "getex",  "getset",
+    "incr", "incrby", "incrbyfloat", "rename", "renamenx"};
+
+// What they hear is chosen for each message (MayHearOf).
+constexpr absl::string_view kHearsOfKeys[] = {"psubscribe", "subscribe"};
+
+template <typename Names>
+bool IsAmong(absl::string_view name, const Names& names) {
+  return std::find(std::begin(names), std::end(names), name) != std::end(names);
+}
+
+bool HasFlag(const CommandEntry& command, absl::string_view flag) {
+  const std::vector<absl::string_view> flags =
+      absl::StrSplit(command.flags, ' ');
+  return IsAmong(flag, flags);
+}
+
+// SET key value … GET.
+bool IsSetWithGet(const CommandEntry& command,
+                  const CommandArguments& arguments) {
+  constexpr size_t kOptions = 3;
+  return command.name == "set" && arguments.size() > kOptions &&
+         std::any_of(arguments.begin() + kOptions, arguments.end(),
+                     [](const std::string& option) {
+                       return absl::EqualsIgnoreCase(option, "get");
+                     });
+}
+
+// All that it needs.
+uint8_t RightsFor(const CommandEntry& command,
+                  const CommandArguments& arguments) {
+  if (command.name == "distdb.backup") return kRightToBackUp;
+  if (command.name == "distdb.members" && arguments.size() > 1) {
+    return kRightToRead | kRightToWrite | kRightToBackUp;
+  }
+  if (HasFlag(command, "write")) {
+    const bool reads = IsAmong(command.name, kWritesAndReads) ||
+                       IsSetWithGet(command, arguments);
+    return reads ? kRightToWrite | kRightToRead : kRightToWrite;
+  }
+  const bool is_of_keys = command.keys.first > 0 ||
+                          IsAmong(command.name, kOfAllKeys) ||
+                          IsAmong(command.name, kHearsOfKeys);
+  return is_of_keys ? kRightToRead : 0;
+}
+
+bool MayTouch(const User& user, absl::string_view key) {
+  return user.keys.empty() || std::any_of(user.keys.begin(), user.keys.end(),
+                                          [key](const std::string& pattern) {
+                                            return MatchesGlob(pattern, key);
+                                          });
+}
+
+bool MayTouchAll(const User& user, const CommandEntry& command,
+                 const CommandArguments& arguments) {
+  if (user.keys.empty()) return true;
+  if (IsAmong(command.name, kOfAllKeys)) return false;
+  const std::vector<absl::string_view> keys = KeysOf(command, arguments);
+  return std::all_of(keys.begin(), keys.end(), [&user](absl::string_view key) {
+    return MayTouch(user, key);
+  });
+}
+
+}  // namespace
+
+bool MayHearOf(const User& user, absl::string_view key) {
+  return (user.rights & kRightToRead) != 0 && MayTouch(user, key);
+}
+
+std::string Denial(const User* user, const CommandArguments& arguments) {
+  const std::string name = absl::AsciiStrToLower(arguments[0]);
+  if (user == nullptr) {
+    return IsAmong(name, kBefore) ? "" : std::string(kNoAuth);
+  }
+  const CommandEntry* const command = FindCommand(name);
+  if (command == nullptr) return "";
+  const uint8_t needed = RightsFor(*command, arguments);
+  const bool is_script = name == "script" || name.starts_with("eval");
+  if ((user->rights & needed) != needed ||
+      (is_script && !user->may_run_scripts)) {
+    return absl::StrCat("NOPERM User ", user->name,
+                        " has no permissions to run the '", name, "' command");
+  }
+  if (MayTouchAll(*user, *command, arguments)) return "";
+  return absl::StrCat("NOPERM No permissions to access a key: User ",
+                      user->name, " may use the keys ",
+                      absl::StrJoin(user->keys, ", "), ", one by one");
+}
+
+}  // namespace distdb

@@ -1,0 +1,118 @@
+#include "node/redis/commands/multi_get.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/command.h"
+#include "net/resp/reply_writer.h"
+#include "node/redis/commands/task.h"
+
+namespace distdb {
+namespace {
+
+class MGetTask : public MultiGet {
+ public:
+  explicit MGetTask(std::vector<std::string> keys)
+      : MultiGet(std::move(keys)), values_(size()) {}
+
+  size_t reply_bytes() const override {
+    return std::max(bytes_, MultiGet::reply_bytes());
+  }
+
+ private:
+  void Take(uint32_t part, Reply& from) override {
+    std::string& value = values_[part];
+    if (from.entries.empty()) {
+      AppendNil(protocol(), value);
+    } else {
+      AppendBulk(from.entries.front().value, value);
+    }
+    bytes_ += value.size();
+    if (bytes_ > kReplyBytesMax) {
+      Fail(absl::InvalidArgumentError(
+          "the answer is too large: ask for fewer keys"));
+    }
+  }
+  void Render() override {
+    AppendArrayHeader(values_.size(), reply());
+    for (const std::string& value : values_) reply().append(value);
+  }
+
+  std::vector<std::string> values_;
+  size_t bytes_ = 0;
+};
+
+class ExistsTask : public MultiGet {
+ public:
+  explicit ExistsTask(std::vector<std::string> keys)
+      : MultiGet(std::move(keys)) {}
+
+  bool OnlyLooks() const override { return true; }
+
+ private:
+  void Take(uint32_t /*part*/, Reply& from) override {
+    existing_ += from.entries.empty() ? 0 : 1;
+  }
+  void Render() override { AppendInteger(existing_, reply()); }
+
+  int64_t existing_ = 0;
+};
+
+}  // namespace
+
+void MultiGet::VisitKeys(
+    absl::FunctionRef<void(absl::string_view key)> visit) const {
+  for (const std::string& key : keys_) visit(key);
+}
+
+void MultiGet::Start(std::vector<PartRequest>& requests) {
+  while (in_flight_ < in_flight_max_ && next_ < keys_.size()) {
+    Request(requests);
+  }
+}
+
+std::optional<size_t> MultiGet::AskAtOnce() {
+  in_flight_max_ = keys_.size();
+  return keys_.size();
+}
+
+void MultiGet::HandleReply(uint32_t part, Reply from,
+                           std::vector<PartRequest>& requests) {
+  --in_flight_;
+  if (error_.ok()) error_ = from.status;
+  if (error_.ok()) Take(part, from);
+  if (error_.ok() && next_ < keys_.size()) return Request(requests);
+  if (in_flight_ > 0) return;
+  if (error_.ok()) {
+    Render();
+  } else {
+    AppendStatus(error_, reply());
+  }
+  Finish();
+}
+
+void MultiGet::Request(std::vector<PartRequest>& requests) {
+  const auto part = static_cast<uint32_t>(next_++);
+  ++in_flight_;
+  requests.push_back(
+      {part, Get{.key = std::move(keys_[part]), .at_least = {}}});
+}
+
+TaskPtr MakeMultiGet(std::vector<std::string> keys) {
+  return std::make_unique<MGetTask>(std::move(keys));
+}
+
+TaskPtr MakeExists(std::vector<std::string> keys) {
+  return std::make_unique<ExistsTask>(std::move(keys));
+}
+
+}  // namespace distdb

@@ -1,0 +1,61 @@
+// MultiGet: reads many keys, a bounded number at a time: MGET, EXISTS, WATCH.
+//
+// After an error it asks for no more, and is done when what is in flight has
+// come back.
+
+#ifndef DISTDB_NODE_REDIS_COMMANDS_MULTI_GET_H_
+#define DISTDB_NODE_REDIS_COMMANDS_MULTI_GET_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/command.h"
+#include "node/redis/commands/task.h"
+
+namespace distdb {
+
+class MultiGet : public Task {
+ public:
+  explicit MultiGet(std::vector<std::string> keys)
+      : Task(Access::kReadAlone), keys_(std::move(keys)) {}
+
+  void VisitKeys(
+      absl::FunctionRef<void(absl::string_view key)> visit) const override;
+  void Start(std::vector<PartRequest>& requests) override;
+  std::optional<size_t> AskAtOnce() override;
+  void HandleReply(uint32_t part, Reply from,
+                   std::vector<PartRequest>& requests) override;
+
+ protected:
+  // What has been answered for the key with the index `part`.
+  virtual void Take(uint32_t part, Reply& from) = 0;
+  // All keys have been taken.
+  virtual void Render() = 0;
+  size_t size() const { return keys_.size(); }
+  void Fail(absl::Status error) { error_ = std::move(error); }
+
+ private:
+  static constexpr size_t kPartsInFlightMax = 64;
+
+  void Request(std::vector<PartRequest>& requests);
+
+  std::vector<std::string> keys_;
+  size_t next_ = 0;
+  size_t in_flight_ = 0;
+  size_t in_flight_max_ = kPartsInFlightMax;
+  absl::Status error_;
+};
+
+TaskPtr MakeMultiGet(std::vector<std::string> keys);
+TaskPtr MakeExists(std::vector<std::string> keys);
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_REDIS_COMMANDS_MULTI_GET_H_

@@ -1,0 +1,122 @@
+#include "node/redis/commands/restore_command.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
+#include "core/command.h"
+#include "core/etcd/apply.h"
+#include "core/etcd/request.h"
+#include "core/store/transaction_codec.h"
+#include "core/transaction.h"
+#include "net/resp/reply_writer.h"
+#include "node/api/backend.h"
+#include "node/redis/commands/answers.h"
+#include "node/redis/commands/numbers.h"
+#include "node/redis/commands/step.h"
+
+namespace distdb {
+namespace {
+
+constexpr size_t kFirst = 2;  // Of the arguments behind the name of what comes.
+constexpr size_t kPerLease = 2;
+constexpr size_t kPerKey = 5;
+
+void TellRefusal(absl::Span<const Result> results, Protocol /*protocol*/,
+                 std::string& reply) {
+  etcd::Answer answer;
+  if (!etcd::Decode(results.front().bytes, answer)) {
+    return AppendError("ERR an answer that makes no sense", reply);
+  }
+  const auto* refusal = std::get_if<etcd::Refusal>(&answer.is);
+  if (refusal == nullptr) return AppendSimple("OK", reply);
+  AppendError(absl::StrCat("ERR ", refusal->why), reply);
+}
+
+// From 1 on.
+std::optional<uint64_t> ReadPositive(const std::string& text) {
+  const std::optional<int64_t> number = ReadInteger(text);
+  if (!number.has_value() || *number < 1) return std::nullopt;
+  return static_cast<uint64_t>(*number);
+}
+
+// These two return what is wrong; empty: nothing.
+std::string ReadLeases(const CommandArguments& arguments,
+                       etcd::Restore& restore) {
+  for (size_t i = kFirst; i < arguments.size(); i += kPerLease) {
+    const std::optional<int64_t> id = ReadInteger(arguments[i]);
+    const std::optional<uint64_t> seconds = ReadPositive(arguments[i + 1]);
+    if (id.value_or(0) == 0 || !seconds.has_value()) return kNoInteger;
+    restore.leases.push_back(
+        {.id = *id, .ttl = static_cast<int64_t>(*seconds)});
+  }
+  return "";
+}
+
+std::string ReadKeys(CommandArguments& arguments, size_t value_bytes_max,
+                     etcd::Restore& restore) {
+  for (size_t i = kFirst; i < arguments.size(); i += kPerKey) {
+    const std::optional<int64_t> lease = ReadInteger(arguments[i + 2]);
+    const std::optional<uint64_t> created = ReadPositive(arguments[i + 3]);
+    const std::optional<uint64_t> version = ReadPositive(arguments[i + 4]);
+    if (!lease.has_value() || !created.has_value() || !version.has_value()) {
+      return kNoInteger;
+    }
+    Operation set{.kind = OperationKind::kSet,
+                  .key = std::move(arguments[i]),
+                  .value = std::move(arguments[i + 1])};
+    const char* const wrong = WhatIsWrong(set, value_bytes_max);
+    if (wrong != nullptr) return absl::StrCat("ERR ", wrong);
+    restore.keys.push_back({.key = std::move(set.key),
+                            .value = std::move(set.value),
+                            .lease = *lease,
+                            .create_revision = *created,
+                            .version = *version});
+  }
+  return "";
+}
+
+}  // namespace
+
+bool IsOfRestore(const Command& command, const Store& store) {
+  const auto* const write = std::get_if<Write>(&command);
+  return (write != nullptr && write->mutations.size() == 1 &&
+          write->mutations[0].key == kRestoreMarkerKey) ||
+         store.Peek(kRestoreMarkerKey) != nullptr;
+}
+
+TaskPtr ParseRestore(CommandArguments& arguments,
+                     const CommandContext& context) {
+  if (!context.backend->MayKeepHistory()) {
+    return MakeError(
+        "ERR this cluster has no revisions yet: all members must have been up "
+        "with a release that knows of them");
+  }
+  etcd::Restore restore;
+  const size_t count = arguments.size() - kFirst;
+  std::string wrong;
+  if (absl::EqualsIgnoreCase(arguments[1], "revision") && count == 1) {
+    const std::optional<uint64_t> revision = ReadPositive(arguments[kFirst]);
+    if (!revision.has_value()) return MakeError(kNoInteger);
+    restore.revision = *revision;
+  } else if (absl::EqualsIgnoreCase(arguments[1], "leases") &&
+             count % kPerLease == 0) {
+    wrong = ReadLeases(arguments, restore);
+  } else if (absl::EqualsIgnoreCase(arguments[1], "keys") &&
+             count % kPerKey == 0) {
+    wrong =
+        ReadKeys(arguments, context.value_bytes_max + kEtcdExtraBytes, restore);
+  } else {
+    return MakeSyntaxError();
+  }
+  if (!wrong.empty()) return MakeError(wrong);
+  return MakeStep(etcd::AsOperation(restore), TellRefusal);
+}
+
+}  // namespace distdb

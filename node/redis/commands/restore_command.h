@@ -1,0 +1,31 @@
+// DISTDB.RESTORE, by which a backup's revisions and leases come into a cluster that has these:
+//
+//   DISTDB.RESTORE REVISION revision
+//   DISTDB.RESTORE LEASES [id seconds]…
+//   DISTDB.RESTORE KEYS [key value lease create_revision version]…
+
+#ifndef DISTDB_NODE_REDIS_COMMANDS_RESTORE_COMMAND_H_
+#define DISTDB_NODE_REDIS_COMMANDS_RESTORE_COMMAND_H_
+
+#include "core/command.h"
+#include "core/store/store.h"
+#include "node/redis/commands/command_context.h"
+#include "node/redis/commands/task.h"
+
+namespace distdb {
+
+// This key exists from the start to the end of a restore into an empty cluster, in any
+// mode. Meanwhile no node is ready.
+inline constexpr char kRestoreMarkerKey[] = "__distdb__:restore-in-progress";
+// For the writes of a restore, unless the operator has set request_timeout_ms.
+inline constexpr Duration kRestoreTimeout = 120 * kSecond;
+
+// Whether this write begins a restore, or comes during one.
+bool IsOfRestore(const Command& command, const Store& store);
+
+TaskPtr ParseRestore(CommandArguments& arguments,
+                     const CommandContext& context);
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_REDIS_COMMANDS_RESTORE_COMMAND_H_

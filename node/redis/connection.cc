@@ -1,0 +1,125 @@
+#include "node/redis/connection.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/types.h"
+#include "node/api/sign_in_pace.h"
+#include "node/api/users.h"
+#include "node/redis/client_list.h"
+#include "node/redis/commands/acl.h"
+#include "node/redis/commands/answers.h"
+#include "node/redis/commands/command_context.h"
+#include "node/redis/commands/commands.h"
+#include "node/redis/commands/task.h"
+#include "node/redis/connection_commands.h"
+#include "node/redis/sign_in_commands.h"
+
+namespace distdb {
+namespace {
+
+// Of the last command; no name is longer, and so much takes no memory of its own.
+constexpr size_t kWordBytesMax = 15;
+
+// See ClientState::OnlyListens.
+bool IsForSubscribers(absl::string_view name) {
+  constexpr absl::string_view kNames[] = {
+      "ping",  "psubscribe", "punsubscribe", "quit",
+      "reset", "subscribe",  "unsubscribe"};
+  return std::any_of(std::begin(kNames), std::end(kNames),
+                     [name](absl::string_view each) {
+                       return absl::EqualsIgnoreCase(each, name);
+                     });
+}
+
+// As in Redis, where a client may connect, sign in and ask how far the server is.
+bool WorksWhileLoading(absl::string_view name) {
+  constexpr absl::string_view kNames[] = {
+      "acl",       "auth",    "client",       "command",       "config",
+      "discard",   "echo",    "exec",         "hello",         "info",
+      "multi",     "quit",    "distdb.nodes", "distdb.status", "psubscribe",
+      "reset",     "role",    "select",       "punsubscribe",  "slowlog",
+      "subscribe", "unwatch", "unsubscribe",  "time"};
+  return std::any_of(std::begin(kNames), std::end(kNames),
+                     [name](absl::string_view each) {
+                       return absl::EqualsIgnoreCase(each, name);
+                     });
+}
+
+}  // namespace
+
+Connection::Connection(const CommandContext& context)
+    : client_{.context = context} {
+  if (context.clients == nullptr) return;
+  client_.connected = client_.last_request = context.clients->now();
+  context.clients->Add(&client_);
+}
+
+Connection::~Connection() {
+  if (client_.context.clients == nullptr) return;
+  client_.context.clients->Remove(client_.context.client);
+}
+
+bool Connection::RenewUser() {
+  if (client_.user == nullptr) return true;
+  const User* const now = client_.context.users->Find(*client_.user);
+  // What is queued was judged by the rights of then.
+  if (now != nullptr && *now != *client_.user) client_.multi.Spoil();
+  client_.user = now;
+  return now != nullptr || !client_.HasUsers();
+}
+
+Time Connection::UnderstandableFrom(const CommandArguments& arguments) const {
+  const CommandContext& context = client_.context;
+  const std::optional<Credentials> as = CredentialsOf(arguments);
+  if (!as.has_value() || context.pace == nullptr) return Time(0);
+  return context.pace->MayTryAt({*context.network, as->user, as->password});
+}
+
+TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
+  CommandContext& context = client_.context;
+  if (context.clients != nullptr) {
+    client_.last_request = context.clients->now();
+    client_.last_command.assign(arguments[0], 0, kWordBytesMax);
+    client_.last_subcommand.assign(
+        arguments.size() > 1 ? arguments[1] : std::string(), 0, kWordBytesMax);
+  }
+  std::string denial =
+      client_.HasUsers() ? Denial(client_.user, arguments) : std::string();
+  if (denial.empty() && context.backend != nullptr &&
+      context.backend->IsLoading() && !WorksWhileLoading(arguments[0])) {
+    denial = "LOADING distdb is loading the dataset in memory";
+  }
+  if (!denial.empty()) {
+    TaskPtr refused = MakeError(denial);
+    refused->set_protocol(context.protocol);
+    return client_.multi.open() ? client_.multi.Add(std::move(refused), 0)
+                                : std::move(refused);
+  }
+  if (client_.OnlyListens() && !IsForSubscribers(arguments[0])) {
+    return MakeError(absl::StrCat(
+        "ERR Can't execute ", Quote(absl::AsciiStrToLower(arguments[0])),
+        ": only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
+        "allowed in this context"));
+  }
+  const ConnectionCommand* own = FindConnectionCommand(arguments[0]);
+  const bool at_once = own != nullptr && own->Fits(arguments) &&
+                       own->in_transaction == Within::kAtOnce;
+  const bool queued = client_.multi.open() && !at_once;
+  const size_t bytes = queued ? BytesOf(arguments) : 0;
+  TaskPtr task = own != nullptr ? Carry(*own, arguments, client_)
+                                : ParseCommand(std::move(arguments), context);
+  task->set_protocol(context.protocol);
+  if (!queued) return task;
+  return client_.multi.Add(std::move(task), bytes, has_memory);
+}
+
+}  // namespace distdb

@@ -1,0 +1,59 @@
+// Connection: what a client has said of itself, and how its requests are
+// understood for that: in which protocol it is answered, and whether they are
+// done at once or queued for a transaction.
+
+#ifndef DISTDB_NODE_REDIS_CONNECTION_H_
+#define DISTDB_NODE_REDIS_CONNECTION_H_
+
+#include <cstddef>
+
+#include "core/types.h"
+#include "node/redis/client_list.h"
+#include "node/redis/commands/command_context.h"
+#include "node/redis/commands/task.h"
+
+namespace distdb {
+
+class Connection {
+ public:
+  // What `context` points to outlives the connection.
+  explicit Connection(const CommandContext& context);
+  ~Connection();
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+  // The task that answers a request; at least one argument. Requests are
+  // given in the order in which they came. `has_memory`: for Multi::Add.
+  TaskPtr Understand(CommandArguments arguments, bool has_memory = true);
+
+  // For CLIENT LIST: what is kept of requests, and of answers.
+  void SetHeld(size_t request_bytes, size_t answer_bytes) {
+    client_.request_bytes = request_bytes;
+    client_.answer_bytes = answer_bytes;
+  }
+
+  // Of the commands that are queued for a transaction.
+  size_t queued_bytes() const { return client_.multi.bytes(); }
+
+  // There are users, and it has not signed in.
+  bool is_stranger() const {
+    return client_.user == nullptr && client_.HasUsers();
+  }
+  // It has shown a certificate of this name: signed in as the user of that name, if any.
+  void SignInAs(absl::string_view name) {
+    if (client_.HasUsers()) {
+      client_.user = client_.context.users->Certified(name);
+    }
+  }
+  // The users are others now. False: it had signed in as one that there is no more.
+  bool RenewUser();
+  // Before then this request is not to be understood (sign_in_pace.h).
+  Time UnderstandableFrom(const CommandArguments& arguments) const;
+
+ private:
+  ClientState client_;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_REDIS_CONNECTION_H_

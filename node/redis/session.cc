@@ -1,0 +1,363 @@
+#include "node/redis/session.h"
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/command.h"
+#include "core/types.h"
+#include "net/event_loop.h"
+#include "net/resp/request_parser.h"
+#include "net/socket.h"
+#include "net/stream.h"
+#include "node/api/backend.h"
+#include "node/redis/commands/command_context.h"
+#include "node/redis/commands/request_note.h"
+#include "node/redis/commands/task.h"
+#include "node/redis/pipeline.h"
+#include "node/redis/script/runner.h"
+
+namespace distdb {
+namespace {
+
+// What one client may send or be sent in one turn.
+constexpr size_t kReadBytes = 64 * 1024;
+constexpr size_t kWriteBytesPerTurn = 256 * 1024;
+// What is taken from its backlog: more than comes in.
+constexpr size_t kBacklogBytesPerTurn = 2 * kReadBytes;
+
+}  // namespace
+
+Session::Session(std::unique_ptr<Stream> stream, const CommandContext& context,
+                 EventLoop* loop, Owner* owner, SessionMemory* memory)
+    : stream_(std::move(stream)),
+      context_(context),
+      connection_(context),
+      loop_(loop),
+      owner_(owner),
+      memory_(memory),
+      parser_(context.value_bytes_max),
+      pipeline_(context.slow_log, context.client, context.stats) {}
+
+Session::~Session() {
+  memory_->all_bytes -= counted_bytes_;
+  memory_->queued_bytes -= counted_queued_;
+  memory_->discarded.Add(std::move(backlog_));
+  if (!started_) return;
+  loop_->Cancel(pump_timer_);
+  loop_->Cancel(linger_timer_);
+  loop_->Cancel(held_timer_);
+  loop_->Remove(stream_->socket().get());
+  // What is left unread would make the system reset the connection, and the
+  // client might not see the last reply.
+  char rest[kReadBytes];
+  if (!broken_) ReadSome(stream_->socket(), rest, kReadBytes).IgnoreError();
+}
+
+absl::Status Session::Start() {
+  const absl::Status added =
+      loop_->Add(stream_->socket().get(), {.read = true}, this);
+  started_ = added.ok();
+  if (!started_) return added;
+  // In the clear, there is nothing to wait for.
+  if (!Establish() && broken_) return absl::UnavailableError("it has gone");
+  Update();
+  return absl::OkStatus();
+}
+
+bool Session::finished() const {
+  if (broken_) return true;
+  const bool lingers = discarding_ && !input_ended_;
+  return !parsing_ && pipeline_.empty() && output_.empty() && !lingers;
+}
+
+void Session::HandleReply(Reply reply) {
+  pipeline_.HandleReply(std::move(reply), requests_);
+  TakeAnswers();
+  if (CanGoOn()) PumpLater();
+  Update();
+}
+
+void Session::Push(std::string message) {
+  if (!parsing_) return;
+  if (pipeline_.bytes() + output_.size() > kPushedBytesMax) {
+    broken_ = true;
+    return;
+  }
+  pipeline_.Add(MakeAnswer(std::move(message)), 0);
+  TakeAnswers();
+  Update();
+}
+
+bool Session::Establish() {
+  if (established_) return true;
+  const absl::StatusOr<bool> done = stream_->Establish();
+  broken_ = !done.ok();
+  established_ = done.ok() && *done;
+  if (established_) connection_.SignInAs(stream_->certified_name());
+  return established_;
+}
+
+void Session::OnReady(Interest ready) {
+  // What is left unread makes the socket ready again.
+  if (!established_ && !owner_->MayShakeHands()) return;
+  if (!Establish()) {
+    if (!broken_) Update();
+    return owner_->OnActivity(this);
+  }
+  if (ready.write && socket_is_full_) {
+    socket_is_full_ = false;
+    Flush();
+  }
+  if (ready.read && !broken_) Read();
+  if (!broken_) {
+    Pump();
+    Update();
+  }
+  owner_->OnActivity(this);
+}
+
+void Session::Read() {
+  if (input_ended_ || (!parsing_ && !discarding_)) {
+    // Nothing is waited for, so this is a connection that both sides have
+    // ended, or that the network has.
+    broken_ = true;
+    return;
+  }
+  char buffer[kReadBytes];
+  const absl::StatusOr<Transfer> read =
+      stream_->Read(buffer, is_stranger() ? kStrangerReadBytes : kReadBytes);
+  if (!read.ok()) {
+    broken_ = true;
+    return;
+  }
+  // A client may send its last request, end its side, and read the answers.
+  input_ended_ = read->closed;
+  bytes_in_ += read->bytes;
+  const absl::string_view bytes(buffer, read->bytes);
+  if (discarding_) {
+    discarded_bytes_ += bytes.size();
+    broken_ = discarded_bytes_ > kLingerBytesMax;
+  } else if (backlog_.empty() && HasRoom()) {
+    parser_.Append(bytes);
+    parser_is_hungry_ = false;
+  } else {
+    backlog_.Append(bytes);
+  }
+}
+
+void Session::Pump() {
+  size_t backlog_bytes = kBacklogBytesPerTurn;
+  do {
+    ParseRequests(backlog_bytes);
+    pipeline_.Start(output_.size(), requests_);
+    for (auto& [id, command, job] : requests_) {
+      if (job != nullptr) {
+        context_.scripts->Add(context_.client, id, std::move(job));
+      } else {
+        context_.backend->Execute(context_.client, id, std::move(command));
+      }
+    }
+    requests_.clear();
+    TakeAnswers();
+  } while (CanGoOn() && backlog_bytes > 0);
+  if (CanGoOn()) PumpLater();
+}
+
+void Session::ParseRequests(size_t& bytes_max) {
+  if (!held_.empty() && loop_->now() >= held_timer_.deadline) {
+    Add(std::exchange(held_, {}));
+  }
+  while (parsing_ && HasRoom()) {
+    parser_.set_is_stranger(is_stranger());
+    absl::StatusOr<std::optional<RequestParser::Arguments>> arguments =
+        parser_.Next();
+    if (absl::IsOutOfRange(arguments.status())) {
+      ++commands_;
+      pipeline_.Add(
+          MakeError(absl::StrCat("ERR ", arguments.status().message())), 0);
+    } else if (!arguments.ok()) {
+      ++protocol_errors_;
+      EndWith(arguments.status().message());
+    } else if (arguments->has_value()) {
+      Add(**std::move(arguments));
+    } else if (backlog_.empty()) {
+      parser_is_hungry_ = true;
+      parsing_ = !input_ended_;
+      return;
+    } else {
+      if (bytes_max == 0) return;
+      const std::string piece = backlog_.Take();
+      bytes_max -= std::min(bytes_max, piece.size());
+      parser_.Append(piece);
+    }
+  }
+}
+
+void Session::Add(RequestParser::Arguments arguments) {
+  const Time from = connection_.UnderstandableFrom(arguments);
+  if (from > loop_->now()) {
+    held_ = std::move(arguments);
+    held_timer_ = loop_->AddTimer(from, [this] { PumpLater(); });
+    return;
+  }
+  ++commands_;
+  size_t bytes = BytesOf(arguments);
+  RequestNote note(arguments);
+  const size_t queued = connection_.queued_bytes();
+  TaskPtr task =
+      connection_.Understand(std::move(arguments), memory_->MayQueue());
+  // EXEC takes what was queued with it.
+  if (connection_.queued_bytes() < queued) bytes += queued;
+  task->note() = std::move(note);
+  parsing_ = !task->closes();
+  pipeline_.Add(std::move(task), bytes);
+}
+
+void Session::EndWith(absl::string_view error) {
+  pipeline_.Add(MakeError(absl::StrCat("ERR ", error)), 0);
+  parsing_ = false;
+  discarding_ = true;
+  memory_->discarded.Add(std::exchange(backlog_, Backlog()));
+  held_.clear();
+  parser_ = RequestParser(context_.value_bytes_max);
+}
+
+void Session::TakeAnswers() {
+  const bool was_empty = output_.empty();
+  pipeline_.TakeAnswers(output_);
+  if (was_empty && !output_.empty()) stalled_since_ = loop_->now();
+}
+
+void Session::Flush() {
+  size_t total = 0;
+  while (!output_.empty() && !socket_is_full_ && !broken_) {
+    const absl::string_view bytes =
+        output_.bytes().substr(0, kWriteBytesPerTurn - total);
+    const absl::StatusOr<Transfer> written = stream_->Write(bytes);
+    if (!written.ok()) {
+      broken_ = true;
+      return;
+    }
+    output_.Consume(written->bytes);
+    total += written->bytes;
+    bytes_out_ += written->bytes;
+    if (written->bytes > 0) stalled_since_ = loop_->now();
+    // Full, or had its share: the rest follows in the next turn.
+    socket_is_full_ =
+        written->bytes < bytes.size() || total == kWriteBytesPerTurn;
+  }
+  if (output_.empty()) {
+    socket_is_full_ = false;
+    stalled_since_ = kNever;
+    if (discarding_ && pipeline_.empty()) Linger();
+  }
+  if (CanGoOn()) PumpLater();
+  Update();
+}
+
+void Session::Linger() {
+  if (linger_timer_ != TimerId()) return;
+  // An error means that the client has gone: reading will tell.
+  shutdown(stream_->socket().get(), SHUT_WR);
+  linger_timer_ = loop_->AddTimer(loop_->now() + kLingerMax, [this] {
+    broken_ = true;
+    owner_->OnActivity(this);
+  });
+}
+
+bool Session::GiveUpWhenStuck(Time since) {
+  // Others may have left memory to it.
+  Update();
+  if (CanGoOn()) PumpLater();
+  // What strangers hold is no matter of memory; they are ended otherwise.
+  if (!parsing_ || input_ended_ || is_stranger() || MayRead() ||
+      stalled_since_ > since) {
+    return false;
+  }
+  const bool alone = counted_bytes_ >= memory_->session_bytes_max;
+  EndWith(absl::StrCat(
+      "the pipeline is cut off here, what follows was not done: ",
+      alone ? "it" : "those of all clients", " took ",
+      alone ? memory_->session_bytes_max : memory_->all_bytes_max,
+      " bytes, and no answer was read; read answers while you send, or send "
+      "less at once"));
+  TakeAnswers();
+  Update();
+  return true;
+}
+
+bool Session::CanGoOn() const {
+  if (!requests_.empty() || pipeline_.CanStart(output_.size())) return true;
+  return parsing_ && HasRoom() &&
+         (!parser_is_hungry_ || !backlog_.empty() || input_ended_);
+}
+
+bool Session::HasRoom() const {
+  if (!held_.empty()) return false;
+  if (is_stranger()) {
+    return pipeline_.HasRoom() &&
+           pipeline_.bytes() + output_.size() < kStrangerReadBytes;
+  }
+  return pipeline_.HasRoom() &&
+         output_.size() < (HasMemory() ? kOutputBytesMax : kAnswersBytesMax);
+}
+
+bool Session::HasMemory() const {
+  return !is_stranger() && counted_bytes_ < memory_->session_bytes_max &&
+         memory_->all_bytes < memory_->all_bytes_max;
+}
+
+bool Session::MayRead() const {
+  if (input_ended_ || !parsing_) return discarding_ && !input_ended_;
+  if (is_stranger()) return parser_is_hungry_ && HasRoom();
+  // What comes is used at once, or there is memory to keep it.
+  return (backlog_.empty() && HasRoom()) || HasMemory();
+}
+
+void Session::Update() {
+  const size_t queued = connection_.queued_bytes();
+  memory_->queued_bytes += queued - counted_queued_;
+  counted_queued_ = queued;
+  const size_t requests = backlog_.bytes() + parser_.buffered_bytes();
+  const size_t answers = pipeline_.bytes() + output_.size();
+  connection_.SetHeld(requests, answers);
+  const size_t buffered = requests + answers;
+  memory_->all_bytes += buffered + queued - counted_bytes_;
+  counted_bytes_ = buffered + queued;
+  if (buffered == 0) GiveBackMemory();
+  loop_->Modify(
+      stream_->socket().get(),
+      {.read = MayRead(), .write = socket_is_full_ || stream_->wants_write()});
+}
+
+void Session::GiveBackMemory() {
+  parser_.GiveBack(kIdleBytesMax);
+  output_.GiveBack(kIdleBytesMax);
+  if (requests_.empty() &&
+      requests_.capacity() * sizeof(requests_[0]) > kIdleBytesMax) {
+    requests_ = std::vector<Pipeline::BackendRequest>();
+  }
+}
+
+// In the next turn, so that a long command leaves room for other clients.
+void Session::PumpLater() {
+  if (pump_timer_ != TimerId()) return;
+  pump_timer_ = loop_->AddTimer(Time(0), [this] {
+    pump_timer_ = TimerId();
+    Pump();
+    Update();
+    owner_->OnActivity(this);
+  });
+}
+
+}  // namespace distdb
