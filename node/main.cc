@@ -17,7 +17,7 @@
 #include "node/command/serve_command.h"
 #include "node/command/user_command.h"
 #include "node/demo/demo_command.h"
-#include "node/run/status_fields.h"
+#include "node/status/status_fields.h"
 
 namespace distdb {
 namespace {

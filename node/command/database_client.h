@@ -95,7 +95,7 @@ class DatabaseClient {
   absl::Status ExpireAt(const std::string& key, int64_t unix_ms);
   absl::StatusOr<int64_t> KeyCount();
 
-  // What stands behind DISTDB.MEMBERS (node/run/membership.h). It may be asked twice, where
+  // What stands behind DISTDB.MEMBERS (node/members/encoding.h). It may be asked twice, where
   // a node fails.
   absl::StatusOr<std::string> Members(std::vector<std::string> words);
 

@@ -42,13 +42,13 @@
 #include "node/command/how_to_start.h"
 #include "node/command/operators_word.h"
 #include "node/command/sign_in.h"
-#include "node/config/added_node.h"
 #include "node/config/client_tls.h"
 #include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
-#include "node/config/members_file.h"
-#include "node/run/membership.h"
+#include "node/config/roster.h"
+#include "node/members/added_node.h"
+#include "node/members/encoding.h"
 
 ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_FLAG(std::string, host, "",

@@ -14,11 +14,11 @@
 #include "core/members.h"
 #include "core/types.h"
 #include "net/tls/keys.h"
-#include "node/config/added_node.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/key_file.h"
-#include "node/run/membership.h"
+#include "node/members/added_node.h"
+#include "node/members/encoding.h"
 
 namespace distdb {
 namespace {

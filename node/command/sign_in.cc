@@ -22,9 +22,9 @@
 #include "net/tls/client_port.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
-#include "node/config/added_node.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/members/added_node.h"
 
 ABSL_FLAG(
     std::vector<std::string>, addr, {},

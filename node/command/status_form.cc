@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "node/run/status_fields.h"
+#include "node/status/status_fields.h"
 
 namespace distdb {
 namespace {

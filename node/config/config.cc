@@ -27,7 +27,7 @@
 #include "net/tls/keys.h"
 #include "node/config/config.pb.h"
 #include "node/config/config_checks.h"
-#include "node/config/members_file.h"
+#include "node/config/roster.h"
 
 namespace distdb {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "core/config.h"
 #include "core/types.h"
-#include "node/run/status_text.h"
+#include "node/status/status_text.h"
 
 namespace distdb {
 namespace {

@@ -10,7 +10,7 @@
 //                                          → [more 0|1, key, value, key, …]
 //     `start` is inclusive; the next page starts at the last key and "\0"
 //   DISTDB.NODES, DISTDB.STATUS [JSON]     → the Backend's lines
-//   DISTDB.MEMBERS [ADD|REPLACE|REMOVE|LEAD …]   (node/run/membership.h)
+//   DISTDB.MEMBERS [ADD|REPLACE|REMOVE|LEAD …]   (node/members/encoding.h)
 //   DISTDB.BACKUP 0|SESSION                → [session, last 0|1, page,
 //                                             "CLUSTER", NODE]
 //     0 begins a backup; its pages are for node/backup

@@ -17,8 +17,8 @@
 #include "core/store/clocks.h"
 #include "node/redis/commands/restore_command.h"
 #include "node/run/expiry_times.h"
-#include "node/run/http_answers.h"
-#include "node/run/status_text.h"
+#include "node/status/http_answers.h"
+#include "node/status/status_text.h"
 
 namespace distdb {
 

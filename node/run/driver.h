@@ -42,8 +42,9 @@
 #include "core/owed_tick.h"
 #include "core/replica.h"
 #include "core/types.h"
-#include "node/run/histogram.h"
-#include "node/run/instance_times.h"
+#include "node/status/driver_stats.h"
+#include "node/status/histogram.h"
+#include "node/status/instance_times.h"
 
 namespace distdb {
 
@@ -81,16 +82,6 @@ class StepObserver {
   virtual void OnStep(const Event& event, const Effects& effects) = 0;
   // Between two steps.
   virtual void OnTurnEnd(const Replica& replica) = 0;
-};
-
-struct DriverStats {
-  uint64_t steps = 0;
-  uint64_t records = 0;
-  Histogram syncs;  // From a sync's begin until the loop hears that it is done.
-  Histogram writes;  // From a client's write until its answer.
-  InstanceTimes instances;
-  uint64_t delivered = 0;
-  uint64_t expired = 0;  // Keys.
 };
 
 class Driver {

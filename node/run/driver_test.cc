@@ -28,7 +28,7 @@
 #include "core/types.h"
 #include "net/codec/sha256.h"
 #include "node/log/directory.h"
-#include "node/run/instance_times.h"
+#include "node/status/instance_times.h"
 #include "node/testing/full_disk.h"
 #include "node/testing/read_log.h"
 #include "node/testing/temp_dir.h"

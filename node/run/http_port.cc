@@ -24,10 +24,10 @@
 #include "node/config/client_users.h"
 #include "node/config/config.h"
 #include "node/log/open_files.h"
+#include "node/members/finder.h"
 #include "node/run/driver.h"
-#include "node/run/finder.h"
-#include "node/run/http_answers.h"
-#include "node/run/status_text.h"
+#include "node/status/http_answers.h"
+#include "node/status/status_text.h"
 
 namespace distdb {
 namespace {

@@ -18,13 +18,13 @@
 #include "node/etcd/gateway.h"
 #include "node/etcd/grpc.h"
 #include "node/etcd/tokens.h"
+#include "node/members/member_urls.h"
 #include "node/redis/server.h"
 #include "node/run/client_backend.h"
-#include "node/run/history.h"
 #include "node/run/member_links.h"
-#include "node/run/member_urls.h"
 #include "node/run/node_parts.h"
 #include "node/run/reporter.h"
+#include "node/status/history.h"
 
 namespace distdb {
 

@@ -26,10 +26,11 @@
 #include "net/peer/peer_links.h"
 #include "net/tls/keys.h"
 #include "node/config/config.h"
-#include "node/config/members_file.h"
 #include "node/config/memory_limit.h"
-#include "node/run/finder.h"
-#include "node/run/membership.h"
+#include "node/config/roster.h"
+#include "node/members/encoding.h"
+#include "node/members/finder.h"
+#include "node/members/members_file.h"
 
 namespace distdb {
 namespace {

@@ -46,13 +46,13 @@
 #include "node/redis/server.h"
 #include "node/run/backups.h"
 #include "node/run/client_backend.h"
-#include "node/run/clock_watch.h"
 #include "node/run/driver.h"
 #include "node/run/http_port.h"
 #include "node/run/member_links.h"
 #include "node/run/node_parts.h"
 #include "node/run/reporter.h"
 #include "node/run/signal_watch.h"
+#include "node/status/clock_watch.h"
 #include "node/tell/service_manager.h"
 
 namespace distdb {

@@ -11,7 +11,7 @@
 #include "node/config/client_users.h"
 #include "node/config/config.h"
 #include "node/log/open_files.h"
-#include "node/run/finder.h"
+#include "node/members/finder.h"
 
 namespace distdb {
 

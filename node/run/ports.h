@@ -9,13 +9,9 @@
 #include "net/socket.h"
 #include "net/unique_fd.h"
 #include "node/config/config.pb.h"
+#include "node/members/own_addresses.h"
 
 namespace distdb {
-
-struct OwnAddresses {
-  std::vector<Endpoint> peer;  // The best first.
-  Endpoint client;
-};
 
 // Each listens at the port that the configuration gives; where it gives none, at
 // that of the node's last life (address_file.h), if it is free, or at one that

@@ -8,10 +8,10 @@
 #include "node/etcd/api.h"
 #include "node/redis/server.h"
 #include "node/run/backups.h"
-#include "node/run/command_rate.h"
 #include "node/run/member_links.h"
 #include "node/run/node_parts.h"
-#include "node/run/status_text.h"
+#include "node/status/command_rate.h"
+#include "node/status/status_text.h"
 
 namespace distdb {
 

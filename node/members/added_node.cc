@@ -1,0 +1,224 @@
+#include "node/members/added_node.h"
+
+#include <google/protobuf/text_format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <set>
+#include <sstream>
+#include <system_error>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "core/node_set.h"
+#include "net/socket.h"
+#include "net/tls/keys.h"
+#include "node/config/cluster_files.h"
+#include "node/config/config.h"
+#include "node/config/key_file.h"
+
+namespace distdb {
+namespace {
+
+std::string DraftPath(const std::string& dir, uint32_t id) {
+  return absl::StrCat(dir, "/node-", id, ".coming");
+}
+
+std::string DraftedConfig(const std::string& dir, uint32_t id) {
+  return DraftPath(dir, id) + "/node.textproto";
+}
+
+absl::StatusOr<NodeConfig> ReadConfig(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  if (!file) return absl::NotFoundError(path);
+  std::stringstream text;
+  text << file.rdbuf();
+  return ParseNodeConfig(text.str(), path);
+}
+
+// A file that is there until a command has seen the node count.
+constexpr char kAwaited[] = "/awaited";
+std::string AwaitedPath(const std::string& dir, uint32_t id) {
+  return absl::StrCat(dir, "/node-", id, kAwaited);
+}
+
+// Ports are one up per node where nodes share a machine.
+std::string AddressOn(const std::string& host, const std::string& like, int up,
+                      std::set<std::string>& taken) {
+  absl::StatusOr<Endpoint> address = ParseEndpoint(like);
+  if (!address.ok()) return "";         // They find each other.
+  if (address->port == 0) return like;  // Any that is free.
+  if (host.empty()) {
+    address->port = static_cast<uint16_t>(address->port + up);
+  } else {
+    address->host = host;
+  }
+  while (!taken.insert(ToString(*address)).second) ++address->port;
+  return ToString(*address);
+}
+
+// What an earlier machine had, with its data if it was on this one.
+void SetAside(const std::string& path) {
+  std::error_code none;
+  std::string old = path + ".old";
+  for (int more = 2; std::filesystem::exists(old, none); ++more) {
+    old = absl::StrCat(path, ".old-", more);
+  }
+  std::filesystem::rename(path, old, none);
+}
+
+}  // namespace
+
+absl::StatusOr<NodeConfig> AnyConfigIn(const std::string& dir) {
+  for (uint32_t id = 1; id <= kNodesMax; ++id) {
+    absl::StatusOr<NodeConfig> config = ReadConfig(ConfigPath(dir, id));
+    if (!absl::IsNotFound(config.status())) return config;
+  }
+  return absl::NotFoundError(absl::StrCat(
+      dir, " has no configuration; give the folder that `distdb init` wrote"));
+}
+
+absl::StatusOr<NodeConfig> ConfigOfMember(const std::string& dir,
+                                          std::vector<Member> members) {
+  std::stable_partition(members.begin(), members.end(),
+                        [](const Member& member) { return !member.joins(); });
+  for (const Member& member : members) {
+    absl::StatusOr<NodeConfig> config =
+        ReadConfig(ConfigPath(dir, member.id()));
+    if (absl::IsNotFound(config.status())) continue;
+    if (!config.ok() || FindMember(*config, config->node_id()).public_key() ==
+                            member.public_key()) {
+      return config;
+    }
+  }
+  return absl::NotFoundError(absl::StrCat(
+      dir,
+      " has no configuration of a node that is a member and stays one. A new "
+      "node gets its users and settings from such a file: copy one there"));
+}
+
+absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
+                                     const std::string& host,
+                                     std::vector<Member> members) {
+  absl::StatusOr<NodeConfig> draft = ReadConfig(DraftedConfig(dir, id));
+  if (draft.ok()) {
+    const Member& drafted = FindMember(*draft, id);
+    const absl::StatusOr<Endpoint> at = ParseEndpoint(drafted.peer_address());
+    if (host.empty() || !at.ok() || at->host == host) return draft;
+  }
+  absl::StatusOr<NodeConfig> config = ConfigOfMember(dir, members);
+  if (!config.ok()) return config.status();
+  const Member like = FindMember(*config, config->node_id());
+  const int up = static_cast<int>(id) - static_cast<int>(like.id());
+  const absl::StatusOr<Endpoint> place = ParseEndpoint(like.peer_address());
+  if (host.empty() && place.ok() && !IsLoopback(place->host)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "give --host, as node ", like.id(), " is at ", place->host));
+  }
+  DropDraft(dir, id);
+  const absl::StatusOr<PrivateKey> key = PrivateKey::Generate();
+  if (!key.ok()) return key.status();
+  absl::Status status = WriteKeyFile(DraftPath(dir, id) + "/key.pem", *key);
+  if (status.ok()) {
+    status = WriteOpenFile(DraftPath(dir, id) + kAwaited,
+                           "`distdb members` waits for this node.\n");
+  }
+  if (!status.ok()) return status;
+  std::set<std::string> taken;
+  for (const Member& member : members) {
+    taken.insert({member.peer_address(), member.client_address()});
+  }
+  Member added;
+  added.set_id(id);
+  added.set_public_key(ToString(key->public_key()));
+  added.set_joins(true);
+  const std::string client = AddressOn(host, like.client_address(), up, taken);
+  const std::string peer = AddressOn(host, like.peer_address(), up, taken);
+  if (!client.empty()) added.set_client_address(client);
+  if (!peer.empty()) added.set_peer_address(peer);
+  config->set_node_id(id);
+  config->set_data_dir(absl::StrCat("node-", id));
+  config->set_key_file(absl::StrCat("node-", id, "/key.pem"));
+  config->clear_members();
+  members.push_back(added);
+  for (Member& member : members) *config->add_members() = std::move(member);
+  if (!host.empty()) {
+    config->set_listen_host(IsIpAddress(host) ? host : "0.0.0.0");
+  }
+  if (host.empty() && config->has_http_address()) {
+    config->set_http_address(AddressOn("", config->http_address(), up, taken));
+  }
+  // An address on the other node's own host follows the host, unless that would
+  // open a loopback port to other machines.
+  const absl::StatusOr<Endpoint> http = ParseEndpoint(config->http_address());
+  if (!host.empty() && http.ok() && place.ok() && http->host == place->host &&
+      (!IsLoopback(http->host) || IsLoopback(host))) {
+    config->set_http_address(
+        AddressOn(config->listen_host(), config->http_address(), up, taken));
+  }
+  std::string text;
+  google::protobuf::TextFormat::PrintToString(*config, &text);
+  status = WriteOpenFile(
+      DraftedConfig(dir, id),
+      absl::StrCat(
+          "# Node ", id, ", with the users and settings of node ", like.id(),
+          ".\n# node/config/config.proto explains every field.\n", text));
+  if (!status.ok()) return status;
+  return config;
+}
+
+bool HasDraft(const std::string& dir, uint32_t id) {
+  std::error_code none;
+  return std::filesystem::exists(DraftPath(dir, id), none);
+}
+
+void DropDraft(const std::string& dir, uint32_t id) {
+  std::error_code none;
+  std::filesystem::remove_all(DraftPath(dir, id), none);
+}
+
+absl::Status PlaceNode(const std::string& dir, uint32_t id,
+                       uint32_t listed_in) {
+  if (!HasDraft(dir, id)) return absl::OkStatus();
+  std::ofstream(DraftPath(dir, id) + kAwaited)
+      << listed_in
+      << " is the list that names this node; `distdb members` waits for it.\n";
+  const std::string folder = absl::StrCat(dir, "/node-", id);
+  std::error_code error;
+  // The configuration goes first: where it has gone, an interrupted call goes on.
+  if (std::filesystem::exists(DraftedConfig(dir, id), error)) {
+    SetAside(folder);
+    SetAside(ConfigPath(dir, id));
+    std::filesystem::rename(DraftedConfig(dir, id), ConfigPath(dir, id), error);
+  }
+  if (!error) std::filesystem::rename(DraftPath(dir, id), folder, error);
+  if (!error) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("cannot write the files of node ",
+                                             id, " in ", dir, ": ",
+                                             error.message()));
+}
+
+std::map<uint32_t, membership::UnfinishedNode> UnfinishedNodes(
+    const std::string& dir) {
+  std::map<uint32_t, membership::UnfinishedNode> nodes;
+  for (uint32_t id = 1; id <= kNodesMax; ++id) {
+    const bool is_draft = HasDraft(dir, id);
+    std::ifstream awaited(is_draft ? DraftPath(dir, id) + kAwaited
+                                   : AwaitedPath(dir, id));
+    if (!is_draft && !awaited) continue;
+    const absl::StatusOr<PrivateKey> key = ReadKeyFile(
+        is_draft ? DraftPath(dir, id) + "/key.pem" : KeyPath(dir, id));
+    nodes[id] = {key.ok() ? ToString(key->public_key()) : "", is_draft};
+    awaited >> nodes[id].listed_in;  // It stays 0 if the file has no number.
+  }
+  return nodes;
+}
+
+void EndAwaiting(const std::string& dir, uint32_t id) {
+  std::error_code none;
+  std::filesystem::remove(AwaitedPath(dir, id), none);
+}
+
+}  // namespace distdb

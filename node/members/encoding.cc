@@ -1,0 +1,245 @@
+#include "node/members/encoding.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "absl/time/time.h"
+#include "net/socket.h"
+#include "net/tls/keys.h"
+#include "node/config/config.h"
+
+namespace distdb {
+namespace {
+
+constexpr absl::string_view kWords =
+    "give ADD, OBSERVE, REPLACE, REMOVE or LEAD, and the number of a node, "
+    "from 1 to 64";
+
+constexpr absl::string_view kToldMember = "member ";
+// By Verb, and by Listed::State.
+constexpr absl::string_view kVerbs[] = {"ADD",    "OBSERVE", "REPLACE",
+                                        "REMOVE", "LEAD",    "UPGRADE"};
+constexpr absl::string_view kStates[] = {"up", "down", "filling", "expected"};
+
+using membership::Listed;
+
+std::string FormatSince(const std::string& since) {
+  int64_t seconds = 0;
+  if (!absl::SimpleAtoi(since, &seconds)) return "init";
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixSeconds(seconds),
+                          absl::UTCTimeZone());
+}
+
+Listed ReadListed(const std::vector<absl::string_view>& words) {
+  Listed member;
+  membership::Location& at = member.location;
+  if (words[1] != "unknown") at.client_address = std::string(words[1]);
+  for (size_t i = 0; i < std::size(kStates); ++i) {
+    if (words[2] == kStates[i]) member.state = static_cast<Listed::State>(i);
+  }
+  for (absl::string_view word : words) {
+    member.is_learner |= word == "listens";
+    member.is_observer |= word == "observes";
+    member.leads |= word == "leads";
+    if (absl::ConsumePrefix(&word, "peer=")) {
+      at.peer_address = std::string(word);
+    } else if (absl::ConsumePrefix(&word, "key=")) {
+      member.key = std::string(word);
+    }
+  }
+  member.host = ParseEndpoint(at.peer_address).value_or(Endpoint()).host;
+  return member;
+}
+
+// Whether the operator has signed `text`. Requires kSignatureBytes in `bytes`.
+absl::Status CheckSignature(const Signer& signer, absl::string_view text,
+                            absl::string_view bytes) {
+  Signature signature;
+  absl::c_copy(bytes, signature.bytes.begin());
+  if (signer.Verify(kOperator, text, signature)) return absl::OkStatus();
+  return absl::PermissionDeniedError(
+      "that was signed by another key than the admin_key of this cluster: give "
+      "the --dir that has its admin.pem");
+}
+
+}  // namespace
+
+absl::StatusOr<Machine> ReadMachine(const std::vector<std::string>& words) {
+  uint64_t since = 0;
+  if (words.size() < 6 || !absl::SimpleAtoi(words[5], &since)) {
+    return absl::InvalidArgumentError(
+        "give the machine's public key, where peers and clients reach it, and "
+        "the time in seconds since 1970");
+  }
+  const absl::StatusOr<PublicKey> key = ParsePublicKey(words[2]);
+  if (!key.ok()) return key.status();
+  for (size_t i = 3; i < 5; ++i) {
+    const absl::StatusOr<Endpoint> address = ParseEndpoint(words[i]);
+    if (!words[i].empty() && (!address.ok() || address->port == 0)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("\"", words[i], "\" is no HOST:PORT"));
+    }
+  }
+  return Machine{.key = words[2],
+                 .place = absl::StrCat(words[3], " ", words[4], " ", since)};
+}
+
+absl::StatusOr<ChangeMembers> ReadSignedMembers(
+    const std::vector<std::string>& words, const Signer& signer, Epoch epoch) {
+  const std::optional<Members> next =
+      words.size() == 3 ? ReadMembers(absl::HexStringToBytes(words[1]))
+                        : std::nullopt;
+  const std::string signature =
+      next.has_value() ? absl::HexStringToBytes(words[2]) : "";
+  if (signature.size() != kSignatureBytes) {
+    return absl::InvalidArgumentError(
+        "give a list and its signature, in hexadecimal digits");
+  }
+  absl::Status status = CheckSignature(
+      signer, OperatorsText(epoch, WriteMembers(*next)), signature);
+  if (!status.ok()) return status;
+  return ChangeMembers{*next, signature};
+}
+
+std::string LeadText(absl::string_view number, absl::string_view view) {
+  return absl::StrCat("distdb lead ", number, " after view ", view);
+}
+
+absl::Status CheckSignedLead(const std::vector<std::string>& words,
+                             const Signer& signer, uint64_t view, int voters) {
+  uint64_t asked_in = 0;
+  const std::string bytes =
+      words.size() == 4 ? absl::HexStringToBytes(words[3]) : "";
+  if (bytes.size() != kSignatureBytes ||
+      !absl::SimpleAtoi(words[2], &asked_in)) {
+    return absl::InvalidArgumentError(
+        "give a view and a signature, as `distdb lead` does");
+  }
+  absl::Status status =
+      CheckSignature(signer, LeadText(words[1], words[2]), bytes);
+  if (!status.ok()) return status;
+  if (view < asked_in || view - asked_in >= static_cast<uint64_t>(voters)) {
+    return absl::UnavailableError(
+        absl::StrCat("that was asked in view ", asked_in,
+                     ", and this node is in view ", view));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<membership::ChangeRequest> ReadChangeRequest(
+    const std::vector<std::string>& words) {
+  membership::ChangeRequest request;
+  if (words.size() < 2 || !absl::SimpleAtoi(words[1], &request.number) ||
+      request.number == 0 || request.number > kNodesMax) {
+    return absl::InvalidArgumentError(kWords);
+  }
+  const auto* const verb =
+      absl::c_find(kVerbs, absl::AsciiStrToUpper(words[0]));
+  if (verb == std::end(kVerbs)) return absl::InvalidArgumentError(kWords);
+  request.verb = static_cast<membership::Verb>(verb - kVerbs);
+  request.is_sure = absl::EqualsIgnoreCase(words.back(), "yes");
+  if (!BringsMachine(request.verb)) return request;
+  absl::StatusOr<Machine> machine = ReadMachine(words);
+  if (!machine.ok()) return machine.status();
+  request.machine = *std::move(machine);
+  return request;
+}
+
+std::vector<std::string> WordsOf(const membership::ChangeRequest& request) {
+  std::vector<std::string> words = {
+      std::string(kVerbs[static_cast<size_t>(request.verb)]),
+      absl::StrCat(request.number)};
+  if (BringsMachine(request.verb)) {
+    const membership::Location at = membership::LocationOf(request.machine);
+    words.insert(words.end(), {request.machine.key, at.peer_address,
+                               at.client_address, at.since});
+  }
+  if (request.is_sure) words.emplace_back("YES");
+  return words;
+}
+
+std::string MembersText(const NodeConfig& config,
+                        const membership::MembersView& view) {
+  std::string text =
+      absl::StrCat("cluster=", absl::Hex(config.cluster_id(), absl::kZeroPad16),
+                   " list=", view.applied.number,
+                   config.has_admin_key() ? " admin_key=" : "",
+                   config.admin_key(), " change: ", ChangeUnderWay(view), "\n");
+  for (const auto& [id, member] : ListingOf(view).members) {
+    const membership::Location& at = member.location;
+    absl::StrAppend(&text, id, " ",
+                    at.client_address.empty() ? "unknown" : at.client_address,
+                    " ", kStates[static_cast<size_t>(member.state)],
+                    member.is_learner ? " listens" : "",
+                    member.is_observer ? " observes" : "",
+                    member.leads ? " leads" : "",
+                    " since=", FormatSince(at.since), " peer=", at.peer_address,
+                    " key=", member.key, "\n");
+  }
+  return text;
+}
+
+ClusterListing ReadListing(absl::string_view text) {
+  ClusterListing listing;
+  listing.text = std::string(text);
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
+    if (words.size() < 3) continue;
+    uint32_t id = 0;
+    if (absl::SimpleAtoi(words[0], &id) && id >= 1 && id <= kNodesMax) {
+      listing.members[id] = ReadListed(words);
+    } else if (absl::ConsumePrefix(&words[0], "cluster=") &&
+               absl::SimpleHexAtoi(words[0], &listing.cluster_id) &&
+               absl::ConsumePrefix(&words[1], "list=") &&
+               absl::SimpleAtoi(words[1], &listing.number) &&
+               absl::ConsumePrefix(&words[2], "admin_key=")) {
+      listing.admin_key = std::string(words[2]);
+    }
+  }
+  return listing;
+}
+
+std::vector<std::string> WriteAnnouncement(
+    const membership::Announcement& announcement) {
+  std::vector<std::string> records;
+  for (const auto& [node, machine] : announcement.machines) {
+    records.push_back(absl::StrCat(kToldMember, announcement.number, " ",
+                                   node.value() + 1, " ", machine.key, " ",
+                                   machine.place));
+  }
+  return records;
+}
+
+std::optional<membership::Announcement> ReadAnnouncement(
+    const std::vector<std::string>& records) {
+  membership::Announcement announcement;
+  for (absl::string_view record : records) {
+    if (!absl::ConsumePrefix(&record, kToldMember)) return std::nullopt;
+    const std::vector<std::string> words =
+        absl::StrSplit(record, absl::MaxSplits(' ', 3));
+    uint32_t id = 0;
+    if (words.size() != 4 ||
+        !absl::SimpleAtoi(words[0], &announcement.number) ||
+        !absl::SimpleAtoi(words[1], &id) || id == 0 || id > kNodesMax ||
+        !ParsePublicKey(words[2]).ok()) {
+      return std::nullopt;
+    }
+    announcement.machines[NodeId(id - 1)] = {words[2], words[3]};
+  }
+  if (announcement.machines.empty()) return std::nullopt;
+  return announcement;
+}
+
+}  // namespace distdb

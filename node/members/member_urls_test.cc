@@ -1,0 +1,20 @@
+#include "node/members/member_urls.h"
+
+#include <gtest/gtest.h>
+
+namespace distdb {
+namespace {
+
+TEST(MemberUrlsTest, OutlastARestartButNotTheMachine) {
+  NodeConfig config;
+  config.set_data_dir(::testing::TempDir());
+  Member& member = *config.add_members();
+  member.set_id(3);
+  MemberUrls(&config).Hear(NodeId(2), "https://c:7201", Time());
+  EXPECT_EQ(MemberUrls(&config).Of(NodeId(2)), "https://c:7201");
+  member.set_public_key("of its replacement");
+  EXPECT_EQ(MemberUrls(&config).Of(NodeId(2)), "");
+}
+
+}  // namespace
+}  // namespace distdb

@@ -1,0 +1,52 @@
+#include "node/status/clock_watch.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+
+namespace distdb {
+
+std::string TellOffset(NodeId node, Duration offset) {
+  return absl::StrFormat("the clock of node %d is %.1f s %s", node.value() + 1,
+                         static_cast<double>(std::abs(offset)) / kSecond,
+                         offset > 0 ? "ahead" : "behind");
+}
+
+WallTime ClockWatch::Hear(NodeId peer, WallTime shows, Time now) {
+  // No clock shows that; core takes no notice of it, either.
+  if (shows <= WallTime(0)) return WallTime(0);
+  Told& told = told_[peer];
+  told.ahead[told.count++ % kTold] = shows.value() - now.value();
+  const size_t known = std::min(told.count, kTold);
+  return WallTime(
+      now.value() +
+      *std::max_element(told.ahead.begin(),
+                        told.ahead.begin() + static_cast<ptrdiff_t>(known)));
+}
+
+std::vector<ClockWatch::News> ClockWatch::Look(const Clocks& clocks,
+                                               NodeId self, int nodes) {
+  std::vector<News> news;
+  for (const NodeId node : NodeSet::FirstN(nodes)) {
+    const Duration offset =
+        node == self ? clocks.OwnOffset() : clocks.OffsetOf(node);
+    const bool is_wrong = offset != 0;
+    if (is_wrong == wrong_.Contains(node)) continue;
+    if (is_wrong) {
+      wrong_.Insert(node);
+      news.push_back({node, true,
+                      absl::StrCat(TellOffset(node, offset),
+                                   ": set it right, for example by NTP")});
+    } else {
+      wrong_.Erase(node);
+      news.push_back({node, false,
+                      absl::StrCat("the clock of node ", node.value() + 1,
+                                   " is right again")});
+    }
+  }
+  return news;
+}
+
+}  // namespace distdb

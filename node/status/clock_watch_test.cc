@@ -1,0 +1,55 @@
+#include "node/status/clock_watch.h"
+
+#include <cstdint>
+
+#include "gtest/gtest.h"
+
+namespace distdb {
+namespace {
+
+constexpr NodeId kPeer{1};
+constexpr WallTime Wall(int64_t seconds) { return WallTime(seconds * kSecond); }
+constexpr Time Now(int64_t seconds) { return Time(seconds * kSecond); }
+
+TEST(ClockWatchTest, WhatWasToldLateDoesNotMakeAClockWrong) {
+  ClockWatch watch;
+  EXPECT_EQ(watch.Hear(kPeer, Wall(101), Now(1)), Wall(101));
+  // It waited for four seconds.
+  EXPECT_EQ(watch.Hear(kPeer, Wall(102), Now(6)), Wall(106));
+}
+
+TEST(ClockWatchTest, AClockThatGoesBackIsFollowedAfterAWhile) {
+  ClockWatch watch;
+  watch.Hear(kPeer, Wall(3'700), Now(0));
+  for (int64_t second = 1; second < 8; ++second) {
+    EXPECT_EQ(watch.Hear(kPeer, Wall(100 + second), Now(second)),
+              Wall(3'700 + second));
+  }
+  EXPECT_EQ(watch.Hear(kPeer, Wall(108), Now(8)), Wall(108));
+}
+
+TEST(ClockWatchTest, EachClockThatIsWrongIsToldOnce) {
+  ClockWatch watch;
+  Clocks clocks(3);
+  const auto look = [&](int64_t own, int64_t other) {
+    clocks.Tell(Now(1), Wall(own));
+    clocks.Hear(NodeId(1), Wall(other));
+    clocks.Hear(NodeId(2), Wall(1'000));
+    std::string all;
+    for (const auto& news : watch.Look(clocks, NodeId(0), 3)) {
+      all += news.what + "\n";
+    }
+    return all;
+  };
+  EXPECT_EQ(look(1'000, 1'000), "");
+  EXPECT_EQ(look(1'000, 4'600),
+            "the clock of node 2 is 3600.0 s ahead: set it right, for example "
+            "by NTP\n");
+  EXPECT_EQ(look(1'000, 4'601), "");
+  EXPECT_EQ(look(990, 1'000),
+            "the clock of node 1 is 10.0 s behind: set it right, for example "
+            "by NTP\nthe clock of node 2 is right again\n");
+}
+
+}  // namespace
+}  // namespace distdb

@@ -1,0 +1,429 @@
+#include "node/status/http_answers.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "core/fault.h"
+#include "core/modes.h"
+#include "core/replica/health.h"
+#include "core/types.h"
+#include "net/codec/json.h"
+#include "net/event_loop.h"
+#include "node/api/token.h"
+#include "node/monitoring/page.h"
+#include "node/status/histogram.h"
+#include "node/status/instance_times.h"
+#include "node/status/recent_instances.h"
+#include "node/status/status_fields.h"
+
+namespace distdb {
+namespace {
+
+double SecondsOf(Duration time) {
+  return static_cast<double>(time) / static_cast<double>(kSecond);
+}
+
+// With no more digits than it takes to read the same number.
+std::string Shortest(double value) {
+  char text[32];
+  return {text, std::to_chars(text, text + sizeof(text), value).ptr};
+}
+
+uint64_t NumberOf(NodeId node) { return uint64_t{node.value()} + 1; }
+
+absl::string_view PhaseName(Phase phase, const NodeView& view) {
+  switch (phase) {
+    case Phase::kProposed:
+      return "proposed";
+    case Phase::kEchoed:
+      return "echoed";
+    case Phase::kReady:
+      return "ready";
+    case Phase::kDecided:
+      return "decided";
+    case Phase::kDelivered:
+      return view.leadership.has_value() ? "committed" : "delivered";
+  }
+  return "";
+}
+
+// Families of metrics: each has its help and type once, then its samples.
+class Metrics {
+ public:
+  void Family(absl::string_view name, absl::string_view type,
+              absl::string_view help) {
+    name_ = std::string(name);
+    absl::StrAppend(&text_, "# HELP ", name, " ", help, "\n# TYPE ", name, " ",
+                    type, "\n");
+  }
+  // `labels` as in `node="2"`.
+  void Sample(double value, absl::string_view labels = "") {
+    absl::StrAppend(&text_, name_, labels.empty() ? "" : "{", labels,
+                    labels.empty() ? "" : "}", " ", Shortest(value), "\n");
+  }
+  void Gauge(absl::string_view name, absl::string_view help, double value) {
+    Family(name, "gauge", help);
+    Sample(value);
+  }
+  void Counter(absl::string_view name, absl::string_view help, double value) {
+    Family(name, "counter", help);
+    Sample(value);
+  }
+  // A sample of a family that is a histogram. `labels` as above.
+  void Times(const Histogram& times, absl::string_view labels = "") {
+    const absl::string_view comma = labels.empty() ? "" : ",";
+    uint64_t count = 0;
+    for (size_t i = 0; i < times.buckets().size(); ++i) {
+      count += times.buckets()[i];
+      const std::string end = i < Histogram::kEnds.size()
+                                  ? absl::StrCat(SecondsOf(Histogram::kEnds[i]))
+                                  : "+Inf";
+      absl::StrAppend(&text_, name_, "_bucket{", labels, comma, "le=\"", end,
+                      "\"} ", count, "\n");
+    }
+    const std::string of =
+        labels.empty() ? " " : absl::StrCat("{", labels, "} ");
+    absl::StrAppend(&text_, name_, "_sum", of, Shortest(SecondsOf(times.sum())),
+                    "\n", name_, "_count", of, times.count(), "\n");
+  }
+  std::string& text() { return text_; }
+
+ private:
+  std::string name_;
+  std::string text_;
+};
+
+void AddStatusFields(const NodeView& view, Metrics& metrics) {
+  for (const StatusField& field : StatusFields()) {
+    if (field.metric.empty()) continue;
+    const StatusValue value = field.value(view);
+    double number = 0;
+    if (!value.text().has_value() ||
+        !absl::SimpleAtod(*value.text(), &number)) {
+      continue;
+    }
+    const bool is_counter = absl::EndsWith(field.metric, "_total");
+    metrics.Family(field.metric, is_counter ? "counter" : "gauge",
+                   field.meaning);
+    metrics.Sample(number);
+  }
+}
+
+void AddPeers(const NodeView& view, Metrics& metrics) {
+  const auto each = [&](absl::string_view name, absl::string_view help,
+                        auto value) {
+    metrics.Family(name, "gauge", help);
+    for (const MemberView& member : view.members) {
+      if (member.self) continue;
+      metrics.Sample(value(member),
+                     absl::StrCat("node=\"", NumberOf(member.id), "\""));
+    }
+  };
+  each("distdb_peer_up", MeaningOf("members.up"),
+       [](const MemberView& member) { return member.up ? 1 : 0; });
+  each("distdb_peer_filling", MeaningOf("members.filling"),
+       [](const MemberView& member) { return member.is_filling ? 1 : 0; });
+  metrics.Family("distdb_clock_offset_seconds", "gauge",
+                 MeaningOf("members.clock_offset_seconds"));
+  for (const MemberView& member : view.members) {
+    metrics.Sample(SecondsOf(member.clock_offset),
+                   absl::StrCat("node=\"", NumberOf(member.id), "\""));
+  }
+  each("distdb_peer_round_trip_seconds", "To that node and back; 0: unknown.",
+       [](const MemberView& member) { return SecondsOf(member.round_trip); });
+  metrics.Family(
+      "distdb_instances_behind", "gauge",
+      "Batches of writes that the cluster has delivered and that node "
+      "has not, as far as is known.");
+  const std::vector<std::optional<uint64_t>> behind = InstancesBehind(view);
+  for (size_t i = 0; i < behind.size(); ++i) {
+    if (!behind[i].has_value()) continue;
+    metrics.Sample(static_cast<double>(*behind[i]),
+                   absl::StrCat("node=\"", i + 1, "\""));
+  }
+}
+
+void AddPhases(const NodeView& view, Metrics& metrics) {
+  metrics.Family("distdb_phase_duration_seconds", "histogram",
+                 "From the proposal of a batch of writes at this node until it "
+                 "reached that phase here.");
+  for (const Phase phase : kAllPhases) {
+    const Histogram& times = view.driver.instances.To(phase);
+    // Not every mode has every phase.
+    if (times.count() == 0) continue;
+    metrics.Times(times,
+                  absl::StrCat("phase=\"", PhaseName(phase, view), "\""));
+  }
+}
+
+void AddProcess(const ProcessUse& process, Metrics& metrics) {
+  metrics.Gauge("process_resident_memory_bytes", "Resident memory.",
+                static_cast<double>(process.resident_bytes));
+  metrics.Counter("process_cpu_seconds_total", "Processor time.",
+                  SecondsOf(process.cpu_user + process.cpu_system));
+}
+
+constexpr absl::string_view kRunningCheck = "running";
+constexpr absl::string_view kDataCheck = "data";
+constexpr absl::string_view kDiskCheck = "disk";
+constexpr absl::string_view kQuorumCheck = "quorum";
+constexpr absl::string_view kRestoreCheck = "restore";
+
+// What has to hold for clients to be served here.
+std::vector<std::pair<absl::string_view, bool>> Checks(const NodeView& view) {
+  if (view.loading.has_value()) return {{kRunningCheck, false}};
+  const MemberView& self = view.Own();
+  std::vector<std::pair<absl::string_view, bool>> checks = {
+      {kRunningCheck, !view.is_draining && !view.is_leaving},
+      {kDataCheck, !self.is_filling},
+      {kDiskCheck, !self.disk_is_full && !self.disk_hangs},
+      {kQuorumCheck, HealthOf(view).WritesGoOn()}};
+  if (view.leadership.has_value()) {
+    checks.emplace_back("leader", view.leadership->leader.has_value());
+  }
+  if (view.is_half_restored) checks.emplace_back(kRestoreCheck, false);
+  return checks;
+}
+
+// Of a check that does not hold.
+std::string WhyNot(absl::string_view check, const NodeView& view) {
+  if (view.loading.has_value()) return Loading(*view.loading);
+  if (check == kRunningCheck) return "this node is shutting down";
+  if (check == kRestoreCheck)
+    return "a restore has not finished; if it was interrupted, repeat it with "
+           "--force";
+  if (check == kDataCheck) {
+    return "this node has yet to get its data from the others";
+  }
+  if (check == kDiskCheck) {
+    return view.Own().disk_is_full ? "the disk is full"
+                                   : "the disk does not answer";
+  }
+  if (check != kQuorumCheck) return "no leader is known";
+  const Health health = HealthOf(view);
+  if (view.nodes_needed > health.members.size()) {
+    return absl::StrCat(NodesUp(health), ", but too many lack their data");
+  }
+  return absl::StrCat(NodesUp(health), ", ", view.nodes_needed, " needed");
+}
+
+HttpAnswer Readiness(const NodeView& view, bool verbose) {
+  HttpAnswer answer;
+  bool is_ready = true;
+  for (const auto& [name, holds] : Checks(view)) {
+    is_ready = is_ready && holds;
+    if (verbose || !holds) {
+      absl::StrAppend(&answer.body, holds ? "[+]" : "[-]", name,
+                      holds ? " ok\n" : " failed\n");
+    }
+  }
+  if (verbose && view.loading.has_value()) {
+    absl::StrAppend(&answer.body, Loading(*view.loading), "\n");
+  }
+  answer.code = is_ready ? 200 : 503;
+  absl::StrAppend(&answer.body, is_ready ? "ok\n" : "not ready\n");
+  return answer;
+}
+
+// What etcd's monitoring asks for. A serializable read is one that this node serves alone.
+HttpAnswer EtcdHealth(const NodeView& view, bool serializable) {
+  std::string reason;
+  for (const auto& [name, holds] : Checks(view)) {
+    const bool matters =
+        !serializable || name == kRunningCheck || name == kDataCheck;
+    if (holds || !matters) continue;
+    absl::StrAppend(&reason, reason.empty() ? "" : "; ", WhyNot(name, view));
+  }
+  JsonObject json("health", reason.empty() ? "true" : "false");
+  if (!reason.empty()) json.Add("reason", reason);
+  return {.code = reason.empty() ? 200 : 503,
+          .type = "application/json",
+          .body = json.Finish() + "\n"};
+}
+
+}  // namespace
+
+std::string MetricsText(const NodeView& view, const ProcessUse& process) {
+  Metrics metrics;
+  metrics.Family("distdb_info", "gauge", "The node and its mode.");
+  metrics.Sample(1, absl::StrCat("node=\"", NumberOf(view.self), "\",mode=\"",
+                                 RowOf(view.mode).name, "\""));
+  metrics.Family("distdb_release_info", "gauge",
+                 "The release that a node runs, as far as it is known.");
+  for (const MemberView& member : view.members) {
+    if (member.release.empty()) continue;
+    metrics.Sample(1,
+                   absl::StrCat("node=\"", NumberOf(member.id), "\",release=\"",
+                                absl::CEscape(member.release), "\""));
+  }
+  metrics.Gauge("distdb_healthy", MeaningOf("healthy"),
+                IsHealthy(view) ? 1 : 0);
+  metrics.Gauge("distdb_loaded_ratio",
+                "How much of its log the node has loaded; 1: it has started.",
+                static_cast<double>(view.loading.value_or(100)) / 100);
+  if (view.loading.has_value()) {
+    AddProcess(process, metrics);
+    return std::move(metrics.text());
+  }
+  metrics.Gauge("distdb_nodes_needed", "So many must be up for writes.",
+                view.nodes_needed);
+  AddStatusFields(view, metrics);
+  AddPeers(view, metrics);
+  if (view.leadership.has_value()) {
+    const bool leads = view.leadership->leader == view.self;
+    metrics.Gauge("distdb_is_leader", "Whether this node leads.",
+                  leads ? 1 : 0);
+  }
+  const MemberView& self = view.Own();
+  metrics.Gauge("distdb_disk_full", MeaningOf("members.disk_full"),
+                self.disk_is_full ? 1 : 0);
+  metrics.Gauge("distdb_disk_hangs", MeaningOf("members.disk_hangs"),
+                self.disk_hangs ? 1 : 0);
+  metrics.Gauge("distdb_disk_nearly_full",
+                MeaningOf("members.disk_nearly_full"),
+                self.disk_is_nearly_full ? 1 : 0);
+  const DriverStats& driver = view.driver;
+  metrics.Family("distdb_log_sync_duration_seconds", "histogram",
+                 "How long the disk takes to make the log durable.");
+  metrics.Times(driver.syncs);
+  metrics.Family("distdb_write_duration_seconds", "histogram",
+                 "From a client's write until its answer, without those that "
+                 "were refused.");
+  metrics.Times(driver.writes);
+  AddPhases(view, metrics);
+  const RespServerStats& clients = view.clients;
+  metrics.Family("distdb_refused_connections_total", "counter",
+                 "Connections of clients that were refused or closed.");
+  metrics.Sample(static_cast<double>(clients.refused_connections -
+                                     clients.refused_by_address),
+                 "why=\"full\"");
+  metrics.Sample(static_cast<double>(clients.refused_by_address),
+                 "why=\"address\"");
+  metrics.Sample(static_cast<double>(clients.strangers_closed),
+                 "why=\"not_signed_in\"");
+  if (view.certificate_ends.has_value()) {
+    metrics.Gauge(
+        "distdb_certificate_end_timestamp_seconds",
+        MeaningOf("certificate_ends"),
+        static_cast<double>(absl::ToUnixSeconds(*view.certificate_ends)));
+  }
+  metrics.Family("distdb_etcd_requests_total", "counter",
+                 MeaningOf("total_etcd_requests"));
+  for (const auto& [method, count] : view.etcd_requests) {
+    metrics.Sample(static_cast<double>(count),
+                   absl::StrCat("method=\"", method, "\""));
+  }
+  metrics.Family("distdb_faults_proven_total", "counter",
+                 MeaningOf("faults_proven"));
+  for (const FaultCount& fault : view.faults) {
+    const std::string kind = absl::StrReplaceAll(
+        absl::AsciiStrToLower(FaultKindName(fault.kind)), {{" ", "_"}});
+    metrics.Sample(static_cast<double>(fault.count),
+                   absl::StrCat("node=\"", NumberOf(fault.node), "\",kind=\"",
+                                kind, "\""));
+  }
+  AddProcess(process, metrics);
+  return std::move(metrics.text());
+}
+
+std::string StatusJson(const NodeView& view) {
+  const std::string status = StatusText(view);
+  const std::vector<absl::string_view> lines =
+      absl::StrSplit(status, '\n', absl::SkipEmpty());
+  JsonObject json("summary", lines.front());
+  for (size_t i = 1; i < lines.size(); ++i) {
+    const std::pair<absl::string_view, absl::string_view> field =
+        absl::StrSplit(lines[i], absl::MaxSplits(": ", 1));
+    const auto [name, value] = field;
+    if (name == "healthy") {
+      json.Add(name, value == "yes");
+    } else if (uint64_t number = 0; absl::SimpleAtoi(value, &number)) {
+      json.Add(name, number);
+    } else {
+      json.Add(name, value);
+    }
+  }
+  JsonArray members;
+  for (const MemberView& member : view.members) {
+    JsonObject each("node", NumberOf(member.id), "client_address",
+                    member.client_address);
+    each.Add("up", member.up, "filling", member.is_filling);
+    each.Add("disk_full", member.disk_is_full, "disk_hangs", member.disk_hangs);
+    each.Add("disk_nearly_full", member.disk_is_nearly_full);
+    each.Add("since_seconds", member.since / kSecond);
+    if (view.leadership.has_value()) {
+      each.Add("leads", view.leadership->leader == member.id);
+    }
+    each.Add("release", member.release);
+    each.Add("clock_offset_seconds", SecondsOf(member.clock_offset));
+    members.Add(std::move(each));
+  }
+  json.Add("members", std::move(members));
+  return json.Finish() + "\n";
+}
+
+std::string InstancesJson(const NodeView& view, Time now) {
+  JsonArray instances;
+  const RecentInstances& recent = view.driver.instances.recent();
+  for (size_t i = 0; i < recent.size(); ++i) {
+    const RecentInstance& instance = recent[i];
+    Time first = kNever;
+    for (const Time time : instance.reached) {
+      if (time != Time()) first = std::min(first, time);
+    }
+    JsonObject reached;
+    for (const Phase phase : kAllPhases) {
+      const Time time = instance.At(phase);
+      if (time == Time()) continue;
+      reached.Add(PhaseName(phase, view), (time - first) / kMicrosecond);
+    }
+    instances.Add(JsonObject("instance",
+                             FormatToken({instance.id.origin, instance.id.seq}),
+                             "age_microseconds", (now - first) / kMicrosecond,
+                             "reached", std::move(reached)));
+  }
+  return JsonObject("instances", std::move(instances)).Finish() + "\n";
+}
+
+HttpAnswer AnswerHttp(const HttpRequest& request, const NodeView& view) {
+  if (request.path == "/metrics") {
+    return {.type = "text/plain; version=0.0.4; charset=utf-8",
+            .body = MetricsText(view, MeasureProcess())};
+  }
+  // Whoever is answered finds it alive.
+  if (request.path == "/livez") return {.body = "ok\n"};
+  if (request.path == "/readyz") return Readiness(view, request.verbose);
+  if (request.path == "/health") return EtcdHealth(view, request.serializable);
+  if (request.path == "/status") {
+    return {.type = "application/json", .body = StatusJson(view)};
+  }
+  if (request.path == "/instances") {
+    return {.type = "application/json",
+            .body = InstancesJson(view, EventLoop::ReadClock())};
+  }
+  if (request.path == "/") {
+    return {.type = "text/html; charset=utf-8", .body = kMonitoringPage};
+  }
+  return {.code = 404,
+          .body =
+              "there is only / and /metrics, /livez, /readyz?verbose, "
+              "/health, /status, /instances, /history and /version, and etcd's "
+              "API at /v3/\n"};
+}
+
+}  // namespace distdb

@@ -1,0 +1,380 @@
+#include "node/status/status_fields.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "core/modes.h"
+#include "core/node_set.h"
+#include "core/types.h"
+#include "net/discovery/address_book.h"
+#include "net/peer/peer_links.h"
+#include "node/status/status_text.h"
+
+namespace distdb {
+namespace {
+
+std::optional<std::string> Leader(const NodeView& view) {
+  if (!view.leadership.has_value()) return std::nullopt;
+  const std::optional<NodeId>& leader = view.leadership->leader;
+  return leader.has_value() ? absl::StrCat(leader->value() + 1) : "unknown";
+}
+
+StatusValue Term(const NodeView& view) {
+  if (!view.leadership.has_value()) return std::nullopt;
+  return view.leadership->term;
+}
+
+uint64_t FaultsProven(const NodeView& view) {
+  uint64_t all = 0;
+  for (const FaultCount& fault : view.faults) all += fault.count;
+  return all;
+}
+
+uint64_t Judged(const NodeView& view, RecordVerdict verdict) {
+  return view.records_judged[static_cast<size_t>(verdict)];
+}
+
+std::optional<std::string> Numbers(NodeSet nodes) {
+  if (nodes.empty()) return std::nullopt;
+  return absl::StrJoin(nodes, ",", [](std::string* out, NodeId node) {
+    absl::StrAppend(out, node.value() + 1);
+  });
+}
+
+std::optional<std::string> Filling(const NodeView& view) {
+  if (!view.filling.has_value()) return std::nullopt;
+  return absl::StrCat(view.filling->percent, "%");
+}
+
+StatusValue FillingBytes(const NodeView& view) {
+  if (!view.filling.has_value()) return std::nullopt;
+  return view.filling->bytes;
+}
+
+Duration SyncTime(const NodeView& view) {
+  const Histogram& syncs = view.driver.syncs;
+  const uint64_t count = std::max<uint64_t>(syncs.count(), 1);
+  return syncs.sum() / static_cast<Duration>(count) / kMicrosecond;
+}
+
+StatusValue EtcdRequests(const NodeView& view) {
+  if (view.etcd_requests.empty()) return std::nullopt;
+  uint64_t requests = 0;
+  for (const auto& [method, count] : view.etcd_requests) requests += count;
+  return requests;
+}
+
+std::optional<std::string> CertificateEnds(const NodeView& view) {
+  if (!view.certificate_ends.has_value()) return std::nullopt;
+  return absl::FormatTime(absl::RFC3339_sec, *view.certificate_ends,
+                          absl::UTCTimeZone());
+}
+
+using View = const NodeView&;
+
+// In the order in which StatusText shows them.
+constexpr StatusField kFields[] = {
+    StatusField{
+        "healthy", "Whether writes go on and nothing has been found wrong.",
+        [](View view) -> StatusValue { return IsHealthy(view) ? "yes" : "no"; },
+        InfoSection::kNone, Brief::kAlways},
+    {"node", "The number of the node that was asked.",
+     [](View view) -> StatusValue { return view.self.value() + 1; },
+     InfoSection::kServer, Brief::kAlways},
+    {"mode", "How the cluster replicates: bracha, ordered, raft or broadcast.",
+     [](View view) -> StatusValue { return RowOf(view.mode).name; },
+     InfoSection::kServer, Brief::kAlways},
+    {"release", "What this node runs, as `distdb version` says it.",
+     [](View view) -> StatusValue { return view.Own().release; },
+     InfoSection::kServer, Brief::kAlways},
+    {"value_bytes_max", "The most bytes that a value may have.",
+     [](View view) -> StatusValue { return view.value_bytes_max; },
+     InfoSection::kServer},
+    {"entry_format", "Of new log entries; `distdb upgrade` raises it.",
+     [](View view) -> StatusValue { return uint64_t{view.entry_format}; },
+     InfoSection::kServer},
+    {"unconfirmed_entries",
+     "Without a quorum: log entries that are not known to be committed.",
+     [](View view) -> StatusValue { return view.unconfirmed_entries; },
+     InfoSection::kServer},
+    {"uptime_in_seconds", "For how long the node has been running.",
+     [](View view) -> StatusValue { return view.uptime / kSecond; },
+     InfoSection::kServer, Brief::kAlways},
+    {"nodes",
+     "Members of the cluster, without observers and those that listen.",
+     [](View view) -> StatusValue { return HealthOf(view).members.size(); },
+     InfoSection::kReplication, Brief::kOmitted, "distdb_nodes"},
+    {"nodes_up", "Those that are up, this node included.",
+     [](View view) -> StatusValue { return HealthOf(view).up.size(); },
+     InfoSection::kReplication},
+    {"leader", "The number of the node that leads, in modes ordered and raft.",
+     [](View view) -> StatusValue { return Leader(view); },
+     InfoSection::kReplication, Brief::kAlways},
+    {"term",
+     "The number of the last election. In mode ordered it leaps with each "
+     "change of the members.",
+     [](View view) -> StatusValue { return Term(view); },
+     InfoSection::kReplication, Brief::kOmitted, "distdb_term"},
+    {"members_list", "Which list of members holds: each change makes the next.",
+     [](View view) -> StatusValue { return view.members_list; },
+     InfoSection::kReplication},
+    {"members_change", "What is about to change among the members.",
+     [](View view) -> StatusValue {
+       if (!view.members_list.has_value()) return std::nullopt;
+       return view.members_change;
+     },
+     InfoSection::kReplication},
+    {"instances_delivered", "Batches of writes applied here.",
+     [](View view) -> StatusValue { return view.driver.delivered; },
+     InfoSection::kReplication, Brief::kOmitted,
+     "distdb_instances_delivered_total"},
+    {"steps", "What the replica was given: messages, requests, the time.",
+     [](View view) -> StatusValue { return view.driver.steps; },
+     InfoSection::kReplication},
+    {"replica_memory_bytes", "Held in memory beside the store.",
+     [](View view) -> StatusValue { return view.memory_bytes; },
+     InfoSection::kReplication, Brief::kOmitted, "distdb_replica_memory_bytes"},
+    {"replica_memory_bytes_max", "The most that this may be; 0: no bound.",
+     [](View view) -> StatusValue { return view.memory_bytes_max; },
+     InfoSection::kReplication},
+    {"faults_proven", "Lies that this node has proven.",
+     [](View view) -> StatusValue { return FaultsProven(view); },
+     InfoSection::kReplication, Brief::kUnlessZero},
+    {"faults_node_N_KIND", "Those of them that node N has told in this way.",
+     nullptr, InfoSection::kReplication, Brief::kUnlessZero},
+    {"peer_security", "What secures the links between nodes.",
+     [](View view) -> StatusValue { return view.secured ? "tls1.3" : "none"; },
+     InfoSection::kLinks},
+    {"peer_strangers",
+     "Connections to the peers' port that have not shaken hands yet.",
+     [](View view) -> StatusValue { return view.links.strangers; },
+     InfoSection::kLinks},
+    {"peer_wrong_keys",
+     "Links that failed: the other side has another key than it should.",
+     [](View view) -> StatusValue {
+       return view.links.Ended(LinkProblem::kWrongKey);
+     },
+     InfoSection::kLinks, Brief::kUnlessZero},
+    {"peer_handshakes_refused",
+     "Links that failed: the sides do not agree on the cluster or a key.",
+     [](View view) -> StatusValue {
+       return view.links.Ended(LinkProblem::kRefused);
+     },
+     InfoSection::kLinks},
+    {"peer_malformed",
+     "Links that failed: what came is nothing that a node says.",
+     [](View view) -> StatusValue {
+       return view.links.Ended(LinkProblem::kMalformed);
+     },
+     InfoSection::kLinks},
+    {"peer_timed_out", "Links that failed: nothing came for too long.",
+     [](View view) -> StatusValue {
+       return view.links.Ended(LinkProblem::kTimedOut);
+     },
+     InfoSection::kLinks},
+    {"peer_turned_away",
+     "Connections closed at once, as too many had not shaken hands yet.",
+     [](View view) -> StatusValue {
+       return view.links.Ended(LinkProblem::kTooMany);
+     },
+     InfoSection::kLinks},
+    {"peer_second_processes",
+     "Links that failed: two processes have the key of one node.",
+     [](View view) -> StatusValue {
+       return view.links.Ended(LinkProblem::kSecondProcess);
+     },
+     InfoSection::kLinks, Brief::kUnlessZero},
+    {"address_records", "Nodes of which a signed record says where they are.",
+     [](View view) -> StatusValue { return view.records; },
+     InfoSection::kLinks},
+    {"address_records_taken", "Such records that were news.",
+     [](View view) -> StatusValue { return Judged(view, RecordVerdict::kNew); },
+     InfoSection::kLinks},
+    {"address_records_old", "Records that came after a newer one.",
+     [](View view) -> StatusValue { return Judged(view, RecordVerdict::kOld); },
+     InfoSection::kLinks},
+    {"address_records_forged", "Records that the node's key has not signed.",
+     [](View view) -> StatusValue {
+       return Judged(view, RecordVerdict::kForged);
+     },
+     InfoSection::kLinks},
+    {"address_records_malformed", "Records that cannot be read.",
+     [](View view) -> StatusValue {
+       return Judged(view, RecordVerdict::kMalformed);
+     },
+     InfoSection::kLinks},
+    {"address_records_of_other_clusters",
+     "Records of nodes of another cluster.",
+     [](View view) -> StatusValue {
+       return Judged(view, RecordVerdict::kForeign);
+     },
+     InfoSection::kLinks},
+    {"address_records_of_other_epochs",
+     "Records of another epoch of this cluster.",
+     [](View view) -> StatusValue {
+       return Judged(view, RecordVerdict::kOtherEpoch);
+     },
+     InfoSection::kLinks},
+    {"address_records_too_many", "Records not looked at, as too many came.",
+     [](View view) -> StatusValue {
+       return Judged(view, RecordVerdict::kTooMany);
+     },
+     InfoSection::kLinks},
+    {"keys", "Keys in the store.",
+     [](View view) -> StatusValue { return view.keys; }, InfoSection::kNone,
+     Brief::kAlways, "distdb_keys"},
+    {"keys_deleted", "Deleted keys that cannot be forgotten yet.",
+     [](View view) -> StatusValue { return view.keys_deleted; },
+     InfoSection::kNone, Brief::kOmitted, "distdb_keys_deleted"},
+    {"keys_deleted_held_by", "The numbers of the nodes that hold this up.",
+     [](View view) -> StatusValue { return Numbers(view.deleted_held_by); },
+     InfoSection::kNone, Brief::kUnlessZero},
+    {"expiry_waits_for",
+     "Keys can expire only once the nodes of these numbers have been up.",
+     [](View view) -> StatusValue { return Numbers(view.expiry_waits_for); },
+     InfoSection::kNone, Brief::kUnlessZero},
+    {"keys_corrected", "Keys that were not as the other nodes have them.",
+     [](View view) -> StatusValue { return view.keys_corrected; },
+     InfoSection::kNone, Brief::kUnlessZero, "distdb_keys_corrected_total"},
+    {"expiries_ahead_ms",
+     "How far the log's time is ahead of the clocks; clients need not mind.",
+     [](View view) -> StatusValue { return view.expiries_ahead; }},
+    {"filling",
+     "How far this node is with getting its data from others; not in mode "
+     "raft.",
+     [](View view) -> StatusValue { return Filling(view); }, InfoSection::kNone,
+     Brief::kUnlessZero},
+    {"filling_bytes", "What it lacked and has got by now.",
+     [](View view) -> StatusValue { return FillingBytes(view); }},
+    {"memory_used", "Bytes of memory in use, for data and all else.",
+     [](View view) -> StatusValue { return view.memory_used; },
+     InfoSection::kNone, Brief::kOmitted, "distdb_memory_used_bytes"},
+    {"memory_max", "With so many in use, what adds data is refused.",
+     [](View view) -> StatusValue { return view.memory_max; },
+     InfoSection::kNone, Brief::kOmitted, "distdb_memory_max_bytes"},
+    {"log_bytes", "The log on disk.",
+     [](View view) -> StatusValue { return view.log_bytes; },
+     InfoSection::kPersistence, Brief::kAlways, "distdb_log_bytes"},
+    {"log_segments", "Files of the log.",
+     [](View view) -> StatusValue { return view.log_segments; },
+     InfoSection::kPersistence},
+    {"log_reserve_bytes", "Room kept on the disk for the next snapshot.",
+     [](View view) -> StatusValue { return view.log_reserve_bytes; },
+     InfoSection::kPersistence},
+    {"log_damaged", "Files of the log that no longer read back as written.",
+     [](View view) -> StatusValue { return view.log_damaged; },
+     InfoSection::kPersistence, Brief::kUnlessZero, "distdb_log_damaged_files"},
+    {"disk_free_bytes", "Room that is left on the log's disk.",
+     [](View view) -> StatusValue { return view.disk_free_bytes; },
+     InfoSection::kPersistence, Brief::kOmitted, "distdb_disk_free_bytes"},
+    {"log_records", "Records written to the log.",
+     [](View view) -> StatusValue { return view.driver.records; },
+     InfoSection::kPersistence, Brief::kOmitted, "distdb_log_records_total"},
+    {"log_syncs", "How often the disk has made the log durable.",
+     [](View view) -> StatusValue { return view.driver.syncs.count(); },
+     InfoSection::kPersistence},
+    {"log_sync_microseconds", "How long that takes, on average.",
+     [](View view) -> StatusValue { return SyncTime(view); },
+     InfoSection::kPersistence},
+    {"log_sync_microseconds_total", "How long it has taken in all.",
+     [](View view) -> StatusValue {
+       return view.driver.syncs.sum() / kMicrosecond;
+     },
+     InfoSection::kPersistence},
+    {"connected_clients", "Connected clients.",
+     [](View view) -> StatusValue { return view.clients.clients; },
+     InfoSection::kClients, Brief::kAlways, "distdb_clients"},
+    {"total_connections_received", "Clients that connected.",
+     [](View view) -> StatusValue { return view.clients.connections; },
+     InfoSection::kClients, Brief::kOmitted, "distdb_client_connections_total"},
+    {"rejected_connections", "Clients refused, as too many were connected.",
+     [](View view) -> StatusValue { return view.clients.refused_connections; },
+     InfoSection::kClients, Brief::kUnlessZero},
+    {"total_commands_processed", "Commands of clients.",
+     [](View view) -> StatusValue { return view.clients.commands; },
+     InfoSection::kClients, Brief::kOmitted, "distdb_commands_total"},
+    {"total_etcd_requests", "Requests of etcd's API for keys.",
+     [](View view) -> StatusValue { return EtcdRequests(view); },
+     InfoSection::kClients},
+    {"protocol_errors",
+     "Clients cut off, as they did not talk Redis' protocol.",
+     [](View view) -> StatusValue { return view.clients.protocol_errors; },
+     InfoSection::kClients},
+    {"slow_readers_closed",
+     "Clients cut off, as they took no answer for a minute.",
+     [](View view) -> StatusValue { return view.clients.slow_readers_closed; },
+     InfoSection::kClients},
+    {"pipelines_cut_off",
+     "Clients cut off, as they sent more and more and read no answer.",
+     [](View view) -> StatusValue { return view.clients.pipelines_cut_off; },
+     InfoSection::kClients},
+    {"client_held_bytes", "Requests and answers of clients, in memory.",
+     [](View view) -> StatusValue { return view.clients.held_bytes; },
+     InfoSection::kClients},
+    {"clients_refused_by_address",
+     "Clients refused, as too many of one address were connected.",
+     [](View view) -> StatusValue { return view.clients.refused_by_address; },
+     InfoSection::kClients},
+    {"clients_not_signed_in", "Connected clients that have yet to sign in.",
+     [](View view) -> StatusValue { return view.clients.strangers; },
+     InfoSection::kClients},
+    {"clients_closed_not_signed_in",
+     "Clients cut off before they had signed in.",
+     [](View view) -> StatusValue { return view.clients.strangers_closed; },
+     InfoSection::kClients},
+    {"failed_sign_ins", "Wrong users or passwords of clients.",
+     [](View view) -> StatusValue { return view.clients.failed_sign_ins; },
+     InfoSection::kClients, Brief::kUnlessZero, "distdb_failed_sign_ins_total"},
+    {"certificate_ends", "When the certificate for clients ends.",
+     [](View view) -> StatusValue { return CertificateEnds(view); },
+     InfoSection::kNone, Brief::kUnlessZero},
+    {"summary", "In /status alone: the first line."},
+    {"members", "In /status alone: the nodes, as this one sees them."},
+    {"members.node", "The number of that node."},
+    {"members.client_address", "Where its clients reach it."},
+    {"members.up", "Whether there is a link to that node."},
+    {"members.leads", "Whether it leads, in modes ordered and raft."},
+    {"members.release", "What it runs; empty where that is not known."},
+    {"members.filling", "Whether that node still gets its data."},
+    {"members.disk_full",
+     "Whether the log's disk is full, so that no writes are taken."},
+    {"members.disk_hangs",
+     "Whether the log's disk does not answer, so that no writes are taken."},
+    {"members.disk_nearly_full",
+     "Whether the log's disk has less room than the next snapshot may take."},
+    {"members.since_seconds", "For how long it has been up, or down."},
+    {"members.clock_offset_seconds",
+     "How far that node's clock is ahead of the others'; 0: it is right."},
+};
+
+}  // namespace
+
+absl::Span<const StatusField> StatusFields() { return kFields; }
+
+absl::string_view MeaningOf(absl::string_view field) {
+  for (const StatusField& each : kFields) {
+    if (each.name == field) return each.meaning;
+  }
+  return "";
+}
+
+std::string ExplainStatus() {
+  std::string text =
+      "Its fields, which /status has as JSON. Counters begin at 0 when the "
+      "node starts:\n";
+  for (const StatusField& field : kFields) {
+    absl::StrAppendFormat(&text, "  %-34s %s\n", field.name, field.meaning);
+  }
+  return text;
+}
+
+}  // namespace distdb
