@@ -100,18 +100,21 @@ void Reconfiguration::Change(const Members& next, Effects& effects) {
 // --- Leadership transfer ---
 
 void Reconfiguration::Retire(Effects& effects) {
-  // Among equals, the next one in a ring is chosen. Otherwise two nodes that are
-  // being removed at once could hand the leadership back and forth.
+  if (IsTransferring()) return;
+  // Equals take turns. Otherwise two nodes that are being removed at once could
+  // hand the leadership back and forth.
   const auto rank = [this](NodeId voter) {
     return std::tuple(!timed_out_.Contains(voter), replication_.MatchOf(voter),
-                      voter > node_.self());
+                      voter >= next_in_turn_);
   };
   std::optional<NodeId> best;
   for (const NodeId voter : node_.members().voters().Without(node_.self())) {
     if (!replication_.IsLive(voter)) continue;
     if (!best.has_value() || rank(voter) > rank(*best)) best = voter;
   }
-  if (best.has_value()) RequestTransfer(*best, effects);
+  if (!best.has_value()) return;
+  next_in_turn_ = *best + 1;
+  RequestTransfer(*best, effects);
 }
 
 void Reconfiguration::RequestTransfer(NodeId transferee, Effects& effects) {

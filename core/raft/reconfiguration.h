@@ -58,8 +58,8 @@ class Reconfiguration {
   void CancelTransfer() { transferee_.reset(); }
 
   void Fields(auto& archive) {
-    archive(transferee_, transfer_until_, timed_out_, promote_index_,
-            check_at_);
+    archive(transferee_, transfer_until_, timed_out_, promote_index_, check_at_,
+            next_in_turn_);
   }
 
  private:
@@ -78,6 +78,7 @@ class Reconfiguration {
   // A learner that has the commit index of the previous check is promoted.
   Index promote_index_ = 0;
   Time check_at_;
+  NodeId next_in_turn_;  // Kept across terms.
 };
 
 }  // namespace distdb::raft
