@@ -83,7 +83,7 @@ class DatabaseClient {
   };
   absl::StatusOr<BackupPage> Backup(uint64_t session);
 
-  // What stands behind DISTDB.RESTORE (node/redis/commands/restore_command.h). It may be done twice,
+  // Implements DISTDB.RESTORE (node/redis/commands/restore_command.h). It may be done twice,
   // where a node fails.
   absl::Status Restore(std::vector<std::string> words);
 

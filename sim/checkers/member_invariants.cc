@@ -37,7 +37,14 @@ void MemberInvariants::OnState(Time at, NodeId node, const Event&,
 
 bool MemberInvariants::WasAskedFor(const Members& list) const {
   const bool goes = !list.All().Contains(list.changed);
+  // The upgrade command names whichever member it likes.
+  const auto previous = lists_.find(list.number - 1);
+  const bool upgrades =
+      !list.formats.empty() &&
+      (previous == lists_.end() || previous->second.formats.empty());
   return std::any_of(changes_.begin(), changes_.end(), [&](const Change& each) {
+    if (each.what == Change::What::kUpgrade && upgrades)
+      return !goes && !list.is_new_machine;
     return each.node == list.changed &&
            goes == (each.what == Change::What::kRemove);
   });

@@ -20,8 +20,6 @@ namespace {
 using Names = std::set<std::string>;
 using Reasons = std::map<std::string, std::string>;
 
-constexpr char kNotBuilt[] = "of a design for the members of mode bracha";
-
 const Reasons kOnlyInTheSpecification = {
     {"TypeOK", "the compiler checks types"},
     {"ReadyConsistent",
@@ -53,11 +51,6 @@ const Reasons kOnlyInTheSpecification = {
     {"EndsOrIsGivenUp", "a part of LogTime"},
     {"KeyLasts", "does not hold: it shows a limit of mode ordered"},
     {"OneJumpInAPause", "does not hold: it shows a limit of mode ordered"},
-    {"EndHasAll", kNotBuilt},
-    {"Follows", kNotBuilt},
-    {"OneEpochPerPlace", kNotBuilt},
-    {"PassesOnce", kNotBuilt},
-    {"SuccessorWrites", kNotBuilt},
 };
 
 const Reasons kOnlyInTheCode = {
