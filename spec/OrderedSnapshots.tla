@@ -2,7 +2,7 @@
 (*************************************************************************)
 (* Mode ordered: when a snapshot is stable, when a log is cut, and when  *)
 (* a node takes the state of others, though f nodes lie                  *)
-(* (core/ordered/retention.cc, transfer.cc and shelf.h).                 *)
+(* (core/ordered/checkpoints.h and state_transfer.h).                    *)
 (*                                                                       *)
 (* Ordered.tla shows that one log is decided. So an entry is its index   *)
 (* here, and a state is true or false. A sum names one state.            *)

@@ -18,7 +18,7 @@
 (* all earlier records.                                                  *)
 (*                                                                       *)
 (* A crash may also lose the disk. Then the node does not count until an *)
-(* entry that lets it in is committed without it (core/raft/disks.cc).   *)
+(* entry that lets it in is committed without it (raft/hard_state.h).    *)
 (*                                                                       *)
 (* Writes are numbered here as those of one origin that never restarts.  *)
 (* RaftSessions has the others.                                          *)

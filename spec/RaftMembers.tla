@@ -1,6 +1,6 @@
 ----------------------------- MODULE RaftMembers -----------------------------
 (*************************************************************************)
-(* Mode raft: how its members change (core/raft/members.cc, disks.cc and *)
+(* Mode raft: how its members change (core/raft/reconfiguration.h and    *)
 (* membership.h). A list of members is an entry. The last one in a log   *)
 (* counts, committed or not.                                             *)
 (*                                                                       *)
@@ -183,7 +183,7 @@ LetIn(m, q) ==
     /\ Order(m, Entry(term, None, {NumberOf(q)}))
     /\ UNCHANGED <<disk, term, leaders, voted, commit, committed, changes>>
 
-\* Engine::Counts. A leader does not look at its own disk.
+\* Replication::Counts. A leader does not look at its own disk.
 Counts(m, q) ==
     \/ q = m
     \/ /\ NumberOf(q) # NumberOf(m)

@@ -89,7 +89,7 @@ TEST(MachinesTest, AnotherMachineTakesThePlaceOfTheOneThatLeads) {
 
 // A machine comes when the largest number of the first list has gone, is sent a snapshot of
 // before the first change, and starts again. From then on it has another session of that
-// number than all others: retention.cc writes as many as its own files name.
+// number than all others: a snapshot writes as many as its own files name.
 TEST(MachinesTest, AMachineThatHasComeLaterKnowsAllSessionsAlsoAfterARestart) {
   ChangingCluster group(Mode::kRaft, 4);
   Cluster& cluster = group.cluster();

@@ -20,7 +20,7 @@ struct Settings {
   // A leader speaks up at least that often; at most half of the other.
   Duration heartbeat_interval = 50 * kMillisecond;
   // The driver vouches that this node has never lost its disk: then an empty log
-  // is that of a new node. Else the others are asked (disks.cc).
+  // is that of a new node. Else the others are asked (election.h).
   bool has_its_disk = false;
   // The driver gives another number each time that the node starts.
   uint64_t process = 0;

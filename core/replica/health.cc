@@ -95,7 +95,7 @@ std::optional<Leadership> LeadershipOf(const Replica& replica) {
 int NodesNeeded(const Replica& replica, NodeSet up) {
   const Config& config = replica.config();
   const std::optional<Leadership> leads = replica.replicator().Leads();
-  // Nobody elects a leader with it, but where all are as new (raft/disks.cc).
+  // Nobody elects a leader with it, but where all are as new (raft/election.h).
   const bool is_new = leads.has_value() && !leads->leader.has_value() &&
                       !replica.replicator().Counts(config.self);
   const int voters = replica.Voters().size();

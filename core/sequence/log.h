@@ -13,7 +13,7 @@
 // may be handed to one leader after the other until it is delivered.
 //
 // An entry that opens a session names the process that does. With a byte more it
-// also lets its origin in again, with another disk (disks.cc).
+// also lets its origin in again, with another disk (raft/hard_state.h).
 //
 // Invariants:
 //   1. An entry is durable when its record is, and so are all before it. Where

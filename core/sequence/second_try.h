@@ -3,7 +3,7 @@
 // Mostly that is the same write. But a leader's request to end leases is good only at that
 // moment. The next leader would give it a later time, and perhaps a place before its own request
 // to extend them. Then leases would end that nobody could keep alive. So a batch that does nothing
-// takes its place in the session. Whoever leads asks again in time (replica_expiry.cc).
+// takes its place in the session. Whoever leads asks again in time (expiry_scheduler.h).
 
 #ifndef DISTDB_CORE_SEQUENCE_SECOND_TRY_H_
 #define DISTDB_CORE_SEQUENCE_SECOND_TRY_H_

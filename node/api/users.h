@@ -1,7 +1,6 @@
 // Users: who may use a node's client port, and for what.
 //
 //   const User* user = users.SignIn("app", "secret");    // null: no such pair
-//   std::string why = Denial(user, "get", {"GET", "k"});  // empty: it may
 //
 // Passwords are kept as the digest of a salt and the password. That is quick to
 // compute, so a password that people have thought up can be guessed by who has the
