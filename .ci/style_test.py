@@ -90,6 +90,11 @@ class Layers(unittest.TestCase):
         for path in ('sim/world/a.h', 'sim/run/a.cc', 'sim/plan/a_test.cc', 'sim/main.cc'):
             self.assertEqual(broken(style.wings, path, up), [], path)
 
+    def test_front_ends_and_the_store_include_nothing_beside_or_above(self):
+        for here, there in (('node/redis', 'node/etcd'), ('node/etcd', 'node/redis'),
+                            ('core/store', 'core/etcd')):
+            self.assertEqual(broken(style.wings, f'{here}/a.h', f'#include "{there}/b.h"\n'), [1])
+
     def test_what_a_protocol_keeps_to_itself(self):
         rule = style.protocols_keep_to_themselves
         read = '#include "core/raft/messages.h"\n'

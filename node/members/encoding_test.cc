@@ -287,5 +287,15 @@ TEST_F(MembershipTest, WithTwoOfFiveDownEitherCanBeRemoved) {
   }
 }
 
+TEST_F(MembershipTest, AListingShowsNoKeyThatIsNotCommitted) {
+  const std::string key = DrawKey();
+  tracker_->Observe(list_, Next({"REPLACE", "4", key, "", "", kNow, "YES"}),
+                    Time());
+  tracker_->Relink();
+  ASSERT_TRUE(tracker_->Accepts(NodeId(3), key));
+  EXPECT_EQ(ReadListing(MembersText(config_, View())).members.at(4).key,
+            config_.members(3).public_key());
+}
+
 }  // namespace
 }  // namespace distdb

@@ -71,6 +71,9 @@ class Traffic {
   void SetPartition(const Partition& partition);
   // From now on nothing is lost, repeated or cut.
   void Heal();
+  bool IsCut(NodeId from, NodeId to) const {
+    return partitions_.IsCut(from, to);
+  }
   // What partitions hold arrives now, unless another one holds it.
   void ReleaseHeld();
 

@@ -52,8 +52,9 @@ std::optional<std::pair<MachineId, MachineId>> World::Handshake(NodeId a,
       if (!machines_.may_change() || machines_.AreLinked(x, y)) {
         found = {x, y};
       } else {
-        machines_.Refuse(x, y);
-        machines_.Refuse(y, x);
+        // A removed machine misses the rejection and runs on: the harder case.
+        if (x.is_old && !traffic_.IsCut(b, a)) machines_.Refuse(x, y);
+        if (y.is_old && !traffic_.IsCut(a, b)) machines_.Refuse(y, x);
       }
     }
   }

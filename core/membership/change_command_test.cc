@@ -1,0 +1,69 @@
+#include "core/membership/change_command.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+
+namespace distdb::membership {
+namespace {
+
+using Step = ChangeCommand::Step;
+
+// The keys are those of nodes 1, 2 and so on.
+Listing ListingWith(uint32_t number, const std::vector<std::string>& keys) {
+  Listing listing{number};
+  for (uint32_t i = 0; i < keys.size(); ++i) {
+    listing.members[i + 1] = {.key = keys[i], .state = Listed::State::kUp};
+  }
+  return listing;
+}
+
+TEST(ChangeCommandTest, ADraftIsDroppedOnlyIfNoRequestCanHaveArrived) {
+  const absl::Status refused = absl::FailedPreconditionError("no");
+  for (const absl::Status& first :
+       {refused, absl::OkStatus(), absl::DeadlineExceededError("")}) {
+    for (const bool resumes : {false, true}) {
+      std::map<uint32_t, UnfinishedNode> files;
+      if (resumes) files[2] = {"b"};
+      ChangeCommand command({}, "", files, /*retry=*/0);
+      command.HandleListing(ListingWith(0, {"a"}), Time());
+      command.HandleDraft(Machine{"b"});
+      command.HandleListing(ListingWith(0, {"a"}), Time());
+      for (absl::Status answer = first; command.step() == Step::kRequest;
+           answer = refused) {
+        command.HandleResult(answer);
+        command.HandleListing(ListingWith(0, {"a"}), Time());
+      }
+      EXPECT_EQ(command.result(), refused);
+      EXPECT_EQ(command.step() == Step::kDropDraft,
+                first == refused && !resumes);
+    }
+  }
+}
+
+TEST(ChangeCommandTest, AnInterruptedAddResumesAndIgnoresANodeThatLags) {
+  ChangeCommand command(
+      {}, "", {{2, {"b", /*is_draft=*/false, /*listed_in=*/1}}}, kSecond);
+  command.HandleListing(ListingWith(0, {"a"}), Time());
+  EXPECT_TRUE(command.is_polling());
+  command.HandleListing(ListingWith(1, {"a", "b"}), Time());
+  EXPECT_EQ(command.step(), Step::kPlace);
+  EXPECT_EQ(command.request().number, 2u);
+}
+
+TEST(ChangeCommandTest, ANodeThatLagsDoesNotConfirmARemoval) {
+  ChangeCommand command({Verb::kRemove, 2}, "", {}, kSecond);
+  command.HandleListing(ListingWith(2, {"a", "b"}), Time());
+  command.HandleListing(ListingWith(0, {"a"}), Time());
+  EXPECT_EQ(command.step(), Step::kLook);
+  command.HandleListing(ListingWith(3, {"a"}), Time());
+  EXPECT_EQ(command.step(), Step::kDone);
+}
+
+}  // namespace
+}  // namespace distdb::membership

@@ -1,0 +1,37 @@
+#include "core/ordered/checkpoints.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "core/ordered/component_test_util.h"
+#include "core/store/entries_codec.h"
+#include "core/store/store.h"
+
+namespace distdb::ordered {
+namespace {
+
+using CheckpointsTest = ComponentTest;
+
+TEST_F(CheckpointsTest, TwoNodesButNotOneProveTheLocalStateCorrupted) {
+  AcceptEntries(1);
+  log_.Commit(1);
+  log_.ApplyNext();
+  checkpoints_.TakeHere();
+  EXPECT_DEATH(checkpoints_.NoteApplied(0), "checkpoint is due");
+  checkpoints_.MaybeStart(effects_);
+  Sync();
+  Store store;
+  bool last = false;
+  checkpoints_.AppendEntries(Payload(EncodeSnapshot(store, last, 1024)), true,
+                             effects_);
+  EXPECT_TRUE(checkpoints_.empty());
+  Sync();
+  for (const int attester : {1, 2}) {
+    attestations_.Add(NodeId(attester), {1, 1, Payload(std::string("other"))});
+    EXPECT_EQ(checkpoints_.CompareWithPeers(), attester == 1);
+  }
+}
+
+}  // namespace
+}  // namespace distdb::ordered

@@ -1,0 +1,48 @@
+#include "core/ordered/leader_monitor.h"
+
+#include <gtest/gtest.h>
+
+#include "core/ordered/component_test_util.h"
+
+namespace distdb::ordered {
+namespace {
+
+using LeaderMonitorTest = ComponentTest;
+
+TEST_F(LeaderMonitorTest, SuspectsOnlyWhileWorkIsPending) {
+  const Duration timeout = monitor_.Timeout();
+  monitor_.UpdateTimer();
+  EXPECT_EQ(monitor_.NextDeadline(), kNever);
+  AcceptEntries(1);
+  monitor_.UpdateTimer();
+  EXPECT_EQ(monitor_.NextDeadline(), node_.now + timeout);
+  Pass(timeout);
+  monitor_.Tick(effects_);
+  EXPECT_TRUE(monitor_.Suspects());
+  EXPECT_EQ(monitor_.Timeout(), 2 * timeout);
+  log_.Commit(1);
+  monitor_.MaybeWithdraw(effects_);
+  EXPECT_FALSE(monitor_.Suspects());
+}
+
+TEST_F(LeaderMonitorTest, CommitsDoNotExcuseCensorship) {
+  monitor_.Watch(Opening(9));
+  monitor_.UpdateTimer();
+  Pass(monitor_.Timeout());
+  monitor_.NoteCommit();
+  monitor_.Tick(effects_);
+  EXPECT_TRUE(monitor_.Suspects());
+}
+
+TEST_F(LeaderMonitorTest, OneByzantineNodeCannotForceAViewChange) {
+  monitor_.NoteRequest(NodeId(3), 1);
+  view_changes_.Add(NodeId(3), 99, {});
+  EXPECT_FALSE(monitor_.CountRequests(effects_));
+  EXPECT_EQ(monitor_.ViewOfPeers(), 0u);
+  view_changes_.Add(NodeId(2), 5, {});
+  EXPECT_TRUE(monitor_.CountRequests(effects_));
+  EXPECT_EQ(monitor_.ViewOfPeers(), 5u);
+}
+
+}  // namespace
+}  // namespace distdb::ordered

@@ -1,0 +1,47 @@
+#include "core/ordered/normal_case.h"
+
+#include <gtest/gtest.h>
+
+#include "core/event.h"
+#include "core/ordered/component_test_util.h"
+#include "core/ordered/messages.h"
+
+namespace distdb::ordered {
+namespace {
+
+using NormalCaseTest = ComponentTest;
+
+TEST_F(NormalCaseTest, VotesOnlyAfterTheSync) {
+  Receive(Opening(1));
+  EXPECT_TRUE(TakeSent<Accept>().empty());
+  Sync();
+  EXPECT_EQ(TakeSent<Accept>().at(0).index, 1u);
+}
+
+TEST_F(NormalCaseTest, DoesNotVoteAfterLeavingTheView) {
+  Receive(Opening(1));
+  EnterNextView();
+  Sync();
+  EXPECT_TRUE(TakeSent<Accept>().empty());
+}
+
+TEST_F(NormalCaseTest, AbandonsALeaderThatForgesAnEntry) {
+  Receive(Opening(1, /*signer=*/1));
+  Sync();
+  EXPECT_TRUE(TakeSent<Accept>().empty());
+  EXPECT_TRUE(monitor_.Suspects());
+  EXPECT_EQ(effects_.faults.at(0).node, NodeId(1));
+}
+
+TEST_F(NormalCaseTest, ReordersEntriesThatOvertakeEachOther) {
+  EXPECT_FALSE(
+      normal_case_.HandleOrder(NodeId(1), OrderOf(Opening(2), 2), effects_));
+  EXPECT_FALSE(
+      normal_case_.HandleOrder(NodeId(2), OrderOf(Opening(1), 1), effects_));
+  EXPECT_TRUE(
+      normal_case_.HandleOrder(NodeId(1), OrderOf(Opening(1), 1), effects_));
+  EXPECT_EQ(log_.last_index(), 2u);
+}
+
+}  // namespace
+}  // namespace distdb::ordered

@@ -1,0 +1,31 @@
+#include "core/ordered/proposer.h"
+
+#include <gtest/gtest.h>
+
+#include "core/node_set.h"
+#include "core/ordered/component_test_util.h"
+#include "core/testing/cluster.h"
+
+namespace distdb::ordered {
+namespace {
+
+using ProposerTest = ComponentTest;
+
+TEST_F(ProposerTest, BroadcastsAfterHalfATimeout) {
+  proposer_.Propose(Payload(testing::PutPayload("k", "v")), effects_);
+  EXPECT_EQ(effects_.send.back().to, NodeSet::Of(NodeId(1)));
+  Pass(monitor_.Timeout() / 2);
+  proposer_.Tick(effects_);
+  EXPECT_EQ(effects_.send.back().to, node_.others());
+}
+
+TEST_F(ProposerTest, ForwardsASignedProposalOnceAndAForgedOneNever) {
+  proposer_.HandleProposal(NodeId(2), 1, Opening(1, /*signer=*/2), effects_);
+  EXPECT_TRUE(monitor_.forwarded().empty());
+  proposer_.HandleProposal(NodeId(3), 1, Opening(1), effects_);
+  proposer_.HandleProposal(NodeId(2), 1, Opening(1), effects_);
+  EXPECT_EQ(TakeSent<sequence::Propose>().size(), 1u);
+}
+
+}  // namespace
+}  // namespace distdb::ordered

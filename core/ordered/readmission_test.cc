@@ -1,0 +1,32 @@
+#include "core/ordered/readmission.h"
+
+#include <gtest/gtest.h>
+
+#include "core/ordered/component_test_util.h"
+
+namespace distdb::ordered {
+namespace {
+
+using ReadmissionTest = ComponentTest;
+
+TEST_F(ReadmissionTest, ANewDiskVotesOnceTwoOthersAgreeAndThatIsDurable) {
+  readmission_.Revoke(effects_);
+  readmission_.HandleKnow(NodeId(1), {Know::kIsKnown, 7}, effects_);
+  readmission_.HandleKnow(NodeId(2), {Know::kIsNew}, effects_);
+  EXPECT_FALSE(node_.disk.is_admitted());
+  readmission_.HandleKnow(NodeId(3), {Know::kIsNew}, effects_);
+  EXPECT_FALSE(node_.CanVote());
+  Sync();
+  EXPECT_TRUE(node_.CanVote());
+}
+
+TEST_F(ReadmissionTest, ALostDiskSkipsTheSessionsThatACorrectNodeKnows) {
+  readmission_.Revoke(effects_);
+  readmission_.HandleKnow(NodeId(1), {Know::kIsKnown, UINT32_MAX}, effects_);
+  readmission_.HandleKnow(NodeId(2), {Know::kIsKnown, 7}, effects_);
+  EXPECT_TRUE(node_.disk.NeedsReadmission());
+  EXPECT_EQ(node_.proposals.session(), 8u);
+}
+
+}  // namespace
+}  // namespace distdb::ordered

@@ -1,0 +1,41 @@
+#include "core/ordered/recovery.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/types/span.h"
+#include "core/event.h"
+#include "core/ordered/component_test_util.h"
+
+namespace distdb::ordered {
+namespace {
+
+using RecoveryTest = ComponentTest;
+
+TEST_F(RecoveryTest, EveryPrefixOfTheRecordsGivesTheVoteThatItAllowed) {
+  AcceptEntries(3);
+  Receive(Opening(4, /*signer=*/1));
+  const absl::Span<const Record> records = effects_.persist;
+  ASSERT_EQ(records.size(), 8u);  // Entries and seals alternate.
+  for (size_t kept = 0; kept <= records.size(); ++kept) {
+    const auto state = RecoverState(node_.config, records.first(kept),
+                                    node_.validator, node_.configuration);
+    ASSERT_TRUE(state.ok());
+    EXPECT_EQ(state->accepted_head.place.index, std::min<size_t>(kept / 2, 3));
+  }
+}
+
+TEST_F(RecoveryTest, NothingIsAcceptedThatTheViewChangeMessageLeftOut) {
+  Receive(Opening(1));
+  EnterNextView();
+  const auto state = RecoverState(node_.config, effects_.persist,
+                                  node_.validator, node_.configuration);
+  ASSERT_TRUE(state.ok());
+  EXPECT_EQ(state->view, 2u);
+  EXPECT_EQ(state->accepted_head.place.index, 0u);
+}
+
+}  // namespace
+}  // namespace distdb::ordered

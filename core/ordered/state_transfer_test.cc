@@ -1,0 +1,40 @@
+#include "core/ordered/state_transfer.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "core/ordered/component_test_util.h"
+#include "core/ordered/messages.h"
+#include "core/ordered/state_sum.h"
+#include "core/store/entries_codec.h"
+#include "core/store/store.h"
+
+namespace distdb::ordered {
+namespace {
+
+using StateTransferTest = ComponentTest;
+
+TEST_F(StateTransferTest, NeedsTwoAttestersAndTheRightDigest) {
+  Store store;
+  bool last = false;
+  const std::string piece = EncodeSnapshot(store, last, 1024);
+  StateSum sum(&digester_);
+  ASSERT_TRUE(sum.Add(piece).ok());
+  const Payload state(WriteState({.place = {.index = 5},
+                                  .sum = sum.Finish(),
+                                  .sessions = log_.applied_sessions()}));
+  for (const int attester : {1, 2}) {
+    attestations_.Add(NodeId(attester), {5, 1, state});
+    transfer_.MaybeStart(effects_);
+    EXPECT_EQ(transfer_.IsActive(), attester == 2);
+  }
+  EXPECT_FALSE(transfer_.HandlePiece(
+      NodeId(1), Tell(Piece{5, 0}, {}, Payload(piece + "x")), effects_));
+  EXPECT_DEATH(transfer_.StartWriting(), "verified");
+  EXPECT_TRUE(transfer_.HandlePiece(
+      NodeId(2), Tell(Piece{5, 0}, {}, Payload(piece)), effects_));
+}
+
+}  // namespace
+}  // namespace distdb::ordered

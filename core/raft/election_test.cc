@@ -1,0 +1,50 @@
+#include "core/raft/election.h"
+
+#include <gtest/gtest.h>
+
+#include "core/raft/component_test_util.h"
+
+namespace distdb::raft {
+namespace {
+
+using ElectionTest = ComponentTest;
+
+TEST_F(ElectionTest, AWorkingLeaderIsNotDisrupted) {
+  election_.HearLeader(NodeId(1), 1, effects_);
+  election_.HandlePreVote(NodeId(2), {.term = 2}, effects_);
+  election_.HandleVote(NodeId(2), {.term = 2}, effects_);
+  EXPECT_EQ(TakeSent<Denied>().size(), 2u);
+  Pass(timer_.LeaderTimeout());
+  election_.HandlePreVote(NodeId(2), {.term = 2}, effects_);
+  EXPECT_EQ(TakeSent<PreVoted>().size(), 1u);
+  EXPECT_EQ(node_.term(), 1u);
+}
+
+TEST_F(ElectionTest, TheOwnVoteCountsOnceItIsDurable) {
+  election_.HandleTimeout(effects_);
+  election_.HandlePreVoted(NodeId(1), {.term = 2}, effects_);
+  EXPECT_FALSE(election_.HandleVoted(NodeId(1), {.term = 2}));
+  Sync();
+  EXPECT_TRUE(election_.MaybeWin());
+}
+
+TEST_F(ElectionTest, ARevokedDiskCampaignsByNoPath) {
+  election_.HandleTimeout(effects_);
+  node_.hard.Revoke(effects_);
+  election_.HandlePreVoted(NodeId(1), {.term = 2}, effects_);
+  election_.HandleTimeout(effects_);
+  election_.HearLeader(NodeId(1), 1, effects_);
+  election_.HandleCampaign(NodeId(1), {.term = 1, .node = 0}, effects_);
+  EXPECT_EQ(node_.term(), 1u);
+}
+
+TEST_F(ElectionTest, ALeaderWithoutAQuorumStepsDown) {
+  Lead();
+  EXPECT_TRUE(election_.CheckLeadership());
+  Pass(timer_.campaign_timeout());
+  EXPECT_FALSE(election_.CheckLeadership());
+  EXPECT_FALSE(node_.IsLeader());
+}
+
+}  // namespace
+}  // namespace distdb::raft

@@ -1,0 +1,34 @@
+#include "core/raft/proposer.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "core/raft/component_test_util.h"
+
+namespace distdb::raft {
+namespace {
+
+using ProposerTest = ComponentTest;
+
+TEST_F(ProposerTest, RetriesUnlessTheProposalIsStillInTransit) {
+  election_.HearLeader(NodeId(1), 1, effects_);
+  proposer_.Propose(Payload(std::string("write")), effects_);
+  node_.now = proposer_.NextDeadline();
+  proposer_.Tick(effects_);
+  EXPECT_EQ(TakeSent<Propose>().size(), 2u);
+  node_.links.NoteTransit({.peer = NodeId(1), .to_peer = true});
+  EXPECT_EQ(proposer_.NextDeadline(), kNever);
+}
+
+TEST_F(ProposerTest, TheLeaderAppendsARepeatedProposalOnce) {
+  Lead();
+  const Message opening =
+      Tell(Propose{2, 1}, {node_.config.epoch, NodeId(1), Seq(0)});
+  proposer_.HandleProposal(NodeId(1), opening, effects_);
+  proposer_.HandleProposal(NodeId(1), opening, effects_);
+  EXPECT_EQ(log_.last_index(), 2u);
+}
+
+}  // namespace
+}  // namespace distdb::raft

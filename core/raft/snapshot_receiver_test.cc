@@ -1,0 +1,39 @@
+#include "core/raft/snapshot_receiver.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+
+#include "core/raft/component_test_util.h"
+#include "core/raft/messages.h"
+
+namespace distdb::raft {
+namespace {
+
+using SnapshotReceiverTest = ComponentTest;
+
+TEST_F(SnapshotReceiverTest, PartsAreWrittenInOrderWhateverOrderTheyArriveIn) {
+  const auto receive = [&](uint32_t part, const std::string& bytes) {
+    Message message = Tell(Part{1, 1, part, 5, 3}, {}, Payload(bytes));
+    if (part == 0) message.kind = MessageKind::kSnapshot;
+    receiver_.HandlePart(NodeId(1), message, effects_);
+    return TakeSent<Taken>().at(0).parts;
+  };
+  EXPECT_EQ(receive(1, "one"), 0u);
+  EXPECT_EQ(receive(0, WriteSnapshotHeader({{5, 1, log_.applied_sessions()}},
+                                           node_.config)),
+            1u);
+  EXPECT_EQ(receive(2, "two"), 1u);
+  EXPECT_DEATH(receiver_.Finish(), "whole snapshot");
+  EXPECT_EQ(receive(1, "one"), 3u);
+  for (int part = 0; part < 3; ++part) {
+    snapshotter_.WriteReceived(effects_);
+    Sync();
+  }
+  EXPECT_EQ(snapshotter_.latest().index, 5u);
+  EXPECT_EQ(effects_.persist.at(1).payload.bytes(), "one");
+}
+
+}  // namespace
+}  // namespace distdb::raft

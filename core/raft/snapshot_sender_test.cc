@@ -1,0 +1,26 @@
+#include "core/raft/snapshot_sender.h"
+
+#include <gtest/gtest.h>
+
+#include "core/raft/component_test_util.h"
+
+namespace distdb::raft {
+namespace {
+
+using SnapshotSenderTest = ComponentTest;
+
+TEST_F(SnapshotSenderTest, ServesOneFollowerAtATimeStartingWithTheHeader) {
+  snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}});
+  sender_.Send(NodeId(1), effects_);
+  sender_.Send(NodeId(2), effects_);
+  EXPECT_EQ(effects_.load.size(), 1u);
+  EXPECT_TRUE(sender_.HandleTaken(NodeId(1), Seq(1), 1, effects_));
+  EXPECT_EQ(effects_.load.size(), 3u);
+  Pass(node_.TransferTimeout());
+  sender_.Send(NodeId(2), effects_);
+  EXPECT_EQ(sender_.HandleLoadFailed(Token(1)), NodeId(2));
+  EXPECT_TRUE(snapshotter_.latest().records.empty());
+}
+
+}  // namespace
+}  // namespace distdb::raft

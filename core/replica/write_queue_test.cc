@@ -1,0 +1,42 @@
+#include "core/replica/write_queue.h"
+
+#include <gtest/gtest.h>
+
+#include "absl/status/status.h"
+#include "core/replica/component_test_util.h"
+
+namespace distdb {
+namespace {
+
+using WriteQueueTest = ComponentTest;
+
+TEST_F(WriteQueueTest, WritesOfOneIterationShareABatchAndAreAnsweredOnce) {
+  Put();
+  Pass(config_.request_timeout);
+  Put();
+  writes_.Poll(effects_);
+  EXPECT_TRUE(effects_.proposed.empty());
+  writes_.Flush(effects_);
+  ASSERT_EQ(effects_.proposed.size(), 1u);
+  writes_.TimeOut(effects_);
+  writes_.Complete({effects_.proposed[0].instance}, {.existed = {false, true}},
+                   effects_);
+  ASSERT_EQ(effects_.replies.size(), 2u);
+  EXPECT_TRUE(absl::IsDeadlineExceeded(effects_.replies[0].status));
+  EXPECT_EQ(effects_.replies[1].existed, 1u);
+  EXPECT_EQ(writes_.bytes(), 0u);
+}
+
+TEST_F(WriteQueueTest, AFullDiskRefusesWaitingWritesAfterAMoment) {
+  Put();
+  protocol_.admission = absl::UnavailableError("full");
+  writes_.Flush(effects_);
+  EXPECT_TRUE(effects_.replies.empty());
+  Pass(config_.resend_interval);
+  writes_.Flush(effects_);
+  EXPECT_EQ(effects_.replies.at(0).status, protocol_.admission);
+  EXPECT_TRUE(writes_.empty());
+}
+
+}  // namespace
+}  // namespace distdb
