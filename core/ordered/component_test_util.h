@@ -101,7 +101,7 @@ class ComponentTest : public ::testing::Test {
       log_.NoteDurable(node_.wal.durable_entries(), record->token);
       if (IsOfSnapshot(record->kind)) checkpoints_.NoteDurable(*record);
     }
-monitor_.pace().NoteDurable(node_.now, node_.wal.durable_seals());
+    monitor_.pace().NoteDurable(node_.now, node_.wal.durable_seals());
     normal_case_.Advance(effects_);
   }
   void AcceptEntries(uint32_t count) {
