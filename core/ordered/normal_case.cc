@@ -397,7 +397,8 @@ void NormalCase::YieldToCheckpoint(Index index, Effects& effects) {
 void NormalCase::Reset() {
   votes_.DropVotes();
   seals_.clear();
-  sealed_index_ = 0;
+  sealed_index_ = written_lock_ = 0;
+  lock_record_ = 0;
 }
 
 }  // namespace distdb::ordered

@@ -31,7 +31,8 @@ failures() {
     flush_leaves_expiries | float_without_carry | msetnx_sets_last)
     mode=(--mode=raft)
     ;;
-  ordered_*) mode=(--mode=ordered) ;;
+  ordered_* | membership_believes_one_* | membership_places_*) mode=(--mode=ordered) ;;
+  membership_*) mode=(--mode=raft) ;;
   service_cut_off_* | service_waits_for_*) mode=(--mode=ordered --etcd) ;;
   service_*) mode=(--mode=raft --etcd) ;;
   esac
