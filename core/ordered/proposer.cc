@@ -203,7 +203,8 @@ void Proposer::RenewSession(uint32_t session) {
     session += static_cast<uint32_t>(
         node_.config.raft.process * 0x9e3779b97f4a7c15 >> 54);
   }
-  queue_.Renew(session, node_.now);
+  // A number that a peer has named may have wrapped around.
+  queue_.Renew(std::max(session, queue_.session()), node_.now);
   queue_.SignAgain(std::bind_front(&Proposer::Sign, this));
   queue_.SetRetryInterval(0);
 }

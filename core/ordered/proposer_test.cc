@@ -27,5 +27,14 @@ TEST_F(ProposerTest, ForwardsASignedProposalOnceAndAForgedOneNever) {
   EXPECT_EQ(TakeSent<sequence::Propose>().size(), 1u);
 }
 
+TEST_F(ProposerTest, NoSessionNumberThatAPeerNamesLowersItsOwn) {
+  node_.disk.MarkLost();
+  for (const uint32_t named : {5000u, 0u, ~0u - 1, ~0u}) {
+    const uint32_t before = node_.proposals.session();
+    proposer_.RenewSession(named);
+    EXPECT_GE(node_.proposals.session(), before);
+  }
+}
+
 }  // namespace
 }  // namespace distdb::ordered
