@@ -3,21 +3,26 @@
 //
 // A voter suspects the leader of its view, and broadcasts GIVE_UP, when
 //   1. work has been pending for Timeout() without a commit, or one proposal has
-//      been pending that long while others commit (censorship);
+//      been pending that long while others commit (censorship), or a quorum has
+//      waited that long for the view to start; a slow local disk extends this;
 //   2. the link to the leader closes, or is down as the view is entered;
-//   3. the leader breaks a rule (Abandon), or proposes an unsafe initial log;
+//   3. the leader equivocates or orders an invalid entry, or a committed log
+//      supersedes its log (Abandon); or it proposes an unsafe initial log;
 //   4. the leader is consistently slow (pace.h), or stalls the log clock (times.h);
 //   5. it is this node's turn to lead, but an earlier process may have done so;
 //   6. the view must end (EndView): f + 1 others suspect the leader, a node was
 //      readmitted, or the leader ignores a reconfiguration; or
 //   7. the operator has asked for another leader.
 //
-// Suspicion promises nothing: the node keeps voting, and withdraws it once the
-// cause is gone. It leaves the view when a quorum suspects the leader, or when
-// f + 1 nodes are in later views. So f Byzantine nodes cannot force a view change.
+// Suspicion alone promises nothing: the node keeps voting, and withdraws it once
+// the cause is gone and no work is pending. EndView and Abandon are final for the
+// view, and Abandon also ends the node's votes in it.
 //
-// The timeout doubles each time it expires, so that all correct nodes eventually
-// meet in one view. While entries commit, it halves every ten seconds.
+// The node leaves the view when a quorum suspects the leader, or when f + 1 nodes
+// are in later views. So f Byzantine nodes cannot force a view change.
+//
+// The timeout doubles each time it expires, up to a minute, so that all correct
+// nodes meet in one view. While entries commit, it halves every ten seconds.
 
 #ifndef DISTDB_CORE_ORDERED_LEADER_MONITOR_H_
 #define DISTDB_CORE_ORDERED_LEADER_MONITOR_H_

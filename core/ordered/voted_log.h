@@ -5,18 +5,23 @@
 //         applied_index ┘           │          └ accepted_index
 //                      commit_index ┘
 //
-// The votes of other nodes can commit entries that this one has not accepted.
+// commit_index can exceed accepted_index: the votes of other nodes may suffice.
 //
 // Why a committed entry is never lost:
 //   1. A node accepts only entries that are durable and signed by their origins,
-//      and within a view it only extends what it has accepted (Accept).
-//   2. An entry is committed once enough nodes have accepted it in one view
-//      (vote_tally.h): three of four. Any two such quorums share a correct node,
-//      so a view commits at most one entry per index.
+//      and within a view it only extends what it has accepted (Accept). Its votes
+//      survive a restart, and so does its promise to cast none in a view that it
+//      has left (view_state.h).
+//   2. An entry is committed once, in one view, 3 of 4 (6 of 7) voters have
+//      accepted it, or 5 of 7 have locked it in a second round (vote_tally.h). Any
+//      two such quorums share a correct node, so a view commits at most one entry
+//      per index. A node also believes f + 1 voters that report a commit.
 //   3. A node drops accepted entries only for a log that is committed instead
 //      (Truncate, Install), or for the initial log of a later view (StartView).
-//   4. A correct node has checked that this initial log contains every entry
-//      that can have been committed, even if f voters deny their votes (choice.h).
+//   4. A view starts only after f + 1 voters, so a correct one, have checked that
+//      its initial log contains every entry that can have been committed, even if
+//      f voters deny their votes (choice.h). Unlike in PBFT one round suffices: a
+//      leader that signed two logs is exposed by them, and its report is ignored.
 //   5. Nothing here removes an entry up to the commit index, except to replace
 //      it by a checkpoint. The exception is Reset, after which the node counts
 //      as one of the f faulty ones until it is readmitted (readmission.h).
@@ -24,7 +29,9 @@
 // Invariants, checked in production:
 //   base <= applied_index <= commit_index <= last_index
 //   locked_index <= accepted_index <= verified_index <= last_index
-//   Only Reset and Install of a conflicting checkpoint lower the commit index.
+//   No entry up to the commit index is truncated.
+// A checkpoint conflicts with committed entries only if this node is corrupted,
+// or more than f are faulty. Install then believes the checkpoint.
 
 #ifndef DISTDB_CORE_ORDERED_VOTED_LOG_H_
 #define DISTDB_CORE_ORDERED_VOTED_LOG_H_

@@ -1,15 +1,20 @@
 // RaftLog: this node's log, its commit index, and the membership that it holds.
 //
+// A node votes once per term, durably, so a term has one leader. Hence two logs
+// with the same term at an index are equal up to it.
+//
 // Why a committed entry is never lost:
 //   1. A leader commits an entry of its own term once a majority has it on disk
 //      (replication.h). That commits all earlier entries too.
 //   2. A node votes only for a candidate whose log is at least as up to date as
 //      its own (IsUpToDate). Any two majorities share a node, so every later
-//      leader has the entry.
+//      leader has the entry. This also holds across configurations, which differ
+//      by one voter.
 //   3. A node truncates its log only where it conflicts with the leader's, which
 //      is after that entry.
 //   4. A follower commits only entries that it knows to match the leader's.
-//   5. A node that has lost its disk is part of no majority (hard_state.h).
+//   5. A node that has lost its disk is part of no majority until it is readmitted
+//      (hard_state.h).
 //
 // Invariants, checked in production:
 //   base <= applied_index <= commit_index <= last_index
