@@ -589,6 +589,9 @@ bool Engine::Counts(NodeId node) const {
     return node == node_.self() ? node_.CanVote()
                                 : !readmission_.IsAwaited(node);
   }
+  // An observer that has lost its disk may have to wait for a newer checkpoint.
+  if (node == node_.self() && attestations_.AreNeededEntriesCompacted())
+    return false;
   // Any other member counts once it has the configuration that names it.
   const Index has = node == node_.self() ? node_.log.applied_index()
                                          : node_.peers.CommitIndexOf(node);

@@ -224,7 +224,12 @@ TEST(ListsTest, AnObserverThatHasLostItsDiskGetsANewState) {
   cluster.Crash(5);
   cluster.LoseDisk(5);
   group.Start(5);
-  cluster.Run(60 * kSecond);
+  for (int second = 0; second < 60; ++second) {
+    cluster.Run(kSecond);
+    EXPECT_EQ(cluster.replica(5).replicator().Counts(NodeId(5)),
+              cluster.Get(5, "after") == "v")
+        << "it is healthy once it has the data, at second " << second;
+  }
   EXPECT_EQ(cluster.Get(5, "after"), "v");
 }
 

@@ -534,7 +534,8 @@ int RunMembers(const std::vector<std::string>& arguments) {
   if (!verb.empty() && verb != "add" && verb != "replace" && verb != "remove") {
     return Fail(kExitBadUsage,
                 absl::StrCat("members ", verb,
-                             " is unknown; use add, replace or remove"));
+                             " is unknown; use add, replace or remove; "
+                             "`members` alone lists them"));
   }
   if (absl::GetFlag(FLAGS_observer) && verb != "add") {
     return Fail(kExitBadUsage, "--observer is for members add");
