@@ -29,7 +29,7 @@ WINGS = {
              'run', 'command', 'demo'),
     'sim': ('choice', 'mutants', 'observe', 'plan', 'adversary', 'checkers', 'schedules', 'world',
             'run', 'narration', 'trace', 'viewer', 'scenario', 'explore', 'shrink', 'recording',
-            'command'),
+            'campaign', 'command'),
 }
 
 # Wings that stand side by side: neither includes the other.

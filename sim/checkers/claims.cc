@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/modes.h"
+#include "sim/plan/changes.h"
 
 namespace distdb::sim {
 namespace {
@@ -48,6 +49,16 @@ bool IsOfViews(Property property) {
          property <= Property::kSameState;
 }
 
+bool IsOfEtcd(Property property) {
+  return property >= Property::kEtcdLinearizable &&
+         property <= Property::kEtcdProgress;
+}
+
+bool IsOfMembers(Property property) {
+  return property == Property::kOneListPerNumber ||
+         property == Property::kChangesEnd;
+}
+
 // Whether its checker looks at keys and their values.
 bool IsOfKeys(Property property) {
   switch (property) {
@@ -76,6 +87,18 @@ bool Claims(const Plan& plan, Property property) {
          (claim->when != ClaimedWhile::kNobodyLies || plan.liars.empty());
 }
 
+PropertySet CheckedProperties(const Plan& plan) {
+  PropertySet checked;
+  for (const Property property : AllProperties()) {
+    checked[static_cast<size_t>(property)] =
+        Claims(plan, property) && property != Property::kNondeterminism &&
+        (!IsOfEtcd(property) || plan.etcd_clients != 0) &&
+        (!IsOfMembers(property) || HasChanges(plan)) &&
+        CheckClaim(plan.config.mode, property).ok();
+  }
+  return checked;
+}
+
 absl::Status CheckClaim(Mode mode, Property property) {
   const ModeRow& row = RowOf(mode);
   absl::string_view lacks;
@@ -91,14 +114,12 @@ absl::Status CheckClaim(Mode mode, Property property) {
   const bool is_of_one_log = property == Property::kSnapshotOfOneIndex ||
                              property == Property::kLogTime ||
                              property == Property::kTrueHistory ||
-                             (property >= Property::kEtcdLinearizable &&
-                              property <= Property::kEtcdProgress);
+                             IsOfEtcd(property);
   if (is_of_one_log && FindClaim(row, property) == nullptr) {
     lacks = "has no one order of all writes";
   }
-  const bool is_of_members = property == Property::kOneListPerNumber ||
-                             property == Property::kChangesEnd;
-  if (is_of_members && FindClaim(row, property) == nullptr) {
+
+  if (IsOfMembers(property) && FindClaim(row, property) == nullptr) {
     lacks = "has members that stay";
   }
   if (row.clients != nullptr && IsOfKeys(property)) {

@@ -17,6 +17,8 @@
 #ifndef DISTDB_SIM_CHECKERS_CLAIMS_H_
 #define DISTDB_SIM_CHECKERS_CLAIMS_H_
 
+#include <bitset>
+
 #include "absl/status/status.h"
 #include "core/config.h"
 #include "sim/observe/verdict.h"
@@ -26,6 +28,11 @@ namespace distdb::sim {
 
 // Whether a run of this plan is held to `property`.
 bool Claims(const Plan& plan, Property property);
+
+using PropertySet = std::bitset<256>;  // Indexed by Property.
+
+// The claimed properties that a single run of this plan can violate.
+PropertySet CheckedProperties(const Plan& plan);
 
 // InvalidArgument where runs of `mode` cannot be held to `property`, as the mode
 // lacks what its checker would look at.

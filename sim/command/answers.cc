@@ -1,8 +1,6 @@
 #include "sim/command/answers.h"
 
 #include <cstddef>
-#include <fstream>
-#include <sstream>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -10,6 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "net/codec/text_file.h"
 #include "sim/choice/tape_text.h"
+#include "sim/run/write_file.h"
 #include "sim/schedules/bytes_driver.h"
 #include "sim/schedules/driver_of_seed.h"
 
@@ -19,15 +18,10 @@ namespace {
 
 absl::StatusOr<std::string> ReadFile(absl::string_view flag,
                                      const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  file.peek();  // A folder can be opened, but not read.
-  if (!file.is_open() || file.bad()) {
-    return absl::NotFoundError(
-        absl::StrCat("--", flag, "=", path, ": cannot be read"));
-  }
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
+  absl::StatusOr<std::string> bytes = ReadWholeFile(path);
+  if (bytes.ok()) return bytes;
+  return absl::NotFoundError(
+      absl::StrCat("--", flag, "=", path, ": cannot be read"));
 }
 
 }  // namespace

@@ -3,7 +3,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/modes.h"
+#include "sim/campaign/mode_mix.h"
 #include "sim/checkers/claims.h"
+#include "sim/trace/tracer.h"
 
 namespace distdb::sim {
 namespace {
@@ -100,6 +102,26 @@ constexpr FlagRule kRules[] = {
      },
      "--changes: traces for TLC know no members that change; leave one of the "
      "two out"},
+    {[](const Flags& flags) {
+       return !flags.guide.empty() &&
+              (flags.all_modes || flags.shard != Shard() ||
+               !flags.json.empty() || !flags.junit.empty());
+     },
+     "--guide: it explores one model in one process; leave out --mode=all, "
+     "--shard, --json and --junit"},
+    {[](const Flags& flags) {
+       return !flags.traces.empty() &&
+              (flags.all_modes ||
+               !HasTraces(flags.run.mode.value_or(Config().mode)));
+     },
+     "--traces: only the modes bracha and raft have traces for TLC; give one "
+     "of them as --mode"},
+    {[](const Flags& flags) { return flags.resume && flags.json.empty(); },
+     "--resume: it continues from the results in a file; give --json=FILE"},
+    {[](const Flags& flags) {
+       return flags.command == "merge" && flags.files.empty();
+     },
+     "merge: give the files that `fuzz --shard=I/N --json=FILE` wrote"},
     {[](const Flags& flags) { return EndsBeforeItBegins(flags.views.focus); },
      "replay: --to lies before --from; give one that does not"},
 };
@@ -174,7 +196,7 @@ absl::Status CheckClaimsOf(const RunOptions& options) {
 }
 
 absl::Status CheckFiles(const Flags& flags) {
-  if (flags.files.empty()) return absl::OkStatus();
+  if (flags.files.empty() || flags.command == "merge") return absl::OkStatus();
   const bool takes_one = flags.command == "replay" || flags.command == "shrink";
   if (!takes_one || flags.files.size() > 1) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -192,7 +214,15 @@ absl::Status CheckTogether(const Flags& flags) {
   absl::Status status = CheckLiars(flags.run);
   // A scenario has a mode of its own.
   if (status.ok() && flags.run.changes) status = CheckFiles(flags);
-  if (status.ok()) status = CheckClaimsOf(flags.run);
+  if (flags.all_modes) {
+    const ModeMix mix(flags.run);
+    for (const RunOptions& variant : mix.variants()) {
+      status.Update(CheckLiars(variant));
+      status.Update(CheckClaimsOf(variant));
+    }
+  } else {
+    status.Update(CheckClaimsOf(flags.run));
+  }
   if (!status.ok()) return status;
   for (const FlagRule& rule : kRules) {
     if (rule.is_broken(flags)) return absl::InvalidArgumentError(rule.fix);

@@ -12,6 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "core/types.h"
+#include "sim/campaign/shard.h"
 #include "sim/narration/view_flags.h"
 #include "sim/plan/run_options.h"
 
@@ -19,7 +20,7 @@ namespace distdb::sim {
 
 struct Flags {
   std::string command;             // "replay", "fuzz", …
-  std::vector<std::string> files;  // What is no flag: scenarios.
+  std::vector<std::string> files;  // What is no flag: scenarios, or results.
   RunOptions run;
   std::optional<uint64_t> seed;
   std::optional<uint64_t> seeds;
@@ -27,19 +28,25 @@ struct Flags {
   std::optional<int> jobs;  // Not given: one per processor.
   std::optional<Duration> time;
   bool check = false;
-  ViewFlags views;         // replay: what of the run is shown.
-  std::string trace;       // replay: a file for the trace, or "".
-  std::string traces;      // fuzz: a folder for them, "-", or "".
-  std::string report;      // fuzz: a file for the report, or "".
-  std::string guide;       // fuzz: "states", "random", or "".
-  std::string recording;   // replay: what a node recorded, or "".
-  std::string tape;        // replay, shrink: decisions to replay, or "".
-  std::string bytes;       // replay, shrink: a fuzzer's file, or "".
-  std::string write_tape;  // replay: a file for those of the run, or "".
-  std::string out;         // shrink: a file, or mutants: a folder; or "".
-  bool shrink = false;     // mutants
-  bool compare = false;    // mutants
-  std::string fuzzer;      // mutants --compare: libFuzzer's program, or "".
+  ViewFlags views;             // replay: what of the run is shown.
+  std::string trace;           // replay: a file for the trace, or "".
+  std::string traces;          // fuzz: a folder for them, "-", or "".
+  std::string report;          // fuzz: a file for the report, or "".
+  std::string guide;           // fuzz: "states", "random", or "".
+  std::string recording;       // replay: what a node recorded, or "".
+  std::string tape;            // replay, shrink: decisions to replay, or "".
+  std::string bytes;           // replay, shrink: a fuzzer's file, or "".
+  std::string write_tape;      // replay: a file for those of the run, or "".
+  std::string out;             // shrink: a file, or mutants: a folder; or "".
+  bool shrink = false;         // mutants
+  bool compare = false;        // mutants
+  std::string fuzzer;          // mutants --compare: libFuzzer's program, or "".
+  bool all_modes = false;      // fuzz: --mode=all
+  Shard shard;                 // fuzz
+  bool is_bazel_test = false;  // fuzz: --shard=auto
+  bool resume = false;         // fuzz
+  std::string json;            // fuzz, merge: a file for the results, or "".
+  std::string junit;           // The same.
 };
 
 // `arguments` without the program's name. InvalidArgument: one line that names

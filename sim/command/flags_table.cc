@@ -15,7 +15,8 @@
 namespace distdb::sim {
 namespace {
 
-absl::StatusOr<Mode> ModeOf(const Given& given);
+absl::Status ParseMode(const Given& given, Flags& flags);
+absl::Status ParseShardFlag(const Given& given, Flags& flags);
 absl::StatusOr<Moment> MomentOf(const Given& given);
 absl::StatusOr<Dot> InstanceOf(const Given& given);
 absl::StatusOr<NodeId> NodeOf(const Given& given);
@@ -31,6 +32,7 @@ constexpr Takers kOneRun = {"replay shrink"};
 constexpr Takers kReplay = {"replay"};
 constexpr Takers kSeries = {"fuzz hashes mutants"};
 constexpr Takers kFuzz = {"fuzz"};
+constexpr Takers kResults = {"fuzz merge"};
 constexpr Takers kSearch = {"fuzz mutants"};
 constexpr Takers kMutants = {"mutants"};
 constexpr Takers kShrinking = {"shrink mutants"};
@@ -64,7 +66,18 @@ constexpr FlagRow<Flags> kFlags[] = {
      "write each run for TLC, into this folder; -: print them",
      &Fill<Path, &Flags::traces>, kFuzz},
     {"report", "FILE.html", "a page about all runs",
-     &Fill<Path, &Flags::report>, kFuzz},
+     &Fill<Path, &Flags::report>, kResults},
+    {"json", "FILE", "the results, for scripts, --resume and merge",
+     &Fill<Path, &Flags::json>, kResults},
+    {"junit", "FILE.xml", "the results, for a CI system",
+     &Fill<Path, &Flags::junit>, kResults},
+    {"resume", "", "continue from the file of --json, if it exists",
+     &Fill<Switch, &Flags::resume>, kFuzz},
+    {"shard", "I/N|auto/N|auto",
+     "every Nth seed; I counts from 0, and replaces {shard} in the\n"
+     "names of result files. auto/N: in a Kubernetes indexed Job;\n"
+     "auto: in a Bazel test",
+     &ParseShardFlag, kFuzz},
     {"guide", "states|random", "go to states that are new, or anywhere",
      &Fill<Word, &Flags::guide>, kFuzz},
     {"shrink", "", "shrink what is found", &Fill<Switch, &Flags::shrink>,
@@ -95,8 +108,10 @@ constexpr FlagRow<Flags> kFlags[] = {
      &Fill<NodeOf, &Flags::views, &ViewFlags::focus, &Focus::node>, kView},
 
     // `sim help` puts the names of all modes in place of MODES.
-    {"mode", "MODES", "how the nodes replicate",
-     &Fill<ModeOf, &Flags::run, &RunOptions::mode>, kShape, &PrintMode},
+    {"mode", "MODES",
+     "how the nodes replicate; or for fuzz `all`: every mode, with and\n"
+     "without --changes and --etcd",
+     &ParseMode, kShape, &PrintMode},
     {"nodes", "n", "from 1 to 64",
      &Fill<Number<1, kNodesMax>, &Flags::run, &RunOptions::nodes>, kShape,
      &Print<&Flags::run, &RunOptions::nodes>},
@@ -139,10 +154,21 @@ constexpr FlagRow<Flags> kFlags[] = {
      kShape, &PrintClaims},
 };
 
-absl::StatusOr<Mode> ModeOf(const Given& given) {
+absl::Status ParseMode(const Given& given, Flags& flags) {
   const ModeRow* mode = FindMode(given.value.value_or(""));
-  if (mode != nullptr) return mode->mode;
+  flags.all_modes =
+      mode == nullptr && given.value == "all" && flags.command == "fuzz";
+  flags.run.mode = mode == nullptr ? std::nullopt : std::optional(mode->mode);
+  if (mode != nullptr || flags.all_modes) return absl::OkStatus();
   return Wrong(given, absl::StrCat("give ", ModeNames()));
+}
+
+absl::Status ParseShardFlag(const Given& given, Flags& flags) {
+  const absl::StatusOr<Shard> shard = ParseShard(given.value.value_or(""));
+  if (!shard.ok()) return Wrong(given, shard.status().message());
+  flags.shard = *shard;
+  flags.is_bazel_test = given.value == "auto";
+  return absl::OkStatus();
 }
 
 // "17" is an event, "12.5ms" a virtual time.

@@ -8,20 +8,23 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
-#include <cinttypes>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
+#include "sim/campaign/mode_mix.h"
+#include "sim/campaign/results_file.h"
 #include "sim/command/interrupt.h"
-#include "sim/command/program.h"
-#include "sim/command/report.h"
+#include "sim/command/summary.h"
 #include "sim/run/run.h"
 #include "sim/run/workers.h"
 #include "sim/run/write_file.h"
@@ -50,9 +53,9 @@ std::string TraceFile(uint64_t seed, const Flags& flags) {
   return absl::StrCat(flags.traces, "/seed-", seed, ".ndjson");
 }
 
-// `error`: as SeedReport::trace_error.
-RunResult RunTraced(uint64_t seed, const Flags& flags, int& error) {
+RunResult RunTraced(uint64_t seed, const Flags& flags, SeedReport& report) {
   const Plan plan = PlanOfSeed(seed, flags.run);
+  report.untraced = WhyUntraced(plan);
   const auto trace = MakeTracer(plan, absl::StrCat("seed ", seed));
   if (trace == nullptr) return RunSeed(seed, flags.run);
   Observer* const watching[] = {trace.get()};
@@ -60,118 +63,31 @@ RunResult RunTraced(uint64_t seed, const Flags& flags, int& error) {
   const absl::Status written =
       WriteTrace(trace->Text(), Streams(flags) ? std::string(kTraceStream)
                                                : TraceFile(seed, flags));
-  if (!written.ok()) error = errno != 0 ? errno : EIO;
+  if (!written.ok()) report.trace_error = errno != 0 ? errno : EIO;
   return result;
 }
 
-SeedReport RunOne(uint64_t seed, const Flags& flags) {
+SeedReport RunOne(uint64_t seed, const RunOptions& options,
+                  const Flags& flags) {
   SeedReport report;
   const RunResult result = flags.traces.empty()
-                               ? RunSeed(seed, flags.run)
-                               : RunTraced(seed, flags, report.trace_error);
-  report.seed = seed;
+                               ? RunSeed(seed, options)
+                               : RunTraced(seed, flags, report);
   report.events = result.events;
   report.mode = result.mode;
   report.nodes = static_cast<uint8_t>(result.nodes);
   report.faults = result.faults;
   report.excused = result.excused;
   report.gave_up = result.gave_up;
+  report.checked = result.checked;
   report.failed = result.violation.has_value();
-  if (report.failed) report.property = result.violation->property;
+  if (report.failed) {
+    report.property = result.violation->property;
+    CauseOf(*result.violation)
+        .copy(report.cause.data(), report.cause.size() - 1);
+  }
   return report;
 }
-
-// Adds up reports and prints what is to be said of them.
-class Tally {
- public:
-  Tally(const Flags& flags, int jobs, std::FILE* results) : results_(results) {
-    report_.options = PrintOptions(flags.run);
-    report_.first_seed = flags.first_seed;
-    report_.jobs = jobs;
-  }
-
-  void Add(const SeedReport& report) {
-    report_.Add(report);
-    if (report.failed) failures_[report.seed] = report.property;
-  }
-
-  // Failures of seeds below `frontier`: none comes before them any more.
-  void PrintFailures(uint64_t frontier) {
-    while (!failures_.empty() && failures_.begin()->first < frontier) {
-      const auto& [seed, property] = *failures_.begin();
-      std::fprintf(
-          results_, "FAIL seed=%" PRIu64 " property=%s replay: %s\n", seed,
-          std::string(PropertyName(property)).c_str(),
-          CommandLine(absl::StrCat("replay --seed=", seed, report_.options))
-              .c_str());
-      failures_.erase(failures_.begin());
-    }
-    std::fflush(results_);
-  }
-
-  void PrintFaults() const {
-    std::fprintf(results_, "%-20s %14s %16s\n", "fault", "struck",
-                 "in % of seeds");
-    for (size_t i = 0; i < kFaultNames; ++i) {
-      const auto name = static_cast<FaultName>(i);
-      std::fprintf(results_, "%-20s %14" PRIu64 " %16.1f\n",
-                   std::string(FaultNameText(name)).c_str(),
-                   report_.faults[name], Percent(report_.seeds_with[i]));
-    }
-  }
-
-  void PrintExcused() const {
-    std::fprintf(results_,
-                 "excused: in %" PRIu64
-                 " seeds (%.2f%%) a write was refused for good, as a member "
-                 "outside of the core tells no watermark\n",
-                 report_.excused, Percent(report_.excused));
-  }
-
-  void PrintGivenUp() const {
-    if (report_.gave_up == 0) return;
-    std::fprintf(results_,
-                 "given up: in %" PRIu64
-                 " seeds (%.2f%%) the search for an order of all requests "
-                 "took too long, so Linearizability may be violated there\n",
-                 report_.gave_up, Percent(report_.gave_up));
-  }
-
-  void PrintSummary() const {
-    std::fprintf(results_,
-                 "seeds=%" PRIu64 " failed=%" PRIu64 " events=%" PRIu64
-                 " events_per_second=%" PRIu64 "\n",
-                 seeds(), failed(), report_.all.events,
-                 report_.PerSecond(report_.all.events));
-  }
-
-  std::string Progress(double seconds) const {
-    return absl::StrFormat("%d seeds, %d failed, %d seeds/s, %d events/s",
-                           seeds(), failed(),
-                           FuzzReport::Rate(seeds(), seconds),
-                           FuzzReport::Rate(report_.all.events, seconds));
-  }
-
-  // No seed is added any more.
-  void Finish(double seconds, bool complete) {
-    report_.seconds = seconds;
-    report_.complete = complete;
-  }
-
-  const FuzzReport& report() const { return report_; }
-  uint64_t seeds() const { return report_.all.seeds; }
-  uint64_t failed() const { return report_.all.failed; }
-
- private:
-  double Percent(uint64_t count) const {
-    return 100.0 * static_cast<double>(count) /
-           static_cast<double>(std::max<uint64_t>(seeds(), 1));
-  }
-
-  std::FILE* const results_;
-  FuzzReport report_;
-  std::map<uint64_t, Property> failures_;  // To be printed.
-};
 
 // A line that is written over on a terminal, and one now and then elsewhere.
 class ProgressLine {
@@ -179,19 +95,25 @@ class ProgressLine {
   explicit ProgressLine(Clock::time_point start)
       : start_(start), is_terminal_(isatty(STDERR_FILENO) == 1) {}
 
-  void Show(const Tally& tally, uint64_t seeds) {
+  void Show(const Results& results, uint64_t seeds) {
     const double now = SecondsSince(start_);
     if (now < next_) return;
     next_ = now + (is_terminal_ ? 0.2 : 10.0);
     if (now < 1.0 && !is_terminal_) return;
+    const Results::Runs& total = results.total;
+    const std::string line = absl::StrFormat(
+        "%d seeds, %d failed, %d seeds/s, %d events/s", total.seeds,
+        total.failed, results.PerSecond(total.seeds),
+        results.PerSecond(total.events));
     std::string left;
-    if (seeds > 0 && tally.seeds() > 0) {
+    if (seeds > 0 && results.total.seeds > 0) {
       const double share =
-          static_cast<double>(tally.seeds()) / static_cast<double>(seeds);
-      left = absl::StrFormat(", %.0f s left", now / share - now);
+          static_cast<double>(results.total.seeds) / static_cast<double>(seeds);
+      left =
+          absl::StrFormat(", %.0f s left", results.Seconds() * (1 / share - 1));
     }
-    std::fprintf(stderr, is_terminal_ ? "\r%s%s  " : "%s%s\n",
-                 tally.Progress(now).c_str(), left.c_str());
+    std::fprintf(stderr, is_terminal_ ? "\r%s%s  " : "%s%s\n", line.c_str(),
+                 left.c_str());
   }
 
   void Clear() {
@@ -218,24 +140,189 @@ bool MakeFolder(const std::string& path) {
   return false;
 }
 
-// Writes the report if one is asked for, or says why it cannot.
-bool WriteReport(absl::string_view page, const Flags& flags) {
-  if (flags.report.empty()) return true;
-  const absl::Status written = WriteFile(page, flags.report);
-  if (written.ok()) return true;
-  std::fprintf(stderr, "sim: --report: %s\n",
-               std::string(written.message()).c_str());
-  return false;
+// Empty results, or with --resume those of --json if that file exists.
+absl::StatusOr<Results> InitialResults(const Flags& flags) {
+  Results results;
+  results.campaign = {.build = flags.json.empty() ? "" : BuildOfThisProgram(),
+                      .options = (flags.all_modes ? " --mode=all" : "") +
+                                 PrintOptions(flags.run),
+                      .first_seed = flags.first_seed,
+                      .seeds = flags.seeds.value_or(0),
+                      .shards = flags.shard.count};
+  if (!flags.resume) return results;
+  absl::StatusOr<Results> saved = ReadResults(flags.json);
+  if (absl::IsNotFound(saved.status())) return results;
+  if (!saved.ok()) return saved;
+  absl::Status same = results.campaign.CheckSame(saved->campaign);
+  if (saved->shards.size() != 1 || !saved->shards.contains(flags.shard.index)) {
+    same.Update(absl::FailedPreconditionError("it is of another shard"));
+  }
+  if (same.ok()) return saved;
+  return absl::FailedPreconditionError(
+      absl::StrCat("--resume: ", flags.json, ": ", same.message(),
+                   "; give another --json, or start over without --resume"));
 }
 
-// Says that there was no place for the trace of a run.
-void TellUntraced(const SeedReport& report, const Flags& flags) {
-  std::fprintf(stderr,
-               "sim: fuzz: ended, as a trace cannot be written: %s: %s: make "
-               "room there, or give another --traces\n",
-               Streams(flags) ? "standard output"
-                              : TraceFile(report.seed, flags).c_str(),
-               std::strerror(report.trace_error));
+// Runs one shard. Its workers count the shard's seeds from 0.
+class ShardRunner {
+ public:
+  ShardRunner(const Flags& flags, Results results)
+      : flags_(flags), results_(std::move(results)) {}
+
+  // Returns the exit code.
+  absl::StatusOr<int> Run() {
+    progress_.jobs = Streams(flags_)
+                         ? 1
+                         : flags_.jobs.value_or(std::max(
+                               std::thread::hardware_concurrency(), 1u));
+    progress_.complete = false;
+    CatchInterrupts();
+    // That a file cannot be written is known before hours have passed.
+    if (absl::Status saved = Save(); !saved.ok()) return saved;
+    unprinted_ = results_.failures;
+    RunSeeds();
+    PrintFailures(~uint64_t{0});
+    const std::string missing = Missing();
+    status_.Update(WriteResultFiles(results_, missing, flags_));
+    PrintSummary(results_, missing, out_);
+    if (!status_.ok()) return status_;
+    if (IsInterrupted() && !progress_.complete) {
+      TellInterrupted("fuzz", progress_.seeds(),
+                      flags_.seeds ? std::optional(seeds_) : std::nullopt);
+    } else if (!progress_.complete) {
+      std::fprintf(stderr,
+                   "sim: fuzz: no run came to its end; give it more --time\n");
+      return 1;
+    }
+    return ExitCodeOf(results_, missing);
+  }
+
+ private:
+  static constexpr uint64_t kEndless = uint64_t{1} << 48;
+  static constexpr double kSaveSeconds = 5;
+
+  uint64_t SeedOf(uint64_t number) const {
+    return flags_.first_seed + flags_.shard.index + number * flags_.shard.count;
+  }
+  const RunOptions& OptionsOf(uint64_t seed) const {
+    return flags_.all_modes ? mix_.OptionsOf(seed) : flags_.run;
+  }
+  std::string Missing() const {
+    return results_.Missing(/*needs_all_shards=*/false);
+  }
+
+  // A terminal or a pipe gets the final results only.
+  absl::Status Save() const {
+    Flags files = flags_;
+    for (std::string* path : {&files.json, &files.junit, &files.report}) {
+      std::error_code error;
+      if (std::filesystem::is_other(*path, error)) path->clear();
+    }
+    return WriteResultFiles(results_, Missing(), files);
+  }
+
+  // Whoever closes the stream of traces has seen enough.
+  bool HasRunEnough() const {
+    return (flags_.time.has_value() &&
+            progress_.seconds >= static_cast<double>(*flags_.time) / kSecond) ||
+           (Streams(flags_) && IsOutputClosed());
+  }
+
+  void RunSeeds() {
+    const Clock::time_point start = Clock::now();
+    const double earlier = progress_.seconds;
+    double saved_at = earlier;
+    ProgressLine line(start);
+    Workers workers(progress_.next, seeds_ - progress_.next,
+                    static_cast<int>(progress_.jobs), [this](uint64_t number) {
+                      SeedReport report;
+                      if (!progress_.HasRun(number)) {
+                        report = RunOne(SeedOf(number),
+                                        OptionsOf(SeedOf(number)), flags_);
+                      }
+                      report.seed = number;
+                      return report;
+                    });
+    std::vector<SeedReport> reports;
+    while (!workers.done() && !IsInterrupted() && status_.ok() &&
+           !HasRunEnough()) {
+      reports.clear();
+      workers.Collect(/*milliseconds=*/100, reports);
+      for (const SeedReport& report : reports) Add(report);
+      progress_.seconds = earlier + SecondsSince(start);
+      line.Show(results_, flags_.seeds ? seeds_ : 0);
+      PrintFailures(SeedOf(workers.Frontier()));
+      if (progress_.seconds >= saved_at + kSaveSeconds) {
+        saved_at = progress_.seconds;
+        status_.Update(Save());
+      }
+    }
+    line.Clear();
+    progress_.complete =
+        status_.ok() &&
+        (progress_.next == seeds_ || (HasRunEnough() && progress_.seeds() > 0));
+  }
+
+  void Add(SeedReport report) {
+    if (progress_.HasRun(report.seed)) return;
+    progress_.NoteRun(report.seed);
+    const uint64_t seed = report.seed = SeedOf(report.seed);
+    const std::string options =
+        report.failed ? PrintOptions(OptionsOf(seed)) : "";
+    results_.Add(report, options);
+    if (report.failed) {
+      unprinted_[seed] = {seed, options,
+                          std::string(PropertyName(report.property))};
+    }
+    if (report.trace_error == 0 || report.trace_error == EPIPE) return;
+    status_.Update(absl::UnavailableError(absl::StrCat(
+        "fuzz: ended, as a trace cannot be written: ",
+        Streams(flags_) ? "standard output" : TraceFile(seed, flags_), ": ",
+        std::strerror(report.trace_error),
+        ": make room there, or give another --traces")));
+  }
+
+  // Failures of seeds below `frontier`: none comes before them any more.
+  void PrintFailures(uint64_t frontier) {
+    while (!unprinted_.empty() && unprinted_.begin()->first < frontier) {
+      PrintFailure(unprinted_.begin()->second, out_);
+      unprinted_.erase(unprinted_.begin());
+    }
+    std::fflush(out_);
+  }
+
+  const Flags& flags_;
+  const ModeMix mix_{flags_.run};
+  const uint64_t seeds_ = flags_.shard.ShareOf(flags_.seeds.value_or(kEndless));
+  std::FILE* const out_ = Streams(flags_) ? stderr : stdout;
+  Results results_;
+  ShardProgress& progress_ = results_.shards[flags_.shard.index];
+  std::map<uint64_t, Results::Failure> unprinted_;
+  absl::Status status_;
+};
+
+// Tells Bazel that the test shards itself, and puts results where it collects them.
+absl::Status JoinBazelTest(Flags& flags) {
+  if (flags.junit.empty()) flags.junit = EnvironmentVariable("XML_OUTPUT_FILE");
+  const std::string outputs =
+      EnvironmentVariable("TEST_UNDECLARED_OUTPUTS_DIR");
+  if (flags.json.empty() && !outputs.empty()) {
+    flags.json = absl::StrCat(outputs, "/shard-", flags.shard.index, ".json");
+  }
+  const std::string status = EnvironmentVariable("TEST_SHARD_STATUS_FILE");
+  return status.empty() ? absl::OkStatus() : WriteFile("", status);
+}
+
+absl::StatusOr<int> RunShard(Flags flags) {
+  if (flags.is_bazel_test) {
+    if (absl::Status joined = JoinBazelTest(flags); !joined.ok()) return joined;
+  }
+  for (std::string* path : {&flags.json, &flags.junit, &flags.report}) {
+    absl::StrReplaceAll({{"{shard}", absl::StrCat(flags.shard.index)}}, path);
+  }
+  absl::StatusOr<Results> results = InitialResults(flags);
+  if (!results.ok()) return results.status();
+  return ShardRunner(flags, *std::move(results)).Run();
 }
 
 }  // namespace
@@ -244,59 +331,11 @@ int Fuzz(const Flags& flags) {
   if (!flags.traces.empty() && !Streams(flags) && !MakeFolder(flags.traces)) {
     return 2;
   }
-  // That it cannot be written is known before hours have passed.
-  if (!WriteReport("", flags)) return 2;
-  // Without --seeds the time alone ends it.
-  constexpr uint64_t kEndless = uint64_t{1} << 48;
-  const int processors =
-      std::max(static_cast<int>(std::thread::hardware_concurrency()), 1);
-  const Clock::time_point start = Clock::now();
-  const double seconds_max =
-      static_cast<double>(flags.time.value_or(0)) / kSecond;
-  CatchInterrupts();
   // That nobody reads the traces any more must not kill a worker.
   if (Streams(flags)) signal(SIGPIPE, SIG_IGN);
-  const int jobs = Streams(flags) ? 1 : flags.jobs.value_or(processors);
-  Tally tally(flags, jobs, Streams(flags) ? stderr : stdout);
-  ProgressLine progress(start);
-  std::optional<SeedReport> untraced;
-  {
-    Workers workers(flags.first_seed, flags.seeds.value_or(kEndless), jobs,
-                    [&flags](uint64_t seed) { return RunOne(seed, flags); });
-    std::vector<SeedReport> reports;
-    while (!workers.done() && !IsInterrupted() && !untraced) {
-      if (flags.time.has_value() && SecondsSince(start) >= seconds_max) break;
-      if (Streams(flags) && IsOutputClosed()) break;
-      reports.clear();
-      workers.Collect(/*milliseconds=*/100, reports);
-      for (const SeedReport& report : reports) {
-        tally.Add(report);
-        if (report.trace_error != 0 && !untraced) untraced = report;
-      }
-      progress.Show(tally, flags.seeds.value_or(0));
-      tally.PrintFailures(workers.Frontier());
-    }
-    tally.Finish(SecondsSince(start), workers.done());
-  }
-  progress.Clear();
-  tally.PrintFailures(~uint64_t{0});
-  tally.PrintFaults();
-  tally.PrintExcused();
-  tally.PrintGivenUp();
-  tally.PrintSummary();
-  if (!WriteReport(ReportPage(tally.report()), flags)) return 2;
-  // Who closes standard output has seen enough.
-  if (untraced && untraced->trace_error != EPIPE) {
-    TellUntraced(*untraced, flags);
-    return 2;
-  }
-  if (IsInterrupted() && !tally.report().complete) {
-    TellInterrupted("fuzz", tally.seeds(), flags.seeds);
-  } else if (tally.seeds() == 0) {
-    std::fprintf(stderr,
-                 "sim: fuzz: no run came to its end; give it more --time\n");
-  }
-  return tally.failed() > 0 || tally.seeds() == 0 ? 1 : 0;
+  const absl::StatusOr<int> code = RunShard(flags);
+  if (!code.ok()) absl::FPrintF(stderr, "sim: %s\n", code.status().message());
+  return code.value_or(2);
 }
 
 }  // namespace distdb::sim

@@ -11,8 +11,9 @@ namespace distdb::sim {
 // order of seeds whatever the number of jobs, then how often each fault struck,
 // then the summary that scripts rely on. With --traces=- traces go to standard
 // output, from one job, and all else to standard error. Progress goes to
-// standard error. Ctrl-C and --time end with the summary, too. With
-// --report=FILE the same is written as a page. Returns the exit code.
+// standard error. Ctrl-C and --time end with the summary, too. The files of
+// --json, --junit and --report are rewritten every few seconds, so a process
+// that is killed leaves them marked as incomplete. Returns the exit code.
 int Fuzz(const Flags& flags);
 
 }  // namespace distdb::sim

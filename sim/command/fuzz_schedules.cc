@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sim/campaign/results.h"
 #include "sim/command/explore_options.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/program.h"
@@ -61,7 +62,8 @@ class Fuzzing {
     if (seeds_ != next_line_ / 10) PrintStates();
     PrintEnd();
     if (IsInterrupted()) TellInterrupted("fuzz", seeds_, flags_.seeds);
-    return violated_.empty() ? 0 : 1;
+    if (!violated_.empty()) return 1;
+    return IsInterrupted() ? kExitIncomplete : 0;
   }
 
  private:

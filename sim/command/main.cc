@@ -22,6 +22,7 @@
 #include "sim/command/fuzz.h"
 #include "sim/command/fuzz_schedules.h"
 #include "sim/command/hunt_mutants.h"
+#include "sim/command/merge.h"
 #include "sim/command/print_hashes.h"
 #include "sim/command/program.h"
 #include "sim/command/recording.h"
@@ -88,7 +89,7 @@ constexpr Command kCommands[] = {
     {"replay", &Replay},        {"fuzz", &FuzzEither},
     {"hashes", &PrintHashes},   {"mutants", &Mutants},
     {"shrink", &ShrinkCommand}, {"help", &Help},
-    {"version", &PrintVersion},
+    {"version", &PrintVersion}, {"merge", &MergeShards},
 };
 
 // Paths are relative to where the command was typed, also under `bazel run`.

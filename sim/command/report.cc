@@ -1,14 +1,11 @@
 #include "sim/command/report.h"
 
 #include <algorithm>
-#include <iterator>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/modes.h"
+#include "absl/strings/str_join.h"
 #include "sim/command/program.h"
-#include "sim/plan/run_options.h"
 #include "sim/viewer/escape.h"
 #include "sim/viewer/frame.h"
 
@@ -33,11 +30,13 @@ std::string Grouped(uint64_t number) {
 
 class Page {
  public:
-  explicit Page(const FuzzReport& report) : report_(report) {}
+  Page(const Results& report, absl::string_view missing)
+      : report_(report), missing_(missing) {}
 
   std::string Html() {
     Raw("<div class=\"report\">\n");
     Head();
+    Causes();
     Failures();
     Properties();
     Groups();
@@ -69,30 +68,57 @@ class Page {
 
   void Head() {
     Raw("<h1>fuzz</h1>\n");
-    const bool held = report_.all.failed == 0;
+    const bool held = report_.total.failed == 0 && missing_.empty();
     Raw(held ? "<p id=\"verdict\" class=\"held\">✓ "
              : "<p id=\"verdict\" class=\"violated\">✗ ");
     Text(held ? "every seed held"
-              : absl::StrCat(Grouped(report_.all.failed), " of ",
-                             Grouped(report_.all.seeds), " seeds failed"));
+         : report_.total.failed == 0
+             ? "incomplete"
+             : absl::StrCat(Grouped(report_.total.failed), " of ",
+                            Grouped(report_.total.seeds), " seeds failed"));
     Raw("</p>\n<p><code>");
-    Text(CommandLine(absl::StrCat("fuzz --seeds=", report_.all.seeds,
-                                  " --first_seed=", report_.first_seed,
-                                  report_.options)));
+    Campaign campaign = report_.campaign;
+    if (campaign.seeds == 0) campaign.seeds = report_.total.seeds;
+    Text(CommandLine(campaign.Arguments()));
+    if (campaign.shards > 1 && report_.shards.size() == 1) {
+      Text(absl::StrCat(" --shard=", report_.shards.begin()->first, "/",
+                        campaign.shards));
+    }
     Raw("</code>");
-    if (!report_.complete) Text(" It was ended before all seeds had run.");
+    if (!missing_.empty()) Text(absl::StrCat(" Incomplete: ", missing_, "."));
+    if (missing_.empty() && report_.shards.size() == campaign.shards &&
+        report_.total.seeds < campaign.seeds) {
+      Text(" Its time ended before all seeds had run.");
+    }
     Raw("</p>\n<ul class=\"figures\" id=\"figures\">\n");
-    Figure("seeds", Grouped(report_.all.seeds));
-    Figure("failed", Grouped(report_.all.failed));
+    Figure("seeds", Grouped(report_.total.seeds));
+    Figure("failed", Grouped(report_.total.failed));
     Figure("excused", Grouped(report_.excused));
-    Figure("events", Grouped(report_.all.events));
-    Figure("seeds per second", Grouped(report_.PerSecond(report_.all.seeds)));
-    Figure("events per second", Grouped(report_.PerSecond(report_.all.events)));
-    Figure(report_.jobs == 1
-               ? "second, in 1 job"
-               : absl::StrCat("seconds, in ", report_.jobs, " jobs"),
-           absl::StrFormat("%.1f", report_.seconds));
+    Figure("events", Grouped(report_.total.events));
+    Figure("seeds per second", Grouped(report_.PerSecond(report_.total.seeds)));
+    Figure("events per second",
+           Grouped(report_.PerSecond(report_.total.events)));
+    uint64_t jobs = 0;
+    for (const auto& [index, shard] : report_.shards) jobs += shard.jobs;
+    Figure(absl::StrCat("seconds, in ", jobs, jobs == 1 ? " job" : " jobs"),
+           absl::StrFormat("%.1f", report_.Seconds()));
     Raw("</ul>\n");
+  }
+
+  void Causes() {
+    if (report_.causes.empty()) return;
+    Raw("<h2>Causes</h2>\n<div class=\"scroll\"><table class=\"sheet\" "
+        "id=\"causes\">\n<tr><th class=\"number\">seeds</th><th>cause, and its "
+        "shortest run</th></tr>\n");
+    for (const auto& [name, cause] : report_.CausesByFrequency()) {
+      Raw("<tr>");
+      Number(Grouped(cause.seeds));
+      Raw("<td>");
+      Text(name);
+      Command(CommandLine("shrink " + cause.shortest.Flags()));
+      Raw("</td></tr>\n");
+    }
+    Raw("</table></div>\n");
   }
 
   void Failures() {
@@ -100,11 +126,11 @@ class Page {
     Raw("<h2>Failures</h2>\n<div class=\"scroll\"><table class=\"sheet\" "
         "id=\"failures\">\n<tr><th>seed</th><th>property</th>"
         "<th>replay it, look at it, shrink it</th></tr>\n");
-    for (const auto& [seed, property] : report_.failures) {
-      const std::string flags = absl::StrCat("--seed=", seed, report_.options);
+    for (const auto& [seed, failure] : report_.failures) {
+      const std::string flags = failure.Flags();
       Raw("<tr>");
       Number(absl::StrCat(seed));
-      Element("td", PropertyName(property));
+      Element("td", failure.property);
       Raw("<td>");
       Element("code", CommandLine(absl::StrCat("replay ", flags)));
       Command(CommandLine(
@@ -113,10 +139,10 @@ class Page {
       Raw("</td></tr>\n");
     }
     Raw("</table></div>\n");
-    if (report_.all.failed > report_.failures.size()) {
+    if (report_.total.failed > report_.failures.size()) {
       Element("p", absl::StrCat(
                        "… and ",
-                       Grouped(report_.all.failed - report_.failures.size()),
+                       Grouped(report_.total.failed - report_.failures.size()),
                        " more, of higher seeds."));
     }
   }
@@ -124,21 +150,23 @@ class Page {
   void Properties() {
     Raw("<h2>Properties</h2>\n<table class=\"sheet\" id=\"properties\">\n"
         "<tr><th>property</th><th class=\"number\">seeds in which it broke "
-        "first</th><th></th></tr>\n");
-    for (const Property property : AllProperties()) {
-      const auto found = report_.properties.find(property);
-      const uint64_t broken =
-          found == report_.properties.end() ? 0 : found->second;
+        "first</th><th class=\"number\">seeds that checked "
+        "it</th><th></th></tr>\n");
+    for (const auto& [property, runs] : report_.properties) {
       Raw("<tr>");
-      Element("td", PropertyName(property));
-      Number(Grouped(broken));
-      Raw(broken == 0 ? "<td class=\"faint\">in none</td></tr>\n"
-                      : "<td class=\"violated\">✗ broken</td></tr>\n");
+      Element("td", property);
+      Number(Grouped(runs.failed));
+      Number(Grouped(runs.seeds));
+      Raw(runs.failed == 0 ? "<td class=\"faint\">in none</td></tr>\n"
+                           : "<td class=\"violated\">✗ broken</td></tr>\n");
     }
     Raw("</table>\n");
+    Element("p", absl::StrCat(
+                     "Not checked: ",
+                     absl::StrJoin(report_.UncheckedProperties(), ", "), "."));
   }
 
-  void GroupRow(absl::string_view name, const FuzzReport::Group& group) {
+  void GroupRow(absl::string_view name, const Results::Runs& group) {
     Raw("<tr>");
     Element("td", name);
     Number(Grouped(group.seeds));
@@ -158,7 +186,7 @@ class Page {
         "<tr><th>mode</th>");
     Raw(kHead);
     for (const auto& [mode, group] : report_.modes) {
-      GroupRow(RowOf(mode).name, group);
+      GroupRow(mode, group);
     }
     Raw("</table>\n<h2>Clusters</h2>\n<table class=\"sheet\" id=\"sizes\">\n"
         "<tr><th>nodes</th>");
@@ -176,10 +204,11 @@ class Page {
         "<th class=\"number\">in % of seeds</th><th></th></tr>\n");
     for (size_t i = 0; i < kFaultNames; ++i) {
       const auto name = static_cast<FaultName>(i);
-      const double share = Percent(report_.seeds_with[i], report_.all.seeds);
+      const Results::Strikes strikes = report_.StrikesOf(FaultNameText(name));
+      const double share = report_.PercentOfSeeds(strikes.seeds);
       Raw("<tr>");
       Element("td", FaultNameText(name));
-      Number(Grouped(report_.faults[name]));
+      Number(Grouped(strikes.count));
       Number(absl::StrFormat("%.1f", share));
       absl::StrAppendFormat(
           &html_,
@@ -190,42 +219,15 @@ class Page {
     Raw("</table>\n");
   }
 
-  const FuzzReport& report_;
+  const Results& report_;
+  const absl::string_view missing_;
   std::string html_;
 };
 
 }  // namespace
 
-void FuzzReport::Add(const SeedReport& report) {
-  const auto count = [&report](Group& group) {
-    ++group.seeds;
-    group.events += report.events;
-    if (report.failed) ++group.failed;
-  };
-  count(all);
-  if (report.nodes > 0) {
-    count(modes[report.mode]);
-    count(sizes[report.nodes]);
-  }
-  if (report.excused > 0) ++excused;
-  if (report.gave_up) ++gave_up;
-  faults.Add(report.faults);
-  for (size_t i = 0; i < kFaultNames; ++i) {
-    if (report.faults[static_cast<FaultName>(i)] > 0) ++seeds_with[i];
-  }
-  if (!report.failed) return;
-  ++properties[report.property];
-  failures[report.seed] = report.property;
-  if (failures.size() > kFailuresMax) failures.erase(std::prev(failures.end()));
-}
-
-uint64_t FuzzReport::Rate(uint64_t count, double seconds) {
-  return static_cast<uint64_t>(static_cast<double>(count) /
-                               std::max(seconds, 0.001));
-}
-
-std::string ReportPage(const FuzzReport& report) {
-  return Frame({.title = "fuzz", .body = Page(report).Html()});
+std::string ReportPage(const Results& report, absl::string_view missing) {
+  return Frame({.title = "fuzz", .body = Page(report, missing).Html()});
 }
 
 }  // namespace distdb::sim

@@ -23,27 +23,10 @@ SeedReport Seed(uint64_t seed, bool failed, Mode mode = Mode::kBracha,
   return report;
 }
 
-TEST(ReportTest, CountsByModeSizePropertyAndFault) {
-  FuzzReport report;
-  report.Add(Seed(1, false));
-  report.Add(Seed(2, true, Mode::kBroadcast));
-  report.Add(Seed(3, false, Mode::kBracha, 7));
-  report.Add(Seed(4, true, Mode::kBracha, 7));
-  EXPECT_EQ(report.all.seeds, 4u);
-  EXPECT_EQ(report.all.failed, 2u);
-  EXPECT_EQ(report.all.events, 4000u);
-  EXPECT_EQ(report.modes[Mode::kBracha].seeds, 3u);
-  EXPECT_EQ(report.modes[Mode::kBroadcast].failed, 1u);
-  EXPECT_EQ(report.sizes[7].seeds, 2u);
-  EXPECT_EQ(report.properties[Property::kTotality], 2u);
-  EXPECT_EQ(report.faults[FaultName::kLoss], 4u);
-  EXPECT_EQ(report.seeds_with[static_cast<size_t>(FaultName::kCrash)], 2u);
-}
-
 TEST(ReportTest, AFailureComesWithItsCommands) {
-  FuzzReport report = {.options = " --nodes=4 --mutant=NAME"};
-  report.Add(Seed(42, true));
-  const std::string page = ReportPage(report);
+  Results report;
+  report.Add(Seed(42, true), " --nodes=4 --mutant=NAME");
+  const std::string page = ReportPage(report, "");
   for (const char* command : {"replay --seed=42 --nodes=4 --mutant=NAME</code>",
                               "replay --seed=42 --nodes=4 --mutant=NAME "
                               "--html=seed-42.html</code>",
@@ -54,19 +37,20 @@ TEST(ReportTest, AFailureComesWithItsCommands) {
 }
 
 TEST(ReportTest, OfManyFailuresTheLowestSeedsAreListed) {
-  FuzzReport report;
-  for (uint64_t seed = 3000; seed > 0; --seed) report.Add(Seed(seed, true));
-  EXPECT_EQ(report.failures.size(), FuzzReport::kFailuresMax);
+  Results report;
+  for (uint64_t seed = 3000; seed > 0; --seed) report.Add(Seed(seed, true), "");
+  EXPECT_EQ(report.failures.size(), Results::kFailuresMax);
   EXPECT_EQ(report.failures.begin()->first, 1u);
-  EXPECT_EQ(report.all.failed, 3000u);
+  EXPECT_EQ(report.total.failed, 3000u);
   EXPECT_TRUE(absl::StrContains(
-      ReportPage(report),
+      ReportPage(report, ""),
       absl::StrCat("… and 2\u202f", 3000 % 1000 + 500, " more")));
 }
 
 TEST(ReportTest, NoSeedsAreAPageToo) {
-  const std::string page = ReportPage({});
-  EXPECT_TRUE(absl::StrContains(page, "every seed held"));
+  const std::string page = ReportPage({}, "the campaign is unfinished");
+  EXPECT_FALSE(absl::StrContains(page, "every seed held"));
+  EXPECT_TRUE(absl::StrContains(page, "incomplete"));
   EXPECT_FALSE(absl::StrContains(page, "nan"));
 }
 

@@ -30,11 +30,14 @@ constexpr Form kForms[] = {
      "it is the same"},
     {"fuzz",
      " --seeds=N [--first_seed=K] [--jobs=J] [--time=60s] [--traces=DIR|-]\n"
-     "         [--report=FILE.html] [SHAPE]",
+     "         [--shard=I/N] [--json=FILE [--resume]] [--junit=FILE] "
+     "[--report=FILE.html] [SHAPE]",
      "many runs, and those that failed"},
     {"fuzz", " --guide=states|random --seeds=N [--traces=-]",
      "schedules of the model that `explore` explores, and the states\n"
      "they reach"},
+    {"merge", " FILE.json… [--json=FILE] [--junit=FILE] [--report=FILE.html]",
+     "joins the shards of a campaign, and names those that are missing"},
     {"hashes", " --seeds=N [--first_seed=K] [SHAPE]",
      "a line `SEED HASH` for each run"},
     {"mutants", " [--mutant=NAME] [--seeds=N] [--first_seed=K] [SHAPE]",

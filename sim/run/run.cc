@@ -46,7 +46,8 @@ RunResult RunWorld(const Plan& plan, Chooser* chooser,
           .violation = verdict.violation(),
           .faults = world.faults(),
           .excused = checkers.excused(),
-          .gave_up = verdict.gave_up()};
+          .gave_up = verdict.gave_up(),
+          .checked = CheckedProperties(plan)};
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/checkers/claims.h"
 #include "sim/choice/choice.h"
 #include "sim/observe/fault_counters.h"
 #include "sim/observe/observer.h"
@@ -30,6 +31,7 @@ struct RunResult {
   uint64_t excused = 0;
   // Whether a search for an order of all requests took too long and was given up.
   bool gave_up = false;
+  PropertySet checked = {};
 };
 
 // "held" or "violated:Totality".

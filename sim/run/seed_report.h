@@ -4,10 +4,13 @@
 #ifndef DISTDB_SIM_RUN_SEED_REPORT_H_
 #define DISTDB_SIM_RUN_SEED_REPORT_H_
 
+#include <array>
+#include <climits>
 #include <cstdint>
 #include <type_traits>
 
 #include "core/config.h"
+#include "sim/checkers/claims.h"
 #include "sim/observe/fault_counters.h"
 #include "sim/observe/verdict.h"
 
@@ -24,7 +27,12 @@ struct SeedReport {
   uint64_t excused = 0;  // As in RunResult.
   bool gave_up = false;  // The same.
   int trace_error = 0;   // The errno of its trace, where that was not written.
+  // Why it has no trace: a literal, so valid in the process that forked.
+  const char* untraced = nullptr;
+  PropertySet checked = {};
+  std::array<char, 128> cause = {};  // If it failed. Ends with a NUL.
 };
+static_assert(sizeof(SeedReport) <= PIPE_BUF);
 static_assert(std::is_trivially_copyable_v<SeedReport>);
 
 }  // namespace distdb::sim

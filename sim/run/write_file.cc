@@ -6,6 +6,8 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
@@ -22,6 +24,33 @@ absl::Status WriteFile(absl::string_view text, const std::string& path) {
   if (written) return absl::OkStatus();
   return absl::UnavailableError(
       absl::StrCat(path, ": cannot be written: ", std::strerror(errno)));
+}
+
+absl::Status ReplaceFile(absl::string_view text, const std::string& path) {
+  std::error_code error;
+  // A link or a device, such as /dev/stdout, must stay what it is.
+  const auto found = std::filesystem::symlink_status(path, error);
+  if (exists(found) && !is_regular_file(found)) return WriteFile(text, path);
+  const std::string next = path + ".tmp";
+  if (WriteFile(text, next).ok() &&
+      std::rename(next.c_str(), path.c_str()) == 0) {
+    return absl::OkStatus();
+  }
+  const std::string why = std::strerror(errno);
+  unlink(next.c_str());
+  return absl::UnavailableError(
+      absl::StrCat(path, ": cannot be written: ", why));
+}
+
+absl::StatusOr<std::string> ReadWholeFile(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  file.peek();  // A folder can be opened, but not read.
+  if (!file.is_open() || file.bad()) {
+    return absl::ErrnoToStatus(errno, absl::StrCat(path, ": cannot be read"));
+  }
+  std::ostringstream text;
+  text << file.rdbuf();
+  return text.str();
 }
 
 bool MayBeFile(const std::string& path) {

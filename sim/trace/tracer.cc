@@ -10,22 +10,33 @@
 
 namespace distdb::sim {
 
-std::unique_ptr<Tracer> MakeTracer(const Plan& plan, std::string run) {
+bool HasTraces(Mode mode) {
+  return mode == Mode::kRaft || RowOf(mode).is_specified;
+}
+
+const char* WhyUntraced(const Plan& plan) {
+  if (!HasTraces(plan.config.mode)) return "its mode has no traces";
   // What a full disk refused is asked for again, which no specification knows.
   const bool fills = std::any_of(
       plan.actions.begin(), plan.actions.end(), [](const Action& action) {
         return std::holds_alternative<FullDisk>(action.body);
       });
-  if (fills) return nullptr;
+  if (fills) return "a disk fills up";
   if (plan.config.mode == Mode::kRaft) {
-    if (!RaftTracer::CanTrace(plan)) return nullptr;
-    return std::make_unique<RaftTracer>(plan.nodes(), std::move(run));
+    return RaftTracer::CanTrace(plan) ? nullptr
+                                      : "a node starts without its disk";
   }
-  if (!RowOf(plan.config.mode).is_specified) return nullptr;
   // All nodes of the specification have one window, for good.
   const bool has_windows =
       plan.later.has_value() && plan.later->window != plan.config.window;
-  if (has_windows) return nullptr;
+  return has_windows ? "a node restarts with another window" : nullptr;
+}
+
+std::unique_ptr<Tracer> MakeTracer(const Plan& plan, std::string run) {
+  if (WhyUntraced(plan) != nullptr) return nullptr;
+  if (plan.config.mode == Mode::kRaft) {
+    return std::make_unique<RaftTracer>(plan.nodes(), std::move(run));
+  }
   return std::make_unique<TraceWriter>(plan, std::move(run));
 }
 

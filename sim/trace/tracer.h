@@ -18,6 +18,10 @@ class Tracer : public Observer {
   virtual std::string Text() const = 0;
 };
 
+bool HasTraces(Mode mode);
+// What the specification does not model of such a run, or null if it has a trace.
+const char* WhyUntraced(const Plan& plan);
+
 // `run` names the run in every `reset`. Null where runs of this plan have nothing
 // that can be traced.
 std::unique_ptr<Tracer> MakeTracer(const Plan& plan, std::string run);

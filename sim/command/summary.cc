@@ -1,0 +1,104 @@
+#include "sim/command/summary.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
+#include "sim/campaign/results_file.h"
+#include "sim/command/junit.h"
+#include "sim/command/program.h"
+#include "sim/command/report.h"
+#include "sim/observe/fault_counters.h"
+#include "sim/run/write_file.h"
+
+namespace distdb::sim {
+namespace {
+
+void PrintFaults(const Results& results, std::FILE* out) {
+  absl::FPrintF(out, "%-20s %14s %16s\n", "fault", "struck", "in % of seeds");
+  for (size_t i = 0; i < kFaultNames; ++i) {
+    const absl::string_view name = FaultNameText(static_cast<FaultName>(i));
+    const Results::Strikes strikes = results.StrikesOf(name);
+    absl::FPrintF(out, "%-20s %14d %16.1f\n", name, strikes.count,
+                  results.PercentOfSeeds(strikes.seeds));
+  }
+}
+
+void PrintCoverage(const Results& results, std::FILE* out) {
+  std::vector<std::string> modes;
+  modes.reserve(results.modes.size());
+  for (const auto& [mode, runs] : results.modes) {
+    modes.push_back(absl::StrCat(mode, " (", runs.seeds, ")"));
+  }
+  absl::FPrintF(out, "seeds per mode: %s\n", absl::StrJoin(modes, ", "));
+  absl::FPrintF(out, "not checked: %s\n",
+                absl::StrJoin(results.UncheckedProperties(), ", "));
+  const auto tell = [&](absl::string_view what, uint64_t seeds,
+                        absl::string_view why) {
+    absl::FPrintF(out, "%s: in %d seeds (%.2f%%) %s\n", what, seeds,
+                  results.PercentOfSeeds(seeds), why);
+  };
+  for (const auto& [why, seeds] : results.untraced) {
+    tell("no trace", seeds, why);
+  }
+  tell("excused", results.excused,
+       "a write was refused for good, as a member outside of the core tells no "
+       "watermark");
+  if (results.gave_up == 0) return;
+  tell("given up", results.gave_up,
+       "the search for an order of all requests took too long, so "
+       "Linearizability may be violated there");
+}
+
+}  // namespace
+
+void PrintFailure(const Results::Failure& failure, std::FILE* out) {
+  absl::FPrintF(out, "FAIL seed=%d property=%s replay: %s\n", failure.seed,
+                failure.property, CommandLine("replay " + failure.Flags()));
+}
+
+void PrintSummary(const Results& results, absl::string_view missing,
+                  std::FILE* out) {
+  PrintFaults(results, out);
+  PrintCoverage(results, out);
+  for (const auto& [name, cause] : results.CausesByFrequency()) {
+    absl::FPrintF(out, "cause of %d: %s\n  shortest: %s\n", cause.seeds, name,
+                  CommandLine("shrink " + cause.shortest.Flags()));
+  }
+  if (!missing.empty()) absl::FPrintF(out, "INCOMPLETE: %s\n", missing);
+  const Results::Runs& total = results.total;
+  absl::FPrintF(out, "seeds=%d failed=%d events=%d events_per_second=%d\n",
+                total.seeds, total.failed, total.events,
+                results.PerSecond(total.events));
+}
+
+absl::Status WriteResultFiles(const Results& results, absl::string_view missing,
+                              const Flags& flags) {
+  absl::Status status;
+  const auto write = [&](absl::string_view flag, const std::string& path,
+                         auto text) {
+    if (path.empty()) return;
+    const absl::Status written = ReplaceFile(text(), path);
+    if (written.ok()) return;
+    status.Update(
+        absl::UnavailableError(absl::StrCat(flag, ": ", written.message())));
+  };
+  write("--json", flags.json,
+        [&] { return ResultsJson(results, missing.empty()); });
+  write("--junit", flags.junit, [&] { return JunitXml(results, missing); });
+  write("--report", flags.report, [&] { return ReportPage(results, missing); });
+  return status;
+}
+
+int ExitCodeOf(const Results& results, absl::string_view missing) {
+  if (results.total.failed > 0) return 1;
+  return missing.empty() ? 0 : kExitIncomplete;
+}
+
+}  // namespace distdb::sim
