@@ -5,11 +5,14 @@
 #include <cinttypes>
 #include <cstdio>
 #include <ctime>
+#include <filesystem>
 #include <optional>
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
+#include "sim/choice/tape_text.h"
 #include "sim/command/answers.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/program.h"
@@ -22,6 +25,7 @@
 #include "sim/scenario/words.h"
 #include "sim/shrink/result.h"
 #include "sim/shrink/shrink.h"
+#include "sim/shrink/tape_shrinker.h"
 
 namespace distdb::sim {
 namespace {
@@ -169,6 +173,48 @@ std::string DrawLanes(const Scenario& scenario) {
   return lanes.Text();
 }
 
+// For a drawn run that no scenario reproduces. Returns the exit code.
+int ShrinkByTape(const Flags& flags, const Source& source) {
+  constexpr uint64_t kEventsMax = 10'000'000;
+  const std::clock_t start = std::clock();
+  std::fprintf(
+      stderr,
+      "sim: shrink: no scenario reproduces this run, so its tape is shrunk\n");
+  Answers answers;
+  if (const absl::Status loaded = answers.Load(flags); !loaded.ok()) {
+    return Refuse(loaded.message());
+  }
+  PlantMutant(flags.run.mutant);
+  Progress progress;
+  const ShrunkTape shrunk =
+      ShrinkTape(answers.NewDriver(flags.run).get(), flags.run, kEventsMax,
+                 [&](const ShrunkTape& best) {
+                   progress.Tell("tape", best.tape.size());
+                   return !IsInterrupted();
+                 });
+  progress.End();
+  const std::string path = flags.out.empty() ? "FILE.tape"
+                                             : std::filesystem::path(flags.out)
+                                                   .replace_extension(".tape")
+                                                   .string();
+  const std::string replay = CommandLine(
+      absl::StrCat("replay --tape=", path, PrintOptions(flags.run)));
+  const std::string text = absl::StrCat(CommentOf(source), "# ", replay, "\n",
+                                        WriteTape(shrunk.tape));
+  const absl::Status written =
+      flags.out.empty() ? absl::OkStatus() : WriteFile(text, path);
+  if (flags.out.empty() || !written.ok()) absl::PrintF("%s\n", text);
+  absl::PrintF(
+      "%s\nLeft are %d of %d decisions, and %d events.%s\nproperty=%s "
+      "events=%d decisive=%d runs=%d core_seconds=%.2f replay: %s\n",
+      shrunk.run.violation->what, shrunk.tape.size(), shrunk.decisions_before,
+      shrunk.run.events,
+      shrunk.is_minimal ? "" : " `shrink --tape` may remove more.",
+      PropertyName(shrunk.run.violation->property), source.run.events,
+      shrunk.tape.size(), shrunk.runs, CoreSecondsSince(start), replay);
+  return written.ok() ? 0 : Refuse(written.message());
+}
+
 }  // namespace
 
 int ShrinkCommand(const Flags& flags) {
@@ -198,6 +244,9 @@ int ShrinkCommand(const Flags& flags) {
   const absl::StatusOr<Shrunk> shrunk =
       ShrinkFailure(source.scenario, property, CommentOf(source), limits);
   progress.End();
+  if (!shrunk.ok() && flags.files.empty() && !IsInterrupted()) {
+    return ShrinkByTape(flags, source);
+  }
   if (!shrunk.ok()) {
     std::fprintf(stderr, "sim: shrink: %s\n",
                  std::string(shrunk.status().message()).c_str());

@@ -75,10 +75,11 @@ one() {
     while read -r flags; do
       # shellcheck disable=SC2086
       if last=$("$sim" shrink $flags --out="$dir/$mutant.textproto" \
-        2>/dev/null | tail -1); then
+        2>/dev/null | tail -1) && [[ $last != *--tape=* ]]; then
         echo "mutant=$mutant ${last%% replay:*} unlike=$unlike ${flags%% *}"
         return
       fi
+      rm -f "$dir/$mutant.tape"
       unlike=$((unlike + 1))
     done < <(failures "$mutant" "$property" "$first" "$count")
     first=$((first + count))
