@@ -34,13 +34,14 @@ bool Hunt(const MutantInfo& mutant, const Flags& flags) {
   const uint64_t seeds_max = flags.seeds.value_or(kSeedsDefault);
   const std::clock_t start = std::clock();
   uint64_t seeds = 0;
+  uint64_t seed = 0;
   bool found = false;
   // Its own seed comes first, if it is one of them, and then all in turn.
   const uint64_t own = mutant.seed - flags.first_seed;
   const bool has_own = mutant.seed >= flags.first_seed && own < seeds_max;
   for (uint64_t next = 0; !found && next < seeds_max && !IsInterrupted();) {
     const bool is_own = has_own && seeds == 0;
-    const uint64_t seed = flags.first_seed + (is_own ? own : next++);
+    seed = flags.first_seed + (is_own ? own : next++);
     found = RunSeedFor(property, seed, options).violation.has_value();
     ++seeds;
   }
@@ -51,6 +52,12 @@ bool Hunt(const MutantInfo& mutant, const Flags& flags) {
       std::string(mutant.name).c_str(), std::string(mutant.property).c_str(),
       seeds, seconds, found ? "yes" : "no");
   std::fflush(stdout);
+  if (found && has_own && seed != mutant.seed) {
+    std::fprintf(stderr,
+                 "sim: mutants: the seed of %s is stale; seed %" PRIu64
+                 " shows it\n",
+                 std::string(mutant.name).c_str(), seed);
+  }
   return found;
 }
 

@@ -5,7 +5,10 @@ sim=$1
 seeds_max=4000
 
 echo "== every mutant is found within $seeds_max seeds"
-"$sim" mutants --seeds=$seeds_max
+"$sim" mutants --seeds=$seeds_max 2>&1 | tee "$TEST_TMPDIR/found"
+
+echo "== each \`seed:\` of the tables shows its bug"
+if grep 'is stale' "$TEST_TMPDIR/found"; then exit 1; fi
 
 echo "== rare events change runs"
 differ=$(diff <("$sim" hashes --seeds=200) <("$sim" hashes --seeds=200 --rare_events=false) |

@@ -159,12 +159,13 @@ def function_at(source: list[str], begin: int) -> Function | None:
     """The function that begins in this line, if one does.
 
     It goes by the layout that clang-format gives: the first and the last line of a function are
-    not indented, and in front of its body no { has a space before it, except between parentheses.
+    indented alike, and in front of its body no { has a space before it, except between parentheses.
     """
     depth = 0
+    indent = "  " * ((len(source[begin]) - len(source[begin].lstrip())) // 2)
     for opens in range(begin, len(source)):
         line = source[opens]
-        if not re.match(r"\s" if opens > begin else r"[^\s#}/]", line):
+        if not re.match(indent + (r"\s" if opens > begin else r"[^\s#{}/]"), line):
             return None
         for column, letter in enumerate(line):
             depth += {"(": 1, ")": -1}.get(letter, 0)
@@ -173,7 +174,12 @@ def function_at(source: list[str], begin: int) -> Function | None:
             if depth == 0 and line[:column].endswith(" ") and letter == "{":
                 if "(" not in "".join(source[begin : opens + 1]):
                     return None  # a namespace or a class
-                end = opens if line.endswith("}") else source.index("}", opens)
+                if line.endswith("}"):
+                    return Function(begin, opens + 1, opens, column + 1)
+                end = next((i for i in range(opens, len(source))
+                            if source[i].startswith(indent + "}")), None)
+                if end is None or source[end] != indent + "}":
+                    return None  # an initializer
                 return Function(begin, end + 1, opens, column + 1)
     return None
 
@@ -211,7 +217,7 @@ def with_edits(edits: list[Edit], function: Function, lines: list[Line]) -> list
         at = edit.end
         last = (edit.begin, edit.end)
     edited += lines[at : function.end]
-    changed = function_at([line.text for line in edited], 0)
+    changed = function_at([line.text for line in edited] or [""], 0)
     if changed and changed.end == len(edited):
         signature, body = halves(edited, changed)
         if signature == halves(lines, function)[0]:

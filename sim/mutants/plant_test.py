@@ -25,6 +25,14 @@ void Sum::Add(int number) {
   ++count_;
 }
 
+class Local {
+ public:
+  int Short() const { return one_; }
+  int Long(int a,
+           int b) const {
+    return a + b;
+  }
+};
 }  // namespace distdb
 """
 
@@ -82,6 +90,15 @@ class PlantTest(unittest.TestCase):
         self.assertEqual(refused, "")
         self.assertIn(" return 0; \n", copy)
         self.assertIn("  ++sum_;\n", copy)
+
+    def test_methods_that_are_defined_inside_a_class(self) -> None:
+        copy, refused = self.plant(
+            table("-  int Short() const { return one_; }\n+  int Short() const { return 2; }\n"),
+            table("-    return a + b;\n+    return a - b;\n", name="subtracts"),
+        )
+        self.assertEqual(refused, "")
+        self.assertRegex(copy, r"(?s)Short.*planted_bug.*return 2;.*return one_;"
+                               r".*Long.*planted_bug.*a - b;.*a \+ b;")
 
     def test_what_does_not_fit_is_refused_in_one_line(self) -> None:
         for places, why in (
