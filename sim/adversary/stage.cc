@@ -25,6 +25,10 @@ Stage::Stage(const Plan* plan, Chooser* chooser, const Digester* digester,
       liars_(plan->liars),
       victims_(plan->Honest()) {
   if (const auto twin = plan->Twin()) liars_.Erase(*twin);
+  if (plan->tampers && plan->liars_improvise) {
+    tamperer_ = std::make_unique<Tamperer>(plan, chooser, digester, faults);
+    digester_ = tamperer_->digester();
+  }
 }
 
 Digest Stage::MadeUpDigest(const InstanceId& id, uint64_t number) const {
@@ -63,10 +67,14 @@ void Stage::Say(const About& about, NodeId liar, NodeId to,
 void Stage::SayAfter(Duration after, NodeId liar, NodeId to,
                      const Message& message) {
   Remember(message);
-  said_.push_back({.liar = liar, .to = to, .after = after, .message = message});
+  if (tamperer_ == nullptr) return said_.push_back({liar, to, after, message});
+  for (const Message& sent : tamperer_->Apply(liar, to, message)) {
+    said_.push_back({liar, to, after, sent});
+  }
 }
 
 void Stage::Remember(const Message& message) {
+  if (tamperer_ != nullptr) tamperer_->Remember(message);
   if (Hardness(AdversaryName::kReplay) == 0) return;
   if (old_.size() < kHistoryMax) return old_.push_back(message);
   if (recent_.size() < kHistoryMax) return recent_.push_back(message);

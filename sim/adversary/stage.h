@@ -5,6 +5,7 @@
 #define DISTDB_SIM_ADVERSARY_STAGE_H_
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "core/digest.h"
@@ -12,6 +13,7 @@
 #include "core/node_set.h"
 #include "core/payload.h"
 #include "core/types.h"
+#include "sim/adversary/tamperer.h"
 #include "sim/choice/choice.h"
 #include "sim/choice/fingerprint_table.h"
 #include "sim/observe/fault_counters.h"
@@ -104,6 +106,7 @@ class Stage {
   std::vector<Message> recent_;  // A ring.
   size_t next_recent_ = 0;
   FingerprintTable occurrences_;
+  std::unique_ptr<Tamperer> tamperer_;  // With Plan::tampers.
 };
 
 }  // namespace distdb::sim

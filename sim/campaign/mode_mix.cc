@@ -30,6 +30,7 @@ ModeMix::ModeMix(const RunOptions& options) {
         variant.etcd = etcd;
         variants_.insert(variants_.end(), etcd ? 1 : kWeightWithoutEtcd,
                          variant);
+        if (row.survives_liars && !etcd) variants_.back().tamper = true;
       }
     }
   }

@@ -1,5 +1,5 @@
 // ModeMix: what `fuzz --mode=all` runs. It gives each seed a mode, with or
-// without reconfiguration and the etcd service.
+// without reconfiguration, the etcd service and tampering.
 
 #ifndef DISTDB_SIM_CAMPAIGN_MODE_MIX_H_
 #define DISTDB_SIM_CAMPAIGN_MODE_MIX_H_

@@ -168,6 +168,9 @@ enum class Decision : uint16_t {
   kTrick = 252,
   kTrickVictim = 253,
   kTrickWay = 254,
+  kTamperLength = 255,
+  kTamperRule = 256,
+  kTamperWithTricks = 257,
 
   // Whom the liveness phase leaves out, once per run.
   kLeftOutCount = 260,

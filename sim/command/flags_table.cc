@@ -110,7 +110,7 @@ constexpr FlagRow<Flags> kFlags[] = {
     // `sim help` puts the names of all modes in place of MODES.
     {"mode", "MODES",
      "how the nodes replicate; or for fuzz `all`: every mode, with and\n"
-     "without --changes and --etcd",
+     "without --changes, --etcd and --tamper",
      &ParseMode, kShape, &PrintMode},
     {"nodes", "n", "from 1 to 64",
      &Fill<Number<1, kNodesMax>, &Flags::run, &RunOptions::nodes>, kShape,
@@ -131,6 +131,9 @@ constexpr FlagRow<Flags> kFlags[] = {
     {"etcd", "", "also the etcd service and its clients, in those modes",
      &Fill<Switch, &Flags::run, &RunOptions::etcd>, kShape,
      &Print<&Flags::run, &RunOptions::etcd>},
+    {"tamper", "", "f Byzantine nodes change, withhold and replay any message",
+     &Fill<Switch, &Flags::run, &RunOptions::tamper>, kShape,
+     &Print<&Flags::run, &RunOptions::tamper>},
     {"wire", "", "all messages through the wire codec",
      &Fill<Switch, &Flags::run, &RunOptions::wire>, kShape,
      &Print<&Flags::run, &RunOptions::wire>},

@@ -42,3 +42,9 @@ echo "== a voter that waits for f + 1 equal checkpoints keeps its vote"
 for seed in 1167 2113 3759; do
   "$sim" replay --mode=ordered --etcd --seed=$seed | tail -1
 done
+
+echo "== tampering breaks nothing, unless a check inside a signed proof is missing"
+tamper=(fuzz --mode=ordered --nodes=4 --tamper --first_seed=801 --seeds=100)
+"$sim" "${tamper[@]}" | tail -n 1
+found=$("$sim" "${tamper[@]}" --mutant=ordered_statement_unbound) || true
+[[ $found == *property=NoFalseConviction* ]]

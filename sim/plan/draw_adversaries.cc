@@ -29,6 +29,11 @@ constexpr uint64_t kEighths[kAdversaries] = {
 void DrawAdversaries(Drawer& draw) {
   draw.plan.adversaries = AdversarySet();
   if (draw.plan.liars.empty()) return;
+  if (draw.plan.tampers && draw.Choose(Decision::kTamperWithTricks, 2) == 0) {
+    // Twins follow any protocol, and so provide the messages to tamper with.
+    draw.plan.adversaries.Set(AdversaryName::kTwins, 1);
+    return;
+  }
   for (size_t i = 0; i < kAdversaries; ++i) {
     const uint64_t answer = draw.Choose(Decision::kAdversary, 24, i);
     if (answer < 3 * (8 - kEighths[i])) continue;

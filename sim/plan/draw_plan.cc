@@ -50,6 +50,7 @@ class PlanDrawer : private Drawer {
     DrawRequests(*this, options_);
     DrawLaterLimits(*this);
     DrawLies();
+    plan.tampers = options_.tamper;
     DrawAdversaries(*this);
     return std::move(plan);
   }
@@ -124,6 +125,7 @@ class PlanDrawer : private Drawer {
     const int budget = FaultBudget(plan.config);
     const auto choices = static_cast<uint64_t>(budget + 1);
     auto liars = static_cast<int>(Choose(Decision::kLiarCount, choices));
+    if (options_.tamper) liars = budget;
     if (!mode.survives_liars) liars = 0;
     liars = LiarsOf(options_, budget).value_or(liars);
     int rest = std::max(budget - liars, 0);

@@ -95,6 +95,8 @@ struct Plan {
   // How a liar plays what is not scripted; false: it says only what it is told
   // to (Say), and is silent otherwise.
   bool liars_improvise = false;
+  // What they improvise passes through adversary/tamperer.h.
+  bool tampers = false;
   // What they do where they improvise.
   AdversarySet adversaries = AdversarySet::Schemers();
 

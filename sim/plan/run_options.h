@@ -52,6 +52,8 @@ struct RunOptions {
   bool changes = false;
   // The etcd service and its clients run, too, on the timers of a real node.
   bool etcd = false;
+  // Byzantine nodes, by default f of them, also tamper with their messages.
+  bool tamper = false;
 };
 
 // How many liars the options give a cluster that survives `f`; nothing: drawn.

@@ -6,11 +6,11 @@
 #include <cstdint>
 #include <memory>
 
-#include "core/digest_signer.h"
 #include "core/held_back.h"
 #include "core/node_set.h"
 #include "core/owed_tick.h"
 #include "core/replica.h"
+#include "sim/adversary/signatures.h"
 #include "sim/world/disk.h"
 #include "sim/world/message_slab.h"
 #include "sim/world/node_clock.h"
@@ -27,7 +27,7 @@ struct HeldMessage {
 struct Host {
   NodeClock clock;
   std::unique_ptr<DrawnRareEvents> rare_events;
-  DigestSigner signer;
+  NodeSigner signer;
   // Null while the node is down, and for liars.
   std::unique_ptr<Replica> replica = nullptr;
   bool died = false;  // For good.

@@ -10,7 +10,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/digest_signer.h"
 #include "core/modes.h"
 #include "core/node_set.h"
 #include "sim/checkers/claims.h"
@@ -34,7 +33,7 @@ NodeId SignerOf(absl::string_view key) {
 }  // namespace
 
 Signature Machines::Host::Sign(absl::string_view text) const {
-  return DigestSigner(digester, SignerOf(key)).Sign(text);
+  return signatures->Sign(SignerOf(key), text);
 }
 
 bool Machines::Host::Verify(NodeId node, absl::string_view text,
@@ -48,7 +47,7 @@ bool Machines::Host::Verify(NodeId node, absl::string_view text,
 
 bool Machines::Host::VerifyBy(absl::string_view by, absl::string_view text,
                               const Signature& signature) const {
-  return DigestSigner(digester, SignerOf(by)).Sign(text) == signature;
+  return signatures->Verify(SignerOf(by), text, signature);
 }
 
 Machines::Machines(RunState* run) : run_(*run) {
@@ -60,7 +59,7 @@ Machines::Machines(RunState* run) : run_(*run) {
   }
   hosts_.resize(2 * static_cast<size_t>(run_.plan.nodes()));
   for (Host& host : hosts_) {
-    host.digester = run_.digester;
+    host.signatures = &run_.signatures;
     host.saved = latest_;
   }
   for (const NodeId node : NodeSet::FirstN(run_.plan.nodes())) {

@@ -91,7 +91,7 @@ class Machines {
     bool VerifyBy(absl::string_view by, absl::string_view text,
                   const Signature& signature) const override;
 
-    const Digester* digester = nullptr;
+    Signatures* signatures = nullptr;
     std::string key;
     // These files outlive the loss of the log (core/membership/roster.h).
     membership::Roster members_file;

@@ -35,7 +35,7 @@ Nodes::Nodes(const Surroundings& around)
                                          plan.turn_time[i]),
                       .rare_events = std::make_unique<DrawnRareEvents>(
                           node, &plan, run_.chooser, &run_.faults),
-                      .signer = DigestSigner(run_.digester, node)});
+                      .signer = NodeSigner(&run_.signatures, node)});
     if (plan.disk.bytes && !plan.liars.Contains(node)) {
       const auto draw = [&](uint64_t n, uint64_t occurrence) {
         return run_.chooser->Choose({.decision = Decision::kDiskBytes,

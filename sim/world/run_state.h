@@ -11,6 +11,7 @@
 
 #include "core/digest.h"
 #include "core/types.h"
+#include "sim/adversary/signatures.h"
 #include "sim/choice/choice.h"
 #include "sim/choice/fingerprint_table.h"
 #include "sim/observe/digest_names.h"
@@ -52,6 +53,7 @@ struct RunState {
   Verdict* const verdict;
   const StandInDigester stand_in;
   const Digester* const digester;  // The plan's, or else the stand-in.
+  Signatures signatures{digester};
   DigestNames names;
   FaultCounters faults;
   FingerprintTable occurrences;
