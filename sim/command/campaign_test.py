@@ -52,7 +52,7 @@ class CampaignTest(unittest.TestCase):
         self.assertEqual(list(load('r')['modes']), ['bracha', 'broadcast', 'ordered', 'raft'])
 
     def test_a_failure_among_all_modes_replays(self):
-        ran = sim('fuzz', '--mode=all', '--seeds=40', '--mutant=membership_exits_while_joining')
+        ran = sim('fuzz', '--mode=all', '--seeds=40', '--mutant=keyed_by_id')
         broken, command = re.search(r'FAIL .*property=(\w+) .* (replay --.*)', ran.stdout).groups()
         self.assertIn(f'result=violated:{broken}', sim(*command.split()).stdout)
 

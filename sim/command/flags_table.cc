@@ -73,7 +73,7 @@ constexpr FlagRow<Flags> kFlags[] = {
      &Fill<Path, &Flags::junit>, kResults},
     {"resume", "", "continue from the file of --json, if it exists",
      &Fill<Switch, &Flags::resume>, kFuzz},
-    {"shard", "I/N|auto/N|auto",
+    {"shard", "I/N",
      "every Nth seed; I counts from 0, and replaces {shard} in the\n"
      "names of result files. auto/N: in a Kubernetes indexed Job;\n"
      "auto: in a Bazel test",

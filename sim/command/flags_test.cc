@@ -247,7 +247,7 @@ TEST(FlagsTest, HelpIsAFlagToo) {
 }
 
 TEST(FlagsTest, BadUsageNamesTheFlagAndTheMend) {
-  EXPECT_THAT(ErrorOf({}), HasSubstr("replay, fuzz, hashes"));
+  EXPECT_THAT(ErrorOf({}), HasSubstr("replay, fuzz, merge, hashes"));
   EXPECT_THAT(ErrorOf({"fuz"}), HasSubstr("fuz: give one of"));
   EXPECT_THAT(ErrorOf({"fuzz"}), HasSubstr("--seeds=10000"));
   EXPECT_THAT(ErrorOf({"hashes"}), HasSubstr("--seeds=1000"));
