@@ -20,6 +20,7 @@ ModeMix::ModeMix(const RunOptions& options) {
     };
     RunOptions variant = options;
     variant.mode = row.mode;
+    variant.tamper = options.tamper && row.survives_liars;
     for (const bool changes : {false, true}) {
       for (const bool etcd : {false, true}) {
         if (!fits(changes, options.changes, Property::kChangesEnd) ||

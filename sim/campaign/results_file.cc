@@ -111,7 +111,7 @@ class FieldReader {
   const char* bad_field_ = nullptr;
 };
 
-bool ShardsAddUp(const Results& results) {
+bool AddsUp(const Results& results) {
   const Campaign& campaign = results.campaign;
   uint64_t seeds = 0;
   for (const auto& [index, progress] : results.shards) {
@@ -123,8 +123,10 @@ bool ShardsAddUp(const Results& results) {
     }
     seeds += progress.seeds();
   }
-  return !results.shards.empty() && campaign.shards <= Shard::kCountMax &&
-         seeds == results.total.seeds;
+  uint64_t failed = 0;
+  for (const auto& [name, runs] : results.properties) failed += runs.failed;
+  return !results.shards.empty() && failed == results.total.failed &&
+         campaign.shards <= Shard::kCountMax && seeds == results.total.seeds;
 }
 
 }  // namespace
@@ -161,7 +163,7 @@ absl::StatusOr<Results> ParseResults(absl::string_view json) {
     return refuse(
         absl::StrCat("`", field.bad_field(), "` is missing or damaged"));
   }
-  if (!ShardsAddUp(results)) return refuse("its shards do not add up");
+  if (!AddsUp(results)) return refuse("its counts do not add up");
   return results;
 }
 

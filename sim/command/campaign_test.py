@@ -98,11 +98,20 @@ class CampaignTest(unittest.TestCase):
         before = load('r')
         self.refused('its campaign is', *command, '--mode=raft')
         self.refused('another shard', *command, '--shard=1/2')
-        self.refused('shard 0 is in an earlier file', 'merge', 'r', 'r')
+        self.refused('shard 0 is in an earlier file', 'merge', 'r', 'r', '--junit=x', '--json=r')
+        self.assertIn('earlier file', ElementTree.parse('x').find('.//error').get('message'))
+        self.refused('overwrite', 'merge', 'r', '--junit=./r')
+        self.refused('overwrite', *command, '--report=r')
+        Path('e').write_text(json.dumps(before | {'total': before['total'] | {'failed': 1}}))
+        self.refused('do not add up', 'merge', 'e')
         self.assertEqual(load('r'), before)
         before['campaign']['build'] = 'other'
         Path('r').write_text(json.dumps(before, indent=1), encoding='utf-16')
         self.refused('its build is `other`', *command)
+
+    def test_a_time_limit_names_what_it_cut_off(self):
+        sim('fuzz', '--mode=broadcast', '--seeds=1000000', '--time=2s', '--json=r')
+        self.assertRegex(sim('merge', 'r').stdout, r'time is up after \d+ of 1000000 seeds')
 
     def test_runs_without_a_trace_are_counted(self):
         self.refused('only the modes', 'fuzz', '--seeds=1', '--mode=ordered', '--traces=t')

@@ -1,5 +1,8 @@
 #include "sim/command/check_flags.h"
 
+#include <filesystem>
+#include <set>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/modes.h"
@@ -17,6 +20,7 @@ struct FlagRule {
 };
 
 bool HasOneRun(const Flags& flags);
+bool OverwritesResults(const Flags& flags);
 bool ShapesRuns(const Flags& flags);
 bool ShapesBeyondModel(const Flags& flags);
 bool EndsBeforeItBegins(const Focus& focus);
@@ -116,6 +120,15 @@ constexpr FlagRule kRules[] = {
      },
      "--traces: only the modes bracha and raft have traces for TLC; give one "
      "of them as --mode"},
+    {&OverwritesResults,
+     "--json, --junit, --report: one would overwrite other results; give each "
+     "a file of its own"},
+    {[](const Flags& flags) {
+       return flags.run.tamper && flags.run.mode &&
+              !RowOf(*flags.run.mode).survives_liars && !LiarsOf(flags.run, 0);
+     },
+     "--tamper: this mode has no Byzantine nodes; give --mode=ordered, "
+     "--mode=bracha or --liars=N"},
     {[](const Flags& flags) { return flags.resume && flags.json.empty(); },
      "--resume: it continues from the results in a file; give --json=FILE"},
     {[](const Flags& flags) {
@@ -125,6 +138,20 @@ constexpr FlagRule kRules[] = {
     {[](const Flags& flags) { return EndsBeforeItBegins(flags.views.focus); },
      "replay: --to lies before --from; give one that does not"},
 };
+
+// `merge a.json b.json --json=a.json` loses nothing.
+bool OverwritesResults(const Flags& flags) {
+  const auto resolve = [](const std::string& path) {
+    std::error_code error;
+    return std::filesystem::absolute(path, error).lexically_normal();
+  };
+  std::set<std::filesystem::path> taken = {resolve(flags.json)};
+  for (const std::string& file : flags.files) taken.insert(resolve(file));
+  for (const std::string& file : {flags.junit, flags.report}) {
+    if (!file.empty() && !taken.insert(resolve(file)).second) return true;
+  }
+  return false;
+}
 
 bool HasOneRun(const Flags& flags) {
   return int{flags.seed.has_value()} + int{!flags.files.empty()} +

@@ -321,7 +321,7 @@ absl::StatusOr<int> RunShard(Flags flags) {
     absl::StrReplaceAll({{"{shard}", absl::StrCat(flags.shard.index)}}, path);
   }
   absl::StatusOr<Results> results = InitialResults(flags);
-  if (!results.ok()) return results.status();
+  if (!results.ok()) return RefuseCampaign(results.status().message(), flags);
   return ShardRunner(flags, *std::move(results)).Run();
 }
 

@@ -30,23 +30,23 @@ absl::StatusOr<Results> ReadShards(const std::vector<std::string>& paths) {
   return merged;
 }
 
-int RefuseMerge(const absl::Status& status) {
-  absl::FPrintF(stderr, "sim: merge: %s\n", status.message());
-  return 2;
-}
-
 }  // namespace
 
 int MergeShards(const Flags& flags) {
   const absl::StatusOr<Results> results = ReadShards(flags.files);
-  if (!results.ok()) return RefuseMerge(results.status());
+  if (!results.ok()) {
+    return RefuseCampaign(absl::StrCat("merge: ", results.status().message()),
+                          flags);
+  }
   const std::string missing = results->Missing(/*needs_all_shards=*/true);
   for (const auto& [seed, failure] : results->failures) {
     PrintFailure(failure, stdout);
   }
   PrintSummary(*results, missing, stdout);
   const absl::Status written = WriteResultFiles(*results, missing, flags);
-  return written.ok() ? ExitCodeOf(*results, missing) : RefuseMerge(written);
+  if (written.ok()) return ExitCodeOf(*results, missing);
+  absl::FPrintF(stderr, "sim: merge: %s\n", written.message());
+  return 2;
 }
 
 }  // namespace distdb::sim

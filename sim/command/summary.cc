@@ -30,6 +30,22 @@ void PrintFaults(const Results& results, std::FILE* out) {
   }
 }
 
+// The first seed without a result may be one that hangs.
+void PrintTimeLimits(const Results& results, std::FILE* out) {
+  const Campaign& campaign = results.campaign;
+  for (const auto& [index, progress] : results.shards) {
+    const uint64_t share =
+        Shard{index, campaign.shards}.ShareOf(campaign.seeds);
+    if (!progress.complete || progress.seeds() == share) continue;
+    absl::FPrintF(
+        out,
+        "time is up%s after %d%s seeds; the first without a result is %d\n",
+        campaign.shards == 1 ? "" : absl::StrCat(" in shard ", index),
+        progress.seeds(), share == 0 ? "" : absl::StrCat(" of ", share),
+        campaign.first_seed + index + progress.next * campaign.shards);
+  }
+}
+
 void PrintCoverage(const Results& results, std::FILE* out) {
   std::vector<std::string> modes;
   modes.reserve(results.modes.size());
@@ -67,6 +83,7 @@ void PrintSummary(const Results& results, absl::string_view missing,
                   std::FILE* out) {
   PrintFaults(results, out);
   PrintCoverage(results, out);
+  PrintTimeLimits(results, out);
   for (const auto& [name, cause] : results.CausesByFrequency()) {
     absl::FPrintF(out, "cause of %d: %s\n  shortest: %s\n", cause.seeds, name,
                   CommandLine("shrink " + cause.shortest.Flags()));
@@ -94,6 +111,13 @@ absl::Status WriteResultFiles(const Results& results, absl::string_view missing,
   write("--junit", flags.junit, [&] { return JunitXml(results, missing); });
   write("--report", flags.report, [&] { return ReportPage(results, missing); });
   return status;
+}
+
+int RefuseCampaign(absl::string_view why, Flags flags) {
+  absl::FPrintF(stderr, "sim: %s\n", why);
+  flags.json.clear();  // It may hold hours of work.
+  WriteResultFiles(Results(), why, flags).IgnoreError();
+  return 2;
 }
 
 int ExitCodeOf(const Results& results, absl::string_view missing) {

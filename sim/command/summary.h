@@ -22,6 +22,10 @@ void PrintSummary(const Results& results, absl::string_view missing,
 absl::Status WriteResultFiles(const Results& results, absl::string_view missing,
                               const Flags& flags);
 
+// Says why the command cannot begin, also in --junit and --report, where the pass
+// of an earlier campaign must not stay. Returns the exit code.
+int RefuseCampaign(absl::string_view why, Flags flags);
+
 int ExitCodeOf(const Results& results, absl::string_view missing);
 
 }  // namespace distdb::sim
