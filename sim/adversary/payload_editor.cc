@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/signer.h"
+#include "sim/choice/about.h"
 
 namespace distdb::sim {
 namespace {
