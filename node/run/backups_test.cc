@@ -1,0 +1,34 @@
+#include "node/run/backups.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "node/run/component_test_util.h"
+
+namespace distdb {
+namespace {
+
+using BackupsTest = NodeComponentTest;
+
+TEST_F(BackupsTest, AFifthOneEndsTheOneThatWasReadLongestAgo) {
+  Load();
+  for (int i = 0; i < 16; ++i) {
+    ASSERT_TRUE(Put(absl::StrCat(i), std::string(250'000, 'v')).ok());
+  }
+  for (uint64_t session = 1; session <= 5; ++session) {
+    const BackupPage page =
+        backups_.NextPage(0, /*with_history=*/false).value();
+    EXPECT_EQ(page.session, session);
+    ASSERT_FALSE(page.last);
+  }
+  EXPECT_TRUE(absl::IsNotFound(backups_.NextPage(1, false).status()));
+  while (!backups_.NextPage(2, false).value().last) continue;
+  EXPECT_TRUE(absl::IsNotFound(backups_.NextPage(2, false).status()));
+}
+
+}  // namespace
+}  // namespace distdb

@@ -1,0 +1,29 @@
+#include "node/run/http_port.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "net/socket.h"
+#include "node/run/component_test_util.h"
+
+namespace distdb {
+namespace {
+
+using HttpPortTest = NodeComponentTest;
+
+TEST_F(HttpPortTest, NamesTheSettingOfATakenPortAndOpensAFreeOne) {
+  UniqueFd taken = Listen({"127.0.0.1", 0}).value();
+  const std::string address = ToString(LocalEndpoint(taken).value());
+  parts_.options.config.set_http_address(address);
+  HttpPort port(&parts_, &backend_, members_, reporter_, *redis_);
+  EXPECT_THAT(port.Open().ToString(), ::testing::HasSubstr("http_address: "));
+  taken = UniqueFd();
+  ASSERT_TRUE(port.Open().ok());
+  EXPECT_EQ(port.url(), "http://" + address);
+  EXPECT_TRUE(port.IsIdle());
+}
+
+}  // namespace
+}  // namespace distdb

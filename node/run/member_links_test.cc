@@ -1,0 +1,23 @@
+#include "node/run/member_links.h"
+
+#include <gtest/gtest.h>
+
+#include "absl/status/status.h"
+#include "node/run/component_test_util.h"
+
+namespace distdb {
+namespace {
+
+using MemberLinksTest = NodeComponentTest;
+
+TEST_F(MemberLinksTest, WithoutKeysNobodyChangesOrEndsTheNode) {
+  EXPECT_TRUE(absl::IsUnavailable(members_.HandleCommand({}).status()));
+  Load();
+  EXPECT_TRUE(
+      absl::IsUnimplemented(members_.HandleCommand({"remove", "1"}).status()));
+  members_.HandleRejection(NodeId(1));
+  EXPECT_TRUE(members_.status().ok());
+}
+
+}  // namespace
+}  // namespace distdb
