@@ -198,8 +198,9 @@ absl::Status CheckReserve(const MembersView& view, const Members& next) {
 Members NamedMembers(const MembersView& view) {
   Members named = view.applied;
   if (named.number > 0) return named;
-  for (const NodeId node : named.All()) {
-    named.machines[node] = view.tracker.initial_roster().at(node).machine;
+  // A joining machine's files may lack founders that have gone since.
+  for (const auto& [node, entry] : view.tracker.initial_roster()) {
+    if (named.All().Contains(node)) named.machines[node] = entry.machine;
   }
   return named;
 }

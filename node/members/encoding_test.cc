@@ -265,7 +265,7 @@ TEST_F(MembershipTest, AnUpgradeWaitsForAllMembersUnlessTheOperatorInsists) {
   };
   view.know_latest_format = NodeSet::FirstN(3);
   EXPECT_THAT(refusal("YES"), HasSubstr("node 4 runs a release without"));
-  config_.set_mode(ORDERED);
+  view.mode = Mode::kOrdered;
   EXPECT_THAT(refusal(""), HasSubstr("node 4 runs a release without"));
   EXPECT_EQ(refusal("YES"), "") << "a Byzantine member has no veto";
   view.up = NodeSet::FirstN(3);
