@@ -139,7 +139,7 @@ class Simpler {
         Try([&](Scenario& s) {
           for (Mutation& mutation :
                std::get<Write>(AskAt(s, i)->command).mutations) {
-            mutation.key = "x";
+            mutation.key = std::string("x");
             mutation.expiry = Expiry();
             if (mutation.kind == MutationKind::kPut) {
               mutation.value = absl::StrCat(number);
