@@ -454,7 +454,7 @@ int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
   const absl::Status status =
       Run(client, listing.cluster_id, Verb::kRemove, id);
   if (!status.ok()) return ExitCode(status);
-  AwaitEnd(client, listing.members.at(id));
+  if (listing.members.contains(id)) AwaitEnd(client, listing.members.at(id));
   std::fprintf(stderr, "Node %u has gone.\n", id);
   if (!dir.empty()) {
     // Its machine may never have come.

@@ -44,7 +44,8 @@ class CampaignTest(unittest.TestCase):
         self.assertIn(why, ran.stderr)
 
     def test_a_report_says_what_was_not_checked(self) -> None:
-        for flags, unchecked in (([], 'ElectionSafety'), (['--mode=raft'], 'ChangesEnd'),
+        for flags, unchecked in ((['--jobs=1'], 'ElectionSafety'),
+                                 (['--mode=raft'], 'ChangesEnd'),
                                  (['--mode=ordered', '--changes'], 'EtcdWatches')):
             ran = sim('fuzz', '--seeds=3', '--json=r', '--junit=x', *flags)
             self.assertRegex(ran.stdout, f'\nnot checked: .*{unchecked}')
