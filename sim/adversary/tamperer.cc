@@ -21,6 +21,10 @@ constexpr uint64_t kRuleLengths[] = {~uint64_t{0}, 32, 4, 1};
 constexpr uint64_t kKindsPerRule = 4;
 constexpr uint64_t kRuleSeeds = uint64_t{1} << 32;
 constexpr size_t kRememberedMax = 256;
+// A lie may provoke an answer that provokes two more lies. So that such a storm
+// dies down, only one in kThinning messages is changed after the first kBurst.
+constexpr uint64_t kBurst = 256;
+constexpr uint64_t kThinning = 16;
 
 std::vector<NodeId> KeysOfLiars(const Plan& plan) {
   std::vector<NodeId> keys;
@@ -87,6 +91,8 @@ std::vector<Message> Tamperer::Apply(NodeId from, NodeId to,
     faults_.Count(FaultName::kWithholding);
     return {};
   }
+  const uint64_t sent = sent_.at({from, to, message.kind});
+  if (sent > kBurst && sent % kThinning != 0) return {message};
   const std::vector<Message>& history = history_[message.kind];
   const Message& earlier = history[dice.Recent(history.size())];
   const uint64_t company = dice.Roll(4);

@@ -7,7 +7,8 @@
 // or its payload (payload_editor.h). The true message may be sent as well.
 //
 // A rule lasts for one message, for many, or for the whole run with all its views.
-// The adversary stays active after the other faults have healed.
+// The adversary stays active after the other faults have healed, but changes
+// fewer messages of a kind once it has sent hundreds of them.
 
 #ifndef DISTDB_SIM_ADVERSARY_TAMPERER_H_
 #define DISTDB_SIM_ADVERSARY_TAMPERER_H_

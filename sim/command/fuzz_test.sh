@@ -20,6 +20,9 @@ for seed in 1085 7000487 7009554 7077295 7078527; do
   "$sim" replay --mode=broadcast --seed=$seed | tail -n 1 | grep -q 'result=held$'
 done
 
+echo "== tampering does not drown a run in the answers to its own lies"
+"$sim" replay --mode=bracha --tamper --seed=6114 | tail -n 1 | grep -q 'result=held$'
+
 echo "== the line of a failure replays it"
 line=$(grep -m1 '^FAIL' "$scratch/1")
 [[ $line =~ property=([A-Za-z]+)\ .*\ --\ (replay .*)$ ]]
