@@ -241,7 +241,11 @@ TEST(SwarmTest, EveryFaultStrikesInATwentiethOfTheSeedsAndMostDeliver) {
   }
   for (size_t i = 0; i < kFaultNames; ++i) {
     const auto fault = static_cast<FaultName>(i);
-    if (NeedsLeader(fault) || fault >= FaultName::kMembersChange) continue;
+    if (NeedsLeader(fault) || fault == FaultName::kMembersChange ||
+        fault == FaultName::kOldMachine ||
+        fault == FaultName::kInterruptedCommand) {
+      continue;
+    }
     // Mostly what is kept for who is away makes room before a write is refused.
     // And a flipped bit needs scrubs, and that few others fail.
     const uint64_t often = fault == FaultName::kFullShare    ? 1'000
