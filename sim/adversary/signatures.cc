@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/little_endian.h"
 
 namespace distdb::sim {
 namespace {
@@ -17,19 +18,15 @@ constexpr size_t kNonceAt = sizeof(Digest::bytes);
 Signature Signatures::Defer(NodeId signer, uint64_t nonce) const {
   nonce |= 1;
   Signature signature = Sign(signer, absl::StrCat("deferred ", nonce));
-  for (size_t i = 0; i < sizeof(nonce); ++i) {
-    signature.bytes[kNonceAt + i] = static_cast<uint8_t>(nonce >> 8 * i);
-  }
+  StoreLittleEndian(nonce, reinterpret_cast<char*>(&signature.bytes[kNonceAt]));
   return signature;
 }
 
 bool Signatures::Verify(NodeId signer, absl::string_view text,
                         const Signature& signature) {
   if (signature.bytes[kNonceAt] == 0) return Sign(signer, text) == signature;
-  uint64_t nonce = 0;
-  for (size_t i = 0; i < sizeof(nonce); ++i) {
-    nonce |= uint64_t{signature.bytes[kNonceAt + i]} << 8 * i;
-  }
+  const auto nonce = LoadLittleEndian<uint64_t>(
+      reinterpret_cast<const char*>(&signature.bytes[kNonceAt]));
   return Defer(signer, nonce) == signature &&
          texts_.try_emplace({signer, nonce}, text).first->second == text;
 }
