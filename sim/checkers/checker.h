@@ -37,6 +37,8 @@ struct Population {
   NodeSet honest;
   // Where the members change: those that vote first. Empty: all vote, always.
   NodeSet first = {};
+  // Their old machine restarts beside the new one, and is not observed.
+  NodeSet with_old_machine = {};
 
   NodeSet FirstVoters() const {
     return first.empty() ? NodeSet::FirstN(nodes) : first;

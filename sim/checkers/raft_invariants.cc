@@ -148,10 +148,10 @@ void RaftInvariants::CheckCommitted(Time at, const raft::Engine& engine,
     const NodeSet voters = VotersOf(engine);
     // The steps of an old machine are not observed. As the leader, it may count by a
     // configuration that this node lacks, with one voter less.
-    const bool may_be_fewer =
-        !leads && !population().first.empty() &&
-        !population().honest.Contains(engine.leader().value_or(node)) &&
-        (disks & voters).size() > (voters.size() - 1) / 2;
+    const bool may_be_fewer = !leads &&
+                              population().with_old_machine.Contains(
+                                  engine.leader().value_or(node)) &&
+                              (disks & voters).size() > (voters.size() - 1) / 2;
     if (!may_be_fewer && !is_most_of(voters) &&
         !is_most_of(voters_[node.value()])) {
       return Say(Property::kCommittedIsDurable, at, NodeSet::Of(node),

@@ -43,14 +43,25 @@ Duration LongestMessage(const Plan& plan) {
          *std::max_element(byte_time.begin(), byte_time.end());
 }
 
-}  // namespace
-
-CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
-  const Population population{
+Population PopulationOf(const Plan& plan) {
+  Population population{
       .nodes = plan.nodes(),
       .correct = plan.Correct(),
       .honest = plan.Honest(),
       .first = HasChanges(plan) ? MembersOf(plan.config) : NodeSet()};
+  for (const Action& action : plan.actions) {
+    const LoseDisk* const lost = std::get_if<LoseDisk>(&action.body);
+    if (lost != nullptr && lost->old_machine_returns) {
+      population.with_old_machine.Insert(lost->node);
+    }
+  }
+  return population;
+}
+
+}  // namespace
+
+CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
+  const Population population = PopulationOf(plan);
   const auto find_replica = [world](NodeId node) {
     return world->replica(node);
   };
