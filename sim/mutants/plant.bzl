@@ -14,7 +14,7 @@ def _planted_impl(ctx):
     ctx.actions.run(
         executable = ctx.executable._plant,
         arguments = arguments,
-        inputs = ctx.files.srcs + ctx.files._tables,
+        inputs = ctx.files.srcs + ctx.files._tables + [ctx.file._guards],
         outputs = copies,
         mnemonic = "Plant",
         progress_message = "Planting bugs in the sources of " + str(ctx.label.package),
@@ -26,6 +26,7 @@ planted = rule(
     implementation = _planted_impl,
     attrs = {
         "srcs": attr.label_list(allow_files = [".cc"]),
+        "_guards": attr.label(default = "//sim/mutants:guards.py", allow_single_file = True),
         "_plant": attr.label(
             default = "//sim/mutants:plant.py",
             allow_single_file = True,

@@ -7,15 +7,18 @@ plant.py check                                      finds every row that does no
 
 README.md tells what a row looks like. In the copy a function with bugs has its own body, and one
 more for each bug. Each call chooses among them. So a bug needs to know nothing of the others, and
-several may change the same line.
+several may change the same line. The copy can also disable each of its guards (guards.py).
 """
 
+import json
 import re
 import sys
 import zlib
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
+
+import guards
 
 OUTSIDE = "this changes more than the body of one function"
 WORDS = ("bug", "breaks", "what", "mode", "needs", "elusive", "seed")
@@ -225,6 +228,32 @@ def with_edits(edits: list[Edit], function: Function, lines: list[Line]) -> list
     raise edits[0].place.refused(OUTSIDE)
 
 
+def with_guards(path: str, source: list[str]) -> tuple[list[str], list[str], list[str]]:
+    """The lines with their guards instrumented, what declares these, and what each one is."""
+    if not guards.FILES.fullmatch(path):
+        return source, [], []
+    table = "guards_of_" + re.sub(r"\W", "_", path)
+    lines = list(source)
+    rows: list[str] = []
+    descriptions: list[str] = []
+    for function in functions(source):
+        text = "\n".join(source[function.begin : function.end])
+        found = guards.guards_of(text)
+        objects = [f"{table}[{len(rows) + i}]" for i in range(len(found))]
+        lines[function.begin : function.end] = guards.instrumented(text, found, objects).split("\n")
+        name = re.findall(r"(\w*)\(", text)[0]
+        for guard in found:
+            before = text[: guard.begin].split("\n")
+            where = f"{path}:{function.begin + len(before)}:{len(before[-1]) + 1}"
+            what = f"{path} {name}: {guards.condition(text, guard)}"
+            while what in descriptions:
+                what += " (again)"
+            descriptions.append(what)
+            rows.append(f'{{"{where}", {json.dumps(what)}}},')
+    declaration = [f"static ::distdb::sim::GuardSite {table}[] = {{", *rows, "};"] if rows else []
+    return lines, declaration, descriptions
+
+
 def planted(path: str, text: str, bugs: list[Bug]) -> str:
     """The file with a further body of a function for each bug in it."""
     source = text.splitlines()
@@ -235,7 +264,9 @@ def planted(path: str, text: str, bugs: list[Bug]) -> str:
         for place in bug.places
         if place.file == path
     ]
-    out = [Line('#include "sim/mutants/planted.h"', "", 0)]
+    texts, declaration, _ = with_guards(path, source)
+    guarded = [Line(line, path, number) for number, line in enumerate(texts, 1)]
+    out = [Line(line, "", 0) for line in ['#include "sim/mutants/planted.h"', *declaration]]
     at = 0
     for function in functions(source):
         inside: dict[int, list[Edit]] = {}
@@ -247,17 +278,17 @@ def planted(path: str, text: str, bugs: list[Bug]) -> str:
         edits = [(bug, edit) for bug, edit in edits if edit not in inside.get(bug.number, [])]
         if not inside:
             continue
-        out += lines[at : function.opens]
+        out += guarded[at : function.opens]
         out.append(Line(source[function.opens][: function.column], path, function.opens + 1))
         for number, its in inside.items():
             out.append(Line(f"if (::distdb::sim::planted_bug == {number}) [[unlikely]] {{", "", 0))
             out += with_edits(its, function, lines)
             out.append(Line("} else", "", 0))
-        out += [Line("{", "", 0)] + halves(lines, function)[1] + [Line("}}", "", 0)]
+        out += [Line("{", "", 0)] + halves(guarded, function)[1] + [Line("}}", "", 0)]
         at = function.end
     for _, edit in edits:
         raise edit.place.refused(OUTSIDE)
-    return numbered(out + lines[at:])
+    return numbered(out + guarded[at:])
 
 
 def numbered(lines: list[Line]) -> str:
@@ -281,7 +312,8 @@ def copy(tables: list[str], files: list[str]) -> None:
 def print_list(tables: list[str]) -> None:
     for bug in read_tables(tables):
         *texts, seed = (re.sub(r'(["\\])', r"\\\1", bug.words.get(word, "")) for word in WORDS)
-        print("{" + ", ".join(f'"{text}"' for text in texts) + f", {seed or 0}, {bug.number}}},")
+        print("{" + ", ".join(f'"{text}"' for text in texts) + f", {seed or 0}, nullptr,",
+              f"{bug.number}}},")
 
 
 def check() -> None:

@@ -11,6 +11,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "sim/mutants/planted.h"
 
 namespace distdb::sim {
 
@@ -28,11 +29,16 @@ struct MutantInfo {
   absl::string_view elusive;
   // One that shows it, where it takes many to come to one; else 0.
   uint64_t seed = 0;
+  GuardSite* guard =
+      nullptr;          // The one that it disables, if it is of no table.
   uint32_t number = 0;  // for planted.h
 };
 
 // In the order of their declaration.
 absl::Span<const MutantInfo> AllMutants();
+
+// One for each guard, named for its place in the source. Any property may break.
+absl::Span<const MutantInfo> GuardMutants();
 
 // The one of this name, or null.
 const MutantInfo* FindMutant(absl::string_view name);
