@@ -101,6 +101,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
     node_.Send(node_.others(), reads_.Ask(now, OwnReadIndex()), effects);
     ReleaseReads();
   }
+  read_fallback_.Tick(effects);
   if (now >= CatchUpAt()) CatchUp(effects);
   if (now >= retransmit_at_) {
     Retransmit(node_.others(), effects);
@@ -493,6 +494,7 @@ void Engine::ReleaseReads() {
   // The next configuration may already have acknowledged later writes.
   if (node_.configuration.pending().has_value()) return;
   reads_.Find(node_.log.applied_index());
+  read_fallback_.NoteApplied();
 }
 
 // Lost messages are never queued. A node repeats its current state instead.
@@ -563,7 +565,8 @@ Time Engine::NextDeadline() const {
       std::min({node_.wal.journal().NextDeadline(), normal_case_.NextDeadline(),
                 monitor_.NextDeadline(), proposer_.NextDeadline(),
                 readmission_.NextDeadline(), reconfiguration_.NextDeadline(),
-                ReadRoundAt(), CatchUpAt(), retransmit_at_}));
+                read_fallback_.NextDeadline(), ReadRoundAt(), CatchUpAt(),
+                retransmit_at_}));
 }
 
 // --- Queries ---

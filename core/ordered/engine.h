@@ -36,6 +36,7 @@
 #include "core/ordered/node_state.h"
 #include "core/ordered/normal_case.h"
 #include "core/ordered/proposer.h"
+#include "core/ordered/read_fallback.h"
 #include "core/ordered/readmission.h"
 #include "core/ordered/reads.h"
 #include "core/ordered/reconfiguration.h"
@@ -117,10 +118,10 @@ class Engine final : public Replicator {
   void Load(FieldReader& reader) override;
 
   void Fields(auto& archive) {
-    archive(node_, reads_, view_changes_, monitor_, normal_case_, readmission_,
-            attestations_, transfer_, fetcher_, checkpoints_, view_changer_,
-            reconfiguration_, has_ticked_, retransmit_at_, retransmit_interval_,
-            is_behind_, behind_since_);
+    archive(node_, reads_, view_changes_, monitor_, normal_case_,
+            read_fallback_, readmission_, attestations_, transfer_, fetcher_,
+            checkpoints_, view_changer_, reconfiguration_, has_ticked_,
+            retransmit_at_, retransmit_interval_, is_behind_, behind_since_);
   }
 
  private:
@@ -167,6 +168,7 @@ class Engine final : public Replicator {
   NormalCase normal_case_{node_,        &node_.log, &node_.votes,
                           &node_.peers, &node_.wal, &monitor_};
   Proposer proposer_{node_, &node_.proposals, &normal_case_, &monitor_};
+  ReadFallback read_fallback_{node_, &reads_, &proposer_};
   Readmission readmission_{node_,      &node_.disk,      &node_.views,
                            &node_.wal, &node_.proposals, &proposer_,
                            &monitor_};

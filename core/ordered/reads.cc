@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/check.h"
+
 namespace distdb::ordered {
 namespace {
 
@@ -19,6 +21,7 @@ Look Reads::Ask(Time now, std::optional<Index> own) {
   // enough for its reads, too.
   if (rounds_.size() == kRoundsMax) rounds_.pop_back();
   Round round{.ticket = ticket_,
+              .asked_at = now,
               .answers = std::vector<std::optional<Index>>(
                   static_cast<size_t>(numbers_))};
   round.answers[self_.value()] = own;
@@ -60,6 +63,13 @@ void Reads::Find(Index applied) {
     readable_ = std::max(readable_, last->ticket);
     rounds_.erase(rounds_.begin(), last.base());
   }
+}
+
+void Reads::Release(uint64_t ticket) {
+  DISTDB_CHECK(ticket <= ticket_, "only reads that have begun are released");
+  readable_ = std::max(readable_, ticket);
+  std::erase_if(rounds_,
+                [this](const Round& each) { return each.ticket <= readable_; });
 }
 
 }  // namespace distdb::ordered

@@ -52,6 +52,13 @@ class Reads {
   void SetQuorums(const Quorums& quorums);
   // So much is applied here.
   void Find(Index applied);
+  // When the oldest round began that still waits, or kNever.
+  Time waiting_since() const {
+    return rounds_.empty() || !waits() ? kNever : rounds_.front().asked_at;
+  }
+  uint64_t last_ticket() const { return ticket_; }
+  // The reads up to `ticket` may be served without their rounds.
+  void Release(uint64_t ticket);
 
   // See core/fields.h.
   template <typename Archive>
@@ -62,11 +69,12 @@ class Reads {
  private:
   struct Round {
     uint64_t ticket = 0;
+    Time asked_at;
     std::vector<std::optional<Index>> answers;  // By node.
 
     template <typename Archive>
     void Fields(Archive& archive) {
-      archive(ticket, answers);
+      archive(ticket, asked_at, answers);
     }
   };
 
