@@ -18,6 +18,9 @@
 
 namespace distdb {
 
+struct Message;
+class PayloadLayout;
+
 template <typename Kind>
 struct KindRow {
   Kind kind{};
@@ -27,6 +30,8 @@ struct KindRow {
   uint8_t traits = 0;  // See message.h and record.h.
   // What it carries in place of a digest, if it does (numbers.h).
   NumberFields numbers = {};
+  // The fields of a message's payload, or null (payload_layout.h).
+  void (*layout)(const Message& message, PayloadLayout& layout) = nullptr;
 };
 
 template <typename Kind>
@@ -46,9 +51,11 @@ class Kinds {
   }
 
   // Of one that is there.
-  void NoteNumbers(Kind kind, const NumberFields& numbers) {
-    DISTDB_CHECK(Has(kind), "a kind has a row before its numbers are told");
-    rows_[static_cast<uint8_t>(kind)].numbers = numbers;
+  void NoteFields(const KindRow<Kind>& row) {
+    DISTDB_CHECK(Has(row.kind), "a kind has a row before its fields are told");
+    KindRow<Kind>& place = rows_[static_cast<uint8_t>(row.kind)];
+    place.numbers = row.numbers;
+    place.layout = row.layout;
   }
 
   // Its name is "?" where no kind has this number.

@@ -133,4 +133,28 @@ std::optional<Members> ReadMembers(absl::string_view bytes) {
   return members;
 }
 
+void MembersLayout(PayloadLayout& layout) {
+  layout.Number("configuration", 4);
+  layout.Number("changed", 4);
+  layout.Number("is_new_machine", 1);
+  for (const char* role : {"voters", "learners", "observers"})
+    layout.Number(role, 8);
+  layout.List("machines", 4, [&] {
+    layout.Number("node", 4);
+    layout.Bytes("public_key", 4);
+    layout.Bytes("address", 4);
+  });
+  layout.List("gone", 4, [&] { layout.Bytes("public_key", 4); });
+  layout.List("lives", 4, [&] {
+    layout.Number("node", 4);
+    layout.Number("life", 4);
+  });
+  if (!layout.rest().empty()) {
+    layout.List("formats", 4, [&] {
+      layout.Number("format", 4);
+      layout.Number("index", 8);
+    });
+  }
+}
+
 }  // namespace distdb

@@ -16,6 +16,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/node_set.h"
+#include "core/payload_layout.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -87,6 +88,8 @@ std::string OperatorsText(Epoch epoch, absl::string_view members);
 std::string WriteMembers(const Members& members);
 // Not set: these are none.
 std::optional<Members> ReadMembers(absl::string_view bytes);
+
+void MembersLayout(PayloadLayout& layout);
 
 }  // namespace distdb
 

@@ -18,9 +18,7 @@ Kinds<MessageKind>& TheKinds() {
 
 }  // namespace
 
-void NoteMessageNumbers(const MessageRow& row) {
-  TheKinds().NoteNumbers(row.kind, row.numbers);
-}
+void NoteMessageNumbers(const MessageRow& row) { TheKinds().NoteFields(row); }
 
 void AddMessageKind(const MessageRow& row) {
   const auto number = static_cast<uint8_t>(row.kind);
@@ -37,6 +35,8 @@ absl::string_view MessageKindName(MessageKind kind) {
   return TheKinds().Row(kind).name;
 }
 char MessageKindLetter(MessageKind kind) { return TheKinds().Row(kind).letter; }
+const MessageRow& RowOfKind(MessageKind kind) { return TheKinds().Row(kind); }
+
 const NumberFields& NumbersOf(MessageKind kind) {
   return TheKinds().Row(kind).numbers;
 }

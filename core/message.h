@@ -137,7 +137,9 @@ using MessageRow = KindRow<MessageKind>;
 template <typename T>
 constexpr MessageRow RowOfMessage(absl::string_view name, char letter,
                                   uint8_t traits = 0) {
-  return {T::kKind, name, letter, traits, kNumbersOf<T>};
+  MessageRow row{T::kKind, name, letter, traits, kNumbersOf<T>};
+  if constexpr (requires { &T::Layout; }) row.layout = &T::Layout;
+  return row;
 }
 
 // What a kind of this repository carries, for those who do not know its protocol.
@@ -147,6 +149,7 @@ void AddMessageKind(const MessageRow& row);
 // These, and those above, ascending.
 absl::Span<const MessageKind> AllMessageKinds();
 bool IsMessageKind(MessageKind kind);
+const MessageRow& RowOfKind(MessageKind kind);
 
 // "SEND", "ECHO", …, and 'S', 'E', …; "?" and '?' for a number that is no kind.
 absl::string_view MessageKindName(MessageKind kind);

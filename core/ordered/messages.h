@@ -11,6 +11,7 @@
 #include "core/message.h"
 #include "core/numbers.h"
 #include "core/ordered/choice.h"
+#include "core/ordered/layouts.h"
 #include "core/record.h"
 #include "core/sequence/messages.h"
 
@@ -234,24 +235,29 @@ struct Know {
   }
 };
 
+constexpr MessageRow WithLayout(MessageRow row, decltype(row.layout) layout) {
+  row.layout = layout;
+  return row;
+}
+
 // For those who do not know the protocol (core/kinds.h).
 inline constexpr MessageRow kMessages[] = {
-    RowOfMessage<Order>("ORDER", 'o'),
-    RowOfMessage<Seal>("SEAL", 's'),
-    RowOfMessage<Accept>("ACCEPT", 'x'),
-    RowOfMessage<Ask>("ASK", 'w'),
+    WithLayout(RowOfMessage<Order>("ORDER", 'o'), &EntryLayout),
+    WithLayout(RowOfMessage<Seal>("SEAL", 's'), &HeadLayout),
+    WithLayout(RowOfMessage<Accept>("ACCEPT", 'x'), &DigestLayout),
+    WithLayout(RowOfMessage<Ask>("ASK", 'w'), &DigestLayout),
     RowOfMessage<GiveUp>("GIVE_UP", 'g'),
-    RowOfMessage<Left>("LEFT", 'l'),
-    RowOfMessage<Choice>("CHOICE", 'c'),
-    RowOfMessage<Safe>("SAFE", 'f'),
-    RowOfMessage<Begun>("BEGUN", 'b'),
+    WithLayout(RowOfMessage<Left>("LEFT", 'l'), &ViewChangeLayout),
+    WithLayout(RowOfMessage<Choice>("CHOICE", 'c'), &NewViewLayout),
+    WithLayout(RowOfMessage<Safe>("SAFE", 'f'), &HeadLayout),
+    WithLayout(RowOfMessage<Begun>("BEGUN", 'b'), &CertificateLayout),
     RowOfMessage<Look>("LOOK", 'i'),
     RowOfMessage<Looked>("LOOKED", 'j'),
-    RowOfMessage<Vouch>("VOUCH", 'u'),
+    WithLayout(RowOfMessage<Vouch>("VOUCH", 'u'), &StateLayout),
     RowOfMessage<Get>("GET", 'y'),
-    RowOfMessage<Piece>("PIECE", 'e'),
+    WithLayout(RowOfMessage<Piece>("PIECE", 'e'), &PieceLayout),
     RowOfMessage<Know>("KNOW", 'n'),
-    RowOfMessage<sequence::Propose>("PROPOSE", 'p'),
+    WithLayout(RowOfMessage<sequence::Propose>("PROPOSE", 'p'), &EntryLayout),
 };
 
 // --- Records ---

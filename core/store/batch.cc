@@ -217,4 +217,17 @@ std::string BatchBuilder::Build(Timestamp timestamp) {
   return payload;
 }
 
+void BatchLayout(PayloadLayout& layout) {
+  enum Kind : uint8_t { kDeletes = 2, kTransacts = 3, kExpires = 4 };
+  layout.Number("version", 1);
+  layout.Number("timestamp", 8);
+  layout.List("mutations", 4, [&] {
+    const uint64_t kind = layout.Number("kind", 1);
+    if (kind == kTransacts) return TransactionLayout(layout);
+    layout.Bytes("key", 4);
+    if (kind != kDeletes) layout.Bytes("value", 4);
+    if (kind == kExpires) layout.Number("expires_at", 8);
+  });
+}
+
 }  // namespace distdb

@@ -43,6 +43,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
+#include "core/payload_layout.h"
 #include "core/store/entry.h"
 #include "core/store/hybrid_clock.h"
 #include "core/store/transaction_codec.h"
@@ -133,6 +134,8 @@ class BatchBuilder {
   bool has_transactions_ = false;
   bool has_expiries_ = false;
 };
+
+void BatchLayout(PayloadLayout& layout);
 
 }  // namespace distdb
 

@@ -221,4 +221,21 @@ absl::Status VisitEntries(absl::string_view bytes,
   return Parse(bytes, nullptr, visit);
 }
 
+void EntriesLayout(PayloadLayout& layout) {
+  // By kind: how many numbers follow the value.
+  static constexpr int kTrailing[] = {0, 0, 1, 0, 5, 4, 0, 0, 1, 0};
+  layout.List("entries", PayloadLayout::kToEnd, [&] {
+    layout.Number("timestamp", 8);
+    layout.Number("origin", 4);
+    layout.Number("seq", 8);
+    layout.Number("position", 4);
+    const uint64_t kind = layout.Number("kind", 1);
+    layout.Bytes("key", 4);
+    layout.Bytes("value", 4);
+    for (int i = 0; kind < std::size(kTrailing) && i < kTrailing[kind]; ++i) {
+      layout.Number("number", 8);
+    }
+  });
+}
+
 }  // namespace distdb

@@ -34,6 +34,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
+#include "core/payload_layout.h"
 #include "core/store/entry_codec.h"
 #include "core/store/store.h"
 
@@ -79,6 +80,8 @@ struct EntryItem {
 // The same, and calls `visit` with each.
 absl::Status VisitEntries(absl::string_view bytes,
                           absl::FunctionRef<void(const EntryItem&)> visit);
+
+void EntriesLayout(PayloadLayout& layout);
 
 }  // namespace distdb
 

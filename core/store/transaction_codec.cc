@@ -256,4 +256,28 @@ ParseProblem ParseTransaction(ByteReader& reader, size_t value_bytes_max,
   return problem;
 }
 
+void TransactionLayout(PayloadLayout& layout) {
+  const uint64_t guards = layout.Number("guard_count", 4);
+  const uint64_t operations = layout.Number("operation_count", 4);
+  for (uint64_t i = 0; i < guards && !layout.rest().empty(); ++i) {
+    layout.Record("guard", [&] {
+      layout.Bytes("key", 4);
+      layout.Number("key_version", 8);
+    });
+  }
+  for (uint64_t i = 0; i < operations && !layout.rest().empty(); ++i) {
+    layout.Record("operation", [&] {
+      const Operands operands =
+          OperandsOf(static_cast<OperationKind>(layout.Number("kind", 1)));
+      const uint64_t expiry =
+          (layout.Number("options", 1) & kExpiryBits) >> kExpiryShift;
+      layout.Bytes("key", 4);
+      if (operands.has_value) layout.Bytes("value", 4);
+      if (operands.has_number) layout.Number("number", 8);
+      if (HasMilliseconds(static_cast<Expiry::Kind>(expiry)))
+        layout.Number("milliseconds", 8);
+    });
+  }
+}
+
 }  // namespace distdb

@@ -25,6 +25,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/little_endian.h"
+#include "core/payload_layout.h"
 #include "core/store/sized_reader.h"
 #include "core/transaction.h"
 
@@ -66,6 +67,8 @@ void AppendTransaction(std::string& out, const Transaction& transaction);
 // nothing.
 ParseProblem ParseTransaction(ByteReader& reader, size_t value_bytes_max,
                               TransactionView* transaction);
+
+void TransactionLayout(PayloadLayout& layout);
 
 }  // namespace distdb
 
