@@ -42,6 +42,12 @@ absl::Status CheckRanges(std::initializer_list<Range<T>> ranges) {
 absl::Status CheckCluster(const Config& config) {
   absl::Status status = CheckRanges<int64_t>(
       {{"nodes", config.nodes, 1, kNodesMax},
+       {"uncommitted_entries", config.ordered.uncommitted_entries, 1,
+        kWindowMax},
+       {"fetch_bytes", static_cast<int64_t>(config.ordered.fetch_bytes), 1,
+        kPayloadBytesMax},
+       {"kept_digests", config.ordered.kept_digests, 0, kWindowMax},
+       {"queued_votes", config.ordered.queued_votes, 1, kWindowMax},
        {"self", config.self.value(), 0, int64_t{config.nodes} - 1}});
   if (!status.ok()) return status;
   const NodeSet numbers = NodeSet::FirstN(config.nodes);

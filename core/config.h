@@ -32,6 +32,19 @@ enum class Mode : uint8_t {
   kOrdered = 4,    // The same with f Byzantine nodes.
 };
 
+// The limits of mode ordered. Real nodes keep the defaults. The simulator lowers them,
+// so that short runs reach them.
+struct OrderedLimits {
+  // The window past the commit index, unless a view change allows only less.
+  uint32_t uncommitted_entries = 65'536;
+  // A node answers a request for entries with this much, if it has that much.
+  size_t fetch_bytes = 1024 * 1024;
+  // So many digests of applied entries are kept, for nodes that lag.
+  uint32_t kept_digests = 4096;
+  // So many seals, and votes of each peer, may wait for their entries.
+  uint32_t queued_votes = 1024;
+};
+
 struct Config {
   NodeId self;
   // So many numbers there are for nodes: 1 <= nodes <= kNodesMax.
@@ -104,6 +117,7 @@ struct Config {
 
   // Of the first entry of the log. The same at all members, for ever.
   uint32_t entry_format = kFirstEntryFormat;
+  OrderedLimits ordered;
 };
 
 inline NodeSet MembersOf(const Config& config) {

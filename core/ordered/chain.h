@@ -19,9 +19,6 @@ namespace distdb::ordered {
 
 class Chain {
  public:
-  // So many are kept behind the last that is decided.
-  static constexpr size_t kKept = 4096;
-
   // Behind a place, and without one before it.
   void Begin(const Place& base) {
     base_ = base;
@@ -58,8 +55,9 @@ class Chain {
   void Cut(Index from) {
     while (last() >= from && !links_.empty()) links_.pop_back();
   }
-  void Trim(Index decided) {
-    while (base_.index + kKept < decided && !links_.empty()) {
+  // Forgets the digests before `index`.
+  void Trim(Index index) {
+    while (base_.index < index && !links_.empty()) {
       base_ = {base_.index + 1, links_.front().digest};
       links_.pop_front();
     }

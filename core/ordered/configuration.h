@@ -44,6 +44,7 @@ class Configuration {
   // The nodes whose checkpoint attestations count.
   Quorums Attesters() const;
   Notary notary() const;
+  const OrderedLimits& limits() const { return config_.ordered; }
 
   // The first view of this configuration starts at its reconfiguration entry.
   const Beginning& first_view() const { return first_view_; }

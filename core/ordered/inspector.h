@@ -20,6 +20,9 @@ class Inspector {
   View view() const { return engine_.node_.view(); }
   const Beginning& begun() const { return engine_.node_.views.installed(); }
   Notary notary() const { return engine_.node_.notary(); }
+  const NormalCase& normal_case() const { return engine_.normal_case_; }
+  const LogFetcher& fetcher() const { return engine_.fetcher_; }
+  const VoteTally& votes() const { return engine_.node_.votes; }
   const Chain& chain() const { return engine_.node_.log.chain(); }
   // In the view that has begun. These are void where the chain lacks that place.
   const Place& accepted() const {

@@ -13,13 +13,24 @@
 
 namespace distdb::ordered {
 
+inline Index WindowsPerInitialLog(const Quorums& quorums) {
+  return static_cast<Index>(2 * std::max(quorums.faults, 1) + 2);
+}
+
+// A node accepts an initial log that ends this far past its commit index.
+inline Index InitialEntriesMax(const Config& config, const Quorums& quorums) {
+  return std::min<Index>(
+      ContentsMax(quorums),
+      config.ordered.uncommitted_entries * WindowsPerInitialLog(quorums));
+}
+
 // A node accepts this many entries past its commit index. A view may have to
 // start with more, and they must all fit into a view-change message. Each of f
 // consecutive Byzantine leaders can add twice this number: once to its initial
 // log, and once at a node for which alone it votes.
-inline Index UncommittedEntriesMax(const Quorums& quorums) {
-  return ContentsMax(quorums) /
-         static_cast<Index>(2 * std::max(quorums.faults, 1) + 2);
+inline Index UncommittedEntriesMax(const Config& config,
+                                   const Quorums& quorums) {
+  return InitialEntriesMax(config, quorums) / WindowsPerInitialLog(quorums);
 }
 
 // This is what that many members can have in flight together.
@@ -28,8 +39,8 @@ inline size_t UncommittedBytesMax(const Config& config, int members) {
          static_cast<size_t>(members);
 }
 
-// A node answers a request for entries with this much, if it has that much.
-inline constexpr size_t kFetchBytes = 1024 * 1024;
+// An entry is kept if it has overtaken fewer than this many. Else it is fetched.
+inline constexpr Index kReorderMax = 16;
 
 }  // namespace distdb::ordered
 

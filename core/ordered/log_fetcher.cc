@@ -243,7 +243,8 @@ LogFetcher::Failure LogFetcher::HandleEntry(NodeId from, const Message& message,
   if (!is_active_ || order.asked != request_number_ || from != fetch_.source ||
       order.index > fetch_.target.head.index ||
       fetch_.received.size() >= kReceivedMax ||
-      fetch_.answer_bytes > kFetchBytes + node_.config.payload_bytes_max) {
+      fetch_.answer_bytes >
+          node_.config.ordered.fetch_bytes + node_.config.payload_bytes_max) {
     return Failure::kNone;
   }
   fetch_.received.emplace(order.index, Entry{.life = order.life,
@@ -292,14 +293,16 @@ bool LogFetcher::AppendToDraft(Entry entry) {
   return true;
 }
 
+bool LogFetcher::IsTargetTrusted() const {
+  const std::optional<Beginning>& known = node_.views.certified();
+  return fetch_.target.commit_index > 0 ||
+         (known.has_value() && IsFetching(known->place));
+}
+
 // Moves the received entries that come next into the draft.
 LogFetcher::Failure LogFetcher::Drain(Effects& effects) {
   DISTDB_CHECK(has_draft_, "a fetch has a draft");
-  // A correct node has checked the timestamps and the length of such a log.
-  const std::optional<Beginning>& certified = node_.views.certified();
-  const bool is_trusted =
-      fetch_.target.commit_index > 0 ||
-      (certified.has_value() && IsFetching(certified->place));
+  const bool is_trusted = IsTargetTrusted();
   const bool is_installed = IsFetching(node_.installed_view());
   const Index proven = ProvenIndex();
   const auto is_proven = [&](Index index) {
@@ -309,7 +312,8 @@ LogFetcher::Failure LogFetcher::Drain(Effects& effects) {
     return !is_installed && (index <= draft_.fork.index ||
                              node_.log.Has({index, draft_.At(index).digest}));
   };
-  const Index entries_max = UncommittedEntriesMax(node_.quorums());
+  const Index entries_max =
+      UncommittedEntriesMax(node_.config, node_.quorums());
   const size_t bytes_max =
       UncommittedBytesMax(node_.config, node_.others().size() + 2);
   std::map<Index, Entry>& received = fetch_.received;
@@ -343,8 +347,9 @@ void LogFetcher::ContinueOrFinish(Effects& effects) {
   const Place& head = target.head;
   if (draft_.last() < head.index) {
     // Duplicates and invalid entries gain their sender no time.
-    if (fetch_.answer_bytes >= kFetchBytes &&
-        draft_.BytesAfter(fetch_.asked_after) >= kFetchBytes) {
+    if (fetch_.answer_bytes >= node_.config.ordered.fetch_bytes &&
+        draft_.BytesAfter(fetch_.asked_after) >=
+            node_.config.ordered.fetch_bytes) {
       fetch_.short_answers = 0;
       Request(effects);
     }

@@ -68,9 +68,12 @@ class LogFetcher {
   bool IsFetching(View view) const {
     return is_active_ && fetch_.target.view == view;
   }
-  // These two describe the fetch in progress.
+  // These describe the fetch in progress.
   NodeId source() const { return fetch_.source; }
   bool has_stalled() const { return fetch_.failed_sources > 0; }
+  const Draft& draft() const { return draft_; }
+  // Whether a correct node has checked the timestamps and the length of that log.
+  bool IsTargetTrusted() const;
 
   // The draft that leads from the local log to `head`, or null.
   const Draft* DraftOf(const Place& head) const;

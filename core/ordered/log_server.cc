@@ -41,7 +41,8 @@ void SendEntries(const NodeState& node, const Draft* draft, const Ask& ask,
   const Index last = resumes ? log.last() : ask.index;
   const Index after = std::min(std::max(ask.after, log.base()), ask.index);
   size_t bytes = 0;
-  for (Index index = after + 1; index <= last && bytes < kFetchBytes; ++index) {
+  for (Index index = after + 1;
+       index <= last && bytes < node.config.ordered.fetch_bytes; ++index) {
     const bool is_drafted = draft != nullptr && index > draft->fork.index;
     const Entry& entry = is_drafted ? draft->At(index).entry : log.At(index);
     bytes += entry.payload.size();

@@ -86,7 +86,7 @@ void ExpectThatWritesGoOnWithout(Liar& liar, View view) {
   cluster.DropWhere(nullptr);
 }
 
-const Index kMost = UncommittedEntriesMax(Quorums(4));
+const Index kMost = UncommittedEntriesMax(Config(), Quorums(4));
 
 // Node 1 leads. It has each node accept a long log of its own, and falls silent.
 TEST(LongLogsTest, NoStatementIsTooLongToBeRead) {

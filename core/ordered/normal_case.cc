@@ -15,13 +15,6 @@
 #include "core/ordered/quorums.h"
 
 namespace distdb::ordered {
-namespace {
-
-// An entry is kept if it has overtaken fewer than this many. Else it is fetched.
-constexpr Index kReorderMax = 16;
-constexpr size_t kSealsMax = 1024;
-
-}  // namespace
 
 void NormalCase::Resume() {
   written_lock_ = log_.locked_index();
@@ -38,7 +31,8 @@ bool NormalCase::IsViewActive() const {
 bool NormalCase::IsWindowFull() const {
   const Index commit = log_.commit_index();
   const Index last = log_.last_index();
-  return last - commit >= UncommittedEntriesMax(node_.quorums()) ||
+  return last - commit >=
+             UncommittedEntriesMax(node_.config, node_.quorums()) ||
          log_.entries().BytesBetween(commit, last) >
              UncommittedBytesMax(node_.config, node_.others().size() + 1);
 }
@@ -110,6 +104,9 @@ bool NormalCase::HandleOrder(NodeId from, const Message& message,
   const Index last = log_.last_index();
   if (order.index != last + 1) {
     if (order.index > last && order.index <= last + kReorderMax) {
+      // A fetch may have moved the log past those that wait.
+      out_of_order_.erase(out_of_order_.begin(),
+                          out_of_order_.upper_bound(last));
       out_of_order_.emplace(order.index, message);
     }
     return false;
@@ -180,7 +177,7 @@ void NormalCase::HandleSeal(NodeId from, const Message& message,
   const auto seal = ReadNumbers<Seal>(message.digest);
   if (!node_.configuration.IsVoter() || seal.view != node_.installed_view() ||
       seal.index <= log_.accepted_index() || seal.index < log_.chain().base() ||
-      seals_.size() >= kSealsMax ||
+      seals_.size() >= node_.config.ordered.queued_votes ||
       (!seals_.empty() && seals_.back().head.place.index >= seal.index)) {
     return;
   }
@@ -278,10 +275,11 @@ void NormalCase::DropUnmatchedSeals(Index index) {
 void NormalCase::MaybeAccept(Effects& effects) {
   if (seals_.empty() || !IsViewActive() || !node_.CanVote()) return;
   // What is accepted past the commit index must fit into a view-change message.
-  const Index window_end =
-      std::clamp(node_.views.installed().place.index,
-                 log_.commit_index() + UncommittedEntriesMax(node_.quorums()),
-                 log_.commit_index() + ContentsMax(node_.quorums()));
+  const Index window_end = std::clamp(
+      node_.views.installed().place.index,
+      log_.commit_index() +
+          UncommittedEntriesMax(node_.config, node_.quorums()),
+      log_.commit_index() + InitialEntriesMax(node_.config, node_.quorums()));
   const Index end =
       std::min({log_.entries().durable(), log_.verified_index(), window_end});
   const auto last = std::find_if(

@@ -67,6 +67,8 @@ class NormalCase {
   // The highest lock written, durable or not. A view change must report it.
   Index written_lock() const { return written_lock_; }
   Time NextDeadline() const;
+  size_t queued_entries() const { return out_of_order_.size(); }
+  size_t queued_seals() const { return seals_.size(); }
 
   // Appends and broadcasts an entry whose signature the caller has verified.
   void OrderEntry(Entry entry, Effects& effects);

@@ -22,9 +22,9 @@ namespace distdb::ordered {
 bool Proposer::HasRoom() const {
   // The windows of all nodes together stay well below the uncommitted limit.
   const auto nodes = static_cast<Index>(node_.others().size()) + 1;
-  const Index window =
-      std::clamp<Index>(UncommittedEntriesMax(node_.quorums()) / (2 * nodes), 1,
-                        node_.config.window);
+  const Index window = std::clamp<Index>(
+      UncommittedEntriesMax(node_.config, node_.quorums()) / (2 * nodes), 1,
+      node_.config.window);
   return queue_.HasRoom(window, node_.config.window_bytes_max);
 }
 

@@ -10,11 +10,6 @@
 #include "core/node_set.h"
 
 namespace distdb::ordered {
-namespace {
-
-constexpr size_t kUnmatchedMax = 1024;
-
-}  // namespace
 
 bool VoteTally::IsAnyAhead(View view) const {
   return std::any_of(voters_.begin(), voters_.end(),
@@ -62,7 +57,7 @@ void VoteTally::Add(NodeId from, const Accept& accept, const Digest& digest) {
   if (!votes.empty() && votes.back().place == place) {
     votes.back().commit_index = std::max(votes.back().commit_index, committed);
   } else if (votes.empty() || votes.back().place.index < place.index) {
-    if (votes.size() >= kUnmatchedMax) votes.pop_front();
+    if (votes.size() >= configuration_.limits().queued_votes) votes.pop_front();
     votes.push_back({place, committed});
   }
 }

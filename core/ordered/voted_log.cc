@@ -129,7 +129,9 @@ void VotedLog::Compact(Index index) {
 
 void VotedLog::CompactDigests() {
   // A checkpoint's header needs the digest at the base of the entries.
-  chain_.Trim(std::min(applied_index_, entries_.base() + Chain::kKept));
+  const Index kept =
+      std::min<Index>(config_.ordered.kept_digests, applied_index_);
+  chain_.Trim(std::min(applied_index_ - kept, entries_.base()));
 }
 
 void VotedLog::Install(const State& checkpoint) {
