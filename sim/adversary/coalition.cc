@@ -65,6 +65,7 @@ void Coalition::HandleTurn(Time now, NodeId liar) {
 
 void Coalition::HandleMessage(Time now, NodeId liar, NodeId from,
                               const Message& message) {
+  if (!stage_.Hear(now, liar, from, message)) return;
   if (played_.Contains(liar)) players_->HandleMessage(now, liar, from, message);
   if (!stage_.liars().Contains(liar)) return;
   // A question about the store is about no instance.

@@ -65,16 +65,29 @@ void Stage::Say(const About& about, NodeId liar, NodeId to,
 }
 
 void Stage::SayAfter(Duration after, NodeId liar, NodeId to,
-                     const Message& message) {
+                     const Message& message, const Message* original) {
   Remember(message);
-  if (tamperer_ == nullptr) return said_.push_back({liar, to, after, message});
-  for (const Message& sent : tamperer_->Apply(liar, to, message)) {
+  const Message& truth = original != nullptr ? *original : message;
+  const auto say = [&](const Message& sent) {
     said_.push_back({liar, to, after, sent});
+    if (sent.kind == truth.kind && sent != truth) said_.back().original = truth;
+  };
+  if (tamperer_ == nullptr) return say(message);
+  for (const Message& sent : tamperer_->Send(liar, to, message)) say(sent);
+}
+
+bool Stage::Hear(Time now, NodeId liar, NodeId from, const Message& message) {
+  if (tamperer_ == nullptr || !plan_->Replicas().Contains(from)) return true;
+  const Tamperer::Reaction reaction =
+      tamperer_->Receive(now, liar, from, message);
+  for (const NodeId to : reaction.to) {
+    for (const Message& sent : reaction.messages)
+      said_.push_back({liar, to, 0, sent});
   }
+  return !reaction.is_ignored;
 }
 
 void Stage::Remember(const Message& message) {
-  if (tamperer_ != nullptr) tamperer_->Remember(message);
   if (Hardness(AdversaryName::kReplay) == 0) return;
   if (old_.size() < kHistoryMax) return old_.push_back(message);
   if (recent_.size() < kHistoryMax) return recent_.push_back(message);

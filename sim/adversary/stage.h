@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "core/digest.h"
@@ -28,6 +29,8 @@ struct Lie {
   NodeId to = {};
   Duration after = 0;
   Message message = {};
+  // What its replica wanted to send, if the adversary has changed that.
+  std::optional<Message> original = {};
 };
 
 class Stage {
@@ -80,7 +83,11 @@ class Stage {
   // Says it after a time that `about` decides, from none to 200 ms, mostly
   // short.
   void Say(const About& about, NodeId liar, NodeId to, const Message& message);
-  void SayAfter(Duration after, NodeId liar, NodeId to, const Message& message);
+  // `original` is what a trick has made `message` from.
+  void SayAfter(Duration after, NodeId liar, NodeId to, const Message& message,
+                const Message* original = nullptr);
+  // Lets the tamperer react to a message. Returns false if `liar` ignores it.
+  bool Hear(Time now, NodeId liar, NodeId from, const Message& message);
   // What was said since the last call of Clear, in that order.
   std::vector<Lie>& said() { return said_; }
 

@@ -1,48 +1,30 @@
 #include "sim/adversary/tamperer.h"
 
-#include <cstddef>
+#include <algorithm>
 #include <cstdint>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "core/kinds.h"
+#include "absl/types/span.h"
 #include "core/mix.h"
-#include "core/payload.h"
+#include "core/modes.h"
 #include "sim/plan/changes.h"
 
 namespace distdb::sim {
 namespace {
 
 constexpr uint64_t kRuleLengths[] = {~uint64_t{0}, 32, 4, 1};
-// One kind in so many is attacked. More would keep the Byzantine nodes from ever
-// leading a view.
-constexpr uint64_t kKindsPerRule = 4;
+// A node that lies in most kinds never gets to lead a view.
+constexpr uint64_t kKindsPerRule[] = {4, 2, 8};
 constexpr uint64_t kRuleSeeds = uint64_t{1} << 32;
-constexpr size_t kRememberedMax = 256;
-// A lie may provoke an answer that provokes two more lies. So that such a storm
-// dies down, only one in kThinning messages is changed after the first kBurst.
-constexpr uint64_t kBurst = 256;
-constexpr uint64_t kThinning = 16;
 
 std::vector<NodeId> KeysOfLiars(const Plan& plan) {
   std::vector<NodeId> keys;
   for (const NodeId liar : plan.liars) keys.push_back(SignerOfLiar(plan, liar));
   return keys;
-}
-
-// Small steps get past most validation, so they come most often.
-uint64_t Nearby(uint64_t number, uint64_t other, Dice& dice) {
-  const uint64_t values[] = {number + 1,
-                             number - 1,
-                             number + 1 + dice.Roll(8),
-                             number - 1 - dice.Roll(8),
-                             other,
-                             0,
-                             number + (uint64_t{1} << dice.Roll(32)),
-                             ~dice.Roll(2)};
-  return values[dice.Roll(std::size(values))];
 }
 
 }  // namespace
@@ -52,97 +34,143 @@ Tamperer::Tamperer(const Plan* plan, Chooser* chooser, const Digester* digester,
     : plan_(*plan),
       chooser_(*chooser),
       faults_(*faults),
-      editor_(digester, KeysOfLiars(*plan)),
+      forger_(digester, KeysOfLiars(*plan)),
+      mutator_(plan->nodes()),
       rule_length_(kRuleLengths[chooser->Choose(
-          {.decision = Decision::kTamperLength}, std::size(kRuleLengths))]) {}
+          {.decision = Decision::kTamperLength}, std::size(kRuleLengths))]),
+      kinds_per_rule_(kKindsPerRule[chooser->Choose(
+          {.decision = Decision::kTamperDensity}, std::size(kKindsPerRule))]) {}
 
-void Tamperer::Remember(const Message& message) {
-  std::vector<Message>& history = history_[message.kind];
-  if (!history.empty() && history.back() == message) return;
-  // The oldest ones stay: they are of earlier views and processes.
-  if (history.size() == kRememberedMax) {
-    history.erase(history.begin() + kRememberedMax / 4,
-                  history.begin() + kRememberedMax / 2);
-  }
-  history.push_back(message);
-}
-
-uint64_t Tamperer::NextRule(NodeId from, NodeId to, MessageKind kind) {
-  const uint64_t phase = sent_[{from, to, kind}]++ / rule_length_;
-  const auto [rule, is_new] = rules_.try_emplace({kind, phase});
-  if (is_new) {
-    const uint64_t answer = chooser_.Choose({.decision = Decision::kTamperRule,
-                                             .message = kind,
-                                             .occurrence = phase},
-                                            kRuleSeeds);
-    rule->second = answer % kKindsPerRule == 1 ? answer : 0;
-  }
-  return rule->second;
-}
-
-std::vector<Message> Tamperer::Apply(NodeId from, NodeId to,
-                                     const Message& message) {
-  Remember(message);
-  const uint64_t rule = NextRule(from, to, message.kind);
+std::optional<Tamperer::Attack> Tamperer::NextAttack(Decision direction,
+                                                     NodeId liar, NodeId peer,
+                                                     MessageKind kind) {
+  const uint64_t count =
+      counts_[{direction, liar.value(), peer.value(), kind}]++;
+  const uint64_t phase = count / rule_length_;
+  const auto [found, is_new] = rules_.try_emplace({direction, kind, phase});
+  uint64_t& rule = found->second;
+  if (is_new)
+    rule = chooser_.Choose(
+        {.decision = direction, .message = kind, .occurrence = phase},
+        kRuleSeeds);
+  if (rule % kinds_per_rule_ != 1) return std::nullopt;
   Dice dice(rule);
-  const bool spares = dice.Roll(3) != 0 && (Mix64(rule) >> to.value() & 1) != 0;
-  if (rule == 0 || spares) return {message};
-  if (dice.Roll(6) == 0) {
+  const Dice details(Mix64(rule) + (dice.OneIn(2) ? count : 0));
+  const NodeSet victims = dice.OneIn(2)
+                              ? plan_.Replicas()
+                              : plan_.Replicas() & NodeSet(Mix64(~rule));
+  return Attack{dice, details, victims};
+}
+
+// A lie may provoke an answer that provokes two more lies. So that such a storm dies
+// down, forgeries have a budget, which grows with time.
+bool Tamperer::MayForge() const {
+  constexpr int64_t kBurst = 100;
+  constexpr int64_t kWhileFaultsLast = 300;
+  constexpr Duration kOneMoreEach = 20 * kMillisecond;
+  const Duration faulty = std::min(now_, plan_.heal_at).value();
+  const int64_t budget =
+      kBurst + faulty / (plan_.heal_at.value() / kWhileFaultsLast + 1) +
+      (now_.value() - faulty) / kOneMoreEach;
+  return forged_ < budget;
+}
+
+FieldMutator::Key Tamperer::KeyOf(NodeId liar) const {
+  return {liar, forger_.Placeholder(SignerOfLiar(plan_, liar))};
+}
+
+std::vector<Message> Tamperer::Forge(NodeId liar, MessageKind kind,
+                                     const MessageField& original, bool is_own,
+                                     Attack& attack) {
+  Dice& dice = attack.details;
+  const int copies = attack.strategy.OneOf({1, 1, 1, 1, 1, 2, 4, 8});
+  // Each copy repeats the change to the one before, so that a number counts up.
+  const bool counts = attack.strategy.OneIn(4);
+  const Dice first = dice;
+  const FieldMutator::Key key = KeyOf(liar);
+  std::vector<Message> lies;
+  MessageField fields = original;
+  for (int i = 0; i < copies; ++i) {
+    if (counts) {
+      dice = first;
+    } else if (i > 0) {
+      fields = original;
+    }
+    for (MessageField& field : fields.fields) {
+      if (!is_own && field.type == MessageField::Type::kSignature &&
+          dice.OneIn(2))
+        field.bytes = key.signature;
+    }
+    for (int changes = dice.OneOf({is_own ? 1 : 0, 1, 1, 2, 3}); changes > 0;
+         --changes) {
+      mutator_.Mutate(fields, key, dice);
+    }
+    Message& lie =
+        lies.emplace_back(dice.OneIn(16) ? MessageOfFields(kind, fields)
+                                         : forger_.SignAgain(kind, fields));
+    if (dice.OneIn(32) && lie.payload.size() > 0) {
+      lie.payload = Payload(std::string(
+          lie.payload.bytes().substr(0, dice.Roll(lie.payload.size()))));
+    }
+    faults_.Count(FaultName::kMutatedField);
+  }
+  forged_ += copies;
+  return lies;
+}
+
+std::vector<Message> Tamperer::Send(NodeId liar, NodeId to,
+                                    const Message& message) {
+  mutator_.Remember(message);
+  const Message expected = forger_.Translate(to, message);
+  std::optional<Attack> attack =
+      NextAttack(Decision::kTamperRule, liar, to, message.kind);
+  if (!attack.has_value() || !attack->victims.Contains(to)) return {expected};
+  Dice& dice = attack->strategy;
+  if (dice.OneIn(5)) {
     faults_.Count(FaultName::kWithholding);
     return {};
   }
-  const uint64_t sent = sent_.at({from, to, message.kind});
-  if (sent > kBurst && sent % kThinning != 0) return {message};
-  const std::vector<Message>& history = history_[message.kind];
-  const Message& earlier = history[dice.Recent(history.size())];
-  const uint64_t company = dice.Roll(4);
-  const bool replays = dice.Roll(3) == 0;
-  const uint64_t changes = dice.Roll(2) + (replays ? 0 : 1);
-  const bool signs = changes > 0 && dice.Roll(8) != 0;
-  faults_.Count(replays ? FaultName::kReplayedLie : FaultName::kMutatedField);
-  Message lie = replays ? earlier : message;
-  for (uint64_t i = 0; i < changes; ++i) {
-    Mutate(from, lie, replays ? message : earlier, dice);
+  if (!MayForge()) return {expected};
+  const Message* const earlier =
+      dice.OneIn(5) ? mutator_.Earlier(message.kind, attack->details) : nullptr;
+  if (earlier != nullptr) faults_.Count(FaultName::kReplayedLie);
+  std::vector<Message> lies =
+      Forge(liar, message.kind,
+            FieldsOfMessage(earlier != nullptr ? *earlier : expected),
+            /*is_own=*/earlier == nullptr, *attack);
+  if (dice.OneIn(3)) {
+    lies.insert(dice.OneIn(3) ? lies.begin() : lies.end(), expected);
+  } else if (!dice.OneIn(4)) {
+    forger_.NoteLie(to, message, lies.front());
   }
-  if (signs) SignAgain(lie);
-  if (company == 0) return {lie, message};
-  if (company == 1) return {message, lie};
-  return {lie};
+  return lies;
 }
 
-void Tamperer::Mutate(NodeId from, Message& message, const Message& other,
-                      Dice& dice) const {
-  const NumberFields& numbers = NumbersOf(message.kind);
-  InstanceId& id = message.instance;
-  if (message.payload.has_value() && dice.Roll(2) == 0) {
-    std::string bytes(message.payload.bytes());
-    editor_.Edit(bytes, other.payload.bytes(), SignerOfLiar(plan_, from), dice);
-    message.payload = Payload(std::move(bytes));
-  } else if (numbers.size() > 0 && dice.Roll(6) != 0) {
-    const NumberField& field = numbers.begin()[dice.Roll(numbers.size())];
-    field.Write(
-        Nearby(field.Read(message.digest), field.Read(other.digest), dice),
-        message.digest);
-  } else if (CarriesDigest(message.kind) && dice.Roll(2) == 0) {
-    message.digest = other.digest;
-  } else if (dice.Roll(2) == 0) {
-    id.origin = NodeId(
-        static_cast<uint32_t>(Nearby(id.origin.value(), from.value(), dice)));
-  } else {
-    id.seq = Seq(Nearby(id.seq.value(), other.instance.seq.value(), dice));
+Tamperer::Reaction Tamperer::Receive(Time now, NodeId liar, NodeId from,
+                                     const Message& message) {
+  now_ = now;
+  mutator_.Remember(message);
+  std::optional<Attack> attack =
+      NextAttack(Decision::kTamperReaction, liar, from, message.kind);
+  if (!attack.has_value()) return {};
+  Dice& dice = attack->strategy;
+  if (dice.OneIn(8)) return {.is_ignored = attack->victims.Contains(from)};
+  if (dice.OneIn(2) || !MayForge()) return {};
+  const absl::Span<const MessageRow> kinds = RowOf(plan_.config.mode).messages;
+  MessageKind kind = message.kind;
+  MessageField fields = FieldsOfMessage(message);
+  if (!kinds.empty() && !dice.OneIn(3)) {
+    kind = kinds[attack->details.Roll(kinds.size())].kind;
+    const Message* const model = mutator_.Earlier(kind, attack->details);
+    const MessageField heard = std::exchange(
+        fields, model != nullptr ? FieldsOfMessage(*model) : BlankFields(kind));
+    FieldMutator::Adopt(heard, fields, attack->details);
   }
-}
-
-void Tamperer::SignAgain(Message& message) const {
-  if (!message.payload.has_value()) return;
-  uint64_t context =
-      Mix64(message.instance.seq.value()) + message.instance.origin.value();
-  for (const uint8_t byte : message.digest.bytes) {
-    context = Mix64(context) + byte;
-  }
-  std::string bytes(message.payload.bytes());
-  editor_.SignAgain(bytes, context);
-  message.payload = Payload(std::move(bytes));
+  Reaction reaction{
+      .to = dice.OneIn(2) ? NodeSet::Of(from) : attack->victims,
+      .messages = Forge(liar, kind, fields, /*is_own=*/false, *attack)};
+  forged_ += std::ssize(reaction.messages) * (reaction.to.size() - 1);
+  return reaction;
 }
 
 }  // namespace distdb::sim

@@ -1,27 +1,32 @@
-// Tamperer: a Byzantine adversary that knows no protocol (`--tamper`), in the manner
-// of ByzzFuzz. Everything that Byzantine nodes send passes through it.
+// Tamperer: a Byzantine adversary that knows no protocol, in the manner of ByzzFuzz.
+// All that Byzantine nodes send and receive passes through it.
 //
-// It draws a rule for each kind of message: leave it alone or, towards some of the
-// receivers, withhold it, replay an earlier one of any sender, or change it. A
-// change hits a number of the message's field list (core/numbers.h), its instance,
-// or its payload (payload_editor.h). The true message may be sent as well.
+// It draws a rule for each kind of message and direction, which holds towards a subset
+// of the nodes:
+//
+//   sent      withhold it, replay an earlier one, or change fields (field_mutator.h)
+//             and sign again (forger.h); beside the true one or in its place
+//   received  ignore it, or make a message of any kind from its fields. So a follower
+//             or an observer also sends what only a leader should.
 //
 // A rule lasts for one message, for many, or for the whole run with all its views.
-// The adversary stays active after the other faults have healed, but changes
-// fewer messages of a kind once it has sent hundreds of them.
+// The adversary stays active after the other faults have healed.
 
 #ifndef DISTDB_SIM_ADVERSARY_TAMPERER_H_
 #define DISTDB_SIM_ADVERSARY_TAMPERER_H_
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <tuple>
-#include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "core/message.h"
 #include "core/types.h"
-#include "sim/adversary/payload_editor.h"
+#include "sim/adversary/dice.h"
+#include "sim/adversary/field_mutator.h"
+#include "sim/adversary/forger.h"
 #include "sim/choice/choice.h"
 #include "sim/observe/fault_counters.h"
 #include "sim/plan/plan.h"
@@ -30,32 +35,51 @@ namespace distdb::sim {
 
 class Tamperer {
  public:
+  struct Reaction {
+    bool is_ignored = false;
+    NodeSet to;
+    std::vector<Message> messages;
+  };
+
   // None of the pointers is owned; all outlive this.
   Tamperer(const Plan* plan, Chooser* chooser, const Digester* digester,
            FaultCounters* faults);
 
   // The replicas of Byzantine nodes must use this one.
-  const Digester* digester() const { return &editor_; }
+  const Digester* digester() const { return &forger_; }
 
-  void Remember(const Message& message);
-  // What `from` sends to `to` in place of `message`.
-  std::vector<Message> Apply(NodeId from, NodeId to, const Message& message);
+  // What `liar` sends to `to` in place of `message`.
+  std::vector<Message> Send(NodeId liar, NodeId to, const Message& message);
+  Reaction Receive(Time now, NodeId liar, NodeId from, const Message& message);
 
  private:
-  // The seed of the rule for the next such message, or 0.
-  uint64_t NextRule(NodeId from, NodeId to, MessageKind kind);
-  void Mutate(NodeId from, Message& message, const Message& other,
-              Dice& dice) const;
-  void SignAgain(Message& message) const;
+  struct Attack {
+    Dice strategy;  // The same for all messages under the rule.
+    Dice details;   // The same too, or new for each message.
+    NodeSet victims;
+  };
+
+  std::optional<Attack> NextAttack(Decision direction, NodeId liar, NodeId peer,
+                                   MessageKind kind);
+  bool MayForge() const;
+  std::vector<Message> Forge(NodeId liar, MessageKind kind,
+                             const MessageField& original, bool is_own,
+                             Attack& attack);
+  FieldMutator::Key KeyOf(NodeId liar) const;
 
   const Plan& plan_;
   Chooser& chooser_;
   FaultCounters& faults_;
-  const PayloadEditor editor_;
-  uint64_t rule_length_ = 1;  // In messages of one kind to one receiver.
-  std::map<std::tuple<NodeId, NodeId, MessageKind>, uint64_t> sent_;
-  std::map<std::pair<MessageKind, uint64_t>, uint64_t> rules_;
-  std::map<MessageKind, std::vector<Message>> history_;
+  Forger forger_;
+  FieldMutator mutator_;
+  const uint64_t rule_length_;     // In messages of one kind on one link.
+  const uint64_t kinds_per_rule_;  // One kind in so many is attacked.
+  Time now_;
+  int64_t forged_ = 0;
+  absl::flat_hash_map<std::tuple<Decision, uint32_t, uint32_t, MessageKind>,
+                      uint64_t>
+      counts_;  // not iterated
+  std::map<std::tuple<Decision, MessageKind, uint64_t>, uint64_t> rules_;
 };
 
 }  // namespace distdb::sim

@@ -21,7 +21,12 @@ Duration PauseBefore(const Message& message) {
 
 }  // namespace
 
-Traitors::Traitors(Stage* stage) : stage_(*stage), tricks_(stage, 0) {
+Traitors::Traitors(Stage* stage)
+    : stage_(*stage),
+      rounds_(stage->Chance({.decision = Decision::kKeepsTricks}, 250)
+                  ? 1
+                  : kRounds),
+      tricks_(stage, 0) {
   const AdversarySet& has = stage_.plan().adversaries;
   const bool has_two_faces =
       has.Has(AdversaryName::kEquivocation) || has.Has(AdversaryName::kTwins);
@@ -48,7 +53,7 @@ void Traitors::Begin(Time now) {
 }
 
 Time Traitors::RoundEnds() const {
-  if (round_ + 1 >= kRounds) return kNever;
+  if (round_ + 1 >= rounds_) return kNever;
   const Duration length = stage_.plan().heal_at.value() / Duration{kRounds};
   return Time(length * static_cast<Duration>(round_ + 1));
 }
@@ -103,8 +108,8 @@ void Traitors::HandleMessage(Time now, NodeId liar, NodeId from,
   std::deque<Puppet>& faces = traitors_.at(liar).faces;
   for (size_t i = 0; i < faces.size(); ++i) {
     if (is_for_one && i != tricks_.FaceFor(from)) continue;
-    if (is_write && tricks_.Has(Trick::kFalseClock) &&
-        faces[i].replica().replicator().Leads()->leader == liar) {
+    if (is_write && faces[i].replica().replicator().Leads()->leader == liar &&
+        tricks_.ShiftsClock(now)) {
       stage_.Count(FaultName::kFalseClock);
       faces[i].ShiftClocks(now, 4 * kSecond);
     }
@@ -158,13 +163,15 @@ void Traitors::Pass(Time now, NodeId liar, size_t face,
     if (face == 1) stage_.Count(FaultName::kTwins);
     for (const Message& message :
          tricks_.Say(traitor.faces[face].replica(), to, envelope.message)) {
-      Say(liar, to, message);
+      Say(liar, to, message, &envelope.message);
     }
   }
 }
 
-void Traitors::Say(NodeId liar, NodeId to, const Message& message) {
-  stage_.SayAfter(tricks_.Delay() + PauseBefore(message), liar, to, message);
+void Traitors::Say(NodeId liar, NodeId to, const Message& message,
+                   const Message* original) {
+  stage_.SayAfter(tricks_.Delay() + PauseBefore(message), liar, to, message,
+                  original);
 }
 
 }  // namespace distdb::sim

@@ -3,7 +3,7 @@
 // Powers: each liar runs a replica (puppet.h), or two where it is to show two faces. These believe
 // every signature. Liars talk among themselves without delay, each face with the same one of the
 // others. What passes between them and the other nodes goes through the tricks of the round
-// (tricks.h). While faults last there are kRounds rounds; the last one never ends.
+// (tricks.h). While faults last there are kRounds rounds, or one; the last never ends.
 
 #ifndef DISTDB_SIM_ADVERSARY_TRAITORS_H_
 #define DISTDB_SIM_ADVERSARY_TRAITORS_H_
@@ -73,12 +73,14 @@ class Traitors final : public Players {
   // Carries what the faces have said, until they say no more.
   void Pass(Time now);
   void Pass(Time now, NodeId liar, size_t face, const Envelope& envelope);
-  void Say(NodeId liar, NodeId to, const Message& message);
+  void Say(NodeId liar, NodeId to, const Message& message,
+           const Message* original = nullptr);
 
   Stage& stage_;
   std::map<NodeId, Traitor> traitors_;
   bool has_begun_ = false;
   uint64_t round_ = 0;
+  const uint64_t rounds_;
   Tricks tricks_;
   uint64_t requests_ = 0;
 };

@@ -5,11 +5,14 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "core/digest_signer.h"
 #include "core/members.h"
 #include "core/next_members.h"
+#include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
+#include "core/store/batch.h"
 #include "sim/plan/changes.h"
 
 namespace distdb::sim {
@@ -28,7 +31,8 @@ constexpr AdversaryName kPlayedBy[] = {
     AdversaryName::kOtherStory,   AdversaryName::kFalseWatermarks,
     AdversaryName::kForgery,      AdversaryName::kForgery,
     AdversaryName::kFalseAnswers, AdversaryName::kFalseDeliveries,
-    AdversaryName::kOtherStory,   AdversaryName::kMutation};
+    AdversaryName::kOtherStory,   AdversaryName::kMutation,
+    AdversaryName::kOtherStory};
 // By hardness: in how many of 1000 rounds a trick is played. Each lie that is found out ends a
 // view, so most rounds have few.
 constexpr uint64_t kPerMille[] = {0, 200, 400, 700};
@@ -46,6 +50,14 @@ Payload Altered(const Payload& payload, size_t behind = 0) {
   std::string bytes(payload.bytes());
   if (bytes.size() > behind) bytes[bytes.size() - behind - 1] ^= 1;
   return Payload(std::move(bytes));
+}
+
+// Well formed, and signed by nobody.
+Payload BloatedEntry() {
+  BatchBuilder batch;
+  batch.Add({.key = "junk", .value = std::string(1'000, 'x')});
+  return Payload(batch.Build(Timestamp(0)) +
+                 std::string(sizeof(Signature::bytes), 's'));
 }
 
 // The log without its last entries, as far back as the chain goes.
@@ -88,6 +100,13 @@ Duration Tricks::Delay() const {
   if (!Has(Trick::kSlow)) return 0;
   const auto quarters = static_cast<Duration>(1 + way_ % 3);
   return stage_->plan().config.raft.election_timeout * quarters / 4;
+}
+
+bool Tricks::ShiftsClock(Time now) {
+  if (!Has(Trick::kFalseClock)) return false;
+  // A single jump stays within what the others tolerate.
+  return way_ % 2 == 0 ||
+         (now >= stage_->plan().heal_at && writes_led_++ == way_ % 7);
 }
 
 Signature Tricks::Sign(NodeId liar, Purpose purpose, View view,
@@ -149,6 +168,9 @@ std::vector<Message> Tricks::HandOutFalseLog(const Message& message) const {
   ByteReader reader(message.payload.bytes());
   if (Place{ask.index, ordered::ReadDigest(reader)} != false_end_) return {};
   std::vector<Message> answers = false_log_;
+  std::erase_if(answers, [&](const Message& each) {
+    return ReadNumbers<ordered::Order>(each.digest).index <= ask.after;
+  });
   for (Message& answer : answers) {
     auto order = ReadNumbers<ordered::Order>(answer.digest);
     order.asked = ask.number;
@@ -182,6 +204,7 @@ std::vector<Message> Tricks::Say(const Replica& replica, NodeId to,
     return {};
   }
   if (Has(Trick::kFlatters) && kind == MessageKind::kAccept) return {};
+  if (Has(Trick::kPads) && kind == MessageKind::kLooked) return {};
   std::vector<Message> said = {message};
   if (Has(Trick::kDenies) && kind == MessageKind::kLeft) Deny(replica, said);
   if (Has(Trick::kForges) && way_ % 2 == 1) Repeat(replica, said);
@@ -211,6 +234,7 @@ std::vector<Message> Tricks::Say(const Replica& replica, NodeId to,
   if (Has(Trick::kTakesBack) && kind == MessageKind::kAccept) {
     TakeBack(replica, said);
   }
+  if (Has(Trick::kPads)) Pad(replica, to, said);
   if (Has(Trick::kBoasts)) Boast(said);
   return said;
 }
@@ -280,7 +304,10 @@ void Tricks::AnswerFalsely(Message& message) const {
     message.digest = WriteNumbers(know);
   } else if (message.kind == MessageKind::kOrder) {
     if (ReadNumbers<ordered::Order>(message.digest).asked == 0) return;
-    message.payload = Altered(message.payload, sizeof(Signature::bytes));
+    const bool bloats = way_ % 3 == 0 && message.instance.seq != Seq(0);
+    message.payload = bloats
+                          ? BloatedEntry()
+                          : Altered(message.payload, sizeof(Signature::bytes));
   } else if (message.kind == MessageKind::kPiece) {
     // It lacks all its keys, and is well formed; or it is not.
     message.payload =
@@ -352,24 +379,76 @@ void Tricks::TakeBack(const Replica& replica, std::vector<Message>& said) {
   stage_->Count(FaultName::kOtherStory);
   // It opens one session after the other, as it can sign nothing of others.
   constexpr uint32_t kFirstLife = 1'000'000;
-  const InstanceId id = stage_->IdOf(liar, Seq(0));
+
   false_log_.clear();
   false_end_ = engine.chain().PlaceAt(engine.decided());
   for (uint32_t life = kFirstLife; false_end_.index <= engine.chain().last();
        ++life) {
-    std::string bytes = ordered::WriteOpening(0, life, /*has_new_disk=*/false);
-    const Place content{0, stage_->DigestOf(id, Payload(bytes))};
-    ordered::AppendSignature(bytes, Sign(liar, Purpose::kWrite, life, content));
-    const Payload entry(std::move(bytes));
-    false_end_ = {false_end_.index + 1,
-                  ordered::Extend(*stage_->digester(), false_end_.digest,
-                                  stage_->DigestOf(id, entry))};
-    false_log_.push_back(Tell(
-        ordered::Order{
-            .view = begun.view, .life = life, .index = false_end_.index},
-        id, entry));
+    AppendOpening(liar, begun.view, life);
   }
   said.push_back(SealOf(liar, begun.view, false_end_));
+}
+
+void Tricks::AppendOpening(NodeId liar, View view, uint32_t session) {
+  const InstanceId id = stage_->IdOf(liar, Seq(0));
+  std::string bytes = ordered::WriteOpening(0, session, /*has_new_disk=*/false);
+  const Place content{0, stage_->DigestOf(id, Payload(bytes))};
+  ordered::AppendSignature(bytes,
+                           Sign(liar, Purpose::kWrite, session, content));
+  const Payload entry(std::move(bytes));
+  false_end_ = {false_end_.index + 1,
+                ordered::Extend(*stage_->digester(), false_end_.digest,
+                                stage_->DigestOf(id, entry))};
+  false_log_.push_back(Tell(
+      ordered::Order{.view = view, .life = session, .index = false_end_.index},
+      id, entry));
+}
+
+void Tricks::Pad(const Replica& replica, NodeId to,
+                 std::vector<Message>& said) {
+  constexpr Index kEntriesMax = 64;
+  const Message message = said.front();
+  const bool is_initial = way_ % 2 == 0;
+  if (message.kind != (is_initial ? MessageKind::kChoice : MessageKind::kSeal))
+    return;
+  const ordered::Inspector engine(replica.replicator());
+  const NodeId liar = replica.config().self;
+  const ordered::Quorums quorums = engine.notary().quorums;
+  // Both kinds begin alike.
+  const auto [view, index] = ReadNumbers<ordered::Seal>(message.digest);
+  ByteReader reader(message.payload.bytes());
+  const Place head = ordered::ReadSigned(index, reader).place;
+  if (quorums.LeaderOf(view) != liar || !engine.chain().Has(head)) return;
+  if (!is_initial &&
+      (to != victim_ || std::exchange(padded_view_, view) == view))
+    return;
+  stage_->Count(FaultName::kOtherStory);
+  false_log_.clear();
+  false_end_ = head;
+  const sequence::Log& log = engine.log();
+  for (Index i = log.base() + 1; is_initial && i <= head.index; ++i) {
+    const sequence::Entry& entry = log.At(i);
+    false_log_.push_back(
+        Tell(ordered::Order{.view = view, .life = entry.life, .index = i},
+             entry.instance, entry.payload));
+  }
+  // A whole window, or more than a correct node may take.
+  const Index count = std::min(
+      kEntriesMax, ordered::UncommittedEntriesMax(replica.config(), quorums) *
+                       (way_ % 3 == 0 ? 16 : 1));
+  for (uint32_t i = 1; i <= count; ++i)
+    AppendOpening(liar, view, log.SessionOf(liar).life + i);
+  const Message seal = SealOf(liar, view, false_end_);
+  if (is_initial) {
+    said.front() =
+        Tell(ordered::Choice{view, false_end_.index}, message.instance,
+             Payload(absl::StrCat(seal.payload.bytes(),
+                                  reader.ReadBytes(reader.remaining()))));
+    said.push_back(SafeOf(liar, view, false_end_));
+  } else {
+    said.insert(said.end(), false_log_.begin(), false_log_.end());
+    said.push_back(seal);
+  }
 }
 
 }  // namespace distdb::sim

@@ -11,7 +11,7 @@
 //   boasts         false watermarks  calls decided and locked what is not, names false places for
 //                                    reads, gives up leaders, and claims to be in later views
 //   forges         forgery           as a leader, changes the writes of others or takes one twice
-//   false clock    forgery           as a leader, moves the time on by four seconds with each write
+//   false clock    forgery           as a leader, moves the time on by 4 s with each write, or once
 //   false answers  false answers     sends false entries, pieces, sums and signatures, and
 //                                    mistakes new disks
 //   false views    false deliveries  chooses a log that lacks entries, and says that views have
@@ -19,6 +19,8 @@
 //   takes back     other story       begins a view truly, and at once signs a longer log that lacks
 //                                    the undecided entries of the first one
 //   renumbers      mutation          passes openings and lists to the second side with another life
+//   pads           other story       as a leader, adds entries of its own to the initial log, or to
+//                                    what the second side gets; and answers no read round
 //
 // Where the members change, a liar that forges also proposes a list without the victim. One that
 // plays false views says that the next members may begin with its log, or with the empty one.
@@ -60,6 +62,7 @@ enum class Trick : uint8_t {
   kFalseViews,
   kTakesBack,
   kRenumbers,
+  kPads,
 };
 
 // Those of one round. All liars play the same ones.
@@ -73,13 +76,15 @@ class Tricks {
   size_t FaceFor(NodeId node) const;
   // How much later than its replica a liar says something.
   Duration Delay() const;
+  // Asked for each write that a liar gets as the leader.
+  bool ShiftsClock(Time now);
 
   // What the liar's replica hears in place of a message; not set: nothing.
   std::optional<Message> Hear(const Message& message) const;
   // What the liar answers, beside its replica.
   std::optional<Message> Flatter(NodeId liar, NodeId from,
                                  const Message& message) const;
-  // The entries of the log that TakeBack has signed, if the message asks for them.
+  // The entries of the log that TakeBack or Pad has signed, if the message asks for them.
   std::vector<Message> HandOutFalseLog(const Message& message) const;
   // A change that the operator has not asked for, and the liar has signed.
   std::optional<ChangeMembers> ForgeList(const Replica& replica) const;
@@ -102,15 +107,20 @@ class Tricks {
   void ChooseFalsely(const Replica& replica, std::vector<Message>& said) const;
   void BeginFalsely(const Replica& replica, std::vector<Message>& said) const;
   void TakeBack(const Replica& replica, std::vector<Message>& said);
+  void Pad(const Replica& replica, NodeId to, std::vector<Message>& said);
+  // Extends the false log by an entry that opens this session.
+  void AppendOpening(NodeId liar, ordered::View view, uint32_t session);
 
   Stage* stage_;
   bool members_change_;
-  std::bitset<static_cast<size_t>(Trick::kRenumbers) + 1> on_;
+  std::bitset<static_cast<size_t>(Trick::kPads) + 1> on_;
   NodeSet second_;  // The side.
   NodeId victim_;
   uint64_t way_ = 0;  // Which form of each trick.
   std::optional<Message> last_order_;
-  // What TakeBack has signed last: its end, and the ORDERs behind what is decided.
+  uint64_t writes_led_ = 0;  // Since the healing.
+  ordered::View padded_view_ = 0;
+  // What either has signed last: its end, and the ORDERs behind what is decided.
   ordered::Place false_end_;
   std::vector<Message> false_log_;
 };

@@ -340,6 +340,18 @@ enum class Decision : uint16_t {
   kReadFailureHardness = 203,
   kReadFails = 204,
   kCall = 205,
+
+  kTamperDensity = 400,
+  kTamperReaction = 401,
+  kKeepsTricks = 402,
+  kTampers = 403,
+  kFourNodes = 404,
+  kHours = 405,
+  kOrderedLimit = 406,
+  kMessagesOutliveRestarts = 407,
+  kLostKind = 408,
+  kByzantineLeader = 409,
+  kHasProbes = 410,
 };
 
 }  // namespace distdb::sim

@@ -288,6 +288,17 @@ constexpr Named kNames[] = {
     {Decision::kChangeHow, "change_how"},
     {Decision::kOldMachineReturns, "old_machine_returns"},
     {Decision::kCall, "call"},
+    {Decision::kTamperDensity, "tamper_density"},
+    {Decision::kTamperReaction, "tamper_reaction"},
+    {Decision::kKeepsTricks, "keeps_tricks"},
+    {Decision::kTampers, "tampers"},
+    {Decision::kFourNodes, "four_nodes"},
+    {Decision::kHours, "hours"},
+    {Decision::kOrderedLimit, "ordered_limit"},
+    {Decision::kMessagesOutliveRestarts, "messages_outlive_restarts"},
+    {Decision::kLostKind, "lost_kind"},
+    {Decision::kByzantineLeader, "byzantine_leader"},
+    {Decision::kHasProbes, "has_probes"},
 };
 
 }  // namespace

@@ -14,6 +14,7 @@ void Observer::OnFsync(Time, NodeId, Token) {}
 void Observer::OnPartition(Time, NodeSet, NodeSet, bool, bool) {}
 void Observer::OnIncident(Time, NodeId, Incident, Duration) {}
 void Observer::OnHeal(Time) {}
+void Observer::OnTampered(const Message&, const Message&) {}
 void Observer::OnEnd() {}
 
 absl::string_view FateName(Fate fate) {

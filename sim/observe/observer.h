@@ -125,6 +125,8 @@ class Observer {
   virtual void OnIncident(Time at, NodeId node, Incident incident, Duration by);
   // From now on there are no faults from outside; see Plan::heal_at.
   virtual void OnHeal(Time at);
+  // The adversary has made `lie` of `original`. Its transmission follows, now or later.
+  virtual void OnTampered(const Message& original, const Message& lie);
   // After all else: the replicas are as the run has left them.
   virtual void OnEnd();
 };

@@ -45,6 +45,10 @@ void Liars::Say(NodeId liar, NodeId to, Traffic::Slot slot) {
 
 void Liars::Schedule() {
   for (Lie& lie : coalition_.said()) {
+    for (Observer* observer : run_.audience.watchers()) {
+      if (lie.original.has_value())
+        observer->OnTampered(*lie.original, lie.message);
+    }
     const Traffic::Slot slot = traffic_.messages().Add(std::move(lie.message));
     run_.agenda.Push(run_.now() + lie.after, Agenda::Kind::kLie, lie.liar,
                      lie.to, slot);
