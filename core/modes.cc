@@ -34,6 +34,7 @@ constexpr PropertyClaim kBroadcastClaims[] = {
     {"PayloadsKept", ClaimedWhile::kNobodyLies},
     {"NoFalseConviction", ClaimedWhile::kAlways},
     {"Liveness", ClaimedWhile::kNobodyLies},
+    {"MemoryBound", ClaimedWhile::kNobodyLies},
 };
 
 constexpr PropertyClaim kBrachaClaims[] = {
@@ -88,6 +89,8 @@ constexpr PropertyClaim kRaftClaims[] = {
     {"OneListPerNumber", ClaimedWhile::kAtMostFFail},
     {"ChangesEnd", ClaimedWhile::kAtMostFFail},
     {"ConfigurationIsInLog", ClaimedWhile::kAtMostFFail},
+    {"MemoryBound", ClaimedWhile::kAtMostFFail},
+    {"NoEarlyExpiry", ClaimedWhile::kAtMostFFail},
 };
 
 // As mode raft, though some nodes lie.
@@ -120,6 +123,11 @@ constexpr PropertyClaim kOrderedClaims[] = {
     {"SameState", ClaimedWhile::kAtMostFFail},
     {"OneListPerNumber", ClaimedWhile::kAtMostFFail},
     {"ChangesEnd", ClaimedWhile::kAtMostFFail},
+    {"MemoryBound", ClaimedWhile::kAtMostFFail},
+    // The known limits of this protocol (ordered/README.md).
+    {"NoEarlyExpiry", ClaimedWhile::kNobodyLies},
+    {"FetchBound", ClaimedWhile::kNobodyLies},
+    {"InitialLogBound", ClaimedWhile::kNobodyLies},
 };
 
 constexpr ModeRow kRows[] = {

@@ -95,6 +95,9 @@ class Checker : public Observer {
   void Report(Violation violation) { verdict_->Report(std::move(violation)); }
   // It could not look at everything in reasonable time.
   void GiveUp() { verdict_->GiveUp(); }
+  void SetObstacle(std::optional<Violation> obstacle) {
+    verdict_->SetObstacle(std::move(obstacle));
+  }
 
  private:
   Population population_;

@@ -1,9 +1,11 @@
 #include "sim/checkers/claims.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <optional>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/modes.h"
@@ -45,8 +47,10 @@ bool IsOfLeaders(Property property) {
 
 // Whether ordered_invariants.h says it.
 bool IsOfViews(Property property) {
-  return property >= Property::kOneLogPerView &&
-         property <= Property::kSameState;
+  return (property >= Property::kOneLogPerView &&
+          property <= Property::kSameState) ||
+         property == Property::kFetchBound ||
+         property == Property::kInitialLogBound;
 }
 
 bool IsOfEtcd(Property property) {
@@ -87,6 +91,25 @@ bool Claims(const Plan& plan, Property property) {
          (claim->when != ClaimedWhile::kNobodyLies || plan.liars.empty());
 }
 
+bool IsKnownLimit(const Plan& plan, Property property) {
+  return plan.config.mode == Mode::kOrdered && !Claims(plan, property) &&
+         FindClaim(RowOf(Mode::kOrdered), property) != nullptr;
+}
+
+bool HasTrueClocks(const Plan& plan) {
+  const auto is_close = [](Duration offset) {
+    return std::abs(offset) <= 10 * kMillisecond;
+  };
+  const auto jumps = [](const Action& action) {
+    return std::holds_alternative<ClockJump>(action.body);
+  };
+  return absl::c_all_of(plan.wall_offset, is_close) &&
+         absl::c_none_of(plan.actions, jumps) &&
+         absl::c_all_of(plan.drift_ppm, [&](int64_t ppm) {
+           return is_close(plan.heal_at.value() / 1'000'000 * ppm);
+         });
+}
+
 PropertySet CheckedProperties(const Plan& plan) {
   PropertySet checked;
   for (const Property property : AllProperties()) {
@@ -94,6 +117,7 @@ PropertySet CheckedProperties(const Plan& plan) {
         Claims(plan, property) && property != Property::kNondeterminism &&
         (!IsOfEtcd(property) || plan.etcd_clients != 0) &&
         (!IsOfMembers(property) || HasChanges(plan)) &&
+        (property != Property::kNoEarlyExpiry || HasTrueClocks(plan)) &&
         CheckClaim(plan.config.mode, property).ok();
   }
   return checked;
@@ -102,7 +126,8 @@ PropertySet CheckedProperties(const Plan& plan) {
 absl::Status CheckClaim(Mode mode, Property property) {
   const ModeRow& row = RowOf(mode);
   absl::string_view lacks;
-  if (property == Property::kMemoryBound && row.memory_bound == nullptr) {
+  if (property == Property::kMemoryBound && row.memory_bound == nullptr &&
+      FindClaim(row, property) == nullptr) {
     lacks = "states no bound on its memory";
   }
   if (property == Property::kPayloadsKept &&
@@ -111,10 +136,10 @@ absl::Status CheckClaim(Mode mode, Property property) {
   }
   if (IsOfLeaders(property) && mode != Mode::kRaft) lacks = "has no leader";
   if (IsOfViews(property) && mode != Mode::kOrdered) lacks = "has no views";
-  const bool is_of_one_log = property == Property::kSnapshotOfOneIndex ||
-                             property == Property::kLogTime ||
-                             property == Property::kTrueHistory ||
-                             IsOfEtcd(property);
+  const bool is_of_one_log =
+      property == Property::kSnapshotOfOneIndex ||
+      property == Property::kLogTime || property == Property::kNoEarlyExpiry ||
+      property == Property::kTrueHistory || IsOfEtcd(property);
   if (is_of_one_log && FindClaim(row, property) == nullptr) {
     lacks = "has no one order of all writes";
   }

@@ -28,6 +28,11 @@ namespace distdb::sim {
 
 // Whether a run of this plan is held to `property`.
 bool Claims(const Plan& plan, Property property);
+// Whether the run's Byzantine nodes are known to be able to violate it, although the
+// mode is meant to survive them. Such violations are counted apart.
+bool IsKnownLimit(const Plan& plan, Property property);
+// Whether no wall clock jumps, or is off by more than some milliseconds.
+bool HasTrueClocks(const Plan& plan);
 
 using PropertySet = std::bitset<256>;  // Indexed by Property.
 

@@ -81,10 +81,10 @@ SeedReport RunOne(uint64_t seed, const RunOptions& options,
   report.gave_up = result.gave_up;
   report.checked = result.checked;
   report.failed = result.violation.has_value();
-  if (report.failed) {
-    report.property = result.violation->property;
-    CauseOf(*result.violation)
-        .copy(report.cause.data(), report.cause.size() - 1);
+  report.is_known = !report.failed && result.known.has_value();
+  if (const auto& violation = report.failed ? result.violation : result.known) {
+    report.property = violation->property;
+    CauseOf(*violation).copy(report.cause.data(), report.cause.size() - 1);
   }
   return report;
 }
@@ -268,7 +268,7 @@ class ShardRunner {
     progress_.NoteRun(report.seed);
     const uint64_t seed = report.seed = SeedOf(report.seed);
     const std::string options =
-        report.failed ? PrintOptions(OptionsOf(seed)) : "";
+        report.failed || report.is_known ? PrintOptions(OptionsOf(seed)) : "";
     results_.Add(report, options);
     if (report.failed) {
       unprinted_[seed] = {seed, options,

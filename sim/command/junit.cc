@@ -51,6 +51,11 @@ std::string JunitXml(const Results& results, absl::string_view missing) {
     if (runs.failed > 0) ++failures;
     add(property, runs.failed > 0 ? FailureElement(results, property) : "");
   }
+  for (const auto& [name, cause] : results.known) {
+    add(name, absl::StrFormat(
+                  R"(<skipped message="a known limit, violated in %d seeds"/>)",
+                  cause.seeds));
+  }
   const std::vector<std::string> unchecked = results.UncheckedProperties();
   for (const std::string& property : unchecked) {
     add(property, R"(<skipped message="no run checked it"/>)");
@@ -62,7 +67,8 @@ std::string JunitXml(const Results& results, absl::string_view missing) {
 </testsuites>
 )",
                          XmlText(results.campaign.Arguments()), tests, failures,
-                         missing.empty() ? 0 : 1, unchecked.size(),
+                         missing.empty() ? 0 : 1,
+                         unchecked.size() + results.known.size(),
                          results.Seconds(), cases);
 }
 

@@ -162,6 +162,11 @@ int ReplaySeed(const Flags& flags) {
         "given up: the search for an order of all requests took too long, so "
         "Linearizability may be violated\n");
   }
+  if (result.known.has_value()) {
+    Print(absl::StrCat("known limit: ", result.known->what,
+                       "; --claim=", PropertyName(result.known->property),
+                       " makes that a failure\n"));
+  }
   Print(answers.TellNotApplied());
   Print(absl::StrCat(answers.name(), " events=", result.events,
                      " hash=", result.hash, answers.Suffix(),

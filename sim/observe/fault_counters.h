@@ -104,7 +104,9 @@ namespace distdb::sim {
   X(kBridge, "bridge", "only one other node can reach a node, for good")           \
   X(kMembersChange, "members change", "a new list of members is applied") \
   X(kOldMachine, "old machine", "a replaced machine restarts beside the new one") \
-  X(kInterruptedCommand, "interrupted command", "`distdb members` is killed between two steps")
+  X(kInterruptedCommand, "interrupted command", "`distdb members` is killed between two steps") \
+  X(kOutlivedRestart, "outlived restart", "a message is kept for the next process of its receiver") \
+  X(kHours, "hours", "the faults last for an hour or more")
 // clang-format on
 
 enum class FaultName : uint8_t {

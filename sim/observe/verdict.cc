@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "absl/algorithm/container.h"
 #include "core/check.h"
 
 namespace distdb::sim {
@@ -107,6 +108,12 @@ absl::string_view PropertyName(Property property) {
       return "EtcdPermissions";
     case Property::kEtcdProgress:
       return "EtcdProgress";
+    case Property::kNoEarlyExpiry:
+      return "NoEarlyExpiry";
+    case Property::kFetchBound:
+      return "FetchBound";
+    case Property::kInitialLogBound:
+      return "InitialLogBound";
     case Property::kTrueHistory:
       return "TrueHistory";
     case Property::kOneLogPerView:
@@ -134,6 +141,25 @@ absl::string_view PropertyName(Property property) {
   }
   const size_t own = static_cast<size_t>(property) - kFirstOwn;
   return own < OwnNames().size() ? absl::string_view(OwnNames()[own]) : "?";
+}
+
+void Verdict::Report(Violation violation) {
+  static constexpr Property kOfProgress[] = {
+      Property::kLiveness, Property::kTotality,   Property::kConvergence,
+      Property::kRecovery, Property::kChangesEnd, Property::kHang};
+  if (has_halted_) return;
+  if (obstacle_.has_value() &&
+      absl::c_linear_search(kOfProgress, violation.property)) {
+    has_halted_ = true;
+    violation.property = obstacle_->property;
+    violation.what = obstacle_->what + ": " + violation.what;
+  }
+  if (absl::c_linear_search(tolerated_, violation.property)) {
+    if (!known_.has_value() || has_halted_) known_ = std::move(violation);
+    return;
+  }
+  if (only_.has_value() && violation.property != *only_) return;
+  if (!violation_.has_value()) violation_ = std::move(violation);
 }
 
 }  // namespace distdb::sim

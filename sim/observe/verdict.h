@@ -66,6 +66,10 @@ enum class Property : uint8_t {
   kEtcdLeases = 55,
   kEtcdPermissions = 56,
   kEtcdProgress = 57,
+  kNoEarlyExpiry = 58,  // checkers/no_early_expiry.h
+  // Of mode ordered (checkers/ordered_bounds.h).
+  kFetchBound = 59,
+  kInitialLogBound = 60,
 };
 
 inline constexpr Property kAllProperties[] = {Property::kAgreement,
@@ -112,7 +116,10 @@ inline constexpr Property kAllProperties[] = {Property::kAgreement,
                                               Property::kEtcdWatches,
                                               Property::kEtcdLeases,
                                               Property::kEtcdPermissions,
-                                              Property::kEtcdProgress};
+                                              Property::kEtcdProgress,
+                                              Property::kNoEarlyExpiry,
+                                              Property::kFetchBound,
+                                              Property::kInitialLogBound};
 
 // "Agreement", …: what `FAIL … property=` prints.
 absl::string_view PropertyName(Property property);
@@ -147,11 +154,18 @@ class Verdict {
   explicit Verdict(std::optional<Property> only) : only_(only) {}
 
   // Only the first violation of a run is kept.
-  void Report(Violation violation) {
-    if (only_.has_value() && violation.property != *only_) return;
-    if (!violation_.has_value()) violation_ = std::move(violation);
-  }
+  void Report(Violation violation);
   const std::optional<Violation>& violation() const { return violation_; }
+  bool EndsRun() const { return violation_.has_value() || has_halted_; }
+
+  // The protocol is known to violate this. The first such violation is kept apart, and
+  // the run goes on.
+  void Tolerate(Property property) { tolerated_.push_back(property); }
+  const std::optional<Violation>& known() const { return known_; }
+  // While it is set, a lack of progress is reported as its consequence.
+  void SetObstacle(std::optional<Violation> obstacle) {
+    obstacle_ = std::move(obstacle);
+  }
 
   // A search took too long. So a run without a violation may have one.
   void GiveUp() { gave_up_ = true; }
@@ -160,6 +174,10 @@ class Verdict {
  private:
   std::optional<Property> only_;
   std::optional<Violation> violation_;
+  std::vector<Property> tolerated_;
+  std::optional<Violation> known_;
+  std::optional<Violation> obstacle_;
+  bool has_halted_ = false;
   bool gave_up_ = false;
 };
 

@@ -185,6 +185,34 @@ std::string DescribeRareEvents(const Plan& plan) {
   return absl::StrCat("rare events:", text.empty() ? " none" : text, "\n");
 }
 
+std::string DescribeCorners(const Plan& plan) {
+  std::string text;
+  if (plan.config.mode == Mode::kOrdered) {
+    const OrderedLimits& limits = plan.config.ordered;
+    absl::StrAppend(&text, "limits: ", limits.uncommitted_entries,
+                    " uncommitted entries, ", limits.fetch_bytes,
+                    " bytes per fetch, ", limits.kept_digests,
+                    " kept digests, ", limits.queued_votes, " queued votes\n");
+  }
+  if (plan.tampers && !plan.liars.empty())
+    text += "Byzantine nodes tamper with their messages\n";
+  if (plan.messages_outlive_restarts) text += "messages outlive restarts\n";
+  for (const Rule& rule : plan.rules) {
+    if (!rule.message.has_value() || !plan.liars_improvise) continue;
+    absl::StrAppend(&text, "every ", MessageKindName(*rule.message),
+                    rule.to.has_value() ? " to " + Describe(*rule.to) : "",
+                    rule.lost ? " is lost" : " is late", " from ",
+                    DescribeTime(rule.from_time.value()), " to ",
+                    DescribeTime(rule.to_time.value()), "\n");
+  }
+  if (plan.progress_bound > 0)
+    absl::StrAppend(
+        &text,
+        "after the healing, a read, a write and an expiry may each take ",
+        DescribeTime(plan.progress_bound), "\n");
+  return text;
+}
+
 std::string DescribeAdversaries(const Plan& plan) {
   static constexpr const char* kHardness[] = {"", "a little", "hard",
                                               "hardest"};
@@ -241,7 +269,7 @@ std::string DescribePlan(const Plan& plan) {
       ", amnesiacs: ", Describe(plan.amnesiacs),
       ", false clocks: ", Describe(plan.false_clocks),
       "; join later: ", Describe(plan.joiners), "\n", DescribeChanges(plan),
-      DescribeAdversaries(plan), DescribeCore(plan),
+      DescribeAdversaries(plan), DescribeCorners(plan), DescribeCore(plan),
       "clients: ", counts.requests, " requests", DescribeLoad(plan.load),
       "; liars: ", counts.lies, " instances; faults end at ",
       DescribeTime(plan.heal_at.value()), "\n", DescribeNetwork(plan, counts),

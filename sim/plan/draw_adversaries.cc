@@ -31,7 +31,8 @@ void DrawAdversaries(Drawer& draw) {
   if (draw.plan.liars.empty()) return;
   if (draw.plan.tampers && draw.Choose(Decision::kTamperWithTricks, 2) == 0) {
     // Twins follow any protocol, and so provide the messages to tamper with.
-    draw.plan.adversaries.Set(AdversaryName::kTwins, 1);
+    if (!draw.plan.HasTraitors())
+      draw.plan.adversaries.Set(AdversaryName::kTwins, 1);
     return;
   }
   for (size_t i = 0; i < kAdversaries; ++i) {

@@ -94,6 +94,8 @@ void DrawFalseClocks(Drawer& draw);
 void DrawJoins(Drawer& draw);
 void DrawLeaders(Drawer& draw);
 void DrawPauses(Drawer& draw);
+// Of modes with a leader: the smallest limits, and faults that aim at their protocols.
+void DrawCorners(Drawer& draw);
 // When requests run out of time; needs to know how slow all else is.
 void DrawTimeOut(Drawer& draw);
 void DrawRequests(Drawer& draw, const RunOptions& options);

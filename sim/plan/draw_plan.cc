@@ -25,6 +25,7 @@ class PlanDrawer : private Drawer {
     DrawShares();
     DrawTimes();
     if (options_.etcd) DrawEtcdTimes();
+    DrawHours();
     if (options_.changes) {
       DrawChanges(*this, !LiarsOf(options_, /*f=*/0).has_value());
     }
@@ -36,21 +37,26 @@ class PlanDrawer : private Drawer {
     DrawPartitions(*this);
     DrawFullDisks(*this);
     DrawClocks(*this);
+    if (lasts_hours_) LimitDrift();
     DrawClockJumps(*this);
     DrawFalseClocks(*this);
     DrawJoins(*this);
     DrawPauses(*this);
-    is_quiet = HasLeader() && Choose(Decision::kIsQuiet, 4) == 3;
+    // Byzantine nodes need a cluster that works, to have something to attack.
+    is_quiet = HasLeader() &&
+               Choose(Decision::kIsQuiet, 4) >= (plan.tampers ? 2u : 3u);
     if (is_quiet) MakeQuiet();
+    // Only then is NoEarlyExpiry checked.
+    if (is_quiet && !plan.liars.empty()) MakeClocksTrue();
     DrawLeaders(*this);
     if (options_.changes) DrawAroundChanges(*this);
     if (options_.rare_events) DrawRareEvents();
-    DrawTimeOut(*this);
+    if (!lasts_hours_) DrawTimeOut(*this);
     if (options_.etcd) DrawEtcdFaults();
     DrawRequests(*this, options_);
     DrawLaterLimits(*this);
     DrawLies();
-    plan.tampers = options_.tamper;
+    DrawCorners(*this);
     DrawAdversaries(*this);
     return std::move(plan);
   }
@@ -66,7 +72,12 @@ class PlanDrawer : private Drawer {
         Mode::kBracha, Mode::kBracha, Mode::kBracha, Mode::kBroadcast};
     config.mode = kModes[Choose(Decision::kMode, std::size(kModes))];
     if (options_.mode.has_value()) config.mode = *options_.mode;
-    config.nodes = options_.nodes.value_or(NodesOf(size));
+    const bool is_ordered = config.mode == Mode::kOrdered;
+    // A run of seven nodes costs as much as four runs of four nodes.
+    const bool has_four = is_ordered && Choose(Decision::kFourNodes, 4) > 0;
+    config.nodes = options_.nodes.value_or(has_four ? 4 : NodesOf(size));
+    plan.tampers =
+        options_.tamper || (is_ordered && Choose(Decision::kTampers, 5) >= 3);
     config.bracha.quorum_policy = options_.quorum_policy;
     plan.also_claimed = options_.claims;
     DrawBudgets(*this);
@@ -125,7 +136,7 @@ class PlanDrawer : private Drawer {
     const int budget = FaultBudget(plan.config);
     const auto choices = static_cast<uint64_t>(budget + 1);
     auto liars = static_cast<int>(Choose(Decision::kLiarCount, choices));
-    if (options_.tamper) liars = budget;
+    if (plan.tampers) liars = budget;
     if (!mode.survives_liars) liars = 0;
     liars = LiarsOf(options_, budget).value_or(liars);
     int rest = std::max(budget - liars, 0);
@@ -266,6 +277,39 @@ class PlanDrawer : private Drawer {
     plan.events_max *= 4;
   }
 
+  // Timeouts reach their longest backoff, and the timers of minutes fire.
+  void DrawHours() {
+    constexpr uint64_t kSeedsPerLongRun = 1000;
+    constexpr uint64_t kHoursMax = 3;
+    const uint64_t answer =
+        kSeedsPerLongRun * kHoursMax -
+        Choose(Decision::kHours, kSeedsPerLongRun * kHoursMax);
+    const bool may_draw = HasLeader() && !options_.etcd &&
+                          !options_.writes.has_value() && plan.nodes() <= 5;
+    const int hours = options_.hours.value_or(
+        may_draw && answer <= kHoursMax ? static_cast<int>(answer) : 0);
+    if (hours == 0) return;
+    lasts_hours_ = true;
+    active = hours * (3'600 * kSecond);
+    plan.heal_at = Time(active);
+    plan.events_max *= static_cast<uint64_t>(4 * hours);
+    plan.settle_time = 600 * kSecond;
+    // With shorter ones, idle nodes would use up the run's events.
+    Config& config = plan.config;
+    config.resend_interval = kSecond;
+    config.resend_interval_max = 5 * kSecond;
+    config.raft.election_timeout = 4 * kSecond;
+    config.raft.heartbeat_interval = config.raft.election_timeout / 5;
+    config.bracha.scrub_interval *= 1'000;
+    config.bracha.forget_interval *= 1'000;
+  }
+
+  // Correct clocks stay within seconds of the true time.
+  void LimitDrift() {
+    const int64_t most = 1'000'000 / (active / kSecond);
+    for (int64_t& ppm : plan.drift_ppm) ppm = std::clamp(ppm, -most, most);
+  }
+
   void DrawEtcdFaults() {
     const bool has_slow_disks = Choose(Decision::kEtcdWorkload, 8, 3) == 7;
     if (has_slow_disks) {
@@ -277,6 +321,10 @@ class PlanDrawer : private Drawer {
     plan.config.request_timeout = (has_slow_disks ? 20 : 2) * kSecond;
     // EtcdLeases is checked only where clocks are true.
     if (Choose(Decision::kEtcdWorkload, 2, 4) == 1) return;
+    MakeClocksTrue();
+  }
+
+  void MakeClocksTrue() {
     plan.wall_offset.assign(plan.wall_offset.size(), 0);
     plan.drift_ppm.assign(plan.drift_ppm.size(), 0);
     plan.false_clocks = NodeSet();
@@ -335,6 +383,7 @@ class PlanDrawer : private Drawer {
   }
 
   const RunOptions& options_;
+  bool lasts_hours_ = false;
 };
 
 }  // namespace

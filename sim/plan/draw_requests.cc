@@ -42,7 +42,8 @@ class RequestDrawer {
       keys_ = std::max<uint64_t>(keys_, *writes_ / 50);
     }
     if (replicas_.empty()) return;
-    plan_.ask_again_after = 3 * kMillisecond;
+    plan_.ask_again_after =
+        draw_.active >= 3'600 * kSecond ? 30 * kSecond : 3 * kMillisecond;
     end_ = draw_.active +
            draw_.OneOf(Decision::kLaterRequests,
                        {0, 0, 50 * kMillisecond, 150 * kMillisecond});

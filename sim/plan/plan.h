@@ -79,6 +79,8 @@ struct Plan {
   std::vector<RareStrike> rare_strikes;
   std::vector<ChannelDelay> channel_delays;
   NetworkPlan network;
+  // What arrives at a node that has crashed reaches its next process.
+  bool messages_outlive_restarts = false;
   DiskPlan disk;
   CrashPlan crash;
   // Per node, added to virtual time for Tick::wall_now.
@@ -118,6 +120,8 @@ struct Plan {
   // a client last got what it asked for, and is watched for `linger` after it has.
   Duration settle_time = 60 * kSecond;
   Duration linger = 2 * kSecond;
+  // See world/probes.h. 0: there are no probes.
+  Duration progress_bound = 0;
   // More events than this are a Hang.
   uint64_t events_max = 2'000'000;
   // Every message goes through the encoding that real nodes speak. Nothing that

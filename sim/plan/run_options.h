@@ -54,6 +54,8 @@ struct RunOptions {
   bool etcd = false;
   // Byzantine nodes, by default f of them, also tamper with their messages.
   bool tamper = false;
+  // The faults last for so many hours. Not given: in few seeds they do.
+  std::optional<int> hours;
 };
 
 // How many liars the options give a cluster that survives `f`; nothing: drawn.

@@ -47,7 +47,8 @@ RunResult RunWorld(const Plan& plan, Chooser* chooser,
           .faults = world.faults(),
           .excused = checkers.excused(),
           .gave_up = verdict.gave_up(),
-          .checked = CheckedProperties(plan)};
+          .checked = CheckedProperties(plan),
+          .known = verdict.known()};
 }
 
 }  // namespace

@@ -32,6 +32,8 @@ struct RunResult {
   // Whether a search for an order of all requests took too long and was given up.
   bool gave_up = false;
   PropertySet checked = {};
+  // A violation of a known limit (checkers/claims.h). It does not fail the run.
+  std::optional<Violation> known = {};
 };
 
 // "held" or "violated:Totality".

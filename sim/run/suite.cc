@@ -9,6 +9,7 @@
 #include "sim/checkers/claims.h"
 #include "sim/checkers/convergence.h"
 #include "sim/checkers/fair_refusals.h"
+#include "sim/checkers/held_memory.h"
 #include "sim/checkers/integrity.h"
 #include "sim/checkers/last_write_wins.h"
 #include "sim/checkers/linearizability.h"
@@ -16,7 +17,9 @@
 #include "sim/checkers/member_invariants.h"
 #include "sim/checkers/memory_bound.h"
 #include "sim/checkers/model_linearizability.h"
+#include "sim/checkers/no_early_expiry.h"
 #include "sim/checkers/no_false_conviction.h"
+#include "sim/checkers/ordered_bounds.h"
 #include "sim/checkers/ordered_invariants.h"
 #include "sim/checkers/own_property.h"
 #include "sim/checkers/payloads_kept.h"
@@ -129,12 +132,32 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
                                                find_replica);
     });
   }
-  if (CheckClaim(plan.config.mode, Property::kMemoryBound).ok() &&
+  if (CheckClaim(plan.config.mode, Property::kNoEarlyExpiry).ok() &&
+      HasTrueClocks(plan) &&
+      (Claims(plan, Property::kNoEarlyExpiry) ||
+       IsKnownLimit(plan, Property::kNoEarlyExpiry))) {
+    checkers_.push_back(std::make_unique<NoEarlyExpiry>(population, verdict));
+  }
+  if (RowOf(plan.config.mode).memory_bound != nullptr &&
       Claims(plan, Property::kMemoryBound)) {
     checkers_.push_back(
         std::make_unique<AtRest>(population, verdict, find_replica));
   }
   for (const auto& checker : checkers_) world->AddChecker(checker.get());
+  AddStateCheckers(plan, world, verdict);
+  for (const Property property :
+       {Property::kNoEarlyExpiry, Property::kFetchBound,
+        Property::kInitialLogBound}) {
+    if (IsKnownLimit(plan, property)) verdict->Tolerate(property);
+  }
+}
+
+void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
+                                    Verdict* verdict) {
+  const Population population = PopulationOf(plan);
+  const auto find_replica = [world](NodeId node) {
+    return world->replica(node);
+  };
   const auto add_state = [&](Property property, auto make) {
     const bool can_be_checked = CheckClaim(plan.config.mode, property).ok();
     if (can_be_checked && Claims(plan, property)) {
@@ -147,7 +170,14 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
       return MakeOwn({property, population, verdict, find_replica});
     });
   }
-  add_state(Property::kMemoryBound, [&] {
+  if (plan.config.mode == Mode::kOrdered) {
+    state_checkers_.push_back(
+        std::make_unique<OrderedBounds>(population, verdict));
+  }
+  add_state(Property::kMemoryBound, [&]() -> std::unique_ptr<StateChecker> {
+    if (RowOf(plan.config.mode).memory_bound == nullptr) {
+      return std::make_unique<HeldMemory>(population, verdict);
+    }
     return std::make_unique<MemoryBound>(population, verdict, plan.config);
   });
   add_state(Property::kWindowRespected, [&] {

@@ -31,6 +31,8 @@ class CheckerSuite {
   }
 
  private:
+  void AddStateCheckers(const Plan& plan, World* world, Verdict* verdict);
+
   std::vector<std::unique_ptr<Checker>> checkers_;
   const Liveness* liveness_ = nullptr;  // Of checkers_, where it is claimed.
   std::vector<std::unique_ptr<StateChecker>> state_checkers_;

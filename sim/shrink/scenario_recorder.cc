@@ -122,7 +122,8 @@ Rule ScenarioRecorder::RuleFor(Time at, NodeId from, NodeId to,
           .message = message.kind,
           .instance = instance,
           .from_time = is_late ? plan_.heal_at : Time(0),
-          .to_time = is_late ? kLate : plan_.heal_at,
+          .to_time = is_late ? (plan_.heal_at < kLate ? kLate : kNever)
+                             : plan_.heal_at,
           .skip = before,
           .count = 1};
 }

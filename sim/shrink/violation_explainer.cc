@@ -69,6 +69,12 @@ std::string PropertyPhrase(Property property) {
     case Property::kEtcdProgress:
       return "a node honours deadlines, and ends the watches that require a "
              "leader when it falls behind";
+    case Property::kNoEarlyExpiry:
+      return "a key lasts its TTL, in runs without clock faults";
+    case Property::kFetchBound:
+      return "a fetch holds at most one window of unverified bytes";
+    case Property::kInitialLogBound:
+      return "no initial log of a view halts the cluster by its length";
     case Property::kTrueHistory:
       return "every node has the revisions, older versions and leases that the "
              "log gives it";

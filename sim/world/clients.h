@@ -36,6 +36,8 @@ class Clients {
   // kClient for each moment of the load.
   void Begin();
   bool HaveBegun() const { return have_begun_; }
+  // A client asks this then, and again until it succeeds.
+  void Ask(Time at, NodeId node, Request request);
 
   // An action asks `node` this.
   void HearAsked(NodeId node, const Request& request);
@@ -83,7 +85,7 @@ class Clients {
 
   // What `node` is asked last.
   Command FinalOf(NodeId node);
-  void Ask(Time at, NodeId node, Request request);
+
   Request NextOfLoad(NodeId& node);
 
   RunState& run_;

@@ -104,7 +104,12 @@ NodeSet Operator::GoOn(NodeSet up) {
   }
   if (is_at_work_) {
     // It is quick while there is something to meet, and spares the events later.
-    const Duration pause = run_.healed ? 50 * kMillisecond : 4 * kMillisecond;
+    // Runs of hours have election timeouts of seconds.
+    const Duration pause =
+        run_.healed
+            ? 50 * kMillisecond
+            : std::max(4 * kMillisecond,
+                       run_.plan.config.raft.election_timeout - 2 * kSecond);
     run_.agenda.Push(run_.now() + pause, Agenda::Kind::kOperator);
   }
   return needed;

@@ -143,6 +143,7 @@ void Traffic::LetFirstArrive(uint64_t place) {
 
 NodeId Traffic::Arrive(uint64_t place, Receive& received) {
   if (!partitions_.empty() && MustHold(place)) return kNobody;
+  if (run_.plan.messages_outlive_restarts && Outlives(place)) return kNobody;
   const Copy& copy = under_way_[place];
   received.from = copy.transmission.from;
   if (run_.plan.wire) {
@@ -172,6 +173,43 @@ DISTDB_ALWAYS_INLINE Fate Traffic::FateOf(const Copy& copy) {
   }
   run_.Count(FaultName::kSlippedThrough);
   return Fate::kReceived;
+}
+
+bool Traffic::Outlives(uint64_t place) {
+  Copy& copy = under_way_[place];
+  const NodeId from = copy.transmission.from;
+  const NodeId to = copy.transmission.to;
+  const uint64_t channel = channels_.Of(to, from);
+  // The protocols count on it that nothing of a lost disk or a replaced machine arrives later.
+  const bool has_new_end =
+      run_.plan.amnesiacs.Contains(from) || run_.plan.amnesiacs.Contains(to);
+  if (channel == copy.channel || run_.healed || has_new_end) return false;
+  run_.Count(FaultName::kOutlivedRestart);
+  if (channel != 0) {
+    copy.channel = channel;
+    return false;
+  }
+  stale_.push_back(place);
+  return true;
+}
+
+void Traffic::ReleaseStale(NodeId a, NodeId b) {
+  // Some arrive before the new process has asked anything, and some after.
+  constexpr Duration kSteps = 8;
+  Duration released = 0;
+  std::erase_if(stale_, [&](uint64_t place) {
+    Copy& copy = under_way_[place];
+    if (NodeSet::Of(copy.transmission.from).With(copy.transmission.to) !=
+        NodeSet::Of(a).With(b))
+      return false;
+    copy.channel = channels_.Of(a, b);
+    const Duration delay =
+        released++ % kSteps * run_.plan.config.resend_interval / 2;
+    if (copy.channel == 0) return false;
+    run_.agenda.Push(run_.now() + delay, Agenda::Kind::kArrival, NodeId(),
+                     NodeId(), place);
+    return true;
+  });
 }
 
 // --- Partitions ---

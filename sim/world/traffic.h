@@ -76,6 +76,8 @@ class Traffic {
   }
   // What partitions hold arrives now, unless another one holds it.
   void ReleaseHeld();
+  // These two have a new channel, on which what outlived the last one arrives.
+  void ReleaseStale(NodeId a, NodeId b);
 
  private:
   // `channel`: the number of the sender's channel.
@@ -97,6 +99,7 @@ class Traffic {
   // The bytes change under way: its receiver's decoder must stand that.
   void Corrupt(const Transmission& transmission, Slot slot);
   bool MustHold(uint64_t place);
+  bool Outlives(uint64_t place);
   Fate FateOf(const Copy& copy);
   void Tell(const Transmission& transmission, const Message& message) const;
   uint32_t DigestClass(const Message& message);
@@ -112,8 +115,9 @@ class Traffic {
   MessageSlab messages_;
   std::vector<Copy> under_way_;
   std::vector<uint64_t> free_places_;
-  std::vector<uint64_t> held_;  // Places held by partitions, as they came.
-  ArrivalOrder arrival_order_;  // Empty without priorities.
+  std::vector<uint64_t> stale_;  // Places that wait for a new channel.
+  std::vector<uint64_t> held_;   // Places held by partitions, as they came.
+  ArrivalOrder arrival_order_;   // Empty without priorities.
   uint64_t last_transit_ = 0;
 };
 

@@ -88,6 +88,7 @@ void World::Run() {
     etcd_ = std::make_unique<EtcdWorkload>(&run_, &nodes_);
     AddStateChecker(etcd_.get());
   }
+  if (run_.plan.progress_bound > 0) AddChecker(&probes_);
   try {
     if (run_.plan.heal_at != kNever) {
       run_.agenda.Push(run_.plan.heal_at, Kind::kHeal);
@@ -101,7 +102,7 @@ void World::Run() {
         if (a < b) channels_.Dial(a, b);
       }
     }
-    while (!is_over_ && !run_.verdict->violation()) {
+    while (!is_over_ && !run_.verdict->EndsRun()) {
       // At one moment, the script's actions come before all else.
       const Time next = std::min(run_.agenda.NextTime(), script_.next_at());
       if (next == kNever) break;
@@ -115,7 +116,7 @@ void World::Run() {
         Handle(entry);
       }
     }
-    if (!run_.verdict->violation()) run_.audience.Finish(run_.now());
+    if (!run_.verdict->EndsRun()) run_.audience.Finish(run_.now());
   } catch (const CheckFailed& failed) {
     const NodeId stepping = nodes_.stepping();
     run_.verdict->Report(
@@ -174,6 +175,7 @@ void World::Handle(const Entry& entry) {
     case Kind::kClient:
       return clients_.GoOn();
     case Kind::kLook:
+      probes_.Look();
       is_over_ = ending_.Look();
       return;
     case Kind::kTurn:
@@ -212,6 +214,7 @@ void World::Connect(NodeId a, NodeId b) {
   traffic_.transits().Reset(a, b);
   TellPeerUp(a, b);
   TellPeerUp(b, a);
+  traffic_.ReleaseStale(a, b);
 }
 
 void World::TellPeerUp(NodeId node, NodeId peer) {
@@ -326,6 +329,7 @@ void World::SetPartition(const Partition& partition) {
 void World::Heal() {
   const NodeSet replicas = run_.plan.Replicas();
   run_.healed = true;
+  if (run_.now() >= Time(3'600 * kSecond)) run_.Count(FaultName::kHours);
   traffic_.Heal();
   for (const NodeId node : replicas) {
     nodes_.Apply(FullDisk{.node = node, .begins = false});

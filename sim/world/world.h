@@ -56,6 +56,7 @@
 #include "sim/world/machines.h"
 #include "sim/world/nodes.h"
 #include "sim/world/operator.h"
+#include "sim/world/probes.h"
 #include "sim/world/run_state.h"
 #include "sim/world/script.h"
 #include "sim/world/traffic.h"
@@ -155,6 +156,7 @@ class World {
   Turns turns_;
   Script script_;
   Clients clients_;
+  Probes probes_{&run_, &clients_};
   Ending ending_;
   Machines machines_;
   OldMachines old_machines_;

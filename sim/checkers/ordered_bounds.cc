@@ -1,0 +1,117 @@
+#include "sim/checkers/ordered_bounds.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/ordered/limits.h"
+#include "core/ordered/messages.h"
+#include "core/replica.h"
+#include "sim/observe/describe.h"
+
+namespace distdb::sim {
+
+void OrderedBounds::NoteProgress(const ordered::Inspector& engine,
+                                 const Config& config) {
+  const std::pair view(engine.begun().view, engine.begun().place.index);
+  initial_ = std::max(initial_, view.second);
+  if (engine.decided() <= committed_ && view <= latest_) return;
+  committed_ = std::max(committed_, engine.decided());
+  latest_ = std::max(latest_, view);
+  const ordered::Quorums quorums = engine.notary().quorums;
+  window_ = std::max(window_, ordered::UncommittedEntriesMax(config, quorums));
+  const ordered::Index limit = ordered::InitialEntriesMax(config, quorums);
+  if (latest_.second <= committed_ + limit) return SetObstacle(std::nullopt);
+  SetObstacle(Violation{
+      .property = Property::kInitialLogBound,
+      .what = absl::StrCat(
+          "view ", latest_.first, " starts with ", latest_.second - committed_,
+          " uncommitted entries, and no node accepts more than ", limit)});
+}
+
+void OrderedBounds::OnState(Time at, NodeId node, const Event& event,
+                            const Effects& effects, const Replica& replica) {
+  const ordered::Inspector engine(replica.replicator());
+  const Config& config = replica.config();
+  NoteProgress(engine, config);
+  for (const Record& record : effects.persist) {
+    if (record.kind != RecordKind::kHeld) continue;
+    size_t& bytes =
+        entry_bytes_[ReadNumbers<ordered::HeldRecord>(record.digest).index];
+    bytes = std::max(bytes, record.payload.size());
+  }
+  const auto* const received = std::get_if<Receive>(&event);
+  if (received == nullptr) return;
+  const auto expect = [&](absl::string_view what, size_t held, size_t bound) {
+    if (held <= bound) return;
+    Report({.property = Property::kMemoryBound,
+            .at = at,
+            .nodes = NodeSet::Of(node),
+            .what = absl::StrCat(Describe(node), " holds ", held, " ", what,
+                                 "; the bound is ", bound)});
+  };
+  const auto unproven = [this](ordered::Index last) {
+    return last - std::min(last, std::max(committed_, initial_));
+  };
+  // A fetch may add a window to entries that the node has, or that a view was certified with.
+  const size_t entries_max = kWindowsMax * window_;
+  switch (received->message.kind) {
+    case MessageKind::kAccept:
+      return expect("votes of one peer",
+                    engine.votes().Unmatched(received->from).size(),
+                    config.ordered.queued_votes);
+    case MessageKind::kSeal:
+      // A leader also queues its own.
+      return expect(
+          "seals", engine.normal_case().queued_seals(),
+          config.ordered.queued_votes +
+              (engine.notary().quorums.LeaderOf(engine.begun().view) == node
+                   ? entries_max
+                   : 0));
+    case MessageKind::kOrder:
+      largest_sent_ = std::max(largest_sent_, received->message.payload.size());
+      expect("entries out of order", engine.normal_case().queued_entries(),
+             2 * ordered::kReorderMax);
+      if (engine.fetcher().target() != nullptr) {
+        expect("fetched entries that nothing proves",
+               unproven(engine.fetcher().draft().last()), entries_max);
+        CheckFetch(at, engine, config);
+      }
+      [[fallthrough]];
+    case MessageKind::kPropose:
+      return expect("uncommitted entries", unproven(engine.log().last()),
+                    entries_max);
+    default:
+      return;
+  }
+}
+
+void OrderedBounds::CheckFetch(Time at, const ordered::Inspector& engine,
+                               const Config& config) {
+  const ordered::Draft& draft = engine.fetcher().draft();
+  if (draft.items.empty() || !engine.fetcher().IsTargetTrusted() ||
+      draft.items.back().entry.payload.size() <= entry_bytes_[draft.last()])
+    return;
+  // As in memory_bound.h, a payload counts as the largest one that has been seen.
+  size_t bound = (config.window_bytes_max + largest_sent_) *
+                 static_cast<size_t>(config.nodes + 1);
+  for (ordered::Index index = draft.fork.index + 1; index <= draft.last();
+       ++index)
+    bound += entry_bytes_[index];
+  const size_t held = draft.BytesAfter(0);
+  if (held <= bound) return;
+  Report(
+      {.property = Property::kFetchBound,
+       .at = at,
+       .nodes = NodeSet::Of(config.self),
+       .what = absl::StrCat(
+           Describe(config.self), " holds ", held,
+           " bytes of fetched entries that it has not verified; the bound is ",
+           bound)});
+}
+
+}  // namespace distdb::sim

@@ -1,0 +1,113 @@
+// The corners of the modes with a leader, which the other draws seldom reach.
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+
+#include "sim/plan/draw_faults.h"
+
+namespace distdb::sim {
+namespace {
+
+// Each keeps its default in most seeds.
+void DrawLimits(Drawer& draw) {
+  Config& config = draw.plan.config;
+  uint64_t occurrence = 0;
+  const auto lower = [&](auto& limit, std::initializer_list<uint32_t> values) {
+    const uint64_t answer =
+        draw.Choose(Decision::kOrderedLimit, 3 * values.size(), occurrence++);
+    if (answer >= 2 * values.size())
+      limit = values.begin()[answer % values.size()];
+  };
+  lower(config.retained_bytes_max, {1, 2'000});
+  if (config.mode != Mode::kOrdered) return;
+  lower(config.ordered.uncommitted_entries, {1, 2, 4, 16});
+  lower(config.ordered.fetch_bytes, {1, 500});
+  lower(config.ordered.kept_digests, {0, 4});
+  lower(config.ordered.queued_votes, {1, 2, 8});
+}
+
+// All messages of a kind are lost, on all links or at one node. So a protocol repeats
+// one of its phases, and never completes it.
+void DrawLostKinds(Drawer& draw) {
+  using enum MessageKind;
+  static constexpr MessageKind kOfRaft[] = {kVote,   kVoted,    kPropose,
+                                            kAppend, kAppended, kHeartbeat,
+                                            kHeard,  kReadAt,   kPart};
+  static constexpr MessageKind kOfOrdered[] = {kOrder,  kSeal,   kAccept,
+                                               kAccept, kAccept, kLeft,
+                                               kChoice, kSafe,   kPropose};
+  const auto& kinds =
+      draw.plan.config.mode == Mode::kRaft ? kOfRaft : kOfOrdered;
+  uint64_t occurrence = 0;
+  const auto choose = [&](uint64_t n) {
+    return draw.Choose(Decision::kLostKind, n, occurrence++);
+  };
+  for (uint64_t count = choose(6); count > 3; --count) {
+    Rule rule{.message = kinds[choose(std::size(kinds))]};
+    if (choose(2) == 1)
+      rule.to = draw.AnyNode(Decision::kLostKind, occurrence++);
+    const Duration from =
+        draw.TimeBelow(Decision::kLostKind, occurrence++, draw.active / 2);
+    const Duration length =
+        draw.TimeBelow(Decision::kLostKind, occurrence++, draw.active);
+    rule.from_time = Time(from);
+    rule.to_time = Time(std::min(from + length, draw.active));
+    // Or they come many rounds late.
+    rule.lost = choose(4) < 3;
+    if (!rule.lost) rule.delay = 4 * draw.plan.config.raft.election_timeout;
+    draw.plan.rules.push_back(rule);
+  }
+}
+
+// The operator hands the leadership to a Byzantine node again and again, lastly as the
+// faults have healed.
+void DrawByzantineLeaders(Drawer& draw) {
+  constexpr int64_t kMany = 8;
+  Plan& plan = draw.plan;
+  if (plan.liars.empty() || plan.config.mode != Mode::kOrdered) return;
+  const int64_t count = draw.OneOf(Decision::kByzantineLeader,
+                                   {0, 0, 0, 0, 0, 1, 1, 1, 2, kMany});
+  if (count == kMany && draw.is_quiet) {
+    // No view commits anything, so that each inherits the window of the last.
+    plan.rules.push_back({.message = MessageKind::kAccept,
+                          .from_time = Time(draw.active / kMany),
+                          .to_time = plan.heal_at,
+                          .lost = true});
+    uint32_t& window = plan.config.ordered.uncommitted_entries;
+    if (window == OrderedLimits().uncommitted_entries) window = 1;
+  }
+  for (int64_t i = 1; i <= count; ++i) {
+    for (const NodeId node : plan.Replicas()) {
+      draw.Act(draw.active / count * i + plan.final_writes_after,
+               HandOver{*plan.liars.begin(), node});
+    }
+  }
+}
+
+Duration ProgressBound(const Plan& plan) {
+  // A client's timeout and its pause before a retry, and ten seconds for which each
+  // Byzantine leader may stop the log's clock.
+  const Duration attacks = 20 * kSecond + plan.liars.size() * (15 * kSecond);
+  // The view-change timeout has doubled while the faults lasted.
+  const Duration timeout = std::min(60 * kSecond, 2 * plan.heal_at.value());
+  return attacks + (FaultBudget(plan.config) + 1) * timeout;
+}
+
+}  // namespace
+
+void DrawCorners(Drawer& draw) {
+  Plan& plan = draw.plan;
+  if (plan.config.mode != Mode::kRaft && plan.config.mode != Mode::kOrdered)
+    return;
+  DrawLimits(draw);
+  DrawLostKinds(draw);
+  DrawByzantineLeaders(draw);
+  plan.messages_outlive_restarts =
+      draw.Choose(Decision::kMessagesOutliveRestarts, 3) == 2;
+  if (!plan.liars.empty() || draw.Choose(Decision::kHasProbes, 4) == 3)
+    plan.progress_bound = ProgressBound(plan);
+  plan.settle_time = std::max(plan.settle_time, plan.progress_bound + kSecond);
+}
+
+}  // namespace distdb::sim

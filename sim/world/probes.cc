@@ -1,0 +1,86 @@
+#include "sim/world/probes.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sim/observe/describe.h"
+
+namespace distdb::sim {
+namespace {
+
+constexpr char kProbedKey[] = "lock";
+
+}  // namespace
+
+// Long enough for NoEarlyExpiry where the time may be false. Elsewhere a long wait would
+// only cost heartbeats.
+Duration Probes::Ttl() const {
+  return run_.plan.liars.empty() ? 20 * kMillisecond : 600 * kMillisecond;
+}
+
+void Probes::Ask(Time at, NodeId node, Command command) {
+  waiting_[node] = ++last_request_;
+  clients_.Ask(at, node,
+               {.client = ClientId(1),
+                .request = last_request_,
+                .command = std::move(command)});
+}
+
+void Probes::BeginNextStage() {
+  stage_ = Stage{static_cast<uint8_t>(static_cast<int>(stage_) + 1)};
+  if (stage_ == Stage::kDone) return;
+  since_ = run_.now() + (stage_ == Stage::kExpiry ? Ttl() : 0);
+  for (const NodeId node : run_.plan.Returning()) {
+    if (stage_ != Stage::kWrite) {
+      Ask(since_, node, Get{.key = kProbedKey});
+      continue;
+    }
+    Operation set{
+        .kind = OperationKind::kSet, .key = "probe", .value = Describe(node)};
+    if (waiting_.empty()) {
+      set.key = kProbedKey;
+      set.expiry = {Expiry::Kind::kIn, Ttl() / kMillisecond};
+    }
+    Ask(since_, node, Transaction{.operations = {set}});
+  }
+}
+
+void Probes::Look() {
+  const Duration bound = run_.plan.progress_bound;
+  if (bound > 0 && stage_ == Stage::kIdle && clients_.AreDone() &&
+      run_.audience.IsSettled())
+    BeginNextStage();
+  if (waiting_.empty() || run_.now() <= since_ + bound) return;
+  const NodeId node = waiting_.begin()->first;
+  const char* const what = stage_ == Stage::kRead    ? "a linearizable read"
+                           : stage_ == Stage::kWrite ? "a write"
+                                                     : "the expiry of a key";
+  Report({.property = Property::kLiveness,
+          .at = run_.now(),
+          .nodes = NodeSet::Of(node),
+          .what = absl::StrCat(what, " at ", Describe(node),
+                               " takes more than ", bound / kMillisecond,
+                               " ms, although the faults have healed")});
+  waiting_.clear();
+}
+
+void Probes::OnReply(Time at, NodeId node, const Reply& reply) {
+  const auto asked = waiting_.find(node);
+  if (asked == waiting_.end() || asked->second != reply.request ||
+      !reply.status.ok())
+    return;
+  waiting_.erase(asked);
+  if (stage_ == Stage::kExpiry && !reply.entries.empty()) {
+    if (version_ == 0) version_ = reply.version;
+    // A Byzantine member may write the key, as any client may.
+    const bool is_ours = reply.version == version_ && reply.left >= 0;
+    if (is_ours)
+      Ask(at + std::clamp(at - since_, 50 * kMillisecond, 2 * kSecond), node,
+          Get{.key = kProbedKey});
+  }
+  if (waiting_.empty()) BeginNextStage();
+}
+
+}  // namespace distdb::sim

@@ -1,0 +1,53 @@
+// Probes: bounded liveness under an active adversary, in the modes with one log.
+//
+// They begin once the backlog of the faults is gone. Byzantine nodes go on attacking.
+// At every correct or recovered node, each of these must take no longer than
+// Plan::progress_bound, with the retries of its client:
+//
+//   a read    that is linearizable, while nobody else writes
+//   a write   after that; the first one sets a key with a TTL
+//   expiry    reads find that key gone, counted from the end of its TTL
+
+#ifndef DISTDB_SIM_WORLD_PROBES_H_
+#define DISTDB_SIM_WORLD_PROBES_H_
+
+#include <cstdint>
+#include <map>
+
+#include "sim/checkers/checker.h"
+#include "sim/world/clients.h"
+#include "sim/world/run_state.h"
+
+namespace distdb::sim {
+
+class Probes final : public Checker {
+ public:
+  // Neither is owned; both outlive this.
+  Probes(RunState* run, Clients* clients)
+      : Checker({}, run->verdict, kInNothing), run_(*run), clients_(*clients) {}
+
+  // To be called regularly after the healing.
+  void Look();
+
+  void OnReply(Time at, NodeId node, const Reply& reply) override;
+  bool IsSettled() const override { return waiting_.empty(); }
+
+ private:
+  enum class Stage : uint8_t { kIdle, kRead, kWrite, kExpiry, kDone };
+
+  void BeginNextStage();
+  void Ask(Time at, NodeId node, Command command);
+  Duration Ttl() const;
+
+  RunState& run_;
+  Clients& clients_;
+  Stage stage_ = Stage::kIdle;
+  Time since_;
+  std::map<NodeId, RequestId> waiting_;
+  RequestId last_request_{1'100'000'000};  // Above those of Clients.
+  uint64_t version_ = 0;                   // Of the key, as it was first read.
+};
+
+}  // namespace distdb::sim
+
+#endif  // DISTDB_SIM_WORLD_PROBES_H_
