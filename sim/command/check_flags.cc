@@ -79,7 +79,7 @@ constexpr FlagRule kRules[] = {
      "mutants: --out=DIR takes what --shrink finds; give both"},
     {[](const Flags& flags) {
        return flags.command == "mutants" && !flags.compare &&
-              (flags.time || !flags.fuzzer.empty());
+              ((flags.time && !flags.guards) || !flags.fuzzer.empty());
      },
      "mutants: --time and --fuzzer are of --compare; give that, too"},
     {[](const Flags& flags) {
@@ -120,6 +120,16 @@ constexpr FlagRule kRules[] = {
      },
      "--traces: only the modes bracha and raft have traces for TLC; give one "
      "of them as --mode"},
+    {[](const Flags& flags) {
+       return flags.command == "mutants" && !flags.guards &&
+              (flags.jobs || !flags.survivors.empty());
+     },
+     "mutants: --jobs and --survivors are of --guards; give that, too"},
+    {[](const Flags& flags) {
+       return flags.guards && (flags.shrink || flags.compare || flags.run.mode);
+     },
+     "mutants: --guards chooses the modes itself; leave out --mode, --shrink "
+     "and --compare"},
     {&OverwritesResults,
      "--json, --junit, --report: one would overwrite other results; give each "
      "a file of its own"},

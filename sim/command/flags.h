@@ -39,6 +39,8 @@ struct Flags {
   std::string write_tape;      // replay: a file for those of the run, or "".
   std::string out;             // shrink: a file, or mutants: a folder; or "".
   bool shrink = false;         // mutants
+  bool guards = false;         // mutants
+  std::string survivors;       // mutants --guards
   bool compare = false;        // mutants
   std::string fuzzer;          // mutants --compare: libFuzzer's program, or "".
   bool all_modes = false;      // fuzz: --mode=all

@@ -21,6 +21,7 @@
 #include "sim/command/flags.h"
 #include "sim/command/fuzz.h"
 #include "sim/command/fuzz_schedules.h"
+#include "sim/command/hunt_guards.h"
 #include "sim/command/hunt_mutants.h"
 #include "sim/command/merge.h"
 #include "sim/command/print_hashes.h"
@@ -66,6 +67,9 @@ int FuzzEither(const Flags& flags) {
 }
 
 int Mutants(const Flags& flags) {
+  const MutantInfo* const named = FindMutant(flags.run.mutant);
+  if (flags.guards || (named != nullptr && named->guard != nullptr))
+    return HuntGuards(flags);
   if (flags.compare) return CompareSchedules(flags);
   return flags.shrink ? ShrinkMutants(flags) : HuntMutants(flags);
 }
