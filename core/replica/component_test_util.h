@@ -34,8 +34,12 @@ class ScriptedReplicator final : public Replicator {
   InstanceId Propose(Payload, Effects&) override {
     return {Epoch(1), NodeId(0), ++proposed};
   }
+  Seq Seen(NodeId) const override { return seen; }
   uint64_t BeginRead() override { return readable + 1; }
-  uint64_t ReadableUpTo() const override { return readable; }
+  uint64_t ReadableUpTo() const override {
+    ++read_checks;
+    return readable;
+  }
   std::optional<Leadership> Leads() const override {
     return Leadership{leader, 1};
   }
@@ -50,7 +54,9 @@ class ScriptedReplicator final : public Replicator {
   absl::Status admission;
   bool has_room = true;
   Seq proposed;
+  Seq seen;
   uint64_t readable = 0;
+  mutable uint64_t read_checks = 0;
   NodeId leader;
 };
 

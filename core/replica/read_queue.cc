@@ -54,6 +54,9 @@ void ReadQueue::Add(const Request& request, Dot at_least, bool stale,
                      bytes_, " bytes: try again")));
   }
   bytes_ += bytes;
+  order_.Add(time_.now() + request.TimeoutOr(config_.request_timeout),
+             waiting_.empty());
+  if (stale || waiting_.empty()) last_stale_at_ = time_.now();
   waiting_.push_back({request, at_least, ticket, time_.now()});
   timeout_at_ = std::min(timeout_at_, DeadlineOf(waiting_.back()));
 }
@@ -121,14 +124,20 @@ void ReadQueue::Serve(const Request& request, Effects& effects) const {
 void ReadQueue::ServeReady(Effects& effects) {
   readable_ = replicator_.ReadableUpTo();
   if (waiting_.empty()) return;
-  std::erase_if(waiting_, [&](const Waiting& read) {
-    if (!IsReady(read.request.command, read.at_least, read.ticket)) {
-      return false;
-    }
-    bytes_ -= WaitingBytes(read.request.command);
-    Serve(read.request, effects);
-    return true;
+  // Tickets ascend, so only a stale read can overtake an unconfirmed one.
+  const auto end = std::ranges::find_if(waiting_, [&](const Waiting& read) {
+    return read.ticket > readable_ && read.since > last_stale_at_;
   });
+  const auto kept =
+      std::remove_if(waiting_.begin(), end, [&](const Waiting& read) {
+        if (!IsReady(read.request.command, read.at_least, read.ticket)) {
+          return false;
+        }
+        bytes_ -= WaitingBytes(read.request.command);
+        Serve(read.request, effects);
+        return true;
+      });
+  waiting_.erase(kept, end);
   DISTDB_CHECK(waiting_.empty() == (bytes_ == 0),
                "only waiting reads take memory");
 }
@@ -168,16 +177,24 @@ absl::Status ReadQueue::TimeoutError(const Waiting& read) const {
 
 void ReadQueue::TimeOut(Effects& effects) {
   timeout_at_ = kNever;
-  std::erase_if(waiting_, [&](const Waiting& read) {
-    if (const Time deadline = DeadlineOf(read); deadline > time_.now()) {
-      timeout_at_ = std::min(timeout_at_, deadline);
-      return false;
-    }
-    bytes_ -= WaitingBytes(read.request.command);
-    effects.replies.push_back(
-        Answer(read.request.client, read.request.request, TimeoutError(read)));
-    return true;
-  });
+  // A full disk shortens some deadlines, which `order_` does not know.
+  const bool is_full = absl::IsUnavailable(replicator_.Admission());
+  auto end = waiting_.begin();
+  for (; end != waiting_.end(); ++end) {
+    const Time deadline = DeadlineOf(*end);
+    if (deadline <= time_.now()) continue;
+    timeout_at_ = std::min(timeout_at_, deadline);
+    if (!is_full && !order_.MayPrecede(deadline, timeout_at_)) break;
+  }
+  const auto kept =
+      std::remove_if(waiting_.begin(), end, [&](const Waiting& read) {
+        if (DeadlineOf(read) > time_.now()) return false;
+        bytes_ -= WaitingBytes(read.request.command);
+        effects.replies.push_back(Answer(
+            read.request.client, read.request.request, TimeoutError(read)));
+        return true;
+      });
+  waiting_.erase(kept, end);
 }
 
 }  // namespace distdb

@@ -22,6 +22,7 @@
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/memory_use.h"
+#include "core/replica/deadline_order.h"
 #include "core/replica/timekeeper.h"
 #include "core/replicator.h"
 #include "core/store/store.h"
@@ -97,6 +98,9 @@ class ReadQueue {
   // What Poll saw last.
   uint64_t readable_ = 0;
   bool may_lack_all_ = false;
+  // These only shorten scans, and are not recorded.
+  DeadlineOrder order_;
+  Time last_stale_at_ = kNever;  // No waiting stale read arrived later.
 };
 
 }  // namespace distdb

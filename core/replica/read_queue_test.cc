@@ -22,5 +22,47 @@ TEST_F(ReadQueueTest, OnlyALinearizableReadWaitsAndOnlyWithinTheBudget) {
   EXPECT_EQ(reads_.bytes(), 0u);
 }
 
+TEST_F(ReadQueueTest, EachRequestTimesOutAtItsOwnDeadline) {
+  for (const int seconds : {3, 5, 1, 6, 2, 4}) {
+    reads_.Add({.request = RequestId(seconds),
+                .command = Get{"k"},
+                .timeout = seconds * kSecond},
+               {}, false, effects_);
+  }
+  for (size_t seconds = 1; seconds <= 6; ++seconds) {
+    Pass(kSecond);
+    EXPECT_EQ(reads_.timeout_at(), time_.now());
+    reads_.TimeOut(effects_);
+    ASSERT_EQ(effects_.replies.size(), seconds);
+    EXPECT_EQ(effects_.replies.back().request, RequestId(seconds));
+  }
+}
+
+TEST_F(ReadQueueTest, TheWorkPerReadDoesNotGrowWithTheQueue) {
+  constexpr size_t kReads = 1000;
+  for (size_t i = 0; i < kReads; ++i) {
+    reads_.Add({.command = Get{"k"}}, {}, false, effects_);
+    Pass(kMicrosecond);
+  }
+  while (reads_.timeout_at() != kNever) {
+    Pass(reads_.timeout_at() - time_.now());
+    reads_.ServeReady(effects_);
+    reads_.TimeOut(effects_);
+  }
+  EXPECT_EQ(effects_.replies.size(), kReads);
+  EXPECT_LT(protocol_.read_checks, 10 * kReads);
+}
+
+TEST_F(ReadQueueTest, AStaleReadOvertakesUnconfirmedOnes) {
+  for (const bool stale : {false, false, true}) {
+    reads_.Add({.command = Get{"k"}}, {NodeId(0), Seq(1)}, stale, effects_);
+    Pass(kMicrosecond);
+  }
+  EXPECT_TRUE(effects_.replies.empty());
+  protocol_.seen = Seq(1);
+  reads_.ServeReady(effects_);
+  EXPECT_EQ(effects_.replies.size(), 1u);
+}
+
 }  // namespace
 }  // namespace distdb

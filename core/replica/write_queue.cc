@@ -128,6 +128,9 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
         Answer(request.client, request.request, std::move(status)));
     return nullptr;
   }
+  const Time deadline =
+      time_.now() + request.TimeoutOr(config_.request_timeout);
+  order_.Add(deadline, open_.empty() && proposed_writes_ == 0);
   const size_t items = kind == Kind::kWrite ? mutations : 1;
   if (open_.empty() ||
       open_.back().builder.bytes() + bytes > config_.payload_bytes_max ||
@@ -136,8 +139,6 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
              {config_.epoch, config_.self, Seq(0)})) {
     open_.emplace_back();
   }
-  const Time deadline =
-      time_.now() + request.TimeoutOr(config_.request_timeout);
   Batch& batch = open_.back();
   batch.writes.push_back({request.client, request.request,
                           static_cast<uint32_t>(mutations), deadline, kind});
@@ -292,14 +293,16 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
   DropFirstProposed();
 }
 
-void WriteQueue::TimeOut(Effects& effects) {
+void WriteQueue::AnswerOverdue(Effects& effects) {
   timeout_at_ = kNever;
   for (std::deque<Batch>* batches : {&proposed_, &open_}) {
     for (Batch& batch : *batches) {
-      for (Waiting& write : batch.writes) {
+      for (size_t i = batch.FirstUnanswered(); i < batch.writes.size(); ++i) {
+        Waiting& write = batch.writes[i];
         if (write.is_answered) continue;
         if (write.deadline > time_.now()) {
           timeout_at_ = std::min(timeout_at_, write.deadline);
+          if (!order_.MayPrecede(write.deadline, timeout_at_)) return;
           continue;
         }
         write.is_answered = true;
@@ -310,9 +313,13 @@ void WriteQueue::TimeOut(Effects& effects) {
       }
     }
   }
+}
+
+void WriteQueue::TimeOut(Effects& effects) {
+  AnswerOverdue(effects);
   // Otherwise every retry of a client would make the queue longer.
   while (!open_.empty() &&
-         std::ranges::all_of(open_.front().writes, &Waiting::is_answered)) {
+         open_.front().FirstUnanswered() == open_.front().writes.size()) {
     DropFirstOpen(effects);
   }
 }

@@ -26,6 +26,7 @@
 #include "core/event.h"
 #include "core/memory_use.h"
 #include "core/payload.h"
+#include "core/replica/deadline_order.h"
 #include "core/replica/timekeeper.h"
 #include "core/replicator.h"
 #include "core/store/batch.h"
@@ -109,7 +110,13 @@ class WriteQueue {
     std::vector<Waiting> writes;
     Seq seq;
     Payload payload;  // As proposed. Unset where the leader adds the timestamp.
+    size_t answered = 0;  // Caches FirstUnanswered, and is not recorded.
 
+    size_t FirstUnanswered() {
+      while (answered < writes.size() && writes[answered].is_answered)
+        ++answered;
+      return answered;
+    }
     void Fields(auto& archive) { archive(builder, writes, seq, payload); }
   };
   static_assert(sizeof(Waiting) <= kWaitingWriteBytes);
@@ -128,6 +135,7 @@ class WriteQueue {
   static size_t QueuedBytes(const Batch& batch);
   void DropFirstOpen(Effects& effects);
   void DropFirstProposed();
+  void AnswerOverdue(Effects& effects);
 
   const Config& config_;
   const bool has_one_log_;
@@ -142,6 +150,7 @@ class WriteQueue {
   size_t proposed_writes_ = 0;
   bool is_flush_due_ = false;
   Time timeout_at_ = kNever;
+  DeadlineOrder order_;
   // The open batches are refused if the replicator admits nothing until then.
   Time refuse_at_ = kNever;
 };

@@ -38,5 +38,20 @@ TEST_F(WriteQueueTest, AFullDiskRefusesWaitingWritesAfterAMoment) {
   EXPECT_TRUE(writes_.empty());
 }
 
+TEST_F(WriteQueueTest, EachRequestTimesOutAtItsOwnDeadline) {
+  for (const int seconds : {3, 5, 1, 6, 2, 4}) {
+    writes_.Add({.request = RequestId(seconds), .timeout = seconds * kSecond},
+                Write{{{MutationKind::kPut, "key", "value"}}}, effects_);
+    if (seconds == 1) writes_.Flush(effects_);
+  }
+  for (size_t seconds = 1; seconds <= 6; ++seconds) {
+    Pass(kSecond);
+    EXPECT_EQ(writes_.timeout_at(), time_.now());
+    writes_.TimeOut(effects_);
+    ASSERT_EQ(effects_.replies.size(), seconds);
+    EXPECT_EQ(effects_.replies.back().request, RequestId(seconds));
+  }
+}
+
 }  // namespace
 }  // namespace distdb
