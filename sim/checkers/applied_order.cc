@@ -1,5 +1,6 @@
 #include "sim/checkers/applied_order.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -14,8 +15,10 @@ void AppliedOrder::Ask(NodeId node, size_t number, const Command& command) {
 }
 
 void AppliedOrder::Refuse(NodeId node, size_t number) {
-  std::erase_if(waiting_[node],
-                [&](const Waiting& each) { return each.number == number; });
+  std::deque<Waiting>& waiting = waiting_[node];
+  const auto found =
+      std::ranges::lower_bound(waiting, number, {}, &Waiting::number);
+  if (found != waiting.end() && found->number == number) waiting.erase(found);
 }
 
 void AppliedOrder::NoteProposals(NodeId node, const Effects& effects) {

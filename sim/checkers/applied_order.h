@@ -19,7 +19,7 @@ namespace distdb::sim {
 
 class AppliedOrder {
  public:
-  // The caller gives each request a `number`. Reads are passed over.
+  // The caller gives each request an ascending `number`. Reads are passed over.
   void Ask(NodeId node, size_t number, const Command& command);
   // It will never be proposed.
   void Refuse(NodeId node, size_t number);

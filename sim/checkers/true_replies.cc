@@ -19,16 +19,11 @@ namespace distdb::sim {
 namespace {
 
 // Moves what `request` asked for out of `from`, if it is there.
-template <typename Container>
-auto Take(Container& from, RequestId request)
-    -> std::optional<typename Container::value_type> {
-  const auto found =
-      std::find_if(from.begin(), from.end(),
-                   [&](const auto& each) { return each.request == request; });
-  if (found == from.end()) return std::nullopt;
-  auto taken = std::move(*found);
-  from.erase(found);
-  return taken;
+template <typename T>
+std::optional<T> Take(std::multimap<RequestId, T>& from, RequestId request) {
+  const auto found = from.lower_bound(request);
+  if (found == from.end() || found->first != request) return std::nullopt;
+  return std::move(from.extract(found).mapped());
 }
 
 std::string Quote(absl::string_view bytes) {
@@ -115,21 +110,26 @@ void TrueReplies::OnStep(Time, NodeId id, const Event& event,
   Node& node = nodes_[id.value()];
   TellTime(id);
   if (const Request* request = std::get_if<Request>(&event)) {
+    if (IsWrite(request->command))
+      node.awaited.emplace(request->request, ++writes_);
     if (const Write* write = std::get_if<Write>(&request->command)) {
-      node.open.push_back({request->request, write->mutations, nullptr});
+      node.open.push_back(
+          {request->request, writes_, write->mutations, nullptr});
     } else if (const auto* transaction =
                    std::get_if<Transaction>(&request->command)) {
       node.open.push_back({request->request,
+                           writes_,
                            {},
                            std::make_unique<const Transaction>(*transaction)});
     } else {
-      node.reads.push_back({request->request, request->command});
+      node.reads.emplace(request->request, request->command);
     }
   }
   for (const Proposal& proposal : effects.proposed) {
     NoteProposal(node, proposal);
   }
   for (size_t i = 0; i < effects.forgotten && !node.open.empty(); ++i) {
+    node.awaited.erase({node.open.front().request, node.open.front().number});
     node.open.pop_front();
   }
   effects.ForEachNew([&](const Delivery& delivery) {
@@ -262,11 +262,13 @@ void TrueReplies::Deliver(Node& node, const Delivery& delivery, bool is_own) {
   Place place;
   while (!node.proposed.empty() && node.proposed.front().seq == id.seq) {
     const AskedWrite& write = node.proposed.front();
-    Applied applied{.request = write.request, .token = {id.origin, id.seq}};
+    Applied applied{.token = {id.origin, id.seq}};
     applied.was_unsure = was_unsure || IsAhead(node, write);
     Note(write, place, applied);
     Pass(write, place);
-    if (!write.timed_out) node.applied.push_back(std::move(applied));
+    if (node.awaited.erase({write.request, write.number}) > 0) {
+      node.applied.emplace(write.request, std::move(applied));
+    }
     node.proposed.pop_front();
   }
 }
@@ -316,6 +318,7 @@ void TrueReplies::OnCrash(Time, NodeId id, Token) {
   Node& node = nodes_[id.value()];
   node.open.clear();
   node.proposed.clear();
+  node.awaited.clear();
   node.applied.clear();
   node.reads.clear();
   node.may_lag = true;
@@ -339,37 +342,30 @@ void TrueReplies::OnReply(Time at, NodeId id, const Reply& reply) {
 void TrueReplies::Forget(Node& node, const Reply& reply) {
   if (Take(node.reads, reply.request).has_value()) return;
   if (Take(node.applied, reply.request).has_value()) return;
-  if (!absl::IsDeadlineExceeded(reply.status)) {
-    // It was refused at once, so that it came last; or it is forgotten already.
-    const auto refused = std::find_if(
-        node.open.rbegin(), node.open.rend(), [&](const AskedWrite& write) {
-          return write.request == reply.request && !write.timed_out;
-        });
-    if (refused != node.open.rend()) node.open.erase(std::next(refused).base());
+  const auto first = node.awaited.lower_bound({reply.request, 0});
+  const auto end = node.awaited.upper_bound({reply.request, ~uint64_t{0}});
+  if (first == end) return;
+  if (absl::IsDeadlineExceeded(reply.status)) {
+    node.awaited.erase(first);  // It may still take effect.
     return;
   }
-  // A client may ask again under the same number.
-  const auto is_that = [&](AskedWrite& write) {
-    if (write.request != reply.request || write.timed_out) return false;
-    write.timed_out = true;
-    return true;
-  };
-  for (size_t i = 0; i < node.proposed.size(); ++i) {
-    if (is_that(node.proposed[i])) return;
-  }
-  for (AskedWrite& write : node.open) {
-    if (is_that(write)) return;
-  }
+  // It was refused at once, so it is the last one with this RequestId.
+  const auto last = std::prev(end);
+  const auto refused = std::ranges::lower_bound(node.open, last->second, {},
+                                                &AskedWrite::number);
+  if (refused == node.open.end() || refused->number != last->second) return;
+  node.open.erase(refused);
+  node.awaited.erase(last);
 }
 
 std::string TrueReplies::Compare(Node& node, const Reply& reply) {
   if (const auto read = Take(node.reads, reply.request)) {
-    const Get* const get = std::get_if<Get>(&read->command);
+    const Get* const get = std::get_if<Get>(&*read);
     const bool is_ahead =
         get == nullptr ? !node.ahead.empty() : node.ahead.contains(get->key);
     if (node.has_flipped || is_ahead || node.store.IsUnsure()) return "";
-    if (node.may_lag && IsStaleRead(read->command)) return "";
-    return CompareRead(node.store, read->command, reply);
+    if (node.may_lag && IsStaleRead(*read)) return "";
+    return CompareRead(node.store, *read, reply);
   }
   const auto applied = Take(node.applied, reply.request);
   if (!applied.has_value()) return "OK, a write that it has not delivered";

@@ -24,7 +24,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/fifo.h"
@@ -61,20 +63,15 @@ class TrueReplies : public Checker {
  private:
   struct AskedWrite {
     RequestId request;
+    uint64_t number = 0;  // Ascends. A client may use a RequestId again.
     std::vector<Mutation> mutations;
     // In place of these. By itself, as most have none.
     std::unique_ptr<const Transaction> transaction;
     bool is_together = false;  // Its mutations have become a transaction.
-    bool timed_out = false;  // It has been answered, and may still take effect.
-    Seq seq;                 // Of its instance, once it is proposed.
-  };
-  struct AskedRead {
-    RequestId request;
-    Command command;
+    Seq seq;                   // Of its instance, once it is proposed.
   };
   // A write that was delivered in this step, and what its reply must say.
   struct Applied {
-    RequestId request;
     Dot token;
     uint32_t existed = 0;
     std::vector<bool> which_existed;  // Of several keys.
@@ -87,8 +84,10 @@ class TrueReplies : public Checker {
     ReferenceStore store;
     std::deque<AskedWrite> open;  // Not yet proposed.
     Fifo<AskedWrite> proposed;    // In the order of their instances.
-    std::vector<Applied> applied;
-    std::vector<AskedRead> reads;
+    // Those of both that have not timed out, with their numbers.
+    std::set<std::pair<RequestId, uint64_t>> awaited;
+    std::multimap<RequestId, Applied> applied;
+    std::multimap<RequestId, Command> reads;
     bool may_lag =
         false;  // Behind `store`, since a crash: the commit index is not durable.
     bool has_flipped = false;  // It may read what others have yet to correct.
@@ -130,6 +129,7 @@ class TrueReplies : public Checker {
 
   const FindReplica find_replica_;
   std::vector<Node> nodes_;
+  uint64_t writes_ = 0;
   // These keep their memory.
   PlainBatch batch_;
   std::vector<bool> existed_;

@@ -59,8 +59,11 @@ uint32_t& DigestNames::ClassesOf(const InstanceId& instance) {
 size_t DigestNames::Locate(const Digest& digest) const {
   // Where a name lies depends on the machine's byte order, and nothing else
   // does.
-  uint64_t word;
-  std::memcpy(&word, digest.bytes.data(), sizeof(word));
+  uint64_t words[sizeof(digest.bytes) / sizeof(uint64_t)];
+  std::memcpy(words, digest.bytes.data(), sizeof(words));
+  // Messages that carry numbers in place of a digest often share the first word.
+  uint64_t word = 0;
+  for (const uint64_t each : words) word = (word ^ word >> 32) * kRoot3 + each;
   const size_t mask = slots_.size() - 1;
   size_t i = (word * kRoot3) >> 32 & mask;
   while (slots_[i] != 0 && names_[slots_[i] - 1].digest != digest) {

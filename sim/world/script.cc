@@ -88,7 +88,12 @@ void Script::HearStep(NodeId node, const Event& event, const Effects& effects,
          static_cast<uint8_t>(receive->message.kind),
          receive->message.instance);
   }
-  if (const Persisted* persisted = std::get_if<Persisted>(&event)) {
+  const auto awaits_record = [&](const Waiting& one) {
+    const Condition& after = *run_.plan.actions[one.action].when.after;
+    return after.what == Condition::What::kDurable && after.node == node;
+  };
+  if (const Persisted* persisted = std::get_if<Persisted>(&event);
+      persisted != nullptr && std::ranges::any_of(waiting_, awaits_record)) {
     for (const Record& record : records) {
       if (record.token > persisted->token) break;
       Meet(Condition::What::kDurable, node, static_cast<uint8_t>(record.kind),
