@@ -225,8 +225,21 @@ std::optional<size_t> FindUnexplainedRequest(
     uint64_t steps_max, bool* gives_up) {
   std::vector<KeysOperation> pinned = history;
   for (size_t i = 0; i < pinned.size(); ++i) Pin(*requests[i], pinned[i]);
-  bool fails = false;
-  if (!FindUnexplained(pinned, execute, steps_max, &fails) && !fails) {
+  // Otherwise each waiting read is tried after each write.
+  std::vector<KeysOperation> with_reads = pinned;
+  for (size_t i = 0; i < with_reads.size(); ++i) {
+    KeysOperation& read = with_reads[i];
+    if (requests[i]->served == 0 || read.answered == kNeverAnswered) continue;
+    read.called = read.answered =
+        std::clamp(requests[i]->served, read.called, read.answered);
+  }
+  const auto fits = [&](const std::vector<KeysOperation>& hinted,
+                        uint64_t steps) {
+    bool fails = false;
+    return !FindUnexplained(hinted, execute, steps, &fails) && !fails;
+  };
+  // Even the right order takes a step per write.
+  if (fits(with_reads, steps_max + history.size()) || fits(pinned, steps_max)) {
     return std::nullopt;
   }
   return FindUnexplained(history, execute, steps_max, gives_up);

@@ -35,12 +35,14 @@ struct ClientRequest {
   std::vector<Result> results;
   // Of a write: when the first replica applied it. 0: none has, or that is not known.
   uint64_t applied = 0;
+  // Of a read: when the first replica reached the state that served it. 0: unknown.
+  uint64_t served = 0;
 };
 
 // As history::FindUnexplained, where `history[i]` is what `requests[i]` does. With many requests
 // that were never answered that search has no end. So this one first tries the order in which
 // the replicas have applied the writes. That order is tested like any other: if it fails, the
-// search begins.
+// search begins. If the reads also fit where they were served, the time is linear.
 std::optional<size_t> FindUnexplainedRequest(
     const std::vector<history::KeysOperation>& history,
     const std::vector<const ClientRequest*>& requests, history::Execute execute,

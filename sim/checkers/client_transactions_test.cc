@@ -15,9 +15,9 @@ namespace {
 class Counter {
  public:
   void Add(uint64_t number, uint64_t sum, uint64_t called, uint64_t answered,
-           uint64_t applied) {
+           uint64_t applied, uint64_t served = 0) {
     history_.push_back({.keys = {0}, .called = called, .answered = answered});
-    requests_.push_back({.applied = applied});
+    requests_.push_back({.applied = applied, .served = served});
     sums_.push_back({number, sum});
   }
 
@@ -74,7 +74,8 @@ TEST(FindUnexplainedRequestTest, NoOrderChangesTheVerdictHoweverWrongItIs) {
       const uint64_t answered =
           random() % 3 == 0 ? kNeverAnswered : called + random() % 6;
       const uint64_t sum = 1 + random() % 3;
-      counter.Add(1, sum, called, answered, random() % 16);
+      const uint64_t served = random() % 16;
+      counter.Add(1, sum, called, answered, random() % 16, served);
     }
     const bool is_explained = counter.IsExplained(/*with_order=*/false);
     ASSERT_EQ(counter.IsExplained(/*with_order=*/true), is_explained) << round;
@@ -82,6 +83,32 @@ TEST(FindUnexplainedRequestTest, NoOrderChangesTheVerdictHoweverWrongItIs) {
   }
   EXPECT_GT(explained, kRounds / 10);
   EXPECT_LT(explained, kRounds * 9 / 10);
+}
+
+TEST(FindUnexplainedRequestTest, ReadsThatWaitThroughAllWritesTakeLinearTime) {
+  constexpr uint64_t kWrites = 2'000;
+  std::vector<history::KeysOperation> history;
+  std::vector<ClientRequest> hints;
+  for (uint64_t i = 1; i <= kWrites; ++i) {
+    history.push_back({.keys = {0}, .called = 1, .answered = 3 * kWrites});
+    hints.push_back({.applied = 2 * i});
+    history.push_back(
+        {.keys = {0}, .called = 1, .answered = 3 * kWrites, .changes = false});
+    hints.push_back({.served = 2 * i + 1});
+  }
+  std::vector<const ClientRequest*> requests;
+  for (const ClientRequest& hint : hints) requests.push_back(&hint);
+  uint64_t executed = 0;
+  const auto execute = [&](size_t i, absl::Span<uint64_t> values) {
+    ++executed;
+    if (history[i].changes) values[0] = i + 1;
+    return history[i].changes || values[0] == i;
+  };
+  bool gives_up = false;
+  EXPECT_FALSE(FindUnexplainedRequest(history, requests, execute, kWrites / 2,
+                                      &gives_up));
+  EXPECT_FALSE(gives_up);
+  EXPECT_LT(executed, 10 * kWrites);
 }
 
 }  // namespace

@@ -114,8 +114,10 @@ void Linearizability::OnStep(Time, NodeId node, const Event& event,
                       request->request});
   }
   if (has_order) order_.NoteProposals(node, effects);
-  effects.ForEachNew(
-      [this](const Delivery& delivery) { NoteDelivery(delivery); });
+  effects.ForEachNew([&](const Delivery& delivery) {
+    NoteDelivery(delivery);
+    NoteState(node, delivery);
+  });
 }
 
 void Linearizability::OnRecovered(Time, NodeId node,
@@ -123,7 +125,16 @@ void Linearizability::OnRecovered(Time, NodeId node,
   if (!population().honest.Contains(node)) return;
   // A crash may have come between the record of a delivery and the step that
   // would have told of it.
-  for (const Delivery& delivery : recovered.delivered) NoteDelivery(delivery);
+  for (const Delivery& delivery : recovered.delivered) {
+    NoteDelivery(delivery);
+    NoteState(node, delivery);
+  }
+}
+
+void Linearizability::NoteState(NodeId node, const Delivery& delivery) {
+  if (property_ != Property::kLinearizability) return;
+  state_of_[node] =
+      reached_.try_emplace(delivery.position, ++moment_).first->second;
 }
 
 void Linearizability::NoteDelivery(const Delivery& delivery) {
@@ -176,6 +187,7 @@ void Linearizability::OnReply(Time, NodeId node, const Reply& reply) {
     return;
   }
   asked.answered = ++moment_;
+  if (!IsWrite(asked.command)) asked.served = state_of_[node];
   asked.entries = reply.entries;
   asked.more = reply.more;
   asked.executed = reply.executed;

@@ -79,6 +79,7 @@ class Linearizability : public Checker {
 
   // Notes when a write was applied first, and what it was if its node is not honest.
   void NoteDelivery(const Delivery& delivery);
+  void NoteState(NodeId node, const Delivery& delivery);
   std::vector<const ClientRequest*> Requests() const;
   Histories ByKey() const;
   // What transactions touch is judged by itself.
@@ -98,6 +99,9 @@ class Linearizability : public Checker {
   std::map<std::pair<NodeId, RequestId>, size_t> waiting_;
   std::set<InstanceId> delivered_;  // Of who is not honest.
   AppliedOrder order_;              // Of asked_; not for NodeLinearizability.
+  // When the first replica reached each log position, and each node's present one.
+  std::map<uint64_t, uint64_t> reached_;
+  std::map<NodeId, uint64_t> state_of_;
   bool has_reads_ = false;
   KeySet transacted_;  // Keys, once the run is over.
   NodeSet flipped_;    // Whose memory is not as it was.
