@@ -16,23 +16,12 @@
 #include "core/types.h"
 #include "sim/narration/value_names.h"
 #include "sim/observe/observer.h"
+#include "sim/observe/request_phrases.h"
 
 namespace distdb::sim {
 
-// Milliseconds with three decimals: "1.200". What lies between is cut off.
-std::string Milliseconds(Time time);
-
-// "p0:1", the first of p0: a node's own tokens, "1:1", count nodes from 1.
-std::string InstanceName(Dot instance);
-inline std::string InstanceName(const InstanceId& instance) {
-  return InstanceName(Dot{instance.origin, instance.seq});
-}
-
 // "p0 p1 p3"; "nobody".
 std::string NodeNames(NodeSet nodes);
-
-// Printable, and at most 24 columns: what is longer ends in "…".
-std::string Excerpt(absl::string_view bytes);
 
 // "ECHO(p0:1, a)", "WATERMARK(p0:1)", "HELLO"; of mode raft see
 // raft_phrases.h.
@@ -43,15 +32,9 @@ std::string RecordPhrase(const Record& record, ValueNames& names);
 // The same of several: "ECHO(p0:1, a) READY(p0:1, a)", "ENTRY 1–4 of term 1".
 std::string RecordsPhrase(absl::Span<const Record> records, ValueNames& names);
 
-// "put name = alice", "get name".
-std::string CommandPhrase(const Command& command);
-
 // What a message carries. The writes: "put name = alice"; the keys that two nodes
 // compare: "all keys", "the same", "2 keys"; "malformed, 3 bytes".
 std::string ContentPhrase(const Message& message);
-
-// "OK, token 0:1", "name = alice", "no such key", "UNAVAILABLE: …".
-std::string ReplyPhrase(const Reply& reply);
 
 // What a node does, or is done to it, behind its name: "pauses", "has no room
 // on its disk".

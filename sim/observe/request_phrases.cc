@@ -1,0 +1,200 @@
+#include "sim/observe/request_phrases.h"
+
+#include <iterator>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "sim/observe/describe.h"
+
+namespace distdb::sim {
+namespace {
+
+constexpr size_t kExcerptColumns = 24;
+// Writes of one payload that are spelled out.
+constexpr size_t kListedWrites = 3;
+
+// As a client asks for it, and as a payload has it.
+std::string ExpiryPhrase(const Mutation& mutation) {
+  switch (mutation.expiry.kind) {
+    case Expiry::Kind::kNone:
+      return "";
+    case Expiry::Kind::kKeep:
+      return " (as long as before)";
+    case Expiry::Kind::kIn:
+      return absl::StrCat(" (for ", mutation.expiry.milliseconds, " ms)");
+    case Expiry::Kind::kAt:
+      break;
+  }
+  return absl::StrCat(" (until ", mutation.expiry.milliseconds, ")");
+}
+std::string ExpiryPhrase(const MutationView& mutation) {
+  return mutation.expires_at == kNoExpiry
+             ? ""
+             : absl::StrCat(" (until ", mutation.expires_at, ")");
+}
+
+template <typename Mutation>
+std::string MutationPhrase(const Mutation& mutation) {
+  if (mutation.kind == MutationKind::kDelete) {
+    return absl::StrCat("delete ", Excerpt(mutation.key));
+  }
+  return absl::StrCat("put ", Excerpt(mutation.key), " = ",
+                      Excerpt(mutation.value), ExpiryPhrase(mutation));
+}
+
+template <typename Mutation>
+std::string MutationsPhrase(const std::vector<Mutation>& mutations) {
+  std::vector<std::string> parts;
+  for (const Mutation& mutation : mutations) {
+    if (parts.size() == kListedWrites) {
+      parts.push_back(absl::StrCat(mutations.size() - kListedWrites, " more"));
+      break;
+    }
+    parts.push_back(MutationPhrase(mutation));
+  }
+  return absl::StrJoin(parts, ", ");
+}
+
+absl::string_view OperationName(OperationKind kind) {
+  static constexpr absl::string_view kNames[] = {"?",
+                                                 "get",
+                                                 "look at",
+                                                 "set",
+                                                 "delete",
+                                                 "append to",
+                                                 "overwrite",
+                                                 "increment",
+                                                 "add to",
+                                                 "expire",
+                                                 "persist",
+                                                 "rename",
+                                                 "flush",
+                                                 "skip if there is",
+                                                 "request of etcd"};
+  const auto number = static_cast<size_t>(kind);
+  return kNames[number < std::size(kNames) ? number : 0];
+}
+
+// Of core/transaction.h or as a payload has it.
+template <typename Transaction>
+std::string TransactionPhrase(const Transaction& transaction) {
+  std::vector<std::string> parts;
+  for (const auto& operation : transaction.operations) {
+    parts.push_back(absl::StrCat(OperationName(operation.kind), " ",
+                                 Excerpt(operation.key)));
+    if (!operation.value.empty()) {
+      absl::StrAppend(&parts.back(), " = ", Excerpt(operation.value));
+    }
+  }
+  std::string phrase = absl::StrCat("(", absl::StrJoin(parts, ", "), ")");
+  for (const auto& guard : transaction.guards) {
+    absl::StrAppend(&phrase, " if ", Excerpt(guard.key), " is as in version ",
+                    guard.version);
+  }
+  return phrase;
+}
+
+std::string ResultPhrase(const Result& result) {
+  switch (result.kind) {
+    case Result::Kind::kNothing:
+      return "nothing";
+    case Result::Kind::kOk:
+      return "OK";
+    case Result::Kind::kInteger:
+      return absl::StrCat(result.integer);
+    case Result::Kind::kBytes:
+    case Result::Kind::kError:
+      return Excerpt(result.bytes);
+  }
+  return "?";
+}
+
+}  // namespace
+
+std::string Milliseconds(Time time) {
+  const int64_t us = time.value() / kMicrosecond;
+  return absl::StrFormat("%d.%03d", us / 1000, us % 1000);
+}
+
+std::string InstanceName(Dot instance) {
+  return absl::StrCat(Describe(instance.origin), ":", instance.seq.value());
+}
+
+std::string Excerpt(absl::string_view bytes) {
+  std::string text = absl::CEscape(bytes.substr(0, kExcerptColumns));
+  if (text.size() < kExcerptColumns && bytes.size() <= kExcerptColumns) {
+    return text;
+  }
+  return absl::StrCat(text.substr(0, kExcerptColumns - 1), "…");
+}
+
+std::string CommandPhrase(const Command& command) {
+  if (const Write* write = std::get_if<Write>(&command)) {
+    return MutationsPhrase(write->mutations);
+  }
+  if (const auto* transaction = std::get_if<Transaction>(&command)) {
+    return TransactionPhrase(*transaction);
+  }
+  if (const Call* call = std::get_if<Call>(&command)) {
+    return absl::CEscape(call->words);
+  }
+  std::string phrase;
+  Dot at_least;
+  if (const Get* get = std::get_if<Get>(&command)) {
+    phrase = absl::StrCat("get ", Excerpt(get->key));
+    at_least = get->at_least;
+  } else {
+    const List& list = std::get<List>(command);
+    phrase = absl::StrCat("list \"", Excerpt(list.prefix), "\"");
+    at_least = list.at_least;
+  }
+  if (at_least.seq != Seq(0)) {
+    absl::StrAppend(&phrase, ", not before ", InstanceName(at_least));
+  }
+  return phrase;
+}
+
+std::string ReplyPhrase(const Reply& reply) {
+  if (!reply.status.ok()) {
+    return absl::StrCat(absl::StatusCodeToString(reply.status.code()), ": ",
+                        reply.status.message());
+  }
+  if (reply.token.seq != Seq(0)) {
+    std::string phrase = absl::StrCat("OK, token ", InstanceName(reply.token));
+    for (const Result& result : reply.results) {
+      absl::StrAppend(&phrase, ", ", ResultPhrase(result));
+    }
+    return phrase;
+  }
+  if (!reply.words.empty()) return absl::CEscape(reply.words);
+  if (reply.entries.empty()) return "no such key";
+  std::vector<std::string> entries;
+  for (const KeyValue& entry : reply.entries) {
+    if (entries.size() == kListedWrites) {
+      entries.push_back(
+          absl::StrCat(reply.entries.size() - kListedWrites, " more"));
+      break;
+    }
+    entries.push_back(
+        absl::StrCat(Excerpt(entry.key), " = ", Excerpt(entry.value)));
+  }
+  return absl::StrJoin(entries, ", ");
+}
+
+std::string BatchPhrase(const BatchView& batch) {
+  std::vector<std::string> parts;
+  for (const auto& transaction : batch.transactions) {
+    parts.push_back(TransactionPhrase(transaction));
+  }
+  if (!batch.mutations.empty()) {
+    parts.push_back(MutationsPhrase(batch.mutations));
+  }
+  return parts.empty() ? "the time" : absl::StrJoin(parts, ", ");
+}
+
+}  // namespace distdb::sim
