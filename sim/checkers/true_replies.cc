@@ -14,6 +14,7 @@
 #include "core/replica.h"
 #include "core/service/command_bytes.h"
 #include "sim/observe/describe.h"
+#include "sim/observe/etcd_phrases.h"
 
 namespace distdb::sim {
 namespace {
@@ -52,6 +53,9 @@ std::string Tell(uint32_t existed, const std::vector<bool>& which) {
 }
 
 std::string Tell(const Result& result) {
+  if (const auto answer = EtcdAnswerPhrase(result.bytes)) {
+    return absl::StrCat("[", *answer, "]");
+  }
   return absl::StrCat(
       result.kind == Result::Kind::kNothing   ? "nothing"
       : result.kind == Result::Kind::kOk      ? "OK"
@@ -71,8 +75,9 @@ std::string CompareOutcome(const PlainOutcome& outcome, const Reply& reply) {
   }
   for (size_t i = 0; i < outcome.results.size(); ++i) {
     if (reply.results[i] == outcome.results[i]) continue;
-    return absl::StrCat("with ", Tell(reply.results[i]), " for operation ",
-                        i + 1, ", and what it has delivered says ",
+    return absl::StrCat("with a wrong result for operation ", i + 1, ": ",
+                        Tell(reply.results[i]),
+                        ", and what it has delivered says ",
                         Tell(outcome.results[i]));
   }
   return "";

@@ -71,16 +71,20 @@ std::string AnswerPhrase(absl::string_view payload) {
 }
 
 std::string WritesPhrase(absl::string_view payload) {
-  // Of whichever mode.
-  absl::StatusOr<BatchView> batch = DecodeBatch(payload);
-  if (!batch.ok()) batch = DecodeOrderedBatch(payload);
-  // Or signed by its origin.
-  if (!batch.ok()) batch = DecodeOrderedBatch(ordered::BodyOf(payload));
+  const absl::StatusOr<BatchView> batch = DecodeAnyBatch(payload);
   if (!batch.ok()) return MalformedPhrase(payload);
   return BatchPhrase(*batch);
 }
 
 }  // namespace
+
+absl::StatusOr<BatchView> DecodeAnyBatch(absl::string_view payload) {
+  absl::StatusOr<BatchView> batch = DecodeBatch(payload);
+  if (!batch.ok()) batch = DecodeOrderedBatch(payload);
+  // Or signed by its origin.
+  if (!batch.ok()) batch = DecodeOrderedBatch(ordered::BodyOf(payload));
+  return batch;
+}
 
 std::string NodeNames(NodeSet nodes) {
   if (nodes.empty()) return "nobody";

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "core/command.h"
@@ -13,12 +14,16 @@
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/record.h"
+#include "core/store/batch.h"
 #include "core/types.h"
 #include "sim/narration/value_names.h"
 #include "sim/observe/observer.h"
 #include "sim/observe/request_phrases.h"
 
 namespace distdb::sim {
+
+// The batch in a payload of any mode.
+absl::StatusOr<BatchView> DecodeAnyBatch(absl::string_view payload);
 
 // "p0 p1 p3"; "nobody".
 std::string NodeNames(NodeSet nodes);

@@ -10,11 +10,11 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "sim/observe/describe.h"
+#include "sim/observe/etcd_phrases.h"
 
 namespace distdb::sim {
 namespace {
 
-constexpr size_t kExcerptColumns = 24;
 // Writes of one payload that are spelled out.
 constexpr size_t kListedWrites = 3;
 
@@ -61,21 +61,14 @@ std::string MutationsPhrase(const std::vector<Mutation>& mutations) {
 }
 
 absl::string_view OperationName(OperationKind kind) {
-  static constexpr absl::string_view kNames[] = {"?",
-                                                 "get",
-                                                 "look at",
-                                                 "set",
-                                                 "delete",
-                                                 "append to",
-                                                 "overwrite",
-                                                 "increment",
-                                                 "add to",
-                                                 "expire",
-                                                 "persist",
-                                                 "rename",
-                                                 "flush",
-                                                 "skip if there is",
-                                                 "request of etcd"};
+  static constexpr absl::string_view kNames[] = {
+      "?",         "get",
+      "look at",   "set",
+      "delete",    "append to",
+      "overwrite", "increment",
+      "add to",    "expire",
+      "persist",   "rename",
+      "flush",     "skip if there is"};
   const auto number = static_cast<size_t>(kind);
   return kNames[number < std::size(kNames) ? number : 0];
 }
@@ -85,6 +78,10 @@ template <typename Transaction>
 std::string TransactionPhrase(const Transaction& transaction) {
   std::vector<std::string> parts;
   for (const auto& operation : transaction.operations) {
+    if (operation.kind == OperationKind::kEtcd) {
+      parts.push_back(EtcdRequestPhrase(operation.value));
+      continue;
+    }
     parts.push_back(absl::StrCat(OperationName(operation.kind), " ",
                                  Excerpt(operation.key)));
     if (!operation.value.empty()) {
@@ -108,6 +105,7 @@ std::string ResultPhrase(const Result& result) {
     case Result::Kind::kInteger:
       return absl::StrCat(result.integer);
     case Result::Kind::kBytes:
+      return EtcdAnswerPhrase(result.bytes).value_or(Excerpt(result.bytes));
     case Result::Kind::kError:
       return Excerpt(result.bytes);
   }
@@ -125,12 +123,12 @@ std::string InstanceName(Dot instance) {
   return absl::StrCat(Describe(instance.origin), ":", instance.seq.value());
 }
 
-std::string Excerpt(absl::string_view bytes) {
-  std::string text = absl::CEscape(bytes.substr(0, kExcerptColumns));
-  if (text.size() < kExcerptColumns && bytes.size() <= kExcerptColumns) {
+std::string Excerpt(absl::string_view bytes, size_t columns) {
+  std::string text = absl::CEscape(bytes.substr(0, columns));
+  if (text.size() < columns && bytes.size() <= columns) {
     return text;
   }
-  return absl::StrCat(text.substr(0, kExcerptColumns - 1), "…");
+  return absl::StrCat(text.substr(0, columns - 1), "…");
 }
 
 std::string CommandPhrase(const Command& command) {

@@ -22,8 +22,8 @@ inline std::string InstanceName(const InstanceId& instance) {
   return InstanceName(Dot{instance.origin, instance.seq});
 }
 
-// Printable, and at most 24 columns: what is longer ends in "…".
-std::string Excerpt(absl::string_view bytes);
+// Printable, and at most `columns` wide: what is longer ends in "…".
+std::string Excerpt(absl::string_view bytes, size_t columns = 24);
 
 // "put name = alice", "get name".
 std::string CommandPhrase(const Command& command);

@@ -10,6 +10,7 @@
 #include "core/modes.h"
 #include "core/store/batch.h"
 #include "google/protobuf/descriptor.h"
+#include "sim/narration/phrases.h"
 #include "sim/plan/adversary_names.h"
 #include "sim/plan/settings.h"
 #include "sim/scenario/scenario.pb.h"
@@ -234,6 +235,9 @@ void WriteValues(Writer& writer) {
   if (writer.scenario().values.empty()) return;
   writer.Blank();
   for (const auto& [name, payload] : writer.scenario().values) {
+    if (const auto batch = DecodeAnyBatch(payload.bytes()); batch.ok()) {
+      for (const auto& each : batch->transactions) writer.CommentOnEtcd(each);
+    }
     writer.Line("value", ValueOf(name, payload));
   }
 }

@@ -92,7 +92,10 @@ struct ActionWriter {
       if (list->limit != kListLimitMax) fields.Number("limit", list->limit);
     }
     const auto* transaction = std::get_if<Transaction>(&ask.command);
-    if (transaction != nullptr) AddTransaction(*transaction, fields);
+    if (transaction != nullptr) {
+      writer.CommentOnEtcd(*transaction);
+      AddTransaction(*transaction, fields);
+    }
     const std::string earlier = writer.IdOf(ask.reads_write_of);
     if (!earlier.empty()) fields.Word("reads_write", earlier);
     action.Message(transaction != nullptr ? "transact"

@@ -6,8 +6,11 @@
 #include <string>
 
 #include "absl/strings/str_split.h"
+#include "core/etcd/apply.h"
+#include "core/store/batch.h"
 #include "google/protobuf/descriptor.h"
 #include "gtest/gtest.h"
+#include "sim/plan/etcd_requests.h"
 #include "sim/plan/settings.h"
 #include "sim/scenario/files.h"
 #include "sim/scenario/load.h"
@@ -231,6 +234,23 @@ TEST(WriteScenarioTest, EverySettingHasAFieldWithTheSameDefault) {
     const bool is_later =
         scenario::Later::descriptor()->FindFieldByName(setting.name) != nullptr;
     EXPECT_EQ(is_later, setting.may_change) << setting.name;
+  }
+}
+
+TEST(WriteScenarioTest, CommentsDecodeEtcdRequests) {
+  Scenario scenario =
+      *ParseScenario("etcd", "name: 'e' nodes: 3 mode: RAFT expect {}");
+  const Transaction compact{
+      {}, {etcd::AsOperation(etcd::Compact{EtcdRequests::kNow - 2})}};
+  scenario.plan.actions.push_back(
+      {{Time(kSecond)}, Ask{NodeId(0), RequestId(1), compact}});
+  BatchBuilder batch;
+  batch.Add(Transaction{{}, {etcd::AsOperation(etcd::Put{"k", "v"})}});
+  scenario.values["a"] = Payload(batch.Build(Timestamp(1)));
+  const std::string text = WriteScenario(Again(scenario));
+  for (const char* comment : {"# etcd Compact(revision=latest-2)\naction {",
+                              "# etcd Put(k = v)\nvalue {"}) {
+    EXPECT_NE(text.find(comment), std::string::npos) << text;
   }
 }
 

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "sim/scenario/words.h"
 #include "sim/world/stand_in_digester.h"
 
@@ -164,6 +165,18 @@ void Writer::Lines(const Fields& fields) {
     absl::StrAppend(&text_, rest.substr(2, end - 2));
     rest.remove_prefix(end);
   }
+}
+
+void Writer::Comment(absl::string_view text) {
+  std::string line = "#";
+  for (const absl::string_view word : absl::StrSplit(text, ' ')) {
+    if (line.size() + 1 + word.size() > kWidth) {
+      absl::StrAppend(&text_, line, "\n");
+      line = "#  ";
+    }
+    absl::StrAppend(&line, " ", word);
+  }
+  absl::StrAppend(&text_, line, "\n");
 }
 
 void Writer::Blank() {

@@ -18,6 +18,7 @@
 #include "core/record.h"
 #include "core/transaction.h"
 #include "core/types.h"
+#include "sim/observe/etcd_phrases.h"
 #include "sim/plan/single_faults.h"
 #include "sim/scenario/scenario.h"
 
@@ -68,6 +69,15 @@ class Writer {
   // All fields, each as a line; and an empty line after them if there are any.
   void Lines(const Fields& fields);
   void Blank();
+  // Wrapped to the width of the file.
+  void Comment(absl::string_view text);
+  // Decodes the etcd requests of a transaction, which the file holds as bytes.
+  void CommentOnEtcd(const auto& transaction) {
+    for (const auto& operation : transaction.operations) {
+      if (operation.kind != OperationKind::kEtcd) continue;
+      Comment(EtcdRequestPhrase(operation.value));
+    }
+  }
 
   // The name of the value with this payload, or this digest; "" if none has it.
   std::string NameOf(const Payload& payload) const;
