@@ -32,7 +32,8 @@ class Search {
  public:
   Search(absl::Span<const KeyOperation> history, bool is_hasty);
 
-  std::optional<size_t> Run();
+  std::optional<size_t> Run(uint64_t steps_max = ~uint64_t{0},
+                            bool* gives_up = nullptr);
 
  private:
   using Fingerprint = std::pair<uint64_t, uint64_t>;
@@ -196,11 +197,11 @@ bool Search::IsNew() {
       .second;
 }
 
-std::optional<size_t> Search::Run() {
+std::optional<size_t> Search::Run(uint64_t steps_max, bool* gives_up) {
   std::vector<Choice> choices;
   size_t farthest = 0;
   size_t unexplained = 0;
-  for (;;) {
+  for (uint64_t steps = 0; steps < steps_max; ++steps) {
     const bool may_go_on = PlaceAllThatMay();
     const uint32_t answer = timeline_.FirstAnswer();
     if (answer == 0) return std::nullopt;
@@ -219,9 +220,18 @@ std::optional<size_t> Search::Run() {
       choices.pop_back();
     }
   }
+  if (gives_up != nullptr) *gives_up = true;
+  return std::nullopt;
 }
 
 }  // namespace
+
+bool HasNoOrder(absl::Span<const KeyOperation> history, uint64_t steps_max,
+                bool* gives_up) {
+  return Search(history, /*is_hasty=*/true)
+      .Run(steps_max, gives_up)
+      .has_value();
+}
 
 std::optional<size_t> FindUnexplained(absl::Span<const KeyOperation> history) {
   if (!Search(history, /*is_hasty=*/true).Run().has_value())

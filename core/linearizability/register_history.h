@@ -46,6 +46,11 @@ struct KeyOperation {
 // order gets beyond its answer. Calls before answers where times are equal.
 std::optional<size_t> FindUnexplained(absl::Span<const KeyOperation> history);
 
+// Whether there is no such order. After `steps_max` decisions it returns false, and
+// sets `gives_up`.
+bool HasNoOrder(absl::Span<const KeyOperation> history, uint64_t steps_max,
+                bool* gives_up);
+
 }  // namespace distdb::history
 
 #endif  // DISTDB_CORE_LINEARIZABILITY_REGISTER_HISTORY_H_

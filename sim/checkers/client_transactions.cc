@@ -7,6 +7,7 @@
 
 #include "absl/types/span.h"
 #include "core/etcd/apply.h"
+#include "core/linearizability/conflict.h"
 #include "sim/checkers/plain_transactions.h"
 
 namespace distdb::sim {
@@ -265,7 +266,46 @@ KeySet KeysOfTransactions(const std::vector<const ClientRequest*>& requests) {
   return keys;
 }
 
-std::optional<size_t> FindUnexplainedTransaction(
+Conflict FindConflictingRequests(
+    const std::vector<KeysOperation>& history,
+    const std::vector<const ClientRequest*>& requests, history::Execute execute,
+    size_t unexplained, const std::vector<std::string>& names) {
+  Conflict conflict{.requests =
+                        FindConflictingResults(history, execute, unexplained)};
+  constexpr size_t kResultsMax = 8;
+  if (conflict.requests.size() > kResultsMax) {
+    conflict = {.requests = {unexplained}, .is_complete = false};
+  }
+  std::set<uint32_t> keys;
+  uint64_t end = kNeverAnswered;
+  for (const size_t i : conflict.requests) {
+    keys.insert(history[i].keys.begin(), history[i].keys.end());
+    end = std::min(end, history[i].answered);
+  }
+  for (const uint32_t key : keys) conflict.keys.insert(names[key]);
+  const auto took_effect = [&](size_t i) {
+    return requests[i]->applied != 0 ? requests[i]->applied
+                                     : history[i].answered;
+  };
+  const auto is_named = [&](uint32_t key) { return keys.contains(key); };
+  for (size_t i = 0; i < history.size(); ++i) {
+    const bool is_earlier =
+        took_effect(i) <= end ||
+        (requests[i]->applied == 0 && history[i].called <= end &&
+         history[i].answered != kNeverAnswered);
+    if (history[i].changes && is_earlier &&
+        std::ranges::any_of(history[i].keys, is_named) &&
+        !std::ranges::binary_search(conflict.requests, i)) {
+      conflict.writes.push_back(i);
+    }
+  }
+  constexpr size_t kWritesMax = 4;
+  std::ranges::sort(conflict.writes, std::greater(), took_effect);
+  conflict.writes.resize(std::min(conflict.writes.size(), kWritesMax));
+  return conflict;
+}
+
+std::optional<Conflict> FindTransactionConflict(
     const std::vector<const ClientRequest*>& requests, const KeySet& keys,
     uint64_t steps_max, bool* gives_up) {
   const KeySet ignored = KeysNotLookedAt(requests);
@@ -328,7 +368,13 @@ std::optional<size_t> FindUnexplainedTransaction(
   const std::optional<size_t> unexplained =
       FindUnexplainedRequest(history, counted, execute, steps_max, gives_up);
   if (!unexplained.has_value()) return std::nullopt;
-  return places[*unexplained];
+  std::vector<std::string> names;
+  for (const auto& [key, number] : numbers) names.push_back(key);
+  Conflict conflict =
+      FindConflictingRequests(history, counted, execute, *unexplained, names);
+  for (size_t& i : conflict.requests) i = places[i];
+  for (size_t& i : conflict.writes) i = places[i];
+  return conflict;
 }
 
 }  // namespace distdb::sim

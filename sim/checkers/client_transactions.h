@@ -53,10 +53,29 @@ using KeySet = std::set<std::string, std::less<>>;
 // The keys that transactions among `requests` touch.
 KeySet KeysOfTransactions(const std::vector<const ClientRequest*>& requests);
 
-// Looks at what was done to `keys`, which are those. Nothing, or the index of a
-// request that no order explains. A search that has taken `steps_max` steps ends,
-// says nothing, and sets `gives_up`.
-std::optional<size_t> FindUnexplainedTransaction(
+// The evidence for a verdict. Numbers are indexes of requests.
+struct Conflict {
+  KeySet keys;
+  std::vector<size_t> requests;
+  // Where only the results of `requests` conflict: the latest writes to `keys`
+  // before the first of their replies.
+  std::vector<size_t> writes;
+  size_t repeats = 0;  // See history::KeyConflict.
+  // False: too many results remain, and `requests` holds only the one that no order
+  // gets beyond.
+  bool is_complete = true;
+};
+
+// Reduces a history in which FindUnexplainedRequest has found `unexplained`.
+// `names` holds the keys by their numbers.
+Conflict FindConflictingRequests(
+    const std::vector<history::KeysOperation>& history,
+    const std::vector<const ClientRequest*>& requests, history::Execute execute,
+    size_t unexplained, const std::vector<std::string>& names);
+
+// Looks for a conflict on `keys`, which are those of KeysOfTransactions. A search that
+// has taken `steps_max` steps returns nothing, and sets `gives_up`.
+std::optional<Conflict> FindTransactionConflict(
     const std::vector<const ClientRequest*>& requests, const KeySet& keys,
     uint64_t steps_max, bool* gives_up);
 

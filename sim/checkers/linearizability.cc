@@ -1,18 +1,20 @@
 #include "sim/checkers/linearizability.h"
 
 #include <algorithm>
+#include <numeric>
 #include <optional>
 #include <utility>
 #include <variant>
 
 #include "absl/status/status.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/types/span.h"
+#include "core/linearizability/conflict.h"
 #include "core/linearizability/transaction_history.h"
 #include "core/service/command_bytes.h"
-#include "sim/observe/describe.h"
+#include "sim/observe/request_phrases.h"
 
 namespace distdb::sim {
 namespace {
@@ -67,6 +69,37 @@ std::vector<Command> CommandsOf(const Payload& payload) {
   return commands;
 }
 
+// "get k -> k = a". Omits the other keys of a write or a list.
+std::string PhraseOn(ClientRequest request, const KeySet& keys) {
+  if (Write* write = std::get_if<Write>(&request.command)) {
+    std::map<std::string, Mutation> last;
+    for (const Mutation& each : write->mutations) {
+      if (keys.contains(each.key)) last[each.key] = each;
+    }
+    write->mutations.clear();
+    for (const auto& [key, each] : last) write->mutations.push_back(each);
+  }
+  std::string text = CommandPhrase(request.command);
+  if (request.answered == kNeverAnswered) return text;
+  std::vector<std::string> results;
+  for (const Result& each : request.results) {
+    results.push_back(ResultPhrase(each));
+  }
+  const Get* const get = std::get_if<Get>(&request.command);
+  const List* const list = std::get_if<List>(&request.command);
+  for (const std::string& key : keys) {
+    if (const KeyValue* entry = Find(request.entries, key)) {
+      results.push_back(Excerpt(key) + " = " + Excerpt(entry->value));
+    } else if ((get != nullptr && get->key == key) ||
+               (list != nullptr &&
+                Covers(*list, request.entries, request.more, key))) {
+      results.push_back(Excerpt(key) + " not found");
+    }
+  }
+  return absl::StrCat(text, " -> ",
+                      results.empty() ? "OK" : absl::StrJoin(results, ", "));
+}
+
 // Numbers for the values of one key; 0: none.
 class Values {
  public:
@@ -101,7 +134,7 @@ Linearizability::Linearizability(const Population& population, Verdict* verdict,
       find_replica_(std::move(find_replica)),
       told_(static_cast<size_t>(population.nodes)) {}
 
-void Linearizability::OnStep(Time, NodeId node, const Event& event,
+void Linearizability::OnStep(Time at, NodeId node, const Event& event,
                              const Effects& effects) {
   if (!population().honest.Contains(node)) return;
   const bool has_order = property_ == Property::kLinearizability;
@@ -111,22 +144,23 @@ void Linearizability::OnStep(Time, NodeId node, const Event& event,
     waiting_[{node, request->request}] = asked_.size();
     asked_.push_back({{.command = request->command, .called = ++moment_},
                       node,
-                      request->request});
+                      request->request,
+                      at});
   }
   if (has_order) order_.NoteProposals(node, effects);
   effects.ForEachNew([&](const Delivery& delivery) {
-    NoteDelivery(delivery);
+    NoteDelivery(at, delivery);
     NoteState(node, delivery);
   });
 }
 
-void Linearizability::OnRecovered(Time, NodeId node,
+void Linearizability::OnRecovered(Time at, NodeId node,
                                   const Recovered& recovered) {
   if (!population().honest.Contains(node)) return;
   // A crash may have come between the record of a delivery and the step that
   // would have told of it.
   for (const Delivery& delivery : recovered.delivered) {
-    NoteDelivery(delivery);
+    NoteDelivery(at, delivery);
     NoteState(node, delivery);
   }
 }
@@ -137,7 +171,7 @@ void Linearizability::NoteState(NodeId node, const Delivery& delivery) {
       reached_.try_emplace(delivery.position, ++moment_).first->second;
 }
 
-void Linearizability::NoteDelivery(const Delivery& delivery) {
+void Linearizability::NoteDelivery(Time at, const Delivery& delivery) {
   for (const size_t number : order_.Take(delivery.instance)) {
     asked_[number].applied = ++moment_;
   }
@@ -150,7 +184,8 @@ void Linearizability::NoteDelivery(const Delivery& delivery) {
     asked_.push_back(
         {{.command = std::move(command), .called = moment_, .applied = moment_},
          delivery.instance.origin,
-         RequestId()});
+         RequestId(),
+         at});
   }
 }
 
@@ -160,7 +195,7 @@ void Linearizability::OnCrash(Time, NodeId node, Token) {
                  waiting_.lower_bound({node + 1, RequestId(0)}));
 }
 
-void Linearizability::OnReply(Time, NodeId node, const Reply& reply) {
+void Linearizability::OnReply(Time at, NodeId node, const Reply& reply) {
   const Replica* const replica =
       find_replica_ == nullptr ? nullptr : find_replica_(node);
   if (replica != nullptr) {
@@ -188,6 +223,7 @@ void Linearizability::OnReply(Time, NodeId node, const Reply& reply) {
   }
   asked.answered = ++moment_;
   if (!IsWrite(asked.command)) asked.served = state_of_[node];
+  asked.answered_at = at;
   asked.entries = reply.entries;
   asked.more = reply.more;
   asked.executed = reply.executed;
@@ -251,13 +287,13 @@ Linearizability::Histories Linearizability::ByKey() const {
   return histories;
 }
 
-void Linearizability::Finish(Time at) {
+void Linearizability::Finish(Time) {
   if (!has_reads_) return;
-  CheckTransactions(at);
+  CheckTransactions();
   const Histories histories = ByKey();
   for (const auto& [key, history] : histories) {
     if (property_ == Property::kLinearizability) {
-      if (Check(at, key, history, population().honest)) return;
+      if (Check(key, history, population().honest)) return;
       continue;
     }
     const bool expires =
@@ -268,10 +304,10 @@ void Linearizability::Finish(Time at) {
     for (const NodeId node : population().honest) {
       // A key that had expired may be there again.
       if (expires && went_back_.Contains(node)) continue;
-      if (Check(at, key, history, NodeSet::Of(node))) return;
+      if (Check(key, history, NodeSet::Of(node))) return;
     }
   }
-  if (property_ == Property::kLinearizability) CheckTogether(at, histories);
+  if (property_ == Property::kLinearizability) CheckTogether(histories);
 }
 
 std::vector<const ClientRequest*> Linearizability::Requests() const {
@@ -280,25 +316,46 @@ std::vector<const ClientRequest*> Linearizability::Requests() const {
   return requests;
 }
 
-void Linearizability::CheckTransactions(Time at) {
+void Linearizability::CheckTransactions() {
   const std::vector<const ClientRequest*> requests = Requests();
   transacted_ = KeysOfTransactions(requests);
   if (transacted_.empty() || property_ != Property::kLinearizability) return;
   bool gives_up = false;
-  const std::optional<size_t> unexplained =
-      FindUnexplainedTransaction(requests, transacted_, kStepsMax, &gives_up);
+  const std::optional<Conflict> conflict =
+      FindTransactionConflict(requests, transacted_, kStepsMax, &gives_up);
   if (gives_up) GiveUp();
-  if (!unexplained.has_value()) return;
-  Complain(at, asked_[*unexplained], "touched keys of transactions");
+  if (conflict.has_value()) Complain(*conflict);
 }
 
-void Linearizability::CheckTogether(Time at, const Histories& histories) {
+void Linearizability::CheckTogether(const Histories& histories) {
+  std::vector<size_t> keys(histories.size());
+  std::iota(keys.begin(), keys.end(), 0);
+  const auto conflicts = [&](const std::vector<size_t>& some, bool* gives_up) {
+    return HasConflict(histories, some, gives_up, nullptr);
+  };
+  bool gives_up = false;
+  if (conflicts(keys, &gives_up)) {
+    // Leaving out a key only allows more orders.
+    Conflict conflict;
+    HasConflict(histories, history::Reduce(keys, conflicts), nullptr,
+                &conflict);
+    Complain(conflict);
+  }
+  if (gives_up) GiveUp();
+}
+
+bool Linearizability::HasConflict(const Histories& histories,
+                                  const std::vector<size_t>& keys,
+                                  bool* gives_up, Conflict* conflict) const {
   std::vector<KeysOperation> transactions(asked_.size());
   // What each writes to its keys, or has seen there.
   std::vector<std::vector<uint64_t>> values(asked_.size());
-  uint32_t number = 0;
+  std::vector<std::string> names;
   bool has_several = false;
   for (const auto& [key, history] : histories) {
+    const auto number = static_cast<uint32_t>(names.size());
+    names.push_back(key);
+    if (!std::ranges::binary_search(keys, size_t{number})) continue;
     for (const OfKey& each : history) {
       KeysOperation& transaction = transactions[each.asked];
       has_several = has_several || !transaction.keys.empty();
@@ -308,26 +365,25 @@ void Linearizability::CheckTogether(Time at, const Histories& histories) {
       transaction.changes = each.operation.writes;
       values[each.asked].push_back(each.operation.value);
     }
-    ++number;
   }
-  if (!has_several) return;
-  bool gives_up = false;
+  if (!has_several) return false;
+  const auto execute = [&](size_t i, absl::Span<uint64_t> stored) {
+    if (!std::holds_alternative<Write>(asked_[i].command)) {
+      return std::equal(stored.begin(), stored.end(), values[i].begin());
+    }
+    std::copy(values[i].begin(), values[i].end(), stored.begin());
+    return true;
+  };
   const std::optional<size_t> unexplained = FindUnexplainedRequest(
-      transactions, Requests(),
-      [&](size_t i, absl::Span<uint64_t> stored) {
-        if (!std::holds_alternative<Write>(asked_[i].command)) {
-          return std::equal(stored.begin(), stored.end(), values[i].begin());
-        }
-        std::copy(values[i].begin(), values[i].end(), stored.begin());
-        return true;
-      },
-      kStepsMax, &gives_up);
-  if (gives_up) GiveUp();
-  if (!unexplained.has_value()) return;
-  Complain(at, asked_[*unexplained], "touched several keys at once");
+      transactions, Requests(), execute, kStepsMax, gives_up);
+  if (unexplained.has_value() && conflict != nullptr) {
+    *conflict = FindConflictingRequests(transactions, Requests(), execute,
+                                        *unexplained, names);
+  }
+  return unexplained.has_value();
 }
 
-bool Linearizability::Check(Time at, const std::string& key,
+bool Linearizability::Check(const std::string& key,
                             const std::vector<OfKey>& history, NodeSet nodes) {
   std::vector<KeyOperation> operations;
   std::vector<size_t> asked;
@@ -345,29 +401,65 @@ bool Linearizability::Check(Time at, const std::string& key,
   if (!has_reads) return false;
   const std::optional<size_t> unexplained = FindUnexplained(operations);
   if (!unexplained.has_value()) return false;
-  const Asked& last = asked_[asked[*unexplained]];
-  const KeyValue* seen = Find(last.entries, key);
-  std::string what = "wrote";
-  if (!operations[*unexplained].writes) {
-    what = seen == nullptr
-               ? "saw nothing in"
-               : absl::StrCat("saw \"", absl::CHexEscape(seen->value), "\" in");
-  }
-  Complain(at, last, absl::StrCat(what, " \"", absl::CHexEscape(key), "\""));
+  const history::KeyConflict found = FindConflict(operations, *unexplained);
+  Conflict conflict{.keys = {key}, .repeats = found.repeats.size()};
+  for (const size_t i : found.operations) conflict.requests.push_back(asked[i]);
+  Complain(conflict);
   return true;
 }
 
-void Linearizability::Complain(Time at, const Asked& asked,
-                               absl::string_view what) {
+std::string Linearizability::Lines(std::vector<size_t> requests,
+                                   const KeySet& keys) const {
+  constexpr size_t kLinesMax = 8;
+  std::ranges::sort(requests);
+  // A write and its expiry are one request.
+  requests.erase(std::unique(requests.begin(), requests.end()), requests.end());
+  const size_t first = requests.size() - std::min(requests.size(), kLinesMax);
+  std::string text;
+  if (first > 0) text = absl::StrCat("\n  (", first, " earlier operations)");
+  for (size_t i = first; i < requests.size(); ++i) {
+    const Asked& asked = asked_[requests[i]];
+    text += OperationLine(asked.node, asked.called_at, asked.answered_at,
+                          PhraseOn(asked, keys));
+    if (!population().honest.Contains(asked.node)) {
+      text += " (delivered from a faulty node)";
+    }
+  }
+  return text;
+}
+
+void Linearizability::Complain(const Conflict& conflict) {
+  // The reply to a plain write contradicts nothing.
+  const Asked& last =
+      asked_[std::ranges::max(conflict.requests, {}, [&](size_t i) {
+        return std::holds_alternative<Write>(asked_[i].command)
+                   ? 0
+                   : asked_[i].answered;
+      })];
+  std::vector<std::string> keys;
+  for (const std::string& key : conflict.keys) keys.push_back(Excerpt(key));
+  std::string what = absl::StrCat(
+      "no order of the operations explains their results: ",
+      keys.size() == 1 ? "key " : "keys ", absl::StrJoin(keys, ", "));
+  if (conflict.repeats > 0) {
+    absl::StrAppend(&what, "\n  (earlier writes of the value that was read: ",
+                    conflict.repeats, ")");
+  }
+  if (!conflict.is_complete) {
+    what +=
+        "\n  (no small conflict was found; every order fails by this reply)";
+  }
+  what += Lines(conflict.requests, conflict.keys);
+  if (!conflict.writes.empty()) {
+    absl::StrAppend(&what, "\nThe latest other writes and transactions there:",
+                    Lines(conflict.writes, conflict.keys));
+  }
   Report({.property = property_,
-          .at = at,
-          .nodes = NodeSet::Of(asked.node),
+          .at = last.answered_at,
+          .nodes = NodeSet::Of(last.node),
           .instance = std::nullopt,
-          .what = absl::StrCat(
-              "no order of all requests explains what clients saw up to the "
-              "answer to request ",
-              asked.request.value(), " at ", Describe(asked.node), ", which ",
-              what)});
+          .what = std::move(what),
+          .request = last.request});
 }
 
 }  // namespace distdb::sim

@@ -20,6 +20,7 @@
 // whole.
 //
 // It looks once, at the end of the run. The order of the deliveries is the first that it tries.
+// A violation has the time of the last reply in the conflict.
 
 #ifndef DISTDB_SIM_CHECKERS_LINEARIZABILITY_H_
 #define DISTDB_SIM_CHECKERS_LINEARIZABILITY_H_
@@ -69,6 +70,8 @@ class Linearizability : public Checker {
   struct Asked : ClientRequest {
     NodeId node;
     RequestId request;
+    Time called_at;  // Of a node that is not honest: when it was delivered.
+    Time answered_at = kNever;
   };
   // What a request did to one key, or saw of it.
   struct OfKey {
@@ -78,19 +81,24 @@ class Linearizability : public Checker {
   using Histories = std::map<std::string, std::vector<OfKey>>;
 
   // Notes when a write was applied first, and what it was if its node is not honest.
-  void NoteDelivery(const Delivery& delivery);
+  void NoteDelivery(Time at, const Delivery& delivery);
   void NoteState(NodeId node, const Delivery& delivery);
   std::vector<const ClientRequest*> Requests() const;
   Histories ByKey() const;
   // What transactions touch is judged by itself.
-  void CheckTransactions(Time at);
+  void CheckTransactions();
   // Reports what nobody can explain of a key at `nodes`. False: nothing.
-  bool Check(Time at, const std::string& key, const std::vector<OfKey>& history,
+  bool Check(const std::string& key, const std::vector<OfKey>& history,
              NodeSet nodes);
   // The same for requests that have several keys.
-  void CheckTogether(Time at, const Histories& histories);
-  // Nobody can explain how `asked` was answered, which did `what`.
-  void Complain(Time at, const Asked& asked, absl::string_view what);
+  void CheckTogether(const Histories& histories);
+  // Looks only at the keys with these ascending positions in `histories`. Returns
+  // whether they conflict, and fills `conflict` unless it is null.
+  bool HasConflict(const Histories& histories, const std::vector<size_t>& keys,
+                   bool* gives_up, Conflict* conflict) const;
+  void Complain(const Conflict& conflict);
+  // A line for each request, with what it did to `keys`.
+  std::string Lines(std::vector<size_t> requests, const KeySet& keys) const;
 
   const Property property_;
   uint64_t moment_ = 0;  // Counts what clients do and hear.

@@ -22,7 +22,7 @@ class Clients {
 
   void Ask(uint32_t node, uint64_t request, Command command) {
     checker_.OnStep(
-        Time(1), NodeId(node),
+        Next(), NodeId(node),
         Request{ClientId(1), RequestId(request), std::move(command)}, {});
   }
   void Answer(uint32_t node, uint64_t request, std::vector<KeyValue> entries,
@@ -32,11 +32,11 @@ class Clients {
     reply.status = std::move(status);
     reply.entries = std::move(entries);
     reply.more = more;
-    checker_.OnReply(Time(1), NodeId(node), reply);
+    checker_.OnReply(Next(), NodeId(node), reply);
   }
   void AnswerWith(uint32_t node, uint64_t request, Reply reply) {
     reply.request = RequestId(request);
-    checker_.OnReply(Time(1), NodeId(node), reply);
+    checker_.OnReply(Next(), NodeId(node), reply);
   }
   void Put(uint32_t node, uint64_t request, const std::string& value) {
     Ask(node, request, Write{{{MutationKind::kPut, "k", value}}});
@@ -56,8 +56,15 @@ class Clients {
     if (!violation.has_value()) return "";
     return std::string(PropertyName(violation->property));
   }
+  Violation Found() {
+    checker_.Finish(Next());
+    return verdict_.violation().value();
+  }
 
  private:
+  Time Next() { return Time(++steps_ * kMillisecond); }
+
+  int64_t steps_ = 0;
   Verdict verdict_;
   Linearizability checker_;
 };
@@ -185,6 +192,43 @@ TEST(LinearizabilityTest, WhatALiarWritesIsKnownFromDeliveries) {
   Clients never(Property::kNodeLinearizability);
   never.Get(0, 1, "z");
   EXPECT_EQ(never.Broken(), "NodeLinearizability");
+}
+
+TEST(LinearizabilityTest, TheVerdictNamesTheKeyAndTheOperationsThatConflict) {
+  for (const Property property :
+       {Property::kLinearizability, Property::kNodeLinearizability}) {
+    Clients clients(property);
+    clients.Put(0, 1, "a");
+    clients.Put(0, 2, "b");
+    clients.Get(0, 3, "b");
+    clients.Put(0, 4, "c");
+    clients.Get(0, 5, "b");
+    clients.Put(0, 6, "d");
+    const Violation violation = clients.Found();
+    EXPECT_EQ(violation.what,
+              R"(no order of the operations explains their results: key k
+  p0 [3.000 ms, 4.000 ms] put k = b -> OK
+  p0 [7.000 ms, 8.000 ms] put k = c -> OK
+  p0 [9.000 ms, 10.000 ms] get k -> k = b)");
+    EXPECT_EQ(violation.at, Time(10 * kMillisecond));
+    EXPECT_EQ(violation.request, RequestId(5));
+  }
+}
+
+TEST(LinearizabilityTest, TheVerdictOnATornWriteNamesOnlyItsKeys) {
+  Clients clients(Property::kLinearizability);
+  clients.Put(0, 1, "x");
+  clients.Ask(
+      0, 2,
+      Write{{{MutationKind::kPut, "a", "v"}, {MutationKind::kPut, "b", "v"}}});
+  clients.Ask(1, 3, List());
+  clients.Answer(1, 3, {{"a", "v"}, {"k", "x"}});
+  clients.Answer(0, 2, {});
+  EXPECT_EQ(clients.Found().what,
+            R"(no order of the operations explains their results: keys a, b
+  p1 [4.000 ms, 5.000 ms] list "" -> a = v, b not found
+The latest other writes and transactions there:
+  p0 [3.000 ms, 6.000 ms] put a = v, put b = v -> OK)");
 }
 
 }  // namespace

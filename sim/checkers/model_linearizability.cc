@@ -53,7 +53,7 @@ void ModelLinearizability::OnStep(Time, NodeId node, const Event& event,
                     .called = ++moment_});
 }
 
-void ModelLinearizability::OnReply(Time, NodeId node, const Reply& reply) {
+void ModelLinearizability::OnReply(Time at, NodeId node, const Reply& reply) {
   const auto found = waiting_.find({node, reply.request});
   if (found == waiting_.end()) return;
   Asked& asked = asked_[found->second];
@@ -61,6 +61,7 @@ void ModelLinearizability::OnReply(Time, NodeId node, const Reply& reply) {
   if (!population().honest.Contains(node)) return;
   if (reply.status.ok()) {
     asked.answered = ++moment_;
+    asked.answered_at = at;
     asked.answer = reply.words;
   } else {
     asked.is_refused = !absl::IsDeadlineExceeded(reply.status) &&
@@ -73,7 +74,7 @@ void ModelLinearizability::OnCrash(Time, NodeId node, Token) {
                  waiting_.lower_bound({node + 1, RequestId(0)}));
 }
 
-void ModelLinearizability::Finish(Time at) {
+void ModelLinearizability::Finish(Time) {
   std::vector<KeysOperation> operations;
   std::vector<const Asked*> asked;
   std::map<absl::string_view, uint32_t> kinds;  // From 1.
@@ -109,13 +110,14 @@ void ModelLinearizability::Finish(Time at) {
   const Asked& last = *asked[*unexplained];
   Report(
       {.property = Property::kLinearizability,
-       .at = at,
+       .at = last.answered_at,
        .nodes = NodeSet::Of(last.node),
        .instance = std::nullopt,
        .what = absl::StrCat(
            "no order of all requests explains the answers up to this one: \"",
            absl::CEscape(last.words), "\" at ", Describe(last.node),
-           " was answered \"", absl::CEscape(last.answer), "\"")});
+           " was answered \"", absl::CEscape(last.answer), "\""),
+       .request = last.request});
 }
 
 }  // namespace distdb::sim

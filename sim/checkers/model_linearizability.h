@@ -49,6 +49,7 @@ class ModelLinearizability final : public Checker {
     std::string answer;
     uint64_t called = 0;
     uint64_t answered = history::kNeverAnswered;
+    Time answered_at;
     bool is_refused = false;
   };
 

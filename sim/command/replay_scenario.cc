@@ -110,7 +110,9 @@ void Run(const ReplayOptions& options, const Scenario& scenario,
     absl::StrAppend(&output.out, views.LanesText(), "\n");
   }
   if (result.run.violation.has_value()) {
-    absl::StrAppend(&output.out, result.run.violation->what, ".\n",
+    const Violation& violation = *result.run.violation;
+    absl::StrAppend(&output.out, violation.what,
+                    violation.what == violation.Summary() ? ".\n" : "\n",
                     explanation);
   }
   for (const std::string& missed : result.missed) {

@@ -96,22 +96,6 @@ std::string TransactionPhrase(const Transaction& transaction) {
   return phrase;
 }
 
-std::string ResultPhrase(const Result& result) {
-  switch (result.kind) {
-    case Result::Kind::kNothing:
-      return "nothing";
-    case Result::Kind::kOk:
-      return "OK";
-    case Result::Kind::kInteger:
-      return absl::StrCat(result.integer);
-    case Result::Kind::kBytes:
-      return EtcdAnswerPhrase(result.bytes).value_or(Excerpt(result.bytes));
-    case Result::Kind::kError:
-      return Excerpt(result.bytes);
-  }
-  return "?";
-}
-
 }  // namespace
 
 std::string Milliseconds(Time time) {
@@ -155,6 +139,30 @@ std::string CommandPhrase(const Command& command) {
     absl::StrAppend(&phrase, ", not before ", InstanceName(at_least));
   }
   return phrase;
+}
+
+std::string ResultPhrase(const Result& result) {
+  switch (result.kind) {
+    case Result::Kind::kNothing:
+      return "nothing";
+    case Result::Kind::kOk:
+      return "OK";
+    case Result::Kind::kInteger:
+      return absl::StrCat(result.integer);
+    case Result::Kind::kBytes:
+      return EtcdAnswerPhrase(result.bytes).value_or(Excerpt(result.bytes));
+    case Result::Kind::kError:
+      return Excerpt(result.bytes);
+  }
+  return "?";
+}
+
+std::string OperationLine(NodeId node, Time called, Time answered,
+                          absl::string_view what) {
+  return absl::StrCat(
+      "\n  ", Describe(node), " [", Milliseconds(called), " ms, ",
+      answered == kNever ? "unacknowledged" : Milliseconds(answered) + " ms",
+      "] ", what);
 }
 
 std::string ReplyPhrase(const Reply& reply) {

@@ -30,6 +30,11 @@ std::string CommandPhrase(const Command& command);
 
 // "OK, token 0:1", "name = alice", "no such key", "UNAVAILABLE: …".
 std::string ReplyPhrase(const Reply& reply);
+std::string ResultPhrase(const Result& result);
+
+// A line of a verdict: "\n  p0 [1.000 ms, 2.500 ms] what". `answered` may be kNever.
+std::string OperationLine(NodeId node, Time called, Time answered,
+                          absl::string_view what);
 
 // The transactions and writes of a batch.
 std::string BatchPhrase(const BatchView& batch);

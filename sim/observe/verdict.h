@@ -141,10 +141,14 @@ struct Violation {
   NodeSet nodes;
   // The instance it is about, if it is about one.
   std::optional<InstanceId> instance;
-  // One sentence for a person.
+  // One sentence for a person. Further lines may give details.
   std::string what;
   // Of a Crash: the check that failed, "core/journal.h:70: size_ > 0".
   std::string where = {};
+  // The request whose reply, at `at`, shows the violation.
+  std::optional<RequestId> request = {};
+
+  std::string Summary() const { return what.substr(0, what.find('\n')); }
 };
 
 class Verdict {

@@ -16,8 +16,9 @@ namespace {
 // What it shows, in one line.
 std::string IntentOf(const Scenario& scenario, const Violation& violation) {
   const MutantInfo* mutant = FindMutant(scenario.mutant);
-  if (mutant == nullptr) return violation.what;
-  return absl::StrCat("Bug: ", mutant->what, ". Then ", violation.what, ".");
+  if (mutant == nullptr) return violation.Summary();
+  return absl::StrCat("Bug: ", mutant->what, ". Then ", violation.Summary(),
+                      ".");
 }
 
 }  // namespace
