@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <variant>
@@ -16,6 +17,8 @@
 #include "core/service/service.h"
 #include "sim/checkers/batch_reader.h"
 #include "sim/observe/describe.h"
+#include "sim/observe/etcd_phrases.h"
+#include "sim/observe/request_phrases.h"
 
 namespace distdb::sim {
 namespace {
@@ -31,17 +34,30 @@ std::string Text(const std::string& key, const std::string& value,
 std::string Text(const etcd::KeyValue& kv) {
   return Text(kv.key, kv.value, kv.lineage);
 }
-std::string Text(const std::vector<etcd::KeyValue>& kvs) {
-  std::string text;
-  for (const etcd::KeyValue& kv : kvs) text += Text(kv);
-  return text;
-}
-std::string Text(const PlainKeys& keys, const etcd::KeyRange& range) {
-  std::string text;
-  for (const auto& [key, is] : keys) {
-    if (range.Contains(key)) text += Text(key, is.value, is.lineage);
+
+// ": key a" or ": keys [a, b)"; empty if the request names none.
+std::string KeysOf(const service::Request& request) {
+  etcd::KeyRange keys;
+  if (const auto* read = std::get_if<service::Read>(&request)) {
+    keys = read->range.keys;
+  } else if (const auto* put = std::get_if<etcd::Put>(&request)) {
+    keys.key = put->key;
+  } else if (const auto* range = std::get_if<etcd::DeleteRange>(&request)) {
+    keys = range->keys;
+  } else if (const auto* swap = std::get_if<service::Transact>(&request)) {
+    keys = swap->txn.compares.at(0).keys;
+  } else if (const auto* lock = std::get_if<service::Acquire>(&request)) {
+    keys.key = lock->name;
+  } else {
+    return "";
   }
-  return text;
+  return absl::StrCat(keys.IsOne() ? ": key " : ": keys ", EtcdPhrase(keys));
+}
+
+std::string LineOf(const EtcdGuarantees::Call& call, Time at,
+                   absl::string_view result) {
+  return OperationLine(call.node, call.sent_at, at,
+                       absl::StrCat(EtcdPhrase(call.request), " -> ", result));
 }
 
 std::string Difference(const std::string& got, const std::string& expected) {
@@ -82,10 +98,13 @@ void EtcdGuarantees::Deliver(Time at, const Delivery& delivery) {
        each != model.events().end(); ++each) {
     for (const PlainRevisions::Event& event : each->second) {
       if (!event.after.has_value()) continue;
-      written_values_.insert(event.after->value);
+      written_values_.emplace(event.after->value, each->first);
       if (refused_values_.contains(event.after->value))
         Report(Property::kEtcdLinearizable, at, delivery.instance.origin,
-               "commits a put that it has refused");
+               absl::StrCat("commits a put that it has refused: key ",
+                            absl::CEscape(event.key),
+                            refused_values_[event.after->value],
+                            LastWrite(event.key, each->first)));
     }
   }
   for (const auto& [id, lease] : model.leases()) leases_.try_emplace(id);
@@ -123,6 +142,7 @@ void EtcdGuarantees::Abandon(Time at, const Call& call) {
 
 void EtcdGuarantees::Begin(Call& call) {
   call.floor = floor_;
+  call.witness = witness_;
   const auto* revoke = std::get_if<etcd::LeaseRevoke>(&call.request);
   if (revoke != nullptr) leases_[revoke->id].may_be_revoked = true;
 }
@@ -132,18 +152,32 @@ void EtcdGuarantees::Complete(Time at, const Call& call,
                               bool has_history) {
   const Revision revision = has_history ? response.revision : 0;
   if (call.is_intruder) CheckIntruder(at, call, revision);
+  const auto line = [&] { return LineOf(call, at, EtcdPhrase(response)); };
   if ((revision < call.floor && !IsSerializable(call.request)) ||
       revision > log_.revisions().now()) {
-    return Report(Property::kEtcdLinearizable, at, call.node,
-                  absl::StrCat("answers at revision ", revision,
-                               ", though clients had seen ", call.floor,
-                               " and the log is at ", log_.revisions().now()));
+    return Report(
+        Property::kEtcdLinearizable, at, call.node,
+        absl::StrCat("answers at revision ", revision,
+                     ", though clients had seen ", call.floor,
+                     " and the log is at ", log_.revisions().now(),
+                     KeysOf(call.request),
+                     revision < call.floor ? call.witness : "", line()));
   }
   if (!has_history) return;
-  floor_ = std::max(floor_, revision);
-  if (const std::string wrong = Compare(call, response); !wrong.empty())
+  if (revision > floor_) {
+    floor_ = revision;
+    witness_ = line();
+  }
+  if (const Mismatch wrong = Compare(call, response); !wrong.what.empty()) {
+    const bool reuses_revision =
+        std::holds_alternative<etcd::Put>(call.request) &&
+        revision == call.floor;
     Report(Property::kEtcdLinearizable, at, call.node,
-           absl::StrCat("at revision ", revision, " ", wrong));
+           absl::StrCat("at revision ", revision, " ", wrong.what, ": key ",
+                        absl::CEscape(wrong.key),
+                        LastWrite(wrong.key, wrong.revision),
+                        reuses_revision ? call.witness : "", line()));
+  }
   const auto* renewal = std::get_if<etcd::LeaseAnswer>(&response.is);
   if (renewal == nullptr || renewal->ttl == 0) return;
   // The log counts whole milliseconds, on a clock that a node reads once per turn.
@@ -177,63 +211,98 @@ bool EtcdGuarantees::Wrote(const etcd::Put& put, Revision revision) {
   });
 }
 
-std::string EtcdGuarantees::Compare(const Call& call,
-                                    const service::Response& response) {
+std::string EtcdGuarantees::LastWrite(const std::string& key,
+                                      Revision revision) {
+  const auto& events = log_.revisions().events();
+  for (auto each = std::make_reverse_iterator(events.upper_bound(revision));
+       each != events.rend(); ++each) {
+    for (const auto& [written, before, after] : each->second) {
+      if (written != key) continue;
+      return absl::StrCat(
+          "\n  the log, revision ", each->first, ": ",
+          after.has_value()
+              ? EtcdPhrase(etcd::Put{key, after->value, after->lineage.lease})
+              : EtcdPhrase(etcd::DeleteRange{{key, ""}}));
+    }
+  }
+  return absl::StrCat("\n  the log has no such write up to revision ",
+                      revision);
+}
+
+EtcdGuarantees::Mismatch EtcdGuarantees::CompareRange(
+    const std::vector<etcd::KeyValue>& got, const etcd::KeyRange& range,
+    Revision revision) {
+  auto next = got.begin();
+  for (const auto& [key, is] : log_.revisions().KeysAt(revision)) {
+    if (!range.Contains(key)) continue;
+    if (next == got.end() || next->key > key) {
+      return {"omits a key", key, revision};
+    }
+    if (Text(*next) != Text(key, is.value, is.lineage)) break;
+    ++next;
+  }
+  if (next == got.end()) return {};
+  return {"returns a version that the log does not have there", next->key,
+          revision};
+}
+
+EtcdGuarantees::Mismatch EtcdGuarantees::Compare(
+    const Call& call, const service::Response& response) {
   const PlainRevisions& model = log_.revisions();
   const Revision revision = response.revision;
   if (const auto* read = std::get_if<service::Read>(&call.request)) {
     const auto at = static_cast<Revision>(read->range.revision);
-    return Difference(
-        Text(std::get<etcd::RangeAnswer>(response.is).kvs),
-        Text(model.KeysAt(at > 0 ? at : revision), read->range.keys));
+    return CompareRange(std::get<etcd::RangeAnswer>(response.is).kvs,
+                        read->range.keys, at > 0 ? at : revision);
   }
-  if (const auto* put = std::get_if<etcd::Put>(&call.request))
-    return revision > call.floor && Wrote(*put, revision)
-               ? ""
-               : "acknowledges a put that is not there";
+  if (const auto* put = std::get_if<etcd::Put>(&call.request)) {
+    if (revision > call.floor && Wrote(*put, revision)) return {};
+    return {"acknowledges a put that is not there", put->key, revision};
+  }
   if (const auto* range = std::get_if<etcd::DeleteRange>(&call.request)) {
     const auto& answer = std::get<etcd::DeleteAnswer>(response.is);
-    if (!Text(model.KeysAt(revision), range->keys).empty())
-      return "acknowledges a delete of keys that remain";
-    return answer.deleted == 0
-               ? ""
-               : Difference(Text(answer.previous),
-                            Text(model.KeysAt(revision - 1), range->keys));
+    const Mismatch left = CompareRange({}, range->keys, revision);
+    if (!left.what.empty())
+      return {"acknowledges a delete of keys that remain", left.key, revision};
+    if (answer.deleted == 0) return {};
+    return CompareRange(answer.previous, range->keys, revision - 1);
   }
   if (const auto* swap = std::get_if<service::Transact>(&call.request)) {
     // Clients compare one mod_revision, and then put, or else read.
     const auto& [compares, success, failure] = swap->txn;
     const auto& answer = std::get<etcd::TxnAnswer>(response.is);
-    const PlainKeys keys = model.KeysAt(
-        answer.succeeded && !success.empty() ? revision - 1 : revision);
+    const Revision compared =
+        answer.succeeded && !success.empty() ? revision - 1 : revision;
+    const PlainKeys keys = model.KeysAt(compared);
     const auto found = keys.find(compares[0].keys.key);
     const Revision modified =
         found == keys.end() ? 0 : found->second.lineage.mod_revision;
     if (answer.succeeded !=
         (static_cast<int64_t>(modified) == compares[0].number))
-      return "takes the wrong branch of a transaction";
+      return {"takes the wrong branch of a transaction", compares[0].keys.key,
+              compared};
     if (!answer.succeeded) {
-      return Difference(
-          Text(std::get<etcd::RangeAnswer>(answer.responses.at(0).is).kvs),
-          Text(keys, std::get<etcd::Range>(failure[0].is).keys));
+      return CompareRange(
+          std::get<etcd::RangeAnswer>(answer.responses.at(0).is).kvs,
+          std::get<etcd::Range>(failure[0].is).keys, revision);
     }
-    const auto is_written = [&](const etcd::Operation& each) {
-      return Wrote(std::get<etcd::Put>(each.is), revision);
-    };
-    return absl::c_all_of(success, is_written)
-               ? ""
-               : "applies a transaction in part";
+    for (const etcd::Operation& each : success) {
+      const auto& put = std::get<etcd::Put>(each.is);
+      if (!Wrote(put, revision))
+        return {"applies a transaction in part", put.key, revision};
+    }
+    return {};
   }
   if (const auto* owner = std::get_if<service::Owner>(&response.is)) {
     const PlainKeys keys = model.KeysAt(revision);
     for (const auto& [key, is] : keys) {
       if (key.starts_with(owner->name + "/") &&
           is.lineage.create_revision < owner->kv.lineage.create_revision)
-        return "grants a lock that another client holds";
+        return {"grants a lock that another client holds", key, revision};
     }
-    return Difference(Text(owner->kv), Text(keys, {owner->kv.key, ""}));
+    return CompareRange({owner->kv}, {owner->kv.key, ""}, revision);
   }
-  return "";
+  return {};
 }
 
 void EtcdGuarantees::Fail(Time at, const Call& call,
@@ -255,11 +324,13 @@ void EtcdGuarantees::Fail(Time at, const Call& call,
                           call.timeout / kMillisecond));
     }
   } else if (const auto* put = std::get_if<etcd::Put>(&call.request)) {
-    refused_values_.insert(put->value);
+    refused_values_[put->value] = LineOf(call, at, status.ToString());
     if (written_values_.contains(put->value))
       Report(
           Property::kEtcdLinearizable, at, call.node,
-          absl::StrCat("refuses a put that has committed: ", status.message()));
+          absl::StrCat("refuses a put that has committed", KeysOf(call.request),
+                       LastWrite(put->key, written_values_[put->value]),
+                       refused_values_[put->value]));
   }
 }
 
@@ -302,7 +373,11 @@ void EtcdGuarantees::Receive(Time at, Watch& watch,
   }
   if (got != expected) report(Difference(got, expected));
   watch.next = last + 1;
-  floor_ = std::max(floor_, last);
+  if (last <= floor_) return;
+  floor_ = last;
+  witness_ = OperationLine(watch.node, at, at,
+                           absl::StrCat("Watch(", EtcdPhrase(watch.keys),
+                                        ") -> ", EtcdPhrase(response)));
 }
 
 void EtcdGuarantees::CheckStall(Time at, NodeId node, Time since,

@@ -13,7 +13,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -40,7 +39,8 @@ class EtcdGuarantees {
     bool is_local = false;       // Serializable, at a node that has a history.
     Time sent_at;
     Duration timeout = 0;
-    Revision floor = 0;  // The latest that any client had seen by then.
+    Revision floor = 0;   // The latest that any client had seen by then.
+    std::string witness;  // The operation that saw it, as a line of a verdict.
   };
   static bool IsSerializable(const service::Request& request);
   // A watch, across its connections.
@@ -82,8 +82,18 @@ class EtcdGuarantees {
     bool may_be_revoked = false;
   };
 
-  // What is wrong with the response; empty: nothing.
-  std::string Compare(const Call& call, const service::Response& response);
+  struct Mismatch {
+    std::string what;  // Empty: the response is right.
+    std::string key;
+    Revision revision = 0;  // At which the log contradicts the response.
+  };
+
+  // The first key of `range` in which `got` differs from the log at `revision`.
+  Mismatch CompareRange(const std::vector<etcd::KeyValue>& got,
+                        const etcd::KeyRange& range, Revision revision);
+  // The last write of `key` up to `revision`, as a line of a verdict.
+  std::string LastWrite(const std::string& key, Revision revision);
+  Mismatch Compare(const Call& call, const service::Response& response);
   bool Wrote(const etcd::Put& put, Revision revision);
   void CheckIntruder(Time at, const Call& call, Revision revision);
   void CheckLease(Time at, int64_t id);
@@ -93,10 +103,11 @@ class EtcdGuarantees {
   const bool trusts_time_;
   ReferenceStore log_;
   Revision floor_ = 0;
+  std::string witness_;
   std::map<Revision, Time> committed_at_;
   std::map<int64_t, Lease> leases_;
-  std::set<std::string> refused_values_;
-  std::set<std::string> written_values_;
+  std::map<std::string, std::string> refused_values_;  // With their lines.
+  std::map<std::string, Revision> written_values_;
 };
 
 }  // namespace distdb::sim
