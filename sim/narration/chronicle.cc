@@ -315,9 +315,8 @@ void Chronicle::OnTransmission(Time at, const Transmission& transmission,
   arrow.to = transmission.to;
   arrow.instance = message.instance;
   arrow.value = names_.Name(message);
-  if (CarriesPayload(message.kind)) {
-    arrow.content = ContentPhrase(message);
-  }
+  if (CarriesNumbers(message.kind)) arrow.phrase = phrase;
+  arrow.content = ContentPhrase(message);
   arrow.copy = transmission.fate == Fate::kDuplicated;
   arrow.fate = arrow.copy ? Fate::kSent : transmission.fate;
   arrow.lie = transmission.lie;

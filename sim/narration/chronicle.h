@@ -102,6 +102,7 @@ struct Arrow {
   NodeId to;
   InstanceId instance;
   std::string value;    // Its name, or "".
+  std::string phrase;   // If it carries numbers: "VOTED in term 2".
   std::string content;  // Of a payload: "put name = alice".
   // kSent while it is under way; never kDuplicated.
   Fate fate = Fate::kSent;

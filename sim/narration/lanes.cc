@@ -45,7 +45,7 @@ absl::string_view IncidentMark(Incident incident) {
 }
 
 bool IsChatter(const Transmission& transmission, const Message& message) {
-  return !transmission.lie && SaysNothing(message.kind, message.instance);
+  return !transmission.lie && IsRoutine(message.kind, message.instance);
 }
 
 }  // namespace

@@ -14,7 +14,17 @@ namespace {
 using Kind = Happening::Kind;
 
 bool IsChatter(const Arrow& arrow) {
-  return !arrow.lie && SaysNothing(arrow.kind, arrow.instance);
+  return !arrow.lie && IsRoutine(arrow.kind, arrow.instance);
+}
+
+// "ECHO p0:1 a".
+std::string NameOf(const Arrow& arrow) {
+  std::string what(MessageKindName(arrow.kind));
+  if (NamesInstance(arrow.kind)) {
+    absl::StrAppend(&what, " ", InstanceName(arrow.instance));
+  }
+  if (!arrow.value.empty()) absl::StrAppend(&what, " ", arrow.value);
+  return what;
 }
 
 class Diagram {
@@ -95,15 +105,12 @@ class Diagram {
   }
 
   void Draw(const Arrow& arrow) {
-    std::string what = absl::StrCat(Milliseconds(arrow.ended), " ms ",
-                                    arrow.forged ? "forged: "
-                                    : arrow.lie  ? "lie: "
-                                                 : "",
-                                    MessageKindName(arrow.kind));
-    if (NamesInstance(arrow.kind)) {
-      absl::StrAppend(&what, " ", InstanceName(arrow.instance));
-    }
-    if (!arrow.value.empty()) absl::StrAppend(&what, " ", arrow.value);
+    std::string what =
+        absl::StrCat(Milliseconds(arrow.ended), " ms ",
+                     arrow.forged ? "forged: "
+                     : arrow.lie  ? "lie: "
+                                  : "",
+                     arrow.phrase.empty() ? NameOf(arrow) : arrow.phrase);
     if (arrow.copy) what += " (second copy)";
     if (arrow.late) what += " (late)";
     bool arrives = false;

@@ -100,6 +100,13 @@ std::string NumbersPhrase(const NumberFields& fields, const Digest& numbers) {
   return absl::StrJoin(fields, ", ", name);
 }
 
+bool IsRoutine(MessageKind kind, const InstanceId& instance) {
+  // A vote says what it is for in its numbers, whatever its instance is.
+  const bool is_heartbeat =
+      kind == MessageKind::kHeartbeat || kind == MessageKind::kHeard;
+  return (is_heartbeat || !CarriesNumbers(kind)) && SaysNothing(kind, instance);
+}
+
 std::string MessagePhrase(const Message& message, ValueNames& names) {
   if (IsOfAnotherProgram(message.kind)) {
     std::vector<std::string> parts;
@@ -166,6 +173,18 @@ std::string RecordsPhrase(absl::Span<const Record> records, ValueNames& names) {
 
 std::string ContentPhrase(const Message& message) {
   const absl::string_view payload = message.payload.bytes();
+  if (!CarriesPayload(message.kind)) return "";
+  if (IsOfAnotherProgram(message.kind)) return Excerpt(payload);
+  if (message.kind == MessageKind::kSnapshot ||
+      message.kind == MessageKind::kPart) {
+    return absl::StrCat(payload.size(), " bytes");
+  }
+  // These hold signatures and proofs.
+  if (IsOfModeOrdered(message.kind) && message.kind != MessageKind::kOrder) {
+    return "";
+  }
+  // A log entry that is not a write.
+  if (CarriesNumbers(message.kind) && message.instance.seq == Seq(0)) return "";
   const transfer::Topic topic = transfer::TopicOf(message.instance.seq);
   const bool is_recall = topic == transfer::Topic::kRecall;
   const bool has_promises = topic == transfer::Topic::kPromises;

@@ -28,6 +28,9 @@ absl::StatusOr<BatchView> DecodeAnyBatch(absl::string_view payload);
 // "p0 p1 p3"; "nobody".
 std::string NodeNames(NodeSet nodes);
 
+// Whether diagrams omit the message: HELLO, or a watermark or heartbeat without news.
+bool IsRoutine(MessageKind kind, const InstanceId& instance);
+
 // "ECHO(p0:1, a)", "WATERMARK(p0:1)", "HELLO"; of mode raft see
 // raft_phrases.h.
 std::string MessagePhrase(const Message& message, ValueNames& names);
@@ -38,7 +41,8 @@ std::string RecordPhrase(const Record& record, ValueNames& names);
 std::string RecordsPhrase(absl::Span<const Record> records, ValueNames& names);
 
 // What a message carries. The writes: "put name = alice"; the keys that two nodes
-// compare: "all keys", "the same", "2 keys"; "malformed, 3 bytes".
+// compare: "all keys", "the same", "2 keys"; "malformed, 3 bytes". Empty if there is
+// nothing to show.
 std::string ContentPhrase(const Message& message);
 
 // What a node does, or is done to it, behind its name: "pauses", "has no room

@@ -9,7 +9,6 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/replica.h"
-#include "sim/narration/ordered_phrases.h"
 #include "sim/narration/phrases.h"
 #include "sim/narration/raft_phrases.h"
 #include "sim/observe/describe.h"
@@ -291,19 +290,8 @@ void Transcript::Say(Time at, std::string lead, std::string tail,
 
 std::string Transcript::Remark(const Transmission& transmission,
                                const Message& message) {
-  // Some entries of a log are no writes. And mode ordered has other payloads.
-  const bool is_write =
-      (message.kind == MessageKind::kOrder || !IsOfModeOrdered(message.kind)) &&
-      (!CarriesNumbers(message.kind) || message.instance.seq != Seq(0));
-  if (CarriesPayload(message.kind) && IsOfAnotherProgram(message.kind)) {
-    return absl::StrCat("   [", Excerpt(message.payload.bytes()), "]");
-  }
-  if (message.kind == MessageKind::kSnapshot ||
-      message.kind == MessageKind::kPart) {
-    return absl::StrCat("   [", message.payload.size(), " bytes]");
-  }
-  if (CarriesPayload(message.kind) && is_write) {
-    return absl::StrCat("   [", ContentPhrase(message), "]");
+  if (const std::string content = ContentPhrase(message); !content.empty()) {
+    return absl::StrCat("   [", content, "]");
   }
   if (message.kind == MessageKind::kReady && !transmission.lie) {
     return Since(ledger_.WhyReady(transmission.from, message.instance));

@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import browser  # pylint: disable=wrong-import-position
@@ -22,7 +23,7 @@ VIOLATED = ['--seed=117', '--nodes=5', '--quorum_policy=n_minus_2f']
 LONG = [85, 15, 118, 28, 54, 64]
 
 
-def page_of(directory, name, arguments):
+def page_of(directory: str, name: str, arguments: list[str]) -> tuple[str, Any]:
     """The address of the page of a run, and its data."""
     path = os.path.join(directory, name + '.html')
     subprocess.run([SIM, 'replay', *arguments, f'--html={path}'], stdout=subprocess.DEVNULL,
@@ -30,10 +31,13 @@ def page_of(directory, name, arguments):
     with open(path, encoding='utf-8') as file:
         html = file.read()
     data = re.search(r'<script type="application/json" id="data">(.*?)</script>', html, re.DOTALL)
+    assert data is not None
     return 'file://' + path, json.loads(data[1])
 
 
 class ViewerTest(unittest.TestCase):
+    directory: Any
+    browser: Any
 
     @classmethod
     def setUpClass(cls):
@@ -46,7 +50,7 @@ class ViewerTest(unittest.TestCase):
         cls.browser.__exit__()
         cls.directory.cleanup()
 
-    def open(self, name, arguments):
+    def open(self, name: str, arguments: list[str]) -> Any:
         url, data = page_of(self.directory.name, name, arguments)
         self.browser.resize(1280, 800)
         self.browser.open(url)
@@ -98,6 +102,17 @@ class ViewerTest(unittest.TestCase):
             viewer.paint();
             drawLine = draw;
             return longest;''')
+
+    def test_the_votes_of_each_mode_are_drawn_when_the_page_opens(self) -> None:
+        for name, votes in (('totality_n_minus_2f', {'ECHO', 'READY'}),
+                            ('mutants/raft_reads_unapplied', {'VOTE', 'VOTED', 'APPENDED'}),
+                            ('mutants/ordered_reads_unapplied', {'ORDER', 'ACCEPT'})):
+            self.open('votes', [f'{SCENARIOS}/{name}.textproto'])
+            drawn = self.browser.run('''
+                return viewer.run.arrows.filter((arrow) => viewer.layout.isDrawn(arrow))
+                  .map((arrow) => arrow.kind);''')
+            self.assertLessEqual(votes, set(drawn), name)
+            self.assertNotIn('HEARTBEAT', drawn)
 
     def test_a_violated_run_is_scrolled_to_the_event_that_broke_it(self):
         data = self.open('violated', VIOLATED)

@@ -46,6 +46,7 @@ class Run {
       ended: row[9],
       saidBy: row[10] < 0 ? null : row[10],
       heardBy: row[11] < 0 ? null : row[11],
+      phrase: text(row[12]),
     }));
     this.connect();
     this.isLiar = Array.from({length: this.nodes}, (_, node) => json.liars.includes(node));
@@ -78,9 +79,9 @@ function timeText(ns) {
   return `${Math.floor(us / 1000)}.${String(us % 1000).padStart(3, '0')} ms`;
 }
 
-// "ECHO p0:1 a".
+// "ECHO p0:1 a", "VOTED in term 2".
 function messageText(arrow) {
-  return [arrow.kind, arrow.instance, arrow.value].filter(Boolean).join(' ');
+  return arrow.phrase || [arrow.kind, arrow.instance, arrow.value].filter(Boolean).join(' ');
 }
 
 // What became of a message, in words.

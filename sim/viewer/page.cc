@@ -107,7 +107,7 @@ class RunJson {
     for (int i = 1; i <= static_cast<int>(AllMessageKinds().back()); ++i) {
       messages.Add(MessageKindName(MessageKind(i)));
       letters += MessageKindLetter(MessageKind(i));
-      chatter.Add(SaysNothing(MessageKind(i), InstanceId()) ? 1 : 0);
+      chatter.Add(IsRoutine(MessageKind(i), InstanceId()) ? 1 : 0);
     }
     JsonArray fates("?");
     for (int i = 1; i <= static_cast<int>(Fate::kToCrashed); ++i) {
@@ -164,7 +164,8 @@ class RunJson {
       arrows.Add(JsonArray(static_cast<int>(c.kind), c.from.value(),
                            c.to.value(), Index(instance), Index(c.value),
                            Index(c.content), static_cast<int>(c.fate), flags,
-                           c.said.value(), c.ended.value(), said_by, heard_by));
+                           c.said.value(), c.ended.value(), said_by, heard_by,
+                           Index(c.phrase)));
     }
     json_.Add("arrows", std::move(arrows));
   }

@@ -20,7 +20,7 @@
 //                    [S instance …], [S delivery …], convicts,
 //                    [S line, S value or -1, …]]],
 //    "arrows": [[message, from, to, S instance, S value, S content, fate,
-//                   flags, said, ended, said_by or -1, heard_by or -1]]}
+//                   flags, said, ended, said_by or -1, heard_by or -1, S phrase]]}
 // flags: 1 lie, 2 forged, 4 second copy, 8 late.
 //
 // Size: about 150 bytes per event, and of events a Chronicle keeps a bounded

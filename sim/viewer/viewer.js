@@ -15,7 +15,8 @@ class Viewer {
     this.selected = null;  // A happening's index.
     this.arrow = null;  // Or a message.
     this.cone = null;
-    this.within = 'instance';
+    // Votes on a log name no instance, and would all be dimmed.
+    this.within = run.arrows.some((arrow) => arrow.phrase !== '') ? 'all' : 'instance';
     this.admits = () => true;  // What causes and effects are sought among.
     this.matches = null;
     this.now = null;
