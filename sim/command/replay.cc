@@ -13,6 +13,7 @@
 #include "sim/command/answers.h"
 #include "sim/command/program.h"
 #include "sim/narration/terminal.h"
+#include "sim/narration/violation_mark.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/describe_plan.h"
 #include "sim/run/hash_trail.h"
@@ -93,6 +94,13 @@ std::optional<Violation> CheckAgain(Answers& answers, const Flags& flags,
                    .what = *difference};
 }
 
+std::optional<ViolationMark> MarkOf(Answers& answers, const Flags& flags) {
+  if (!flags.views.Any()) return std::nullopt;
+  ViolationLocator locator;
+  Observer* const observers[] = {&locator};
+  return locator.Locate(answers.Run(flags.run, observers).violation);
+}
+
 int Refuse(const absl::Status& why) {
   std::fprintf(stderr, "sim: %s\n", std::string(why.message()).c_str());
   return 2;
@@ -119,7 +127,8 @@ int ReplaySeed(const Flags& flags) {
   }
   Print(DescribePlan(plan));
   std::fputs(TellMissing(flags.views.focus, plan.nodes()).c_str(), stderr);
-  Views views(flags.views, LookAtTerminal(), &plan, ValueNames());
+  Views views(flags.views, LookAtTerminal(), &plan, ValueNames(), {},
+              MarkOf(answers, flags));
   HashTrail trail;
   std::vector<Observer*> watching = views.observers();
   if (trace != nullptr) watching.push_back(trace.get());

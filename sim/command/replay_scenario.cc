@@ -60,7 +60,8 @@ void Run(const ReplayOptions& options, const Scenario& scenario,
   flags.transcript = false;
   output.err = TellMissing(flags.focus, scenario.plan.nodes());
   Views views(flags, options.terminal, &scenario.plan,
-              ValueNames(scenario.values));
+              ValueNames(scenario.values), {},
+              flags.Any() ? LocateViolation(scenario) : std::nullopt);
   std::vector<Observer*> observers = views.observers();
   std::unique_ptr<Tracer> trace;
   if (!options.trace.empty()) {

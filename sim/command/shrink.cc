@@ -166,7 +166,8 @@ std::string DrawLanes(const Scenario& scenario) {
   Lanes lanes({.nodes = scenario.plan.nodes(),
                .liars = scenario.plan.liars,
                .width = terminal.width,
-               .color = terminal.color},
+               .color = terminal.color,
+               .mark = LocateViolation(scenario)},
               ValueNames(scenario.values));
   Observer* const observers[] = {&lanes};
   RunCalmly(scenario, observers);

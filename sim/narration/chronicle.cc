@@ -83,6 +83,7 @@ Chronicle::Chronicle(const Plan* plan, ValueNames names, const Focus& focus,
 Happening& Chronicle::Add(Kind kind, Time at, std::optional<NodeId> node,
                           std::string text) {
   if (happenings_.size() == happenings_max_) LetGoOfOldest();
+  if (mark_.has_value() && at > mark_->at) ++after_mark_;
   if (node.has_value()) last_[node->value()] = next();
   Happening& happening = happenings_.emplace_back();
   happening.kind = kind;
@@ -355,6 +356,7 @@ void Chronicle::OnReply(Time at, NodeId node, const Reply& reply) {
   if (!IsCovered(at, events_.steps())) return;
   Happening& happening = Add(Kind::kReply, at, node,
                              absl::StrCat("answers: ", ReplyPhrase(reply)));
+  happening.request = reply.request;
   NoteInstance({plan_->config.epoch, reply.token.origin, reply.token.seq},
                happening.instances);
 }

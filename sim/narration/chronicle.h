@@ -13,7 +13,8 @@
 //
 // Bounded: of a longer run the last `happenings_max` happenings are kept, with
 // their arrows; what is older is folded into `base`. Of the focus its
-// stretch is looked at, and no more: who draws leaves out the rest.
+// stretch is looked at, and no more: who draws leaves out the rest. With a
+// ViolationMark, it stops once it is full and a tenth of it follows the mark.
 
 #ifndef DISTDB_SIM_NARRATION_CHRONICLE_H_
 #define DISTDB_SIM_NARRATION_CHRONICLE_H_
@@ -24,6 +25,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -32,6 +34,7 @@
 #include "sim/narration/focus.h"
 #include "sim/narration/replica_state.h"
 #include "sim/narration/value_names.h"
+#include "sim/narration/violation_mark.h"
 #include "sim/narration/vote_ledger.h"
 #include "sim/observe/observer.h"
 #include "sim/plan/plan.h"
@@ -88,6 +91,7 @@ struct Happening {
   std::vector<InstanceId> delivered;    // What it delivers.
   std::vector<std::string> deliveries;  // The same: "0:1 = a".
   bool convicts = false;
+  RequestId request;  // Of a reply.
   std::vector<StateChange> changes;
 };
 
@@ -132,6 +136,17 @@ class Chronicle : public Observer {
   // So many events happened before the first one that is told.
   void Skip(uint64_t events) { events_.Skip(events); }
 
+  // To be called before the run.
+  void KeepAround(std::optional<ViolationMark> mark) {
+    mark_ = std::move(mark);
+  }
+  const std::optional<ViolationMark>& mark() const { return mark_; }
+  // Whether it omits all further events, in order to keep the mark.
+  bool HasStopped() const {
+    return happenings_.size() == happenings_max_ &&
+           after_mark_ > happenings_max_ / 10;
+  }
+
   void OnBegin(const Replicas& replicas) override;
   void OnStep(Time at, NodeId node, const Event& event,
               const Effects& effects) override;
@@ -166,7 +181,7 @@ class Chronicle : public Observer {
   uint64_t next() const { return first_ + happenings_.size(); }
   // Whether what happens now is kept, and whether it is still to come.
   bool IsCovered(Time at, uint64_t event) const {
-    return focus_.Covers(at, event);
+    return focus_.Covers(at, event) && !HasStopped();
   }
   bool HasBegun(Time at) const { return focus_.HasBegun(at, events_.steps()); }
   Happening& Add(Happening::Kind kind, Time at, std::optional<NodeId> node,
@@ -189,6 +204,8 @@ class Chronicle : public Observer {
   const size_t happenings_max_;
   const Replicas* replicas_ = nullptr;
   EventCount events_;
+  std::optional<ViolationMark> mark_;
+  size_t after_mark_ = 0;  // Happenings.
 
   std::deque<Happening> happenings_;
   uint64_t first_ = 0;

@@ -54,7 +54,9 @@ Lanes::Lanes(const LanesOptions& options, ValueNames names)
     : options_(options),
       names_(std::move(names)),
       up_(options.liars.bits() | options.up.bits()),
-      started_(options.up) {
+      started_(options.up),
+      mark_(options.mark),
+      lines_(options.lines_max, mark_.has_value()) {
   const int room = options.width - kTimeColumns;
   const int least = std::clamp(room / options.nodes, kStepMin, kStepWanted);
   step_ = std::clamp((room - kRemarkColumns) / options.nodes, least, kStepMax);
@@ -274,16 +276,23 @@ void Lanes::OnStep(Time at, NodeId node, const Event& event,
 
 void Lanes::OnReply(Time at, NodeId node, const Reply& reply) {
   if (!options_.focus.Shows(node, reply) || !IsCovered(at)) return;
+  const bool violates =
+      mark_.has_value() && mark_->Follows(at, node, reply.request);
   if (!reply.words.empty()) {
     const std::string phrase = ReplyPhrase(reply);
-    return Mark(at, node, absl::StrCat("=", phrase.substr(0, phrase.find(' '))),
-                Color::kGood, absl::StrCat("answer: ", phrase));
+    Mark(at, node, absl::StrCat("=", phrase.substr(0, phrase.find(' '))),
+         Color::kGood, absl::StrCat("answer: ", phrase));
+  } else {
+    Mark(at, node,
+         reply.status.ok()
+             ? std::string("=OK")
+             : absl::StrCat("=", absl::StatusCodeToString(reply.status.code())),
+         reply.status.ok() ? Color::kGood : Color::kBad,
+         violates ? ReplyPhrase(reply) : "");
   }
-  Mark(at, node,
-       reply.status.ok()
-           ? std::string("=OK")
-           : absl::StrCat("=", absl::StatusCodeToString(reply.status.code())),
-       reply.status.ok() ? Color::kGood : Color::kBad);
+  if (!violates) return;
+  Flush();
+  EmitMark();
 }
 
 void Lanes::OnStart(Time at, NodeId node, absl::Span<const Record> records) {
@@ -340,7 +349,7 @@ void Lanes::Flush() {
 }
 
 void Lanes::Emit(const Row& row) {
-  if (lines_++ >= options_.lines_max) return;
+  if (mark_.has_value() && row.at > mark_->at) EmitMark();
   std::string line = row.at == last_at_
                          ? std::string(kTimeColumns, ' ')
                          : absl::StrFormat("%10s  ", Milliseconds(row.at));
@@ -365,7 +374,20 @@ void Lanes::Emit(const Row& row) {
                     CutOff(row.remark, std::max(left, kRemarkColumns)));
   }
   while (!line.empty() && line.back() == ' ') line.pop_back();
-  absl::StrAppend(&text_, line, "\n");
+  lines_.Add(line + "\n");
+}
+
+void Lanes::EmitMark() {
+  const ViolationMark mark = *std::exchange(mark_, std::nullopt);
+  Row row = NewRow(mark.at);
+  for (Cell& cell : row.cells) cell = {"═", Color::kBad};
+  for (const NodeId node : mark.violation.nodes) {
+    Put(row, Column(node), "⚑", Color::kBad);
+  }
+  row.remark = std::string(PropertyName(mark.violation.property));
+  last_at_ = Time(-1);
+  Emit(row);
+  lines_.Mark();
 }
 
 std::string Lanes::Names() const {
@@ -383,6 +405,7 @@ std::string Lanes::Legend() const {
   std::vector<std::string> parts = {
       "● says", "► hears", "■ delivers", "╌x lost",
       "! lie",  "? asked", "= answered", "p0:1 a is p0's first, value a"};
+  if (options_.mark.has_value()) parts.emplace_back("═⚑ violation");
   for (const MessageKind kind : AllMessageKinds()) {
     if (!shown_[static_cast<size_t>(kind)]) continue;
     parts.push_back(absl::StrCat(std::string(1, MessageKindLetter(kind)), " ",
@@ -402,12 +425,8 @@ std::string Lanes::Legend() const {
 
 std::string Lanes::Text() {
   Flush();
-  std::string text = absl::StrCat(Legend(), Names(), text_);
-  if (lines_ > options_.lines_max) {
-    absl::StrAppend(&text, "… and ", lines_ - options_.lines_max,
-                    " more lines\n");
-  }
-  return text;
+  if (mark_.has_value()) EmitMark();
+  return absl::StrCat(Legend(), Names(), lines_.Text());
 }
 
 }  // namespace distdb::sim

@@ -26,7 +26,9 @@
 #include "absl/types/span.h"
 #include "core/node_set.h"
 #include "sim/narration/focus.h"
+#include "sim/narration/line_window.h"
 #include "sim/narration/value_names.h"
+#include "sim/narration/violation_mark.h"
 #include "sim/observe/observer.h"
 
 namespace distdb::sim {
@@ -38,11 +40,12 @@ struct LanesOptions {
   // wider.
   int width = 100;
   bool color = false;
-  // Lines kept; the last one then says how many follow.
+  // Lines kept: see LineWindow.
   uint64_t lines_max = 400;
   Focus focus;
   // Replicas that are up before the first event.
   NodeSet up;
+  std::optional<ViolationMark> mark;
 };
 
 class Lanes : public Observer {
@@ -113,6 +116,7 @@ class Lanes : public Observer {
                  bool lost) const;
   void Flush();
   void Emit(const Row& row);
+  void EmitMark();
   // In lines that fit, with the kinds of messages that are there.
   std::string Legend() const;
   std::string Names() const;
@@ -127,8 +131,8 @@ class Lanes : public Observer {
   // Worth a line only if something follows.
   std::optional<Time> healed_;
   std::optional<Row> row_;
-  std::string text_;
-  uint64_t lines_ = 0;
+  std::optional<ViolationMark> mark_;  // Until it is shown.
+  LineWindow lines_;
   Time last_at_{-1};
 };
 

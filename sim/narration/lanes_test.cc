@@ -229,5 +229,24 @@ TEST(LanesTest, ARemarkEndsWhereTheTerminalDoes) {
   EXPECT_NE(drawing.find("…\n"), std::string::npos) << drawing;
 }
 
+TEST(LanesTest, KeepsTheStartAndWhatLeadsToTheViolation) {
+  const ViolationMark mark{
+      {.property = Property::kAgreement, .nodes = NodeSet::Of(kP1)}, Ms(50)};
+  Lanes lanes({.nodes = 2, .lines_max = 4, .mark = mark}, ValueNames());
+  Start(lanes, 2);
+  for (int i = 1; i <= 100; ++i) {
+    lanes.OnTransmission(Ms(i), {.from = kP0, .to = kP1}, Echo());
+  }
+  EXPECT_EQ(Drawing(lanes), R"(
+        ms  p0              p1
+     1.000  ●E p0:1 a       │
+… 47 lines omitted (--from and --to select others)
+    49.000  ●E p0:1 a       │
+    50.000  ●E p0:1 a       │
+    50.000  ════════════════⚑═══════════════ Agreement
+… and 50 more lines
+)");
+}
+
 }  // namespace
 }  // namespace distdb::sim

@@ -1,11 +1,14 @@
 #include "sim/narration/mermaid.h"
 
 #include <algorithm>
+#include <optional>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/node_set.h"
+#include "sim/narration/line_window.h"
 #include "sim/narration/phrases.h"
+#include "sim/narration/violation_mark.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {
@@ -30,33 +33,43 @@ std::string NameOf(const Arrow& arrow) {
 class Diagram {
  public:
   Diagram(const Chronicle& chronicle, const Focus& focus, uint64_t lines_max)
-      : chronicle_(chronicle), focus_(focus), lines_max_(lines_max) {}
+      : chronicle_(chronicle),
+        focus_(focus),
+        mark_(chronicle.mark()),
+        lines_(lines_max, mark_.has_value()) {}
 
   std::string Text() {
-    text_ = "sequenceDiagram\n";
+    std::string text = "sequenceDiagram\n";
     for (const NodeId node : NodeSet::FirstN(chronicle_.plan().nodes())) {
       const bool lies = chronicle_.plan().liars.Contains(node);
       absl::StrAppend(
-          &text_, "    participant ", Describe(node),
+          &text, "    participant ", Describe(node),
           lies ? absl::StrCat(" as ", Describe(node), " (lies)") : "", "\n");
     }
-    DrawAll();
-    if (left_out_ > 0) {
-      Append(absl::StrCat("Note over ", AllLanes(), ": … and ", left_out_,
-                          " more lines"));
+    const std::string note = absl::StrCat("    Note over ", AllLanes(), ": ");
+    if (chronicle_.first() > 0) {
+      absl::StrAppend(&text, note, "… ", chronicle_.first(),
+                      " earlier events omitted\n");
     }
+    DrawAll();
+    PassTo(kNever);
     for (const NodeId node : active_) Append("deactivate " + Describe(node));
-    return text_;
+    return text + lines_.Text(note);
   }
 
  private:
-  void Append(const std::string& line) {
-    absl::StrAppend(&text_, "    ", line, "\n");
+  // Activations must stay balanced, so none is omitted.
+  void Append(const std::string& line) { lines_.Pin("    " + line + "\n"); }
+  void Line(const std::string& line) { lines_.Add("    " + line + "\n"); }
+
+  void PassTo(Time at) {
+    if (mark_.has_value() && at > mark_->at) DrawMark();
   }
 
-  void Line(const std::string& line) {
-    if (lines_++ < lines_max_) return Append(line);
-    ++left_out_;
+  void DrawMark() {
+    Note({.at = mark_->at}, "⚑ " + mark_->Text());
+    lines_.Mark();
+    mark_.reset();
   }
 
   std::string AllLanes() const {
@@ -81,7 +94,12 @@ class Diagram {
       while (next != arrows.end() && IsBefore(**next, happening, number)) {
         Draw(**next++);
       }
+      PassTo(happening.at);
       Draw(happening);
+      if (mark_.has_value() && happening.kind == Kind::kReply &&
+          mark_->Follows(happening.at, *happening.node, happening.request)) {
+        DrawMark();
+      }
       ++number;
     }
     while (next != arrows.end()) Draw(**next++);
@@ -105,6 +123,7 @@ class Diagram {
   }
 
   void Draw(const Arrow& arrow) {
+    PassTo(arrow.ended);
     std::string what =
         absl::StrCat(Milliseconds(arrow.ended), " ms ",
                      arrow.forged ? "forged: "
@@ -201,10 +220,8 @@ class Diagram {
 
   const Chronicle& chronicle_;
   const Focus focus_;
-  const uint64_t lines_max_;
-  std::string text_;
-  uint64_t lines_ = 0;
-  uint64_t left_out_ = 0;
+  std::optional<ViolationMark> mark_;  // Until it is shown.
+  LineWindow lines_;
   NodeSet active_;
 };
 

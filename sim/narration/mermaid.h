@@ -25,7 +25,7 @@
 
 namespace distdb::sim {
 
-// Of a longer run the first lines, and a note that says how many follow:
+// Of a longer run, LineWindow keeps the start and the chronicle's mark, since
 // Mermaid itself draws no more than 50,000 characters.
 inline constexpr uint64_t kMermaidLinesMax = 500;
 

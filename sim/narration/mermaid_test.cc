@@ -137,6 +137,7 @@ TEST(MermaidTest, TheTextbookFailureLooksLikeItsGolden) {
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   const Focus focus = {.to = Time(14 * kMillisecond)};
   Chronicle chronicle(&scenario->plan, ValueNames(scenario->values), focus);
+  chronicle.KeepAround(LocateViolation(*scenario));
   Observer* const observers[] = {&chronicle};
   RunScenario(*scenario, observers);
   chronicle.Finish();
@@ -146,6 +147,25 @@ TEST(MermaidTest, TheTextbookFailureLooksLikeItsGolden) {
       << "read the difference; if it is as it should be: ./bazelw run //sim -- "
          "replay testdata/scenarios/totality_n_minus_2f.textproto --to=14ms "
          "--mermaid=testdata/mermaid/totality_n_minus_2f.mmd";
+}
+
+TEST(MermaidTest, AShortenedDiagramKeepsTheViolationAndItsSyntax) {
+  for (const char* name :
+       {"totality_n_minus_2f", "mutants/raft_vote_not_durable",
+        "mutants/ordered_reads_unapplied"}) {
+    const absl::StatusOr<Scenario> scenario =
+        LoadScenario(absl::StrCat("testdata/scenarios/", name, ".textproto"));
+    ASSERT_TRUE(scenario.ok()) << scenario.status();
+    Chronicle chronicle(&scenario->plan, ValueNames());
+    chronicle.KeepAround(LocateViolation(*scenario));
+    Observer* const observers[] = {&chronicle};
+    RunScenario(*scenario, observers);
+    const std::string diagram = MermaidText(chronicle, {}, 8);
+    EXPECT_EQ(SyntaxError(diagram), "");
+    EXPECT_NE(diagram.find("⚑", diagram.find("lines omitted")),
+              std::string::npos)
+        << diagram;
+  }
 }
 
 }  // namespace

@@ -41,13 +41,14 @@ std::string Since(const std::optional<Reason>& reason) {
 }  // namespace
 
 Transcript::Transcript(const Plan* plan, ValueNames names, uint64_t lines_max,
-                       const Focus& focus)
+                       const Focus& focus, std::optional<ViolationMark> mark)
     : plan_(plan),
       names_(std::move(names)),
       ledger_(plan->config),
       hosts_(static_cast<size_t>(plan->nodes())),
-      lines_max_(lines_max),
-      focus_(focus) {}
+      focus_(focus),
+      mark_(std::move(mark)),
+      lines_(lines_max, mark_.has_value()) {}
 
 void Transcript::Line(Time at, absl::string_view text) {
   Flush();
@@ -55,14 +56,17 @@ void Transcript::Line(Time at, absl::string_view text) {
     const Time healed = *std::exchange(healed_, std::nullopt);
     Line(healed, "from here on nothing fails");
   }
-  if (lines_++ >= lines_max_) return;
-  if (at == last_at_) {
-    absl::StrAppend(&text_, "              ", text, "\n");
-  } else {
-    absl::StrAppend(&text_, absl::StrFormat("%9s ms  ", Milliseconds(at)), text,
-                    "\n");
-  }
+  if (mark_.has_value() && at > mark_->at) TellMark();
+  lines_.Add(absl::StrFormat(
+      "%12s  %s\n", at == last_at_ ? "" : Milliseconds(at) + " ms", text));
   last_at_ = at;
+}
+
+void Transcript::TellMark() {
+  const ViolationMark mark = *std::exchange(mark_, std::nullopt);
+  lines_.Add(
+      absl::StrFormat("%9s ms  ⚑ %s\n", Milliseconds(mark.at), mark.Text()));
+  lines_.Mark();
 }
 
 void Transcript::Flush() {
@@ -323,6 +327,7 @@ std::string Transcript::Receiver(Time at,
 void Transcript::OnReply(Time at, NodeId node, const Reply& reply) {
   if (!focus_.Shows(node, reply) || !IsCovered(at)) return;
   Line(at, absl::StrCat(Describe(node), " answers: ", ReplyPhrase(reply)));
+  if (mark_.has_value() && mark_->Follows(at, node, reply.request)) TellMark();
 }
 
 void Transcript::OnStart(Time at, NodeId node,
@@ -378,10 +383,8 @@ void Transcript::OnHeal(Time at) {
 
 std::string Transcript::Text() {
   Flush();
-  std::string text = text_;
-  if (lines_ > lines_max_) {
-    absl::StrAppend(&text, "… and ", lines_ - lines_max_, " more lines\n");
-  }
+  if (mark_.has_value()) TellMark();
+  std::string text = lines_.Text();
   if (repeats_ > 0) {
     absl::StrAppend(&text, "(", repeats_,
                     repeats_ == 1 ? " repetition is" : " repetitions are",

@@ -34,7 +34,9 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "sim/narration/focus.h"
+#include "sim/narration/line_window.h"
 #include "sim/narration/value_names.h"
+#include "sim/narration/violation_mark.h"
 #include "sim/narration/vote_ledger.h"
 #include "sim/observe/observer.h"
 #include "sim/plan/plan.h"
@@ -48,7 +50,8 @@ class Transcript : public Observer {
   // At most `lines_max` lines are kept; the last one then says how many more
   // there were. The plan is not owned and outlives the transcript.
   Transcript(const Plan* plan, ValueNames names,
-             uint64_t lines_max = kTranscriptLinesMax, const Focus& focus = {});
+             uint64_t lines_max = kTranscriptLinesMax, const Focus& focus = {},
+             std::optional<ViolationMark> mark = {});
 
   void OnBegin(const Replicas& replicas) override { replicas_ = &replicas; }
   void OnStep(Time at, NodeId node, const Event& event,
@@ -87,6 +90,7 @@ class Transcript : public Observer {
 
   void Line(Time at, absl::string_view text);
   void Flush();
+  void TellMark();
   // Whether what happens now is in focus, by its time.
   bool IsCovered(Time at) const { return focus_.Covers(at, events_.steps()); }
   // Whether this is not worth a line.
@@ -111,11 +115,10 @@ class Transcript : public Observer {
   VoteLedger ledger_;
   const Replicas* replicas_ = nullptr;
   std::vector<Host> hosts_;  // By node.
-  const uint64_t lines_max_;
   const Focus focus_;
   EventCount events_;
-  std::string text_;
-  uint64_t lines_ = 0;
+  std::optional<ViolationMark> mark_;  // Until it is shown.
+  LineWindow lines_;
   Time last_at_{-1};
   std::optional<Saying> saying_;
   NodeSet started_;   // At least once.

@@ -103,5 +103,24 @@ TEST(TranscriptTest, KeepsABoundedNumberOfLines) {
             "… and 1 more lines\n");
 }
 
+TEST(TranscriptTest, MarksTheReplyThatViolatesAProperty) {
+  const Plan plan = TwoNodes();
+  const Violation violation{.property = Property::kLinearizability,
+                            .nodes = NodeSet::Of(kP0),
+                            .what = "stale\ndetails",
+                            .request = RequestId(5)};
+  Transcript transcript(&plan, ValueNames(), 2, {},
+                        ViolationMark{violation, Ms(1)});
+  for (int i = 1; i <= 9; ++i) {
+    transcript.OnReply(Ms(1), kP0,
+                       {.request = RequestId(i), .words = std::to_string(i)});
+  }
+  EXPECT_EQ(transcript.Text(),
+            "… 4 lines omitted (--from and --to select others)\n"
+            "              p0 answers: 5\n"
+            "    1.000 ms  ⚑ Linearizability is violated: stale\n"
+            "… and 4 more lines\n");
+}
+
 }  // namespace
 }  // namespace distdb::sim

@@ -65,6 +65,12 @@ ScenarioResult RunScenario(const Scenario& scenario,
   return result;
 }
 
+std::optional<ViolationMark> LocateViolation(const Scenario& scenario) {
+  ViolationLocator locator;
+  Observer* const observers[] = {&locator};
+  return locator.Locate(RunCalmly(scenario, observers).violation);
+}
+
 std::string TellScenario(const Scenario& scenario, const Focus& focus) {
   Focus told = focus.Any() ? focus : scenario.told;
   told.disks = focus.disks || scenario.told.disks;

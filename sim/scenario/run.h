@@ -3,11 +3,13 @@
 #ifndef DISTDB_SIM_SCENARIO_RUN_H_
 #define DISTDB_SIM_SCENARIO_RUN_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/types/span.h"
 #include "sim/narration/focus.h"
+#include "sim/narration/violation_mark.h"
 #include "sim/observe/observer.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
@@ -34,6 +36,9 @@ ScenarioResult RunScenario(const Scenario& scenario,
 // The scenario's transcript, from what it is about to whether its expectations
 // came true: what golden files hold. Of the conversation what is in focus.
 std::string TellScenario(const Scenario& scenario, const Focus& focus = {});
+
+// Runs it, to find where diagrams show its violation, if it has one.
+std::optional<ViolationMark> LocateViolation(const Scenario& scenario);
 
 }  // namespace distdb::sim
 

@@ -70,11 +70,17 @@ class Layout {
     const used = new Set();  // Lanes, at this y.
     let y = HEADER + 10;
     let at = null;
+    let extra = 0;  // Room below this row, for the label of the violation.
     for (const happening of this.run.happenings) {
       if (!this.isShown(happening)) continue;
       const isNew = at === null || happening.at !== at;
       const isFull = used.has(happening.node) || used.has(-1) ||
         (happening.node < 0 && used.size > 0);
+      if (isNew || isFull) {
+        y += extra;
+        extra = 0;
+      }
+      if (happening.index === this.run.violation?.broken) extra = 20;
       if (isNew) {
         if (at !== null) y += zoom * Math.min(15 + 5 * Math.log2(1 + (happening.at - at) / 1e5), 64);
         at = happening.at;

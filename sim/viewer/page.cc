@@ -70,7 +70,8 @@ class RunJson {
     json_.Add("title", about_.title, "command", about_.command);
     json_.Add("result", about_.result, "about", about_.about);
     json_.Add("nodes", plan.nodes(), "liars", NumbersOf(plan.liars));
-    json_.Add("let_go", chronicle_.first());
+    json_.Add("let_go", chronicle_.first(), "ends_early",
+              chronicle_.HasStopped());
     json_.Add("late_factor", Chronicle::kLateFactor);
     json_.Add("knows_fates", about_.knows_fates);
     const Focus& focus = about_.focus;
@@ -190,30 +191,40 @@ bool Delivers(const Happening& happening, const InstanceId& id) {
 
 std::optional<uint64_t> BrokenBy(const Chronicle& chronicle,
                                  const Violation& violation) {
+  const std::optional<ViolationMark>& mark = chronicle.mark();
   std::optional<uint64_t> last;
   std::optional<uint64_t> last_of_nodes;
   std::optional<uint64_t> last_delivery;
   uint64_t number = chronicle.first();
   for (const Happening& happening : chronicle.happenings()) {
     const uint64_t here = number++;
-    if (happening.at > violation.at) break;
+    if (happening.at > (mark.has_value() ? mark->at : violation.at)) break;
     if (!happening.node.has_value()) continue;
     const NodeId node = *happening.node;
+    if (happening.kind == Happening::Kind::kReply &&
+        happening.at == violation.at &&
+        violation.request == happening.request &&
+        violation.nodes.Contains(node)) {
+      return here;
+    }
     if (violation.instance.has_value()) {
       const InstanceId& id = *violation.instance;
       const bool begins = (violation.property == Property::kTotality &&
                            Delivers(happening, id)) ||
                           (violation.property == Property::kValidity &&
                            node == id.origin && IsAbout(happening, id));
-      if (begins) return here;
+      // In a log, the instance of a message may be a term or an index.
+      if (begins && (!mark.has_value() || happening.at == mark->at)) {
+        return here;
+      }
       if (Delivers(happening, id)) last_delivery = here;
     }
     if (happening.event == 0) continue;
     last = here;
     if (violation.nodes.Contains(node)) last_of_nodes = here;
   }
-  if (violation.property == Property::kTotality ||
-      violation.property == Property::kValidity) {
+  if (!mark.has_value() && (violation.property == Property::kTotality ||
+                            violation.property == Property::kValidity)) {
     return std::nullopt;
   }
   // What is last in a stretch that ends earlier broke nothing.

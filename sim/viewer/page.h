@@ -11,6 +11,7 @@
 // virtual nanoseconds:
 //   {"format": 1, "title", "command", "about": [lines], "nodes": n,
 //    "liars": [node], "result", "let_go": happenings that are not in it,
+//    "ends_early": whether later ones are omitted,
 //    "violation": null or {"property", "at", "what", "nodes", "instance",
 //                          "broken": happening or null, "why": text},
 //    "focus": {"instance", "node"} or nulls, "late_factor", "knows_fates",
@@ -59,7 +60,8 @@ std::string RunPage(const Chronicle& chronicle, const PageAbout& about);
 
 // The happening with which `violation` came to be: where a property says that
 // something must follow (Totality, Validity), what it must follow on; else the
-// last step of the nodes concerned. None where it is not in the chronicle.
+// reply that it names, or the last step of the nodes concerned.
+// None where it is not in the chronicle.
 std::optional<uint64_t> BrokenBy(const Chronicle& chronicle,
                                  const Violation& violation);
 

@@ -131,5 +131,21 @@ TEST(PageTest, WhatIsNotInTheChronicleBreaksNothing) {
   EXPECT_EQ(BrokenBy(*run->chronicle, violation), std::nullopt);
 }
 
+TEST(PageTest, ALongRunKeepsTheReplyThatViolatesAProperty) {
+  Plan plan;
+  plan.config.nodes = 1;
+  const Violation violation{.property = Property::kLinearizability,
+                            .at = Time(250),
+                            .nodes = NodeSet::FirstN(1),
+                            .request = RequestId(500)};
+  Chronicle chronicle(&plan, ValueNames(), {}, 100);
+  chronicle.KeepAround(ViolationMark{violation, violation.at});
+  for (int i = 0; i < 1000; ++i) {
+    chronicle.OnReply(Time(i / 2), NodeId(0), {.request = RequestId(i)});
+  }
+  EXPECT_EQ(BrokenBy(chronicle, violation), 500u);
+  EXPECT_EQ(chronicle.happenings().size(), 100u);
+}
+
 }  // namespace
 }  // namespace distdb::sim

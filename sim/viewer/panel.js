@@ -21,7 +21,8 @@ class Panel {
     this.body.replaceChildren(
       el('h2', {}, this.run.title),
       el('p', {}, `${this.run.happenings.length} events on ${this.run.nodes} nodes` +
-        (this.run.let_go > 0 ? `; ${this.run.let_go} earlier ones are left out, --from and --to choose others` : '')),
+        (this.run.let_go > 0 ? `; ${this.run.let_go} earlier ones are left out, --from and --to choose others` : '') +
+        (this.run.ends_early ? '; the end of the run is omitted' : '')),
       el('p', {class: 'faint'}, hint), ...this.why());
   }
 

@@ -22,7 +22,7 @@ function showPicture(run, width) {
   ctx.fillText(run.title, 12, 18);
   ctx.font = '13px system-ui, "DejaVu Sans", sans-serif';
   ctx.fillStyle = run.violation === null ? palette.good : palette.bad;
-  ctx.fillText(run.violation === null ? `✓ ${run.result}` : `✗ ${run.violation.property}: ${run.violation.what}`, 12, 37);
+  ctx.fillText(run.violation === null ? `✓ ${run.result}` : `✗ ${run.violation.property}: ${run.violation.what.split('\n')[0]}`, 12, 37);
   ctx.font = FONT;
   ctx.translate(0, head);
   new Painter(run, layout, view).paint(ctx, 0, 0, layout.width, layout.height);

@@ -48,7 +48,7 @@ class Viewer {
     byId('title').textContent = run.title;
     const verdict = byId('verdict');
     verdict.textContent = run.violation === null ? `✓ ${run.result}` :
-      `✗ ${run.result} — ${run.violation.what}`;
+      `✗ ${run.result} — ${run.violation.what.split('\n')[0]}`;
     verdict.className = run.violation === null ? 'held' : 'violated';
     byId('to-violation').hidden = this.broken === null;
     byId('about-text').textContent = [run.command, '', ...run.about].join('\n');

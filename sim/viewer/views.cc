@@ -8,8 +8,12 @@
 namespace distdb::sim {
 
 Views::Views(const ViewFlags& flags, const Terminal& terminal, const Plan* plan,
-             const ValueNames& names, NodeSet up)
+             const ValueNames& names, NodeSet up,
+             std::optional<ViolationMark> mark)
     : flags_(flags) {
+  if (mark.has_value() && !flags.focus.Covers(mark->at, mark->event)) {
+    mark.reset();
+  }
   if (flags.lanes) {
     lanes_.emplace(LanesOptions{.nodes = plan->nodes(),
                                 .liars = plan->liars,
@@ -17,14 +21,16 @@ Views::Views(const ViewFlags& flags, const Terminal& terminal, const Plan* plan,
                                 .color = terminal.color,
                                 .lines_max = kLinesMax,
                                 .focus = flags.focus,
-                                .up = up},
+                                .up = up,
+                                .mark = mark},
                    names);
   }
   if (flags.transcript) {
-    transcript_.emplace(plan, names, kLinesMax, flags.focus);
+    transcript_.emplace(plan, names, kLinesMax, flags.focus, mark);
   }
   if (!flags.mermaid.empty() || !flags.html.empty()) {
     chronicle_.emplace(plan, names, flags.focus);
+    chronicle_->KeepAround(mark);
   }
 }
 

@@ -22,6 +22,7 @@
 #include "sim/narration/transcript.h"
 #include "sim/narration/value_names.h"
 #include "sim/narration/view_flags.h"
+#include "sim/narration/violation_mark.h"
 #include "sim/observe/observer.h"
 #include "sim/plan/plan.h"
 #include "sim/viewer/page.h"
@@ -34,9 +35,10 @@ class Views {
   static constexpr uint64_t kLinesMax = 400;
 
   // The plan is not owned and outlives the views. `up`: replicas that are up
-  // before the first event.
+  // before the first event. `mark` is shown unless --from or --to exclude it.
   Views(const ViewFlags& flags, const Terminal& terminal, const Plan* plan,
-        const ValueNames& names, NodeSet up = {});
+        const ValueNames& names, NodeSet up = {},
+        std::optional<ViolationMark> mark = {});
 
   // So many events happened before the first one that is told.
   void Skip(uint64_t events);
