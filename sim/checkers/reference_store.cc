@@ -48,6 +48,10 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
     for (; next != batch.transactions.end() && next->place == i; ++next) {
       outcomes.push_back(
           Transact(next->transaction, position, time_, keys_, revisions_));
+      for (const Operation& each : next->transaction.operations) {
+        may_expire_.insert(each.key);
+        if (each.kind == OperationKind::kRename) may_expire_.insert(each.value);
+      }
     }
     if (i == batch.mutations.size()) break;
     const PlainMutation& mutation = batch.mutations[i];
@@ -71,8 +75,11 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
 
 void ReferenceStore::TakeExpired() {
   std::vector<std::pair<int64_t, std::string>> expired;
-  for (const auto& [key, is] : keys_) {
-    const int64_t at = is.expires_at.value_or(time_ + 1);
+  std::erase_if(may_expire_, [&](const std::string& key) {
+    return !keys_.contains(key) || !keys_.at(key).expires_at.has_value();
+  });
+  for (const std::string& key : may_expire_) {
+    const int64_t at = *keys_.at(key).expires_at;
     if (at <= time_) expired.emplace_back(at, key);
   }
   std::sort(expired.begin(), expired.end());

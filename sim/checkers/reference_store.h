@@ -20,6 +20,7 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -105,6 +106,7 @@ class ReferenceStore {
   bool is_unsure_ = false;
   // In place of these.
   PlainKeys keys_;
+  std::set<std::string> may_expire_;  // Includes all that have an expiry.
   PlainRevisions revisions_;
   uint64_t position_ = 0;
   int64_t time_ = 0;

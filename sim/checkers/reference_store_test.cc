@@ -25,5 +25,23 @@ TEST(ReferenceStoreTest, IsUnsureOfAKeyThatHadEndedBeforeTheClockWentBack) {
   }
 }
 
+TEST(ReferenceStoreTest, ARenamedKeyStillExpires) {
+  ReferenceStore store;
+  std::vector<bool> existed;
+  std::vector<PlainOutcome> outcomes;
+  PlainBatch batch;
+  batch.transactions.emplace_back().transaction.operations = {
+      {.kind = OperationKind::kSet,
+       .key = "a",
+       .value = "v",
+       .expiry = {Expiry::Kind::kIn, 5}},
+      {.kind = OperationKind::kRename, .key = "a", .value = "b"}};
+  store.ApplyInOrder(1, batch, existed, outcomes);
+  for (const uint64_t ms : {4, 5}) {
+    store.ApplyInOrder(ms, {.timestamp = ms * 1'000'000}, existed, outcomes);
+    EXPECT_EQ(store.Find("b") == nullptr, ms == 5);
+  }
+}
+
 }  // namespace
 }  // namespace distdb::sim
