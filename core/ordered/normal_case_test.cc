@@ -43,5 +43,14 @@ TEST_F(NormalCaseTest, ReordersEntriesThatOvertakeEachOther) {
   EXPECT_EQ(log_.last_index(), 2u);
 }
 
+TEST_F(NormalCaseTest, ForgetsWaitingEntriesThatAFetchHasPassed) {
+  for (uint32_t index = 1; index <= 100; ++index) {
+    normal_case_.HandleOrder(NodeId(1), OrderOf(Opening(index + 1), index + 1),
+                             effects_);
+    log_.Append(Opening(index), /*record=*/0);
+    EXPECT_LE(normal_case_.queued_entries(), 2u);
+  }
+}
+
 }  // namespace
 }  // namespace distdb::ordered

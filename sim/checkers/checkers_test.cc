@@ -604,9 +604,8 @@ TEST(ClaimsTest, BroadcastClaimsLessThanBracha) {
 }
 
 TEST(ClaimsTest, AModeIsHeldOnlyToWhatCanBeSeen) {
-  EXPECT_EQ(CheckClaim(Mode::kBroadcast, Property::kMemoryBound).message(),
-            "mode broadcast states no bound on its memory: it cannot be held "
-            "to MemoryBound");
+  EXPECT_EQ(CheckClaim(Mode::kBroadcast, Property::kFetchBound).message(),
+            "mode broadcast has no views: it cannot be held to FetchBound");
   EXPECT_TRUE(CheckClaim(Mode::kBroadcast, Property::kTotality).ok());
   EXPECT_EQ(CheckClaim(Mode::kBroadcast, Property::kLogMatching).message(),
             "mode broadcast has no leader: it cannot be held to LogMatching");

@@ -10,14 +10,18 @@
 #include "absl/strings/string_view.h"
 #include "core/evidence.h"
 #include "core/replica.h"
+#include "sim/checkers/applied_index.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {
 
 void HeldMemory::NoteSnapshots(Node& node, const Event& event,
                                const Effects& effects) {
+  const uint64_t before = std::exchange(node.applied, AppliedAt(*node.replica));
+  node.applied_bytes +=
+      (std::max(node.applied, before) - before) * kRetainedInstanceBytes;
   for (const Delivery& delivery : effects.delivered) {
-    node.applied_bytes += kRetainedInstanceBytes + delivery.payload.size();
+    node.applied_bytes += delivery.payload.size();
   }
   const auto* const persisted = std::get_if<Persisted>(&event);
   if (persisted != nullptr && node.snapshot_end != Token() &&

@@ -38,8 +38,9 @@ class HeldMemory final : public StateChecker {
   struct Node {
     const Replica* replica = nullptr;
     size_t snapshot_bytes = 0;  // Of the latest one.
-    Token snapshot_end;         // Its last record, until that is durable.
-    size_t applied_bytes = 0;   // Since it began.
+    uint64_t applied = 0;
+    Token snapshot_end;        // Its last record, until that is durable.
+    size_t applied_bytes = 0;  // Since it began.
   };
 
   void NoteSnapshots(Node& node, const Event& event, const Effects& effects);

@@ -5,11 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/etcd/apply.h"
-#include "core/ordered/inspector.h"
 #include "core/ordered/proofs.h"
-#include "core/raft/engine.h"
 #include "core/raft/messages.h"
 #include "core/replica.h"
+#include "sim/checkers/applied_index.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {
@@ -26,14 +25,6 @@ bool EndsLeases(const PlainBatch& batch) {
   return batch.transactions.size() == 1 && batch.mutations.empty() &&
          batch.transactions[0].transaction.operations.size() == 1 &&
          batch.transactions[0].transaction.operations[0].value == request;
-}
-
-// Only these two modes claim the property.
-uint64_t AppliedAt(const Replica& replica) {
-  const Replicator& replicator = replica.replicator();
-  return replica.config().mode == Mode::kRaft
-             ? static_cast<const raft::Engine&>(replicator).applied()
-             : ordered::Inspector(replicator).applied();
 }
 
 // The batches for which the leader of `term` answers. In mode ordered it has to take what others

@@ -133,9 +133,9 @@ TEST(FlagsTest, AShapeIsPrintedAsTheFlagsThatGiveIt) {
 
 TEST(FlagsTest, AClaimThatNothingCanBeHeldToIsRefused) {
   EXPECT_EQ(
-      ErrorOf({"fuzz", "--seeds=1", "--mode=broadcast", "--claim=MemoryBound"}),
-      "--claim=MemoryBound: mode broadcast states no bound on its "
-      "memory: it cannot be held to MemoryBound");
+      ErrorOf({"fuzz", "--seeds=1", "--mode=broadcast", "--claim=FetchBound"}),
+      "--claim=FetchBound: mode broadcast has no views: it cannot be held to "
+      "FetchBound");
   EXPECT_EQ(
       ErrorOf({"fuzz", "--seeds=1", "--mode=bracha", "--claim=MemoryBound"}),
       "");

@@ -36,7 +36,8 @@ class Page {
   std::string Html() {
     Raw("<div class=\"report\">\n");
     Head();
-    Causes();
+    Causes("Causes", "causes", report_.CausesByFrequency());
+    Causes("Known limits of the protocol", "known", report_.known);
     Failures();
     Properties();
     Groups();
@@ -105,12 +106,16 @@ class Page {
     Raw("</ul>\n");
   }
 
-  void Causes() {
-    if (report_.causes.empty()) return;
-    Raw("<h2>Causes</h2>\n<div class=\"scroll\"><table class=\"sheet\" "
-        "id=\"causes\">\n<tr><th class=\"number\">seeds</th><th>cause, and its "
-        "shortest run</th></tr>\n");
-    for (const auto& [name, cause] : report_.CausesByFrequency()) {
+  void Causes(const char* title, const char* id, const auto& causes) {
+    if (causes.empty()) return;
+    Raw(absl::StrCat(
+        "<h2>", title,
+        "</h2>\n<div class=\"scroll\"><table class=\"sheet\" "
+        "id=\"",
+        id,
+        "\">\n<tr><th class=\"number\">seeds</th><th>cause, and its "
+        "shortest run</th></tr>\n"));
+    for (const auto& [name, cause] : causes) {
       Raw("<tr>");
       Number(Grouped(cause.seeds));
       Raw("<td>");

@@ -317,7 +317,8 @@ void Chronicle::OnTransmission(Time at, const Transmission& transmission,
   arrow.instance = message.instance;
   arrow.value = names_.Name(message);
   if (CarriesNumbers(message.kind)) arrow.phrase = phrase;
-  arrow.content = ContentPhrase(message);
+  arrow.content = DetailPhrase(
+      message, transmission.lie ? originals_.Find(message) : nullptr);
   arrow.copy = transmission.fate == Fate::kDuplicated;
   arrow.fate = arrow.copy ? Fate::kSent : transmission.fate;
   arrow.lie = transmission.lie;

@@ -37,6 +37,7 @@
 #include "sim/narration/violation_mark.h"
 #include "sim/narration/vote_ledger.h"
 #include "sim/observe/observer.h"
+#include "sim/observe/originals.h"
 #include "sim/plan/plan.h"
 
 namespace distdb::sim {
@@ -155,6 +156,9 @@ class Chronicle : public Observer {
   void OnReply(Time at, NodeId node, const Reply& reply) override;
   void OnStart(Time at, NodeId node, absl::Span<const Record> records) override;
   void OnCrash(Time at, NodeId node, Token lost_from) override;
+  void OnTampered(const Message& original, const Message& lie) override {
+    originals_.Note(original, lie);
+  }
   void OnPartition(Time at, NodeSet side, NodeSet rest, bool begins,
                    bool one_way) override;
   void OnIncident(Time at, NodeId node, Incident incident,
@@ -220,6 +224,7 @@ class Chronicle : public Observer {
   // Received, and its step is to follow.
   std::optional<uint64_t> arriving_;
   NodeSet started_;  // At least once.
+  Originals originals_;
 };
 
 }  // namespace distdb::sim

@@ -19,6 +19,7 @@
 #include "sim/narration/ordered_phrases.h"
 #include "sim/narration/raft_phrases.h"
 #include "sim/observe/describe.h"
+#include "sim/observe/message_fields.h"
 
 namespace distdb::sim {
 namespace {
@@ -169,6 +170,19 @@ std::string RecordsPhrase(absl::Span<const Record> records, ValueNames& names) {
     records.remove_prefix(count);
   }
   return text;
+}
+
+std::string DetailPhrase(const Message& message, const Message* original) {
+  const std::string changes =
+      original == nullptr ? "" : DescribeChanges(*original, message);
+  if (!changes.empty()) return "changed " + changes;
+  // A PROPOSE of mode raft has no signature.
+  const bool has_fields = RowOfKind(message.kind).layout != nullptr &&
+                          message.kind != MessageKind::kPropose;
+  const std::string content = ContentPhrase(message);
+  return has_fields && (content.empty() || IsOfAnotherProgram(message.kind))
+             ? DescribePayloadFields(message)
+             : content;
 }
 
 std::string ContentPhrase(const Message& message) {

@@ -44,6 +44,8 @@ std::string RecordsPhrase(absl::Span<const Record> records, ValueNames& names);
 // compare: "all keys", "the same", "2 keys"; "malformed, 3 bytes". Empty if there is
 // nothing to show.
 std::string ContentPhrase(const Message& message);
+// The same, or else the fields of its payload. With `original`: what was changed.
+std::string DetailPhrase(const Message& message, const Message* original);
 
 // What a node does, or is done to it, behind its name: "pauses", "has no room
 // on its disk".

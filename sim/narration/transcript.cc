@@ -224,9 +224,12 @@ uint64_t& Transcript::TimesSaid(const Transmission& transmission,
                                 const Message& message) {
   // The numbers of a message tell more than its instance.
   const bool numbers = CarriesNumbers(message.kind);
+  // Two lies may differ in their payloads alone.
+  const std::string detail =
+      numbers && transmission.lie ? DetailPhrase(message, nullptr) : "";
   return said_[{transmission.from, transmission.to, message.kind,
                 numbers ? InstanceId() : message.instance,
-                numbers ? MessagePhrase(WithoutRound(message), names_)
+                numbers ? MessagePhrase(WithoutRound(message), names_) + detail
                         : names_.Name(message)}];
 }
 
@@ -294,7 +297,10 @@ void Transcript::Say(Time at, std::string lead, std::string tail,
 
 std::string Transcript::Remark(const Transmission& transmission,
                                const Message& message) {
-  if (const std::string content = ContentPhrase(message); !content.empty()) {
+  const std::string content =
+      transmission.lie ? DetailPhrase(message, originals_.Find(message))
+                       : ContentPhrase(message);
+  if (!content.empty()) {
     return absl::StrCat("   [", content, "]");
   }
   if (message.kind == MessageKind::kReady && !transmission.lie) {

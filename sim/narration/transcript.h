@@ -39,6 +39,7 @@
 #include "sim/narration/violation_mark.h"
 #include "sim/narration/vote_ledger.h"
 #include "sim/observe/observer.h"
+#include "sim/observe/originals.h"
 #include "sim/plan/plan.h"
 
 namespace distdb::sim {
@@ -61,6 +62,9 @@ class Transcript : public Observer {
   void OnReply(Time at, NodeId node, const Reply& reply) override;
   void OnStart(Time at, NodeId node, absl::Span<const Record> records) override;
   void OnCrash(Time at, NodeId node, Token lost_from) override;
+  void OnTampered(const Message& original, const Message& lie) override {
+    originals_.Note(original, lie);
+  }
   void OnPartition(Time at, NodeSet side, NodeSet rest, bool begins,
                    bool one_way) override;
   void OnIncident(Time at, NodeId node, Incident incident,
@@ -128,6 +132,7 @@ class Transcript : public Observer {
   std::map<Said, uint64_t> said_;
   std::set<std::string> lists_;  // That the operator has asked for.
   uint64_t repeats_ = 0;
+  Originals originals_;
 };
 
 }  // namespace distdb::sim

@@ -76,6 +76,8 @@ struct Say {
   // What the instance's origin, a correct node, has proposed in it takes the
   // place of the message's payload and digest; before it has, nothing is said.
   bool proposed = false;
+  // What the adversary had made it of, for a comment in a written scenario.
+  std::optional<Message> original = {};
 };
 // A liar starts the next instance of its stream; what it says is drawn.
 struct Equivocate {

@@ -254,10 +254,10 @@ std::vector<Bad> BadClustersAndExpectations() {
        "file:5:10: no property is called \"Totalty\"; did you mean "
        "\"Totality\"?"},
       {"AClaimThatCannotBeSeen",
-       "name: \"x\" nodes: 4 mode: BROADCAST\nexpect { claim: \"MemoryBound\" "
+       "name: \"x\" nodes: 4 mode: BROADCAST\nexpect { claim: \"FetchBound\" "
        "}",
-       "file:2:10: mode broadcast states no bound on its memory: it cannot be "
-       "held to MemoryBound"},
+       "file:2:10: mode broadcast has no views: it cannot be held to "
+       "FetchBound"},
       {"AViolationThatCannotBeSeen",
        absl::StrCat(kHead, "expect { violated: \"LogMatching\" }"),
        "file:5:10: mode bracha has no leader: it cannot be held to "

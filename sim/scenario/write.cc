@@ -11,6 +11,7 @@
 #include "core/store/batch.h"
 #include "google/protobuf/descriptor.h"
 #include "sim/narration/phrases.h"
+#include "sim/observe/message_fields.h"
 #include "sim/plan/adversary_names.h"
 #include "sim/plan/settings.h"
 #include "sim/scenario/scenario.pb.h"
@@ -177,6 +178,22 @@ void AddMode(Mode mode, Fields& head) {
   }
 }
 
+// Decodes a value that the file holds as bytes, by the first message that carries it.
+void CommentOnFields(const Payload& payload, Writer& writer) {
+  for (const Action& action : writer.scenario().plan.actions) {
+    const Say* const say = std::get_if<Say>(&action.body);
+    if (say == nullptr || say->message.payload != payload ||
+        RowOfKind(say->message.kind).layout == nullptr)
+      continue;
+    writer.Comment(absl::StrCat(MessageKindName(say->message.kind), " ",
+                                DescribePayloadFields(say->message)));
+    if (say->original.has_value())
+      writer.Comment("The adversary changed " +
+                     DescribeChanges(*say->original, say->message));
+    return;
+  }
+}
+
 }  // namespace
 
 void WriteCluster(Writer& writer) {
@@ -238,6 +255,7 @@ void WriteValues(Writer& writer) {
     if (const auto batch = DecodeAnyBatch(payload.bytes()); batch.ok()) {
       for (const auto& each : batch->transactions) writer.CommentOnEtcd(each);
     }
+    CommentOnFields(payload, writer);
     writer.Line("value", ValueOf(name, payload));
   }
 }

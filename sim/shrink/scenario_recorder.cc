@@ -145,6 +145,8 @@ void ScenarioRecorder::OnTransmission(Time at, const Transmission& transmission,
       transmission.fate == Fate::kDuplicated) {
     lies_.push_back({at, transmission.arrives,
                      Say{transmission.from, transmission.to, message}});
+    if (const Message* original = originals_.Find(message))
+      lies_.back().say.original = *original;
     NoteUnderWay(transmission);
   }
 }

@@ -31,6 +31,7 @@
 #include "core/types.h"
 #include "sim/choice/choice.h"
 #include "sim/observe/observer.h"
+#include "sim/observe/originals.h"
 #include "sim/plan/plan.h"
 #include "sim/scenario/scenario.h"
 
@@ -47,6 +48,9 @@ class ScenarioRecorder : public Observer {
                       const Message& message) override;
   void OnStart(Time at, NodeId node, absl::Span<const Record> records) override;
   void OnCrash(Time at, NodeId node, Token lost_from) override;
+  void OnTampered(const Message& original, const Message& lie) override {
+    originals_.Note(original, lie);
+  }
   void OnFsync(Time at, NodeId node, Token token) override;
 
   // The scenario, without name and expectations. After the run, which ended at
@@ -147,6 +151,7 @@ class ScenarioRecorder : public Observer {
   // What correct origins proposed, and all values seen.
   std::map<InstanceId, Payload> proposals_;
   std::map<std::pair<InstanceId, Digest>, Payload> values_;
+  Originals originals_;
 };
 
 }  // namespace distdb::sim

@@ -1,0 +1,72 @@
+// The corners that seeds reach, and what is checked there.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "sim/run/run.h"
+#include "sim/world/check_handler.h"
+
+namespace distdb::sim {
+namespace {
+
+TEST(CornersTest, RunsLastHours) {
+  InstallThrowingCheckHandler();
+  for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
+    const RunResult result = RunSeed(1, {.mode = mode, .nodes = 4, .hours = 2});
+    EXPECT_EQ(ResultWord(result), "held");
+    EXPECT_GE(result.end, Time(7'200 * kSecond));
+  }
+}
+
+TEST(CornersTest, SeedsDrawHoursAndTheSmallestLimits) {
+  Time longest;
+  OrderedLimits least;
+  for (uint64_t seed = 1; seed <= 5'000; ++seed) {
+    const Plan plan = PlanOfSeed(seed, {.mode = Mode::kOrdered});
+    const OrderedLimits& limits = plan.config.ordered;
+    longest = std::max(longest, plan.heal_at);
+    least = {std::min(least.uncommitted_entries, limits.uncommitted_entries),
+             std::min(least.fetch_bytes, limits.fetch_bytes),
+             std::min(least.kept_digests, limits.kept_digests),
+             std::min(least.queued_votes, limits.queued_votes)};
+  }
+  EXPECT_GE(longest, Time(3'600 * kSecond));
+  EXPECT_THAT(least, ::testing::FieldsAre(1, 1, 0, 1));
+}
+
+// Counts the messages that another process receives than was there as they were sent.
+class StaleMessages : public Observer {
+ public:
+  void OnCrash(Time, NodeId node, Token) override { ++crashes_[node]; }
+  void OnTransmission(Time, const Transmission& copy, const Message&) override {
+    const int then =
+        sent_.try_emplace(copy.transit, crashes_[copy.to]).first->second;
+    if (copy.fate == Fate::kReceived && then != crashes_[copy.to]) ++count;
+  }
+
+  int count = 0;
+
+ private:
+  std::map<NodeId, int> crashes_;
+  std::map<uint64_t, int> sent_;
+};
+
+TEST(CornersTest, MessagesOutliveRestartsWhereThePlanSaysSo) {
+  InstallThrowingCheckHandler();
+  std::map<bool, int> counts;
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    StaleMessages stale;
+    RunSeed(seed, {.mode = Mode::kRaft}, {&stale});
+    counts[PlanOfSeed(seed, {.mode = Mode::kRaft}).messages_outlive_restarts] +=
+        stale.count;
+  }
+  EXPECT_GT(counts[true], 0);
+  EXPECT_EQ(counts[false], 0);
+}
+
+}  // namespace
+}  // namespace distdb::sim
