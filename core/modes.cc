@@ -89,6 +89,8 @@ constexpr PropertyClaim kRaftClaims[] = {
     {"OneListPerNumber", ClaimedWhile::kAtMostFFail},
     {"ChangesEnd", ClaimedWhile::kAtMostFFail},
     {"ConfigurationIsInLog", ClaimedWhile::kAtMostFFail},
+    {"FreshReads", ClaimedWhile::kAtMostFFail},
+    {"QuorumEvidence", ClaimedWhile::kAtMostFFail},
     {"MemoryBound", ClaimedWhile::kAtMostFFail},
     {"NoEarlyExpiry", ClaimedWhile::kAtMostFFail},
 };
@@ -121,6 +123,8 @@ constexpr PropertyClaim kOrderedClaims[] = {
     {"SafeIsTrue", ClaimedWhile::kAtMostFFail},
     {"BeginsWithDecided", ClaimedWhile::kAtMostFFail},
     {"SameState", ClaimedWhile::kAtMostFFail},
+    {"FreshReads", ClaimedWhile::kAtMostFFail},
+    {"AuthenticProofs", ClaimedWhile::kAtMostFFail},
     {"OneListPerNumber", ClaimedWhile::kAtMostFFail},
     {"ChangesEnd", ClaimedWhile::kAtMostFFail},
     {"MemoryBound", ClaimedWhile::kAtMostFFail},

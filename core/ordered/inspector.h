@@ -23,6 +23,8 @@ class Inspector {
   const NormalCase& normal_case() const { return engine_.normal_case_; }
   const LogFetcher& fetcher() const { return engine_.fetcher_; }
   const VoteTally& votes() const { return engine_.node_.votes; }
+  bool CanVote() const { return engine_.node_.CanVote(); }
+  bool IsLeading() const { return engine_.node_.IsLeading(); }
   const Chain& chain() const { return engine_.node_.log.chain(); }
   // In the view that has begun. These are void where the chain lacks that place.
   const Place& accepted() const {

@@ -20,6 +20,7 @@
 #include "core/event.h"
 #include "core/node_set.h"
 #include "core/types.h"
+#include "sim/observe/describe.h"
 #include "sim/observe/observer.h"
 #include "sim/observe/verdict.h"
 
@@ -95,6 +96,13 @@ class Checker : public Observer {
   void Report(Violation violation) { verdict_->Report(std::move(violation)); }
   // It could not look at everything in reasonable time.
   void GiveUp() { verdict_->GiveUp(); }
+  // See Verdict::Defer.
+  void Defer(Property property, Time at, NodeId node, const std::string& what) {
+    verdict_->Defer({.property = property,
+                     .at = at,
+                     .nodes = NodeSet::Of(node),
+                     .what = Describe(node) + " " + what});
+  }
   void SetObstacle(std::optional<Violation> obstacle) {
     verdict_->SetObstacle(std::move(obstacle));
   }

@@ -39,6 +39,7 @@ bool IsOfLeaders(Property property) {
     case Property::kLeaderCompleteness:
     case Property::kCommitsOwnTermOnly:
     case Property::kConfigurationIsInLog:
+    case Property::kQuorumEvidence:
       return true;
     default:
       return false;
@@ -50,6 +51,7 @@ bool IsOfViews(Property property) {
   return (property >= Property::kOneLogPerView &&
           property <= Property::kSameState) ||
          property == Property::kFetchBound ||
+         property == Property::kAuthenticProofs ||
          property == Property::kInitialLogBound;
 }
 
@@ -138,7 +140,8 @@ absl::Status CheckClaim(Mode mode, Property property) {
   if (IsOfViews(property) && mode != Mode::kOrdered) lacks = "has no views";
   const bool is_of_one_log =
       property == Property::kSnapshotOfOneIndex ||
-      property == Property::kLogTime || property == Property::kNoEarlyExpiry ||
+      property == Property::kLogTime || property == Property::kFreshReads ||
+      property == Property::kNoEarlyExpiry ||
       property == Property::kTrueHistory || IsOfEtcd(property);
   if (is_of_one_log && FindClaim(row, property) == nullptr) {
     lacks = "has no one order of all writes";

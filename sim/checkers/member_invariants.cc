@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/next_members.h"
 #include "core/replica.h"
 #include "sim/observe/describe.h"
 
@@ -42,6 +43,11 @@ bool MemberInvariants::WasAskedFor(const Members& list) const {
   const bool upgrades =
       !list.formats.empty() &&
       (previous == lists_.end() || previous->second.formats.empty());
+  if (!goes && !upgrades && !list.is_new_machine && previous != lists_.end()) {
+    // A learner signs its own promotion, which must change nothing else.
+    return previous->second.listeners.Contains(list.changed) &&
+           list == ListWithVoter(previous->second, list.changed);
+  }
   return std::any_of(changes_.begin(), changes_.end(), [&](const Change& each) {
     if (each.what == Change::What::kUpgrade && upgrades)
       return !goes && !list.is_new_machine;

@@ -85,7 +85,7 @@ constexpr FlagRow<Flags> kFlags[] = {
     {"guards", "", "disable each guard of raft, ordered and membership in turn",
      &Fill<Switch, &Flags::guards>, kMutants},
     {"survivors", "FILE",
-     "with --guards: leave out those that this file calls harmless",
+     "with --guards: those that are left out, or known to survive",
      &Fill<Path, &Flags::survivors>, kMutants},
     {"compare", "", "look with each schedule", &Fill<Switch, &Flags::compare>,
      kMutants},

@@ -57,7 +57,7 @@ RunOptions OptionsOf(Subject subject, uint64_t seed, RunOptions options) {
   return options;
 }
 
-// By description: whether the file calls the guard harmless, or else missed.
+// By description: whether the guard is left out, or else known to be missed.
 using Survivors = std::map<std::string, bool>;
 
 absl::StatusOr<Survivors> ReadSurvivors(const std::string& path) {
@@ -65,7 +65,7 @@ absl::StatusOr<Survivors> ReadSurvivors(const std::string& path) {
   if (path.empty()) return survivors;
   const absl::StatusOr<std::string> text = ReadWholeFile(path);
   if (!text.ok()) return text.status();
-  bool is_harmless = false;
+  bool is_left_out = false;
   int number = 0;
   for (absl::string_view line : absl::StrSplit(*text, '\n')) {
     ++number;
@@ -75,10 +75,11 @@ absl::StatusOr<Survivors> ReadSurvivors(const std::string& path) {
       return guard.what == line;
     };
     if (absl::StartsWith(line, "harmless: ") ||
+        absl::StartsWith(line, "unsimulated: ") ||
         absl::StartsWith(line, "missed: ")) {
-      is_harmless = line[0] == 'h';
+      is_left_out = line[0] != 'm';
     } else if (absl::c_any_of(GuardMutants(), is_it)) {
-      survivors[std::string(line)] = is_harmless;
+      survivors[std::string(line)] = is_left_out;
     } else if (!line.empty() && line[0] != '#') {
       return absl::InvalidArgumentError(
           absl::StrCat(path, ":", number,
@@ -189,8 +190,8 @@ int HuntGuards(const Flags& flags) {
   std::vector<const MutantInfo*> guards;
   for (const MutantInfo& guard : GuardMutants()) {
     const auto listed = survivors->find(std::string(guard.what));
-    const bool is_harmless = listed != survivors->end() && listed->second;
-    if (flags.run.mutant.empty() ? !is_harmless
+    const bool is_left_out = listed != survivors->end() && listed->second;
+    if (flags.run.mutant.empty() ? !is_left_out
                                  : flags.run.mutant == guard.name)
       guards.push_back(&guard);
   }

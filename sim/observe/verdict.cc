@@ -114,6 +114,12 @@ absl::string_view PropertyName(Property property) {
       return "FetchBound";
     case Property::kInitialLogBound:
       return "InitialLogBound";
+    case Property::kFreshReads:
+      return "FreshReads";
+    case Property::kQuorumEvidence:
+      return "QuorumEvidence";
+    case Property::kAuthenticProofs:
+      return "AuthenticProofs";
     case Property::kTrueHistory:
       return "TrueHistory";
     case Property::kOneLogPerView:

@@ -70,6 +70,10 @@ enum class Property : uint8_t {
   // Of mode ordered (checkers/ordered_bounds.h).
   kFetchBound = 59,
   kInitialLogBound = 60,
+  // Each has a checker of its name, which defers its violation.
+  kFreshReads = 61,
+  kQuorumEvidence = 62,
+  kAuthenticProofs = 63,
 };
 
 inline constexpr Property kAllProperties[] = {Property::kAgreement,
@@ -119,7 +123,10 @@ inline constexpr Property kAllProperties[] = {Property::kAgreement,
                                               Property::kEtcdProgress,
                                               Property::kNoEarlyExpiry,
                                               Property::kFetchBound,
-                                              Property::kInitialLogBound};
+                                              Property::kInitialLogBound,
+                                              Property::kFreshReads,
+                                              Property::kQuorumEvidence,
+                                              Property::kAuthenticProofs};
 
 // "Agreement", …: what `FAIL … property=` prints.
 absl::string_view PropertyName(Property property);
@@ -162,6 +169,18 @@ class Verdict {
   const std::optional<Violation>& violation() const { return violation_; }
   bool EndsRun() const { return violation_.has_value() || has_halted_; }
 
+  // A rule of the protocol is broken, and has done no harm yet. The run goes on, since the
+  // harm tells a reader more. If none comes, Finish reports this.
+  void Defer(Violation violation) {
+    if (!deferred_.has_value() &&
+        only_.value_or(violation.property) == violation.property) {
+      deferred_ = std::move(violation);
+    }
+  }
+  void Finish() {
+    if (!violation_.has_value()) violation_ = std::move(deferred_);
+  }
+
   // The protocol is known to violate this. The first such violation is kept apart, and
   // the run goes on.
   void Tolerate(Property property) { tolerated_.push_back(property); }
@@ -180,6 +199,7 @@ class Verdict {
   std::optional<Violation> violation_;
   std::vector<Property> tolerated_;
   std::optional<Violation> known_;
+  std::optional<Violation> deferred_;
   std::optional<Violation> obstacle_;
   bool has_halted_ = false;
   bool gave_up_ = false;

@@ -63,7 +63,8 @@ Change DrawChange(Drawer& draw, uint64_t occurrence) {
 bool MayLie(Drawer& draw, const Change& change, uint64_t occurrence) {
   return RowOf(draw.plan.config.mode).survives_liars &&
          static_cast<int>(change.node.value()) == draw.plan.nodes() &&
-         draw.ChooseFor(Decision::kWhoLies, change.node, 3, occurrence) == 2;
+         ((draw.plan.tampers && draw.plan.liars.empty()) ||
+          draw.ChooseFor(Decision::kWhoLies, change.node, 3, occurrence) == 2);
 }
 
 // In half of the changes some nodes are cut off just before, for a few elections. If the leader

@@ -137,9 +137,14 @@ class PlanDrawer : private Drawer {
     const auto choices = static_cast<uint64_t>(budget + 1);
     auto liars = static_cast<int>(Choose(Decision::kLiarCount, choices));
     if (plan.tampers) liars = budget;
+    // Or the Byzantine nodes are those that will be added.
+    if (plan.tampers && options_.changes &&
+        Choose(Decision::kTampers, 3, 1) == 2)
+      liars = 0;
     if (!mode.survives_liars) liars = 0;
     liars = LiarsOf(options_, budget).value_or(liars);
-    int rest = std::max(budget - liars, 0);
+    int rest =
+        plan.tampers && options_.changes ? 0 : std::max(budget - liars, 0);
     const auto amnesiacs = static_cast<int>(
         Choose(Decision::kAmnesiacCount, static_cast<uint64_t>(rest + 1)));
     if (mode.survives_lost_disks) rest -= amnesiacs;

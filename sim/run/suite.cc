@@ -5,10 +5,12 @@
 #include "core/modes.h"
 #include "sim/checkers/agreement.h"
 #include "sim/checkers/at_rest.h"
+#include "sim/checkers/authentic_proofs.h"
 #include "sim/checkers/catch_up.h"
 #include "sim/checkers/claims.h"
 #include "sim/checkers/convergence.h"
 #include "sim/checkers/fair_refusals.h"
+#include "sim/checkers/fresh_reads.h"
 #include "sim/checkers/held_memory.h"
 #include "sim/checkers/integrity.h"
 #include "sim/checkers/last_write_wins.h"
@@ -23,6 +25,7 @@
 #include "sim/checkers/ordered_invariants.h"
 #include "sim/checkers/own_property.h"
 #include "sim/checkers/payloads_kept.h"
+#include "sim/checkers/quorum_evidence.h"
 #include "sim/checkers/raft_invariants.h"
 #include "sim/checkers/read_your_writes.h"
 #include "sim/checkers/recovery.h"
@@ -211,6 +214,14 @@ void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
   });
   add_state(Property::kSnapshotOfOneIndex, [&] {
     return std::make_unique<SnapshotOfOneIndex>(population, verdict);
+  });
+  add_state(Property::kFreshReads,
+            [&] { return std::make_unique<FreshReads>(population, verdict); });
+  add_state(Property::kQuorumEvidence, [&] {
+    return std::make_unique<QuorumEvidence>(population, verdict);
+  });
+  add_state(Property::kAuthenticProofs, [&] {
+    return std::make_unique<AuthenticProofs>(population, verdict);
   });
   add_state(Property::kLogTime, [&] {
     // Correct clocks are within 6 s of true time (plan/draw_nodes.cc), and the log is

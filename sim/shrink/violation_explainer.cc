@@ -75,6 +75,15 @@ std::string PropertyPhrase(Property property) {
       return "a fetch holds at most one window of unverified bytes";
     case Property::kInitialLogBound:
       return "no initial log of a view halts the cluster by its length";
+    case Property::kFreshReads:
+      return "a linearizable read waits for every write that any node had "
+             "applied as it began";
+    case Property::kQuorumEvidence:
+      return "a leader is elected, commits, grants reads and reconfigures only "
+             "on answers that it has received";
+    case Property::kAuthenticProofs:
+      return "a node endorses and installs a view only on proofs that its "
+             "voters can really have made";
     case Property::kTrueHistory:
       return "every node has the revisions, older versions and leases that the "
              "log gives it";

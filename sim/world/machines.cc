@@ -165,6 +165,9 @@ void Machines::Announce(MachineId from, MachineId to) {
     for (const auto& [node, entry] : founders_) {
       announcement.machines[node].key = "forged";
     }
+    // It also claims that the receiver was removed.
+    if (RowOf(run_.plan.config.mode).survives_liars)
+      HostOf(to).tracker->HandleRejection(from.node);
   } else {
     announcement = tracker(from).Announce();
   }

@@ -117,6 +117,7 @@ void World::Run() {
       }
     }
     if (!run_.verdict->EndsRun()) run_.audience.Finish(run_.now());
+    run_.verdict->Finish();
   } catch (const CheckFailed& failed) {
     const NodeId stepping = nodes_.stepping();
     run_.verdict->Report(
