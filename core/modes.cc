@@ -124,6 +124,7 @@ constexpr PropertyClaim kOrderedClaims[] = {
     {"BeginsWithDecided", ClaimedWhile::kAtMostFFail},
     {"SameState", ClaimedWhile::kAtMostFFail},
     {"FreshReads", ClaimedWhile::kAtMostFFail},
+    {"QuorumEvidence", ClaimedWhile::kAtMostFFail},
     {"AuthenticProofs", ClaimedWhile::kAtMostFFail},
     {"OneListPerNumber", ClaimedWhile::kAtMostFFail},
     {"ChangesEnd", ClaimedWhile::kAtMostFFail},

@@ -24,6 +24,9 @@ class Inspector {
   const LogFetcher& fetcher() const { return engine_.fetcher_; }
   const VoteTally& votes() const { return engine_.node_.votes; }
   bool CanVote() const { return engine_.node_.CanVote(); }
+  bool IsReconfiguring() const {
+    return engine_.node_.configuration.pending().has_value();
+  }
   bool IsLeading() const { return engine_.node_.IsLeading(); }
   const Chain& chain() const { return engine_.node_.log.chain(); }
   // In the view that has begun. These are void where the chain lacks that place.

@@ -43,36 +43,43 @@ Tamperer::Tamperer(const Plan* plan, Chooser* chooser, const Digester* digester,
 
 std::optional<Tamperer::Attack> Tamperer::NextAttack(Decision direction,
                                                      NodeId liar, NodeId peer,
-                                                     MessageKind kind) {
-  const uint64_t count =
-      counts_[{direction, liar.value(), peer.value(), kind}]++;
+                                                     const Message& message) {
+  uint32_t zeros = message.instance.seq == Seq(0) ? 1 : 0;
+  for (const NumberField& field : NumbersOf(message.kind)) {
+    zeros = 2 * zeros + (field.Read(message.digest) == 0 ? 1 : 0);
+  }
+  const Shape shape{direction, message.kind, zeros};
+  const uint64_t count = counts_[{shape, liar.value(), peer.value()}]++;
   const uint64_t phase = count / rule_length_;
-  const auto [found, is_new] = rules_.try_emplace({direction, kind, phase});
+  const auto [found, is_new] = rules_.try_emplace({shape, phase});
   uint64_t& rule = found->second;
   if (is_new)
-    rule = chooser_.Choose(
-        {.decision = direction, .message = kind, .occurrence = phase},
-        kRuleSeeds);
+    rule = chooser_.Choose({.decision = direction,
+                            .message = message.kind,
+                            .digest_class = zeros,
+                            .occurrence = phase},
+                           kRuleSeeds);
   if (rule % kinds_per_rule_ != 1) return std::nullopt;
   Dice dice(rule);
   const Dice details(Mix64(rule) + (dice.OneIn(2) ? count : 0));
   const NodeSet victims = dice.OneIn(2)
                               ? plan_.Replicas()
                               : plan_.Replicas() & NodeSet(Mix64(~rule));
-  return Attack{dice, details, victims};
+  return Attack{dice, details, victims, forged_[shape]};
 }
 
 // A lie may provoke an answer that provokes two more lies. So that such a storm dies
-// down, forgeries have a budget, which grows with time.
-bool Tamperer::MayForge() const {
-  constexpr int64_t kBurst = 100;
-  constexpr int64_t kWhileFaultsLast = 300;
-  constexpr Duration kOneMoreEach = 20 * kMillisecond;
+// down, forgeries have a budget, which grows with time. Each shape has its own, or the
+// frequent ones would leave nothing for the rare.
+bool Tamperer::MayForge(const Attack& attack) const {
+  constexpr int64_t kBurst = 16;
+  constexpr int64_t kWhileFaultsLast = 32;
+  constexpr Duration kOneMoreEach = 100 * kMillisecond;
   const Duration faulty = std::min(now_, plan_.heal_at).value();
   const int64_t budget =
       kBurst + faulty / (plan_.heal_at.value() / kWhileFaultsLast + 1) +
       (now_.value() - faulty) / kOneMoreEach;
-  return forged_ < budget;
+  return attack.forged < budget;
 }
 
 FieldMutator::Key Tamperer::KeyOf(NodeId liar) const {
@@ -83,7 +90,7 @@ std::vector<Message> Tamperer::Forge(NodeId liar, MessageKind kind,
                                      const MessageField& original, bool is_own,
                                      Attack& attack) {
   Dice& dice = attack.details;
-  const int copies = attack.strategy.OneOf({1, 1, 1, 1, 1, 2, 4, 8});
+  const int copies = attack.strategy.OneOf({1, 1, 1, 1, 2, 4, 8, 16});
   // Each copy repeats the change to the one before, so that a number counts up.
   const bool counts = attack.strategy.OneIn(4);
   const Dice first = dice;
@@ -114,7 +121,7 @@ std::vector<Message> Tamperer::Forge(NodeId liar, MessageKind kind,
     }
     faults_.Count(FaultName::kMutatedField);
   }
-  forged_ += copies;
+  attack.forged += copies;
   return lies;
 }
 
@@ -123,14 +130,14 @@ std::vector<Message> Tamperer::Send(NodeId liar, NodeId to,
   mutator_.Remember(message);
   const Message expected = forger_.Translate(to, message);
   std::optional<Attack> attack =
-      NextAttack(Decision::kTamperRule, liar, to, message.kind);
+      NextAttack(Decision::kTamperRule, liar, to, message);
   if (!attack.has_value() || !attack->victims.Contains(to)) return {expected};
   Dice& dice = attack->strategy;
   if (dice.OneIn(5)) {
     faults_.Count(FaultName::kWithholding);
     return {};
   }
-  if (!MayForge()) return {expected};
+  if (!MayForge(*attack)) return {expected};
   const Message* const earlier =
       dice.OneIn(5) ? mutator_.Earlier(message.kind, attack->details) : nullptr;
   if (earlier != nullptr) faults_.Count(FaultName::kReplayedLie);
@@ -151,11 +158,11 @@ Tamperer::Reaction Tamperer::Receive(Time now, NodeId liar, NodeId from,
   now_ = now;
   mutator_.Remember(message);
   std::optional<Attack> attack =
-      NextAttack(Decision::kTamperReaction, liar, from, message.kind);
+      NextAttack(Decision::kTamperReaction, liar, from, message);
   if (!attack.has_value()) return {};
   Dice& dice = attack->strategy;
   if (dice.OneIn(8)) return {.is_ignored = attack->victims.Contains(from)};
-  if (dice.OneIn(2) || !MayForge()) return {};
+  if (dice.OneIn(2) || !MayForge(*attack)) return {};
   const absl::Span<const MessageRow> kinds = RowOf(plan_.config.mode).messages;
   MessageKind kind = message.kind;
   MessageField fields = FieldsOfMessage(message);
@@ -169,7 +176,7 @@ Tamperer::Reaction Tamperer::Receive(Time now, NodeId liar, NodeId from,
   Reaction reaction{
       .to = dice.OneIn(2) ? NodeSet::Of(from) : attack->victims,
       .messages = Forge(liar, kind, fields, /*is_own=*/false, *attack)};
-  forged_ += std::ssize(reaction.messages) * (reaction.to.size() - 1);
+  attack->forged += std::ssize(reaction.messages) * (reaction.to.size() - 1);
   return reaction;
 }
 

@@ -53,15 +53,20 @@ class Tamperer {
   Reaction Receive(Time now, NodeId liar, NodeId from, const Message& message);
 
  private:
+  // A direction, a kind, and which of its numbers are 0. That tells a write from a
+  // reconfiguration, or a request from an answer, where they share a kind.
+  using Shape = std::tuple<Decision, MessageKind, uint32_t>;
+
   struct Attack {
     Dice strategy;  // The same for all messages under the rule.
     Dice details;   // The same too, or new for each message.
     NodeSet victims;
+    int64_t& forged;  // From messages of this shape, so far.
   };
 
   std::optional<Attack> NextAttack(Decision direction, NodeId liar, NodeId peer,
-                                   MessageKind kind);
-  bool MayForge() const;
+                                   const Message& message);
+  bool MayForge(const Attack& attack) const;
   std::vector<Message> Forge(NodeId liar, MessageKind kind,
                              const MessageField& original, bool is_own,
                              Attack& attack);
@@ -75,11 +80,11 @@ class Tamperer {
   const uint64_t rule_length_;     // In messages of one kind on one link.
   const uint64_t kinds_per_rule_;  // One kind in so many is attacked.
   Time now_;
-  int64_t forged_ = 0;
-  absl::flat_hash_map<std::tuple<Decision, uint32_t, uint32_t, MessageKind>,
+  std::map<Shape, int64_t> forged_;
+  absl::flat_hash_map<std::tuple<Shape, uint32_t, uint32_t>,
                       uint64_t>
       counts_;  // not iterated
-  std::map<std::tuple<Decision, MessageKind, uint64_t>, uint64_t> rules_;
+  std::map<std::pair<Shape, uint64_t>, uint64_t> rules_;
 };
 
 }  // namespace distdb::sim

@@ -39,7 +39,7 @@ bool IsOfLeaders(Property property) {
     case Property::kLeaderCompleteness:
     case Property::kCommitsOwnTermOnly:
     case Property::kConfigurationIsInLog:
-    case Property::kQuorumEvidence:
+
       return true;
     default:
       return false;
@@ -140,7 +140,8 @@ absl::Status CheckClaim(Mode mode, Property property) {
   if (IsOfViews(property) && mode != Mode::kOrdered) lacks = "has no views";
   const bool is_of_one_log =
       property == Property::kSnapshotOfOneIndex ||
-      property == Property::kLogTime || property == Property::kFreshReads ||
+      property == Property::kLogTime || property == Property::kQuorumEvidence ||
+      property == Property::kFreshReads ||
       property == Property::kNoEarlyExpiry ||
       property == Property::kTrueHistory || IsOfEtcd(property);
   if (is_of_one_log && FindClaim(row, property) == nullptr) {

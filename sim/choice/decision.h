@@ -352,6 +352,7 @@ enum class Decision : uint16_t {
   kLostKind = 408,
   kByzantineLeader = 409,
   kHasProbes = 410,
+  kCrashLoop = 411,
 };
 
 }  // namespace distdb::sim

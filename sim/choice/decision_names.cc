@@ -299,6 +299,7 @@ constexpr Named kNames[] = {
     {Decision::kLostKind, "lost_kind"},
     {Decision::kByzantineLeader, "byzantine_leader"},
     {Decision::kHasProbes, "has_probes"},
+    {Decision::kCrashLoop, "crash_loop"},
 };
 
 }  // namespace

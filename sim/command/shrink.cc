@@ -246,6 +246,8 @@ int ShrinkCommand(const Flags& flags) {
       ShrinkFailure(source.scenario, property, CommentOf(source), limits);
   progress.End();
   if (!shrunk.ok() && flags.files.empty() && !IsInterrupted()) {
+    if (!absl::IsFailedPrecondition(shrunk.status()))
+      absl::FPrintF(stderr, "sim: shrink: %s\n", shrunk.status().message());
     return ShrinkByTape(flags, source);
   }
   if (!shrunk.ok()) {

@@ -70,7 +70,7 @@ enum class Property : uint8_t {
   // Of mode ordered (checkers/ordered_bounds.h).
   kFetchBound = 59,
   kInitialLogBound = 60,
-  // Each has a checker of its name, which defers its violation.
+  // Their checkers defer a violation (see Verdict).
   kFreshReads = 61,
   kQuorumEvidence = 62,
   kAuthenticProofs = 63,

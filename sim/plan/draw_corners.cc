@@ -85,6 +85,16 @@ void DrawByzantineLeaders(Drawer& draw) {
   }
 }
 
+// Nodes restart many times, each at a moment at which it writes.
+void DrawCrashLoop(Drawer& draw) {
+  if (draw.Choose(Decision::kCrashLoop, 8) < 7) return;
+  CrashPlan& crash = draw.plan.crash;
+  crash.count_max = 30;
+  crash.at_fsync_per_mille = 60;
+  crash.at_write_per_mille = 30;
+  crash.down_jitter = std::min(crash.down_jitter, 10 * kMillisecond);
+}
+
 Duration ProgressBound(const Plan& plan) {
   // A client's timeout and its pause before a retry, and ten seconds for which each
   // Byzantine leader may stop the log's clock.
@@ -102,6 +112,7 @@ void DrawCorners(Drawer& draw) {
     return;
   DrawLimits(draw);
   DrawLostKinds(draw);
+  DrawCrashLoop(draw);
   DrawByzantineLeaders(draw);
   plan.messages_outlive_restarts =
       draw.Choose(Decision::kMessagesOutliveRestarts, 3) == 2;

@@ -22,10 +22,11 @@
 #include "sim/checkers/no_early_expiry.h"
 #include "sim/checkers/no_false_conviction.h"
 #include "sim/checkers/ordered_bounds.h"
+#include "sim/checkers/ordered_evidence.h"
 #include "sim/checkers/ordered_invariants.h"
 #include "sim/checkers/own_property.h"
 #include "sim/checkers/payloads_kept.h"
-#include "sim/checkers/quorum_evidence.h"
+#include "sim/checkers/raft_evidence.h"
 #include "sim/checkers/raft_invariants.h"
 #include "sim/checkers/read_your_writes.h"
 #include "sim/checkers/recovery.h"
@@ -217,8 +218,10 @@ void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
   });
   add_state(Property::kFreshReads,
             [&] { return std::make_unique<FreshReads>(population, verdict); });
-  add_state(Property::kQuorumEvidence, [&] {
-    return std::make_unique<QuorumEvidence>(population, verdict);
+  add_state(Property::kQuorumEvidence, [&]() -> std::unique_ptr<StateChecker> {
+    if (plan.config.mode == Mode::kRaft)
+      return std::make_unique<RaftEvidence>(population, verdict);
+    return std::make_unique<OrderedEvidence>(population, verdict);
   });
   add_state(Property::kAuthenticProofs, [&] {
     return std::make_unique<AuthenticProofs>(population, verdict);

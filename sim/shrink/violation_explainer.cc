@@ -79,8 +79,8 @@ std::string PropertyPhrase(Property property) {
       return "a linearizable read waits for every write that any node had "
              "applied as it began";
     case Property::kQuorumEvidence:
-      return "a leader is elected, commits, grants reads and reconfigures only "
-             "on answers that it has received";
+      return "a node leads, commits and serves reads only on answers that it "
+             "has received";
     case Property::kAuthenticProofs:
       return "a node endorses and installs a view only on proofs that its "
              "voters can really have made";

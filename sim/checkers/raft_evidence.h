@@ -7,8 +7,8 @@
 //   a read index     has a majority's answers to a heartbeat sent after the request
 //   a configuration  follows a committed one, and a commit in the leader's term
 
-#ifndef DISTDB_SIM_CHECKERS_QUORUM_EVIDENCE_H_
-#define DISTDB_SIM_CHECKERS_QUORUM_EVIDENCE_H_
+#ifndef DISTDB_SIM_CHECKERS_RAFT_EVIDENCE_H_
+#define DISTDB_SIM_CHECKERS_RAFT_EVIDENCE_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -21,9 +21,9 @@
 
 namespace distdb::sim {
 
-class QuorumEvidence final : public StateChecker {
+class RaftEvidence final : public StateChecker {
  public:
-  QuorumEvidence(const Population& population, Verdict* verdict)
+  RaftEvidence(const Population& population, Verdict* verdict)
       : StateChecker(population, verdict),
         nodes_(static_cast<size_t>(population.nodes)) {}
 
@@ -62,4 +62,4 @@ class QuorumEvidence final : public StateChecker {
 
 }  // namespace distdb::sim
 
-#endif  // DISTDB_SIM_CHECKERS_QUORUM_EVIDENCE_H_
+#endif  // DISTDB_SIM_CHECKERS_RAFT_EVIDENCE_H_

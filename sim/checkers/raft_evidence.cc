@@ -1,4 +1,4 @@
-#include "sim/checkers/quorum_evidence.h"
+#include "sim/checkers/raft_evidence.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace distdb::sim {
 
-void QuorumEvidence::NoteReceived(Node& node, const Receive& received) {
+void RaftEvidence::NoteReceived(Node& node, const Receive& received) {
   const Digest& numbers = received.message.digest;
   const auto raise = [&](Reports& reports, const auto& answer, uint64_t value) {
     if (answer.term != node.term || answer.disk == 0) return;
@@ -41,9 +41,9 @@ void QuorumEvidence::NoteReceived(Node& node, const Receive& received) {
   }
 }
 
-const char* QuorumEvidence::Judge(NodeId self, Node& node,
-                                  const raft::Engine& engine,
-                                  const Effects& effects) {
+const char* RaftEvidence::Judge(NodeId self, Node& node,
+                                const raft::Engine& engine,
+                                const Effects& effects) {
   const Members& members = *engine.LastMembers();
   // The step may also have changed the voters.
   const auto has_majority = [&](Reports& reports, uint64_t value) {
@@ -90,15 +90,16 @@ const char* QuorumEvidence::Judge(NodeId self, Node& node,
   return nullptr;
 }
 
-void QuorumEvidence::OnState(Time at, NodeId id, const Event& event,
-                             const Effects& effects, const Replica& replica) {
+void RaftEvidence::OnState(Time at, NodeId id, const Event& event,
+                           const Effects& effects, const Replica& replica) {
   const auto& engine = static_cast<const raft::Engine&>(replica.replicator());
   const auto fail = [&](absl::string_view what) {
     Defer(Property::kQuorumEvidence, at, id,
           absl::StrCat(what, " in term ", engine.term()));
   };
   Node& node = nodes_[id.value()];
-  if (node.term != engine.term()) node = {.term = engine.term()};
+  const bool is_new_term = node.term != engine.term();
+  if (is_new_term) node = {.term = engine.term()};
   if (const auto* received = std::get_if<Receive>(&event)) {
     NoteReceived(node, *received);
     for (const Envelope& sent : effects.send_after_persist) {
@@ -108,6 +109,11 @@ void QuorumEvidence::OnState(Time at, NodeId id, const Event& event,
     }
   }
   const std::optional<NodeId> leader = engine.leader();
+  const bool may_commit = node.leads || leader == id || is_new_term ||
+                          effects.restored.has_value() ||
+                          std::holds_alternative<Receive>(event);
+  if (engine.commit() > node.commit && !may_commit)
+    fail("commits by itself as a follower");
   if (leader == id) {
     leaders_.try_emplace(node.term, id);
     if (const char* const wrong = Judge(id, node, engine, effects)) fail(wrong);

@@ -1,0 +1,103 @@
+#include "sim/checkers/ordered_evidence.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <variant>
+
+#include "absl/algorithm/container.h"
+#include "core/ordered/messages.h"
+#include "core/replica.h"
+#include "core/store/batch.h"
+
+namespace distdb::sim {
+
+bool OrderedEvidence::IsCommitProven(NodeId self, Node& node,
+                                     const ordered::Inspector& engine) {
+  const ordered::Quorums quorums = engine.notary().quorums;
+  node.votes[{node.view, self}] = {engine.accepted().index, engine.locked()};
+  const auto count = [&](ordered::Index Reached::*reached) {
+    return quorums.voters
+        .Where([&](NodeId voter) {
+          return node.votes[{node.view, voter}].*reached >= engine.decided();
+        })
+        .size();
+  };
+  return count(&Reached::accepted) >= quorums.decides ||
+         count(&Reached::locked) >= quorums.most ||
+         count(&Reached::committed) > quorums.faults;
+}
+
+bool OrderedEvidence::IsReadProven(Node& node, const Replica& replica) {
+  const ordered::Inspector engine(replica.replicator());
+  const ordered::Quorums quorums = engine.notary().quorums;
+  // A ticket has the process in its upper half.
+  std::erase_if(node.answers, [&](const auto& round) {
+    return static_cast<uint32_t>(round.first) < node.readable;
+  });
+  const auto has_quorum = [&](NodeSet answers) {
+    return (answers.With(replica.config().self) & quorums.voters).size() >=
+           quorums.most;
+  };
+  if (has_quorum({}) || absl::c_any_of(node.answers, [&](const auto& round) {
+        return has_quorum(round.second);
+      }))
+    return !engine.IsReconfiguring();
+  return std::exchange(node.has_proposed_no_op, false);
+}
+
+void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
+                              const Effects& effects, const Replica& replica) {
+  const ordered::Inspector engine(replica.replicator());
+  const auto fail = [&](const char* what) {
+    Defer(Property::kQuorumEvidence, at, id, what);
+  };
+  Node& node = nodes_[id.value()];
+  const bool has_started = node.view == 0;
+  const bool is_same_view =
+      std::exchange(node.view, engine.begun().view) == engine.begun().view;
+  const bool has_committed =
+      std::exchange(node.commit, engine.decided()) < engine.decided();
+  if (const auto* received = std::get_if<Receive>(&event)) {
+    const Message& message = received->message;
+    if (message.kind == MessageKind::kLooked) {
+      const auto round = node.answers.find(
+          ReadNumbers<ordered::Looked>(message.digest).ticket);
+      if (round != node.answers.end()) round->second.Insert(received->from);
+    } else if (message.kind == MessageKind::kAccept) {
+      const auto vote = ReadNumbers<ordered::Accept>(message.digest);
+      Reached& reached = node.votes[{vote.view, received->from}];
+      reached = {std::max(reached.accepted, vote.index),
+                 std::max(reached.locked, vote.locked),
+                 std::max(reached.committed, vote.decided)};
+      if (has_committed && is_same_view && !IsCommitProven(id, node, engine))
+        fail("commits without the votes of a quorum in its view");
+    }
+  }
+  Vote& last = last_votes_[id.value()];
+  const bool has_last =
+      last.view != node.view || (engine.accepted().index >= last.place.index &&
+                                 engine.chain().Has(last.place));
+  if (has_started && !has_last && last.place.index > engine.decided() &&
+      population().honest.Contains(id))
+    fail("has forgotten a vote in a restart");
+  // A committed log may replace the one that it has voted for.
+  if (!has_last) last = {};
+  for (const auto& [to, message] : effects.send) {
+    if (message.kind == MessageKind::kLook)
+      node.answers.try_emplace(
+          ReadNumbers<ordered::Look>(message.digest).ticket);
+    if (message.kind == MessageKind::kAccept &&
+        engine.chain().Has(engine.accepted()))
+      last = {node.view, engine.accepted()};
+  }
+  const uint64_t readable = replica.replicator().ReadableUpTo();
+  if (std::exchange(node.readable, readable) < readable && is_same_view &&
+      !IsReadProven(node, replica))
+    fail("serves a read without the answers of a quorum");
+  for (const Proposal& own : effects.proposed) {
+    if (own.payload.size() == kBatchHeaderBytes) node.has_proposed_no_op = true;
+  }
+}
+
+}  // namespace distdb::sim
