@@ -234,10 +234,10 @@ void ReadActions(const Place& place, const scenario::Scenario& text,
     const Text& action = text.action(i);
     ReadAction(place.Child("action", i), action, reader);
     if (!reader.ok()) return;
-    if (action.has_lead() && reader.plan().config.mode != Mode::kRaft) {
-      reader.Fail(place.Error(
-          "action", i,
-          "only a node of mode RAFT is asked to lead: take that mode"));
+    if (action.has_lead() &&
+        !CheckClaim(reader.plan().config.mode, Property::kChangesEnd).ok()) {
+      reader.Fail(place.Error("action", i,
+                              "this mode has no leader: take RAFT or ORDERED"));
     }
     if (action.has_change() && reader.plan().actions.back().when.after) {
       reader.Fail(place.Error("action", i,

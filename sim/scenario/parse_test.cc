@@ -187,8 +187,7 @@ std::vector<Bad> BadClustersAndExpectations() {
             "file:5:1: in this mode the members stay: take RAFT or ORDERED"),
       After("LeadInModeBracha",
             "action { when: \"1ms\" lead { node: \"p1\" } }",
-            "file:5:1: only a node of mode RAFT is asked to lead: take that "
-            "mode"),
+            "file:5:1: this mode has no leader: take RAFT or ORDERED"),
       After(
           "NewMachineWithoutChange",
           "action { when: \"1ms\" lose_disk { node: \"p1\" new_machine: true } "

@@ -194,6 +194,9 @@ class Renaming {
            (!has_instance || (*this)(say.message.instance));
   }
   bool Apply(Equivocate& body) const { return (*this)(body.liar); }
+  bool Apply(HandOver& body) const {
+    return (*this)(body.node) && (*this)(body.asked);
+  }
   bool Apply(Partition& body) const {
     body.side = (*this)(body.side);
     body.bridges = (*this)(body.bridges);
