@@ -93,8 +93,8 @@ Logs ==
             \A i, j \in 1..Len(t) : t[i] = In /\ t[j] = In => i = j}
 
 \* The entries of a log.
-Entries == [t \in Logs |-> {SubSeq(t, 1, i) : i \in 1..Len(t)}]
-Contains(t, s) == s = <<>> \/ s \in Entries[t]
+Entries(t) == {SubSeq(t, 1, i) : i \in 1..Len(t)}
+Contains(t, s) == Len(s) <= Len(t) /\ SubSeq(t, 1, Len(s)) = s
 Fit(s, t) == Contains(s, t) \/ Contains(t, s)
 
 VARIABLES
@@ -116,18 +116,20 @@ disksAndLiars == <<loss, liars>>
 
 Nobody == [p \in {} |-> None]
 
+Initial ==
+    [view |-> [p \in Disks |-> 1],
+     votes |-> [p \in Disks |-> [v \in Views |-> <<>>]],
+     told |-> [v \in Views |-> Nobody],
+     logs |-> [v \in Views |-> IF v = 1 THEN {<<>>} ELSE {}],
+     line |-> [v \in Views |-> IF v = 1 THEN <<>> ELSE None],
+     decided |-> [v \in Views |-> {}]]
+
 Init ==
-    /\ view = [p \in Disks |-> 1]
-    /\ accepted = [p \in Disks |-> [v \in Views |-> <<>>]]
-    /\ locked = [p \in Disks |-> [v \in Views |-> <<>>]]
-    /\ told = [v \in Views |-> Nobody]
-    /\ signed = [v \in Views |-> IF v = 1 THEN {<<>>} ELSE {}]
-    /\ line = [v \in Views |-> IF v = 1 THEN <<>> ELSE None]
-    /\ began = [v \in Views |-> IF v = 1 THEN {<<>>} ELSE {}]
-    /\ decided = [v \in Views |-> {}]
-    /\ crashes = 0
-    /\ loss = "none"
-    /\ liars = Liars
+    /\ view = Initial.view /\ told = Initial.told
+    /\ accepted = Initial.votes /\ locked = Initial.votes
+    /\ signed = Initial.logs /\ began = Initial.logs
+    /\ line = Initial.line /\ decided = Initial.decided
+    /\ crashes = 0 /\ loss = "none" /\ liars = Liars
 
 \* The disks that take part, of nodes that do not lie.
 Acting == {p \in Disks : /\ NodeOf(p) \notin liars
@@ -137,12 +139,12 @@ Acting == {p \in Disks : /\ NodeOf(p) \notin liars
 AllDecided == UNION {decided[v] : v \in Views}
 
 ---------------------------------------------------------------------------
-(* The rule: all logs that are safe by `states`, which are STATEs by who *)
+(* The rule: the `logs` that are safe by `states`, the STATEs by who     *)
 (* has sent them. `out` are senders whose decided entry is in none of    *)
 (* these logs. To leave out more makes no log safe. So only liars do     *)
 (* that here, in FindsSafeLog.                                           *)
 
-SafeLogs(states, out, begun) ==
+SafeLogs(logs, states, out, begun) ==
     LET senders == DOMAIN states
         w == CHOOSE v \in {states[p].view : p \in senders} :
                  \A p \in senders : states[p].view <= v
@@ -154,13 +156,13 @@ SafeLogs(states, out, begun) ==
         lasts == {states[p].signed : p \in {p \in senders : states[p].view = w}}
         compared == IF Wrong = "one index convicts" THEN lasts
                     ELSE named \cup lasts
+        \* Two entries have the same index.
+        clash == Cardinality({Len(x) : x \in compared}) < Cardinality(compared)
         \* Who has the log t also knows what stands before an entry of it.
         Lied(t) ==
-            \/ \E x, y \in compared : Len(x) = Len(y) /\ x # y
+            \/ clash
             \/ /\ Wrong # "one index convicts"
                /\ \E x, y \in lasts : Contains(t, x) /\ ~Fit(x, y)
-        convicted == [t \in Logs |->
-                         Lied(t) /\ Wrong # "STATE of a lying leader"]
         Denies(lied) == IF Wrong = "nobody denies" THEN 0
                         ELSE IF lied THEN f - 1 ELSE f
         \* Which disk counts is as the log says.
@@ -168,13 +170,16 @@ SafeLogs(states, out, begun) ==
             /\ p \in Losers => ~LetsIn(t) \/ Wrong = "lost disk counts"
             /\ p = Second => LetsIn(t)
             /\ Contains(t, states[p].base) \/ Wrong = "forgotten is denied"
-        counted == [t \in Logs |->
-            <<convicted[t],
-              {p \in senders \ out :
-                  /\ ~convicted[t] \/ NodeOf(p) # Leader(w)
-                  /\ CountsFor(p, t)}>>]
+        Counted(t) ==
+            LET convicted == Lied(t) /\ Wrong # "STATE of a lying leader"
+            IN  <<convicted,
+                  {p \in senders \ out :
+                      /\ ~convicted \/ NodeOf(p) # Leader(w)
+                      /\ CountsFor(p, t)}>>
+        \* Without TLCEval, TLC evaluates a function at each application.
+        counted == TLCEval([t \in logs |-> Counted(t)])
         \* What may have been decided, by those who count. None: anything may.
-        open == [by \in {counted[t] : t \in Logs} |->
+        open == TLCEval([by \in {counted[t] : t \in logs} |->
             LET who == by[2]
                 doubt == N - Cardinality(who) + Denies(by[1])
             IN  IF doubt >= F \/ (f > 1 /\ doubt >= Q) THEN None
@@ -182,29 +187,33 @@ SafeLogs(states, out, begun) ==
                     \/ Cardinality({p \in who : x \in Names(p)}) + doubt >= F
                     \/ /\ f > 1
                        /\ Cardinality({p \in who : x \in Locks(p)}) + doubt
-                              >= Q}]
+                              >= Q}])
         IsBegun(t) == \/ \E b \in begun[w] : Contains(t, b)
                       \/ Wrong = "no SAFEs"
     IN  IF Wrong = "longest log wins"
-        THEN {t \in named \cup begun[w] :
+        THEN {t \in (named \cup begun[w]) \cap logs :
                   /\ open[counted[t]] # None
                   /\ \A s \in named \cup begun[w] : Len(s) <= Len(t)}
         \* Nobody signs In before it has lost its disk.
-        ELSE {t \in Logs : /\ loss = "none" => ~LetsIn(t)
+        ELSE {t \in logs : /\ loss = "none" => ~LetsIn(t)
                            /\ open[counted[t]] # None
-                           /\ open[counted[t]] \subseteq Entries[t]
+                           /\ \A x \in open[counted[t]] : Contains(t, x)
                            /\ IsBegun(t)}
 
 ---------------------------------------------------------------------------
 (* STATEs.                                                               *)
 
+\* The entries by which t extends `base`.
+After(base, t) ==
+    IF Contains(t, base) THEN {SubSeq(t, 1, i) : i \in Len(base)+1..Len(t)}
+    ELSE {}
+
 \* w is the last view that p has begun, and `base` a decided log that it knows.
 \* What else it has accepted and does not fit that one was not decided.
 StateOf(p, w, b, base) ==
-    LET Rest(t) == {x \in Entries[t] : Contains(x, base) /\ x # base}
-    IN  [view |-> w, begun |-> b, signed |-> accepted[p][w],
-         names |-> Rest(accepted[p][w]),
-         locks |-> Rest(locked[p][w]), base |-> base]
+    [view |-> w, begun |-> b, signed |-> accepted[p][w],
+     names |-> After(base, accepted[p][w]),
+     locks |-> After(base, locked[p][w]), base |-> base]
 
 \* It may have begun one later than that in which it has accepted something.
 LastViews(p, v) ==
@@ -219,6 +228,7 @@ IsFirst(b, t, logs) ==
 
 Bases == {<<>>} \cup (IF Forgets THEN AllDecided ELSE {})
 
+IsSigned(v, t) == Leader(v) \notin liars => t \in signed[v]
 SignedIn(u, sig) == IF Leader(u) \in liars THEN Logs ELSE sig[u]
 
 \* Only the last digest is signed.
@@ -235,7 +245,7 @@ Lies(v, begun, sig) ==
                           \/ Wrong = "no SAFEs" /\ Leader(u) \in liars}
             names == IF Wrong = "digests are not chained"
                      THEN UNION {Forged(t) : t \in proven \ {<<>>}} \cup {{}}
-                     ELSE {Entries[t] : t \in proven}
+                     ELSE {Entries(t) : t \in proven}
             Last(e) == IF e = {} THEN <<>>
                        ELSE CHOOSE x \in e : \A y \in e : Len(y) <= Len(x)
         IN  {[view |-> u, begun |-> b, signed |-> Last(e), names |-> e,
@@ -267,7 +277,7 @@ Best(v, said, begun) ==
                 ELSE said[p]] : w \in {w \in 1..v-1 : begun[w] # {}}} :
         DOMAIN s # {}}
 
-SafeBy(shown, begun) == UNION {SafeLogs(s, {}, begun) : s \in shown}
+SafeBy(shown, begun) == UNION {SafeLogs(Logs, s, {}, begun) : s \in shown}
 
 SafeSomehow(v, said, begun, sig) ==
     SafeBy(IF AllStates THEN All(v, said, begun, sig) ELSE Best(v, said, begun),
@@ -286,49 +296,56 @@ SaidSafe(v, say, begun, sig) ==
                   sig)
 
 ---------------------------------------------------------------------------
-(* Views.                                                                *)
+(* Views. Next picks the arguments of Enter, Propose, OrderEntry,        *)
+(* AcceptLog and LockLog freely; TraceOrdered takes them from a run.     *)
+
+Enter(p, state) ==
+    /\ view' = [view EXCEPT ![p] = @ + 1]
+    /\ told' = [told EXCEPT ![view[p] + 1] = (p :> state) @@ @]
+    /\ UNCHANGED <<accepted, locked, signed, line, decided, crashes>>
+    /\ UNCHANGED disksAndLiars
 
 \* Who goes further passes through all views between, and does nothing there.
 Leave(p) ==
     /\ view[p] < LastView
     /\ \E base \in Bases, w \in LastViews(p, view[p] + 1) :
        \E b \in began[w] :
-        LET v == view[p] + 1
-            say == [told EXCEPT ![v] = (p :> StateOf(p, w, b, base)) @@ @]
-        IN  /\ accepted[p][w] # <<>> => IsFirst(b, accepted[p][w], began[w])
-            /\ view' = [view EXCEPT ![p] = v]
-            /\ told' = say
-            /\ began' = SaidSafe(2, say, began, signed)
-    /\ UNCHANGED <<accepted, locked, signed, line, decided, crashes>>
+        /\ accepted[p][w] # <<>> => IsFirst(b, accepted[p][w], began[w])
+        /\ Enter(p, StateOf(p, w, b, base))
+        /\ began' = SaidSafe(2, told', began, signed)
+
+\* The leader of view v signs one of the logs `safe` as its initial log.
+Propose(p, v, safe) ==
+    /\ v > 1 /\ Leader(v) = NodeOf(p)
+    /\ \/ view[p] = v
+       \/ Wrong = "CHOICE before VIEW" /\ view[p] = v - 1
+    /\ line[v] = None \/ (Wrong = "second CHOICE" /\ line[v] # Over)
+    /\ accepted[p][v] = <<>>
+    /\ \E t \in safe :
+        /\ line' = [line EXCEPT ![v] = t]
+        /\ signed' = [signed EXCEPT ![v] = @ \cup {t}]
+    /\ UNCHANGED <<view, accepted, locked, told, decided, crashes>>
     /\ UNCHANGED disksAndLiars
 
 \* CHOICE. The leader says SAFE, and so do the liars.
 Choose(p) ==
-    \E v \in {v \in Views : v > 1 /\ Leader(v) = NodeOf(p)} :
-        /\ \/ view[p] = v
-           \/ Wrong = "CHOICE before VIEW" /\ view[p] = v - 1
-        /\ line[v] = None \/ (Wrong = "second CHOICE" /\ line[v] # Over)
-        /\ accepted[p][v] = <<>>
-        /\ \E t \in SafeSomehow(v, told[v], began, signed) :
-            /\ line' = [line EXCEPT ![v] = t]
-            /\ LET sig == [signed EXCEPT ![v] = @ \cup {t}]
-               IN  /\ signed' = sig
-                   /\ began' = SaidSafe(v + 1, told,
-                                        [began EXCEPT ![v] = @ \cup {t}], sig)
-    /\ UNCHANGED <<view, accepted, locked, told, decided, crashes>>
-    /\ UNCHANGED disksAndLiars
+    \E v \in Views :
+        /\ Propose(p, v, SafeSomehow(v, told[v], began, signed))
+        /\ began' = SaidSafe(v + 1, told,
+                             [began EXCEPT ![v] = @ \cup {line'[v]}], signed')
 
-Order(p) ==
+OrderEntry(p, x) ==
     /\ Leader(view[p]) = NodeOf(p)
     /\ line[view[p]] \notin {None, Over}
     /\ Len(line[view[p]]) < MaxLength
-    /\ \E x \in Writes \cup {In} :
-        LET t == Append(line[view[p]], x)
-        IN  /\ x = In => loss = "lost" /\ ~LetsIn(line[view[p]])
-            /\ line' = [line EXCEPT ![view[p]] = t]
-            /\ signed' = [signed EXCEPT ![view[p]] = @ \cup {t}]
+    /\ x = In => loss = "lost" /\ ~LetsIn(line[view[p]])
+    /\ LET t == Append(line[view[p]], x)
+       IN  /\ line' = [line EXCEPT ![view[p]] = t]
+           /\ signed' = [signed EXCEPT ![view[p]] = @ \cup {t}]
     /\ UNCHANGED <<view, accepted, locked, told, began, decided, crashes>>
     /\ UNCHANGED disksAndLiars
+
+Order(p) == \E x \in Writes \cup {In} : OrderEntry(p, x)
 
 ---------------------------------------------------------------------------
 (* Votes.                                                                *)
@@ -337,40 +354,45 @@ Count(v, x, logs) ==
     Cardinality({NodeOf(q) : q \in {q \in Disks : Contains(logs[q][v], x)}}
                     \cup liars)
 
+\* The entries of t with a quorum of `votes` that are not yet decided in view v.
+Reach(v, t, votes, quorum) ==
+    {x \in Entries(t) \ decided[v] : Count(v, x, votes) >= quorum}
+
 \* BEGIN is in the same step: who has begun and accepted nothing has promised
 \* nothing.
-Accept(p) ==
-    \E v \in IF Wrong = "ACCEPT after leaving" THEN 1..view[p] ELSE {view[p]} :
-    \E t \in SignedIn(v, signed) :
-        /\ t # <<>>
-        /\ Leader(v) = NodeOf(p) /\ line[v] \notin {None, Over} =>
-               Contains(line[v], t)
-        /\ \/ accepted[p][v] = <<>> /\ t \in began[v]
-           \/ /\ Len(t) = Len(accepted[p][v]) + 1
-              /\ Contains(t, accepted[p][v])
-              /\ accepted[p][v] = <<>> => <<>> \in began[v]
-           \/ \* What stands before it is known to be decided.
-              /\ Forgets /\ t # accepted[p][v] /\ Contains(t, accepted[p][v])
-              /\ \E b \in began[v] : Contains(t, b)
-              /\ \E x \in AllDecided : Contains(t, x) /\ Len(t) <= Len(x) + 1
-        /\ accepted' = [accepted EXCEPT ![p][v] = t]
-        /\ decided' = [decided EXCEPT ![v] = @ \cup
-                          {x \in Entries[t] : Count(v, x, accepted') >= F}]
+AcceptLog(p, v, t) ==
+    /\ IF Wrong = "ACCEPT after leaving" THEN v <= view[p] ELSE v = view[p]
+    /\ t # <<>> /\ IsSigned(v, t)
+    /\ Leader(v) = NodeOf(p) /\ line[v] \notin {None, Over} =>
+           Contains(line[v], t)
+    /\ \/ accepted[p][v] = <<>> /\ t \in began[v]
+       \/ /\ Len(t) = Len(accepted[p][v]) + 1
+          /\ Contains(t, accepted[p][v])
+          /\ accepted[p][v] = <<>> => <<>> \in began[v]
+       \/ \* What stands before it is known to be decided.
+          /\ Forgets /\ t # accepted[p][v] /\ Contains(t, accepted[p][v])
+          /\ \E b \in began[v] : Contains(t, b)
+          /\ \E x \in AllDecided : Contains(t, x) /\ Len(t) <= Len(x) + 1
+    /\ accepted' = [accepted EXCEPT ![p][v] = t]
+    /\ decided' = [decided EXCEPT ![v] = @ \cup Reach(v, t, accepted', F)]
     /\ UNCHANGED <<view, locked, told, signed, line, began, crashes>>
     /\ UNCHANGED disksAndLiars
 
-Lock(p) ==
+Accept(p) ==
+    \E v \in 1..view[p] : \E t \in SignedIn(v, signed) : AcceptLog(p, v, t)
+
+LockLog(p, v, x) ==
     /\ HasLocks
-    /\ \E v \in IF Wrong = "LOCK after leaving" THEN 1..view[p] ELSE {view[p]} :
-       \E x \in Entries[accepted[p][v]] :
-        /\ Len(x) > Len(locked[p][v])
-        /\ Count(v, x, accepted) >=
-               IF Wrong = "LOCK on Q - 1" THEN Q - 1 ELSE Q
-        /\ locked' = [locked EXCEPT ![p][v] = x]
-        /\ decided' = [decided EXCEPT ![v] = @ \cup
-                          {y \in Entries[x] : Count(v, y, locked') >= Q}]
+    /\ IF Wrong = "LOCK after leaving" THEN v <= view[p] ELSE v = view[p]
+    /\ Contains(accepted[p][v], x) /\ Len(x) > Len(locked[p][v])
+    /\ Count(v, x, accepted) >= IF Wrong = "LOCK on Q - 1" THEN Q - 1 ELSE Q
+    /\ locked' = [locked EXCEPT ![p][v] = x]
+    /\ decided' = [decided EXCEPT ![v] = @ \cup Reach(v, x, locked', Q)]
     /\ UNCHANGED <<view, accepted, told, signed, line, began, crashes>>
     /\ UNCHANGED disksAndLiars
+
+Lock(p) ==
+    \E v \in 1..view[p] : \E x \in Entries(accepted[p][v]) : LockLog(p, v, x)
 
 \* Who has started again knows its VIEW, and leads no view up to there.
 Crash(p) ==
@@ -425,7 +447,7 @@ Rewrite ==
     /\ liars # Liars
     /\ began' = SaidSafe(2, told, began, signed)
     /\ decided' = [v \in Views |-> decided[v] \cup
-                      {x \in UNION {Entries[accepted[p][v]] : p \in Acting} :
+                      {x \in UNION {Entries(accepted[p][v]) : p \in Acting} :
                           Count(v, x, accepted) >= F}]
     /\ <<began', decided'>> # <<began, decided>>
     /\ UNCHANGED <<view, accepted, locked, told, signed, line, crashes>>
@@ -450,7 +472,7 @@ DecidedFits ==
 
 BeginsWithDecided ==
     \A v \in Views : \A u \in 1..v-1 :
-        \A t \in began[v] : decided[u] \subseteq Entries[t]
+        \A t \in began[v] : decided[u] \subseteq Entries(t)
 
 \* A correct node has it on disk.
 IsHeld(t) ==
@@ -473,11 +495,12 @@ AllAre(v) ==
 
 FindsSafeLog ==
     \A v \in Views \ {1} : AllAre(v) =>
-        \A s \in Shown(Acting, told[v], Lies(v, began, signed)) :
-            \A out \in SUBSET (DOMAIN s \cap liars) :
-                \E t \in SafeLogs(s, out, Proven(s)) :
-                    /\ IsHeld(t)
-                    /\ \A u \in 1..v-1 : decided[u] \subseteq Entries[t]
+        LET usable == {t \in Logs :
+                /\ IsHeld(t)
+                /\ \A u \in 1..v-1 : decided[u] \subseteq Entries(t)}
+        IN  \A s \in Shown(Acting, told[v], Lies(v, began, signed)) :
+                \A out \in SUBSET (DOMAIN s \cap liars) :
+                    SafeLogs(usable, s, out, Proven(s)) # {}
 
 \* To hear more never makes a log unsafe, if it names no later view.
 FurtherStateIsHarmless ==
@@ -487,8 +510,8 @@ FurtherStateIsHarmless ==
             LET less == [q \in DOMAIN s \ {p} |-> s[q]]
             IN  \/ DOMAIN less = {}
                 \/ \A q \in DOMAIN less : less[q].view < s[p].view
-                \/ SafeLogs(less, {}, Proven(less))
-                       \subseteq SafeLogs(s, {}, Proven(s))
+                \/ SafeLogs(Logs, less, {}, Proven(less))
+                       \subseteq SafeLogs(Logs, s, {}, Proven(s))
 
 BestIsAll ==
     \A v \in Views \ {1} :
