@@ -27,6 +27,7 @@
 (*                                                                       *)
 (* **Snapshots.** A node may know a decided log without having accepted  *)
 (* it. It forgets what stands in that one, and its STATE names the rest. *)
+(* If that log conflicts with its vote, it retracts the vote (FullSpec). *)
 (*************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets, TLC
 
@@ -66,6 +67,7 @@ Rules == {
     "lost disk counts",           \* what the old one has said is void then,
     "takes part too soon",        \* and the others have decided so before.
     "forgotten is denied",        \* Who knows what is decided has not denied it.
+    "retracts everything",        \* Only votes that have lost may be dropped.
     "reads from f + 1"}           \* It takes Q.
 
 ASSUME /\ Wrong \in Rules
@@ -106,13 +108,15 @@ VARIABLES
     line,      \* line[v]: the last one, if the process that signed it runs.
     began,     \* began[v]: the logs for which f + 1 nodes have said SAFE.
     decided,   \* decided[v]: the entries that were decided in view v.
+    retracted, \* <<p, v, t>>: p had accepted t in view v before a Retract.
     crashes,
     loss,      \* "none"; "lost": the disk of the loser; "back": it has another.
     liars      \* Now.
 
 vars == <<view, accepted, locked, told, signed, line, began, decided, crashes,
-          loss, liars>>
-disksAndLiars == <<loss, liars>>
+          retracted, loss, liars>>
+\* Only Retract and the actions of a lost disk change these.
+rare == <<retracted, loss, liars>>
 
 Nobody == [p \in {} |-> None]
 
@@ -129,7 +133,7 @@ Init ==
     /\ accepted = Initial.votes /\ locked = Initial.votes
     /\ signed = Initial.logs /\ began = Initial.logs
     /\ line = Initial.line /\ decided = Initial.decided
-    /\ crashes = 0 /\ loss = "none" /\ liars = Liars
+    /\ retracted = {} /\ crashes = 0 /\ loss = "none" /\ liars = Liars
 
 \* The disks that take part, of nodes that do not lie.
 Acting == {p \in Disks : /\ NodeOf(p) \notin liars
@@ -226,6 +230,8 @@ LastViews(p, v) ==
 IsFirst(b, t, logs) ==
     Contains(t, b) /\ \A c \in logs : Contains(t, c) => Len(c) <= Len(b)
 
+HasRetracted(p, v) == \E r \in retracted : r[1] = p /\ r[2] = v
+
 Bases == {<<>>} \cup (IF Forgets THEN AllDecided ELSE {})
 
 IsSigned(v, t) == Leader(v) \notin liars => t \in signed[v]
@@ -303,14 +309,15 @@ Enter(p, state) ==
     /\ view' = [view EXCEPT ![p] = @ + 1]
     /\ told' = [told EXCEPT ![view[p] + 1] = (p :> state) @@ @]
     /\ UNCHANGED <<accepted, locked, signed, line, decided, crashes>>
-    /\ UNCHANGED disksAndLiars
+    /\ UNCHANGED rare
 
 \* Who goes further passes through all views between, and does nothing there.
 Leave(p) ==
     /\ view[p] < LastView
     /\ \E base \in Bases, w \in LastViews(p, view[p] + 1) :
        \E b \in began[w] :
-        /\ accepted[p][w] # <<>> => IsFirst(b, accepted[p][w], began[w])
+        /\ IF accepted[p][w] = <<>> \/ HasRetracted(p, w) THEN TRUE
+           ELSE IsFirst(b, accepted[p][w], began[w])
         /\ Enter(p, StateOf(p, w, b, base))
         /\ began' = SaidSafe(2, told', began, signed)
 
@@ -325,7 +332,7 @@ Propose(p, v, safe) ==
         /\ line' = [line EXCEPT ![v] = t]
         /\ signed' = [signed EXCEPT ![v] = @ \cup {t}]
     /\ UNCHANGED <<view, accepted, locked, told, decided, crashes>>
-    /\ UNCHANGED disksAndLiars
+    /\ UNCHANGED rare
 
 \* CHOICE. The leader says SAFE, and so do the liars.
 Choose(p) ==
@@ -343,20 +350,20 @@ OrderEntry(p, x) ==
        IN  /\ line' = [line EXCEPT ![view[p]] = t]
            /\ signed' = [signed EXCEPT ![view[p]] = @ \cup {t}]
     /\ UNCHANGED <<view, accepted, locked, told, began, decided, crashes>>
-    /\ UNCHANGED disksAndLiars
+    /\ UNCHANGED rare
 
 Order(p) == \E x \in Writes \cup {In} : OrderEntry(p, x)
 
 ---------------------------------------------------------------------------
 (* Votes.                                                                *)
 
-Count(v, x, logs) ==
-    Cardinality({NodeOf(q) : q \in {q \in Disks : Contains(logs[q][v], x)}}
-                    \cup liars)
+Voters(v, x, logs) ==
+    {NodeOf(q) : q \in {q \in Disks : Contains(logs[q][v], x)}} \cup liars
 
-\* The entries of t with a quorum of `votes` that are not yet decided in view v.
-Reach(v, t, votes, quorum) ==
-    {x \in Entries(t) \ decided[v] : Count(v, x, votes) >= quorum}
+\* A retracted ACCEPT may still be in the network, or in a peer's tally.
+Accepts(v, x, logs) ==
+    LET stale == {r \in retracted : r[2] = v /\ Contains(r[3], x)}
+    IN  Cardinality(Voters(v, x, logs) \cup {NodeOf(r[1]) : r \in stale})
 
 \* BEGIN is in the same step: who has begun and accepted nothing has promised
 \* nothing.
@@ -374,9 +381,10 @@ AcceptLog(p, v, t) ==
           /\ \E b \in began[v] : Contains(t, b)
           /\ \E x \in AllDecided : Contains(t, x) /\ Len(t) <= Len(x) + 1
     /\ accepted' = [accepted EXCEPT ![p][v] = t]
-    /\ decided' = [decided EXCEPT ![v] = @ \cup Reach(v, t, accepted', F)]
+    /\ decided' = [decided EXCEPT ![v] = @ \cup
+                      {x \in Entries(t) \ @ : Accepts(v, x, accepted') >= F}]
     /\ UNCHANGED <<view, locked, told, signed, line, began, crashes>>
-    /\ UNCHANGED disksAndLiars
+    /\ UNCHANGED rare
 
 Accept(p) ==
     \E v \in 1..view[p] : \E t \in SignedIn(v, signed) : AcceptLog(p, v, t)
@@ -385,14 +393,29 @@ LockLog(p, v, x) ==
     /\ HasLocks
     /\ IF Wrong = "LOCK after leaving" THEN v <= view[p] ELSE v = view[p]
     /\ Contains(accepted[p][v], x) /\ Len(x) > Len(locked[p][v])
-    /\ Count(v, x, accepted) >= IF Wrong = "LOCK on Q - 1" THEN Q - 1 ELSE Q
+    /\ Accepts(v, x, accepted) >= IF Wrong = "LOCK on Q - 1" THEN Q - 1 ELSE Q
     /\ locked' = [locked EXCEPT ![p][v] = x]
-    /\ decided' = [decided EXCEPT ![v] = @ \cup Reach(v, x, locked', Q)]
+    /\ decided' = [decided EXCEPT ![v] = @ \cup
+           {y \in Entries(x) \ @ : Cardinality(Voters(v, y, locked')) >= Q}]
     /\ UNCHANGED <<view, accepted, told, signed, line, began, crashes>>
-    /\ UNCHANGED disksAndLiars
+    /\ UNCHANGED rare
 
 Lock(p) ==
     \E v \in 1..view[p] : \E x \in Entries(accepted[p][v]) : LockLog(p, v, x)
+
+\* Node p learns that x is decided, from votes or from a checkpoint, and truncates
+\* the conflicting entries that it has accepted in view v. It may then vote again
+\* in that view, but stays bound to the common prefix.
+Retract(p, v, x) ==
+    /\ x \in AllDecided /\ ~Fit(x, accepted[p][v])
+    /\ LET common == Cardinality(Entries(x) \cap Entries(accepted[p][v]))
+           kept == IF Wrong = "retracts everything" THEN <<>>
+                   ELSE SubSeq(x, 1, common)
+       IN  /\ accepted' = [accepted EXCEPT ![p][v] = kept]
+           /\ locked' = [locked EXCEPT ![p][v] =
+                            IF Contains(kept, @) THEN @ ELSE kept]
+    /\ retracted' = retracted \cup {<<p, v, accepted[p][v]>>}
+    /\ UNCHANGED <<view, told, signed, line, began, decided, crashes, loss, liars>>
 
 \* Who has started again knows its VIEW, and leads no view up to there.
 Crash(p) ==
@@ -411,7 +434,7 @@ Crash(p) ==
                    ELSE accepted
     /\ <<line', accepted'>> # <<line, accepted>>
     /\ UNCHANGED <<view, locked, told, signed, began, decided>>
-    /\ UNCHANGED disksAndLiars
+    /\ UNCHANGED rare
 
 ---------------------------------------------------------------------------
 (* A lost disk, and who lies later.                                      *)
@@ -421,7 +444,7 @@ LoseDisk(p) ==
     /\ loss' = "lost"
     /\ line' = [v \in Views |-> IF Leader(v) = p THEN None ELSE line[v]]
     /\ UNCHANGED <<view, accepted, locked, told, signed, began, decided,
-                   crashes, liars>>
+                   retracted, crashes, liars>>
 
 \* It comes to view v with a STATE, too: that it has accepted nothing.
 ComeBack ==
@@ -434,13 +457,14 @@ ComeBack ==
                           (Second :> StateOf(Second, 1, <<>>, <<>>)) @@ @]
            IN  told' = say /\ began' = SaidSafe(2, say, began, signed)
     /\ loss' = "back"
-    /\ UNCHANGED <<accepted, locked, signed, line, decided, crashes, liars>>
+    /\ UNCHANGED <<accepted, locked, signed, line, decided, retracted, crashes,
+                   liars>>
 
 Turn(p) ==
     /\ p \in Turncoats /\ loss = "back" /\ Cardinality(liars) < f
     /\ liars' = liars \cup {p}
     /\ UNCHANGED <<view, accepted, locked, told, signed, line, began, decided,
-                   crashes, loss>>
+                   retracted, crashes, loss>>
 
 \* What a new liar brings about by words on earlier views.
 Rewrite ==
@@ -448,10 +472,10 @@ Rewrite ==
     /\ began' = SaidSafe(2, told, began, signed)
     /\ decided' = [v \in Views |-> decided[v] \cup
                       {x \in UNION {Entries(accepted[p][v]) : p \in Acting} :
-                          Count(v, x, accepted) >= F}]
+                          Accepts(v, x, accepted) >= F}]
     /\ <<began', decided'>> # <<began, decided>>
     /\ UNCHANGED <<view, accepted, locked, told, signed, line, crashes>>
-    /\ UNCHANGED disksAndLiars
+    /\ UNCHANGED rare
 
 Next ==
     \/ \E p \in Acting :
@@ -461,7 +485,12 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-\* For n = 7: what is decided in the last view endangers no other.
+\* What the code does. Most models leave Retract out, as it multiplies their states.
+NextOrRetract ==
+    Next \/ \E p \in Acting, v \in Views, x \in AllDecided : Retract(p, v, x)
+FullSpec == Init /\ [][NextOrRetract]_vars
+
+\* For large models: what is decided in the last view endangers no other.
 NoVotesInLastView == \A p \in Disks : accepted'[p][LastView] = <<>>
 
 ---------------------------------------------------------------------------
@@ -513,10 +542,12 @@ FurtherStateIsHarmless ==
                 \/ SafeLogs(Logs, less, {}, Proven(less))
                        \subseteq SafeLogs(Logs, s, {}, Proven(s))
 
+\* Votes in view v or later change neither side, so states without them suffice.
 BestIsAll ==
     \A v \in Views \ {1} :
-        SafeBy(Best(v, told[v], began), began)
-            = SafeBy(All(v, told[v], began, signed), began)
+        (\A p \in Disks, u \in v..LastView : accepted[p][u] = <<>>) =>
+            SafeBy(Best(v, told[v], began), began)
+                = SafeBy(All(v, told[v], began, signed), began)
 
 \* Nobody can collect enough answers of nodes that all name less than what is
 \* decided. A liar names 0. Who has accepted nothing since it was let in does not
