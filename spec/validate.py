@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """Are these runs allowed by the specification? Checks traces (spec/TRACES.md) with TLC.
 
-    validate [--mode=bracha|raft] FILE.ndjson | DIR | - ...
+    validate [--mode=bracha|raft|ordered] FILE.ndjson | DIR | - ...
                                            (of a folder all *.ndjson; -: standard input)
 
-For each refused history the first event that spec/TraceBracha.tla or spec/TraceRaft.tla forbids,
+For each refused history the first event that the mode's module, spec/Trace*.tla, forbids,
 with the state before it; last line
 
     runs=N events=E accepted=A rejected=R events_per_second=X
@@ -26,7 +26,7 @@ JAR = Path('../tlc/tlc.jar').resolve()
 STATUS = Path('../tlc/status').resolve()
 READER = SPEC / 'trace_reader.jar'
 REFUSALS_SHOWN = 10
-MODULES = {'bracha': 'TraceBracha', 'raft': 'TraceRaft'}
+MODULES = {'bracha': 'TraceBracha', 'raft': 'TraceRaft', 'ordered': 'TraceOrdered'}
 
 
 class BadInput(Exception):

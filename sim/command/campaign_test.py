@@ -121,7 +121,7 @@ class CampaignTest(unittest.TestCase):
         self.assertRegex(sim('merge', 'r').stdout, r'time is up after \d+ of 1000000 seeds')
 
     def test_runs_without_a_trace_are_counted(self) -> None:
-        self.refused('only the modes', 'fuzz', '--seeds=1', '--mode=ordered', '--traces=t')
+        self.refused('only the modes', 'fuzz', '--seeds=1', '--mode=broadcast', '--traces=t')
         sim('fuzz', '--seeds=20', '--mode=raft', '--traces=t', '--json=r')
         self.assertEqual(len(os.listdir('t')) + sum(load('r')['untraced'].values()), 20)
 

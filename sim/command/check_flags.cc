@@ -118,8 +118,8 @@ constexpr FlagRule kRules[] = {
               (flags.all_modes ||
                !HasTraces(flags.run.mode.value_or(Config().mode)));
      },
-     "--traces: only the modes bracha and raft have traces for TLC; give one "
-     "of them as --mode"},
+     "--traces: only the modes bracha, raft and ordered have traces for TLC; "
+     "give one of them as --mode"},
     {[](const Flags& flags) {
        return flags.command == "mutants" && !flags.guards &&
               (flags.jobs || !flags.survivors.empty());

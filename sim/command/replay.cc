@@ -119,11 +119,9 @@ int ReplaySeed(const Flags& flags) {
     trace = MakeTracer(plan, absl::StrReplaceAll(answers.name(), {{"=", " "}}));
   }
   if (!flags.trace.empty() && trace == nullptr) {
-    return Refuse(absl::InvalidArgumentError(absl::StrCat(
-        "--trace: ", answers.name(),
-        " is of mode broadcast, which votes on nothing, or fills a disk, or "
-        "loses one in mode raft, or gives nodes another window; add "
-        "--mode=bracha, or take another seed")));
+    return Refuse(absl::InvalidArgumentError(
+        absl::StrCat("--trace: ", answers.name(), " has no trace, because ",
+                     WhyUntraced(plan), "; give another seed or --mode")));
   }
   Print(DescribePlan(plan));
   std::fputs(TellMissing(flags.views.focus, plan.nodes()).c_str(), stderr);

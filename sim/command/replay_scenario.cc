@@ -67,10 +67,10 @@ void Run(const ReplayOptions& options, const Scenario& scenario,
   if (!options.trace.empty()) {
     trace = MakeTracer(scenario.plan, scenario.name);
     if (trace == nullptr) {
-      return Refuse(absl::StrCat("--trace: ", options.path,
-                                 " is of mode broadcast, which votes on "
-                                 "nothing, or fills or loses a disk"),
-                    output);
+      return Refuse(
+          absl::StrCat("--trace: ", options.path, " has no trace, because ",
+                       WhyUntraced(scenario.plan)),
+          output);
     }
     observers.push_back(trace.get());
   }

@@ -5,17 +5,25 @@
 #include <variant>
 
 #include "core/modes.h"
+#include "sim/plan/changes.h"
+#include "sim/trace/ordered_tracer.h"
 #include "sim/trace/raft_tracer.h"
 #include "sim/trace/trace_writer.h"
 
 namespace distdb::sim {
 
 bool HasTraces(Mode mode) {
-  return mode == Mode::kRaft || RowOf(mode).is_specified;
+  return mode == Mode::kRaft || mode == Mode::kOrdered ||
+         RowOf(mode).is_specified;
 }
 
 const char* WhyUntraced(const Plan& plan) {
   if (!HasTraces(plan.config.mode)) return "its mode has no traces";
+  if (plan.config.mode == Mode::kOrdered) {
+    if (HasChanges(plan)) return "the membership changes";
+    // It sends no messages, and goes on leading after a restart.
+    return plan.nodes() == 1 ? "the cluster has a single node" : nullptr;
+  }
   // What a full disk refused is asked for again, which no specification knows.
   const bool fills = std::any_of(
       plan.actions.begin(), plan.actions.end(), [](const Action& action) {
@@ -36,6 +44,9 @@ std::unique_ptr<Tracer> MakeTracer(const Plan& plan, std::string run) {
   if (WhyUntraced(plan) != nullptr) return nullptr;
   if (plan.config.mode == Mode::kRaft) {
     return std::make_unique<RaftTracer>(plan.nodes(), std::move(run));
+  }
+  if (plan.config.mode == Mode::kOrdered) {
+    return std::make_unique<OrderedTracer>(plan, std::move(run));
   }
   return std::make_unique<TraceWriter>(plan, std::move(run));
 }

@@ -128,7 +128,7 @@ def mutants():
                              capture_output=True, text=True)
     names = refused.stderr.split('give one of ')[1].strip().split(', ')
     # raft_traces_test has the first ones. The second ones are of a store that only mode raft has,
-    # and neither mode ordered nor membership has traces.
+    # ordered_traces_test has the third ones, and membership has no traces.
     others = ('raft_', 'etcd_', 'ordered_', 'service_', 'membership_')
     return [name for name in names if not name.startswith(others)]
 

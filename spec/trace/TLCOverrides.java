@@ -14,8 +14,8 @@ import tlc2.value.impl.IntValue;
 import tlc2.value.impl.Value;
 
 /**
- * What TraceBracha.tla and TraceRaft.tla cannot say in TLA+: reads traces, line by line and file after file, and
- * tells of refusals. TLC finds this class by its name.
+ * What the Trace*.tla modules cannot say in TLA+: reads traces, line by line and file after file,
+ * and tells of refusals. TLC finds this class by its name.
  *
  * <p>The property `distdb.traces` names a file with one path per line. On standard output: for each
  * refusal three lines (`REFUSED FILE:LINE …`, `event …`, `before …`), and at the end
@@ -56,12 +56,22 @@ public final class TLCOverrides implements ITLCOverrides {
     return lineAfter(at, TraceEvent.RAFT);
   }
 
+  @TLAPlusOperator(identifier = "LineAfter", module = "TraceOrdered", warn = false)
+  public static Value lineAfterOfOrdered(final IntValue at) {
+    return lineAfter(at, TraceEvent.ORDERED);
+  }
+
   private static Value lineAfter(final IntValue at, final Map<String, String[]> events) {
     if (at.val != taken) {
       value = read(events);
       taken = at.val;
     }
     return value;
+  }
+
+  @TLAPlusOperator(identifier = "Refuse", module = "TraceOrdered", warn = false)
+  public static Value refuseOfOrdered(final IntValue at, final Value before) {
+    return refuse(at, before);
   }
 
   @TLAPlusOperator(identifier = "Refuse", module = "TraceRaft", warn = false)

@@ -20,6 +20,9 @@ final class TraceEvent {
   };
   static final Map<String, String[]> BRACHA = new HashMap<>();
   static final Map<String, String[]> RAFT = new HashMap<>();
+  static final Map<String, String[]> ORDERED = new HashMap<>();
+  private static final Map<String, Map<String, String[]>> MODES =
+      Map.of("bracha", BRACHA, "raft", RAFT, "ordered", ORDERED);
   private static final Map<String, StringValue> STRINGS = new HashMap<>();
   private static final Map<String, UniqueString> NAMES = new HashMap<>();
 
@@ -67,6 +70,17 @@ final class TraceEvent {
     RAFT.put("voted", new String[] {"node", "term", "to", "at_once"});
     RAFT.put("appended", new String[] {"node", "term", "index", "at_once"});
     RAFT.put("lead", new String[] {"node", "term", "commit"});
+
+    ORDERED.put("reset", new String[] {"run", "mode", "nodes", "faulty", "views"});
+    ORDERED.put("entry", new String[] {"log", "parent"});
+    ORDERED.put("restart", new String[] {"node"});
+    for (String event : List.of("order", "accept", "commit", "propose", "endorse", "install")) {
+      ORDERED.put(event, new String[] {"node", "view", "log"});
+    }
+    ORDERED.put("lock", new String[] {"node", "view", "log", "locked"});
+    ORDERED.put(
+        "leave",
+        new String[] {"node", "view", "log", "installed", "initial", "base", "accepted", "locked"});
   }
 
   private final String text;
@@ -87,7 +101,7 @@ final class TraceEvent {
   }
 
   /**
-   * Of BRACHA or RAFT. Throws IllegalArgumentException, with what is wrong, where `text` is no such
+   * Of one of MODES. Throws IllegalArgumentException, with what is wrong, where `text` is no such
    * event.
    */
   static Value parse(String text, Map<String, String[]> events) {
@@ -124,8 +138,12 @@ final class TraceEvent {
     if (fields == null) {
       throw new IllegalArgumentException(event + ": there is no such event");
     }
-    if (required == BRACHA && names.contains(name("mode"))) {
-      throw new IllegalArgumentException("this is a run of mode raft: add --mode=raft");
+    final int modeAt = names.indexOf(name("mode"));
+    if (modeAt >= 0 && values.get(modeAt) instanceof StringValue) {
+      final String mode = ((StringValue) values.get(modeAt)).val.toString();
+      if (MODES.get(mode) != required) {
+        throw new IllegalArgumentException("this is a run of mode " + mode + ": add --mode=" + mode);
+      }
     }
     for (String field : fields) {
       if (!names.contains(name(field))) {
