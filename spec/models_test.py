@@ -86,6 +86,11 @@ class TableTest(unittest.TestCase):
             if 'large' not in str(model.config) and model.violated == 'none':
                 self.assertNotIn(None, model.counts.values(), model.name)
 
+    def test_each_correct_model_of_mode_ordered_has_a_recorded_result(self) -> None:
+        unfinished = [model.name for model in tlc.read_models().values()
+                      if model.name.startswith('ordered_') and None in model.counts.values()]
+        self.assertEqual(unfinished, [])
+
 
 class FindingsTest(unittest.TestCase):
     HELD = ('Model checking completed. No error has been found.\n'
