@@ -34,6 +34,8 @@ class Inspector {
     return engine_.node_.log.accepted_head().place;
   }
   Index locked() const { return engine_.node_.log.locked_index(); }
+  // So much of the accepted log is still in the chain.
+  Index accepted_index() const { return engine_.node_.log.accepted_index(); }
   Index decided() const { return engine_.node_.log.commit_index(); }
   Index applied() const { return engine_.node_.log.applied_index(); }
   const sequence::Log& log() const { return engine_.node_.log.entries(); }

@@ -148,6 +148,9 @@ void NormalCase::Merge(Draft draft, Index committed, Effects& effects) {
       // This node must not vote for a second log in the view, nor sign one.
       if (index <= promised || node_.IsLeading()) monitor_.Abandon(effects);
       log_.Truncate(index - 1);
+      // A restart loses the vote for the truncated head, which also covered this
+      // prefix. So the record that truncates must say that it is committed.
+      log_.Commit(std::min(committed, index - 1));
       votes_.UncountAfter(index - 1);
       std::erase_if(seals_, [index](const PendingSeal& seal) {
         return seal.record != 0 && seal.head.place.index >= index;

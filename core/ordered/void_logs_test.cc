@@ -3,8 +3,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "core/config.h"
 #include "core/event.h"
@@ -196,6 +199,86 @@ TEST(VoidLogsTest, AStartPutsNoVoidEntryBehindASnapshot) {
   cluster.Crash(3);
   cluster.Restart(3);
   EXPECT_EQ(LastPlaceAt(cluster, 3), decided) << "or the write comes twice";
+}
+
+// Node 1 leads and equivocates. Node 3 votes for x, k with one seal, which commits x. It replaces k
+// by committed entries and restarts. It must not then vote for a log without x.
+TEST(CommonPrefixTest, AVoteForTheCommonPrefixSurvivesTruncationAndRestart) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  cluster.Put(0, "before", "v");
+  cluster.Run(kSecond);
+  Liar liar(cluster, 1);
+  using Log = std::vector<std::pair<Entry, Place>>;
+  const auto log_of = [&](const std::string& keys) {
+    Log log;
+    for (const char key : keys) {
+      log.push_back(
+          liar.Write(log.empty() ? LastPlaceAt(cluster, 0) : log.back().second,
+                     0, log.size() + 1, std::string(1, key), "v"));
+    }
+    return log;
+  };
+  const Log x = log_of("x"), xk = log_of("xk"), xzz = log_of("xzz"),
+            y = log_of("yyyy");
+  const auto order = [&](int to, const Log& log, Index after, uint32_t asked) {
+    for (const auto& [entry, place] : log) {
+      if (place.index > after) liar.Order(to, 1, entry, place.index, asked);
+    }
+  };
+  std::optional<Message> delayed;  // Node 0's vote for y.
+  bool is_deaf = true;             // Node 3.
+  cluster.DropWhere([&](const InFlight& sent) {
+    const Message& message = sent.message;
+    const auto names = [&](const Log& log) {
+      return message.payload.bytes() == WriteDigest(log.back().second.digest);
+    };
+    if (message.kind == MessageKind::kAccept && sent.from == 0 && names(y)) {
+      delayed = message;
+      return true;
+    }
+    for (const Log* log : {&x, &xzz, &y}) {
+      if (message.kind == MessageKind::kAsk && sent.to == 1 && names(*log)) {
+        const auto ask = ReadNumbers<Ask>(message.digest);
+        order(sent.from, *log, ask.after, ask.number);
+      }
+    }
+    return sent.from == 1 || sent.to == 1 || (sent.to == 3 && is_deaf) ||
+           message.kind == MessageKind::kSeal ||
+           message.kind == MessageKind::kGiveUp;
+  });
+  const auto sign = [&](int to, const Log& log, Index committed = 0) {
+    liar.Seal(to, 1, log.back().second);
+    liar.Accept(to, 1, log.back().second, committed, 0);
+    cluster.Run(3 * kSecond);
+  };
+  const auto restart = [&](int node) {
+    cluster.Crash(node);
+    cluster.Restart(node);
+  };
+  sign(0, y);
+  ASSERT_TRUE(delayed.has_value());
+  for (const int node : {2, 3}) order(node, xk, 0, 0);
+  liar.Seal(3, 1, xk.back().second);
+  sign(2, x);
+  ASSERT_EQ(cluster.Get(2, "x"), "v");
+  restart(0);
+  sign(0, x, x.back().second.index);
+  ASSERT_EQ(cluster.Get(0, "x"), "v");
+  restart(0);
+  for (const int node : {0, 2}) sign(node, xzz);
+  ASSERT_EQ(cluster.Get(2, "z"), "v");
+  is_deaf = false;
+  cluster.Run(5 * kSecond);
+  ASSERT_EQ(cluster.Get(3, "z"), "v");
+  is_deaf = true;
+  restart(3);
+  sign(3, y);
+  cluster.Inject(0, 3, *delayed);
+  cluster.Run(kSecond);
+  EXPECT_NE(EngineAt(cluster, 3).accepted(), y.back().second);
+  EXPECT_EQ(cluster.Get(3, "x"), "v");
+  EXPECT_EQ(cluster.Get(3, "y"), "(nil)");
 }
 
 }  // namespace

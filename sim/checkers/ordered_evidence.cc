@@ -81,8 +81,13 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
   if (has_started && !has_last && last.place.index > engine.decided() &&
       population().honest.Contains(id))
     fail("has forgotten a vote in a restart");
-  // A committed log may replace the one that it has voted for.
-  if (!has_last) last = {};
+  // A committed log may replace the one that it has voted for. Their common part stays.
+  if (!has_last) {
+    const ordered::Index common =
+        std::min(last.place.index, engine.accepted_index());
+    const Digest* const digest = engine.chain().At(common);
+    last = digest == nullptr ? Vote() : Vote{node.view, {common, *digest}};
+  }
   for (const auto& [to, message] : effects.send) {
     if (message.kind == MessageKind::kLook)
       node.answers.try_emplace(

@@ -3,7 +3,7 @@
 //   a commit on a vote  has the votes, locks or commit indexes of a quorum in that view
 //   a read              has a quorum's answers to a round of this process that began after
 //                       it, or its own no-op. It waits while a reconfiguration takes effect.
-//   a restart           keeps the last vote that was sent, unless it was void before
+//   a restart           keeps the last vote that was sent, as far as no commit has replaced it
 
 #ifndef DISTDB_SIM_CHECKERS_ORDERED_EVIDENCE_H_
 #define DISTDB_SIM_CHECKERS_ORDERED_EVIDENCE_H_
