@@ -147,5 +147,20 @@ TEST(RestartedLogClockTest, DoesNotLagByTheAgeOfTheLastEntry) {
   }
 }
 
+TEST(ByzantineClockTest, DoesNotMoveTheTimeOfARestartedNode) {
+  const WallTime now(1'000'000 * kSecond);
+  const Timestamp last_entry(999'000 * kSecond);
+  for (const Duration lie :
+       {-3'600 * kSecond, -500 * kSecond, 3'600 * kSecond}) {
+    Clocks clocks(4);
+    clocks.Tell(Time(kSecond), now);
+    clocks.Hear(NodeId(1), now);
+    clocks.Hear(NodeId(2), now + lie);
+    LogClock clock(/*liars=*/1);
+    clock.Tick(Time(kSecond), last_entry, /*leads=*/true, clocks);
+    EXPECT_EQ(clock.time(), Timestamp(now.value())) << lie;
+  }
+}
+
 }  // namespace
 }  // namespace distdb
