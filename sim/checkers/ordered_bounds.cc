@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/largest.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/replica.h"
@@ -19,18 +20,30 @@ void OrderedBounds::NoteProgress(const ordered::Inspector& engine,
                                  const Config& config) {
   const std::pair view(engine.begun().view, engine.begun().place.index);
   initial_ = std::max(initial_, view.second);
-  if (engine.decided() <= committed_ && view <= latest_) return;
+  ordered::Index& own = commits_[config.self];
+  if (std::exchange(own, engine.decided()) == engine.decided() &&
+      view <= latest_)
+    return;
   committed_ = std::max(committed_, engine.decided());
   latest_ = std::max(latest_, view);
   const ordered::Quorums quorums = engine.notary().quorums;
   window_ = std::max(window_, ordered::UncommittedEntriesMax(config, quorums));
   const ordered::Index limit = ordered::InitialEntriesMax(config, quorums);
-  if (latest_.second <= committed_ + limit) return SetObstacle(std::nullopt);
+  // What fewer than f + 1 correct voters know to be committed, the others cannot learn.
+  std::vector<ordered::Index> commits;
+  for (const NodeId voter : quorums.voters& population().correct)
+    commits.push_back(commits_[voter]);
+  const ordered::Index known = Largest(std::move(commits), quorums.faults + 1);
+  const bool may_be_attacked =
+      population().honest != NodeSet::FirstN(population().nodes);
+  if (!may_be_attacked || latest_.second <= known + limit)
+    return SetObstacle(std::nullopt);
   SetObstacle(Violation{
       .property = Property::kInitialLogBound,
       .what = absl::StrCat(
-          "view ", latest_.first, " starts with ", latest_.second - committed_,
-          " uncommitted entries, and no node accepts more than ", limit)});
+          "view ", latest_.first, " starts with ", latest_.second - known,
+          " entries not known as committed, and no node accepts more than ",
+          limit)});
 }
 
 void OrderedBounds::OnState(Time at, NodeId node, const Event& event,

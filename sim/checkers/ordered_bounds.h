@@ -5,7 +5,7 @@
 //   FetchBound       a fetch holds no more bytes than the log that it asks for can
 //                    have, plus one window
 //   InitialLogBound  the cluster does not halt because a view's initial log is too long
-//                    for any node to accept
+//                    for a quorum to accept
 
 #ifndef DISTDB_SIM_CHECKERS_ORDERED_BOUNDS_H_
 #define DISTDB_SIM_CHECKERS_ORDERED_BOUNDS_H_
@@ -42,6 +42,7 @@ class OrderedBounds final : public StateChecker {
   std::map<ordered::Index, size_t> entry_bytes_;
   // The latest view that is installed anywhere, and its initial log's length.
   std::pair<ordered::View, ordered::Index> latest_;
+  std::map<NodeId, ordered::Index> commits_;
 };
 
 }  // namespace distdb::sim

@@ -105,7 +105,7 @@ namespace distdb::sim {
   X(kMembersChange, "members change", "a new list of members is applied") \
   X(kOldMachine, "old machine", "a replaced machine restarts beside the new one") \
   X(kInterruptedCommand, "interrupted command", "`distdb members` is killed between two steps") \
-  X(kOutlivedRestart, "outlived restart", "a message is kept for the next process of its receiver") \
+  X(kOutlivedRestart, "outlived restart", "a message reaches its receiver's next process") \
   X(kHours, "hours", "the faults last for an hour or more")
 // clang-format on
 

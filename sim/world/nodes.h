@@ -104,6 +104,9 @@ class Nodes {
   // A message of `peer` is about to come. With one each second, and with the first one,
   // comes what its clock shows. That of a liar shows anything.
   void TellClock(NodeId node, NodeId peer);
+  WallTime WallTimeOf(NodeId node) {
+    return HostOf(node).clock.Read(run_.now()).wall_now;
+  }
   // `entry` has come up, which concerns one node alone: a kTick, or one of those
   // about its disk.
   void Handle(const Agenda::Entry& entry);

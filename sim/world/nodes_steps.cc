@@ -56,7 +56,7 @@ void Nodes::TellClock(NodeId node, NodeId peer) {
   Time& next = host.hears_clock_at[peer.value()];
   if (run_.now() < next) return;
   next = run_.now() + kSecond;
-  PeerClock clock{peer, HostOf(peer).clock.Read(run_.now()).wall_now};
+  PeerClock clock{peer, WallTimeOf(peer)};
   if (run_.plan.liars.Contains(peer)) {
     constexpr Duration kHour = 3'600 * kSecond;
     constexpr Duration kLies[] = {kHour, -kHour, -kNever.value(), 0};

@@ -66,8 +66,11 @@ bool World::Divert(NodeId to, NodeId from) {
   if (!IsUp(receiver) || machines_.tracker(receiver).IsReplaced(from)) {
     return true;
   }
-  if (receiver.is_old) old_machines_.Step(to, received_);
-  return receiver.is_old;
+  if (!receiver.is_old) return false;
+  // Without the clocks of others, it would begin a log by its own.
+  old_machines_.Step(to, PeerClock{from, nodes_.WallTimeOf(from)});
+  old_machines_.Step(to, received_);
+  return true;
 }
 
 void World::Relink(MachineId id) {
