@@ -29,11 +29,13 @@ Puppet::Puppet(const Stage& stage, NodeId self, const Signer* signer) {
 
 Time Puppet::deadline() const {
   // Far deadlines must not overflow.
-  return owed_.deadline() == kNever ? kNever : owed_.deadline() + -kClockBegin;
+  if (owed_.deadline() == kNever) return kNever;
+  const Time due = owed_.deadline() + -kClockBegin;
+  return due > stops_at_ ? kNever : std::max(due, now_);
 }
 
 WallTime Puppet::WallAt(Time now) const {
-  return WallTime(kWallBegin + now.value() + ahead_);
+  return WallTime(kWallBegin + std::min(now, stops_at_).value() + ahead_);
 }
 
 void Puppet::Wake(Time now) {
@@ -50,12 +52,15 @@ void Puppet::ShiftClocks(Time now, Duration by) {
 }
 
 void Puppet::Tick(Time now) {
+  now_ = now;
+  now = std::min(now, stops_at_);
   owed_.Give(now + kClockBegin);
   Handle(distdb::Tick{.now = now + kClockBegin, .wall_now = WallAt(now)});
 }
 
 void Puppet::Step(Time now, Event event) {
-  if (owed_.IsOwedBefore(now + kClockBegin)) Tick(now);
+  now_ = now;
+  if (owed_.IsOwedBefore(std::min(now, stops_at_) + kClockBegin)) Tick(now);
   Handle(std::move(event));
 }
 

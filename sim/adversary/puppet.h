@@ -4,6 +4,7 @@
 #ifndef DISTDB_SIM_ADVERSARY_PUPPET_H_
 #define DISTDB_SIM_ADVERSARY_PUPPET_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -39,6 +40,10 @@ class Puppet {
 
   // Its wall clock jumps, and it believes that those of all others have.
   void ShiftClocks(Time now, Duration by);
+  // Both its clocks stand still from `at` on. kNever lets them catch up.
+  void StopClocks(Time at) {
+    stops_at_ = at == kNever ? at : std::min(at, stops_at_);
+  }
 
   // What it has said since the last call.
   std::vector<Envelope> TakeSaid() { return std::exchange(said_, {}); }
@@ -55,6 +60,8 @@ class Puppet {
   std::vector<Record> records_;
   HeldBack<Envelope> held_;
   OwedTick owed_;
+  Time stops_at_ = kNever;
+  Time now_;            // Of its last event.
   Duration ahead_ = 0;  // Its wall clock.
   std::deque<Event> events_;
   Effects effects_;

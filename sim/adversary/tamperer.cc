@@ -41,9 +41,9 @@ Tamperer::Tamperer(const Plan* plan, Chooser* chooser, const Digester* digester,
       kinds_per_rule_(kKindsPerRule[chooser->Choose(
           {.decision = Decision::kTamperDensity}, std::size(kKindsPerRule))]) {}
 
-std::optional<Tamperer::Attack> Tamperer::NextAttack(Decision direction,
-                                                     NodeId liar, NodeId peer,
-                                                     const Message& message) {
+std::optional<Tamperer::ActiveRule> Tamperer::NextRule(Decision direction,
+                                                       NodeId liar, NodeId peer,
+                                                       const Message& message) {
   uint32_t zeros = message.instance.seq == Seq(0) ? 1 : 0;
   for (const NumberField& field : NumbersOf(message.kind)) {
     zeros = 2 * zeros + (field.Read(message.digest) == 0 ? 1 : 0);
@@ -65,13 +65,13 @@ std::optional<Tamperer::Attack> Tamperer::NextAttack(Decision direction,
   const NodeSet victims = dice.OneIn(2)
                               ? plan_.Replicas()
                               : plan_.Replicas() & NodeSet(Mix64(~rule));
-  return Attack{dice, details, victims, forged_[shape]};
+  return ActiveRule{dice, details, victims, forged_[shape]};
 }
 
 // A lie may provoke an answer that provokes two more lies. So that such a storm dies
 // down, forgeries have a budget, which grows with time. Each shape has its own, or the
 // frequent ones would leave nothing for the rare.
-bool Tamperer::MayForge(const Attack& attack) const {
+bool Tamperer::MayForge(const ActiveRule& active) const {
   constexpr int64_t kBurst = 16;
   constexpr int64_t kWhileFaultsLast = 32;
   constexpr Duration kOneMoreEach = 100 * kMillisecond;
@@ -79,7 +79,7 @@ bool Tamperer::MayForge(const Attack& attack) const {
   const int64_t budget =
       kBurst + faulty / (plan_.heal_at.value() / kWhileFaultsLast + 1) +
       (now_.value() - faulty) / kOneMoreEach;
-  return attack.forged < budget;
+  return active.forged < budget;
 }
 
 FieldMutator::Key Tamperer::KeyOf(NodeId liar) const {
@@ -88,11 +88,11 @@ FieldMutator::Key Tamperer::KeyOf(NodeId liar) const {
 
 std::vector<Message> Tamperer::Forge(NodeId liar, MessageKind kind,
                                      const MessageField& original, bool is_own,
-                                     Attack& attack) {
-  Dice& dice = attack.details;
-  const int copies = attack.strategy.OneOf({1, 1, 1, 1, 2, 4, 8, 16});
+                                     ActiveRule& active) {
+  Dice& dice = active.details;
+  const int copies = active.strategy.OneOf({1, 1, 1, 1, 2, 4, 8, 16});
   // Each copy repeats the change to the one before, so that a number counts up.
-  const bool counts = attack.strategy.OneIn(4);
+  const bool counts = active.strategy.OneIn(4);
   const Dice first = dice;
   const FieldMutator::Key key = KeyOf(liar);
   std::vector<Message> lies;
@@ -121,7 +121,7 @@ std::vector<Message> Tamperer::Forge(NodeId liar, MessageKind kind,
     }
     faults_.Count(FaultName::kMutatedField);
   }
-  attack.forged += copies;
+  active.forged += copies;
   return lies;
 }
 
@@ -129,22 +129,22 @@ std::vector<Message> Tamperer::Send(NodeId liar, NodeId to,
                                     const Message& message) {
   mutator_.Remember(message);
   const Message expected = forger_.Translate(to, message);
-  std::optional<Attack> attack =
-      NextAttack(Decision::kTamperRule, liar, to, message);
-  if (!attack.has_value() || !attack->victims.Contains(to)) return {expected};
-  Dice& dice = attack->strategy;
+  std::optional<ActiveRule> active =
+      NextRule(Decision::kTamperRule, liar, to, message);
+  if (!active.has_value() || !active->victims.Contains(to)) return {expected};
+  Dice& dice = active->strategy;
   if (dice.OneIn(5)) {
     faults_.Count(FaultName::kWithholding);
     return {};
   }
-  if (!MayForge(*attack)) return {expected};
+  if (!MayForge(*active)) return {expected};
   const Message* const earlier =
-      dice.OneIn(5) ? mutator_.Earlier(message.kind, attack->details) : nullptr;
+      dice.OneIn(5) ? mutator_.Earlier(message.kind, active->details) : nullptr;
   if (earlier != nullptr) faults_.Count(FaultName::kReplayedLie);
   std::vector<Message> lies =
       Forge(liar, message.kind,
             FieldsOfMessage(earlier != nullptr ? *earlier : expected),
-            /*is_own=*/earlier == nullptr, *attack);
+            /*is_own=*/earlier == nullptr, *active);
   if (dice.OneIn(3)) {
     lies.insert(dice.OneIn(3) ? lies.begin() : lies.end(), expected);
   } else if (!dice.OneIn(4)) {
@@ -157,26 +157,26 @@ Tamperer::Reaction Tamperer::Receive(Time now, NodeId liar, NodeId from,
                                      const Message& message) {
   now_ = now;
   mutator_.Remember(message);
-  std::optional<Attack> attack =
-      NextAttack(Decision::kTamperReaction, liar, from, message);
-  if (!attack.has_value()) return {};
-  Dice& dice = attack->strategy;
-  if (dice.OneIn(8)) return {.is_ignored = attack->victims.Contains(from)};
-  if (dice.OneIn(2) || !MayForge(*attack)) return {};
+  std::optional<ActiveRule> active =
+      NextRule(Decision::kTamperReaction, liar, from, message);
+  if (!active.has_value()) return {};
+  Dice& dice = active->strategy;
+  if (dice.OneIn(8)) return {.is_ignored = active->victims.Contains(from)};
+  if (dice.OneIn(2) || !MayForge(*active)) return {};
   const absl::Span<const MessageRow> kinds = RowOf(plan_.config.mode).messages;
   MessageKind kind = message.kind;
   MessageField fields = FieldsOfMessage(message);
   if (!kinds.empty() && !dice.OneIn(3)) {
-    kind = kinds[attack->details.Roll(kinds.size())].kind;
-    const Message* const model = mutator_.Earlier(kind, attack->details);
+    kind = kinds[active->details.Roll(kinds.size())].kind;
+    const Message* const model = mutator_.Earlier(kind, active->details);
     const MessageField heard = std::exchange(
         fields, model != nullptr ? FieldsOfMessage(*model) : BlankFields(kind));
-    FieldMutator::Adopt(heard, fields, attack->details);
+    FieldMutator::Adopt(heard, fields, active->details);
   }
   Reaction reaction{
-      .to = dice.OneIn(2) ? NodeSet::Of(from) : attack->victims,
-      .messages = Forge(liar, kind, fields, /*is_own=*/false, *attack)};
-  attack->forged += std::ssize(reaction.messages) * (reaction.to.size() - 1);
+      .to = dice.OneIn(2) ? NodeSet::Of(from) : active->victims,
+      .messages = Forge(liar, kind, fields, /*is_own=*/false, *active)};
+  active->forged += std::ssize(reaction.messages) * (reaction.to.size() - 1);
   return reaction;
 }
 

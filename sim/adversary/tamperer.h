@@ -57,19 +57,19 @@ class Tamperer {
   // reconfiguration, or a request from an answer, where they share a kind.
   using Shape = std::tuple<Decision, MessageKind, uint32_t>;
 
-  struct Attack {
+  struct ActiveRule {
     Dice strategy;  // The same for all messages under the rule.
     Dice details;   // The same too, or new for each message.
     NodeSet victims;
     int64_t& forged;  // From messages of this shape, so far.
   };
 
-  std::optional<Attack> NextAttack(Decision direction, NodeId liar, NodeId peer,
-                                   const Message& message);
-  bool MayForge(const Attack& attack) const;
+  std::optional<ActiveRule> NextRule(Decision direction, NodeId liar,
+                                     NodeId peer, const Message& message);
+  bool MayForge(const ActiveRule& active) const;
   std::vector<Message> Forge(NodeId liar, MessageKind kind,
                              const MessageField& original, bool is_own,
-                             Attack& attack);
+                             ActiveRule& active);
   FieldMutator::Key KeyOf(NodeId liar) const;
 
   const Plan& plan_;

@@ -23,13 +23,15 @@ Duration PauseBefore(const Message& message) {
 
 Traitors::Traitors(Stage* stage)
     : stage_(*stage),
-      rounds_(stage->Chance({.decision = Decision::kKeepsTricks}, 250)
+      rounds_(stage->plan().attack != Attack::kNone ||
+                      stage->Chance({.decision = Decision::kKeepsTricks}, 250)
                   ? 1
                   : kRounds),
       tricks_(stage, 0) {
   const AdversarySet& has = stage_.plan().adversaries;
   const bool has_two_faces =
-      has.Has(AdversaryName::kEquivocation) || has.Has(AdversaryName::kTwins);
+      stage_.plan().attack == Attack::kNone &&
+      (has.Has(AdversaryName::kEquivocation) || has.Has(AdversaryName::kTwins));
   for (const NodeId liar : stage_.plan().liars) {
     Traitor& traitor = traitors_
                            .try_emplace(liar, stage_.digester(),
@@ -43,11 +45,20 @@ Traitors::Traitors(Stage* stage)
 
 void Traitors::Begin(Time now) {
   if (std::exchange(has_begun_, true)) return;
+  SetClocks(now);
   for (auto& [liar, traitor] : traitors_) {
     // Without the clocks of others it would not begin a log.
     for (Puppet& face : traitor.faces) face.ShiftClocks(now, 0);
     for (const NodeId other : stage_.plan().liars.Without(liar)) {
       StepAll(now, liar, PeerUp{other});
+    }
+  }
+}
+
+void Traitors::SetClocks(Time now) {
+  for (auto& [liar, traitor] : traitors_) {
+    for (Puppet& face : traitor.faces) {
+      face.StopClocks(tricks_.Has(Trick::kStopsClock) ? now : kNever);
     }
   }
 }
@@ -70,7 +81,10 @@ Time Traitors::wake_at() const {
 
 void Traitors::HandleWake(Time now) {
   Begin(now);
-  while (now >= RoundEnds()) tricks_ = Tricks(&stage_, ++round_);
+  while (now >= RoundEnds()) {
+    tricks_ = Tricks(&stage_, ++round_);
+    SetClocks(now);
+  }
   for (auto& [liar, traitor] : traitors_) {
     for (Puppet& face : traitor.faces) face.Wake(now);
   }
@@ -108,8 +122,10 @@ void Traitors::HandleMessage(Time now, NodeId liar, NodeId from,
   std::deque<Puppet>& faces = traitors_.at(liar).faces;
   for (size_t i = 0; i < faces.size(); ++i) {
     if (is_for_one && i != tricks_.FaceFor(from)) continue;
-    if (is_write && faces[i].replica().replicator().Leads()->leader == liar &&
-        tricks_.ShiftsClock(now)) {
+    const bool orders =
+        is_write && faces[i].replica().replicator().Leads()->leader == liar;
+    if (orders && tricks_.ResumesClock(now)) faces[i].StopClocks(kNever);
+    if (orders && tricks_.ShiftsClock(now)) {
       stage_.Count(FaultName::kFalseClock);
       faces[i].ShiftClocks(now, 4 * kSecond);
     }

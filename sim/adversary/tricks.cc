@@ -32,12 +32,19 @@ constexpr AdversaryName kPlayedBy[] = {
     AdversaryName::kForgery,      AdversaryName::kForgery,
     AdversaryName::kFalseAnswers, AdversaryName::kFalseDeliveries,
     AdversaryName::kOtherStory,   AdversaryName::kMutation,
-    AdversaryName::kOtherStory};
+    AdversaryName::kOtherStory,   AdversaryName::kScheduler};
 // By hardness: in how many of 1000 rounds a trick is played. Each lie that is found out ends a
 // view, so most rounds have few.
 constexpr uint64_t kPerMille[] = {0, 200, 400, 700};
 // Divisible by the number of forms of each trick.
 constexpr uint64_t kWays = 420;
+
+// By Attack, from the first after kNone: its trick, and the form of that.
+constexpr std::pair<Trick, uint64_t> kAttacks[] = {{Trick::kPads, 1},
+                                                   {Trick::kPads, 2},
+                                                   {Trick::kFalseAnswers, 3},
+                                                   {Trick::kFalseClock, 1},
+                                                   {Trick::kStopsClock, 1}};
 
 // Kind 0: all.
 constexpr MessageKind kWithheld[] = {MessageKind{0},       MessageKind::kOrder,
@@ -82,6 +89,11 @@ Tricks::Tricks(Stage* stage, uint64_t round)
   victim_ = stage->ChooseNode(about, replicas);
   about.decision = Decision::kTrickWay;
   way_ = stage->Choose(about, kWays);
+  if (const Attack attack = stage->plan().attack; attack != Attack::kNone) {
+    const auto& [trick, way] = kAttacks[static_cast<size_t>(attack) - 1];
+    on_[static_cast<size_t>(trick)] = true;
+    way_ = way;
+  }
   // In half of the rounds the victim is alone there.
   about.decision = Decision::kTwinSides;
   const bool is_alone = stage->Choose(about, 2) == 0;
@@ -105,8 +117,11 @@ Duration Tricks::Delay() const {
 bool Tricks::ShiftsClock(Time now) {
   if (!Has(Trick::kFalseClock)) return false;
   // A single jump stays within what the others tolerate.
-  return way_ % 2 == 0 ||
-         (now >= stage_->plan().heal_at && writes_led_++ == way_ % 7);
+  return way_ % 2 == 0 || IsChosenWrite(now);
+}
+
+bool Tricks::IsChosenWrite(Time now) {
+  return now >= stage_->plan().heal_at && writes_led_++ == way_ % 7;
 }
 
 Signature Tricks::Sign(NodeId liar, Purpose purpose, View view,

@@ -21,6 +21,7 @@
 //   renumbers      mutation          passes openings and lists to the second side with another life
 //   pads           other story       as a leader, adds entries of its own to the initial log, or to
 //                                    what the second side gets; and answers no read round
+//   stops clock    scheduler         lets the time stand, and may catch up at once after a write
 //
 // Where the members change, a liar that forges also proposes a list without the victim. One that
 // plays false views says that the next members may begin with its log, or with the empty one.
@@ -63,6 +64,7 @@ enum class Trick : uint8_t {
   kTakesBack,
   kRenumbers,
   kPads,
+  kStopsClock,
 };
 
 // Those of one round. All liars play the same ones.
@@ -78,6 +80,9 @@ class Tricks {
   Duration Delay() const;
   // Asked for each write that a liar gets as the leader.
   bool ShiftsClock(Time now);
+  bool ResumesClock(Time now) {
+    return Has(Trick::kStopsClock) && IsChosenWrite(now);
+  }
 
   // What the liar's replica hears in place of a message; not set: nothing.
   std::optional<Message> Hear(const Message& message) const;
@@ -93,6 +98,7 @@ class Tricks {
                            const Message& message);
 
  private:
+  bool IsChosenWrite(Time now);
   Signature Sign(NodeId liar, ordered::Purpose purpose, ordered::View view,
                  const ordered::Place& place) const;
   Message SafeOf(NodeId liar, ordered::View view,
@@ -113,7 +119,7 @@ class Tricks {
 
   Stage* stage_;
   bool members_change_;
-  std::bitset<static_cast<size_t>(Trick::kPads) + 1> on_;
+  std::bitset<static_cast<size_t>(Trick::kStopsClock) + 1> on_;
   NodeSet second_;  // The side.
   NodeId victim_;
   uint64_t way_ = 0;  // Which form of each trick.

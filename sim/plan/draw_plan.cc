@@ -74,7 +74,8 @@ class PlanDrawer : private Drawer {
     if (options_.mode.has_value()) config.mode = *options_.mode;
     const bool is_ordered = config.mode == Mode::kOrdered;
     // A run of seven nodes costs as much as four runs of four nodes.
-    const bool has_four = is_ordered && Choose(Decision::kFourNodes, 4) > 0;
+    const bool has_four = is_ordered && Choose(Decision::kFourNodes,
+                                               size < kSmallOnes ? 4 : 12) > 0;
     config.nodes = options_.nodes.value_or(has_four ? 4 : NodesOf(size));
     plan.tampers =
         options_.tamper || (is_ordered && Choose(Decision::kTampers, 5) >= 3);

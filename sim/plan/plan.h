@@ -37,6 +37,16 @@ struct Load {
   Duration at_least = 0;
 };
 
+// What the Byzantine nodes of a scenario of mode ordered do; see scenario.proto.
+enum class Attack : uint8_t {
+  kNone,
+  kPadOneFollower,
+  kPadInitialLogs,
+  kBloatFetches,
+  kJumpClock,
+  kStopClock
+};
+
 struct Plan {
   // For every node; `self` is filled in by the world, and so is `digester`
   // where it is null, by the stand-in.
@@ -99,6 +109,7 @@ struct Plan {
   bool liars_improvise = false;
   // What they improvise passes through adversary/tamperer.h.
   bool tampers = false;
+  Attack attack = Attack::kNone;
   // What they do where they improvise.
   AdversarySet adversaries = AdversarySet::Schemers();
 

@@ -209,7 +209,12 @@ void ReadCluster(const Place& place, const scenario::Scenario& text,
   }
   plan.config.members = reader.Nodes(place, "members", "all", reader.all());
   plan.liars = reader.Nodes(place, "liars", "", NodeSet());
-  plan.liars_improvise = text.liars_improvise();
+  plan.attack = static_cast<Attack>(text.attack());
+  plan.liars_improvise = text.liars_improvise() || plan.attack != Attack::kNone;
+  if (reader.ok() && plan.attack != Attack::kNone &&
+      (text.mode() != scenario::Scenario::ORDERED || plan.liars.empty())) {
+    reader.Fail(place.Error("attack", "it needs `mode: ORDERED` and `liars`"));
+  }
   ReadImprovisation(place, text, reader);
   if (reader.ok() && plan.liars == reader.all()) {
     reader.Fail(

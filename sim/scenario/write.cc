@@ -101,6 +101,10 @@ void AddClocks(const Plan& plan, Fields& fields) {
 void AddImprovisation(const Plan& plan, Fields& fields) {
   fields.Flag("liars_improvise", plan.liars_improvise);
   if (!plan.liars_improvise) return;
+  if (plan.attack != Attack::kNone) {
+    fields.Symbol("attack", scenario::Scenario::Attack_Name(
+                                static_cast<int>(plan.attack)));
+  }
   bool is_default = true;
   const AdversarySet schemers = AdversarySet::Schemers();
   for (size_t i = 0; i < kAdversaries; ++i) {
