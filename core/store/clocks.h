@@ -57,6 +57,10 @@ class Clocks {
     return WallTime(now_.value() + At(std::max(Known() - 1 - liars, 0)));
   }
   bool HasOthers() const { return !others_.empty(); }
+  // Whether more clocks are known than may be false, but not all.
+  bool IsPartlyKnown(int liars) const {
+    return Known() > liars && Known() < nodes_;
+  }
 
   WallTime Own() const { return WallTime(now_.value() + own_); }
   // What time it is: by the own clock, if it is not too far from the middle.

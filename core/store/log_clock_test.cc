@@ -150,8 +150,8 @@ TEST(RestartedLogClockTest, DoesNotLagByTheAgeOfTheLastEntry) {
 TEST(ByzantineClockTest, DoesNotMoveTheTimeOfARestartedNode) {
   const WallTime now(1'000'000 * kSecond);
   const Timestamp last_entry(999'000 * kSecond);
-  for (const Duration lie :
-       {-3'600 * kSecond, -500 * kSecond, 3'600 * kSecond}) {
+  for (const Duration lie : {-2'000'000 * kSecond, -3'600 * kSecond,
+                             -500 * kSecond, 3'600 * kSecond}) {
     Clocks clocks(4);
     clocks.Tell(Time(kSecond), now);
     clocks.Hear(NodeId(1), now);
