@@ -145,8 +145,9 @@ void Election::HandleVote(NodeId from, const Vote& request, Effects& effects) {
   if (hard_.disk() == 0 || disrupts) {
     return node_.Send(NodeSet::Of(from), Denied(), effects);
   }
-  if (request.term == node_.term() + 1 && node_.term() > 0 &&
-      !timer_.has_failed() && Happens(RareEvent::kStandAgainst)) {
+  if (request.term == node_.term() + 1 && !node_.IsLeader() &&
+      node_.term() > 0 && !timer_.has_failed() &&
+      Happens(RareEvent::kStandAgainst)) {
     StartCampaign(effects);
   }
   NoteTerm(request.term, effects);
