@@ -84,6 +84,8 @@ void NormalCase::Append(Entry entry, Effects& effects) {
 void NormalCase::OrderEntry(Entry entry, Effects& effects) {
   DISTDB_CHECK(node_.IsLeading(), "only the leader orders entries");
   DISTDB_CHECK(wal_.IsViewDurable(), "a restart finds the view that was led");
+  DISTDB_CHECK(!IsWindowFull(),
+               "the next leader can fetch all that is ordered");
   const Order order{
       .view = node_.view(), .life = entry.life, .index = log_.last_index() + 1};
   if (!node_.others().empty()) {

@@ -78,6 +78,7 @@ void Reconfiguration::HandleRequest(const Entry& entry, Effects& effects) {
   if (node_.leader() != node_.self()) {
     WatchLeader(entry, is_promotion, effects);
   } else if (node_.IsLeading() && node_.wal.IsViewDurable() &&
+             !normal_case_.IsWindowFull() &&
              !node_.wal.snapshots().IsMakingRoom()) {
     normal_case_.OrderEntry(entry, effects);
   }
