@@ -199,7 +199,7 @@ void AuthenticProofs::OnState(Time at, NodeId id, const Event& event,
     const ordered::Notary notary = engine.notary();
     if (notary.first != nullptr)
       configurations_.try_emplace(
-          notary.members->number,
+          replica.replicator().AppliedMembers()->number,
           Configuration{notary.quorums.voters, notary.first->place});
     node.proposals.erase(node.proposals.begin(),
                          node.proposals.lower_bound(installed.view));

@@ -100,7 +100,11 @@ Duration ProgressBound(const Plan& plan) {
   // Byzantine leader may stop the log's clock.
   const Duration attacks = 20 * kSecond + plan.liars.size() * (15 * kSecond);
   // The view-change timeout has doubled while the faults lasted.
-  const Duration timeout = std::min(60 * kSecond, 2 * plan.heal_at.value());
+  // It goes on doubling where many nodes compete for each place in the window.
+  const bool starves = 4 * plan.config.ordered.uncommitted_entries <
+                       static_cast<uint32_t>(plan.nodes());
+  const Duration timeout =
+      starves ? 60 * kSecond : std::min(60 * kSecond, 2 * plan.heal_at.value());
   return attacks + (FaultBudget(plan.config) + 1) * timeout;
 }
 

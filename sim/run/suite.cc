@@ -223,9 +223,15 @@ void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
       return std::make_unique<RaftEvidence>(population, verdict);
     return std::make_unique<OrderedEvidence>(population, verdict);
   });
-  add_state(Property::kAuthenticProofs, [&] {
-    return std::make_unique<AuthenticProofs>(population, verdict);
-  });
+  // What a scenario lets a liar say may hold signatures that no node has made in this run.
+  const auto is_scripted = [](const Action& action) {
+    return std::holds_alternative<Say>(action.body);
+  };
+  if (std::none_of(plan.actions.begin(), plan.actions.end(), is_scripted)) {
+    add_state(Property::kAuthenticProofs, [&] {
+      return std::make_unique<AuthenticProofs>(population, verdict);
+    });
+  }
   add_state(Property::kLogTime, [&] {
     // Correct clocks are within 6 s of true time (plan/draw_nodes.cc), and the log is
     // within a second of one of them. Leaders that lie gain five more (core/ordered/times.h).
