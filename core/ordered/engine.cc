@@ -317,6 +317,7 @@ void Engine::Advance(Effects& effects) {
   fetcher_.CancelIfCommitted();
   normal_case_.Advance(effects);
   if (node_.log.CanApply()) ApplyCommitted(effects);
+  reconfiguration_.OrderDeferred(effects);
   monitor_.SuspectIfSlow(effects);
   if (reconfiguration_.MaybeSwitch()) CompleteReconfiguration(effects);
   view_changer_.MaybeEnterView(effects);

@@ -78,10 +78,23 @@ void Reconfiguration::HandleRequest(const Entry& entry, Effects& effects) {
   if (node_.leader() != node_.self()) {
     WatchLeader(entry, is_promotion, effects);
   } else if (node_.IsLeading() && node_.wal.IsViewDurable() &&
-             !normal_case_.IsWindowFull() &&
+
              !node_.wal.snapshots().IsMakingRoom()) {
-    normal_case_.OrderEntry(entry, effects);
+    if (normal_case_.IsWindowFull()) {
+      deferred_ = entry;
+    } else {
+      normal_case_.OrderEntry(entry, effects);
+    }
   }
+}
+
+void Reconfiguration::OrderDeferred(Effects& effects) {
+  if (!deferred_.has_value()) return;
+  if (!node_.IsLeading()) return deferred_.reset();
+  if (normal_case_.IsWindowFull()) return;
+  const Entry entry = *std::move(deferred_);
+  deferred_.reset();
+  HandleRequest(entry, effects);
 }
 
 bool Reconfiguration::HasCaughtUp(NodeId learner) {

@@ -77,6 +77,9 @@ class Reconfiguration {
   // Getting the entry into the log. Requesters repeat themselves until it is there.
   void Request(const ChangeMembers& change, Effects& effects);
   void HandleRequest(const Entry& entry, Effects& effects);
+  // A request that found the window full gets the first free place. Otherwise a Byzantine
+  // member could prevent its removal by writing without a pause.
+  void OrderDeferred(Effects& effects);
   // A learner requests its promotion.
   void Tick(Effects& effects);
 
@@ -93,7 +96,7 @@ class Reconfiguration {
 
   void Fields(auto& archive) {
     archive(InPlace{peers_}, promote_index_, promote_at_, requested_since_,
-            last_request_at_, promotion_backoff_);
+            last_request_at_, promotion_backoff_, deferred_);
   }
 
  private:
@@ -132,6 +135,7 @@ class Reconfiguration {
   Time requested_since_;
   Time last_request_at_;
   uint32_t promotion_backoff_ = 0;
+  std::optional<Entry> deferred_;
 };
 
 }  // namespace distdb::ordered

@@ -303,6 +303,7 @@ bool ViewChanger::InstallOrFetch(const Beginning& certificate,
       (certificate.view >= node_.view() && !is_fetching)) {
     // A Byzantine endorser could list itself first, and then send nothing.
     const NodeId leader = node_.quorums().LeaderOf(certificate.view);
+    DISTDB_CHECK(!certificate.safes.empty(), "a certified log has endorsers");
     fetcher_.Fetch(
         {certificate.view, head},
         node_.peers.IsUp(leader) ? leader : certificate.safes.front().first,
