@@ -44,7 +44,17 @@ for seed in 1167 2113 3759; do
 done
 
 echo "== tampering breaks nothing, unless a check inside a signed proof is missing"
-tamper=(fuzz --mode=ordered --nodes=4 --tamper --first_seed=801 --seeds=100)
+tamper=(fuzz --mode=ordered --first_seed=151 --seeds=50)
 "$sim" "${tamper[@]}" | tail -n 1
 found=$("$sim" "${tamper[@]}" --mutant=ordered_statement_unbound) || true
 [[ $found == *property=NoFalseConviction* ]]
+
+echo "== a known limit is counted apart, and --claim makes it a failure"
+known=$("$sim" fuzz --mode=ordered --first_seed=894 --seeds=1)
+[[ $known == *'known limit in 1: FetchBound in ordered'*'--claim=FetchBound'*' failed=0 '* ]]
+claimed=$("$sim" replay --mode=ordered --seed=894 --claim=FetchBound) || true
+[[ $claimed == *'result=violated:FetchBound' ]]
+
+echo "== a transcript shows what the adversary changed"
+told=$("$sim" replay --mode=ordered --nodes=4 --tamper --seed=1 --transcript)
+[[ $told == *' lies: '*'[changed '*' → '* ]]

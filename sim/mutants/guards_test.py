@@ -12,7 +12,7 @@ def conditions(body: str) -> list[str]:
 
 class GuardsTest(unittest.TestCase):
     def test_each_operand_of_a_refusal_is_a_guard(self) -> None:
-        self.assertEqual(conditions("if (a || // b ||\n (c || d) || F(\"||\")) {\n Say(); return; }"),
+        self.assertEqual(conditions("if (a || // b ||\n (c || d) || F(\"||\")) {\n S(); return; }"),
                          ["a", "(c || d)", 'F("||")'])
         self.assertEqual(conditions("if (auto s = F(); !s.ok()) return DataLossError(s);"),
                          ["!s.ok()"])

@@ -18,3 +18,10 @@ differ=$(diff <("$sim" hashes --seeds=200) <("$sim" hashes --seeds=200 --rare_ev
 echo "== a planted bug changes a run, and --mutant says so in the replay line"
 line=$("$sim" fuzz --seeds=20 --mutant=keyed_by_id | grep -m1 '^FAIL') || true
 [[ $line == *--mutant=keyed_by_id* ]]
+
+echo "== core has every guard that survivors.txt lists, and a disabled one is found"
+line=$(grep -n 'if (!node_.members().IsMajority(votes_)) return false;' core/raft/election.cc)
+guard=core/raft/election.cc:${line%%:*}:7
+"$sim" mutants --guards --survivors=sim/mutants/survivors.txt --time=2s --mutant="$guard" |
+  tee "$TEST_TMPDIR/guard"
+grep -q 'found=1 survived=0$' "$TEST_TMPDIR/guard"

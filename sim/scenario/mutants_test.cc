@@ -66,6 +66,8 @@ constexpr Case kCases[] = {
     {"late_member", "hello_unanswered", "violated:Totality"},
     {"resend_under_load", "resend_put_off", "violated:Totality"},
     {"time_out_under_load", "timeout_put_off", "violated:Liveness"},
+    {"ordered_read_through_log", "ordered_no_read_fallback",
+     "violated:Liveness"},
     {"raft_split_vote", "raft_majority_low", "violated:CommittedIsDurable"},
     {"raft_old_log_loses", "raft_votes_for_any_log",
      "violated:LeaderCompleteness"},
@@ -196,6 +198,8 @@ TEST(PlantedBugTest, AMisspeltOneIsAnsweredWithTheNearestName) {
 constexpr absl::string_view kWithoutScenario[] = {
     "raft_older_snapshot_cuts", "raft_takes_again", "raft_transfer_goes_on",
     "transfer_believes_first", "transfer_without_doubts",
+    // The tests of core/ordered have these two.
+    "ordered_truncation_forgets_prefix", "ordered_no_op_serves_later_reads",
     // Nobody has shrunk a run of these yet.
     "chunk_without_longer_keys", "etcd_compaction_frees_too_many",
     "etcd_delete_tells_first_key", "etcd_keep_alive_in_vain",
