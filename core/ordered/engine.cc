@@ -76,6 +76,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
 InstanceId Engine::Propose(Payload payload, Effects& effects) {
   DISTDB_CHECK(Admission().ok() && HasRoom(), "the caller asks first");
   const InstanceId id = proposer_.Propose(payload, effects);
+  read_fallback_.NoteProposed(id.seq);
   UpdateTimers();
   return id;
 }
@@ -493,8 +494,9 @@ std::optional<Index> Engine::OwnReadIndex() const {
 
 void Engine::ReleaseReads() {
   // The next configuration may already have acknowledged later writes.
-  if (node_.configuration.pending().has_value()) return;
-  reads_.Find(node_.log.applied_index());
+  if (!node_.configuration.pending().has_value()) {
+    reads_.Find(node_.log.applied_index());
+  }
   read_fallback_.NoteApplied();
 }
 

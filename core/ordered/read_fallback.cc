@@ -7,9 +7,15 @@
 namespace distdb::ordered {
 
 Time ReadFallback::NextDeadline() const {
+  const Time due = DueAt();
+  if (due == kNever) return kNever;
+  return proposer_.HasRoom() && node_.wal.snapshots().Admission().ok() ? due
+                                                                       : kNever;
+}
+
+Time ReadFallback::DueAt() const {
   const Time since = reads_.waiting_since();
-  if (since == kNever || no_op_.has_value() || !proposer_.HasRoom() ||
-      !node_.wal.snapshots().Admission().ok()) {
+  if (since == kNever || no_op_.has_value()) {
     return kNever;
   }
   if (since < eager_until_) return since;
@@ -23,7 +29,13 @@ void ReadFallback::Tick(Effects& effects) {
   const Payload batch(EmptyBatch(Timestamp(0)));
   const InstanceId id = proposer_.Propose(batch, effects);
   effects.proposed.push_back({id, batch});
-  no_op_ = {node_.proposals.session(), id.seq, reads_.last_ticket()};
+  NoteProposed(id.seq);
+}
+
+void ReadFallback::NoteProposed(Seq seq) {
+  if (node_.now >= DueAt()) {
+    no_op_ = {node_.proposals.session(), seq, reads_.last_ticket()};
+  }
 }
 
 void ReadFallback::NoteApplied() {

@@ -31,6 +31,8 @@ class ReadFallback {
 
   Time NextDeadline() const;
   void Tick(Effects& effects);
+  // A client's write takes the place of a no-op that is due, as it may fill the window.
+  void NoteProposed(Seq seq);
   void NoteApplied();
 
   void Fields(auto& archive) { archive(no_op_, eager_until_); }
@@ -43,6 +45,8 @@ class ReadFallback {
 
     void Fields(auto& archive) { archive(session, seq, ticket); }
   };
+
+  Time DueAt() const;
 
   const NodeState& node_;
   Reads& reads_;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 
@@ -84,6 +85,32 @@ TEST_F(ReadFallbackTest, ANoOpServesNoReadThatBeganAfterIt) {
   EXPECT_EQ(Read(3, 300 * kMillisecond), "no answer");
   EXPECT_EQ(cluster_.replies(3).size(), replies + 1)
       << "the first read is served";
+}
+
+TEST(BusyNodeTest, WritesThatFillTheWindowDoNotStarveARead) {
+  testing::Cluster cluster(4, [](Config& config) {
+    config.mode = Mode::kOrdered;
+    config.window = 1;
+  });
+  cluster.Run(kSecond);
+  bool is_leader_reachable = false;
+  // Only the first two writes ever reach the leader. The second one takes the free place.
+  cluster.DropWhere([&](const testing::InFlight& sent) {
+    const Message& message = sent.message;
+    return message.kind == MessageKind::kLooked ||
+           (message.kind == MessageKind::kPropose &&
+            (!is_leader_reachable || message.instance.seq > Seq(2)));
+  });
+  cluster.Put(2, "k", "first");
+  const RequestId read(1'000'000);
+  cluster.Step(2, Request{ClientId(2), read, distdb::Get{.key = "k"}});
+  cluster.Run(300 * kMillisecond);
+  cluster.Put(2, "k", "second");
+  is_leader_reachable = true;
+  cluster.Run(2 * kSecond);
+  EXPECT_TRUE(std::ranges::any_of(cluster.replies(2), [&](const Reply& reply) {
+    return reply.request == read && reply.status.ok();
+  }));
 }
 
 }  // namespace

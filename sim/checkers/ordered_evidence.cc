@@ -8,7 +8,6 @@
 #include "absl/algorithm/container.h"
 #include "core/ordered/messages.h"
 #include "core/replica.h"
-#include "core/store/batch.h"
 
 namespace distdb::sim {
 
@@ -43,7 +42,7 @@ bool OrderedEvidence::IsReadProven(Node& node, const Replica& replica) {
         return has_quorum(round.second);
       }))
     return !engine.IsReconfiguring();
-  return std::exchange(node.has_proposed_no_op, false);
+  return false;
 }
 
 void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
@@ -96,13 +95,15 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
         engine.chain().Has(engine.accepted()))
       last = {node.view, engine.accepted()};
   }
+  const bool has_applied_own =
+      effects.restored.has_value() ||
+      absl::c_any_of(effects.delivered, [id](const Delivery& each) {
+        return each.instance.origin == id;
+      });
   const uint64_t readable = replica.replicator().ReadableUpTo();
   if (std::exchange(node.readable, readable) < readable && is_same_view &&
-      !IsReadProven(node, replica))
+      !has_applied_own && !IsReadProven(node, replica))
     fail("serves a read without the answers of a quorum");
-  for (const Proposal& own : effects.proposed) {
-    if (own.payload.size() == kBatchHeaderBytes) node.has_proposed_no_op = true;
-  }
 }
 
 }  // namespace distdb::sim

@@ -2,7 +2,7 @@
 //
 //   a commit on a vote  has the votes, locks or commit indexes of a quorum in that view
 //   a read              has a quorum's answers to a round of this process that began after
-//                       it, or its own no-op. It waits while a reconfiguration takes effect.
+//                       it, or an own write. It waits while a reconfiguration takes effect.
 //   a restart           keeps the last vote that was sent, as far as no commit has replaced it
 
 #ifndef DISTDB_SIM_CHECKERS_ORDERED_EVIDENCE_H_
@@ -43,7 +43,6 @@ class OrderedEvidence final : public StateChecker {
     ordered::View view = 0;
     ordered::Index commit = 0;
     uint64_t readable = 0;
-    bool has_proposed_no_op = false;
   };
   struct Vote {
     ordered::View view = 0;
