@@ -78,10 +78,10 @@ void Reconfiguration::HandleRequest(const Entry& entry, Effects& effects) {
   if (node_.leader() != node_.self()) {
     WatchLeader(entry, is_promotion, effects);
   } else if (node_.IsLeading() && node_.wal.IsViewDurable() &&
-
              !node_.wal.snapshots().IsMakingRoom()) {
     if (normal_case_.IsWindowFull()) {
-      deferred_ = entry;
+      // A learner's promotion must not displace the operator's request.
+      if (!is_promotion || !deferred_.has_value()) deferred_ = entry;
     } else {
       normal_case_.OrderEntry(entry, effects);
     }
