@@ -179,10 +179,11 @@ std::string DetailPhrase(const Message& message, const Message* original) {
   // A PROPOSE of mode raft has no signature.
   const bool has_fields = RowOfKind(message.kind).layout != nullptr &&
                           message.kind != MessageKind::kPropose;
-  const std::string content = ContentPhrase(message);
-  return has_fields && (content.empty() || IsOfAnotherProgram(message.kind))
-             ? DescribePayloadFields(message)
-             : content;
+  std::string content = ContentPhrase(message);
+  if (!has_fields) return content;
+  const bool is_plain = content.empty() || IsOfAnotherProgram(message.kind);
+  return absl::StrCat(is_plain ? "" : content + "; ",
+                      DescribePayloadFields(message));
 }
 
 std::string ContentPhrase(const Message& message) {

@@ -40,6 +40,7 @@ class Search {
       }
     }
     for (const NodeSetting& setting : kNodeSettings) LookAtNodes(setting);
+    LookAtAttack();
     LookAtMemory();
     std::string text = blame_;
     if (needed_.empty()) {
@@ -126,6 +127,13 @@ class Search {
         needed_.push_back(absl::StrCat(setting.phrase, "p", i));
       }
     }
+  }
+
+  void LookAtAttack() {
+    if (scenario_.plan.attack == Attack::kNone) return;
+    Scenario without = scenario_;
+    without.plan.attack = Attack::kNone;
+    if (!Breaks(without)) needed_.push_back("the scenario's `attack`");
   }
 
   void LookAtMemory() {

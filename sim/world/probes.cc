@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/observe/describe.h"
+#include "sim/plan/describe_plan.h"
 
 namespace distdb::sim {
 namespace {
@@ -47,11 +48,15 @@ void Probes::BeginNextStage() {
   }
 }
 
-void Probes::Look() {
-  const Duration bound = run_.plan.progress_bound;
-  if (bound > 0 && stage_ == Stage::kIdle && clients_.AreDone() &&
+void Probes::Look(Time last_ask) {
+  if (stage_ == Stage::kIdle && run_.now() >= last_ask && clients_.AreDone() &&
       run_.audience.IsSettled())
     BeginNextStage();
+  CheckBound();
+}
+
+void Probes::CheckBound() {
+  const Duration bound = run_.plan.progress_bound;
   if (waiting_.empty() || run_.now() <= since_ + bound) return;
   const NodeId node = waiting_.begin()->first;
   const char* const what = stage_ == Stage::kRead    ? "a linearizable read"
@@ -61,12 +66,13 @@ void Probes::Look() {
           .at = run_.now(),
           .nodes = NodeSet::Of(node),
           .what = absl::StrCat(what, " at ", Describe(node),
-                               " takes more than ", bound / kMillisecond,
-                               " ms, although the faults have healed")});
+                               " takes more than ", DescribeTime(bound),
+                               ", although the faults have healed")});
   waiting_.clear();
 }
 
 void Probes::OnReply(Time at, NodeId node, const Reply& reply) {
+  CheckBound();
   const auto asked = waiting_.find(node);
   if (asked == waiting_.end() || asked->second != reply.request ||
       !reply.status.ok())

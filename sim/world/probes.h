@@ -26,8 +26,8 @@ class Probes final : public Checker {
   Probes(RunState* run, Clients* clients)
       : Checker({}, run->verdict, kInNothing), run_(*run), clients_(*clients) {}
 
-  // To be called regularly after the healing.
-  void Look();
+  // To be called regularly after the healing. The plan asks nothing after `last_ask`.
+  void Look(Time last_ask);
 
   void OnReply(Time at, NodeId node, const Reply& reply) override;
   bool IsSettled() const override { return waiting_.empty(); }
@@ -36,6 +36,7 @@ class Probes final : public Checker {
   enum class Stage : uint8_t { kIdle, kRead, kWrite, kExpiry, kDone };
 
   void BeginNextStage();
+  void CheckBound();
   void Ask(Time at, NodeId node, Command command);
   Duration Ttl() const;
 

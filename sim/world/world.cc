@@ -13,6 +13,11 @@
 namespace distdb::sim {
 namespace {
 
+bool HasProbes(const Plan& plan) {
+  return plan.progress_bound > 0 &&
+         (RowOf(plan.config.mode).commands & kMayTransact) != 0;
+}
+
 const Plan& Checked(const Plan& plan) {
   const auto n = static_cast<size_t>(plan.nodes());
   DISTDB_CHECK(plan.network.link_delay.size() == n * n,
@@ -88,7 +93,7 @@ void World::Run() {
     etcd_ = std::make_unique<EtcdWorkload>(&run_, &nodes_);
     AddStateChecker(etcd_.get());
   }
-  if (run_.plan.progress_bound > 0) AddChecker(&probes_);
+  if (HasProbes(run_.plan)) AddChecker(&probes_);
   try {
     if (run_.plan.heal_at != kNever) {
       run_.agenda.Push(run_.plan.heal_at, Kind::kHeal);
@@ -176,7 +181,7 @@ void World::Handle(const Entry& entry) {
     case Kind::kClient:
       return clients_.GoOn();
     case Kind::kLook:
-      probes_.Look();
+      if (HasProbes(run_.plan)) probes_.Look(script_.last_ask());
       is_over_ = ending_.Look();
       return;
     case Kind::kTurn:
