@@ -21,7 +21,8 @@ namespace {
 
 // Moves what `request` asked for out of `from`, if it is there.
 template <typename T>
-std::optional<T> Take(std::multimap<RequestId, T>& from, RequestId request) {
+std::optional<T> Take(std::pmr::multimap<RequestId, T>& from,
+                      RequestId request) {
   const auto found = from.lower_bound(request);
   if (found == from.end() || found->first != request) return std::nullopt;
   return std::move(from.extract(found).mapped());

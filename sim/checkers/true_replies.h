@@ -23,6 +23,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <memory_resource>
 #include <optional>
 #include <set>
 #include <string>
@@ -81,13 +82,15 @@ class TrueReplies : public Checker {
     bool was_unsure = false;
   };
   struct Node {
+    // So that a request costs no allocation.
+    std::pmr::unsynchronized_pool_resource pool;
     ReferenceStore store;
     std::deque<AskedWrite> open;  // Not yet proposed.
     Fifo<AskedWrite> proposed;    // In the order of their instances.
     // Those of both that have not timed out, with their numbers.
-    std::set<std::pair<RequestId, uint64_t>> awaited;
-    std::multimap<RequestId, Applied> applied;
-    std::multimap<RequestId, Command> reads;
+    std::pmr::set<std::pair<RequestId, uint64_t>> awaited{&pool};
+    std::pmr::multimap<RequestId, Applied> applied{&pool};
+    std::pmr::multimap<RequestId, Command> reads{&pool};
     bool may_lag =
         false;  // Behind `store`, since a crash: the commit index is not durable.
     bool has_flipped = false;  // It may read what others have yet to correct.
