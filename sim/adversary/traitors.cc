@@ -24,7 +24,8 @@ Duration PauseBefore(const Message& message) {
 Traitors::Traitors(Stage* stage)
     : stage_(*stage),
       rounds_(stage->plan().attack != Attack::kNone ||
-                      stage->Chance({.decision = Decision::kKeepsTricks}, 250)
+                      stage->Chance({.decision = Decision::kKeepsTricks},
+                                    stage->plan().corners ? 250 : 0)
                   ? 1
                   : kRounds),
       tricks_(stage, 0) {

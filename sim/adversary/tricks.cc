@@ -83,6 +83,10 @@ Tricks::Tricks(Stage* stage, uint64_t round)
     about.digest_class = static_cast<uint32_t>(i);
     on_[i] = stage->Chance(about, kPerMille[stage->Hardness(kPlayedBy[i])]);
   }
+  if (!stage->plan().corners) {
+    on_.reset(static_cast<size_t>(Trick::kPads))
+        .reset(static_cast<size_t>(Trick::kStopsClock));
+  }
   const NodeSet replicas = stage->plan().Replicas();
   if (replicas.empty()) return;
   about = {.decision = Decision::kTrickVictim, .occurrence = round};

@@ -47,7 +47,7 @@ class PlanDrawer : private Drawer {
                Choose(Decision::kIsQuiet, 4) >= (plan.tampers ? 2u : 3u);
     if (is_quiet) MakeQuiet();
     // Only then is NoEarlyExpiry checked.
-    if (is_quiet && !plan.liars.empty()) MakeClocksTrue();
+    if (plan.corners && is_quiet && !plan.liars.empty()) MakeClocksTrue();
     DrawLeaders(*this);
     if (options_.changes) DrawAroundChanges(*this);
     if (options_.rare_events) DrawRareEvents();
@@ -56,7 +56,7 @@ class PlanDrawer : private Drawer {
     DrawRequests(*this, options_);
     DrawLaterLimits(*this);
     DrawLies();
-    DrawCorners(*this);
+    if (plan.corners) DrawCorners(*this);
     DrawAdversaries(*this);
     return std::move(plan);
   }
@@ -72,13 +72,14 @@ class PlanDrawer : private Drawer {
         Mode::kBracha, Mode::kBracha, Mode::kBracha, Mode::kBroadcast};
     config.mode = kModes[Choose(Decision::kMode, std::size(kModes))];
     if (options_.mode.has_value()) config.mode = *options_.mode;
-    const bool is_ordered = config.mode == Mode::kOrdered;
+    plan.corners = options_.corners;
+    const bool has_corners = plan.corners && config.mode == Mode::kOrdered;
     // A run of seven nodes costs as much as four runs of four nodes.
-    const bool has_four = is_ordered && Choose(Decision::kFourNodes,
-                                               size < kSmallOnes ? 4 : 12) > 0;
+    const bool has_four = has_corners && Choose(Decision::kFourNodes,
+                                                size < kSmallOnes ? 4 : 12) > 0;
     config.nodes = options_.nodes.value_or(has_four ? 4 : NodesOf(size));
     plan.tampers =
-        options_.tamper || (is_ordered && Choose(Decision::kTampers, 5) >= 3);
+        options_.tamper || (has_corners && Choose(Decision::kTampers, 5) >= 3);
     config.bracha.quorum_policy = options_.quorum_policy;
     plan.also_claimed = options_.claims;
     DrawBudgets(*this);
@@ -290,7 +291,7 @@ class PlanDrawer : private Drawer {
     const uint64_t answer =
         kSeedsPerLongRun * kHoursMax -
         Choose(Decision::kHours, kSeedsPerLongRun * kHoursMax);
-    const bool may_draw = HasLeader() && !options_.etcd &&
+    const bool may_draw = plan.corners && HasLeader() && !options_.etcd &&
                           !options_.writes.has_value() && plan.nodes() <= 5;
     const int hours = options_.hours.value_or(
         may_draw && answer <= kHoursMax ? static_cast<int>(answer) : 0);

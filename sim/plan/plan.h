@@ -110,6 +110,8 @@ struct Plan {
   // What they improvise passes through adversary/tamperer.h.
   bool tampers = false;
   Attack attack = Attack::kNone;
+  bool corners = true;  // See RunOptions.
+
   // What they do where they improvise.
   AdversarySet adversaries = AdversarySet::Schemers();
 

@@ -56,6 +56,8 @@ struct RunOptions {
   bool tamper = false;
   // The faults last for so many hours. Not given: in few seeds they do.
   std::optional<int> hours;
+  // Whether seeds draw the corners (draw_corners.cc), hours, tampering and mostly four nodes.
+  bool corners = true;
 };
 
 // How many liars the options give a cluster that survives `f`; nothing: drawn.
