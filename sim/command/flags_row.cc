@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -132,6 +133,11 @@ absl::StatusOr<Duration> TimeSpan(const Given& given) {
 absl::StatusOr<std::string> MutantName(const Given& given) {
   const absl::string_view name = given.value.value_or("");
   if (FindMutant(name) != nullptr) return std::string(name);
+  if (absl::StrContains(name, '/')) {
+    return Wrong(
+        given,
+        "no guard begins there; `mutants --guards --time=1ms` lists them");
+  }
   return Wrong(given, MutantNames());
 }
 

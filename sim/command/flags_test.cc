@@ -198,8 +198,9 @@ TEST(FlagsTest, AFlagThatTheCommandWouldNotLookAtIsRefused) {
               HasSubstr("--seed: it is a flag of replay, shrink, not of fuzz"));
   EXPECT_THAT(ErrorOf({"fuzz", "--seeds=1", "--check"}),
               HasSubstr("--check: it is a flag of replay"));
-  EXPECT_THAT(ErrorOf({"replay", "--seed=1", "--jobs=2"}),
-              HasSubstr("--jobs: it is a flag of fuzz, not of replay"));
+  EXPECT_THAT(
+      ErrorOf({"replay", "--seed=1", "--jobs=2"}),
+      HasSubstr("--jobs: it is a flag of fuzz, mutants, not of replay"));
   EXPECT_THAT(ErrorOf({"hashes", "--seeds=1", "--traces=d"}),
               HasSubstr("--traces: it is a flag of fuzz"));
   EXPECT_TRUE(ParseFlags({"hashes", "--seeds=1", "--first_seed=3"}).ok());

@@ -58,7 +58,7 @@ std::string MutantNames() {
     absl::StrAppend(&names, names.empty() ? "give one of " : ", ", mutant.name);
   }
   return names.empty() ? "this build has no mutants; use ./bazelw run //sim"
-                       : names + ", or a guard as `mutants --guards` names it";
+                       : names;
 }
 
 void PlantMutant(absl::string_view name) {

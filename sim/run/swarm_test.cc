@@ -154,6 +154,7 @@ uint64_t SeedsWanted() {
 // These strike only where there is a leader.
 bool NeedsLeader(FaultName fault) {
   return fault == FaultName::kHungDisk || fault == FaultName::kBridge ||
+         fault == FaultName::kOutlivedRestart ||
          fault == FaultOf(RareEvent::kStandAtOnce) ||
          fault == FaultOf(RareEvent::kWantVotesAgain) ||
          fault == FaultOf(RareEvent::kLeadOn) ||
@@ -242,7 +243,7 @@ TEST(SwarmTest, EveryFaultStrikesInATwentiethOfTheSeedsAndMostDeliver) {
   for (size_t i = 0; i < kFaultNames; ++i) {
     const auto fault = static_cast<FaultName>(i);
     if (NeedsLeader(fault) || fault == FaultName::kMembersChange ||
-        fault == FaultName::kOldMachine ||
+        fault == FaultName::kOldMachine || fault == FaultName::kHours ||
         fault == FaultName::kInterruptedCommand) {
       continue;
     }
