@@ -79,8 +79,8 @@ KeyConflict FindConflict(absl::Span<const KeyOperation> history,
     (is_source ? sources : suspects).push_back(i);
   }
   // Reduce keeps late elements, and a write explains more than a read of it.
-  std::ranges::stable_partition(suspects,
-                                [&](size_t i) { return !history[i].writes; });
+  std::stable_partition(suspects.begin(), suspects.end(),
+                        [&](size_t i) { return !history[i].writes; });
   KeyConflict conflict{ReduceAnswers(history, std::move(suspects), sources)};
   auto& [operations, repeats] = conflict;
   uint64_t begin = last.called;

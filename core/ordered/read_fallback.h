@@ -24,6 +24,15 @@
 
 namespace distdb::ordered {
 
+// The proposal that stalled reads wait for.
+struct ReadBarrier {
+  uint32_t session = 0;
+  Seq seq;
+  uint64_t ticket = 0;  // Of the last read that it serves.
+
+  void Fields(auto& archive) { archive(session, seq, ticket); }
+};
+
 class ReadFallback {
  public:
   ReadFallback(const NodeState& node, Reads* reads, Proposer* proposer)
@@ -38,20 +47,12 @@ class ReadFallback {
   void Fields(auto& archive) { archive(no_op_, eager_until_); }
 
  private:
-  struct NoOp {
-    uint32_t session = 0;
-    Seq seq;
-    uint64_t ticket = 0;  // Of the last read that it serves.
-
-    void Fields(auto& archive) { archive(session, seq, ticket); }
-  };
-
   Time DueAt() const;
 
   const NodeState& node_;
   Reads& reads_;
   Proposer& proposer_;
-  std::optional<NoOp> no_op_;
+  std::optional<ReadBarrier> no_op_;
   Time eager_until_;
 };
 

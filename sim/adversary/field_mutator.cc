@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "core/check.h"
 
 namespace distdb::sim {
 namespace {
@@ -51,6 +52,7 @@ uint64_t WeightOf(const MessageField& field) {
 MessageField& PickField(MessageField& record, Dice& dice) {
   uint64_t total = 0;
   for (const MessageField& field : record.fields) total += WeightOf(field);
+  DISTDB_CHECK(total > 0, "a record has a field to change");
   uint64_t turn = dice.Roll(total);
   auto field = record.fields.begin();
   for (; turn >= WeightOf(*field); ++field) turn -= WeightOf(*field);
