@@ -85,8 +85,8 @@ class TrueReplies : public Checker {
     // So that a request costs no allocation.
     std::pmr::unsynchronized_pool_resource pool;
     ReferenceStore store;
-    std::deque<AskedWrite> open;  // Not yet proposed.
-    Fifo<AskedWrite> proposed;    // In the order of their instances.
+    std::pmr::deque<AskedWrite> open{&pool};  // Not yet proposed.
+    Fifo<AskedWrite> proposed;  // In the order of their instances.
     // Those of both that have not timed out, with their numbers.
     std::pmr::set<std::pair<RequestId, uint64_t>> awaited{&pool};
     std::pmr::multimap<RequestId, Applied> applied{&pool};
