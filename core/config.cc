@@ -48,12 +48,17 @@ absl::Status CheckCluster(const Config& config) {
         kPayloadBytesMax},
        {"kept_digests", config.ordered.kept_digests, 0, kWindowMax},
        {"queued_votes", config.ordered.queued_votes, 1, kWindowMax},
+       {"views", config.ordered.views, 2, OrderedLimits().views},
        {"self", config.self.value(), 0, int64_t{config.nodes} - 1}});
   if (!status.ok()) return status;
   const NodeSet numbers = NodeSet::FirstN(config.nodes);
   if ((config.members | numbers) != numbers) {
     return absl::InvalidArgumentError(
         absl::StrCat("members has a node beyond ", config.nodes - 1));
+  }
+  if (config.starts_under_grants && config.entry_format < kEntryFormat3) {
+    return absl::InvalidArgumentError(
+        "starts_under_grants needs mode ordered with entry format 3");
   }
   if (config.epoch == Epoch(0)) {
     return absl::InvalidArgumentError("epoch is 0: epochs count from 1");
@@ -69,7 +74,7 @@ absl::Status CheckSizes(const Config& config) {
       {"window", config.window, 1, kWindowMax},
       {"window_bytes_max", config.window_bytes_max, 1, kMemoryBytesMax},
       {"entry_format", config.entry_format, kFirstEntryFormat,
-       kLatestEntryFormat},
+       LatestEntryFormat(config.mode)},
       {"value_bytes_max", config.value_bytes_max, kValueBytesMax,
        kValueBytesCeiling},
       {"payload_bytes_max", config.payload_bytes_max,

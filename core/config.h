@@ -43,6 +43,8 @@ struct OrderedLimits {
   uint32_t kept_digests = 4096;
   // So many seals, and votes of each peer, may wait for their entries.
   uint32_t queued_votes = 1024;
+  // Each configuration has this many views.
+  uint32_t views = (1 << 20) - 1;
 };
 
 struct Config {
@@ -118,7 +120,16 @@ struct Config {
   // Of the first entry of the log. The same at all members, for ever.
   uint32_t entry_format = kFirstEntryFormat;
   OrderedLimits ordered;
+  // In protocol 2 of mode ordered, the signatures of writes cover it.
+  uint64_t cluster_id = 0;
+  // Whether nobody may write until there is a grant (grants.h). Requires that the
+  // cluster starts with protocol 2.
+  bool starts_under_grants = false;
 };
+
+constexpr uint32_t LatestEntryFormat(Mode mode) {
+  return mode == Mode::kOrdered ? kEntryFormat3 : kEntryFormat2;
+}
 
 inline NodeSet MembersOf(const Config& config) {
   return config.members.empty() ? NodeSet::FirstN(config.nodes)

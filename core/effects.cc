@@ -21,6 +21,7 @@ void Effects::Clear() {
   decided.clear();
   delivered.clear();
   faults.clear();
+  proofs.clear();
 }
 
 }  // namespace distdb

@@ -31,6 +31,8 @@
 //   expired                 these keys are deleted now, as their time had come; for who
 //                           watches the store
 //   faults                  misbehaviour that this step proved
+//   proofs                  the same where a third party can check it, against whom
+//                           (ordered/equivocation.h)
 //   differs                 most others hold something else: what this node has is worth
 //                           nothing. It answers nobody, and starts again without its log
 //   discard_before          records with lower tokens are not needed any more
@@ -43,13 +45,16 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/command.h"
 #include "core/digest.h"
 #include "core/fault.h"
+#include "core/members.h"
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/payload.h"
@@ -80,6 +85,8 @@ struct Delivery {
   uint64_t position = 0;
   // The store has had it since it was decided.
   bool is_applied = false;
+  // In protocol 2 of mode ordered, the configuration that has committed it. Else null.
+  std::shared_ptr<const Members> configuration = nullptr;
 };
 
 // The state of another member, to a node that lacks writes which are gone.
@@ -107,6 +114,7 @@ struct Effects {
   std::vector<Delivery> decided;
   std::vector<Delivery> delivered;
   std::vector<Fault> faults;
+  std::vector<std::pair<NodeId, Payload>> proofs;
   bool differs = false;
   Token discard_before;
   Time next_deadline = kNever;
@@ -130,7 +138,8 @@ struct Effects {
   bool empty() const {
     return !HasRequests() && proposed.empty() && forgotten == 0 &&
            !restored.has_value() && skipped.empty() && expired.empty() &&
-           delivered.empty() && decided.empty() && faults.empty();
+           delivered.empty() && decided.empty() && faults.empty() &&
+           proofs.empty();
   }
   // Whether the driver is asked for anything but the next Tick and a discard.
   bool HasRequests() const {

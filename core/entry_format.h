@@ -17,7 +17,10 @@ namespace distdb {
 inline constexpr uint32_t kFirstEntryFormat = 1;
 // Adds etcd::BeginAtOne and etcd::Restricted.
 inline constexpr uint32_t kEntryFormat2 = 2;
-inline constexpr uint32_t kLatestEntryFormat = kEntryFormat2;
+// Protocol 2 of mode ordered: ticks, signed timestamps, a bounded window and grants.
+inline constexpr uint32_t kEntryFormat3 = 3;
+// Of any mode. LatestEntryFormat in config.h has that of each.
+inline constexpr uint32_t kLatestEntryFormat = kEntryFormat3;
 
 }  // namespace distdb
 

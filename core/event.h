@@ -118,6 +118,7 @@ struct PeerClock {
   NodeId peer;
   WallTime wall_now;
   std::vector<StateMark> states = {};
+  WallTime log_time = {};  // Replica::LogClock there; 0: it is not known.
 };
 
 // An operator wants these members, who are one change away from those that there are. In a

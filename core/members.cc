@@ -50,19 +50,53 @@ bool NamesMachinesOfAll(const Members& last, const Members& next) {
   return named == next.All();
 }
 
-// Earlier releases have no such field, and their lists end before it.
-constexpr absl::string_view kNoFormats("\0\0\0\0", 4);
+// Earlier releases lack the last two fields, so each is left out while it is empty.
+constexpr size_t kNoGrantsBytes = 1;
+constexpr size_t kNoFormatsBytes = 4;
+
+size_t BytesLeftOut(const Members& members) {
+  if (members.grants.has_value()) return 0;
+  return kNoGrantsBytes + (members.formats.empty() ? kNoFormatsBytes : 0);
+}
+
+// What `next` would be if it changed nothing.
+Members Unchanged(Members last, const Members& next) {
+  last.number = next.number;
+  last.changed = next.changed;
+  last.is_new_machine = false;
+  last.changed_grant = next.changed_grant;
+  if (last.machines.empty()) last.machines = next.machines;
+  return last;
+}
 
 bool OnlySwitchesFormat(const Members& last, const Members& next) {
   if (next.formats.empty()) return false;
   const uint32_t format = next.formats.rbegin()->first;
-  Members expected = last;
-  expected.number = next.number;
-  expected.changed = next.changed;
-  expected.is_new_machine = false;
+  Members expected = Unchanged(last, next);
   expected.formats[format] = 0;
-  if (last.machines.empty()) expected.machines = next.machines;
   return format > last.FormatAt(UINT64_MAX) && next == expected;
+}
+
+// A node that is removed loses its grant, or the next one with its number would inherit it.
+bool KeepsGrants(const Members& last, const Members& next) {
+  std::optional<Grants> expected = last.grants;
+  if (expected.has_value()) {
+    for (auto& [name, grant] : *expected)
+      grant.nodes = grant.nodes & next.All();
+  }
+  return next.grants == expected;
+}
+
+bool OnlyChangesOneGrant(const Members& last, const Members& next) {
+  if (!next.grants.has_value() ||
+      !ValidateGrants(*next.grants, next.All()).ok())
+    return false;
+  Members expected = Unchanged(last, next);
+  Grants& grants = expected.grants.emplace(last.grants.value_or(Grants()));
+  grants.erase(next.changed_grant);
+  if (const auto grant = FindGrant(next.grants, next.changed_grant))
+    grants[next.changed_grant] = *grant;
+  return next == expected;
 }
 
 }  // namespace
@@ -101,6 +135,8 @@ bool MayFollow(const Members& last, const Members& next) {
          last.observers.Without(node) == next.observers.Without(node) &&
          last.lives == next.lives &&
          (last.formats == next.formats || OnlySwitchesFormat(last, next)) &&
+         (next.changed_grant.empty() ? KeepsGrants(last, next)
+                                     : OnlyChangesOneGrant(last, next)) &&
          HasGoneRightly(last, next) && NamesMachinesOfAll(last, next);
 }
 
@@ -117,20 +153,22 @@ std::string OperatorsText(Epoch epoch, absl::string_view members) {
 
 std::string WriteMembers(const Members& members) {
   std::string bytes(ToPayload(members).bytes());
-  if (members.formats.empty()) bytes.resize(bytes.size() - kNoFormats.size());
+  bytes.resize(bytes.size() - BytesLeftOut(members));
   return bytes;
 }
 
 std::optional<Members> ReadMembers(absl::string_view bytes) {
-  Members members;
-  if (ReadAll(absl::StrCat(bytes, kNoFormats), members) &&
-      members.formats.empty())
-    return members;
-  members = {};
-  if (!ReadAll(bytes, members) || members.formats.empty() ||
-      members.formats.rbegin()->first > kLatestEntryFormat)
-    return std::nullopt;
-  return members;
+  for (const size_t left_out :
+       {kNoGrantsBytes + kNoFormatsBytes, kNoGrantsBytes, size_t{0}}) {
+    Members members;
+    if (ReadAll(absl::StrCat(bytes, std::string(left_out, '\0')), members) &&
+        BytesLeftOut(members) == left_out &&
+        (members.formats.empty() ||
+         members.formats.rbegin()->first <= kLatestEntryFormat)) {
+      return members;
+    }
+  }
+  return std::nullopt;
 }
 
 void MembersLayout(PayloadLayout& layout) {
@@ -155,6 +193,15 @@ void MembersLayout(PayloadLayout& layout) {
       layout.Number("index", 8);
     });
   }
+  if (layout.rest().empty()) return;
+  layout.Number("has_grants", 1);
+  layout.List("grants", 4, [&] {
+    layout.Bytes("name", 4);
+    layout.Number("holders", 8);
+    layout.List("prefixes", 4, [&] { layout.Bytes("key", 4); });
+    layout.Number("quota", 8);
+  });
+  layout.Bytes("name", 4);
 }
 
 }  // namespace distdb

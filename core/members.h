@@ -2,7 +2,7 @@
 //
 // The first list is that of the configuration, and has the number 0. Each change makes the
 // next one, and concerns one node: it comes, it goes, another machine takes its place, or it
-// counts from now on. Or it switches the entry format, and changes no node.
+// counts from now on. Or it switches the entry format, or changes one grant.
 
 #ifndef DISTDB_CORE_MEMBERS_H_
 #define DISTDB_CORE_MEMBERS_H_
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/grants.h"
 #include "core/node_set.h"
 #include "core/payload_layout.h"
 #include "core/types.h"
@@ -55,6 +56,11 @@ struct Members {
   // For each entry format that the cluster has switched to, the log index of that
   // switch. The entry itself has 0 there, since it is made before it has an index.
   std::map<uint32_t, uint64_t> formats;
+  // Unset until the first grant, while every member may write all keys. Once set, it stays so.
+  std::optional<Grants> grants;
+  // The grant that it changes, if any. Then it changes nothing else, whichever configuration
+  // it follows: a Byzantine node may have drafted what the operator signs.
+  std::string changed_grant;
 
   // This list is the entry at `index`.
   void PlaceAt(uint64_t index);
@@ -62,6 +68,10 @@ struct Members {
   uint32_t FormatAt(uint64_t index) const;
 
   NodeSet All() const { return voters | listeners | observers; }
+  // Whether the node may serve clients.
+  bool Serves(NodeId node) const {
+    return !grants.has_value() || GrantOf(*grants, node) != nullptr;
+  }
 
   friend bool operator==(const Members&, const Members&) = default;
 
@@ -69,7 +79,8 @@ struct Members {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(number, changed, is_new_machine, voters, listeners, observers,
-            machines, gone, lives, formats);
+            machines, gone, lives, formats, grants);
+    if (grants.has_value()) archive(changed_grant);
   }
 };
 

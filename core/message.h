@@ -107,7 +107,8 @@ inline constexpr uint8_t kNumbers = 1 << 7;
   X(kGet,      40, "GET",       'y', kNumbers | kMayBeZero)                    \
   X(kPiece,    41, "PIECE",     'e', kNumbers | kMayBeZero | kPayload)         \
   X(kKnow,     42, "KNOW",      'n', kNumbers | kMayBeZero)                    \
-  X(kCampaign, 43, "CAMPAIGN",  'm', kNumbers | kMayBeZero)
+  X(kCampaign, 43, "CAMPAIGN",  'm', kNumbers | kMayBeZero)                    \
+  X(kDigests,  44, "DIGESTS",   'G', kNumbers | kMayBeZero | kPayload)
 // clang-format on
 
 enum class MessageKind : uint8_t {

@@ -7,6 +7,7 @@ namespace {
 
 void BeginChange(Members& list, NodeId node, bool is_new_machine) {
   ++list.number;
+  list.changed_grant.clear();
   list.changed = node;
   list.is_new_machine = is_new_machine;
 }
@@ -25,6 +26,9 @@ Members ListWithout(Members last, NodeId node) {
   last.voters.Erase(node);
   last.listeners.Erase(node);
   last.observers.Erase(node);
+  if (last.grants.has_value()) {
+    for (auto& [name, grant] : *last.grants) grant.nodes.Erase(node);
+  }
   return last;
 }
 
@@ -47,6 +51,21 @@ Members ListWithVoter(Members last, NodeId node) {
   BeginChange(last, node, /*is_new_machine=*/false);
   last.listeners.Erase(node);
   last.voters.Insert(node);
+  return last;
+}
+
+Members ListWithGrant(Members last, NodeId member, const std::string& name,
+                      const std::optional<Grant>& grant) {
+  BeginChange(last, member, /*is_new_machine=*/false);
+  if (!last.grants.has_value()) last.grants.emplace();
+  last.changed_grant = name;
+  last.grants->erase(name);
+  if (grant.has_value()) last.grants->emplace(name, *grant);
+  return last;
+}
+
+Members ListAgain(Members last, NodeId member) {
+  BeginChange(last, member, /*is_new_machine=*/false);
   return last;
 }
 

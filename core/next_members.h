@@ -4,6 +4,8 @@
 #define DISTDB_CORE_NEXT_MEMBERS_H_
 
 #include <cstdint>
+#include <optional>
+#include <string>
 
 #include "core/members.h"
 #include "core/types.h"
@@ -27,6 +29,13 @@ Members ListWith(Members last, NodeId node, Machine machine, Arrival arrival);
 Members ListWithVoter(Members last, NodeId node);
 // Switches the entry format. A list has to name some member as the changed one.
 Members ListWithFormat(Members last, NodeId member, uint32_t format);
+
+// Creates or replaces the grant `name`, or removes it.
+Members ListWithGrant(Members last, NodeId member, const std::string& name,
+                      const std::optional<Grant>& grant);
+
+// Changes nothing. In mode ordered, the view counter starts again.
+Members ListAgain(Members last, NodeId member);
 
 }  // namespace distdb
 

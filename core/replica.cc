@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/answer.h"
+#include "core/apply/permits.h"
 #include "core/fields.h"
 #include "core/hello.h"
 #include "core/replica/calls.h"
@@ -192,7 +193,7 @@ void Replica::Step(const Event& event, Effects& effects) {
     if (members_.Contains(clock->peer)) {
       // Any number of the others may have false clocks.
       if (Voters().Contains(clock->peer))
-        time_.NotePeerClock(clock->peer, clock->wall_now);
+        time_.NotePeerClock(clock->peer, clock->wall_now, clock->log_time);
       CompareStates(*clock, effects);
     }
     KeepTime();
@@ -260,14 +261,30 @@ void Replica::Step(const Event& event, Effects& effects) {
   // With what was delivered in this step.
   if (replicator_->WantsEntries()) SupplyEntries(effects);
   writes_.Poll(effects);
+  PollExpiry(tick != nullptr, effects);
+  next_deadline_ = effects.next_deadline = NextDeadline();
+  if (reads_.bytes() > 0) effects.patient = 0;
+}
+
+void Replica::PollExpiry(bool is_tick, Effects& effects) {
+  if (HasProtocol2()) {
+    // An operator sees the usage of a new grant before its first write.
+    if (grants() != nullptr)
+      store_.CountUsage(replicator_->AppliedMembers()->number, *grants());
+    return expiry_voter_.Poll(mode_.Liars(Voters().size()), effects);
+  }
   if (MayTransact()) expiry_.NoteLeadership();
   if (MayTransact() && mode_.survives_liars) {
     // A Byzantine leader may refuse to let anything expire.
-    replicator.NoteFirstExpiry(expiry_.FirstExpiry());
+    replicator_->NoteFirstExpiry(expiry_.FirstExpiry());
   }
-  if (tick == nullptr) expiry_.Reschedule();
-  next_deadline_ = effects.next_deadline = NextDeadline();
-  if (reads_.bytes() > 0) effects.patient = 0;
+  if (!is_tick) expiry_.Reschedule();
+}
+
+const Grants* Replica::grants() const {
+  const distdb::Members* const members = replicator_->AppliedMembers();
+  return members != nullptr && members->grants.has_value() ? &*members->grants
+                                                           : nullptr;
 }
 
 bool Replica::HandleMessage(const Receive& receive, Effects& effects) {
@@ -388,7 +405,7 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
   TellTime(tick, effects);
   recovery_->ForgetDeleted(effects);
   writes_.Flush(effects);
-  if (is_due) expiry_.Expire(effects);
+  if (is_due && !HasProtocol2()) expiry_.Expire(effects);
   if (time_.now() >= std::min(writes_.timeout_at(), reads_.timeout_at())) {
     writes_.TimeOut(effects);
     reads_.TimeOut(effects);
@@ -405,6 +422,11 @@ void Replica::HandleRequest(const Request& request, Effects& effects) {
                    absl::StrCat("mode ", mode_.name, " has no such command",
                                 others.empty() ? "" : "; take ", others))));
     return;
+  }
+  const Get* const probe = std::get_if<Get>(&request.command);
+  if (!ServesData() && (probe == nullptr || !probe->key.empty())) {
+    return effects.replies.push_back(
+        Answer(request.client, request.request, HoldsNoGrant()));
   }
   std::visit(
       Overloaded{
@@ -440,6 +462,7 @@ void Replica::Restore(Restoration& restored, Effects& effects) {
   Arrivals* const arrivals = store_.arrivals();
   marks_.Forget();
   store_ = Store();
+  expiry_voter_.NoteRestored();
   for (Payload& next : restored.entries) {
     const Payload run = std::exchange(next, Payload());
     const absl::Status status = DecodeEntries(run.bytes(), store_);
@@ -467,6 +490,7 @@ void Replica::ApplyNews(Effects& effects) {
   KeepForSnapshot();
   effects.ForEachNew([&](const Delivery& delivery) {
     Applied applied = Apply(delivery);
+    expiry_voter_.NoteChanged(applied.changed_leases);
     std::move(applied.expired.begin(), applied.expired.end(),
               std::back_inserter(effects.expired));
     if (delivery.instance.origin == config_.self) {
@@ -490,7 +514,8 @@ Applied Replica::Apply(const Delivery& delivery) {
       delivery.instance.origin == config_.self && writes_.HasProposed();
   return ApplyInOrder(delivery.instance, delivery.position, *batch,
                       config_.value_bytes_max, store_, is_awaited,
-                      EntryFormat(delivery.position));
+                      EntryFormat(delivery.position),
+                      delivery.configuration.get());
 }
 
 uint32_t Replica::EntryFormat(uint64_t index) const {
@@ -525,14 +550,20 @@ size_t Replica::SnapshotBytesMax() const {
 
 Time Replica::NextDeadline() const {
   if (writes_.is_flush_due()) return time_.now();
-  return Earliest(replicator_->NextDeadline(), reads_.timeout_at(),
-                  writes_.NextDeadline(), expiry_.deadline(),
-                  recovery_->NextDeadline(),
-                  calls_ == nullptr ? kNever : calls_->NextDeadline());
+  return Earliest(
+      replicator_->NextDeadline(), reads_.timeout_at(), writes_.NextDeadline(),
+      HasProtocol2() ? expiry_voter_.deadline() : expiry_.deadline(),
+      recovery_->NextDeadline(),
+      calls_ == nullptr ? kNever : calls_->NextDeadline());
 }
 
 void Replica::KeepTime() {
   if (!MayTransact()) return;
+  if (HasProtocol2()) {
+    const NodeSet voters = Voters();
+    return replicator_->NoteTime(time_.FollowVoters(
+        mode_.Liars(voters.size()), voters.Contains(config_.self)));
+  }
   if (mode_.survives_liars) {
     replicator_->NoteClocks(
         time_.clocks().LatestBut(mode_.Liars(Voters().size())));

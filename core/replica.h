@@ -54,6 +54,8 @@
 #include "core/modes.h"
 #include "core/record.h"
 #include "core/replica/expiry_scheduler.h"
+#include "core/replica/expiry_voter.h"
+#include "core/replica/protocol.h"
 #include "core/replica/read_queue.h"
 #include "core/replica/timekeeper.h"
 #include "core/replica/write_queue.h"
@@ -116,6 +118,19 @@ class Replica {
   // The time that a write would get now, in milliseconds since the Unix epoch, in a mode
   // with one order of all writes.
   int64_t LogTime() const { return time_.LogTime(); }
+  // The clock behind that, for PeerClock::log_time.
+  WallTime LogClock() const { return time_.log_clock(); }
+  // Whether the cluster is of mode ordered, and has switched to protocol 2.
+  bool HasProtocol2() const {
+    return Protocol2Configuration(config_, *replicator_) != nullptr;
+  }
+  // Null unless the cluster is under grants.
+  const Grants* grants() const;
+  // Whether clients may read and write here. If not, only a Get of the empty key is answered,
+  // for health checks.
+  bool ServesData() const {
+    return grants() == nullptr || GrantOf(*grants(), config_.self) != nullptr;
+  }
   // What time it is, as of the last Tick: by the own wall clock, or by those of others
   // where that one is wrong.
   WallTime wall_now() const { return time_.wall_now(); }
@@ -164,7 +179,7 @@ class Replica {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(clock_, evidence_, list_, store_, marks_, time_, reads_, writes_,
-            expiry_, *recovery_);
+            expiry_, expiry_voter_, *recovery_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -212,6 +227,7 @@ class Replica {
   bool IsLeader() const;
   // Tells the replicator which time the writes get that it puts in order.
   void KeepTime();
+  void PollExpiry(bool is_tick, Effects& effects);
 
   const Config config_;
   const ModeRow& mode_;
@@ -233,6 +249,7 @@ class Replica {
                      recovery_.get(), replicator_.get()};
   ExpiryScheduler expiry_{config_,      MayTransact(), time_,
                           *replicator_, &store_,       &writes_};
+  ExpiryVoter expiry_voter_{config_, time_, store_, replicator_.get()};
 };
 
 }  // namespace distdb

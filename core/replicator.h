@@ -127,6 +127,18 @@ class Replicator : public Streams {
   // milliseconds; kNoExpiry: none does.
   virtual void NoteFirstExpiry(int64_t /*at*/) {}
 
+  // In protocol 2 of mode ordered, voters decide expiry by ticks (replica/expiry_voter.h).
+  // Starts a barrier in place of any earlier one. It is passed once the writes that this
+  // node holds for others now are applied, or cannot be.
+  virtual void BeginBarrier() {}
+  // Whether the barrier is passed, and ProposeTick may be called.
+  virtual bool MayTick() const { return false; }
+  // Ends the barrier. Clients' writes cannot take a tick's place in the window.
+  virtual InstanceId ProposeTick(const Payload& /*tick*/, Effects&) {
+    DISTDB_CHECK(false, "a mode with a barrier proposes ticks");
+    return {};
+  }
+
   // When HandleTick has something to do next.
   virtual Time NextDeadline() const = 0;
 
@@ -140,6 +152,8 @@ class Replicator : public Streams {
 
   // Not set in modes without a leader.
   virtual std::optional<Leadership> Leads() const { return std::nullopt; }
+  // Whether leaders have changed so often that the operator should reconfigure.
+  virtual bool LacksViews() const { return false; }
   // Cheap: counted as it changes.
   virtual MemoryUse Memory() const { return {}; }
 

@@ -159,7 +159,7 @@ void FieldsOf(Archive& archive, Transit& transit) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, PeerClock& clock) {
-  archive(clock.peer, clock.wall_now, clock.states);
+  archive(clock.peer, clock.wall_now, clock.states, clock.log_time);
 }
 
 template <typename Archive>
@@ -188,7 +188,8 @@ void FieldsOf(Archive& archive, Config& config) {
           config.raft.process, config.bracha.transfers,
           config.bracha.recall_time, config.bracha.scrub_interval,
           config.bracha.forget_interval, config.bracha.early,
-          config.bracha.members_let_keys_expire, config.entry_format);
+          config.bracha.members_let_keys_expire, config.entry_format,
+          config.cluster_id, config.starts_under_grants);
 }
 
 }  // namespace distdb

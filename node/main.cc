@@ -10,12 +10,14 @@
 #include "node/command/client_commands.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
+#include "node/command/grant_command.h"
 #include "node/command/init_command.h"
 #include "node/command/key_command.h"
 #include "node/command/members_command.h"
 #include "node/command/reload_command.h"
 #include "node/command/serve_command.h"
 #include "node/command/user_command.h"
+#include "node/command/verify_command.h"
 #include "node/demo/demo_command.h"
 #include "node/status/status_fields.h"
 
@@ -33,8 +35,8 @@ std::vector<Subcommand> NodeSubcommands() {
       {"demo",
        "",
        "Starts a cluster of real nodes on this machine and a prompt.",
-       {"nodes", "mode", "base_port", "value_max", "memory_max", "dir", "log",
-        "insecure"},
+       {"nodes", "endpoints", "mode", "base_port", "value_max", "memory_max",
+        "dir", "log", "insecure"},
        0,
        0,
        RunDemo,
@@ -45,8 +47,9 @@ std::vector<Subcommand> NodeSubcommands() {
       {"init",
        "",
        "Writes the configurations and draws the keys of a new cluster.",
-       {"nodes", "hosts", "open_to_all", "client_tls", "mode", "base_port",
-        "http_base_port", "value_max", "memory_max", "dir"},
+       {"nodes", "hosts", "endpoints", "quota", "open_to_all", "client_tls",
+        "mode", "base_port", "http_base_port", "value_max", "memory_max",
+        "dir"},
        0,
        0,
        RunInit,
@@ -124,7 +127,7 @@ std::vector<Subcommand> ClientSubcommands() {
        ReadFlags(), 0, 1, RunList, "distdb list user/"},
       {"backup", "FILE",
        "Writes all that a running node holds to a new file, and verifies it.",
-       ClientFlags(), 1, 1, RunBackup,
+       BackupFlags(), 1, 1, RunBackup,
        "distdb backup /backups/monday --addr=127.0.0.1:7002\n"
        "  distdb backup - | gzip > monday.gz      to standard output"},
       {"restore", "FILE", "Writes what a backup holds to a running cluster.",
@@ -143,6 +146,23 @@ std::vector<Subcommand> ClientSubcommands() {
        "  distdb members remove 4 --dir=cluster"},
       {"lead", "N", "Lets that node lead (modes raft and ordered).",
        LeadFlags(), 1, 1, RunLead, "distdb lead 2 --dir=cluster"},
+      {"grant", "[NAME]",
+       "Says which nodes may write which keys, or changes that (mode ordered).",
+       GrantFlags(), 0, 1, RunGrant,
+       "distdb grant --dir=cluster\n"
+       "  distdb grant kube --nodes=5,6 --prefix= --dir=cluster\n"
+       "  distdb grant jobs --nodes=7 --prefix=jobs: --quota=64MiB "
+       "--dir=cluster\n"
+       "  distdb grant jobs --remove --dir=cluster"},
+      {"verify",
+       "FILE",
+       "Checks who has signed a backup, or a proof against a Byzantine leader.",
+       {"node", "signature", "dir"},
+       1,
+       1,
+       RunVerify,
+       "distdb verify /backups/monday --node=5 --dir=cluster\n"
+       "  distdb verify cluster/node-1/equivocation-of-2 --dir=cluster"},
       {"upgrade", "",
        "Switches to the latest entry format; this ends rollback.",
        UpgradeFlags(), 0, 0, RunUpgrade, "distdb upgrade --dir=cluster"},

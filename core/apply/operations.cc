@@ -8,6 +8,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/apply/quotas.h"
 #include "core/command.h"
 #include "core/etcd/apply.h"
 #include "core/store/decimal.h"
@@ -50,11 +51,13 @@ std::optional<int64_t> Sum(int64_t a, int64_t b) {
 class Transactor {
  public:
   Transactor(const Version& version, size_t value_bytes_max, bool is_awaited,
-             uint32_t format, Store* store)
+             uint32_t format, const WriteRules& rules, Store* store)
       : version_(version),
         value_bytes_max_(value_bytes_max),
         is_awaited_(is_awaited),
         format_(format),
+        rules_(rules),
+        now_(rules.EntryTime(*store)),
         store_(*store) {}
 
   Result Do(const OperationView& operation) {
@@ -117,7 +120,7 @@ class Transactor {
 
   void TellExpiry(const EntryPtr& entry, Result& result) const {
     if (entry == nullptr || entry->expires_at == kNoExpiry) return;
-    result.left = entry->expires_at - store_.time();
+    result.left = std::max<int64_t>(entry->expires_at - now_, 0);
     result.expires_at_ms = entry->expires_at;
   }
   // Of a key that has `now` as its expiry.
@@ -128,9 +131,8 @@ class Transactor {
       case Expiry::Kind::kKeep:
         return now;
       case Expiry::Kind::kIn:
-        return std::min(
-            Sum(store_.time(), expiry.milliseconds).value_or(kNoExpiry),
-            kNoExpiry - 1);
+        return std::min(Sum(now_, expiry.milliseconds).value_or(kNoExpiry),
+                        kNoExpiry - 1);
       case Expiry::Kind::kAt:
         return std::min(expiry.milliseconds, kNoExpiry - 1);
     }
@@ -162,7 +164,7 @@ class Transactor {
     if (!holds) return operation.returns_old ? result : Nothing();
     const int64_t expires_at = Deadline(
         operation.expiry, entry == nullptr ? kNoExpiry : entry->expires_at);
-    if (expires_at <= store_.time()) {
+    if (expires_at <= now_) {
       // It comes and goes at once.
       if (entry == nullptr) store_.NoteArrival(operation.key);
       store_.Remove(operation.key, version_);
@@ -287,7 +289,7 @@ class Transactor {
       return false;
     };
     if (!holds()) return Integer(0);
-    if (expires_at <= store_.time()) {
+    if (expires_at <= now_) {
       store_.Remove(operation.key, version_);
     } else {
       store_.SetExpiry(operation.key, version_, expires_at);
@@ -325,7 +327,7 @@ class Transactor {
       return Error("ERR a request that no node has made");
     }
     const etcd::Answer answer =
-        etcd::Apply(request, version_, store_, is_awaited_);
+        etcd::Apply(request, version_, store_, is_awaited_, rules_);
     return is_awaited_ ? Bytes(etcd::Encode(answer)) : Nothing();
   }
 
@@ -333,6 +335,8 @@ class Transactor {
   const size_t value_bytes_max_;
   const bool is_awaited_;
   const uint32_t format_;
+  const WriteRules& rules_;
+  const int64_t now_;
   Store& store_;
   size_t answered_ = 0;  // Bytes of values.
 };
@@ -347,15 +351,19 @@ bool Holds(const GuardView& guard, const Store& store) {
 
 Outcome Transact(const TransactionView& transaction, const Version& version,
                  size_t value_bytes_max, Store& store, bool is_awaited,
-                 uint32_t format) {
+                 uint32_t format, const WriteRules& rules) {
   Outcome outcome;
   for (const GuardView& guard : transaction.guards) {
     if (!Holds(guard, store)) return outcome;
   }
+  outcome.exceeds_quota =
+      rules.own != nullptr && !FitsQuotas(transaction, rules, store);
+  if (outcome.exceeds_quota) return outcome;
   outcome.executed = true;
   store.BeginWrite();
   outcome.results.reserve(transaction.operations.size());
-  Transactor transactor(version, value_bytes_max, is_awaited, format, &store);
+  Transactor transactor(version, value_bytes_max, is_awaited, format, rules,
+                        &store);
   int64_t skipped = 0;
   for (const OperationView& operation : transaction.operations) {
     if (skipped > 0) {

@@ -14,6 +14,7 @@
 #include "core/store/entry.h"
 #include "core/store/store.h"
 #include "core/store/transaction_codec.h"
+#include "core/store/write_rules.h"
 #include "core/transaction.h"
 
 namespace distdb {
@@ -21,6 +22,7 @@ namespace distdb {
 struct Outcome {
   bool executed = false;  // Whether all guards held.
   std::vector<Result> results;
+  bool exceeds_quota = false;  // Then nothing was done.
 };
 
 // Does the operations in order, at the store's time, as the write with this
@@ -28,7 +30,8 @@ struct Outcome {
 // `value_bytes_max`. Where nobody waits for the results, it does the same, and tells none.
 Outcome Transact(const TransactionView& transaction, const Version& version,
                  size_t value_bytes_max, Store& store, bool is_awaited = true,
-                 uint32_t format = kLatestEntryFormat);
+                 uint32_t format = kLatestEntryFormat,
+                 const WriteRules& rules = {});
 
 }  // namespace distdb
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "core/apply/quotas.h"
 #include "core/store/hybrid_clock.h"
 
 namespace distdb {
@@ -11,17 +12,56 @@ namespace {
 // each is asked for.
 constexpr size_t kPrefetched = 8;
 
+int64_t MillisecondsOf(const BatchView& batch) {
+  return IsPossible(batch.timestamp)
+             ? static_cast<int64_t>(batch.timestamp.value() / kMillisecond)
+             : 0;
+}
+
+Applied ApplyTick(const ExpiryTick& tick, int64_t clock, uint32_t configuration,
+                  const Version& version, Store& store) {
+  store.NoteTick(configuration, clock, version);
+  const int64_t reached = store.voter_clocks().ReachedBy(tick.quorum);
+  Applied applied{.expired = reached > store.time()
+                                 ? store.LetTimeGoOn(reached, version)
+                                 : store.RemoveExpired(version)};
+  if (store.leases() == nullptr) return applied;
+  for (const auto& [lease, renewal] : tick.leases) {
+    const int votes = store.leases()->Vote(lease, renewal, version.origin);
+    if (votes == 0 || votes < tick.quorum) continue;
+    store.BeginWrite();
+    store.RemoveLease(lease, version);
+    applied.changed_leases.push_back(lease);
+  }
+  return applied;
+}
+
 }  // namespace
 
 Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
-                     Store& store, bool is_awaited, uint32_t format) {
+                     Store& store, bool is_awaited, uint32_t format,
+                     const Members* configuration) {
   Applied applied;
   Version version{Timestamp(position), instance.origin, instance.seq, 0};
   store.BeginBatch(version);
-  if (IsPossible(batch.timestamp)) {
-    applied.expired = store.LetTimeGoOn(
-        static_cast<int64_t>(batch.timestamp.value() / kMillisecond), version);
+  WriteRules rules;
+  if (configuration == nullptr) {
+    if (IsPossible(batch.timestamp))
+      applied.expired = store.LetTimeGoOn(MillisecondsOf(batch), version);
+  } else if (batch.tick.has_value()) {
+    return ApplyTick(*batch.tick, MillisecondsOf(batch), configuration->number,
+                     version, store);
+  } else {
+    applied.expired = store.RemoveExpired(version);
+    rules = {.expires_by_votes = true,
+             .stamp = MillisecondsOf(batch),
+             .changed_leases = &applied.changed_leases};
+    if (configuration->grants.has_value()) {
+      rules.grants = &*configuration->grants;
+      rules.own = GrantOf(*rules.grants, instance.origin);
+      store.CountUsage(configuration->number, *rules.grants);
+    }
   }
   const std::vector<MutationView>& mutations = batch.mutations;
   applied.existed.reserve(mutations.size());
@@ -29,13 +69,19 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
   for (size_t i = 0; i <= mutations.size(); ++i) {
     for (; transaction != batch.transactions.end() && transaction->place == i;
          ++transaction) {
-      applied.transactions.push_back(Transact(
-          *transaction, version, value_bytes_max, store, is_awaited, format));
+      applied.transactions.push_back(Transact(*transaction, version,
+                                              value_bytes_max, store,
+                                              is_awaited, format, rules));
       ++version.index;
     }
     if (i == mutations.size()) break;
     if (i + kPrefetched < mutations.size()) {
       store.Prefetch(mutations[i + kPrefetched].key);
+    }
+    if (rules.own != nullptr && !FitsQuotas(mutations[i], rules, store)) {
+      applied.refused.push_back(i);
+      applied.existed.push_back(false);
+      continue;
     }
     const auto& [kind, key, value, expires_at] = mutations[i];
     store.BeginWrite();

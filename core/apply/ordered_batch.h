@@ -9,6 +9,7 @@
 
 #include "core/apply/operations.h"
 #include "core/entry_format.h"
+#include "core/members.h"
 #include "core/store/batch.h"
 #include "core/store/store.h"
 #include "core/types.h"
@@ -22,6 +23,10 @@ struct Applied {
   std::vector<bool> guessed;
   std::vector<Outcome> transactions;
   std::vector<std::string> expired;  // Before it did anything.
+  // In protocol 2 of mode ordered: the mutations that a quota has refused, ascending, and the
+  // leases that were created, renewed or removed.
+  std::vector<size_t> refused;
+  std::vector<int64_t> changed_leases;
 };
 
 // First the time goes on to that of the batch, then all that it holds is done,
@@ -30,10 +35,13 @@ struct Applied {
 //
 // A few bytes can ask for many large values. So transactions have results only at the node where a
 // client waits for them.
+//
+// With a `configuration` the rules of protocol 2 hold: only ticks move the time.
 Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
                      Store& store, bool is_awaited = true,
-                     uint32_t format = kLatestEntryFormat);
+                     uint32_t format = kLatestEntryFormat,
+                     const Members* configuration = nullptr);
 
 }  // namespace distdb
 

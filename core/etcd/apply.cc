@@ -39,8 +39,12 @@ Refusal TooLarge() {
 // Carries out one request. Looks at all that it needs before it changes anything.
 class Applier {
  public:
-  Applier(const Version& version, bool is_awaited, Store* store)
-      : version_(version), is_awaited_(is_awaited), store_(*store) {}
+  Applier(const Version& version, bool is_awaited, const WriteRules& rules,
+          Store* store)
+      : version_(version),
+        is_awaited_(is_awaited),
+        rules_(rules),
+        store_(*store) {}
 
   using Outcome = decltype(Answer::is);
 
@@ -71,21 +75,28 @@ class Applier {
     if (IsVoid(grant)) return NoSuchLease();
     if (store_.leases()->Find(grant.id) != nullptr) return LeaseExists();
     store_.leases()->Grant(grant.id, grant.ttl, EndOf(grant.ttl));
+    if (rules_.own != nullptr)
+      store_.leases()->SetOwner(grant.id, rules_.own->first);
+    NoteRenewal(grant.id);
     return LeaseAnswer{grant.id, grant.ttl};
   }
   Outcome operator()(const LeaseRevoke& revoke) {
     if (store_.leases()->Find(revoke.id) == nullptr) return NoSuchLease();
+    if (!MayUse(revoke.id)) return IsDenied();
     End(revoke.id);
     return Answer::Done();
   }
   Outcome operator()(const LeaseKeepAlive& alive) {
     const Lease* const lease = store_.leases()->Find(alive.id);
     // It ends with the next write that ends any.
-    if (lease == nullptr || lease->ends_at <= store_.time()) {
+    if (lease == nullptr ||
+        (!rules_.expires_by_votes && lease->ends_at <= store_.time())) {
       return LeaseAnswer{alive.id, 0};
     }
+    if (!MayUse(alive.id)) return IsDenied();
     const int64_t ttl = lease->ttl;
     store_.leases()->Grant(alive.id, ttl, EndOf(ttl));
+    NoteRenewal(alive.id);
     return LeaseAnswer{alive.id, ttl};
   }
   Outcome operator()(const EndLeases&) {
@@ -135,6 +146,7 @@ class Applier {
     for (const Restore::Key& each : restore.keys) {
       if (IsTooLarge(each.key, each.value)) return TooLarge();
       if (!is_granted(each.lease)) return NoSuchLease();
+      if (!MayUse(each.lease)) return IsDenied();
     }
     store_.history()->GoOnFrom(restore.revision);
     for (const LeaseGrant& grant : restore.leases) (*this)(grant);
@@ -150,15 +162,37 @@ class Applier {
   // When a lease ends that lives for so many seconds from now.
   int64_t EndOf(int64_t ttl) const {
     constexpr int64_t kMax = kMsMax / kMsPerSecond;
-    return store_.time() + std::clamp(ttl, -kMax, kMax) * kMsPerSecond;
+    return rules_.EntryTime(store_) +
+           std::clamp(ttl, -kMax, kMax) * kMsPerSecond;
+  }
+
+  void NoteRenewal(int64_t id) {
+    if (rules_.expires_by_votes)
+      store_.leases()->SetRenewal(id, version_.timestamp.value());
+    if (rules_.changed_leases != nullptr) rules_.changed_leases->push_back(id);
+  }
+
+  // Whether the origin may renew or revoke the lease, or attach a key to it. Owning it is not
+  // enough: a grant that was narrowed could delete keys that it no longer covers.
+  bool MayUse(int64_t id) const {
+    const Lease* const lease =
+        rules_.own == nullptr ? nullptr : store_.leases()->Find(id);
+    if (lease == nullptr) return true;
+    if (lease->owner != rules_.own->first &&
+        rules_.grants->contains(lease->owner))
+      return false;
+    const Grant& grant = rules_.own->second;
+    const std::set<std::string>& keys = lease->keys;
+    return keys.empty() || grant.CoversBetween(*keys.begin(), *keys.rbegin()) ||
+           std::all_of(keys.begin(), keys.end(), [&](const std::string& key) {
+             return grant.Covers(key);
+           });
   }
 
   // All its keys go in one revision, in their order.
   void End(int64_t id) {
-    const std::vector<std::string> keys(store_.leases()->Find(id)->keys.begin(),
-                                        store_.leases()->Find(id)->keys.end());
-    for (const std::string& key : keys) store_.Remove(key, version_);
-    store_.leases()->Remove(id);
+    store_.RemoveLease(id, version_);
+    if (rules_.changed_leases != nullptr) rules_.changed_leases->push_back(id);
   }
 
   // Notes for this transaction and those in it whether their compares hold, in the order
@@ -187,6 +221,7 @@ class Applier {
     if (put.lease != 0 && store_.leases()->Find(put.lease) == nullptr) {
       return NoSuchLease();
     }
+    if (!MayUse(put.lease)) return IsDenied();
     return std::nullopt;
   }
   static std::optional<Refusal> Check(const DeleteRange&) {
@@ -242,6 +277,7 @@ class Applier {
 
   const Version version_;
   const bool is_awaited_;
+  const WriteRules& rules_;
   Store& store_;
   std::vector<bool> chosen_;
   size_t next_chosen_ = 0;
@@ -338,11 +374,11 @@ size_t BytesAdded(const Request& request) {
 }
 
 Answer Apply(const Request& request, const Version& version, Store& store,
-             bool is_awaited) {
+             bool is_awaited, const WriteRules& rules) {
   store.BeginHistory(version.timestamp.value(),
                      std::holds_alternative<BeginAtOne>(request));
   Answer answer;
-  answer.is = std::visit(Applier(version, is_awaited, &store), request);
+  answer.is = std::visit(Applier(version, is_awaited, rules, &store), request);
   answer.revision = store.history()->now();
   return answer;
 }

@@ -13,6 +13,7 @@
 #include "core/etcd/request.h"
 #include "core/store/entry.h"
 #include "core/store/store.h"
+#include "core/store/write_rules.h"
 #include "core/transaction.h"
 
 namespace distdb::etcd {
@@ -33,7 +34,7 @@ size_t BytesAdded(const Request& request);
 
 // Where nobody waits for the answer, that has no keys and no values.
 Answer Apply(const Request& request, const Version& version, Store& store,
-             bool is_awaited = true);
+             bool is_awaited = true, const WriteRules& rules = {});
 
 // How long a lease lives on after its leader has changed, so that it can be kept alive.
 inline constexpr int64_t kRenewalMs = 5'000;

@@ -100,6 +100,10 @@ void ChangeCommand::Start() {
     return Fail(
         absl::NotFoundError(absl::StrCat("node ", id, " is no member")));
   }
+  if (verb == Verb::kGrant && !request_.grant.has_value() && IsCommitted()) {
+    return Fail(absl::NotFoundError(absl::StrCat(
+        "there is no grant ", request_.name, "; `distdb grant` lists them")));
+  }
   if (!BringsMachine(verb)) {
     phase_ = Phase::kChanging;
     return Go(Step::kLook);
@@ -152,7 +156,9 @@ bool ChangeCommand::IsCommitted() const {
     case Verb::kLead:
       return listing_.members.contains(id) && listing_.members.at(id).leads;
     case Verb::kUpgrade:
-      return listing_.entry_format >= request_.number;
+      return listing_.entry_format >= request_.number && !listing_.lacks_views;
+    case Verb::kGrant:
+      return FindGrant(listing_.grants, request_.name) == request_.grant;
     default:
       return listing_.Find(id, request_.machine.key) != nullptr;
   }

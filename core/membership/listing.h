@@ -6,9 +6,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "absl/algorithm/container.h"
+#include "core/grants.h"
 #include "core/members.h"
 #include "core/membership/roster.h"
 #include "core/types.h"
@@ -21,7 +23,8 @@ enum class Verb : uint8_t {
   kReplace,
   kRemove,
   kLead,
-  kUpgrade
+  kUpgrade,
+  kGrant
 };
 
 inline bool BringsMachine(Verb verb) { return verb <= Verb::kReplace; }
@@ -31,6 +34,9 @@ struct ChangeRequest {
   uint32_t number = 0;  // The node, or for kUpgrade the entry format.
   Machine machine;
   bool is_sure = false;  // The operator accepts less fault tolerance.
+  // For kGrant, which ignores `number`. Without a grant, that of this name is removed.
+  std::string name;
+  std::optional<Grant> grant;
 };
 
 struct Listed {
@@ -78,6 +84,9 @@ struct Listing {
   uint32_t number = 0;
   uint32_t entry_format = 0;
   std::map<uint32_t, Listed> members;
+  std::optional<Grants> grants;
+  // Mode ordered has used half of this configuration's views.
+  bool lacks_views = false;
 };
 
 }  // namespace distdb::membership

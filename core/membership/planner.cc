@@ -207,13 +207,18 @@ Members NamedMembers(const MembersView& view) {
 
 absl::StatusOr<ChangeMembers> DraftUpgrade(const MembersView& view,
                                            uint32_t format, bool is_sure) {
-  if (format != kLatestEntryFormat || format <= view.entry_format) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the cluster has entry format ", view.entry_format,
-                     ", and this node's latest is ", kLatestEntryFormat,
-                     "; run the command with the same release as the nodes"));
-  }
   const NodeId any = view.leader.value_or(NodeId());
+  if (format == view.entry_format && view.lacks_views) {
+    if (absl::Status status = CheckMoment(view, any); !status.ok())
+      return status;
+    return ChangeMembers{ListAgain(NamedMembers(view), any)};
+  }
+  if (format != LatestEntryFormat(view.mode) || format <= view.entry_format) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the cluster has entry format ", view.entry_format,
+        ", and this node's latest is ", LatestEntryFormat(view.mode),
+        "; run the command with the same release as the nodes"));
+  }
   absl::Status status = CheckMoment(view, any);
   const NodeSet down = Minus(view.applied.All(), view.up);
   const NodeSet old =
@@ -235,6 +240,31 @@ absl::StatusOr<ChangeMembers> DraftUpgrade(const MembersView& view,
   }
   if (!status.ok()) return status;
   return ChangeMembers{ListWithFormat(NamedMembers(view), any, format)};
+}
+
+absl::StatusOr<ChangeMembers> DraftGrant(const MembersView& view,
+                                         const ChangeRequest& request) {
+  if (view.mode != Mode::kOrdered) {
+    return absl::FailedPreconditionError(
+        "grants need mode ordered; in this mode, limit clients with `distdb "
+        "user`");
+  }
+  if (view.entry_format < kEntryFormat3) {
+    return absl::FailedPreconditionError(
+        "grants need protocol 2: run `distdb upgrade` first");
+  }
+  const NodeId any = view.leader.value_or(NodeId());
+  if (absl::Status status = CheckMoment(view, any); !status.ok()) return status;
+  if (FindGrant(view.applied.grants, request.name) == request.grant) {
+    return absl::AlreadyExistsError("the grants are so already");
+  }
+  Members next =
+      ListWithGrant(NamedMembers(view), any, request.name, request.grant);
+  absl::Status status =
+      ValidateGrants(next.grants.value_or(Grants()), next.All());
+  status.Update(CheckRest(view, next, NodeSet()));
+  if (!status.ok()) return status;
+  return ChangeMembers{std::move(next)};
 }
 
 }  // namespace
@@ -261,12 +291,16 @@ MembersView ViewOf(const Replica& replica, const Tracker& tracker,
                     : LeadershipOf(replica).value_or(Leadership()).leader,
       .entry_format = replica.EntryFormat(),
       .know_latest_format = up,
-      .has_history = replica.store().history() != nullptr};
+      .has_history = replica.store().history() != nullptr,
+      .lacks_views = replicator.LacksViews()};
 }
 
 Listing ListingOf(const MembersView& view) {
   using State = Listed::State;
-  Listing listing{view.applied.number, view.entry_format};
+  Listing listing{.number = view.applied.number,
+                  .entry_format = view.entry_format,
+                  .grants = view.applied.grants,
+                  .lacks_views = view.lacks_views};
   // The roster would also show machines that are not committed yet.
   for (const auto& [node, machine] : NamedMembers(view).machines) {
     const bool is_up = view.up.Contains(node);
@@ -298,7 +332,8 @@ std::string ChangeUnderWay(const MembersView& view) {
 
 absl::StatusOr<std::variant<ChangeMembers, LetLead>> PlanChange(
     const MembersView& view, const ChangeRequest& request) {
-  const auto& [verb, number, machine, is_sure] = request;
+  const auto& [verb, number, machine, is_sure, name, grant] = request;
+  if (verb == Verb::kGrant) return DraftGrant(view, request);
   DISTDB_CHECK(number >= 1 && number <= kNodesMax,
                "the caller checks the number");
   if (verb == Verb::kUpgrade) return DraftUpgrade(view, number, is_sure);

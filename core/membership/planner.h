@@ -38,6 +38,7 @@ struct MembersView {
   uint32_t entry_format = kFirstEntryFormat;
   NodeSet know_latest_format;
   bool has_history = false;
+  bool lacks_views = false;
 };
 // Assumes that all nodes that are `connected` run this release.
 MembersView ViewOf(const Replica& replica, const Tracker& tracker,

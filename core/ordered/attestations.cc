@@ -72,7 +72,10 @@ bool Attestations::Add(NodeId from, Attestation attestation) {
   std::erase_if(latest, [&](const Attestation& each) {
     return each.index == attestation.index;
   });
-  const bool is_first = !IsAnyAhead();
+  // The caller then asks all others, whose answers a Byzantine node could make the first again.
+  const bool is_first = !IsAnyAhead() && node_.now >= quiet_until_;
+  if (is_first && attestation.index > node_.log.commit_index())
+    quiet_until_ = node_.now + node_.RetryInterval();
   if (latest.size() == CheckpointStore::kMax) latest.erase(latest.begin());
   latest.push_back(std::move(attestation));
   return is_first;

@@ -46,7 +46,7 @@ class Attestations {
   bool AreNeededEntriesCompacted() const;
 
   // Replaces an earlier attestation for the index. Returns whether no other one
-  // is past this node's commit index.
+  // is past this node's commit index, but at most once per retry interval.
   bool Add(NodeId from, Attestation attestation);
   void NoteCompacted(NodeId from, Index index) {
     peers_[from.value()].compacted = index;
@@ -54,7 +54,7 @@ class Attestations {
   void Forget(NodeId peer) { peers_[peer.value()] = {}; }
   void Clear() { peers_.assign(peers_.size(), {}); }
 
-  void Fields(auto& archive) { archive(InPlace{peers_}); }
+  void Fields(auto& archive) { archive(InPlace{peers_}, quiet_until_); }
 
  private:
   struct Peer {
@@ -68,6 +68,7 @@ class Attestations {
 
   const NodeState& node_;
   std::vector<Peer> peers_;  // By node.
+  Time quiet_until_;
 };
 
 }  // namespace distdb::ordered

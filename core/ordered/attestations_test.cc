@@ -22,5 +22,15 @@ TEST_F(AttestationsTest, OneVoterAloneProvesNothing) {
   EXPECT_TRUE(attestations_.AreNeededEntriesCompacted());
 }
 
+TEST_F(AttestationsTest, RepeatedOnesMakeANodeAskItsPeersOncePerInterval) {
+  const auto add = [&] {
+    return attestations_.Add(NodeId(1), {5, 1, Payload("state")});
+  };
+  EXPECT_TRUE(add());
+  EXPECT_FALSE(add());
+  Pass(node_.RetryInterval());
+  EXPECT_TRUE(add());
+}
+
 }  // namespace
 }  // namespace distdb::ordered

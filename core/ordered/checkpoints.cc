@@ -59,6 +59,7 @@ void Checkpoints::MaybeStart(Effects& effects) {
               .sessions = log_.applied_sessions(),
               .listed = configuration.first_view().place};
   if (configuration.number() > 0) state.members = configuration.members();
+  if (configuration.HasProtocol2()) state.size = 0;
   Start(state, effects);
 }
 
@@ -103,6 +104,7 @@ SnapshotPoint Checkpoints::Point() const {
 void Checkpoints::AppendEntries(Payload entries, bool last, Effects& effects) {
   const absl::Status added = sum_.Add(entries.bytes());
   DISTDB_CHECK(added.ok(), "the store's own entries are well formed");
+  if (state_.size.has_value()) *state_.size += entries.size();
   if (last) {
     state_.sum = sum_.Finish();
     writing_.state = Payload(WriteState(state_));

@@ -1,6 +1,9 @@
 #include "core/ordered/choice.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "core/largest.h"
 
 namespace distdb::ordered {
 namespace {
@@ -73,6 +76,17 @@ bool IsSafe(const Quorums& quorums, absl::Span<const Witness> witnesses,
   };
   const auto counted = static_cast<int>(
       std::count_if(witnesses.begin(), witnesses.end(), counts));
+  if (line.window > 0) {
+    std::vector<Index> commit_indexes;
+    for (const Witness& witness : witnesses) {
+      if (counts(witness)) commit_indexes.push_back(witness.base.index);
+    }
+    const Index anchor = Largest(std::move(commit_indexes), quorums.faults + 1);
+    const bool is_repeated = std::any_of(
+        voters.begin(), voters.end(),
+        [&](const Witness* each) { return each->begun == line.end; });
+    if (!is_repeated && line.end.index > anchor + line.window) return false;
+  }
   const int doubt = quorums.nodes - counted +
                     (has_two_logs ? quorums.faults - 1 : quorums.faults);
   const bool has_locks = quorums.faults > 1;

@@ -12,6 +12,11 @@
 //     (who accepted it in w) + (n − m) + g  <  the votes that decide
 // and the same of LOCKs, where there are any.
 //
+// Protocol 2 also bounds the log. Unless view w began with it, it ends within W entries of the
+// *anchor*: the (f + 1)-th largest commit index of the witnesses that count. A correct node
+// has reached the anchor. So, by induction, every initial log is committed but for its last
+// W entries, and a node that installs a view treats it so.
+//
 // spec/Ordered.tla has this as `SafeLogs`.
 
 #ifndef DISTDB_CORE_ORDERED_CHOICE_H_
@@ -27,6 +32,7 @@
 #include "core/digest.h"
 #include "core/ordered/quorums.h"
 #include "core/sequence/index.h"
+#include "core/signer.h"
 #include "core/types.h"
 
 namespace distdb::ordered {
@@ -59,13 +65,18 @@ struct Witness {
   Place ordered;  // The last that it has accepted, as the leader has signed it.
   Index locked = 0;  // So much of that was accepted by most, as it knew.
 
+  // For equivocation.h: the own digests of `accepted`, and the signature of `ordered`.
+  std::vector<Digest> contents = {};
+  Signature signature = {};
+
   Index last() const { return base.index + accepted.size(); }
   Place LastPlace() const {
     return accepted.empty() ? base : Place{last(), accepted.back()};
   }
 
   void Fields(auto& archive) {
-    archive(node, disk, view, begun, base, accepted, ordered, locked);
+    archive(node, disk, view, begun, base, accepted, ordered, locked, contents,
+            signature);
   }
 };
 
@@ -79,6 +90,9 @@ struct Line {
   std::function<const Digest*(Index)> at;
   // Which disk of each node takes part, by that log. Null: the first one.
   std::function<uint32_t(NodeId)> disk = nullptr;
+  // In protocol 2: its last entry, and W. A window of 0 is no bound.
+  Place end = {};
+  Index window = 0;
 
   bool Has(const Place& place) const {
     // What was decided is in it.

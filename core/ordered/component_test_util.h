@@ -143,7 +143,8 @@ class ComponentTest : public ::testing::Test {
   LeaderMonitor monitor_{node_, view_changes_, &node_.views};
   NormalCase normal_case_{node_,        &node_.log, &node_.votes,
                           &node_.peers, &node_.wal, &monitor_};
-  Proposer proposer_{node_, &node_.proposals, &normal_case_, &monitor_};
+  HeldWrites held_{node_};
+  Proposer proposer_{node_, &node_.proposals, &held_, &normal_case_, &monitor_};
   Readmission readmission_{node_,      &node_.disk,      &node_.views,
                            &node_.wal, &node_.proposals, &proposer_,
                            &monitor_};

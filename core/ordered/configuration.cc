@@ -30,6 +30,14 @@ Quorums FirstQuorums(const Config& config) {
 Configuration::Configuration(const Config& config)
     : config_(config), quorums_(FirstQuorums(config)), others_(OtherVoters()) {
   members_.voters = quorums_.voters;
+  if (config.starts_under_grants) members_.grants.emplace();
+  Share();
+}
+
+void Configuration::Share() {
+  if (std::max(config_.entry_format, members_.FormatAt(UINT64_MAX)) >=
+      kEntryFormat3)
+    shared_ = std::make_shared<const Members>(members_);
 }
 
 Quorums Configuration::Attesters() const {
@@ -39,6 +47,7 @@ Quorums Configuration::Attesters() const {
 
 Notary Configuration::notary() const {
   Notary notary{*config_.signer, *config_.digester, config_.epoch, quorums_};
+  notary.cluster_id = config_.cluster_id;
   if (number() == 0) return notary;
   notary.members = &members_;
   notary.first = &first_view_;
@@ -75,6 +84,7 @@ void Configuration::Adopt(const Members& members, const Place& place) {
                "the configuration number never decreases");
   members_ = members;
   members_.PlaceAt(place.index);
+  Share();
   quorums_ = Quorums(members.voters);
 
   const auto machine = members.machines.find(config_.self);

@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -35,6 +36,10 @@ class Configuration {
   const Members& members() const { return members_; }
   uint32_t number() const { return members_.number; }
   const Quorums& quorums() const { return quorums_; }
+  // Whether the rules of protocol 2 hold (README.md). Once they do, they always will.
+  bool HasProtocol2() const { return shared_ != nullptr; }
+  // For Delivery::configuration.
+  const std::shared_ptr<const Members>& shared() const { return shared_; }
   // The nodes that this one talks to, including learners and observers.
   NodeSet others() const { return others_; }
   NodeSet OtherVoters() const { return quorums_.voters.Without(config_.self); }
@@ -74,11 +79,15 @@ class Configuration {
     archive(members_, quorums_, others_, names_this_machine_,
             predates_this_machine_, first_view_, history_, pending_,
             pending_index_, certificate_);
+    if constexpr (requires { archive.Fail(); }) Share();
   }
 
  private:
+  void Share();
+
   const Config& config_;
   Members members_;
+  std::shared_ptr<const Members> shared_;
   Quorums quorums_;
   NodeSet others_;
   // A new machine replays configurations from before it joined. In these, its

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -53,7 +54,9 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   log.Restore(*state);
   while (log.CanApply()) {
     if (log.ApplyNext().IsWrite()) {
-      recovered.push_back(log.DeliveryOf(log.applied_index()));
+      const Index index = log.applied_index();
+      recovered.push_back(log.DeliveryOf(
+          index, std::prev(state->configurations.lower_bound(index))->second));
     }
   }
   if (const Index last = log.applied_index(); log.entries().Holds(last)) {
@@ -81,8 +84,26 @@ InstanceId Engine::Propose(Payload payload, Effects& effects) {
   return id;
 }
 
+void Engine::BeginBarrier() {
+  held_.BeginBarrier();
+  barrier_read_ = reads_.Begin();
+}
+
+bool Engine::MayTick() const {
+  return reads_.readable() >= barrier_read_ && !held_.BlocksBarrier() &&
+         node_.proposals.is_open() && node_.CanVote() && Admission().ok();
+}
+
+InstanceId Engine::ProposeTick(const Payload& tick, Effects& effects) {
+  DISTDB_CHECK(MayTick(), "a tick waits for its barrier");
+  held_.EndBarrier();
+  const InstanceId id = proposer_.Propose(tick, effects);
+  UpdateTimers();
+  return id;
+}
+
 void Engine::HandleTick(Time now, Effects& effects) {
-  node_.times.Tick(now);
+  if (!node_.HasProtocol2()) node_.times.Tick(now);
   const bool is_due = now >= NextDeadline();
   node_.now = now;
   if (!std::exchange(has_ticked_, true)) {
@@ -140,6 +161,8 @@ void Engine::HandleMessage(NodeId from, const Message& message,
         behind_since_ = node_.now;
       }
       break;
+    case MessageKind::kDigests:
+      return fetcher_.HandleDigests(from, message, effects);
     case MessageKind::kSeal:
       normal_case_.HandleSeal(from, message, effects);
       break;
@@ -284,6 +307,7 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   if (!node_.others().Contains(peer)) return;  // It is no member.
   if (peer == node_.leader()) node_.proposals.SetRetryInterval(0);
   readmission_.NoteLinkUp(peer, effects);
+  proposer_.BroadcastAgain();
   Retransmit(NodeSet::Of(peer), effects);
   Advance(effects);
 }
@@ -328,6 +352,8 @@ void Engine::Advance(Effects& effects) {
   }
   if (!view_changer_.has_rejected()) monitor_.MaybeWithdraw(effects);
   monitor_.UnwatchOrdered();
+  proposer_.AdvanceHeld(effects);
+  normal_case_.RecordCommitIndex(effects);
   UpdateTimers();
   ScheduleRetransmission();
   checkpoints_.WriteDownload(effects);
@@ -340,7 +366,9 @@ void Engine::ApplyCommitted(Effects& effects) {
   while (log.CanApply() && !checkpoints_.IsDue()) {
     const uint64_t bytes_before = log.applied_bytes();
     const Entry& entry = log.ApplyNext();
-    monitor_.pace().NoteApplied(node_.now, entry, latency, monitor_.Timeout());
+    monitor_.pace().NoteApplied(
+        node_.now, entry, latency, monitor_.Timeout(),
+        node_.configuration.members().Serves(entry.instance.origin));
     if (entry.LetsInDisk()) {
       readmission_.NoteApplied(entry, effects);
       checkpoints_.TakeHere();
@@ -352,7 +380,8 @@ void Engine::ApplyCommitted(Effects& effects) {
       break;  // The next configuration commits what follows.
     }
     if (entry.IsWrite()) {
-      effects.delivered.push_back(log.DeliveryOf(log.applied_index()));
+      effects.delivered.push_back(
+          log.DeliveryOf(log.applied_index(), node_.configuration.shared()));
     }
     if (entry.instance.origin == node_.self()) proposer_.NoteApplied(&entry);
   }
@@ -393,6 +422,7 @@ void Engine::StartConfiguration(Effects& effects) {
   reconfiguration_.NoteConfigurationStarted();
   reads_.SetQuorums(node_.quorums());
   monitor_.UnwatchAll();  // Origins that are still members broadcast again.
+  proposer_.NoteConfigurationStarted();
   view_changer_.InstallFirstView(effects);
   StartView(effects);
   readmission_.NoteConfigurationStarted(effects);
@@ -520,12 +550,15 @@ void Engine::ScheduleRetransmission() {
   const bool is_voter = node_.configuration.IsVoter();
   const bool has_news = normal_case_.HasUnreportedProgress();
   const Index commit = node_.log.commit_index();
+  // The leader may be waiting for a durable commit index whose report was lost.
+  const bool may_block_window =
+      node_.HasProtocol2() && monitor_.ProposalPendingSince() != kNever;
   const bool is_needed =
       has_news ||
       (is_voter && (node_.log.last_index() > commit ||
                     !node_.views.IsNormal() || monitor_.suspected_view() != 0 ||
                     node_.configuration.pending().has_value() ||
-                    node_.peers.IsAnyBehind(commit)));
+                    node_.peers.IsAnyBehind(commit) || may_block_window));
   if (!is_needed) {
     retransmit_at_ = kNever;
     retransmit_interval_ =

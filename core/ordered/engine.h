@@ -61,14 +61,23 @@ class Engine final : public Replicator {
       absl::Span<const Record> records, std::vector<Delivery>& recovered);
 
   absl::Status Admission() const override;
-  bool HasRoom() const override { return proposer_.HasRoom(); }
+  bool HasRoom() const override {
+    return proposer_.HasRoom() &&
+           (!node_.HasProtocol2() || node_.log_time != WallTime(0));
+  }
   InstanceId Propose(Payload payload, Effects& effects) override;
   uint64_t BeginRead() override { return reads_.Begin(); }
   uint64_t ReadableUpTo() const override { return reads_.readable(); }
 
-  void NoteTime(WallTime time) override { node_.times.NoteTime(time); }
+  void NoteTime(WallTime time) override {
+    node_.log_time = time;
+    if (!node_.HasProtocol2()) node_.times.NoteTime(time);
+  }
   void NoteClocks(WallTime latest) override { node_.times.NoteClocks(latest); }
   void NoteFirstExpiry(int64_t at) override { node_.times.NoteFirstExpiry(at); }
+  void BeginBarrier() override;
+  bool MayTick() const override;
+  InstanceId ProposeTick(const Payload& tick, Effects& effects) override;
   void HandleTick(Time now, Effects& effects) override;
   void HandleMessage(NodeId from, const Message&, Effects&) override;
   void HandlePersisted(Token token, Effects& effects) override;
@@ -103,6 +112,9 @@ class Engine final : public Replicator {
   Seq Watermark(NodeId origin) const override;
   PeerView View(NodeId peer) const override;
   std::optional<Leadership> Leads() const override;
+  bool LacksViews() const override {
+    return AreViewsScarce(node_.config.ordered, node_.view());
+  }
   bool Counts(NodeId node) const override;
   const Members* AppliedMembers() const override {
     return &node_.configuration.members();
@@ -118,10 +130,11 @@ class Engine final : public Replicator {
   void Load(FieldReader& reader) override;
 
   void Fields(auto& archive) {
-    archive(node_, reads_, view_changes_, monitor_, normal_case_,
-            read_fallback_, readmission_, attestations_, transfer_, fetcher_,
-            checkpoints_, view_changer_, reconfiguration_, has_ticked_,
-            retransmit_at_, retransmit_interval_, is_behind_, behind_since_);
+    archive(node_, reads_, view_changes_, monitor_, normal_case_, held_,
+            proposer_, read_fallback_, readmission_, attestations_, transfer_,
+            fetcher_, checkpoints_, view_changer_, reconfiguration_,
+            has_ticked_, retransmit_at_, retransmit_interval_, is_behind_,
+            behind_since_, barrier_read_);
   }
 
  private:
@@ -167,7 +180,8 @@ class Engine final : public Replicator {
   LeaderMonitor monitor_{node_, view_changes_, &node_.views};
   NormalCase normal_case_{node_,        &node_.log, &node_.votes,
                           &node_.peers, &node_.wal, &monitor_};
-  Proposer proposer_{node_, &node_.proposals, &normal_case_, &monitor_};
+  HeldWrites held_{node_};
+  Proposer proposer_{node_, &node_.proposals, &held_, &normal_case_, &monitor_};
   ReadFallback read_fallback_{node_, &reads_, &proposer_};
   Readmission readmission_{node_,      &node_.disk,      &node_.views,
                            &node_.wal, &node_.proposals, &proposer_,
@@ -190,6 +204,7 @@ class Engine final : public Replicator {
   // Missing entries get one retry interval to arrive before they are fetched.
   bool is_behind_ = false;
   Time behind_since_;
+  uint64_t barrier_read_ = 0;  // The ticket of the read in a tick's barrier.
 };
 
 }  // namespace distdb::ordered

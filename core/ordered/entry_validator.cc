@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/apply/permits.h"
 #include "core/digest.h"
 #include "core/little_endian.h"
 #include "core/members.h"
@@ -26,7 +27,25 @@ constexpr uint32_t kSessionsPerConfiguration = 1 << 20;
 bool EntryValidator::IsMalformed(const sequence::Entry& entry) const {
   const absl::string_view body = BodyOf(entry.payload.bytes());
   return body.size() > config_.payload_bytes_max ||
-         (entry.IsWrite() && !well_formed_(body));
+         (entry.IsWrite() && !well_formed_(body) && !IsWellFormedTick(body));
+}
+
+bool EntryValidator::IsBatch(absl::string_view body) const {
+  if (!configuration_.HasProtocol2()) return well_formed_(body);
+  return body.size() <= config_.payload_bytes_max &&
+         (well_formed_(body) || IsWellFormedTick(body));
+}
+
+EntryValidator::Review EntryValidator::ReviewBatch(
+    NodeId origin, absl::string_view body) const {
+  const absl::StatusOr<BatchView> batch = DecodeOrderedBatch(body);
+  if (!batch.ok()) return {};
+  if (batch->tick.has_value() &&
+      batch->tick->quorum != configuration_.quorums().faults + 1)
+    return {};
+  WriteReview review(configuration_.members(), origin);
+  review.Add(*batch);
+  return {review.IsPermitted(), review.renews()};
 }
 
 bool EntryValidator::CanFollow(
@@ -43,11 +62,11 @@ bool EntryValidator::CanFollow(
     return false;
   const absl::string_view body = BodyOf(entry.payload.bytes());
   return sessions[id.origin.value()].IsNext(id.seq, entry.life) &&
-         (entry.IsWrite() ? well_formed_(body) : IsOpeningOf(entry.life, body));
+         (entry.IsWrite() ? IsBatch(body) : IsOpeningOf(entry.life, body));
 }
 
 bool EntryValidator::IsTimely(const sequence::Entry& entry) const {
-  if (!entry.IsWrite()) return true;
+  if (!entry.IsWrite() || configuration_.HasProtocol2()) return true;
   const auto latest = static_cast<uint64_t>(times_.Bound().value());
   return TimestampOfBatch(entry.payload.bytes()) <= Timestamp(latest);
 }
@@ -57,17 +76,23 @@ bool EntryValidator::IsSigned(const sequence::Entry& entry) const {
   ByteReader trailer(bytes.substr(BodyOf(bytes).size()));
   if (entry.ListsMembers())
     return IsAuthorized(BodyOf(bytes), ReadSignature(trailer));
-  // The origin signed the write before the leader added the timestamp.
-  const std::string proposed =
-      entry.IsWrite() ? WithTimestamp(bytes, Timestamp(0)) : std::string(bytes);
   const InstanceId& id = entry.instance;
+  const Purpose purpose = PurposeOf(id.seq);
+  if (purpose == Purpose::kStampedWrite &&
+      !ReviewBatch(id.origin, BodyOf(bytes)).is_permitted)
+    return false;
+  // In protocol 1, the origin signed the write before the leader added the timestamp.
+  std::string unstamped;
+  absl::string_view proposed = bytes;
+  if (entry.IsWrite() && purpose == Purpose::kWrite)
+    proposed = unstamped = WithTimestamp(bytes, Timestamp(0));
   // Recognizing an own proposal is cheaper than verifying it.
   if (id.origin == config_.self && entry.life == proposals_.session() &&
       proposals_.Contains(id.seq, proposed)) {
     return true;
   }
   const Digest content = config_.digester->Compute(id, BodyOf(proposed));
-  return configuration_.notary().Verify(id.origin, Purpose::kWrite, entry.life,
+  return configuration_.notary().Verify(id.origin, purpose, entry.life,
                                         {id.seq.value(), content},
                                         ReadSignature(trailer));
 }
@@ -77,6 +102,7 @@ bool EntryValidator::IsAuthorized(absl::string_view members,
   const Members& current = configuration_.members();
   const std::optional<Members> next = ReadMembers(members);
   if (!next.has_value() || !MayFollow(current, *next)) return false;
+  if (next->grants.has_value() && !configuration_.HasProtocol2()) return false;
   const std::string text = OperatorsText(config_.epoch, members);
   // A learner signs its own promotion, which proves that it is running.
   return OnlyLetsCount(current, *next)

@@ -40,11 +40,25 @@ class EntryValidator {
                  const std::vector<sequence::Session>& sessions) const;
   // Whether its timestamp is within the bound of times.h.
   bool IsTimely(const sequence::Entry& entry) const;
-  // Whether its origin has signed it; for a reconfiguration, the operator.
+  // Whether its origin has signed it; for a reconfiguration, the operator. In protocol 2 the
+  // configuration in force must also permit it. Committed entries are never checked again.
   // Requires an entry that has passed CanFollow.
   bool IsSigned(const sequence::Entry& entry) const;
+  struct Review {
+    bool is_permitted = false;
+    bool renews = false;
+  };
+  // Of a batch without its signature; see apply/permits.h. Requires protocol 2.
+  Review ReviewBatch(NodeId origin, absl::string_view body) const;
+  // What the signature of an origin's entry is for.
+  Purpose PurposeOf(Seq seq) const {
+    return seq != Seq(0) && configuration_.HasProtocol2()
+               ? Purpose::kStampedWrite
+               : Purpose::kWrite;
+  }
 
  private:
+  bool IsBatch(absl::string_view body) const;
   bool IsAuthorized(absl::string_view members,
                     const Signature& signature) const;
 

@@ -22,6 +22,8 @@ class Inspector {
   Notary notary() const { return engine_.node_.notary(); }
   const NormalCase& normal_case() const { return engine_.normal_case_; }
   const LogFetcher& fetcher() const { return engine_.fetcher_; }
+  const StateTransfer& transfer() const { return engine_.transfer_; }
+  const HeldWrites& held() const { return engine_.held_; }
   const VoteTally& votes() const { return engine_.node_.votes; }
   bool CanVote() const { return engine_.node_.CanVote(); }
   bool IsReconfiguring() const {
@@ -40,7 +42,8 @@ class Inspector {
   Index applied() const { return engine_.node_.log.applied_index(); }
   const sequence::Log& log() const { return engine_.node_.log.entries(); }
   Delivery DeliveryOf(Index index) const {
-    return engine_.node_.log.DeliveryOf(index);
+    return engine_.node_.log.DeliveryOf(index,
+                                        engine_.node_.configuration.shared());
   }
 
   // The digest at `index` of the log that ends at `end`, which may stand beside the node's own

@@ -7,6 +7,7 @@
 #include "core/little_endian.h"
 #include "core/members.h"
 #include "core/ordered/messages.h"
+#include "core/ordered/proofs.h"
 #include "core/sequence/log.h"
 #include "core/signer.h"
 #include "core/store/batch.h"
@@ -91,6 +92,10 @@ void DigestLayout(const Message&, PayloadLayout& layout) {
   layout.Digest("digest", "index");
 }
 
+void ContentsLayout(const Message&, PayloadLayout& layout) {
+  layout.List("contents", kToEnd, [&] { layout.Digest("content"); });
+}
+
 void ViewChangeLayout(const Message& message, PayloadLayout& layout) {
   layout.Record("statement", [&] { StatementFields(message, layout); });
 }
@@ -118,9 +123,10 @@ void CertificateLayout(const Message&, PayloadLayout& layout) {
 void StateLayout(const Message&, PayloadLayout& layout) {
   layout.Record("state", [&] {
     layout.Number("index", 8);
-    layout.Number("log_bytes", 8);
+    const uint64_t log_bytes = layout.Number("log_bytes", 8);
     layout.Digest("digest", "index");
     layout.Digest("sum");
+    if (log_bytes >= kStateHasSize) layout.Number("size", 8);
     OriginFields(layout);
   });
 }

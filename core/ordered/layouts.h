@@ -11,6 +11,7 @@ namespace distdb::ordered {
 void EntryLayout(const Message& message, PayloadLayout& layout);
 void HeadLayout(const Message& message, PayloadLayout& layout);
 void DigestLayout(const Message& message, PayloadLayout& layout);
+void ContentsLayout(const Message& message, PayloadLayout& layout);
 void ViewChangeLayout(const Message& message, PayloadLayout& layout);
 void NewViewLayout(const Message& message, PayloadLayout& layout);
 void CertificateLayout(const Message& message, PayloadLayout& layout);

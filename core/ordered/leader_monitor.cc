@@ -230,7 +230,10 @@ void LeaderMonitor::Watch(const Entry& proposal) {
 void LeaderMonitor::UnwatchOrdered() {
   std::erase_if(forwarded_, [this](const auto& each) {
     const auto& [origin, proposal] = each;
-    const Session& ordered = node_.log.entries().SessionOf(origin);
+    // A leader that has ordered a write may still delay its commit.
+    const Session& ordered = node_.HasProtocol2()
+                                 ? node_.log.AppliedSession(origin)
+                                 : node_.log.entries().SessionOf(origin);
     return ordered.life > proposal.session ||
            (ordered.life == proposal.session && ordered.seq >= proposal.seq);
   });

@@ -128,7 +128,9 @@ class LeaderMonitor {
  private:
   bool IsWorkPending() const;
   Time TimeoutAt() const;
-  Time ClockStalledAt() const { return node_.times.OverdueAt(installed_at_); }
+  Time ClockStalledAt() const {
+    return node_.HasProtocol2() ? kNever : node_.times.OverdueAt(installed_at_);
+  }
   bool StallsClock() const {
     return views_.IsNormal() && node_.now >= ClockStalledAt();
   }

@@ -35,9 +35,11 @@ struct Liar {
             ahead);
     std::string bytes =
         WithTimestamp(testing::PutPayload(name, value), Timestamp(0));
-    AppendSignature(bytes,
-                    notary.Sign(Purpose::kWrite, 1,
-                                {id.seq.value(), digester.Compute(id, bytes)}));
+    AppendSignature(
+        bytes, notary.Sign(cluster.replica(node).HasProtocol2()
+                               ? Purpose::kStampedWrite
+                               : Purpose::kWrite,
+                           1, {id.seq.value(), digester.Compute(id, bytes)}));
     const Payload payload(std::move(bytes));
     return {
         Entry{.term = 0, .life = 1, .instance = id, .payload = payload},

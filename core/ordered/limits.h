@@ -17,7 +17,7 @@ inline Index WindowsPerInitialLog(const Quorums& quorums) {
   return static_cast<Index>(2 * std::max(quorums.faults, 1) + 2);
 }
 
-// A node accepts an initial log that ends this far past its commit index.
+// In protocol 1, a node accepts an initial log that ends this far past its commit index.
 inline Index InitialEntriesMax(const Config& config, const Quorums& quorums) {
   return std::min<Index>(
       ContentsMax(quorums),
@@ -28,6 +28,9 @@ inline Index InitialEntriesMax(const Config& config, const Quorums& quorums) {
 // start with more, and they must all fit into a view-change message. Each of f
 // consecutive Byzantine leaders can add twice this number: once to its initial
 // log, and once at a node for which alone it votes.
+//
+// In protocol 2 this is W, on which safety depends (choice.h). It follows from the
+// configuration alone, and must never change.
 inline Index UncommittedEntriesMax(const Config& config,
                                    const Quorums& quorums) {
   return InitialEntriesMax(config, quorums) / WindowsPerInitialLog(quorums);
@@ -41,6 +44,13 @@ inline size_t UncommittedBytesMax(const Config& config, int members) {
 
 // An entry is kept if it has overtaken fewer than this many. Else it is fetched.
 inline constexpr Index kReorderMax = 16;
+
+// A configuration has only so many views. From the middle on each lasts this long, which
+// gives the operator about a year to reconfigure.
+inline constexpr Duration kScarceViewTime = 60 * kSecond;
+inline bool AreViewsScarce(const OrderedLimits& limits, View view) {
+  return CounterOf(view) > limits.views / 2;
+}
 
 }  // namespace distdb::ordered
 

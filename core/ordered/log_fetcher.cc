@@ -25,6 +25,7 @@ constexpr size_t kReceivedMax = 1 << 16;
 constexpr size_t kEndorsedMax = 4;
 // A source that sends less than it should this many times has failed.
 constexpr int kShortAnswersMax = 8;
+constexpr int kPatienceIntervals = 8;
 
 }  // namespace
 
@@ -68,10 +69,13 @@ void LogFetcher::StartDraft(Index fork) {
   draft_.fork = node_.log.chain().PlaceAt(fork);
   draft_.items.clear();
   draft_.sessions = node_.log.entries().SessionsAt(fork);
+  fetch_.new_bytes = 0;
+  fetch_.expected = {};
 }
 
 void LogFetcher::Stop() {
   is_active_ = false;
+  fetch_.expected = {};
   fetch_.received.clear();
 }
 
@@ -139,7 +143,11 @@ void LogFetcher::FetchMissing(Effects& effects) {
   for (const auto& [key, support] : heads) {
     if (support.voters.size() <= quorums.faults) continue;
     const Place head{key.first, key.second};
-    const NodeId source = *support.voters.begin();
+    // Or a Byzantine voter with a low number would delay every fetch.
+    const NodeId source =
+        node_.HasProtocol2() && support.voters.Contains(good_source_)
+            ? good_source_
+            : *support.voters.begin();
     // Under steady load, no vote is for a log that is committed to its end.
     const Index committed =
         support.voters.size() >= quorums.decides
@@ -177,18 +185,25 @@ void LogFetcher::Request(Effects& effects) {
   fetch_.asked_at = node_.now;
   fetch_.asked_after = draft_.last();
   fetch_.answer_bytes = 0;
-  node_.Send(
-      NodeSet::Of(fetch_.source),
-      Ask{target.view, request_number_, draft_.last(), target.head.index},
-      effects, WriteDigest(target.head.digest));
+  const bool wants_digests = fetch_.expected.IsCollecting();
+  node_.Send(NodeSet::Of(fetch_.source),
+             Ask{target.view, request_number_,
+                 wants_digests ? fetch_.expected.last() : draft_.last(),
+                 target.head.index, wants_digests},
+             effects, WriteDigest(target.head.digest));
 }
 
 LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
   DISTDB_CHECK(is_active_ && has_draft_, "only a running fetch is retried");
   const Duration interval = node_.RetryInterval();
-  if (node_.peers.IsAnswering(fetch_.source, fetch_.asked_at, node_.now) ||
-      node_.now < fetch_.asked_at + std::max(timeout_, interval)) {
+  if (node_.now < fetch_.asked_at + std::max(timeout_, interval))
     return Failure::kNone;
+  if (node_.peers.IsAnswering(fetch_.source, fetch_.asked_at, node_.now)) {
+    // A Byzantine source can say so, and send nothing. On a slow link, the next one gets more time.
+    patience_ = std::max(patience_, kPatienceIntervals * interval);
+    if (node_.now < fetch_.asked_at + patience_) return Failure::kNone;
+    patience_ *= 2;
+    fetch_.short_answers = kShortAnswersMax;
   }
   timeout_ =
       std::clamp(2 * timeout_, interval, node_.config.resend_interval_max);
@@ -217,7 +232,9 @@ LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
     normal_case_.DropUnmatchedSeals();
     return Failure::kUnavailable;
   }
-  if (!fetch_.received.empty() || !draft_.items.empty()) {
+  if (fetch_.expected.IsProven()) {
+    fetch_.received.clear();
+  } else if (!fetch_.received.empty() || !draft_.items.empty()) {
     // What the failed source has sent may be false.
     StartDraft(node_.log.commit_index());
     fetch_.received.clear();
@@ -243,6 +260,7 @@ LogFetcher::Failure LogFetcher::HandleEntry(NodeId from, const Message& message,
   if (!is_active_ || order.asked != request_number_ || from != fetch_.source ||
       order.index > fetch_.target.head.index ||
       fetch_.received.size() >= kReceivedMax ||
+      (fetch_.expected.HasStarted() && !fetch_.expected.IsProven()) ||
       fetch_.answer_bytes >
           node_.config.ordered.fetch_bytes + node_.config.payload_bytes_max) {
     return Failure::kNone;
@@ -284,13 +302,49 @@ bool LogFetcher::AppendToDraft(Entry entry) {
   if (has_ended || !node_.validator.CanFollow(entry, draft_.sessions)) {
     return false;
   }
-  entry.Take(draft_.sessions);
+
   const Digester& digester = *node_.config.digester;
   const Digest content =
       digester.Compute(entry.instance, entry.payload.bytes());
+  if (fetch_.expected.IsProven() &&
+      content != fetch_.expected.At(draft_.last() + 1))
+    return false;
+  entry.Take(draft_.sessions);
   const Digest digest = Extend(digester, draft_.LastPlace().digest, content);
+  if (!node_.log.Has({draft_.last() + 1, digest}))
+    fetch_.new_bytes += entry.payload.size();
   draft_.items.push_back({std::move(entry), content, digest});
   return true;
+}
+
+// Whether no more entries may be drafted until their digests are proven.
+bool LogFetcher::AwaitsDigests(Effects& effects) {
+  const Config& config = node_.config;
+  if (fetch_.expected.HasStarted()) return !fetch_.expected.IsProven();
+  if (!node_.HasProtocol2() || draft_.last() == fetch_.target.head.index ||
+      fetch_.new_bytes <
+          std::min(config.ordered.fetch_bytes, config.window_bytes_max)) {
+    return false;
+  }
+  fetch_.expected.Start(draft_.LastPlace(), fetch_.target.head);
+  fetch_.received.clear();
+  Request(effects);
+  return true;
+}
+
+void LogFetcher::HandleDigests(NodeId from, const Message& message,
+                               Effects& effects) {
+  const auto digests = ReadNumbers<Digests>(message.digest);
+  ExpectedContents& expected = fetch_.expected;
+  if (!expected.IsCollecting() || digests.asked != request_number_ ||
+      from != fetch_.source || digests.after != expected.last())
+    return;
+  expected.Add(*node_.config.digester, message.payload.bytes());
+  // After a short or a false answer, the next retry changes the source.
+  const bool is_full =
+      message.payload.size() >= kDigestsPerAnswer * sizeof(Digest::bytes);
+  if (expected.IsProven() || (expected.IsCollecting() && is_full))
+    Request(effects);
 }
 
 bool LogFetcher::IsTargetTrusted() const {
@@ -324,10 +378,20 @@ LogFetcher::Failure LogFetcher::Drain(Effects& effects) {
     }
     auto next = received.extract(received.begin());
     const Index index = next.key();
-    if (index <= draft_.last() || !AppendToDraft(std::move(next.mapped())) ||
-        is_trusted || is_proven(index)) {
+    if (index <= draft_.last() || !AppendToDraft(std::move(next.mapped())))
+      continue;
+    if (is_trusted) {
+      if (AwaitsDigests(effects)) return Failure::kNone;
       continue;
     }
+    // The head may be made up, so digests would prove nothing. A node that lags by this much
+    // waits for a head that f + 1 voters name.
+    if (node_.HasProtocol2() && fetch_.new_bytes > 2 * bytes_max) {
+      Cancel();
+      normal_case_.DropUnmatchedSeals();
+      return is_installed ? Failure::kNone : Failure::kTooLong;
+    }
+    if (is_proven(index)) continue;
     fetch_.unproven_bytes += draft_.At(index).entry.payload.size();
     if (fetch_.unproven_bytes > bytes_max ||
         (index > entries_max && !is_proven(index - entries_max))) {
@@ -362,6 +426,8 @@ void LogFetcher::ContinueOrFinish(Effects& effects) {
   }
   Stop();
   timeout_ = 0;
+  patience_ /= 2;
+  good_source_ = fetch_.source;
   if (target.view != node_.installed_view()) return;
   has_draft_ = false;
   normal_case_.Merge(std::exchange(draft_, {}), target.commit_index, effects);

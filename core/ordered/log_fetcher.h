@@ -24,6 +24,7 @@
 #include "core/message.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/draft.h"
+#include "core/ordered/expected_contents.h"
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/normal_case.h"
@@ -92,6 +93,7 @@ class LogFetcher {
   // Asks the nodes that vote in later views for their progress certificates.
   void AskForCertificates(Effects& effects) const;
   Failure HandleEntry(NodeId from, const Message& message, Effects& effects);
+  void HandleDigests(NodeId from, const Message& message, Effects& effects);
   // Repeats an unanswered request, or turns to the next node. Requires a fetch.
   Failure Retry(Effects& effects);
 
@@ -115,7 +117,7 @@ class LogFetcher {
 
   void Fields(auto& archive) {
     archive(is_active_, fetch_, has_draft_, draft_, endorsed_, request_number_,
-            timeout_);
+            timeout_, patience_, good_source_);
   }
 
  private:
@@ -126,14 +128,17 @@ class LogFetcher {
     Index asked_after = 0;
     size_t answer_bytes = 0;  // Received since the last request.
     size_t unproven_bytes =
-        0;  // Drafted, and not known to be at a correct node.
+        0;                 // Drafted, and not known to be at a correct node.
+    size_t new_bytes = 0;  // Drafted, and not in the local log.
+    ExpectedContents expected;
     int failed_sources = 0;
     int short_answers = 0;
     std::map<Index, Entry> received;  // Not drafted yet.
 
     void Fields(auto& archive) {
       archive(target, source, asked_at, asked_after, answer_bytes,
-              unproven_bytes, failed_sources, short_answers, received);
+              unproven_bytes, new_bytes, expected, failed_sources,
+              short_answers, received);
     }
   };
 
@@ -144,6 +149,7 @@ class LogFetcher {
   void StartDraft(Index fork);
   void Request(Effects& effects);
   bool AppendToDraft(Entry entry);
+  bool AwaitsDigests(Effects& effects);
   Failure Drain(Effects& effects);
   void ContinueOrFinish(Effects& effects);
   void Stop();
@@ -159,6 +165,9 @@ class LogFetcher {
   std::deque<Draft> endorsed_;
   uint32_t request_number_ = 0;
   Duration timeout_ = 0;
+  // For how long a source is believed that says its answer is in transit.
+  Duration patience_ = 0;
+  NodeId good_source_;  // It has completed the last fetch.
 };
 
 }  // namespace distdb::ordered

@@ -99,9 +99,15 @@ std::vector<LogSelector::Candidate> LogSelector::Candidates(
   return candidates;
 }
 
+Line LogSelector::LineTo(const Place& end) const {
+  return {.forgotten = log_.chain().base(),
+          .end = end,
+          .window = node_.HasProtocol2() ? node_.Window() : 0};
+}
+
 Line LogSelector::HeldLog(const Place& head) const {
   const Draft* const draft = fetcher_.DraftOf(head);
-  Line line{.forgotten = log_.chain().base()};
+  Line line = LineTo(head);
   line.at = [this, draft, end = head.index](Index index) -> const Digest* {
     if (index > end) return nullptr;
     const bool is_drafted = draft != nullptr && index > draft->fork.index;
@@ -116,7 +122,7 @@ Line LogSelector::HeldLog(const Place& head) const {
 }
 
 Line LogSelector::ClaimedLog(const Witness& holder) const {
-  Line line{.forgotten = log_.chain().base()};
+  Line line = LineTo(holder.LastPlace());
   line.at = [this, &holder](Index index) -> const Digest* {
     if (index > holder.last()) return nullptr;
     if (index < holder.base.index) return log_.chain().At(index);

@@ -55,6 +55,7 @@ class LogSelector {
   bool IsForged(const Place& head) const {
     return absl::c_linear_search(forged_, head);
   }
+  Line LineTo(const Place& end) const;
   Line HeldLog(const Place& head) const;
   Line ClaimedLog(const Witness& holder) const;
   bool VerifySignatures(const Place& head);

@@ -31,6 +31,19 @@ const Beginning* CertificateAfter(const NodeState& node, View view) {
   return next == history.end() ? nullptr : &next->second;
 }
 
+void SendDigests(const NodeState& node, const Draft* draft, const Ask& ask,
+                 NodeSet to, Effects& effects) {
+  if (ask.after < node.log.chain().base() || ask.after >= ask.index) return;
+  const Index last = std::min(ask.index, ask.after + kDigestsPerAnswer);
+  std::string digests;
+  for (Index index = ask.after + 1; index <= last; ++index) {
+    const bool is_drafted = draft != nullptr && index > draft->fork.index;
+    AppendDigest(digests, is_drafted ? draft->At(index).content
+                                     : node.log.chain().ContentAt(index));
+  }
+  node.Send(to, Digests{ask.number, ask.after}, effects, std::move(digests));
+}
+
 void SendEntries(const NodeState& node, const Draft* draft, const Ask& ask,
                  NodeSet to, Effects& effects) {
   const sequence::Log& log = node.log.entries();
@@ -79,6 +92,8 @@ void AnswerFetch(const NodeState& node, const LogFetcher& drafts,
   ByteReader reader(message.payload.bytes());
   const Place head{ask.index, ReadDigest(reader)};
   if (reader.ok() && drafts.Holds(head)) {
+    if (ask.digests != 0 && node.HasProtocol2())
+      return SendDigests(node, drafts.DraftOf(head), ask, to, effects);
     SendEntries(node, drafts.DraftOf(head), ask, to, effects);
   }
 }

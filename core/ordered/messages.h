@@ -58,6 +58,8 @@ struct Accept {
   Index index = 0;
   Index decided = 0;  // I know that all up to there is, and have it on disk.
   Index locked = 0;
+  // In protocol 2: the commit index that a restart would find is this far below `decided`.
+  uint32_t unrecorded = 0;
 
   template <typename List>
   constexpr void Numbers(List& list) {
@@ -65,6 +67,7 @@ struct Accept {
     list("index", index);
     list("decided", decided);
     list("locked", locked);
+    list("unrecorded", unrecorded);
   }
 };
 
@@ -76,6 +79,7 @@ struct Ask {
   uint32_t number = 0;
   Index after = 0;
   Index index = 0;
+  uint32_t digests = 0;  // 1, in protocol 2: send DIGESTS instead of entries.
 
   template <typename List>
   constexpr void Numbers(List& list) {
@@ -83,6 +87,20 @@ struct Ask {
     list("number", number);
     list("after", after);
     list("index", index);
+    list("digests", digests);
+  }
+};
+
+// "These are the own digests of the entries behind `after`." It answers an ASK.
+struct Digests {
+  static constexpr MessageKind kKind = MessageKind::kDigests;
+  uint32_t asked = 0;
+  Index after = 0;
+
+  template <typename List>
+  constexpr void Numbers(List& list) {
+    list("asked", asked);
+    list("after", after);
   }
 };
 
@@ -246,6 +264,7 @@ inline constexpr MessageRow kMessages[] = {
     WithLayout(RowOfMessage<Seal>("SEAL", 's'), &HeadLayout),
     WithLayout(RowOfMessage<Accept>("ACCEPT", 'x'), &DigestLayout),
     WithLayout(RowOfMessage<Ask>("ASK", 'w'), &DigestLayout),
+    WithLayout(RowOfMessage<Digests>("DIGESTS", 'G'), &ContentsLayout),
     RowOfMessage<GiveUp>("GIVE_UP", 'g'),
     WithLayout(RowOfMessage<Left>("LEFT", 'l'), &ViewChangeLayout),
     WithLayout(RowOfMessage<Choice>("CHOICE", 'c'), &NewViewLayout),
@@ -284,18 +303,21 @@ struct HeldRecord {
   }
 };
 
-// "The leader has signed this." With what a SEAL has. `locked`: as in an Accept.
+// "The leader has signed this." With what a SEAL has. `locked`: as in an Accept. In
+// protocol 2 it also records the commit index, and with index 0 nothing else.
 struct SealRecord {
   static constexpr RecordKind kKind = RecordKind::kSealed;
   View view = 0;
   Index index = 0;
   Index locked = 0;
+  Index decided = 0;
 
   template <typename List>
   constexpr void Numbers(List& list) {
     list("view", view);
     list("index", index);
     list("locked", locked);
+    list("decided", decided);
   }
 };
 

@@ -1,5 +1,10 @@
 #include "core/ordered/node_state.h"
 
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <functional>
+
 #include "core/fault.h"
 
 namespace distdb::ordered {
@@ -9,6 +14,25 @@ bool NodeState::ConfigurationEndsAt(Index index) const {
           index == configuration.pending_index()) ||
          (index > log.applied_index() &&
           log.entries().At(index).ListsMembers());
+}
+
+Index NodeState::WindowOf(NodeId origin) const {
+  if (!configuration.members().Serves(origin)) return 1;
+  // The windows of all nodes together stay well below the uncommitted limit.
+  const auto nodes = static_cast<Index>(others().size()) + 1;
+  return std::max<Index>(Window() / (2 * nodes), 1);
+}
+
+Index NodeState::StableIndex() const {
+  std::array<Index, kNodesMax> recorded;
+  auto end = recorded.begin();
+  for (const NodeId voter : quorums().voters) {
+    *end++ =
+        voter == self() ? wal.durable_commit() : peers.RecordedIndexOf(voter);
+  }
+  const auto stable = recorded.begin() + ptrdiff_t{2} * quorums().faults;
+  std::nth_element(recorded.begin(), stable, end, std::greater<>());
+  return std::max(*stable, configuration.first_view().place.index);
 }
 
 void NodeState::ReportMalformed(NodeId sender, Effects& effects) const {

@@ -17,6 +17,7 @@
 #include "core/ordered/configuration.h"
 #include "core/ordered/disk_status.h"
 #include "core/ordered/entry_validator.h"
+#include "core/ordered/limits.h"
 #include "core/ordered/peers.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/quorums.h"
@@ -46,6 +47,14 @@ struct NodeState {
   NodeSet OtherVoters() const { return configuration.OtherVoters(); }
   const Quorums& quorums() const { return configuration.quorums(); }
   Notary notary() const { return configuration.notary(); }
+  bool HasProtocol2() const { return configuration.HasProtocol2(); }
+  // W: how many entries a node accepts past the commit index.
+  Index Window() const { return UncommittedEntriesMax(config, quorums()); }
+  // How many writes of `origin` may be pending, beside a tick.
+  Index WindowOf(NodeId origin) const;
+  // The commit index that 2f + 1 voters report as durable. The view-change messages of f + 1
+  // correct ones will show at least this much.
+  Index StableIndex() const;
 
   View view() const { return views.current(); }
   View installed_view() const { return views.installed().view; }
@@ -85,13 +94,14 @@ struct NodeState {
   void ReportEquivocation(const TwoLogs& logs, Effects& effects) const;
 
   void Fields(auto& archive) {
-    archive(now, times, configuration, peers, disk, views, log, votes, wal,
-            proposals);
+    archive(now, log_time, times, configuration, peers, disk, views, log, votes,
+            wal, proposals);
   }
 
   const Config config;
   Time now;
-  Times times;
+  WallTime log_time;  // The log clock, or 0 while it is unknown.
+  Times times;        // Only protocol 1 uses it.
   Configuration configuration{config};
   Peers peers{config.nodes};
   DiskStatus disk;

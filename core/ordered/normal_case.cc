@@ -16,6 +16,13 @@
 
 namespace distdb::ordered {
 
+namespace {
+
+// In a vote, this stands for any greater distance.
+constexpr uint32_t kUnrecordedMax = std::numeric_limits<uint32_t>::max();
+
+}  // namespace
+
 void NormalCase::Resume() {
   written_lock_ = log_.locked_index();
   // Only a sole voter goes on leading after a restart.
@@ -28,7 +35,15 @@ bool NormalCase::IsViewActive() const {
   return node_.views.IsNormal() && !node_.views.is_abandoned();
 }
 
+bool NormalCase::IsInStableWindow(Index index) const {
+  return !node_.HasProtocol2() ||
+         index <= std::min(log_.commit_index(), node_.StableIndex()) +
+                      node_.Window();
+}
+
 bool NormalCase::IsWindowFull() const {
+  if (node_.IsLeading() && !IsInStableWindow(log_.last_index() + 1))
+    return true;
   const Index commit = log_.commit_index();
   const Index last = log_.last_index();
   return last - commit >=
@@ -62,6 +77,7 @@ void NormalCase::Advance(Effects& effects) {
   if (committed <= log_.commit_index()) return;
   log_.Commit(committed);
   monitor_.NoteCommit();
+  if (node_.HasProtocol2() && node_.views.IsNormal()) MatchSeals(effects);
   MaybeAccept(effects);  // The window has moved.
 }
 
@@ -199,7 +215,8 @@ void NormalCase::HandleSeal(NodeId from, const Message& message,
 
 uint64_t NormalCase::WriteSeal(const SignedPlace& head, Index locked,
                                Effects& effects) {
-  const uint64_t record = wal_.AppendSeal(head, locked, effects);
+  const uint64_t record = wal_.AppendSeal(
+      head, locked, node_.HasProtocol2() ? log_.commit_index() : 0, effects);
   monitor_.pace().NoteWritten(node_.now, record);
   return record;
 }
@@ -231,6 +248,8 @@ void NormalCase::MatchSeals(Effects& effects) {
       seals_.resize(i);
       return monitor_.Abandon(effects);
     }
+    // Recovery takes any durable seal for a vote, so this cannot wait until the vote.
+    if (!IsInStableWindow(place.index)) return;
     seal.record = WriteSeal(seal.head, log_.locked_index(), effects);
   }
 }
@@ -301,6 +320,26 @@ void NormalCase::MaybeAccept(Effects& effects) {
   SendVote(node_.others(), effects);
 }
 
+// The durable commit index that this node reports.
+Index NormalCase::RecordedIndex() const {
+  const Index recorded = std::min(wal_.durable_commit(), log_.applied_index());
+  // It must not pass the one in a view-change message that is under way.
+  return node_.views.IsNormal() ? recorded
+                                : std::min(recorded, reported_record_);
+}
+
+void NormalCase::RecordCommitIndex(Effects& effects) {
+  if (!node_.HasProtocol2() || !node_.CanVote()) return;
+  const auto lags = [this](Index recorded, Index known) {
+    return recorded < known &&
+           log_.last_index() - recorded >= node_.Window() / 4;
+  };
+  if (lags(wal_.appended_commit(), log_.commit_index()))
+    WriteSeal({}, /*locked=*/0, effects);
+  if (lags(reported_record_, RecordedIndex()))
+    SendVote(node_.others(), effects);
+}
+
 void NormalCase::MaybeLock(Effects& effects) {
   Time due = std::exchange(lock_at_, kNever);
   const Quorums& quorums = node_.quorums();
@@ -343,13 +382,19 @@ void NormalCase::SendVote(NodeSet to, Effects& effects) {
   DISTDB_CHECK(node_.CanVote() || !node_.configuration.IsVoter(),
                "a voter is silent until its disk is admitted");
   reported_index_ = log_.applied_index();
+  uint32_t unrecorded = 0;
+  if (node_.HasProtocol2()) {
+    unrecorded = static_cast<uint32_t>(
+        std::min<Index>(reported_index_ - RecordedIndex(), kUnrecordedMax));
+    if (to == node_.others()) reported_record_ = RecordedIndex();
+  }
   // A vote for a log that was replaced must not be reported as committed.
   const Place& head = log_.accepted_head().place;
   const Place vote =
       log_.Has(head) ? Place{log_.accepted_index(), head.digest} : Place();
   node_.Send(to,
              Accept{node_.installed_view(), vote.index, reported_index_,
-                    log_.locked_index()},
+                    log_.locked_index(), unrecorded},
              effects, WriteDigest(vote.digest));
 }
 
@@ -370,6 +415,8 @@ bool NormalCase::HandleAccept(NodeId from, const Message& message,
     reported_index_ = 0;
   }
   peers_.NoteCommitIndex(from, accept.decided);
+  if (accept.unrecorded < kUnrecordedMax && accept.unrecorded <= accept.decided)
+    peers_.NoteRecordedIndex(from, accept.decided - accept.unrecorded);
   votes_.Add(from, accept, digest);
   return true;
 }
@@ -400,7 +447,7 @@ void NormalCase::YieldToCheckpoint(Index index, Effects& effects) {
 void NormalCase::Reset() {
   votes_.DropVotes();
   seals_.clear();
-  sealed_index_ = written_lock_ = 0;
+  sealed_index_ = written_lock_ = reported_record_ = 0;
   lock_record_ = 0;
 }
 

@@ -10,6 +10,9 @@
 // With f > 1, committing in one round takes more than a quorum. If those votes
 // are late, a node that has seen a quorum accept casts a second vote, the lock.
 //
+// In protocol 2, a node orders and accepts only within W entries of the commit index that
+// 2f + 1 voters have recorded. A view change can then always keep what it accepted (choice.h).
+//
 // Invariants: a node votes only in a view that it has installed and not left,
 // and only after the seal or lock is durable. Only the leader orders.
 
@@ -81,6 +84,8 @@ class NormalCase {
   void Tick(Effects& effects);
   // Votes and commits as far as the state allows.
   void Advance(Effects& effects);
+  // Each record and vote carries the commit index. If the last ones lag by W / 4, this adds one.
+  void RecordCommitIndex(Effects& effects);
   // Sends this node's vote again, and as the leader its last seal.
   void Retransmit(NodeSet to, Effects& effects);
 
@@ -102,7 +107,7 @@ class NormalCase {
 
   void Fields(auto& archive) {
     archive(out_of_order_, seals_, sealed_index_, reported_index_,
-            written_lock_, lock_record_, lock_at_);
+            reported_record_, written_lock_, lock_record_, lock_at_);
   }
 
  private:
@@ -119,6 +124,8 @@ class NormalCase {
   };
 
   bool IsViewActive() const;
+  bool IsInStableWindow(Index index) const;
+  Index RecordedIndex() const;
   bool IsSignedByLeader(const SignedPlace& head) const;
   bool HasUnverifiedSeal() const;
   bool HasUnsealedEntries() const {
@@ -131,6 +138,7 @@ class NormalCase {
   void VerifySeals(Effects& effects);
   void MaybeAccept(Effects& effects);
   void MaybeLock(Effects& effects);
+
   void SendVote(NodeSet to, Effects& effects);
 
   const NodeState& node_;
@@ -143,6 +151,7 @@ class NormalCase {
   std::deque<PendingSeal> seals_;
   Index sealed_index_ = 0;  // The leader has signed its log up to here.
   Index reported_index_ = 0;
+  Index reported_record_ = 0;  // The last durable commit index sent to all.
   Index written_lock_ = 0;
   uint64_t lock_record_ = 0;  // 0 unless a lock is waiting for the disk.
   Time lock_at_ = kNever;

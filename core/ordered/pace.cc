@@ -37,8 +37,8 @@ void Pace::NoteSent(Time now, const InstanceId& id, uint32_t life) {
 }
 
 void Pace::NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
-                       Duration patience) {
-  bytes_ += entry.payload.size();
+                       Duration patience, bool earns_time) {
+  if (earns_time) bytes_ += entry.payload.size();
   Origin& origin = origins_[entry.instance.origin.value()];
   if (entry.life > origin.life) origin.seq = Seq(0);  // It will never come.
   if (origin.seq == Seq(0) || entry.life != origin.life ||

@@ -42,9 +42,10 @@ class Pace {
 
   // The write has left for the leader.
   void NoteSent(Time now, const InstanceId& id, uint32_t life);
-  // The entry is applied. `usual`: what a round trip and a sync take.
+  // The entry is applied. `usual`: what a round trip and a sync take. `earns_time`: whether
+  // its size excuses the leader.
   void NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
-                   Duration patience);
+                   Duration patience, bool earns_time = true);
   void NoteNewLeader(Time now);
 
   bool IsSlow(Time now) const { return now < slow_until_; }

@@ -20,7 +20,9 @@ namespace distdb::ordered {
 class Peers : public sequence::Links {
  public:
   explicit Peers(int nodes)
-      : Links(nodes), commit_indexes_(static_cast<size_t>(nodes)) {}
+      : Links(nodes),
+        commit_indexes_(static_cast<size_t>(nodes)),
+        recorded_indexes_(commit_indexes_) {}
 
   // Whether the answer to a request may still be in transit. A peer can fake
   // that, so it is believed for a minute only.
@@ -30,6 +32,10 @@ class Peers : public sequence::Links {
   // The peer reports the entries up to this index as committed and durable.
   sequence::Index CommitIndexOf(NodeId node) const {
     return commit_indexes_[node.value()];
+  }
+  // In protocol 2: it reports that a restart would not lower its commit index below this.
+  sequence::Index RecordedIndexOf(NodeId node) const {
+    return recorded_indexes_[node.value()];
   }
   bool IsAnyBehind(sequence::Index index) const {
     for (const NodeId node : up()) {
@@ -41,15 +47,21 @@ class Peers : public sequence::Links {
   void NoteCommitIndex(NodeId node, sequence::Index index) {
     commit_indexes_[node.value()] = std::max(CommitIndexOf(node), index);
   }
-  void ForgetCommitIndex(NodeId node) { commit_indexes_[node.value()] = 0; }
+  void ForgetCommitIndex(NodeId node) {
+    commit_indexes_[node.value()] = recorded_indexes_[node.value()] = 0;
+  }
+  void NoteRecordedIndex(NodeId node, sequence::Index index) {
+    recorded_indexes_[node.value()] = std::max(RecordedIndexOf(node), index);
+  }
 
   void Fields(auto& archive) {
     Links::Fields(archive);
-    archive(InPlace{commit_indexes_});
+    archive(InPlace{commit_indexes_}, InPlace{recorded_indexes_});
   }
 
  private:
   std::vector<sequence::Index> commit_indexes_;  // By node.
+  std::vector<sequence::Index> recorded_indexes_;
 };
 
 }  // namespace distdb::ordered

@@ -14,12 +14,13 @@ constexpr absl::string_view kWhose = "distdb ordered ";
 // No log is so long. Sums of indexes up to here do not overflow.
 constexpr Index kIndexMax = Index{1} << 62;
 
-std::string TextOf(Purpose purpose, Epoch epoch, View view,
+std::string TextOf(Purpose purpose, const Notary& notary, View view,
                    const Place& place) {
   std::string text(kWhose);
-  AppendNumbers(text, static_cast<uint8_t>(purpose), epoch.value(), view,
+  AppendNumbers(text, static_cast<uint8_t>(purpose), notary.epoch.value(), view,
                 place.index);
   AppendDigest(text, place.digest);
+  if (purpose == Purpose::kStampedWrite) AppendU64(text, notary.cluster_id);
   return text;
 }
 
@@ -42,12 +43,12 @@ Place PlaceOfStatement(const Digester& digester, absl::string_view body) {
 }  // namespace
 
 Signature Notary::Sign(Purpose purpose, View view, const Place& place) const {
-  return signer.Sign(TextOf(purpose, epoch, view, place));
+  return signer.Sign(TextOf(purpose, *this, view, place));
 }
 
 bool Notary::Verify(NodeId node, Purpose purpose, View view, const Place& place,
                     const Signature& signature) const {
-  const std::string text = TextOf(purpose, epoch, view, place);
+  const std::string text = TextOf(purpose, *this, view, place);
   if (members == nullptr || members->machines.empty() || node == kOperator) {
     return signer.Verify(node, text, signature);
   }
@@ -172,9 +173,11 @@ bool ReadOrigins(absl::string_view bytes, State& state) {
 
 std::string WriteState(const State& state) {
   std::string bytes;
-  AppendNumbers(bytes, state.place.index, state.log_bytes);
+  AppendNumbers(bytes, state.place.index,
+                state.log_bytes | (state.size.has_value() ? kStateHasSize : 0));
   AppendDigest(bytes, state.place.digest);
   AppendDigest(bytes, state.sum);
+  if (state.size.has_value()) AppendU64(bytes, *state.size);
   AppendOrigins(bytes, state);
   return bytes;
 }
@@ -186,6 +189,10 @@ std::optional<State> ReadState(absl::string_view bytes, int nodes) {
   state.log_bytes = reader.ReadU64();
   state.place.digest = ReadDigest(reader);
   state.sum = ReadDigest(reader);
+  if (state.log_bytes >= kStateHasSize) {
+    state.log_bytes -= kStateHasSize;
+    state.size = reader.ReadU64();
+  }
   state.sessions.resize(static_cast<size_t>(nodes));
   if (!reader.ok() ||
       !ReadOrigins(reader.ReadBytes(reader.remaining()), state)) {
@@ -239,9 +246,11 @@ std::optional<Witness> ReadStatement(const Notary& notary, NodeId node,
   }
   witness.view = begun->view;
   witness.begun = begun->place;
+  witness.signature = order;
   Digest last = witness.base.digest;
   for (size_t i = 0; i < accepted; ++i) {
-    last = Extend(notary.digester, last, ReadDigest(reader));
+    witness.contents.push_back(ReadDigest(reader));
+    last = Extend(notary.digester, last, witness.contents.back());
     witness.accepted.push_back(last);
   }
   const bool is_its_own = notary.Verify(node, Purpose::kStatement, view,

@@ -31,6 +31,8 @@ enum class Purpose : uint8_t {
   kSafe = 2,       // "The view may begin with this log."
   kStatement = 3,  // "This is what I have accepted."
   kWrite = 4,      // "This write is mine."
+  kStampedWrite =
+      5,  // The same in protocol 2, with its timestamp and the cluster id.
 };
 
 struct Beginning;
@@ -45,6 +47,7 @@ struct Notary {
   // is decided by those before them, and needs no proof.
   const Members* members = nullptr;
   const Beginning* first = nullptr;
+  uint64_t cluster_id = 0;
 
   Signature Sign(Purpose purpose, View view, const Place& place) const;
   bool Verify(NodeId node, Purpose purpose, View view, const Place& place,
@@ -94,15 +97,17 @@ constexpr size_t ContentsMax(const Quorums& quorums) {
 
 // What f + 1 nodes vouch for, so that another one can take it over.
 struct State {
-  Place place;             // After this entry.
-  Digest sum;              // Of the store (state_sum.h).
+  Place place;  // After this entry.
+  Digest sum;   // Of the store (state_sum.h).
+  std::optional<uint64_t> size =
+      {};                  // In protocol 2: of all that `sum` covers, in bytes.
   uint64_t log_bytes = 0;  // See VotedLog::applied_bytes.
   std::vector<sequence::Session> sessions;
   std::optional<Members> members;  // Where they have changed,
   Place listed;                    // and which entry says so.
 
   void Fields(auto& archive) {
-    archive(place, sum, log_bytes, sessions, members, listed);
+    archive(place, sum, size, log_bytes, sessions, members, listed);
   }
 };
 
@@ -111,6 +116,8 @@ struct State {
 void AppendOrigins(std::string& out, const State& state);
 bool ReadOrigins(absl::string_view bytes, State& state);
 
+// A State sets this bit of `log_bytes` if `size` follows the sum.
+inline constexpr uint64_t kStateHasSize = uint64_t{1} << 63;
 std::string WriteState(const State& state);
 std::optional<State> ReadState(absl::string_view bytes, int nodes);
 

@@ -20,11 +20,8 @@
 namespace distdb::ordered {
 
 bool Proposer::HasRoom() const {
-  // The windows of all nodes together stay well below the uncommitted limit.
-  const auto nodes = static_cast<Index>(node_.others().size()) + 1;
-  const Index window = std::clamp<Index>(
-      UncommittedEntriesMax(node_.config, node_.quorums()) / (2 * nodes), 1,
-      node_.config.window);
+  const Index window =
+      std::min<Index>(node_.WindowOf(node_.self()), node_.config.window);
   return queue_.HasRoom(window, node_.config.window_bytes_max);
 }
 
@@ -39,8 +36,8 @@ std::string Proposer::Sign(Seq seq, absl::string_view body) const {
       {node_.config.epoch, node_.self(), seq}, body);
   std::string signature;
   AppendSignature(signature,
-                  node_.notary().Sign(Purpose::kWrite, queue_.session(),
-                                      {seq.value(), digest}));
+                  node_.notary().Sign(node_.validator.PurposeOf(seq),
+                                      queue_.session(), {seq.value(), digest}));
   return signature;
 }
 
@@ -51,12 +48,30 @@ Payload Proposer::Opening() const {
   return Payload(std::move(bytes));
 }
 
+std::string Proposer::Stamp(absl::string_view batch) const {
+  if (IsWellFormedTick(batch))
+    return std::string(batch);  // It has the time before its barrier.
+  // In protocol 1, the leader fills it in.
+  const WallTime time = node_.HasProtocol2() ? node_.log_time : WallTime(0);
+  return WithTimestamp(batch, Timestamp(static_cast<uint64_t>(time.value())));
+}
+
 InstanceId Proposer::Propose(const Payload& batch, Effects& effects) {
   const Seq seq = queue_.next_seq();
-  // The leader fills in the timestamp.
-  std::string bytes = WithTimestamp(batch.bytes(), Timestamp(0));
-  // A deposed leader has no first attempt: another leader orders this.
-  if (!node_.IsLeading()) {
+  std::string bytes = Stamp(batch.bytes());
+  is_stamping_ = node_.HasProtocol2();
+  if (is_stamping_) {
+    const auto [is_permitted, renews] =
+        node_.validator.ReviewBatch(node_.self(), bytes);
+    // It has waited for room since an earlier configuration.
+    if (!is_permitted) bytes = EmptyBatch(Timestamp(0));
+    if (renews) {
+      last_renewal_ = seq;
+      renewals_.emplace_back(
+          seq, node_.now + node_.config.raft.election_timeout / 2);
+    }
+  } else if (!node_.IsLeading()) {
+    // A deposed leader has no first attempt: another leader orders this.
     if (auto other = sequence::ForSecondTry(bytes)) bytes = *std::move(other);
   }
   bytes += Sign(seq, bytes);
@@ -70,6 +85,10 @@ InstanceId Proposer::Propose(const Payload& batch, Effects& effects) {
 }
 
 void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
+  if (node_.IsLeading() && node_.HasProtocol2() && proposal.IsWrite()) {
+    held_.Add(proposal);
+    return OrderHeld(effects);
+  }
   if (node_.IsLeading()) return Admit(std::move(proposal), effects);
   // The others may still be working in the view that this node has left.
   NodeSet to = NodeSet::Of(node_.leader())
@@ -98,8 +117,68 @@ void Proposer::Admit(Entry proposal, Effects& effects) {
   }
 }
 
+void Proposer::OrderHeld(Effects& effects) {
+  NodeSet waiting = held_.origins();
+  while (!waiting.empty() && !normal_case_.IsWindowFull() &&
+         node_.wal.IsViewDurable() && !node_.wal.snapshots().IsMakingRoom() &&
+         !node_.ConfigurationEndsAt(node_.log.last_index())) {
+    const NodeSet later =
+        waiting.Where([this](NodeId each) { return each > last_ordered_; });
+    const NodeId origin = *(later.empty() ? waiting : later).begin();
+    const Session& ordered = node_.log.entries().SessionOf(origin);
+    std::optional<Entry> next = held_.NextOf(origin, ordered);
+    // No origin takes more than its share of the window.
+    if (!next.has_value() ||
+        ordered.seq - node_.log.AppliedSession(origin).seq >=
+            node_.WindowOf(origin)) {
+      waiting.Erase(origin);
+      continue;
+    }
+    last_ordered_ = origin;
+    normal_case_.OrderEntry(*std::move(next), effects);
+  }
+}
+
+bool Proposer::IsOrdered(const Entry& proposal) const {
+  return node_.views.IsNormal() &&
+         !node_.log.entries()
+              .SessionOf(proposal.instance.origin)
+              .IsNext(proposal.instance.seq, proposal.life);
+}
+
+void Proposer::AdvanceHeld(Effects& effects) {
+  held_.DropApplied();
+  if (node_.IsLeading()) return OrderHeld(effects);
+  for (const NodeId origin : held_.origins().Without(node_.self())) {
+    if (monitor_.forwarded().contains(origin)) continue;
+    const std::optional<Entry> next =
+        held_.NextOf(origin, node_.log.AppliedSession(origin));
+    if (!next.has_value()) continue;
+    monitor_.Watch(*next);
+    monitor_.pace().NoteSent(node_.now, next->instance, next->life);
+    if (!IsOrdered(*next)) Submit(*next, /*broadcast=*/false, effects);
+  }
+}
+
+bool Proposer::Verify(NodeId from, View view, const Entry& proposal,
+                      Effects& effects) const {
+  if (node_.validator.IsSigned(proposal)) return true;
+  // In another configuration, the origin may have had another key or grant.
+  if (node_.configuration.IsVoter() &&
+      ListOf(view) == node_.configuration.number()) {
+    node_.ReportMalformed(from, effects);
+  }
+  return false;
+}
+
 void Proposer::HandleProposal(NodeId from, View view, const Entry& proposal,
                               Effects& effects) {
+  if (node_.HasProtocol2() && proposal.IsWrite()) {
+    if (node_.configuration.IsVoter() && held_.Wants(proposal) &&
+        Verify(from, view, proposal, effects))
+      held_.Add(proposal);
+    return;
+  }
   if (!node_.validator.CanFollow(proposal, node_.log.entries().sessions())) {
     return;
   }
@@ -111,19 +190,14 @@ void Proposer::HandleProposal(NodeId from, View view, const Entry& proposal,
                            watched->session == proposal.life &&
                            watched->seq == id.seq;
   const bool is_verified = has_same_id && watched->payload == proposal.payload;
-  if (!is_verified && !node_.validator.IsSigned(proposal)) {
-    // In another configuration, the origin may have had another key.
-    if (node_.configuration.IsVoter() &&
-        ListOf(view) == node_.configuration.number()) {
-      node_.ReportMalformed(from, effects);
-    }
-    return;
-  }
+  if (!is_verified && !Verify(from, view, proposal, effects)) return;
   if (node_.IsLeading()) return Admit(proposal, effects);
   // Otherwise two proposals of one origin could displace each other for ever.
   if (has_same_id || (watched != nullptr && watched->session > proposal.life)) {
     return;
   }
+  // By opening ever new sessions, an origin could stop the timer of a write that blocks a tick.
+  if (watched != nullptr && node_.HasProtocol2()) return;
   monitor_.Watch(proposal);
   if (from == node_.leader()) return;
   monitor_.pace().NoteSent(node_.now, id, proposal.life);
@@ -136,6 +210,11 @@ Time Proposer::BroadcastAt() const {
 }
 
 Time Proposer::NextDeadline() const {
+  return std::min(RetryAt(),
+                  renewals_.empty() ? kNever : renewals_.front().second);
+}
+
+Time Proposer::RetryAt() const {
   if (!queue_.IsWaiting() && monitor_.forwarded().empty()) return kNever;
   Time next = queue_.sent_at() + queue_.retry_interval();
   if (const Time at = BroadcastAt(); at > queue_.sent_at()) {
@@ -149,8 +228,25 @@ Time Proposer::NextDeadline() const {
                   monitor_.ProposalPendingSince() + 4 * node_.RetryInterval());
 }
 
+// With the writes before them, without which no leader can order them.
+void Proposer::BroadcastRenewals(Effects& effects) {
+  renewals_.clear();
+  const NodeSet to = node_.OtherVoters().Without(node_.leader());
+  if (!queue_.is_open() || to.empty()) return;
+  queue_.Retry(
+      broadcast_seq_, std::bind_front(&Proposer::Sign, this),
+      [&](Seq seq, const Payload& payload) {
+        broadcast_seq_ = seq;
+        effects.send.push_back(
+            {to, Tell(sequence::Propose{node_.view(), queue_.session()},
+                      OwnEntry(seq, payload).instance, payload)});
+      });
+}
+
 void Proposer::Tick(Effects& effects) {
-  if (node_.now < NextDeadline()) return;
+  if (!renewals_.empty() && node_.now >= renewals_.front().second)
+    BroadcastRenewals(effects);
+  if (node_.now < RetryAt()) return;
   queue_.SetRetryInterval(std::clamp(2 * queue_.retry_interval(),
                                      node_.RetryInterval(),
                                      node_.config.resend_interval_max));
@@ -176,10 +272,11 @@ void Proposer::Retry(bool broadcast, Effects& effects) {
     submit(Seq(0), Opening());
   }
   for (const auto& [origin, each] : monitor_.forwarded()) {
-    Submit({.life = each.session,
-            .instance = {node_.config.epoch, origin, each.seq},
-            .payload = each.payload},
-           /*broadcast=*/false, effects);
+    const Entry proposal{.life = each.session,
+                         .instance = {node_.config.epoch, origin, each.seq},
+                         .payload = each.payload};
+    if (!node_.HasProtocol2() || !IsOrdered(proposal))
+      Submit(proposal, /*broadcast=*/false, effects);
   }
 }
 
@@ -188,6 +285,8 @@ void Proposer::NoteApplied(const Entry* entry) {
   if (queue_.is_open() && queue_.Complete(applied.seq)) {
     queue_.RestartTimer(node_.now, node_.RetryInterval());
   }
+  while (!renewals_.empty() && renewals_.front().first <= applied.seq)
+    renewals_.pop_front();
   const auto change = queue_.Reconcile(
       applied, [&] { return entry != nullptr && entry->payload == Opening(); });
   if (change == sequence::ProposalQueue::SessionChange::kSuperseded) {
@@ -207,6 +306,30 @@ void Proposer::RenewSession(uint32_t session) {
   queue_.Renew(std::max(session, queue_.session()), node_.now);
   queue_.SignAgain(std::bind_front(&Proposer::Sign, this));
   queue_.SetRetryInterval(0);
+}
+
+void Proposer::NoteConfigurationStarted() {
+  if (!node_.HasProtocol2()) return;
+  const bool are_stamped = std::exchange(is_stamping_, true);
+  queue_.Rewrite(
+      [&](absl::string_view batch) {
+        if (!node_.validator.ReviewBatch(node_.self(), batch).is_permitted)
+          return EmptyBatch(Timestamp(0));
+        return are_stamped ? std::string(batch) : Stamp(batch);
+      },
+      std::bind_front(&Proposer::Sign, this));
+  if (!are_stamped && queue_.bytes() > 0) last_renewal_ = queue_.next_seq() - 1;
+  BroadcastAgain();
+  held_.DropInvalid();
+}
+
+void Proposer::BroadcastAgain() {
+  broadcast_seq_ = Seq();
+  if (renewals_.empty() &&
+      last_renewal_ > node_.log.AppliedSession(node_.self()).seq) {
+    renewals_.emplace_back(last_renewal_,
+                           node_.now + node_.config.raft.election_timeout / 2);
+  }
 }
 
 }  // namespace distdb::ordered

@@ -8,15 +8,22 @@
 //
 // A node that finds the leader slow (pace.h) broadcasts at once, so that nodes
 // without clients can measure the leader too.
+//
+// In protocol 2, voters hold all that is broadcast until it is applied (held_writes.h). A
+// renewal is broadcast half a timeout after it was proposed, even if earlier writes commit
+// meanwhile: by committing those slowly, a leader could otherwise hide it.
 
 #ifndef DISTDB_CORE_ORDERED_PROPOSER_H_
 #define DISTDB_CORE_ORDERED_PROPOSER_H_
 
 #include <cstdint>
+#include <deque>
 #include <string>
+#include <utility>
 
 #include "absl/strings/string_view.h"
 #include "core/effects.h"
+#include "core/ordered/held_writes.h"
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/normal_case.h"
@@ -31,9 +38,10 @@ namespace distdb::ordered {
 class Proposer {
  public:
   Proposer(const NodeState& node, sequence::ProposalQueue* queue,
-           NormalCase* normal_case, LeaderMonitor* monitor)
+           HeldWrites* held, NormalCase* normal_case, LeaderMonitor* monitor)
       : node_(node),
         queue_(*queue),
+        held_(*held),
         normal_case_(*normal_case),
         monitor_(*monitor) {}
 
@@ -53,18 +61,45 @@ class Proposer {
   void NoteApplied(const Entry* entry);
   // Moves to a new session, whose number is at least `session`.
   void RenewSession(uint32_t session);
+  // Signs the pending writes again. One that is forbidden now gives way to an empty batch.
+  void NoteConfigurationStarted();
+  // A voter may lack the renewals that were broadcast: it has restarted, or had other rules.
+  void BroadcastAgain();
+  // As the leader, orders held writes. Otherwise times those that are next, and forwards them.
+  void AdvanceHeld(Effects& effects);
+
+  void Fields(auto& archive) {
+    archive(is_stamping_, renewals_, last_renewal_, broadcast_seq_,
+            last_ordered_);
+  }
 
  private:
   Entry OwnEntry(Seq seq, Payload payload) const;
   std::string Sign(Seq seq, absl::string_view body) const;
   Time BroadcastAt() const;
+  Time RetryAt() const;
+  bool IsOrdered(const Entry& proposal) const;
+  std::string Stamp(absl::string_view batch) const;
+  bool Verify(NodeId from, View view, const Entry& proposal,
+              Effects& effects) const;
+  void BroadcastRenewals(Effects& effects);
+  void OrderHeld(Effects& effects);
   void Submit(Entry proposal, bool broadcast, Effects& effects);
   void Admit(Entry proposal, Effects& effects);
 
   const NodeState& node_;
   sequence::ProposalQueue& queue_;
+  HeldWrites& held_;
   NormalCase& normal_case_;
   LeaderMonitor& monitor_;
+
+  bool is_stamping_ = false;  // The pending writes are those of protocol 2.
+  // Pending renewals that are not broadcast yet, and when they will be.
+  std::deque<std::pair<Seq, Time>> renewals_;
+  Seq last_renewal_;
+  Seq broadcast_seq_;
+  NodeId
+      last_ordered_;  // The leader takes held writes from each origin in turn.
 };
 
 }  // namespace distdb::ordered

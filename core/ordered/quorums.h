@@ -21,6 +21,9 @@ inline constexpr int kViewBits = 20;
 inline constexpr uint32_t kListsMax = (uint32_t{1} << (32 - kViewBits)) - 1;
 
 constexpr uint32_t ListOf(View view) { return view >> kViewBits; }
+constexpr uint32_t CounterOf(View view) {
+  return view - (ListOf(view) << kViewBits);
+}
 constexpr View FirstViewOf(uint32_t list) { return (list << kViewBits) + 1; }
 
 struct Quorums {

@@ -15,7 +15,7 @@ Time ReadFallback::NextDeadline() const {
 
 Time ReadFallback::DueAt() const {
   const Time since = reads_.waiting_since();
-  if (since == kNever || no_op_.has_value()) {
+  if (since == kNever || barrier_.has_value()) {
     return kNever;
   }
   if (since < eager_until_) return since;
@@ -34,20 +34,21 @@ void ReadFallback::Tick(Effects& effects) {
 
 void ReadFallback::NoteProposed(Seq seq) {
   if (node_.now >= DueAt()) {
-    no_op_ = {node_.proposals.session(), seq, reads_.last_ticket()};
+    barrier_ = {node_.proposals.session(), seq, reads_.last_ticket()};
   }
 }
 
 void ReadFallback::NoteApplied() {
   constexpr Duration kEagerFor = 10 * kSecond;
-  if (!no_op_.has_value()) return;
+  if (!barrier_.has_value()) return;
   const Session& applied = node_.log.AppliedSession(node_.self());
   // In a later session, another process may have used that sequence number.
-  if (applied.life != no_op_->session) return no_op_.reset();
-  if (applied.seq < no_op_->seq) return;
-  if (no_op_->ticket > reads_.readable()) eager_until_ = node_.now + kEagerFor;
-  reads_.Release(no_op_->ticket);
-  no_op_.reset();
+  if (applied.life != barrier_->session) return barrier_.reset();
+  if (applied.seq < barrier_->seq) return;
+  if (barrier_->ticket > reads_.readable())
+    eager_until_ = node_.now + kEagerFor;
+  reads_.Release(barrier_->ticket);
+  barrier_.reset();
 }
 
 }  // namespace distdb::ordered

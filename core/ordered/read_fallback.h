@@ -44,7 +44,7 @@ class ReadFallback {
   void NoteProposed(Seq seq);
   void NoteApplied();
 
-  void Fields(auto& archive) { archive(no_op_, eager_until_); }
+  void Fields(auto& archive) { archive(barrier_, eager_until_); }
 
  private:
   Time DueAt() const;
@@ -52,7 +52,7 @@ class ReadFallback {
   const NodeState& node_;
   Reads& reads_;
   Proposer& proposer_;
-  std::optional<ReadBarrier> no_op_;
+  std::optional<ReadBarrier> barrier_;
   Time eager_until_;
 };
 

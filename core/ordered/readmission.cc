@@ -127,6 +127,9 @@ void Readmission::Join(Effects& effects) {
                "a lost disk votes only after its readmission");
   const uint32_t generation =
       disk_.is_lost() ? disk_.generation() : LoggedGeneration();
+  // What the lost disk reported went into the stable index, so no restart may fall below it.
+  if (disk_.is_lost() && node_.HasProtocol2())
+    wal_.AppendSeal({}, /*locked=*/0, node_.log.commit_index(), effects);
   disk_.Admit(generation, wal_.AppendView(generation, effects));
   ask_at_ = kNever;
   monitor_.RestartTimer();

@@ -18,6 +18,7 @@
 #include "core/numbers.h"
 #include "core/ordered/checkpoint_header.h"
 #include "core/ordered/choice.h"
+#include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/snapshot/snapshot.h"
 #include "core/types.h"
@@ -130,6 +131,13 @@ absl::StatusOr<RecoveredState> Replayer::Finish() {
   state_.commit_index = std::min(state_.commit_index, log_.last());
   DropStaleEntries();
   AdoptConfigurations();
+  // As when the view was installed (choice.h).
+  const Place& initial = state_.installed.place;
+  const Index window = UncommittedEntriesMax(config_, configuration_.quorums());
+  if (configuration_.HasProtocol2() && chain_.Has(initial) &&
+      initial.index > state_.commit_index + window) {
+    state_.commit_index = initial.index - window;
+  }
   FindAccepted();
   return std::move(state_);
 }
@@ -168,6 +176,7 @@ void Replayer::ReplayEntry(const Record& record) {
 
 void Replayer::ReplaySeal(const Record& record) {
   const auto seal = ReadNumbers<SealRecord>(record.digest);
+  state_.commit_index = std::max(state_.commit_index, seal.decided);
   if (seal.view != state_.installed.view || seal.view != state_.view) return;
   state_.locked_index = std::max(state_.locked_index, seal.locked);
   ByteReader reader(record.payload.bytes());
@@ -274,6 +283,7 @@ void Replayer::DropStaleEntries() {
 
 // A configuration is in force if this node has entered one of its views.
 void Replayer::AdoptConfigurations() {
+  state_.configurations[0] = configuration_.shared();
   for (Index index = log_.base() + 1; index <= log_.last(); ++index) {
     const sequence::Entry& entry = log_.At(index);
     if (!entry.ListsMembers()) continue;
@@ -285,6 +295,7 @@ void Replayer::AdoptConfigurations() {
     state_.commit_index = std::max(state_.commit_index, index);
     configuration_.AdoptEntry(*next, chain_.PlaceAt(index),
                               log_.SessionsAt(index));
+    state_.configurations[index] = configuration_.shared();
   }
   const Beginning& first = configuration_.first_view();
   if (state_.installed.view >= first.view) return;

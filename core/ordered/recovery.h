@@ -10,6 +10,8 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
+#include <memory>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -39,6 +41,8 @@ struct RecoveredState {
   Index applied_index = 0;  // That of the last checkpoint.
   std::vector<sequence::Session> applied_sessions;
   uint64_t applied_bytes = 0;
+  // Delivery::configuration for the entries after each of these indexes.
+  std::map<Index, std::shared_ptr<const Members>> configurations;
 
   View view = 1;
   Beginning installed;

@@ -42,6 +42,7 @@ Index StateTransfer::MaybeStart(Effects& effects) {
 
 void StateTransfer::TryNextSource(Effects& effects) {
   download_.pieces.clear();
+  received_bytes_ = 0;
   out_of_order_.clear();
   retries_ = 0;
   // A Byzantine source may announce pieces without end, so the fewest come first.
@@ -94,6 +95,11 @@ bool StateTransfer::HandlePiece(NodeId from, const Message& message,
       piece.index != download_.attestation.index ||
       piece.piece < pieces.size() || piece.piece >= requested_ ||
       !out_of_order_.emplace(piece.piece, message.payload).second) {
+    return false;
+  }
+  received_bytes_ += message.payload.size();
+  if (received_bytes_ > download_.state.size.value_or(received_bytes_)) {
+    TryNextSource(effects);
     return false;
   }
   progress_at_ = node_.now;

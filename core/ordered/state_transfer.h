@@ -45,6 +45,7 @@ class StateTransfer {
   bool IsActive() const { return phase_ != Phase::kIdle; }
   bool IsVerified() const { return phase_ >= Phase::kVerified; }
   bool IsWriting() const { return phase_ == Phase::kWriting; }
+  uint64_t received_bytes() const { return IsActive() ? received_bytes_ : 0; }
   const Download& download() const {
     DISTDB_CHECK(IsVerified(), "only a verified checkpoint is used");
     return download_;
@@ -65,7 +66,7 @@ class StateTransfer {
 
   void Fields(auto& archive) {
     archive(phase_, download_, source_, tried_, total_, requested_,
-            out_of_order_, progress_at_, retries_);
+            out_of_order_, received_bytes_, progress_at_, retries_);
   }
 
  private:
@@ -83,6 +84,7 @@ class StateTransfer {
   uint64_t total_ = 0;  // The number of pieces differs between sources.
   uint64_t requested_ = 0;
   std::map<uint64_t, Payload> out_of_order_;
+  uint64_t received_bytes_ = 0;
   Time progress_at_;
   int retries_ = 0;
 };

@@ -36,5 +36,21 @@ TEST_F(StateTransferTest, NeedsTwoAttestersAndTheRightDigest) {
       NodeId(2), Tell(Piece{5, 0}, {}, Payload(piece)), effects_));
 }
 
+TEST_F(StateTransferTest, DropsASourceAsSoonAsItExceedsTheAttestedSize) {
+  State state{.place = {.index = 5}, .sessions = log_.applied_sessions()};
+  state.size = 150;
+  for (const int attester : {1, 2})
+    attestations_.Add(NodeId(attester), {5, 1000, Payload(WriteState(state))});
+  transfer_.MaybeStart(effects_);
+  ASSERT_EQ(TakeSent<Get>().size(), 1u);
+  for (const uint64_t piece : {0, 1}) {
+    transfer_.HandlePiece(
+        NodeId(1), Tell(Piece{5, piece}, {}, Payload(std::string(100, 'x'))),
+        effects_);
+    ASSERT_EQ(effects_.send.size(), piece);
+  }
+  EXPECT_EQ(effects_.send[0].to, NodeSet::Of(NodeId(2)));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -10,8 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/check.h"
+#include "core/fields.h"
 #include "core/numbers.h"
 #include "core/ordered/draft.h"
+#include "core/ordered/equivocation.h"
 #include "core/ordered/messages.h"
 #include "core/sequence/index.h"
 
@@ -57,15 +59,29 @@ void ViewChanger::Retransmit(NodeSet to, Effects& effects) const {
 
 // --- 1. Leaving a view ---
 
+// A carry into the next configuration's views would halt the cluster, and recovery would take
+// that configuration for committed.
+bool ViewChanger::MayLeaveView() {
+  const OrderedLimits& limits = node_.config.ordered;
+  if (!AreViewsScarce(limits, node_.view())) return true;
+  entered_at_ = std::min(entered_at_, node_.now);
+  return CounterOf(node_.view()) < limits.views &&
+         node_.now >= entered_at_ + kScarceViewTime;
+}
+
 void ViewChanger::MaybeEnterView(Effects& effects) {
   if (!node_.CanVote()) return;
-  if (monitor_.CountRequests(effects)) Enter(node_.view() + 1, effects);
+  if (monitor_.CountRequests(effects) && MayLeaveView())
+    Enter(node_.view() + 1, effects);
   const View later = monitor_.ViewOfPeers();
   if (later > node_.view()) Enter(later, effects);
 }
 
 void ViewChanger::Enter(View view, Effects& effects) {
+  DISTDB_CHECK(ListOf(view) == ListOf(node_.view()),
+               "a view change stays in its configuration");
   views_.Enter(view);
+  entered_at_ = node_.now;
   wal_.AppendView(node_.disk.Recorded(), effects);
   fetcher_.NoteViewEntered();
   selector_.Reset();
@@ -109,9 +125,7 @@ void ViewChanger::MaybePropose(Effects& effects) {
   const auto selection =
       selector_.Select(witnesses, /*is_strict=*/is_early, effects);
   if (!selection.has_value()) return;
-  if (const auto logs = FindTwoLogs(witnesses)) {
-    node_.ReportEquivocation(*logs, effects);
-  }
+  ReportEquivocation(witnesses, effects);
 
   const Place& head = selection->head;
   std::string payload =
@@ -191,10 +205,16 @@ bool ViewChanger::IsValidProposal(const SignedPlace& head,
     witnesses.push_back(*std::move(witness));
   }
   // Only now may it show that the old leader has signed two conflicting logs.
-  if (const auto logs = FindTwoLogs(witnesses)) {
-    node_.ReportEquivocation(*logs, effects);
-  }
+  ReportEquivocation(witnesses, effects);
   return statements.ok() && selector_.IsValid(head.place, witnesses);
+}
+
+void ViewChanger::ReportEquivocation(absl::Span<const Witness> witnesses,
+                                     Effects& effects) const {
+  if (const auto logs = FindTwoLogs(witnesses))
+    node_.ReportEquivocation(*logs, effects);
+  if (const auto proof = FindEquivocation(node_.notary(), witnesses))
+    effects.proofs.emplace_back(proof->leader, ToPayload(*proof));
 }
 
 void ViewChanger::RejectProposal() {
@@ -346,6 +366,8 @@ void ViewChanger::Install(Beginning certificate, Effects& effects) {
     log_.Replace(*std::move(draft), wal_.durable_entries());
   }
   log_.StartView(head.index);
+  if (node_.HasProtocol2())
+    log_.Commit(head.index - std::min(head.index, node_.Window()));
   normal_case_.StartView(record);
   monitor_.NoteViewInstalled(effects);
 

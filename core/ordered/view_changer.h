@@ -86,7 +86,7 @@ class ViewChanger {
   void Forget(NodeId peer) { peers_[peer.value()] = {}; }
 
   void Fields(auto& archive) {
-    archive(selector_, InPlace{peers_}, round_, endorsed_view_);
+    archive(selector_, InPlace{peers_}, round_, endorsed_view_, entered_at_);
   }
 
  private:
@@ -116,12 +116,15 @@ class ViewChanger {
   const Message* ProposalOf(NodeId node) const;
   const SignedPlace* EndorsementOf(NodeId node) const;
   Payload SignStatement() const;
+  bool MayLeaveView();
   void Enter(View view, Effects& effects);
   void MaybePropose(Effects& effects);
   void MaybeJudge(Effects& effects);
   bool IsValidProposal(const SignedPlace& head, ByteReader& statements,
                        Effects& effects);
   void Endorse(const Place& head, Effects& effects);
+  void ReportEquivocation(absl::Span<const Witness> witnesses,
+                          Effects& effects) const;
   void MaybeCertify();
   bool InstallOrFetch(const Beginning& certificate, Effects& effects);
   void Install(Beginning certificate, Effects& effects);
@@ -138,6 +141,7 @@ class ViewChanger {
   std::vector<Peer> peers_;  // By node.
   Round round_;
   View endorsed_view_ = 0;
+  Time entered_at_ = kNever;  // A new process does not know.
 };
 
 }  // namespace distdb::ordered

@@ -33,12 +33,14 @@ void VotedLog::Restore(RecoveredState& state) {
   CheckInvariants();
 }
 
-Delivery VotedLog::DeliveryOf(Index index) const {
+Delivery VotedLog::DeliveryOf(
+    Index index, std::shared_ptr<const Members> configuration) const {
   const Entry& entry = entries_.At(index);
   return {.instance = entry.instance,
           .digest = Digest(),
           .payload = Payload(std::string(BodyOf(entry.payload.bytes()))),
-          .position = index};
+          .position = index,
+          .configuration = std::move(configuration)};
 }
 
 void VotedLog::Append(Entry entry, uint64_t record) {

@@ -38,6 +38,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "core/config.h"
@@ -97,7 +98,8 @@ class VotedLog {
   }
   // The size of all entries ever applied. It is the same on every node.
   uint64_t applied_bytes() const { return applied_bytes_; }
-  Delivery DeliveryOf(Index index) const;
+  Delivery DeliveryOf(Index index,
+                      std::shared_ptr<const Members> configuration) const;
 
   // `record` is the number of the entry's record (wal.h).
   void Append(Entry entry, uint64_t record);

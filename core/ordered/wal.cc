@@ -1,5 +1,6 @@
 #include "core/ordered/wal.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,6 +10,18 @@
 #include "core/numbers.h"
 
 namespace distdb::ordered {
+
+namespace {
+
+Index CommitIndexIn(const Record& record) {
+  if (record.kind == RecordKind::kHeld)
+    return ReadNumbers<HeldRecord>(record.digest).decided;
+  return record.kind == RecordKind::kSealed
+             ? ReadNumbers<SealRecord>(record.digest).decided
+             : 0;
+}
+
+}  // namespace
 
 bool Wal::Recover(const Record& record) {
   snapshots_.Recover(record);
@@ -30,6 +43,7 @@ uint64_t Wal::AppendHeld(const Entry& entry, HeldRecord held,
   held.begun = views_.installed().view;
   held.life = entry.life;
   held.decided = log_.commit_index();
+  commit_.appended = std::max(commit_.appended, held.decided);
   snapshots_.Append({.kind = RecordKind::kHeld,
                      .instance = entry.instance,
                      .digest = WriteNumbers(held),
@@ -44,9 +58,10 @@ uint64_t Wal::AppendEntry(const Entry& entry, Effects& effects) {
       effects);
 }
 
-uint64_t Wal::AppendSeal(const SignedPlace& head, Index locked,
+uint64_t Wal::AppendSeal(const SignedPlace& head, Index locked, Index commit,
                          Effects& effects) {
-  Append(SealRecord{views_.installed().view, head.place.index, locked},
+  commit_.appended = std::max(commit_.appended, commit);
+  Append(SealRecord{views_.installed().view, head.place.index, locked, commit},
          Payload(WriteSigned(head)), effects);
   return ++seals_.appended;
 }
@@ -87,6 +102,7 @@ std::optional<Record> Wal::PopDurable(Token token) {
     DISTDB_CHECK(count.durable < count.appended,
                  "a durable record was appended");
     ++count.durable;
+    commit_.durable = std::max(commit_.durable, CommitIndexIn(*record));
   }
   return record;
 }

@@ -47,8 +47,9 @@ class Wal {
   //
   // The entry that is about to be appended to the log.
   uint64_t AppendEntry(const Entry& entry, Effects& effects);
-  // A signed log head of the installed view, and the index locked in it.
-  uint64_t AppendSeal(const SignedPlace& head, Index locked, Effects& effects);
+  // A signed log head of the installed view, the index locked in it, and a commit index or 0.
+  uint64_t AppendSeal(const SignedPlace& head, Index locked, Index commit,
+                      Effects& effects);
   // The view just installed. It counts as the seal of the initial log.
   uint64_t AppendInstalledView(Effects& effects);
   // The current view, and the generation of the disk if it may vote.
@@ -61,6 +62,9 @@ class Wal {
   void Tick(Time now, Effects& effects) { journal_.HandleTick(now, effects); }
 
   uint64_t appended_entries() const { return entries_.appended; }
+  // The highest commit index in the records of this process, and in the durable ones.
+  Index appended_commit() const { return commit_.appended; }
+  Index durable_commit() const { return commit_.durable; }
   uint64_t durable_entries() const { return entries_.durable; }
   uint64_t durable_seals() const { return seals_.durable; }
   uint64_t durable_views() const { return view_records_.durable; }
@@ -74,7 +78,7 @@ class Wal {
   const SnapshotWriter& snapshots() const { return snapshots_; }
 
   void Fields(auto& archive) {
-    archive(journal_, snapshots_, entries_, seals_, view_records_);
+    archive(journal_, snapshots_, entries_, seals_, view_records_, commit_);
   }
 
  private:
@@ -97,6 +101,7 @@ class Wal {
   Count entries_;
   Count seals_;
   Count view_records_;
+  Count commit_;
 };
 
 }  // namespace distdb::ordered

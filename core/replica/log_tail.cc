@@ -45,7 +45,7 @@ Store StoreWithUnapplied(const Replica& replica) {
     // The switch of the format may lie in the tail, too.
     ApplyInOrder(write.instance, write.position, *batch,
                  replica.config().value_bytes_max, store, /*is_awaited=*/false,
-                 kLatestEntryFormat);
+                 kLatestEntryFormat, write.configuration.get());
   }
   return store;
 }

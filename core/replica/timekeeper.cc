@@ -2,6 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
+#include <iterator>
+
+#include "absl/container/inlined_vector.h"
 
 namespace distdb {
 
@@ -11,7 +15,35 @@ WallTime Timekeeper::AdvanceLogClock(bool is_leader, bool has_reconfigured) {
   const bool awaits_clock =
       has_reconfigured && !clocks_.IsAlone() && !clocks_.HasOthers();
   log_clock_.Tick(now_, LastWrite(), is_leader && !awaits_clock, clocks_);
-  return WallTime(static_cast<int64_t>(log_clock_.time().value()));
+  return log_clock();
+}
+
+void Timekeeper::NotePeerClock(NodeId voter, WallTime wall_now,
+                               WallTime log_time) {
+  clocks_.Hear(voter, wall_now);
+  const Timestamp reported(static_cast<uint64_t>(log_time.value()));
+  if (IsPossible(reported)) reports_[voter] = {reported, now_};
+}
+
+WallTime Timekeeper::FollowVoters(int faults, bool is_voter) {
+  absl::InlinedVector<Timestamp, 16> times;
+  for (const auto& [voter, report] : reports_) {
+    const auto& [time, at] = report;
+    // Reports run a little slow, or the log clock could never fall back to the wall clocks.
+    const Duration age = std::max<Duration>(now_ - at, 0);
+    if (time != Timestamp(0))
+      times.push_back(
+          time + static_cast<uint64_t>(age - 2 * age / LogClock::kFollowsBy));
+  }
+  std::sort(times.begin(), times.end(), std::greater<>());
+  const Timestamp vouched =
+      std::ssize(times) > faults ? times[faults] : Timestamp(0);
+  log_clock_.Tick(now_, std::max(LastWrite(), vouched),
+                  /*leads=*/clocks_.HasMiddle(), clocks_);
+  if (std::ssize(reports_) + (is_voter ? 1 : 0) > int64_t{2} * faults &&
+      log_clock() != WallTime(0))
+    has_heard_voters_ = true;
+  return has_heard_voters_ ? log_clock() : WallTime(0);
 }
 
 int64_t Timekeeper::LogTime() const {

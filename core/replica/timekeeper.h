@@ -4,11 +4,17 @@
 //   wall_now   The local wall clock, corrected by those of the voters.
 //   LogTime    In modes with one log, the time that the leader gives to writes.
 //              Keys and leases expire by it.
+//
+// In protocol 2 of mode ordered each node stamps its own writes, and hours may pass without
+// a time in the log. So voters report their log clocks, and a node advances its own to the
+// (f + 1)-th largest. It never goes back: a node that was paused reads old reports.
 
 #ifndef DISTDB_CORE_REPLICA_TIMEKEEPER_H_
 #define DISTDB_CORE_REPLICA_TIMEKEEPER_H_
 
 #include <cstdint>
+#include <map>
+#include <utility>
 
 #include "core/node_set.h"
 #include "core/store/clocks.h"
@@ -38,15 +44,27 @@ class Timekeeper {
     clocks_.Tell(now, wall_now);
     wall_now_ = clocks_.Now();
   }
-  void NotePeerClock(NodeId voter, WallTime time) { clocks_.Hear(voter, time); }
+  void NotePeerClock(NodeId voter, WallTime wall_now, WallTime log_time);
   void SetVoters(NodeSet voters, int liars) {
     clocks_.SetMembers(voters);
     log_clock_.SetLiars(liars);
+    std::erase_if(reports_, [voters](const auto& each) {
+      return !voters.Contains(each.first);
+    });
   }
   // Returns the time for the next write, or 0 while a new log has none.
   WallTime AdvanceLogClock(bool is_leader, bool has_reconfigured);
+  // The same for protocol 2. It returns 0 until 2f + 1 voters have reported, of which this
+  // node may be one: a stamp that is too old would make a key expire early.
+  WallTime FollowVoters(int faults, bool is_voter);
+  bool has_heard_voters() const { return has_heard_voters_; }
+  WallTime log_clock() const {
+    return WallTime(static_cast<int64_t>(log_clock_.time().value()));
+  }
 
-  void Fields(auto& archive) { archive(now_, wall_now_, clocks_, log_clock_); }
+  void Fields(auto& archive) {
+    archive(now_, wall_now_, clocks_, log_clock_, reports_, has_heard_voters_);
+  }
 
  private:
   Timestamp LastWrite() const {
@@ -58,6 +76,9 @@ class Timekeeper {
   WallTime wall_now_;
   Clocks clocks_;
   LogClock log_clock_;
+  std::map<NodeId, std::pair<Timestamp, Time>>
+      reports_;  // Log clocks, and when they came.
+  bool has_heard_voters_ = false;
 };
 
 }  // namespace distdb

@@ -12,8 +12,11 @@
 #include "absl/strings/string_view.h"
 #include "core/answer.h"
 #include "core/apply/operations.h"
+#include "core/apply/permits.h"
 #include "core/check.h"
+#include "core/out_of_memory.h"
 #include "core/rare_event.h"
+#include "core/replica/protocol.h"
 #include "core/replica/write_checks.h"
 
 namespace distdb {
@@ -75,9 +78,11 @@ void WriteQueue::Add(const Request& request, const Write& write,
                        "transaction")
                  : ResolveExpiries(resolved, config_, store_, replicator_);
   }
-  if (status.ok() && store_.history() != nullptr &&
+  const Members* const members = replicator_.AppliedMembers();
+  const bool has_quotas = members != nullptr && members->grants.has_value();
+  if (status.ok() && (store_.history() != nullptr || has_quotas) &&
       write.mutations.size() > 1) {
-    // As a transaction, the mutations share one revision.
+    // As a transaction, the mutations share one revision, and fit a quota together.
     return AddTransaction(request, AsTransaction(write),
                           Kind::kWriteAsTransaction, effects);
   }
@@ -121,6 +126,19 @@ absl::Status WriteQueue::CheckRoom(Kind kind, size_t bytes,
 BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
                                 Kind kind, size_t bytes, size_t mutations,
                                 Effects& effects) {
+  size_t range_compares = 0;
+  if (const Members* const members =
+          Protocol2Configuration(config_, replicator_)) {
+    // Voters would reject the whole batch.
+    WriteReview review(*members, config_.self);
+    if (const auto* const write = std::get_if<Write>(&request.command)) {
+      review.Add(*write);
+    } else {
+      review.Add(std::get<Transaction>(request.command));
+    }
+    validity.Update(review.Verdict());
+    range_compares = review.range_compares();
+  }
   absl::Status status =
       validity.ok() ? CheckRoom(kind, bytes, mutations) : std::move(validity);
   if (!status.ok()) {
@@ -135,11 +153,13 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
   if (open_.empty() ||
       open_.back().builder.bytes() + bytes > config_.payload_bytes_max ||
       open_.back().builder.count() + items > kBatchMutationsMax ||
+      open_.back().range_compares + range_compares > kRangeComparesMax ||
       Rarely(config_.rare_events, RareEvent::kBatchOfOne,
              {config_.epoch, config_.self, Seq(0)})) {
     open_.emplace_back();
   }
   Batch& batch = open_.back();
+  batch.range_compares += static_cast<uint32_t>(range_compares);
   batch.writes.push_back({request.client, request.request,
                           static_cast<uint32_t>(mutations), deadline, kind});
   open_bytes_ += bytes + kWriteOverhead;
@@ -249,6 +269,15 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
   CompleteUnseen(seq - 1, effects);
   // No client waits for a batch from before a restart.
   if (proposed_.empty() || proposed_.front().seq != seq) return;
+  // The origin has replaced the batch, because a new configuration forbids some of it.
+  if (delivery.configuration != nullptr &&
+      delivery.payload.size() == kBatchHeaderBytes) {
+    Fail(proposed_.front(),
+         absl::PermissionDeniedError(
+             "not done: the grants changed while this write was on its way"),
+         effects);
+    return DropFirstProposed();
+  }
   // A node that has lost its log may use a number again, under which the others
   // know an earlier write.
   const Payload& proposed = proposed_.front().payload;
@@ -271,6 +300,10 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
           "survives");
     }
     const size_t begin = index;
+    const auto refused =
+        std::lower_bound(applied.refused.begin(), applied.refused.end(), begin);
+    if (refused != applied.refused.end() && *refused < end)
+      reply.status = OutOfMemory();
     if (is_there && IsGuessed(applied, begin, end)) {
       reply.status = absl::DeadlineExceededError(kDoneUnseen);
     }
@@ -281,6 +314,7 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
     index = end;
     if (is_there && write.kind != Kind::kWrite) {
       Outcome& outcome = applied.transactions[transactions++];
+      if (outcome.exceeds_quota) reply.status = OutOfMemory();
       if (write.kind == Kind::kWriteAsTransaction) {
         NoteExisted(outcome, reply);
       } else {

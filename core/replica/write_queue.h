@@ -108,16 +108,20 @@ class WriteQueue {
   struct Batch {
     BatchBuilder builder;
     std::vector<Waiting> writes;
+
     Seq seq;
     Payload payload;  // As proposed. Unset where the leader adds the timestamp.
-    size_t answered = 0;  // Caches FirstUnanswered, and is not recorded.
+    uint32_t range_compares = 0;
+    uint32_t answered = 0;  // Caches FirstUnanswered, and is not recorded.
 
     size_t FirstUnanswered() {
       while (answered < writes.size() && writes[answered].is_answered)
         ++answered;
       return answered;
     }
-    void Fields(auto& archive) { archive(builder, writes, seq, payload); }
+    void Fields(auto& archive) {
+      archive(builder, writes, range_compares, seq, payload);
+    }
   };
   static_assert(sizeof(Waiting) <= kWaitingWriteBytes);
   static_assert(sizeof(Batch) <= kWaitingBatchBytes);

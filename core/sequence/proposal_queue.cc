@@ -72,8 +72,13 @@ void ProposalQueue::Renew(uint32_t session, Time now) {
 }
 
 void ProposalQueue::SignAgain(Sign sign) {
+  Rewrite([](absl::string_view body) { return std::string(body); }, sign);
+}
+
+void ProposalQueue::Rewrite(
+    absl::FunctionRef<std::string(absl::string_view)> rewrite, Sign sign) {
   for (Pending& proposal : pending_) {
-    Replace(proposal, std::string(Body(proposal)), sign);
+    Replace(proposal, rewrite(Body(proposal)), sign);
   }
 }
 

@@ -75,6 +75,9 @@ class ProposalQueue {
   void Renew(uint32_t session, Time now);
   // Replaces all signatures, which cover the session number.
   void SignAgain(Sign sign);
+  // The same, with each batch replaced by what `rewrite` makes of it.
+  void Rewrite(absl::FunctionRef<std::string(absl::string_view)> rewrite,
+               Sign sign);
 
   // The retry timer. waiting_since() is the time of the last progress.
   Time waiting_since() const { return waiting_since_; }

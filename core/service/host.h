@@ -39,6 +39,8 @@ class Host {
   virtual uint32_t Format() const = 0;
   // False while the node waits for a state transfer after losing its disk.
   virtual bool HasData() const = 0;
+  // False at a member without a grant (core/grants.h).
+  virtual bool ServesData() const { return true; }
   // False if the node knows no leader, or knows that it cannot commit.
   virtual bool HasLeader() const = 0;
 

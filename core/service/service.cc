@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/apply/permits.h"
 #include "core/service/permissions.h"
 #include "core/service/plain_support.h"
 #include "core/service/validate.h"
@@ -41,6 +42,7 @@ absl::Status Service::Admit(const Caller& caller,
                             const Request& request) const {
   absl::Status valid = Validate(request);
   if (!valid.ok()) return valid;
+  if (!host_.ServesData()) return HoldsNoGrant();
   if (!Permits(caller.user, request)) return PermissionDenied();
   if (host_.MayKeepHistory()) return absl::OkStatus();
   // An empty store does not show whether the cluster has an MVCC history.
@@ -168,6 +170,8 @@ void Service::Tick() {
 void Service::CheckHealth() {
   const Time now = host_.Now();
   check_at_ = now + Health::kInterval;
+  if (!host_.ServesData())
+    watches_.CancelAll(std::string(HoldsNoGrant().message()));
   health_.Check(!requiring_leader_.empty() || !IsIdle() || now < probes_until_);
   if (!health_.HasLostLeader()) return;
   // Clients with a long deadline are better served by another node.

@@ -15,6 +15,7 @@ namespace {
 constexpr uint8_t kBatchFormat = 1;
 constexpr uint8_t kOrderedFormat = 2;
 constexpr uint8_t kExpiringFormat = 3;
+constexpr uint8_t kTickFormat = 4;
 // In the place of a MutationKind.
 constexpr uint8_t kTransaction = 3;
 constexpr uint8_t kPutThatExpires = 4;
@@ -110,6 +111,19 @@ ParseProblem Parse(absl::string_view payload, bool is_ordered,
   return ParseProblem();
 }
 
+BatchView DecodeTick(absl::string_view payload) {
+  ByteReader reader(payload.substr(1));
+  BatchView batch{.timestamp = Timestamp(reader.ReadU64())};
+  ExpiryTick& tick = batch.tick.emplace();
+  tick.leases.resize(reader.ReadU32());
+  for (auto& [lease, renewal] : tick.leases) {
+    lease = static_cast<int64_t>(reader.ReadU64());
+    renewal = reader.ReadU64();
+  }
+  tick.quorum = reader.ReadU8();
+  return batch;
+}
+
 absl::StatusOr<BatchView> Decode(absl::string_view payload, bool is_ordered) {
   BatchView batch;
   const ParseProblem problem =
@@ -128,6 +142,7 @@ absl::StatusOr<BatchView> DecodeBatch(absl::string_view payload) {
 }
 
 absl::StatusOr<BatchView> DecodeOrderedBatch(absl::string_view payload) {
+  if (IsWellFormedTick(payload)) return DecodeTick(payload);
   return Decode(payload, /*is_ordered=*/true);
 }
 
@@ -161,6 +176,27 @@ std::string EmptyBatch(Timestamp timestamp) {
   AppendU64(payload, timestamp.value());
   AppendU32(payload, 0);
   return payload;
+}
+
+std::string TickBatch(Timestamp clock, const ExpiryTick& tick) {
+  DISTDB_CHECK(tick.leases.size() <= kTickLeasesMax, "the tick has room");
+  std::string payload;
+  AppendNumbers(payload, kTickFormat, clock.value(),
+                static_cast<uint32_t>(tick.leases.size()));
+  for (const auto& [lease, renewal] : tick.leases) {
+    AppendNumbers(payload, static_cast<uint64_t>(lease), renewal);
+  }
+  AppendU8(payload, static_cast<uint8_t>(tick.quorum));
+  return payload;
+}
+
+bool IsWellFormedTick(absl::string_view payload) {
+  ByteReader reader(payload);
+  if (reader.ReadU8() != kTickFormat) return false;
+  const Timestamp clock(reader.ReadU64());
+  const size_t count = reader.ReadU32();
+  return reader.ok() && IsPossible(clock) && count <= kTickLeasesMax &&
+         reader.remaining() == count * (8 + 8) + 1;
 }
 
 size_t EncodedBytes(const Mutation& mutation) {
@@ -219,8 +255,16 @@ std::string BatchBuilder::Build(Timestamp timestamp) {
 
 void BatchLayout(PayloadLayout& layout) {
   enum Kind : uint8_t { kDeletes = 2, kTransacts = 3, kExpires = 4 };
-  layout.Number("version", 1);
+  const uint64_t version = layout.Number("version", 1);
   layout.Number("timestamp", 8);
+  if (version == kTickFormat) {
+    layout.List("expired", 4, [&] {
+      layout.Number("lease", 8);
+      layout.Number("renewal", 8);
+    });
+    layout.Number("quorum", 1);
+    return;
+  }
   layout.List("mutations", 4, [&] {
     const uint64_t kind = layout.Number("kind", 1);
     if (kind == kTransacts) return TransactionLayout(layout);

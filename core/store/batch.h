@@ -25,19 +25,27 @@
 //   count     = 4 bytes                       0 … kBatchMutationsMax
 //   mutation  = … | 0x03 transaction          see transaction_codec.h
 //
+// Protocol 2 of mode ordered also has the tick, by which a voter lets keys and leases
+// expire. Its timestamp is the voter's log clock.
+//
+//   payload   = 0x04 timestamp count (lease renewal){count} quorum
+//   lease, renewal = 8 bytes; quorum = 1 byte; count = 0 … kTickLeasesMax
+//
 // Canonical: one batch has exactly one encoding, and bytes left over are an
 // error. Whether bytes are well formed depends on them and on the cluster's
 // largest value alone, so all correct nodes agree on it. Any timestamp is well
 // formed; whether to vote for it is for the clock to say (hybrid_clock.h). In a
 // mode with one order the leader overwrites it: it says when the batch got its
-// place, by the time of the log (log_clock.h).
+// place, by the time of the log (log_clock.h). In protocol 2 it is the origin's log clock.
 
 #ifndef DISTDB_CORE_STORE_BATCH_H_
 #define DISTDB_CORE_STORE_BATCH_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -67,6 +75,18 @@ struct MutationView {
   int64_t expires_at = kNoExpiry;
 };
 
+inline constexpr uint32_t kTickLeasesMax = 1'000;
+
+struct ExpiryTick {
+  // The leases whose TTL has passed, each with the index of the renewal that it counts from.
+  std::vector<std::pair<int64_t, uint64_t>> leases;
+  // f + 1, which the voters check. A machine that joins later cannot tell how many voters
+  // the first configuration had, and yet replays its ticks.
+  int quorum = 1;
+
+  void Fields(auto& archive) { archive(leases, quorum); }
+};
+
 struct BatchView {
   struct Transaction : TransactionView {
     size_t place = 0;  // It comes before the mutation with this index.
@@ -75,6 +95,7 @@ struct BatchView {
   Timestamp timestamp;
   std::vector<MutationView> mutations;
   std::vector<Transaction> transactions;  // Ascending by place.
+  std::optional<ExpiryTick> tick;         // Then there is nothing else.
 };
 
 // Valid as long as `payload`. InvalidArgument naming what is wrong and where;
@@ -101,6 +122,10 @@ std::string WithTimestamp(absl::string_view payload, Timestamp timestamp);
 
 // A batch that only lets the time go on.
 std::string EmptyBatch(Timestamp timestamp);
+
+std::string TickBatch(Timestamp clock, const ExpiryTick& tick);
+// IsWellFormedOrderedBatch refuses ticks, as earlier releases do.
+bool IsWellFormedTick(absl::string_view payload);
 
 // Bytes that a mutation takes in a batch.
 size_t EncodedBytes(const Mutation& mutation);

@@ -24,6 +24,7 @@ bool AppendChanges(Store& store, size_t bytes, std::string& out) {
       past.head().has_value() ? past.end_of_changes() : history.end();
   uint64_t& next = past.next_change();
   next = std::max(next, history.first());
+  if (!past.head().has_value()) past.SkipCompacted(history);
   for (; next < end && out.size() < bytes; ++next) {
     AppendChange(out, history.At(next));
   }
@@ -101,6 +102,8 @@ std::string EncodeSnapshot(Store& store, bool& last, size_t bytes) {
   if (last) {
     const int64_t time = past.time().value_or(store.time());
     if (store.keeps_time() && time != 0) AppendTime(out, time);
+    AppendVoterClocks(out, past.time().has_value() ? past.voter_clocks()
+                                                   : store.voter_clocks());
     past.End();
   }
   return out;
@@ -133,7 +136,22 @@ bool ParseOther(EntryKind kind, const Version& head, absl::string_view key,
     }
     return true;
   }
+  if (kind == EntryKind::kLeaseVotes) {
+    const NodeSet votes(reader.ReadU64());
+    if (!reader.ok() || !value.empty()) return false;
+    if (store != nullptr)
+      store->RestoreLeaseVotes(static_cast<int64_t>(first), second, votes,
+                               std::string(key));
+    return true;
+  }
   if (!key.empty() || !value.empty()) return false;
+  if (kind == EntryKind::kVoterClock) {
+    if (head.index >= kNodesMax) return false;
+    if (store != nullptr)
+      store->RestoreVoterClock(static_cast<uint32_t>(second),
+                               NodeId(head.index), static_cast<int64_t>(first));
+    return true;
+  }
   if (kind == EntryKind::kTime) {
     if (second != 0) return false;
     if (store != nullptr) store->RestoreTime(static_cast<int64_t>(first));
@@ -223,7 +241,7 @@ absl::Status VisitEntries(absl::string_view bytes,
 
 void EntriesLayout(PayloadLayout& layout) {
   // By kind: how many numbers follow the value.
-  static constexpr int kTrailing[] = {0, 0, 1, 0, 5, 4, 0, 0, 1, 0};
+  static constexpr int kTrailing[] = {0, 0, 1, 0, 5, 4, 0, 0, 1, 0, 1, 0};
   layout.List("entries", PayloadLayout::kToEnd, [&] {
     layout.Number("timestamp", 8);
     layout.Number("origin", 4);

@@ -20,7 +20,11 @@
 //   9  a mark         revision 0 time 0 9 0 0
 //   lineage = create_revision mod_revision version lease
 //
-// The numbers at the end take 8 bytes each. Changes come in their order.
+// The numbers at the end take 8 bytes each. Changes come in their order, without those
+// that are compacted. Protocol 2 of mode ordered adds:
+//
+//   10  after a lease    ID 0 renewal 0 10 owner 0 votes
+//   11  a voter's clock  milliseconds 0 configuration voter 11 0 0
 
 #ifndef DISTDB_CORE_STORE_ENTRIES_CODEC_H_
 #define DISTDB_CORE_STORE_ENTRIES_CODEC_H_

@@ -53,6 +53,14 @@ void AppendTime(std::string& out, int64_t time) {
   AppendU32(out, 0);
 }
 
+void AppendVoterClocks(std::string& out, const VoterClocks& clocks) {
+  for (const auto& [voter, time] : clocks.times) {
+    AppendHead(out, static_cast<uint64_t>(time), clocks.configuration, voter,
+               EntryKind::kVoterClock, "");
+    AppendU32(out, 0);
+  }
+}
+
 void AppendChange(std::string& out, const KeyHistory::Change& change) {
   change.CheckValue();
   const bool was_there = change.before.has_value();
@@ -77,6 +85,11 @@ void AppendRevisions(std::string& out, const KeyHistory& history,
                static_cast<uint64_t>(lease.ends_at), 0, EntryKind::kLease, "");
     AppendU32(out, 0);
     AppendU64(out, static_cast<uint64_t>(lease.ttl));
+    if (lease.renewal == 0 && lease.votes.empty()) continue;
+    AppendHead(out, static_cast<uint64_t>(id), lease.renewal, 0,
+               EntryKind::kLeaseVotes, lease.owner);
+    AppendU32(out, 0);
+    AppendU64(out, lease.votes.bits());
   }
 }
 

@@ -12,6 +12,7 @@
 #include "core/store/entry.h"
 #include "core/store/history.h"
 #include "core/store/leases.h"
+#include "core/store/voter_clocks.h"
 
 namespace distdb {
 
@@ -29,6 +30,9 @@ enum class EntryKind : uint8_t {
   kRevisions = 7,
   kLease = 8,
   kMark = 9,  // When there was which revision.
+  // Only in protocol 2 of mode ordered: more of the lease before it, and a voter's last tick.
+  kLeaseVotes = 10,
+  kVoterClock = 11,
 };
 
 // What an entry takes beside its key and its value,
@@ -39,6 +43,7 @@ inline constexpr size_t kLineageBytes = 4 * 8;
 
 void AppendEntry(std::string& out, absl::string_view key, const Entry& entry);
 void AppendTime(std::string& out, int64_t time);
+void AppendVoterClocks(std::string& out, const VoterClocks& clocks);
 void AppendChange(std::string& out, const KeyHistory::Change& change);
 // The revisions and the leases, without their keys.
 void AppendRevisions(std::string& out, const KeyHistory& history,

@@ -227,6 +227,10 @@ void KeyHistory::NoteTime(int64_t time) {
       (time >= marks_.back().time + kMinute && marks_.back().revision < now_)) {
     marks_.push_back({time, now_});
   }
+  CompactByLimits(time);
+}
+
+void KeyHistory::CompactByLimits(int64_t time) {
   const bool is_large = bytes_ > kBytesWanted;
   const int64_t kept_since = time - (is_large ? kKeptAtLeast : kDay);
   Revision last = bytes_ > kBytesMax ? now_ : 0;

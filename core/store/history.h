@@ -117,6 +117,8 @@ class KeyHistory {
 
   // The time of the log has gone on, before the next write.
   void NoteTime(int64_t time);
+  // The same where `time` may be long ago, so that it says nothing of the current revision.
+  void CompactByLimits(int64_t time);
 
   // Before each write. It compacts where one batch goes far beyond kBytesMax.
   void BeginWrite();

@@ -28,10 +28,39 @@ void Leases::Extend(int64_t until) {
   for (const int64_t id : early) Grant(id, all_.at(id).ttl, until);
 }
 
+void Leases::SetOwner(int64_t id, const std::string& owner) {
+  all_.at(id).owner = owner;
+  if (!owner.empty()) ++owned_[owner];
+}
+
+void Leases::SetRenewal(int64_t id, uint64_t renewal, NodeSet votes) {
+  Lease& lease = all_.at(id);
+  lease.renewal = renewal;
+  lease.votes = votes;
+}
+
+int Leases::Vote(int64_t id, uint64_t renewal, NodeId voter) {
+  const auto found = all_.find(id);
+  if (found == all_.end() || found->second.renewal != renewal) return 0;
+  found->second.votes.Insert(voter);
+  return found->second.votes.size();
+}
+
+void Leases::DropVotes() {
+  for (auto& [id, lease] : all_) lease.votes = NodeSet();
+}
+
+size_t Leases::CountOwnedBy(const std::string& owner) const {
+  const auto found = owned_.find(owner);
+  return found == owned_.end() ? 0 : found->second;
+}
+
 void Leases::Remove(int64_t id) {
   const auto found = all_.find(id);
   if (found == all_.end()) return;
   ends_.erase({found->second.ends_at, id});
+  const std::string& owner = found->second.owner;
+  if (!owner.empty() && --owned_[owner] == 0) owned_.erase(owner);
   all_.erase(found);
 }
 

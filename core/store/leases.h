@@ -2,7 +2,8 @@
 // log.
 //
 // A lease whose time is over stays until a write ends it (etcd/apply.h). It cannot be
-// kept alive then, but a write that extends all leases still saves it.
+// kept alive then, but a write that extends all leases still saves it. In protocol 2 of
+// mode ordered it can be kept alive until f + 1 voters have voted for its expiry.
 
 #ifndef DISTDB_CORE_STORE_LEASES_H_
 #define DISTDB_CORE_STORE_LEASES_H_
@@ -16,6 +17,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/fields.h"
+#include "core/node_set.h"
 #include "core/store/entry.h"
 
 namespace distdb {
@@ -24,10 +26,15 @@ struct Lease {
   int64_t ttl = 0;      // In seconds, as granted.
   int64_t ends_at = 0;  // In milliseconds, as Store::time().
   std::set<std::string> keys;
+  // These are set in protocol 2 only.
+  uint64_t renewal =
+      0;          // The index of the entry that has last granted or renewed it.
+  NodeSet votes;  // These voters say that the TTL has passed since.
+  std::string owner;  // The grant that has created it, if any.
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(ttl, ends_at, keys);
+    archive(ttl, ends_at, keys, renewal, votes, owner);
   }
   friend bool operator==(const Lease&, const Lease&) = default;
 };
@@ -42,6 +49,13 @@ class Leases {
   void Grant(int64_t id, int64_t ttl, int64_t ends_at);
   // None ends before that.
   void Extend(int64_t until);
+  // These require that the lease exists. An owner is set once.
+  void SetOwner(int64_t id, const std::string& owner);
+  void SetRenewal(int64_t id, uint64_t renewal, NodeSet votes = {});
+  // Returns how many votes the lease has now, or 0 if this is not its last renewal.
+  int Vote(int64_t id, uint64_t renewal, NodeId voter);
+  void DropVotes();
+  size_t CountOwnedBy(const std::string& owner) const;
   // Requires that it has no keys.
   void Remove(int64_t id);
 
@@ -58,7 +72,7 @@ class Leases {
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(all_);
+    archive(all_, owned_);
     if constexpr (std::is_same_v<Archive, FieldReader>) {
       for (const auto& [id, lease] : all_) ends_.emplace(lease.ends_at, id);
     }
@@ -70,6 +84,7 @@ class Leases {
 
  private:
   std::map<int64_t, Lease> all_;
+  std::map<std::string, size_t> owned_;         // How many, by owner.
   std::set<std::pair<int64_t, int64_t>> ends_;  // When, and which.
 };
 

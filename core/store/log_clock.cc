@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <utility>
 
 namespace distdb {
 namespace {
@@ -44,16 +43,16 @@ void LogClock::Tick(Time now, Timestamp seen, bool leads,
   if (time_ == Timestamp(0)) time_ = Beginning(leads, clocks);
   if (time_ == Timestamp(0)) return;
   time_ = std::min(time_, kTimestampsEnd - 1);
+  const Duration lag_max = is_set_ ? kClocksApartMax : 0;
   // While a correct clock is unknown, a Byzantine one could keep a restarted node at the
   // time of its last entry. Keys would expire early once the time catches up.
   if (liars_ > 0 && clocks.IsPartlyKnown(liars_) && !clocks.MajorityAgrees()) {
     const Timestamp vouched = AsTimestamp(clocks.LatestBut(liars_));
-    if (vouched > time_ + static_cast<uint64_t>(kClocksApartMax))
-      time_ = vouched;
+    if (vouched > time_ + static_cast<uint64_t>(lag_max)) time_ = vouched;
   }
   if (!clocks.HasMiddle()) return;
   const Timestamp reached = AsTimestamp(clocks.Reached());
-  const Duration lag_max = std::exchange(is_set_, true) ? kClocksApartMax : 0;
+  is_set_ = true;
   if (reached > time_ + static_cast<uint64_t>(lag_max) &&
       (!clocks.IsAlone() || begins)) {
     time_ = reached;

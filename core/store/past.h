@@ -17,6 +17,7 @@
 #ifndef DISTDB_CORE_STORE_PAST_H_
 #define DISTDB_CORE_STORE_PAST_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -58,11 +59,16 @@ class Past {
   }
 
   // The same of the store's time, which is `time` until then.
-  void BeforeTimeGoesOn(int64_t time, const Version& next) {
-    if (IsLater(next) && !time_.has_value()) time_ = time;
+  void BeforeTimeGoesOn(int64_t time, const VoterClocks& clocks,
+                        const Version& next) {
+    if (!IsLater(next) || time_.has_value()) return;
+    time_ = time;
+    voter_clocks_ = clocks;
   }
   // Not set: it is the same still.
   std::optional<int64_t> time() const { return time_; }
+  // Requires time().
+  const VoterClocks& voter_clocks() const { return voter_clocks_; }
 
   // The same of the revisions and the leases, which are `head` until then, with changes up
   // to before `end` (history.h).
@@ -77,6 +83,11 @@ class Past {
   uint64_t end_of_changes() const { return end_; }
   // The next change that the snapshot has yet to pass.
   uint64_t& next_change() { return next_change_; }
+  // Replicas free compacted changes at different times. Without these, their snapshots of
+  // one position have the same size. To be called before a later write changes the history.
+  void SkipCompacted(const KeyHistory& history) {
+    next_change_ = std::max(next_change_, history.FirstOf(history.compacted()));
+  }
 
   // Whether a snapshot needs what there was when it began.
   bool IsNeeded() const { return position_.has_value(); }
@@ -97,14 +108,15 @@ class Past {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(number_, position_, time_, after_, kept_, head_, end_,
-            next_change_);
+    archive(number_, position_, time_, voter_clocks_, after_, kept_, head_,
+            end_, next_change_);
   }
 
  private:
   Seq number_;
   std::optional<uint64_t> position_;
   std::optional<int64_t> time_;
+  VoterClocks voter_clocks_;
   std::optional<std::string> after_;
   std::deque<std::string> kept_;
   std::optional<std::string> head_;

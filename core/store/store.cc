@@ -67,10 +67,12 @@ void Store::Set(absl::string_view key, EntryMap::Place place, const Entry& held,
   } else {
     live_keys_ -= static_cast<size_t>(!held.deleted);
     text_bytes_ -= held.value.size();
+    usage_.Remove(key, held.value.size());
     MoveExpiry(key, held.expires_at, next.expires_at);
   }
   live_keys_ += static_cast<size_t>(!next.deleted);
   text_bytes_ += next.value.size();
+  usage_.Add(key, next.value.size());
   entries_.Set(place, key, next);
 }
 
@@ -218,6 +220,7 @@ bool Store::Remove(absl::string_view key, const Version& version) {
   const bool was_there = IsLive(*entry);
   live_keys_ -= static_cast<size_t>(!entry->deleted);
   text_bytes_ -= key.size() + entry->value.size();
+  usage_.Remove(key, entry->value.size());
   MoveExpiry(key, entry->expires_at, kNoExpiry);
   if (annals_.has_value()) {
     const Lineage lineage = LineageOf(*entry);
@@ -275,6 +278,7 @@ void Store::BeginBatch(const Version& version) {
   std::string head;
   AppendRevisions(head, annals_->history, annals_->leases);
   past_.KeepRevisions(std::move(head), annals_->history.end());
+  past_.SkipCompacted(annals_->history);
 }
 
 void Store::RestoreChange(Revision revision, absl::string_view key,
@@ -296,6 +300,27 @@ void Store::RestoreLease(int64_t id, int64_t ttl, int64_t ends_at) {
   GetAnnals().leases.Grant(id, ttl, ends_at);
 }
 
+void Store::RestoreLeaseVotes(int64_t id, uint64_t renewal, NodeSet votes,
+                              const std::string& owner) {
+  Leases& all = GetAnnals().leases;
+  if (all.Find(id) == nullptr) return;
+  all.SetRenewal(id, renewal, votes);
+  all.SetOwner(id, owner);
+}
+
+void Store::RestoreVoterClock(uint32_t configuration, NodeId voter,
+                              int64_t time) {
+  voter_clocks_.configuration = configuration;
+  voter_clocks_.times[voter.value()] = time;
+}
+
+void Store::RemoveLease(int64_t id, const Version& version) {
+  const std::set<std::string>& attached = leases()->Find(id)->keys;
+  const std::vector<std::string> keys(attached.begin(), attached.end());
+  for (const std::string& key : keys) Remove(key, version);
+  leases()->Remove(id);
+}
+
 // In one step, in which the node answers nobody, this goes over all keys that expire, and
 // over all keys while a snapshot is being written. Their memory is freed later.
 void Store::Clear(const Version& version) {
@@ -313,6 +338,7 @@ void Store::Clear(const Version& version) {
   expiries_.clear();
   live_keys_ = 0;
   text_bytes_ = 0;
+  usage_.RemoveAll();
 }
 
 bool Store::FreeCleared() {
@@ -324,18 +350,54 @@ bool Store::FreeCleared() {
 
 std::vector<std::string> Store::LetTimeGoOn(int64_t time,
                                             const Version& version) {
-  std::vector<std::string> expired;
   BeginWrite();
   keeps_time_ = true;
-  past_.BeforeTimeGoesOn(time_, version);
+  past_.BeforeTimeGoesOn(time_, voter_clocks_, version);
   time_ = std::max(time_, time);
   if (annals_.has_value()) annals_->history.NoteTime(time_);
+  return TakeExpired(version);
+}
+
+std::vector<std::string> Store::RemoveExpired(const Version& version) {
+  BeginWrite();
+  if (annals_.has_value()) annals_->history.CompactByLimits(time_);
+  return TakeExpired(version);
+}
+
+std::vector<std::string> Store::TakeExpired(const Version& version) {
+  std::vector<std::string> expired;
   for (int i = 0; i < kExpiredMax && next_expiry() <= time_; ++i) {
     // A copy: the key goes with its entry.
     const std::string& key = expired.emplace_back(expiries_.begin()->second);
     Remove(key, version);
   }
   return expired;
+}
+
+void Store::NoteTick(uint32_t configuration, int64_t time,
+                     const Version& version) {
+  past_.BeforeTimeGoesOn(time_, voter_clocks_, version);
+  if (configuration != voter_clocks_.configuration) {
+    voter_clocks_ = {.configuration = configuration};
+    if (annals_.has_value()) annals_->leases.DropVotes();
+  }
+  voter_clocks_.times[version.origin.value()] = time;
+}
+
+void Store::CountUsage(uint32_t configuration, const Grants& grants) {
+  if (std::exchange(usage_configuration_, configuration) == configuration)
+    return;
+  Usage recounted(grants);
+  if (recounted.HasSamePrefixes(usage_)) return;
+  for (const auto& [key, entry] : entries_)
+    recounted.Add(key, entry.value.size());
+  usage_ = std::move(recounted);
+}
+
+uint64_t Store::BytesUsedBy(const std::string& grant) const {
+  const size_t owned =
+      annals_.has_value() ? annals_->leases.CountOwnedBy(grant) : 0;
+  return usage_.Of(grant) + owned * Usage::kLeaseBytes;
 }
 
 }  // namespace distdb

@@ -43,6 +43,8 @@
 #include "core/store/history.h"
 #include "core/store/leases.h"
 #include "core/store/past.h"
+#include "core/store/usage.h"
+#include "core/store/voter_clocks.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -136,6 +138,7 @@ class Store {
     Entry entry = Touched(key, place, held, version);
     if (annals_.has_value()) NoteChange(key, entry);
     text_bytes_ -= entry.value.size();
+    usage_.Remove(key, entry.value.size());
     std::string copy;
     if (place.long_value() != nullptr) {
       place.ChangeLong(from, to, change);
@@ -147,6 +150,7 @@ class Store {
       entry.value = copy;
     }
     text_bytes_ += entry.value.size();
+    usage_.Add(key, entry.value.size());
     entries_.Set(place, key, entry);
     return true;
   }
@@ -202,6 +206,11 @@ class Store {
   void RestoreRevisions(Revision now, Revision compacted);
   void RestoreMark(KeyHistory::Mark mark);
   void RestoreLease(int64_t id, int64_t ttl, int64_t ends_at);
+  void RestoreLeaseVotes(int64_t id, uint64_t renewal, NodeSet votes,
+                         const std::string& owner);
+  void RestoreVoterClock(uint32_t configuration, NodeId voter, int64_t time);
+  // Removes a lease that exists, and its keys in their order.
+  void RemoveLease(int64_t id, const Version& version);
 
   // The time goes on to `time`, but never back. Takes away what has expired,
   // what did so first before the rest, and at most kExpiredMax entries at once.
@@ -220,7 +229,7 @@ class Store {
   // All but the entries. See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(past_, time_, keeps_time_, forgotten_);
+    archive(past_, time_, keeps_time_, forgotten_, voter_clocks_);
     bool has_annals = annals_.has_value();
     archive(has_annals);
     if (has_annals) archive(GetAnnals());
@@ -231,6 +240,22 @@ class Store {
   }
 
   bool IsLive(const Entry& entry) const;
+
+  // --- In protocol 2 of mode ordered ---
+
+  // In place of LetTimeGoOn, for an entry that does not move the time.
+  std::vector<std::string> RemoveExpired(const Version& version);
+  // Notes the tick of the version's origin. The first one of a configuration drops all
+  // earlier ticks and votes, as their voters may be gone.
+  void NoteTick(uint32_t configuration, int64_t time, const Version& version);
+  const VoterClocks& voter_clocks() const { return voter_clocks_; }
+
+  // Counts usage for the grants of this configuration. If their prefixes are new, that
+  // takes a step for each key.
+  void CountUsage(uint32_t configuration, const Grants& grants);
+  const Usage& usage() const { return usage_; }
+  // Of the grant's keys and leases.
+  uint64_t BytesUsedBy(const std::string& grant) const;
 
  private:
   struct Annals {
@@ -260,6 +285,7 @@ class Store {
   // `held`, at `place`, is about to change: past and history keep what they need.
   void BeforeChange(absl::string_view key, const EntryMap::Place& place,
                     const Entry& held, const Version& next);
+  std::vector<std::string> TakeExpired(const Version& version);
   void DropTombstone(absl::string_view key);
   // `key` gets `next`, in place of what it has: `held`, if there is anything.
   void Set(absl::string_view key, EntryMap::Place place, const Entry& held,
@@ -280,6 +306,10 @@ class Store {
   absl::btree_set<std::pair<int64_t, std::string>> expiries_;
   Arrivals* arrivals_ = nullptr;
   std::optional<Annals> annals_;
+  VoterClocks voter_clocks_;
+  // Derived from the entries, so these are not saved.
+  Usage usage_;
+  std::optional<uint32_t> usage_configuration_;
 };
 
 }  // namespace distdb

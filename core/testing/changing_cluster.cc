@@ -91,7 +91,13 @@ void ChangingCluster::Observe(int node, int added) {
 }
 
 void ChangingCluster::Upgrade(int node) {
-  Ask(node, ListWithFormat(NamedList(node), NodeId(node), kLatestEntryFormat));
+  Ask(node,
+      ListWithFormat(NamedList(node), NodeId(node), LatestEntryFormat(mode_)));
+}
+
+void ChangingCluster::SetGrant(int node, const std::string& name,
+                               const std::optional<Grant>& grant) {
+  Ask(node, ListWithGrant(NamedList(node), NodeId(node), name, grant));
 }
 
 void ChangingCluster::Remove(int node, int removed) {

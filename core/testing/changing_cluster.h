@@ -42,6 +42,8 @@ class ChangingCluster {
   void Remove(int node, int removed);
   void Replace(int node, int replaced);
   void Upgrade(int node);
+  void SetGrant(int node, const std::string& name,
+                const std::optional<Grant>& grant);
   // What came to nothing, as an operator does who waits for it.
   void ReplaceAgain();
 

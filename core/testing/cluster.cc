@@ -206,7 +206,9 @@ bool Cluster::DeliverOne() {
          PeerClock{NodeId(sent.from),
                    WallTime(now_.value() + nodes_[sent.from].clock),
                    alive(sent.from) ? nodes_[sent.from].replica->Marks()
-                                    : std::vector<StateMark>()});
+                                    : std::vector<StateMark>(),
+                   alive(sent.from) ? nodes_[sent.from].replica->LogClock()
+                                    : WallTime(0)});
     Step(sent.to, Receive{NodeId(sent.from), sent.message});
   }
   return true;
@@ -302,6 +304,18 @@ void Cluster::Resume(int node) {
       Replica::Resume(old.config(), std::move(store), state);
   ASSERT_TRUE(resumed.ok()) << resumed.status();
   nodes_[node].replica = *std::move(resumed);
+}
+
+Reply Cluster::Call(int node, Command command, Duration time) {
+  const RequestId id(next_request_++);
+  Step(node, Request{ClientId(1), id, std::move(command)});
+  Run(time);
+  for (const Reply& reply : replies(node)) {
+    if (reply.request == id) return reply;
+  }
+  Reply none;
+  none.status = absl::UnknownError("no reply");
+  return none;
 }
 
 void Cluster::Put(int node, absl::string_view key, absl::string_view value) {

@@ -139,6 +139,8 @@ class Cluster {
   // Another replica goes on from what this one saves of itself, as a recording does.
   void Resume(int node);
 
+  // Runs for `time`. The status is Unknown if there is no reply by then.
+  Reply Call(int node, Command command, Duration time = kSecond);
   void Put(int node, absl::string_view key, absl::string_view value);
   // "(nil)" where there is none.
   std::string Get(int node, absl::string_view key) const;

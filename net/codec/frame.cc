@@ -42,6 +42,7 @@ void Fill(const Ping& from, wire::Ping& to) {
   if (vitals.disk_is_full) to.set_disk_is_full(true);
   if (vitals.disk_hangs) to.set_disk_hangs(true);
   if (vitals.disk_is_nearly_full) to.set_disk_is_nearly_full(true);
+  if (vitals.log_time != WallTime(0)) to.set_log_time(vitals.log_time.value());
   if (vitals.wall_now != WallTime(0)) {
     to.set_wall_now(vitals.wall_now.value());
   }
@@ -70,6 +71,7 @@ Ping ReadPing(const wire::Ping& from) {
                      .disk_hangs = from.disk_hangs(),
                      .disk_is_nearly_full = from.disk_is_nearly_full(),
                      .wall_now = WallTime(from.wall_now()),
+                     .log_time = WallTime(from.log_time()),
                      .release = from.release().substr(0, kReleaseBytesMax),
                      .memory_max = from.memory_max(),
                      .memory_used = from.memory_used(),

@@ -25,6 +25,7 @@ struct Vitals {
   bool disk_hangs = false;    // It does not answer.
   bool disk_is_nearly_full = false;
   WallTime wall_now;    // The node's clock, as the ping left.
+  WallTime log_time;    // Its log clock, in protocol 2 of mode ordered.
   std::string release;  // As Release() has it.
   // Bytes that the node's data may take, and that they do take.
   uint64_t memory_max = 0;

@@ -72,6 +72,8 @@ class Backend {
   // Whether it still reads its data from the disk. Then only what tells of the node is
   // asked of it, and clients hear so, as from Redis.
   virtual bool IsLoading() const { return false; }
+  // False at a member without a grant (core/grants.h).
+  virtual bool ServesData() const { return true; }
 
   // Live keys at this node.
   virtual size_t KeyCount() const = 0;
@@ -99,6 +101,9 @@ class Backend {
   // begins, revisions and leases are part of it.
   virtual absl::StatusOr<BackupPage> Backup(uint64_t session,
                                             bool with_history) = 0;
+  // For one of the last backups that are complete (node/backup/attestation.h). Only a node
+  // that holds a grant signs them. Empty: there is none.
+  virtual std::string BackupSignature(uint64_t /*session*/) const { return ""; }
 };
 
 }  // namespace distdb

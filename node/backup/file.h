@@ -29,6 +29,7 @@
 #include "absl/strings/string_view.h"
 #include "net/tls/sha256.h"
 #include "net/unique_fd.h"
+#include "node/backup/attestation.h"
 #include "node/backup/format.h"
 #include "node/backup/page.h"
 
@@ -91,8 +92,9 @@ class BackupReader {
   const BackupHeader& header() const { return header_; }
   uint64_t file_bytes() const { return file_bytes_; }
 
-  // The next page; nothing at the end.
-  absl::StatusOr<std::optional<std::vector<BackupEntry>>> Next();
+  // The next page; nothing at the end. Its bytes are added to `pages`.
+  absl::StatusOr<std::optional<std::vector<BackupEntry>>> Next(
+      PagesDigest* pages = nullptr);
   // Of what was read.
   const BackupTotals& totals() const { return totals_; }
 

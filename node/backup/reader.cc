@@ -52,7 +52,8 @@ absl::Status BackupReader::ReadHeader() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::optional<std::vector<BackupEntry>>> BackupReader::Next() {
+absl::StatusOr<std::optional<std::vector<BackupEntry>>> BackupReader::Next(
+    PagesDigest* pages) {
   const uint64_t at = totals_.bytes;
   const absl::StatusOr<std::string> size_bytes =
       Read(sizeof(uint32_t), "a frame, or the end,");
@@ -79,6 +80,7 @@ absl::StatusOr<std::optional<std::vector<BackupEntry>>> BackupReader::Next() {
   }
   absl::StatusOr<std::vector<BackupEntry>> entries = DecodePage(page);
   if (!entries.ok()) return Damaged(at, entries.status().message());
+  if (pages != nullptr) pages->Add(page);
   ++totals_.frames;
   totals_.entries += entries->size();
   return std::optional<std::vector<BackupEntry>>(*std::move(entries));

@@ -32,9 +32,13 @@
 #include "node/command/exit.h"
 #include "node/command/restore.h"
 #include "node/command/sign_in.h"
+#include "node/config/key_file.h"
 
 ABSL_FLAG(bool, force, false,
           "Writes over what is there; keys that the file has not stay.");
+ABSL_FLAG(std::string, signature, "",
+          "The file with an endpoint's signature of the backup; without it "
+          "FILE.sig.");
 ABSL_FLAG(bool, dry_run, false, "Verifies the file, and writes nothing.");
 
 namespace distdb {
@@ -64,7 +68,8 @@ std::string Describe(const BackupHeader& header) {
 }
 
 // Adds pages until the last one.
-absl::Status TakePages(DatabaseClient& client, BackupWriter& writer) {
+absl::Status TakePages(DatabaseClient& client, BackupWriter& writer,
+                       std::string& signature) {
   uint64_t reported = 0;
   for (uint64_t session = 0;;) {
     const absl::StatusOr<DatabaseClient::BackupPage> page =
@@ -95,8 +100,28 @@ absl::Status TakePages(DatabaseClient& client, BackupWriter& writer) {
       reported = writer.totals().bytes;
       Report(absl::StrCat(reported / 1024 / 1024, " MiB"));
     }
-    if (page->last) return absl::OkStatus();
+    if (!page->last) continue;
+    signature = client.BackupSignature(session);
+    return absl::OkStatus();
   }
+}
+
+absl::Status SaveSignature(const std::string& signature,
+                           const std::string& backup) {
+  const bool is_asked_for = !absl::GetFlag(FLAGS_signature).empty();
+  if (signature.empty() && is_asked_for) {
+    return absl::FailedPreconditionError(
+        "the backup is whole but not signed; ask an endpoint that has a "
+        "quorum");
+  }
+  if (signature.empty() || (backup.empty() && !is_asked_for))
+    return absl::OkStatus();
+  const std::string path = SignaturePath(backup);
+  if (!is_asked_for) std::remove(path.c_str());  // Its backup is gone.
+  absl::Status status = WriteOpenFile(path, signature + "\n");
+  if (status.ok())
+    Report(path + ": the endpoint's signature, for `distdb verify`");
+  return status;
 }
 
 // Nothing can be read again there. So verify it where it is kept: `restore --dry_run`.
@@ -110,8 +135,10 @@ int BackUpToOutput() {
   if (!client.ok()) return FailToConnect(client.status());
   const std::unique_ptr<BackupWriter> writer =
       BackupWriter::To(UniqueFd(dup(STDOUT_FILENO)), "standard output");
-  absl::Status status = TakePages(*client, *writer);
+  std::string signature;
+  absl::Status status = TakePages(*client, *writer, signature);
   if (status.ok()) status = writer->Finish();
+  if (status.ok()) status = SaveSignature(signature, "");
   if (!status.ok()) return Fail(kExitFailed, status);
   Report(absl::StrCat("standard output: ", writer->totals().entries,
                       " entries, ", writer->totals().bytes, " bytes"));
@@ -141,6 +168,15 @@ absl::StatusOr<UniqueFd> KeepInput() {
 
 }  // namespace
 
+std::string SignaturePath(const std::string& backup) {
+  const std::string given = absl::GetFlag(FLAGS_signature);
+  return given.empty() ? backup + ".sig" : ResolvePath(given);
+}
+
+std::vector<absl::string_view> BackupFlags() {
+  return WithConnectFlags({"signature"});
+}
+
 std::vector<absl::string_view> RestoreFlags() {
   return WithConnectFlags({"force", "dry_run"});
 }
@@ -153,8 +189,10 @@ int RunBackup(const std::vector<std::string>& arguments) {
   if (!writer.ok()) return Fail(kExitBadUsage, writer.status());
   absl::StatusOr<DatabaseClient> client = ConnectAsAsked();
   if (!client.ok()) return FailToConnect(client.status());
-  absl::Status status = TakePages(*client, **writer);
+  std::string signature;
+  absl::Status status = TakePages(*client, **writer, signature);
   if (status.ok()) status = (*writer)->Finish();
+  if (status.ok()) status = SaveSignature(signature, path);
   if (!status.ok()) return Fail(kExitFailed, status);
   // What is on disk, as a restore will read it.
   const absl::StatusOr<std::unique_ptr<BackupReader>> reader =

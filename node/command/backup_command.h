@@ -28,6 +28,10 @@ std::vector<absl::string_view> RestoreFlags();
 int RunBackup(const std::vector<std::string>& arguments);
 int RunRestore(const std::vector<std::string>& arguments);
 
+std::vector<absl::string_view> BackupFlags();
+// By --signature, or beside the backup.
+std::string SignaturePath(const std::string& backup);
+
 }  // namespace distdb
 
 #endif  // DISTDB_NODE_COMMAND_BACKUP_COMMAND_H_

@@ -1,5 +1,6 @@
 #include "node/command/cluster_flags.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -7,18 +8,30 @@
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/modes.h"
 #include "core/node_set.h"
 #include "node/command/size_flag.h"
+#include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/config.pb.h"
 #include "node/config/config_limits.h"
 #include "node/config/mode_words.h"
 
-ABSL_FLAG(std::optional<int>, nodes, std::nullopt,
+ABSL_FLAG(
+    distdb::Hosts, endpoints, {},
+    "In mode ordered: nodes beside the voters, which alone serve clients and "
+    "may write. Their number, or with --hosts the applications' machines.");
+ABSL_FLAG(
+    std::optional<distdb::Size>, quota, std::nullopt,
+    "How much the keys of a grant may take, as in 64MiB; 2GiB for a new one.");
+ABSL_FLAG(distdb::NodesFlag, nodes, {},
           "How many nodes, 1 to 64: unless told otherwise 4, and 3 in mode "
-          "raft. Each survives one that is down.");
+          "raft. Each survives one that is down. With grant: which nodes, as "
+          "in 5,6.");
 ABSL_FLAG(std::string, mode, "",
           "How writes are replicated: bracha (unless told otherwise), ordered, "
           "raft or broadcast.");
@@ -70,7 +83,36 @@ absl::StatusOr<std::optional<uint64_t>> ReadMemoryMaxFlag() {
                    AbslUnparseFlag(Size{kMemoryRange.min})));
 }
 
+namespace {
+
+absl::Status ReadEndpoints(ClusterFlags& flags) {
+  const auto [are_given, given] = absl::GetFlag(FLAGS_endpoints);
+  if (!are_given) {
+    return absl::GetFlag(FLAGS_quota).has_value()
+               ? absl::InvalidArgumentError(
+                     "--quota is that of the endpoints; give --endpoints, too")
+               : absl::OkStatus();
+  }
+  if (flags.mode != ORDERED)
+    return absl::InvalidArgumentError("--endpoints needs --mode=ordered");
+  if (given.size() != 1 || !absl::SimpleAtoi(given.front(), &flags.endpoints)) {
+    flags.endpoint_hosts = given;
+    flags.endpoints = static_cast<int>(given.size());
+  }
+  const int most =
+      std::min(kNodesMax, 65536 - kHttpPortOffset - flags.base_port) -
+      flags.nodes;
+  if (flags.endpoints >= 1 && flags.endpoints <= most) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--endpoints: there is room for 1 to ", most, " beside the voters"));
+}
+
+}  // namespace
+
 absl::StatusOr<ClusterFlags> ReadClusterFlags() {
+  if (absl::GetFlag(FLAGS_nodes).numbers.size() > 1)
+    return absl::InvalidArgumentError(
+        "--nodes is a count here, as in --nodes=4");
   ClusterFlags flags;
   const absl::StatusOr<ReplicationMode> mode = ReadModeFlag(BRACHA);
   if (!mode.ok()) return mode.status();
@@ -102,7 +144,31 @@ absl::StatusOr<ClusterFlags> ReadClusterFlags() {
   const absl::StatusOr<std::optional<uint64_t>> memory = ReadMemoryMaxFlag();
   if (!memory.ok()) return memory.status();
   flags.memory_max = *memory;
+  if (absl::Status status = ReadEndpoints(flags); !status.ok()) return status;
   return flags;
+}
+
+bool AbslParseFlag(absl::string_view text, NodesFlag* flag,
+                   std::string* error) {
+  flag->numbers.clear();
+  for (const absl::string_view word :
+       absl::StrSplit(text, ',', absl::SkipEmpty())) {
+    if (!absl::ParseFlag(word, &flag->numbers.emplace_back(), error))
+      return false;
+  }
+  return true;
+}
+
+std::string AbslUnparseFlag(const NodesFlag& flag) {
+  return absl::StrJoin(flag.numbers, ",");
+}
+
+bool AbslParseFlag(absl::string_view text, Hosts* hosts, std::string* error) {
+  hosts->are_given = true;
+  return absl::ParseFlag(text, &hosts->all, error);
+}
+std::string AbslUnparseFlag(const Hosts& hosts) {
+  return absl::UnparseFlag(hosts.all);
 }
 
 }  // namespace distdb

@@ -7,13 +7,41 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/flags/declare.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "core/command.h"
+#include "node/command/size_flag.h"
 #include "node/config/config.pb.h"
 
-ABSL_DECLARE_FLAG(std::optional<int>, nodes);
+namespace distdb {
+
+// --hosts, --endpoints: an empty list is another thing than none, as of a shell's variable that is not
+// set.
+struct Hosts {
+  bool are_given = false;
+  std::vector<std::string> all;
+};
+bool AbslParseFlag(absl::string_view text, Hosts* hosts, std::string* error);
+std::string AbslUnparseFlag(const Hosts& hosts);
+
+// --nodes: how many, or with `distdb grant` which ones.
+struct NodesFlag {
+  int value_or(int count) const {
+    return numbers.empty() ? count : numbers.front();
+  }
+
+  std::vector<int> numbers;
+};
+bool AbslParseFlag(absl::string_view text, NodesFlag* flag, std::string* error);
+std::string AbslUnparseFlag(const NodesFlag& flag);
+
+}  // namespace distdb
+
+ABSL_DECLARE_FLAG(distdb::NodesFlag, nodes);
+ABSL_DECLARE_FLAG(std::optional<distdb::Size>, quota);
 ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_DECLARE_FLAG(bool, insecure);
 
@@ -25,6 +53,8 @@ struct ClusterFlags {
   uint16_t base_port = 0;  // 0: ports that the system chooses.
   uint64_t value_bytes_max = kValueBytesMax;
   std::optional<uint64_t> memory_max;
+  int endpoints = 0;
+  std::vector<std::string> endpoint_hosts;  // Empty: they are on this machine.
 };
 
 // InvalidArgument naming the flag and the mend.

@@ -202,6 +202,13 @@ absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::Backup(
   return page;
 }
 
+std::string DatabaseClient::BackupSignature(uint64_t session) {
+  // An earlier release answers with an error.
+  const absl::StatusOr<RespValue> answer = Call(
+      {"DISTDB.BACKUP", absl::StrCat(session), "SIGNATURE"}, Repeat::kNowhere);
+  return answer.ok() ? answer->text : "";
+}
+
 absl::Status DatabaseClient::Restore(std::vector<std::string> words) {
   words.insert(words.begin(), "DISTDB.RESTORE");
   return Call(std::move(words)).status();

@@ -82,6 +82,8 @@ class DatabaseClient {
     uint32_t node = 0;  // From 1.
   };
   absl::StatusOr<BackupPage> Backup(uint64_t session);
+  // Empty unless the node has signed that backup.
+  std::string BackupSignature(uint64_t session);
 
   // Implements DISTDB.RESTORE (node/redis/commands/restore_command.h). It may be done twice,
   // where a node fails.

@@ -30,25 +30,8 @@
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/key_file.h"
+#include "node/members/added_node.h"
 #include "node/tell/format.h"
-
-namespace distdb {
-
-// --hosts: an empty list is another thing than none, as of a shell's variable that is not
-// set.
-struct Hosts {
-  bool are_given = false;
-  std::vector<std::string> all;
-};
-bool AbslParseFlag(absl::string_view text, Hosts* hosts, std::string* error) {
-  hosts->are_given = true;
-  return absl::ParseFlag(text, &hosts->all, error);
-}
-std::string AbslUnparseFlag(const Hosts& hosts) {
-  return absl::UnparseFlag(hosts.all);
-}
-
-}  // namespace distdb
 
 ABSL_FLAG(distdb::Hosts, hosts, {},
           "The machines, one for each node, by their IP addresses or names, "
@@ -78,18 +61,28 @@ absl::Status CheckHosts(const Hosts& flag, const ClusterFlags& flags) {
         "--hosts=10.0.0.1,10.0.0.2,10.0.0.3, or leave it out for a cluster on "
         "this machine");
   }
+  if (flags.endpoints > 0 && hosts.empty() != flags.endpoint_hosts.empty()) {
+    return absl::InvalidArgumentError(
+        "--endpoints: with --hosts name their machines, and without it give "
+        "their number");
+  }
   if (hosts.empty()) return absl::OkStatus();
   std::set<std::string> known;
-  for (const std::string& host : hosts) {
+  std::vector<std::string> all = hosts;
+  all.insert(all.end(), flags.endpoint_hosts.begin(),
+             flags.endpoint_hosts.end());
+  for (const std::string& host : all) {
+    const char* const name =
+        known.size() < hosts.size() ? "--hosts: " : "--endpoints: ";
     if (!NamesMachine(host)) {
       return absl::InvalidArgumentError(
-          absl::StrCat("--hosts: \"", host,
+          absl::StrCat(name, "\"", host,
                        "\" is no machine's address or name; write "
                        "for example --hosts=10.0.0.1,10.0.0.2,10.0.0.3"));
     }
     if (!known.insert(absl::AsciiStrToLower(host)).second) {
       return absl::InvalidArgumentError(
-          absl::StrCat("--hosts: ", host,
+          absl::StrCat(name, host,
                        " is there twice; give each node a "
                        "machine of its own"));
     }
@@ -101,9 +94,9 @@ absl::Status CheckHosts(const Hosts& flag, const ClusterFlags& flags) {
         absl::StrCat("--nodes=", given, ", and --hosts has ", hosts.size(),
                      "; leave --nodes out"));
   }
-  if (hosts.size() > kNodesMax) {
+  if (all.size() > kNodesMax) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "--hosts has ", hosts.size(), " machines; use up to ", kNodesMax));
+        "--hosts has ", all.size(), " machines; use up to ", kNodesMax));
   }
   if (flags.base_port == 0) {
     return absl::InvalidArgumentError(
@@ -116,9 +109,10 @@ std::vector<NodePorts> PlacesOf(const std::vector<std::string>& hosts,
                                 const ClusterFlags& flags) {
   if (!hosts.empty()) return PortsOn(hosts, flags.base_port);
   if (flags.base_port != 0) {
-    return ConsecutivePorts(flags.nodes, flags.base_port);
+    return ConsecutivePorts(flags.nodes + flags.endpoints, flags.base_port);
   }
-  return std::vector<NodePorts>(static_cast<size_t>(flags.nodes));
+  return std::vector<NodePorts>(static_cast<size_t>(flags.nodes) +
+                                flags.endpoints);
 }
 
 // Adds --http_base_port to the nodes' other ports. Without it a machine of its own has one
@@ -162,10 +156,10 @@ absl::Status AddHttp(bool is_one_machine, std::vector<NodePorts>& places) {
 }
 
 // What clients trust: DIR/ca.pem.
-absl::Status WriteCertificates(const ClusterPlan& plan,
-                               const std::string& dir) {
+absl::StatusOr<std::string> CertificatesOf(const std::string& dir, size_t first,
+                                           size_t last) {
   std::string all;
-  for (uint32_t id = 1; id <= plan.ports.size(); ++id) {
+  for (auto id = static_cast<uint32_t>(first); id <= last; ++id) {
     const absl::StatusOr<NodeConfig> config =
         LoadNodeConfig(ConfigPath(dir, id));
     if (!config.ok()) return config.status();
@@ -173,30 +167,56 @@ absl::Status WriteCertificates(const ClusterPlan& plan,
     if (!certificate.ok()) return certificate.status();
     all += *certificate;
   }
-  return WriteOpenFile(dir + "/ca.pem", all);
+  return all;
+}
+
+// For the clients of the voters, or of the endpoints.
+absl::Status WriteCredentials(const ClusterPlan& plan, const std::string& dir,
+                              bool of_endpoints, const std::string& password,
+                              std::vector<std::string>& written) {
+  const std::string folder =
+      CredentialsPath(dir, of_endpoints ? kFirstGrant : "");
+  if (!password.empty()) {
+    if (absl::Status status =
+            WriteSecretFile(folder + "/password", password + "\n");
+        !status.ok())
+      return status;
+    written.push_back(folder + "/password");
+  }
+  if (!plan.client_tls) return absl::OkStatus();
+  const absl::StatusOr<std::string> trusted =
+      of_endpoints ? CertificatesOf(dir, plan.voters() + 1, plan.ports.size())
+                   : CertificatesOf(dir, 1, plan.voters());
+  absl::Status status = trusted.ok()
+                            ? WriteOpenFile(folder + "/ca.pem", *trusted)
+                            : trusted.status();
+  if (status.ok()) written.push_back(folder + "/ca.pem");
+  return status;
 }
 
 // All files or none, so that it can be tried again. Without a password there is no file
 // of it.
 absl::Status WriteFiles(const ClusterPlan& plan, const std::string& dir,
-                        const std::string& password) {
+                        const std::string& password,
+                        const std::string& endpoints_password) {
   absl::Status status = WriteClusterFiles(plan, dir);
   if (!status.ok()) return status;
-  const std::string password_file = dir + "/password";
-  if (!password.empty()) {
-    status = WriteSecretFile(password_file, password + "\n");
-  }
-  if (status.ok() && plan.client_tls) {
-    status = WriteCertificates(plan, dir);
-    if (!status.ok() && !password.empty()) std::remove(password_file.c_str());
-  }
-  if (!status.ok()) RemoveClusterFiles(plan, dir);
+  std::vector<std::string> written;
+  status =
+      WriteCredentials(plan, dir, /*of_endpoints=*/false, password, written);
+  if (status.ok() && plan.endpoints > 0)
+    status = WriteCredentials(plan, dir, /*of_endpoints=*/true,
+                              endpoints_password, written);
+  if (status.ok()) return status;
+  for (const std::string& path : written) std::remove(path.c_str());
+  RemoveClusterFiles(plan, dir);
   return status;
 }
 
 void TellClients(const ClusterPlan& plan, const std::string& dir,
                  bool has_password) {
-  const Endpoint first{plan.ports[0].host, plan.ports[0].client};
+  const NodePorts& ports = plan.ports[plan.endpoints > 0 ? plan.voters() : 0];
+  const Endpoint first{ports.host, ports.client};
   std::fprintf(
       stderr, "Clients talk TLS%s:\n  %s\n",
       has_password ? ", and need a password" : "",
@@ -215,7 +235,9 @@ int RunInit(const std::vector<std::string>&) {
   const absl::StatusOr<ClusterFlags> flags = ReadClusterFlags();
   if (!flags.ok()) return Fail(kExitBadUsage, flags.status());
   const Hosts flag = absl::GetFlag(FLAGS_hosts);
-  const std::vector<std::string>& hosts = flag.all;
+  std::vector<std::string> hosts = flag.all;
+  hosts.insert(hosts.end(), flags->endpoint_hosts.begin(),
+               flags->endpoint_hosts.end());
   const absl::Status possible = CheckHosts(flag, *flags);
   if (!possible.ok()) return Fail(kExitBadUsage, possible);
   const std::string typed_dir = absl::GetFlag(FLAGS_dir);
@@ -229,23 +251,35 @@ int RunInit(const std::vector<std::string>&) {
   if (!plan.ok()) return Fail(kExitFailed, plan.status());
   plan->value_bytes_max = flags->value_bytes_max;
   plan->memory_max = flags->memory_max;
+  plan->endpoints = static_cast<size_t>(flags->endpoints);
+  plan->quota = absl::GetFlag(FLAGS_quota)
+                    .value_or(Size{DefaultQuota(flags->memory_max)})
+                    .bytes;
   const std::string dir = ResolvePath(typed_dir);
   const bool is_open = hosts.empty() || absl::GetFlag(FLAGS_open_to_all);
   plan->client_tls = !is_open || absl::GetFlag(FLAGS_client_tls);
   const std::string password = is_open ? "" : DrawPassword();
+  const std::string endpoints_password = is_open ? "" : DrawPassword();
   if (!is_open) {
-    ClientUser operators = MakeUser("default", password);
-    for (const ClientUser::Right right :
-         {ClientUser::READ, ClientUser::WRITE, ClientUser::BACKUP}) {
-      operators.add_rights(right);
-    }
-    plan->users.push_back(std::move(operators));
+    plan->users = {MakeDefaultUser(password)};
+    plan->endpoint_users = {MakeDefaultUser(endpoints_password)};
   }
-  const absl::Status written = WriteFiles(*plan, dir, password);
+  const absl::Status written =
+      WriteFiles(*plan, dir, password, endpoints_password);
   if (!written.ok()) return Fail(kExitBadUsage, written);
-  if (plan->client_tls) TellClients(*plan, dir, !is_open);
+  if (plan->endpoints > 0) {
+    std::fprintf(stderr,
+                 "Nodes 1 to %zu vote. Only the endpoints after them serve "
+                 "clients: their grant, %s, covers all keys, up to %s.\n",
+                 plan->voters(), kFirstGrant,
+                 AbslUnparseFlag(Size{plan->quota}).c_str());
+  }
+  if (plan->client_tls)
+    TellClients(*plan,
+                CredentialsPath(dir, plan->endpoints > 0 ? kFirstGrant : ""),
+                !is_open);
   const ModeRow& mode = RowOf(static_cast<Mode>(flags->mode));
-  const auto nodes = static_cast<int>(plan->ports.size());
+  const auto nodes = static_cast<int>(plan->voters());
   if (nodes > 1 && !mode.IsBestEffort() && mode.faults_max(nodes) == 0) {
     std::fprintf(
         stderr, "With %d nodes, mode %s survives no node that is down; %s.\n",

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
@@ -12,6 +13,7 @@
 #include <map>
 #include <sstream>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -46,6 +48,7 @@
 #include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/config/key_file.h"
 #include "node/config/roster.h"
 #include "node/members/added_node.h"
 #include "node/members/encoding.h"
@@ -57,6 +60,7 @@ ABSL_FLAG(std::string, host, "",
 ABSL_FLAG(
     bool, observer, false,
     "With add: the node has all data and serves reads, and never counts.");
+ABSL_FLAG(std::string, for, "", "With add --observer: the application whose endpoint it is. Its endpoints share a password and a ca.pem in DIR/for-NAME, which no voter gets.");
 ABSL_FLAG(bool, yes, false,
           "Go on, though fewer nodes may fail during the change or after it, "
           "or though nodes differ in keys or users. With upgrade: though "
@@ -236,7 +240,10 @@ absl::Status Ask(DatabaseClient& client, const membership::Listing& listing,
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
   const absl::StatusOr<std::vector<std::string>> signed_words =
       tells_each ? SignLead(dir, words, *answer)
-                 : SignProposal(dir, words, *answer);
+                 : SignProposal(dir, words, *answer,
+                                words[0] == "GRANT" || words[0] == "UPGRADE"
+                                    ? &listing
+                                    : nullptr);
   if (!signed_words.ok()) return signed_words.status();
   if (tells_each) return TellEach(client, listing, *signed_words);
   return client.Members(*signed_words).status();
@@ -244,9 +251,14 @@ absl::Status Ask(DatabaseClient& client, const membership::Listing& listing,
 
 // Clients that talk TLS know the nodes by their certificates in DIR/ca.pem.
 absl::Status TrustNode(const std::string& dir, uint32_t id) {
-  const std::string path = dir + "/ca.pem";
+  if (!std::ifstream(dir + "/ca.pem")) return absl::OkStatus();
+  const std::string path =
+      CredentialsPath(dir, ApplicationOf(dir, id)) + "/ca.pem";
+  if (!std::ifstream(path)) {
+    if (absl::Status status = WriteOpenFile(path, ""); !status.ok())
+      return status;
+  }
   std::ifstream old(path);
-  if (!old) return absl::OkStatus();
   std::stringstream trusted;
   trusted << old.rdbuf();
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
@@ -274,6 +286,7 @@ absl::Status CheckUsers(const DatabaseClient& client, const std::string& dir,
                         const NodeConfig& draft) {
   DatabaseClient::Access access = client.access();
   if (access.password.empty() ||
+      (!draft.application().empty() && !draft.users().empty()) ||
       UsersOf(draft).SignIn(access.user, access.password) != nullptr) {
     return absl::OkStatus();
   }
@@ -292,8 +305,9 @@ absl::Status CheckUpToDate(const std::string& dir, const NodeConfig& config,
                            const membership::Listing& listing) {
   const absl::StatusOr<NodeConfig> like =
       ConfigOfMember(dir, MembersIn(listing.OthersThan(config.node_id())));
-  if (!like.ok() || (UsersOf(*like) == UsersOf(config) &&
-                     like->admin_key() == config.admin_key())) {
+  if (!like.ok() ||
+      ((UsersOf(*like) == UsersOf(config) || !config.application().empty()) &&
+       like->admin_key() == config.admin_key())) {
     return absl::OkStatus();
   }
   return RefuseUnlessSure(
@@ -345,7 +359,9 @@ absl::StatusOr<Machine> Draft(const DatabaseClient& client,
                               const membership::Listing& listing) {
   const bool had_draft = HasDraft(dir, id);
   const absl::StatusOr<NodeConfig> draft = DraftNode(
-      dir, id, absl::GetFlag(FLAGS_host), MembersIn(listing.OthersThan(id)));
+      dir, id, absl::GetFlag(FLAGS_host), MembersIn(listing.OthersThan(id)),
+      listing.members.contains(id) ? ApplicationOf(dir, id)
+                                   : absl::GetFlag(FLAGS_for));
   if (!draft.ok()) return draft.status();
   if (absl::Status status = CheckUsers(client, dir, *draft); !status.ok()) {
     if (!had_draft) DropDraft(dir, id);
@@ -366,6 +382,12 @@ absl::Status Place(const std::string& dir, uint32_t id,
   if (!config.ok()) return config.status();
   status = CheckUpToDate(dir, *config, listing);
   if (!status.ok()) return status;
+  if (!config->application().empty() && !config->users().empty()) {
+    std::fprintf(
+        stderr,
+        "Its clients sign in with %s/password. Give that to no voter.\n",
+        CredentialsPath(dir, config->application()).c_str());
+  }
   const Member& member = FindMember(*config, id);
   const absl::StatusOr<Endpoint> place = ParseEndpoint(member.peer_address());
   const bool is_here = !place.ok() || IsLoopback(place->host);
@@ -390,16 +412,62 @@ uint32_t EntryFormatAt(DatabaseClient& client) {
              : 0;
 }
 
+// The listing on which more than a third of the known nodes agree, so a correct one. A single
+// node could claim that a grant is gone.
+absl::StatusOr<ClusterListing> AgreedListing(const DatabaseClient& client,
+                                             uint64_t cluster_id) {
+  const auto look =
+      [&](const Endpoint& address) -> absl::StatusOr<ClusterListing> {
+    absl::StatusOr<DatabaseClient> node = client.ConnectTo(address, kTellWait);
+    if (!node.ok()) return node.status();
+    absl::StatusOr<ClusterListing> listing = Look(*node, cluster_id);
+    if (listing.ok()) listing->entry_format = EntryFormatAt(*node);
+    return listing;
+  };
+  std::vector<std::future<absl::StatusOr<ClusterListing>>> asked;
+  for (const Endpoint& address : client.access().nodes)
+    asked.push_back(std::async(std::launch::async, look, address));
+  std::vector<ClusterListing> seen;
+  for (auto& answer : asked) {
+    if (absl::StatusOr<ClusterListing> listing = answer.get(); listing.ok())
+      seen.push_back(*std::move(listing));
+  }
+  absl::c_stable_sort(seen, [](const auto& a, const auto& b) {
+    return std::tie(a.number, a.entry_format) >
+           std::tie(b.number, b.entry_format);
+  });
+  const auto essence = [](const ClusterListing& each) {
+    return std::tuple(each.number, each.entry_format, each.grants,
+                      each.lacks_views, each.OthersThan(0));
+  };
+  // The folder may still have the files of members that have gone.
+  const size_t needed =
+      std::min(asked.size(), std::max<size_t>(2, (seen.size() + 2) / 3));
+  for (const ClusterListing& each : seen) {
+    const auto count = absl::c_count_if(seen, [&](const ClusterListing& other) {
+      return essence(other) == essence(each);
+    });
+    if (static_cast<size_t>(count) >= needed) return each;
+  }
+  return absl::UnavailableError(
+      absl::StrCat("no ", needed,
+                   " nodes report the same configuration; to believe one "
+                   "alone, give its --addr"));
+}
+
 // Does the I/O for the steps of a ChangeCommand.
-absl::Status Run(DatabaseClient& client, uint64_t cluster_id, Verb verb,
-                 uint32_t number) {
+absl::Status Run(DatabaseClient& client, uint64_t cluster_id,
+                 membership::ChangeRequest request) {
+  const Verb verb = request.verb;
+  const bool trusts_none = verb == Verb::kUpgrade || verb == Verb::kGrant;
+  request.is_sure = absl::GetFlag(FLAGS_yes);
+  size_t requests = 0;
   using Step = ChangeCommand::Step;
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
   std::map<uint32_t, membership::UnfinishedNode> unfinished;
   if (BringsMachine(verb)) unfinished = UnfinishedNodes(dir);
-  ChangeCommand command(
-      {.verb = verb, .number = number, .is_sure = absl::GetFlag(FLAGS_yes)},
-      absl::GetFlag(FLAGS_host), std::move(unfinished), kAskAgain);
+  ChangeCommand command(std::move(request), absl::GetFlag(FLAGS_host),
+                        std::move(unfinished), kAskAgain);
   std::string shown;
   while (true) {
     if (std::exchange(shown, command.progress()) != command.progress() &&
@@ -411,10 +479,9 @@ absl::Status Run(DatabaseClient& client, uint64_t cluster_id, Verb verb,
     switch (command.step()) {
       case Step::kLook: {
         if (command.is_polling()) absl::SleepFor(kLook);
-        absl::StatusOr<ClusterListing> seen = Look(client, cluster_id);
-        if (seen.ok() && verb == Verb::kUpgrade) {
-          seen->entry_format = EntryFormatAt(client);
-        }
+        const absl::StatusOr<ClusterListing> seen =
+            trusts_none ? AgreedListing(client, cluster_id)
+                        : Look(client, cluster_id);
         command.HandleListing(seen, EventLoop::ReadClock());
         break;
       }
@@ -422,6 +489,11 @@ absl::Status Run(DatabaseClient& client, uint64_t cluster_id, Verb verb,
         command.HandleDraft(Draft(client, dir, id, listing));
         break;
       case Step::kRequest:
+        if (trusts_none && requests++ > 0) {
+          // The node that was asked may be ignoring it.
+          const std::vector<Endpoint> nodes = client.access().nodes;
+          client.TurnTo(nodes[(requests - 1) % nodes.size()]);
+        }
         command.HandleResult(Ask(client, listing, WordsOf(command.request())));
         break;
       case Step::kDropDraft:
@@ -452,7 +524,7 @@ int ExitCode(const absl::Status& status) {
 int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
            const ClusterListing& listing) {
   const absl::Status status =
-      Run(client, listing.cluster_id, Verb::kRemove, id);
+      Run(client, listing.cluster_id, {Verb::kRemove, id});
   if (!status.ok()) return ExitCode(status);
   if (listing.members.contains(id)) AwaitEnd(client, listing.members.at(id));
   std::fprintf(stderr, "Node %u has gone.\n", id);
@@ -470,14 +542,20 @@ int Upgrade(DatabaseClient& client, const ClusterListing& listing) {
                 "the node that was asked runs an earlier release: restart each "
                 "node with this one first");
   }
-  absl::Status status = CheckKeys(client, listing, /*but=*/0);
+  // The operator's own files are believed before the node.
+  const absl::StatusOr<NodeConfig> config =
+      AnyConfigIn(ResolvePath(absl::GetFlag(FLAGS_dir)));
+  const bool is_ordered =
+      config.ok()
+          ? config->mode() == ORDERED
+          : ValueInStatus(client.Status().value_or(""), "mode") == "ordered";
+  const uint32_t format =
+      LatestEntryFormat(is_ordered ? Mode::kOrdered : Mode::kRaft);
+  const absl::Status status =
+      Reconfigure(client, listing, {Verb::kUpgrade, format});
   if (status.ok()) {
-    status =
-        Run(client, listing.cluster_id, Verb::kUpgrade, kLatestEntryFormat);
-  }
-  if (status.ok()) {
-    std::fprintf(stderr, "The cluster has entry format %u.\n",
-                 EntryFormatAt(client));
+    std::fprintf(stderr, "The cluster has entry format %u%s.\n", format,
+                 is_ordered ? ", which is protocol 2" : "");
   }
   return ExitCode(status);
 }
@@ -500,7 +578,7 @@ int ReplaceOrAdd(DatabaseClient& client, const std::string& dir, uint32_t id,
   if (!config.ok()) return Fail(kExitBadUsage, config.status());
   const Verb add = absl::GetFlag(FLAGS_observer) ? Verb::kObserve : Verb::kAdd;
   return ExitCode(
-      Run(client, listing.cluster_id, id != 0 ? Verb::kReplace : add, id));
+      Run(client, listing.cluster_id, {id != 0 ? Verb::kReplace : add, id}));
 }
 
 // Connects as the flags say, and returns the exit code.
@@ -523,7 +601,7 @@ int WithCluster(
 }  // namespace
 
 std::vector<absl::string_view> MembersFlags() {
-  return WithConnectFlags({"dir", "host", "observer", "yes"});
+  return WithConnectFlags({"dir", "host", "observer", "for", "yes"});
 }
 
 std::vector<absl::string_view> LeadFlags() { return WithConnectFlags({"dir"}); }
@@ -543,6 +621,12 @@ int RunMembers(const std::vector<std::string>& arguments) {
   if (!absl::GetFlag(FLAGS_host).empty() && verb != "add" &&
       verb != "replace") {
     return Fail(kExitBadUsage, "--host is for members add and replace");
+  }
+  if (const std::string name = absl::GetFlag(FLAGS_for); !name.empty()) {
+    if (!absl::GetFlag(FLAGS_observer))
+      return Fail(kExitBadUsage, "--for is for members add --observer");
+    if (const absl::Status valid = ValidateGrantName(name); !valid.ok())
+      return Fail(kExitBadUsage, absl::StrCat("--for: ", valid.message()));
   }
   if (absl::GetFlag(FLAGS_yes) && verb.empty()) {
     return Fail(kExitBadUsage, "--yes is for members add, replace and remove");
@@ -580,7 +664,7 @@ int RunLead(const std::vector<std::string>& arguments) {
   if (!id.ok()) return Fail(kExitBadUsage, id.status());
   return WithCluster(/*leaving=*/0, [&](DatabaseClient& client,
                                         const ClusterListing& listing) {
-    return ExitCode(Run(client, listing.cluster_id, Verb::kLead, *id));
+    return ExitCode(Run(client, listing.cluster_id, {Verb::kLead, *id}));
   });
 }
 
@@ -590,6 +674,22 @@ std::vector<absl::string_view> UpgradeFlags() {
 
 int RunUpgrade(const std::vector<std::string>& /*arguments*/) {
   return WithCluster(/*leaving=*/0, Upgrade);
+}
+
+int WithAgreedListing(
+    absl::FunctionRef<int(DatabaseClient&, const ClusterListing&)> run) {
+  return WithCluster(
+      /*leaving=*/0, [&](DatabaseClient& client, const ClusterListing& first) {
+        const absl::StatusOr<ClusterListing> agreed =
+            AgreedListing(client, first.cluster_id);
+        return agreed.ok() ? run(client, *agreed) : ExitCode(agreed.status());
+      });
+}
+
+absl::Status Reconfigure(DatabaseClient& client, const ClusterListing& listing,
+                         const membership::ChangeRequest& request) {
+  const absl::Status keys = CheckKeys(client, listing, /*but=*/0);
+  return keys.ok() ? Run(client, listing.cluster_id, request) : keys;
 }
 
 }  // namespace distdb

@@ -8,7 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
+#include "node/command/database_client.h"
+#include "node/members/encoding.h"
 
 namespace distdb {
 
@@ -22,6 +25,13 @@ int RunLead(const std::vector<std::string>& arguments);
 // `distdb upgrade`: switches the cluster to the latest entry format.
 std::vector<absl::string_view> UpgradeFlags();
 int RunUpgrade(const std::vector<std::string>& arguments);
+
+// For `distdb grant`. Connects as the flags say, and returns the exit code.
+int WithAgreedListing(
+    absl::FunctionRef<int(DatabaseClient&, const ClusterListing&)> run);
+// Returns once the change is committed.
+absl::Status Reconfigure(DatabaseClient& client, const ClusterListing& listing,
+                         const membership::ChangeRequest& request);
 
 }  // namespace distdb
 

@@ -28,6 +28,15 @@ constexpr absl::string_view kWantsSignature = "SIGN ";
 // Whether the list does that, and nothing else to the node.
 bool DoesWhatWasAsked(const std::vector<std::string>& asked,
                       const Members& next) {
+  if (asked[0] == "GRANT") {
+    // Voters take a list that names a grant only if it changes nothing else.
+    const absl::StatusOr<membership::ChangeRequest> request =
+        ReadChangeRequest(asked);
+    return request.ok() && !request->name.empty() &&
+           next.changed_grant == request->name &&
+           FindGrant(next.grants, request->name) == request->grant;
+  }
+  if (!next.changed_grant.empty()) return false;
   if (asked[0] == "UPGRADE") {
     // Voters take a list that switches the format only if it changes nothing else.
     const auto format = next.formats.find(kLatestEntryFormat);
@@ -50,14 +59,29 @@ bool DoesWhatWasAsked(const std::vector<std::string>& asked,
 }
 
 // The first list names all keys. Later ones are compared with it by all members.
-bool HasKeysOfFiles(const Members& next, const NodeConfig& config) {
+bool HasKeysOfFiles(const Members& next, const NodeConfig& config,
+                    bool is_of_a_node) {
   return absl::c_all_of(config.members(), [&](const Member& member) {
     const NodeId node(member.id() - 1);
-    if (node == next.changed && next.formats.empty()) return true;
+    if (node == next.changed && is_of_a_node) return true;
     const auto machine = next.machines.find(node);
     return machine != next.machines.end() &&
            machine->second.key == member.public_key();
   });
+}
+
+// Voters check that only the changed node can differ.
+bool ChangesNothing(const Members& next, const membership::Listing& listing) {
+  const auto machine = next.machines.find(next.changed);
+  if (machine == next.machines.end() || next.is_new_machine ||
+      !next.changed_grant.empty())
+    return false;
+  const membership::Listed* const listed =
+      listing.Find(next.changed.value() + 1, machine->second.key);
+  const membership::Location at = membership::LocationOf(machine->second);
+  return listed != nullptr && !listed->is_learner &&
+         at.peer_address == listed->location.peer_address &&
+         at.client_address == listed->location.client_address;
 }
 
 absl::StatusOr<PrivateKey> ReadAdminKey(const std::string& dir) {
@@ -111,7 +135,7 @@ bool WantsSignature(absl::string_view answer) {
 
 absl::StatusOr<std::vector<std::string>> SignProposal(
     const std::string& dir, const std::vector<std::string>& asked,
-    absl::string_view answer) {
+    absl::string_view answer, const membership::Listing* agreed) {
   const absl::StatusOr<PrivateKey> key = ReadAdminKey(dir);
   if (!key.ok()) return key.status();
   const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
@@ -119,8 +143,18 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
   absl::ConsumePrefix(&answer, kWantsSignature);
   const std::string list = absl::HexStringToBytes(answer);
   const std::optional<Members> next = ReadMembers(list);
-  if (!next.has_value() || !DoesWhatWasAsked(asked, *next) ||
-      (next->number == 1 && !HasKeysOfFiles(*next, *config))) {
+  if (next.has_value() && agreed != nullptr &&
+      next->number != agreed->number + 1) {
+    // A signature for a later number could be used to undo a later change.
+    return absl::UnavailableError(
+        "the node that was asked has another configuration than the others");
+  }
+  const bool renews = next.has_value() && agreed != nullptr &&
+                      asked[0] == "UPGRADE" && ChangesNothing(*next, *agreed);
+  if (!next.has_value() || !(renews || DoesWhatWasAsked(asked, *next)) ||
+      (next->number == 1 &&
+       !HasKeysOfFiles(*next, *config,
+                       asked[0] != "UPGRADE" && asked[0] != "GRANT"))) {
     return absl::DataLossError(
         "the node that was asked proposes something else than that; ask "
         "another one with --addr");

@@ -12,16 +12,18 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/membership/listing.h"
 
 namespace distdb {
 
 // What DISTDB.MEMBERS answers where it wants to have a list signed.
 bool WantsSignature(absl::string_view answer);
 
-// What to say next. `asked`: the words to which that was the answer.
+// What to say next. `asked`: the words to which that was the answer. `agreed`: the
+// configuration that the list must follow, if f + 1 nodes have confirmed one.
 absl::StatusOr<std::vector<std::string>> SignProposal(
     const std::string& dir, const std::vector<std::string>& asked,
-    absl::string_view answer);
+    absl::string_view answer, const membership::Listing* agreed = nullptr);
 
 // The same where a node is to lead. The next words are for each node that votes.
 bool WantsEachTold(absl::string_view answer);

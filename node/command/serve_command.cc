@@ -147,7 +147,8 @@ int RunCheck(const std::vector<std::string>& arguments) {
   return kExitDone;
 }
 
-int Serve(std::function<Message(NodeId to, const Message&)> lie) {
+int Serve(std::function<Message(NodeId to, const Message&)> lie,
+          std::function<void(NodeParts&)> each_turn) {
   const absl::StatusOr<NarratorOptions> log = ReadLogFlags();
   if (!log.ok()) return Fail(kExitBadUsage, log.status());
   const std::string typed = absl::GetFlag(FLAGS_config);
@@ -163,7 +164,8 @@ int Serve(std::function<Message(NodeId to, const Message&)> lie) {
                       .log = *log,
                       .keys = std::move(setup->credentials.keys),
                       .client_tls = std::move(setup->credentials.client_tls),
-                      .lie = std::move(lie)};
+                      .lie = std::move(lie),
+                      .each_turn = std::move(each_turn)};
   options.load_again =
       [path,
        running = options.config]() -> absl::StatusOr<NodeOptions::Credentials> {

@@ -10,6 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "core/message.h"
 #include "core/types.h"
+#include "node/run/node_parts.h"
 
 namespace distdb {
 
@@ -24,7 +25,8 @@ std::vector<absl::string_view> CheckFlags();
 int RunCheck(const std::vector<std::string>& arguments);
 
 // For tests: the same with a node that lies, where this is given.
-int Serve(std::function<Message(NodeId to, const Message&)> lie);
+int Serve(std::function<Message(NodeId to, const Message&)> lie,
+          std::function<void(NodeParts&)> each_turn = nullptr);
 
 }  // namespace distdb
 

@@ -81,7 +81,8 @@ std::vector<std::string> ClientAddressesIn(const std::string& dir,
     const uint32_t id = (last + i) % kNodesMax + 1;
     const absl::StatusOr<NodeConfig> config =
         LoadNodeConfig(ConfigPath(dir, id));
-    if (!config.ok()) continue;
+    // An endpoint has other credentials.
+    if (!config.ok() || !config->application().empty()) continue;
     const std::string& address = FindMember(*config, id).client_address();
     if (!address.empty()) addresses.push_back(address);
   }

@@ -14,6 +14,7 @@ namespace {
 
 Brief BriefOf(absl::string_view name) {
   if (absl::StartsWith(name, kFaultsOfNodePrefix)) name = kFaultsOfNode;
+  if (absl::StartsWith(name, kGrantPrefix)) name = kGrantField;
   for (const StatusField& field : StatusFields()) {
     if (field.name == name) return field.brief;
   }

@@ -111,4 +111,12 @@ Users UsersOf(const NodeConfig& config) {
   return Users(std::move(users));
 }
 
+ClientUser MakeDefaultUser(const std::string& password) {
+  ClientUser user = MakeUser("default", password);
+  for (const ClientUser::Right right :
+       {ClientUser::READ, ClientUser::WRITE, ClientUser::BACKUP})
+    user.add_rights(right);
+  return user;
+}
+
 }  // namespace distdb

@@ -16,6 +16,8 @@ std::string DrawPassword();
 
 // With a salt of its own.
 ClientUser MakeUser(const std::string& name, const std::string& password);
+// The user `default`, with all rights.
+ClientUser MakeDefaultUser(const std::string& password);
 
 // The same user with another password, beside which the one until now stays good.
 ClientUser ChangePassword(ClientUser user, const std::string& password);

@@ -11,10 +11,13 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "core/config.h"
 #include "core/entry_format.h"
+#include "core/next_members.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"
 #include "node/config/client_users.h"
@@ -39,6 +42,42 @@ void AppendAddress(absl::string_view field, const Endpoint& address,
                    std::string& text) {
   if (address.port == 0) return;
   absl::StrAppend(&text, "  ", field, ": \"", ToString(address), "\"\n");
+}
+
+Machine MachineOf(const ClusterPlan& plan, NodeId node) {
+  const NodePorts& ports = plan.ports[node.value()];
+  const auto address = [&](uint16_t port) {
+    return port == 0 ? "" : ToString(Endpoint{ports.host, port});
+  };
+  return {ToString(plan.keys[node.value()].public_key()),
+          absl::StrCat(address(ports.peer), " ", address(ports.client))};
+}
+
+// What `distdb members add --observer` and `distdb grant` would sign, one after the other.
+std::string FirstConfigurations(const ClusterPlan& plan,
+                                const PrivateKey& admin) {
+  std::string text;
+  Members members{.voters = NodeSet::FirstN(static_cast<int>(plan.voters())),
+                  .grants = Grants()};
+  for (const NodeId voter : members.voters)
+    members.machines[voter] = MachineOf(plan, voter);
+  const auto append = [&](Members next) {
+    members = std::move(next);
+    const std::string bytes = WriteMembers(members);
+    absl::StrAppend(
+        &text, "first_configurations: \"", absl::BytesToHexString(bytes), " ",
+        absl::BytesToHexString(
+            admin.Sign(OperatorsText(Epoch(NodeConfig().epoch()), bytes))),
+        "\"\n");
+  };
+  for (NodeId node(members.voters.size()); node.value() < plan.ports.size();
+       ++node) {
+    append(ListWith(members, node, MachineOf(plan, node), Arrival::kObserves));
+    members.lives[node] = 0;  // As the nodes note when they apply it.
+  }
+  append(ListWithGrant(members, NodeId(0), kFirstGrant,
+                       Grant{members.observers, {""}, plan.quota}));
+  return text;
 }
 
 void RemoveFiles(const std::vector<std::string>& paths) {
@@ -117,7 +156,8 @@ std::string ConfigText(const ClusterPlan& plan, uint32_t id) {
       "\nmode: ", ReplicationMode_Name(plan.mode), "\ndata_dir: \"node-", id,
       "\"\nkey_file: \"node-", id, "/key.pem\"\n");
   if (plan.mode == RAFT || plan.mode == ORDERED)
-    absl::StrAppend(&text, "first_entry_format: ", kLatestEntryFormat, "\n");
+    absl::StrAppend(&text, "first_entry_format: ",
+                    LatestEntryFormat(static_cast<Mode>(plan.mode)), "\n");
   if (plan.value_bytes_max != kValueBytesMax) {
     absl::StrAppend(&text, "value_bytes_max: ", plan.value_bytes_max, "\n");
   }
@@ -129,7 +169,9 @@ std::string ConfigText(const ClusterPlan& plan, uint32_t id) {
                     "\"\n");
   }
   for (size_t i = 0; i < plan.ports.size(); ++i) {
+    if (i >= plan.voters() && i + 1 != id) continue;  // The log will name it.
     absl::StrAppend(&text, "members {\n  id: ", i + 1, "\n");
+    if (i >= plan.voters()) text += "  joins: true\n";
     const NodePorts& ports = plan.ports[i];
     AppendAddress("peer_address", {ports.host, ports.peer}, text);
     AppendAddress("client_address", {ports.host, ports.client}, text);
@@ -150,7 +192,14 @@ std::string ConfigText(const ClusterPlan& plan, uint32_t id) {
                     ToString(Endpoint{host, *own.http}), "\"\n");
   }
   if (plan.client_tls) absl::StrAppend(&text, "client_tls: true\n");
-  for (const ClientUser& user : plan.users) text += TextOf(user);
+  const bool is_endpoint = id > plan.voters();
+  for (const ClientUser& user : is_endpoint ? plan.endpoint_users : plan.users)
+    text += TextOf(user);
+  if (is_endpoint) {
+    absl::StrAppend(&text, "application: \"", kFirstGrant, "\"\n");
+  } else if (plan.endpoints > 0 && plan.admin.has_value()) {
+    text += FirstConfigurations(plan, *plan.admin);
+  }
   return text;
 }
 

@@ -4,6 +4,7 @@
 #ifndef DISTDB_NODE_CONFIG_CLUSTER_FILES_H_
 #define DISTDB_NODE_CONFIG_CLUSTER_FILES_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -40,7 +41,17 @@ bool NamesMachine(const std::string& host);
 std::vector<NodePorts> PortsOn(const std::vector<std::string>& hosts,
                                uint16_t base_port);
 
+// The grant of a new cluster's endpoints. etcd has the same quota by default.
+inline constexpr char kFirstGrant[] = "app";
+inline constexpr uint64_t kDefaultQuota = uint64_t{2} << 30;
+inline uint64_t DefaultQuota(std::optional<uint64_t> memory_max) {
+  return memory_max.has_value() ? std::min(kDefaultQuota, *memory_max / 2)
+                                : kDefaultQuota;
+}
+
 struct ClusterPlan {
+  size_t voters() const { return ports.size() - endpoints; }
+
   uint64_t cluster_id = 0;
   ReplicationMode mode = BRACHA;
   uint64_t value_bytes_max = kValueBytesMax;
@@ -48,6 +59,10 @@ struct ClusterPlan {
   // Of the client port; none: whoever reaches it.
   std::vector<ClientUser> users;
   bool client_tls = false;
+  // In mode ordered, so many of the last nodes are endpoints, with these users and one grant.
+  size_t endpoints = 0;
+  std::vector<ClientUser> endpoint_users;
+  uint64_t quota = kDefaultQuota;
   std::vector<NodePorts> ports;  // One per node,
   std::vector<PrivateKey> keys;  // and as many.
   std::optional<PrivateKey>

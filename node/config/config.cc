@@ -127,6 +127,8 @@ Config CoreConfig(const NodeConfig& config, const Digester* digester) {
   core.epoch = Epoch(config.epoch());
   core.mode = static_cast<Mode>(config.mode());
   core.entry_format = config.first_entry_format();
+  core.cluster_id = config.cluster_id();
+  core.starts_under_grants = !config.first_configurations().empty();
   core.window = config.window();
   core.value_bytes_max = config.value_bytes_max();
   // The largest value, and some more beside it in one write.

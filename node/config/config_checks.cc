@@ -288,7 +288,8 @@ absl::Status CheckLimits(const NodeConfig& config, const ConfigPlaces& places) {
          kMemoryRange},
         {"first_entry_format",
          config.first_entry_format(),
-         {kFirstEntryFormat, kLatestEntryFormat}},
+         {kFirstEntryFormat,
+          LatestEntryFormat(static_cast<Mode>(config.mode()))}},
         {"value_bytes_max", config.value_bytes_max(), kValueBytesRange}}) {
     if (limit.range.Contains(limit.value)) continue;
     return places.Error(

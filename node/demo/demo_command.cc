@@ -53,8 +53,10 @@ void Introduce(const LocalCluster& cluster) {
     const Endpoint& endpoint = cluster.endpoint(id);
     const std::string& http = cluster.http_address(id);
     Notice(absl::StrCat(
-        "  node ", id, "  ", ToString(endpoint), "  redis-cli -p ",
-        endpoint.port,
+        "  node ", id, "  ", ToString(endpoint),
+        id < cluster.FirstServer()
+            ? "  votes only"
+            : absl::StrCat("  redis-cli -p ", endpoint.port),
         http.empty() ? "" : absl::StrCat("  page http://", http, "/")));
   }
 }
@@ -118,8 +120,8 @@ bool AsksForAnother(const LocalCluster& cluster) {
   const absl::StatusOr<ReplicationMode> mode = ReadModeFlag(cluster.mode());
   return cluster.existing() &&
          ((mode.ok() && *mode != cluster.mode()) ||
-          absl::GetFlag(FLAGS_nodes).value_or(cluster.nodes()) !=
-              cluster.nodes());
+          absl::GetFlag(FLAGS_nodes).value_or(cluster.voters()) !=
+              cluster.voters());
 }
 
 int RunCluster(LocalCluster& cluster) {
@@ -153,7 +155,11 @@ int RunDemo(const std::vector<std::string>&) {
   const absl::StatusOr<NarratorOptions> log = ReadLogFlags();
   if (!log.ok()) return Fail(kExitBadUsage, log.status());
   options.insecure = absl::GetFlag(FLAGS_insecure);
+  if (!flags->endpoint_hosts.empty())
+    return Fail(kExitBadUsage,
+                "--endpoints is a count here, as in --endpoints=1");
   options.nodes = flags->nodes;
+  options.endpoints = flags->endpoints;
   options.mode = flags->mode;
   options.base_port = flags->base_port;
   options.http = true;

@@ -115,10 +115,11 @@ LocalCluster::~LocalCluster() {
 }
 
 absl::Status LocalCluster::PlanNew(const LocalClusterOptions& options) {
+  voters_ = options.nodes;
+  const int all = options.nodes + options.endpoints;
   std::vector<NodePorts> all_ports =
-      options.base_port == 0
-          ? std::vector<NodePorts>(options.nodes)
-          : ConsecutivePorts(options.nodes, options.base_port);
+      options.base_port == 0 ? std::vector<NodePorts>(all)
+                             : ConsecutivePorts(all, options.base_port);
   for (NodePorts& ports : all_ports) {
     for (uint16_t* port : {&ports.client, &ports.peer}) {
       absl::StatusOr<PortReservation> reserved = ReservePort(*port);
@@ -147,6 +148,8 @@ absl::Status LocalCluster::PlanNew(const LocalClusterOptions& options) {
   if (!plan.ok()) return plan.status();
   plan->value_bytes_max = options.value_bytes_max;
   plan->memory_max = options.memory_max;
+  plan->endpoints = static_cast<size_t>(options.endpoints);
+  plan->quota = DefaultQuota(options.memory_max);
   return WriteClusterFiles(*plan, dir_);
 }
 
@@ -161,8 +164,16 @@ absl::Status LocalCluster::UseExisting() {
         "not; give another --dir, or start the nodes by hand with `distdb "
         "serve`"));
   }
-  for (int id = 1; id <= config->members_size(); ++id) {
-    const Member& member = FindMember(*config, static_cast<uint32_t>(id));
+  voters_ = config->members_size();
+  // All but the last of these add an endpoint, which only its own file names.
+  for (int id = 1;
+       id <= voters_ + std::max(config->first_configurations_size() - 1, 0);
+       ++id) {
+    const absl::StatusOr<NodeConfig> its =
+        id <= voters_ ? config : LoadNodeConfig(ConfigPath(dir_, id));
+    if (!its.ok()) return its.status();
+    const Member& member = FindMember(
+        *its, id <= voters_ ? static_cast<uint32_t>(id) : its->node_id());
     if (!member.has_client_address() || !member.has_peer_address()) {
       return absl::FailedPreconditionError(absl::StrCat(
           ConfigPath(dir_, 1), ": node ", id,
@@ -224,6 +235,12 @@ std::vector<int> LocalCluster::Running() {
   return running;
 }
 
+std::vector<int> LocalCluster::Serving() {
+  std::vector<int> running = Running();
+  std::erase_if(running, [this](int id) { return id < FirstServer(); });
+  return running;
+}
+
 absl::Status LocalCluster::StartAll() {
   absl::Status status;
   for (int id = 1; id <= nodes() && status.ok(); ++id) status = Launch(id);
@@ -236,6 +253,15 @@ absl::Status LocalCluster::StartAll() {
   }
   for (int id = 1; id <= nodes() && status.ok(); ++id) {
     status = WaitUntilCaughtUp(id);
+  }
+  for (int id = voters_ + 1; id <= nodes() && status.ok() && !existing_; ++id) {
+    status = WaitUntil(absl::StrCat("node ", id, " to get its grant"), [&] {
+      absl::StatusOr<DatabaseClient> client = Connect(id);
+      return client.ok() && client->Get("any", {}).ok() &&
+             !ValueInStatus(client->Status().value_or(""),
+                            absl::StrCat("grant_", kFirstGrant))
+                  .empty();
+    });
   }
   return status;
 }
@@ -365,14 +391,14 @@ absl::Status LocalCluster::CanSpareDisk(int id) {
   }
   int others = 0;
   for (const int other : Running()) {
-    if (other != id && !IsSaidToLackData(other)) ++others;
+    if (other != id && other <= voters_ && !IsSaidToLackData(other)) ++others;
   }
-  const int needed = mode.Proof(nodes());
+  const int needed = mode.Proof(voters_);
   // With one log the others let it in by an entry, which they decide without it.
   const int to_let_in =
-      (mode.commands & kMayTransact) != 0 ? mode.nodes_needed(nodes()) : 0;
+      (mode.commands & kMayTransact) != 0 ? mode.nodes_needed(voters_) : 0;
   if (others >= std::max(needed, to_let_in)) return absl::OkStatus();
-  if (to_let_in > 1 && to_let_in >= nodes()) {
+  if (to_let_in > 1 && to_let_in >= voters_) {
     return absl::FailedPreconditionError(
         absl::StrCat("node ", id,
                      " keeps its disk: the others are too few to let it in "

@@ -37,6 +37,7 @@ namespace distdb {
 
 struct LocalClusterOptions {
   int nodes = 4;
+  int endpoints = 0;  // Beside these, in mode ordered.
   ReplicationMode mode = BRACHA;
   uint16_t base_port = 0;  // 0: ports that the system chooses.
   bool http = false;       // Each node answers HTTP, too.
@@ -60,6 +61,9 @@ class LocalCluster {
   ~LocalCluster();
 
   int nodes() const { return static_cast<int>(endpoints_.size()); }
+  // The endpoints, if there are any, have the numbers after the voters.
+  int voters() const { return voters_; }
+  int FirstServer() const { return voters_ < nodes() ? voters_ + 1 : 1; }
   ReplicationMode mode() const { return mode_; }
   const std::string& dir() const { return dir_; }
   // The directory had a cluster, and that is this one.
@@ -76,6 +80,8 @@ class LocalCluster {
   pid_t Pid(int id);
   // The running ones, ascending.
   std::vector<int> Running();
+  // Those of them that serve clients.
+  std::vector<int> Serving();
 
   // For tests: from its next start on, node `id` is another program.
   void UseProgram(int id, std::string program) {
@@ -139,6 +145,7 @@ class LocalCluster {
   std::string dir_;
   bool temporary_;
   bool existing_ = false;
+  int voters_ = 0;
   std::string program_;
   std::map<int, std::string> others_;
   std::string log_;

@@ -176,7 +176,7 @@ Shell::Outcome Shell::GetAt(int id, const std::string& key) {
 }
 
 Shell::Outcome Shell::Put(const Words& words) {
-  const std::vector<int> running = cluster_->Running();
+  const std::vector<int> running = cluster_->Serving();
   if (running.empty()) return Failed(NobodyRuns());
   return PutAt(running.front(), words[0], words[1]);
 }
@@ -187,7 +187,7 @@ Shell::Outcome Shell::Get(const Words& words) {
 }
 
 Shell::Outcome Shell::Delete(const Words& words) {
-  const std::vector<int> running = cluster_->Running();
+  const std::vector<int> running = cluster_->Serving();
   if (running.empty()) return Failed(NobodyRuns());
   absl::StatusOr<DatabaseClient> client = cluster_->Connect(running.front());
   if (!client.ok()) return Failed(client.status());
@@ -297,7 +297,7 @@ Shell::Outcome Shell::Quit(const Words&) {
 }
 
 absl::StatusOr<int> Shell::NextReader() {
-  const std::vector<int> running = cluster_->Running();
+  const std::vector<int> running = cluster_->Serving();
   if (running.empty()) return NobodyRuns();
   // After the first, where the writes are.
   return running[++reads_ % running.size()];

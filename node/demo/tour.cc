@@ -21,6 +21,7 @@ class Tour {
         shell_(&cluster) {}
 
   bool Run() {
+    if (cluster_.FirstServer() > 1) return RunWithEndpoints();
     const int n = cluster_.nodes();
     const int reader = std::min(3, n);
     Say("A write at node 1 …");
@@ -58,6 +59,23 @@ class Tour {
   }
 
  private:
+  bool RunWithEndpoints() {
+    const int endpoint = cluster_.FirstServer();
+    Say(absl::StrCat(
+        "Node ", endpoint,
+        " is an endpoint. It signs this write, and the voters order it:"));
+    Show("put name alice", shell_.PutAt(endpoint, "name", "alice"));
+    const absl::Status refused = shell_.PutAt(1, "name", "eve").status;
+    Say(absl::StrCat("Node 1 votes, and may write nothing:\n> put name eve\n",
+                     refused.message()));
+    if (mode_.faults_max(cluster_.voters()) > 0) {
+      Say("It dies, and the endpoint goes on:");
+      Show("kill 1", shell_.Run("kill 1"));
+    }
+    Expect("alice", "get name", shell_.GetAt(endpoint, "name"));
+    return ok_;
+  }
+
   // Whether writes go on without one node.
   bool MayLoseOne() const {
     const int n = cluster_.nodes();

@@ -155,6 +155,9 @@ class EtcdApi : private service::Host {
   uint32_t FirstFormat() const override { return options_.first_format; }
   uint32_t Format() const override { return options_.format(); }
   bool HasData() const override { return options_.has_data(); }
+  bool ServesData() const override {
+    return options_.admin.backend->ServesData();
+  }
   bool HasLeader() const override {
     return !IsLoading() && options_.has_leader();
   }

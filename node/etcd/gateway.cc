@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "core/service/out_of_memory.h"
+#include "core/out_of_memory.h"
 #include "net/codec/json.h"
 #include "net/http/grpc_server.h"
 #include "node/etcd/guard.h"

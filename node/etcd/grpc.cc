@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/service/out_of_memory.h"
+#include "core/out_of_memory.h"
 #include "net/http/http_server.h"
 #include "node/etcd/reflection.h"
 

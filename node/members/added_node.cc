@@ -15,6 +15,7 @@
 #include "core/node_set.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"
+#include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/key_file.h"
@@ -69,6 +70,34 @@ void SetAside(const std::string& path) {
   std::filesystem::rename(path, old, none);
 }
 
+absl::Status TakeUsersOf(const std::string& dir, const std::string& application,
+                         std::vector<Member> members, NodeConfig& config) {
+  std::erase_if(members, [&](const Member& each) {
+    return ApplicationOf(dir, each.id()) != application;
+  });
+  const absl::StatusOr<NodeConfig> sibling = ConfigOfMember(dir, members);
+  if (application.empty() && !sibling.ok()) return sibling.status();
+  config.set_application(application);
+  if (sibling.ok()) {
+    // With the same salts, so that they accept each other's tokens.
+    *config.mutable_users() = sibling->users();
+    return absl::OkStatus();
+  }
+  if (config.users().empty()) return absl::OkStatus();
+  const std::string path = CredentialsPath(dir, application) + "/password";
+  std::string password;
+  std::ifstream(path) >> password;
+  if (password.empty()) {
+    password = DrawPassword();
+    if (absl::Status status = WriteSecretFile(path, password + "\n");
+        !status.ok())
+      return status;
+  }
+  config.clear_users();
+  *config.add_users() = MakeDefaultUser(password);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<NodeConfig> AnyConfigIn(const std::string& dir) {
@@ -101,12 +130,15 @@ absl::StatusOr<NodeConfig> ConfigOfMember(const std::string& dir,
 
 absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
                                      const std::string& host,
-                                     std::vector<Member> members) {
+                                     std::vector<Member> members,
+                                     const std::string& application) {
   absl::StatusOr<NodeConfig> draft = ReadConfig(DraftedConfig(dir, id));
   if (draft.ok()) {
     const Member& drafted = FindMember(*draft, id);
     const absl::StatusOr<Endpoint> at = ParseEndpoint(drafted.peer_address());
-    if (host.empty() || !at.ok() || at->host == host) return draft;
+    if ((host.empty() || !at.ok() || at->host == host) &&
+        draft->application() == application)
+      return draft;
   }
   absl::StatusOr<NodeConfig> config = ConfigOfMember(dir, members);
   if (!config.ok()) return config.status();
@@ -117,6 +149,12 @@ absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
     return absl::InvalidArgumentError(absl::StrCat(
         "give --host, as node ", like.id(), " is at ", place->host));
   }
+  if (config->application() != application) {
+    if (absl::Status status = TakeUsersOf(dir, application, members, *config);
+        !status.ok())
+      return status;
+  }
+  config->clear_first_configurations();
   DropDraft(dir, id);
   const absl::StatusOr<PrivateKey> key = PrivateKey::Generate();
   if (!key.ok()) return key.status();
@@ -163,10 +201,22 @@ absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
   status = WriteOpenFile(
       DraftedConfig(dir, id),
       absl::StrCat(
-          "# Node ", id, ", with the users and settings of node ", like.id(),
-          ".\n# node/config/config.proto explains every field.\n", text));
+          "# Node ", id,
+          application.empty() ? ", with the users and settings of node "
+                              : ", with the settings of node ",
+          like.id(), ".\n# node/config/config.proto explains every field.\n",
+          text));
   if (!status.ok()) return status;
   return config;
+}
+
+std::string ApplicationOf(const std::string& dir, uint32_t id) {
+  return ReadConfig(ConfigPath(dir, id)).value_or(NodeConfig()).application();
+}
+
+std::string CredentialsPath(const std::string& dir,
+                            const std::string& application) {
+  return application.empty() ? dir : absl::StrCat(dir, "/for-", application);
 }
 
 bool HasDraft(const std::string& dir, uint32_t id) {

@@ -30,9 +30,17 @@ absl::StatusOr<NodeConfig> ConfigOfMember(const std::string& dir,
 
 // Node `id` on the machine `host`, or on this one where that is empty. `members`: all
 // others. What ConfigOfMember says holds for it, too. Returns its configuration.
+// An endpoint of an `application` gets the users of that instead: voters learn the others' passwords.
 absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
                                      const std::string& host,
-                                     std::vector<Member> members);
+                                     std::vector<Member> members,
+                                     const std::string& application = "");
+// The `application` in that node's file; empty if there is none.
+std::string ApplicationOf(const std::string& dir, uint32_t id);
+// The folder with the ca.pem and the password for that application's endpoints, or for the
+// other nodes if it is empty.
+std::string CredentialsPath(const std::string& dir,
+                            const std::string& application);
 bool HasDraft(const std::string& dir, uint32_t id);
 void DropDraft(const std::string& dir, uint32_t id);
 // Moves the draft into place, if there is one. Configuration `listed_in` names the node.

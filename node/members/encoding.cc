@@ -13,6 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
@@ -28,9 +29,11 @@ constexpr absl::string_view kWords =
     "from 1 to 64";
 
 constexpr absl::string_view kToldMember = "member ";
+constexpr absl::string_view kUnderGrants = "writes need a grant";
+constexpr absl::string_view kLacksViews = "view numbers run low";
 // By Verb, and by Listed::State.
-constexpr absl::string_view kVerbs[] = {"ADD",    "OBSERVE", "REPLACE",
-                                        "REMOVE", "LEAD",    "UPGRADE"};
+constexpr absl::string_view kVerbs[] = {"ADD",  "OBSERVE", "REPLACE", "REMOVE",
+                                        "LEAD", "UPGRADE", "GRANT"};
 constexpr absl::string_view kStates[] = {"up", "down", "filling", "expected"};
 
 using membership::Listed;
@@ -40,6 +43,47 @@ std::string FormatSince(const std::string& since) {
   if (!absl::SimpleAtoi(since, &seconds)) return "init";
   return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixSeconds(seconds),
                           absl::UTCTimeZone());
+}
+
+bool ReadNodeNumbers(absl::string_view text, NodeSet& nodes) {
+  for (const absl::string_view word :
+       absl::StrSplit(text, ',', absl::SkipEmpty())) {
+    uint32_t id = 0;
+    if (!absl::SimpleAtoi(word, &id) || id == 0 || id > kNodesMax) return false;
+    nodes.Insert(NodeId(id - 1));
+  }
+  return true;
+}
+
+Grant ReadGrantText(const std::vector<absl::string_view>& words) {
+  Grant grant;
+  for (absl::string_view word : words) {
+    if (absl::ConsumePrefix(&word, "nodes=")) {
+      ReadNodeNumbers(word, grant.nodes);
+    } else if (absl::ConsumePrefix(&word, "quota=")) {
+      if (!absl::SimpleAtoi(word, &grant.quota)) grant.quota = 0;
+    } else if (absl::ConsumePrefix(&word, "prefix=\"") &&
+               absl::ConsumeSuffix(&word, "\"")) {
+      absl::CUnescape(word, &grant.prefixes.emplace_back());
+    }
+  }
+  return grant;
+}
+
+absl::StatusOr<membership::ChangeRequest> ReadGrantRequest(
+    const std::vector<std::string>& words) {
+  membership::ChangeRequest request{.verb = membership::Verb::kGrant,
+                                    .name = words[1]};
+  if (words.size() == 2) return request;
+  Grant& grant = request.grant.emplace();
+  if (words.size() < 5 || !ReadNodeNumbers(words[2], grant.nodes) ||
+      !absl::SimpleAtoi(words[3], &grant.quota)) {
+    return absl::InvalidArgumentError(
+        "give the grant's name, its nodes as in 5,6, its quota in bytes, and "
+        "its prefixes");
+  }
+  grant.prefixes.assign(words.begin() + 4, words.end());
+  return request;
 }
 
 Listed ReadListed(const std::vector<absl::string_view>& words) {
@@ -140,6 +184,8 @@ absl::Status CheckSignedLead(const std::vector<std::string>& words,
 
 absl::StatusOr<membership::ChangeRequest> ReadChangeRequest(
     const std::vector<std::string>& words) {
+  if (words.size() >= 2 && absl::EqualsIgnoreCase(words[0], "grant"))
+    return ReadGrantRequest(words);
   membership::ChangeRequest request;
   if (words.size() < 2 || !absl::SimpleAtoi(words[1], &request.number) ||
       request.number == 0 || request.number > kNodesMax) {
@@ -161,6 +207,15 @@ std::vector<std::string> WordsOf(const membership::ChangeRequest& request) {
   std::vector<std::string> words = {
       std::string(kVerbs[static_cast<size_t>(request.verb)]),
       absl::StrCat(request.number)};
+  if (request.verb == membership::Verb::kGrant) {
+    words[1] = request.name;
+    if (!request.grant.has_value()) return words;
+    words.insert(words.end(), {NumbersOf(request.grant->nodes),
+                               absl::StrCat(request.grant->quota)});
+    words.insert(words.end(), request.grant->prefixes.begin(),
+                 request.grant->prefixes.end());
+    return words;
+  }
   if (BringsMachine(request.verb)) {
     const membership::Location at = membership::LocationOf(request.machine);
     words.insert(words.end(), {request.machine.key, at.peer_address,
@@ -188,6 +243,12 @@ std::string MembersText(const NodeConfig& config,
                     " since=", FormatSince(at.since), " peer=", at.peer_address,
                     " key=", member.key, "\n");
   }
+  if (view.applied.grants.has_value()) {
+    absl::StrAppend(&text, kUnderGrants, "\n");
+    for (const auto& [name, grant] : *view.applied.grants)
+      absl::StrAppend(&text, "grant ", name, " ", GrantText(grant), "\n");
+  }
+  if (view.lacks_views) absl::StrAppend(&text, kLacksViews, "\n");
   return text;
 }
 
@@ -197,6 +258,10 @@ ClusterListing ReadListing(absl::string_view text) {
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
     if (words.size() < 3) continue;
+    listing.lacks_views |= line == kLacksViews;
+    if (line == kUnderGrants) listing.grants.emplace();
+    if (words[0] == "grant" && listing.grants.has_value())
+      (*listing.grants)[std::string(words[1])] = ReadGrantText(words);
     uint32_t id = 0;
     if (absl::SimpleAtoi(words[0], &id) && id >= 1 && id <= kNodesMax) {
       listing.members[id] = ReadListed(words);
@@ -240,6 +305,25 @@ std::optional<membership::Announcement> ReadAnnouncement(
   }
   if (announcement.machines.empty()) return std::nullopt;
   return announcement;
+}
+
+std::string NumbersOf(NodeSet nodes) {
+  std::string text;
+  for (const NodeId node : nodes)
+    absl::StrAppend(&text, text.empty() ? "" : ",", node.value() + 1);
+  return text;
+}
+
+std::string GrantText(const Grant& grant) {
+  std::string text =
+      absl::StrCat("nodes=", NumbersOf(grant.nodes), " quota=", grant.quota);
+  for (const std::string& prefix : grant.prefixes) {
+    absl::StrAppend(
+        &text, " prefix=\"",
+        absl::StrReplaceAll(absl::Utf8SafeCEscape(prefix), {{" ", "\\040"}}),
+        "\"");
+  }
+  return text;
 }
 
 }  // namespace distdb

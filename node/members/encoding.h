@@ -6,6 +6,7 @@
 //   DISTDB.MEMBERS REPLACE node MACHINE [YES]
 //   DISTDB.MEMBERS REMOVE node [YES]
 //   DISTDB.MEMBERS LEAD node
+//   DISTDB.MEMBERS GRANT name [nodes quota prefix…]   without these, it is removed
 //   DISTDB.MEMBERS SIGNED list signature
 //
 // MACHINE is four words: its public key, its addresses for peers and for clients, and the time in
@@ -74,6 +75,11 @@ struct ClusterListing : membership::Listing {
 std::string MembersText(const NodeConfig& config,
                         const membership::MembersView& view);
 ClusterListing ReadListing(absl::string_view text);
+
+// "5,6": the numbers that an operator sees.
+std::string NumbersOf(NodeSet nodes);
+// `nodes=5,6 quota=2147483648 prefix="jobs:"`. No word has a space.
+std::string GrantText(const Grant& grant);
 
 }  // namespace distdb
 

@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/apply/permits.h"
 #include "core/types.h"
 #include "node/api/sign_in_pace.h"
 #include "node/api/users.h"
@@ -97,6 +98,10 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
   if (denial.empty() && context.backend != nullptr &&
       context.backend->IsLoading() && !WorksWhileLoading(arguments[0])) {
     denial = "LOADING distdb is loading the dataset in memory";
+  }
+  if (denial.empty() && context.backend != nullptr &&
+      !context.backend->ServesData() && IsAboutKeys(arguments)) {
+    denial = absl::StrCat("NOPERM ", HoldsNoGrant().message());
   }
   if (!denial.empty()) {
     TaskPtr refused = MakeError(denial);

@@ -45,6 +45,10 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
           absl::StrCat("there is no quorum, so this backup includes ", entries,
                        " log entries that are not known to be committed"));
     }
+    // A Byzantine leader may have sent the unconfirmed entries.
+    if (added.copy == nullptr && parts_.replica().grants() != nullptr &&
+        parts_.replica().ServesData())
+      added.pages.emplace();
     added.session = std::make_unique<BackupSession>(
         added.copy != nullptr ? added.copy.get() : &parts_.replica().store(),
         with_history);
@@ -59,6 +63,21 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
   backup->second.read_at = parts_.loop->now();
   absl::StatusOr<BackupSession::Page> page =
       backup->second.session->NextPage(parts_.replica().ExpiriesAhead());
+  if (std::optional<PagesDigest>& pages = backup->second.pages;
+      page.ok() && pages.has_value()) {
+    pages->Add(page->bytes);
+    if (page->last) {
+      constexpr size_t kSignaturesMax = 16;
+      if (signatures_.size() == kSignaturesMax)
+        signatures_.erase(signatures_.begin());
+      signatures_[session] =
+          BackupAttestation{
+              parts_.config.cluster_id(), parts_.config.node_id(),
+              parts_.replica().LogTime() - parts_.replica().ExpiriesAhead(),
+              pages->Finish()}
+              .SignedBy(parts_.options.keys->key());
+    }
+  }
   if (!page.ok() || page->last) {
     parts_.narrator.Info(
         "backup", absl::StrCat("backup ", session,

@@ -10,12 +10,15 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "core/effects.h"
 #include "core/store/store.h"
 #include "core/types.h"
 #include "node/api/backend.h"
+#include "node/backup/attestation.h"
 #include "node/backup/session.h"
 #include "node/run/node_parts.h"
 
@@ -31,6 +34,10 @@ class Backups {
   // See Backend::Backup.
   absl::StatusOr<BackupPage> NextPage(uint64_t session, bool with_history);
 
+  std::string SignatureOf(uint64_t session) const {
+    return signatures_.contains(session) ? signatures_.at(session) : "";
+  }
+
   void NoteLogRead();
   void NoteDelivered(const Delivery& delivery);
   void NoteStateTransfer();
@@ -40,10 +47,12 @@ class Backups {
     std::unique_ptr<Store> copy;  // Null if it reads the live store.
     std::unique_ptr<BackupSession> session;
     Time read_at;
+    std::optional<PagesDigest> pages;  // Set if it will be signed.
   };
 
   NodeParts& parts_;
   std::map<uint64_t, RunningBackup> backups_;
+  std::map<uint64_t, std::string> signatures_;
   uint64_t backup_number_ = 0;
   // The node started with unapplied entries, and nothing has committed since.
   // Peers that are up need not be a quorum: they may have lost their disks.

@@ -74,6 +74,12 @@ class ClientBackend final : public Backend {
       const std::vector<std::string>& words) override {
     return members_.HandleCommand(words);
   }
+  std::string BackupSignature(uint64_t session) const override {
+    return backups_.SignatureOf(session);
+  }
+  bool ServesData() const override {
+    return IsLoading() || parts_.replica().ServesData();
+  }
   bool MayKeepHistory() const override;
   Arrivals* arrivals() override { return &parts_.arrivals; }
   const Store* store() const override { return &parts_.replica().store(); }

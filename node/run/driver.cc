@@ -156,6 +156,8 @@ void Driver::CarryOut() {
     ++stats_.delivered;
   });
   for (const Fault& fault : effects_.faults) host_->OnFault(fault);
+  for (const auto& [accused, proof] : effects_.proofs)
+    host_->OnProof(accused, proof);
   NoteSnapshot();
   if (effects_.discard_before > Token(0)) {
     log_->Discard(effects_.discard_before);

@@ -62,6 +62,7 @@ class DriverHost {
   // The state of another node has taken the place of the store.
   virtual void OnRestored() {}
   virtual void OnFault(const Fault& fault) = 0;
+  virtual void OnProof(NodeId /*accused*/, const Payload& /*proof*/) {}
   // The disk is full, or no longer: then `why` is empty.
   virtual void OnDisk(const std::string& why) = 0;
 

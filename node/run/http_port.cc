@@ -41,6 +41,21 @@ size_t RequestMemory(const NodeConfig& config) {
   return std::max<size_t>(config.memory_max() / 8, size_t{64} * 1024 * 1024);
 }
 
+// Under grants: this node, and the other endpoints of its grant.
+std::optional<NodeSet> TrustedByClients(const NodeParts& parts) {
+  if (parts.IsLoading() || parts.replica().grants() == nullptr)
+    return std::nullopt;
+  const auto* const own = GrantOf(*parts.replica().grants(), parts.self());
+  return own == nullptr ? NodeSet::Of(parts.self()) : own->second.nodes;
+}
+
+// On the client's machine, another one's loopback address is somebody else's.
+bool IsReachable(absl::string_view url) {
+  const absl::StatusOr<Endpoint> address =
+      ParseEndpoint(url.substr(url.rfind('/') + 1));
+  return address.ok() && !IsLoopback(address->host);
+}
+
 }  // namespace
 
 absl::Status HttpPort::Open() {
@@ -151,7 +166,16 @@ EtcdStatus HttpPort::StatusForEtcd() const {
   EtcdStatus status{.log_bytes = view.log_bytes};
   if (const auto full = parts_.memory->Alarm())
     status.full_member = full->value() + 1;
+  const std::optional<NodeSet> trusted = TrustedByClients(parts_);
   for (const MemberView& member : view.members) {
+    if (trusted.has_value() && backend_.ServesData()) {
+      // Clients that sync their endpoints move to whatever is listed here, but for learners.
+      const std::string url = member.self ? url_ : urls_.Of(member.id);
+      if (member.self || (trusted->Contains(member.id) && IsReachable(url)))
+        status.members.push_back(
+            {.id = uint64_t{member.id.value()} + 1, .url = url});
+      continue;
+    }
     status.members.push_back(
         {.id = uint64_t{member.id.value()} + 1,
          .url = member.self ? url_ : urls_.Of(member.id),
@@ -177,7 +201,9 @@ Tokens::Keys HttpPort::TokenKeys() const {
           .of_member = [this](uint64_t member) -> std::optional<PublicKey> {
             const std::vector<PublicKey>& keys = parts_.options.keys->pins();
             if (member == 0 || member > keys.size() ||
-                !MembersOf(parts_.config).Contains(NodeId(member - 1))) {
+                !TrustedByClients(parts_)
+                     .value_or(MembersOf(parts_.config))
+                     .Contains(NodeId(member - 1))) {
               return std::nullopt;
             }
             return keys[member - 1];

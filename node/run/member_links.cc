@@ -14,6 +14,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/config.h"
 #include "core/entry_format.h"
 #include "core/event.h"
@@ -95,7 +96,28 @@ absl::Status MemberLinks::ReadFiles(bool has_log) {
 absl::Status MemberLinks::Start() {
   Observe();
   if (may_change_) Update();
+  if (may_change_)
+    parts_.loop->AddTimer(EventLoop::ReadClock(), [this] { Bootstrap(); });
   return status();
+}
+
+void MemberLinks::Bootstrap() {
+  const Members& applied = *parts_.replica().replicator().AppliedMembers();
+  const auto next = static_cast<int>(applied.number);
+  if (next >= parts_.config.first_configurations_size()) return;
+  absl::StatusOr<ChangeMembers> change = ReadSignedMembers(
+      absl::StrSplit("SIGNED " + parts_.config.first_configurations(next), ' '),
+      *parts_.signer, Epoch(parts_.config.epoch()));
+  if (!change.ok() ||
+      (applied.number > 0 && !MayFollow(applied, change->next))) {
+    return parts_.narrator.Error(
+        "members",
+        "first_configurations does not fit this cluster; add the endpoints "
+        "with `distdb members add --observer` and `distdb grant`");
+  }
+  parts_.driver->Handle(*std::move(change));
+  parts_.loop->AddTimer(parts_.loop->now() + 50 * kMillisecond,
+                        [this] { Bootstrap(); });
 }
 
 absl::Status MemberLinks::Configure(const membership::Roster& roster,
@@ -120,7 +142,12 @@ membership::Tracker::Update MemberLinks::Update() {
   failure_.Update(Configure(tracker_->roster(), tracker_->retired_keys()));
   if (!may_change_ || !status().ok()) return update;
   const Replica& replica = parts_.replica();
-  parts_.mail.SetObservers(replica.replicator().LastMembers()->observers,
+  // The watchers of an endpoint wait for every write.
+  const Members& last = *replica.replicator().LastMembers();
+  const auto may_wait = [&](NodeId node) {
+    return !last.grants.has_value() || !last.Serves(node);
+  };
+  parts_.mail.SetObservers(last.observers.Where(may_wait),
                            replica.config().raft.heartbeat_interval);
   if (shared_memory_ != 0 && !tracker_->is_leaving()) {
     parts_.options.config.set_memory_max(
@@ -218,7 +245,8 @@ membership::MembersView MemberLinks::View() const {
     return node == self || links.Stats(node).knows_members;
   });
   view.know_latest_format = view.up.Where([&](NodeId node) {
-    return node == self || links.Stats(node).entry_format >= kLatestEntryFormat;
+    return node == self ||
+           links.Stats(node).entry_format >= LatestEntryFormat(view.mode);
   });
   return view;
 }
@@ -259,6 +287,7 @@ absl::StatusOr<std::string> MemberLinks::HandleCommand(
       "members",
       absl::StrCat("asked to ", absl::AsciiStrToLower(words[0]),
                    absl::EqualsIgnoreCase(words[0], "upgrade") ? " to format "
+                   : asked->verb == membership::Verb::kGrant   ? " "
                                                                : " node ",
                    words[1]));
   if (mode.survives_liars && !wants_lead) {

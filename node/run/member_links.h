@@ -56,6 +56,8 @@ class MemberLinks {
   absl::Status Configure(const membership::Roster& roster,
                          const std::vector<std::string>& retired);
   membership::Tracker::Update Update();
+  // Submits the next of NodeConfig.first_configurations, until all are committed.
+  void Bootstrap();
 
   NodeParts& parts_;
   const bool may_change_;

@@ -57,6 +57,12 @@ void MemoryCare::Turn() {
   // What the last compaction has left may be enough, once it is freed.
   const KeyHistory* const history = driver_->replica().store().history();
   if (history == nullptr || history->HasCompacted()) return;
+  const Replica& replica = driver_->replica();
+  if (const Grants* const grants = replica.grants()) {
+    const auto* const own = GrantOf(*grants, replica.config().self);
+    if (own == nullptr || !own->second.CoversAll())
+      return;  // It may not compact.
+  }
   const std::optional<etcd::Request> relief = gate_.Relief(used());
   if (!relief.has_value()) return;
   relief_at_ = kNever;

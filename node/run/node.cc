@@ -4,6 +4,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
@@ -36,6 +37,7 @@
 #include "net/tls/keys.h"
 #include "net/unique_fd.h"
 #include "node/config/config.h"
+#include "node/config/key_file.h"
 #include "node/log/directory.h"
 #include "node/log/sync_thread.h"
 #include "node/members/finder.h"
@@ -50,6 +52,7 @@
 #include "node/run/memory_care.h"
 #include "node/run/port_options.h"
 #include "node/run/ports.h"
+#include "node/run/proof_file.h"
 #include "node/run/quorum_gate.h"
 #include "node/status/last_leader.h"
 #include "node/status/status_text.h"
@@ -321,6 +324,7 @@ absl::Status Node::Run() {
     parts_.care->Turn();
     parts_.disk->Turn();
     parts_.memory->Turn();
+    if (parts_.options.each_turn != nullptr) parts_.options.each_turn(parts_);
     status = parts_.driver->FinishTurn();
     TellLeader();
     FollowMembers();
@@ -516,12 +520,17 @@ void Node::OnTransit(NodeId peer, bool there, bool here) {
 }
 
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {
-  parts_.memory->Hear(peer, vitals);
+  // Under grants the quotas bound the data, and no peer's word refuses a write.
+  if (parts_.replica().grants() == nullptr) {
+    parts_.memory->Hear(peer, vitals);
+  } else {
+    parts_.memory->Forget(peer);
+  }
   if (http_ != nullptr) http_->NotePeerUrl(peer, vitals.http_url);
   const WallTime clock =
       clock_watch_.Hear(peer, vitals.wall_now, EventLoop::ReadClock());
   if (clock == WallTime(0)) return;  // It is of an earlier release.
-  parts_.driver->Handle(PeerClock{peer, clock, vitals.states});
+  parts_.driver->Handle(PeerClock{peer, clock, vitals.states, vitals.log_time});
   const Replica& replica = parts_.replica();
   for (const ClockWatch::News& news : clock_watch_.Look(
            replica.clocks(), replica.config().self, replica.config().nodes)) {
@@ -615,6 +624,19 @@ void Node::OnRestored() {
 
 void Node::OnFault(const Fault& fault) { parts_.narrator.Proven(fault); }
 
+void Node::OnProof(NodeId accused, const Payload& proof) {
+  // The last one stays, as the number may have gone to another machine.
+  const std::string path = ProofPath(parts_.config.data_dir(), accused);
+  std::remove(path.c_str());
+  const absl::Status saved =
+      WriteOpenFile(path, absl::StrCat(kProofMagic, proof.bytes()));
+  parts_.narrator.Error(
+      "proof",
+      absl::StrCat("node ", NumberOf(accused), " has signed two logs; ",
+                   saved.ok() ? "`distdb verify` checks the proof in " + path
+                              : std::string(saved.message())));
+}
+
 void Node::OnDisk(const std::string& why) {
   if (parts_.links != nullptr) parts_.links->TellVitals();
   if (why.empty())
@@ -638,6 +660,8 @@ void Node::Answer(Reply reply) {
 
 void Node::FollowMembers() {
   members_.Observe();
+  if (!backend_.ServesData() && clients_->HasSubscribers())
+    clients_->DisconnectSubscribers();
   if (!members_.tracker().is_leaving() || std::exchange(has_left_, true)) {
     return;
   }
@@ -651,6 +675,7 @@ Vitals Node::OwnVitals() const {
           .disk_hangs = parts_.disk->hangs(),
           .disk_is_nearly_full = parts_.disk->is_nearly_full(),
           .wall_now = WallTime(absl::GetCurrentTimeNanos()),
+          .log_time = parts_.replica().LogClock(),
           .release = Release(),
           .memory_max = parts_.memory->max(),
           .memory_used = parts_.memory->used(),

@@ -116,6 +116,7 @@ class Node : private PeerObserver, private DriverHost {
   void OnExpired(const std::vector<std::string>& keys) override;
   void OnRestored() override;
   void OnFault(const Fault& fault) override;
+  void OnProof(NodeId accused, const Payload& proof) override;
   void OnDisk(const std::string& why) override;
   void StartSync() override;
   void Answer(Reply reply) override;

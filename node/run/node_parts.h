@@ -41,6 +41,8 @@
 
 namespace distdb {
 
+struct NodeParts;
+
 struct NodeOptions {
   // Has passed its checks.
   NodeConfig config;
@@ -58,6 +60,8 @@ struct NodeOptions {
   std::function<absl::StatusOr<Credentials>()> load_again;
   // For tests: what it says to a peer in place of this message.
   std::function<Message(NodeId to, const Message&)> lie;
+  // For tests: runs in each iteration of the event loop.
+  std::function<void(NodeParts&)> each_turn;
 };
 
 struct NodeParts {

@@ -123,6 +123,12 @@ NodeView Reporter::View() const {
     view.memory_bytes_max = memory_bound(replica.config()).Total();
   }
   view.faults = FaultsProven(replica);
+  view.lacks_views = replica.replicator().LacksViews();
+  if (replica.grants() != nullptr) {
+    view.grants = *replica.grants();
+    for (const auto& [name, grant] : *view.grants)
+      view.grants_used[name] = replica.store().BytesUsedBy(name);
+  }
   view.leadership = LeadershipOf(replica);
   const Health health =
       HealthOf(replica, parts_.links->Up().With(view.self), now);

@@ -17,6 +17,7 @@
 #include "core/types.h"
 #include "net/discovery/address_book.h"
 #include "net/peer/peer_links.h"
+#include "node/members/encoding.h"
 #include "node/status/status_text.h"
 
 namespace distdb {
@@ -31,6 +32,27 @@ std::optional<std::string> Leader(const NodeView& view) {
 StatusValue Term(const NodeView& view) {
   if (!view.leadership.has_value()) return std::nullopt;
   return view.leadership->term;
+}
+
+StatusValue Writers(const NodeView& view) {
+  if (view.mode != Mode::kOrdered || view.loading.has_value() ||
+      view.is_joining)
+    return std::nullopt;
+  if (view.entry_format < kEntryFormat3)
+    return "every member, and the leader can end locks early; run `distdb "
+           "upgrade`";
+  if (!view.grants.has_value())
+    return "every member; `distdb grant` restricts that";
+  return view.grants->empty() ? "nobody; see `distdb grant`"
+                              : "the nodes of these grants";
+}
+
+StatusValue ProvenFaulty(const NodeView& view) {
+  NodeSet faulty;
+  for (const FaultCount& fault : view.faults) faulty.Insert(fault.node);
+  if (faulty.empty()) return std::nullopt;
+  return absl::StrCat(faulty.size() == 1 ? "node " : "nodes ",
+                      NumbersOf(faulty));
 }
 
 uint64_t FaultsProven(const NodeView& view) {
@@ -146,6 +168,14 @@ constexpr StatusField kFields[] = {
     {"replica_memory_bytes_max", "The most that this may be; 0: no bound.",
      [](View view) -> StatusValue { return view.memory_bytes_max; },
      InfoSection::kReplication},
+    {"writers", "In mode ordered: who may write.", &Writers, InfoSection::kNone,
+     Brief::kAlways},
+    {"grant_NAME",
+     "Its nodes, quota and prefixes, and the bytes that it has used.", nullptr,
+     InfoSection::kNone, Brief::kAlways},
+    {"proven_faulty",
+     "The members that this node has caught breaking the protocol.",
+     &ProvenFaulty, InfoSection::kNone, Brief::kAlways},
     {"faults_proven", "Lies that this node has proven.",
      [](View view) -> StatusValue { return FaultsProven(view); },
      InfoSection::kReplication, Brief::kUnlessZero},

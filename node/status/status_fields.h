@@ -69,6 +69,9 @@ struct StatusField {
 // Of these there is one for each node and each kind of lie.
 inline constexpr absl::string_view kFaultsOfNodePrefix = "faults_node_";
 inline constexpr absl::string_view kFaultsOfNode = "faults_node_N_KIND";
+// And of these one for each grant.
+inline constexpr absl::string_view kGrantPrefix = "grant_";
+inline constexpr absl::string_view kGrantField = "grant_NAME";
 
 absl::Span<const StatusField> StatusFields();
 

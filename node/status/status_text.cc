@@ -24,6 +24,7 @@
 #include "core/replica/health.h"
 #include "core/types.h"
 #include "node/config/config.h"
+#include "node/members/encoding.h"
 #include "node/redis/command_stats.h"
 #include "node/redis/commands/redis_version.h"
 #include "node/status/clock_watch.h"
@@ -140,6 +141,30 @@ std::string ObserversDown(const NodeView& view) {
     absl::StrAppend(&text, "; node ", member.id.value() + 1,
                     ", an observer, is down");
   }
+  return text;
+}
+
+std::string OrderedAlarms(const NodeView& view) {
+  constexpr uint32_t kManyConfigurations = 4'000;  // Of 4,095.
+  std::string text;
+  for (const auto& [name, grant] : view.grants.value_or(Grants())) {
+    for (const MemberView& member : view.members) {
+      if (!member.observes && grant.nodes.Contains(member.id))
+        absl::StrAppend(&text, "; node ", member.id.value() + 1,
+                        " both votes and holds the grant ", name);
+    }
+    if (view.grants_used.at(name) > grant.quota / 10 * 9)
+      absl::StrAppend(&text, "; the grant ", name,
+                      " has used over 90% of its quota");
+  }
+  if (view.lacks_views)
+    text +=
+        "; view numbers run low, so a leader is replaced only after a minute: "
+        "run `distdb upgrade`";
+  if (view.mode == Mode::kOrdered && view.members_list >= kManyConfigurations)
+    text +=
+        "; members and grants can change fewer than 100 more times: restore a "
+        "backup into a new cluster";
   return text;
 }
 
@@ -300,6 +325,12 @@ void AddFaults(const NodeView& view, Lines& lines) {
 
 void AddField(const StatusField& field, const NodeView& view, Lines& lines) {
   if (field.name == kFaultsOfNode) AddFaults(view, lines);
+  if (field.name == kGrantField && view.grants.has_value()) {
+    for (const auto& [name, grant] : *view.grants)
+      lines.Add(
+          absl::StrCat(kGrantPrefix, name),
+          absl::StrCat(GrantText(grant), " used=", view.grants_used.at(name)));
+  }
   if (field.value == nullptr) return;
   const StatusValue value = field.value(view);
   if (value.text().has_value()) lines.Add(field.name, *value.text());
@@ -545,7 +576,7 @@ std::string StatusText(const NodeView& view) {
     absl::StrAppend(&alarms, scarce.empty() ? "" : "; ", scarce);
   }
   return absl::StrCat(Headline(view), ObserversDown(view), WrongClocks(view),
-                      alarms, "\n", lines.text());
+                      OrderedAlarms(view), alarms, "\n", lines.text());
 }
 
 std::string InfoText(const NodeView& view, const ProcessUse& process,

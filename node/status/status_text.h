@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "core/command.h"
 #include "core/config.h"
 #include "core/fault.h"
+#include "core/grants.h"
 #include "core/node_set.h"
 #include "core/replica/health.h"
 #include "core/replicator.h"
@@ -109,6 +111,9 @@ struct NodeView {
   // set in modes whose members stay.
   std::optional<uint32_t> members_list;
   std::string members_change;
+  std::optional<Grants> grants;
+  std::map<std::string, uint64_t> grants_used;  // In bytes, by name.
+  bool lacks_views = false;
   // The lists that it knows do not name this machine: not yet, or no more. So it cannot say how
   // the cluster is.
   bool is_joining = false;

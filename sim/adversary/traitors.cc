@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/sequence/messages.h"
+#include "sim/adversary/illicit_writes.h"
 #include "sim/plan/changes.h"
 
 namespace distdb::sim {
@@ -92,8 +93,24 @@ void Traitors::HandleWake(Time now) {
   Pass(now);
 }
 
+void Traitors::WriteIllicitly(NodeId liar) {
+  constexpr uint64_t kForms = 80;
+  const Traitor& traitor = traitors_.at(liar);
+  const Replica& replica = traitor.faces.front().replica();
+  if (!replica.HasProtocol2()) return;
+  const About about{.decision = Decision::kIllicitWrite,
+                    .occurrence = illicit_writes_++};
+  const uint64_t answer = stage_.Choose(about, 16 * kForms);
+  if (answer < (16 - stage_.Hardness(AdversaryName::kForgery)) * kForms) return;
+  stage_.Count(FaultName::kForgery);
+  for (const Message& message : IllicitWrite(replica, answer)) {
+    for (const NodeId to : traitor.channels) Say(liar, to, message);
+  }
+}
+
 void Traitors::HandleTurn(Time now, NodeId liar) {
   Begin(now);
+  WriteIllicitly(liar);
   ++requests_;
   size_t number = 0;
   for (Puppet& face : traitors_.at(liar).faces) {
@@ -114,6 +131,7 @@ void Traitors::HandleMessage(Time now, NodeId liar, NodeId from,
   for (const Message& entry : tricks_.HandOutFalseLog(message)) {
     Say(liar, from, entry);
   }
+  if (message.kind == MessageKind::kLook) WriteIllicitly(liar);
   const std::optional<Message> heard = tricks_.Hear(message);
   if (!heard.has_value()) return;
   const bool is_write = message.kind == MessageKind::kPropose;

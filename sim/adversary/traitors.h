@@ -70,6 +70,8 @@ class Traitors final : public Players {
   void Begin(Time now);
   void SetClocks(Time now);
   Time RoundEnds() const;
+  // At its own turns, and at the read rounds of others, with which their ticks begin.
+  void WriteIllicitly(NodeId liar);
   void StepAll(Time now, NodeId liar, const Event& event);
   // Carries what the faces have said, until they say no more.
   void Pass(Time now);
@@ -84,6 +86,7 @@ class Traitors final : public Players {
   const uint64_t rounds_;
   Tricks tricks_;
   uint64_t requests_ = 0;
+  uint64_t illicit_writes_ = 0;
 };
 
 }  // namespace distdb::sim

@@ -12,6 +12,7 @@ namespace {
 constexpr uint8_t kFormat = 1;
 constexpr uint8_t kFormatWithTransactions = 2;
 constexpr uint8_t kFormatWithExpiries = 3;
+constexpr uint8_t kFormatOfTick = 4;
 constexpr uint8_t kPut = 1;
 constexpr uint8_t kDelete = 2;
 constexpr uint8_t kTransaction = 3;
@@ -110,6 +111,16 @@ void ReadBatch(absl::string_view payload, PlainBatch& batch) {
   bool is_known = format == kFormat || may_transact || may_expire;
   batch.timestamp = rest.TakeNumber(8);
   const uint64_t count = rest.TakeNumber(4);
+  batch.quorum = 0;
+  batch.expired.clear();
+  if (format == kFormatOfTick && count <= kTickLeasesMax) {
+    batch.expired.resize(count);
+    for (auto& [lease, renewal] : batch.expired) {
+      lease = static_cast<int64_t>(rest.TakeNumber(8));
+      renewal = rest.TakeNumber(8);
+    }
+    batch.quorum = rest.TakeNumber(1);
+  }
   is_known =
       is_known && (count >= 1 || may_transact) && count <= kBatchMutationsMax;
   for (uint64_t i = 0; i < count && is_known && rest.is_whole; ++i) {

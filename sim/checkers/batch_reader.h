@@ -8,9 +8,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/effects.h"
 #include "core/transaction.h"
 
 namespace distdb::sim {
@@ -35,11 +37,23 @@ struct PlainBatch {
   // Modes without one order of all writes have none, and take a payload that has
   // some for malformed.
   std::vector<PlainTransaction> transactions;
+  // Of a tick; 0 for any other batch. Each lease has the position of a renewal.
+  size_t quorum = 0;
+  std::vector<std::pair<int64_t, uint64_t>> expired;
+  // ReadDelivery sets these; see Delivery.
+  NodeId origin;
+  const Members* configuration = nullptr;
 };
 
 // Overwrites `batch`, and leaves it with nothing in it where the payload is
 // malformed: such a payload means nothing.
 void ReadBatch(absl::string_view payload, PlainBatch& batch);
+
+inline void ReadDelivery(const Delivery& delivery, PlainBatch& batch) {
+  ReadBatch(delivery.payload.bytes(), batch);
+  batch.origin = delivery.instance.origin;
+  batch.configuration = delivery.configuration.get();
+}
 
 }  // namespace distdb::sim
 

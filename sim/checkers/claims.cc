@@ -46,12 +46,17 @@ bool IsOfLeaders(Property property) {
   }
 }
 
+bool IsOfProtocol2(Property property) {
+  return property >= Property::kAuthorized &&
+         property <= Property::kNotCensored;
+}
+
 // Whether ordered_invariants.h says it.
 bool IsOfViews(Property property) {
   return (property >= Property::kOneLogPerView &&
           property <= Property::kSameState) ||
          property == Property::kFetchBound ||
-         property == Property::kAuthenticProofs ||
+         property == Property::kAuthenticProofs || IsOfProtocol2(property) ||
          property == Property::kInitialLogBound;
 }
 
@@ -89,8 +94,10 @@ bool Claims(const Plan& plan, Property property) {
   const std::vector<Property>& also = plan.also_claimed;
   if (std::find(also.begin(), also.end(), property) != also.end()) return true;
   const PropertyClaim* claim = FindClaim(RowOf(plan.config.mode), property);
+  // Protocol 2 has none of the known limits.
   return claim != nullptr &&
-         (claim->when != ClaimedWhile::kNobodyLies || plan.liars.empty());
+         (claim->when != ClaimedWhile::kNobodyLies || plan.liars.empty() ||
+          plan.config.entry_format >= kEntryFormat3);
 }
 
 bool IsKnownLimit(const Plan& plan, Property property) {
@@ -119,6 +126,9 @@ PropertySet CheckedProperties(const Plan& plan) {
         Claims(plan, property) && property != Property::kNondeterminism &&
         (!IsOfEtcd(property) || plan.etcd_clients != 0) &&
         (!IsOfMembers(property) || HasChanges(plan)) &&
+        (!IsOfProtocol2(property) || LastRoster(plan).is_upgraded) &&
+        (property != Property::kWithinQuota ||
+         !LastRoster(plan).grants.empty()) &&
         (property != Property::kNoEarlyExpiry || HasTrueClocks(plan)) &&
         CheckClaim(plan.config.mode, property).ok();
   }

@@ -110,6 +110,12 @@ std::string CompareLeases(const Store& store, const PlainMoment& moment,
       if (is.lineage.lease == id) attached.insert(key);
     }
     const Lease& has = found->second;
+    if (has.renewal != lease.renewal || has.votes != lease.votes ||
+        has.owner != lease.owner) {
+      return absl::StrCat(
+          "has lease ", id,
+          " with another renewal, owner or votes than the log gives it");
+    }
     if (has.ttl != lease.ttl || has.ends_at != lease.ends_at ||
         has.keys != attached) {
       return absl::StrCat("has lease ", id, " of ", has.ttl, " s until ",

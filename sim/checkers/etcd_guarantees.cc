@@ -14,6 +14,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/apply/permits.h"
 #include "core/service/service.h"
 #include "sim/checkers/batch_reader.h"
 #include "sim/observe/describe.h"
@@ -91,7 +92,7 @@ void EtcdGuarantees::Deliver(Time at, const Delivery& delivery) {
   PlainBatch batch;
   std::vector<bool> existed;
   std::vector<PlainOutcome> outcomes;
-  ReadBatch(delivery.payload.bytes(), batch);
+  ReadDelivery(delivery, batch);
   log_.ApplyInOrder(delivery.position, batch, existed, outcomes);
   committed_at_.try_emplace(model.now(), at);
   for (auto each = model.events().upper_bound(before);
@@ -347,6 +348,9 @@ void EtcdGuarantees::Receive(Time at, Watch& watch,
     if (!update.canceled && watch.next == 0) watch.next = response.revision + 1;
     return;
   }
+  // Its node has lost its grant. The client resumes at another one.
+  if (update.canceled && update.reason.message() == HoldsNoGrant().message())
+    return;
   if (update.canceled) {
     if (update.compact_revision <= watch.next ||
         update.compact_revision > model.compacted())

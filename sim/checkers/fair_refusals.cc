@@ -26,8 +26,10 @@ void FairRefusals::OnStep(Time at, NodeId node, const Event& event,
       effects.replies.begin(), effects.replies.end(),
       [&](const Reply& each) { return each.request == request->request; });
   const bool is_answered = reply != effects.replies.end();
-  // The mode has no such command, whatever its limits are.
-  if (is_answered && absl::IsUnimplemented(reply->status)) return;
+  // The mode has no such command, or the node no grant (authorized.h), whatever the limits are.
+  if (is_answered && (absl::IsUnimplemented(reply->status) ||
+                      absl::IsPermissionDenied(reply->status)))
+    return;
   const bool is_refused = is_answered && absl::IsInvalidArgument(reply->status);
   if (is_refused != IsWithinLimits(request->command)) return;
   Report({.property = Property::kTrueReplies,

@@ -54,8 +54,7 @@ void Liveness::OnReply(Time at, NodeId node, const Reply& reply) {
   // What is asked after the healing is asked again until it succeeds.
   const bool is_excused =
       absl::IsResourceExhausted(reply.status) && is_held_back_(node);
-  const bool is_refused =
-      !reply.status.ok() && !absl::IsInvalidArgument(reply.status);
+  const bool is_refused = !reply.status.ok() && !IsFinalRefusal(reply.status);
   if (found->second.must_succeed && is_refused) {
     if (!is_excused) return;
     ++excused_;

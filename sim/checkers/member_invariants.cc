@@ -43,6 +43,15 @@ bool MemberInvariants::WasAskedFor(const Members& list) const {
   const bool upgrades =
       !list.formats.empty() &&
       (previous == lists_.end() || previous->second.formats.empty());
+  const auto grants_it = [&](const Change& each) {
+    return each.what == Change::What::kGrant &&
+           FindGrant(list.grants, each.name) == each.grant &&
+           (previous == lists_.end() ||
+            list == ListWithGrant(previous->second, list.changed, each.name,
+                                  each.grant));
+  };
+  if (!goes && std::any_of(changes_.begin(), changes_.end(), grants_it))
+    return true;
   if (!goes && !upgrades && !list.is_new_machine && previous != lists_.end()) {
     // A learner signs its own promotion, which must change nothing else.
     return previous->second.listeners.Contains(list.changed) &&

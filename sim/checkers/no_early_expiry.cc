@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "sim/checkers/batch_reader.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {
@@ -33,6 +34,16 @@ void NoEarlyExpiry::OnStep(Time at, NodeId node, const Event& event,
     if (const auto* transaction = std::get_if<Transaction>(&request->command)) {
       NoteRequest(at, *transaction);
     }
+  }
+  for (const Delivery& delivery : effects.delivered) {
+    if (delivery.configuration == nullptr ||
+        population().honest.Contains(delivery.instance.origin))
+      continue;
+    // A Byzantine member that may write a key may also stamp it as it likes.
+    PlainBatch batch;
+    ReadDelivery(delivery, batch);
+    for (const PlainTransaction& each : batch.transactions)
+      NoteRequest(Time(-kNever.value()), each.transaction);
   }
   for (const std::string& key : effects.expired) {
     const auto found = earliest_.find(key);

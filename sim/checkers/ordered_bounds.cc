@@ -51,6 +51,12 @@ void OrderedBounds::OnState(Time at, NodeId node, const Event& event,
   const ordered::Inspector engine(replica.replicator());
   const Config& config = replica.config();
   NoteProgress(engine, config);
+  const ordered::Index initial = engine.begun().place.index;
+  if (replica.HasProtocol2() && initial > engine.decided() + window_ &&
+      engine.chain().Has(engine.begun().place)) {
+    Defer(Property::kInitialLogBound, at, node,
+          "starts a view with more than a window of uncommitted entries");
+  }
   for (const Record& record : effects.persist) {
     if (record.kind != RecordKind::kHeld) continue;
     size_t& bytes =
@@ -96,6 +102,9 @@ void OrderedBounds::OnState(Time at, NodeId node, const Event& event,
       }
       [[fallthrough]];
     case MessageKind::kPropose:
+      expect("proposals of one origin",
+             engine.held().CountOf(received->message.instance.origin),
+             config.ordered.uncommitted_entries + 1);
       return expect("uncommitted entries", unproven(engine.log().last()),
                     entries_max);
     default:

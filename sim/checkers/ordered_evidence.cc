@@ -51,6 +51,11 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
   const auto fail = [&](const char* what) {
     Defer(Property::kQuorumEvidence, at, id, what);
   };
+  for (const auto& [accused, proof] : effects.proofs) {
+    if (population().honest.Contains(accused))
+      Defer(Property::kNoFalseConviction, at, id,
+            "has a proof against a correct leader");
+  }
   Node& node = nodes_[id.value()];
   const bool has_started = node.view == 0;
   const bool is_same_view =

@@ -8,6 +8,7 @@
 
 #include "core/etcd/refusals.h"
 #include "core/store/glob.h"
+#include "sim/checkers/plain_grants.h"
 
 namespace distdb::sim {
 
@@ -113,6 +114,8 @@ class PlainRevisions::Etcd {
   }
 
  private:
+  friend class PlainRevisions;
+
   static etcd::KeyValue Tell(const std::string& key, const PlainKey& is) {
     return {key, is.value, is.lineage};
   }
@@ -252,6 +255,7 @@ class PlainRevisions::Etcd {
     if (put.lease != 0 && revisions_.leases_.count(put.lease) == 0) {
       Refuse(5, "requested lease not found");
     }
+    CheckUse(put.lease);
     if (refusal_.has_value()) return answer;
     if (is_there && put.prev_kv) answer.previous = Tell(put.key, found->second);
     PlainKey& key = keys_[put.key];
@@ -305,26 +309,49 @@ class PlainRevisions::Etcd {
 
   // --- Leases ---
 
+  uint64_t Renewal() const {
+    return revisions_.configuration_ == nullptr ? 0 : position_;
+  }
+  std::string Owner() const {
+    return PlainGrantOf(revisions_.configuration_, revisions_.origin_);
+  }
+  Lease NewLease(int64_t ttl) const {
+    return {ttl, time_ + 1'000 * ttl, Renewal(), Owner()};
+  }
+
+  // Under grants a lease is for its owner, while that covers all its keys.
+  bool CheckUse(int64_t lease) {
+    const std::string own = Owner();
+    if (own.empty() || !revisions_.leases_.contains(lease)) return true;
+    const Grants grants = revisions_.configuration_->grants.value_or(Grants());
+    const std::string& owner = revisions_.leases_.at(lease).owner;
+    bool may = owner == own || !grants.contains(owner);
+    for (const auto& [key, is] : before_)
+      may &= is.lineage.lease != lease || PlainCovers(grants.at(own), key);
+    if (!may) Refuse(7, "permission denied");
+    return may;
+  }
+
   Outcome Do(const etcd::LeaseGrant& grant) {
     const bool is_new =
-        revisions_.leases_
-            .insert({grant.id, {grant.ttl, time_ + 1'000 * grant.ttl}})
-            .second;
+        revisions_.leases_.insert({grant.id, NewLease(grant.ttl)}).second;
     if (!is_new) Refuse(9, "lease already exists");
     return etcd::LeaseAnswer{grant.id, grant.ttl};
   }
   Outcome Do(const etcd::LeaseKeepAlive& alive) {
     const auto found = revisions_.leases_.find(alive.id);
-    const bool lives =
-        found != revisions_.leases_.end() && found->second.ends_at > time_;
-    if (!lives) return etcd::LeaseAnswer{alive.id, 0};
+    const bool lives = found != revisions_.leases_.end() &&
+                       (Renewal() != 0 || found->second.ends_at > time_);
+    if (!lives || !CheckUse(alive.id)) return etcd::LeaseAnswer{alive.id, 0};
+    found->second.renewal = Renewal();
+    found->second.votes = NodeSet();
     found->second.ends_at = time_ + 1'000 * found->second.ttl;
     return etcd::LeaseAnswer{alive.id, found->second.ttl};
   }
   Outcome Do(const etcd::LeaseRevoke& revoke) {
     if (revisions_.leases_.count(revoke.id) == 0) {
       Refuse(5, "requested lease not found");
-    } else {
+    } else if (CheckUse(revoke.id)) {
       End(revoke.id);
     }
     return etcd::Answer::Done();
@@ -381,6 +408,7 @@ class PlainRevisions::Etcd {
         Refuse(5, "requested lease not found");
         return etcd::Answer::Done();
       }
+      if (!CheckUse(each.lease)) return etcd::Answer::Done();
     }
     if (restore.revision > revisions_.now_) {
       revisions_.EndWrite(keys_);
@@ -389,8 +417,7 @@ class PlainRevisions::Etcd {
       revisions_.Keep(keys_);
     }
     for (const etcd::LeaseGrant& grant : restore.leases) {
-      revisions_.leases_.insert(
-          {grant.id, {grant.ttl, time_ + 1'000 * grant.ttl}});
+      revisions_.leases_.insert({grant.id, NewLease(grant.ttl)});
     }
     for (const etcd::Restore::Key& each : restore.keys) {
       PlainKey& key = keys_[each.key];
@@ -436,6 +463,27 @@ etcd::Answer PlainRevisions::Do(const etcd::Request& request, uint64_t position,
   std::visit([&](const auto& is) { answer.is = etcd.Try(is); }, request);
   answer.revision = now_;
   return answer;
+}
+
+bool PlainRevisions::Succeeds(const etcd::Txn& txn, PlainKeys& keys) {
+  const Etcd etcd(0, 0, &keys, this);
+  return std::all_of(txn.compares.begin(), txn.compares.end(),
+                     [&](const auto& compare) { return etcd.Holds(compare); });
+}
+
+void PlainRevisions::Vote(int64_t lease, uint64_t renewal, size_t quorum,
+                          PlainKeys& keys) {
+  if (!leases_.contains(lease) || leases_.at(lease).renewal != renewal) return;
+  NodeSet& votes = leases_.at(lease).votes;
+  votes.Insert(origin_);
+  if (static_cast<size_t>(votes.size()) < quorum) return;
+  BeginWrite();
+  Etcd(0, 0, &keys, this).End(lease);
+  EndWrite(keys);
+}
+
+void PlainRevisions::DropVotes() {
+  for (auto& [id, lease] : leases_) lease.votes = NodeSet();
 }
 
 }  // namespace distdb::sim

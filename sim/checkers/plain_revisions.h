@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "core/etcd/request.h"
+#include "core/members.h"
 #include "core/store/lineage.h"
 
 namespace distdb::sim {
@@ -45,6 +46,9 @@ class PlainRevisions {
   struct Lease {
     int64_t ttl = 0;      // In seconds.
     int64_t ends_at = 0;  // In milliseconds.
+    uint64_t renewal = 0;
+    std::string owner = {};
+    NodeSet votes = {};
   };
 
   // Of now; 0: nobody has asked for any.
@@ -70,6 +74,16 @@ class PlainRevisions {
   // `time` that of the log.
   etcd::Answer Do(const etcd::Request& request, uint64_t position, int64_t time,
                   PlainKeys& keys);
+  bool Succeeds(const etcd::Txn& txn, PlainKeys& keys);
+
+  // Protocol 2. The next requests are of this origin; see Delivery::configuration.
+  void SetOrigin(NodeId origin, const Members* configuration) {
+    origin_ = origin;
+    configuration_ = configuration;
+  }
+  // The origin votes, and a lease with `quorum` votes ends as a write of its own.
+  void Vote(int64_t lease, uint64_t renewal, size_t quorum, PlainKeys& keys);
+  void DropVotes();
 
  private:
   class Etcd;
@@ -89,6 +103,8 @@ class PlainRevisions {
   bool has_changed_ = false;
   bool has_flushed_ = false;
   std::vector<std::string> touched_;
+  NodeId origin_;
+  const Members* configuration_ = nullptr;
 };
 
 }  // namespace distdb::sim

@@ -1,5 +1,6 @@
 #include "sim/checkers/plain_transactions.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <limits>
@@ -81,7 +82,7 @@ struct Step {
       result = Integer(key == nullptr ? 0 : 1);
     }
     if (key != nullptr && key->expires_at.has_value()) {
-      result.left = *key->expires_at - now;
+      result.left = std::max<int64_t>(*key->expires_at - now, 0);
       result.expires_at_ms = *key->expires_at;
     }
     return result;

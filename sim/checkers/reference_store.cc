@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/store/hybrid_clock.h"
+#include "sim/checkers/plain_grants.h"
 
 namespace distdb::sim {
 
@@ -39,15 +40,25 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
   outcomes.clear();
   if (position <= position_) return false;
   position_ = position;
-  if (batch.timestamp < kTimestampsEnd.value()) {
-    time_ = std::max(time_, static_cast<int64_t>(batch.timestamp / 1'000'000));
-  }
+  const auto stamp = static_cast<int64_t>(
+      batch.timestamp < kTimestampsEnd.value() ? batch.timestamp / 1'000'000
+                                               : 0);
+  revisions_.SetOrigin(batch.origin, batch.configuration);
+  if (batch.configuration == nullptr) time_ = std::max(time_, stamp);
+  if (batch.configuration != nullptr && batch.quorum > 0) Tick(batch, stamp);
   TakeExpired();
+  const auto fits = [&](const Transaction& transaction) {
+    return PlainFits(batch.configuration, batch.origin, transaction, keys_,
+                     revisions_);
+  };
   auto next = batch.transactions.begin();
   for (size_t i = 0; i <= batch.mutations.size(); ++i) {
     for (; next != batch.transactions.end() && next->place == i; ++next) {
-      outcomes.push_back(
-          Transact(next->transaction, position, time_, keys_, revisions_));
+      outcomes.push_back(fits(next->transaction)
+                             ? Transact(next->transaction, position,
+                                        std::max(time_, stamp), keys_,
+                                        revisions_)
+                             : PlainOutcome());
       for (const Operation& each : next->transaction.operations) {
         may_expire_.insert(each.key);
         if (each.kind == OperationKind::kRename) may_expire_.insert(each.value);
@@ -60,7 +71,10 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
     existed.push_back(keys_.count(key) > 0);
     if (mutation.deletes) {
       if (keys_.erase(key) > 0) revisions_.HasDeleted(key);
-    } else {
+    } else if (batch.configuration == nullptr ||
+               fits({{},
+                     {{OperationKind::kSet, key,
+                       std::string(mutation.value)}}})) {
       PlainKey& put = keys_[key];
       put.value = std::string(mutation.value);
       put.version = position;
@@ -71,6 +85,25 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
     revisions_.EndWrite(keys_);
   }
   return true;
+}
+
+void ReferenceStore::Tick(const PlainBatch& tick, int64_t clock) {
+  if (std::exchange(configuration_, tick.configuration->number) !=
+      tick.configuration->number) {
+    ticks_.clear();
+    revisions_.DropVotes();
+  }
+  ticks_[tick.origin] = clock;
+  for (const auto& each : ticks_) {
+    const auto reached = std::count_if(
+        ticks_.begin(), ticks_.end(),
+        [&](const auto& other) { return other.second >= each.second; });
+    if (static_cast<size_t>(reached) >= tick.quorum)
+      time_ = std::max(time_, each.second);
+  }
+  TakeExpired();
+  for (const auto& [lease, renewal] : tick.expired)
+    revisions_.Vote(lease, renewal, tick.quorum, keys_);
 }
 
 void ReferenceStore::TakeExpired() {

@@ -79,6 +79,7 @@ class ReferenceStore {
 
   // Where there is such an order, and how far it has come.
   PlainRevisions& revisions() { return revisions_; }
+  const PlainRevisions& revisions() const { return revisions_; }
   uint64_t position() const { return position_; }
 
  private:
@@ -98,6 +99,7 @@ class ReferenceStore {
 
   // What expires by `time_` goes, the first one first.
   void TakeExpired();
+  void Tick(const PlainBatch& tick, int64_t clock);
 
   std::map<std::string, Entry, std::less<>> entries_;
   int64_t clock_ = 0;
@@ -110,6 +112,9 @@ class ReferenceStore {
   PlainRevisions revisions_;
   uint64_t position_ = 0;
   int64_t time_ = 0;
+  // Of protocol 2: the last tick of each voter in this configuration.
+  uint32_t configuration_ = 0;
+  std::map<NodeId, int64_t> ticks_;
 };
 
 }  // namespace distdb::sim

@@ -17,6 +17,8 @@ namespace {
 constexpr Duration kRenewal = etcd::kRenewalMs * kMillisecond;
 // A leader may be busy, and its clock slow.
 constexpr Duration kPatience = 3 * kSecond;
+// A run waits for the end of leases up to this TTL.
+constexpr int64_t kShortSeconds = 10;
 
 // Whether it is what a leader writes when leases are over, and nothing else.
 bool EndsLeases(const PlainBatch& batch) {
@@ -69,6 +71,7 @@ void TrueHistory::OnState(Time at, NodeId node, const Event&,
                           const Effects& effects, const Replica& replica) {
   for (const Delivery& delivery : effects.delivered) Deliver(delivery);
   NoteLeader(at, node, replica);
+  has_protocol_2_ |= replica.HasProtocol2();
   if (log_.revisions().now() == 0 && replica.store().history() == nullptr) {
     return;
   }
@@ -82,7 +85,7 @@ void TrueHistory::OnRecovered(Time, NodeId, const Recovered& recovered) {
 
 void TrueHistory::Deliver(const Delivery& delivery) {
   if (delivery.position <= log_.position()) return;
-  ReadBatch(delivery.payload.bytes(), batch_);
+  ReadDelivery(delivery, batch_);
   log_.ApplyInOrder(delivery.position, batch_, existed_, outcomes_);
   if (log_.revisions().now() == 0) return;
   moments_[delivery.position] = MomentOf(log_.revisions());
@@ -164,7 +167,19 @@ void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
   }
 }
 
+bool TrueHistory::IsSettled() const {
+  const auto& leases = log_.revisions().leases();
+  return !has_protocol_2_ ||
+         std::none_of(leases.begin(), leases.end(), [](const auto& each) {
+           return each.second.ttl <= kShortSeconds;
+         });
+}
+
 void TrueHistory::Finish(Time at) {
+  if (!IsSettled() && !population().correct.empty())
+    Say(at, *population().correct.begin(),
+        "keeps a lease that nobody has renewed");
+  if (has_protocol_2_) return;
   for (const NodeId id : population().correct) {
     const Node& node = nodes_[id.value()];
     if (!node.leads.has_value() || !node.overdue.has_value()) continue;

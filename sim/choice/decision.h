@@ -353,6 +353,9 @@ enum class Decision : uint16_t {
   kByzantineLeader = 409,
   kHasProbes = 410,
   kCrashLoop = 411,
+  kProtocol = 430,
+  kGrant = 431,
+  kIllicitWrite = 432,
 };
 
 }  // namespace distdb::sim

@@ -300,6 +300,9 @@ constexpr Named kNames[] = {
     {Decision::kByzantineLeader, "byzantine_leader"},
     {Decision::kHasProbes, "has_probes"},
     {Decision::kCrashLoop, "crash_loop"},
+    {Decision::kProtocol, "protocol"},
+    {Decision::kGrant, "grant"},
+    {Decision::kIllicitWrite, "illicit_write"},
 };
 
 }  // namespace

@@ -130,6 +130,15 @@ constexpr FlagRule kRules[] = {
      },
      "mutants: --guards chooses the modes itself; leave out --mode, --shrink "
      "and --compare"},
+    {[](const Flags& flags) {
+       return (flags.run.grants || flags.run.protocol.has_value()) &&
+              flags.run.mode != Mode::kOrdered;
+     },
+     "--protocol and --grants are of one mode; give --mode=ordered"},
+    {[](const Flags& flags) {
+       return flags.run.grants && flags.run.protocol == 1;
+     },
+     "--grants needs protocol 2; leave out --protocol"},
     {&OverwritesResults,
      "--json, --junit, --report: one would overwrite other results; give each "
      "a file of its own"},

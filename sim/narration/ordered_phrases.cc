@@ -34,6 +34,9 @@ std::string Rest(const Message& message, ValueNames& names) {
   switch (message.kind) {
     case MessageKind::kOrder:
       return OrderPhrase(message, names);
+    case MessageKind::kDigests:
+      return absl::StrCat(" after ",
+                          ReadNumbers<ordered::Digests>(numbers).after);
     case MessageKind::kSeal: {
       const auto seal = ReadNumbers<ordered::Seal>(numbers);
       return absl::StrCat(" up to ", seal.index, ViewPhrase(seal.view));

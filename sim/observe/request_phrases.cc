@@ -193,6 +193,11 @@ std::string ReplyPhrase(const Reply& reply) {
 }
 
 std::string BatchPhrase(const BatchView& batch) {
+  if (batch.tick.has_value()) {
+    const size_t leases = batch.tick->leases.size();
+    return leases == 0 ? "tick"
+                       : absl::StrCat("tick; leases that are due: ", leases);
+  }
   std::vector<std::string> parts;
   for (const auto& transaction : batch.transactions) {
     parts.push_back(TransactionPhrase(transaction));

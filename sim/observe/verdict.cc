@@ -120,6 +120,12 @@ absl::string_view PropertyName(Property property) {
       return "QuorumEvidence";
     case Property::kAuthenticProofs:
       return "AuthenticProofs";
+    case Property::kAuthorized:
+      return "Authorized";
+    case Property::kWithinQuota:
+      return "WithinQuota";
+    case Property::kNotCensored:
+      return "NotCensored";
     case Property::kTrueHistory:
       return "TrueHistory";
     case Property::kOneLogPerView:

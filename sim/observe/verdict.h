@@ -74,6 +74,10 @@ enum class Property : uint8_t {
   kFreshReads = 61,
   kQuorumEvidence = 62,
   kAuthenticProofs = 63,
+  // Of protocol 2 (checkers/authorized.h, not_censored.h).
+  kAuthorized = 64,
+  kWithinQuota = 65,
+  kNotCensored = 66,
 };
 
 inline constexpr Property kAllProperties[] = {Property::kAgreement,
@@ -126,7 +130,10 @@ inline constexpr Property kAllProperties[] = {Property::kAgreement,
                                               Property::kInitialLogBound,
                                               Property::kFreshReads,
                                               Property::kQuorumEvidence,
-                                              Property::kAuthenticProofs};
+                                              Property::kAuthenticProofs,
+                                              Property::kAuthorized,
+                                              Property::kWithinQuota,
+                                              Property::kNotCensored};
 
 // "Agreement", …: what `FAIL … property=` prints.
 absl::string_view PropertyName(Property property);

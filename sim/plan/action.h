@@ -7,9 +7,11 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <variant>
 
 #include "core/command.h"
+#include "core/grants.h"
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/record.h"
@@ -140,8 +142,15 @@ struct LoseDisk {
 
 // The operator changes the members, and asks until that is done (world/operator.h).
 struct Change {
-  // kUpgrade switches the entry format. Its `node` is any member.
-  enum class What : uint8_t { kAdd, kObserve, kReplace, kRemove, kUpgrade };
+  // kUpgrade switches the entry format, and kGrant changes a grant. Their `node` is any member.
+  enum class What : uint8_t {
+    kAdd,
+    kObserve,
+    kReplace,
+    kRemove,
+    kUpgrade,
+    kGrant
+  };
   What what = What::kAdd;
   NodeId node;
   // It does not wait until the changes before it are done.
@@ -150,10 +159,11 @@ struct Change {
   // harder. The others run the real command (world/members_command.h).
   enum class How : uint8_t { kDirect, kCommand, kInterrupted };
   How how = How::kDirect;
+  // Of kGrant. Without a grant, that of this name is removed.
+  std::string name = {};
+  std::optional<Grant> grant = {};
 
-  bool BringsMachine() const {
-    return what != What::kRemove && what != What::kUpgrade;
-  }
+  bool BringsMachine() const { return what <= What::kReplace; }
 };
 // The operator asks a node, once, to let `node` lead.
 struct HandOver {

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/config.h"
 #include "core/modes.h"
 #include "core/signer.h"
@@ -15,7 +16,9 @@ namespace {
 using What = Change::What;
 
 Roster FirstRoster(const Plan& plan) {
-  return {.voters = MembersOf(plan.config)};
+  return {.voters = MembersOf(plan.config),
+          .is_upgraded =
+              plan.config.entry_format >= LatestEntryFormat(plan.config.mode)};
 }
 
 // Empty: nothing.
@@ -29,6 +32,18 @@ std::string WhatIsWrong(const Plan& plan, const Roster& roster,
   }
   if (change.what == What::kUpgrade && roster.is_upgraded)
     return "has been upgraded already: leave this change out";
+  if (change.what == What::kGrant) {
+    if (plan.config.mode != Mode::kOrdered || !roster.is_upgraded)
+      return "has no grants: take mode ORDERED, and `entry_format: 3` or "
+             "UPGRADE";
+    if (FindGrant(roster.grants, change.name) == change.grant)
+      return "has such grants already: leave this change out";
+    Roster next = roster;
+    next.Apply(change);
+    const absl::Status valid = ValidateGrants(next.grants, next.All());
+    if (!valid.ok())
+      return absl::StrCat("refuses the grant: ", valid.message());
+  }
   if (!change.BringsMachine()) return "";
   if ((plan.liars & MembersOf(plan.config)).Contains(change.node))
     return "lies, and a liar has one machine: take another node";
@@ -66,8 +81,11 @@ void Roster::Apply(const Change& change) {
   if (change.what == What::kRemove) {
     voters.Erase(change.node);
     observers.Erase(change.node);
+    for (auto& [name, grant] : grants) grant.nodes.Erase(change.node);
     return;
   }
+  if (change.what == What::kGrant) grants.erase(change.name);
+  if (change.grant.has_value()) grants[change.name] = *change.grant;
   is_upgraded |= change.what == What::kUpgrade;
   if (change.BringsMachine()) renewed.Insert(change.node);
   if (change.what == What::kAdd) voters.Insert(change.node);
@@ -157,6 +175,13 @@ std::optional<NodeSet> FindTooFaulty(const Plan& plan) {
 
 std::string ChangePhrase(const Change& change) {
   if (change.what == What::kUpgrade) return "upgrade the entry format";
+  if (change.what == What::kGrant) {
+    if (!change.grant.has_value()) return "remove the grant " + change.name;
+    return absl::StrCat("grant ", change.name, " to ",
+                        Describe(change.grant->nodes), ": ",
+                        absl::StrJoin(change.grant->prefixes, "* "), "*, ",
+                        change.grant->quota, " bytes");
+  }
   static constexpr const char* kVerbs[] = {"add ", "add the observer ",
                                            "replace ", "remove "};
   return absl::StrCat(kVerbs[static_cast<size_t>(change.what)],

@@ -26,6 +26,7 @@ struct Roster {
   // They have got a machine that was not there first.
   NodeSet renewed;
   bool is_upgraded = false;
+  Grants grants = {};
 
   NodeSet All() const { return voters | observers; }
   void Apply(const Change& change);

@@ -41,7 +41,7 @@ Change DrawChange(Drawer& draw, uint64_t occurrence) {
   // Only etcd's requests differ between the formats.
   const bool upgrades =
       draw.plan.etcd_clients != 0 &&
-      draw.plan.config.entry_format < kLatestEntryFormat &&
+      draw.plan.config.entry_format < kEntryFormat2 &&
       draw.Choose(Decision::kFormatSwitch, 2, occurrence) == 1;
   const What what = upgrades
                         ? What::kUpgrade

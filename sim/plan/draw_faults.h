@@ -103,6 +103,9 @@ void DrawRequests(Drawer& draw, const RunOptions& options);
 // part of it.
 void DrawLaterLimits(Drawer& draw);
 
+// After DrawChanges, among whose changes it puts its own.
+void DrawGrants(Drawer& draw);
+
 }  // namespace distdb::sim
 
 #endif  // DISTDB_SIM_PLAN_DRAW_FAULTS_H_

@@ -16,7 +16,9 @@ namespace {
 class PlanDrawer : private Drawer {
  public:
   PlanDrawer(Chooser& from, const RunOptions& options)
-      : Drawer{.chooser = from}, options_(options) {}
+      : Drawer{.chooser = from}, options_(options) {
+    options_.changes |= options.grants;
+  }
 
   Plan Draw() {
     DrawCluster();
@@ -26,9 +28,11 @@ class PlanDrawer : private Drawer {
     DrawTimes();
     if (options_.etcd) DrawEtcdTimes();
     DrawHours();
+    const bool has_grants = DrawProtocol();
     if (options_.changes) {
       DrawChanges(*this, !LiarsOf(options_, /*f=*/0).has_value());
     }
+    if (has_grants) DrawGrants(*this);
     DrawLinger();
     DrawNetwork(*this);
     plan.network.by_priority = options_.schedule == Schedule::kPct;
@@ -274,14 +278,30 @@ class PlanDrawer : private Drawer {
     config.raft.election_timeout = real.raft.election_timeout;
     config.raft.heartbeat_interval = real.raft.election_timeout / 5;
     config.watermark_interval = real.watermark_interval;
-    config.entry_format +=
-        Choose(Decision::kEtcdWorkload, kLatestEntryFormat, 0);
+    config.entry_format += Choose(Decision::kEtcdWorkload, kEntryFormat2, 0);
     plan.etcd_clients = 1 + Choose(Decision::kEtcdWorkload, 1'000'000, 1);
     active = std::max(
         active,
         (Choose(Decision::kEtcdWorkload, 4, 2) == 3 ? 40 : 10) * kSecond);
     plan.heal_at = Time(active);
     plan.events_max *= 4;
+  }
+
+  // Returns whether the run has grants.
+  bool DrawProtocol() {
+    if (plan.config.mode != Mode::kOrdered) return false;
+    const int drawn =
+        plan.corners ? 1 + static_cast<int>(Choose(Decision::kProtocol, 2)) : 1;
+    if (!options_.grants && options_.protocol.value_or(drawn) == 1)
+      return false;
+    if (options_.changes && Choose(Decision::kProtocol, 3, 1) == 2) {
+      Act(TimeBelow(Decision::kProtocol, 2, active / 2),
+          Change{.what = Change::What::kUpgrade});
+    } else {
+      plan.config.entry_format = kEntryFormat3;
+    }
+    return options_.grants ||
+           (options_.changes && Choose(Decision::kProtocol, 2, 3) == 1);
   }
 
   // Timeouts reach their longest backoff, and the timers of minutes fire.
@@ -389,7 +409,7 @@ class PlanDrawer : private Drawer {
     }
   }
 
-  const RunOptions& options_;
+  RunOptions options_;
   bool lasts_hours_ = false;
 };
 

@@ -6,9 +6,11 @@
 
 #include <variant>
 
+#include "absl/status/status.h"
 #include "core/command.h"
 #include "core/config.h"
 #include "core/modes.h"
+#include "core/out_of_memory.h"
 #include "core/types.h"
 
 namespace distdb::sim {
@@ -19,6 +21,12 @@ inline bool MustSucceed(const Command& command, Mode mode) {
   const List* list = std::get_if<List>(&command);
   if (list != nullptr && list->at_least.seq != Seq(0)) return false;
   return ((RowOf(mode).commands >> command.index()) & 1) != 0;
+}
+
+// Whether asking again is in vain. The checkers judge whether the refusal is right.
+inline bool IsFinalRefusal(const absl::Status& status) {
+  return absl::IsInvalidArgument(status) || absl::IsPermissionDenied(status) ||
+         IsOutOfMemory(status);
 }
 
 }  // namespace distdb::sim

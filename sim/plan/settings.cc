@@ -73,6 +73,9 @@ constexpr OfConfig kConfig[] = {
     Bytes<&Config::ordered, &OrderedLimits::fetch_bytes>("fetch_bytes"),
     Bytes<&Config::ordered, &OrderedLimits::kept_digests>("kept_digests"),
     Bytes<&Config::ordered, &OrderedLimits::queued_votes>("queued_votes"),
+    Bytes<&Config::ordered, &OrderedLimits::views>("views"),
+    Row<Config, &Config::starts_under_grants>(
+        "starts_under_grants", OfConfig::Kind::kSwitch, Reset::kAlways, false),
     {.name = "new_nodes_ask",
      .kind = OfConfig::Kind::kSwitch,
      .get = [](const Config& from) { return int64_t{!from.raft.has_its_disk}; },

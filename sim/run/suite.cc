@@ -6,6 +6,7 @@
 #include "sim/checkers/agreement.h"
 #include "sim/checkers/at_rest.h"
 #include "sim/checkers/authentic_proofs.h"
+#include "sim/checkers/authorized.h"
 #include "sim/checkers/catch_up.h"
 #include "sim/checkers/claims.h"
 #include "sim/checkers/convergence.h"
@@ -21,6 +22,7 @@
 #include "sim/checkers/model_linearizability.h"
 #include "sim/checkers/no_early_expiry.h"
 #include "sim/checkers/no_false_conviction.h"
+#include "sim/checkers/not_censored.h"
 #include "sim/checkers/ordered_bounds.h"
 #include "sim/checkers/ordered_evidence.h"
 #include "sim/checkers/ordered_invariants.h"
@@ -230,6 +232,14 @@ void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
   if (std::none_of(plan.actions.begin(), plan.actions.end(), is_scripted)) {
     add_state(Property::kAuthenticProofs, [&] {
       return std::make_unique<AuthenticProofs>(population, verdict);
+    });
+  }
+  if (LastRoster(plan).is_upgraded) {
+    add_state(Property::kAuthorized, [&] {
+      return std::make_unique<Authorized>(population, verdict);
+    });
+    add_state(Property::kNotCensored, [&] {
+      return std::make_unique<NotCensored>(population, verdict);
     });
   }
   add_state(Property::kLogTime, [&] {

@@ -14,6 +14,24 @@
 namespace distdb::sim {
 namespace {
 
+Change ReadChange(const Place& place, const auto& text, Reader& reader) {
+  Change change{.what = Change::What{static_cast<uint8_t>(text.what())},
+                .node = reader.Node(place, "node"),
+                .at_once = text.at_once(),
+                .how = static_cast<Change::How>(text.how()),
+                .name = text.name()};
+  if (text.prefix().empty()) return change;
+  if (change.what != Change::What::kGrant)
+    reader.Fail(
+        place.Error("what", "only a grant has a prefix: write `what: GRANT`"));
+  Grant& grant = change.grant.emplace(
+      Grant{.prefixes = {text.prefix().begin(), text.prefix().end()},
+            .quota = text.quota()});
+  for (int i = 0; i < text.holder_size(); ++i)
+    grant.nodes.Insert(reader.Node(place, "holder", i));
+  return change;
+}
+
 using Text = scenario::Action;
 
 NodeId ReadLiar(const Place& here, Reader& reader) {
@@ -158,11 +176,7 @@ void ReadAction(const Place& place, const Text& text, Reader& reader) {
     }
     case Text::kChange:
       return actions.push_back(
-          {when, Change{.what = Change::What{static_cast<uint8_t>(
-                            text.change().what())},
-                        .node = reader.Node(place.Child("change"), "node"),
-                        .at_once = text.change().at_once(),
-                        .how = static_cast<Change::How>(text.change().how())}});
+          {when, ReadChange(place.Child("change"), text.change(), reader)});
     case Text::kLead:
       return actions.push_back(
           {when, HandOver{reader.Node(place.Child("lead"), "node"),

@@ -139,8 +139,8 @@ struct ActionWriter {
   }
 
   void operator()(const Change& change) {
-    static constexpr absl::string_view kWhats[] = {"ADD", "OBSERVE", "REPLACE",
-                                                   "REMOVE", "UPGRADE"};
+    static constexpr absl::string_view kWhats[] = {
+        "ADD", "OBSERVE", "REPLACE", "REMOVE", "UPGRADE", "GRANT"};
     Fields fields;
     fields.Symbol("what", kWhats[static_cast<size_t>(change.what)]);
     fields.Node("node", change.node);
@@ -148,6 +148,14 @@ struct ActionWriter {
     if (change.how != Change::How::kDirect) {
       fields.Symbol("how", change.how == Change::How::kCommand ? "COMMAND"
                                                                : "INTERRUPTED");
+    }
+    if (!change.name.empty()) fields.Word("name", change.name);
+    if (change.grant.has_value()) {
+      for (const NodeId holder : change.grant->nodes)
+        fields.Node("holder", holder);
+      for (const std::string& prefix : change.grant->prefixes)
+        fields.Bytes("prefix", prefix);
+      fields.Number("quota", change.grant->quota);
     }
     action.Message("change", fields);
   }

@@ -81,6 +81,14 @@ std::string PropertyPhrase(Property property) {
     case Property::kQuorumEvidence:
       return "a node leads, commits and serves reads only on answers that it "
              "has received";
+    case Property::kAuthorized:
+      return "a write is applied only if its origin's grant permits it, and "
+             "refused only if it does not";
+    case Property::kWithinQuota:
+      return "no write takes a grant beyond its quota";
+    case Property::kNotCensored:
+      return "a voter signs a tick only after the writes that it had received "
+             "are applied";
     case Property::kAuthenticProofs:
       return "a node endorses and installs a view only on proofs that its "
              "voters can really have made";

@@ -4,6 +4,7 @@
 #include <optional>
 #include <variant>
 
+#include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/replica.h"
@@ -25,6 +26,9 @@ std::pair<ordered::View, ordered::Place> SubjectOf(const Message& message) {
 OrderedTracer::OrderedTracer(const Plan& plan, std::string run)
     : run_(std::move(run)),
       quorums_(plan.nodes()),
+      window_(plan.config.entry_format >= kEntryFormat3
+                  ? ordered::UncommittedEntriesMax(plan.config, quorums_)
+                  : 0),
       faulty_(plan.liars | plan.amnesiacs),
       processes_(static_cast<size_t>(plan.nodes())) {}
 
@@ -190,6 +194,7 @@ std::string OrderedTracer::Text() const {
   JsonObject reset("event", "reset", "run", run_, "mode", "ordered");
   reset.Add("nodes", quorums_.nodes, "faulty", std::move(faulty), "views",
             last_view_);
+  if (window_ > 0) reset.Add("window", window_);
   std::string text = reset.Finish() + "\n";
   for (const auto& [node, line] : lines_) {
     if ((node & faulty_).empty()) text += line;

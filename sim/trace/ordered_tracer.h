@@ -73,6 +73,8 @@ class OrderedTracer final : public Tracer {
 
   const std::string run_;
   const ordered::Quorums quorums_;
+  const uint64_t window_;  // 0 in protocol 1.
+
   const Replicas* replicas_ = nullptr;
   NodeSet faulty_;
   View last_view_ = 1;

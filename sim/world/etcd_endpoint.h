@@ -69,6 +69,7 @@ class EtcdEndpoint final : private service::Host {
   }
   uint32_t Format() const override { return replica_.EntryFormat(); }
   bool HasData() const override;
+  bool ServesData() const override { return replica_.ServesData(); }
   bool HasLeader() const override;
   void Respond(service::StreamId id, service::Response response) override;
   void Fail(service::StreamId id, absl::Status status) override;

@@ -13,7 +13,8 @@ namespace {
 
 bool HasTrueTime(const Plan& plan) {
   const auto is_zero = [](int64_t number) { return number == 0; };
-  return plan.liars.empty() && absl::c_all_of(plan.wall_offset, is_zero) &&
+  return (plan.liars.empty() || plan.config.entry_format >= kEntryFormat3) &&
+         absl::c_all_of(plan.wall_offset, is_zero) &&
          absl::c_all_of(plan.drift_ppm, is_zero) &&
          absl::c_none_of(plan.actions, [](const Action& action) {
            return std::holds_alternative<ClockJump>(action.body);

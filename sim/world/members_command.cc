@@ -18,6 +18,8 @@ namespace distdb::sim {
 
 bool HasChange(const Members& list, const Change& change) {
   if (change.what == Change::What::kUpgrade) return !list.formats.empty();
+  if (change.what == Change::What::kGrant)
+    return FindGrant(list.grants, change.name) == change.grant;
   const auto machine = list.machines.find(change.node);
   if (change.what == Change::What::kRemove)
     return !list.All().Contains(change.node);
@@ -27,14 +29,19 @@ bool HasChange(const Members& list, const Change& change) {
 
 void MembersCommand::Launch() {
   using membership::Verb;
-  static constexpr Verb kVerbs[] = {Verb::kAdd, Verb::kObserve, Verb::kReplace,
-                                    Verb::kRemove, Verb::kUpgrade};
+  static constexpr Verb kVerbs[] = {Verb::kAdd,     Verb::kObserve,
+                                    Verb::kReplace, Verb::kRemove,
+                                    Verb::kUpgrade, Verb::kGrant};
   const Verb verb = kVerbs[static_cast<size_t>(change_.what)];
-  const uint32_t number =
-      verb == Verb::kUpgrade ? kLatestEntryFormat : change_.node.value() + 1;
+  const uint32_t number = verb == Verb::kUpgrade
+                              ? LatestEntryFormat(run_.plan.config.mode)
+                              : change_.node.value() + 1;
   command_ = std::make_unique<Command>(
-      membership::ChangeRequest{
-          .verb = verb, .number = number, .is_sure = true},
+      membership::ChangeRequest{.verb = verb,
+                                .number = number,
+                                .is_sure = true,
+                                .name = change_.name,
+                                .grant = change_.grant},
       /*host=*/"", folder_, run_.plan.config.raft.election_timeout);
 }
 
@@ -75,9 +82,9 @@ std::optional<Members> MembersCommand::Step(const Replica& replica,
     case Command::Step::kDone:
       // "No member" is what an operator gets who repeats a finished removal.
       has_succeeded_ =
-          command_->result().ok() || (change_.what == Change::What::kRemove &&
-                                      absl::IsNotFound(command_->result()) &&
-                                      HasChange(machines_.latest(), change_));
+          command_->result().ok() ||
+          (!change_.BringsMachine() && absl::IsNotFound(command_->result()) &&
+           HasChange(machines_.latest(), change_));
       command_.reset();
   }
   if (has_succeeded_) ExpectCommitted("is reported as changed");

@@ -104,6 +104,9 @@ class Nodes {
   // A message of `peer` is about to come. With one each second, and with the first one,
   // comes what its clock shows. That of a liar shows anything.
   void TellClock(NodeId node, NodeId peer);
+  bool AwaitsClock(NodeId node, NodeId peer) {
+    return run_.now() >= HostOf(node).hears_clock_at[peer.value()];
+  }
   WallTime WallTimeOf(NodeId node) {
     return HostOf(node).clock.Read(run_.now()).wall_now;
   }

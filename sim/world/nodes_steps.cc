@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "core/message.h"
+#include "sim/plan/must_succeed.h"
 #include "sim/world/nodes.h"
 
 namespace distdb::sim {
@@ -63,9 +64,11 @@ void Nodes::TellClock(NodeId node, NodeId peer) {
     const auto turn = static_cast<size_t>(run_.now().value() / kSecond);
     clock.wall_now =
         clock.wall_now + kLies[(turn + peer.value()) % std::size(kLies)];
+    clock.log_time = clock.wall_now;
   }
   if (HostOf(peer).replica != nullptr) {
     clock.states = HostOf(peer).replica->Marks();
+    clock.log_time = HostOf(peer).replica->LogClock();
   }
   if (run_.plan.liars.Contains(peer)) {
     for (StateMark& state : clock.states) ++state.checksum;
@@ -123,9 +126,7 @@ void Nodes::LeaveReply(NodeId node, const Reply& reply) {
   if (is_full) run_.Count(FaultName::kFullShare);
   script_.HearReply(reply);
   if (!clients_.HaveBegun()) return;
-  // What is invalid is so again.
-  const bool is_done = reply.status.ok() ||
-                       absl::IsInvalidArgument(reply.status) ||
+  const bool is_done = reply.status.ok() || IsFinalRefusal(reply.status) ||
                        (is_full && IsHeldBack(node));
   clients_.HearReply(node, reply.request, is_done);
 }

@@ -123,9 +123,12 @@ std::optional<Members> Operator::Next(const Change& change,
                           : change.what == What::kObserve ? Arrival::kObserves
                                                           : Arrival::kReplaces;
   const Members named = machines_.Named(last);
+  if (change.what == What::kGrant)
+    return ListWithGrant(named, node, change.name, change.grant);
   return change.what == What::kRemove ? ListWithout(named, node)
          : change.what == What::kUpgrade
-             ? ListWithFormat(named, node, kLatestEntryFormat)
+             ? ListWithFormat(named, node,
+                              LatestEntryFormat(run_.plan.config.mode))
              : ListWith(named, node, {.key = Machines::NewKey(node)}, arrival);
 }
 

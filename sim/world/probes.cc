@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/describe_plan.h"
+#include "sim/plan/must_succeed.h"
 
 namespace distdb::sim {
 namespace {
@@ -75,7 +76,7 @@ void Probes::OnReply(Time at, NodeId node, const Reply& reply) {
   CheckBound();
   const auto asked = waiting_.find(node);
   if (asked == waiting_.end() || asked->second != reply.request ||
-      !reply.status.ok())
+      !(reply.status.ok() || IsFinalRefusal(reply.status)))
     return;
   waiting_.erase(asked);
   if (stage_ == Stage::kExpiry && !reply.entries.empty()) {

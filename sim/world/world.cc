@@ -181,6 +181,7 @@ void World::Handle(const Entry& entry) {
     case Kind::kClient:
       return clients_.GoOn();
     case Kind::kLook:
+      TellClocks();
       if (HasProbes(run_.plan)) probes_.Look(script_.last_ask());
       is_over_ = ending_.Look();
       return;
@@ -372,6 +373,20 @@ void World::LeaveOut(const LeftOut& out) {
       return SetPartition(
           {.side = alone,
            .bridges = NodeSet::Of(*run_.plan.Correct().begin())});
+  }
+}
+
+// Clocks come with messages. But an idle cluster sends none, and real nodes still ping.
+void World::TellClocks() {
+  for (const NodeId node : run_.plan.Replicas()) {
+    const Replica* const replica = nodes_.replica(node);
+    if (replica == nullptr || !replica->HasProtocol2()) continue;
+    for (const NodeId peer :
+         replica->Voters() & run_.plan.Returning().Without(node)) {
+      if (channels_.IsOpen(node, peer) && nodes_.AwaitsClock(node, peer) &&
+          nodes_.TellTime(node))
+        nodes_.TellClock(node, peer);
+    }
   }
 }
 

@@ -118,6 +118,7 @@ class World {
   void Arrive(uint64_t place);
   void Connect(NodeId a, NodeId b);
   void TellPeerUp(NodeId node, NodeId peer);
+  void TellClocks();
   void TellTransit(NodeId node, NodeId peer);
   void Disconnect(NodeId node, NodeId peer, uint64_t channel);
   // A node starts and calls its peers.

@@ -190,6 +190,11 @@ TaskPtr ParseBackup(CommandArguments& arguments,
   if (!absl::SimpleAtoi(arguments[1], &session)) {
     return MakeError("ERR give the number of a backup, or 0 to begin one");
   }
+  if (absl::EqualsIgnoreCase(arguments.back(), "signature")) {
+    return MakeLookup([backend = context.backend, session](std::string& reply) {
+      AppendBulk(backend->BackupSignature(session), reply);
+    });
+  }
   const bool with_history = arguments.size() == 3;
   if (with_history && !absl::EqualsIgnoreCase(arguments[2], "history")) {
     return MakeSyntaxError();

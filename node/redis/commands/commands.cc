@@ -49,7 +49,7 @@ constexpr CommandEntry kCommands[] = {
     {"distdb.delete", 2, kAnyNumber, "write", kAll, ParseDelete},
     {"distdb.get", 2, 4, "readonly fast", kFirst, ParseGetAtLeast},
     {"distdb.list", 4, 6, "readonly", kNone, ParseList},
-    {"distdb.members", 1, 8, "admin", kNone, ParseMembers},
+    {"distdb.members", 1, kAnyNumber, "admin", kNone, ParseMembers},
     {"distdb.nodes", 1, 1, "readonly", kNone, ParseNodes},
     {"distdb.put", 3, 5, "write denyoom", kFirst, ParsePut},
     {"distdb.restore", 3, kAnyNumber, "write denyoom", kNone, ParseRestore,

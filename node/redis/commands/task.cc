@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
-#include "core/service/out_of_memory.h"
+#include "core/out_of_memory.h"
 #include "core/store/glob.h"
 #include "net/resp/reply_writer.h"
 #include "node/api/token.h"
@@ -214,6 +214,9 @@ void AppendStatus(const absl::Status& status, std::string& out) {
   switch (status.code()) {
     case absl::StatusCode::kResourceExhausted:
       code = "TRYAGAIN";
+      break;
+    case absl::StatusCode::kPermissionDenied:
+      code = "NOPERM";
       break;
     case absl::StatusCode::kUnavailable:
       code = "UNAVAILABLE";

@@ -1,8 +1,8 @@
 // What a command that adds data is answered where a member of the cluster has no
 // memory left for them. Nothing was done. Clients know Redis' text by heart.
 
-#ifndef DISTDB_CORE_SERVICE_OUT_OF_MEMORY_H_
-#define DISTDB_CORE_SERVICE_OUT_OF_MEMORY_H_
+#ifndef DISTDB_CORE_OUT_OF_MEMORY_H_
+#define DISTDB_CORE_OUT_OF_MEMORY_H_
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
@@ -22,4 +22,4 @@ inline bool IsOutOfMemory(const absl::Status& status) {
 
 }  // namespace distdb
 
-#endif  // DISTDB_CORE_SERVICE_OUT_OF_MEMORY_H_
+#endif  // DISTDB_CORE_OUT_OF_MEMORY_H_

@@ -1,0 +1,161 @@
+#include "core/apply/quotas.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/string_view.h"
+#include "core/etcd/apply.h"
+#include "core/etcd/read.h"
+#include "core/store/decimal.h"
+
+namespace distdb {
+namespace {
+
+constexpr size_t kIntegerBytesMax = 20;
+
+bool HasRoom(const std::string& grant, uint64_t bytes, const WriteRules& rules,
+             const Store& store) {
+  return store.BytesUsedBy(grant) + bytes <= rules.grants->at(grant).quota;
+}
+
+// What a key is charged now. One that has expired counts until it is removed.
+uint64_t CostNow(absl::string_view key, const Store& store) {
+  const EntryPtr entry = store.entries().Peek(key);
+  return entry == nullptr ? 0 : Usage::CostOf(key, entry->value.size());
+}
+
+// An upper bound on what the operations of one transaction add.
+class Growth {
+ public:
+  // With `is_exact`, the transaction has one operation, which sees the store as it is.
+  Growth(const Store& store, bool is_exact)
+      : store_(store), is_exact_(is_exact) {}
+
+  void Add(const OperationView& operation) {
+    const absl::string_view key = operation.key;
+    const size_t bytes = operation.value.size();
+    switch (operation.kind) {
+      case OperationKind::kSet:
+        return Reach(key, bytes);
+      case OperationKind::kAppend:
+        return Reach(key, SizeOf(key) + bytes);
+      case OperationKind::kSetRange: {
+        // Any other offset is an error, and changes nothing.
+        const auto offset = static_cast<size_t>(operation.number);
+        if (bytes > 0 && offset <= kValueBytesCeiling)
+          Reach(key, offset + bytes);
+        return;
+      }
+      case OperationKind::kIncrement:
+        return Reach(key, kIntegerBytesMax);
+      case OperationKind::kIncrementFloat:
+        return Reach(key, Decimal::kTextBytesMax);
+      case OperationKind::kRename:
+        if (is_exact_ && store_.usage().PayerOf(key) != nullptr) {
+          by_grant_[*store_.usage().PayerOf(key)] -=
+              static_cast<int64_t>(CostNow(key, store_));
+        }
+        return Reach(operation.value, SizeOf(key));
+      case OperationKind::kEtcd:
+        if (etcd::Request request; etcd::Decode(operation.value, request))
+          std::visit(*this, request);
+        return;
+      case OperationKind::kGet:
+      case OperationKind::kLook:
+      case OperationKind::kDelete:
+      case OperationKind::kExpire:
+      case OperationKind::kPersist:
+      case OperationKind::kFlush:
+      case OperationKind::kSkipIfThere:
+        return;
+    }
+  }
+
+  void operator()(const etcd::Put& put) { Reach(put.key, put.value.size()); }
+  void operator()(const etcd::LeaseGrant&) { ++leases_; }
+  void operator()(const etcd::Restricted& request) {
+    std::visit(*this, request.is);
+  }
+  void operator()(const etcd::Restore& restore) {
+    leases_ += restore.leases.size();
+    for (const etcd::Restore::Key& each : restore.keys)
+      Reach(each.key, each.value.size());
+  }
+  void operator()(const etcd::Txn& txn) {
+    const auto add = [this](const std::vector<etcd::Operation>& branch) {
+      for (const etcd::Operation& each : branch) std::visit(*this, each.is);
+    };
+    if (is_exact_ && store_.history() != nullptr)
+      return add(etcd::Succeeds(txn, store_) ? txn.success : txn.failure);
+    add(txn.success);
+    add(txn.failure);
+  }
+  void operator()(const auto& /*adds_nothing*/) {}
+
+  bool Fits(const WriteRules& rules) {
+    by_grant_[rules.own->first] +=
+        static_cast<int64_t>(leases_ * Usage::kLeaseBytes);
+    for (const auto& [key, size] : sizes_) {
+      if (const std::string* const payer = store_.usage().PayerOf(key)) {
+        by_grant_[*payer] += static_cast<int64_t>(Usage::CostOf(key, size) -
+                                                  CostNow(key, store_));
+      }
+    }
+    return absl::c_all_of(by_grant_, [&](const auto& each) {
+      return each.second <= 0 ||
+             HasRoom(each.first, static_cast<uint64_t>(each.second), rules,
+                     store_);
+    });
+  }
+
+ private:
+  size_t SizeOf(absl::string_view key) const {
+    if (const auto found = sizes_.find(key); found != sizes_.end())
+      return found->second;
+    const EntryPtr entry = store_.entries().Peek(key);
+    return entry == nullptr ? 0 : entry->value.size();
+  }
+
+  void Reach(absl::string_view key, size_t size) {
+    sizes_.insert_or_assign(std::string(key), std::max(size, SizeOf(key)));
+  }
+
+  const Store& store_;
+  const bool is_exact_;
+  std::map<std::string, size_t, std::less<>> sizes_;  // Of values, by key.
+  uint64_t leases_ = 0;
+  std::map<std::string, int64_t> by_grant_;
+};
+
+}  // namespace
+
+bool FitsQuotas(const TransactionView& transaction, const WriteRules& rules,
+                const Store& store) {
+  const auto fits = [&](bool is_exact) {
+    Growth growth(store, is_exact);
+    for (const OperationView& operation : transaction.operations)
+      growth.Add(operation);
+    return growth.Fits(rules);
+  };
+  // Only near a quota are the compares of a Txn evaluated twice.
+  return fits(/*is_exact=*/false) ||
+         (transaction.operations.size() == 1 && fits(/*is_exact=*/true));
+}
+
+bool FitsQuotas(const MutationView& mutation, const WriteRules& rules,
+                const Store& store) {
+  const std::string* const payer = store.usage().PayerOf(mutation.key);
+  if (mutation.kind != MutationKind::kPut || payer == nullptr) return true;
+  const uint64_t before = CostNow(mutation.key, store);
+  const uint64_t after = Usage::CostOf(mutation.key, mutation.value.size());
+  return after <= before || HasRoom(*payer, after - before, rules, store);
+}
+
+}  // namespace distdb

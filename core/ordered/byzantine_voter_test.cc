@@ -1,0 +1,274 @@
+// Attacks of one voter that succeed in protocol 1, or once did, against protocol 2.
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/etcd/apply.h"
+#include "core/ordered/forged_log.h"
+#include "core/ordered/liar.h"
+#include "core/ordered/limits.h"
+#include "core/ordered/test_util.h"
+#include "core/testing/changing_cluster.h"
+#include "core/testing/cluster.h"
+
+namespace distdb::ordered {
+namespace {
+
+using ::distdb::testing::Cluster;
+using ::distdb::testing::InFlight;
+
+void Protocol2(Config& config) {
+  config.mode = Mode::kOrdered;
+  config.entry_format = kEntryFormat3;
+}
+
+Transaction Lock(int64_t ttl_ms,
+                 OperationCondition condition = OperationCondition::kIfAbsent) {
+  return {.operations = {{.kind = OperationKind::kSet,
+                          .key = "lock",
+                          .value = "mine",
+                          .condition = condition,
+                          .expiry = {Expiry::Kind::kIn, ttl_ms}}}};
+}
+
+Transaction Etcd(const etcd::Request& request) {
+  return {.operations = {etcd::AsOperation(request)}};
+}
+
+// It gives node 0 entries that nobody else gets, and answers no LOOK.
+TEST(ByzantineVoterTest, NoLeaderBlocksReads) {
+  Cluster cluster(4, Protocol2);
+  cluster.Run(kSecond);
+  Liar liar(cluster, 1);
+  cluster.DropWhere([](const InFlight& sent) {
+    return sent.from == 1 && sent.message.kind == MessageKind::kLooked;
+  });
+  Place head = LastPlaceAt(cluster, 0);
+  for (int i = 1; i <= 1000; ++i) {
+    const auto [entry, next] = liar.Write(head, 0, i, "x", "x");
+    head = next;
+    liar.Order(0, 1, entry, head.index);
+  }
+  liar.Seal(0, 1, head);
+  cluster.Settle();
+  ASSERT_EQ(EngineAt(cluster, 0).accepted(), head);
+  for (int round = 0; round < 30; ++round) {
+    const int node = std::vector{0, 2, 3}[round % 3];
+    EXPECT_TRUE(cluster
+                    .Call(node,
+                          Write{{{.kind = MutationKind::kPut, .key = "k"}}},
+                          9 * kSecond)
+                    .status.ok());
+    EXPECT_TRUE(
+        cluster.Call(node, distdb::Get{.key = "k"}, 11 * kSecond).status.ok());
+  }
+}
+
+// The leader shifts the timestamps of node 0's attempt and of node 2's.
+int OwnersOfALock(int64_t ttl_ms, Duration first, Duration second) {
+  Cluster cluster(4, Protocol2);
+  cluster.Run(100 * kSecond);
+  Liar liar(cluster, 1);
+  Place head = LastPlaceAt(cluster, 0);
+  std::set<InstanceId> seen;
+  cluster.DropWhere([&](const InFlight& sent) {
+    const Message& message = sent.message;
+    if (sent.to == 1 && message.kind == MessageKind::kPropose &&
+        seen.insert(message.instance).second) {
+      const absl::string_view bytes = message.payload.bytes();
+      const Timestamp time(TimestampOfBatch(bytes).value() +
+                           (sent.from == 0 ? first : second));
+      const Entry entry{.life = 1,
+                        .instance = message.instance,
+                        .payload = Payload(WithTimestamp(bytes, time))};
+      head = {head.index + 1,
+              Extend(liar.digester, head.digest,
+                     cluster.DigestOf(entry.instance, entry.payload.bytes()))};
+      for (const int to : {0, 2, 3}) {
+        liar.Order(to, 1, entry, head.index);
+        liar.Seal(to, 1, head);
+      }
+    }
+    return sent.from == 1 || sent.to == 1;
+  });
+  int owners = 0;
+  for (const int node : {0, 2}) {
+    const Reply reply = cluster.Call(node, Lock(ttl_ms), 1500 * kMillisecond);
+    EXPECT_TRUE(reply.status.ok()) << reply.status;
+    if (reply.status.ok() && reply.results[0].kind == Result::Kind::kOk)
+      ++owners;
+  }
+  return owners;
+}
+
+TEST(ByzantineVoterTest, NoTimestampOfALeaderGivesALockTwoOwners) {
+  EXPECT_EQ(OwnersOfALock(4'000, 0, 0), 1);
+  EXPECT_EQ(OwnersOfALock(60'000, -90 * kSecond, 0), 1);
+  EXPECT_EQ(OwnersOfALock(4'000, 0, 4'500 * kMillisecond), 1);
+}
+
+// The leader orders all ticks, but no write of node 0.
+TEST(ByzantineVoterTest, NoLeaderCensorsARenewalUntilItsLockHasExpired) {
+  for (const bool is_lease : {false, true}) {
+    Cluster cluster(4, Protocol2);
+    cluster.Run(10 * kSecond);
+    cluster.Call(0, Etcd(etcd::LeaseGrant{1, 2}), kMillisecond);
+    cluster.Call(0, is_lease ? Etcd(etcd::Put{"lock", "mine", 1}) : Lock(2'000),
+                 1700 * kMillisecond);
+    cluster.DropWhere([](const InFlight& sent) {
+      return sent.to == 1 && sent.message.kind == MessageKind::kPropose &&
+             sent.message.instance.origin == NodeId(0);
+    });
+    cluster.Put(0, "before", "the renewal");
+    cluster.Run(kMillisecond);
+    cluster.Call(0,
+                 is_lease ? Etcd(etcd::LeaseKeepAlive{1})
+                          : Lock(2'000, OperationCondition::kIfPresent),
+                 1500 * kMillisecond);
+    EXPECT_EQ(cluster.Get(2, "lock"), "mine") << is_lease;
+    cluster.Run(10 * kSecond);
+    EXPECT_EQ(cluster.Get(2, "lock"), "(nil)") << is_lease;
+  }
+}
+
+// Node 3 lacks 200 small entries. Node 0 answers with other ones, of 1 MiB.
+TEST(ByzantineVoterTest, NoSourceBloatsAFetch) {
+  Cluster cluster(4, Protocol2);
+  cluster.Run(kSecond);
+  cluster.DropWhere([](const InFlight& sent) { return sent.to == 3; });
+  for (int i = 0; i < 200; ++i) {
+    cluster.Put(2, "k", std::to_string(i));
+    cluster.Run(kMillisecond);
+  }
+  Liar liar(cluster, 0);
+  const Payload junk(testing::PutPayload("k", std::string(1 << 20, 'x')) +
+                     std::string(64, 0));
+  const Index first = LastPlaceAt(cluster, 3).index;
+  Index taken = 0;
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.from != 3 || sent.to != 0 ||
+        sent.message.kind != MessageKind::kAsk)
+      return false;
+    const auto ask = ReadNumbers<ordered::Ask>(sent.message.digest);
+    taken = std::max(taken, ask.after - first);
+    liar.Order(3, ask.view,
+               {.life = 1,
+                .instance = cluster.Id(2, ask.after - first + 1),
+                .payload = junk},
+               ask.after + 1, ask.number);
+    return true;
+  });
+  cluster.Run(2 * kSecond);
+  EXPECT_EQ(taken, 1u);
+  EXPECT_EQ(cluster.Get(3, "k"), "199");
+}
+
+// The network lets no view of a correct leader begin. Node 2 proposes each of five views with
+// a log that is a window longer. Then it falls silent, and the network heals.
+TEST(ByzantineVoterTest, NoInitialLogsHaltTheCluster) {
+  constexpr View kViews = 5;
+  Cluster cluster(4, Protocol2);
+  cluster.Run(kSecond);
+  Liar liar(cluster, 2);
+  const Index window = UncommittedEntriesMax(cluster.config(0), Quorums(4));
+  std::vector<Entry> entries;
+  std::vector<Place> heads = {LastPlaceAt(cluster, 0)};
+  while (entries.size() < kViews * window) {
+    const auto [entry, next] =
+        liar.Write(heads.back(), 0, entries.size() + 1, "k", "v");
+    entries.push_back(entry);
+    heads.push_back(next);
+  }
+  const auto answer = [&](int to, const ordered::Ask& ask) {
+    for (Index i = ask.after + 1; i > heads[0].index && i <= ask.index; ++i)
+      liar.Order(to, ask.view, entries[i - heads[0].index - 1], i, ask.number);
+  };
+  std::map<int, Payload> view_changes;
+  cluster.DropWhere([&](const InFlight& sent) {
+    const MessageKind kind = sent.message.kind;
+    if (kind == MessageKind::kLeft && sent.from != 2)
+      view_changes[sent.from] = sent.message.payload;
+    if (kind == MessageKind::kAsk && sent.to == 2)
+      answer(sent.from, ReadNumbers<ordered::Ask>(sent.message.digest));
+    return sent.from == 2 || sent.to == 2 || kind == MessageKind::kAccept ||
+           kind == MessageKind::kChoice;
+  });
+  const auto reach = [&](View view) {
+    while (EngineAt(cluster, 0).view() < view) cluster.Run(100 * kMillisecond);
+  };
+  for (const int node : {0, 1, 3}) cluster.Step(node, LetLead{NodeId(2)});
+  for (View i = 1; i <= kViews; ++i) {
+    reach(4 * i - 2);
+    for (const int node : {0, 1, 3})
+      liar.Begin(node, 4 * i - 2, heads[i * window], view_changes);
+    cluster.Run(10 * kMillisecond);
+    ASSERT_EQ(LastPlaceAt(cluster, 0), heads[window]);
+  }
+  reach(4 * kViews - 1);
+  cluster.DropWhere(
+      [](const InFlight& sent) { return sent.from == 2 || sent.to == 2; });
+  cluster.Run(600 * kSecond);
+  cluster.Put(0, "after", "v");
+  cluster.Run(kSecond);
+  EXPECT_EQ(cluster.Get(3, "after"), "v");
+}
+
+TEST(ByzantineVoterTest, ViewsSlowDownAndNeverLeaveTheirConfiguration) {
+  Cluster cluster(4, [](Config& config) {
+    Protocol2(config);
+    config.ordered.views = 8;
+  });
+  cluster.Run(kSecond);
+  cluster.DropWhere([](const InFlight& sent) {
+    return sent.message.kind == MessageKind::kAccept;
+  });
+  cluster.Put(0, "k", "v");
+  cluster.Run(kScarceViewTime);
+  EXPECT_EQ(EngineAt(cluster, 0).view(), 5u);
+  cluster.Run(10 * kScarceViewTime);
+  EXPECT_EQ(EngineAt(cluster, 0).view(), 8u);
+  cluster.DropWhere(nullptr);
+  cluster.Run();
+  EXPECT_EQ(cluster.Get(3, "k"), "v");
+}
+
+TEST(ByzantineVoterTest, ItsWritesCountUntilTheFirstGrantAndNeverAfter) {
+  testing::ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  cluster.Run(kSecond);
+  group.Upgrade(0);
+  cluster.Run(kSecond);
+  const auto flush_as_leader = [&] {
+    ASSERT_TRUE(group.CanWrite(0));
+    ASSERT_EQ(group.Leader(), 1);
+    ForgedLog log(group.ReplicatorOf(1), NodeId(1));
+    log.Append(BatchWith({OperationKind::kFlush}));
+    for (const int to : {0, 2, 3}) {
+      for (const Message& each :
+           {log.AsProposal(), log.AsOrder(), log.AsSeal(), log.AsCommitted()})
+        cluster.Inject(1, to, each);
+    }
+    cluster.Crash(1);
+    cluster.Run(5 * kSecond);
+    cluster.Restart(1);
+    cluster.Run(5 * kSecond);
+  };
+  flush_as_leader();
+  EXPECT_EQ(cluster.Get(0, "name"), "(nil)");
+  group.SetGrant(0, "app", Grant{NodeSet::FirstN(1), {""}, 1 << 20});
+  cluster.Run(kSecond);
+  flush_as_leader();
+  EXPECT_EQ(cluster.Get(0, "name"), "v");
+  EXPECT_TRUE(absl::IsPermissionDenied(
+      cluster.Call(2, distdb::Get{.key = "name"}).status));
+}
+
+}  // namespace
+}  // namespace distdb::ordered

@@ -1,0 +1,184 @@
+#include "node/command/grant_command.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdio>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/flags/flag.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/grants.h"
+#include "core/store/history.h"
+#include "node/command/cluster_flags.h"
+#include "node/command/exit.h"
+#include "node/command/members_command.h"
+#include "node/command/sign_in.h"
+#include "node/config/cluster_files.h"
+
+namespace distdb {
+
+// --prefix may be empty, have commas, and be repeated.
+struct PrefixFlag {
+  std::optional<std::string> text;
+};
+
+bool AbslParseFlag(absl::string_view text, PrefixFlag* flag,
+                   std::string* /*error*/) {
+  flag->text.emplace(text);
+  return true;
+}
+
+std::string AbslUnparseFlag(const PrefixFlag& flag) {
+  return flag.text.value_or("");
+}
+
+std::set<std::string>& GivenPrefixes() {
+  static auto& given = *new std::set<std::string>();
+  return given;
+}
+
+}  // namespace distdb
+
+ABSL_FLAG(distdb::PrefixFlag, prefix, {},
+          "The grant covers the keys that begin with this; give the flag once "
+          "for each. Empty: all keys, which Kubernetes needs.")
+    .OnUpdate([] {
+      if (const auto text = absl::GetFlag(FLAGS_prefix).text)
+        distdb::GivenPrefixes().insert(*text);
+    });
+ABSL_FLAG(bool, remove, false, "Removes the grant. Its keys stay.");
+
+namespace distdb {
+namespace {
+
+void PrintGrants(const std::optional<Grants>& grants) {
+  if (!grants.has_value()) {
+    std::fputs("There are no grants: every member may write all keys.\n",
+               stderr);
+    return;
+  }
+  if (grants->empty())
+    std::fputs("There is no grant, so nobody may write.\n", stderr);
+  for (const auto& [name, grant] : *grants)
+    std::printf("%s %s\n", name.c_str(), GrantText(grant).c_str());
+}
+
+// What the flags leave out stays as it is.
+absl::StatusOr<Grant> GrantOfFlags(const std::string& name,
+                                   const ClusterListing& listing) {
+  Grant grant =
+      FindGrant(listing.grants, name).value_or(Grant{.quota = kDefaultQuota});
+  grant.quota = absl::GetFlag(FLAGS_quota).value_or(Size{grant.quota}).bytes;
+  if (!GivenPrefixes().empty())
+    grant.prefixes.assign(GivenPrefixes().begin(), GivenPrefixes().end());
+  const std::vector<int> numbers = absl::GetFlag(FLAGS_nodes).numbers;
+  if (!numbers.empty()) grant.nodes = NodeSet();
+  for (const int id : numbers) {
+    if (!listing.members.contains(id))
+      return absl::InvalidArgumentError(absl::StrCat(
+          "--nodes: node ", id, " is no member; see `distdb members`"));
+    grant.nodes.Insert(NodeId(id - 1));
+  }
+  if (grant.nodes.empty())
+    return absl::InvalidArgumentError(
+        "--nodes is missing; name the grant's endpoints, as in --nodes=5,6");
+  if (grant.prefixes.empty())
+    return absl::InvalidArgumentError(
+        "--prefix is missing; write --prefix=jobs:, or --prefix= for all keys");
+  return grant;
+}
+
+// Memory of other members no longer refuses writes, so the quotas have to fit.
+void WarnOfMemory(const DatabaseClient& client, const Grants& grants) {
+  uint64_t needed = KeyHistory::kBytesMax;
+  for (const auto& [name, grant] : grants)
+    needed += std::min(grant.quota, uint64_t{1} << 56);
+  uint64_t least = UINT64_MAX;
+  for (const Endpoint& address : client.access().nodes) {
+    absl::StatusOr<DatabaseClient> node = client.ConnectTo(address, kSecond);
+    uint64_t memory = 0;
+    if (node.ok() &&
+        absl::SimpleAtoi(
+            ValueInStatus(node->Status().value_or(""), "memory_max"),
+            &memory) &&
+        memory > 0)
+      least = std::min(least, memory);
+  }
+  if (least >= needed) return;
+  std::fputs(
+      absl::StrCat("Warning: the quotas and etcd's history can take ",
+                   needed >> 20, " MiB, and a node has a memory_max of ",
+                   least >> 20, " MiB. Lower --quota, or give it more.\n")
+          .c_str(),
+      stderr);
+}
+
+int SetGrant(DatabaseClient& client, const ClusterListing& listing,
+             const std::string& name) {
+  membership::ChangeRequest request{.verb = membership::Verb::kGrant,
+                                    .name = name};
+  Grants grants = listing.grants.value_or(Grants());
+  grants.erase(name);
+  if (!absl::GetFlag(FLAGS_remove)) {
+    const absl::StatusOr<Grant> grant = GrantOfFlags(name, listing);
+    if (!grant.ok()) return Fail(kExitBadUsage, grant.status());
+    request.grant = grants[name] = *grant;
+    if (const absl::Status valid =
+            ValidateGrants(grants, NodeSet::FirstN(kNodesMax));
+        !valid.ok())
+      return Fail(kExitBadUsage, valid);
+  }
+  if (const absl::Status status = Reconfigure(client, listing, request);
+      !status.ok())
+    return Fail(kExitFailed, status);
+
+  if (!listing.grants.has_value())
+    std::fputs("From now on, only members with a grant serve clients.\n",
+               stderr);
+  for (const NodeId node : request.grant.value_or(Grant()).nodes) {
+    const auto member = listing.members.find(node.value() + 1);
+    if (member == listing.members.end() || member->second.is_observer) continue;
+    std::fprintf(stderr,
+                 "Warning: node %u votes, and can now also write these keys.\n",
+                 member->first);
+  }
+  WarnOfMemory(client, grants);
+  PrintGrants(grants);
+  return kExitDone;
+}
+
+}  // namespace
+
+std::vector<absl::string_view> GrantFlags() {
+  return WithConnectFlags({"dir", "nodes", "prefix", "quota", "remove", "yes"});
+}
+
+int RunGrant(const std::vector<std::string>& arguments) {
+  const bool sets = !GivenPrefixes().empty() ||
+                    absl::GetFlag(FLAGS_quota).has_value() ||
+                    !absl::GetFlag(FLAGS_nodes).numbers.empty();
+  const bool removes = absl::GetFlag(FLAGS_remove);
+  if (sets && removes)
+    return Fail(kExitBadUsage,
+                "--remove takes the whole grant; leave out --nodes, --prefix "
+                "and --quota");
+  if (arguments.empty() && (sets || removes))
+    return Fail(
+        kExitBadUsage,
+        "name the grant, as in: distdb grant jobs --nodes=7 --prefix=jobs:");
+  return WithAgreedListing(
+      [&](DatabaseClient& client, const ClusterListing& listing) -> int {
+        if (!arguments.empty()) return SetGrant(client, listing, arguments[0]);
+        PrintGrants(listing.grants);
+        return kExitDone;
+      });
+}
+
+}  // namespace distdb

@@ -1,0 +1,18 @@
+// `distdb grant`: lists, sets and removes grants (core/grants.h).
+
+#ifndef DISTDB_NODE_COMMAND_GRANT_COMMAND_H_
+#define DISTDB_NODE_COMMAND_GRANT_COMMAND_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+
+namespace distdb {
+
+std::vector<absl::string_view> GrantFlags();
+int RunGrant(const std::vector<std::string>& arguments);
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_COMMAND_GRANT_COMMAND_H_

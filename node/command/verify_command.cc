@@ -1,0 +1,168 @@
+#include "node/command/verify_command.h"
+
+#include <cerrno>
+#include <cstddef>
+#include <cstdint>
+#include <cstdio>
+#include <cstring>
+#include <fstream>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/flags/flag.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "absl/time/time.h"
+#include "core/fields.h"
+#include "core/ordered/equivocation.h"
+#include "net/codec/sha256.h"
+#include "net/codec/text_file.h"
+#include "node/backup/file.h"
+#include "node/command/backup_command.h"
+#include "node/command/cluster_flags.h"
+#include "node/command/command_line.h"
+#include "node/command/exit.h"
+#include "node/config/cluster_files.h"
+#include "node/config/config.h"
+#include "node/run/proof_file.h"
+
+ABSL_FLAG(std::optional<uint32_t>, node, std::nullopt,
+          "The node that must have signed it.");
+
+namespace distdb {
+namespace {
+
+// No proof is longer than a view-change message.
+constexpr size_t kProofBytesMax = size_t{8} << 20;
+
+absl::StatusOr<std::string> ReadStartOf(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  if (!file)
+    return absl::NotFoundError(absl::StrCat(path, ": ", std::strerror(errno)));
+  std::string bytes(kProofBytesMax, '\0');
+  file.read(bytes.data(), kProofBytesMax);
+  bytes.resize(static_cast<size_t>(file.gcount()));
+  return bytes;
+}
+
+// One node, as the operator's folder has it.
+class KnownNode final : public Signer {
+ public:
+  absl::Status Load(uint32_t id) {
+    const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
+    if (dir.empty())
+      return absl::InvalidArgumentError(
+          "--dir is missing; give the folder that `distdb init` wrote");
+    absl::StatusOr<NodeConfig> loaded = LoadNodeConfig(ConfigPath(dir, id));
+    if (!loaded.ok()) return loaded.status();
+    config = *std::move(loaded);
+    const absl::StatusOr<PublicKey> parsed =
+        ParsePublicKey(FindMember(config, config.node_id()).public_key());
+    key = parsed.value_or(PublicKey());
+    return parsed.status();
+  }
+
+  Signature Sign(absl::string_view) const override { return {}; }
+  bool Verify(NodeId, absl::string_view text,
+              const Signature& signature) const override {
+    return distdb::Verify(
+        key, text, std::string(signature.bytes.begin(), signature.bytes.end()));
+  }
+
+  NodeConfig config;
+  PublicKey key;
+};
+
+int VerifyProof(const std::string& path, absl::string_view bytes) {
+  ordered::Equivocation proof;
+  if (!ReadAll(bytes, proof))
+    return Fail(
+        kExitFailed,
+        path + " is damaged, and proves nothing; other nodes may have a copy");
+  const uint32_t id =
+      absl::GetFlag(FLAGS_node).value_or(proof.leader.value() + 1);
+  KnownNode accused;
+  if (const absl::Status status = accused.Load(id); !status.ok())
+    return Fail(kExitBadUsage, status);
+  const Sha256Digester digester;
+  if (!proof.IsProven({accused, digester, Epoch(accused.config.epoch()),
+                       ordered::Quorums(1)})) {
+    return Fail(kExitFailed,
+                absl::StrCat(path, " proves nothing against the key that node ",
+                             id, " has in --dir"));
+  }
+  std::puts(absl::StrCat(path, ": node ", id,
+                         " has signed two different entries ",
+                         proof.shorter.place.index, " in view ", proof.view,
+                         "; replace it: distdb members replace ", id)
+                .c_str());
+  return kExitDone;
+}
+
+int VerifyBackup(const std::string& path) {
+  const absl::StatusOr<std::unique_ptr<BackupReader>> reader =
+      BackupReader::Open(path);
+  if (!reader.ok())
+    return Fail(absl::IsDataLoss(reader.status()) ? kExitFailed : kExitBadUsage,
+                reader.status());
+  const uint32_t id = absl::GetFlag(FLAGS_node).value_or(0);
+  if (id == 0)
+    return Fail(
+        kExitBadUsage,
+        "--node is missing; name the endpoint that you trust, as in --node=5");
+  KnownNode endpoint;
+  if (const absl::Status status = endpoint.Load(id); !status.ok())
+    return Fail(kExitBadUsage, status);
+
+  const std::string signature_path = SignaturePath(path);
+  absl::StatusOr<std::string> line = ReadStartOf(signature_path);
+  if (line.ok()) line = DecodeText(signature_path, *line);
+  if (!line.ok())
+    return Fail(kExitFailed,
+                absl::StrCat(line.status().message(),
+                             "; only a backup from an endpoint is signed"));
+  const std::optional<BackupAttestation> said =
+      BackupAttestation::Read(*line, endpoint.key);
+  if (!said.has_value() || said->cluster != endpoint.config.cluster_id()) {
+    return Fail(kExitFailed,
+                absl::StrCat(signature_path, " was not signed by node ", id,
+                             " of this cluster"));
+  }
+  PagesDigest pages;
+  for (bool has_more = true; has_more;) {
+    const auto page = (*reader)->Next(&pages);
+    if (!page.ok()) return Fail(kExitFailed, page.status());
+    has_more = page->has_value();
+  }
+  if (pages.Finish() != said->pages)
+    return Fail(kExitFailed,
+                absl::StrCat(path, " is not the backup that node ", id,
+                             " has signed; do not restore it"));
+  // An old backup verifies, too.
+  std::puts(absl::StrCat(path, ": ", (*reader)->totals().entries,
+                         " entries, signed by node ", id, " at ",
+                         absl::FormatTime("%Y-%m-%d %H:%M:%S UTC",
+                                          absl::FromUnixMillis(said->time),
+                                          absl::UTCTimeZone()))
+                .c_str());
+  return kExitDone;
+}
+
+}  // namespace
+
+int RunVerify(const std::vector<std::string>& arguments) {
+  const std::string path = ResolvePath(arguments[0]);
+  const absl::StatusOr<std::string> start = ReadStartOf(path);
+  if (!start.ok()) return Fail(kExitBadUsage, start.status());
+  absl::string_view bytes = *start;
+  return absl::ConsumePrefix(&bytes, kProofMagic) ? VerifyProof(path, bytes)
+                                                  : VerifyBackup(path);
+}
+
+}  // namespace distdb

@@ -1,0 +1,84 @@
+#include "sim/checkers/not_censored.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/ordered/inspector.h"
+#include "core/replica.h"
+#include "sim/observe/describe.h"
+
+namespace distdb::sim {
+
+void NotCensored::NoteArrival(const Receive& received, const Replica& replica) {
+  const auto& [epoch, origin, seq] = received.message.instance;
+  if (seq == Seq(0) || origin.value() >= kNodesMax ||
+      !population().honest.Contains(origin) ||
+      !replica.replicator().AppliedMembers()->Serves(origin))
+    return;
+  const auto propose = ReadNumbers<sequence::Propose>(received.message.digest);
+  const std::pair tag(replica.replicator().AppliedMembers()->number,
+                      propose.life);
+  Inbox& inbox = inboxes_[replica.config().self][origin];
+  if (tag > inbox.configuration_and_session) inbox = {tag};
+  if (tag != inbox.configuration_and_session || received.from != origin ||
+      ordered::ListOf(propose.term) != tag.first)
+    return;
+  inbox.writes.emplace(seq,
+                       Arrival{replica.LogTime(), applied_[origin] + 1 >= seq});
+}
+
+void NotCensored::CheckTick(Time at, int64_t clock, const Replica& replica) {
+  const NodeId voter = replica.config().self;
+  const ordered::Inspector engine(replica.replicator());
+  const std::vector<sequence::Session> sessions =
+      engine.log().SessionsAt(engine.applied());
+  for (auto& [origin, inbox] : inboxes_[voter]) {
+    const sequence::Session& applied = sessions[origin.value()];
+    if (inbox.configuration_and_session <
+        std::pair(ordered::ListOf(engine.view()), applied.life))
+      continue;
+    inbox.writes.erase(inbox.writes.begin(),
+                       inbox.writes.upper_bound(applied.seq));
+    for (const auto& [seq, arrival] : inbox.writes) {
+      if (arrival.clock >= clock ||
+          (seq != applied.seq + 1 && !arrival.was_next))
+        continue;
+      Report(
+          {.property = Property::kNotCensored,
+           .at = at,
+           .nodes = NodeSet::Of(voter),
+           .what = absl::StrCat(
+               Describe(voter), " signs a tick, although it has not applied ",
+               Describe(InstanceId{Epoch(1), origin, seq}), ", which it got ",
+               clock - arrival.clock, " ms before")});
+    }
+  }
+}
+
+void NotCensored::OnState(Time at, NodeId node, const Event& event,
+                          const Effects& effects, const Replica& replica) {
+  for (const Delivery& delivery : effects.delivered) {
+    Seq& applied = applied_[delivery.instance.origin];
+    applied = std::max(applied, delivery.instance.seq);
+  }
+  if (!population().honest.Contains(node) || !replica.HasProtocol2()) return;
+  const Receive* const received = std::get_if<Receive>(&event);
+  if (received != nullptr && received->message.kind == MessageKind::kPropose &&
+      replica.LogClock() != WallTime(0))
+    NoteArrival(*received, replica);
+  for (const Proposal& proposal : effects.proposed) {
+    const absl::string_view batch = proposal.payload.bytes();
+    if (IsWellFormedTick(batch))
+      CheckTick(
+          at,
+          static_cast<int64_t>(TimestampOfBatch(batch).value() / kMillisecond),
+          replica);
+  }
+}
+
+}  // namespace distdb::sim
