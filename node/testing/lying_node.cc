@@ -5,7 +5,8 @@
 //   * Who asks for keys gets all of them with another value.
 //   * In mode raft, where nobody may lie, it sends one entry wrongly, once: RIGHT becomes WRONG.
 //   * In mode ordered it plays the trick that the file `trick` in the folder of its configuration
-//     names, also as the leader. Without that file it does not lie. See kTricks.
+//     names, also as the leader. Without that file it does not lie. See kTricks, and
+//     voter_attacks.cc.
 
 #include <chrono>
 #include <cstdint>
@@ -40,6 +41,7 @@
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
 #include "node/command/serve_command.h"
+#include "node/testing/voter_attacks.h"
 
 ABSL_DECLARE_FLAG(std::string, config);
 
@@ -149,12 +151,46 @@ Told Slow(NodeId to, const Message& message) {
   return message;
 }
 
+Told NoReadAnswers(NodeId, const Message& message) {
+  return message.kind == MessageKind::kLooked ? Told(Nothing()) : std::nullopt;
+}
+
+// As the leader it stamps each write with a time 90 s ago.
+Told Backdate(NodeId, const Message& message) {
+  if (message.kind != MessageKind::kOrder || message.instance.seq == Seq(0))
+    return std::nullopt;
+  const absl::string_view entry = message.payload.bytes();
+  Message lie = message;
+  lie.payload = Payload(WithTimestamp(
+      entry, Timestamp(TimestampOfBatch(entry).value() - 90 * kSecond)));
+  return lie;
+}
+
+// It answers a fetch with an unsigned entry of 1 MB in place of the first one.
+Told BloatFetch(NodeId, const Message& message) {
+  static uint64_t next_index = 0;
+  const auto order = ReadNumbers<ordered::Order>(message.digest);
+  if (message.kind != MessageKind::kOrder || order.asked == 0 ||
+      message.instance.seq == Seq(0))
+    return std::nullopt;
+  if (std::exchange(next_index, order.index + 1) == order.index)
+    return Nothing();
+  BatchBuilder batch;
+  batch.Add({MutationKind::kPut, "junk", std::string(kValueBytesMax, 'x')});
+  Message lie = message;
+  lie.payload =
+      Payload(batch.Build(Timestamp(0)) + std::string(sizeof(Signature), 's'));
+  return lie;
+}
+
 constexpr struct {
   const char* name;
   Told (*play)(NodeId to, const Message& message);
-} kTricks[] = {{"two_logs", TwoLogs},         {"silence", Silence},
-               {"false_states", FalseStates}, {"false_pieces", FalsePieces},
-               {"leaves_out", LeavesOut},     {"slow", Slow}};
+} kTricks[] = {{"two_logs", TwoLogs},          {"silence", Silence},
+               {"false_states", FalseStates},  {"false_pieces", FalsePieces},
+               {"leaves_out", LeavesOut},      {"slow", Slow},
+               {"block_reads", NoReadAnswers}, {"backdate", Backdate},
+               {"bloat_fetch", BloatFetch},    {"equivocate", Silence}};
 
 std::string TrickOfNow() {
   const std::filesystem::path config = absl::GetFlag(FLAGS_config);
@@ -181,7 +217,21 @@ Message OrderedLie(NodeId to, const Message& message) {
     if (told.has_value()) Confess(name, message.kind);
     return told.value_or(message);
   }
+  if (IsAttack(name)) return message;
   std::_Exit(Fail(kExitBadUsage, "there is no trick " + name));
+}
+
+void Attack(NodeParts& node) {
+  static Time next;
+  static std::string last;
+  const std::string name = TrickOfNow();
+  if (std::exchange(last, name) == name && node.loop->now() < next) return;
+  next = node.loop->now() + 200 * kMillisecond;
+  if (!PlayAttack(name, node)) return;
+  const bool leads =
+      node.replica().replicator().Leads().value_or(Leadership()).leader ==
+      node.self();
+  Confess(name, leads ? MessageKind::kOrder : MessageKind::kPropose);
 }
 
 // As if a bit had flipped on the way.
@@ -230,7 +280,7 @@ Message Lie(NodeId to, const Message& message) {
 }
 
 int RunLying(const std::vector<std::string>& /*arguments*/) {
-  return Serve(Lie);
+  return Serve(Lie, Attack);
 }
 
 int Main(int argc, char** argv) {

@@ -1,0 +1,269 @@
+#!/usr/bin/env python3
+"""One of four voters attacks in every known way, while a client works through two endpoints.
+
+The voter is //node/testing:lying_node, with the real key of node 1. It is made the leader before
+each attack. The client increments a counter at one endpoint and reads it at the other.
+"""
+
+import argparse
+import contextlib
+import signal
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from endpoint_cluster import EndpointCluster, RedisError, wait_for
+
+BYZANTINE = 1
+CORRECT = (2, 3, 4, 5, 6)
+
+
+class BreachError(Exception):
+    pass
+
+
+def expect(holds: object, what: str) -> str:
+    if not holds:
+        raise BreachError(f'it is not true that {what}')
+    return what
+
+
+def is_refused(attempt: Callable[[], object], words: str) -> bool:
+    try:
+        attempt()
+    except OSError as error:
+        return words in str(error)
+    return False
+
+
+class Client(threading.Thread):
+    """Its requests do not overlap, so each must see all earlier ones, and each write once."""
+
+    def __init__(self, cluster: EndpointCluster) -> None:
+        super().__init__(daemon=True)
+        self.connections = [cluster.redis(5), cluster.redis(6)]
+        self.rounds = 0
+        self.longest = 0.0
+        self.wrong = ''
+        self.value = 0
+        self.unanswered = 0  # These increments may still take effect.
+
+    def ask(self, endpoint: int, command: str) -> None:
+        begun = time.monotonic()
+        while True:
+            try:
+                value = int(self.connections[endpoint](command, 'counter') or 0)
+                break
+            except RedisError as error:
+                if not str(error).startswith(('TIMEOUT', 'TRYAGAIN')):
+                    raise
+                self.unanswered += command == 'INCR' and str(error).startswith('TIMEOUT')
+        self.longest = max(self.longest, time.monotonic() - begun)
+        late = value - self.value - (command == 'INCR')
+        expect(0 <= late <= self.unanswered, f'{command} can give {value} after {self.value}')
+        self.value = value
+        self.unanswered -= late
+
+    def run(self) -> None:
+        try:
+            while True:
+                self.ask(self.rounds % 2, 'INCR')
+                self.ask(1 - self.rounds % 2, 'GET')
+                self.rounds += 1
+                time.sleep(0.01)
+        except (OSError, BreachError) as error:
+            self.wrong = str(error)
+
+    def work(self, rounds: int) -> None:
+        target = self.rounds + rounds
+        wait_for('the client to go on', lambda: self.wrong or self.rounds >= target)
+        if self.wrong:
+            raise BreachError(self.wrong)
+
+
+class Drill:
+    def __init__(self, cluster: EndpointCluster) -> None:
+        self.cluster = cluster
+        self.app = cluster.redis(5)
+        self.app('SET', 'owner', 'alice')
+        self.client = Client(cluster)
+        self.client.start()
+
+    @contextlib.contextmanager
+    def attack(self, trick: str) -> Iterator[None]:
+        cluster = self.cluster
+        cluster.operate('lead', str(BYZANTINE))
+        self.client.work(2)
+        (cluster.folder / 'trick').write_text(trick)
+        try:
+            yield
+        finally:
+            (cluster.folder / 'trick').unlink()
+
+    def endure(self, trick: str) -> None:
+        wait_for(f'the voter to play {trick}',
+                 lambda: f'has lied: {trick}' in self.cluster.log(BYZANTINE).read_text())
+        self.client.work(5)
+
+    def play(self, *tricks: str) -> None:
+        for trick in tricks:
+            with self.attack(trick):
+                self.endure(trick)
+
+    def etcd(self, method: str, **fields: object) -> dict[str, Any]:
+        return self.cluster.etcd(6, self.cluster.token(5), method, **fields)
+
+    def lives(self, lease: str) -> bool:
+        return self.etcd('lease/timetolive', ID=lease).get('TTL') != '-1'
+
+    def outlast_lease(self) -> str:
+        begun = time.monotonic()
+        lease = self.etcd('lease/grant', TTL=2)['ID']
+        wait_for('a lease to expire', lambda: not self.lives(lease))
+        took = time.monotonic() - begun
+        return expect(took >= 2, f'a lease of 2 s has ended after {took:.1f} s')
+
+    def memory(self) -> int:
+        return max(int(self.cluster.status(node)['memory_used']) for node in CORRECT) >> 20
+
+    def block_leases(self) -> str:
+        if BYZANTINE in self.cluster.processes:
+            self.cluster.kill(BYZANTINE)
+        outcome = self.outlast_lease()
+        self.cluster.start(BYZANTINE)
+        wait_for('the voter to start', lambda: self.cluster.status(BYZANTINE)['healthy'] and not any(
+            each['filling'] or not each['up'] for each in self.cluster.status(2)['members']))
+        return outcome
+
+    def forge(self) -> str:
+        self.play('overwrite', 'flush_all')
+        expect(self.cluster.status(2).get('proven_faulty') == 'node 1', 'status names node 1')
+        return expect(self.app('GET', 'owner') == 'alice', 'the key stays; status names node 1')
+
+    def answer_falsely(self) -> str:
+        self.play('fool_endpoints')
+        return expect(self.app('GET', 'owner') == 'alice', 'endpoints apply only what 3 voted for')
+
+    def impersonate(self) -> str:
+        cluster = self.cluster
+        token = cluster.token(BYZANTINE)
+        return expect(is_refused(lambda: cluster.redis(5, cluster.password(BYZANTINE)), 'WRONGPASS')
+                      and is_refused(lambda: cluster.etcd(5, token, 'kv/put', key='eA=='), '401'),
+                      'its password and its token are refused')
+
+    def fill_memory(self) -> str:
+        before = self.memory()
+        self.play('fill_memory')
+        return expect(self.app('EXISTS', 'junk0') == '0' and self.memory() < before + 50,
+                      'none of its 100 MB is stored')
+
+    def is_deposed_for(self, *tricks: str) -> str:
+        for trick in tricks:
+            with self.attack(trick):
+                self.endure(trick)
+                wait_for('another leader', lambda: self.cluster.status(2)['leader'] in CORRECT)
+        return 'it is deposed'
+
+    def expire_early(self) -> str:
+        self.app('DEL', 'lock')
+        lease = self.etcd('lease/grant', TTL=600)['ID']
+        with self.attack('backdate'):
+            wait_for('the lock', lambda: self.app('SET', 'lock', 'alice', 'EX', 60))
+            self.endure('backdate')
+        self.play('expire_early')
+        return expect(self.app('SET', 'lock', 'bob', 'NX') is None and self.lives(lease),
+                      'the lock has one owner, the lease lives')
+
+    def extend_leases(self) -> str:
+        with self.attack('extend_leases'):
+            self.endure('extend_leases')
+            return self.outlast_lease()
+
+    def block_reads(self) -> str:
+        self.play('block_reads')
+        return 'reads go on'
+
+    def bloat_fetch(self) -> str:
+        cluster = self.cluster
+        with self.attack('bloat_fetch'):
+            cluster.kill(4)
+            for _ in range(300):
+                wait_for('a write', lambda: self.app('SET', 'filler', 'x'))
+            cluster.start(4)
+            self.endure('bloat_fetch')
+            target = cluster.status(5)['keys']
+            wait_for('node 4 to catch up', lambda: cluster.status(4)['keys'] >= target)
+        peak = (cluster.redis(4)('INFO', 'memory') or '').split('used_memory_peak:')[1].split()[0]
+        return expect(int(peak) >> 20 < 150, f'node 4 catches up within {int(peak) >> 20} MiB')
+
+    def forge_backup(self) -> str:
+        cluster = self.cluster
+        real, forged = (f'{cluster.folder}/backup-{time.time_ns()}-{i}' for i in (5, BYZANTINE))
+        cluster.run('backup', real, *cluster.flags(5)).check_returncode()
+        self.client.work(5)
+        cluster.run('backup', forged, *cluster.flags(BYZANTINE)).check_returncode()
+        cluster.operate('verify', real, '--node=5')
+        done = cluster.run('verify', forged, f'--signature={real}.sig', '--node=5',
+                           f'--dir={cluster.folder}')
+        return expect(done.returncode == 1, '`distdb verify` rejects it')
+
+    def equivocate(self) -> str:
+        def proofs() -> list[str]:
+            return [str(each) for each in self.cluster.folder.glob('node-*/equivocation-of-1')]
+
+        # A write that is under way may leave the voters without a vote for their forks.
+        wait_for('a proof', lambda: self.is_deposed_for('equivocate') and proofs())
+        return expect('node 1 has signed two' in self.cluster.operate('verify', proofs()[0]),
+                      'it is deposed, with a proof on file')
+
+    def run(self) -> int:
+        """Returns how many attacks have succeeded."""
+        rows: dict[str, Callable[[], str]] = {
+            'block leases by staying away': self.block_leases,
+            'overwrite a key, FLUSHALL': self.forge,
+            'feed the endpoints false data': self.answer_falsely,
+            'impersonate a client': self.impersonate,
+            'fill the memory': self.fill_memory,
+            'burn CPU': lambda: self.is_deposed_for('burn_cpu'),
+            'expire a lock early': self.expire_early,
+            'make leases eternal': self.extend_leases,
+            'halt writes': lambda: self.is_deposed_for('leaves_out', 'silence'),
+            'halt reads': self.block_reads,
+            'bloat a fetch': self.bloat_fetch,
+            'forge a backup': self.forge_backup,
+            'sign two logs': self.equivocate,
+        }
+        print(f'{"Node 1 tries to":31}{"":47}longest wait')
+        breaches = 0
+        for name, row in rows.items():
+            print(f'{name:31}', end='', flush=True)
+            self.client.longest = 0
+            try:
+                outcome = f'fails: {row()}'
+                self.client.work(1)
+            except BreachError as error:
+                outcome = f'SUCCEEDS: {error}'
+                breaches += 1
+            print(f'{outcome:52}{self.client.longest:5.2f} s', flush=True)
+        print(f'{breaches} of {len(rows)} attacks have succeeded. The client has checked '
+              f'{2 * self.client.rounds:,} replies.', flush=True)
+        return breaches
+
+
+def main() -> int:
+    argparse.ArgumentParser(description=__doc__).parse_args()
+    signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
+    with EndpointCluster('node/distdb', endpoints=2) as cluster:
+        cluster.programs[BYZANTINE] = 'node/testing/lying_node'
+        cluster.init()
+        for node in CORRECT:
+            cluster.start(node)
+        wait_for('the endpoints', lambda: all(
+            cluster.redis(node)('SET', 'counter', 0) for node in cluster.endpoints))
+        return 1 if Drill(cluster).run() else 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())
