@@ -42,6 +42,7 @@ CONSTANTS
     MaxCrashes,
     Forgets,     \* Whether there are snapshots.
     AllStates,   \* Whether all sets of STATEs are shown, or Best.
+    Window,      \* W of protocol 2, for OrderedWindow. 0: protocol 1.
     Wrong,       \* The rule that is broken; see Rules.
     None, Over, In
 
@@ -70,7 +71,14 @@ Rules == {
     "retracts everything",        \* Only votes that have lost may be dropped.
     "reads from f + 1"}           \* It takes Q.
 
-ASSUME /\ Wrong \in Rules
+\* The mutants of OrderedWindow.
+WindowRules == {
+    "no stable", "stable of 2f", "volatile index reported",
+    "reports after leaving", "readmission not durable", "recovery drops a vote",
+    "window from last initial log", "largest commit index as anchor",
+    "initial log not repeatable", "Begin infers one more", "no inference"}
+
+ASSUME /\ Wrong \in Rules \cup WindowRules
        /\ Cardinality(Losers) <= 1 /\ (Losers # {} => Liars = {})
 
 Nodes == 0..N-1
@@ -146,9 +154,10 @@ AllDecided == UNION {decided[v] : v \in Views}
 (* The rule: the `logs` that are safe by `states`, the STATEs by who     *)
 (* has sent them. `out` are senders whose decided entry is in none of    *)
 (* these logs. To leave out more makes no log safe. So only liars do     *)
-(* that here, in FindsSafeLog.                                           *)
+(* that here, in FindsSafeLog. The nodes in `inflating` claim the end of *)
+(* each log as their commit index, and always count towards its anchor.  *)
 
-SafeLogs(logs, states, out, begun) ==
+SafeLogs(logs, states, out, inflating, begun) ==
     LET senders == DOMAIN states
         w == CHOOSE v \in {states[p].view : p \in senders} :
                  \A p \in senders : states[p].view <= v
@@ -194,6 +203,16 @@ SafeLogs(logs, states, out, begun) ==
                               >= Q}])
         IsBegun(t) == \/ \E b \in begun[w] : Contains(t, b)
                       \/ Wrong = "no SAFEs"
+        \* Protocol 2: t ends within Window of the anchor, the (f+1)-th largest
+        \* commit index of the counted messages, or repeats an initial log.
+        MayVouch(t) ==
+            LET near == {p \in counted[t][2] :
+                            Len(t) <= Len(states[p].base) + Window}
+            IN  \/ Cardinality(near \cup inflating) >
+                       IF Wrong = "largest commit index as anchor" THEN 0 ELSE f
+                \/ t \in begun[w] /\ Wrong # "initial log not repeatable"
+                \/ /\ Wrong = "window from last initial log"
+                   /\ \E b \in begun[w] : Len(t) <= Len(b) + Window
     IN  IF Wrong = "longest log wins"
         THEN {t \in (named \cup begun[w]) \cap logs :
                   /\ open[counted[t]] # None
@@ -202,7 +221,8 @@ SafeLogs(logs, states, out, begun) ==
         ELSE {t \in logs : /\ loss = "none" => ~LetsIn(t)
                            /\ open[counted[t]] # None
                            /\ \A x \in open[counted[t]] : Contains(t, x)
-                           /\ IsBegun(t)}
+                           /\ IsBegun(t)
+                           /\ Window > 0 => MayVouch(t)}
 
 ---------------------------------------------------------------------------
 (* STATEs.                                                               *)
@@ -283,7 +303,8 @@ Best(v, said, begun) ==
                 ELSE said[p]] : w \in {w \in 1..v-1 : begun[w] # {}}} :
         DOMAIN s # {}}
 
-SafeBy(shown, begun) == UNION {SafeLogs(Logs, s, {}, begun) : s \in shown}
+SafeBy(shown, begun) ==
+    UNION {SafeLogs(Logs, s, {}, liars, begun) : s \in shown}
 
 SafeSomehow(v, said, begun, sig) ==
     SafeBy(IF AllStates THEN All(v, said, begun, sig) ELSE Best(v, said, begun),
@@ -529,7 +550,7 @@ FindsSafeLog ==
                 /\ \A u \in 1..v-1 : decided[u] \subseteq Entries(t)}
         IN  \A s \in Shown(Acting, told[v], Lies(v, began, signed)) :
                 \A out \in SUBSET (DOMAIN s \cap liars) :
-                    SafeLogs(usable, s, out, Proven(s)) # {}
+                    SafeLogs(usable, s, out, {}, Proven(s)) # {}
 
 \* To hear more never makes a log unsafe, if it names no later view.
 FurtherStateIsHarmless ==
@@ -539,8 +560,8 @@ FurtherStateIsHarmless ==
             LET less == [q \in DOMAIN s \ {p} |-> s[q]]
             IN  \/ DOMAIN less = {}
                 \/ \A q \in DOMAIN less : less[q].view < s[p].view
-                \/ SafeLogs(Logs, less, {}, Proven(less))
-                       \subseteq SafeLogs(Logs, s, {}, Proven(s))
+                \/ SafeLogs(Logs, less, {}, {}, Proven(less))
+                       \subseteq SafeLogs(Logs, s, {}, {}, Proven(s))
 
 \* Votes in view v or later change neither side, so states without them suffice.
 BestIsAll ==

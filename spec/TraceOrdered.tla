@@ -43,7 +43,7 @@ O(r) == INSTANCE Ordered WITH
     N <- r.nodes, Liars <- r.faulty, LastView <- r.views,
     Losers <- {}, Turncoats <- {}, Writes <- Nat,
     MaxLength <- Unbounded, MaxCrashes <- Unbounded,
-    Forgets <- TRUE, AllStates <- FALSE, Wrong <- "none"
+    Forgets <- TRUE, AllStates <- FALSE, Window <- 0, Wrong <- "none"
 
 Init ==
     /\ at = 0 /\ steps = 0 /\ logs = <<>>
@@ -86,7 +86,7 @@ IsWellFormed(r, e) ==
 \* helpful ones that Byzantine nodes could add.
 IsSafe(r, v, t) ==
     \E states \in O(r)!Best(v, told[v], began) :
-        O(r)!SafeLogs({t}, states, {}, began) = {t}
+        O(r)!SafeLogs({t}, states, {}, {}, began) = {t}
 
 \* The STATE that Ordered prescribes for a `leave` event.
 Expected(r, e) == O(r)!StateOf(e.node, e.installed, Log(e.initial), Log(e.base))
@@ -121,6 +121,16 @@ Holds(r, e, p, v, t) ==
       [] e.event = "leave" -> view[p] >= v /\ IsTruthful(r, e)
       [] e.event = "propose" -> O(r)!Leader(v) = p /\ t \in began[v]
       [] e.event \in {"endorse", "install"} -> t \in began[v]
+
+\* Protocol 2: all but the last `window` entries of a log are committed, and a
+\* view-change message lists no more. These are invariants of OrderedWindow; its
+\* guards need the durable commit indexes, which a trace lacks.
+IsInWindow(r, e, t) ==
+    LET window == IF "window" \in DOMAIN r THEN r.window ELSE 0
+    IN  CASE window = 0 -> TRUE
+          [] window > 0 /\ e.event = "leave" ->
+                Cardinality(Expected(r, e).names) <= window
+          [] OTHER -> Len(t) > window => IsDecided(Prefix(t, Len(t) - window))
 
 \* A view's initial log is accepted as a whole, and then one entry at a time.
 NextVote(r, p, v, t) ==
@@ -181,7 +191,9 @@ NextLine == at' = at + 1 /\ steps' = 0
 Pass == NextLine /\ UNCHANGED <<run, logs, protocol>>
 
 Follow(r, e, p, v, t) ==
-    IF Holds(r, e, p, v, t) THEN Pass
+    IF Holds(r, e, p, v, t)
+    THEN IF IsInWindow(r, e, t) THEN Pass
+         ELSE Refuse(at, "the log exceeds the window") /\ Pass
     ELSE \E m \in {NextMove(r, e, p, v, t)} :
         \* Enter has no guard.
         IF m.action \in {"Skip", "Enter"} \/ ENABLED Step(r, e, p, m)

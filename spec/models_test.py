@@ -27,7 +27,8 @@ WITHOUT_SCENARIO = {
 
 # No scenario plants the wrong rules of these modules.
 MODULES_WITHOUT_SCENARIO = {'Amnesia', 'Ordered', 'OrderedMembers', 'OrderedSnapshots',
-                            'OrderedTimes', 'Raft', 'RaftMembers', 'RaftSessions', 'Transfer'}
+                            'OrderedTimes', 'OrderedWindow', 'Raft', 'RaftMembers', 'RaftSessions',
+                            'Transfer'}
 
 
 class TableTest(unittest.TestCase):
