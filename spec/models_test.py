@@ -27,8 +27,8 @@ WITHOUT_SCENARIO = {
 
 # No scenario plants the wrong rules of these modules.
 MODULES_WITHOUT_SCENARIO = {'Amnesia', 'Ordered', 'OrderedExpiry', 'OrderedMembers',
-                            'OrderedSnapshots', 'OrderedTimes', 'OrderedWindow', 'Raft',
-                            'RaftMembers', 'RaftSessions', 'Transfer'}
+                            'OrderedSnapshots', 'OrderedTicks', 'OrderedTimes', 'OrderedWindow',
+                            'Raft', 'RaftMembers', 'RaftSessions', 'Transfer'}
 
 
 class TableTest(unittest.TestCase):
