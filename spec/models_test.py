@@ -26,9 +26,9 @@ WITHOUT_SCENARIO = {
 }
 
 # No scenario plants the wrong rules of these modules.
-MODULES_WITHOUT_SCENARIO = {'Amnesia', 'Ordered', 'OrderedExpiry', 'OrderedMembers',
-                            'OrderedSnapshots', 'OrderedTicks', 'OrderedTimes', 'OrderedWindow',
-                            'Raft', 'RaftMembers', 'RaftSessions', 'Transfer'}
+MODULES_WITHOUT_SCENARIO = {'Amnesia', 'Ordered', 'OrderedExpiry', 'OrderedGrants',
+                            'OrderedMembers', 'OrderedSnapshots', 'OrderedTicks', 'OrderedTimes',
+                            'OrderedWindow', 'Raft', 'RaftMembers', 'RaftSessions', 'Transfer'}
 
 
 class TableTest(unittest.TestCase):
