@@ -394,7 +394,9 @@ TEST_F(HistoryTest, ASnapshotHasItAsItWasWhileWritesGoOn) {
   for (uint64_t number = 1; number <= 50; ++number) {
     for (int i = 0; i < 20; ++i) Do(Draw());
     // What the store was at the snapshot's position.
-    const Store then = store_;
+    Store then = store_;
+    while (then.FreeCleared()) {
+    }  // A snapshot omits what is compacted.
     store_.past().Begin(Seq(number), position_);
     Store copy;
     for (bool last = false; !last;) {

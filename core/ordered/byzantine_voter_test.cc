@@ -15,6 +15,7 @@
 #include "core/ordered/liar.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/test_util.h"
+#include "core/replica/log_tail.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
 
@@ -255,6 +256,7 @@ TEST(ByzantineVoterTest, ItsWritesCountUntilTheFirstGrantAndNeverAfter) {
            {log.AsProposal(), log.AsOrder(), log.AsSeal(), log.AsCommitted()})
         cluster.Inject(1, to, each);
     }
+    cluster.Settle();
     cluster.Crash(1);
     cluster.Run(5 * kSecond);
     cluster.Restart(1);
@@ -268,6 +270,65 @@ TEST(ByzantineVoterTest, ItsWritesCountUntilTheFirstGrantAndNeverAfter) {
   EXPECT_EQ(cluster.Get(0, "name"), "v");
   EXPECT_TRUE(absl::IsPermissionDenied(
       cluster.Call(2, distdb::Get{.key = "name"}).status));
+}
+
+// Node 3 shows its next write only to the followers, and others to the leader.
+TEST(ByzantineVoterTest, NoOriginFramesACorrectLeader) {
+  for (const uint32_t session : {1, 2}) {
+    Cluster cluster(4, [](Config& config) {
+      Protocol2(config);
+      config.ordered.uncommitted_entries = 16;
+    });
+    cluster.Run(kSecond);
+    cluster.Silence(3);
+    const Liar liar(cluster, 3);
+    const auto propose = [&](int to, uint32_t in_session, uint64_t seq) {
+      const InstanceId id = cluster.Id(3, seq);
+      std::string bytes = EmptyBatch(Timestamp(0));
+      AppendSignature(bytes,
+                      liar.notary.Sign(Purpose::kStampedWrite, in_session,
+                                       {seq, cluster.DigestOf(id, bytes)}));
+      cluster.Inject(
+          3, to, Tell(sequence::Propose{1, in_session}, id, Payload(bytes)));
+    };
+    for (uint64_t seq = 3; seq < 50; ++seq) propose(1, session, seq);
+    for (const int follower : {0, 2}) propose(follower, 1, 1);
+    cluster.Run();
+    EXPECT_EQ(EngineAt(cluster, 0).view(), 1u);
+    EXPECT_EQ(cluster.replica(0).replicator().Watermark(NodeId(3)), Seq(1));
+  }
+}
+
+TEST(ByzantineVoterTest, NoUnsignedEntryGetsIntoABackupWithoutAQuorum) {
+  Cluster cluster(4, Protocol2);
+  cluster.Run(kSecond);
+  Liar liar(cluster, 1);
+  const auto [entry, head] =
+      liar.Write(LastPlaceAt(cluster, 0), 0, 1, "k", "v");
+  Entry forged = entry;
+  forged.instance.origin = NodeId(2);
+  liar.Order(0, 1, entry, head.index);
+  liar.Order(0, 1, forged, head.index + 1);
+  cluster.Settle();
+  ASSERT_EQ(LastPlaceAt(cluster, 0).index, head.index + 1);
+  EXPECT_EQ(CountUnapplied(cluster.replica(0)), 1u);
+}
+
+TEST(ExpiryByVotesTest, AKeyThatEndedDuringAnOutageIsNeitherReadNorRevived) {
+  for (const int first_down : {0, 1}) {
+    Cluster cluster(4, Protocol2);
+    cluster.Run(kSecond);
+    ASSERT_TRUE(cluster.Call(0, Lock(10'000)).status.ok());
+    for (int node = first_down; node < 4; ++node) cluster.Crash(node);
+    cluster.Run(100 * kSecond);
+    for (int node = first_down; node < 4; ++node) cluster.Restart(node);
+    cluster.Run(kMillisecond);
+    cluster.Call(0, Lock(900'000, OperationCondition::kIfPresent),
+                 kMillisecond);
+    const Reply read = cluster.Call(0, distdb::Get{.key = "lock"}, 3 * kSecond);
+    EXPECT_TRUE(read.status.ok() && read.entries.empty()) << read.status;
+    EXPECT_EQ(cluster.Get(2, "lock"), "(nil)");
+  }
 }
 
 }  // namespace

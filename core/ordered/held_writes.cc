@@ -15,9 +15,9 @@ const Payload* HeldWrites::Window::After(const Session& last) const {
   return session == last.life && next != writes.end() ? &next->second : nullptr;
 }
 
-void HeldWrites::Window::DropFirst() {
-  bytes -= writes.begin()->second.size();
-  writes.erase(writes.begin());
+void HeldWrites::Window::Drop(std::map<Seq, Payload>::iterator write) {
+  bytes -= write->second.size();
+  writes.erase(write);
   DISTDB_CHECK(!writes.empty() || bytes == 0, "only held bytes are counted");
 }
 
@@ -45,6 +45,11 @@ bool HeldWrites::Wants(const Entry& write) const {
   if (write.life == 0 || write.life < applied.life || seq <= applied.seq)
     return false;
   const auto found = held_.find(origin);
+  // Followers time the next write of the open session. If its origin could make the leader drop that, it could depose every leader.
+  if (node_.IsLeading()) {
+    if (write.life != node_.log.entries().SessionOf(origin).life) return false;
+    if (found != held_.end() && found->second.session > write.life) return true;
+  }
   if (found == held_.end() || found->second.session < write.life) return true;
   return found->second.session == write.life &&
          !found->second.writes.contains(seq);
@@ -74,8 +79,13 @@ void HeldWrites::Add(const Entry& write) {
       UncommittedEntriesMax(node_.config, Quorums(1)) / 2 + 2;
   const size_t bytes_max =
       node_.config.window_bytes_max + 2 * node_.config.payload_bytes_max;
-  while (window.writes.size() > count_max || window.bytes > bytes_max)
-    window.DropFirst();
+  while (window.writes.size() > count_max || window.bytes > bytes_max) {
+    const bool needs_first =
+        node_.IsLeading() && window.writes.begin()->first >
+                                 node_.log.entries().SessionOf(origin).seq;
+    window.Drop(needs_first ? std::prev(window.writes.end())
+                            : window.writes.begin());
+  }
 }
 
 void HeldWrites::DropApplied() {
@@ -84,7 +94,7 @@ void HeldWrites::DropApplied() {
     Window& window = each->second;
     while (!window.writes.empty() &&
            window.writes.begin()->first <= applied.seq)
-      window.DropFirst();
+      window.Drop(window.writes.begin());
     each = window.writes.empty() || window.session < applied.life
                ? held_.erase(each)
                : std::next(each);

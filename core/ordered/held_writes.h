@@ -51,14 +51,14 @@ class HeldWrites {
   void Fields(auto& archive) { archive(held_, noted_); }
 
  private:
-  // The highest-numbered writes of an origin's newest session.
+  // The highest-numbered writes of an origin's newest session. A leader prefers the next ones to order.
   struct Window {
     uint32_t session = 0;
     std::map<Seq, Payload> writes;
     size_t bytes = 0;
 
     const Payload* After(const Session& last) const;
-    void DropFirst();
+    void Drop(std::map<Seq, Payload>::iterator write);
 
     void Fields(auto& archive) { archive(session, writes, bytes); }
   };

@@ -39,8 +39,20 @@ class Inspector {
   // So much of the accepted log is still in the chain.
   Index accepted_index() const { return engine_.node_.log.accepted_index(); }
   Index decided() const { return engine_.node_.log.commit_index(); }
+  Index durable_commit() const { return engine_.node_.wal.durable_commit(); }
+  Index configuration_index() const {
+    return engine_.node_.configuration.first_view().place.index;
+  }
   Index applied() const { return engine_.node_.log.applied_index(); }
   const sequence::Log& log() const { return engine_.node_.log.entries(); }
+  // Entries are appended before they are verified, and an observer verifies none.
+  Index LastValid() const {
+    Index last = decided();
+    while (last < log().last() &&
+           engine_.node_.validator.IsSigned(log().At(last + 1)))
+      ++last;
+    return last;
+  }
   Delivery DeliveryOf(Index index) const {
     return engine_.node_.log.DeliveryOf(index,
                                         engine_.node_.configuration.shared());

@@ -35,8 +35,11 @@ Index StateTransfer::MaybeStart(Effects& effects) {
   if (node_.log.Has(state->place)) return best->index;
   phase_ = Phase::kDownloading;
   download_ = {.attestation = *best, .state = *state};
-  tried_ = NodeSet();
+  // The first source may have held up the last attempt until the others dropped its checkpoint.
+  tried_ = std::exchange(first_source_, NodeSet());
   TryNextSource(effects);
+  if (IsActive() && state->size.has_value())
+    first_source_ = NodeSet::Of(source_);
   return 0;
 }
 
@@ -72,6 +75,7 @@ void StateTransfer::TryNextSource(Effects& effects) {
       Largest(std::move(totals), node_.configuration.Attesters().faults + 1);
   if (total_ / kPiecesFactor > usual + kPiecesFactor) return Cancel();
   tried_.Insert(source_);
+  source_since_ = node_.now;
   Request(effects);
 }
 
@@ -98,7 +102,7 @@ bool StateTransfer::HandlePiece(NodeId from, const Message& message,
     return false;
   }
   received_bytes_ += message.payload.size();
-  if (received_bytes_ > download_.state.size.value_or(received_bytes_)) {
+  if (received_bytes_ > attested_bytes()) {
     TryNextSource(effects);
     return false;
   }
@@ -121,10 +125,25 @@ bool StateTransfer::HandlePiece(NodeId from, const Message& message,
     return false;
   }
   phase_ = Phase::kVerified;
+  first_source_ = NodeSet();
+  slow_sources_ = 0;
   return true;
 }
 
+// A Byzantine source could send a piece a minute. On a slow link, the next one gets more time.
+bool StateTransfer::IsSourceSlow() const {
+  constexpr int kIntervalsPerMiB = 8;
+  const auto mebibytes = static_cast<int64_t>(received_bytes_ >> 20) + 1;
+  return download_.state.size.has_value() &&
+         (node_.now - source_since_) >> std::min<int>(slow_sources_, 30) >
+             mebibytes * kIntervalsPerMiB * node_.RetryInterval();
+}
+
 void StateTransfer::Retry(Effects& effects) {
+  if (phase_ == Phase::kDownloading && IsSourceSlow()) {
+    ++slow_sources_;
+    return TryNextSource(effects);
+  }
   if (phase_ != Phase::kDownloading ||
       node_.peers.IsAnswering(source_, progress_at_, node_.now) ||
       node_.now < progress_at_ + 2 * node_.RetryInterval()) {

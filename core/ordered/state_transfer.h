@@ -46,6 +46,10 @@ class StateTransfer {
   bool IsVerified() const { return phase_ >= Phase::kVerified; }
   bool IsWriting() const { return phase_ == Phase::kWriting; }
   uint64_t received_bytes() const { return IsActive() ? received_bytes_ : 0; }
+  // Protocol 1 attests no size.
+  uint64_t attested_bytes() const {
+    return download_.state.size.value_or(UINT64_MAX);
+  }
   const Download& download() const {
     DISTDB_CHECK(IsVerified(), "only a verified checkpoint is used");
     return download_;
@@ -66,7 +70,8 @@ class StateTransfer {
 
   void Fields(auto& archive) {
     archive(phase_, download_, source_, tried_, total_, requested_,
-            out_of_order_, received_bytes_, progress_at_, retries_);
+            out_of_order_, received_bytes_, progress_at_, retries_,
+            first_source_, source_since_, slow_sources_);
   }
 
  private:
@@ -74,6 +79,7 @@ class StateTransfer {
 
   void TryNextSource(Effects& effects);
   void Request(Effects& effects);
+  bool IsSourceSlow() const;
 
   const NodeState& node_;
   Attestations& attestations_;
@@ -87,6 +93,9 @@ class StateTransfer {
   uint64_t received_bytes_ = 0;
   Time progress_at_;
   int retries_ = 0;
+  NodeSet first_source_;  // Of the last attempt, unless that has succeeded.
+  Time source_since_;
+  uint8_t slow_sources_ = 0;
 };
 
 }  // namespace distdb::ordered

@@ -70,7 +70,7 @@ void ExpiryVoter::Propose(Effects& effects) {
 void ExpiryVoter::Poll(int faults, Effects& effects) {
   const Members& members = *replicator_.AppliedMembers();
   const Time now = time_.now();
-  deadline_ = kNever;
+  deadline_ = time_.AwaitsTicks() ? now + 2 * kInterval : kNever;
 
   if (!time_.has_heard_voters()) {
     // Ticks and writes wait for reports of clocks, and those wake nobody.
@@ -103,7 +103,7 @@ void ExpiryVoter::Poll(int faults, Effects& effects) {
   const Time due =
       std::max(not_before_, std::min(timers_.NextDue(), ClockDueAt()));
   if (due > now) {
-    deadline_ = due;
+    deadline_ = std::min(deadline_, due);
     return;
   }
   clock_ = time_.LogTime();

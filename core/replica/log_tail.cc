@@ -15,17 +15,21 @@ namespace {
 
 std::vector<Delivery> Unapplied(const Replica& replica) {
   std::vector<Delivery> writes;
-  const auto collect = [&](const auto& engine) {
-    for (uint64_t index = engine.applied() + 1; index <= engine.log().last();
-         ++index) {
+  const auto collect = [&](const auto& engine, uint64_t last) {
+    for (uint64_t index = engine.applied() + 1; index <= last; ++index) {
       if (engine.log().At(index).IsWrite())
         writes.push_back(engine.DeliveryOf(index));
     }
   };
   const Mode mode = replica.config().mode;
-  if (mode == Mode::kRaft)
-    collect(static_cast<const raft::Engine&>(replica.replicator()));
-  if (mode == Mode::kOrdered) collect(ordered::Inspector(replica.replicator()));
+  if (mode == Mode::kRaft) {
+    const auto& engine = static_cast<const raft::Engine&>(replica.replicator());
+    collect(engine, engine.log().last());
+  }
+  if (mode == Mode::kOrdered) {
+    const ordered::Inspector engine(replica.replicator());
+    collect(engine, engine.LastValid());
+  }
   return writes;
 }
 

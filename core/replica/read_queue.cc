@@ -101,7 +101,7 @@ bool ReadQueue::IsInDoubt(const Command& read) const {
 bool ReadQueue::IsReady(const Command& read, Dot at_least,
                         uint64_t ticket) const {
   return HasApplied(at_least) && replicator_.ReadableUpTo() >= ticket &&
-         !IsInDoubt(read);
+         !IsInDoubt(read) && (ticket == 0 || !time_.AwaitsTicks());
 }
 
 void ReadQueue::Serve(const Request& request, Effects& effects) const {

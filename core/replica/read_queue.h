@@ -53,8 +53,8 @@ class ReadQueue {
   void ServeReady(Effects& effects);
   // Does the same if something else has changed that reads wait for.
   void Poll(Effects& effects) {
-    const bool lacked_all =
-        std::exchange(may_lack_all_, recovery_.recall().MayLackAll());
+    const bool lacked_all = std::exchange(
+        may_lack_all_, recovery_.recall().MayLackAll() || time_.AwaitsTicks());
     if (!waiting_.empty() && ((lacked_all && !may_lack_all_) ||
                               replicator_.ReadableUpTo() != readable_)) {
       ServeReady(effects);

@@ -9,6 +9,13 @@
 
 namespace distdb {
 
+namespace {
+
+constexpr Duration kOutage = 5 * kSecond;
+constexpr Duration kFirstTicksWithin = 3 * kSecond;
+
+}  // namespace
+
 WallTime Timekeeper::AdvanceLogClock(bool is_leader, bool has_reconfigured) {
   // All voters whose clocks were known may have left. Every release that can
   // reconfigure reports its clock, so a new log waits for one of the others.
@@ -22,6 +29,10 @@ void Timekeeper::NotePeerClock(NodeId voter, WallTime wall_now,
                                WallTime log_time) {
   clocks_.Hear(voter, wall_now);
   const Timestamp reported(static_cast<uint64_t>(log_time.value()));
+  const auto last = reports_.find(voter);
+  if (resumed_at_ != kNever &&
+      (last == reports_.end() || now_ > last->second.second + kOutage))
+    resumed_at_ = now_;
   if (IsPossible(reported)) reports_[voter] = {reported, now_};
 }
 
@@ -43,7 +54,14 @@ WallTime Timekeeper::FollowVoters(int faults, bool is_voter) {
   if (std::ssize(reports_) + (is_voter ? 1 : 0) > int64_t{2} * faults &&
       log_clock() != WallTime(0))
     has_heard_voters_ = true;
-  return has_heard_voters_ ? log_clock() : WallTime(0);
+  resumed_at_ = std::min(resumed_at_, now_);
+  return has_heard_voters_ && !AwaitsTicks() ? log_clock() : WallTime(0);
+}
+
+bool Timekeeper::AwaitsTicks() const {
+  return resumed_at_ <= now_ && now_ < resumed_at_ + kFirstTicksWithin &&
+         store_.time() < store_.next_expiry() &&
+         store_.next_expiry() < LogTime() - kOutage / kMillisecond;
 }
 
 int64_t Timekeeper::LogTime() const {

@@ -58,12 +58,16 @@ class Timekeeper {
   // node may be one: a stamp that is too old would make a key expire early.
   WallTime FollowVoters(int faults, bool is_voter);
   bool has_heard_voters() const { return has_heard_voters_; }
+  // After an outage the store has keys whose time is long past. Requests wait a moment for
+  // the first ticks, or they would read and revive those keys.
+  bool AwaitsTicks() const;
   WallTime log_clock() const {
     return WallTime(static_cast<int64_t>(log_clock_.time().value()));
   }
 
   void Fields(auto& archive) {
-    archive(now_, wall_now_, clocks_, log_clock_, reports_, has_heard_voters_);
+    archive(now_, wall_now_, clocks_, log_clock_, reports_, has_heard_voters_,
+            resumed_at_);
   }
 
  private:
@@ -79,6 +83,8 @@ class Timekeeper {
   std::map<NodeId, std::pair<Timestamp, Time>>
       reports_;  // Log clocks, and when they came.
   bool has_heard_voters_ = false;
+  // When this node began to follow the voters, or last heard one after a silence.
+  Time resumed_at_ = kNever;
 };
 
 }  // namespace distdb

@@ -42,7 +42,14 @@ absl::Status Service::Admit(const Caller& caller,
                             const Request& request) const {
   absl::Status valid = Validate(request);
   if (!valid.ok()) return valid;
-  if (!host_.ServesData()) return HoldsNoGrant();
+  if (!host_.ServesData()) {
+    // `etcdctl endpoint health` reads this key, and takes only etcd's own refusal for healthy.
+    const Read* const read = std::get_if<Read>(&request);
+    return read != nullptr && read->range.keys.key == "health" &&
+                   host_.HasLeader()
+               ? PermissionDenied()
+               : HoldsNoGrant();
+  }
   if (!Permits(caller.user, request)) return PermissionDenied();
   if (host_.MayKeepHistory()) return absl::OkStatus();
   // An empty store does not show whether the cluster has an MVCC history.
