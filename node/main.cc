@@ -157,7 +157,7 @@ std::vector<Subcommand> ClientSubcommands() {
       {"verify",
        "FILE",
        "Checks who has signed a backup, or a proof against a Byzantine leader.",
-       {"node", "signature", "dir"},
+       {"node", "signature", "dir", "earlier"},
        1,
        1,
        RunVerify,

@@ -114,8 +114,11 @@ absl::Status SaveSignature(const std::string& signature,
         "the backup is whole but not signed; ask an endpoint that has a "
         "quorum");
   }
-  if (signature.empty() || (backup.empty() && !is_asked_for))
+  if (signature.empty()) return absl::OkStatus();
+  if (backup.empty() && !is_asked_for) {
+    Report("to keep the endpoint's signature, give --signature=FILE");
     return absl::OkStatus();
+  }
   const std::string path = SignaturePath(backup);
   if (!is_asked_for) std::remove(path.c_str());  // Its backup is gone.
   absl::Status status = WriteOpenFile(path, signature + "\n");

@@ -11,6 +11,7 @@
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -29,10 +30,12 @@ struct PrefixFlag {
   std::optional<std::string> text;
 };
 
-bool AbslParseFlag(absl::string_view text, PrefixFlag* flag,
-                   std::string* /*error*/) {
+bool AbslParseFlag(
+    absl::string_view text, PrefixFlag* flag,
+    std::string* error) {  // `--prefix` alone would take the next flag.
+  *error = "for all keys write --prefix=";
   flag->text.emplace(text);
-  return true;
+  return !absl::StartsWith(text, "--");
 }
 
 std::string AbslUnparseFlag(const PrefixFlag& flag) {

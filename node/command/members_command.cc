@@ -32,6 +32,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "core/entry_format.h"
+#include "core/membership/agreed_listing.h"
 #include "core/membership/change_command.h"
 #include "core/modes.h"
 #include "core/node_set.h"
@@ -240,10 +241,7 @@ absl::Status Ask(DatabaseClient& client, const membership::Listing& listing,
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
   const absl::StatusOr<std::vector<std::string>> signed_words =
       tells_each ? SignLead(dir, words, *answer)
-                 : SignProposal(dir, words, *answer,
-                                words[0] == "GRANT" || words[0] == "UPGRADE"
-                                    ? &listing
-                                    : nullptr);
+                 : SignProposal(dir, words, *answer, &listing);
   if (!signed_words.ok()) return signed_words.status();
   if (tells_each) return TellEach(client, listing, *signed_words);
   return client.Members(*signed_words).status();
@@ -412,8 +410,12 @@ uint32_t EntryFormatAt(DatabaseClient& client) {
              : 0;
 }
 
-// The listing on which more than a third of the known nodes agree, so a correct one. A single
-// node could claim that a grant is gone.
+bool IsOrderedByFiles() {
+  return AnyConfigIn(ResolvePath(absl::GetFlag(FLAGS_dir)))
+             .value_or(NodeConfig())
+             .mode() == ORDERED;
+}
+
 absl::StatusOr<ClusterListing> AgreedListing(const DatabaseClient& client,
                                              uint64_t cluster_id) {
   const auto look =
@@ -432,34 +434,20 @@ absl::StatusOr<ClusterListing> AgreedListing(const DatabaseClient& client,
     if (absl::StatusOr<ClusterListing> listing = answer.get(); listing.ok())
       seen.push_back(*std::move(listing));
   }
-  absl::c_stable_sort(seen, [](const auto& a, const auto& b) {
-    return std::tie(a.number, a.entry_format) >
-           std::tie(b.number, b.entry_format);
-  });
-  const auto essence = [](const ClusterListing& each) {
-    return std::tuple(each.number, each.entry_format, each.grants,
-                      each.lacks_views, each.OthersThan(0));
-  };
-  // The folder may still have the files of members that have gone.
-  const size_t needed =
-      std::min(asked.size(), std::max<size_t>(2, (seen.size() + 2) / 3));
-  for (const ClusterListing& each : seen) {
-    const auto count = absl::c_count_if(seen, [&](const ClusterListing& other) {
-      return essence(other) == essence(each);
-    });
-    if (static_cast<size_t>(count) >= needed) return each;
-  }
+  if (const auto agreed =
+          membership::FindAgreedListing({seen.begin(), seen.end()}))
+    return seen[*agreed];
   return absl::UnavailableError(
-      absl::StrCat("no ", needed,
-                   " nodes report the same configuration; to believe one "
-                   "alone, give its --addr"));
+      "too few nodes report the same configuration; to believe one alone, give "
+      "its --addr");
 }
 
 // Does the I/O for the steps of a ChangeCommand.
 absl::Status Run(DatabaseClient& client, uint64_t cluster_id,
                  membership::ChangeRequest request) {
   const Verb verb = request.verb;
-  const bool trusts_none = verb == Verb::kUpgrade || verb == Verb::kGrant;
+  const bool trusts_none =
+      verb == Verb::kUpgrade || (verb != Verb::kLead && IsOrderedByFiles());
   request.is_sure = absl::GetFlag(FLAGS_yes);
   size_t requests = 0;
   using Step = ChangeCommand::Step;
@@ -508,6 +496,11 @@ absl::Status Run(DatabaseClient& client, uint64_t cluster_id,
         std::fprintf(
             stderr, "Node %u is a member, and %s.\n", id,
             listing.members.at(id).is_observer ? "observes" : "counts");
+        if (verb == Verb::kObserve && listing.grants.has_value())
+          std::fputs(
+              "It serves clients once it holds a grant; see `distdb help "
+              "grant`.\n",
+              stderr);
         EndAwaiting(dir, id);
         command.HandleResult(absl::OkStatus());
         break;
@@ -646,14 +639,17 @@ int RunMembers(const std::vector<std::string>& arguments) {
           std::fwrite(listing.text.data(), 1, listing.text.size(), stdout);
           return kExitDone;
         }
-        if (id != 0 && listing.members.count(id) == 0) {
+        if (id != 0 && listing.members.count(id) == 0 && !IsOrderedByFiles()) {
           return Fail(kExitFailed, absl::StrCat("node ", id, " is no member"));
         }
         if (const absl::Status same = CheckKeys(client, listing, id);
             !same.ok()) {
           return Fail(kExitFailed, same);
         }
-        if (id != 0) AskOthersToo(client, listing);
+        // Addresses from one Byzantine node would give it several voices.
+        if (id != 0 &&
+            (!IsOrderedByFiles() || client.access().nodes.size() == 1))
+          AskOthersToo(client, listing);
         if (verb != "remove") return ReplaceOrAdd(client, dir, id, listing);
         return Remove(client, dir, id, listing);
       });

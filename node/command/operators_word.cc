@@ -70,18 +70,33 @@ bool HasKeysOfFiles(const Members& next, const NodeConfig& config,
   });
 }
 
-// Voters check that only the changed node can differ.
-bool ChangesNothing(const Members& next, const membership::Listing& listing) {
-  const auto machine = next.machines.find(next.changed);
-  if (machine == next.machines.end() || next.is_new_machine ||
-      !next.changed_grant.empty())
-    return false;
+// Whether the node keeps its key, its addresses and its role.
+bool IsAsListed(NodeId node, const Members& next,
+                const membership::Listing& listing) {
+  const auto machine = next.machines.find(node);
+  if (machine == next.machines.end()) return false;
   const membership::Listed* const listed =
-      listing.Find(next.changed.value() + 1, machine->second.key);
+      listing.Find(node.value() + 1, machine->second.key);
   const membership::Location at = membership::LocationOf(machine->second);
-  return listed != nullptr && !listed->is_learner &&
+  return listed != nullptr &&
+         listed->is_learner == next.listeners.Contains(node) &&
          at.peer_address == listed->location.peer_address &&
          at.client_address == listed->location.client_address;
+}
+
+// Voters check that only the changed node can differ.
+bool ChangesNothing(const Members& next, const membership::Listing& listing) {
+  return !next.is_new_machine && next.changed_grant.empty() &&
+         IsAsListed(next.changed, next, listing);
+}
+
+// Voters cannot compare the addresses in the first list with an earlier one.
+bool KeepsAddresses(const Members& next, const membership::Listing& listing) {
+  return next.number > 1 ||
+         absl::c_all_of(next.machines, [&](const auto& each) {
+           return (next.is_new_machine && each.first == next.changed) ||
+                  IsAsListed(each.first, next, listing);
+         });
 }
 
 absl::StatusOr<PrivateKey> ReadAdminKey(const std::string& dir) {
@@ -150,7 +165,8 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
         "the node that was asked has another configuration than the others");
   }
   const bool renews = next.has_value() && agreed != nullptr &&
-                      asked[0] == "UPGRADE" && ChangesNothing(*next, *agreed);
+                      asked[0] == "UPGRADE" && agreed->lacks_views &&
+                      ChangesNothing(*next, *agreed);
   if (!next.has_value() || !(renews || DoesWhatWasAsked(asked, *next)) ||
       (next->number == 1 &&
        !HasKeysOfFiles(*next, *config,
@@ -159,6 +175,9 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
         "the node that was asked proposes something else than that; ask "
         "another one with --addr");
   }
+  if (agreed != nullptr && !KeepsAddresses(*next, *agreed))
+    return absl::UnavailableError(
+        "the node that was asked has other addresses than the others");
   if (next->is_new_machine) {
     const absl::Status trusted = CheckTrusted(dir, *next, *key);
     if (!trusted.ok()) return trusted;

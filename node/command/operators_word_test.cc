@@ -8,10 +8,12 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/members.h"
+#include "core/next_members.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "net/tls/keys.h"
 #include "node/config/cluster_files.h"
+#include "node/members/encoding.h"
 #include "node/testing/files.h"
 #include "node/testing/temp_dir.h"
 
@@ -38,11 +40,12 @@ class OperatorsWordTest : public ::testing::Test {
     next_.machines[NodeId(4)] = {key_, "a:1 a:2 7"};
   }
 
-  bool IsSigned(const std::vector<std::string>& asked) const {
+  bool IsSigned(const std::vector<std::string>& asked,
+                const membership::Listing* agreed = nullptr) const {
     const std::string list = WriteMembers(next_);
-    const absl::StatusOr<std::vector<std::string>> words =
-        SignProposal(dir_.path(), asked,
-                     absl::StrCat("SIGN ", absl::BytesToHexString(list)));
+    const absl::StatusOr<std::vector<std::string>> words = SignProposal(
+        dir_.path(), asked, absl::StrCat("SIGN ", absl::BytesToHexString(list)),
+        agreed);
     return words.ok() && words->size() == 3 &&
            Verify(plan_.admin->public_key(), OperatorsText(Epoch(1), list),
                   absl::HexStringToBytes((*words)[2]));
@@ -81,6 +84,32 @@ TEST_F(OperatorsWordTest, ALiarGetsNoSignatureForAnythingElse) {
   EXPECT_FALSE(IsSigned({"REMOVE", "5"}));
   next_.machines[NodeId(2)].key = "the liar's";
   EXPECT_FALSE(IsSigned(add_));
+}
+
+TEST_F(OperatorsWordTest, ADraftFollowsTheAgreedListingAndKeepsItsAddresses) {
+  membership::Listing agreed;
+  for (const NodeId voter : next_.voters)
+    agreed.members[voter.value() + 1].key = next_.machines[voter].key;
+  EXPECT_TRUE(IsSigned(add_, &agreed));
+  next_.machines[NodeId(2)].place = "elsewhere:1 elsewhere:2";
+  EXPECT_FALSE(IsSigned(add_, &agreed));
+  next_.number = 2;
+  EXPECT_FALSE(IsSigned(add_, &agreed));
+}
+
+TEST_F(OperatorsWordTest, AGrantIsSignedOnlyAsItWasAskedFor) {
+  const Grant grant{NodeSet::FirstN(1), {"a b", std::string(1, 0)}, 9};
+  const std::vector<std::string> asked = WordsOf(
+      {.verb = membership::Verb::kGrant, .name = "app", .grant = grant});
+  const Members last = next_;
+  next_ = ListWithGrant(last, NodeId(0), "app", grant);
+  EXPECT_TRUE(IsSigned(asked));
+  EXPECT_FALSE(IsSigned({"UPGRADE", "3"}));
+  next_ = ListWithGrant(next_, NodeId(0), "other", grant);
+  EXPECT_FALSE(IsSigned(asked));
+  next_ = ListWithGrant(last, NodeId(0), "app",
+                        Grant{NodeSet::FirstN(2), grant.prefixes, 9});
+  EXPECT_FALSE(IsSigned(asked));
 }
 
 }  // namespace

@@ -22,6 +22,7 @@
 #include "net/tls/client_port.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
+#include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/members/added_node.h"
@@ -89,6 +90,21 @@ std::vector<std::string> ClientAddressesIn(const std::string& dir,
   return addresses;
 }
 
+bool IsOnlyForEndpoints(const std::string& dir, const std::string& user,
+                        const std::string& password) {
+  bool is_known = false;
+  for (uint32_t id = 1; !dir.empty() && id <= kNodesMax; ++id) {
+    const absl::StatusOr<NodeConfig> config =
+        LoadNodeConfig(ConfigPath(dir, id));
+    if (!config.ok() || config->users().empty() ||
+        UsersOf(*config).SignIn(user, password) == nullptr)
+      continue;
+    if (config->application().empty()) return false;
+    is_known = true;
+  }
+  return is_known;
+}
+
 }  // namespace
 
 std::vector<absl::string_view> WithConnectFlags(
@@ -140,6 +156,12 @@ absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
   if (!password.ok()) return password.status();
   if (password->empty()) *password = PasswordOfEnvironment();
   const std::string user = absl::GetFlag(FLAGS_user);
+  if (absl::GetFlag(FLAGS_addr).empty() &&
+      IsOnlyForEndpoints(dir, user.empty() ? "default" : user, *password)) {
+    return absl::InvalidArgumentError(
+        "that is the password of an endpoint, which no voter may learn; with "
+        "--dir, leave out --password_file and DISTDB_PASSWORD");
+  }
   if (password->empty() && !user.empty()) {
     return absl::InvalidArgumentError(
         "--user needs a password: give --password_file, or DISTDB_PASSWORD in "

@@ -34,6 +34,9 @@
 
 ABSL_FLAG(std::optional<uint32_t>, node, std::nullopt,
           "The node that must have signed it.");
+ABSL_FLAG(std::string, earlier, "",
+          "Take the key from this configuration of a replaced machine, as in "
+          "cluster/node-5.textproto.old.");
 
 namespace distdb {
 namespace {
@@ -56,10 +59,12 @@ class KnownNode final : public Signer {
  public:
   absl::Status Load(uint32_t id) {
     const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
-    if (dir.empty())
+    const std::string earlier = ResolvePath(absl::GetFlag(FLAGS_earlier));
+    if (dir.empty() && earlier.empty())
       return absl::InvalidArgumentError(
           "--dir is missing; give the folder that `distdb init` wrote");
-    absl::StatusOr<NodeConfig> loaded = LoadNodeConfig(ConfigPath(dir, id));
+    absl::StatusOr<NodeConfig> loaded =
+        LoadNodeConfig(earlier.empty() ? ConfigPath(dir, id) : earlier);
     if (!loaded.ok()) return loaded.status();
     config = *std::move(loaded);
     const absl::StatusOr<PublicKey> parsed =
@@ -124,15 +129,19 @@ int VerifyBackup(const std::string& path) {
   absl::StatusOr<std::string> line = ReadStartOf(signature_path);
   if (line.ok()) line = DecodeText(signature_path, *line);
   if (!line.ok())
-    return Fail(kExitFailed,
-                absl::StrCat(line.status().message(),
-                             "; only a backup from an endpoint is signed"));
+    return Fail(
+        kExitFailed,
+        absl::StrCat(
+            line.status().message(),
+            "; only what `distdb backup` takes from an endpoint is signed"));
   const std::optional<BackupAttestation> said =
       BackupAttestation::Read(*line, endpoint.key);
   if (!said.has_value() || said->cluster != endpoint.config.cluster_id()) {
-    return Fail(kExitFailed,
-                absl::StrCat(signature_path, " was not signed by node ", id,
-                             " of this cluster"));
+    return Fail(
+        kExitFailed,
+        absl::StrCat(
+            signature_path, " was not signed by node ", id,
+            " of this cluster; if it has been replaced since, see --earlier"));
   }
   PagesDigest pages;
   for (bool has_more = true; has_more;) {
