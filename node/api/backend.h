@@ -58,6 +58,8 @@ class Backend {
   // So many milliseconds the times at which the store lets keys expire are ahead of all
   // others here: of LogTime, and of what Execute is given and answers.
   virtual int64_t ExpiriesAhead() const { return 0; }
+  // Whether a key lives past its time, also for writes, until f + 1 voters have ticked.
+  virtual bool ExpiresByVotes() const { return false; }
 
   // Whether writes have revisions, or may have them from the next request on
   // (core/store/history.h).

@@ -86,6 +86,9 @@ class ClientBackend final : public Backend {
   int64_t LogTime() const override {
     return IsLoading() ? 0 : parts_.replica().LogTime() - ExpiriesAhead();
   }
+  bool ExpiresByVotes() const override {
+    return !IsLoading() && parts_.replica().HasProtocol2();
+  }
   int64_t ExpiriesAhead() const override {
     return IsLoading() ? 0 : parts_.replica().ExpiriesAhead();
   }

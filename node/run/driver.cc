@@ -155,6 +155,7 @@ void Driver::CarryOut() {
     host_->OnDelivered(delivery);
     ++stats_.delivered;
   });
+  if (!effects_.delivered.empty()) host_->OnApplied();
   for (const Fault& fault : effects_.faults) host_->OnFault(fault);
   for (const auto& [accused, proof] : effects_.proofs)
     host_->OnProof(accused, proof);

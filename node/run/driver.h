@@ -59,6 +59,8 @@ class DriverHost {
   virtual void OnDelivered(const Delivery& delivery) = 0;
   // These keys are gone, as their time had come.
   virtual void OnExpired(const std::vector<std::string>& /*keys*/) {}
+  // After the deliveries of one step.
+  virtual void OnApplied() {}
   // The state of another node has taken the place of the store.
   virtual void OnRestored() {}
   virtual void OnFault(const Fault& fault) = 0;
@@ -134,6 +136,12 @@ class Driver {
   Time syncing_since() const { return syncing_ ? sync_began_ : kNever; }
   // Until a write succeeds.
   bool disk_is_full() const { return disk_full_; }
+
+  // How far the replica's time is behind, as it stands still within a turn.
+  Duration TimeInTurn() const {
+    return turn_began_.has_value() ? clock_().monotonic - turn_began_->monotonic
+                                   : 0;
+  }
 
  private:
   // The Tick that comes before any other event of the turn.

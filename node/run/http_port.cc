@@ -50,10 +50,16 @@ std::optional<NodeSet> TrustedByClients(const NodeParts& parts) {
 }
 
 // On the client's machine, another one's loopback address is somebody else's.
-bool IsReachable(absl::string_view url) {
+bool IsReachable(const NodeConfig& config, NodeId node, absl::string_view url) {
   const absl::StatusOr<Endpoint> address =
       ParseEndpoint(url.substr(url.rfind('/') + 1));
-  return address.ok() && !IsLoopback(address->host);
+  const auto is_here = [node](const Member& each) {
+    const absl::StatusOr<Endpoint> peer = ParseEndpoint(each.peer_address());
+    return each.id() == node.value() + 1 && peer.ok() && IsLoopback(peer->host);
+  };
+  return address.ok() && (!IsLoopback(address->host) ||
+                          std::any_of(config.members().begin(),
+                                      config.members().end(), is_here));
 }
 
 }  // namespace
@@ -167,11 +173,15 @@ EtcdStatus HttpPort::StatusForEtcd() const {
   if (const auto full = parts_.memory->Alarm())
     status.full_member = full->value() + 1;
   const std::optional<NodeSet> trusted = TrustedByClients(parts_);
+  // An endpoint may not have its grant yet.
+  const bool is_endpoint = !parts_.config.application().empty() ||
+                           (trusted.has_value() && backend_.ServesData());
   for (const MemberView& member : view.members) {
-    if (trusted.has_value() && backend_.ServesData()) {
+    if (is_endpoint) {
       // Clients that sync their endpoints move to whatever is listed here, but for learners.
       const std::string url = member.self ? url_ : urls_.Of(member.id);
-      if (member.self || (trusted->Contains(member.id) && IsReachable(url)))
+      if (member.self || (trusted.value_or(NodeSet()).Contains(member.id) &&
+                          IsReachable(parts_.config, member.id, url)))
         status.members.push_back(
             {.id = uint64_t{member.id.value()} + 1, .url = url});
       continue;

@@ -71,9 +71,8 @@ bool HasEtcd(const BatchView& batch) {
 
 }  // namespace
 
-void TellKeyEvents(const Delivery& delivery, const Store& store,
-                   ChangeCursor& changes,
-                   absl::FunctionRef<void(absl::string_view, KeyEvent)> tell) {
+void KeyEvents::Deliver(const Delivery& delivery, const Store& store,
+                        Publish tell) {
   const absl::StatusOr<BatchView> batch =
       DecodeDelivered(delivery.payload.bytes(), delivery.position);
   if (!batch.ok()) return;  // Of a liar; it changed nothing.
@@ -81,25 +80,37 @@ void TellKeyEvents(const Delivery& delivery, const Store& store,
     return entry.version.origin == delivery.instance.origin &&
            entry.version.seq == delivery.instance.seq;
   };
-  Touched touched = TouchedBy(*batch);
-  const bool is_of_etcd = HasEtcd(*batch);
-  changes.ForEachNew(store, [&](const KeyHistory::Change& change) {
-    if (!is_of_etcd) return;
-    (change.deletes ? touched.deleted : touched.written).insert(change.key);
-  });
+  const Touched touched = TouchedBy(*batch);
+  needs_history_ |= HasEtcd(*batch) ||
+                    (batch->tick.has_value() && !batch->tick->leases.empty());
   for (const absl::string_view key : touched.written) {
     // One that has expired already is set first, too.
     const EntryPtr entry = store.entries().Find(key);
     if (entry != nullptr && !entry->deleted && is_from_it(*entry)) {
       tell(key, KeyEvent::kSet);
+      told_.emplace(key, KeyEvent::kSet);
     }
   }
   for (const absl::string_view key : touched.deleted) {
     const EntryPtr entry = store.entries().Find(key);
     if (entry == nullptr || (entry->deleted && is_from_it(*entry))) {
       tell(key, KeyEvent::kDeleted);
+      told_.emplace(key, KeyEvent::kDeleted);
     }
   }
+}
+
+void KeyEvents::FinishStep(const Store& store, Publish tell) {
+  if (std::exchange(needs_history_, false)) {
+    changes_.ForEachNew(store, [&](const KeyHistory::Change& change) {
+      const KeyEvent event = store.entries().Find(change.key) == nullptr
+                                 ? KeyEvent::kDeleted
+                                 : KeyEvent::kSet;
+      if (told_.emplace(change.key, event).second) tell(change.key, event);
+    });
+  }
+  changes_.Skip(store);
+  told_.clear();
 }
 
 }  // namespace distdb

@@ -4,6 +4,10 @@
 #ifndef DISTDB_NODE_RUN_KEY_EVENTS_H_
 #define DISTDB_NODE_RUN_KEY_EVENTS_H_
 
+#include <set>
+#include <string>
+#include <utility>
+
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "core/effects.h"
@@ -13,12 +17,27 @@
 
 namespace distdb {
 
-// Tells what has become of each key that the delivery has changed, which `store` has
-// already. Nothing of a key that a later write has changed since: that one tells.
-// A delete is told also where the key was not there. `changes` is the caller's, for this alone.
-void TellKeyEvents(const Delivery& delivery, const Store& store,
-                   ChangeCursor& changes,
-                   absl::FunctionRef<void(absl::string_view, KeyEvent)> tell);
+class KeyEvents {
+ public:
+  using Publish = absl::FunctionRef<void(absl::string_view, KeyEvent)>;
+
+  // Tells what has become of each key that the delivery names. `store` has applied the whole step.
+  // Nothing of a key that a later write has changed since: that one tells.
+  // A delete is told also where the key was not there.
+  void Deliver(const Delivery& delivery, const Store& store, Publish tell);
+  void NoteExpired(const std::string& key) {
+    told_.emplace(key, KeyEvent::kDeleted);
+  }
+  // Tells what etcd requests and expired leases have changed, which only the history shows.
+  // To be called after each step with deliveries, also if nobody subscribes.
+  void FinishStep(const Store& store, Publish tell);
+
+ private:
+  ChangeCursor changes_;
+  // In this step.
+  std::set<std::pair<std::string, KeyEvent>> told_;
+  bool needs_history_ = false;
+};
 
 }  // namespace distdb
 

@@ -12,6 +12,8 @@
 #include "core/apply/ordered_batch.h"
 #include "core/command.h"
 #include "core/effects.h"
+#include "core/etcd/apply.h"
+#include "core/ordered/forged_log.h"
 #include "core/payload.h"
 #include "core/store/batch.h"
 #include "core/store/store.h"
@@ -48,15 +50,15 @@ class KeyEventsTest : public ::testing::Test {
         DecodeOrderedBatch(delivery.payload.bytes()).value();
     ApplyInOrder(delivery.instance, position_, batch, kValueBytesMax, store_);
     std::vector<std::pair<std::string, KeyEvent>> told;
-    TellKeyEvents(delivery, store_, changes_,
-                  [&](absl::string_view name, KeyEvent event) {
-                    told.emplace_back(name, event);
-                  });
+    events_.Deliver(delivery, store_,
+                    [&](absl::string_view name, KeyEvent event) {
+                      told.emplace_back(name, event);
+                    });
     return told;
   }
 
   Store store_;
-  ChangeCursor changes_;
+  KeyEvents events_;
   uint64_t position_ = 0;
 };
 
@@ -66,6 +68,34 @@ TEST_F(KeyEventsTest, AKeyThatIsSetUntilATimeThatIsOverIsDeleted) {
               ElementsAre(Pair("k", KeyEvent::kSet)));
   EXPECT_THAT(Set("k", {Expiry::Kind::kAt, kNow - 1}),
               ElementsAre(Pair("k", KeyEvent::kDeleted)));
+}
+
+TEST_F(KeyEventsTest, EachChangeOfAStepIsToldOnceAlsoThatOfATick) {
+  const Members configuration;
+  const auto step = [&](const std::vector<std::string>& batches) {
+    std::vector<Delivery> deliveries;
+    for (const std::string& batch : batches) {
+      const InstanceId id{Epoch(1), NodeId(0), Seq(++position_)};
+      deliveries.push_back(
+          {.instance = id, .payload = Payload(batch), .position = position_});
+      ApplyInOrder(id, position_, *DecodeOrderedBatch(batch), kValueBytesMax,
+                   store_, false, kEntryFormat3, &configuration);
+    }
+    std::string told;
+    const auto tell = [&](absl::string_view key, KeyEvent event) {
+      told += (event == KeyEvent::kSet ? "+" : "-") + std::string(key);
+    };
+    for (const Delivery& each : deliveries) events_.Deliver(each, store_, tell);
+    events_.FinishStep(store_, tell);
+    return told;
+  };
+  using ordered::BatchWith;
+  EXPECT_EQ(step({EmptyBatch(Timestamp(0)),
+                  BatchWith(etcd::AsOperation(etcd::LeaseGrant{1, 9})),
+                  BatchWith({OperationKind::kSet, "a"}),
+                  BatchWith(etcd::AsOperation(etcd::Put{"b", "", 1}))}),
+            "+a+b");
+  EXPECT_EQ(step({ordered::FalseTick(store_, /*quorum=*/1)}), "-b");
 }
 
 }  // namespace

@@ -267,7 +267,9 @@ std::string Node::Greeting() const {
                       parts_.options.client_tls == nullptr ? "" : " with TLS",
                       " and peers on ", ToString(parts_.own.peer.front()), " (",
                       RowOf(core.mode).name, ", node ", parts_.config.node_id(),
-                      " of ", parts_.config.members_size(),
+                      parts_.config.application().empty()
+                          ? absl::StrCat(" of ", parts_.config.members_size())
+                          : " for " + parts_.config.application(),
                       parts_.options.keys == nullptr
                           ? ", links in the clear: anybody on this machine can "
                             "speak for a node)"
@@ -530,7 +532,13 @@ void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   const WallTime clock =
       clock_watch_.Hear(peer, vitals.wall_now, EventLoop::ReadClock());
   if (clock == WallTime(0)) return;  // It is of an earlier release.
-  parts_.driver->Handle(PeerClock{peer, clock, vitals.states, vitals.log_time});
+  // Or a long turn would count twice, and the log clock never goes back.
+  const Duration late = parts_.driver->TimeInTurn();
+  const auto at_start = [late](WallTime time) {
+    return WallTime(std::max(time.value(), late) - late);
+  };
+  parts_.driver->Handle(PeerClock{peer, at_start(clock), vitals.states,
+                                  at_start(vitals.log_time)});
   const Replica& replica = parts_.replica();
   for (const ClockWatch::News& news : clock_watch_.Look(
            replica.clocks(), replica.config().self, replica.config().nodes)) {
@@ -589,14 +597,22 @@ void Node::OnDelivered(const Delivery& delivery) {
   const bool has_watches = etcd_ != nullptr && etcd_->service().NeedsKeys();
   std::vector<std::string> keys;
   if (has_subscribers || has_watches) {
-    TellKeyEvents(delivery, parts_.replica().store(), key_changes_,
-                  [&](absl::string_view key, KeyEvent event) {
-                    if (has_subscribers) clients_->Publish(key, event);
-                    if (has_watches) keys.emplace_back(key);
-                  });
+    key_events_.Deliver(delivery, parts_.replica().store(),
+                        [&](absl::string_view key, KeyEvent event) {
+                          if (has_subscribers) clients_->Publish(key, event);
+                          if (has_watches) keys.emplace_back(key);
+                        });
   }
-  if (!has_subscribers) key_changes_.Skip(parts_.replica().store());
+
   if (etcd_ != nullptr) etcd_->service().OnDelivered(delivery, keys);
+}
+
+void Node::OnApplied() {
+  key_events_.FinishStep(parts_.replica().store(),
+                         [&](absl::string_view key, KeyEvent event) {
+                           if (clients_ != nullptr)
+                             clients_->Publish(key, event);
+                         });
 }
 
 void Node::OnExpired(const std::vector<std::string>& keys) {
@@ -604,6 +620,7 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
   if (clients_ == nullptr || !clients_->HasSubscribers()) return;
   for (const std::string& key : keys) {
     clients_->Publish(key, KeyEvent::kExpired);
+    key_events_.NoteExpired(key);
   }
 }
 

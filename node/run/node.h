@@ -48,6 +48,7 @@
 #include "node/run/client_backend.h"
 #include "node/run/driver.h"
 #include "node/run/http_port.h"
+#include "node/run/key_events.h"
 #include "node/run/member_links.h"
 #include "node/run/node_parts.h"
 #include "node/run/reporter.h"
@@ -114,6 +115,7 @@ class Node : private PeerObserver, private DriverHost {
   void Send(const Envelope& envelope) override;
   void OnDelivered(const Delivery& delivery) override;
   void OnExpired(const std::vector<std::string>& keys) override;
+  void OnApplied() override;
   void OnRestored() override;
   void OnFault(const Fault& fault) override;
   void OnProof(NodeId accused, const Payload& proof) override;
@@ -130,7 +132,7 @@ class Node : private PeerObserver, private DriverHost {
   std::unique_ptr<RespServer> clients_;
   std::unique_ptr<HttpPort> http_;  // Null without an http_address.
   EtcdApi* etcd_ = nullptr;         // Owned by http_.
-  ChangeCursor key_changes_;        // For who subscribes to keys.
+  KeyEvents key_events_;            // For who subscribes to keys.
   ClockWatch clock_watch_;
   bool has_left_ = false;
   std::unique_ptr<ServiceManager> manager_;

@@ -123,5 +123,21 @@ TEST_F(CallsTest, WhatNoScriptMayDoIsRefused) {
             "$1\r\nx\r\n");
 }
 
+TEST(ScriptSpaceTest, AKeyThatWaitsForTheVotersTicksIsStillThere) {
+  Store store;
+  store.Put("k", {.timestamp = Timestamp(7)}, "v", /*expires_at=*/1'000);
+  ScriptSpace space(store, /*time=*/1'500, kValueBytesMax, /*ahead=*/0,
+                    /*expires_by_votes=*/true);
+  ASSERT_EQ(space
+                .Do({{.kind = OperationKind::kExpire,
+                      .key = "k",
+                      .expiry = {Expiry::Kind::kIn, 100}}})
+                ->at(0)
+                .integer,
+            1);
+  EXPECT_EQ(space.Commit().guards.at(0).version, 7u);
+  EXPECT_EQ(space.Commit().operations.at(0).expiry.milliseconds, 1'600);
+}
+
 }  // namespace
 }  // namespace distdb

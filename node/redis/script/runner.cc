@@ -176,7 +176,7 @@ std::vector<ScriptRunner::Group> ScriptRunner::TakeGroups() {
 
 void ScriptRunner::Run(Group group) {
   ScriptSpace space(*backend_->store(), backend_->LogTime(), value_bytes_max_,
-                    backend_->ExpiriesAhead());
+                    backend_->ExpiriesAhead(), backend_->ExpiresByVotes());
   const Time began = EventLoop::ReadClock();
   size_t done = 0;
   while (done < group.jobs.size() && space.bytes() < kGroupBytesMax &&

@@ -56,9 +56,13 @@ void AddWrite(const std::string& key, const Entry& entry,
 }  // namespace
 
 ScriptSpace::ScriptSpace(const Store& base, int64_t time,
-                         size_t value_bytes_max, int64_t ahead)
-    : base_(base), value_bytes_max_(value_bytes_max), ahead_(ahead) {
-  copies_.RestoreTime(time);
+                         size_t value_bytes_max, int64_t ahead,
+                         bool expires_by_votes)
+    : base_(base),
+      value_bytes_max_(value_bytes_max),
+      ahead_(ahead),
+      time_(time) {
+  copies_.RestoreTime(expires_by_votes ? base.time() - ahead : time);
   copies_.set_arrivals(&came_);
 }
 
@@ -67,7 +71,7 @@ void ScriptSpace::Load(absl::string_view key) {
   if (!is_new) return;
   bytes_ += key.size();
   const EntryPtr entry = base_.Find(key);
-  // One whose time has come is gone when the log goes on.
+  // One whose time has come is gone when the log goes on, unless that takes votes.
   if (entry == nullptr || entry->expires_at <= copies_.time() + ahead_) {
     came_.Expect(key);
     return;
@@ -113,7 +117,9 @@ absl::StatusOr<std::vector<Result>> ScriptSpace::Do(
   // Nobody reads the earlier values, so they must not pile up.
   if (KeyHistory* history = copies_.history())
     *history = KeyHistory(history->now());
-  return Transact(transaction, kWritten, value_bytes_max_, copies_).results;
+  return Transact(transaction, kWritten, value_bytes_max_, copies_,
+                  /*is_awaited=*/true, kLatestEntryFormat, {.stamp = time_})
+      .results;
 }
 
 bool ScriptSpace::HasChanged(const std::string& key, uint64_t version) {

@@ -37,7 +37,7 @@ class ScriptSpace {
   // `base` stays as it is while the space is used. `time` is in milliseconds since the
   // Unix epoch. The expiries in `base` are `ahead` of it (Backend::ExpiriesAhead).
   ScriptSpace(const Store& base, int64_t time, size_t value_bytes_max,
-              int64_t ahead = 0);
+              int64_t ahead = 0, bool expires_by_votes = false);
   ScriptSpace(const ScriptSpace&) = delete;
   ScriptSpace& operator=(const ScriptSpace&) = delete;
 
@@ -55,7 +55,7 @@ class ScriptSpace {
   size_t bytes() const { return bytes_; }
   Transaction Commit() const;
 
-  int64_t time() const { return copies_.time(); }
+  int64_t time() const { return time_; }
 
  private:
   void Load(absl::string_view key);
@@ -65,6 +65,7 @@ class ScriptSpace {
   const Store& base_;
   const size_t value_bytes_max_;
   const int64_t ahead_;
+  const int64_t time_;
   Store copies_;
   // Of each key that was looked at, its version in `base_`; 0: it is not there.
   std::map<std::string, uint64_t, std::less<>> versions_;
