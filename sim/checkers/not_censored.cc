@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/apply/permits.h"
 #include "core/ordered/inspector.h"
 #include "core/replica.h"
 #include "sim/observe/describe.h"
@@ -60,6 +61,45 @@ void NotCensored::CheckTick(Time at, int64_t clock, const Replica& replica) {
   }
 }
 
+void NotCensored::CheckRenewals(Time at, const Event& event,
+                                const Effects& effects,
+                                const Replica& replica) {
+  const NodeId origin = replica.config().self;
+  std::map<Seq, Time>& pending = renewals_[origin];
+  for (const Proposal& proposal : effects.proposed) {
+    const absl::StatusOr<BatchView> batch =
+        DecodeOrderedBatch(proposal.payload.bytes());
+    WriteReview review(*replica.replicator().AppliedMembers(), origin);
+    if (batch.ok()) review.Add(*batch);
+    if (review.renews() && review.IsPermitted())
+      pending[proposal.instance.seq] = kNever;
+  }
+  if (pending.empty()) return;
+  pending.erase(pending.begin(),
+                pending.upper_bound(replica.replicator().Watermark(origin)));
+  // The leader has them already.
+  const ordered::Inspector engine(replica.replicator());
+  const NodeSet others = replica.Voters().Without(origin).Without(
+      engine.notary().quorums.LeaderOf(engine.view()));
+  if (others.empty()) pending.clear();
+  for (const auto& [to, message] : effects.send) {
+    if (message.kind != MessageKind::kPropose ||
+        message.instance.origin != origin)
+      continue;
+    if (message.instance.seq == Seq(0))
+      pending.clear();  // Its session has ended.
+    if ((to & others) == others) pending.erase(message.instance.seq);
+  }
+  const Tick* const tick = std::get_if<Tick>(&event);
+  if (tick == nullptr) return;
+  for (auto& [seq, since] : pending) {
+    since = std::min(since, tick->now);
+    if (tick->now > since + replica.config().raft.election_timeout)
+      Defer(Property::kNotCensored, at, origin,
+            "has not broadcast a renewal within an election timeout");
+  }
+}
+
 void NotCensored::OnState(Time at, NodeId node, const Event& event,
                           const Effects& effects, const Replica& replica) {
   for (const Delivery& delivery : effects.delivered) {
@@ -67,6 +107,7 @@ void NotCensored::OnState(Time at, NodeId node, const Event& event,
     applied = std::max(applied, delivery.instance.seq);
   }
   if (!population().honest.Contains(node) || !replica.HasProtocol2()) return;
+  CheckRenewals(at, event, effects, replica);
   const Receive* const received = std::get_if<Receive>(&event);
   if (received != nullptr && received->message.kind == MessageKind::kPropose &&
       replica.LogClock() != WallTime(0))

@@ -4,6 +4,8 @@
 //   from w's origin, which is correct and may write. Each earlier write of that session had been received too, or
 //   applied by some node. Then the voter has applied w.
 //
+//   And an origin sends a pending renewal to all voters within an election timeout.
+//
 // So a leader cannot let a lease expire by leaving out a keep-alive that all voters got.
 
 #ifndef DISTDB_SIM_CHECKERS_NOT_CENSORED_H_
@@ -23,7 +25,10 @@ class NotCensored final : public StateChecker {
 
   void OnState(Time at, NodeId node, const Event& event, const Effects& effects,
                const Replica& replica) override;
-  void OnCrash(Time, NodeId node, Token) override { inboxes_.erase(node); }
+  void OnCrash(Time, NodeId node, Token) override {
+    inboxes_.erase(node);
+    renewals_.erase(node);
+  }
 
  private:
   struct Arrival {
@@ -37,8 +42,12 @@ class NotCensored final : public StateChecker {
   };
 
   void NoteArrival(const Receive& received, const Replica& replica);
+  void CheckRenewals(Time at, const Event& event, const Effects& effects,
+                     const Replica& replica);
   void CheckTick(Time at, int64_t clock, const Replica& replica);
 
+  // By origin: those that it has neither applied nor broadcast, and the time of its next tick event.
+  std::map<NodeId, std::map<Seq, Time>> renewals_;
   std::map<NodeId, Seq> applied_;  // By origin, at any node.
   std::map<NodeId, std::map<NodeId, Inbox>> inboxes_;  // By voter and origin.
 };

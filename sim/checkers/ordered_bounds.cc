@@ -51,12 +51,7 @@ void OrderedBounds::OnState(Time at, NodeId node, const Event& event,
   const ordered::Inspector engine(replica.replicator());
   const Config& config = replica.config();
   NoteProgress(engine, config);
-  const ordered::Index initial = engine.begun().place.index;
-  if (replica.HasProtocol2() && initial > engine.decided() + window_ &&
-      engine.chain().Has(engine.begun().place)) {
-    Defer(Property::kInitialLogBound, at, node,
-          "starts a view with more than a window of uncommitted entries");
-  }
+
   for (const Record& record : effects.persist) {
     if (record.kind != RecordKind::kHeld) continue;
     size_t& bytes =
@@ -83,6 +78,9 @@ void OrderedBounds::OnState(Time at, NodeId node, const Event& event,
       return expect("votes of one peer",
                     engine.votes().Unmatched(received->from).size(),
                     config.ordered.queued_votes);
+    case MessageKind::kPiece:
+      return expect("bytes of a checkpoint", engine.transfer().received_bytes(),
+                    engine.transfer().attested_bytes());
     case MessageKind::kSeal:
       // A leader also queues its own.
       return expect(

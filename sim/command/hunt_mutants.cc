@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "core/check.h"
 #include "core/modes.h"
 #include "sim/command/interrupt.h"
@@ -66,8 +67,13 @@ bool Hunt(const MutantInfo& mutant, const Flags& flags) {
 RunOptions OptionsFor(const MutantInfo& mutant, RunOptions options) {
   const ModeRow* mode = FindMode(mutant.mode);
   if (mode != nullptr && !options.mode.has_value()) options.mode = mode->mode;
-  if (mutant.needs == "changes") options.changes = true;
-  if (mutant.needs == "etcd") options.etcd = true;
+  const auto needs = [&](absl::string_view word) {
+    return absl::StrContains(mutant.needs, word);
+  };
+  options.changes |= needs("changes");
+  options.etcd |= needs("etcd");
+  options.grants |= needs("grants");
+  if (needs("protocol2")) options.protocol = 2;
   return options;
 }
 

@@ -21,6 +21,7 @@ from pathlib import Path
 import guards
 
 OUTSIDE = "this changes more than the body of one function"
+NEEDS = ("changes", "etcd", "grants", "protocol2")
 WORDS = ("bug", "breaks", "what", "mode", "needs", "elusive", "seed")
 
 
@@ -129,8 +130,8 @@ def read_tables(paths: list[str]) -> list[Bug]:
             raise Refused(f"{bug.where}: {bug.name} has no line {(missing + ['`@@ FILE`'])[0]}")
         if not re.fullmatch("[0-9]{1,18}", bug.words.get("seed", "0")):
             raise Refused(f"{bug.where}: the seed of {bug.name} is no number")
-        if bug.words.get("needs", "changes") not in ("changes", "etcd"):
-            raise Refused(f"{bug.where}: all that a bug can need is `changes` or `etcd`")
+        if not set(bug.words.get("needs", "").split()) <= set(NEEDS):
+            raise Refused(f"{bug.where}: all that a bug can need is {', '.join(NEEDS)}")
         bugs[bug.number] = bug
     return list(bugs.values())
 

@@ -26,6 +26,7 @@
 #include "sim/checkers/ordered_bounds.h"
 #include "sim/checkers/ordered_evidence.h"
 #include "sim/checkers/ordered_invariants.h"
+#include "sim/checkers/ordered_window.h"
 #include "sim/checkers/own_property.h"
 #include "sim/checkers/payloads_kept.h"
 #include "sim/checkers/raft_evidence.h"
@@ -179,6 +180,8 @@ void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
   if (plan.config.mode == Mode::kOrdered) {
     state_checkers_.push_back(
         std::make_unique<OrderedBounds>(population, verdict));
+    state_checkers_.push_back(
+        std::make_unique<OrderedWindow>(population, verdict));
   }
   add_state(Property::kMemoryBound, [&]() -> std::unique_ptr<StateChecker> {
     if (RowOf(plan.config.mode).memory_bound == nullptr) {

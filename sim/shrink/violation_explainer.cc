@@ -62,8 +62,8 @@ std::string PropertyPhrase(Property property) {
       return "watch events are ordered, unique, complete and atomic, across "
              "resumes and progress notifications";
     case Property::kEtcdLeases:
-      return "a renewed lease lasts its TTL, in runs without Byzantine nodes "
-             "or clock faults";
+      return "a renewed lease lasts its TTL, in runs without clock faults "
+             "(and, in protocol 1, without Byzantine nodes)";
     case Property::kEtcdPermissions:
       return "no user reads or deletes a key outside its patterns";
     case Property::kEtcdProgress:
