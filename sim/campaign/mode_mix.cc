@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "core/check.h"
 #include "core/mix.h"
@@ -10,6 +11,17 @@
 #include "sim/observe/verdict.h"
 
 namespace distdb::sim {
+
+bool MayHaveByzantineNodes(const RunOptions& options) {
+  constexpr int kLargestUsualCluster = 7;
+  Config config;
+  config.mode = options.mode.value_or(config.mode);
+  config.nodes = options.nodes.value_or(kLargestUsualCluster);
+  const int f = FaultBudget(config);
+  if (const std::optional<int> asked = LiarsOf(options, f)) return *asked > 0;
+  // A change can add a Byzantine observer to a cluster of any size.
+  return RowOf(config.mode).survives_liars && (f > 0 || options.changes);
+}
 
 ModeMix::ModeMix(const RunOptions& options) {
   // Runs with the etcd service take several times as long as the others.
@@ -20,7 +32,6 @@ ModeMix::ModeMix(const RunOptions& options) {
     };
     RunOptions variant = options;
     variant.mode = row.mode;
-    variant.tamper = options.tamper && row.survives_liars;
     for (const bool changes : {false, true}) {
       for (const bool etcd : {false, true}) {
         if (!fits(changes, options.changes, Property::kChangesEnd) ||
@@ -29,9 +40,12 @@ ModeMix::ModeMix(const RunOptions& options) {
         }
         variant.changes = changes;
         variant.etcd = etcd;
+        const bool may_tamper =
+            row.survives_liars && MayHaveByzantineNodes(variant);
+        variant.tamper = options.tamper && may_tamper;
         variants_.insert(variants_.end(), etcd ? 1 : kWeightWithoutEtcd,
                          variant);
-        if (row.survives_liars && !etcd) variants_.back().tamper = true;
+        if (may_tamper && !etcd) variants_.back().tamper = true;
       }
     }
   }

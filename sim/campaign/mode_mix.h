@@ -11,6 +11,9 @@
 
 namespace distdb::sim {
 
+// Whether any seed with these options has a node that could tamper.
+bool MayHaveByzantineNodes(const RunOptions& options);
+
 class ModeMix {
  public:
   // Leaves out the modes that lack what `options` ask for.

@@ -1,5 +1,6 @@
 #include "sim/command/check_flags.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <set>
 
@@ -133,12 +134,6 @@ constexpr FlagRule kRules[] = {
     {&OverwritesResults,
      "--json, --junit, --report: one would overwrite other results; give each "
      "a file of its own"},
-    {[](const Flags& flags) {
-       return flags.run.tamper && flags.run.mode &&
-              !RowOf(*flags.run.mode).survives_liars && !LiarsOf(flags.run, 0);
-     },
-     "--tamper: this mode has no Byzantine nodes; give --mode=ordered, "
-     "--mode=bracha or --liars=N"},
     {[](const Flags& flags) { return flags.resume && flags.json.empty(); },
      "--resume: it continues from the results in a file; give --json=FILE"},
     {[](const Flags& flags) {
@@ -209,6 +204,29 @@ absl::Status CheckLiars(const RunOptions& options) {
                    " must be honest; give fewer liars or more --nodes"));
 }
 
+absl::Status CheckTamper(const Flags& flags) {
+  const RunOptions& options = flags.run;
+  if (!options.tamper) return absl::OkStatus();
+  if (flags.all_modes ? std::ranges::any_of(ModeMix(options).variants(),
+                                            &RunOptions::tamper)
+                      : MayHaveByzantineNodes(options)) {
+    return absl::OkStatus();
+  }
+  if (LiarsOf(options, /*f=*/0).has_value()) {
+    return absl::InvalidArgumentError(
+        "--tamper: --liars allows no Byzantine node here; give --liars=1 or "
+        "more, or leave out --tamper");
+  }
+  if (options.mode.has_value() && !RowOf(*options.mode).survives_liars) {
+    return absl::InvalidArgumentError(
+        "--tamper: this mode has no Byzantine nodes; give --mode=ordered, "
+        "--mode=bracha or --liars=N");
+  }
+  return absl::InvalidArgumentError(
+      "--tamper: so few nodes tolerate no Byzantine one (f = 0); give more "
+      "--nodes, or --liars=N");
+}
+
 absl::Status CheckClaimsOf(const RunOptions& options) {
   // Of the modes that seeds draw the default can be held to most.
   const Mode mode = options.mode.value_or(Config().mode);
@@ -264,7 +282,8 @@ absl::Status CheckTogether(const Flags& flags) {
   for (const FlagRule& rule : kRules) {
     if (rule.is_broken(flags)) return absl::InvalidArgumentError(rule.fix);
   }
-  return CheckFiles(flags);
+  status = CheckFiles(flags);
+  return status.ok() ? CheckTamper(flags) : status;
 }
 
 }  // namespace distdb::sim

@@ -12,6 +12,7 @@
 #include "core/modes.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "sim/campaign/mode_mix.h"
 #include "sim/command/flags_table.h"
 #include "sim/command/usage.h"
 
@@ -301,6 +302,27 @@ TEST(FlagsTest, AFocusIsOfEventsOrTimesAnInstanceAndANode) {
   EXPECT_THAT(
       ErrorOf({"replay", "--seed=1", "--node=1"}),
       HasSubstr("give --lanes, --transcript, --mermaid=FILE or --html=FILE"));
+}
+
+TEST(FlagsTest, TamperingNeedsAByzantineNode) {
+  const auto error = [](const std::string& a, const std::string& b) {
+    return std::string(
+        ParseFlags({"fuzz", "--seeds=1", "--tamper", a, b}).status().message());
+  };
+  for (const char* mode : {"--mode=ordered", "--mode=raft", "--mode=all"}) {
+    EXPECT_THAT(error(mode, "--liars=0"), HasSubstr("give --liars=1"));
+    EXPECT_EQ(error(mode, "--liars=f"), "");
+  }
+  EXPECT_THAT(error("--nodes=3", "--liars=f"), HasSubstr("give --liars=1"));
+  EXPECT_THAT(error("--nodes=3", "--mode=ordered"), HasSubstr("more --nodes"));
+  EXPECT_THAT(error("--nodes=5", "--mode=raft"), HasSubstr("this mode has no"));
+  EXPECT_EQ(error("--nodes=3", "--liars=1"), "");
+  EXPECT_EQ(error("--nodes=3", "--mode=all"), "");  // Changes add some.
+}
+
+TEST(FlagsTest, AllModesTamperOnlyWhereReplayAcceptsIt) {
+  const ModeMix mix({.liars = 0});
+  for (const RunOptions& variant : mix.variants()) EXPECT_FALSE(variant.tamper);
 }
 
 }  // namespace

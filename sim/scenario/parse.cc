@@ -100,6 +100,19 @@ void CheckConfig(Config config, const Place& place, const char* field,
   if (!status.ok()) reader.Fail(place.Error(field, status.message()));
 }
 
+void CheckLimitsFitMode(const Place& limits, Reader& reader) {
+  const Mode mode = reader.plan().config.mode;
+  if (mode == Mode::kOrdered) return;
+  for (const char* field :
+       {"uncommitted_entries", "fetch_bytes", "kept_digests", "queued_votes"}) {
+    if (!reader.ok() || !limits.Has(field)) continue;
+    reader.Fail(limits.Error(
+        field,
+        absl::StrCat("`", field, "` has no effect in mode ", RowOf(mode).name,
+                     ": delete it, or set `mode: ORDERED`")));
+  }
+}
+
 void ReadImprovisation(const Place& place, const scenario::Scenario& text,
                        Reader& reader) {
   if (text.improvise_size() == 0) return;
@@ -195,6 +208,7 @@ void ReadCluster(const Place& place, const scenario::Scenario& text,
   scenario.mutant = text.mutant();
   ReadSettings(place, ConfigSettings(), reader, plan.config);
   ReadSettings(place.Child("limits"), ConfigSettings(), reader, plan.config);
+  CheckLimitsFitMode(place.Child("limits"), reader);
   CheckConfig(plan.config, place, place.Has("window") ? "window" : "limits",
               reader);
   if (text.has_later()) {

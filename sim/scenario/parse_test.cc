@@ -257,6 +257,10 @@ std::vector<Bad> BadClustersAndExpectations() {
        "}",
        "file:2:10: mode broadcast has no views: it cannot be held to "
        "FetchBound"},
+      {"ALimitOfAnotherMode",
+       "name: \"x\" nodes: 3 mode: RAFT\nlimits { fetch_bytes: 9 } expect {}",
+       "file:2:10: `fetch_bytes` has no effect in mode raft: delete it, or set "
+       "`mode: ORDERED`"},
       {"AViolationThatCannotBeSeen",
        absl::StrCat(kHead, "expect { violated: \"LogMatching\" }"),
        "file:5:10: mode bracha has no leader: it cannot be held to "
