@@ -5,6 +5,7 @@
 
 #include "core/command.h"
 #include "core/store/batch.h"
+#include "sim/observe/byte_cursor.h"
 
 namespace distdb::sim {
 namespace {
@@ -17,27 +18,8 @@ constexpr uint8_t kDelete = 2;
 constexpr uint8_t kTransaction = 3;
 constexpr uint8_t kPutThatExpires = 4;
 
-// What is left of a payload. Once something was missing, all that is taken is
-// empty, and `is_whole` stays false.
-struct Rest {
-  absl::string_view bytes;
-  bool is_whole = true;
-
-  absl::string_view Take(size_t size) {
-    if (size > bytes.size()) is_whole = false;
-    if (!is_whole) return absl::string_view();
-    const absl::string_view taken = bytes.substr(0, size);
-    bytes.remove_prefix(size);
-    return taken;
-  }
-  uint64_t TakeNumber(size_t size) {
-    const absl::string_view taken = Take(size);
-    uint64_t number = 0;
-    for (size_t i = taken.size(); i-- > 0;) {
-      number = number << 8 | static_cast<uint8_t>(taken[i]);
-    }
-    return number;
-  }
+// What is left of a batch.
+struct Rest : ByteCursor {
   absl::string_view TakeSized(size_t size_max) {
     const uint64_t size = TakeNumber(4);
     if (size > size_max) is_whole = false;
@@ -103,7 +85,7 @@ Transaction TakeTransaction(Rest& rest) {
 void ReadBatch(absl::string_view payload, PlainBatch& batch) {
   batch.mutations.clear();
   batch.transactions.clear();
-  Rest rest{payload};
+  Rest rest{{payload}};
   const uint64_t format = rest.TakeNumber(1);
   const bool may_transact = format == kFormatWithTransactions;
   const bool may_expire = format == kFormatWithExpiries;

@@ -15,6 +15,7 @@
 #include "core/payload_layout.h"
 #include "core/signer.h"
 #include "core/store/batch.h"
+#include "sim/observe/byte_cursor.h"
 
 namespace distdb::sim {
 namespace {
@@ -24,12 +25,12 @@ using Type = MessageField::Type;
 class Decoder final : public PayloadLayout {
  public:
   Decoder(absl::string_view bytes, MessageField* into)
-      : rest_(bytes), into_(into) {}
+      : cursor_{bytes}, into_(into) {}
 
-  bool ok() const { return ok_; }
+  bool ok() const { return cursor_.is_whole; }
 
   uint64_t Number(Name name, size_t width) override {
-    return Add(Type::kNumber, name, width).number = TakeNumber(width);
+    return Add(Type::kNumber, name, width).number = cursor_.TakeNumber(width);
   }
   void Digest(Name name, Name number) override {
     AddFixed(Type::kDigest, name, number, sizeof(distdb::Digest::bytes));
@@ -41,10 +42,12 @@ class Decoder final : public PayloadLayout {
     Add(Type::kBytes, name, width).bytes = std::string(TakeSized(width));
   }
   void List(Name name, size_t width, Fields fields) override {
-    const uint64_t count = TakeNumber(width);
+    const uint64_t count = cursor_.TakeNumber(width);
     Within(Add(Type::kList, name, width), [&] {
       for (uint64_t i = 0;
-           ok_ && (width == kToEnd ? !rest_.empty() : i < count); ++i) {
+           cursor_.is_whole &&
+           (width == kToEnd ? !cursor_.bytes.empty() : i < count);
+           ++i) {
         Record(name, fields);
       }
     });
@@ -56,30 +59,19 @@ class Decoder final : public PayloadLayout {
     Fill(Add(Type::kRecord, name, width), TakeSized(width), fields);
   }
   void RecordBefore(size_t trailer, Name name, Fields fields) override {
-    Fill(Add(Type::kRecord, name, 0), Take(rest_.size() - trailer), fields);
+    Fill(Add(Type::kRecord, name, 0),
+         cursor_.Take(cursor_.bytes.size() - trailer), fields);
   }
   void TrailingSize(size_t width) override {
     Add(Type::kTrailingSize, {}, width);
-    Take(width);
+    cursor_.Take(width);
   }
-  absl::string_view rest() const override { return rest_; }
+  absl::string_view rest() const override { return cursor_.bytes; }
 
  private:
-  absl::string_view Take(uint64_t size) {
-    ok_ = ok_ && size <= rest_.size();
-    if (!ok_) return rest_ = {};
-    return std::exchange(rest_, rest_.substr(size)).substr(0, size);
-  }
-  uint64_t TakeNumber(size_t width) {
-    const absl::string_view bytes = Take(width);
-    uint64_t number = 0;
-    for (size_t i = bytes.size(); i-- > 0;) {
-      number = number << 8 | static_cast<uint8_t>(bytes[i]);
-    }
-    return number;
-  }
   absl::string_view TakeSized(size_t width) {
-    return Take(width == kToEnd ? rest_.size() : TakeNumber(width));
+    return cursor_.Take(width == kToEnd ? cursor_.bytes.size()
+                                        : cursor_.TakeNumber(width));
   }
   MessageField& Add(Type type, Name name, size_t width) {
     return into_->fields.emplace_back(MessageField{type, name, width});
@@ -87,7 +79,7 @@ class Decoder final : public PayloadLayout {
   void AddFixed(Type type, Name name, Name number, size_t size) {
     MessageField& field = Add(type, name, 0);
     field.goes_with = number;
-    field.bytes = std::string(Take(size));
+    field.bytes = std::string(cursor_.Take(size));
     field.bytes.resize(size);
   }
   void Within(MessageField& parent, Fields fields) {
@@ -96,17 +88,16 @@ class Decoder final : public PayloadLayout {
     into_ = outer;
   }
   void Fill(MessageField& record, absl::string_view bytes, Fields fields) {
-    const absl::string_view after = std::exchange(rest_, bytes);
+    const absl::string_view after = std::exchange(cursor_.bytes, bytes);
     Within(record, [&] {
       fields();
-      if (!rest_.empty()) Bytes(kUnknownBytes, kToEnd);
+      if (!cursor_.bytes.empty()) Bytes(kUnknownBytes, kToEnd);
     });
-    rest_ = after;
+    cursor_.bytes = after;
   }
 
-  absl::string_view rest_;
+  ByteCursor cursor_;
   MessageField* into_;
-  bool ok_ = true;
 };
 
 std::string LittleEndian(uint64_t number, size_t width) {
