@@ -1,5 +1,6 @@
 #include "sim/checkers/model_linearizability.h"
 
+#include <algorithm>
 #include <optional>
 #include <variant>
 
@@ -7,8 +8,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
+#include "core/linearizability/conflict.h"
 #include "core/linearizability/transaction_history.h"
-#include "sim/observe/describe.h"
+#include "sim/observe/request_phrases.h"
 
 namespace distdb::sim {
 namespace {
@@ -40,7 +42,7 @@ class States {
 
 }  // namespace
 
-void ModelLinearizability::OnStep(Time, NodeId node, const Event& event,
+void ModelLinearizability::OnStep(Time at, NodeId node, const Event& event,
                                   const Effects&) {
   const Request* request = std::get_if<Request>(&event);
   if (request == nullptr) return;
@@ -50,7 +52,8 @@ void ModelLinearizability::OnStep(Time, NodeId node, const Event& event,
   asked_.push_back({.node = node,
                     .request = request->request,
                     .words = call->words,
-                    .called = ++moment_});
+                    .called = ++moment_,
+                    .called_at = at});
 }
 
 void ModelLinearizability::OnReply(Time at, NodeId node, const Reply& reply) {
@@ -74,50 +77,94 @@ void ModelLinearizability::OnCrash(Time, NodeId node, Token) {
                  waiting_.lower_bound({node + 1, RequestId(0)}));
 }
 
-void ModelLinearizability::Finish(Time) {
+std::optional<size_t> ModelLinearizability::Search(
+    const std::vector<size_t>& answered, bool* gives_up) const {
   std::vector<KeysOperation> operations;
-  std::vector<const Asked*> asked;
+  std::vector<size_t> indexes;
   std::map<absl::string_view, uint32_t> kinds;  // From 1.
-  for (const Asked& each : asked_) {
+  for (size_t i = 0; i < asked_.size(); ++i) {
+    const Asked& each = asked_[i];
     if (each.is_refused) continue;
     const auto next = static_cast<uint32_t>(kinds.size() + 1);
     // The object is one key, whose value is the number of its state.
     operations.push_back(
         {.keys = {0},
          .called = each.called,
-         .answered = each.answered,
+         .answered = std::ranges::binary_search(answered, i)
+                         ? each.answered
+                         : history::kNeverAnswered,
          .alike = kinds.emplace(each.words, next).first->second});
-    asked.push_back(&each);
+    indexes.push_back(i);
   }
   States states;
   states.Number("");
-  bool gives_up = false;
   const std::optional<size_t> unexplained = FindUnexplained(
       operations,
       [&](size_t i, absl::Span<uint64_t> value) {
-        const bool is_answered = asked[i]->answered != history::kNeverAnswered;
+        const Asked& asked = asked_[indexes[i]];
+        const bool is_answered =
+            operations[i].answered != history::kNeverAnswered;
         const std::string* before = states.Find(value[0]);
         if (before == nullptr) return !is_answered;
         std::string state = *before;
-        const bool fits = model_.answers(
-            state, asked[i]->words, is_answered ? &asked[i]->answer : nullptr);
+        const bool fits = model_.answers(state, asked.words,
+                                         is_answered ? &asked.answer : nullptr);
         if (fits) value[0] = states.Number(std::move(state));
         return fits || !is_answered;
       },
-      kStepsMax, &gives_up);
+      kStepsMax, gives_up);
+  if (!unexplained.has_value()) return std::nullopt;
+  return indexes[*unexplained];
+}
+
+std::string ModelLinearizability::DescribeConflict(std::vector<size_t> answered,
+                                                   size_t unexplained) const {
+  constexpr size_t kLinesMax = 8;
+  // No order gets as far as these.
+  std::erase_if(answered, [&](size_t i) {
+    return asked_[i].called > asked_[unexplained].answered;
+  });
+  std::vector<size_t> conflict =
+      history::Reduce(std::move(answered),
+                      [&](const std::vector<size_t>& kept, bool* gives_up) {
+                        return std::ranges::binary_search(kept, unexplained) &&
+                               Search(kept, gives_up).has_value();
+                      });
+  std::string text = "no order of the operations explains their results";
+  if (conflict.size() > kLinesMax) {
+    absl::StrAppend(&text,
+                    "\n  (no small conflict was found; these are the last of ",
+                    conflict.size(), " operations)");
+    const size_t first = conflict[conflict.size() - kLinesMax];
+    std::erase_if(conflict,
+                  [&](size_t i) { return i < first && i != unexplained; });
+  }
+  for (const size_t i : conflict) {
+    const Asked& asked = asked_[i];
+    text += OperationLine(
+        asked.node, asked.called_at, asked.answered_at,
+        absl::StrCat("\"", absl::CEscape(asked.words), "\" was answered \"",
+                     absl::CEscape(asked.answer), "\""));
+  }
+  return text;
+}
+
+void ModelLinearizability::Finish(Time) {
+  std::vector<size_t> answered;
+  for (size_t i = 0; i < asked_.size(); ++i) {
+    if (asked_[i].answered != history::kNeverAnswered) answered.push_back(i);
+  }
+  bool gives_up = false;
+  const std::optional<size_t> unexplained = Search(answered, &gives_up);
   if (gives_up) GiveUp();
   if (!unexplained.has_value()) return;
-  const Asked& last = *asked[*unexplained];
-  Report(
-      {.property = Property::kLinearizability,
-       .at = last.answered_at,
-       .nodes = NodeSet::Of(last.node),
-       .instance = std::nullopt,
-       .what = absl::StrCat(
-           "no order of all requests explains the answers up to this one: \"",
-           absl::CEscape(last.words), "\" at ", Describe(last.node),
-           " was answered \"", absl::CEscape(last.answer), "\""),
-       .request = last.request});
+  const Asked& last = asked_[*unexplained];
+  Report({.property = Property::kLinearizability,
+          .at = last.answered_at,
+          .nodes = NodeSet::Of(last.node),
+          .instance = std::nullopt,
+          .what = DescribeConflict(std::move(answered), *unexplained),
+          .request = last.request});
 }
 
 }  // namespace distdb::sim

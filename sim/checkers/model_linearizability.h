@@ -10,7 +10,8 @@
 // after its call, or never. What was refused did not. What an amnesiac answered is not
 // believed, and what liars ask for nobody knows.
 //
-// It looks once, at the end of the run.
+// It looks once, at the end of the run. A verdict names the few requests whose answers
+// conflict, whether or not each other request takes effect, and however late.
 
 #ifndef DISTDB_SIM_CHECKERS_MODEL_LINEARIZABILITY_H_
 #define DISTDB_SIM_CHECKERS_MODEL_LINEARIZABILITY_H_
@@ -18,6 +19,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -49,9 +51,17 @@ class ModelLinearizability final : public Checker {
     std::string answer;
     uint64_t called = 0;
     uint64_t answered = history::kNeverAnswered;
+    Time called_at;
     Time answered_at;
     bool is_refused = false;
   };
+
+  // Searches for an order as if only `answered`, ascending indexes into `asked_`, had
+  // been answered. Returns a request that no order gets past.
+  std::optional<size_t> Search(const std::vector<size_t>& answered,
+                               bool* gives_up) const;
+  std::string DescribeConflict(std::vector<size_t> answered,
+                               size_t unexplained) const;
 
   const ClientModel& model_;
   uint64_t moment_ = 0;  // Counts what clients do and hear.

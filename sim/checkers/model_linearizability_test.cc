@@ -72,14 +72,20 @@ TEST_F(ModelLinearizabilityTest, OneTakesTheLockAfterTheOther) {
   EXPECT_EQ(Verdict(), "");
 }
 
-TEST_F(ModelLinearizabilityTest, TwoOwnersCannotBeExplained) {
-  Ask(1, "take a");
-  Hear(1, "yes");
-  Ask(2, "take b");
-  Hear(2, "yes");
+TEST_F(ModelLinearizabilityTest, AVerdictNamesTheTwoOwnersAndNothingElse) {
+  uint64_t request = 0;
+  for (const auto& [words, answer] : {std::pair{"free c", "no"},
+                                      {"free d", "no"},
+                                      {"take a", "yes"},
+                                      {"take b", "yes"},
+                                      {"free b", "yes"}}) {
+    Ask(++request, words);
+    Hear(request, answer);
+  }
   EXPECT_EQ(Verdict(),
-            "no order of all requests explains the answers up to this one: "
-            "\"take b\" at p0 was answered \"yes\"");
+            "no order of the operations explains their results\n"
+            "  p0 [0.000 ms, 0.000 ms] \"take a\" was answered \"yes\"\n"
+            "  p0 [0.000 ms, 0.000 ms] \"take b\" was answered \"yes\"");
 }
 
 TEST_F(ModelLinearizabilityTest, WhatWasNeverAnsweredMayHaveHappened) {
