@@ -16,6 +16,20 @@ seed=$("$sim" fuzz --mode="forgetful_$mode" --seeds=5000 |
 "$sim" shrink --seed="$seed" --mode="forgetful_$mode" --out="$out/mistake.textproto" || (($? == 1))
 "$sim" replay "$out/mistake.textproto" | tail -n 1 | grep -q 'expected=met$'
 
+echo "== the generic adversary changes its fields by name, and so breaks a claim"
+attack=(--mode="$mode" --nodes=3 --liars=1 --tamper)
+"$sim" fuzz "${attack[@]}" --seeds=200 >"$out/found" || (($? == 1))
+mapfile -t seeds < <(sed -En 's/^FAIL seed=([0-9]+) property=(Linearizability|OneOwner) .*/\1/p' \
+  "$out/found")
+((${#seeds[@]} >= 30))
+for seed in "${seeds[@]}"; do
+  "$sim" replay "${attack[@]}" --seed="$seed" --transcript || (($? == 1))
+done >"$out/told"
+grep -Eq 'lies: (PROMISE|GRANT)\(.*\[changed (value|token): ' "$out/told"
+if grep -E 'lies: (SEND|ECHO|READY)' "$out/told"; then exit 1; fi
+"$sim" shrink "${attack[@]}" --seed="${seeds[0]}" --out="$out/attack.textproto" || (($? == 1))
+"$sim" replay "$out/attack.textproto" | tail -n 1 | grep -q 'expected=met$'
+
 if [[ $mode == lock ]]; then
   echo "== a request goes that only makes the lost message the second one"
   sed 's/CLAIM"/& skip: 1 count: 1/

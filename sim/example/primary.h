@@ -123,13 +123,13 @@ class Primary final : public Replicator {
         const bool is_mine = config_.self == NodeId(0)
                                  ? origin != to
                                  : to == NodeId(0) && origin == config_.self;
-        const Seq next = nodes_[to.value()].watermarks[origin.value()] + 1;
-        if (!is_mine || next > Watermark(origin)) continue;
-        const InstanceId id{config_.epoch, origin, next};
+        const Seq has = nodes_[to.value()].watermarks[origin.value()];
+        if (!is_mine || has >= Watermark(origin)) continue;
+        const InstanceId id{config_.epoch, origin, has + 1};
         effects.send.push_back({NodeSet::Of(to),
                                 {.kind = MessageKind::kSend,
                                  .instance = id,
-                                 .payload = StreamOf(id)[next.value() - 1]}});
+                                 .payload = StreamOf(id)[has.value()]}});
         send_at_ = now_ + config_.resend_interval;
       }
     }

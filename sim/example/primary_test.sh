@@ -20,3 +20,8 @@ seed=$("$sim" fuzz --mode=primary --liars=1 --seeds=100 |
 "$sim" shrink --seed="$seed" --mode=primary --liars=1 --out="$out/liar.textproto" || (($? == 1))
 grep -q '^other_mode: "primary"$' "$out/liar.textproto"
 "$sim" replay "$out/liar.textproto" --lanes | tail -n 1 | grep -q 'expected=met$'
+
+echo "== tampering breaks its claims, but no watermark crashes it"
+"$sim" fuzz --mode=primary --liars=1 --tamper --seeds=60 >"$out/found" || (($? == 1))
+grep -q '^FAIL .* property=Agreement' "$out/found"
+if grep '^FAIL .* property=Crash' "$out/found"; then exit 1; fi

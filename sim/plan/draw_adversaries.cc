@@ -1,5 +1,6 @@
 // Which adversaries the liars of a run play, and how hard.
 
+#include "core/modes.h"
 #include "sim/plan/draw_faults.h"
 
 namespace distdb::sim {
@@ -29,7 +30,10 @@ constexpr uint64_t kEighths[kAdversaries] = {
 void DrawAdversaries(Drawer& draw) {
   draw.plan.adversaries = AdversarySet();
   if (draw.plan.liars.empty()) return;
-  if (draw.plan.tampers && draw.Choose(Decision::kTamperWithTricks, 2) == 0) {
+  // The scripted attacks are about writes of keys.
+  const bool has_no_tricks = RowOf(draw.plan.config.mode).clients != nullptr;
+  if (draw.plan.tampers &&
+      (has_no_tricks || draw.Choose(Decision::kTamperWithTricks, 2) == 0)) {
     // Twins follow any protocol, and so provide the messages to tamper with.
     if (!draw.plan.HasTraitors())
       draw.plan.adversaries.Set(AdversaryName::kTwins, 1);
