@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -40,6 +41,12 @@ bool Covers(const List& list, const std::vector<KeyValue>& entries, bool more,
             absl::string_view key) {
   return key >= list.start && absl::StartsWith(key, list.prefix) &&
          (!more || (!entries.empty() && key <= entries.back().key));
+}
+
+bool FindsNothing(const ClientRequest& request) {
+  return request.entries.empty() &&
+         (std::holds_alternative<Get>(request.command) ||
+          std::holds_alternative<List>(request.command));
 }
 
 // The transactions of a batch, and the mutations between them as one write each.
@@ -109,7 +116,7 @@ class Values {
   }
 
  private:
-  std::map<absl::string_view, uint32_t> numbers_;
+  absl::flat_hash_map<absl::string_view, uint32_t> numbers_;  // not iterated
 };
 
 // With many requests that were never answered, a search has no end. Each key is
@@ -233,7 +240,7 @@ void Linearizability::OnReply(Time at, NodeId node, const Reply& reply) {
 
 Linearizability::Histories Linearizability::ByKey() const {
   Histories histories;
-  std::map<absl::string_view, Values> values;
+  absl::flat_hash_map<absl::string_view, Values> values;  // not iterated
   const auto add = [&](size_t i, std::vector<OfKey>& history, bool writes,
                        uint32_t value) {
     history.push_back({i,
@@ -260,6 +267,13 @@ Linearizability::Histories Linearizability::ByKey() const {
       history.back().operation.answered = kNeverAnswered;
     }
   }
+  // An empty page that was requested before any answer showed a write can come first in
+  // every order. After an outage there are thousands, and each covers all keys.
+  uint64_t first_change = kNeverAnswered;
+  for (const Asked& asked : asked_) {
+    if (!FindsNothing(asked))
+      first_change = std::min(first_change, asked.answered);
+  }
   for (size_t i = 0; i < asked_.size(); ++i) {
     const Asked& asked = asked_[i];
     if (asked.answered == kNeverAnswered) continue;
@@ -272,6 +286,7 @@ Linearizability::Histories Linearizability::ByKey() const {
       if (transacted_.contains(get->key)) continue;
       see(get->key, histories[get->key]);
     } else if (const List* list = std::get_if<List>(&asked.command)) {
+      if (FindsNothing(asked) && asked.called < first_change) continue;
       for (const KeyValue& entry : asked.entries) {
         if (!transacted_.contains(entry.key)) histories[entry.key];
       }

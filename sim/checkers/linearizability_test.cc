@@ -231,5 +231,17 @@ The latest other writes and transactions there:
   p0 [3.000 ms, 6.000 ms] put a = v, put b = v -> OK)");
 }
 
+TEST(LinearizabilityTest, APageMayBeEmptyUntilAnAnswerShowsAWrite) {
+  for (const bool is_early : {true, false}) {
+    Clients clients(Property::kLinearizability);
+    clients.Ask(0, 1, Write{{{MutationKind::kPut, "k", "a"}}});
+    if (is_early) clients.Ask(1, 3, List());
+    clients.Get(0, 2, "a");
+    if (!is_early) clients.Ask(1, 3, List());
+    clients.Answer(1, 3, {});
+    EXPECT_EQ(clients.Broken(), is_early ? "" : "Linearizability");
+  }
+}
+
 }  // namespace
 }  // namespace distdb::sim

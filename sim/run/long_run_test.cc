@@ -48,5 +48,21 @@ TEST(LongRunTest, DrawnRunsOfTenThousandRequests) {
   }
 }
 
+// Polling would take 10^11 attempts, and time the test out.
+TEST(LongRunTest, ClientsOfANodeThatIsDownCostNothingMeanwhile) {
+  InstallThrowingCheckHandler();
+  Plan plan = WritesPlan(40, kMillisecond);
+  plan.ask_again_after = 1;
+  plan.joiners = plan.Replicas();
+  plan.heal_at = Time(3 * kSecond);
+  struct : Observer {
+    void OnReply(Time, NodeId, const Reply&) override { ++count; }
+    int count = 0;
+  } replies;
+  SeedDriver driver(1);
+  EXPECT_EQ(ResultWord(RunPlan(plan, &driver, {&replies})), "held");
+  EXPECT_GE(replies.count, 40);
+}
+
 }  // namespace
 }  // namespace distdb::sim

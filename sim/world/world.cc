@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -257,6 +258,7 @@ void World::Disconnect(NodeId node, NodeId peer, uint64_t channel) {
 void World::Start(NodeId node) {
   if (!MayStart(node)) return;
   run_.Count(nodes_.HasStarted(node) ? FaultName::kRestart : FaultName::kJoin);
+  ScheduleRetries(node);
   nodes_.Start(node);
   for (const NodeId peer : NodeSet::FirstN(run_.plan.nodes()).Without(node)) {
     if (nodes_.IsUp(peer) || old_machines_.IsUp(peer))
@@ -316,8 +318,23 @@ void World::PerformAsk(const Ask& ask, uint32_t action) {
   const bool has_left = run_.healed && run_.plan.outsiders.Contains(ask.node);
   if (run_.plan.ask_again_after == 0 || nodes_.HasDied(ask.node) || has_left)
     return;
-  run_.agenda.Push(run_.now() + run_.plan.ask_again_after, Kind::kAction,
-                   NodeId(), NodeId(), action);
+  // Skipping attempts can reorder the events of one instant, so short runs make them all.
+  constexpr uint64_t kAttemptsMax = 1'000'000;
+  if (++failed_attempts_ <= kAttemptsMax) {
+    return run_.agenda.Push(run_.now() + run_.plan.ask_again_after,
+                            Kind::kAction, NodeId(), NodeId(), action);
+  }
+  retries_[ask.node].push_back(
+      {action, run_.now() + run_.plan.ask_again_after});
+}
+
+void World::ScheduleRetries(NodeId node) {
+  const Duration period = run_.plan.ask_again_after;
+  for (const Retry& retry : std::exchange(retries_[node], {})) {
+    const Duration late = std::max<Duration>(run_.now() - retry.first_at, 0);
+    run_.agenda.Push(retry.first_at + (late + period - 1) / period * period,
+                     Kind::kAction, NodeId(), NodeId(), retry.action);
+  }
 }
 
 void World::SetPartition(const Partition& partition) {
@@ -348,7 +365,10 @@ void World::Heal() {
   for (Observer* observer : run_.audience.all()) observer->OnHeal(run_.now());
   for (const LeftOut& out : run_.plan.left_out) LeaveOut(out);
   traffic_.ReleaseHeld();
-  for (const NodeId node : replicas) StartIfDown(node);
+  for (const NodeId node : replicas) {
+    ScheduleRetries(node);  // The clients of a removed node give up now.
+    StartIfDown(node);
+  }
   if (run_.plan.flips_memory) nodes_.FlipMemory(run_.plan.Correct());
   clients_.Begin();
   ending_.Begin(script_.last_ask());

@@ -32,9 +32,11 @@
 #define DISTDB_SIM_WORLD_WORLD_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "core/digest.h"
 #include "core/event.h"
@@ -108,6 +110,13 @@ class World {
   using Kind = Agenda::Kind;
   using Entry = Agenda::Entry;
 
+  // A client that retries a node that is down, every Plan::ask_again_after. The attempts
+  // that must fail are skipped: their number is quadratic in the length of an outage.
+  struct Retry {
+    uint32_t action = 0;
+    Time first_at;
+  };
+
   // `entry` has come up. Returns whether its node cannot take it yet, or does
   // not want it any more.
   bool MustWait(const Entry& entry);
@@ -145,6 +154,7 @@ class World {
   // `action`: its index in the plan.
   void Perform(uint32_t action);
   void PerformAsk(const Ask& ask, uint32_t action);
+  void ScheduleRetries(NodeId node);
   void SetPartition(const Partition& partition);
   void Heal();
   void LeaveOut(const LeftOut& out);
@@ -164,6 +174,8 @@ class World {
   Nodes nodes_;
   std::unique_ptr<EtcdWorkload> etcd_;  // Null without Plan::etcd_clients.
   NodeSet without_files_;               // They start once they have them.
+  std::map<NodeId, std::vector<Retry>> retries_;
+  uint64_t failed_attempts_ = 0;
   // What has arrived. It keeps its memory.
   Event received_ = Receive();
   bool is_over_ = false;
