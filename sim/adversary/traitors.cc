@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <utility>
 
+#include "core/next_members.h"
+#include "core/ordered/proofs.h"
 #include "core/sequence/messages.h"
+#include "sim/adversary/forged_configuration.h"
 #include "sim/plan/changes.h"
 
 namespace distdb::sim {
@@ -17,6 +21,12 @@ Duration PauseBefore(const Message& message) {
   if (message.kind != MessageKind::kPropose) return 0;
   const uint32_t life = ReadNumbers<sequence::Propose>(message.digest).life;
   return (std::max(life, kQuickOnes) - kQuickOnes) * (100 * kMicrosecond);
+}
+
+bool ProposesConfiguration(const Message& message) {
+  return message.kind == MessageKind::kPropose &&
+         message.instance.seq == Seq(0) &&
+         ReadNumbers<sequence::Propose>(message.digest).life == 0;
 }
 
 }  // namespace
@@ -100,8 +110,34 @@ void Traitors::HandleTurn(Time now, NodeId liar) {
     face.Write(now, number++, requests_);
     if (const auto list = tricks_.ForgeList(face.replica()))
       face.Step(now, *list);
+    ForgePromotion(liar, stage_.plan().Replicas(), face);
   }
   Pass(now);
+}
+
+// A promotion is the one configuration that needs no signature of the operator.
+void Traitors::ForgePromotion(NodeId liar, NodeSet to, const Puppet& face) {
+  const Plan& plan = stage_.plan();
+  const Members& last = *face.replica().replicator().LastMembers();
+  const bool forges = plan.tampers || last.listeners.Contains(liar);
+  if (!plan.corners || !forges || last.number == 0) return;
+  const uint64_t seed = stage_.Choose(
+      stage_.Again({.decision = Decision::kForgedPromotion, .from = liar}),
+      UINT32_MAX);
+  if (seed == 0) return;
+  Dice dice(seed);
+  stage_.Count(FaultName::kForgery);
+  const Members next =
+      ForgeConfiguration(ListWithVoter(last, liar), plan.nodes(), dice);
+  const Traitor& traitor = traitors_.at(liar);
+  std::string entry = WriteMembers(next);
+  ordered::AppendSignature(
+      entry, traitor.signer.Sign(OperatorsText(plan.config.epoch, entry)));
+  const Message proposal =
+      Tell(sequence::Propose{.term = static_cast<uint32_t>(
+                                 face.replica().replicator().Leads()->term)},
+           stage_.IdOf(next.changed, Seq(0)), Payload(std::move(entry)));
+  for (const NodeId peer : (to & traitor.channels)) Say(liar, peer, proposal);
 }
 
 void Traitors::HandleMessage(Time now, NodeId liar, NodeId from,
@@ -171,6 +207,8 @@ void Traitors::Pass(Time now) {
 void Traitors::Pass(Time now, NodeId liar, size_t face,
                     const Envelope& envelope) {
   const Traitor& traitor = traitors_.at(liar);
+  if (ProposesConfiguration(envelope.message))
+    ForgePromotion(liar, envelope.to, traitor.faces[face]);
   for (const NodeId to : envelope.to) {
     if (const auto other = traitors_.find(to); other != traitors_.end()) {
       other->second.faces[face].Step(now, Receive{liar, envelope.message});

@@ -70,6 +70,7 @@ class Traitors final : public Players {
   void Begin(Time now);
   void SetClocks(Time now);
   Time RoundEnds() const;
+  void ForgePromotion(NodeId liar, NodeSet to, const Puppet& face);
   void StepAll(Time now, NodeId liar, const Event& event);
   // Carries what the faces have said, until they say no more.
   void Pass(Time now);

@@ -3,11 +3,41 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/entry_format.h"
 #include "core/next_members.h"
 #include "core/replica.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {
+namespace {
+
+// Whether `list` differs from `last` by one change, field by field.
+bool MakesOneChange(const Members& last, const Members& list) {
+  const NodeId node = list.changed;
+  Members expected;
+  if (!list.All().Contains(node)) {
+    expected = ListWithout(last, node);
+    expected.is_new_machine = list.is_new_machine;  // Of no member.
+  } else if (list.is_new_machine) {
+    const Arrival arrival = last.All().Contains(node)       ? Arrival::kReplaces
+                            : list.observers.Contains(node) ? Arrival::kObserves
+                                                            : Arrival::kListens;
+    expected = ListWith(
+        last, node, {.key = absl::StrCat(SignerOfNew(node).value())}, arrival);
+  } else if (last.formats.empty() && list.formats.size() == 1) {
+    expected = ListWithFormat(last, node, kLatestEntryFormat);
+    expected.PlaceAt(list.formats.begin()->second);
+  } else {
+    if (!last.listeners.Contains(node)) return false;
+    expected = ListWithVoter(last, node);
+  }
+  // Nodes fill this in as they apply the change.
+  if (list.is_new_machine && list.lives.contains(node))
+    expected.lives[node] = list.lives.at(node);
+  return list == expected;
+}
+
+}  // namespace
 
 MemberInvariants::MemberInvariants(const Population& population,
                                    Verdict* verdict, const Plan& plan,
@@ -18,7 +48,12 @@ MemberInvariants::MemberInvariants(const Population& population,
       new_liars_(NewLiars(plan)),
       staying_(plan.Returning()),
       find_replica_(std::move(find_replica)),
-      looked_at_(static_cast<size_t>(population.nodes)) {}
+      looked_at_(static_cast<size_t>(population.nodes)) {
+  Members& first = lists_[0];
+  first.voters = MembersOf(plan.config);
+  for (const NodeId node : first.voters)
+    first.machines[node].key = absl::StrCat(node.value());
+}
 
 void MemberInvariants::OnState(Time at, NodeId node, const Event&,
                                const Effects&, const Replica& replica) {
@@ -33,6 +68,11 @@ void MemberInvariants::OnState(Time at, NodeId node, const Event&,
     Say(Property::kOneListPerNumber, at, node,
         absl::StrCat(applies, ", whose change of ", Describe(list.changed),
                      " the operator has not asked for"));
+  } else if (lists_.contains(list.number - 1) &&
+             !MakesOneChange(lists_.at(list.number - 1), list)) {
+    Say(Property::kOneListPerNumber, at, node,
+        absl::StrCat(applies,
+                     ", which changes more than the operator has asked for"));
   }
 }
 
@@ -43,11 +83,6 @@ bool MemberInvariants::WasAskedFor(const Members& list) const {
   const bool upgrades =
       !list.formats.empty() &&
       (previous == lists_.end() || previous->second.formats.empty());
-  if (!goes && !upgrades && !list.is_new_machine && previous != lists_.end()) {
-    // A learner signs its own promotion, which must change nothing else.
-    return previous->second.listeners.Contains(list.changed) &&
-           list == ListWithVoter(previous->second, list.changed);
-  }
   return std::any_of(changes_.begin(), changes_.end(), [&](const Change& each) {
     if (each.what == Change::What::kUpgrade && upgrades)
       return !goes && !list.is_new_machine;

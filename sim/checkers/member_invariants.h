@@ -1,7 +1,7 @@
 // What holds of the lists of members, in a run in which they change.
 //
 //   OneListPerNumber  all nodes apply the same list under one number, and each list makes a change
-//                       that the operator has asked for
+//                       that the operator has asked for, and no other
 //   ChangesEnd        in the end each member that is up has the last list, and each voter counts;
 //                       a liar that was added need never come to vote
 //

@@ -341,6 +341,10 @@ enum class Decision : uint16_t {
   kReadFails = 204,
   kCall = 205,
 
+  kCommandLie = 390,
+  kIntruder = 391,
+  kForgedPromotion = 392,
+
   kTamperDensity = 400,
   kTamperReaction = 401,
   kKeepsTricks = 402,

@@ -104,6 +104,8 @@ namespace distdb::sim {
   X(kBridge, "bridge", "only one other node can reach a node, for good")           \
   X(kMembersChange, "members change", "a new list of members is applied") \
   X(kOldMachine, "old machine", "a replaced machine restarts beside the new one") \
+  X(kIntruder, "intruder", "a machine that is to be replaced turns Byzantine") \
+  X(kCommandLie, "lie to command", "a Byzantine node answers `distdb members`") \
   X(kInterruptedCommand, "interrupted command", "`distdb members` is killed between two steps") \
   X(kOutlivedRestart, "outlived restart", "a message reaches its receiver's next process") \
   X(kHours, "hours", "the faults last for an hour or more")

@@ -136,6 +136,8 @@ struct LoseDisk {
   std::optional<uint64_t> keeps = {};
   // With kNewMachine: the old machine restarts from its disk, beside the new one.
   bool old_machine_returns = false;
+  // Unless 0, that machine is Byzantine (adversary/intruder.h).
+  uint32_t tamper_seed = 0;
 };
 
 // The operator changes the members, and asks until that is done (world/operator.h).
@@ -150,6 +152,16 @@ struct Change {
   // harder. The others run the real command (world/members_command.h).
   enum class How : uint8_t { kDirect, kCommand, kInterrupted };
   How how = How::kDirect;
+  // How a Byzantine node answers the real command; see scenario.proto.
+  enum class Lie : uint8_t {
+    kNone,
+    kRandom,
+    kFalseSuccess,
+    kFalseRefusal,
+    kRetireOtherKey
+  };
+  Lie lie = Lie::kNone;
+  uint32_t lie_seed = 0;
 
   bool BringsMachine() const {
     return what != What::kRemove && what != What::kUpgrade;

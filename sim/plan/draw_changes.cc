@@ -81,10 +81,42 @@ void DrawCut(Drawer& draw, Duration at, uint64_t occurrence) {
   draw.Act(at + length, Partition{.side = side, .begins = false});
 }
 
+// An old machine counts against f anyway, so it may as well be Byzantine.
+void DrawByzantineRoles(Drawer& draw) {
+  constexpr uint64_t kSeeds = 1'000'000;
+  Plan& plan = draw.plan;
+  if (!plan.corners || plan.config.mode != Mode::kOrdered) return;
+  bool has_byzantine = !plan.liars.empty();
+  for (Action& action : plan.actions) {
+    LoseDisk* const lost = std::get_if<LoseDisk>(&action.body);
+    if (lost == nullptr || lost->how != LoseDisk::How::kNewMachine ||
+        !draw.may_add_byzantine)
+      continue;
+    if (!plan.tampers &&
+        draw.ChooseFor(Decision::kIntruder, lost->node, 3, 1) < 2)
+      continue;
+    lost->tamper_seed = static_cast<uint32_t>(
+        draw.ChooseFor(Decision::kIntruder, lost->node, kSeeds));
+    if (lost->tamper_seed != 0)
+      has_byzantine = lost->old_machine_returns = true;
+  }
+  uint64_t number = 0;
+  for (Action& action : plan.actions) {
+    Change* const change = std::get_if<Change>(&action.body);
+    if (change == nullptr || !has_byzantine ||
+        change->how == Change::How::kDirect)
+      continue;
+    change->lie_seed = static_cast<uint32_t>(
+        draw.Choose(Decision::kCommandLie, kSeeds, number++));
+    if (change->lie_seed != 0) change->lie = Change::Lie::kRandom;
+  }
+}
+
 }  // namespace
 
 void DrawChanges(Drawer& draw, bool may_bring_liars) {
   Plan& plan = draw.plan;
+  draw.may_add_byzantine = may_bring_liars;
   plan.config.members = draw.All();
   // That one link would have to end at a node that stays.
   for (LeftOut& out : plan.left_out) {
@@ -163,6 +195,7 @@ void DrawAroundChanges(Drawer& draw) {
       draw.Act(at, Join{node});
     }
   }
+  DrawByzantineRoles(draw);
   const uint64_t count = draw.Choose(Decision::kHandOverCount, 4);
   for (uint64_t i = 0; i < count; ++i) {
     const auto at = draw.TimeBelow(Decision::kHandOverTime, i, draw.active);

@@ -71,6 +71,8 @@ struct Drawer {
   Duration active = 0;
   // Little fails but what befalls leaders.
   bool is_quiet = false;
+  // False where --liars fixes how many nodes are Byzantine.
+  bool may_add_byzantine = false;
 };
 
 // Which adversaries the liars play.

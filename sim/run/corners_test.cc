@@ -68,5 +68,24 @@ TEST(CornersTest, MessagesOutliveRestartsWhereThePlanSaysSo) {
   EXPECT_EQ(counts[false], 0);
 }
 
+TEST(CornersTest, ByzantineNodesAnswerTheCommandAndAreReplaced) {
+  InstallThrowingCheckHandler();
+  for (const bool corners : {true, false}) {
+    RunOptions options{.mode = Mode::kOrdered, .nodes = 4};
+    options.changes = true;
+    options.corners = corners;
+    uint64_t answers = 0;
+    uint64_t intruders = 0;
+    for (uint64_t seed = 1; seed <= 60; ++seed) {
+      const RunResult result = RunSeed(seed, options);
+      EXPECT_FALSE(result.violation.has_value()) << seed;
+      answers += result.faults[FaultName::kCommandLie];
+      intruders += result.faults[FaultName::kIntruder];
+    }
+    EXPECT_EQ(answers > 0, corners);
+    EXPECT_EQ(intruders > 0, corners);
+  }
+}
+
 }  // namespace
 }  // namespace distdb::sim

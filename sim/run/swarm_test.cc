@@ -244,6 +244,7 @@ TEST(SwarmTest, EveryFaultStrikesInATwentiethOfTheSeedsAndMostDeliver) {
     const auto fault = static_cast<FaultName>(i);
     if (NeedsLeader(fault) || fault == FaultName::kMembersChange ||
         fault == FaultName::kOldMachine || fault == FaultName::kHours ||
+        fault == FaultName::kIntruder || fault == FaultName::kCommandLie ||
         fault == FaultName::kInterruptedCommand) {
       continue;
     }

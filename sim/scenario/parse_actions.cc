@@ -117,7 +117,8 @@ ActionBody ReadFault(const Place& place, const Text& text, Reader& reader) {
           .how = text.lose_disk().new_machine() ? LoseDisk::How::kNewMachine
                                                 : LoseDisk::How::kAll,
           .keeps = text.lose_disk().keeps(),
-          .old_machine_returns = text.lose_disk().old_machine_returns()};
+          .old_machine_returns = text.lose_disk().old_machine_returns(),
+          .tamper_seed = text.lose_disk().tamper_seed()};
     }
     case Text::kJoin: {
       const NodeId node = honest("join");
@@ -162,7 +163,9 @@ void ReadAction(const Place& place, const Text& text, Reader& reader) {
                             text.change().what())},
                         .node = reader.Node(place.Child("change"), "node"),
                         .at_once = text.change().at_once(),
-                        .how = static_cast<Change::How>(text.change().how())}});
+                        .how = static_cast<Change::How>(text.change().how()),
+                        .lie = static_cast<Change::Lie>(text.change().lie()),
+                        .lie_seed = text.change().lie_seed()}});
     case Text::kLead:
       return actions.push_back(
           {when, HandOver{reader.Node(place.Child("lead"), "node"),
@@ -192,6 +195,29 @@ void ReadAction(const Place& place, const Text& text, Reader& reader) {
       reader.Fail(place.Error("when",
                               "nothing happens then: give the action a "
                               "`put`, `crash`, `say`, …"));
+  }
+}
+
+void CheckByzantineRoles(const Place& place, const Text& action,
+                         Reader& reader) {
+  const bool is_ordered = reader.plan().config.mode == Mode::kOrdered;
+  const auto& lost = action.lose_disk();
+  if (lost.tamper_seed() != 0 &&
+      !(is_ordered && lost.new_machine() && lost.old_machine_returns())) {
+    reader.Fail(
+        place.Error("lose_disk",
+                    "`tamper_seed` needs `mode: ORDERED`, `new_machine: true` "
+                    "and `old_machine_returns: true`"));
+  }
+  const auto& change = action.change();
+  if (change.lie() != Text::Change::NO_LIE &&
+      (!is_ordered || change.how() == Text::Change::DIRECT)) {
+    reader.Fail(place.Error(
+        "change",
+        "`lie` needs `mode: ORDERED`, and `how: COMMAND` or `INTERRUPTED`"));
+  }
+  if (change.lie_seed() != 0 && change.lie() != Text::Change::RANDOM) {
+    reader.Fail(place.Error("change", "`lie_seed` needs `lie: RANDOM`"));
   }
 }
 
@@ -234,6 +260,7 @@ void ReadActions(const Place& place, const scenario::Scenario& text,
     const Text& action = text.action(i);
     ReadAction(place.Child("action", i), action, reader);
     if (!reader.ok()) return;
+    CheckByzantineRoles(place.Child("action", i), action, reader);
     if (action.has_lead() &&
         !CheckClaim(reader.plan().config.mode, Property::kChangesEnd).ok()) {
       reader.Fail(place.Error("action", i,

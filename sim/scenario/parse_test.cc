@@ -290,6 +290,15 @@ std::vector<Bad> BadLies() {
       After("AnHonestNodeLies", "action { when: \"1ms\" say { by: \"p1\" } }",
             "file:5:28: p1 is no liar: name it in the scenario's "
             "`liars` first"),
+      After("ALieToNoCommand",
+            "action { when: \"1ms\"\nchange { node: \"p1\" lie: RANDOM } }",
+            "file:6:1: `lie` needs `mode: ORDERED`, and `how: COMMAND` or "
+            "`INTERRUPTED`"),
+      After(
+          "TamperingWithoutAnOldMachine",
+          "action { when: \"1ms\"\nlose_disk { node: \"p1\" tamper_seed: 1 } }",
+          "file:6:1: `tamper_seed` needs `mode: ORDERED`, `new_machine: true` "
+          "and `old_machine_returns: true`"),
       After("NumberThatNoInstanceHas",
             say + "kind: WATERMARK instance: \"0:1000001\" } }",
             "file:6:41: \"0:1000001\": instances of a stream count from 1 to "

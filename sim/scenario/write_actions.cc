@@ -135,6 +135,7 @@ struct ActionWriter {
     if (lost.keeps.value_or(0) > 0) fields.Number("keeps", *lost.keeps);
     fields.Flag("new_machine", lost.how == LoseDisk::How::kNewMachine);
     fields.Flag("old_machine_returns", lost.old_machine_returns);
+    if (lost.tamper_seed != 0) fields.Number("tamper_seed", lost.tamper_seed);
     action.Message("lose_disk", fields);
   }
 
@@ -149,6 +150,13 @@ struct ActionWriter {
       fields.Symbol("how", change.how == Change::How::kCommand ? "COMMAND"
                                                                : "INTERRUPTED");
     }
+    if (change.lie != Change::Lie::kNone) {
+      static constexpr absl::string_view kLies[] = {
+          "NO_LIE", "RANDOM", "FALSE_SUCCESS", "FALSE_REFUSAL",
+          "RETIRE_OTHER_KEY"};
+      fields.Symbol("lie", kLies[static_cast<size_t>(change.lie)]);
+    }
+    if (change.lie_seed != 0) fields.Number("lie_seed", change.lie_seed);
     action.Message("change", fields);
   }
 

@@ -88,12 +88,16 @@ struct ActionPhrase {
   std::string operator()(const LoseDisk& lost) const {
     if (lost.how == LoseDisk::How::kNewMachine) {
       return absl::StrCat("the machine of ", Of(lost.node),
-                          " makes way for a new one");
+                          lost.tamper_seed != 0 ? " turns Byzantine"
+                                                : " makes way for a new one");
     }
     return absl::StrCat("the disk of ", Of(lost.node), " forgets");
   }
   std::string operator()(const Change& change) const {
-    return absl::StrCat("the operator is to ", ChangePhrase(change));
+    return absl::StrCat("the operator is to ", ChangePhrase(change),
+                        change.lie == Change::Lie::kNone
+                            ? ""
+                            : ", and a Byzantine node answers");
   }
   std::string operator()(const HandOver& heir) const {
     if (heir.asked == heir.node)

@@ -39,6 +39,7 @@ void FindRoles(Plan& plan) {
     if (lost != nullptr && lost->how == LoseDisk::How::kNewMachine &&
         !renewed.Contains(lost->node)) {
       lost->how = LoseDisk::How::kAll;
+      lost->tamper_seed = 0;
     }
   }
 }

@@ -140,7 +140,7 @@ void ScenarioRecorder::OnTransmission(Time at, const Transmission& transmission,
         StandInDigester().Compute(message.instance, message.payload.bytes());
     values_.emplace(std::pair(message.instance, digest), message.payload);
   }
-  if (!transmission.lie) return NoteSent(at, transmission, message);
+  if (!NeedsSay(transmission)) return NoteSent(at, transmission, message);
   if (transmission.fate == Fate::kSent ||
       transmission.fate == Fate::kDuplicated) {
     lies_.push_back({at, transmission.arrives,
@@ -152,11 +152,11 @@ void ScenarioRecorder::OnTransmission(Time at, const Transmission& transmission,
 }
 
 void ScenarioRecorder::NoteUnderWay(const Transmission& transmission) {
-  if (!transmission.lie && !plan_.network.by_priority) return;
+  if (!NeedsSay(transmission) && !plan_.network.by_priority) return;
   under_way_[transmission.transit] = {
-      .is_lie = transmission.lie,
+      .is_lie = NeedsSay(transmission),
       .is_copy = transmission.fate == Fate::kDuplicated,
-      .index = (transmission.lie ? lies_.size() : rules_.size()) - 1};
+      .index = (NeedsSay(transmission) ? lies_.size() : rules_.size()) - 1};
 }
 
 void ScenarioRecorder::NoteArrival(Time at, const Transmission& transmission) {

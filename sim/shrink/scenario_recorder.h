@@ -103,6 +103,10 @@ class ScenarioRecorder : public Observer {
     size_t index = 0;  // In lies_ or rules_.
   };
   void NoteUnderWay(const Transmission& transmission);
+  // The lies of an intruder follow from its seed.
+  bool NeedsSay(const Transmission& transmission) const {
+    return transmission.lie && plan_.liars.Contains(transmission.from);
+  }
   void NoteArrival(Time at, const Transmission& transmission);
   void Act(Time at, ActionBody body);
   Rule RuleFor(Time at, NodeId from, NodeId to, const Message& message);

@@ -132,6 +132,7 @@ void Machines::Configure(MachineId id, bool has_log, Config& config) {
   config.members = FoundersOf(roster, config.mode);
   if (roster.at(id.node).joins) config.raft.has_its_disk = false;
   config.signer = &host;
+  host.applied = {};
   host.tracker = std::make_unique<membership::Tracker>(
       config.mode, id.node, std::move(roster),
       2 * config.raft.election_timeout);
@@ -144,6 +145,7 @@ void Machines::NoteStart(MachineId id, const Replicator& replicator) {
 }
 
 void Machines::NoteStep(MachineId id, const Replicator& replicator) {
+  if (IsByzantine(id)) return;
   Host& host = HostOf(id);
   const Members& applied = *replicator.AppliedMembers();
   if (!host.tracker->Observe(applied, *replicator.LastMembers(), run_.now())) {
@@ -158,10 +160,10 @@ void Machines::NoteStep(MachineId id, const Replicator& replicator) {
 }
 
 void Machines::Announce(MachineId from, MachineId to) {
-  if (run_.plan.liars.Contains(to.node)) return;
+  if (IsByzantine(to)) return;
   // A Byzantine node announces a configuration that locks everybody out.
   membership::Announcement announcement{.number = UINT32_MAX};
-  if (run_.plan.liars.Contains(from.node)) {
+  if (IsByzantine(from)) {
     for (const auto& [node, entry] : founders_) {
       announcement.machines[node].key = "forged";
     }
@@ -178,14 +180,25 @@ void Machines::Announce(MachineId from, MachineId to) {
 }
 
 void Machines::Refuse(MachineId caller, MachineId callee) {
-  if (run_.plan.liars.Contains(caller.node) ||
-      run_.plan.liars.Contains(callee.node) || !Accepts(caller, callee) ||
+  if (IsByzantine(caller) || IsByzantine(callee) || !Accepts(caller, callee) ||
       !absl::c_linear_search(tracker(callee).retired_keys(),
                              HostOf(caller).key)) {
     return;
   }
   HostOf(caller).tracker->HandleRejection(callee.node);
   if (!tracker(caller).status().ok()) Schedule(caller, run_.now());
+}
+
+void Machines::NoteDelivery(MachineId from, MachineId to) {
+  const Members& applied = HostOf(to).applied;
+  // A removed machine keeps its links for a moment, to learn of its removal.
+  if (applied.All().Contains(from.node) &&
+      absl::c_linear_search(applied.gone, HostOf(from).key)) {
+    ReportWrongChange(
+        run_, to.node,
+        absl::StrCat("still takes messages from the replaced machine of ",
+                     Describe(from.node)));
+  }
 }
 
 bool Machines::Relink(MachineId id) {
@@ -214,7 +227,7 @@ void Machines::Schedule(MachineId id, Time at) {
 }
 
 bool Machines::Accepts(MachineId id, MachineId other) const {
-  if (run_.plan.liars.Contains(id.node)) return true;
+  if (IsByzantine(id)) return true;
   const Host& host = HostOf(id);
   return host.tracker != nullptr &&
          host.tracker->Accepts(other.node, HostOf(other).key);

@@ -53,6 +53,8 @@ class Machines {
   bool IsNew(NodeId node) const { return HostOf({node}).key == NewKey(node); }
   // The first machine becomes the old one.
   void Renew(NodeId node);
+  // From now on the machine is Byzantine.
+  void Compromise(MachineId id) { HostOf(id).is_compromised = true; }
   // Writes the configuration file that the second machine needs to start.
   void WriteFiles(NodeId node, membership::Roster others);
   bool MayStart(NodeId node) const {
@@ -79,6 +81,8 @@ class Machines {
   void Refuse(MachineId caller, MachineId callee);
   // Returns whether the machine's roster or status was due for an update.
   bool Relink(MachineId id);
+  // A replica is about to get a message. Checks that replaced machines are locked out.
+  void NoteDelivery(MachineId from, MachineId to);
   bool AreLinked(MachineId a, MachineId b) const {
     return Accepts(a, b) && Accepts(b, a);
   }
@@ -93,6 +97,7 @@ class Machines {
 
     Signatures* signatures = nullptr;
     std::string key;
+    bool is_compromised = false;
     // These files outlive the loss of the log (core/membership/roster.h).
     membership::Roster members_file;
     membership::Roster first_file;
@@ -105,6 +110,9 @@ class Machines {
   Host& HostOf(MachineId id) { return hosts_[2 * id.node.value() + id.is_old]; }
   const Host& HostOf(MachineId id) const {
     return hosts_[2 * id.node.value() + id.is_old];
+  }
+  bool IsByzantine(MachineId id) const {
+    return run_.plan.liars.Contains(id.node) || HostOf(id).is_compromised;
   }
   bool Accepts(MachineId id, MachineId other) const;
   void Update(MachineId id);

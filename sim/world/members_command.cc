@@ -2,8 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -12,6 +14,7 @@
 #include "core/entry_format.h"
 #include "core/event.h"
 #include "core/membership/planner.h"
+#include "sim/adversary/forged_configuration.h"
 #include "sim/observe/fault_counters.h"
 
 namespace distdb::sim {
@@ -50,18 +53,14 @@ std::optional<Members> MembersCommand::Step(const Replica& replica,
   const Command::Step step = command_->step();
   switch (step) {
     case Command::Step::kLook:
-      command_->HandleListing(ListingOf(view), run_.now());
+      command_->HandleListing(Look(view), run_.now());
       break;
     case Command::Step::kDraft:
       Draft();
       break;
-    case Command::Step::kRequest: {
-      const auto planned = PlanChange(view, command_->request());
-      if (planned.ok()) next = std::get<ChangeMembers>(*planned).next;
-      was_proposed_ = was_proposed_ || planned.ok();
-      command_->HandleResult(planned.status());
+    case Command::Step::kRequest:
+      next = Request(view);
       break;
-    }
     case Command::Step::kDropDraft:
       DiscardKey();
       command_->HandleResult(absl::OkStatus());
@@ -89,6 +88,95 @@ std::optional<Members> MembersCommand::Step(const Replica& replica,
     command_.reset();
   }
   return next;
+}
+
+Change::Lie MembersCommand::NextLie() {
+  if (change_.lie == Change::Lie::kRandom && dice_.OneIn(2))
+    return Change::Lie::kNone;
+  if (change_.lie != Change::Lie::kNone) run_.Count(FaultName::kCommandLie);
+  return change_.lie;
+}
+
+absl::StatusOr<membership::Listing> MembersCommand::Look(
+    const membership::MembersView& view) {
+  if (pretended_.has_value()) {
+    return membership::ListingOf({.mode = view.mode,
+                                  .tracker = view.tracker,
+                                  .applied = *pretended_,
+                                  .last = *pretended_,
+                                  .up = pretended_->All(),
+                                  .entry_format = kLatestEntryFormat});
+  }
+  membership::Listing listing = ListingOf(view);
+  seen_.try_emplace(listing.number, listing);
+  if (NextLie() != Change::Lie::kRandom) return listing;
+  if (dice_.OneIn(4)) return absl::DeadlineExceededError("no answer");
+  return std::next(seen_.begin(), static_cast<int>(dice_.Roll(seen_.size())))
+      ->second;
+}
+
+std::optional<Members> MembersCommand::Request(
+    const membership::MembersView& view) {
+  const auto planned = PlanChange(view, command_->request());
+  if (!planned.ok()) {
+    command_->HandleResult(planned.status());
+    return std::nullopt;
+  }
+  using enum Change::Lie;
+  const Change::Lie lie = NextLie();
+  Members next = std::get<ChangeMembers>(*planned).next;
+  if (lie == kRandom) next = Forge(next);
+  if (lie == kRetireOtherKey && !next.gone.empty())
+    next.gone.back() = next.machines.begin()->second.key;
+  if (lie != kNone && !WouldSign(next)) {
+    command_->HandleResult(absl::DataLossError("it drafts another change"));
+    return std::nullopt;
+  }
+  was_proposed_ = true;
+  command_->HandleResult(lie == kFalseRefusal
+                             ? absl::FailedPreconditionError("refused")
+                             : absl::OkStatus());
+  if (lie == kFalseSuccess) pretended_ = next;
+  if (lie == kFalseSuccess || (lie == kRandom && dice_.OneIn(8)))
+    return std::nullopt;
+  return next;
+}
+
+Members MembersCommand::Forge(const Members& draft) {
+  Members forged = ForgeConfiguration(draft, run_.plan.nodes(), dice_);
+  // A known limit, which Lie::kRetireOtherKey shows: in the first configuration nobody
+  // checks the retired key or the addresses.
+  if (draft.number == 1) {
+    if (forged.gone.size() == draft.gone.size()) forged.gone = draft.gone;
+    for (auto& [node, machine] : forged.machines) machine.place.clear();
+  }
+  return forged;
+}
+
+// Repeats the checks of node/command/operators_word.cc. The voters must check the rest.
+bool MembersCommand::WouldSign(const Members& draft) const {
+  using enum Change::What;
+  const auto has = [&](NodeId node, const std::string& key) {
+    return draft.machines.contains(node) && draft.machines.at(node).key == key;
+  };
+  for (const NodeId node : MembersOf(run_.plan.config)) {
+    const bool is_exempt = node == draft.changed && draft.formats.empty();
+    if (draft.number == 1 && !is_exempt && !has(node, Machines::FirstKey(node)))
+      return false;
+  }
+  if (change_.what == kUpgrade) {
+    const auto format = draft.formats.find(kLatestEntryFormat);
+    return format != draft.formats.end() && format->second == 0;
+  }
+  const NodeId node = change_.node;
+  if (draft.changed != node) return false;
+  if (change_.what == kRemove) return !draft.All().Contains(node);
+  const NodeSet role = change_.what == kAdd       ? draft.listeners
+                       : change_.what == kObserve ? draft.observers
+                                                  : draft.All();
+  return draft.is_new_machine && role.Contains(node) &&
+         draft.machines.contains(node) &&
+         draft.machines.at(node) == command_->request().machine;
 }
 
 void MembersCommand::Draft() {

@@ -6,6 +6,9 @@
 // when it fails. It checks that the command
 //   * never discards or replaces a key that a node was asked to admit, and
 //   * places files and reports success only for a committed change.
+//
+// With Change::lie, a Byzantine node answers in place of the node that is asked. It
+// knows all that this node knows, and submits to it what the operator has signed.
 
 #ifndef DISTDB_SIM_WORLD_MEMBERS_COMMAND_H_
 #define DISTDB_SIM_WORLD_MEMBERS_COMMAND_H_
@@ -16,11 +19,14 @@
 #include <optional>
 #include <set>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/members.h"
 #include "core/membership/change_command.h"
+#include "core/membership/planner.h"
 #include "core/node_set.h"
 #include "core/replica.h"
+#include "sim/adversary/dice.h"
 #include "sim/plan/action.h"
 #include "sim/world/machines.h"
 #include "sim/world/run_state.h"
@@ -31,7 +37,10 @@ class MembersCommand {
  public:
   // Neither pointer is owned, and both outlive this.
   MembersCommand(RunState* run, Machines* machines, const Change& change)
-      : run_(*run), machines_(*machines), change_(change) {}
+      : run_(*run),
+        machines_(*machines),
+        change_(change),
+        dice_(change.lie_seed) {}
 
   bool has_succeeded() const { return has_succeeded_; }
   // Takes the next step, for which it may ask this node. Returns the
@@ -42,6 +51,12 @@ class MembersCommand {
   using Command = membership::ChangeCommand;
 
   void Launch();
+  // Of the node that answers the next look or request.
+  Change::Lie NextLie();
+  absl::StatusOr<membership::Listing> Look(const membership::MembersView& view);
+  std::optional<Members> Request(const membership::MembersView& view);
+  Members Forge(const Members& draft);
+  bool WouldSign(const Members& draft) const;
   void Draft();
   void DiscardKey();
   void Place();
@@ -50,6 +65,10 @@ class MembersCommand {
   RunState& run_;
   Machines& machines_;
   const Change change_;
+  Dice dice_;
+  std::map<uint32_t, membership::Listing>
+      seen_;                          // The first of each configuration.
+  std::optional<Members> pretended_;  // For Lie::kFalseSuccess.
   std::unique_ptr<Command> command_;
   std::map<uint32_t, membership::UnfinishedNode> folder_;
   membership::Roster drafted_;

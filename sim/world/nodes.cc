@@ -266,7 +266,8 @@ void Nodes::Apply(const LoseDisk& lost) {
     if (lost.old_machine_returns && host.disk.Recover().ok()) {
       Config config = ConfigOf(node);
       config.rare_events = nullptr;
-      old_machines_.Start(config, host.clock, host.disk.kept());
+      old_machines_.Start(config, host.clock, host.disk.kept(),
+                          lost.tamper_seed);
     }
   }
   const absl::Status read = disk_faults_.Lose(lost, HostOf(node).disk);

@@ -5,10 +5,13 @@
 // different parts of the cluster at once. An old machine runs until its tracker
 // finds that it is out. It has no clients and a perfect disk. Its messages are
 // observed, but its steps are not: the checkers count its number as faulty.
+//
+// With LoseDisk::tamper_seed it is Byzantine, and runs until the others lock it out.
 
 #ifndef DISTDB_SIM_WORLD_OLD_MACHINES_H_
 #define DISTDB_SIM_WORLD_OLD_MACHINES_H_
 
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
@@ -19,6 +22,7 @@
 #include "core/record.h"
 #include "core/replica.h"
 #include "core/types.h"
+#include "sim/adversary/intruder.h"
 #include "sim/world/channels.h"
 #include "sim/world/machines.h"
 #include "sim/world/node_clock.h"
@@ -39,7 +43,7 @@ class OldMachines {
 
   bool IsUp(NodeId node) const { return running_.contains(node); }
   void Start(Config config, const NodeClock& clock,
-             absl::Span<const Record> disk);
+             absl::Span<const Record> disk, uint32_t tamper_seed);
   // These two do nothing unless the machine is up.
   void Step(NodeId node, const Event& event);
   // A kOldMachine has come up.
@@ -49,12 +53,15 @@ class OldMachines {
  private:
   struct Running {
     NodeClock clock;
+    std::unique_ptr<Intruder> intruder;  // Null unless it is Byzantine.
     std::unique_ptr<Replica> replica;
     std::map<Token, Record> disk;
     Time wake_at = kNever;
   };
 
   void Run(NodeId node, std::deque<Event> events);
+  void Send(NodeId node, Envelope envelope);
+  void Transmit(NodeId node, NodeSet to, Message message, bool is_lie);
 
   RunState& run_;
   Machines& machines_;

@@ -66,6 +66,7 @@ bool World::Divert(NodeId to, NodeId from) {
   if (!IsUp(receiver) || machines_.tracker(receiver).IsReplaced(from)) {
     return true;
   }
+  machines_.NoteDelivery(EndOf(from, to), receiver);
   if (!receiver.is_old) return false;
   // Without the clocks of others, it would begin a log by its own.
   old_machines_.Step(to, PeerClock{from, nodes_.WallTimeOf(from)});
