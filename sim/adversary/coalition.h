@@ -45,6 +45,9 @@ class Coalition {
   void HandlePeerUp(Time now, NodeId liar, NodeId peer, uint64_t channel);
   void HandlePeerDown(Time now, NodeId liar, NodeId peer);
   void HandleWake(Time now);
+  void Overhear(Time now, NodeSet to, const Message& message) {
+    stage_.Overhear(now, to, message);
+  }
 
   // What it has said since the caller cleared it.
   std::vector<Lie>& said() { return stage_.said(); }

@@ -87,6 +87,16 @@ bool Stage::Hear(Time now, NodeId liar, NodeId from, const Message& message) {
   return !reaction.is_ignored;
 }
 
+void Stage::Overhear(Time now, NodeSet to, const Message& message) {
+  for (const NodeId liar : plan_->liars) {
+    if (to.Contains(liar)) continue;  // Hear gets it.
+    for (const NodeId node : (to & plan_->Replicas())) {
+      for (const Message& sent : tamperer_->Overhear(now, liar, node, message))
+        said_.push_back({liar, node, 0, sent});
+    }
+  }
+}
+
 void Stage::Remember(const Message& message) {
   if (Hardness(AdversaryName::kReplay) == 0) return;
   if (old_.size() < kHistoryMax) return old_.push_back(message);

@@ -86,6 +86,8 @@ class Stage {
   // `original` is what a trick has made `message` from.
   void SayAfter(Duration after, NodeId liar, NodeId to, const Message& message,
                 const Message* original = nullptr);
+  // Requires a tamperer. A node that is not Byzantine sends `message`.
+  void Overhear(Time now, NodeSet to, const Message& message);
   // Lets the tamperer react to a message. Returns false if `liar` ignores it.
   bool Hear(Time now, NodeId liar, NodeId from, const Message& message);
   // What was said since the last call of Clear, in that order.

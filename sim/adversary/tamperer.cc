@@ -180,4 +180,16 @@ Tamperer::Reaction Tamperer::Receive(Time now, NodeId liar, NodeId from,
   return reaction;
 }
 
+std::vector<Message> Tamperer::Overhear(Time now, NodeId liar, NodeId to,
+                                        const Message& message) {
+  now_ = now;
+  std::optional<ActiveRule> active =
+      NextRule(Decision::kTamperRush, liar, to, message);
+  if (!active.has_value() || !active->victims.Contains(to) ||
+      !MayForge(*active))
+    return {};
+  return Forge(liar, message.kind, FieldsOfMessage(message), /*is_own=*/false,
+               *active);
+}
+
 }  // namespace distdb::sim

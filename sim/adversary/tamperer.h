@@ -8,6 +8,8 @@
 //             and sign again (forger.h); beside the true one or in its place
 //   received  ignore it, or make a message of any kind from its fields. So a follower
 //             or an observer also sends what only a leader should.
+//   overheard between two other nodes: send its receiver a copy, changed or not, which
+//             may arrive first. So it answers requests that it was never sent.
 //
 // A rule lasts for one message, for many, or for the whole run with all its views.
 // The adversary stays active after the other faults have healed.
@@ -51,6 +53,9 @@ class Tamperer {
   // What `liar` sends to `to` in place of `message`.
   std::vector<Message> Send(NodeId liar, NodeId to, const Message& message);
   Reaction Receive(Time now, NodeId liar, NodeId from, const Message& message);
+  // What `liar` sends to `to`, as another node sends it `message`.
+  std::vector<Message> Overhear(Time now, NodeId liar, NodeId to,
+                                const Message& message);
 
  private:
   // A direction, a kind, and which of its numbers are 0. That tells a write from a

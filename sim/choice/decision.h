@@ -344,6 +344,9 @@ enum class Decision : uint16_t {
   kCommandLie = 390,
   kIntruder = 391,
   kForgedPromotion = 392,
+  kPhaseFault = 393,
+  kTamperRush = 394,
+  kRushes = 395,
 
   kTamperDensity = 400,
   kTamperReaction = 401,

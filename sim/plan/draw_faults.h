@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "core/modes.h"
@@ -95,6 +96,8 @@ void DrawClockJumps(Drawer& draw);
 void DrawFalseClocks(Drawer& draw);
 void DrawJoins(Drawer& draw);
 void DrawLeaders(Drawer& draw);
+// Returns the node that they strike, if there are any.
+std::optional<NodeId> DrawPhaseFaults(Drawer& draw);
 void DrawPauses(Drawer& draw);
 // Of modes with a leader: the smallest limits, and faults that aim at their protocols.
 void DrawCorners(Drawer& draw);

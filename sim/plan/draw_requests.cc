@@ -68,6 +68,8 @@ class RequestDrawer {
       DrawEtcd();
     }
     DrawWritesAfterLoss();
+    if (const std::optional<NodeId> victim = DrawPhaseFaults(draw_))
+      AskSteadily(*victim);
   }
 
  private:
@@ -86,6 +88,18 @@ class RequestDrawer {
     return {.node = node,
             .request = RequestId(number),
             .command = std::move(command)};
+  }
+
+  // Writes go round the nodes, so that `reader` has something to miss.
+  void AskSteadily(NodeId reader) {
+    constexpr Duration kRequests = 16;
+    const Duration step = draw_.active / kRequests;
+    for (Duration i = 0; i < kRequests; ++i) {
+      const std::string key = absl::StrCat("steady", i % 4);
+      AskMore(i * step, replicas_[i % std::ssize(replicas_)],
+              Write{{{.key = key, .value = absl::StrCat("s", i)}}});
+      AskMore(i * step + step / 2, reader, Get{.key = key, .at_least = {}});
+    }
   }
 
   void DrawOperations() {

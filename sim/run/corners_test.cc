@@ -6,7 +6,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <variant>
 
+#include "absl/strings/match.h"
+#include "absl/strings/string_view.h"
+#include "sim/mutants/registry.h"
 #include "sim/run/run.h"
 #include "sim/world/check_handler.h"
 
@@ -85,6 +89,52 @@ TEST(CornersTest, ByzantineNodesAnswerTheCommandAndAreReplaced) {
     EXPECT_EQ(answers > 0, corners);
     EXPECT_EQ(intruders > 0, corners);
   }
+}
+
+TEST(CornersTest, SeedsCrashANodeInTheMiddleOfAStateTransfer) {
+  int crashes = 0;
+  for (uint64_t seed = 1; seed <= 500; ++seed) {
+    for (const auto& [when, body] :
+         PlanOfSeed(seed, {.mode = Mode::kOrdered}).actions) {
+      crashes += when.after.has_value() &&
+                 when.after->message == MessageKind::kGet &&
+                 std::holds_alternative<Crash>(body);
+    }
+  }
+  EXPECT_GT(crashes, 0);
+}
+
+// Whether one of the first seeds with changes violates `property` without the guard.
+bool ShowsWithout(absl::string_view guard, Property property) {
+  InstallThrowingCheckHandler();
+  RunOptions options{.mode = Mode::kOrdered};
+  options.changes = true;
+  for (const MutantInfo& each : GuardMutants()) {
+    if (absl::EndsWith(each.what, guard)) PlantMutant(each.name);
+  }
+  bool is_found = false;
+  for (uint64_t seed = 1; seed <= 2'000 && !is_found; ++seed) {
+    const RunResult result = RunSeed(seed, options);
+    is_found =
+        result.violation.has_value() && result.violation->property == property;
+  }
+  PlantMutant("");
+  return is_found;
+}
+
+TEST(CornersTest, VotersMustCheckWhatTheOperatorHasSigned) {
+  EXPECT_TRUE(ShowsWithout("MayFollow: HasGoneRightly(last, next)",
+                           Property::kOneListPerNumber));
+}
+
+TEST(CornersTest, AReplacedMachineMustBeLockedOut) {
+  EXPECT_TRUE(ShowsWithout("Accepts: found->second.machine.key == key",
+                           Property::kChangesEnd));
+}
+
+TEST(CornersTest, AnOverheardReadMustNotBeAnsweredByANonVoter) {
+  EXPECT_TRUE(ShowsWithout("Hear: !quorums_.voters.Contains(from)",
+                           Property::kQuorumEvidence));
 }
 
 }  // namespace

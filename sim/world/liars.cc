@@ -11,6 +11,18 @@ Liars::Liars(RunState* run, Traffic* traffic)
       traffic_(*traffic),
       coalition_(&run->plan, run->chooser, run->digester, &run->faults) {}
 
+void Liars::MaybeEavesdrop() {
+  const Plan& plan = run_.plan;
+  if (!plan.corners || !plan.tampers || !plan.liars_improvise ||
+      plan.liars.empty() ||
+      run_.chooser->Choose({.decision = Decision::kRushes}, 3) != 1)
+    return;
+  traffic_.SetEavesdropper([this](NodeSet to, const Message& message) {
+    coalition_.Overhear(run_.now(), to, message);
+    Schedule();
+  });
+}
+
 void Liars::HandleTurn(NodeId liar) {
   coalition_.HandleTurn(run_.now(), liar);
   Schedule();

@@ -27,6 +27,9 @@ class Liars {
   // Who orders the traffic; null: the network.
   DelayPicker* delay_picker() { return coalition_.delay_picker(); }
 
+  // Call once `traffic` is built. In some runs the coalition then sees all messages.
+  void MaybeEavesdrop();
+
   // The next instance of `liar`'s own stream is to begin.
   void HandleTurn(NodeId liar);
   // A message of `from` has reached `liar`.

@@ -121,6 +121,7 @@ void Traffic::SendWithFaults(Transmission& transmission, uint64_t channel,
 void Traffic::Send(NodeId from, NodeSet to, Slot slot, bool lie) {
   Occasion sending;
   for (const NodeId receiver : to) SendTo(from, receiver, slot, lie, sending);
+  if (eavesdropper_ && !lie) eavesdropper_(to, messages_[slot]);
 }
 
 void Traffic::Corrupt(const Transmission& transmission, Slot slot) {

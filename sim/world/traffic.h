@@ -19,6 +19,8 @@
 #define DISTDB_SIM_WORLD_TRAFFIC_H_
 
 #include <cstdint>
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "core/event.h"
@@ -46,6 +48,12 @@ class Traffic {
   // None of the pointers is owned; all outlive the traffic. `picker` says when
   // messages arrive; null: the network does.
   Traffic(RunState* run, const Channels* channels, DelayPicker* picker);
+
+  // It is shown each message that is no lie, as that is sent.
+  using Eavesdropper = std::function<void(NodeSet to, const Message&)>;
+  void SetEavesdropper(Eavesdropper eavesdropper) {
+    eavesdropper_ = std::move(eavesdropper);
+  }
 
   Transits& transits() { return transits_; }
 
@@ -110,6 +118,7 @@ class Traffic {
   RunState& run_;
   const Channels& channels_;
   Network network_;
+  Eavesdropper eavesdropper_;
   Transits transits_;
   Partitions partitions_;
   MessageSlab messages_;

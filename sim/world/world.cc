@@ -62,6 +62,7 @@ World::World(const Plan& plan, Chooser* chooser, Verdict* verdict)
               .machines = &machines_,
               .old_machines = &old_machines_}) {
   chooser->ExpectMessages(plan.nodes());
+  liars_.MaybeEavesdrop();
 }
 
 World::~World() = default;
