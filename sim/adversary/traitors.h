@@ -72,6 +72,7 @@ class Traitors final : public Players {
   Time RoundEnds() const;
   // At its own turns, and at the read rounds of others, with which their ticks begin.
   void WriteIllicitly(NodeId liar);
+  void ForgePromotion(NodeId liar, NodeSet to, const Puppet& face);
   void StepAll(Time now, NodeId liar, const Event& event);
   // Carries what the faces have said, until they say no more.
   void Pass(Time now);

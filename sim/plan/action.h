@@ -138,6 +138,8 @@ struct LoseDisk {
   std::optional<uint64_t> keeps = {};
   // With kNewMachine: the old machine restarts from its disk, beside the new one.
   bool old_machine_returns = false;
+  // Unless 0, that machine is Byzantine (adversary/intruder.h).
+  uint32_t tamper_seed = 0;
 };
 
 // The operator changes the members, and asks until that is done (world/operator.h).
@@ -162,6 +164,16 @@ struct Change {
   // Of kGrant. Without a grant, that of this name is removed.
   std::string name = {};
   std::optional<Grant> grant = {};
+  // How a Byzantine node answers the real command; see scenario.proto.
+  enum class Lie : uint8_t {
+    kNone,
+    kRandom,
+    kFalseSuccess,
+    kFalseRefusal,
+    kRetireOtherKey
+  };
+  Lie lie = Lie::kNone;
+  uint32_t lie_seed = 0;
 
   bool BringsMachine() const { return what <= What::kReplace; }
 };

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "core/modes.h"
@@ -71,6 +72,8 @@ struct Drawer {
   Duration active = 0;
   // Little fails but what befalls leaders.
   bool is_quiet = false;
+  // False where --liars fixes how many nodes are Byzantine.
+  bool may_add_byzantine = false;
 };
 
 // Which adversaries the liars play.
@@ -93,6 +96,8 @@ void DrawClockJumps(Drawer& draw);
 void DrawFalseClocks(Drawer& draw);
 void DrawJoins(Drawer& draw);
 void DrawLeaders(Drawer& draw);
+// Returns the node that they strike, if there are any.
+std::optional<NodeId> DrawPhaseFaults(Drawer& draw);
 void DrawPauses(Drawer& draw);
 // Of modes with a leader: the smallest limits, and faults that aim at their protocols.
 void DrawCorners(Drawer& draw);

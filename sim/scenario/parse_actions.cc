@@ -19,7 +19,9 @@ Change ReadChange(const Place& place, const auto& text, Reader& reader) {
                 .node = reader.Node(place, "node"),
                 .at_once = text.at_once(),
                 .how = static_cast<Change::How>(text.how()),
-                .name = text.name()};
+                .name = text.name(),
+                .lie = static_cast<Change::Lie>(text.lie()),
+                .lie_seed = text.lie_seed()};
   if (text.prefix().empty()) return change;
   if (change.what != Change::What::kGrant)
     reader.Fail(
@@ -135,7 +137,8 @@ ActionBody ReadFault(const Place& place, const Text& text, Reader& reader) {
           .how = text.lose_disk().new_machine() ? LoseDisk::How::kNewMachine
                                                 : LoseDisk::How::kAll,
           .keeps = text.lose_disk().keeps(),
-          .old_machine_returns = text.lose_disk().old_machine_returns()};
+          .old_machine_returns = text.lose_disk().old_machine_returns(),
+          .tamper_seed = text.lose_disk().tamper_seed()};
     }
     case Text::kJoin: {
       const NodeId node = honest("join");
@@ -209,6 +212,29 @@ void ReadAction(const Place& place, const Text& text, Reader& reader) {
   }
 }
 
+void CheckByzantineRoles(const Place& place, const Text& action,
+                         Reader& reader) {
+  const bool is_ordered = reader.plan().config.mode == Mode::kOrdered;
+  const auto& lost = action.lose_disk();
+  if (lost.tamper_seed() != 0 &&
+      !(is_ordered && lost.new_machine() && lost.old_machine_returns())) {
+    reader.Fail(
+        place.Error("lose_disk",
+                    "`tamper_seed` needs `mode: ORDERED`, `new_machine: true` "
+                    "and `old_machine_returns: true`"));
+  }
+  const auto& change = action.change();
+  if (change.lie() != Text::Change::NO_LIE &&
+      (!is_ordered || change.how() == Text::Change::DIRECT)) {
+    reader.Fail(place.Error(
+        "change",
+        "`lie` needs `mode: ORDERED`, and `how: COMMAND` or `INTERRUPTED`"));
+  }
+  if (change.lie_seed() != 0 && change.lie() != Text::Change::RANDOM) {
+    reader.Fail(place.Error("change", "`lie_seed` needs `lie: RANDOM`"));
+  }
+}
+
 // After all actions, as they say who lies and who dies.
 void CheckChanges(const Place& place, const scenario::Scenario& text,
                   Reader& reader) {
@@ -248,6 +274,7 @@ void ReadActions(const Place& place, const scenario::Scenario& text,
     const Text& action = text.action(i);
     ReadAction(place.Child("action", i), action, reader);
     if (!reader.ok()) return;
+    CheckByzantineRoles(place.Child("action", i), action, reader);
     if (action.has_lead() &&
         !CheckClaim(reader.plan().config.mode, Property::kChangesEnd).ok()) {
       reader.Fail(place.Error("action", i,

@@ -1,0 +1,125 @@
+#!/usr/bin/env python3
+"""Real nodes with TLS and passwords, from an earlier release's data to endpoints and grants."""
+
+import base64
+import re
+import shutil
+import subprocess
+import unittest
+from pathlib import Path
+
+from endpoint_cluster import EndpointCluster, RedisError, wait_for
+
+VOTERS = (1, 2, 3, 4)
+STORED = Path('testdata/releases/02482f8')
+
+
+def encoded(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def init_as_stored(cluster):
+    """With the identity and the settings under which the stored logs were written."""
+    cluster.init()
+    configs = [cluster.folder / f'node-{node}.textproto' for node in VOTERS]
+    edits = {r'cluster_id: .*': 'cluster_id: 7', r'(first_entry_format|value_bytes_max): .*': ''}
+    for node in VOTERS:
+        key = cluster.folder / f'node-{node}' / 'key.pem'
+        drawn = re.escape(re.search(r'ed25519:[^"\s]+', cluster.run('key', key).stdout)[0])
+        lines = key.read_text().splitlines()
+        lines[1] = base64.b64encode(base64.b64decode(lines[1])[:-32] + bytes([node]) * 32).decode()
+        key.write_text('\n'.join(lines) + '\n')
+        edits[drawn] = re.search(r'ed25519:[^"\s]+', cluster.run('key', key).stdout)[0]
+    for config in configs:
+        for old, new in edits.items():
+            config.write_text(re.sub(old, new, config.read_text()))
+    (cluster.folder / 'ca.pem').write_text(cluster.run('certificate', *configs).stdout)
+
+
+class EndpointsTest(unittest.TestCase):
+    def start(self, *nodes):
+        for node in nodes:
+            self.cluster.start(node)
+
+    def call(self, node, method, **fields):
+        return self.cluster.etcd(node, self.cluster.token(node), method, **fields)
+
+    def start_with_endpoints(self):
+        self.cluster = self.enterContext(EndpointCluster('node/distdb', endpoints=2))
+        self.cluster.init()
+        self.start(*VOTERS, 5, 6)
+        wait_for('the endpoints', lambda: all(
+            self.cluster.redis(node)('SET', 'name', 'alice') for node in (5, 6)))
+        return self.cluster
+
+    def expect_stored_data(self, node):
+        wait_for('the data', lambda: self.cluster.redis(node)('GET', 'name') == 'alice')
+        self.assertEqual(self.cluster.redis(node)('EXPIRETIME', 'later'), '4000000000')
+        now = self.call(node, 'kv/range', key=encoded('leased'))['kvs'][0]
+        first = self.call(node, 'kv/range', key=encoded('leased'), revision=now['create_revision'])
+        self.assertEqual((now['value'], now['lease'], first['kvs'][0]['value']),
+                         (encoded('second'), '9', encoded('first')))
+
+    def test_a_stored_cluster_works_as_before_until_each_switch(self):
+        cluster = self.cluster = self.enterContext(EndpointCluster('node/distdb', endpoints=0))
+        init_as_stored(cluster)
+        for log in STORED.glob('*/log*'):
+            shutil.copyfile(log, cluster.folder / log.relative_to(STORED))
+        self.start(*VOTERS)
+        self.expect_stored_data(1)
+        self.assertEqual(cluster.status(1)['entry_format'], 1)
+        with self.assertRaisesRegex(SystemExit, 'distdb upgrade'):
+            cluster.operate('grant', 'app', '--nodes=1', '--prefix=')
+
+        wait_for('all voters', lambda: all(cluster.status(each)['healthy'] for each in VOTERS))
+        self.call(2, 'lease/grant', TTL=2, ID=10)
+        cluster.operate('upgrade')
+        self.assertEqual(cluster.redis(3)('SET', 'by', 'a voter'), 'OK')
+        with subprocess.Popen([cluster.distdb, 'members', 'add', '--observer', '--for=app',
+                               f'--host={cluster.host(5)}', f'--dir={cluster.folder}']) as adding:
+            wait_for('node 5', lambda: len(cluster.status(1)['members']) == 5)
+            self.start(5)
+        self.assertEqual(adding.returncode, 0)
+        cluster.operate('grant', 'app', '--nodes=5', '--prefix=')
+        self.expect_stored_data(5)
+        wait_for('the lease to end', lambda: self.call(5, 'lease/timetolive', ID=10)['TTL'] == '-1')
+
+        for node in (*VOTERS, 5):
+            cluster.kill(node)
+        self.start(*VOTERS, 5)
+        self.expect_stored_data(5)
+        wait_for('node 3', lambda: cluster.status(3)['healthy'])
+        with self.assertRaisesRegex(RedisError, 'NOPERM this node holds no grant'):
+            cluster.redis(3)('GET', 'by')
+
+    def test_a_grant_bounds_keys_bytes_and_tokens(self):
+        cluster = self.start_with_endpoints()
+        token = cluster.token(5)
+        cluster.etcd(6, token, 'kv/range', key=encoded('name'))
+        self.assertEqual(len(self.call(5, 'cluster/member/list')['members']), 1)
+        cluster.operate('grant', 'app', '--nodes=5')
+        cluster.operate('grant', 'jobs', '--nodes=6', '--prefix=jobs:', '--quota=1KiB')
+        jobs = cluster.redis(6)
+        wait_for('the grant', lambda: 'grant_jobs' in cluster.status(6))
+        self.assertEqual(jobs('SET', 'jobs:1', 'x'), 'OK')
+        for words in (['SET', 'name', 'bob'], ['FLUSHALL'], ['MSET', 'jobs:1', 'y', 'name', 'bob'],
+                      ['EVAL', 'return redis.call("DEL", KEYS[1])', 1, 'name']):
+            with self.assertRaisesRegex(RedisError, 'covers only keys that begin with "jobs:"'):
+                jobs(*words)
+        with self.assertRaisesRegex(RedisError, 'OOM'):
+            jobs('SETRANGE', 'jobs:1', 2000, 'y')
+        self.assertEqual((jobs('GET', 'name'), jobs('GET', 'jobs:1')), ('alice', 'x'))
+        with self.assertRaisesRegex(OSError, '401'):
+            cluster.etcd(6, token, 'kv/range', key=encoded('name'))
+
+    def test_a_backup_verifies_only_by_the_key_in_the_operators_folder(self):
+        cluster = self.start_with_endpoints()
+        backup = f'{cluster.folder}/backup'
+        cluster.run('backup', backup, *cluster.flags(6)).check_returncode()
+        self.assertIn('signed by node 6', cluster.operate('verify', backup, '--node=6'))
+        with self.assertRaisesRegex(SystemExit, 'not signed by node 5'):
+            cluster.operate('verify', backup, '--node=5')
+
+
+if __name__ == '__main__':
+    unittest.main()
