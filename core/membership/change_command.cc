@@ -35,7 +35,7 @@ void ChangeCommand::Fail(absl::Status why) {
   result_.Update(std::move(why));
   const bool has_unused_draft = phase_ == Phase::kChanging &&
                                 BringsMachine(request_.verb) && !was_submitted_;
-  Go(has_unused_draft ? Step::kDropDraft : Step::kDone);
+  Go(has_unused_draft && !was_signed_ ? Step::kDropDraft : Step::kDone);
 }
 
 bool ChangeCommand::IsStale(const Listing& listing) const {

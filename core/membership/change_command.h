@@ -69,6 +69,8 @@ class ChangeCommand {
 
   void HandleListing(absl::StatusOr<Listing> listing, Time now);
   void HandleDraft(absl::StatusOr<Machine> machine);
+  // A node has got the operator's signature. It can commit the change, whatever it answers.
+  void NoteSigned() { was_signed_ = true; }
   void HandleResult(const absl::Status& status);
 
  private:
@@ -98,6 +100,7 @@ class ChangeCommand {
   Listing listing_;
   std::optional<Time> retry_at_;
   bool was_submitted_ = false;  // Some request may still take effect.
+  bool was_signed_ = false;
   std::string progress_;
   absl::Status result_;
 };

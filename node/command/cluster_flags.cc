@@ -26,7 +26,7 @@ ABSL_FLAG(
     "In mode ordered: nodes beside the voters, which alone serve clients and "
     "may write. Their number, or with --hosts the applications' machines.");
 ABSL_FLAG(
-    std::optional<distdb::Size>, quota, std::nullopt,
+    absl::optional<distdb::Size>, quota, absl::nullopt,
     "How much the keys of a grant may take, as in 64MiB; 2GiB for a new one.");
 ABSL_FLAG(distdb::NodesFlag, nodes, {},
           "How many nodes, 1 to 64: unless told otherwise 4, and 3 in mode "

@@ -41,7 +41,7 @@ std::string AbslUnparseFlag(const NodesFlag& flag);
 }  // namespace distdb
 
 ABSL_DECLARE_FLAG(distdb::NodesFlag, nodes);
-ABSL_DECLARE_FLAG(std::optional<distdb::Size>, quota);
+ABSL_DECLARE_FLAG(absl::optional<distdb::Size>, quota);
 ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_DECLARE_FLAG(bool, insecure);
 

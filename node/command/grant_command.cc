@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/flags/declare.h"
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -18,10 +19,12 @@
 #include "core/grants.h"
 #include "core/store/history.h"
 #include "node/command/cluster_flags.h"
+#include "node/command/command_line.h"
 #include "node/command/exit.h"
 #include "node/command/members_command.h"
 #include "node/command/sign_in.h"
 #include "node/config/cluster_files.h"
+#include "node/config/config.h"
 
 namespace distdb {
 
@@ -56,6 +59,7 @@ ABSL_FLAG(distdb::PrefixFlag, prefix, {},
       if (const auto text = absl::GetFlag(FLAGS_prefix).text)
         distdb::GivenPrefixes().insert(*text);
     });
+ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_FLAG(bool, remove, false, "Removes the grant. Its keys stay.");
 
 namespace distdb {
@@ -123,6 +127,17 @@ void WarnOfMemory(const DatabaseClient& client, const Grants& grants) {
       stderr);
 }
 
+void WarnOfSharedUsers(uint32_t id) {
+  const absl::StatusOr<NodeConfig> config =
+      LoadNodeConfig(ConfigPath(ResolvePath(absl::GetFlag(FLAGS_dir)), id));
+  if (!config.ok() || config->users().empty() || !config->application().empty())
+    return;
+  std::fprintf(stderr,
+               "Warning: node %u was added without --for, so a voter may know "
+               "its passwords, and write there. Give it users of its own.\n",
+               id);
+}
+
 int SetGrant(DatabaseClient& client, const ClusterListing& listing,
              const std::string& name) {
   membership::ChangeRequest request{.verb = membership::Verb::kGrant,
@@ -147,7 +162,11 @@ int SetGrant(DatabaseClient& client, const ClusterListing& listing,
                stderr);
   for (const NodeId node : request.grant.value_or(Grant()).nodes) {
     const auto member = listing.members.find(node.value() + 1);
-    if (member == listing.members.end() || member->second.is_observer) continue;
+    if (member == listing.members.end()) continue;
+    if (member->second.is_observer) {
+      WarnOfSharedUsers(member->first);
+      continue;
+    }
     std::fprintf(stderr,
                  "Warning: node %u votes, and can now also write these keys.\n",
                  member->first);

@@ -232,8 +232,9 @@ absl::Status TellEach(const DatabaseClient& client,
 }
 
 // Where the members may lie, the operator signs a change, and tells each node who is to lead.
-absl::Status Ask(DatabaseClient& client, const membership::Listing& listing,
-                 const std::vector<std::string>& words) {
+absl::Status Ask(DatabaseClient& client, ChangeCommand& command) {
+  const membership::Listing& listing = command.listing();
+  const std::vector<std::string> words = WordsOf(command.request());
   const absl::StatusOr<std::string> answer = client.Members(words);
   if (!answer.ok()) return answer.status();
   const bool tells_each = words[0] == "LEAD" && WantsEachTold(*answer);
@@ -241,9 +242,10 @@ absl::Status Ask(DatabaseClient& client, const membership::Listing& listing,
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
   const absl::StatusOr<std::vector<std::string>> signed_words =
       tells_each ? SignLead(dir, words, *answer)
-                 : SignProposal(dir, words, *answer, &listing);
+                 : SignProposal(dir, words, *answer, listing);
   if (!signed_words.ok()) return signed_words.status();
   if (tells_each) return TellEach(client, listing, *signed_words);
+  command.NoteSigned();
   return client.Members(*signed_words).status();
 }
 
@@ -482,7 +484,7 @@ absl::Status Run(DatabaseClient& client, uint64_t cluster_id,
           const std::vector<Endpoint> nodes = client.access().nodes;
           client.TurnTo(nodes[(requests - 1) % nodes.size()]);
         }
-        command.HandleResult(Ask(client, listing, WordsOf(command.request())));
+        command.HandleResult(Ask(client, command));
         break;
       case Step::kDropDraft:
         DropDraft(dir, id);

@@ -7,11 +7,10 @@
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/entry_format.h"
 #include "core/members.h"
+#include "core/membership/draft_check.h"
 #include "core/types.h"
 #include "net/tls/keys.h"
 #include "node/config/cluster_files.h"
@@ -25,39 +24,6 @@ namespace {
 
 constexpr absl::string_view kWantsSignature = "SIGN ";
 
-// Whether the list does that, and nothing else to the node.
-bool DoesWhatWasAsked(const std::vector<std::string>& asked,
-                      const Members& next) {
-  if (asked[0] == "GRANT") {
-    // Voters take a list that names a grant only if it changes nothing else.
-    const absl::StatusOr<membership::ChangeRequest> request =
-        ReadChangeRequest(asked);
-    return request.ok() && !request->name.empty() &&
-           next.changed_grant == request->name &&
-           FindGrant(next.grants, request->name) == request->grant;
-  }
-  if (!next.changed_grant.empty()) return false;
-  if (asked[0] == "UPGRADE") {
-    // Voters take a list that switches the format only if it changes nothing else.
-    const auto format = next.formats.find(kLatestEntryFormat);
-    return format != next.formats.end() && format->second == 0;
-  }
-  uint32_t id = 0;
-  if (asked.size() < 2 || !absl::SimpleAtoi(asked[1], &id) ||
-      next.changed != NodeId(id - 1)) {
-    return false;
-  }
-  if (asked[0] == "REMOVE") return !next.All().Contains(next.changed);
-  const auto machine = next.machines.find(next.changed);
-  const absl::StatusOr<Machine> meant = ReadMachine(asked);
-  const bool is_that_machine =
-      meant.ok() && machine != next.machines.end() && machine->second == *meant;
-  const NodeSet role = asked[0] == "ADD"       ? next.listeners
-                       : asked[0] == "OBSERVE" ? next.observers
-                                               : next.All();
-  return is_that_machine && next.is_new_machine && role.Contains(next.changed);
-}
-
 // The first list names all keys. Later ones are compared with it by all members.
 bool HasKeysOfFiles(const Members& next, const NodeConfig& config,
                     bool is_of_a_node) {
@@ -68,35 +34,6 @@ bool HasKeysOfFiles(const Members& next, const NodeConfig& config,
     return machine != next.machines.end() &&
            machine->second.key == member.public_key();
   });
-}
-
-// Whether the node keeps its key, its addresses and its role.
-bool IsAsListed(NodeId node, const Members& next,
-                const membership::Listing& listing) {
-  const auto machine = next.machines.find(node);
-  if (machine == next.machines.end()) return false;
-  const membership::Listed* const listed =
-      listing.Find(node.value() + 1, machine->second.key);
-  const membership::Location at = membership::LocationOf(machine->second);
-  return listed != nullptr &&
-         listed->is_learner == next.listeners.Contains(node) &&
-         at.peer_address == listed->location.peer_address &&
-         at.client_address == listed->location.client_address;
-}
-
-// Voters check that only the changed node can differ.
-bool ChangesNothing(const Members& next, const membership::Listing& listing) {
-  return !next.is_new_machine && next.changed_grant.empty() &&
-         IsAsListed(next.changed, next, listing);
-}
-
-// Voters cannot compare the addresses in the first list with an earlier one.
-bool KeepsAddresses(const Members& next, const membership::Listing& listing) {
-  return next.number > 1 ||
-         absl::c_all_of(next.machines, [&](const auto& each) {
-           return (next.is_new_machine && each.first == next.changed) ||
-                  IsAsListed(each.first, next, listing);
-         });
 }
 
 absl::StatusOr<PrivateKey> ReadAdminKey(const std::string& dir) {
@@ -150,7 +87,7 @@ bool WantsSignature(absl::string_view answer) {
 
 absl::StatusOr<std::vector<std::string>> SignProposal(
     const std::string& dir, const std::vector<std::string>& asked,
-    absl::string_view answer, const membership::Listing* agreed) {
+    absl::string_view answer, const membership::Listing& agreed) {
   const absl::StatusOr<PrivateKey> key = ReadAdminKey(dir);
   if (!key.ok()) return key.status();
   const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
@@ -158,26 +95,16 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
   absl::ConsumePrefix(&answer, kWantsSignature);
   const std::string list = absl::HexStringToBytes(answer);
   const std::optional<Members> next = ReadMembers(list);
-  if (next.has_value() && agreed != nullptr &&
-      next->number != agreed->number + 1) {
-    // A signature for a later number could be used to undo a later change.
-    return absl::UnavailableError(
-        "the node that was asked has another configuration than the others");
-  }
-  const bool renews = next.has_value() && agreed != nullptr &&
-                      asked[0] == "UPGRADE" && agreed->lacks_views &&
-                      ChangesNothing(*next, *agreed);
-  if (!next.has_value() || !(renews || DoesWhatWasAsked(asked, *next)) ||
+  const absl::StatusOr<membership::ChangeRequest> request =
+      ReadChangeRequest(asked);
+  if (!request.ok()) return request.status();
+  if (!next.has_value() ||
       (next->number == 1 &&
        !HasKeysOfFiles(*next, *config,
-                       asked[0] != "UPGRADE" && asked[0] != "GRANT"))) {
-    return absl::DataLossError(
-        "the node that was asked proposes something else than that; ask "
-        "another one with --addr");
-  }
-  if (agreed != nullptr && !KeepsAddresses(*next, *agreed))
-    return absl::UnavailableError(
-        "the node that was asked has other addresses than the others");
+                       request->verb <= membership::Verb::kRemove)))
+    return membership::DraftsSomethingElse();
+  if (absl::Status status = CheckDraft(*request, *next, agreed); !status.ok())
+    return status;
   if (next->is_new_machine) {
     const absl::Status trusted = CheckTrusted(dir, *next, *key);
     if (!trusted.ok()) return trusted;

@@ -20,10 +20,10 @@ namespace distdb {
 bool WantsSignature(absl::string_view answer);
 
 // What to say next. `asked`: the words to which that was the answer. `agreed`: the
-// configuration that the list must follow, if f + 1 nodes have confirmed one.
+// configuration that the list must follow.
 absl::StatusOr<std::vector<std::string>> SignProposal(
     const std::string& dir, const std::vector<std::string>& asked,
-    absl::string_view answer, const membership::Listing* agreed = nullptr);
+    absl::string_view answer, const membership::Listing& agreed);
 
 // The same where a node is to lead. The next words are for each node that votes.
 bool WantsEachTold(absl::string_view answer);

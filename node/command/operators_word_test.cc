@@ -31,7 +31,7 @@ class OperatorsWordTest : public ::testing::Test {
     next_.number = 1;
     next_.voters = NodeSet::FirstN(4);
     for (uint32_t node = 0; node < 4; ++node) {
-      next_.machines[NodeId(node)].key =
+      agreed_.members[node + 1].key = next_.machines[NodeId(node)].key =
           ToString(plan_.keys[node].public_key());
     }
     next_.changed = NodeId(4);
@@ -40,12 +40,11 @@ class OperatorsWordTest : public ::testing::Test {
     next_.machines[NodeId(4)] = {key_, "a:1 a:2 7"};
   }
 
-  bool IsSigned(const std::vector<std::string>& asked,
-                const membership::Listing* agreed = nullptr) const {
+  bool IsSigned(const std::vector<std::string>& asked) const {
     const std::string list = WriteMembers(next_);
     const absl::StatusOr<std::vector<std::string>> words = SignProposal(
         dir_.path(), asked, absl::StrCat("SIGN ", absl::BytesToHexString(list)),
-        agreed);
+        agreed_);
     return words.ok() && words->size() == 3 &&
            Verify(plan_.admin->public_key(), OperatorsText(Epoch(1), list),
                   absl::HexStringToBytes((*words)[2]));
@@ -56,6 +55,7 @@ class OperatorsWordTest : public ::testing::Test {
   TempDir dir_;
   ClusterPlan plan_;
   Members next_;
+  membership::Listing agreed_;
 };
 
 TEST_F(OperatorsWordTest, WhatWasAskedForIsSigned) {
@@ -68,7 +68,7 @@ TEST_F(OperatorsWordTest, AKeyThatIsMissingOrDamagedIsNamedWithTheMend) {
       "SIGN " + absl::BytesToHexString(WriteMembers(next_));
   const auto refusal = [&] {
     return std::string(
-        SignProposal(dir_.path(), add_, answer).status().message());
+        SignProposal(dir_.path(), add_, answer, agreed_).status().message());
   };
   WriteFile(pem, "no key");
   EXPECT_THAT(refusal(), testing::HasSubstr("admin.pem is damaged: put its"));
@@ -87,14 +87,11 @@ TEST_F(OperatorsWordTest, ALiarGetsNoSignatureForAnythingElse) {
 }
 
 TEST_F(OperatorsWordTest, ADraftFollowsTheAgreedListingAndKeepsItsAddresses) {
-  membership::Listing agreed;
-  for (const NodeId voter : next_.voters)
-    agreed.members[voter.value() + 1].key = next_.machines[voter].key;
-  EXPECT_TRUE(IsSigned(add_, &agreed));
+  EXPECT_TRUE(IsSigned(add_));
   next_.machines[NodeId(2)].place = "elsewhere:1 elsewhere:2";
-  EXPECT_FALSE(IsSigned(add_, &agreed));
+  EXPECT_FALSE(IsSigned(add_));
   next_.number = 2;
-  EXPECT_FALSE(IsSigned(add_, &agreed));
+  EXPECT_FALSE(IsSigned(add_));
 }
 
 TEST_F(OperatorsWordTest, AGrantIsSignedOnlyAsItWasAskedFor) {
@@ -102,10 +99,11 @@ TEST_F(OperatorsWordTest, AGrantIsSignedOnlyAsItWasAskedFor) {
   const std::vector<std::string> asked = WordsOf(
       {.verb = membership::Verb::kGrant, .name = "app", .grant = grant});
   const Members last = next_;
+  agreed_.number = 1;
   next_ = ListWithGrant(last, NodeId(0), "app", grant);
   EXPECT_TRUE(IsSigned(asked));
   EXPECT_FALSE(IsSigned({"UPGRADE", "3"}));
-  next_ = ListWithGrant(next_, NodeId(0), "other", grant);
+  next_.changed_grant = "other";
   EXPECT_FALSE(IsSigned(asked));
   next_ = ListWithGrant(last, NodeId(0), "app",
                         Grant{NodeSet::FirstN(2), grant.prefixes, 9});

@@ -32,7 +32,7 @@
 #include "node/config/config.h"
 #include "node/run/proof_file.h"
 
-ABSL_FLAG(std::optional<uint32_t>, node, std::nullopt,
+ABSL_FLAG(absl::optional<uint32_t>, node, absl::nullopt,
           "The node that must have signed it.");
 ABSL_FLAG(std::string, earlier, "",
           "Take the key from this configuration of a replaced machine, as in "

@@ -13,6 +13,8 @@
 #include "absl/strings/string_view.h"
 #include "core/entry_format.h"
 #include "core/event.h"
+#include "core/membership/agreed_listing.h"
+#include "core/membership/draft_check.h"
 #include "core/membership/planner.h"
 #include "sim/adversary/forged_configuration.h"
 #include "sim/observe/fault_counters.h"
@@ -98,7 +100,8 @@ std::optional<Members> MembersCommand::Step(const Replica& replica,
 }
 
 Change::Lie MembersCommand::NextLie() {
-  if (change_.lie == Change::Lie::kRandom && dice_.OneIn(2))
+  // The command takes its next request to another node.
+  if (change_.lie == Change::Lie::kRandom ? dice_.OneIn(2) : requests_ > 0)
     return Change::Lie::kNone;
   if (change_.lie != Change::Lie::kNone) run_.Count(FaultName::kCommandLie);
   return change_.lie;
@@ -106,15 +109,17 @@ Change::Lie MembersCommand::NextLie() {
 
 absl::StatusOr<membership::Listing> MembersCommand::Look(
     const membership::MembersView& view) {
-  if (pretended_.has_value()) {
-    return membership::ListingOf({.mode = view.mode,
-                                  .tracker = view.tracker,
-                                  .applied = *pretended_,
-                                  .last = *pretended_,
-                                  .up = pretended_->All(),
-                                  .entry_format = kLatestEntryFormat});
-  }
   membership::Listing listing = ListingOf(view);
+  if (pretended_.has_value()) {
+    std::vector<membership::Listing> answers(3, listing);
+    answers[0] = membership::ListingOf({.mode = view.mode,
+                                        .tracker = view.tracker,
+                                        .applied = *pretended_,
+                                        .last = *pretended_,
+                                        .up = pretended_->All(),
+                                        .entry_format = kLatestEntryFormat});
+    return answers[FindAgreedListing(answers).value_or(0)];
+  }
   seen_.try_emplace(listing.number, listing);
   if (NextLie() != Change::Lie::kRandom) return listing;
   if (dice_.OneIn(4)) return absl::DeadlineExceededError("no answer");
@@ -132,12 +137,18 @@ std::optional<Members> MembersCommand::Request(
   using enum Change::Lie;
   const Change::Lie lie = NextLie();
   Members next = std::get<ChangeMembers>(*planned).next;
-  if (lie == kRandom) next = Forge(next);
+  if (lie == kRandom) next = ForgeConfiguration(next, run_.plan.nodes(), dice_);
   if (lie == kRetireOtherKey && !next.gone.empty())
     next.gone.back() = next.machines.begin()->second.key;
-  if (lie != kNone && !WouldSign(next)) {
-    command_->HandleResult(absl::DataLossError("it drafts another change"));
-    return std::nullopt;
+  ++requests_;
+  if (view.mode == Mode::kOrdered) {
+    const absl::Status verdict =
+        CheckDraft(command_->request(), next, command_->listing());
+    if (!verdict.ok()) {
+      command_->HandleResult(verdict);
+      return std::nullopt;
+    }
+    command_->NoteSigned();
   }
   was_proposed_ = true;
   command_->HandleResult(lie == kFalseRefusal
@@ -147,43 +158,6 @@ std::optional<Members> MembersCommand::Request(
   if (lie == kFalseSuccess || (lie == kRandom && dice_.OneIn(8)))
     return std::nullopt;
   return next;
-}
-
-Members MembersCommand::Forge(const Members& draft) {
-  Members forged = ForgeConfiguration(draft, run_.plan.nodes(), dice_);
-  // A known limit, which Lie::kRetireOtherKey shows: in the first configuration nobody
-  // checks the retired key or the addresses.
-  if (draft.number == 1) {
-    if (forged.gone.size() == draft.gone.size()) forged.gone = draft.gone;
-    for (auto& [node, machine] : forged.machines) machine.place.clear();
-  }
-  return forged;
-}
-
-// Repeats the checks of node/command/operators_word.cc. The voters must check the rest.
-bool MembersCommand::WouldSign(const Members& draft) const {
-  using enum Change::What;
-  const auto has = [&](NodeId node, const std::string& key) {
-    return draft.machines.contains(node) && draft.machines.at(node).key == key;
-  };
-  for (const NodeId node : MembersOf(run_.plan.config)) {
-    const bool is_exempt = node == draft.changed && draft.formats.empty();
-    if (draft.number == 1 && !is_exempt && !has(node, Machines::FirstKey(node)))
-      return false;
-  }
-  if (change_.what == kUpgrade) {
-    const auto format = draft.formats.find(kLatestEntryFormat);
-    return format != draft.formats.end() && format->second == 0;
-  }
-  const NodeId node = change_.node;
-  if (draft.changed != node) return false;
-  if (change_.what == kRemove) return !draft.All().Contains(node);
-  const NodeSet role = change_.what == kAdd       ? draft.listeners
-                       : change_.what == kObserve ? draft.observers
-                                                  : draft.All();
-  return draft.is_new_machine && role.Contains(node) &&
-         draft.machines.contains(node) &&
-         draft.machines.at(node) == command_->request().machine;
 }
 
 void MembersCommand::Draft() {

@@ -55,8 +55,7 @@ class MembersCommand {
   Change::Lie NextLie();
   absl::StatusOr<membership::Listing> Look(const membership::MembersView& view);
   std::optional<Members> Request(const membership::MembersView& view);
-  Members Forge(const Members& draft);
-  bool WouldSign(const Members& draft) const;
+
   void Draft();
   void DiscardKey();
   void Place();
@@ -72,6 +71,7 @@ class MembersCommand {
   std::unique_ptr<Command> command_;
   std::map<uint32_t, membership::UnfinishedNode> folder_;
   membership::Roster drafted_;
+  int requests_ = 0;
   bool was_proposed_ = false;
   std::set<Command::Step> interrupted_after_;
   bool has_succeeded_ = false;
