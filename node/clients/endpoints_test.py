@@ -4,14 +4,13 @@
 import base64
 import re
 import shutil
-import subprocess
 import unittest
-from pathlib import Path
+from concurrent.futures import ThreadPoolExecutor
 
 from endpoint_cluster import EndpointCluster, RedisError, wait_for
 
 VOTERS = (1, 2, 3, 4)
-STORED = Path('testdata/releases/02482f8')
+STORED = 'testdata/releases/02482f8.tar.xz'
 
 
 def encoded(text):
@@ -22,7 +21,8 @@ def init_as_stored(cluster):
     """With the identity and the settings under which the stored logs were written."""
     cluster.init()
     configs = [cluster.folder / f'node-{node}.textproto' for node in VOTERS]
-    edits = {r'cluster_id: .*': 'cluster_id: 7', r'(first_entry_format|value_bytes_max): .*': ''}
+    edits = {r'cluster_id: .*': 'cluster_id: 7 segment_bytes: 65536 snapshot_log_bytes: 65536',
+             r'(first_entry_format|value_bytes_max): .*': ''}
     for node in VOTERS:
         key = cluster.folder / f'node-{node}' / 'key.pem'
         drawn = re.escape(re.search(r'ed25519:[^"\s]+', cluster.run('key', key).stdout)[0])
@@ -63,8 +63,7 @@ class EndpointsTest(unittest.TestCase):
     def test_a_stored_cluster_works_as_before_until_each_switch(self):
         cluster = self.cluster = self.enterContext(EndpointCluster('node/distdb', endpoints=0))
         init_as_stored(cluster)
-        for log in STORED.glob('*/log*'):
-            shutil.copyfile(log, cluster.folder / log.relative_to(STORED))
+        shutil.unpack_archive(STORED, cluster.folder)
         self.start(*VOTERS)
         self.expect_stored_data(1)
         self.assertEqual(cluster.status(1)['entry_format'], 1)
@@ -75,11 +74,12 @@ class EndpointsTest(unittest.TestCase):
         self.call(2, 'lease/grant', TTL=2, ID=10)
         cluster.operate('upgrade')
         self.assertEqual(cluster.redis(3)('SET', 'by', 'a voter'), 'OK')
-        with subprocess.Popen([cluster.distdb, 'members', 'add', '--observer', '--for=app',
-                               f'--host={cluster.host(5)}', f'--dir={cluster.folder}']) as adding:
-            wait_for('node 5', lambda: len(cluster.status(1)['members']) == 5)
+        with ThreadPoolExecutor() as pool:
+            adding = pool.submit(cluster.operate, 'members', 'add', '--observer', '--for=app',
+                                 f'--host={cluster.host(5)}')
+            wait_for('the files of node 5', (cluster.folder / 'node-5').exists)
             self.start(5)
-        self.assertEqual(adding.returncode, 0)
+            adding.result()
         cluster.operate('grant', 'app', '--nodes=5', '--prefix=')
         self.expect_stored_data(5)
         wait_for('the lease to end', lambda: self.call(5, 'lease/timetolive', ID=10)['TTL'] == '-1')
@@ -96,7 +96,10 @@ class EndpointsTest(unittest.TestCase):
         cluster = self.start_with_endpoints()
         token = cluster.token(5)
         cluster.etcd(6, token, 'kv/range', key=encoded('name'))
-        self.assertEqual(len(self.call(5, 'cluster/member/list')['members']), 1)
+        wait_for('both endpoints, and no voter', lambda: ['5', '6'] == [
+            each['ID'] for each in self.call(5, 'cluster/member/list')['members']])
+        with self.assertRaisesRegex(SystemExit, 'no voter may learn'):
+            cluster.operate('grant', f'--password_file={cluster.credentials(5)}/password')
         cluster.operate('grant', 'app', '--nodes=5')
         cluster.operate('grant', 'jobs', '--nodes=6', '--prefix=jobs:', '--quota=1KiB')
         jobs = cluster.redis(6)
