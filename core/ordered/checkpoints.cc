@@ -173,7 +173,12 @@ void Checkpoints::Offer(NodeId peer, Effects& effects) {
   const Index latest = all.empty() ? 0 : all.back().index;
   // If requests go on, no f + 1 nodes may have a checkpoint in common. New ones
   // match once writes pause. They back off, as a Byzantine node may ask for ever.
-  const Duration wait = IdleTime() << std::min(taken_on_request_, 6u);
+  // An application waits for its endpoint.
+  const Members& members = node_.configuration.members();
+  const bool is_endpoint = members.grants.has_value() && members.Serves(peer);
+  const Duration wait = is_endpoint
+                            ? IdleTime() / 16 << std::min(taken_on_request_, 3u)
+                            : IdleTime() << std::min(taken_on_request_, 6u);
   const bool has_waited =
       latest < log_.applied_index() && now >= requested_since_ + wait;
   if (has_waited) ++taken_on_request_;

@@ -144,5 +144,27 @@ TEST(ChoiceTest, WhoHasOnlyToldSomeLessIsNoLiar) {
   EXPECT_FALSE(FindTwoLogs({{Shows(0, "abc"), earlier}}).has_value());
 }
 
+bool IsWithinAWindowOfOne(const std::string& log,
+                          const std::vector<Witness>& witnesses) {
+  Line line = LineOf(log);
+  line.end = PlaceOf(log);
+  line.window = 1;
+  return IsSafe(Quorums(4), witnesses, line);
+}
+
+TEST(ChoiceTest, OneNodeCannotMoveTheWindow) {
+  EXPECT_FALSE(IsWithinAWindowOfOne(
+      "ab", {Shows(0, ""), Shows(2, ""), Shows(3, "a", 1)}));
+  EXPECT_TRUE(IsWithinAWindowOfOne(
+      "ab", {Shows(0, ""), Shows(2, "a", 1), Shows(3, "a", 1)}));
+}
+
+TEST(ChoiceTest, TheLastInitialLogMayBeRepeatedButNotExtended) {
+  const std::vector<Witness> shown = {Shows(0, ""), Shows(2, ""),
+                                      HasBegun(3, 2, "abc")};
+  EXPECT_TRUE(IsWithinAWindowOfOne("abc", shown));
+  EXPECT_FALSE(IsWithinAWindowOfOne("abcd", shown));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -25,6 +25,7 @@ class Inspector {
   const StateTransfer& transfer() const { return engine_.transfer_; }
   const HeldWrites& held() const { return engine_.held_; }
   const VoteTally& votes() const { return engine_.node_.votes; }
+  bool HasOpenSession() const { return engine_.node_.proposals.is_open(); }
   bool CanVote() const { return engine_.node_.CanVote(); }
   bool IsReconfiguring() const {
     return engine_.node_.configuration.pending().has_value();

@@ -289,6 +289,9 @@ void Proposer::NoteApplied(const Entry* entry) {
     renewals_.pop_front();
   const auto change = queue_.Reconcile(
       applied, [&] { return entry != nullptr && entry->payload == Opening(); });
+  // Pending renewals have new signatures.
+  if (change == sequence::ProposalQueue::SessionChange::kOpened)
+    BroadcastAgain();
   if (change == sequence::ProposalQueue::SessionChange::kSuperseded) {
     RenewSession(applied.life + 1);
   }

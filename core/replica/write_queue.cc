@@ -78,8 +78,9 @@ void WriteQueue::Add(const Request& request, const Write& write,
                        "transaction")
                  : ResolveExpiries(resolved, config_, store_, replicator_);
   }
-  const Members* const members = replicator_.AppliedMembers();
-  const bool has_quotas = members != nullptr && members->grants.has_value();
+  // The first grant may commit before this write does.
+  const bool has_quotas =
+      Protocol2Configuration(config_, replicator_) != nullptr;
   if (status.ok() && (store_.history() != nullptr || has_quotas) &&
       write.mutations.size() > 1) {
     // As a transaction, the mutations share one revision, and fit a quota together.
@@ -302,8 +303,14 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
     const size_t begin = index;
     const auto refused =
         std::lower_bound(applied.refused.begin(), applied.refused.end(), begin);
-    if (refused != applied.refused.end() && *refused < end)
-      reply.status = OutOfMemory();
+    if (refused != applied.refused.end() && *refused < end) {
+      // Several mutations are apart only if the write has been pending since before the upgrade.
+      reply.status = end - begin == 1
+                         ? OutOfMemory()
+                         : absl::DeadlineExceededError(
+                               "a quota came into force meanwhile, and the "
+                               "write may be partly done");
+    }
     if (is_there && IsGuessed(applied, begin, end)) {
       reply.status = absl::DeadlineExceededError(kDoneUnseen);
     }

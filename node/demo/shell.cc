@@ -319,7 +319,9 @@ absl::Status Shell::AwaitWrites(DatabaseClient& client) {
 }
 
 absl::Status Shell::NobodyRuns() const {
-  return absl::UnavailableError("no node runs; `restart 1`");
+  const int first = cluster_->FirstServer();
+  return absl::UnavailableError(absl::StrCat(
+      "no ", first == 1 ? "node" : "endpoint", " runs; `restart ", first, "`"));
 }
 
 void Shell::Remember(const std::string& token) {

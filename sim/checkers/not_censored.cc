@@ -81,13 +81,11 @@ void NotCensored::CheckRenewals(Time at, const Event& event,
   const ordered::Inspector engine(replica.replicator());
   const NodeSet others = replica.Voters().Without(origin).Without(
       engine.notary().quorums.LeaderOf(engine.view()));
-  if (others.empty()) pending.clear();
+  if (others.empty() || !engine.HasOpenSession()) pending.clear();
   for (const auto& [to, message] : effects.send) {
     if (message.kind != MessageKind::kPropose ||
         message.instance.origin != origin)
       continue;
-    if (message.instance.seq == Seq(0))
-      pending.clear();  // Its session has ended.
     if ((to & others) == others) pending.erase(message.instance.seq);
   }
   const Tick* const tick = std::get_if<Tick>(&event);
