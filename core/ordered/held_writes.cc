@@ -15,9 +15,9 @@ const Payload* HeldWrites::Window::After(const Session& last) const {
   return session == last.life && next != writes.end() ? &next->second : nullptr;
 }
 
-void HeldWrites::Window::Drop(std::map<Seq, Payload>::iterator write) {
-  bytes -= write->second.size();
-  writes.erase(write);
+void HeldWrites::Window::DropFirst() {
+  bytes -= writes.begin()->second.size();
+  writes.erase(writes.begin());
   DISTDB_CHECK(!writes.empty() || bytes == 0, "only held bytes are counted");
 }
 
@@ -32,6 +32,7 @@ NodeSet HeldWrites::origins() const {
   NodeSet all;
   for (const auto& [origin, window] : held_) all.Insert(origin);
   for (const auto& [origin, window] : noted_) all.Insert(origin);
+  for (const auto& [origin, window] : next_) all.Insert(origin);
   return all;
 }
 
@@ -39,17 +40,21 @@ size_t HeldWrites::CountOf(NodeId origin) const {
   return held_.contains(origin) ? held_.at(origin).writes.size() : 0;
 }
 
-bool HeldWrites::Wants(const Entry& write) const {
+bool HeldWrites::IsNextToOrder(const Entry& write) const {
+  const NodeId origin = write.instance.origin;
+  const Session& ordered = node_.log.entries().SessionOf(origin);
+  return node_.IsLeading() && write.life != 0 &&
+         ordered.IsNext(write.instance.seq, write.life) &&
+         (!next_.contains(origin) ||
+          next_.at(origin).After(ordered) == nullptr);
+}
+
+bool HeldWrites::FitsWindow(const Entry& write) const {
   const auto& [epoch, origin, seq] = write.instance;
   const Session& applied = node_.log.AppliedSession(origin);
   if (write.life == 0 || write.life < applied.life || seq <= applied.seq)
     return false;
   const auto found = held_.find(origin);
-  // Followers time the next write of the open session. If its origin could make the leader drop that, it could depose every leader.
-  if (node_.IsLeading()) {
-    if (write.life != node_.log.entries().SessionOf(origin).life) return false;
-    if (found != held_.end() && found->second.session > write.life) return true;
-  }
   if (found == held_.end() || found->second.session < write.life) return true;
   return found->second.session == write.life &&
          !found->second.writes.contains(seq);
@@ -57,7 +62,7 @@ bool HeldWrites::Wants(const Entry& write) const {
 
 std::optional<Entry> HeldWrites::NextOf(NodeId origin,
                                         const Session& session) const {
-  for (const auto* windows : {&noted_, &held_}) {
+  for (const auto* windows : {&noted_, &held_, &next_}) {
     const auto found = windows->find(origin);
     if (found == windows->end()) continue;
     if (const Payload* const next = found->second.After(session))
@@ -67,8 +72,10 @@ std::optional<Entry> HeldWrites::NextOf(NodeId origin,
 }
 
 void HeldWrites::Add(const Entry& write) {
-  if (!Wants(write)) return;
   const NodeId origin = write.instance.origin;
+  if (IsNextToOrder(write))
+    next_[origin] = {write.life, {{write.instance.seq, write.payload}}};
+  if (!FitsWindow(write)) return;
   Window& window = held_[origin];
   if (window.session != write.life) window = {.session = write.life};
   window.writes.emplace(write.instance.seq, write.payload);
@@ -79,22 +86,21 @@ void HeldWrites::Add(const Entry& write) {
       UncommittedEntriesMax(node_.config, Quorums(1)) / 2 + 2;
   const size_t bytes_max =
       node_.config.window_bytes_max + 2 * node_.config.payload_bytes_max;
-  while (window.writes.size() > count_max || window.bytes > bytes_max) {
-    const bool needs_first =
-        node_.IsLeading() && window.writes.begin()->first >
-                                 node_.log.entries().SessionOf(origin).seq;
-    window.Drop(needs_first ? std::prev(window.writes.end())
-                            : window.writes.begin());
-  }
+  while (window.writes.size() > count_max || window.bytes > bytes_max)
+    window.DropFirst();
 }
 
 void HeldWrites::DropApplied() {
+  std::erase_if(next_, [this](const auto& each) {
+    return each.second.After(node_.log.entries().SessionOf(each.first)) ==
+           nullptr;
+  });
   for (auto each = held_.begin(); each != held_.end();) {
     const Session& applied = node_.log.AppliedSession(each->first);
     Window& window = each->second;
     while (!window.writes.empty() &&
            window.writes.begin()->first <= applied.seq)
-      window.Drop(window.writes.begin());
+      window.DropFirst();
     each = window.writes.empty() || window.session < applied.life
                ? held_.erase(each)
                : std::next(each);
@@ -103,6 +109,7 @@ void HeldWrites::DropApplied() {
 
 void HeldWrites::DropInvalid() {
   EndBarrier();
+  next_.clear();
   for (auto& each : held_) {
     Window& window = each.second;
     std::erase_if(window.writes, [&](const auto& write) {

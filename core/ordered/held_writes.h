@@ -33,7 +33,9 @@ class HeldWrites {
   NodeSet origins() const;
   size_t CountOf(NodeId origin) const;
   // Whether Add would keep a write with this number, so that it is worth verifying.
-  bool Wants(const Entry& write) const;
+  bool Wants(const Entry& write) const {
+    return FitsWindow(write) || IsNextToOrder(write);
+  }
   // The write of `origin` that follows `session`, if it is here.
   std::optional<Entry> NextOf(NodeId origin, const Session& session) const;
 
@@ -48,27 +50,32 @@ class HeldWrites {
   bool BlocksBarrier() const;
   void EndBarrier() { noted_.clear(); }
 
-  void Fields(auto& archive) { archive(held_, noted_); }
+  void Fields(auto& archive) { archive(held_, noted_, next_); }
 
  private:
-  // The highest-numbered writes of an origin's newest session. A leader prefers the next ones to order.
+  // The highest-numbered writes of an origin's newest session.
   struct Window {
     uint32_t session = 0;
     std::map<Seq, Payload> writes;
     size_t bytes = 0;
 
     const Payload* After(const Session& last) const;
-    void Drop(std::map<Seq, Payload>::iterator write);
+    void DropFirst();
 
     void Fields(auto& archive) { archive(session, writes, bytes); }
   };
 
+  bool FitsWindow(const Entry& write) const;
+  bool IsNextToOrder(const Entry& write) const;
   Entry EntryOf(NodeId origin, uint32_t session, Seq seq,
                 const Payload& payload) const;
 
   const NodeState& node_;
   std::map<NodeId, Window> held_;
   std::map<NodeId, Window> noted_;
+  // At the leader, the one write of each origin that it can order next. Followers time it,
+  // so an origin that could displace it from `held_` would depose every leader.
+  std::map<NodeId, Window> next_;
 };
 
 }  // namespace distdb::ordered

@@ -289,9 +289,9 @@ void Replayer::AdoptConfigurations() {
     if (!entry.ListsMembers()) continue;
     const std::optional<Members> next =
         ReadMembers(BodyOf(entry.payload.bytes()));
-    if (!next.has_value()) return;
+    if (!next.has_value()) break;
     if (next->number <= configuration_.number()) continue;
-    if (next->number > ListOf(state_.view)) return;
+    if (next->number > ListOf(state_.view)) break;
     state_.commit_index = std::max(state_.commit_index, index);
     configuration_.AdoptEntry(*next, chain_.PlaceAt(index),
                               log_.SessionsAt(index));

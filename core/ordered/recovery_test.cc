@@ -37,5 +37,33 @@ TEST_F(RecoveryTest, NothingIsAcceptedThatTheViewChangeMessageLeftOut) {
   EXPECT_EQ(state->accepted_head.place.index, 0u);
 }
 
+TEST_F(RecoveryTest,
+       TheInstalledViewIsOfTheConfigurationInForceWhateverFollowsInTheLog) {
+  const InstanceId id{node_.config.epoch, NodeId(0), Seq(0)};
+  ViewRecord entered;
+  entered.view = FirstViewOf(1) + 1;
+  std::vector<Record> records = {{.kind = RecordKind::kView,
+                                  .instance = id,
+                                  .digest = WriteNumbers(entered)}};
+  for (const uint32_t number : {1, 2}) {
+    HeldRecord held;
+    held.index = number;
+    const std::string members =
+        WriteMembers({.number = number, .voters = NodeSet::FirstN(4)});
+    records.push_back(
+        {.kind = RecordKind::kHeld,
+         .instance = id,
+         .digest = WriteNumbers(held),
+         .payload =
+             Payload(members + std::string(sizeof(Signature::bytes), 0))});
+    Configuration configuration(node_.config);
+    const auto state =
+        RecoverState(node_.config, records, node_.validator, configuration);
+    ASSERT_TRUE(state.ok());
+    EXPECT_EQ(state->entries.last(), number);
+    EXPECT_EQ(state->installed.view, FirstViewOf(1));
+  }
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -1,4 +1,5 @@
-// Times: in protocol 1, which time a leader may write into the log, and when it has let that time stand.
+// Times: in protocol 1, which time a leader may write into the log, and when it has let
+// that time stand.
 //
 // Keys and leases end by the time of the log (store/log_clock.h), which the leader writes. A leader
 // that lies could make it run, and so take a lock from its owner. Each node's own idea of that time
