@@ -29,7 +29,7 @@ class EntryFormatTest : public ::testing::TestWithParam<Mode> {
   void ExpectOnlyTheLateWrite(int node) {
     SCOPED_TRACE(node);
     const Replica& replica = cluster_.replica(node);
-    EXPECT_EQ(replica.EntryFormat(), kEntryFormat2);
+    EXPECT_EQ(replica.EntryFormat(), LatestEntryFormat(GetParam()));
     EXPECT_TRUE(replica.store().Find("early") == nullptr);
     EXPECT_TRUE(replica.store().Find("late") != nullptr);
   }

@@ -4,6 +4,8 @@
 #ifndef DISTDB_CORE_OUT_OF_MEMORY_H_
 #define DISTDB_CORE_OUT_OF_MEMORY_H_
 
+#include <string>
+
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 
@@ -16,8 +18,14 @@ inline absl::Status OutOfMemory() {
   return absl::ResourceExhaustedError(kOutOfMemory);
 }
 
+inline absl::Status QuotaExceeded() {
+  return absl::ResourceExhaustedError(
+      std::string(kOutOfMemory) +
+      " The quota of a grant is used up: delete keys, or see `distdb grant`.");
+}
+
 inline bool IsOutOfMemory(const absl::Status& status) {
-  return status.message() == kOutOfMemory;
+  return status.message().substr(0, kOutOfMemory.size()) == kOutOfMemory;
 }
 
 }  // namespace distdb

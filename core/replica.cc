@@ -191,9 +191,12 @@ void Replica::Step(const Event& event, Effects& effects) {
   }
   if (const auto* clock = std::get_if<PeerClock>(&event)) {
     if (members_.Contains(clock->peer)) {
+      const bool follows_log_clocks = config_.mode == Mode::kOrdered;
       // Any number of the others may have false clocks.
       if (Voters().Contains(clock->peer))
-        time_.NotePeerClock(clock->peer, clock->wall_now, clock->log_time);
+        time_.NotePeerClock(
+            clock->peer, clock->wall_now,
+            follows_log_clocks ? clock->log_time : WallTime(-1));
       CompareStates(*clock, effects);
     }
     KeepTime();

@@ -10,7 +10,8 @@
 
 namespace distdb::membership {
 
-// `agreed` is the current configuration (agreed_listing.h). Unavailable means that the node may only lag.
+// `agreed` is the current configuration (agreed_listing.h). Unavailable means that the node
+// may only lag.
 absl::Status CheckDraft(const ChangeRequest& request, const Members& draft,
                         const Listing& agreed);
 

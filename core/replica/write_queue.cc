@@ -306,7 +306,7 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
     if (refused != applied.refused.end() && *refused < end) {
       // Several mutations are apart only if the write has been pending since before the upgrade.
       reply.status = end - begin == 1
-                         ? OutOfMemory()
+                         ? QuotaExceeded()
                          : absl::DeadlineExceededError(
                                "a quota came into force meanwhile, and the "
                                "write may be partly done");
@@ -321,7 +321,7 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
     index = end;
     if (is_there && write.kind != Kind::kWrite) {
       Outcome& outcome = applied.transactions[transactions++];
-      if (outcome.exceeds_quota) reply.status = OutOfMemory();
+      if (outcome.exceeds_quota) reply.status = QuotaExceeded();
       if (write.kind == Kind::kWriteAsTransaction) {
         NoteExisted(outcome, reply);
       } else {

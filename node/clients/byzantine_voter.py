@@ -133,7 +133,7 @@ class Drill:
             self.cluster.kill(BYZANTINE)
         outcome = self.outlast_lease()
         self.cluster.start(BYZANTINE)
-        wait_for('the voter to start', lambda: self.cluster.status(BYZANTINE)['healthy'] and not any(
+        wait_for('the voter', lambda: self.cluster.status(BYZANTINE)['healthy'] and not any(
             each['filling'] or not each['up'] for each in self.cluster.status(2)['members']))
         return outcome
 

@@ -6,6 +6,8 @@ import re
 import shutil
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
 
 from endpoint_cluster import EndpointCluster, RedisError, wait_for
 
@@ -13,11 +15,15 @@ VOTERS = (1, 2, 3, 4)
 STORED = 'testdata/releases/02482f8.tar.xz'
 
 
-def encoded(text):
+def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def init_as_stored(cluster):
+def public_key(cluster: EndpointCluster, key: Path) -> str:
+    return str(re.findall(r'ed25519:[^"\s]+', cluster.run('key', str(key)).stdout)[0])
+
+
+def init_as_stored(cluster: EndpointCluster) -> None:
     """With the identity and the settings under which the stored logs were written."""
     cluster.init()
     configs = [cluster.folder / f'node-{node}.textproto' for node in VOTERS]
@@ -25,26 +31,28 @@ def init_as_stored(cluster):
              r'(first_entry_format|value_bytes_max): .*': ''}
     for node in VOTERS:
         key = cluster.folder / f'node-{node}' / 'key.pem'
-        drawn = re.escape(re.search(r'ed25519:[^"\s]+', cluster.run('key', key).stdout)[0])
+        drawn = re.escape(public_key(cluster, key))
         lines = key.read_text().splitlines()
         lines[1] = base64.b64encode(base64.b64decode(lines[1])[:-32] + bytes([node]) * 32).decode()
         key.write_text('\n'.join(lines) + '\n')
-        edits[drawn] = re.search(r'ed25519:[^"\s]+', cluster.run('key', key).stdout)[0]
+        edits[drawn] = public_key(cluster, key)
     for config in configs:
         for old, new in edits.items():
             config.write_text(re.sub(old, new, config.read_text()))
-    (cluster.folder / 'ca.pem').write_text(cluster.run('certificate', *configs).stdout)
+    (cluster.folder / 'ca.pem').write_text(cluster.run('certificate', *map(str, configs)).stdout)
 
 
 class EndpointsTest(unittest.TestCase):
-    def start(self, *nodes):
+    cluster: EndpointCluster
+
+    def start(self, *nodes: int) -> None:
         for node in nodes:
             self.cluster.start(node)
 
-    def call(self, node, method, **fields):
+    def call(self, node: int, method: str, **fields: object) -> dict[str, Any]:
         return self.cluster.etcd(node, self.cluster.token(node), method, **fields)
 
-    def start_with_endpoints(self):
+    def start_with_endpoints(self) -> EndpointCluster:
         self.cluster = self.enterContext(EndpointCluster('node/distdb', endpoints=2))
         self.cluster.init()
         self.start(*VOTERS, 5, 6)
@@ -52,7 +60,7 @@ class EndpointsTest(unittest.TestCase):
             self.cluster.redis(node)('SET', 'name', 'alice') for node in (5, 6)))
         return self.cluster
 
-    def expect_stored_data(self, node):
+    def expect_stored_data(self, node: int) -> None:
         wait_for('the data', lambda: self.cluster.redis(node)('GET', 'name') == 'alice')
         self.assertEqual(self.cluster.redis(node)('EXPIRETIME', 'later'), '4000000000')
         now = self.call(node, 'kv/range', key=encoded('leased'))['kvs'][0]
@@ -60,7 +68,7 @@ class EndpointsTest(unittest.TestCase):
         self.assertEqual((now['value'], now['lease'], first['kvs'][0]['value']),
                          (encoded('second'), '9', encoded('first')))
 
-    def test_a_stored_cluster_works_as_before_until_each_switch(self):
+    def test_a_stored_cluster_works_as_before_until_each_switch(self) -> None:
         cluster = self.cluster = self.enterContext(EndpointCluster('node/distdb', endpoints=0))
         init_as_stored(cluster)
         shutil.unpack_archive(STORED, cluster.folder)
@@ -82,7 +90,7 @@ class EndpointsTest(unittest.TestCase):
             adding.result()
         cluster.operate('grant', 'app', '--nodes=5', '--prefix=')
         self.expect_stored_data(5)
-        wait_for('the lease to end', lambda: self.call(5, 'lease/timetolive', ID=10)['TTL'] == '-1')
+        wait_for('its expiry', lambda: self.call(5, 'lease/timetolive', ID=10).get('TTL') == '-1')
 
         for node in (*VOTERS, 5):
             cluster.kill(node)
@@ -92,7 +100,7 @@ class EndpointsTest(unittest.TestCase):
         with self.assertRaisesRegex(RedisError, 'NOPERM this node holds no grant'):
             cluster.redis(3)('GET', 'by')
 
-    def test_a_grant_bounds_keys_bytes_and_tokens(self):
+    def test_a_grant_bounds_keys_bytes_and_tokens(self) -> None:
         cluster = self.start_with_endpoints()
         token = cluster.token(5)
         cluster.etcd(6, token, 'kv/range', key=encoded('name'))
@@ -106,16 +114,16 @@ class EndpointsTest(unittest.TestCase):
         wait_for('the grant', lambda: 'grant_jobs' in cluster.status(6))
         self.assertEqual(jobs('SET', 'jobs:1', 'x'), 'OK')
         for words in (['SET', 'name', 'bob'], ['FLUSHALL'], ['MSET', 'jobs:1', 'y', 'name', 'bob'],
-                      ['EVAL', 'return redis.call("DEL", KEYS[1])', 1, 'name']):
+                      ['EVAL', 'return redis.call("DEL", KEYS[1])', '1', 'name']):
             with self.assertRaisesRegex(RedisError, 'covers only keys that begin with "jobs:"'):
                 jobs(*words)
-        with self.assertRaisesRegex(RedisError, 'OOM'):
+        with self.assertRaisesRegex(RedisError, 'OOM.*quota'):
             jobs('SETRANGE', 'jobs:1', 2000, 'y')
         self.assertEqual((jobs('GET', 'name'), jobs('GET', 'jobs:1')), ('alice', 'x'))
         with self.assertRaisesRegex(OSError, '401'):
             cluster.etcd(6, token, 'kv/range', key=encoded('name'))
 
-    def test_a_backup_verifies_only_by_the_key_in_the_operators_folder(self):
+    def test_a_backup_verifies_only_by_the_key_in_the_operators_folder(self) -> None:
         cluster = self.start_with_endpoints()
         backup = f'{cluster.folder}/backup'
         cluster.run('backup', backup, *cluster.flags(6)).check_returncode()

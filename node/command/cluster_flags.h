@@ -18,8 +18,8 @@
 
 namespace distdb {
 
-// --hosts, --endpoints: an empty list is another thing than none, as of a shell's variable that is not
-// set.
+// --hosts, --endpoints: an empty list is another thing than none, as of a shell's variable
+// that is not set.
 struct Hosts {
   bool are_given = false;
   std::vector<std::string> all;

@@ -61,7 +61,10 @@ ABSL_FLAG(std::string, host, "",
 ABSL_FLAG(
     bool, observer, false,
     "With add: the node has all data and serves reads, and never counts.");
-ABSL_FLAG(std::string, for, "", "With add --observer: the application whose endpoint it is. Its endpoints share a password and a ca.pem in DIR/for-NAME, which no voter gets.");
+ABSL_FLAG(std::string, for, "",
+          "With add --observer: the application whose endpoint it is. Its "
+          "endpoints share a password and a ca.pem in DIR/for-NAME, which no "
+          "voter gets.");
 ABSL_FLAG(bool, yes, false,
           "Go on, though fewer nodes may fail during the change or after it, "
           "or though nodes differ in keys or users. With upgrade: though "

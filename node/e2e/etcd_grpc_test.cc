@@ -638,7 +638,7 @@ TEST_P(EtcdGrpcModesTest, AClusterOfTheFirstFormatIsUpgradedOnce) {
   for (int id = 1; id <= nodes; ++id) {
     const std::string path = cluster_.NodeDir(id) + ".textproto";
     WriteFile(path, absl::StrReplaceAll(ReadFile(path),
-                                        {{"first_entry_format: 2\n", ""}}));
+                                        {{"first_entry_format:", "#"}}));
     EXPECT_THAT(RunDistdb({"serve", cluster_.ConfigFlag(id)}).err,
                 HasSubstr("began with another first_entry_format"));
     for (const auto& file :
@@ -654,12 +654,14 @@ TEST_P(EtcdGrpcModesTest, AClusterOfTheFirstFormatIsUpgradedOnce) {
   ASSERT_TRUE(Eventually([&] {
     return RunDistdb(upgrade).exit == ChildExit{0, 0};
   }));
-  EXPECT_THAT(RunDistdb(upgrade).err, HasSubstr("has entry format 2"));
+  const int latest = GetParam() == RAFT ? 2 : 3;
+  EXPECT_THAT(RunDistdb(upgrade).err,
+              HasSubstr(absl::StrCat("has entry format ", latest)));
   cluster_.EndAll(SIGKILL);
   cluster_.StartAll();
   for (int id = 1; id <= nodes; ++id)
-    EXPECT_TRUE(
-        Eventually([&] { return cluster_.Counter(id, "entry_format") == 2; }));
+    EXPECT_TRUE(Eventually(
+        [&] { return cluster_.Counter(id, "entry_format") == latest; }));
 }
 
 TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {

@@ -261,7 +261,11 @@ TEST_F(MembershipTest, AnUpgradeWaitsForAllMembersUnlessTheOperatorInsists) {
   membership::MembersView view = View();
   const auto refusal = [&](const std::string& last) {
     return std::string(
-        ReadMembersRequest(view, {"UPGRADE", "2", last}).status().message());
+        ReadMembersRequest(
+            view,
+            {"UPGRADE", std::to_string(LatestEntryFormat(view.mode)), last})
+            .status()
+            .message());
   };
   view.know_latest_format = NodeSet::FirstN(3);
   EXPECT_THAT(refusal("YES"), HasSubstr("node 4 runs a release without"));

@@ -202,6 +202,8 @@ TEST(HttpAnswersTest, EachFieldOfTheStatusIsExplained) {
   view.certificate_ends.emplace();
   view.etcd_requests = {{"range", 2}};
   view.faults = {{NodeId(3), FaultKind::kForgedSend, 2}};
+  view.mode = Mode::kOrdered;
+  view.grants = {{"NAME", Grant()}};
   std::set<std::string> explained;
   for (const StatusField& field : StatusFields()) {
     EXPECT_FALSE(field.meaning.empty()) << field.name;

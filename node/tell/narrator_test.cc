@@ -124,7 +124,7 @@ TEST(NarratorTest, PhasesAreNamed) {
   EXPECT_TRUE(ParseLogPhases({}).ok());
   EXPECT_THAT(std::string(ParseLogPhases({"echo", "x"}).status().message()),
               AllOf(HasSubstr("--log_phases=x is no phase"),
-                    HasSubstr("delivering, denied, differs, echo")));
+                    HasSubstr("delivering, denied, differs, digests")));
 }
 
 }  // namespace

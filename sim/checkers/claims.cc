@@ -95,9 +95,9 @@ bool Claims(const Plan& plan, Property property) {
   if (std::find(also.begin(), also.end(), property) != also.end()) return true;
   const PropertyClaim* claim = FindClaim(RowOf(plan.config.mode), property);
   // Protocol 2 has none of the known limits.
-  return claim != nullptr &&
-         (claim->when != ClaimedWhile::kNobodyLies || plan.liars.empty() ||
-          plan.config.entry_format >= kEntryFormat3);
+  return claim != nullptr && (claim->when != ClaimedWhile::kNobodyLies ||
+                              !HasByzantineMachines(plan) ||
+                              plan.config.entry_format >= kEntryFormat3);
 }
 
 bool IsKnownLimit(const Plan& plan, Property property) {

@@ -50,9 +50,12 @@ bool FindsNothing(const ClientRequest& request) {
 }
 
 // The transactions of a batch, and the mutations between them as one write each.
-std::vector<Command> CommandsOf(const Payload& payload) {
+std::vector<Command> CommandsOf(const Delivery& delivery) {
   PlainBatch batch;
-  ReadBatch(payload.bytes(), batch);
+  ReadBatch(delivery.payload.bytes(), batch);
+  // A quota may refuse each mutation by itself.
+  const bool has_quotas = delivery.configuration != nullptr &&
+                          delivery.configuration->grants.has_value();
   std::vector<Command> commands;
   size_t next = 0;
   const auto add_write = [&](size_t end) {
@@ -65,6 +68,7 @@ std::vector<Command> CommandsOf(const Payload& payload) {
            Expiry{.kind = mutation.expires_at.has_value()
                               ? Expiry::Kind::kAt
                               : Expiry::Kind::kNone}});
+      if (has_quotas) commands.push_back(std::exchange(write, {}));
     }
     if (!write.mutations.empty()) commands.push_back(std::move(write));
   };
@@ -186,7 +190,7 @@ void Linearizability::NoteDelivery(Time at, const Delivery& delivery) {
       !delivered_.insert(delivery.instance).second) {
     return;
   }
-  for (Command& command : CommandsOf(delivery.payload)) {
+  for (Command& command : CommandsOf(delivery)) {
     ++moment_;
     asked_.push_back(
         {{.command = std::move(command), .called = moment_, .applied = moment_},

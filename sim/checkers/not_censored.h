@@ -1,8 +1,8 @@
 // NotCensored: in protocol 2 of mode ordered, no tick overtakes a write that its voter had.
 //
 //   A voter signs a tick with the clock c. Before its clock showed c, it received the write w
-//   from w's origin, which is correct and may write. Each earlier write of that session had been received too, or
-//   applied by some node. Then the voter has applied w.
+//   from w's origin, which is correct and may write. Each earlier write of that session had been
+//   received too, or applied by some node. Then the voter has applied w.
 //
 //   And an origin sends a pending renewal to all voters within an election timeout.
 //
@@ -46,7 +46,8 @@ class NotCensored final : public StateChecker {
                      const Replica& replica);
   void CheckTick(Time at, int64_t clock, const Replica& replica);
 
-  // By origin: those that it has neither applied nor broadcast, and the time of its next tick event.
+  // By origin: those that it has neither applied nor broadcast, and the time of its next
+  // tick event.
   std::map<NodeId, std::map<Seq, Time>> renewals_;
   std::map<NodeId, Seq> applied_;  // By origin, at any node.
   std::map<NodeId, std::map<NodeId, Inbox>> inboxes_;  // By voter and origin.

@@ -1,7 +1,7 @@
 // InitialLogBound in protocol 2 of mode ordered, as the invariants that imply it. W is the window.
 //
-//   Accept  Beyond what is committed or starts its view, a voter accepts index i only if 2f + 1 voters are
-//           faulty or have had a commit index of i - W on disk.
+//   Accept  Beyond what is committed or starts its view, a voter accepts index i only if 2f + 1
+//           voters are faulty or have had a commit index of i - W on disk.
 //   Vouch   Before a view is installed, some node has committed all but W entries of its log.
 //   Begin   So has each node that installs it.
 //

@@ -175,24 +175,24 @@ std::vector<KeyValue> ReferenceStore::Page(const List& list, bool& more) const {
   std::vector<KeyValue> page;
   size_t bytes = 0;
   more = false;
-  // False: the page is full.
+  // False: the page has ended.
   const auto add = [&](const std::string& key, const std::string& value) {
-    const bool is_asked_for =
-        key >= list.start &&
-        key.compare(0, list.prefix.size(), list.prefix) == 0;
-    if (!is_asked_for) return true;
+    if (key.compare(0, list.prefix.size(), list.prefix) != 0) return false;
     more = page.size() == list.limit || bytes >= kListBytesMax;
     if (more) return false;
     page.push_back({key, value});
     bytes += key.size() + value.size();
     return true;
   };
-  for (const auto& [key, entry] : entries_) {
+  const std::string& first = std::max(list.start, list.prefix);
+  for (auto each = entries_.lower_bound(first); each != entries_.end();
+       ++each) {
+    const auto& [key, entry] = *each;
     if (IsLive(entry) && !add(key, entry.value)) break;
   }
   // Only one of the two has any.
-  for (const auto& [key, entry] : keys_) {
-    if (!add(key, entry.value)) break;
+  for (auto each = keys_.lower_bound(first); each != keys_.end(); ++each) {
+    if (!add(each->first, each->second.value)) break;
   }
   return page;
 }

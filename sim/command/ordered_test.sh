@@ -43,21 +43,25 @@ for seed in 1167 2113 3759; do
   "$sim" replay --mode=ordered --etcd --seed=$seed --corners=false | tail -1
 done
 
+echo "== endpoints and grants"
+"$sim" fuzz --mode=ordered --grants --seeds=300 --first_seed=700
+"$sim" fuzz --mode=ordered --grants --etcd --seeds=30
+
 echo "== a reconfiguration neither overfills the window nor starves"
 for seed in 9624 7377; do
-  "$sim" replay --mode=ordered --changes --seed=$seed | tail -1
+  "$sim" replay --mode=ordered --changes --protocol=1 --seed=$seed | tail -1
 done
 
 echo "== tampering breaks nothing, unless a check inside a signed proof is missing"
-tamper=(fuzz --mode=ordered --first_seed=151 --seeds=50)
+tamper=(fuzz --mode=ordered --protocol=1 --first_seed=151 --seeds=50)
 "$sim" "${tamper[@]}" | tail -n 1
 found=$("$sim" "${tamper[@]}" --mutant=ordered_statement_unbound) || true
 [[ $found == *property=NoFalseConviction* ]]
 
 echo "== a known limit is counted apart, and --claim makes it a failure"
-known=$("$sim" fuzz --mode=ordered --first_seed=894 --seeds=1)
+known=$("$sim" fuzz --mode=ordered --protocol=1 --first_seed=894 --seeds=1)
 [[ $known == *'known limit in 1: FetchBound in ordered'*'--claim=FetchBound'*' failed=0 '* ]]
-claimed=$("$sim" replay --mode=ordered --seed=894 --claim=FetchBound) || true
+claimed=$("$sim" replay --mode=ordered --protocol=1 --seed=894 --claim=FetchBound) || true
 [[ $claimed == *'result=violated:FetchBound' ]]
 
 echo "== a transcript shows what the adversary changed"

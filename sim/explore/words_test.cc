@@ -70,6 +70,7 @@ const Reasons kOnlyInTheCode = {
     {"FreshReads", "there it is ReadsAreFresh"},
     {"QuorumEvidence", "there it is the guards of the actions"},
     {"AuthenticProofs", "there it is Lies and SafeLogs"},
+    {"WithinQuota", "the specification has no values"},
     {"TrueHistory", "the specification has no values"},
     {"OneListPerNumber", "there it is ListsAreDecided, and LeaderCompleteness"},
     {"ChangesEnd", "no module shows that a change comes to its end"},

@@ -188,4 +188,14 @@ std::string ChangePhrase(const Change& change) {
                       Describe(change.node));
 }
 
+bool HasByzantineMachines(const Plan& plan) {
+  return !plan.liars.empty() ||
+         std::any_of(plan.actions.begin(), plan.actions.end(),
+                     [](const Action& action) {
+                       const LoseDisk* const lost =
+                           std::get_if<LoseDisk>(&action.body);
+                       return lost != nullptr && lost->tamper_seed != 0;
+                     });
+}
+
 }  // namespace distdb::sim

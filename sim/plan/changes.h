@@ -58,6 +58,9 @@ std::optional<NodeSet> FindTooFaulty(const Plan& plan);
 // "add p4", ….
 std::string ChangePhrase(const Change& change);
 
+// Also counts replaced machines that turn Byzantine.
+bool HasByzantineMachines(const Plan& plan);
+
 }  // namespace distdb::sim
 
 #endif  // DISTDB_SIM_PLAN_CHANGES_H_

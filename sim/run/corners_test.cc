@@ -39,7 +39,7 @@ TEST(CornersTest, SeedsDrawHoursAndTheSmallestLimits) {
              std::min(least.queued_votes, limits.queued_votes)};
   }
   EXPECT_GE(longest, Time(3'600 * kSecond));
-  EXPECT_THAT(least, ::testing::FieldsAre(1, 1, 0, 1));
+  EXPECT_THAT(least, ::testing::FieldsAre(1, 1, 0, 1, OrderedLimits().views));
 }
 
 // Counts the messages that another process receives than was there as they were sent.

@@ -200,6 +200,9 @@ constexpr absl::string_view kWithoutScenario[] = {
     "transfer_believes_first", "transfer_without_doubts",
     // The tests of core/ordered have these two.
     "ordered_truncation_forgets_prefix", "ordered_no_op_serves_later_reads",
+    // Tests in core/ordered and core/replica have these.
+    "stamp_before_reports", "endless_grace", "anchor_is_largest_commit",
+    "initial_log_not_repeatable",
     // Nobody has shrunk a run of these yet.
     "chunk_without_longer_keys", "etcd_compaction_frees_too_many",
     "etcd_delete_tells_first_key", "etcd_keep_alive_in_vain",
@@ -209,6 +212,14 @@ constexpr absl::string_view kWithoutScenario[] = {
     "etcd_snapshot_lacks_a_change", "etcd_snapshot_loses_leases",
     "first_frame_not_vouched", "page_without_prefix", "raft_cut_counts",
     "raft_old_matches_count", "recall_trusts_records", "wider_window_forgotten",
+    "grant_skips_failure_branch", "grant_skips_range_end",
+    "lease_of_other_grant", "checkpoint_lacks_lease_votes",
+    "replay_by_latest_rules", "stamp_moves_store_time", "f_ticks_expire_keys",
+    "tick_chooses_its_quorum", "tick_names_no_renewal", "removed_voter_ticks",
+    "tick_without_read", "holds_only_next_write",
+    "held_write_dropped_at_append", "tick_noted_last", "renewal_not_broadcast",
+    "tick_waits_for_forbidden_write", "window_without_anchor",
+    "volatile_commit_reported", "transfer_of_any_size",
     // Of these no short scenario was found.
     "ordered_accepts_after_leaving", "ordered_adds_views",
     "ordered_answers_unchecked", "ordered_any_time",

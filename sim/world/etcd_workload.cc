@@ -7,13 +7,15 @@
 
 #include "absl/algorithm/container.h"
 #include "sim/choice/mix.h"
+#include "sim/plan/changes.h"
 
 namespace distdb::sim {
 namespace {
 
 bool HasTrueTime(const Plan& plan) {
   const auto is_zero = [](int64_t number) { return number == 0; };
-  return (plan.liars.empty() || plan.config.entry_format >= kEntryFormat3) &&
+  return (!HasByzantineMachines(plan) ||
+          plan.config.entry_format >= kEntryFormat3) &&
          absl::c_all_of(plan.wall_offset, is_zero) &&
          absl::c_all_of(plan.drift_ppm, is_zero) &&
          absl::c_none_of(plan.actions, [](const Action& action) {

@@ -209,7 +209,7 @@ class KeysTask : public Task {
 }  // namespace
 
 void AppendStatus(const absl::Status& status, std::string& out) {
-  if (IsOutOfMemory(status)) return AppendError(kOutOfMemory, out);
+  if (IsOutOfMemory(status)) return AppendError(status.message(), out);
   const char* code = "ERR";
   switch (status.code()) {
     case absl::StatusCode::kResourceExhausted:
