@@ -133,6 +133,8 @@ int LoadSource(const Flags& flags, Source& source) {
 // else than in the drawn one, of the same cause.
 Property PropertyOf(const Source& source) {
   const Property drawn = source.run.violation->property;
+  // Once a scenario diverges, the signed messages that Byzantine nodes replay are forgeries.
+  if (source.scenario.plan.config.mode == Mode::kOrdered) return drawn;
   const RunResult run = RunCalmly(source.scenario);
   if (!run.violation.has_value() || run.violation->property == drawn) {
     return drawn;
