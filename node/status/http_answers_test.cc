@@ -204,6 +204,7 @@ TEST(HttpAnswersTest, EachFieldOfTheStatusIsExplained) {
   view.faults = {{NodeId(3), FaultKind::kForgedSend, 2}};
   view.mode = Mode::kOrdered;
   view.grants = {{"NAME", Grant()}};
+  view.grants_used["NAME"] = 0;
   std::set<std::string> explained;
   for (const StatusField& field : StatusFields()) {
     EXPECT_FALSE(field.meaning.empty()) << field.name;

@@ -101,7 +101,7 @@ TEST(TapeTextTest, MistakesAreNamedWithTheirLine) {
             "VOTED, DENIED, PROPOSE, APPEND, APPENDED, DIFFERS, HEARTBEAT, "
             "HEARD, READ, READ_AT, SNAPSHOT, PART, TAKEN, COMPARE, COMPARED, "
             "ORDER, SEAL, ACCEPT, ASK, GIVE_UP, LEFT, CHOICE, SAFE, BEGUN, "
-            "LOOK, LOOKED, VOUCH, GET, PIECE, KNOW, CAMPAIGN");
+            "LOOK, LOOKED, VOUCH, GET, PIECE, KNOW, CAMPAIGN, DIGESTS");
   EXPECT_EQ(ErrorOf("message_lost instance=3 answer=1"),
             "f:1: instance=3: give an origin and a number, such as 0:1");
   EXPECT_EQ(ErrorOf("nodes when=3 answer=1"),
