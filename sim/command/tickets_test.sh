@@ -21,7 +21,8 @@ unseen=$(failing unseen Linearizability)
 
 echo "== such runs are told, and shrink to scenarios"
 "$sim" replay --seed="$unseen" --mode=unseen >"$out/told" || (($? == 1))
-grep -q 'no order of all requests explains .*"next" at p[0-9] was answered "' "$out/told"
+grep -q '^no order of the operations explains' "$out/told"
+grep -q '^  p[0-9] .*"next" was answered "' "$out/told"
 for run in "$seen hasty ToldIsDurable" "$unseen unseen Linearizability"; do
   read -r seed mode property <<<"$run"
   "$sim" shrink --seed="$seed" --mode="$mode" --out="$out/$mode.textproto" >"$out/shrunk" ||
