@@ -394,16 +394,23 @@ def memory_of(servers):
     return max(map(bytes_of, servers.running)) / 1e6
 
 
+def bytes_written(folder: Path) -> float:
+    """To the folder's block device, by anybody. A process's own counter would overstate it: that
+    grows by a whole folio of the page cache when one block changes."""
+    device = folder.stat().st_dev
+    stat = Path(f'/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat')
+    return 512 * int(stat.read_text().split()[6]) if stat.exists() else float('nan')
+
+
 def used_by(servers: Servers) -> list[float]:
-    """So far, by all servers: microseconds of CPU, and bytes written to disk. Then the bytes that
-    have crossed the loopback interface, those of the clients included."""
-    cpu = written = 0.0
+    """So far: microseconds of CPU of all servers, bytes written to their disk, and bytes that have
+    crossed the loopback interface, those of the clients included."""
+    cpu = 0.0
     for process in servers.running:
         stat = Path(f'/proc/{process.pid}/stat').read_text().rpartition(')')[2].split()
         cpu += (int(stat[11]) + int(stat[12])) * 1e6 / os.sysconf('SC_CLK_TCK')
-        io = Path(f'/proc/{process.pid}/io').read_text().split()
-        written += int(io[io.index('write_bytes:') + 1])
-    return [cpu, written, int(Path('/sys/class/net/lo/statistics/tx_bytes').read_text())]
+    return [cpu, bytes_written(servers.dir),
+            int(Path('/sys/class/net/lo/statistics/tx_bytes').read_text())]
 
 
 def count_syscalls(servers: Servers, load: Callable[[], object]) -> int:
