@@ -217,25 +217,22 @@ std::vector<KeyValueView> RangeCursor::Next(const Store& store,
 
 std::optional<Found> ReadWithin(size_t budget, const Range& range,
                                 const Store& store) {
-  RangeCursor cursor(range, store);
+  const bool sorts = !IsInKeyOrder(range);
+  RangeCursor cursor(sorts ? BeforeSorting(range) : range, store);
   Found found{.kvs = cursor.Next(store, budget), .more = cursor.has_more()};
   if (!cursor.is_done()) return std::nullopt;
   const bool has_all = !found.more && !range.count_only && !HasFilters(range);
   found.count = has_all ? std::ssize(found.kvs)
                         : Count(range.keys, cursor.revision(), store);
-  return found;
-}
-
-Found Read(const Range& range, const Store& store) {
-  if (IsInKeyOrder(range)) return *ReadWithin(SIZE_MAX, range, store);
-  Range all = range;
-  all.limit = 0;
-  all.keys_only &= range.target != SortTarget::kValue;
-  Found found = *ReadWithin(SIZE_MAX, all, store);
+  if (!sorts) return found;
   Sort(range.target, range.order == SortOrder::kDescend, found.kvs);
   found.more = range.limit > 0 && std::ssize(found.kvs) > range.limit;
   if (found.more) found.kvs.resize(static_cast<size_t>(range.limit));
   return found;
+}
+
+Found Read(const Range& range, const Store& store) {
+  return *ReadWithin(SIZE_MAX, range, store);
 }
 
 KeyValue Copy(const KeyValueView& view) {

@@ -48,6 +48,13 @@ inline bool IsInKeyOrder(const Range& range) {
   return range.target == SortTarget::kKey && range.order != SortOrder::kDescend;
 }
 
+// What has to be read, in key order, to answer a range in another order.
+inline Range BeforeSorting(Range range) {
+  range.limit = 0;
+  range.keys_only &= range.target != SortTarget::kValue;
+  return range;
+}
+
 // Reads a range in the order of its keys, in slices between which the store may change.
 class RangeCursor {
  public:
@@ -73,7 +80,7 @@ class RangeCursor {
   bool has_more_ = false;
 };
 
-// As Read, unless that takes more work than `budget`. Requires IsInKeyOrder.
+// As Read, unless that takes more work than `budget`.
 std::optional<Found> ReadWithin(size_t budget, const Range& range,
                                 const Store& store);
 

@@ -182,9 +182,7 @@ void MvccCalls::ServeRange(StreamId stream, const etcd::Range& range) {
   if (const auto refusal = etcd::CheckRevision(range.revision, host_.store()))
     return host_.Fail(stream, ToStatus(*refusal));
   const std::optional<etcd::Found> found =
-      etcd::IsInKeyOrder(range)
-          ? etcd::ReadWithin(scans_.slice_bytes(), range, host_.store())
-          : etcd::Read(range, host_.store());
+      etcd::ReadWithin(scans_.slice_bytes(), range, host_.store());
   if (!found.has_value()) return scans_.StartRange(stream, range);
   if (!steps_.HasRoomFor(ResponseBytes(*found, range.keys_only)))
     return steps_.AwaitRoom(stream, [=, this] { ServeRange(stream, range); });

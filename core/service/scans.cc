@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
-
 namespace distdb::service {
 namespace {
 
@@ -29,7 +27,6 @@ void AddToHash(const etcd::KeyValueView& kv, uint32_t& hash) {
 }  // namespace
 
 void Scans::StartRange(StreamId stream, const etcd::Range& range) {
-  DISTDB_CHECK(etcd::IsInKeyOrder(range), "a cursor does not sort");
   Start(stream, Phase::kMeasuring, range);
 }
 
@@ -42,11 +39,20 @@ void Scans::Start(StreamId stream, Phase phase, etcd::Range range) {
   const KeyHistory& history = *host_.store().history();
   etcd::Range first_pass = range;
   first_pass.keys_only = phase == Phase::kMeasuring;
+  std::optional<SortedKeys> sorted;
+  if (!etcd::IsInKeyOrder(range)) {
+    sorted.emplace(range);
+    first_pass = etcd::BeforeSorting(std::move(first_pass));
+  }
   const etcd::RangeCursor cursor(std::move(first_pass), host_.store());
   range.revision = static_cast<int64_t>(cursor.revision());
-  scans_.emplace(stream, Scan{phase, std::move(range), cursor,
-                              history.Pin(cursor.revision()), history.now(),
-                              history.compacted()});
+  scans_.emplace(stream, Scan{.phase = phase,
+                              .range = std::move(range),
+                              .cursor = cursor,
+                              .pin = history.Pin(cursor.revision()),
+                              .revision = history.now(),
+                              .compacted = history.compacted(),
+                              .sorted = std::move(sorted)});
   turns_.Add(stream);
 }
 
@@ -77,7 +83,10 @@ void Scans::Tick() {
     if (history == nullptr || scan.cursor.revision() < history->intact() ||
         scan.cursor.revision() > history->now())
       return Fail(stream);
-    if (Advance(stream, scan, budget)) End(stream);
+    if (scan.phase == Phase::kMeasuring) return Measure(scan, budget);
+    if (scan.phase == Phase::kHashing ? Hash(stream, scan, budget)
+                                      : Send(stream, scan, budget))
+      End(stream);
   });
 }
 
@@ -94,46 +103,74 @@ void Scans::FailOvertaken() {
   }
 }
 
-bool Scans::Advance(StreamId stream, Scan& scan, size_t& budget) {
+size_t Scans::WireBytes(const Scan& scan, etcd::KeyValueView kv) const {
+  if (scan.range.keys_only) kv.value = {};
+  return host_.WireBytes(kv);
+}
+
+void Scans::Measure(Scan& scan, size_t& budget) {
   const Store& store = host_.store();
-  std::vector<etcd::KeyValueView> kvs = scan.cursor.Next(store, budget);
-  if (scan.phase == Phase::kHashing) {
-    for (const etcd::KeyValueView& kv : kvs) AddToHash(kv, scan.hash);
-    if (scan.cursor.is_done())
-      host_.Respond(stream, {scan.revision, KvHash{scan.hash, scan.compacted,
-                                                   scan.cursor.revision()}});
-    return scan.cursor.is_done();
-  }
-  size_t bytes = 0;
-  for (etcd::KeyValueView& kv : kvs) {
-    if (scan.range.keys_only) kv.value = {};
-    bytes += host_.WireBytes(kv);
-  }
   RangePart& next = scan.next;
-  if (scan.phase == Phase::kMeasuring) {
-    next.bytes_after += bytes;
-    if (!scan.cursor.is_done()) return false;
-    next.answer = {
-        .more = scan.cursor.has_more(),
-        .count = etcd::Count(scan.range.keys, scan.cursor.revision(), store)};
-    scan.cursor = etcd::RangeCursor(scan.range, store);
-    scan.phase = Phase::kSending;
-    return false;
+  for (const etcd::KeyValueView& kv : scan.cursor.Next(store, budget)) {
+    if (scan.sorted.has_value()) {
+      scan.sorted->Add(kv, WireBytes(scan, kv));
+      next.bytes_after = scan.sorted->bytes();
+    } else {
+      next.bytes_after += WireBytes(scan, kv);
+    }
   }
+  if (!scan.cursor.is_done()) return;
+  next.answer = {
+      .more = scan.sorted.has_value() ? scan.sorted->has_dropped()
+                                      : scan.cursor.has_more(),
+      .count = etcd::Count(scan.range.keys, scan.cursor.revision(), store)};
+  scan.cursor = etcd::RangeCursor(scan.range, store);
+  scan.phase = Phase::kSending;
+}
+
+std::vector<etcd::KeyValueView> Scans::NextSorted(Scan& scan, size_t& budget) {
+  std::vector<etcd::KeyValueView> kvs;
+  while (budget > 0 && !scan.sorted->empty()) {
+    etcd::RangeCursor one({.keys = {scan.sorted->TakeFirst(), ""},
+                           .revision = scan.range.revision,
+                           .keys_only = scan.range.keys_only},
+                          host_.store());
+    for (const etcd::KeyValueView& kv : one.Next(host_.store(), budget))
+      kvs.push_back(kv);
+  }
+  return kvs;
+}
+
+bool Scans::Send(StreamId stream, Scan& scan, size_t& budget) {
+  const bool is_sorted = scan.sorted.has_value();
+  const etcd::Found found{.kvs = is_sorted
+                                     ? NextSorted(scan, budget)
+                                     : scan.cursor.Next(host_.store(), budget)};
+  const bool is_done = is_sorted ? scan.sorted->empty() : scan.cursor.is_done();
+  size_t bytes = 0;
+  for (const etcd::KeyValueView& kv : found.kvs) bytes += WireBytes(scan, kv);
+  RangePart& next = scan.next;
   // Only a state transfer that has replaced a corrupted store makes the passes differ.
-  if (bytes > next.bytes_after ||
-      (scan.cursor.is_done() && bytes < next.bytes_after)) {
+  if (bytes > next.bytes_after || (is_done && bytes < next.bytes_after)) {
     Fail(stream);
     return true;
   }
   next.bytes_after -= bytes;
-  if (kvs.empty() && !next.IsLast()) return false;
+  if (found.kvs.empty() && !next.IsLast()) return false;
   RangePart part = next;
-  part.answer.kvs =
-      etcd::Copy({.kvs = std::move(kvs)}, /*keys_only=*/false).kvs;
+  part.answer.kvs = etcd::Copy(found, scan.range.keys_only).kvs;
   host_.Respond(stream, {scan.revision, std::move(part)});
   next.is_first = false;
   return next.IsLast();
+}
+
+bool Scans::Hash(StreamId stream, Scan& scan, size_t& budget) {
+  for (const etcd::KeyValueView& kv : scan.cursor.Next(host_.store(), budget))
+    AddToHash(kv, scan.hash);
+  if (!scan.cursor.is_done()) return false;
+  host_.Respond(stream, {scan.revision, KvHash{scan.hash, scan.compacted,
+                                               scan.cursor.revision()}});
+  return true;
 }
 
 }  // namespace distdb::service

@@ -1,8 +1,9 @@
 // Scans: the reads that are too large for one iteration of the event loop. Each proceeds in
 // slices at a fixed revision, so it holds up no other request and needs no copy of its result.
 //
-// A range takes two passes. The first adds up the size, which gRPC sends ahead of a message. The
-// second sends RangeParts as the client takes them.
+// A range takes two passes. The first adds up the size, which gRPC sends ahead of a message, and
+// sorts the keys if the range asks for another order. The second sends RangeParts as the client
+// takes them.
 //
 // A scan outlives the compaction of its revision by kPinTime. It fails with Unavailable after that,
 // or when FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC
@@ -15,10 +16,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <vector>
 
 #include "core/etcd/read.h"
 #include "core/service/host.h"
 #include "core/service/round_robin.h"
+#include "core/service/sorted_keys.h"
 
 namespace distdb::service {
 
@@ -32,7 +36,7 @@ class Scans {
 
   size_t slice_bytes() const { return slice_bytes_; }
 
-  // The revision can be read, and the range is in key order.
+  // The revision can be read.
   void StartRange(StreamId stream, const etcd::Range& range);
   void StartHash(StreamId stream, int64_t revision);
   void End(StreamId stream);
@@ -55,11 +59,16 @@ class Scans {
     Time fails_at = kNever;
     RangePart next;  // Without its keys.
     uint32_t hash = 2166136261U;
+    std::optional<SortedKeys> sorted;  // Unless the range is in key order.
   };
 
   void Start(StreamId stream, Phase phase, etcd::Range range);
-  // Takes one slice. Returns whether the scan is complete.
-  bool Advance(StreamId stream, Scan& scan, size_t& budget);
+  // These take one slice. The last two return whether the scan is complete.
+  void Measure(Scan& scan, size_t& budget);
+  bool Send(StreamId stream, Scan& scan, size_t& budget);
+  bool Hash(StreamId stream, Scan& scan, size_t& budget);
+  std::vector<etcd::KeyValueView> NextSorted(Scan& scan, size_t& budget);
+  size_t WireBytes(const Scan& scan, etcd::KeyValueView kv) const;
   void FailOvertaken();
   void Fail(StreamId stream);
 

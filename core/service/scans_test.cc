@@ -2,8 +2,10 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/fields.h"
 #include "core/service/test_util.h"
 #include "gtest/gtest.h"
 
@@ -63,6 +65,40 @@ TEST_F(ScansTest, AllPartsAreOfOneRevisionWhateverIsWrittenAndCompacted) {
   }
   EXPECT_EQ(std::ssize(keys), kKeys - 1);
   EXPECT_TRUE(store_.IsFreeing());
+}
+
+TEST_F(ScansTest, ARangeInAnyOrderComesInPartsAndEqualsTheOneSortedAtOnce) {
+  for (int i = 0; i < kKeys; i += 3)
+    Do(etcd::Put{absl::StrCat("k", i * 7 % kKeys),
+                 std::string(8'000, static_cast<char>('a' + i % 5))});
+  const auto then = static_cast<int64_t>(service_.revision());
+  PutAll('z');
+  for (int target = 0; target <= static_cast<int>(etcd::SortTarget::kValue);
+       ++target) {
+    for (const auto order :
+         {etcd::SortOrder::kAscend, etcd::SortOrder::kDescend}) {
+      for (const int64_t limit : {0, 100, kKeys}) {
+        const etcd::Range range{
+            .keys = {"k", "l"},
+            .limit = limit,
+            .revision = then,
+            .order = order,
+            .target = static_cast<etcd::SortTarget>(target)};
+        const std::vector<Response>& parts = responses_[Ask(Read{range})];
+        EXPECT_GT(parts.size(), 1u);
+        etcd::RangeAnswer whole = std::get<RangePart>(parts.back().is).answer;
+        whole.kvs.clear();
+        for (const Response& part : parts) {
+          const auto& kvs = std::get<RangePart>(part.is).answer.kvs;
+          whole.kvs.insert(whole.kvs.end(), kvs.begin(), kvs.end());
+        }
+        std::string sliced, at_once;
+        FieldWriter{&sliced}(whole);
+        FieldWriter{&at_once}(etcd::CopyRange(range, store_));
+        EXPECT_TRUE(sliced == at_once) << target << " " << limit;
+      }
+    }
+  }
 }
 
 TEST_F(ScansTest, AStalledClientHoldsCompactedHistoryOnlyForAWhile) {

@@ -1,0 +1,53 @@
+#include "core/service/sorted_keys.h"
+
+#include <iterator>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "core/check.h"
+
+namespace distdb::service {
+
+bool SortedKeys::Order::operator()(const Item& a, const Item& b) const {
+  const Item& low = descends ? b : a;
+  const Item& high = descends ? a : b;
+  return std::tie(low.number, low.text, a.key) <
+         std::tie(high.number, high.text, b.key);
+}
+
+void SortedKeys::Add(const etcd::KeyValueView& kv, size_t bytes) {
+  Item item{.key = std::string(kv.key), .bytes = bytes};
+  switch (target_) {
+    case etcd::SortTarget::kKey:
+      item.text = item.key;
+      break;
+    case etcd::SortTarget::kValue:
+      item.text = std::string(kv.value);
+      break;
+    case etcd::SortTarget::kVersion:
+      item.number = kv.lineage.version;
+      break;
+    case etcd::SortTarget::kCreate:
+      item.number = kv.lineage.create_revision;
+      break;
+    case etcd::SortTarget::kMod:
+      item.number = kv.lineage.mod_revision;
+      break;
+  }
+  const bool is_new = items_.insert(std::move(item)).second;
+  DISTDB_CHECK(is_new, "a range has each key once");
+  bytes_ += bytes;
+  if (limit_ <= 0 || std::ssize(items_) <= limit_) return;
+  bytes_ -= items_.extract(std::prev(items_.end())).value().bytes;
+  has_dropped_ = true;
+}
+
+std::string SortedKeys::TakeFirst() {
+  DISTDB_CHECK(!empty(), "the caller asks first");
+  auto first = items_.extract(items_.begin());
+  bytes_ -= first.value().bytes;
+  return std::move(first.value().key);
+}
+
+}  // namespace distdb::service
