@@ -148,11 +148,15 @@ void LogFetcher::CountLocalEntries() {
       std::min(KnownCommitIndex(), last), last);
 }
 
-void LogFetcher::DropGuess(Effects& effects) {
+void LogFetcher::DropUnproven() {
   fetch_.received.clear();
   fetch_.unproven_bytes = 0;
   ++request_number_;
   StartDraft(node_.log.commit_index());
+}
+
+void LogFetcher::DropGuess(Effects& effects) {
+  DropUnproven();
   Request(effects);
 }
 
@@ -283,10 +287,7 @@ LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
     fetch_.received.clear();
   } else if (!fetch_.received.empty() || !draft_.items.empty()) {
     // What the failed source has sent may be false.
-    StartDraft(node_.log.commit_index());
-    fetch_.received.clear();
-    fetch_.unproven_bytes = 0;
-    ++request_number_;
+    DropUnproven();
   }
   if (draft_.items.empty()) GuessPrefix();
   fetch_.has_skipped = false;

@@ -152,6 +152,7 @@ class LogFetcher {
   void StartDraft(Index fork);
   void GuessPrefix();
   void CountLocalEntries();
+  void DropUnproven();
   void DropGuess(Effects& effects);
   void Request(Effects& effects);
   bool AppendToDraft(Entry entry);

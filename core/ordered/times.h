@@ -39,7 +39,8 @@ class Times {
 
   // For the writes that this node puts into the log; 0: it is not known yet.
   WallTime time() const { return time_; }
-  // That time may be unknown or stale until a majority of the clocks is known. This one is neither.
+  // That time may be unknown or stale until a majority of the clocks is known. This one also
+  // follows the clocks known so far, so a Byzantine one can hold it back until then.
   WallTime Estimate() const { return std::max(time_, latest_); }
   // No entry is accepted that has a later one.
   WallTime Bound() const;
