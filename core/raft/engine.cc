@@ -53,6 +53,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   if (!node_.log.Restore(*state)) {
     return absl::DataLossError("the log has a list of members that is none");
   }
+  recovered_index_ = node_.log.entries().last();
   const bool is_new = records.empty() && node_.config.raft.has_its_disk;
   if (is_new || node_.others().empty()) {
     state->ballot.disk = std::max<uint64_t>(state->ballot.disk, 1);
@@ -441,6 +442,16 @@ Time Engine::NextDeadline() const {
   }
   // A retry interval may have shrunk, because the new leader is closer.
   return std::max(next, node_.now);
+}
+
+// Recovered entries stay on disk, and show no lag: after a restart no peer has reported yet.
+void Engine::NoteStateBytes(size_t bytes) {
+  const sequence::Log& entries = node_.log.entries();
+  const size_t in_memory = entries.BytesBetween(
+      std::clamp(recovered_index_, entries.base(), entries.last()),
+      entries.last());
+  node_.wal.snapshots().NoteState(
+      bytes, in_memory > node_.config.retained_memory_bytes_max);
 }
 
 absl::Status Engine::Admission() const {

@@ -81,11 +81,7 @@ class Engine final : public Replicator {
   bool IsMakingRoom() const override {
     return node_.wal.snapshots().IsMakingRoom();
   }
-  void NoteStateBytes(size_t bytes) override {
-    node_.wal.snapshots().NoteState(
-        bytes,
-        node_.log.entries().bytes() > node_.config.retained_memory_bytes_max);
-  }
+  void NoteStateBytes(size_t bytes) override;
   size_t SnapshotBytesMax() const override {
     return node_.wal.snapshots().BytesMax();
   }
@@ -124,8 +120,8 @@ class Engine final : public Replicator {
 
   void Fields(auto& archive) {
     archive(node_, follower_, receiver_, snapshotter_, sender_, replication_,
-            reads_, timer_, reconfiguration_, proposer_, election_,
-            has_ticked_);
+            reads_, timer_, reconfiguration_, proposer_, election_, has_ticked_,
+            recovered_index_);
   }
 
   // For an operator and for checkers.
@@ -178,6 +174,7 @@ class Engine final : public Replicator {
                      &node_.log,    &timer_,     &sender_,
                      &replication_, &reads_,     &reconfiguration_};
   bool has_ticked_ = false;
+  sequence::Index recovered_index_ = 0;  // The end of the log at the start.
 };
 
 }  // namespace distdb::raft
