@@ -171,7 +171,7 @@ size_t Replica::StateBytes() const {
   if (store_.history() == nullptr) return 0;
   return store_.bytes() +
          store_.entries().size() * (kLineageBytes + kExpiryBytes) +
-         store_.history()->SnapshotBytes() +
+         store_.history()->SnapshotBytes() + store_.auth().bytes() +
          store_.leases()->all().size() * kLeaseBytes;
 }
 

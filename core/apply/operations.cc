@@ -11,6 +11,7 @@
 #include "core/apply/quotas.h"
 #include "core/command.h"
 #include "core/etcd/apply.h"
+#include "core/etcd/permissions.h"
 #include "core/store/decimal.h"
 
 namespace distdb {
@@ -322,12 +323,19 @@ class Transactor {
 
   Result Etcd(const OperationView& operation) {
     etcd::Request request;
-    if (!etcd::Decode(operation.value, request) ||
-        etcd::FormatOf(request) > format_) {
+    etcd::Account account;
+    if (!etcd::Decode(operation.value, request, &account) ||
+        etcd::FormatOf(request) > format_ ||
+        (account.has_value() && format_ < kEntryFormat2)) {
       return Error("ERR a request that no node has made");
     }
+    const std::optional<etcd::Refusal> refusal =
+        account.has_value() ? etcd::Authorize(*account, request, store_)
+                            : std::nullopt;
     const etcd::Answer answer =
-        etcd::Apply(request, version_, store_, is_awaited_, rules_);
+        refusal.has_value()
+            ? etcd::Answer{.is = *refusal}
+            : etcd::Apply(request, version_, store_, is_awaited_, rules_);
     return is_awaited_ ? Bytes(etcd::Encode(answer)) : Nothing();
   }
 

@@ -58,6 +58,10 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
   Applied applied;
   Version version{Timestamp(position), instance.origin, instance.seq, 0};
   store.BeginBatch(version);
+  // A voter may have planted users before the first grant.
+  if (configuration != nullptr && configuration->grants.has_value() &&
+      !store.auth().empty())
+    store.MutableAuth().Clear();
   WriteRules rules;
   if (configuration == nullptr) {
     if (IsPossible(batch.timestamp))

@@ -34,6 +34,11 @@ struct WriteReview::EtcdVisitor {
   void operator()(const etcd::Compact&) { review.NeedKey(""); }
   void operator()(const etcd::Retain&) { review.NeedKey(""); }
   void operator()(const etcd::Restore&) { review.NeedKey(""); }
+  void operator()(const etcd::Import&) { review.NeedKey(""); }
+  // Under grants users are local: a node can claim any user, and voters would learn the hashes.
+  void operator()(const etcd::ChangeAuth&) {
+    review.is_covered_ &= !review.configuration_.grants.has_value();
+  }
   void operator()(const etcd::LeaseKeepAlive&) { review.renews_ = true; }
   void operator()(const etcd::LeaseGrant&) {}
   void operator()(const etcd::LeaseRevoke&) {}

@@ -88,6 +88,7 @@ class Growth {
     for (const etcd::Restore::Key& each : restore.keys)
       Reach(each.key, each.value.size());
   }
+  void operator()(const etcd::Import& import) { (*this)(import.restore); }
   void operator()(const etcd::Txn& txn) {
     const auto add = [this](const std::vector<etcd::Operation>& branch) {
       for (const etcd::Operation& each : branch) std::visit(*this, each.is);

@@ -27,6 +27,9 @@ constexpr int64_t kMsMax = int64_t{1} << 50;
 constexpr Revision kRevisionMax = Revision{1} << 62;
 constexpr int kLevelsMax = 100;  // Of transactions in transactions.
 
+// In place of a request's index: an account's name follows, and then the request.
+constexpr uint8_t kAccountTag = 0xff;
+
 // No backup holds such a lease, or such a key.
 bool IsVoid(const LeaseGrant& grant) { return grant.id == 0; }
 bool IsTooLarge(const std::string& key, const std::string& value) {
@@ -160,7 +163,28 @@ class Applier {
     return std::visit(*this, request.is);
   }
 
-  Outcome operator()(const Restore& restore) {
+  Outcome operator()(const ChangeAuth& request) {
+    for (const AuthChange& change : request.changes) {
+      const absl::Status status =
+          store_.MutableAuth().Apply(change, request.overwrites);
+      if (!status.ok()) return RefusalOf(status);
+    }
+    return Answer::Done();
+  }
+
+  Outcome operator()(const Restore& restore) { return Load(restore, {}); }
+  Outcome operator()(const Import& import) {
+    if (import.mod_revisions.size() != import.restore.keys.size())
+      return NoSuchKey();
+    Outcome outcome = Load(import.restore, import.mod_revisions);
+    if (std::holds_alternative<Answer::Done>(outcome))
+      store_.history()->GoOnFrom(store_.history()->now() + 1);
+    return outcome;
+  }
+
+ private:
+  // `modified` is empty, or has the mod_revision of each key.
+  Outcome Load(const Restore& restore, const std::vector<Revision>& modified) {
     if (restore.revision > kRevisionMax) return IsInFuture();
     if (std::any_of(restore.leases.begin(), restore.leases.end(), IsVoid)) {
       return NoSuchLease();
@@ -178,15 +202,16 @@ class Applier {
     }
     store_.history()->GoOnFrom(restore.revision);
     for (const LeaseGrant& grant : restore.leases) (*this)(grant);
-    for (const Restore::Key& each : restore.keys) {
+    for (size_t i = 0; i < restore.keys.size(); ++i) {
+      const Restore::Key& each = restore.keys[i];
       const Lineage was{.create_revision = each.create_revision,
+                        .mod_revision = modified.empty() ? 0 : modified[i],
                         .version = each.version};
       store_.Put(each.key, version_, each.value, kNoExpiry, each.lease, &was);
     }
     return Answer::Done();
   }
 
- private:
   // When a lease ends that lives for so many seconds from now.
   int64_t EndOf(int64_t ttl) const {
     constexpr int64_t kMax = kMsMax / kMsPerSecond;
@@ -341,11 +366,22 @@ void ReadLevels(FieldReader& reader, Variant& is, int levels) {
 }  // namespace
 
 std::string Encode(const Request& request) { return Write(request); }
-distdb::Operation AsOperation(const Request& request) {
-  return {.kind = OperationKind::kEtcd, .key = "", .value = Encode(request)};
+distdb::Operation AsOperation(const Request& request, const Account& account) {
+  distdb::Operation operation{.kind = OperationKind::kEtcd};
+  FieldWriter writer(&operation.value);
+  if (account.has_value()) writer(kAccountTag, *account);
+  writer(request);
+  return operation;
 }
 std::string Encode(const Answer& answer) { return Write(answer); }
-bool Decode(absl::string_view bytes, Request& request) {
+bool Decode(absl::string_view bytes, Request& request, Account* account) {
+  if (!bytes.empty() && static_cast<uint8_t>(bytes[0]) == kAccountTag) {
+    FieldReader head(bytes.substr(1));
+    const absl::string_view name = head.GetBytes();
+    if (!head.ok()) return false;
+    if (account != nullptr) account->emplace(name);
+    bytes.remove_prefix(1 + head.offset());
+  }
   FieldReader reader(bytes);
   auto& restricted = request.emplace<Restricted>();
   if (!bytes.empty() && static_cast<uint8_t>(bytes[0]) == request.index()) {
@@ -375,6 +411,7 @@ size_t BytesOf(const Restore& restore) {
   }
   return bytes;
 }
+size_t BytesOf(const Import& import) { return BytesOf(import.restore); }
 size_t BytesOf(const Txn& txn) {
   size_t bytes = 0;
   for (const std::vector<Operation>* branch : {&txn.success, &txn.failure}) {
@@ -395,7 +432,9 @@ size_t BytesOf(const Restricted& request) {
 uint32_t FormatOf(const Request& request) {
   const bool is_new = std::holds_alternative<BeginAtOne>(request) ||
                       std::holds_alternative<Restricted>(request) ||
-                      std::holds_alternative<Retain>(request);
+                      std::holds_alternative<Retain>(request) ||
+                      std::holds_alternative<ChangeAuth>(request) ||
+                      std::holds_alternative<Import>(request);
   return is_new ? kEntryFormat2 : kFirstEntryFormat;
 }
 

@@ -7,6 +7,7 @@
 #define DISTDB_CORE_ETCD_APPLY_H_
 
 #include <cstddef>
+#include <optional>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -18,12 +19,18 @@
 
 namespace distdb::etcd {
 
+// For whom a request is applied, if replicas are to check that (permissions.h): the name of a
+// replicated user, or the empty name. It needs entry format 2.
+using Account = std::optional<std::string>;
+
 std::string Encode(const Request& request);
 // The one by which the request gets its place in the log.
-distdb::Operation AsOperation(const Request& request);
+distdb::Operation AsOperation(const Request& request,
+                              const Account& account = {});
 std::string Encode(const Answer& answer);
 // Of what Encode has made; false for other bytes.
-bool Decode(absl::string_view bytes, Request& request);
+bool Decode(absl::string_view bytes, Request& request,
+            Account* account = nullptr);
 bool Decode(absl::string_view bytes, Answer& answer);
 
 // The first entry format that has it (core/entry_format.h).

@@ -4,7 +4,9 @@
 #define DISTDB_CORE_ETCD_REFUSALS_H_
 
 #include <cstdint>
+#include <string>
 
+#include "absl/status/status.h"
 #include "core/etcd/request.h"
 
 namespace distdb::etcd {
@@ -16,6 +18,9 @@ inline constexpr uint8_t kPermissionDenied = 7;
 inline constexpr uint8_t kFailedPrecondition = 9;
 inline constexpr uint8_t kOutOfRange = 11;
 
+inline Refusal RefusalOf(const absl::Status& status) {
+  return {static_cast<uint8_t>(status.code()), std::string(status.message())};
+}
 inline Refusal IsCompacted() {
   return {kOutOfRange,
           "etcdserver: mvcc: required revision has been compacted"};

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/store/auth_table.h"
 #include "core/store/lineage.h"
 
 namespace distdb::etcd {
@@ -248,10 +249,28 @@ struct Retain {
   void Fields(auto& archive) { archive(bytes, seconds, is_default); }
 };
 
+// Changes users and roles. Unlike other requests it is not atomic: it stops at the first change
+// that is refused. Only a restore sends several.
+struct ChangeAuth {
+  std::vector<AuthChange> changes;
+  bool overwrites = false;  // See AuthTable::Apply.
+
+  void Fields(auto& archive) { archive(changes, overwrites); }
+};
+
+// As Restore, but each key also keeps its mod_revision. No read or watch could make sense of
+// such a write, so it compacts the history.
+struct Import {
+  Restore restore;
+  std::vector<Revision> mod_revisions;  // One for each key.
+
+  void Fields(auto& archive) { archive(restore, mod_revisions); }
+};
+
 using Request =
     std::variant<Txn, Put, DeleteRange, Compact, LeaseGrant, LeaseRevoke,
                  LeaseKeepAlive, EndLeases, Begin, Restore, ExtendLeases,
-                 BeginAtOne, Restricted, Retain>;
+                 BeginAtOne, Restricted, Retain, ChangeAuth, Import>;
 
 struct KeyValue {
   std::string key;

@@ -34,7 +34,7 @@ std::string RevisionsOf(uint64_t now, uint64_t compacted) {
   history.GoOnFrom(now);
   history.RestoreRevisions(now, compacted);
   std::string run;
-  AppendRevisions(run, history, Leases());
+  AppendRevisions(run, history, Leases(), AuthTable());
   return run;
 }
 

@@ -42,6 +42,7 @@ class Host {
   virtual bool HasData() const = 0;
   // False at a member without a grant (core/grants.h).
   virtual bool ServesData() const { return true; }
+  virtual bool HasGrants() const { return false; }
   // False if the node knows no leader, or knows that it cannot commit.
   virtual bool HasLeader() const = 0;
 

@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "core/etcd/request.h"
+#include "core/store/auth_table.h"
 #include "core/store/lineage.h"
 
 namespace distdb::service {
@@ -69,11 +70,19 @@ struct FindOwner {
   bool observes = false;
 };
 
+// The calls of the Auth API that change nothing.
+struct ReadAuth {
+  enum class What : uint8_t { kStatus, kUsers, kUser, kRoles, kRole };
+  What what = What::kStatus;
+  std::string name;  // Of that user or role.
+};
+
 using Request =
     std::variant<Read, etcd::Put, etcd::DeleteRange, Transact, etcd::Compact,
                  etcd::LeaseGrant, etcd::LeaseRevoke, etcd::LeaseKeepAlive,
                  TimeToLive, ListLeases, HashKv, CreateWatch, CancelWatch,
-                 RequestProgress, Acquire, Proclaim, FindOwner>;
+                 RequestProgress, Acquire, Proclaim, FindOwner,
+                 etcd::ChangeAuth, ReadAuth>;
 
 // A large range comes in parts. Each has the next keys, and `more` and `count` of the whole.
 struct RangePart {
@@ -103,6 +112,14 @@ struct Owner {
   etcd::KeyValue kv;
 };
 
+struct AuthInfo {
+  bool is_enabled = false;
+  uint64_t revision = 0;
+  std::vector<std::string>
+      names;  // Of all users, of all roles, or of one user's roles.
+  AuthTable::Role permissions;
+};
+
 struct WatchEvent {
   bool deletes = false;
   etcd::KeyValue kv;  // Of a delete, only the key and mod_revision.
@@ -126,7 +143,8 @@ struct Response {
   Revision revision = 0;  // Of the header. 0: unknown, without an MVCC history.
   std::variant<etcd::Answer::Done, etcd::RangeAnswer, etcd::PutAnswer,
                etcd::DeleteAnswer, etcd::TxnAnswer, etcd::LeaseAnswer,
-               LeaseStatus, LeaseList, KvHash, Owner, WatchUpdate, RangePart>
+               LeaseStatus, LeaseList, KvHash, Owner, WatchUpdate, RangePart,
+               AuthInfo>
       is;
 };
 

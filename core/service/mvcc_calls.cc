@@ -31,9 +31,10 @@ constexpr int64_t kLeaseSecondsMin = 2;
 // Before a keep-alive is repeated: each attempt is a log entry.
 constexpr Duration kRenewalPause = 100 * kMillisecond;
 
-Transaction AsCommand(const etcd::Request& request) {
+Transaction AsCommand(const etcd::Request& request,
+                      const etcd::Account& account = {}) {
   Transaction transaction;
-  transaction.operations.push_back(etcd::AsOperation(request));
+  transaction.operations.push_back(etcd::AsOperation(request, account));
   return transaction;
 }
 
@@ -107,6 +108,28 @@ absl::Status ReadsTooMuch() {
       "its ranges");
 }
 
+absl::StatusOr<AuthInfo> Describe(const AuthTable& table,
+                                  const ReadAuth& call) {
+  AuthInfo info{table.is_enabled(), table.revision()};
+  if (call.what == ReadAuth::What::kUsers) {
+    for (const auto& [name, account] : table.users())
+      info.names.push_back(name);
+  } else if (call.what == ReadAuth::What::kRoles) {
+    for (const auto& [name, role] : table.roles()) info.names.push_back(name);
+  } else if (call.what == ReadAuth::What::kUser) {
+    const auto user = table.users().find(call.name);
+    if (user == table.users().end()) return NoSuchUser();
+    info.names.assign(user->second.roles.begin(), user->second.roles.end());
+  } else if (call.what == ReadAuth::What::kRole) {
+    const auto role = table.roles().find(call.name);
+    if (role == table.roles().end()) return NoSuchRole();
+    const AuthTable::Role all{
+        {{"", std::string(1, '\0')}, kRightToRead | kRightToWrite}};
+    info.permissions = call.name == AuthTable::kRoot ? all : role->second;
+  }
+  return info;
+}
+
 }  // namespace
 
 void MvccCalls::Barrier(const Context& context, bool serializable,
@@ -118,29 +141,32 @@ void MvccCalls::Barrier(const Context& context, bool serializable,
                   ? AsCommand(etcd::BeginAtOne())
                   : AsCommand(etcd::Begin());
   }
-  steps_.Execute(
-      context, std::move(command),
-      [this, stream = context.stream, then = std::move(then)](Reply& reply) {
-        if (!reply.status.ok()) return host_.Fail(stream, reply.status);
-        then();
-      });
+  steps_.Execute(context, std::move(command),
+                 [this, stream = context.stream, authorize = context.authorize,
+                  then = std::move(then)](Reply& reply) {
+                   if (reply.status.ok() && authorize != nullptr)
+                     reply.status = authorize();
+                   if (!reply.status.ok())
+                     return host_.Fail(stream, reply.status);
+                   then();
+                 });
 }
 
 void MvccCalls::Write(const Context& context, const etcd::Request& request,
                       OnResponse then) {
   if (host_.store().history() == nullptr &&
-      host_.FirstFormat() >= kEntryFormat2) {
+      (host_.FirstFormat() >= kEntryFormat2 || context.account.has_value())) {
     return Barrier(context, /*serializable=*/false,
                    [=, this] { Write(context, request, then); });
   }
   if (HasUnrestricted(context.user.get(), kRightToWrite) ||
-      LeasesOf(request).empty())
+      etcd::LeasesOf(request).empty())
     return Propose(context, request, std::move(then));
   if (host_.Format() >= kEntryFormat2)
     return Propose(context, Restrict(request, *context.user), std::move(then));
   auto check = [this, context, request, then = std::move(then)] {
-    if (!MayAccessKeysOf(context.user.get(), kRightToWrite, LeasesOf(request),
-                         host_.store()))
+    if (!etcd::MayAccessKeysOf(context.user.get(), kRightToWrite,
+                               etcd::LeasesOf(request), host_.store()))
       return host_.Fail(context.stream, PermissionDenied());
     Propose(context, request, then);
   };
@@ -151,7 +177,9 @@ void MvccCalls::Write(const Context& context, const etcd::Request& request,
 
 void MvccCalls::Propose(const Context& context, const etcd::Request& request,
                         OnResponse then) {
-  Transaction command = AsCommand(request);
+  Transaction command =
+      AsCommand(request, host_.Format() >= kEntryFormat2 ? context.account
+                                                         : std::nullopt);
   if (command.operations[0].value.size() > request_bytes_max_) {
     return host_.Fail(context.stream, absl::InvalidArgumentError(
                                           "etcdserver: request is too large"));
@@ -252,8 +280,8 @@ void MvccCalls::Handle(const Context& context, etcd::LeaseGrant grant) {
 
 void MvccCalls::Handle(const Context& context, etcd::LeaseKeepAlive renewal) {
   // A key that this node lacks yet is seen at the next renewal.
-  if (!MayAccessKeysOf(context.user.get(), kRightToWrite, {renewal.id},
-                       host_.store()))
+  if (!etcd::MayAccessKeysOf(context.user.get(), kRightToWrite, {renewal.id},
+                             host_.store()))
     return host_.Fail(context.stream, PermissionDenied());
   Write(context, renewal,
         [this, context, renewal, sent_at = host_.Now()](Response response) {
@@ -275,8 +303,8 @@ void MvccCalls::Handle(const Context& context, etcd::LeaseKeepAlive renewal) {
 
 void MvccCalls::Handle(const Context& context, TimeToLive call) {
   Barrier(context, /*serializable=*/false, [this, context, call] {
-    if (call.keys && !MayAccessKeysOf(context.user.get(), kRightToRead,
-                                      {call.lease}, host_.store()))
+    if (call.keys && !etcd::MayAccessKeysOf(context.user.get(), kRightToRead,
+                                            {call.lease}, host_.store()))
       return host_.Fail(context.stream, PermissionDenied());
     LeaseStatus status{.id = call.lease};
     if (const Lease* lease = host_.store().leases()->Find(call.lease)) {
@@ -306,6 +334,15 @@ void MvccCalls::Handle(const Context& context, HashKv call) {
               return host_.Fail(stream, ToStatus(*refusal));
             scans_.StartHash(stream, call.revision);
           });
+}
+
+void MvccCalls::Handle(const Context& context, ReadAuth call) {
+  Barrier(
+      context, /*serializable=*/false, [this, stream = context.stream, call] {
+        absl::StatusOr<AuthInfo> info = Describe(host_.store().auth(), call);
+        if (!info.ok()) return host_.Fail(stream, info.status());
+        host_.Respond(stream, {revision(), *std::move(info)});
+      });
 }
 
 }  // namespace distdb::service

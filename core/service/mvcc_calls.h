@@ -1,4 +1,4 @@
-// MvccCalls: etcd's KV and Lease calls, on a store with an MVCC history.
+// MvccCalls: etcd's KV, Lease and Auth calls, on a store with an MVCC history.
 //
 // A write goes through the log. A read passes a barrier and then looks at the
 // local store. The first request in a cluster starts the history.
@@ -36,6 +36,7 @@ class MvccCalls {
   void Handle(const Context& context, ListLeases call);
   void Handle(const Context& context, HashKv call);
   void Handle(const Context& context, etcd::Compact call);
+  void Handle(const Context& context, ReadAuth call);
   // Any other write.
   void Handle(const Context& context, const etcd::Request& write);
 

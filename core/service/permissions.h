@@ -4,33 +4,26 @@
 #ifndef DISTDB_CORE_SERVICE_PERMISSIONS_H_
 #define DISTDB_CORE_SERVICE_PERMISSIONS_H_
 
-#include <cstdint>
-#include <set>
 #include <string>
 
+#include "absl/status/status.h"
+#include "core/etcd/permissions.h"
 #include "core/etcd/request.h"
 #include "core/service/messages.h"
-#include "core/service/user.h"
 #include "core/store/store.h"
+#include "core/store/user.h"
 
 namespace distdb::service {
 
-// A range is permitted if one of the user's patterns covers all of it:
-// "sales:*" covers the keys from "sales:" up to "sales;".
-bool MayAccess(const User* user, Right right, const etcd::KeyRange& range);
-// Whether the user has all these rights, for all keys.
-bool HasUnrestricted(const User* user, uint8_t rights);
-
 // Checks the keys that the request names, in all branches.
-bool Permits(const User* user, const Request& request);
+bool Permits(const User* user, const Request& request, const Store& store);
 
-// The leases that the request revokes or attaches a key to, in any branch.
-std::set<int64_t> LeasesOf(const etcd::Request& request);
-// Whether the user has the right to every key of these leases.
-bool MayAccessKeysOf(const User* user, Right right,
-                     const std::set<int64_t>& leases, const Store& store);
+// Whether the replicated user of this name may make the request now. The empty name is that of a
+// client without credentials, which may do everything unless authentication is enabled.
+absl::Status Authorize(const std::string& account, const Request& request,
+                       const Store& store);
 
-// A request with such leases, to be checked for a restricted user when it is applied.
+// A request with leases, to be checked for a restricted user when it is applied.
 etcd::Restricted Restrict(const etcd::Request& request, const User& user);
 
 // The keys of those who own or wait for a lock or an election.

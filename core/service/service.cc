@@ -11,6 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/apply/permits.h"
+#include "core/entry_format.h"
+#include "core/etcd/read.h"
 #include "core/service/permissions.h"
 #include "core/service/plain_support.h"
 #include "core/service/validate.h"
@@ -26,6 +28,20 @@ bool ClearsStore(const Delivery& delivery) {
   return batch.ok() && KeysTouchedBy(*batch).all;
 }
 
+bool IsOfAuth(const Request& request) {
+  return std::holds_alternative<etcd::ChangeAuth>(request) ||
+         std::holds_alternative<ReadAuth>(request);
+}
+
+// Whether it is answered from the store after a barrier, and not through the log.
+bool OnlyReads(const Request& request) {
+  if (const auto* call = std::get_if<Transact>(&request))
+    return etcd::IsReadOnly(call->txn);
+  return !std::holds_alternative<etcd::Put>(request) &&
+         !std::holds_alternative<etcd::DeleteRange>(request) &&
+         !std::holds_alternative<etcd::ChangeAuth>(request);
+}
+
 }  // namespace
 
 Service::Service(const Options& options, Host* host)
@@ -39,19 +55,32 @@ Service::Service(const Options& options, Host* host)
       locks_(host, &steps_, &mvcc_),
       health_(host, &steps_) {}
 
-absl::Status Service::Admit(const Caller& caller,
-                            const Request& request) const {
+bool Service::ReplicatesUsers() const {
+  return host_.HasLog() && host_.Format() >= kEntryFormat2 &&
+         !host_.HasGrants();
+}
+
+absl::Status Service::Admit(const Request& request) const {
   absl::Status valid = Validate(request);
-  if (!valid.ok()) return valid;
-  if (!host_.ServesData()) {
-    // `etcdctl endpoint health` reads this key, and takes only etcd's own refusal for healthy.
-    const Read* const read = std::get_if<Read>(&request);
-    return read != nullptr && read->range.keys.key == "health" &&
-                   host_.HasLeader()
-               ? PermissionDenied()
-               : HoldsNoGrant();
+  if (!valid.ok() || host_.ServesData()) return valid;
+  // `etcdctl endpoint health` reads this key, and takes only etcd's own refusal for healthy.
+  const Read* const read = std::get_if<Read>(&request);
+  return read != nullptr && read->range.keys.key == "health" &&
+                 host_.HasLeader()
+             ? PermissionDenied()
+             : HoldsNoGrant();
+}
+
+absl::Status Service::CheckSupport(const Request& request) const {
+  if (IsOfAuth(request) && !ReplicatesUsers()) {
+    return absl::UnimplementedError(
+        host_.HasLog() && !host_.HasGrants()
+            ? "this cluster has no replicated users yet; run `distdb upgrade` "
+              "first"
+            : "under grants, and in a mode without a log, users are in each "
+              "node's configuration; "
+              "`distdb user NAME` makes one");
   }
-  if (!Permits(caller.user, request)) return PermissionDenied();
   if (host_.MayKeepHistory()) return absl::OkStatus();
   // An empty store does not show whether the cluster has an MVCC history.
   if (host_.HasLog() && !host_.HasData()) {
@@ -85,16 +114,63 @@ void Service::Handle(StreamId stream, const Caller& caller, Request request) {
   auto* const watch = std::get_if<CreateWatch>(&request);
   if (watch != nullptr && watch->keys.key.empty())
     watch->keys.key.push_back('\0');
-  const absl::Status admitted = Admit(caller, request);
-  if (!admitted.ok()) {
-    // A client retries a failed stream elsewhere, but no refused watch.
-    if (watch != nullptr && !absl::IsUnavailable(admitted))
-      return watches_.Refuse(stream, admitted);
-    return host_.Fail(stream, admitted);
-  }
+  const absl::Status admitted = Admit(request);
+  if (!admitted.ok()) return Refuse(stream, request, admitted);
   Context context{.stream = stream, .timeout = TimeoutOf(caller, request)};
+  // A node that lags may not know the cluster's format either.
+  const bool may_be_replicated =
+      ReplicatesUsers() || (host_.HasLog() && !host_.HasGrants() &&
+                            (!host_.HasData() || !caller.account.empty()));
+  if (caller.user == nullptr && may_be_replicated) {
+    context.account = caller.account;
+    return HandleAccount(std::move(context), std::move(request),
+                         /*has_caught_up=*/false);
+  }
+  if (!caller.account.empty() || !Permits(caller.user, request, host_.store()))
+    return Refuse(stream, request, PermissionDenied());
   if (!HasUnrestricted(caller.user, kRightToRead | kRightToWrite))
     context.user = std::make_shared<User>(*caller.user);
+  Dispatch(context, std::move(request));
+}
+
+void Service::HandleAccount(Context context, Request request,
+                            bool has_caught_up) {
+  const absl::Status permitted =
+      Authorize(*context.account, request, host_.store());
+  if (!permitted.ok() && has_caught_up)
+    return Refuse(context.stream, request, permitted);
+  if (!permitted.ok()) {
+    return mvcc_.Barrier(context, /*serializable=*/false,
+                         [this, context, request = std::move(request)] {
+                           HandleAccount(context, request,
+                                         /*has_caught_up=*/true);
+                         });
+  }
+  if (context.account->empty() && !IsOfAuth(request)) {
+    // The usual case needs no copy of the request.
+    context.authorize = [this] {
+      return Authorize("", ListLeases(), host_.store());
+    };
+  } else if (OnlyReads(request)) {
+    context.authorize = [this, account = *context.account, request] {
+      return Authorize(account, request, host_.store());
+    };
+  }
+  Dispatch(context, std::move(request));
+}
+
+void Service::Refuse(StreamId stream, const Request& request,
+                     const absl::Status& why) {
+  // A client retries a failed stream elsewhere, but no refused watch.
+  if (std::holds_alternative<CreateWatch>(request) && !absl::IsUnavailable(why))
+    return watches_.Refuse(stream, why);
+  host_.Fail(stream, why);
+}
+
+void Service::Dispatch(const Context& context, Request request) {
+  const StreamId stream = context.stream;
+  const absl::Status supported = CheckSupport(request);
+  if (!supported.ok()) return Refuse(stream, request, supported);
   const bool is_plain = IsPlain(request);
   std::visit(
       [&]<typename Is>(Is& call) {
@@ -113,6 +189,9 @@ void Service::Handle(StreamId stream, const Caller& caller, Request request) {
                              std::is_same_v<Is, Proclaim> ||
                              std::is_same_v<Is, FindOwner>) {
           locks_.Handle(context, std::move(call));
+        } else if constexpr (std::is_same_v<Is, ReadAuth> ||
+                             std::is_same_v<Is, etcd::ChangeAuth>) {
+          mvcc_.Handle(context, std::move(call));
         } else if (is_plain) {
           plain_.Handle(context, std::move(call));
         } else {

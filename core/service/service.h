@@ -1,4 +1,4 @@
-// Service: etcd's KV, Watch, Lease, Lock and Election services, as a state machine
+// Service: etcd's KV, Watch, Lease, Auth, Lock and Election services, as a state machine
 // beside one replica. The node and the simulator run this same code.
 //
 //   client ── Handle ──►         ── TakeCommands ──────────►
@@ -7,6 +7,10 @@
 //
 // It validates and authorizes each request, and hands it to a component. The caller
 // parses requests and authenticates users.
+//
+// The permissions of replicated users are linearizable. A node that lags may know old ones, so
+// it catches up before it denies a request. A write is checked again when it is applied, and a
+// linearizable read after its barrier.
 
 #ifndef DISTDB_CORE_SERVICE_SERVICE_H_
 #define DISTDB_CORE_SERVICE_SERVICE_H_
@@ -28,8 +32,8 @@
 #include "core/service/mvcc_calls.h"
 #include "core/service/plain_calls.h"
 #include "core/service/steps.h"
-#include "core/service/user.h"
 #include "core/service/watches.h"
+#include "core/store/user.h"
 #include "core/types.h"
 
 namespace distdb::service {
@@ -46,8 +50,10 @@ struct Options {
 };
 
 struct Caller {
-  const User* user = nullptr;  // Null: the node has no users.
+  const User* user = nullptr;  // Of a configuration file.
   Duration timeout = 0;        // Until the client's deadline. 0: it has none.
+  // Otherwise the name of a replicated user. Empty: the client has no credentials.
+  std::string account;
 };
 
 class Service {
@@ -98,6 +104,8 @@ class Service {
 
   // A health check calls this, so that the next ones see all causes (health.h).
   void KeepProbing() { probes_until_ = host_.Now() + 60 * kSecond; }
+  // Whether the Auth API is served, and its users count.
+  bool ReplicatesUsers() const;
   bool LacksLeader() const { return health_.LacksLeader(); }
   Revision revision() const;
   // Whether no client waits for the replica, for memory or for the rest of a read.
@@ -105,7 +113,11 @@ class Service {
   bool AwaitsRoom() const { return steps_.AwaitsRoom() || scans_.AwaitsRoom(); }
 
  private:
-  absl::Status Admit(const Caller& caller, const Request& request) const;
+  absl::Status Admit(const Request& request) const;
+  absl::Status CheckSupport(const Request& request) const;
+  void HandleAccount(Context context, Request request, bool has_caught_up);
+  void Dispatch(const Context& context, Request request);
+  void Refuse(StreamId stream, const Request& request, const absl::Status& why);
   // Whether PlainCalls serves it, in place of MvccCalls.
   bool IsPlain(const Request& request) const;
   Duration TimeoutOf(const Caller& caller, const Request& request) const;

@@ -17,10 +17,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "core/command.h"
+#include "core/etcd/apply.h"
 #include "core/event.h"
 #include "core/service/host.h"
-#include "core/service/user.h"
+#include "core/store/user.h"
 #include "core/types.h"
 
 namespace distdb::service {
@@ -31,6 +33,10 @@ struct Context {
   std::shared_ptr<const User> user;
   // For each command. 0: Config::request_timeout.
   Duration timeout = 0;
+  // Set unless the user is of a configuration file, or the cluster has no replicated users.
+  etcd::Account account;
+  // If set, says whether a read is still permitted after its barrier.
+  std::function<absl::Status()> authorize;
 };
 
 class Steps {

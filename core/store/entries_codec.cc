@@ -38,7 +38,7 @@ bool AppendLeases(Store& store, std::string& out) {
   Past& past = store.past();
   if (!past.head().has_value()) {
     std::string head;
-    AppendRevisions(head, *store.history(), *store.leases());
+    AppendRevisions(head, *store.history(), *store.leases(), store.auth());
     past.KeepRevisions(std::move(head), store.history()->end());
   }
   const std::string& head = *past.head();
@@ -143,6 +143,11 @@ bool ParseOther(EntryKind kind, const Version& head, absl::string_view key,
       store->RestoreLeaseVotes(static_cast<int64_t>(first), second, votes,
                                std::string(key));
     return true;
+  }
+  if (kind == EntryKind::kAuth) {
+    AuthChange change;
+    return key.empty() && ReadAll(value, change) &&
+           (store == nullptr || store->MutableAuth().Restore(first, change));
   }
   if (!key.empty() || !value.empty()) return false;
   if (kind == EntryKind::kVoterClock) {

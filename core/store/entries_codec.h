@@ -29,6 +29,7 @@
 // From entry format 2 on, in both modes:
 //
 //   12  the retention    bytes 0 seconds follows_memory 12 0 0
+//   13  users and roles  revision 0 0 0 13 0 value, with one of AuthTable::AsChanges
 
 #ifndef DISTDB_CORE_STORE_ENTRIES_CODEC_H_
 #define DISTDB_CORE_STORE_ENTRIES_CODEC_H_

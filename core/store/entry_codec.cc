@@ -2,7 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
+#include <vector>
 
+#include "core/fields.h"
 #include "core/little_endian.h"
 #include "core/store/sized_reader.h"
 
@@ -28,6 +31,16 @@ void AppendHead(std::string& out, uint64_t first, uint64_t second,
   AppendHead(out, {Timestamp(first), NodeId(0), Seq(second), third}, kind,
              key.size());
   out.append(key.data(), key.size());
+}
+
+void AppendAuth(std::string& out, const AuthTable& auth) {
+  std::vector<AuthChange> changes = auth.AsChanges();
+  // Something has to carry the revision.
+  if (changes.empty()) changes.push_back({.kind = AuthChange::Kind::kDisable});
+  for (const AuthChange& change : changes) {
+    AppendHead(out, auth.revision(), 0, 0, EntryKind::kAuth, "");
+    AppendSized(out, ToPayload(change).bytes());
+  }
 }
 
 }  // namespace
@@ -71,7 +84,7 @@ void AppendChange(std::string& out, const KeyHistory::Change& change) {
 }
 
 void AppendRevisions(std::string& out, const KeyHistory& history,
-                     const Leases& leases) {
+                     const Leases& leases, const AuthTable& auth) {
   for (const KeyHistory::Mark& mark : history.marks()) {
     AppendHead(out, mark.revision, static_cast<uint64_t>(mark.time), 0,
                EntryKind::kMark, "");
@@ -86,6 +99,7 @@ void AppendRevisions(std::string& out, const KeyHistory& history,
                EntryKind::kRetention, "");
     AppendU32(out, 0);
   }
+  if (auth.revision() != AuthTable().revision()) AppendAuth(out, auth);
   for (const auto& [id, lease] : leases.all()) {
     AppendHead(out, static_cast<uint64_t>(id),
                static_cast<uint64_t>(lease.ends_at), 0, EntryKind::kLease, "");

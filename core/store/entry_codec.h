@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "core/store/auth_table.h"
 #include "core/store/entry.h"
 #include "core/store/history.h"
 #include "core/store/leases.h"
@@ -33,7 +34,9 @@ enum class EntryKind : uint8_t {
   // Only in protocol 2 of mode ordered: more of the lease before it, and a voter's last tick.
   kLeaseVotes = 10,
   kVoterClock = 11,
-  kRetention = 12,  // From entry format 2 on.
+  // From entry format 2 on.
+  kRetention = 12,
+  kAuth = 13,
 };
 
 // What an entry takes beside its key and its value,
@@ -46,9 +49,9 @@ void AppendEntry(std::string& out, absl::string_view key, const Entry& entry);
 void AppendTime(std::string& out, int64_t time);
 void AppendVoterClocks(std::string& out, const VoterClocks& clocks);
 void AppendChange(std::string& out, const KeyHistory::Change& change);
-// The revisions and the leases, without their keys.
+// The revisions the leases without their keys, and the users.
 void AppendRevisions(std::string& out, const KeyHistory& history,
-                     const Leases& leases);
+                     const Leases& leases, const AuthTable& auth);
 
 }  // namespace distdb
 

@@ -201,7 +201,8 @@ bool Store::Put(absl::string_view key, const Version& version,
                          lease);
     next.lineage = annals_->history.Put(key, std::move(before), lease);
     if (was != nullptr) {
-      const Revision now = next.lineage->mod_revision;
+      Revision& now = next.lineage->mod_revision;
+      if (was->mod_revision != 0) now = std::min(now, was->mod_revision);
       const Revision created = was->create_revision;
       next.lineage->create_revision =
           created == 0 ? now : std::min(created, now);
@@ -273,10 +274,15 @@ void Store::BeginHistory(Revision revision, bool at_one) {
   GetAnnals().history = KeyHistory(at_one && entries_.empty() ? 1 : revision);
 }
 
+const AuthTable& Store::auth() const {
+  static const AuthTable& none = *new AuthTable();
+  return annals_.has_value() ? annals_->auth : none;
+}
+
 void Store::BeginBatch(const Version& version) {
   if (!annals_.has_value() || !past_.KeepsRevisions(version)) return;
   std::string head;
-  AppendRevisions(head, annals_->history, annals_->leases);
+  AppendRevisions(head, annals_->history, annals_->leases, annals_->auth);
   past_.KeepRevisions(std::move(head), annals_->history.end());
   past_.SkipCompacted(annals_->history);
 }

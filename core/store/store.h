@@ -36,6 +36,7 @@
 #include "absl/strings/string_view.h"
 #include "core/command.h"
 #include "core/store/arrivals.h"
+#include "core/store/auth_table.h"
 #include "core/store/batch.h"
 #include "core/store/entry.h"
 #include "core/store/entry_codec.h"
@@ -190,6 +191,10 @@ class Store {
     return annals_.has_value() ? &annals_->history : nullptr;
   }
   Leases* leases() { return annals_.has_value() ? &annals_->leases : nullptr; }
+  // Empty without a history.
+  const AuthTable& auth() const;
+  // Requires a history, or a snapshot that brings one.
+  AuthTable& MutableAuth() { return GetAnnals().auth; }
   // What changes from now on is another write.
   void BeginWrite() {
     if (!annals_.has_value()) return;
@@ -264,10 +269,11 @@ class Store {
   struct Annals {
     KeyHistory history;
     Leases leases;
+    AuthTable auth;
 
     template <typename Archive>
     void Fields(Archive& archive) {
-      archive(history, leases);
+      archive(history, leases, auth);
     }
   };
 

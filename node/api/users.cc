@@ -3,7 +3,9 @@
 #include <openssl/crypto.h>
 
 #include <algorithm>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -12,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "net/tls/sha256.h"
+#include "node/api/bcrypt.h"
 
 namespace distdb {
 namespace {
@@ -29,6 +32,7 @@ std::string HashPassword(absl::string_view password, absl::string_view salt) {
 }
 
 bool IsPasswordHash(absl::string_view text) {
+  if (IsBcryptHash(text)) return true;
   const std::vector<absl::string_view> parts = absl::StrSplit(text, ':');
   return parts.size() == 3 && parts[0] == kSha256 &&
          parts[2].size() == 2 * Sha256::kBytes && parts[1].size() % 2 == 0 &&
@@ -36,10 +40,27 @@ bool IsPasswordHash(absl::string_view text) {
          std::all_of(parts[2].begin(), parts[2].end(), absl::ascii_isxdigit);
 }
 
-const User* Users::SignIn(absl::string_view name,
-                          absl::string_view password) const {
-  for (const User& user : users_) {
-    if (user.name != name) continue;
+Users::Users(std::vector<User> users) : users_(std::move(users)) {
+  std::stable_sort(
+      users_.begin(), users_.end(),
+      [](const User& a, const User& b) { return a.name < b.name; });
+}
+
+absl::Span<const User> Users::Named(absl::string_view name) const {
+  const auto first = std::partition_point(
+      users_.begin(), users_.end(),
+      [name](const User& user) { return user.name < name; });
+  const auto end = std::find_if(first, users_.end(), [name](const User& user) {
+    return user.name != name;
+  });
+  return {std::to_address(first), static_cast<size_t>(end - first)};
+}
+
+const User* Users::SignIn(absl::string_view name, absl::string_view password,
+                          absl::string_view matched) const {
+  for (const User& user : Named(name)) {
+    if (!matched.empty() && user.password == matched) return &user;
+    if (user.is_replicated || IsBcryptHash(user.password)) continue;
     const std::vector<absl::string_view> parts =
         absl::StrSplit(user.password, ':');
     const std::string given =
@@ -54,16 +75,21 @@ const User* Users::SignIn(absl::string_view name,
   return nullptr;
 }
 
+const User* Users::SignInSlowly(absl::string_view name,
+                                const std::string& password) const {
+  for (const User& user : Named(name)) {
+    if (MatchesBcrypt(password, user.password)) return &user;
+  }
+  return SignIn(name, password);
+}
+
 const User* Users::Certified(absl::string_view name) const {
-  const auto found =
-      std::find_if(users_.begin(), users_.end(),
-                   [name](const User& user) { return user.name == name; });
-  return found == users_.end() ? nullptr : &*found;
+  return Named(name).empty() ? nullptr : Named(name).data();
 }
 
 const User* Users::Find(const User& earlier) const {
-  for (const User& user : users_) {
-    if (user.name == earlier.name && user.password == earlier.password) {
+  for (const User& user : Named(earlier.name)) {
+    if (user.password == earlier.password) {
       return &user;
     }
   }

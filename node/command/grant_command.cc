@@ -143,6 +143,28 @@ void WarnOfSharedUsers(uint32_t id) {
                id);
 }
 
+// The first grant deletes the users of etcd's Auth API.
+absl::Status CheckNoNodeOpens(const DatabaseClient& client,
+                              const ClusterListing& listing) {
+  if (listing.grants.has_value()) return absl::OkStatus();
+  DatabaseClient::Access anonymous = client.access();
+  anonymous.password.clear();
+  absl::StatusOr<DatabaseClient> stranger =
+      DatabaseClient::Connect(std::move(anonymous));
+  if (stranger.ok() && stranger->Status().ok()) return absl::OkStatus();
+  for (const auto& [id, member] : listing.members) {
+    const std::string path =
+        ConfigPath(ResolvePath(absl::GetFlag(FLAGS_dir)), id);
+    const absl::StatusOr<NodeConfig> config = LoadNodeConfig(path);
+    if (!config.ok() || !config->users().empty()) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "under grants only the users in a node's configuration count, so node ",
+        id, " would be open to all; add one from `distdb user NAME` to ", path,
+        ", and reload the node"));
+  }
+  return absl::OkStatus();
+}
+
 int SetGrant(DatabaseClient& client, const ClusterListing& listing,
              const std::string& name) {
   membership::ChangeRequest request{.verb = membership::Verb::kGrant,
@@ -157,6 +179,8 @@ int SetGrant(DatabaseClient& client, const ClusterListing& listing,
             ValidateGrants(grants, NodeSet::FirstN(kNodesMax));
         !valid.ok())
       return Fail(kExitBadUsage, valid);
+    if (const absl::Status safe = CheckNoNodeOpens(client, listing); !safe.ok())
+      return Fail(kExitBadUsage, safe);
   }
   if (const absl::Status status = Reconfigure(client, listing, request);
       !status.ok())

@@ -301,7 +301,7 @@ absl::Status CheckUsers(const DatabaseClient& client, const std::string& dir,
   DatabaseClient::Access access = client.access();
   if (access.password.empty() ||
       (!draft.application().empty() && !draft.users().empty()) ||
-      UsersOf(draft).SignIn(access.user, access.password) != nullptr) {
+      UsersOf(draft).SignInSlowly(access.user, access.password) != nullptr) {
     return absl::OkStatus();
   }
   // A node without users takes any password.

@@ -97,7 +97,7 @@ bool IsOnlyForEndpoints(const std::string& dir, const std::string& user,
     const absl::StatusOr<NodeConfig> config =
         LoadNodeConfig(ConfigPath(dir, id));
     if (!config.ok() || config->users().empty() ||
-        UsersOf(*config).SignIn(user, password) == nullptr)
+        UsersOf(*config).SignInSlowly(user, password) == nullptr)
       continue;
     if (config->application().empty()) return false;
     is_known = true;

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/store/glob.h"
+#include "node/api/bcrypt.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
 #include "node/command/sign_in.h"
@@ -40,6 +41,7 @@ namespace {
 struct Password {
   std::string text;
   std::string origin;
+  bool is_chosen = true;
 };
 
 absl::StatusOr<Password> ChoosePassword(const std::string& name) {
@@ -61,7 +63,7 @@ absl::StatusOr<Password> ChoosePassword(const std::string& name) {
   std::string drawn = DrawPassword();
   std::string origin =
       absl::StrCat("The password, which is shown this once: ", drawn);
-  return Password{std::move(drawn), std::move(origin)};
+  return Password{std::move(drawn), std::move(origin), /*is_chosen=*/false};
 }
 
 absl::Status AddRights(ClientUser& user) {
@@ -136,10 +138,13 @@ int RunUser(const std::vector<std::string>& arguments) {
   const absl::StatusOr<Password> password = ChoosePassword(name);
   if (!password.ok()) return Fail(kExitBadUsage, password.status());
   const std::string changed = ResolvePath(absl::GetFlag(FLAGS_change));
-  const absl::StatusOr<ClientUser> user =
+  absl::StatusOr<ClientUser> user =
       changed.empty() ? MakeNewUser(name, password->text)
                       : ChangeUser(changed, name, password->text);
   if (!user.ok()) return Fail(kExitBadUsage, user.status());
+  // A longer one is not guessed.
+  if (password->is_chosen && CheckChosenPassword(password->text).ok())
+    user->set_password(BcryptHash(password->text));
   std::fprintf(
       stderr,
       "%s the configuration of every node, and reload it (`systemctl "

@@ -13,7 +13,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/service/messages.h"
-#include "core/service/permissions.h"
 #include "core/store/store.h"
 
 namespace distdb {
@@ -67,15 +66,20 @@ void EtcdAdmin::Handle(const User* user, EtcdMessage& request,
     Status(*status);
     return done(absl::OkStatus());
   }
-  if (auto* alarm = MessageAs<pb::AlarmRequest>(request))
+  auto* const alarm = MessageAs<pb::AlarmRequest>(request);
+  const bool defragments = MessageAs<pb::DefragmentRequest>(request) != nullptr;
+  // As in etcd. Every user of a configuration file may make these calls.
+  if (user != nullptr && user->ranges.has_value() &&
+      (defragments ||
+       (alarm != nullptr && alarm->action() != pb::AlarmRequest::GET)))
+    return done(service::PermissionDenied());
+  if (alarm != nullptr)
     return done(Alarm(*alarm, dynamic_cast<pb::AlarmResponse&>(response)));
   // Snapshots defragment the log all the time.
-  if (MessageAs<pb::DefragmentRequest>(request) != nullptr)
-    return done(absl::OkStatus());
+  if (defragments) return done(absl::OkStatus());
   if (MessageAs<pb::MemberListRequest>(request) != nullptr)
     return with_members(absl::OkStatus());
-  if (!service::HasUnrestricted(user,
-                                kRightToRead | kRightToWrite | kRightToBackUp))
+  if (!HasUnrestricted(user, kAllRights))
     return done(service::PermissionDenied());
   if (!options_.backend->MayTransact()) {
     return done(absl::UnimplementedError(

@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/service/user.h"
+#include "core/store/user.h"
 #include "node/api/backend.h"
 #include "node/etcd/methods.h"
 #include "node/etcd/rpc.pb.h"

@@ -16,7 +16,6 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "core/service/permissions.h"
 #include "node/api/network.h"
 #include "node/etcd/messages.h"
 #include "node/etcd/rpc.pb.h"
@@ -97,47 +96,121 @@ void EtcdApi::OnRequest(StreamId id, EtcdMessage& request) {
     if (!watch->has_create_request()) return;
     if (!is_only) ++counts_[stream->method->name];
   }
-  const absl::Status status = Dispatch(id, *stream, request);
-  if (status.ok()) return;
-  if (IsWatch(*stream->method)) return service_.RefuseWatch(id, status);
-  Finish(id, status);
+  if (auto* credentials = MessageAs<pb::AuthenticateRequest>(request))
+    return Authenticate(id, *credentials);
+  if (MessageAs<pb::AuthStatusRequest>(request) == nullptr)
+    return Identify(id, request, /*has_caught_up=*/false);
+  if (service_.ReplicatesUsers())
+    return Serve(id, nullptr, service::ReadAuth());
+  Respond(id, {service_.revision(),
+               service::AuthInfo{.revision = AuthTable().revision()}});
 }
 
-absl::Status EtcdApi::Dispatch(StreamId id, const Stream& stream,
-                               EtcdMessage& request) {
-  if (auto* credentials = MessageAs<pb::AuthenticateRequest>(request)) {
-    const auto response = NewResponse(stream, 0);
-    absl::Status status = authenticator_.Authenticate(
-        *credentials, NetworkOf(stream.caller.address), Now(), WallNow(),
-        dynamic_cast<pb::AuthenticateResponse&>(*response));
-    if (status.ok()) Send(id, *response);
-    return status;
-  }
-  const EtcdCaller& caller = stream.caller;
+void EtcdApi::Identify(StreamId id, EtcdMessage& request, bool has_caught_up) {
+  const EtcdCaller& caller = Find(id)->caller;
   const absl::StatusOr<const User*> user =
       authenticator_.Identify(caller.token, caller.common_name, WallNow());
-  if (absl::IsPermissionDenied(user.status())) {
-    options_.log(absl::StrCat(
-        "a client's certificate names ", absl::CHexEscape(caller.common_name),
-        ", and this node has no such user: `distdb user` makes one"));
+  if (user.ok()) {
+    const absl::Status status = Dispatch(id, *user, request);
+    if (!status.ok()) Refuse(id, status);
+    return;
   }
-  if (!user.ok()) return user.status();
+  UserSource* const source = options_.user_source;
+  if (!has_caught_up && source != nullptr && source->MayLag() &&
+      authenticator_.MayBeKnownLater(caller.token, caller.common_name,
+                                     WallNow())) {
+    const std::shared_ptr kept = NewMessage(&request);
+    kept->CopyFrom(request);
+    return source->CatchUp([this, id, kept](const absl::Status& /*status*/) {
+      if (Find(id) != nullptr) Identify(id, *kept, /*has_caught_up=*/true);
+    });
+  }
+  if (absl::IsPermissionDenied(user.status())) {
+    options_.log(absl::StrCat("a client's certificate names ",
+                              absl::CHexEscape(caller.common_name),
+                              ", and there is no such user: `etcdctl user add` "
+                              "or `distdb user` makes one"));
+  }
+  Refuse(id, user.status());
+}
+
+void EtcdApi::Refuse(StreamId id, const absl::Status& why) {
+  if (IsWatch(*Find(id)->method)) return service_.RefuseWatch(id, why);
+  Finish(id, why);
+}
+
+absl::Status EtcdApi::Dispatch(StreamId id, const User* user,
+                               EtcdMessage& request) {
+  Stream& stream = *Find(id);
+  stream.is_dispatched = true;
+  if (user != nullptr && stream.user == nullptr &&
+      IsLongCall(stream.method->name))
+    stream.user = std::make_unique<User>(*user);
   if (auto typed = ToServiceRequest(*stream.method, request)) {
     if (!typed->ok()) return typed->status();
-    service_.Handle(id, {*user, caller.timeout}, **std::move(typed));
+    Serve(id, user, **std::move(typed));
+  } else if (auto call = ToAuthCall(request)) {
+    if (!call->ok()) return call->status();
+    HandleAuth(id, user, **std::move(call));
   } else if (MessageAs<pb::SnapshotRequest>(request) != nullptr) {
-    if (!service::HasUnrestricted(*user, kRightToBackUp))
+    if (!HasUnrestricted(user, kRightToBackUp))
       return service::PermissionDenied();
     snapshots_.try_emplace(id, &backend_, WallNow().value() / kSecond);
   } else {
     const std::shared_ptr response = NewResponse(stream, service_.revision());
-    admin_.Handle(*user, request, *response,
+    admin_.Handle(user, request, *response,
                   [this, id, response](const absl::Status& status) {
                     if (!status.ok()) return Finish(id, status);
                     Send(id, *response);
                   });
   }
   return absl::OkStatus();
+}
+
+void EtcdApi::Serve(StreamId id, const User* user, service::Request request) {
+  service::Caller caller{user, Find(id)->caller.timeout};
+  if (user != nullptr && user->is_replicated)
+    caller = {nullptr, caller.timeout, user->name};
+  service_.Handle(id, caller, std::move(request));
+}
+
+void EtcdApi::Authenticate(StreamId id,
+                           const pb::AuthenticateRequest& request) {
+  const std::string network = NetworkOf(Find(id)->caller.address);
+  const absl::Status admitted = authenticator_.Admit(
+      {network, request.name(), request.password()}, Now());
+  if (!admitted.ok()) return Finish(id, admitted);
+  auto sign_in = [this, id, network,
+                  request](const absl::StatusOr<std::string>& matched) {
+    if (!matched.ok()) return Fail(id, matched.status());
+    pb::AuthenticateResponse response;
+    FillHeader(0, *response.mutable_header());
+    // Also if the client has gone: a wrong password counts.
+    const absl::Status status =
+        authenticator_.SignIn({network, request.name(), request.password()},
+                              *matched, Now(), WallNow(), response);
+    if (!status.ok()) return Finish(id, status);
+    Send(id, response);
+  };
+  UserSource* const source = options_.user_source;
+  if (source == nullptr ||
+      !source->NeedsVerifying(request.name(), request.password()))
+    return sign_in(std::string());
+  source->Verify(request.name(), request.password(), std::move(sign_in));
+}
+
+void EtcdApi::HandleAuth(StreamId id, const User* user, AuthCall call) {
+  if (!call.password.has_value() || options_.user_source == nullptr)
+    return Serve(id, user, std::move(call.request));
+  const auto kept = user == nullptr ? nullptr : std::make_shared<User>(*user);
+  options_.user_source->Hash(
+      *std::move(call.password),
+      [this, id, kept, change = std::get<etcd::ChangeAuth>(call.request)](
+          absl::StatusOr<std::string> hash) mutable {
+        if (!hash.ok() || Find(id) == nullptr) return Finish(id, hash.status());
+        change.changes[0].password = *std::move(hash);
+        Serve(id, kept.get(), std::move(change));
+      });
 }
 
 void EtcdApi::OnHalfClose(StreamId id) {
@@ -212,6 +285,9 @@ void EtcdApi::Respond(StreamId id, service::Response response) {
   if (auto* range = std::get_if<etcd::RangeAnswer>(&response.is);
       range != nullptr && stream->method->rpc->server_streaming())
     return SendPart(id, response.revision, {std::move(*range)});
+  // Users in the configuration require authentication, too.
+  if (auto* info = std::get_if<service::AuthInfo>(&response.is))
+    info->is_enabled |= HasUsers();
   const auto* const watch = std::get_if<service::WatchUpdate>(&response.is);
   const bool ends =
       watch != nullptr && watch->canceled && stream->caller.has_one_request;
@@ -273,22 +349,33 @@ void EtcdApi::SendSnapshot(StreamId id) {
 }
 
 void EtcdApi::SetUsers(Users users) {
-  if (users == authenticator_.users()) return;
   authenticator_.set_users(std::move(users));
-  EndLongCalls("the users of this node have changed; watch again");
+  if (!HasUsers()) return;
+  for (auto at = streams_.begin(); at != streams_.end();) {
+    const auto& [id, stream] = *at++;
+    if (!stream.is_dispatched) continue;
+    const User* const now = stream.user == nullptr
+                                ? nullptr
+                                : authenticator_.users().Find(*stream.user);
+    if (now == nullptr || *now != *stream.user)
+      EndLongCall(id, "the users of this node have changed; watch again");
+  }
 }
 
 void EtcdApi::EndLongCalls(absl::string_view why) {
-  for (auto at = streams_.begin(); at != streams_.end();) {
-    const auto& [id, stream] = *at++;
-    if (IsWatch(*stream.method) && stream.caller.has_one_request) {
-      Respond(id, {service_.revision(),
-                   service::WatchUpdate{.id = 0,
-                                        .canceled = true,
-                                        .reason = absl::AbortedError(why)}});
-    } else if (IsLongCall(stream.method->name)) {
-      Finish(id, absl::UnavailableError("etcdserver: server stopped"));
-    }
+  for (auto at = streams_.begin(); at != streams_.end();)
+    EndLongCall((at++)->first, why);
+}
+
+void EtcdApi::EndLongCall(StreamId id, absl::string_view why) {
+  const Stream& stream = *Find(id);
+  if (IsWatch(*stream.method) && stream.caller.has_one_request) {
+    Respond(id, {service_.revision(),
+                 service::WatchUpdate{.id = 0,
+                                      .canceled = true,
+                                      .reason = absl::AbortedError(why)}});
+  } else if (IsLongCall(stream.method->name)) {
+    Finish(id, absl::UnavailableError("etcdserver: server stopped"));
   }
 }
 

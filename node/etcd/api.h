@@ -29,8 +29,10 @@
 #include "core/types.h"
 #include "net/event_loop.h"
 #include "node/api/backend.h"
+#include "node/api/user_source.h"
 #include "node/api/users.h"
 #include "node/etcd/admin.h"
+#include "node/etcd/auth_messages.h"
 #include "node/etcd/authenticator.h"
 #include "node/etcd/messages.h"
 #include "node/etcd/methods.h"
@@ -72,6 +74,8 @@ class EtcdApi : private service::Host {
     uint64_t cluster = 0;
     size_t value_bytes_max = kValueBytesMax;
     Users users;
+    UserSource* user_source =
+        nullptr;  // Null: `users` are all, and have fast hashes.
     Tokens::Keys keys;
     // Whether no other machine reaches the port.
     bool is_on_loopback = false;
@@ -87,6 +91,7 @@ class EtcdApi : private service::Host {
     std::function<bool()> has_leader;
     std::function<bool()> has_data;
     std::function<bool()> has_room;
+    std::function<bool()> has_grants = [] { return false; };
     std::function<void(absl::string_view)> log = [](absl::string_view) {};
   };
 
@@ -118,7 +123,7 @@ class EtcdApi : private service::Host {
   void Tick();
   Time NextDeadline() const;
 
-  // Ends the long calls, which the former users had permitted.
+  // Ends the long calls of those users who have changed.
   void SetUsers(Users users);
   // Ends watches, and calls that wait for a lock. Clients resume at another node.
   void EndLongCalls(absl::string_view why);
@@ -135,11 +140,20 @@ class EtcdApi : private service::Host {
     uint64_t requests = 0;
     uint64_t responses = 0;
     bool is_half_closed = false;
+    bool is_dispatched = false;
+    std::unique_ptr<const User> user;  // Who has made a long call.
   };
 
   Stream* Find(StreamId id);
-  absl::Status Dispatch(StreamId id, const Stream& stream,
-                        EtcdMessage& request);
+  // Finds the request's user, and dispatches it.
+  void Identify(StreamId id, EtcdMessage& request, bool has_caught_up);
+  absl::Status Dispatch(StreamId id, const User* user, EtcdMessage& request);
+  void Refuse(StreamId id, const absl::Status& why);
+  void Authenticate(StreamId id,
+                    const etcdserverpb::AuthenticateRequest& request);
+  void HandleAuth(StreamId id, const User* user, AuthCall call);
+  void Serve(StreamId id, const User* user, service::Request request);
+  void EndLongCall(StreamId id, absl::string_view why);
   std::unique_ptr<EtcdMessage> NewResponse(const Stream& stream,
                                            Revision revision) const;
   void Send(StreamId id, const EtcdMessage& response);
@@ -165,6 +179,7 @@ class EtcdApi : private service::Host {
   bool ServesData() const override {
     return options_.admin.backend->ServesData();
   }
+  bool HasGrants() const override { return options_.has_grants(); }
   bool HasLeader() const override {
     return !IsLoading() && options_.has_leader();
   }

@@ -1,5 +1,7 @@
 #include "node/etcd/authenticator.h"
 
+#include <algorithm>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
@@ -7,13 +9,19 @@
 #include "core/service/messages.h"
 
 namespace distdb {
+namespace {
+
+absl::string_view WithoutScheme(absl::string_view token) {
+  return absl::StartsWithIgnoreCase(token, "bearer ") ? token.substr(7) : token;
+}
+
+}  // namespace
 
 absl::StatusOr<const User*> Authenticator::Identify(
     absl::string_view token, absl::string_view common_name, WallTime now) {
   if (users_.empty()) return nullptr;
-  if (absl::StartsWithIgnoreCase(token, "bearer ")) token.remove_prefix(7);
   if (!token.empty()) {
-    const User* const user = tokens_.Use(token, users_, now);
+    const User* const user = tokens_.Use(WithoutScheme(token), users_, now);
     if (user == nullptr) return InvalidToken();
     return user;
   }
@@ -23,20 +31,30 @@ absl::StatusOr<const User*> Authenticator::Identify(
   return user;
 }
 
-absl::Status Authenticator::Authenticate(
-    const etcdserverpb::AuthenticateRequest& request, absl::string_view network,
-    Time now, WallTime wall_now, etcdserverpb::AuthenticateResponse& response) {
+bool Authenticator::MayBeKnownLater(absl::string_view token,
+                                    absl::string_view common_name,
+                                    WallTime now) const {
+  if (!token.empty()) return tokens_.MayBeGenuine(WithoutScheme(token), now);
+  // Authentication may have been disabled.
+  return !common_name.empty() ||
+         std::all_of(users_.all().begin(), users_.all().end(),
+                     [](const User& user) { return user.is_replicated; });
+}
+
+absl::Status Authenticator::Admit(const SignInTry& attempt, Time now) const {
+  if (now >= pace_.MayTryAt(attempt)) return absl::OkStatus();
+  return absl::ResourceExhaustedError(
+      "too many wrong passwords have come: try again in a moment");
+}
+
+absl::Status Authenticator::SignIn(
+    const SignInTry& attempt, absl::string_view matched, Time now,
+    WallTime wall_now, etcdserverpb::AuthenticateResponse& response) {
   if (users_.empty())
     return absl::FailedPreconditionError(
         "etcdserver: authentication is not enabled");
-  const SignInTry attempt{.network = network,
-                          .user = request.name(),
-                          .password = request.password()};
-  if (now < pace_.MayTryAt(attempt)) {
-    return absl::ResourceExhaustedError(
-        "too many wrong passwords have come: try again in a moment");
-  }
-  const User* const user = users_.SignIn(request.name(), request.password());
+  const User* const user =
+      users_.SignIn(attempt.user, attempt.password, matched);
   if (user == nullptr) {
     pace_.Failed(attempt, now);
     return WrongPassword();

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/store/auth_table.h"
 #include "core/types.h"
 #include "node/api/sign_in_pace.h"
 #include "node/api/users.h"
@@ -18,10 +19,7 @@
 namespace distdb {
 
 // Clients compare these with etcd's to the letter, and authenticate again after
-// the first two. In JSON all three have the HTTP status 401.
-inline absl::Status NoCredentials() {
-  return absl::InvalidArgumentError("etcdserver: user name is empty");
-}
+// the first and after NoCredentials. In JSON all three have the HTTP status 401.
 inline absl::Status InvalidToken() {
   return absl::UnauthenticatedError("etcdserver: invalid auth token");
 }
@@ -46,10 +44,15 @@ class Authenticator {
   absl::StatusOr<const User*> Identify(absl::string_view token,
                                        absl::string_view common_name,
                                        WallTime now);
-  absl::Status Authenticate(const etcdserverpb::AuthenticateRequest& request,
-                            absl::string_view network, Time now,
-                            WallTime wall_now,
-                            etcdserverpb::AuthenticateResponse& response);
+  // After Identify has failed: whether later changes of replicated users could make it succeed.
+  bool MayBeKnownLater(absl::string_view token, absl::string_view common_name,
+                       WallTime now) const;
+
+  // Authenticate in two steps, between which UserSource may verify the password.
+  absl::Status Admit(const SignInTry& attempt, Time now) const;
+  absl::Status SignIn(const SignInTry& attempt, absl::string_view matched,
+                      Time now, WallTime wall_now,
+                      etcdserverpb::AuthenticateResponse& response);
 
   uint64_t failures() const { return pace_.failures(); }
 

@@ -15,6 +15,7 @@
 #include "core/etcd/request.h"
 #include "core/service/validate.h"
 #include "google/protobuf/io/coded_stream.h"
+#include "node/etcd/auth_messages.h"
 #include "node/etcd/authenticator.h"
 #include "node/etcd/election.pb.h"
 #include "node/etcd/lock.pb.h"
@@ -269,6 +270,10 @@ void Fill(service::LeaseStatus& from, EtcdMessage& message) {
 void Fill(service::LeaseList& from, EtcdMessage& message) {
   auto& to = dynamic_cast<pb::LeaseLeasesResponse&>(message);
   for (const int64_t id : from.ids) to.add_leases()->set_id(id);
+}
+
+void Fill(service::AuthInfo& from, EtcdMessage& message) {
+  FillAuthResponse(from, message);
 }
 
 void Fill(service::KvHash& from, EtcdMessage& message) {

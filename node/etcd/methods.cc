@@ -46,6 +46,22 @@ MethodTable MakeMethodTable() {
       {"Watch", "watch"},
       {"Snapshot", "maintenance/snapshot"},
       {"Authenticate", "auth/authenticate"},
+      {"AuthEnable", "auth/enable"},
+      {"AuthDisable", "auth/disable"},
+      {"AuthStatus", "auth/status"},
+      {"UserAdd", "auth/user/add"},
+      {"UserGet", "auth/user/get"},
+      {"UserList", "auth/user/list"},
+      {"UserDelete", "auth/user/delete"},
+      {"UserChangePassword", "auth/user/changepw"},
+      {"UserGrantRole", "auth/user/grant"},
+      {"UserRevokeRole", "auth/user/revoke"},
+      {"RoleAdd", "auth/role/add"},
+      {"RoleGet", "auth/role/get"},
+      {"RoleList", "auth/role/list"},
+      {"RoleDelete", "auth/role/delete"},
+      {"RoleGrantPermission", "auth/role/grant"},
+      {"RoleRevokePermission", "auth/role/revoke"},
       {"Lock", "lock/lock"},
       {"Unlock", "lock/unlock"},
       {"Campaign", "election/campaign"},
@@ -90,8 +106,6 @@ absl::StatusOr<const EtcdMethod*> FindEtcdMethod(absl::string_view name) {
   const auto found = table.find(name);
   if (found != table.end()) return &found->second;
   constexpr std::pair<absl::string_view, absl::string_view> kRemedies[] = {
-      {"auth/",
-       "users are in each node's configuration: `distdb user NAME` makes one"},
       {"maintenance/", "`distdb status` and `distdb backup` look after a node"},
       {"cluster/",
        "`distdb members` changes the members in the modes raft and ordered"}};
@@ -104,7 +118,7 @@ absl::StatusOr<const EtcdMethod*> FindEtcdMethod(absl::string_view name) {
     return absl::UnimplementedError(absl::StrCat("unknown method ", name));
   return absl::NotFoundError(
       "there is /v3/kv/…, /v3/watch, /v3/lease/…, /v3/lock/…, /v3/election/…, "
-      "/v3/maintenance/…, /v3/cluster/… and /v3/auth/authenticate, with the "
+      "/v3/maintenance/…, /v3/cluster/… and /v3/auth/…, with the "
       "methods of etcd");
 }
 

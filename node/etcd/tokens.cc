@@ -35,6 +35,14 @@ struct TokenFields {
   }
 };
 
+std::optional<TokenFields> ParseAuthToken(absl::string_view token) {
+  std::string bytes;
+  TokenFields fields;
+  if (!absl::WebSafeBase64Unescape(token, &bytes) || !ReadAll(bytes, fields))
+    return std::nullopt;
+  return fields;
+}
+
 std::string Sha256Of(absl::string_view text) {
   Sha256 digest;
   digest.Add(text);
@@ -76,30 +84,35 @@ std::optional<PublicKey> Tokens::KeyOf(uint64_t member) const {
   return keys_.of_member == nullptr ? std::nullopt : keys_.of_member(member);
 }
 
+bool Tokens::MayBeGenuine(absl::string_view token, WallTime now) const {
+  const std::optional<TokenFields> fields = ParseAuthToken(token);
+  if (!fields.has_value() || fields->cluster != cluster_ ||
+      !IsRecent(WallTime(fields->issued), now))
+    return false;
+  if (keys_.sign == nullptr) return true;
+  const std::optional<PublicKey> key = KeyOf(fields->issuer);
+  return key.has_value() &&
+         Verify(*key, fields->SignedText(), fields->signature);
+}
+
 std::optional<Tokens::Verified> Tokens::Check(absl::string_view token,
                                               const Users& users,
                                               WallTime now) const {
-  std::string bytes;
-  TokenFields fields;
-  if (!absl::WebSafeBase64Unescape(token, &bytes) || !ReadAll(bytes, fields) ||
-      fields.cluster != cluster_ || !IsRecent(WallTime(fields.issued), now)) {
-    return std::nullopt;
-  }
+  if (!MayBeGenuine(token, now)) return std::nullopt;
+  const TokenFields fields = *ParseAuthToken(token);
+  // Anybody could compute the HMAC of a user without a password.
   const auto user = std::find_if(
-      users.all().begin(), users.all().end(),
-      [&](const User& each) { return UserDigest(each) == fields.user_digest; });
+      users.all().begin(), users.all().end(), [&](const User& each) {
+        return !each.password.empty() && UserDigest(each) == fields.user_digest;
+      });
   if (user == users.all().end()) return std::nullopt;
-  const std::string text = fields.SignedText();
-  const std::optional<PublicKey> key = KeyOf(fields.issuer);
   // Comparing digests does not reveal how much of a guess was right.
-  const bool is_signed =
-      keys_.sign == nullptr
-          ? Sha256Of(Hmac(*user, text)) == Sha256Of(fields.signature)
-          : key.has_value() && Verify(*key, text, fields.signature);
-  if (!is_signed) return std::nullopt;
+  if (keys_.sign == nullptr &&
+      Sha256Of(Hmac(*user, fields.SignedText())) != Sha256Of(fields.signature))
+    return std::nullopt;
   return Verified{{.name = user->name, .password = user->password},
                   fields.issuer,
-                  key,
+                  KeyOf(fields.issuer),
                   now};
 }
 

@@ -47,6 +47,8 @@ class Tokens {
   std::string Issue(const User& user, WallTime now) const;
   // The token's user, one of `users`. Null if the token is not valid.
   const User* Use(absl::string_view token, const Users& users, WallTime now);
+  // Whether it may be valid for a user or a password of which this node has not heard yet.
+  bool MayBeGenuine(absl::string_view token, WallTime now) const;
 
  private:
   // A token whose signature has been checked.

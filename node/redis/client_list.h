@@ -12,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "core/types.h"
 #include "node/api/users.h"
 #include "node/redis/commands/command_context.h"
@@ -25,6 +26,8 @@ struct ClientState {
   CommandContext context;
   // The user that the client has signed in as; null: none, or there are no users.
   const User* user = nullptr;
+  // See Connection::NoteVerified.
+  absl::StatusOr<std::string> verified = std::string();
   std::string name;
   // The client library and its version.
   std::string library;

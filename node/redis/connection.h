@@ -6,7 +6,10 @@
 #define DISTDB_NODE_REDIS_CONNECTION_H_
 
 #include <cstddef>
+#include <string>
+#include <utility>
 
+#include "absl/status/statusor.h"
 #include "core/types.h"
 #include "node/redis/client_list.h"
 #include "node/redis/commands/command_context.h"
@@ -47,6 +50,10 @@ class Connection {
   }
   // The users are others now. False: it had signed in as one that there is no more.
   bool RenewUser();
+  // What UserSource has found of the next request's password.
+  void NoteVerified(absl::StatusOr<std::string> hash) {
+    client_.verified = std::move(hash);
+  }
   // Before then this request is not to be understood (sign_in_pace.h).
   Time UnderstandableFrom(const CommandArguments& arguments) const;
 

@@ -177,6 +177,7 @@ void Server::Accept(UniqueFd socket) {
       CommandContext{.backend = backend_,
                      .cursors = &cursors_,
                      .users = &options_.users,
+                     .user_source = options_.user_source,
                      .clients = &client_list_,
                      .pace = &pace_,
                      .slow_log = &slow_log_,
@@ -225,15 +226,11 @@ void Server::NoteStanding(Session& session) {
 void Server::SetUsers(Users users) {
   std::swap(options_.users,
             users);  // Sessions refer to the old ones until the end.
-  std::vector<const Session*> gone;
   for (const auto& [id, session] : sessions_) {
-    if (session->RenewUser()) {
-      NoteStanding(*session);
-    } else {
-      gone.push_back(session.get());
-    }
+    // Flush closes it: this may be called while the session runs.
+    if (!session->RenewUser()) active_.push_back(id);
+    NoteStanding(*session);
   }
-  for (const Session* session : gone) Close(*session);
 }
 
 void Server::DisconnectSubscribers() {

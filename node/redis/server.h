@@ -75,6 +75,7 @@
 #include "net/tls/client_port.h"
 #include "net/unique_fd.h"
 #include "node/api/backend.h"
+#include "node/api/user_source.h"
 #include "node/api/users.h"
 #include "node/redis/command_stats.h"
 #include "node/redis/subscriptions.h"
@@ -91,6 +92,7 @@ struct RespServerOptions {
   // Is told, at most once a minute, who was refused and why; may be null.
   std::function<void(absl::string_view what)> report;
   Users users;
+  UserSource* user_source = nullptr;  // See CommandContext.
   // Null: clients talk in the clear.
   ClientTls tls;
   // Config::value_bytes_max.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -20,11 +21,13 @@
 #include "net/socket.h"
 #include "net/stream.h"
 #include "node/api/backend.h"
+#include "node/api/user_source.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/request_note.h"
 #include "node/redis/commands/task.h"
 #include "node/redis/pipeline.h"
 #include "node/redis/script/runner.h"
+#include "node/redis/sign_in_commands.h"
 
 namespace distdb {
 namespace {
@@ -174,7 +177,8 @@ void Session::Pump() {
 }
 
 void Session::ParseRequests(size_t& bytes_max) {
-  if (!held_.empty() && loop_->now() >= held_timer_.deadline) {
+  if (!held_.empty() && loop_->now() >= held_timer_.deadline &&
+      (verified_ == nullptr || verified_->has_value())) {
     Add(std::exchange(held_, {}));
   }
   while (parsing_ && HasRoom()) {
@@ -210,17 +214,40 @@ void Session::Add(RequestParser::Arguments arguments) {
     held_timer_ = loop_->AddTimer(from, [this] { PumpLater(); });
     return;
   }
+  if (verified_ == nullptr && HoldToVerify(arguments)) return;
+  const auto verified = std::exchange(verified_, nullptr);
+  if (verified != nullptr) connection_.NoteVerified(std::move(**verified));
   ++commands_;
   size_t bytes = BytesOf(arguments);
   RequestNote note(arguments);
   const size_t queued = connection_.queued_bytes();
   TaskPtr task =
       connection_.Understand(std::move(arguments), memory_->MayQueue());
+  if (verified != nullptr) connection_.NoteVerified(std::string());
   // EXEC takes what was queued with it.
   if (connection_.queued_bytes() < queued) bytes += queued;
   task->note() = std::move(note);
   parsing_ = !task->closes();
   pipeline_.Add(std::move(task), bytes);
+}
+
+bool Session::HoldToVerify(RequestParser::Arguments& arguments) {
+  const std::optional<Credentials> as = CredentialsOf(arguments);
+  UserSource* const source = context_.user_source;
+  if (!as.has_value() || source == nullptr ||
+      !source->NeedsVerifying(as->user, as->password))
+    return false;
+  verified_ = std::make_shared<std::optional<absl::StatusOr<std::string>>>();
+  source->Verify(std::string(as->user), std::string(as->password),
+                 [this, weak = std::weak_ptr(verified_)](
+                     absl::StatusOr<std::string> hash) {
+                   const auto result = weak.lock();
+                   if (result == nullptr) return;  // The session has ended.
+                   result->emplace(std::move(hash));
+                   PumpLater();
+                 });
+  held_ = std::move(arguments);
+  return true;
 }
 
 void Session::EndWith(absl::string_view error) {

@@ -15,7 +15,7 @@
 //
 // A stranger (admission.h) may hold little: kStrangerReadBytes that it has sent,
 // and as much of answers. A password may be held until sign_in_pace.h lets it
-// pass, and so is what follows.
+// pass and UserSource has verified it, and so is what follows.
 //
 // States, in this order:
 //   open       requests are read, until QUIT, the client's end, or an error
@@ -41,11 +41,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
 #include "core/types.h"
@@ -140,8 +142,11 @@ class Session : public FdHandler {
     const bool before = std::exchange(was_stranger_, is_stranger());
     return before != was_stranger_;
   }
-  // See Connection.
-  bool RenewUser() { return connection_.RenewUser(); }
+  // See Connection. After false it is finished.
+  bool RenewUser() {
+    broken_ |= !connection_.RenewUser();
+    return !broken_;
+  }
   const std::string& network() const { return *context_.network; }
   bool has_output() const { return !output_.empty(); }
   // Since when there is output and the client has taken none; kNever: there is
@@ -163,6 +168,8 @@ class Session : public FdHandler {
   // Takes at most `bytes_max` from the backlog, and counts it off.
   void ParseRequests(size_t& bytes_max);
   void Add(RequestParser::Arguments arguments);
+  // Holds a request with a password that cannot be checked at once.
+  bool HoldToVerify(RequestParser::Arguments& arguments);
   // The last answer: no more requests are looked for.
   void EndWith(absl::string_view error);
   void TakeAnswers();
@@ -201,6 +208,8 @@ class Session : public FdHandler {
   // One that tries a password too soon; empty: none.
   RequestParser::Arguments held_;
   TimerId held_timer_;
+  // While its password is verified, and until it is understood: the result.
+  std::shared_ptr<std::optional<absl::StatusOr<std::string>>> verified_;
   Pipeline pipeline_;
   // What the backend is to be asked in the next turn.
   std::vector<Pipeline::BackendRequest> requests_;

@@ -38,19 +38,28 @@ constexpr absl::string_view kWrongPassword =
 // Of a client that gives a password alone.
 constexpr absl::string_view kDefaultUser = "default";
 
-// False: there is no such user, or it has another password. Changes nothing then.
-bool SignIn(const Credentials& as, ClientState& client) {
-  // There is one user, without a password: any is right.
-  if (!client.HasUsers()) return as.user == kDefaultUser;
-  const User* const user = client.context.users->SignIn(as.user, as.password);
+// Returns the error, after which nothing has changed, or else null.
+TaskPtr SignIn(const Credentials& as, ClientState& client) {
   const CommandContext& context = client.context;
+  // There is one user, without a password: any is right.
+  if (!client.HasUsers() && as.user == kDefaultUser) return nullptr;
+  if (!client.verified.ok()) {
+    return MakeError(
+        context.backend->IsLoading()
+            ? "LOADING distdb is loading the dataset in memory"
+            : absl::StrCat("TRYAGAIN ", client.verified.status().message()));
+  }
+  if (!client.HasUsers()) return MakeError(kWrongPassword);
+  const User* const user =
+      context.users->SignIn(as.user, as.password, *client.verified);
   if (user != nullptr) {
     client.user = user;
-  } else if (context.pace != nullptr) {
+    return nullptr;
+  }
+  if (context.pace != nullptr)
     context.pace->Failed({*context.network, as.user, as.password},
                          context.clients->now());
-  }
-  return user != nullptr;
+  return MakeError(kWrongPassword);
 }
 
 TaskPtr MakeGreeting(const ClientState& client) {
@@ -96,8 +105,8 @@ TaskPtr CarryAuth(CommandArguments& arguments, ClientState& client) {
   if (arguments.size() == 2 && !client.HasUsers()) {
     return MakeError(kNoPassword);
   }
-  return SignIn(*CredentialsOf(arguments), client) ? MakeSimple("OK")
-                                                   : MakeError(kWrongPassword);
+  TaskPtr error = SignIn(*CredentialsOf(arguments), client);
+  return error != nullptr ? std::move(error) : MakeSimple("OK");
 }
 
 // Changes nothing unless all of it is right.
@@ -128,7 +137,8 @@ TaskPtr CarryHello(CommandArguments& arguments, ClientState& client) {
     }
   }
   const std::optional<Credentials> as = CredentialsOf(arguments);
-  if (as.has_value() && !SignIn(*as, client)) return MakeError(kWrongPassword);
+  if (TaskPtr error = as.has_value() ? SignIn(*as, client) : nullptr)
+    return error;
   if (is_stranger && !as.has_value()) return MakeError(kHelloWithoutUser);
   client.context.protocol = static_cast<Protocol>(version);
   if (name != nullptr) client.name = *name;
@@ -138,10 +148,10 @@ TaskPtr CarryHello(CommandArguments& arguments, ClientState& client) {
 // As which user the client's requests are judged. Other subcommands of ACL would change users.
 TaskPtr CarryAcl(CommandArguments& arguments, ClientState& client) {
   if (!absl::EqualsIgnoreCase(arguments[1], "whoami")) {
-    return MakeError(absl::StrCat(
-        "ERR unknown subcommand ", Quote(arguments[1]),
-        " of ACL: there is WHOAMI. Users are in each node's configuration; "
-        "`distdb user NAME` makes one"));
+    return MakeError(absl::StrCat("ERR unknown subcommand ",
+                                  Quote(arguments[1]),
+                                  " of ACL: there is WHOAMI. `etcdctl user "
+                                  "add` or `distdb user NAME` makes a user"));
   }
   if (arguments.size() != 2) return MakeWrongNumber("acl|whoami");
   return MakeBulk(client.user == nullptr

@@ -1,6 +1,7 @@
 #include "node/run/client_backend.h"
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -76,7 +77,43 @@ void ClientBackend::Submit(Request asked) {
   if (parts_.quorum->HopelessAt() != kNever && IsForALeader(asked.command)) {
     return parts_.quorum->Add(std::move(asked), parts_.loop->now());
   }
-  parts_.driver->Handle(std::move(asked));
+  Pass(std::move(asked));
+}
+
+void ClientBackend::Pass(Request request) {
+  // The etcd service has its own checks, in the log.
+  const bool is_exempt = service::Service::Owns(request.client) ||
+                         request.client == UserDirectory::kClient ||
+                         IsStaleRead(request.command);
+  const bool waits = !unchecked_.empty() || (parts_.users != nullptr &&
+                                             parts_.users->MayBeWronglyOpen());
+  if (is_exempt || !waits) return parts_.driver->Handle(std::move(request));
+  unchecked_.emplace(++last_unchecked_, std::move(request));
+  parts_.users->CatchUp(
+      std::bind_front(&ClientBackend::ReleaseUnchecked, this, last_unchecked_));
+}
+
+void ClientBackend::ReleaseUnchecked(uint64_t number,
+                                     const absl::Status& status) {
+  if (!unchecked_.contains(number)) return;
+  if (!status.ok()) {
+    const Request late = std::move(unchecked_.extract(number).mapped());
+    return Refuse(
+        late.client, late.request,
+        IsWrite(late.command)
+            ? absl::UnavailableError("this node has not reached a quorum since "
+                                     "its start, nothing was done; ask another")
+            : status);
+  }
+  for (auto& [id, request] : std::exchange(unchecked_, {})) {
+    if (parts_.users->users().empty()) {
+      parts_.driver->Handle(std::move(request));
+    } else {
+      Refuse(request.client, request.request,
+             absl::UnavailableError("the cluster requires authentication, "
+                                    "nothing was done; sign in"));
+    }
+  }
 }
 
 bool ClientBackend::IsForALeader(const Command& read) const {
@@ -105,7 +142,7 @@ void ClientBackend::PassWrites() {
     parts_.quorum->Add(std::move(request), now);
   }
   for (Request& request : parts_.quorum->TakePassing()) {
-    parts_.driver->Handle(std::move(request));
+    Pass(std::move(request));
   }
   for (const Request& request : parts_.quorum->TakeRefused(now)) {
     Refuse(request.client, request.request,

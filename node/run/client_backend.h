@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -102,6 +103,9 @@ class ClientBackend final : public Backend {
   bool IsForALeader(const Command& read) const;
   // Whether every member has connected, with a release that keeps MVCC history.
   bool AllKnowHistory() const;
+  // Hands it to the replica, or holds it while the node may be wrongly open (user_directory.h).
+  void Pass(Request request);
+  void ReleaseUnchecked(uint64_t number, const absl::Status& status);
   void Refuse(ClientId client, RequestId request, absl::Status why);
 
   NodeParts& parts_;
@@ -110,6 +114,8 @@ class ClientBackend final : public Backend {
   const Reporter& reporter_;
   WriteGate gate_;
   std::vector<Reply> refused_;
+  std::map<uint64_t, Request> unchecked_;  // In the order of their arrival.
+  uint64_t last_unchecked_ = 0;
 };
 
 }  // namespace distdb

@@ -138,6 +138,7 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
       .cluster = parts_.config.cluster_id(),
       .value_bytes_max = parts_.config.value_bytes_max(),
       .users = UsersOf(parts_.config),
+      .user_source = parts_.users.get(),
       .keys = TokenKeys(),
       .is_on_loopback = is_on_loopback,
       .service = {.request_bytes_max =
@@ -159,6 +160,7 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   etcd.format = [this] { return parts_.replica().EntryFormat(); };
   etcd.has_leader = [this] { return backend_.CanMakeProgress(); };
   etcd.has_data = [this] { return HasItsData(parts_.replica()); };
+  etcd.has_grants = [this] { return parts_.replica().grants() != nullptr; };
   etcd.has_room = [this] {
     return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes() <=
            backend_.MemoryMax() / 4;

@@ -36,6 +36,7 @@
 #include "net/tls/key_signer.h"
 #include "net/tls/keys.h"
 #include "net/unique_fd.h"
+#include "node/config/client_users.h"
 #include "node/config/config.h"
 #include "node/config/key_file.h"
 #include "node/log/directory.h"
@@ -114,12 +115,14 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Create(NodeOptions options) {
   if (node->parts_.config.mode() == ORDERED) node->parts_.progress.passes = 3;
   status =
       node->members_.ReadFiles(/*has_log=*/node->parts_.progress.bytes > 0);
+  node->OpenUsers();
   if (status.ok()) status = node->OpenServer();
   if (!status.ok()) return status;
   status = node->OpenHttp();
   if (!status.ok()) return status;
   status = node->OpenLog(*std::move(directory));
   if (!status.ok()) return status;
+  node->parts_.users->Refresh();
   status = node->members_.Start();
   if (status.ok()) status = node->BeginRecording();
   if (!status.ok()) return status;
@@ -252,6 +255,31 @@ absl::Status Node::OpenLinks() {
   return absl::OkStatus();
 }
 
+void Node::OpenUsers() {
+  UserDirectory::Options users{.configured = UsersOf(parts_.config)};
+  users.table = [this]() -> const AuthTable* {
+    static const AuthTable& none = *new AuthTable();
+    if (parts_.IsLoading()) return nullptr;
+    return parts_.replica().grants() != nullptr
+               ? &none
+               : &parts_.replica().store().auth();
+  };
+  users.may_lag = [this] {
+    if (!backend_.MayTransact() || parts_.IsLoading())
+      return backend_.MayTransact();
+    const Replica& replica = parts_.replica();
+    return replica.grants() == nullptr &&
+           (replica.EntryFormat() >= kEntryFormat2 || !HasItsData(replica));
+  };
+  users.submit = [this](Request read) { backend_.Submit(std::move(read)); };
+  users.on_change = [this](const Users& now) {
+    if (etcd_ != nullptr) etcd_->SetUsers(now);
+    clients_->SetUsers(now);
+  };
+  parts_.users =
+      std::make_unique<UserDirectory>(std::move(users), parts_.loop.get());
+}
+
 absl::Status Node::OpenServer() {
   absl::StatusOr<UniqueFd> listener = OpenClientPort(parts_.config, parts_.own);
   if (!listener.ok()) return listener.status();
@@ -310,7 +338,7 @@ absl::Status Node::OpenHttp() {
 absl::Status Node::Run() {
   absl::Status status;
   manager_->Ready(Greeting());
-  TellWhoMayEnter(!parts_.config.users().empty());
+  TellWhoMayEnter(!parts_.users->users().empty());
   TellCertificate();
   while (status.ok() && !IsDrained()) {
     const Time deadline =
@@ -476,13 +504,11 @@ absl::Status Node::LoadAgain() {
     if (http_ != nullptr) http_->SetTls(parts_.options.client_tls);
     TellCertificate();
   }
-  const bool has_users = !now->users.empty();
-  if (etcd_ != nullptr) etcd_->SetUsers(now->users);
-  clients_->SetUsers(std::move(now->users));
+  parts_.users->SetConfigured(std::move(now->users));
   parts_.narrator.Info("clients",
                        "SIGHUP: clients are looked at with the users, and "
                        "the certificate, as they are now");
-  TellWhoMayEnter(has_users);
+  TellWhoMayEnter(!parts_.users->users().empty());
   return absl::OkStatus();
 }
 
@@ -612,6 +638,7 @@ void Node::Send(const Envelope& envelope) {
 }
 
 void Node::OnDelivered(const Delivery& delivery) {
+  parts_.users->Refresh();
   backups_.NoteDelivered(delivery);
   parts_.narrator.Delivered(delivery);
   const bool has_subscribers =
@@ -648,6 +675,7 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
 
 void Node::OnRestored() {
   parts_.loop->Post([this] { clients_->DisconnectSubscribers(); });
+  parts_.users->Refresh();
   backups_.NoteStateTransfer();
   if (etcd_ != nullptr) etcd_->service().OnStateTransfer();
   const uint64_t before =
@@ -692,6 +720,8 @@ void Node::StartSync() {
 void Node::Answer(Reply reply) {
   if (parts_.memory != nullptr) parts_.memory->NoteAnswered(reply);
   ToWallTime(backend_.ExpiriesAhead(), reply);
+  if (reply.client == UserDirectory::kClient)
+    return parts_.users->OnReply(reply);
   if (service::Service::Owns(reply.client))
     return etcd_->service().OnReply(std::move(reply));
   clients_->OnReply(std::move(reply));
@@ -699,6 +729,7 @@ void Node::Answer(Reply reply) {
 
 void Node::FollowMembers() {
   members_.Observe();
+  parts_.users->Refresh();
   if (!backend_.ServesData() && clients_->HasSubscribers())
     clients_->DisconnectSubscribers();
   if (!members_.tracker().is_leaving() || std::exchange(has_left_, true)) {

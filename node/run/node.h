@@ -80,6 +80,7 @@ class Node : private PeerObserver, private DriverHost {
   void TurnWhileLoading(Time& tell_at);
   absl::Status BeginRecording();
   absl::Status OpenLinks();
+  void OpenUsers();
   absl::Status OpenServer();
   absl::Status OpenHttp();
   std::string Greeting() const;

@@ -38,6 +38,7 @@
 #include "node/run/observer_mail.h"
 #include "node/run/ports.h"
 #include "node/run/quorum_gate.h"
+#include "node/run/user_directory.h"
 #include "node/run/vote_pacer.h"
 #include "node/status/iteration_times.h"
 #include "node/tell/narrator.h"
@@ -88,6 +89,7 @@ struct NodeParts {
   std::unique_ptr<KeySigner> signer;  // Null if the members have no keys.
   std::unique_ptr<NotingSigner> noting_signer;  // The replica uses this one.
   std::unique_ptr<EventLoop> loop;
+  std::unique_ptr<UserDirectory> users;
   std::unique_ptr<FileRecorder> recorder;  // Null unless it records.
   Arrivals arrivals;
   LoadProgress progress;

@@ -69,6 +69,7 @@ RespServerOptions RedisPortOptions(NodeParts& parts) {
   server.clients_max =
       ClientsMax(RaiseOpenFilesLimit(), !parts.config.http_address().empty());
   server.users = UsersOf(parts.config);
+  server.user_source = parts.users.get();
   server.tls = parts.options.client_tls;
   if (parts.config.has_clients_per_address_max()) {
     server.per_address_max = parts.config.clients_per_address_max();

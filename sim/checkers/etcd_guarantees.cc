@@ -312,7 +312,13 @@ EtcdGuarantees::Mismatch EtcdGuarantees::Compare(
 
 void EtcdGuarantees::Fail(Time at, const Call& call,
                           const absl::Status& status) {
-  if (call.needs_history && absl::IsUnimplemented(status))
+  // The first grant deletes replicated users.
+  if (!call.account.empty() && !call.is_intruder && !has_grants_ &&
+      status == service::PermissionDenied())
+    Report(Property::kEtcdPermissions, at, call.node,
+           "denies a user a key that was granted before");
+  if (call.needs_history && absl::IsUnimplemented(status) &&
+      !std::holds_alternative<etcd::ChangeAuth>(call.request))
     Report(
         Property::kEtcdProgress, at, call.node,
         absl::StrCat("refuses what all members support: ", status.message()));

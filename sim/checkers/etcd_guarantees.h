@@ -37,6 +37,8 @@ class EtcdGuarantees {
     bool is_intruder = false;    // Its user has no right to any key in the run.
     bool needs_history = false;  // The cluster cannot have an earlier release.
     bool is_local = false;       // Serializable, at a node that has a history.
+    // Of a replicated user. Unless it is an intruder, its permission has been acknowledged.
+    std::string account;
     Time sent_at;
     Duration timeout = 0;
     Revision floor = 0;   // The latest that any client had seen by then.
@@ -70,6 +72,8 @@ class EtcdGuarantees {
   // The node has kept a watch that requires a leader since `since`, and is at `revision`.
   void CheckStall(Time at, NodeId node, Time since, Revision revision);
 
+  void NoteGrants() { has_grants_ = true; }
+
   Revision floor() const { return floor_; }
   void Report(Property property, Time at, NodeId node, const std::string& what);
 
@@ -101,6 +105,7 @@ class EtcdGuarantees {
 
   Verdict& verdict_;
   const bool trusts_time_;
+  bool has_grants_ = false;  // At some node.
   ReferenceStore log_;
   Revision floor_ = 0;
   std::string witness_;

@@ -39,6 +39,7 @@ struct EtcdWrites {
     std::visit(*this, request.is);
   }
   void operator()(const etcd::Retain&) { needs_all = true; }
+  void operator()(const etcd::ChangeAuth&) { changes_users = true; }
   void operator()(const etcd::Restore& restore) {
     needs_all = true;
     leases += std::ssize(restore.leases);
@@ -63,6 +64,7 @@ struct EtcdWrites {
   std::vector<etcd::KeyRange> ranges;
   int64_t leases = 0;
   bool needs_all = false;
+  bool changes_users = false;
   bool is_valid = true;
 };
 
@@ -159,6 +161,7 @@ bool PlainPermits(const Members& configuration, NodeId origin,
   }
   for (const auto& [key, bytes] : all.puts) all.ranges.push_back({key, ""});
   return all.is_valid &&
+         !(all.changes_users && configuration.grants.has_value()) &&
          (!all.needs_all || absl::c_linear_search(grant.prefixes, "")) &&
          absl::c_all_of(all.ranges, [&](const auto& range) {
            return PlainCoversRange(grant, range);

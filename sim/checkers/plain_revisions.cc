@@ -402,6 +402,19 @@ class PlainRevisions::Etcd {
   static Outcome Do(const etcd::BeginAtOne&) { return etcd::Answer::Done(); }
   static Outcome Do(const etcd::Begin&) { return etcd::Answer::Done(); }
 
+  // No run has one.
+  static Outcome Do(const etcd::Import&) { return etcd::Answer::Done(); }
+  // A permission is revoked once, after it was granted.
+  Outcome Do(const etcd::ChangeAuth& request) {
+    const AuthChange& last = request.changes.back();
+    if (last.kind == AuthChange::Kind::kGrantPermission) {
+      revisions_.permitted_.insert(last.key);
+    } else {
+      revisions_.permitted_.erase(last.key);
+    }
+    return etcd::Answer::Done();
+  }
+
   Outcome Do(const etcd::Restore& restore) {
     const int64_t lease = restore.leases.empty() ? 0 : restore.leases[0].id;
     for (const etcd::Restore::Key& each : restore.keys) {

@@ -16,7 +16,9 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "core/etcd/request.h"
@@ -75,11 +77,18 @@ class PlainRevisions {
   etcd::Answer Do(const etcd::Request& request, uint64_t position, int64_t time,
                   PlainKeys& keys);
   bool Succeeds(const etcd::Txn& txn, PlainKeys& keys);
+  // Runs have one replicated user, who puts single keys, and never enable authentication.
+  bool Permits(const std::string& account, const etcd::Request& request) const {
+    const auto* const put = std::get_if<etcd::Put>(&request);
+    return account.empty() || (put != nullptr && permitted_.contains(put->key));
+  }
 
   // Protocol 2. The next requests are of this origin; see Delivery::configuration.
   void SetOrigin(NodeId origin, const Members* configuration) {
     origin_ = origin;
     configuration_ = configuration;
+    if (configuration != nullptr && configuration->grants.has_value())
+      permitted_.clear();
   }
   // The origin votes, and a lease with `quorum` votes ends as a write of its own.
   void Vote(int64_t lease, uint64_t renewal, size_t quorum, PlainKeys& keys);
@@ -95,6 +104,7 @@ class PlainRevisions {
   uint64_t now_ = 0;
   uint64_t compacted_ = 0;
   std::map<int64_t, Lease> leases_;
+  std::set<std::string> permitted_;  // To that user.
   // By key and revision: what the key has become. Not set: it went.
   std::map<std::string, std::map<uint64_t, std::optional<PlainKey>>> versions_;
   uint64_t kept_ = 0;  // The last revision that `versions_` has.

@@ -10,6 +10,7 @@
 
 #include "core/command.h"
 #include "core/etcd/apply.h"
+#include "core/etcd/refusals.h"
 
 namespace distdb::sim {
 namespace {
@@ -206,9 +207,13 @@ struct Step {
 
   Result Etcd() const {
     etcd::Request request;
-    if (!etcd::Decode(operation.value, request)) {
+    etcd::Account account;
+    if (!etcd::Decode(operation.value, request, &account)) {
       return Error("ERR a request that no node has made");
     }
+    if (!revisions.Permits(account.value_or(""), request))
+      return {.kind = Result::Kind::kBytes,
+              .bytes = etcd::Encode(etcd::Answer{.is = etcd::IsDenied()})};
     return {.kind = Result::Kind::kBytes,
             .bytes = etcd::Encode(revisions.Do(request, version, now, keys))};
   }

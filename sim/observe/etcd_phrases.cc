@@ -143,6 +143,27 @@ struct EtcdFormat {
   static std::string Of(const etcd::EndLeases&) { return "EndLeases()"; }
   static std::string Of(const etcd::Begin&) { return "Begin()"; }
   static std::string Of(const etcd::Retain&) { return "Retain()"; }
+  static std::string Of(const etcd::Import& is) {
+    return Rpc("Import", {Of(is.restore)});
+  }
+  static std::string Of(const AuthChange& is) {
+    constexpr const char* kMethods[] = {"AuthEnable",
+                                        "AuthDisable",
+                                        "UserAdd",
+                                        "UserDelete",
+                                        "UserChangePassword",
+                                        "UserGrantRole",
+                                        "UserRevokeRole",
+                                        "RoleAdd",
+                                        "RoleDelete",
+                                        "RoleGrantPermission",
+                                        "RoleRevokePermission"};
+    const auto kind = static_cast<size_t>(is.kind);
+    return Rpc(kind < std::size(kMethods) ? kMethods[kind] : "Auth",
+               {absl::CEscape(is.user), absl::CEscape(is.role),
+                is.key.empty() ? "" : Of(etcd::KeyRange{is.key, is.end})});
+  }
+  static std::string Of(const etcd::ChangeAuth& is) { return Of(is.changes); }
   static std::string Of(const etcd::BeginAtOne&) { return "BeginAtOne()"; }
   static std::string Of(const etcd::ExtendLeases& is) {
     return Rpc("ExtendLeases", {Field("ms", is.ms)});
@@ -195,7 +216,14 @@ struct EtcdFormat {
     return Rpc("Leader", {Of(is.name), Flag("observes", is.observes)});
   }
 
+  static std::string Of(const service::ReadAuth& is) {
+    return Rpc("AuthGet", {Of(is.name)});
+  }
+
   // Responses.
+  static std::string Of(const service::AuthInfo& is) {
+    return Join({Flag("enabled", is.is_enabled), Of(is.names)});
+  }
   static std::string Of(const etcd::KeyValue& is) {
     return Rpc(Pair(is) + " ", {Field("mod", is.lineage.mod_revision),
                                 Field("create", is.lineage.create_revision),

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/service/user.h"
+#include "core/store/user.h"
 #include "sim/choice/mix.h"
 
 namespace distdb::sim {
@@ -100,9 +100,11 @@ class Requester : public Connected {
     call_.is_local = EtcdGuarantees::IsSerializable(call_.request) &&
                      endpoint().HasHistory();
     cluster_.guarantees.Begin(call_);
-    endpoint().Send(*stream_,
-                    {call_.is_intruder ? &intruder_ : nullptr, call_.timeout},
-                    call_.request);
+    endpoint().Send(
+        *stream_,
+        {call_.is_intruder && call_.account.empty() ? &intruder_ : nullptr,
+         call_.timeout, call_.account},
+        call_.request);
     Sleep(call_.timeout);
   }
 
@@ -126,6 +128,8 @@ class Requester : public Connected {
       if (cluster_.running_since[call_.node] <= call_.sent_at)
         cluster_.guarantees.Abandon(now(), call_);
     } else if (!absl::IsCancelled(stream_->error)) {
+      if (cluster_.endpoints.contains(call_.node) && endpoint().HasGrants())
+        cluster_.guarantees.NoteGrants();
       cluster_.guarantees.Fail(now(), call_, stream_->error);
     }
     Sleep(Learn(response) + (response == nullptr ? 50 * kMillisecond : 0));
@@ -229,6 +233,50 @@ class LeaseSession final : public Requester {
   service::Request last_;  // If it has succeeded.
 };
 
+// Grants a user a new key, uses it, revokes it, and tries again. After an error it starts over,
+// since a change may still take effect.
+class Tenant final : public Requester {
+ public:
+  using Requester::Requester;
+
+ private:
+  enum Step : uint8_t { kGrant, kUse, kRevoke, kIntrude };
+  static constexpr char kName[] = "tenant";
+
+  service::Request Next() override {
+    using enum AuthChange::Kind;
+    if (step_ == kGrant) {
+      key_ = "etcd/" + NewValue();
+      return etcd::ChangeAuth{{{.kind = kAddRole, .role = kName},
+                               {kAddUser, kName},
+                               {kGrantRole, kName, kName},
+                               {.kind = kGrantPermission,
+                                .role = kName,
+                                .key = key_,
+                                .rights = kRightToRead | kRightToWrite}},
+                              /*overwrites=*/true};
+    }
+    if (step_ == kRevoke)
+      return etcd::ChangeAuth{
+          {{.kind = kRevokePermission, .role = kName, .key = key_}}};
+    call_.account = kName;
+    call_.is_intruder = step_ == kIntrude;
+    if (Draw(2) == 0) return service::Read{{{key_, ""}}};
+    return etcd::Put{key_, NewValue()};
+  }
+
+  Duration Learn(const service::Response* response) override {
+    step_ = response == nullptr || step_ == kIntrude
+                ? kGrant
+                : static_cast<Step>(step_ + 1);
+    // Without a pause, the next node may not have the change yet.
+    return step_ == kUse || step_ == kIntrude ? 0 : UpTo(3 * kSecond);
+  }
+
+  Step step_ = kGrant;
+  std::string key_;
+};
+
 class Watcher final : public Connected {
  public:
   // One that `roams` also reconnects without cause.
@@ -303,6 +351,7 @@ std::vector<std::unique_ptr<EtcdClient>> MakeEtcdClients(EtcdCluster* cluster) {
     clients.push_back(
         std::make_unique<Watcher>(cluster, clients.size(), roams));
   }
+  clients.push_back(std::make_unique<Tenant>(cluster, clients.size()));
   return clients;
 }
 

@@ -52,6 +52,7 @@ class EtcdEndpoint final : private service::Host {
   void OnCrash();
 
   bool HasHistory() const { return store().history() != nullptr; }
+  bool HasGrants() const override { return replica_.grants() != nullptr; }
   bool LeadsWithOverdueLease() const;
   Revision revision() const { return service_.revision(); }
 

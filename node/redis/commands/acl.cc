@@ -11,7 +11,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "core/store/glob.h"
 #include "node/redis/commands/commands.h"
 
 namespace distdb {
@@ -27,6 +26,10 @@ constexpr absl::string_view kOfAllKeys[] = {
     "distdb.backup",    "distdb.list", "distdb.members", "distdb.restore",
     "distdb.retention", "flushall",    "flushdb",        "keys",
     "randomkey",        "scan",        "slowlog"};
+
+// Of those, the ones that do not need the role root where a user's ranges cover all keys.
+constexpr absl::string_view kForAllRanges[] = {
+    "distdb.list", "flushall", "flushdb", "keys", "randomkey", "scan"};
 
 // They write, and tell what was there or can make it be told: as Redis' key
 // specifications have it.
@@ -63,9 +66,10 @@ bool IsSetWithGet(const CommandEntry& command,
 uint8_t RightsFor(const CommandEntry& command,
                   const CommandArguments& arguments) {
   if (command.name == "distdb.backup") return kRightToBackUp;
-  if (command.name == "distdb.members" && arguments.size() > 1) {
-    return kRightToRead | kRightToWrite | kRightToBackUp;
-  }
+  if (arguments.size() > 1 && (command.name == "distdb.members" ||
+                               (command.name == "distdb.restore" &&
+                                absl::EqualsIgnoreCase(arguments[1], "auth"))))
+    return kAllRights;
   if (HasFlag(command, "write")) {
     const bool reads = IsAmong(command.name, kWritesAndReads) ||
                        IsSetWithGet(command, arguments);
@@ -77,27 +81,23 @@ uint8_t RightsFor(const CommandEntry& command,
   return is_of_keys ? kRightToRead : 0;
 }
 
-bool MayTouch(const User& user, absl::string_view key) {
-  return user.keys.empty() || std::any_of(user.keys.begin(), user.keys.end(),
-                                          [key](const std::string& pattern) {
-                                            return MatchesGlob(pattern, key);
-                                          });
-}
-
-bool MayTouchAll(const User& user, const CommandEntry& command,
+bool MayTouchAll(const User& user, uint8_t rights, const CommandEntry& command,
                  const CommandArguments& arguments) {
-  if (user.keys.empty()) return true;
-  if (IsAmong(command.name, kOfAllKeys)) return false;
+  if (HasUnrestricted(&user, rights)) return true;
+  if (IsAmong(command.name, kOfAllKeys)) {
+    return user.ranges.has_value() && IsAmong(command.name, kForAllRanges) &&
+           MayAccess(&user, rights, "", absl::string_view("\0", 1));
+  }
   const std::vector<absl::string_view> keys = KeysOf(command, arguments);
-  return std::all_of(keys.begin(), keys.end(), [&user](absl::string_view key) {
-    return MayTouch(user, key);
+  return std::all_of(keys.begin(), keys.end(), [&](absl::string_view key) {
+    return MayAccess(&user, rights, key);
   });
 }
 
 }  // namespace
 
 bool MayHearOf(const User& user, absl::string_view key) {
-  return (user.rights & kRightToRead) != 0 && MayTouch(user, key);
+  return MayAccess(&user, kRightToRead, key);
 }
 
 std::string Denial(const User* user, const CommandArguments& arguments) {
@@ -114,7 +114,12 @@ std::string Denial(const User* user, const CommandArguments& arguments) {
     return absl::StrCat("NOPERM User ", user->name,
                         " has no permissions to run the '", name, "' command");
   }
-  if (MayTouchAll(*user, *command, arguments)) return "";
+  if (MayTouchAll(*user, needed, *command, arguments)) return "";
+  if (user->ranges.has_value()) {
+    return absl::StrCat(
+        "NOPERM No permissions to access a key: User ", user->name,
+        " has no role that permits this; see `etcdctl role get`");
+  }
   return absl::StrCat("NOPERM No permissions to access a key: User ",
                       user->name, " may use the keys ",
                       absl::StrJoin(user->keys, ", "), ", one by one");

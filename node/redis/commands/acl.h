@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/service/user.h"
+#include "core/store/user.h"
 #include "node/api/users.h"
 #include "node/redis/commands/command_context.h"
 

@@ -21,6 +21,7 @@ class ScriptRunner;
 class SignInPace;
 class SlowLog;
 class Users;
+class UserSource;
 
 // Not owned; outlives the tasks.
 struct CommandContext {
@@ -28,6 +29,8 @@ struct CommandContext {
   ScanCursors* cursors = nullptr;
   // Null or empty: whoever connects may do everything.
   const Users* users = nullptr;
+  // Null: those are all, and have fast hashes.
+  UserSource* user_source = nullptr;
   // Null: nobody keeps a list.
   ClientList* clients = nullptr;
   // Null: passwords may be tried at any pace. Else there is a list of clients.

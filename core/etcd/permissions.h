@@ -1,0 +1,43 @@
+// What a user may ask in a request of etcd's API. A node checks this before it proposes a write.
+// For replicated users every replica checks again when it applies the write, so a permission that
+// was revoked earlier in the log no longer counts, however far the proposing node lagged.
+
+#ifndef DISTDB_CORE_ETCD_PERMISSIONS_H_
+#define DISTDB_CORE_ETCD_PERMISSIONS_H_
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/etcd/request.h"
+#include "core/store/store.h"
+#include "core/store/user.h"
+
+namespace distdb::etcd {
+
+// These check the keys that the request names, in all branches.
+bool Permits(const User* user, const Range& range);
+bool Permits(const User* user, const Put& put);
+bool Permits(const User* user, const DeleteRange& range);
+bool Permits(const User* user, const Txn& txn);
+bool Permits(const User* user, const Compact& compact);
+bool Permits(const User* user, const ChangeAuth& change);
+
+// Whether the user has `rights` to all keys. A replicated one needs the role root, as in etcd.
+bool MayAdminister(const User* user, uint8_t rights);
+
+// The leases that the request revokes or attaches a key to, in any branch.
+std::set<int64_t> LeasesOf(const Request& request);
+// Whether the user has the right to every key of these leases.
+bool MayAccessKeysOf(const User* user, Right right,
+                     const std::set<int64_t>& leases, const Store& store);
+
+// Why the replicated user of this name may not make the request now. The empty name is that of a
+// client without credentials.
+std::optional<Refusal> Authorize(const std::string& account,
+                                 const Request& request, const Store& store);
+
+}  // namespace distdb::etcd
+
+#endif  // DISTDB_CORE_ETCD_PERMISSIONS_H_

@@ -1,0 +1,95 @@
+#include "core/store/user.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/string_view.h"
+#include "core/store/glob.h"
+
+namespace distdb {
+namespace {
+
+constexpr absl::string_view kZeroByte("\0", 1);
+
+// Whether every key of a range that has an end begins with `prefix`.
+bool IsWithinPrefix(absl::string_view key, absl::string_view end,
+                    const std::string& prefix) {
+  if (!absl::StartsWith(key, prefix)) return false;
+  if (end == kZeroByte) return prefix.empty();
+  if (end <= key || absl::StartsWith(end, prefix)) return true;
+  // The first key after those with the prefix.
+  std::string after = prefix;
+  while (!after.empty() && after.back() == '\xff') after.pop_back();
+  if (after.empty()) return true;
+  after.back() =
+      static_cast<char>(static_cast<unsigned char>(after.back()) + 1);
+  return end <= after;
+}
+
+bool PatternCovers(const std::string& pattern, absl::string_view key,
+                   absl::string_view end) {
+  if (end.empty()) return MatchesGlob(pattern, key);
+  const std::string prefix = GlobPrefix(pattern);
+  return pattern == prefix + "*" && IsWithinPrefix(key, end, prefix);
+}
+
+}  // namespace
+
+KeyRanges::KeyRanges(std::vector<std::pair<std::string, std::string>> ranges) {
+  for (auto& [key, end] : ranges) {
+    if (end.empty()) {
+      end = key + '\0';
+      continue;
+    }
+    if (end == kZeroByte) end.clear();
+    // That is how etcd says "from the first key", and Redis has an empty one.
+    if (key == kZeroByte) key.clear();
+  }
+  std::sort(ranges.begin(), ranges.end());
+  for (auto& range : ranges) {
+    std::string* const last = spans_.empty() ? nullptr : &spans_.back().second;
+    if (last == nullptr || (!last->empty() && *last < range.first)) {
+      spans_.push_back(std::move(range));
+    } else if (!last->empty() &&
+               (range.second.empty() || *last < range.second)) {
+      *last = std::move(range.second);
+    }
+  }
+}
+
+bool KeyRanges::Covers(absl::string_view key, absl::string_view end) const {
+  const auto after = std::partition_point(
+      spans_.begin(), spans_.end(),
+      [key](const auto& span) { return span.first <= key; });
+  if (after == spans_.begin()) return false;
+  const std::string& limit = std::prev(after)->second;
+  return limit.empty() || (key < limit && end != kZeroByte && end <= limit);
+}
+
+bool MayAccess(const User* user, uint8_t rights, absl::string_view key,
+               absl::string_view end) {
+  if (HasUnrestricted(user, rights)) return true;
+  if ((user->rights & rights) != rights) return false;
+  if (user->ranges.has_value()) {
+    return ((rights & kRightToRead) == 0 ||
+            user->ranges->readable.Covers(key, end)) &&
+           ((rights & kRightToWrite) == 0 ||
+            user->ranges->writable.Covers(key, end));
+  }
+  return std::any_of(user->keys.begin(), user->keys.end(),
+                     [&](const std::string& pattern) {
+                       return PatternCovers(pattern, key, end);
+                     });
+}
+
+bool HasUnrestricted(const User* user, uint8_t rights) {
+  return user == nullptr || ((user->rights & rights) == rights &&
+                             user->keys.empty() && !user->ranges.has_value());
+}
+
+}  // namespace distdb

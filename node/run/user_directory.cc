@@ -1,0 +1,148 @@
+#include "node/run/user_directory.h"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "node/api/bcrypt.h"
+
+namespace distdb {
+
+void UserDirectory::SetConfigured(Users users) {
+  options_.configured = std::move(users);
+  Rebuild();
+}
+
+void UserDirectory::Refresh() {
+  const AuthTable* const table = options_.table();
+  if (table == nullptr) return;
+  const std::pair now(table->revision(), table->is_enabled());
+  if (std::exchange(seen_, now) != now) Rebuild();
+}
+
+void UserDirectory::Rebuild() {
+  std::vector<User> all = options_.configured.all();
+  const AuthTable* const table = options_.table();
+  if (table != nullptr && (table->is_enabled() || !all.empty())) {
+    for (const auto& [name, account] : table->users())
+      all.push_back(*table->Find(name));
+  }
+  std::set<std::string> hashes;
+  for (const User& user : all) hashes.insert(user.password);
+  std::erase_if(matched_,
+                [&](const auto& each) { return !hashes.contains(each.first); });
+  users_ = Users(std::move(all));
+  options_.on_change(users_);
+}
+
+void UserDirectory::CatchUp(std::function<void(absl::Status)> then) {
+  const RequestId id(++last_read_);
+  reads_[id] = std::move(then);
+  options_.submit({.client = kClient, .request = id, .command = Get()});
+}
+
+void UserDirectory::OnReply(const Reply& reply) {
+  has_caught_up_ |= reply.status.ok();
+  // What `then` starts needs a whole iteration of the event loop, and replies come at the end of one.
+  loop_.AddTimer(Time(0),
+                 [then = std::move(reads_.extract(reply.request).mapped()),
+                  status = reply.status] { then(status); });
+}
+
+bool UserDirectory::NeedsVerifying(absl::string_view name,
+                                   absl::string_view password) const {
+  if (users_.SignIn(name, password) != nullptr) return false;
+  const auto named = users_.Named(name);
+  if (named.empty()) return MayLag();
+  return std::any_of(named.begin(), named.end(), [](const User& user) {
+    return user.is_replicated || IsBcryptHash(user.password);
+  });
+}
+
+void UserDirectory::Verify(std::string name, std::string password,
+                           OnHash then) {
+  const auto configured = options_.configured.Named(name);
+  if (!MayLag() ||
+      (!configured.empty() && configured.size() == users_.Named(name).size()))
+    return Match(name, password, std::move(then));
+  CatchUp([=, this](const absl::Status& status) {
+    // A cluster that does not use the Auth API answers without a quorum, too.
+    const AuthTable* const table = options_.table();
+    if (!status.ok() && (table == nullptr || !table->empty()))
+      return then(status);
+    Match(name, password, then);
+  });
+}
+
+void UserDirectory::Match(const std::string& name, const std::string& password,
+                          OnHash then) {
+  std::vector<std::string> hashes;
+  std::string known;
+  for (const User& user : users_.Named(name)) {
+    if (!IsBcryptHash(user.password)) continue;
+    hashes.push_back(user.password);
+    const auto matched = matched_.find(user.password);
+    if (matched != matched_.end() &&
+        matched->second == HashPassword(password, user.password))
+      known = user.password;
+  }
+  if (hashes.empty() || !known.empty()) {
+    loop_.AddTimer(Time(0), [then = std::move(then), known] { then(known); });
+    return;
+  }
+  Enqueue({.work =
+               [hashes, password] {
+                 for (const std::string& hash : hashes) {
+                   if (MatchesBcrypt(password, hash)) return hash;
+                 }
+                 return std::string();
+               },
+           .then =
+               [this, password,
+                then = std::move(then)](absl::StatusOr<std::string> hash) {
+                 if (hash.ok() && !hash->empty())
+                   matched_[*hash] = HashPassword(password, *hash);
+                 then(std::move(hash));
+               }});
+}
+
+void UserDirectory::Hash(std::string password, OnHash then) {
+  Enqueue({[password = std::move(password)] { return BcryptHash(password); },
+           std::move(then)});
+}
+
+void UserDirectory::Enqueue(Job job) {
+  if (jobs_.size() >= kWaitingMax) {
+    loop_.AddTimer(Time(0), [then = std::move(job.then)] {
+      then(absl::UnavailableError(
+          "too many passwords wait to be checked; try again in a moment"));
+    });
+    return;
+  }
+  jobs_.push_back(std::move(job));
+  if (jobs_.size() == 1) StartNext();
+}
+
+void UserDirectory::StartNext() {
+  if (thread_ == nullptr) thread_ = std::make_unique<SyncThread>(&loop_);
+  const auto result = std::make_shared<std::string>();
+  thread_->Start(
+      [result, work = std::move(jobs_.front().work)] {
+        *result = work();
+        return absl::OkStatus();
+      },
+      [this, result](const absl::Status&) {
+        const OnHash then = std::move(jobs_.front().then);
+        jobs_.pop_front();
+        if (!jobs_.empty()) StartNext();
+        then(*result);
+      });
+}
+
+}  // namespace distdb

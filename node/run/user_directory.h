@@ -1,0 +1,101 @@
+// UserDirectory: a node's users, from its configuration and from the replicated AuthTable.
+//
+// Clients have to authenticate if the configuration has users, or if the table is enabled. Then
+// the users of both count. Under grants only those of the configuration do.
+//
+// One thread computes bcrypt hashes. Beyond kWaitingMax passwords, a sign-in is refused.
+
+#ifndef DISTDB_NODE_RUN_USER_DIRECTORY_H_
+#define DISTDB_NODE_RUN_USER_DIRECTORY_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/command.h"
+#include "core/event.h"
+#include "core/store/auth_table.h"
+#include "net/event_loop.h"
+#include "node/api/user_source.h"
+#include "node/api/users.h"
+#include "node/log/sync_thread.h"
+
+namespace distdb {
+
+class UserDirectory final : public UserSource {
+ public:
+  static constexpr size_t kWaitingMax = 1024;
+  static constexpr ClientId kClient{uint64_t{1} << 62};  // Of its reads.
+
+  struct Options {
+    Users configured;
+    // Null while the log is being read.
+    std::function<const AuthTable*()> table;
+    std::function<bool()> may_lag;  // See UserSource.
+    // Hands a read to the replica. Its reply goes to OnReply.
+    std::function<void(Request)> submit;
+    std::function<void(const Users&)> on_change;
+  };
+
+  // `loop` outlives it.
+  UserDirectory(Options options, EventLoop* loop)
+      : options_(std::move(options)),
+        loop_(*loop),
+        users_(options_.configured) {}
+
+  const Users& users() const { return users_; }
+  void SetConfigured(Users users);
+  // After the table may have changed, before any client hears of a later write.
+  void Refresh();
+  void OnReply(const Reply& reply);
+
+  // A node that is new, or was down, may find no users only because it lacks the entries that have
+  // added them. This is true until it has caught up once.
+  bool MayBeWronglyOpen() const {
+    return !has_caught_up_ && users_.empty() && MayLag();
+  }
+
+  // UserSource.
+  bool MayLag() const override { return options_.may_lag(); }
+  void CatchUp(std::function<void(absl::Status)> then) override;
+  bool NeedsVerifying(absl::string_view name,
+                      absl::string_view password) const override;
+  void Verify(std::string name, std::string password, OnHash then) override;
+  void Hash(std::string password, OnHash then) override;
+
+ private:
+  struct Job {
+    std::function<std::string()> work;  // Runs on the thread.
+    OnHash then;
+  };
+
+  void Rebuild();
+  void Match(const std::string& name, const std::string& password, OnHash then);
+  void Enqueue(Job job);
+  void StartNext();
+
+  Options options_;
+  EventLoop& loop_;
+  Users users_;
+  // The table's revision and switch, as of users_.
+  std::pair<uint64_t, bool> seen_;
+  bool has_caught_up_ = false;
+  uint64_t last_read_ = 0;
+  std::map<RequestId, std::function<void(absl::Status)>> reads_;
+  // For each bcrypt hash that has been matched, a fast hash of that password. Pools of clients
+  // reconnect all at once.
+  std::map<std::string, std::string> matched_;
+  std::deque<Job> jobs_;                // The first is running.
+  std::unique_ptr<SyncThread> thread_;  // From the first job on.
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_RUN_USER_DIRECTORY_H_
