@@ -1,0 +1,119 @@
+// What replicas do with the requests of replicated users, and with imports.
+
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "core/apply/ordered_batch.h"
+#include "core/apply/permits.h"
+#include "core/entry_format.h"
+#include "core/etcd/apply.h"
+#include "core/etcd/read.h"
+#include "core/etcd/refusals.h"
+#include "core/members.h"
+#include "core/store/batch.h"
+#include "core/store/store.h"
+#include "gtest/gtest.h"
+
+namespace distdb {
+namespace {
+
+class AccountsTest : public ::testing::Test {
+ protected:
+  using enum AuthChange::Kind;
+
+  AccountsTest() {
+    Do(etcd::ChangeAuth{{{kAddUser, "root"},
+                         {kGrantRole, "root", "root"},
+                         {kAddUser, "ann"},
+                         {.kind = kAddRole, .role = "r"},
+                         {kGrantRole, "ann", "r"},
+                         {.kind = kGrantPermission,
+                          .role = "r",
+                          .key = "a",
+                          .end = "b",
+                          .rights = kRightToWrite},
+                         {kEnable}}});
+  }
+
+  // Returns why it was refused, if it was.
+  std::string Do(const etcd::Request& request,
+                 const etcd::Account& account = {},
+                 uint32_t format = kLatestEntryFormat,
+                 const Members* configuration = nullptr) {
+    const Operation operation = etcd::AsOperation(request, account);
+    BatchView batch;
+    batch.transactions.emplace_back().operations.push_back(
+        {.kind = operation.kind, .value = operation.value});
+    const Applied applied = ApplyInOrder(
+        {.seq = Seq(1)}, ++position_, batch, kValueBytesMax, store_,
+        /*is_awaited=*/true, format, configuration);
+    const Result& result = applied.transactions.at(0).results.at(0);
+    etcd::Answer answer;
+    if (!etcd::Decode(result.bytes, answer)) return result.bytes;
+    const auto* const refusal = std::get_if<etcd::Refusal>(&answer.is);
+    return refusal == nullptr ? "" : refusal->why;
+  }
+
+  const std::string denied_ = etcd::IsDenied().why;
+  uint64_t position_ = 0;
+  Store store_;
+};
+
+TEST_F(AccountsTest, AWriteIsJudgedByThePermissionsAtItsPlaceInTheLog) {
+  EXPECT_EQ(Do(etcd::Put{"a1"}, "ann"), "");
+  EXPECT_EQ(Do(etcd::Put{"b"}, "ann"), denied_);
+  EXPECT_EQ(Do(etcd::Put{.key = "a1", .prev_kv = true}, "ann"), denied_);
+  EXPECT_EQ(Do(etcd::Put{"a2"}, "nobody"), denied_);
+  EXPECT_EQ(Do(etcd::Put{"a2"}, ""), NoCredentials().message());
+  EXPECT_EQ(Do(etcd::ChangeAuth{{{kGrantRole, "ann", "root"}}}, "ann"),
+            denied_);
+  EXPECT_EQ(Do(etcd::Compact{2}, "ann"), denied_);
+  EXPECT_EQ(Do(etcd::ChangeAuth{{{kRevokeRole, "ann", "r"}}}, "root"), "");
+  EXPECT_EQ(Do(etcd::Put{"a2"}, "ann"), denied_);
+  EXPECT_EQ(store_.live_keys(), 1u);
+}
+
+TEST_F(AccountsTest, ALeaseWithAnothersKeyCannotBeUsed) {
+  Do(etcd::LeaseGrant{7, 60});
+  EXPECT_EQ(Do(etcd::Put{"a", "", 7}, "ann"), "");
+  Do(etcd::Put{"b", "", 7});
+  EXPECT_EQ(Do(etcd::Put{"a", "", 7}, "ann"), denied_);
+  EXPECT_EQ(Do(etcd::LeaseKeepAlive{7}, "ann"), denied_);
+  EXPECT_EQ(Do(etcd::LeaseRevoke{7}, "ann"), denied_);
+}
+
+TEST_F(AccountsTest, TheFirstFormatIgnoresWhatEarlierReleasesCannotRead) {
+  EXPECT_NE(Do(etcd::Put{"a"}, "ann", kFirstEntryFormat), "");
+  EXPECT_NE(Do(etcd::ChangeAuth{{{kDisable}}}, {}, kFirstEntryFormat), "");
+  EXPECT_TRUE(store_.live_keys() == 0 && store_.auth().is_enabled());
+}
+
+TEST_F(AccountsTest, GrantsEndReplicatedUsers) {
+  Members granted;
+  granted.grants = Grants{
+      {"all",
+       {.nodes = NodeSet::FirstN(1), .prefixes = {""}, .quota = 1 << 20}}};
+  EXPECT_EQ(Do(etcd::Put{"a"}, "ann", kLatestEntryFormat, &granted), denied_);
+  EXPECT_TRUE(store_.auth().empty() && !store_.auth().is_enabled());
+  WriteReview review(granted, NodeId(0));
+  review.Add(Transaction{
+      .operations = {etcd::AsOperation(etcd::ChangeAuth{{{kAddUser, "x"}}})}});
+  EXPECT_FALSE(review.IsPermitted());
+}
+
+TEST_F(AccountsTest,
+       AnImportKeepsRevisionsAndLeavesNoHistoryThatContradictsThem) {
+  EXPECT_EQ(
+      Do(etcd::Import{{.revision = 100, .keys = {{"a", "v", 0, 5, 3}}}, {9}}),
+      "");
+  EXPECT_EQ(etcd::Read({{"a", ""}}, store_).kvs.at(0).lineage,
+            (Lineage{5, 9, 3, 0}));
+  const KeyHistory& history = *store_.history();
+  EXPECT_EQ(history.compacted(), history.now());
+  EXPECT_EQ(history.FirstOf(history.compacted()), history.end());
+  EXPECT_NE(Do(etcd::Import{{.keys = {{"b"}}}, {}}), "");
+}
+
+}  // namespace
+}  // namespace distdb

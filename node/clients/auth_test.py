@@ -1,0 +1,154 @@
+#!/usr/bin/env python3
+"""Replicated users at real nodes, through etcd's JSON API and Redis's protocol."""
+
+import base64
+import http.client
+import json
+import signal
+import socket
+import subprocess
+import time
+import unittest
+
+from etcd_servers import PATIENCE, Distdb
+
+DENIED = 'etcdserver: permission denied'
+ANONYMOUS = 'etcdserver: user name is empty'
+
+
+def encoded(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+class AuthTest(unittest.TestCase):
+
+    def start(self, mode='ordered', nodes=4):
+        self.cluster = self.enterContext(Distdb('node/distdb', nodes, mode=mode))
+        self.root = ''
+
+    def open(self, node, method, token, fields):
+        connection = http.client.HTTPConnection('127.0.0.1', self.cluster.ports[node], PATIENCE)
+        self.addCleanup(connection.close)
+        connection.request('POST', f'/v3/{method}', json.dumps(fields),
+                           {'Authorization': token} if token else {})
+        return connection.getresponse()
+
+    def call(self, node, method, token='', /, **fields):
+        return json.loads(self.open(node, method, token, fields).readline())
+
+    def must(self, method, /, **fields):
+        answer = self.call(0, method, self.root, **fields)
+        self.assertIn('header', answer)
+        return answer
+
+    def token(self, name, node=0):
+        return self.call(node, 'auth/authenticate', name=name, password=f'{name}-pw')['token']
+
+    def add_tenant(self, name):
+        self.must('auth/user/add', name=name, password=f'{name}-pw')
+        self.must('auth/role/add', name=name)
+        self.must('auth/role/grant', name=name, perm={
+            'permType': 'READWRITE', 'key': encoded(f'{name}/'), 'range_end': encoded(f'{name}0')})
+        self.must('auth/user/grant', user=name, role=name)
+
+    def enable(self):
+        self.must('auth/user/add', name='root', password='root-pw')
+        self.must('auth/user/grant', user='root', role='root')
+        self.must('auth/enable')
+        self.root = self.token('root')
+
+    def redis(self, node, *lines):
+        """Sends all lines at once, and returns the first line of each reply."""
+        with socket.create_connection(('127.0.0.1', self.cluster.base + node), PATIENCE) as link:
+            link.sendall(''.join(f'{line}\r\n' for line in lines).encode())
+            replies = link.makefile()
+            return [replies.readline().split()[0] for _ in lines]
+
+    def distdb(self, *arguments, **more):
+        return subprocess.run([self.cluster.program, *arguments], capture_output=True, text=True,
+                              timeout=PATIENCE, **more)
+
+    def test_both_protocols_obey_the_same_roles_at_every_node(self):
+        self.start()
+        self.add_tenant('ann')
+        self.enable()
+        ann = self.token('ann')
+        for node in range(4):
+            self.assertIn('header', self.call(node, 'kv/put', ann, key=encoded('ann/a')))
+            self.assertEqual(self.call(node, 'kv/put', ann, key=encoded('b'))['message'], DENIED)
+            self.assertEqual(self.call(node, 'kv/range', key=encoded('b'))['message'], ANONYMOUS)
+            self.assertTrue(self.call(node, 'auth/status')['enabled'])
+            self.assertEqual(
+                self.redis(node, 'GET b', 'AUTH ann wrong', 'AUTH ann ann-pw', 'SET ann/a 1',
+                           'SET b 1', 'KEYS *', 'DISTDB.BACKUP 0', 'AUTH root root-pw', 'SET b 1'),
+                ['-NOAUTH', '-WRONGPASS', '+OK', '+OK', '-NOPERM', '-NOPERM', '-NOPERM', '+OK',
+                 '+OK'])
+        self.must('auth/user/changepw', name='ann', password='other')
+        self.assertEqual(self.call(0, 'kv/put', ann, key=encoded('ann/a'))['code'], 16)
+        self.assertEqual(self.redis(3, 'AUTH ann ann-pw', 'AUTH ann other'), ['-WRONGPASS', '+OK'])
+
+    def test_a_revocation_ends_the_watches_of_that_user_alone(self):
+        self.start('raft', 3)
+        self.enable()
+        watches = {}
+        for name in 'ann', 'bob':
+            self.add_tenant(name)
+            watches[name] = self.open(1, 'watch', self.token(name),
+                                      {'create_request': {'key': encoded(f'{name}/a')}})
+            self.assertTrue(json.loads(watches[name].readline())['result']['created'])
+        self.must('auth/user/revoke', name='bob', role='bob')
+        for name in watches:
+            self.must('kv/put', key=encoded(f'{name}/a'))
+        self.assertIn('events', json.loads(watches['ann'].readline())['result'])
+        self.assertTrue(json.loads(watches['bob'].readline())['result']['canceled'])
+
+    def test_a_node_that_has_missed_the_switch_is_never_open(self):
+        self.start()
+        self.cluster.end(3)
+        self.enable()
+        for loses_disk in False, True:
+            if loses_disk:
+                self.cluster.end(3, signal.SIGKILL)
+                self.cluster.lose_disk(3)
+            self.cluster.start(3)
+            deadline = time.monotonic() + PATIENCE
+            replies = []
+            while replies != ['-NOAUTH'] * 2:
+                self.assertLess(time.monotonic(), deadline)
+                try:
+                    replies = self.redis(3, 'SET intruder 1', 'GET secret')
+                except ConnectionError:
+                    continue
+                self.assertEqual([reply[0] for reply in replies], ['-', '-'], replies)
+            self.cluster.wait_for(3)
+            self.assertEqual(self.redis(3, 'AUTH root root-pw', 'EXISTS intruder'), ['+OK', ':0'])
+
+    def test_users_of_the_configuration_work_beside_replicated_ones(self):
+        self.start('raft', 1)
+        user = self.distdb('user', 'admin', '--rights=read,write,backup',
+                           env={'DISTDB_PASSWORD': 'admin-pw'}).stdout
+        self.assertIn('"$2a$10$', user)
+        with self.cluster.config(0).open('a') as config:
+            config.write(user)
+        self.cluster.end(0)
+        self.cluster.start_all()
+        self.root = self.token('admin')
+        self.add_tenant('ann')
+        self.cluster.end(0, signal.SIGKILL)
+        self.cluster.start_all()
+        self.assertEqual(
+            self.redis(0, 'AUTH ann ann-pw', 'SET ann/a 1', 'SET b 1', 'AUTH admin admin-pw',
+                       'SET b 1'), ['+OK', '+OK', '-NOPERM', '+OK', '+OK'])
+
+    def test_the_first_grant_is_refused_if_it_would_leave_nodes_open(self):
+        self.start()
+        self.enable()
+        refused = self.distdb('grant', 'all', '--nodes=1', '--prefix=', '--quota=64MiB', '--yes',
+                              f'--dir={self.cluster.data}', f'--addr=127.0.0.1:{self.cluster.base}',
+                              env={'DISTDB_USER': 'root', 'DISTDB_PASSWORD': 'root-pw'})
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn('would be open to all', refused.stderr)
+
+
+if __name__ == '__main__':
+    unittest.main()
