@@ -62,6 +62,16 @@ def missing_paths(document: Path, root: Path) -> Iterator[str]:
             yield quoted
 
 
+def kinds(page: str, heading: str) -> list[tuple[int, str]]:
+    """The numbers and names in the table whose first two columns are `kind` and `heading`."""
+    table = (ROOT / page).read_text().split(f'| kind | {heading} |')[1].split('\n\n')[0]
+    return [(int(number), name) for number, name in re.findall(r'\n\| (\d+) \| (\w+) \|', table)]
+
+
+def between(file: str, begin: str, end: str) -> str:
+    return (ROOT / file).read_text().split(begin)[1].split(end)[0]
+
+
 class Documents(unittest.TestCase):
 
     def test_all_that_is_named_exists(self) -> None:
@@ -72,6 +82,17 @@ class Documents(unittest.TestCase):
             with self.subTest(document=str(document.relative_to(ROOT))):
                 self.assertEqual(list(broken_links(document)), [])
                 self.assertEqual(list(missing_paths(document, ROOT)), [])
+
+    def test_tables_of_kinds_are_those_of_the_code(self) -> None:
+        records = re.findall(r'X\(k\w+, +(\d+), "(\w+)"', (ROOT / 'core/record.h').read_text())
+        self.assertEqual(kinds('core/log/README.md', 'name'),
+                         [(int(number), name) for number, name in records])
+        entries = between('core/recording/recording_format.h', 'enum class RecordingEntry', '};')
+        self.assertEqual(kinds('core/recording/README.md', 'entry'),
+                         [(int(number), name.upper())
+                          for name, number in re.findall(r'k(\w+) = (\d+)', entries)])
+        events = re.findall(r'\w+', between('core/event.h', 'using Event = std::variant<', '>'))
+        self.assertEqual(kinds('core/recording/README.md', 'event'), list(enumerate(events)))
 
     def test_what_is_missing_is_found(self) -> None:
         with tempfile.TemporaryDirectory() as folder:

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/etcd/apply.h"
 #include "core/message.h"
 #include "core/payload.h"
 #include "core/raft/messages.h"
@@ -43,6 +44,29 @@ Request GetOf(const std::string& key, uint64_t request) {
   return {.client = ClientId(1),
           .request = RequestId(request),
           .command = Get{.key = key}};
+}
+
+TEST(EngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
+  Cluster cluster(3, [](Config& config) {
+    config.mode = Mode::kRaft;
+    config.snapshot_log_bytes = config.retained_memory_bytes_max = 100'000;
+  });
+  cluster.Run(5 * kSecond);
+  for (uint64_t i = 1; i <= 50; ++i) {
+    const etcd::Put put{absl::StrCat("k", i), std::string(4'000, 'v')};
+    cluster.Step(0,
+                 Request{ClientId(1), RequestId(i),
+                         Transaction{.operations = {etcd::AsOperation(put)}}});
+    cluster.Run(100 * kMillisecond);
+  }
+  for (int node = 0; node < 3; ++node) cluster.Crash(node);
+  for (int node = 0; node < 3; ++node) cluster.Restart(node);
+  cluster.Run(5 * kSecond);
+  for (int node = 0; node < 3; ++node) {
+    EXPECT_EQ(cluster.replica(node).store().live_keys(), 50u);
+    for (const Record& record : cluster.disk(node))
+      ASSERT_FALSE(IsOfSnapshot(record.kind));
+  }
 }
 
 TEST(EngineTest, OneNodeIsElected) {

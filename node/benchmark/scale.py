@@ -31,7 +31,7 @@ ETCD_VERSION = 'v3.7.5'
 ROWS = (
     ('create', 's', 'create', 'seconds'),
     ('create: CPU time of all servers', 's', 'create', 'cpu'),
-    ('create: written to all disks', 'MiB', 'create', 'written'),
+    ('create: page cache dirtied', 'MiB', 'create', 'written'),
     ('list in pages of 500', 's', 'pages', 'seconds'),
     ('median write beside that list', 'ms', 'pages', 'median'),
     ('unpaged list', 's', 'unpaged', 'seconds'),

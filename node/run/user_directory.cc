@@ -49,7 +49,7 @@ void UserDirectory::CatchUp(std::function<void(absl::Status)> then) {
 
 void UserDirectory::OnReply(const Reply& reply) {
   has_caught_up_ |= reply.status.ok();
-  // What `then` starts needs a whole iteration of the event loop, and replies come at the end of one.
+  // Replies come at the end of an iteration of the event loop, too late for what `then` starts.
   loop_.AddTimer(Time(0),
                  [then = std::move(reads_.extract(reply.request).mapped()),
                   status = reply.status] { then(status); });
