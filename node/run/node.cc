@@ -718,6 +718,7 @@ void Node::StartSync() {
 }
 
 void Node::Answer(Reply reply) {
+  static_assert(UserDirectory::kClient != MemoryCare::kClient);
   if (parts_.memory != nullptr) parts_.memory->NoteAnswered(reply);
   ToWallTime(backend_.ExpiriesAhead(), reply);
   if (reply.client == UserDirectory::kClient)

@@ -32,7 +32,7 @@ namespace distdb {
 class UserDirectory final : public UserSource {
  public:
   static constexpr size_t kWaitingMax = 1024;
-  static constexpr ClientId kClient{uint64_t{1} << 62};  // Of its reads.
+  static constexpr ClientId kClient{uint64_t{1} << 61};  // Of its reads.
 
   struct Options {
     Users configured;
