@@ -1,0 +1,188 @@
+#include "core/etcd/undo.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/string_view.h"
+#include "core/check.h"
+#include "core/etcd/permissions.h"
+#include "core/etcd/refusals.h"
+#include "core/store/entry.h"
+#include "core/store/history.h"
+#include "core/store/leases.h"
+
+namespace distdb::etcd {
+namespace {
+
+// The work that a key counts as beside its bytes, and each visit of a change or a leased key.
+constexpr size_t kUndoKeyCost = 256;
+constexpr size_t kUndoVisitCost = 16;
+
+// What an undo restores of a key. Not set: the key does not exist.
+using KeyContent = std::optional<std::pair<absl::string_view, int64_t>>;
+
+KeyContent ContentBefore(const KeyHistory::Change& change) {
+  if (!change.before.has_value()) return std::nullopt;
+  change.CheckValue();
+  return {{change.before->value, change.before->lineage.lease}};
+}
+
+KeyContent ContentOf(const EntryPtr& entry) {
+  if (entry == nullptr) return std::nullopt;
+  return {{entry->value, LineageOf(*entry).lease}};
+}
+
+size_t ValueBytes(const KeyContent& content) {
+  return content.has_value() ? content->first.size() : 0;
+}
+
+// An absent key has mod_revision 0.
+Txn CompareAndSwap(const std::string& key, const EntryPtr& current,
+                   const KeyContent& wanted) {
+  const Revision modified =
+      current == nullptr ? 0 : LineageOf(*current).mod_revision;
+  Txn txn{.compares = {{.keys = {key},
+                        .target = Compare::Target::kMod,
+                        .number = static_cast<int64_t>(modified)}}};
+  if (wanted.has_value()) {
+    txn.success.push_back({Put{.key = key,
+                               .value = std::string(wanted->first),
+                               .lease = wanted->second}});
+  } else {
+    txn.success.push_back({DeleteRange{.keys = {key}}});
+  }
+  return txn;
+}
+
+// Plans the keys of one page, and counts the work.
+class UndoPlanner {
+ public:
+  UndoPlanner(const Undo& undo, const User* user, const Store& store)
+      : undo_(undo), user_(user), store_(store) {}
+
+  size_t work() const { return work_; }
+
+  // `last` is the number of the key's last change. Not set: the undo does not concern the key.
+  std::optional<UndoStep> Plan(const std::string& key, uint64_t last) {
+    work_ += kUndoKeyCost + 2 * key.size();
+    const auto [after_to, after_from] = FirstChangesAfter(last);
+    if (after_to == after_from) return std::nullopt;
+    // Unlike Store::Find this has keys that have expired, until their delete is in the history.
+    const EntryPtr entry = store_.entries().Find(key);
+    const KeyContent wanted = ContentBefore(*after_to);
+    const KeyContent current = ContentOf(entry);
+    const KeyContent base =
+        after_from == nullptr ? current : ContentBefore(*after_from);
+    work_ +=
+        std::max({ValueBytes(wanted), ValueBytes(current), ValueBytes(base)});
+    if (base == wanted) return std::nullopt;
+
+    UndoStep step{.key = key,
+                  .action = !wanted.has_value() ? UndoStep::Action::kDelete
+                            : base.has_value()  ? UndoStep::Action::kRestore
+                                                : UndoStep::Action::kRecreate};
+    if (after_from != nullptr) {
+      step.state = current == wanted ? UndoStep::State::kAlreadyDone
+                                     : UndoStep::State::kConflict;
+    } else if (wanted.has_value()) {
+      const bool expires = entry != nullptr && entry->expires_at != kNoExpiry;
+      step.state =
+          expires ? UndoStep::State::kHasExpiry : CheckLease(wanted->second);
+    }
+    if (step.state == UndoStep::State::kPending)
+      step.txn = CompareAndSwap(key, entry, wanted);
+    return step;
+  }
+
+ private:
+  // KeyHistory::FirstAfter for both revisions, in one walk that counts as work: a key may have
+  // very many changes.
+  std::pair<const KeyHistory::Change*, const KeyHistory::Change*>
+  FirstChangesAfter(uint64_t last) {
+    const KeyHistory& history = *store_.history();
+    const KeyHistory::Change* after_to = nullptr;
+    const KeyHistory::Change* after_from = nullptr;
+    for (uint64_t number = last; number >= history.first();) {
+      const KeyHistory::Change& change = history.At(number);
+      if (change.revision <= undo_.to) break;
+      after_to = &change;
+      if (change.revision > undo_.from) after_from = &change;
+      number = change.previous;
+      work_ += kUndoVisitCost;
+    }
+    return {after_to, after_from};
+  }
+
+  UndoStep::State CheckLease(int64_t id) {
+    if (id == 0) return UndoStep::State::kPending;
+    const Lease* const lease = store_.leases()->Find(id);
+    if (lease == nullptr) return UndoStep::State::kLeaseEnded;
+    // This check visits all keys of the lease, and replicas repeat it for each put.
+    if (!HasUnrestricted(user_, kRightToWrite))
+      work_ += kUndoVisitCost * lease->keys.size();
+    return MayAccessKeysOf(user_, kRightToWrite, {id}, store_)
+               ? UndoStep::State::kPending
+               : UndoStep::State::kDenied;
+  }
+
+  const Undo& undo_;
+  const User* const user_;
+  const Store& store_;
+  size_t work_ = 0;
+};
+
+}  // namespace
+
+UndoPage PlanUndo(const Undo& undo, const std::string& start, const User* user,
+                  const Store& store, size_t budget) {
+  const KeyHistory& history = *store.history();
+  DISTDB_CHECK(history.compacted() <= undo.to && undo.to <= undo.from &&
+                   undo.from <= history.now(),
+               "the caller has checked the revisions");
+  UndoPlanner planner(undo, user, store);
+  UndoPage page;
+  for (auto each = history.last().lower_bound(std::max(start, undo.prefix));
+       each != history.last().end() && each->first.starts_with(undo.prefix);
+       ++each) {
+    if (planner.work() >= budget) {
+      page.next = each->first;
+      break;
+    }
+    if (std::optional<UndoStep> step = planner.Plan(each->first, each->second))
+      page.steps.push_back(*std::move(step));
+  }
+  return page;
+}
+
+UndoStep::State StateAfter(const Answer& answer, const std::string& key,
+                           const Undo& undo, const Store& store) {
+  if (const auto* refusal = std::get_if<Refusal>(&answer.is)) {
+    return *refusal == NoSuchLease() ? UndoStep::State::kLeaseEnded
+                                     : UndoStep::State::kDenied;
+  }
+  if (std::get<TxnAnswer>(answer.is).succeeded) return UndoStep::State::kDone;
+  // An earlier attempt, whose answer was lost, may have committed just before this one.
+  const KeyHistory& history = *store.history();
+  const KeyHistory::Change* const first =
+      undo.to < history.compacted() ? nullptr
+                                    : history.FirstAfter(key, undo.to);
+  return first != nullptr &&
+                 ContentBefore(*first) == ContentOf(store.entries().Find(key))
+             ? UndoStep::State::kAlreadyDone
+             : UndoStep::State::kConflict;
+}
+
+KeyRange RangeOfPrefix(const std::string& prefix) {
+  std::string end = prefix;
+  while (!end.empty() && end.back() == '\xff') end.pop_back();
+  if (end.empty()) return {prefix, std::string(1, '\0')};
+  end.back() = static_cast<char>(static_cast<unsigned char>(end.back()) + 1);
+  return {prefix, end};
+}
+
+}  // namespace distdb::etcd

@@ -1,0 +1,76 @@
+// Undo: the writes that return the keys of a prefix to what they were at an earlier revision.
+//
+//   UndoPage page = PlanUndo(undo, start, user, store);
+//   // Commit the `txn` of each pending step, as a request of its own. Then:
+//   step.state = StateAfter(answer, step.key, undo, store);
+//
+// An undo concerns the keys whose value, lease or existence differs between its two revisions.
+// That set does not depend on later writes, so a page may be repeated, at any replica: keys that
+// the first attempt has written are then found already undone.
+
+#ifndef DISTDB_CORE_ETCD_UNDO_H_
+#define DISTDB_CORE_ETCD_UNDO_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/etcd/request.h"
+#include "core/store/lineage.h"
+#include "core/store/store.h"
+#include "core/store/user.h"
+
+namespace distdb::etcd {
+
+// Reverts the changes after revision `to`, up to and including revision `from`.
+struct Undo {
+  std::string prefix;
+  Revision to = 0;
+  Revision from = 0;
+};
+
+struct UndoStep {
+  enum class Action : uint8_t { kRestore, kRecreate, kDelete };
+  enum class State : uint8_t {
+    kPending,
+    kDone,
+    kAlreadyDone,  // A write after `from` has had the same effect.
+    // In the other states the key is left as it is.
+    kConflict,    // It has changed after `from`.
+    kLeaseEnded,  // Without its old lease it would never expire.
+    kHasExpiry,   // A put would remove its Redis expiry.
+    kDenied,
+  };
+
+  std::string key;
+  Action action = Action::kRestore;
+  State state = State::kPending;
+  Txn txn;  // If pending: a compare-and-swap of this key alone.
+};
+
+struct UndoPage {
+  std::vector<UndoStep> steps;      // In key order. There may be none.
+  std::optional<std::string> next;  // Where the next page starts, if any.
+};
+
+// With one more value of the largest size, the writes of a page still fit into a log entry.
+inline constexpr size_t kUndoPageBytes = 256 * 1024;
+
+// Plans the keys from `start` on, until their bytes and changes have used up `budget`, which is
+// positive. Requires compacted() <= to <= from <= now() of the store's history. The caller checks
+// that `user` may access the prefix; this checks only the leases.
+UndoPage PlanUndo(const Undo& undo, const std::string& start, const User* user,
+                  const Store& store, size_t budget = kUndoPageBytes);
+
+// What became of a pending step, whose transaction `store` has applied with this answer.
+UndoStep::State StateAfter(const Answer& answer, const std::string& key,
+                           const Undo& undo, const Store& store);
+
+// All keys that begin with `prefix`.
+KeyRange RangeOfPrefix(const std::string& prefix);
+
+}  // namespace distdb::etcd
+
+#endif  // DISTDB_CORE_ETCD_UNDO_H_
