@@ -16,6 +16,7 @@
 #include "node/command/members_command.h"
 #include "node/command/reload_command.h"
 #include "node/command/serve_command.h"
+#include "node/command/undo_command.h"
 #include "node/command/user_command.h"
 #include "node/command/verify_command.h"
 #include "node/demo/demo_command.h"
@@ -158,6 +159,19 @@ std::vector<Subcommand> ClientSubcommands() {
        "Says how much of etcd's history the cluster keeps, or changes that.",
        RetentionFlags(), 0, 0, RunRetention,
        "distdb retention --max_size=4GiB --max_age=2h --dir=cluster"},
+      {"undo",
+       "",
+       "Shows or reverts what has changed under a prefix since a revision.",
+       UndoFlags(),
+       0,
+       0,
+       RunUndo,
+       "distdb undo --prefix=config/ --to_revision=1200         shows the "
+       "keys\n"
+       "  distdb undo --prefix=config/ --to_revision=1200 --yes   writes them; "
+       "exit code 1 if one is skipped",
+       nullptr,
+       {"prefix", "to_revision", "from_revision", "yes"}},
       {"verify",
        "FILE",
        "Checks who has signed a backup, or a proof against a Byzantine leader.",

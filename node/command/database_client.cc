@@ -14,6 +14,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "core/command.h"
 #include "core/types.h"
@@ -271,6 +273,23 @@ absl::StatusOr<std::string> DatabaseClient::Members(
   }
   absl::ConsumePrefix(&why, "ERR ");
   return absl::FailedPreconditionError(why);
+}
+
+absl::StatusOr<RespValue> DatabaseClient::CallIdempotent(
+    const std::vector<std::string>& words) {
+  absl::StatusOr<RespValue> answer = Call(words);
+  const absl::Time deadline =
+      absl::Now() + absl::Milliseconds(access_.call_timeout / kMillisecond);
+  while (HasFailed(answer.status()) && absl::Now() < deadline) {
+    absl::SleepFor(absl::Milliseconds(200));
+    // On the old connection a late reply could be taken for that of another request.
+    absl::StatusOr<DatabaseClient> next =
+        ConnectFrom(access_, at_ + 1, access_.nodes.size());
+    if (!next.ok()) continue;
+    *this = *std::move(next);
+    answer = Call(words);
+  }
+  return answer;
 }
 
 void DatabaseClient::AddNode(const Endpoint& node) {

@@ -103,6 +103,11 @@ class DatabaseClient {
   // a node fails.
   absl::StatusOr<std::string> Members(std::vector<std::string> words);
 
+  // For a request that may take effect twice. It is also repeated where all nodes fail, as in an
+  // election or a restart, until call_timeout has passed since the first failure.
+  absl::StatusOr<RespValue> CallIdempotent(
+      const std::vector<std::string>& words);
+
   const Access& access() const { return access_; }
   void set_call_timeout(Duration timeout) { access_.call_timeout = timeout; }
   // That node is asked, too, once those before it have failed.

@@ -54,8 +54,8 @@ std::set<std::string>& GivenPrefixes() {
 }  // namespace distdb
 
 ABSL_FLAG(distdb::PrefixFlag, prefix, {},
-          "The grant covers the keys that begin with this; give the flag once "
-          "for each. Empty: all keys, which Kubernetes needs.")
+          "The keys that begin with this. Empty: all keys, which a grant for "
+          "Kubernetes needs. A grant may have several: repeat the flag.")
     .OnUpdate([] {
       if (const auto text = absl::GetFlag(FLAGS_prefix).text)
         distdb::GivenPrefixes().insert(*text);

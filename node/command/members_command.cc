@@ -68,7 +68,7 @@ ABSL_FLAG(std::string, for, "",
 ABSL_FLAG(bool, yes, false,
           "Go on, though fewer nodes may fail during the change or after it, "
           "or though nodes differ in keys or users. With upgrade: though "
-          "members are down.");
+          "members are down. With undo: write the keys.");
 
 namespace distdb {
 namespace {

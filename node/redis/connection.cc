@@ -119,6 +119,7 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
   const bool at_once = own != nullptr && own->Fits(arguments) &&
                        own->in_transaction == Within::kAtOnce;
   const bool queued = client_.multi.open() && !at_once;
+  context.user = client_.user;
   const size_t bytes = queued ? BytesOf(arguments) : 0;
   TaskPtr task = own != nullptr ? Carry(*own, arguments, client_)
                                 : ParseCommand(std::move(arguments), context);

@@ -147,7 +147,7 @@ TEST(RightsTest, WhatWritesAndTellsWhatWasThereNeedsBothRights) {
                                                   "setrange",
                                                   "unlink"};
   const std::set<absl::string_view> write_and_read = {
-      "decr", "decrby", "getdel",      "getex",  "getset",
+      "decr", "decrby", "distdb.undo", "getdel", "getex",   "getset",
       "incr", "incrby", "incrbyfloat", "rename", "renamenx"};
   const User writer{
       .name = "w", .password = "", .rights = kRightToWrite, .keys = {}};

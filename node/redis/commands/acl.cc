@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "core/etcd/undo.h"
 #include "node/redis/commands/commands.h"
 
 namespace distdb {
@@ -70,6 +71,7 @@ uint8_t RightsFor(const CommandEntry& command,
                                (command.name == "distdb.restore" &&
                                 absl::EqualsIgnoreCase(arguments[1], "auth"))))
     return kAllRights;
+  if (command.name == "distdb.undo") return kRightToRead | kRightToWrite;
   if (HasFlag(command, "write")) {
     const bool reads = IsAmong(command.name, kWritesAndReads) ||
                        IsSetWithGet(command, arguments);
@@ -87,6 +89,10 @@ bool MayTouchAll(const User& user, uint8_t rights, const CommandEntry& command,
   if (IsAmong(command.name, kOfAllKeys)) {
     return user.ranges.has_value() && IsAmong(command.name, kForAllRanges) &&
            MayAccess(&user, rights, "", absl::string_view("\0", 1));
+  }
+  if (command.name == "distdb.undo" && arguments.size() > 1) {
+    const etcd::KeyRange range = etcd::RangeOfPrefix(arguments[1]);
+    return MayAccess(&user, rights, range.key, range.end);
   }
   const std::vector<absl::string_view> keys = KeysOf(command, arguments);
   return std::all_of(keys.begin(), keys.end(), [&](absl::string_view key) {

@@ -22,6 +22,7 @@ class SignInPace;
 class SlowLog;
 class Users;
 class UserSource;
+struct User;
 
 // Not owned; outlives the tasks.
 struct CommandContext {
@@ -47,6 +48,8 @@ struct CommandContext {
   bool transacts = false;
   size_t value_bytes_max = kValueBytesMax;
   ClientId client;
+  // Who sent the command, valid only while that is parsed. Null: there are no users.
+  const User* user = nullptr;
   // Where the client is: "127.0.0.1:40312"; and which address of this node it reached.
   std::string address;
   std::string local_address;

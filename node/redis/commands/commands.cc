@@ -21,6 +21,7 @@
 #include "node/redis/commands/refusals.h"
 #include "node/redis/commands/step_commands.h"
 #include "node/redis/commands/task.h"
+#include "node/redis/commands/undo_command.h"
 
 namespace distdb {
 namespace {
@@ -56,6 +57,7 @@ constexpr CommandEntry kCommands[] = {
      kTransacts},
     {"distdb.retention", 1, 5, "write", kNone, ParseRetention, kTransacts},
     {"distdb.status", 1, 2, "readonly", kNone, ParseStatus},
+    {"distdb.undo", 6, 6, "write denyoom", kNone, ParseUndo, kTransacts},
     {"echo", 2, 2, "fast", kNone, ParseEcho},
     {"eval", 3, kAnyNumber, "noscript movablekeys", kNone, nullptr, kTransacts},
     {"eval_ro", 3, kAnyNumber, "noscript movablekeys", kNone, nullptr,

@@ -40,6 +40,7 @@ constexpr Row kRefusals[] = {
     {"rename,renamenx",
      "GET the value, SET it under the new key, then DEL the old one", kRaft},
     {"flushall,flushdb", "SCAN for the keys and UNLINK them", kRaft},
+    {"distdb.undo", "there is no history: restore a backup", kRaft},
     {"watch",
      "nodes take writes without asking each other, so another may come "
      "between. "

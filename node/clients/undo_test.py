@@ -1,0 +1,255 @@
+#!/usr/bin/env python3
+"""`distdb undo` against real nodes, as etcd's JSON API and a watcher see it."""
+
+import base64
+import json
+import os
+import re
+import signal
+import subprocess
+import unittest
+import urllib.request
+from collections.abc import Iterator
+from typing import Any
+
+from endpoint_cluster import EndpointCluster, wait_for
+from etcd_servers import PATIENCE, Distdb
+
+DISTDB = 'node/distdb'
+
+
+def encoded(text: str) -> str:
+    return base64.b64encode(text.encode('latin-1')).decode()
+
+
+def decoded(text: str) -> str:
+    return base64.b64decode(text).decode('latin-1')
+
+
+def prefix_range(prefix: str) -> dict[str, Any]:
+    return {'key': encoded(prefix), 'range_end': encoded(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
+
+
+class UndoTest(unittest.TestCase):
+    servers: Distdb
+
+    def start(self, mode: str = 'raft', nodes: int = 1) -> None:
+        self.servers = Distdb(DISTDB, nodes, mode=mode)
+        self.enterContext(self.servers)
+        self.asked = 0
+
+    def post(self, method: str, **fields: object) -> Any:
+        url = f'{self.servers.urls[self.asked]}/v3/{method}'
+        return urllib.request.urlopen(url, json.dumps(fields).encode(), timeout=PATIENCE)
+
+    def call(self, method: str, **fields: object) -> dict[str, Any]:
+        with self.post(method, **fields) as answer:
+            return dict(json.load(answer))
+
+    def put(self, key: str, value: str, lease: int = 0) -> int:
+        answer = self.call('kv/put', key=encoded(key), value=encoded(value), lease=lease)
+        return int(answer['header']['revision'])
+
+    def delete(self, prefix: str) -> int:
+        return int(self.call('kv/deleterange', **prefix_range(prefix))['header']['revision'])
+
+    def read(self, prefix: str) -> dict[str, str]:
+        return {decoded(kv['key']): decoded(kv.get('value', ''))
+                for kv in self.call('kv/range', **prefix_range(prefix)).get('kvs', [])}
+
+    def watch(self, prefix: str) -> Iterator[tuple[str, str | None]]:
+        """The keys and values of all later events; None for a delete."""
+        stream = self.enterContext(self.post('watch', create_request=prefix_range(prefix)))
+        self.assertTrue(json.loads(stream.readline())['result']['created'])
+        return ((decoded(event['kv']['key']),
+                 None if event.get('type') == 'DELETE' else decoded(event['kv']['value']))
+                for line in stream for event in json.loads(line)['result'].get('events', []))
+
+    def command(self, *flags: str) -> list[str]:
+        nodes = ','.join(f'127.0.0.1:{self.servers.base + node}'
+                         for node in range(len(self.servers.ports)))
+        return [DISTDB, 'undo', f'--addr={nodes}', *flags]
+
+    def undo(self, code: int, *flags: str, password: str = '') -> tuple[list[str], str]:
+        done = subprocess.run(self.command(*flags), capture_output=True, text=True, check=False,
+                              timeout=PATIENCE, env={**os.environ, 'DISTDB_PASSWORD': password})
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stdout.splitlines(), done.stderr
+
+    def redis(self, commands: str) -> str:
+        return subprocess.run(['redis-cli', '-p', str(self.servers.base)], input=commands,
+                              capture_output=True, text=True, check=True, timeout=PATIENCE).stdout
+
+    def begin_long_undo(self) -> tuple['subprocess.Popen[str]', dict[str, str], int]:
+        """Its output exceeds a pipe's capacity, so it cannot finish until that is read."""
+        keys = {f'big/{number:04}' + 'k' * 200: 'v' * 1000 for number in range(2000)}
+        puts = [{'request_put': {'key': encoded(key), 'value': encoded(value)}}
+                for key, value in keys.items()]
+        for first in range(0, len(puts), 100):
+            self.call('kv/txn', success=puts[first:first + 100])
+        revision = self.delete('big/')
+        process = self.enterContext(subprocess.Popen(
+            self.command('--prefix=big/', f'--to_revision={revision - 1}', '--yes'), text=True,
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+        self.addCleanup(process.kill)
+        wait_for('the first page', lambda: self.read('big/0000'))
+        return process, keys, revision
+
+    def test_a_watcher_follows_an_undo_and_the_undo_of_that(self) -> None:
+        self.start('ordered', 4)
+        for key in ('app/back', 'app/deleted\xff\n', 'app/same', 'app/updated', 'other'):
+            revision = self.put(key, 'old')
+        old = self.read('app/')
+        self.delete('app/deleted')
+        for key in ('app/back', 'app/created', 'app/updated', 'other'):
+            self.put(key, 'new')
+        last = self.put('app/back', 'old')
+        new = self.read('app/')
+        self.asked = 2
+        events = self.watch('app/')
+        flags = ('--prefix=app/', f'--to_revision={revision}')
+
+        shown, notes = self.undo(0, *flags)
+        self.assertEqual(shown, ['delete\tapp/created', 'recreate\tapp/deleted\\377\\n',
+                                 'restore\tapp/updated'])
+        self.assertIn('1 to restore, 1 to recreate, 1 to delete, 0 to skip', notes)
+        self.assertIn(f'--from_revision={last} --yes', notes)
+        self.assertEqual(self.read('app/'), new)
+
+        written, notes = self.undo(0, *flags, '--yes')
+        self.assertEqual(written, shown)
+        self.assertEqual([next(events) for _ in written],
+                         [('app/created', None), ('app/deleted\xff\n', 'old'),
+                          ('app/updated', 'old')])
+        self.assertEqual((self.read('app/'), self.read('other')), (old, {'other': 'new'}))
+        self.assertEqual(self.undo(0, *flags)[0], [])
+        self.undo(0, '--prefix=app/', *re.findall(r'--to_revision=\d+', notes), '--yes')
+        self.assertEqual(self.read('app/'), new)
+
+    def test_what_cannot_be_undone_is_reported_and_blocks_nothing(self) -> None:
+        self.start()
+        for lease in (1, 2):
+            self.call('lease/grant', ID=lease, TTL=600)
+        for key, lease in (('a/conflict', 0), ('a/ended', 1), ('a/leased', 2), ('a/ttl', 0)):
+            revision = self.put(key, 'old', lease)
+        self.delete('a/')
+        self.call('lease/revoke', ID=1)
+        self.redis('SET a/ttl new EX 600')
+        shown_at = self.put('a/conflict', 'new')
+        self.put('a/conflict', 'newer')
+        lines, _ = self.undo(1, '--prefix=a/', f'--to_revision={revision}',
+                             f'--from_revision={shown_at}', '--yes')
+        self.assertEqual(lines, [
+            'skip\ta/conflict\tit has changed meanwhile', 'skip\ta/ended\tits lease has ended',
+            'recreate\ta/leased',
+            'skip\ta/ttl\tit has a Redis expiry, which a restore would remove'])
+        self.assertEqual(self.read('a/'),
+                         {'a/conflict': 'newer', 'a/leased': 'old', 'a/ttl': 'new'})
+        self.call('lease/revoke', ID=2)
+        self.assertNotIn('a/leased', self.read('a/'))
+
+    def test_values_of_the_largest_size_return(self) -> None:
+        self.start()
+        values = {'a/1': 'x' * 250_000, 'a/2' + 'k' * 60_000: 'y' * 2_000_000, 'a/3': 'z'}
+        revision = max(self.put(key, value) for key, value in values.items())
+        self.delete('a/')
+        self.undo(0, '--prefix=', f'--to_revision={revision}', '--yes')
+        self.assertTrue(self.read('a/') == values)
+
+    def test_bad_input_gets_one_line_with_the_remedy(self) -> None:
+        self.start()
+
+        def expect(pattern: str, *flags: str) -> None:
+            self.assertRegex(self.undo(2, *flags, '--yes')[1], rf'\Adistdb: .*{pattern}.*\n\Z')
+
+        expect('no MVCC history yet', '--prefix=', '--to_revision=1')
+        revision = max(self.put('a', value) for value in 'xyz')
+        self.call('kv/compaction', revision=revision)
+        expect(f'oldest revision is {revision}.*distdb retention', '--prefix=', '--to_revision=1')
+        expect('in the future', '--prefix=', f'--to_revision={revision + 1}')
+        expect('one --prefix', '--to_revision=1')
+        expect('one --prefix', '--prefix=a', '--prefix=b', '--to_revision=1')
+        expect('--to_revision is missing', '--prefix=')
+        expect('--to_revision is no revision', '--prefix=', '--to_revision=-1')
+        expect('is before', '--prefix=', '--to_revision=3', '--from_revision=2')
+        self.assertIn('EXECABORT', self.redis('MULTI\nDISTDB.UNDO a 1 2 a APPLY\nEXEC\n'))
+        self.assertIn('from_revision', self.redis('DISTDB.UNDO a 1 0 a APPLY\n'))
+        self.assertEqual(self.read('a'), {'a': 'z'})
+
+    def test_a_mode_without_history_says_so(self) -> None:
+        self.start('bracha')
+        self.assertIn('--mode=raft', self.undo(1, '--prefix=', '--to_revision=1')[1])
+
+    def test_it_goes_on_when_its_node_dies(self) -> None:
+        self.start('ordered', 4)
+        process, keys, _ = self.begin_long_undo()
+        self.servers.end(0, signal.SIGKILL)
+        lines, notes = process.communicate(timeout=PATIENCE)
+        self.assertEqual(process.returncode, 0, notes)
+        self.assertEqual([line.split('\t')[1] for line in lines.splitlines()], list(keys))
+        self.asked = 1
+        self.assertTrue(self.read('big/') == keys)
+
+    def test_a_compaction_stops_it(self) -> None:
+        self.start()
+        process, keys, revision = self.begin_long_undo()
+        self.call('kv/compaction', revision=revision)
+        lines, notes = process.communicate(timeout=PATIENCE)
+        self.assertEqual(process.returncode, 1)
+        self.assertIn(f'incomplete: revision {revision - 1} has been compacted', notes)
+        written = [line.split('\t')[1] for line in lines.splitlines()]
+        self.assertLess(len(written), len(keys))
+        self.assertEqual(list(self.read('big/')), written)
+
+    def test_the_user_must_read_and_write_the_whole_prefix(self) -> None:
+        self.start()
+        self.call('lease/grant', ID=1, TTL=600)
+        for key, lease in (('a/1', 0), ('a/2', 1), ('b/1', 1)):
+            revision = self.put(key, 'old', lease)
+        self.delete('a/')
+        for user, permission in (('root', 'READWRITE'), ('both', 'READWRITE'), ('reader', 'READ'),
+                                 ('writer', 'WRITE')):
+            self.call('auth/user/add', name=user, password='secret')
+            self.call('auth/role/add', name=user)
+            self.call('auth/role/grant', name=user,
+                      perm={'permType': permission, **prefix_range('a/')})
+            self.call('auth/user/grant', user=user, role=user)
+        self.call('auth/enable')
+        flags = (f'--to_revision={revision}', '--yes')
+        for user, prefix in (('reader', 'a/'), ('writer', 'a/'), ('both', 'a'), ('both', '')):
+            self.assertIn('NOPERM', self.undo(1, f'--user={user}', f'--prefix={prefix}', *flags,
+                                              password='secret')[1])
+        lines, _ = self.undo(1, '--user=both', '--prefix=a/', *flags, password='secret')
+        self.assertEqual(lines,
+                         ['recreate\ta/1', 'skip\ta/2\tno permission for the key or its lease'])
+
+    def test_grants_and_quotas_hold_and_it_can_resume(self) -> None:
+        cluster = self.enterContext(EndpointCluster(DISTDB, endpoints=2))
+        cluster.init()
+        for node in range(1, 7):
+            cluster.start(node)
+        wait_for('the endpoints', lambda: all(
+            cluster.redis(node)('SET', 'name', 'alice') for node in (5, 6)))
+        put = cluster.etcd(5, cluster.token(5), 'kv/put', key=encoded('jobs:1'),
+                           value=encoded('x' * 2000))
+        cluster.redis(5)('DEL', 'jobs:1', 'name')
+        cluster.operate('grant', 'app', '--nodes=5')
+        cluster.operate('grant', 'jobs', '--nodes=6', '--prefix=jobs:', '--quota=1KiB')
+        wait_for('the grant', lambda: 'grant_jobs' in cluster.status(6))
+
+        def undo(node: int, *flags: str) -> 'subprocess.CompletedProcess[str]':
+            return cluster.run('undo', f'--to_revision={put["header"]["revision"]}', '--yes',
+                               *cluster.flags(node), *flags)
+
+        self.assertIn('holds no grant', undo(1, '--prefix=jobs:').stderr)
+        self.assertIn('covers only keys that begin with', undo(6, '--prefix=name').stderr)
+        refusal = undo(6, '--prefix=jobs:').stderr
+        self.assertRegex(refusal, 'incomplete: .*quota.*to resume')
+        cluster.operate('grant', 'jobs', '--quota=1MiB')
+        resume = re.findall(r'--from_revision=\d+', refusal)
+        wait_for('the quota', lambda: undo(6, '--prefix=jobs:', *resume).returncode == 0)
+        self.assertEqual(cluster.redis(5)('GET', 'jobs:1'), 'x' * 2000)
+
+
+if __name__ == '__main__':
+    unittest.main()

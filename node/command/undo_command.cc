@@ -1,0 +1,284 @@
+#include "node/command/undo_command.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <cstdio>
+#include <iterator>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/flags/declare.h"
+#include "absl/flags/flag.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "core/etcd/undo.h"
+#include "net/resp/reply_parser.h"
+#include "node/command/command_line.h"
+#include "node/command/database_client.h"
+#include "node/command/exit.h"
+#include "node/command/grant_command.h"
+#include "node/command/sign_in.h"
+#include "node/redis/commands/undo_command.h"
+#include "node/tell/format.h"
+
+ABSL_DECLARE_FLAG(std::string, dir);
+ABSL_DECLARE_FLAG(bool, yes);
+ABSL_FLAG(std::string, to_revision, "",
+          "The revision to which the keys return.");
+ABSL_FLAG(std::string, from_revision, "",
+          "The last revision to undo; by default the current one. A key that "
+          "has changed after it is skipped.");
+
+namespace distdb {
+namespace {
+
+using etcd::UndoStep;
+
+constexpr absl::Duration kUndoProgressInterval = absl::Seconds(2);
+
+struct UndoReply {
+  Revision revision = 0;
+  etcd::UndoPage page;
+};
+
+absl::StatusOr<Revision> ParseRevisionFlag(absl::string_view name,
+                                           const std::string& text) {
+  int64_t revision = 0;
+  if (absl::SimpleAtoi(text, &revision) && revision > 0)
+    return static_cast<Revision>(revision);
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--", name, text.empty() ? " is missing" : " is no revision",
+      "; give a positive number. `distdb retention` shows the oldest and the "
+      "current revision"));
+}
+
+// Its `from` is 0 unless that flag is given.
+absl::StatusOr<etcd::Undo> ReadUndoFlags() {
+  if (GivenPrefixes().size() != 1) {
+    return absl::InvalidArgumentError(
+        "give one --prefix; for all keys write --prefix=");
+  }
+  const absl::StatusOr<Revision> to =
+      ParseRevisionFlag("to_revision", absl::GetFlag(FLAGS_to_revision));
+  if (!to.ok()) return to.status();
+  etcd::Undo undo{.prefix = *GivenPrefixes().begin(), .to = *to};
+  const std::string given = absl::GetFlag(FLAGS_from_revision);
+  if (given.empty()) return undo;
+  const absl::StatusOr<Revision> from =
+      ParseRevisionFlag("from_revision", given);
+  if (!from.ok()) return from.status();
+  if (*from < *to) {
+    return absl::InvalidArgumentError(
+        "--from_revision is before --to_revision; give the later revision as "
+        "--from_revision, or leave it out");
+  }
+  undo.from = *from;
+  return undo;
+}
+
+template <typename Enum>
+bool ParseUndoName(absl::Span<const absl::string_view> names,
+                   absl::string_view name, Enum& value) {
+  const auto found = std::find(names.begin(), names.end(), name);
+  value = static_cast<Enum>(found - names.begin());
+  return found != names.end();
+}
+
+// OutOfRange: the history lacks one of the revisions.
+absl::StatusOr<UndoReply> AskUndoPage(DatabaseClient& client,
+                                      const etcd::Undo& undo,
+                                      const std::string& start, bool applies) {
+  absl::StatusOr<RespValue> answer = client.CallIdempotent(
+      {"DISTDB.UNDO", undo.prefix, absl::StrCat(undo.to),
+       absl::StrCat(undo.from), start, applies ? "APPLY" : "PLAN"});
+  absl::string_view error = answer.status().message();
+  if (absl::ConsumePrefix(&error, kBadRevisionError))
+    return absl::OutOfRangeError(error);
+  if (absl::StartsWith(error, "ERR unknown command")) {
+    return absl::UnimplementedError(
+        "this node runs a release without undo; upgrade it, or ask another "
+        "with --addr");
+  }
+  if (!answer.ok()) return answer.status();
+
+  std::vector<RespValue>& parts = answer->elements;
+  const absl::Status malformed =
+      absl::DataLossError("unexpected answer; is this a distdb node?");
+  if (parts.size() % 3 != 2) return malformed;
+  UndoReply reply{.revision = static_cast<Revision>(parts[0].integer)};
+  if (parts[1].type != RespType::kNil) {
+    if (parts[1].text <= start) return malformed;
+    reply.page.next = std::move(parts[1].text);
+  }
+  for (size_t i = 2; i < parts.size(); i += 3) {
+    UndoStep step{.key = std::move(parts[i].text)};
+    if (!ParseUndoName(kUndoActionNames, parts[i + 1].text, step.action) ||
+        !ParseUndoName(kUndoStateNames, parts[i + 2].text, step.state))
+      return malformed;
+    reply.page.steps.push_back(std::move(step));
+  }
+  return reply;
+}
+
+// Null unless the key is skipped.
+const char* WhySkipped(UndoStep::State state) {
+  switch (state) {
+    case UndoStep::State::kConflict:
+      return "it has changed meanwhile";
+    case UndoStep::State::kLeaseEnded:
+      return "its lease has ended";
+    case UndoStep::State::kHasExpiry:
+      return "it has a Redis expiry, which a restore would remove";
+    case UndoStep::State::kDenied:
+      return "no permission for the key or its lease";
+    default:
+      return nullptr;
+  }
+}
+
+// After the keys so far, where both streams go to one place.
+void PrintUndoNote(const std::string& line) {
+  std::fflush(stdout);
+  std::fprintf(stderr, "%s\n", line.c_str());
+}
+
+// Prints each key, and counts them.
+class UndoReport {
+ public:
+  explicit UndoReport(bool applies) : applies_(applies) {}
+
+  void Add(const UndoStep& step) {
+    const std::string key = Escaped(step.key);
+    if (const char* const why = WhySkipped(step.state)) {
+      ++skipped_;
+      std::printf("skip\t%s\t%s\n", key.c_str(), why);
+    } else if (step.state == UndoStep::State::kAlreadyDone) {
+      ++already_done_;
+      std::printf("already\t%s\n", key.c_str());
+    } else {
+      const auto action = static_cast<size_t>(step.action);
+      ++by_action_[action];
+      std::printf("%s\t%s\n", std::string(kUndoActionNames[action]).c_str(),
+                  key.c_str());
+    }
+  }
+
+  uint64_t puts() const { return restored() + recreated(); }
+  uint64_t writes() const { return puts() + deleted(); }
+  uint64_t skipped() const { return skipped_; }
+
+  std::string Counts() const {
+    return absl::StrCat(
+        restored(), applies_ ? " restored, " : " to restore, ", recreated(),
+        applies_ ? " recreated, " : " to recreate, ", deleted(),
+        applies_ ? " deleted, " : " to delete, ", skipped_,
+        applies_ ? " skipped" : " to skip",
+        already_done_ == 0
+            ? ""
+            : absl::StrCat(", ", already_done_, " already undone"));
+  }
+
+ private:
+  uint64_t Of(UndoStep::Action action) const {
+    return by_action_[static_cast<size_t>(action)];
+  }
+  uint64_t restored() const { return Of(UndoStep::Action::kRestore); }
+  uint64_t recreated() const { return Of(UndoStep::Action::kRecreate); }
+  uint64_t deleted() const { return Of(UndoStep::Action::kDelete); }
+
+  const bool applies_;
+  std::array<uint64_t, std::size(kUndoActionNames)> by_action_{};
+  uint64_t skipped_ = 0;
+  uint64_t already_done_ = 0;
+};
+
+absl::Status RunUndoPages(DatabaseClient& client, const etcd::Undo& undo,
+                          bool applies, UndoReport& report) {
+  absl::Time progress_at = absl::Now() + kUndoProgressInterval;
+  for (std::optional<std::string> start = ""; start.has_value();) {
+    if (absl::Now() >= progress_at) {
+      PrintUndoNote(
+          absl::StrCat("At ", Escaped(*start), ": ", report.Counts(), "."));
+      progress_at = absl::Now() + kUndoProgressInterval;
+    }
+    absl::StatusOr<UndoReply> reply =
+        AskUndoPage(client, undo, *start, applies);
+    if (!reply.ok()) return reply.status();
+    for (const UndoStep& step : reply->page.steps) report.Add(step);
+    // An interrupted run must still have named the keys that it wrote.
+    std::fflush(stdout);
+    start = std::move(reply->page.next);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::vector<absl::string_view> UndoFlags() {
+  return WithConnectFlags(
+      {"dir", "prefix", "to_revision", "from_revision", "yes"});
+}
+
+int RunUndo(const std::vector<std::string>& /*arguments*/) {
+  absl::StatusOr<etcd::Undo> undo = ReadUndoFlags();
+  if (!undo.ok()) return Fail(kExitBadUsage, undo.status());
+  absl::StatusOr<DatabaseClient> client =
+      ConnectAsAsked(ResolvePath(absl::GetFlag(FLAGS_dir)));
+  if (!client.ok()) return FailToConnect(client.status());
+
+  // This fixes the revisions before any write, so that every page can be repeated.
+  const absl::StatusOr<UndoReply> first =
+      AskUndoPage(*client, *undo, "", /*applies=*/false);
+  if (!first.ok()) {
+    return Fail(
+        absl::IsOutOfRange(first.status()) ? kExitBadUsage : kExitFailed,
+        first.status());
+  }
+  if (undo->from == 0) undo->from = first->revision;
+  const std::string same_undo = absl::StrCat("--from_revision=", undo->from);
+  const bool applies = absl::GetFlag(FLAGS_yes);
+  if (applies) {
+    PrintUndoNote(absl::StrCat(
+        "The revision before this undo is ", first->revision,
+        ". To revert the undo, use --to_revision=", first->revision, "."));
+  }
+
+  UndoReport report(applies);
+  const absl::Status status = RunUndoPages(*client, *undo, applies, report);
+  PrintUndoNote(absl::StrCat("From revision ", undo->from, " to ", undo->to,
+                             ": ", report.Counts(), "."));
+  if (report.puts() > 0) {
+    PrintUndoNote(
+        "Note: the history does not record Redis expiries, so a key that had "
+        "one is written without it.");
+  }
+  if (!status.ok()) {
+    const bool may_resume = applies && !absl::IsOutOfRange(status);
+    return Fail(
+        kExitFailed,
+        absl::StrCat(
+            applies ? "the undo" : "the list",
+            " is incomplete: ", status.message(),
+            may_resume ? "; to resume, repeat it with " + same_undo : ""));
+  }
+  if (applies) return report.skipped() == 0 ? kExitDone : kExitFailed;
+  if (report.writes() > 0) {
+    PrintUndoNote(absl::StrCat(
+        "Nothing was written. To apply this, add: ", same_undo, " --yes"));
+  }
+  return kExitDone;
+}
+
+}  // namespace distdb

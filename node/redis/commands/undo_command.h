@@ -1,0 +1,37 @@
+// DISTDB.UNDO: one page of `distdb undo` (core/etcd/undo.h).
+//
+//   DISTDB.UNDO prefix to_revision from_revision start PLAN|APPLY
+//
+// With PLAN, from_revision 0 means the current one. The reply is one array:
+//
+//   the revision at which the page was planned
+//   the `start` of the next page, or nil
+//   then for each key: the key, its action, and its state, by the names below
+//
+// Each page follows a linearizable read, and its writes are one revision. The node keeps nothing
+// between pages, so any page may be repeated at any node.
+
+#ifndef DISTDB_NODE_REDIS_COMMANDS_UNDO_COMMAND_H_
+#define DISTDB_NODE_REDIS_COMMANDS_UNDO_COMMAND_H_
+
+#include "absl/strings/string_view.h"
+#include "node/redis/commands/command_context.h"
+#include "node/redis/commands/task.h"
+
+namespace distdb {
+
+// In the order of etcd::UndoStep::Action and etcd::UndoStep::State.
+inline constexpr absl::string_view kUndoActionNames[] = {"restore", "recreate",
+                                                         "delete"};
+inline constexpr absl::string_view kUndoStateNames[] = {
+    "pending",     "done",       "already_done", "conflict",
+    "lease_ended", "has_expiry", "denied"};
+
+// The error for a revision that the history does not have begins with this.
+inline constexpr absl::string_view kBadRevisionError = "BADREVISION ";
+
+TaskPtr ParseUndo(CommandArguments& arguments, const CommandContext& context);
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_REDIS_COMMANDS_UNDO_COMMAND_H_
