@@ -144,7 +144,7 @@ class GrpcServer::Connection final : private FdHandler {
   int OnHeader(int32_t stream, absl::string_view name, absl::string_view value);
   int OnFrame(const nghttp2_frame_hd& frame);
   int OnData(int32_t stream, absl::string_view bytes);
-  void OnClosed(int32_t stream);
+  void OnClosed(int32_t stream, absl::StatusCode code);
   ssize_t OnWantsMore(int32_t stream, uint8_t* to, size_t bytes_max,
                       uint32_t* flags);
 
@@ -209,7 +209,7 @@ GrpcServer::Connection::~Connection() {
     GiveBack(stream, call);
     CountUnsent(call, 0);
     if (call.is_known && call.code.empty()) {
-      server_.calls_->OnGone(IdOf(stream));
+      server_.calls_->OnGone(IdOf(stream), absl::StatusCode::kCancelled);
     }
   }
 }
@@ -239,7 +239,8 @@ bool GrpcServer::Connection::Start() {
       });
   nghttp2_session_callbacks_set_on_stream_close_callback(
       callbacks, [](nghttp2_session*, int32_t stream, uint32_t, void* own) {
-        static_cast<Connection*>(own)->OnClosed(stream);
+        static_cast<Connection*>(own)->OnClosed(stream,
+                                                absl::StatusCode::kCancelled);
         return 0;
       });
   nghttp2_option* option = nullptr;
@@ -462,17 +463,17 @@ void GrpcServer::Connection::Refuse(int32_t stream,
                                     const absl::Status& status) {
   server_.log_(absl::StrCat("a gRPC call is refused: ", status.message()));
   Finish(stream, status);
-  server_.calls_->OnGone(IdOf(stream));
+  server_.calls_->OnGone(IdOf(stream), status.code());
 }
 
-void GrpcServer::Connection::OnClosed(int32_t stream) {
+void GrpcServer::Connection::OnClosed(int32_t stream, absl::StatusCode code) {
   const auto found = calls_.find(stream);
   if (found == calls_.end()) return;
   const bool is_gone = found->second.is_known && found->second.code.empty();
   GiveBack(stream, found->second);
   CountUnsent(found->second, 0);
   calls_.erase(found);
-  if (is_gone) server_.calls_->OnGone(IdOf(stream));
+  if (is_gone) server_.calls_->OnGone(IdOf(stream), code);
 }
 
 void GrpcServer::Connection::Begin(int32_t stream, Call& call) {
@@ -547,7 +548,8 @@ void GrpcServer::Connection::ResetStalled(Duration timeout) {
     // The reset may never leave, so the memory is freed here.
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, at->first,
                               NGHTTP2_ENHANCE_YOUR_CALM);
-    OnClosed((at++)->first);
+    // Clients report that reset with this code.
+    OnClosed((at++)->first, absl::StatusCode::kResourceExhausted);
   }
   WriteSoon();
 }

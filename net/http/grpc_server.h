@@ -66,8 +66,9 @@ class GrpcCalls {
   virtual void OnMessage(GrpcId id, std::string message) = 0;
   // The client will send no more messages, and still reads.
   virtual void OnHalfClose(GrpcId id) = 0;
-  // It is over, and nobody has called Finish.
-  virtual void OnGone(GrpcId id) = 0;
+  // It is over, and nobody has called Finish. `code` is what the server has refused it with,
+  // or kCancelled if the client has reset it or disconnected.
+  virtual void OnGone(GrpcId id, absl::StatusCode code) = 0;
 };
 
 class GrpcServer {

@@ -74,7 +74,9 @@ class GrpcServerTest : public ::testing::TestWithParam<Speech>,
     if (is_last) grpc_->Finish(id, absl::OkStatus());
   }
   void OnHalfClose(GrpcId /*id*/) override {}
-  void OnGone(GrpcId id) override { gone_.push_back(id); }
+  void OnGone(GrpcId id, absl::StatusCode /*code*/) override {
+    gone_.push_back(id);
+  }
 
   template <typename Holds>
   bool Turn(Holds holds) {

@@ -8,8 +8,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "core/out_of_memory.h"
 #include "net/http/http_server.h"
+#include "node/etcd/grpc_stats.h"
+#include "node/etcd/methods.h"
 #include "node/etcd/reflection.h"
 
 namespace distdb {
@@ -30,6 +34,24 @@ absl::Status ForClients(const absl::Status& status) {
              : status;
 }
 
+GrpcMethodStats NewMethodStats(const google::protobuf::MethodDescriptor& rpc) {
+  const std::string& service = rpc.service()->full_name();
+  const EtcdMethod& method =
+      **FindEtcdMethod(absl::StrCat("/", service, "/", rpc.name()));
+  return {.service = service,
+          .method = rpc.name(),
+          .type = rpc.client_streaming()   ? "bidi_stream"
+                  : rpc.server_streaming() ? "server_stream"
+                                           : "unary",
+          .is_timed = !rpc.server_streaming() && !IsLongCall(method.name)};
+}
+
+// A client whose deadline passes only resets the stream. Its timer began before the call
+// arrived, and the header rounds the timeout up, so the reset may seem a little early.
+bool HasTimedOut(Duration elapsed, Duration timeout) {
+  return timeout > 0 && elapsed >= timeout - timeout / 10;
+}
+
 }  // namespace
 
 class EtcdGrpc::Responder final : public EtcdReply {
@@ -37,7 +59,7 @@ class EtcdGrpc::Responder final : public EtcdReply {
   Responder(EtcdGrpc* grpc, GrpcId id) : grpc_(*grpc), id_(id) {}
 
   void Send(const EtcdMessage& response) override {
-    grpc_.server_.Say(id_, response.SerializeAsString());
+    grpc_.Send(id_, response.SerializeAsString());
   }
   absl::Status SendPart(etcdserverpb::RangeResponse& part, bool is_first,
                         size_t bytes_after) override {
@@ -50,7 +72,7 @@ class EtcdGrpc::Responder final : public EtcdReply {
     if (streams) {
       etcdserverpb::RangeStreamResponse chunk;
       chunk.mutable_range_response()->Swap(&part);
-      grpc_.server_.SayPart(id_, chunk.SerializeAsString(), 0);
+      grpc_.SendPart(id_, chunk.SerializeAsString(), 0);
       return absl::OkStatus();
     }
     // Protobuf reads concatenated messages as one.
@@ -59,7 +81,7 @@ class EtcdGrpc::Responder final : public EtcdReply {
       return absl::InvalidArgumentError(
           "the response would exceed gRPC's 2 GiB; set a limit, or use "
           "RangeStream");
-    grpc_.server_.SayPart(id_, bytes, bytes_after);
+    grpc_.SendPart(id_, bytes, bytes_after);
     return absl::OkStatus();
   }
   void Finish(const absl::Status& status) override {
@@ -77,7 +99,22 @@ EtcdGrpc::EtcdGrpc(EtcdApi* api, EventLoop* loop, size_t connections_max)
       loop_(*loop),
       timer_(loop->AddTimer(loop->now(), [this] { Tick(); })),
       waiting_max_(connections_max),
-      server_(loop, this, api->MessageBytesMax(), connections_max) {}
+      server_(loop, this, api->MessageBytesMax(), connections_max) {
+  for (const auto* file : EtcdFiles()) {
+    for (int i = 0; i < file->service_count(); ++i) {
+      for (int j = 0; j < file->service(i)->method_count(); ++j) {
+        const auto* const rpc = file->service(i)->method(j);
+        stats_by_method_[rpc] =
+            &stats_.methods.emplace_back(NewMethodStats(*rpc));
+      }
+    }
+  }
+  health_stats_ = &stats_.methods.emplace_back(
+      GrpcMethodStats{.service = "grpc.health.v1.Health",
+                      .method = "Check",
+                      .type = "unary",
+                      .is_timed = true});
+}
 
 bool EtcdGrpc::Take(std::unique_ptr<Stream> connection) {
   if (is_ready_) return server_.Take(std::move(connection));
@@ -101,14 +138,26 @@ void EtcdGrpc::Tick() {
 }
 
 void EtcdGrpc::OnCall(GrpcId id, GrpcCall call) {
-  const bool is_health = call.path == "/grpc.health.v1.Health/Check";
-  if (is_health || IsReflection(call.path)) {
-    calls_[id] = {.is_health = is_health};
+  if (call.path == "/grpc.health.v1.Health/Check") {
+    ++health_stats_->started;
+    calls_[id] = {
+        .is_health = true, .stats = health_stats_, .began = loop_.now()};
+    return;
+  }
+  if (IsReflection(call.path)) {
+    calls_[id] = {};
     return;
   }
   const absl::StatusOr<const EtcdMethod*> method = FindEtcdMethod(call.path);
   if (!method.ok()) return server_.Finish(id, method.status());
-  calls_[id] = {.method = *method};
+  GrpcMethodStats* const stats = stats_by_method_.at((*method)->rpc);
+  ++stats->started;
+  // A deadline is a usual way to end a watch, and no failure.
+  calls_[id] = {
+      .method = *method,
+      .stats = stats,
+      .began = loop_.now(),
+      .timeout = (*method)->rpc->server_streaming() ? 0 : call.timeout};
   const EtcdApi::StreamId stream =
       api_.Open(**method,
                 {.token = std::move(call.token),
@@ -125,6 +174,7 @@ void EtcdGrpc::OnCall(GrpcId id, GrpcCall call) {
 void EtcdGrpc::OnMessage(GrpcId id, std::string message) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
+  stats_.bytes_received += message.size();
   const Rpc call = found->second;
   if (call.method != nullptr) {
     const std::unique_ptr<EtcdMessage> request =
@@ -136,12 +186,12 @@ void EtcdGrpc::OnMessage(GrpcId id, std::string message) {
   if (call.is_health) {
     api_.service().KeepProbing();
     // HealthCheckResponse{status: SERVING}, or NOT_SERVING.
-    server_.Say(id, api_.service().LacksLeader() ? "\x08\x02" : "\x08\x01");
+    Send(id, api_.service().LacksLeader() ? "\x08\x02" : "\x08\x01");
     return Finish(id, absl::OkStatus());
   }
   const std::string answer = Reflect(message);
   if (answer.empty()) return Finish(id, Malformed());
-  server_.Say(id, answer);
+  Send(id, answer);
 }
 
 void EtcdGrpc::OnHalfClose(GrpcId id) {
@@ -152,14 +202,39 @@ void EtcdGrpc::OnHalfClose(GrpcId id) {
   Finish(id, call.is_health ? Malformed() : absl::OkStatus());
 }
 
-void EtcdGrpc::OnGone(GrpcId id) {
-  const auto call = calls_.extract(id);
-  if (!call.empty()) api_.Close(call.mapped().stream);
+void EtcdGrpc::OnGone(GrpcId id, absl::StatusCode code) {
+  const auto gone = calls_.extract(id);
+  if (gone.empty()) return;
+  const Rpc& call = gone.mapped();
+  if (code == absl::StatusCode::kCancelled &&
+      HasTimedOut(loop_.now() - call.began, call.timeout))
+    code = absl::StatusCode::kDeadlineExceeded;
+  CountEnd(call, code);
+  api_.Close(call.stream);
+}
+
+void EtcdGrpc::Send(GrpcId id, absl::string_view message) {
+  stats_.bytes_sent += message.size();
+  server_.Say(id, message);
+}
+
+void EtcdGrpc::SendPart(GrpcId id, absl::string_view part, size_t bytes_after) {
+  stats_.bytes_sent += part.size();
+  server_.SayPart(id, part, bytes_after);
 }
 
 void EtcdGrpc::Finish(GrpcId id, const absl::Status& status) {
-  calls_.erase(id);
+  if (const auto call = calls_.extract(id); !call.empty())
+    CountEnd(call.mapped(), status.code());
   server_.Finish(id, status);
+}
+
+void EtcdGrpc::CountEnd(const Rpc& call, absl::StatusCode code) {
+  if (call.stats == nullptr) return;
+  ++call.stats->handled.at(static_cast<size_t>(code));
+  // The loop's time stands still within an iteration, which may be all of the call.
+  if (call.stats->is_timed)
+    call.stats->handling.Add(EventLoop::ReadClock() - call.began);
 }
 
 }  // namespace distdb

@@ -11,11 +11,15 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/types.h"
 #include "net/event_loop.h"
 #include "net/http/grpc_server.h"
 #include "net/stream.h"
 #include "node/etcd/api.h"
+#include "node/etcd/grpc_stats.h"
 
 namespace distdb {
 
@@ -31,6 +35,7 @@ class EtcdGrpc : private GrpcCalls {
   // a leader, as etcd does, but for no more than 10 s.
   bool Take(std::unique_ptr<Stream> connection);
   GrpcServer& server() { return server_; }
+  const GrpcStats& stats() const { return stats_; }
 
  private:
   class Responder;
@@ -39,15 +44,21 @@ class EtcdGrpc : private GrpcCalls {
     const EtcdMethod* method = nullptr;  // Null: health, or reflection.
     EtcdApi::StreamId stream = 0;
     bool is_health = false;
+    GrpcMethodStats* stats = nullptr;  // Null: reflection.
+    Time began;
+    Duration timeout = 0;  // Of a unary call; 0: none.
   };
 
   // GrpcCalls.
   void OnCall(GrpcId id, GrpcCall call) override;
   void OnMessage(GrpcId id, std::string message) override;
   void OnHalfClose(GrpcId id) override;
-  void OnGone(GrpcId id) override;
+  void OnGone(GrpcId id, absl::StatusCode code) override;
 
+  void Send(GrpcId id, absl::string_view message);
+  void SendPart(GrpcId id, absl::string_view part, size_t bytes_after);
   void Finish(GrpcId id, const absl::Status& status);
+  void CountEnd(const Rpc& call, absl::StatusCode code);
   void Tick();
 
   EtcdApi& api_;
@@ -58,6 +69,11 @@ class EtcdGrpc : private GrpcCalls {
   // Until it is ready.
   std::vector<std::unique_ptr<Stream>> waiting_;
   const size_t waiting_max_;
+  GrpcStats stats_;
+  absl::flat_hash_map<const google::protobuf::MethodDescriptor*,
+                      GrpcMethodStats*>
+      stats_by_method_;
+  GrpcMethodStats* health_stats_ = nullptr;
   GrpcServer server_;
   std::map<GrpcId, Rpc> calls_;
 };

@@ -30,7 +30,7 @@ class EchoService : public GrpcCalls {
     server.Say(id, message);
   }
   void OnHalfClose(GrpcId id) override { server.Finish(id, absl::OkStatus()); }
-  void OnGone(GrpcId /*id*/) override {}
+  void OnGone(GrpcId /*id*/, absl::StatusCode /*code*/) override {}
 
   bool has_read = false;
   const std::unique_ptr<EventLoop> loop = EventLoop::Create().value();

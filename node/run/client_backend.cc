@@ -65,6 +65,7 @@ void ClientBackend::Submit(Request asked) {
   }
   if (writes &&
       (asked.timeout > 0 ? parts_.disk->is_lost() : parts_.disk->hangs())) {
+    ++parts_.cluster_stats.writes_dropped;
     return Refuse(client, request,
                   absl::UnavailableError("the disk of this node does not "
                                          "answer, nothing was done; ask "
@@ -98,6 +99,7 @@ void ClientBackend::ReleaseUnchecked(uint64_t number,
   if (!unchecked_.contains(number)) return;
   if (!status.ok()) {
     const Request late = std::move(unchecked_.extract(number).mapped());
+    if (IsWrite(late.command)) ++parts_.cluster_stats.writes_dropped;
     return Refuse(
         late.client, late.request,
         IsWrite(late.command)
@@ -145,6 +147,7 @@ void ClientBackend::PassWrites() {
     Pass(std::move(request));
   }
   for (const Request& request : parts_.quorum->TakeRefused(now)) {
+    if (IsWrite(request.command)) ++parts_.cluster_stats.writes_dropped;
     Refuse(request.client, request.request,
            parts_.quorum->Refusal(request.command));
   }

@@ -14,6 +14,7 @@
 #include "core/event.h"
 #include "core/log/segmented_log.h"
 #include "core/message.h"
+#include "core/out_of_memory.h"
 #include "core/record.h"
 #include "core/replica.h"
 #include "core/service/command_bytes.h"
@@ -37,6 +38,12 @@ constexpr Duration kMarkSyncDelay = 100 * kMillisecond;
 // Where there was no room for it, it is tried again after so long: looking for
 // room is hard work for a file system.
 constexpr Duration kMarkRetryDelay = 5 * kSecond;
+
+// As in etcd, a write that is invalid, forbidden or over a quota is no failed proposal.
+bool IsFailedProposal(const absl::Status& status) {
+  return absl::IsDeadlineExceeded(status) || absl::IsUnavailable(status) ||
+         (absl::IsResourceExhausted(status) && !IsOutOfMemory(status));
+}
 
 }  // namespace
 
@@ -204,6 +211,7 @@ void Driver::Persist() {
   patient_until_ = kNever;
   if (!log_->has_pending()) return;
   const Token first = log_->first_pending();
+  const Time began = clock_().monotonic;
   const absl::Status status = log_->Write(RoomForSnapshots());
   if (absl::IsResourceExhausted(status)) {
     return Refuse(first, std::string(status.message()));
@@ -217,6 +225,7 @@ void Driver::Persist() {
     host_->OnDisk("");
     disk_full_ = false;
   }
+  stats_.commit_latency.Begin(began);
   BeginSync(log_->last(), /*mark=*/false);
 }
 
@@ -225,6 +234,7 @@ void Driver::BeginSync(Token token, bool mark) {
   if (!disk_status_.ok()) return;
   syncing_ = true;
   sync_began_ = clock_().monotonic;
+  stats_.fsync_latency.Begin(sync_began_);
   sync_token_ = token;
   mark_due_ = kNever;
   host_->StartSync();
@@ -244,7 +254,10 @@ void Driver::OnSynced(const absl::Status& status) {
     disk_status_ = status;
     return;
   }
-  stats_.syncs.Add(clock_().monotonic - sync_began_);
+  const Time now = clock_().monotonic;
+  stats_.syncs.Add(now - sync_began_);
+  stats_.fsync_latency.End(now);
+  stats_.commit_latency.End(now);
   disk_status_ = log_->EndSync();
   if (!disk_status_.ok()) return;
   if (sync_token_ == held_.durable()) return;  // It was of the mark alone.
@@ -287,6 +300,7 @@ void Driver::NoteAnswer(const Reply& reply, Time now) {
   if (reply.status.ok() || absl::IsDeadlineExceeded(reply.status)) {
     stats_.writes.Add(now - found->second);
   }
+  if (IsFailedProposal(reply.status)) ++stats_.writes_failed;
   writes_.erase(found);
 }
 

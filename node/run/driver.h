@@ -22,6 +22,7 @@
 #ifndef DISTDB_NODE_RUN_DRIVER_H_
 #define DISTDB_NODE_RUN_DRIVER_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -42,8 +43,8 @@
 #include "core/owed_tick.h"
 #include "core/replica.h"
 #include "core/types.h"
+#include "node/api/histogram.h"
 #include "node/status/driver_stats.h"
-#include "node/status/histogram.h"
 #include "node/status/instance_times.h"
 
 namespace distdb {
@@ -132,6 +133,7 @@ class Driver {
   const Replica& replica() const { return *replica_; }
   const SegmentedLog& log() const { return *log_; }
   const DriverStats& stats() const { return stats_; }
+  size_t writes_pending() const { return writes_.size(); }
   // When the sync under way began; kNever: there is none.
   Time syncing_since() const { return syncing_ ? sync_began_ : kNever; }
   // Until a write succeeds.

@@ -104,6 +104,8 @@ absl::Status HttpPort::Open() {
           return HttpAnswer{.type = "application/json",
                             .body = history_->Json(EventLoop::ReadClock())};
         }
+        if (request.path == "/metrics")
+          return AnswerHttp(request, ViewForMetrics());
         const auto etcd = EtcdGateway::AnswerGet(request.path);
         return etcd.has_value() ? *etcd : AnswerHttp(request, reporter_.View());
       },
@@ -167,6 +169,15 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   };
   etcd.log = ClientLog();
   return etcd;
+}
+
+NodeView HttpPort::ViewForMetrics() {
+  // Only a probe finds a one-way partition, and an idle node sends none unless it is asked to.
+  etcd_->service().KeepProbing();
+  NodeView view = reporter_.View();
+  view.reaches_leader = !etcd_->service().LacksLeader();
+  view.grpc = &etcd_grpc_->stats();
+  return view;
 }
 
 EtcdStatus HttpPort::StatusForEtcd() const {

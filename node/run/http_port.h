@@ -25,6 +25,7 @@
 #include "node/run/node_parts.h"
 #include "node/run/reporter.h"
 #include "node/status/history.h"
+#include "node/status/status_text.h"
 
 namespace distdb {
 
@@ -67,6 +68,8 @@ class HttpPort {
   };
 
   EtcdApi::Options EtcdOptions(bool is_on_loopback);
+  // The reporter's view, and what only this port knows.
+  NodeView ViewForMetrics();
   EtcdStatus StatusForEtcd() const;
   Tokens::Keys TokenKeys() const;
   // Returns a logger for what clients cause, limited to a line in ten seconds.

@@ -431,6 +431,8 @@ void Node::TellLeader() {
                    : ""),
         {{"term", now->term}});
   }
+  if (!last.has_value() || last->leader != now->leader)
+    ++parts_.cluster_stats.leader_changes;
   const uint64_t leader = NumberOf(*now->leader);
   parts_.narrator.Info(
       "leader", absl::StrCat("node ", leader, " leads in term ", now->term),
@@ -547,6 +549,7 @@ void Node::OnMessage(NodeId from, Message message) {
 }
 
 void Node::OnRoundTrip(NodeId peer, Duration time) {
+  parts_.cluster_stats.round_trips[peer].Add(time);
   parts_.driver->Handle(RoundTrip{peer, time});
 }
 

@@ -40,6 +40,7 @@
 #include "node/run/quorum_gate.h"
 #include "node/run/user_directory.h"
 #include "node/run/vote_pacer.h"
+#include "node/status/cluster_stats.h"
 #include "node/status/iteration_times.h"
 #include "node/tell/narrator.h"
 
@@ -94,6 +95,7 @@ struct NodeParts {
   Arrivals arrivals;
   LoadProgress progress;
   IterationTimes iterations;
+  ClusterStats cluster_stats;
   RecoveredPayloads payloads;
   std::unique_ptr<Driver> driver;
   std::unique_ptr<SyncThread> sync;

@@ -85,6 +85,7 @@ NodeView Reporter::View() const {
   view.is_half_restored = replica.store().Find(kRestoreMarkerKey) != nullptr;
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
+  view.now = now;
   view.uptime = now - parts_.started;
   view.is_draining = parts_.drains_since.has_value();
   const Store::KeyCounts keys = replica.store().CountKeys();
@@ -107,6 +108,8 @@ NodeView Reporter::View() const {
   view.log_damaged = parts_.care->damaged();
   view.disk_free_bytes = parts_.disk->free_bytes();
   view.driver = parts_.driver->stats();
+  view.cluster = parts_.cluster_stats;
+  view.writes_pending = parts_.driver->writes_pending();
   view.iterations = parts_.iterations;
   view.clients = clients_->Stats();
   view.commands_per_second = command_rate_.Look(now, view.clients.commands);
@@ -129,6 +132,11 @@ NodeView Reporter::View() const {
     view.grants = *replica.grants();
     for (const auto& [name, grant] : *view.grants)
       view.grants_used[name] = replica.store().BytesUsedBy(name);
+  }
+  if ((RowOf(view.mode).commands & kMayTransact) != 0) {
+    const AuthTable& auth = replica.store().auth();
+    view.replicated_users = view.grants.has_value() ? 0 : auth.users().size();
+    view.auth_enabled = auth.is_enabled();
   }
   view.leadership = LeadershipOf(replica);
   const Health health =
@@ -193,6 +201,9 @@ void Reporter::AddMembers(NodeSet lacking, Time now, NodeView& view) const {
       member.heard_of = stats.connects > 0;
       member.since = now - stats.since;
       member.round_trip = stats.round_trip;
+      member.bytes_sent = stats.bytes_out;
+      member.bytes_received = stats.bytes_in;
+      member.send_failures = stats.dropped_down + stats.dropped_full;
       member.peer_address =
           parts_.finder == nullptr
               ? stats.address

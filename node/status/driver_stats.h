@@ -3,7 +3,8 @@
 
 #include <cstdint>
 
-#include "node/status/histogram.h"
+#include "node/api/histogram.h"
+#include "node/status/disk_latency.h"
 #include "node/status/instance_times.h"
 
 namespace distdb {
@@ -13,6 +14,10 @@ struct DriverStats {
   uint64_t records = 0;
   Histogram syncs;  // From a sync's begin until the loop hears that it is done.
   Histogram writes;  // From a client's write until its answer.
+  // They timed out, or were refused for overload or a full disk.
+  uint64_t writes_failed = 0;
+  DiskLatency fsync_latency;
+  DiskLatency commit_latency;  // Of a write to the log with its fsync.
   InstanceTimes instances;
   uint64_t delivered = 0;
   uint64_t expired = 0;  // Keys.

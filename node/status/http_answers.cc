@@ -1,7 +1,6 @@
 #include "node/status/http_answers.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -24,25 +23,17 @@
 #include "core/types.h"
 #include "net/codec/json.h"
 #include "net/event_loop.h"
+#include "node/api/histogram.h"
 #include "node/api/token.h"
 #include "node/monitoring/page.h"
-#include "node/status/histogram.h"
+#include "node/status/etcd_metrics.h"
 #include "node/status/instance_times.h"
+#include "node/status/metrics_writer.h"
 #include "node/status/recent_instances.h"
 #include "node/status/status_fields.h"
 
 namespace distdb {
 namespace {
-
-double SecondsOf(Duration time) {
-  return static_cast<double>(time) / static_cast<double>(kSecond);
-}
-
-// With no more digits than it takes to read the same number.
-std::string Shortest(double value) {
-  char text[32];
-  return {text, std::to_chars(text, text + sizeof(text), value).ptr};
-}
 
 uint64_t NumberOf(NodeId node) { return uint64_t{node.value()} + 1; }
 
@@ -62,53 +53,7 @@ absl::string_view PhaseName(Phase phase, const NodeView& view) {
   return "";
 }
 
-// Families of metrics: each has its help and type once, then its samples.
-class Metrics {
- public:
-  void Family(absl::string_view name, absl::string_view type,
-              absl::string_view help) {
-    name_ = std::string(name);
-    absl::StrAppend(&text_, "# HELP ", name, " ", help, "\n# TYPE ", name, " ",
-                    type, "\n");
-  }
-  // `labels` as in `node="2"`.
-  void Sample(double value, absl::string_view labels = "") {
-    absl::StrAppend(&text_, name_, labels.empty() ? "" : "{", labels,
-                    labels.empty() ? "" : "}", " ", Shortest(value), "\n");
-  }
-  void Gauge(absl::string_view name, absl::string_view help, double value) {
-    Family(name, "gauge", help);
-    Sample(value);
-  }
-  void Counter(absl::string_view name, absl::string_view help, double value) {
-    Family(name, "counter", help);
-    Sample(value);
-  }
-  // A sample of a family that is a histogram. `labels` as above.
-  void Times(const Histogram& times, absl::string_view labels = "") {
-    const absl::string_view comma = labels.empty() ? "" : ",";
-    uint64_t count = 0;
-    for (size_t i = 0; i < times.buckets().size(); ++i) {
-      count += times.buckets()[i];
-      const std::string end = i < Histogram::kEnds.size()
-                                  ? absl::StrCat(SecondsOf(Histogram::kEnds[i]))
-                                  : "+Inf";
-      absl::StrAppend(&text_, name_, "_bucket{", labels, comma, "le=\"", end,
-                      "\"} ", count, "\n");
-    }
-    const std::string of =
-        labels.empty() ? " " : absl::StrCat("{", labels, "} ");
-    absl::StrAppend(&text_, name_, "_sum", of, Shortest(SecondsOf(times.sum())),
-                    "\n", name_, "_count", of, times.count(), "\n");
-  }
-  std::string& text() { return text_; }
-
- private:
-  std::string name_;
-  std::string text_;
-};
-
-void AddStatusFields(const NodeView& view, Metrics& metrics) {
+void AddStatusFields(const NodeView& view, MetricsWriter& metrics) {
   for (const StatusField& field : StatusFields()) {
     if (field.metric.empty()) continue;
     const StatusValue value = field.value(view);
@@ -124,7 +69,7 @@ void AddStatusFields(const NodeView& view, Metrics& metrics) {
   }
 }
 
-void AddPeers(const NodeView& view, Metrics& metrics) {
+void AddPeers(const NodeView& view, MetricsWriter& metrics) {
   const auto each = [&](absl::string_view name, absl::string_view help,
                         auto value) {
     metrics.Family(name, "gauge", help);
@@ -144,12 +89,12 @@ void AddPeers(const NodeView& view, Metrics& metrics) {
     metrics.Sample(SecondsOf(member.clock_offset),
                    absl::StrCat("node=\"", NumberOf(member.id), "\""));
   }
-  each("distdb_peer_round_trip_seconds", "To that node and back; 0: unknown.",
+  each("distdb_peer_round_trip_seconds",
+       "Last round-trip time to that node; 0: unknown.",
        [](const MemberView& member) { return SecondsOf(member.round_trip); });
   metrics.Family(
       "distdb_instances_behind", "gauge",
-      "Batches of writes that the cluster has delivered and that node "
-      "has not, as far as is known.");
+      "Replication lag of that node in write batches, as last reported.");
   const std::vector<std::optional<uint64_t>> behind = InstancesBehind(view);
   for (size_t i = 0; i < behind.size(); ++i) {
     if (!behind[i].has_value()) continue;
@@ -158,25 +103,25 @@ void AddPeers(const NodeView& view, Metrics& metrics) {
   }
 }
 
-void AddGrants(const NodeView& view, Metrics& metrics) {
+void AddGrants(const NodeView& view, MetricsWriter& metrics) {
   if (!view.grants.has_value()) return;
   const auto label = [](const std::string& name) {
     return absl::StrCat("grant=\"", name, "\"");
   };
   metrics.Family("distdb_grant_quota_bytes", "gauge",
-                 "What the keys and leases of that grant may take.");
+                 "Quota for the keys and leases of that grant.");
   for (const auto& [name, grant] : *view.grants)
     metrics.Sample(static_cast<double>(grant.quota), label(name));
   metrics.Family("distdb_grant_used_bytes", "gauge",
-                 "What is charged to the quota of that grant.");
+                 "Bytes charged to the quota of that grant.");
   for (const auto& [name, used] : view.grants_used)
     metrics.Sample(static_cast<double>(used), label(name));
 }
 
-void AddPhases(const NodeView& view, Metrics& metrics) {
-  metrics.Family("distdb_phase_duration_seconds", "histogram",
-                 "From the proposal of a batch of writes at this node until it "
-                 "reached that phase here.");
+void AddPhases(const NodeView& view, MetricsWriter& metrics) {
+  metrics.Family(
+      "distdb_phase_duration_seconds", "histogram",
+      "Latency from the proposal of a write batch on this node to that phase.");
   for (const Phase phase : kAllPhases) {
     const Histogram& times = view.driver.instances.To(phase);
     // Not every mode has every phase.
@@ -186,10 +131,10 @@ void AddPhases(const NodeView& view, Metrics& metrics) {
   }
 }
 
-void AddProcess(const ProcessUse& process, Metrics& metrics) {
+void AddProcess(const ProcessUse& process, MetricsWriter& metrics) {
   metrics.Gauge("process_resident_memory_bytes", "Resident memory.",
                 static_cast<double>(process.resident_bytes));
-  metrics.Counter("process_cpu_seconds_total", "Processor time.",
+  metrics.Counter("process_cpu_seconds_total", "User and system CPU time.",
                   SecondsOf(process.cpu_user + process.cpu_system));
 }
 
@@ -274,12 +219,12 @@ HttpAnswer EtcdHealth(const NodeView& view, bool serializable) {
 }  // namespace
 
 std::string MetricsText(const NodeView& view, const ProcessUse& process) {
-  Metrics metrics;
+  MetricsWriter metrics;
   metrics.Family("distdb_info", "gauge", "The node and its mode.");
   metrics.Sample(1, absl::StrCat("node=\"", NumberOf(view.self), "\",mode=\"",
                                  RowOf(view.mode).name, "\""));
   metrics.Family("distdb_release_info", "gauge",
-                 "The release that a node runs, as far as it is known.");
+                 "The release that each node runs, if known.");
   for (const MemberView& member : view.members) {
     if (member.release.empty()) continue;
     metrics.Sample(1,
@@ -288,21 +233,24 @@ std::string MetricsText(const NodeView& view, const ProcessUse& process) {
   }
   metrics.Gauge("distdb_healthy", MeaningOf("healthy"),
                 IsHealthy(view) ? 1 : 0);
-  metrics.Gauge("distdb_loaded_ratio",
-                "How much of its log the node has loaded; 1: it has started.",
-                static_cast<double>(view.loading.value_or(100)) / 100);
+  metrics.Gauge(
+      "distdb_loaded_ratio",
+      "Fraction of the log replayed at startup; 1: recovery is complete.",
+      static_cast<double>(view.loading.value_or(100)) / 100);
+  AddEtcdMetrics(view, metrics);
   if (view.loading.has_value()) {
     AddProcess(process, metrics);
-    return std::move(metrics.text());
+    return metrics.Finish();
   }
-  metrics.Gauge("distdb_nodes_needed", "So many must be up for writes.",
+  metrics.Gauge("distdb_nodes_needed",
+                "Quorum size: nodes that must be up for writes.",
                 view.nodes_needed);
   AddStatusFields(view, metrics);
   AddPeers(view, metrics);
   AddGrants(view, metrics);
   if (view.leadership.has_value()) {
     const bool leads = view.leadership->leader == view.self;
-    metrics.Gauge("distdb_is_leader", "Whether this node leads.",
+    metrics.Gauge("distdb_is_leader", "Whether this node is the leader.",
                   leads ? 1 : 0);
   }
   const MemberView& self = view.Own();
@@ -315,22 +263,22 @@ std::string MetricsText(const NodeView& view, const ProcessUse& process) {
                 self.disk_is_nearly_full ? 1 : 0);
   const DriverStats& driver = view.driver;
   metrics.Family("distdb_log_sync_duration_seconds", "histogram",
-                 "How long the disk takes to make the log durable.");
+                 "Latency of the log's fsync.");
   metrics.Times(driver.syncs);
   metrics.Family("distdb_iteration_duration_seconds", "histogram",
-                 "How long an iteration of the event loop takes.");
+                 "Duration of event-loop iterations.");
   metrics.Times(view.iterations.elapsed());
   metrics.Gauge("distdb_longest_iteration_cpu_seconds",
-                "The most CPU time of one such iteration since the start.",
+                "The most CPU time of one event-loop iteration since startup.",
                 SecondsOf(view.iterations.longest_cpu()));
   metrics.Family("distdb_write_duration_seconds", "histogram",
-                 "From a client's write until its answer, without those that "
-                 "were refused.");
+                 "Write latency, excluding refused writes.");
   metrics.Times(driver.writes);
   AddPhases(view, metrics);
   const RespServerStats& clients = view.clients;
-  metrics.Family("distdb_refused_connections_total", "counter",
-                 "Connections of clients that were refused or closed.");
+  metrics.Family(
+      "distdb_refused_connections_total", "counter",
+      "Client connections refused, or closed before authentication.");
   metrics.Sample(static_cast<double>(clients.refused_connections -
                                      clients.refused_by_address),
                  "why=\"full\"");
@@ -360,7 +308,7 @@ std::string MetricsText(const NodeView& view, const ProcessUse& process) {
                                 kind, "\""));
   }
   AddProcess(process, metrics);
-  return std::move(metrics.text());
+  return metrics.Finish();
 }
 
 std::string StatusJson(const NodeView& view) {
@@ -372,7 +320,7 @@ std::string StatusJson(const NodeView& view) {
     const std::pair<absl::string_view, absl::string_view> field =
         absl::StrSplit(lines[i], absl::MaxSplits(": ", 1));
     const auto [name, value] = field;
-    if (name == "healthy") {
+    if (name == "healthy" || name == "auth_enabled") {
       json.Add(name, value == "yes");
     } else if (uint64_t number = 0; absl::SimpleAtoi(value, &number)) {
       json.Add(name, number);

@@ -177,6 +177,17 @@ TEST(HttpAnswersTest, StatusIsOneObject) {
   EXPECT_THAT(answer.body, HasSubstr(",\"members\":[{\"node\":1,"));
 }
 
+TEST(HttpAnswersTest, StatusShowsTheAuthApiWhereThereIsOne) {
+  NodeView view = ViewOf(4);
+  EXPECT_THAT(StatusText(view), Not(HasSubstr("auth_enabled")));
+  view.replicated_users = 2;
+  view.auth_enabled = true;
+  EXPECT_THAT(StatusText(view),
+              HasSubstr("\nreplicated_users: 2\nauth_enabled: yes\n"));
+  EXPECT_THAT(StatusJson(view),
+              HasSubstr("\"replicated_users\":2,\"auth_enabled\":true,"));
+}
+
 // As they are explained: those of a member begin with "members.".
 std::set<std::string> NamesIn(const std::string& status) {
   const std::vector<std::string> parts = absl::StrSplit(status, '"');
@@ -198,6 +209,8 @@ TEST(HttpAnswersTest, EachFieldOfTheStatusIsExplained) {
   view.expiry_waits_for.Insert(NodeId(3));
   view.filling.emplace();
   view.members_list = 1;
+  view.replicated_users = 0;
+  view.auth_enabled = false;
   view.disk_free_bytes = 1;
   view.certificate_ends.emplace();
   view.etcd_requests = {{"range", 2}};

@@ -14,7 +14,7 @@
 
 #include "core/effects.h"
 #include "core/types.h"
-#include "node/status/histogram.h"
+#include "node/api/histogram.h"
 #include "node/status/recent_instances.h"
 
 namespace distdb {

@@ -8,7 +8,7 @@
 #include <ctime>
 
 #include "core/types.h"
-#include "node/status/histogram.h"
+#include "node/api/histogram.h"
 
 namespace distdb {
 

@@ -25,7 +25,9 @@
 #include "core/types.h"
 #include "net/discovery/address_book.h"
 #include "net/peer/peer_links.h"
+#include "node/etcd/grpc_stats.h"
 #include "node/redis/server.h"
+#include "node/status/cluster_stats.h"
 #include "node/status/driver_stats.h"
 #include "node/status/iteration_times.h"
 #include "node/tell/process_use.h"
@@ -56,6 +58,10 @@ struct MemberView {
   bool disk_is_nearly_full = false;
   // Per origin: what it has durably delivered, as far as we know.
   std::vector<Seq> watermarks;
+  // Of this node's link to it, since the start.
+  uint64_t bytes_sent = 0;
+  uint64_t bytes_received = 0;
+  uint64_t send_failures = 0;
 };
 
 // How often this node has proven that a member lies in this way.
@@ -81,6 +87,7 @@ struct NodeView {
   size_t unconfirmed_entries = 0;
   bool is_half_restored = false;
   std::vector<MemberView> members;  // Ascending by id, this node included.
+  Time now;
   Duration uptime = 0;
   uint64_t keys = 0;
   uint64_t keys_expiring = 0;  // Those that will.
@@ -108,6 +115,9 @@ struct NodeView {
   std::optional<MemoryOf> memory_tightest;
   std::vector<FaultCount> faults;        // Those that there were.
   std::optional<Leadership> leadership;  // In modes that have a leader.
+  // Of etcd's Auth API, in modes with a log.
+  std::optional<size_t> replicated_users;
+  std::optional<bool> auth_enabled;
   // Which list of members holds, and what is about to change (node/members/encoding.h); not
   // set in modes whose members stay.
   std::optional<uint32_t> members_list;
@@ -126,6 +136,11 @@ struct NodeView {
   std::optional<uint64_t> loading;
   int nodes_needed = 0;  // For writes, as things stand.
   DriverStats driver;
+  ClusterStats cluster;
+  size_t writes_pending = 0;
+  // These two are set only for /metrics.
+  const GrpcStats* grpc = nullptr;
+  bool reaches_leader = false;  // And a quorum: see core/service/health.h.
   RespServerStats clients;
   // Of etcd's API, by method; empty: the node answers no HTTP.
   std::vector<std::pair<absl::string_view, uint64_t>> etcd_requests;

@@ -1,4 +1,4 @@
-#include "node/status/histogram.h"
+#include "node/api/histogram.h"
 
 #include <gtest/gtest.h>
 
