@@ -1,23 +1,23 @@
-# Alert rules for Prometheus. Check them with
+# Alert rules for a Prometheus job named distdb, or distdb-etcd if etcd's rules apply too. Check with
 #   promtool test rules node/monitoring/alerts_test.yml
 groups:
   - name: distdb
     rules:
       - alert: DistdbNodeSilent
-        expr: up{job="distdb"} == 0
+        expr: up{job=~"distdb(-etcd)?"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is down or unreachable"
       - alert: DistdbWritesWait
         # No node has links to as many as it needs. Where none answers, none says so.
         expr: >-
           max by (job) (1 + sum without (node) (distdb_peer_up) - distdb_nodes_needed) < 0
-          or sum by (job) (up{job="distdb"}) == 0
+          or sum by (job) (up{job=~"distdb(-etcd)?"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "too few nodes reach each other: writes are refused"
+          summary: "no node reaches a quorum: writes are refused"
       - alert: DistdbNoLeader
         # In mode raft. While Prometheus alone does not reach the leader, the other nodes are healthy.
         expr: >-
@@ -26,13 +26,13 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "no node leads: reads and writes wait"
+          summary: "the cluster has no leader: reads and writes are blocked"
       - alert: DistdbPeerDown
         expr: distdb_peer_up == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has no link to node {{ $labels.node }}"
+          summary: "{{ $labels.instance }} is disconnected from node {{ $labels.node }}"
       - alert: DistdbClockWrong
         # Each node tells of the others' clocks; one that knows too few others blames its peers.
         expr: max by (job, node) (abs(distdb_clock_offset_seconds)) > 1
@@ -44,13 +44,13 @@ groups:
         expr: distdb_disk_full == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes no writes: its disk is full"
+          summary: "{{ $labels.instance }} refuses writes: its disk is full"
       - alert: DistdbMemoryScarce
         expr: distdb_memory_used_bytes > 0.9 * distdb_memory_max_bytes
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has little memory left: soon all nodes refuse new data"
+          summary: "{{ $labels.instance }} uses over 90% of memory_max: at 100% writes are refused"
       - alert: DistdbQuotaNearlyUsed
         expr: max by (job, grant) (distdb_grant_used_bytes / distdb_grant_quota_bytes) > 0.9
         for: 1m
@@ -62,33 +62,33 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} will soon take no writes: its disk is nearly full"
+          summary: "{{ $labels.instance }} will soon refuse writes: its disk is nearly full"
       - alert: DistdbDiskHangs
         expr: distdb_disk_hangs == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes no writes: its disk does not answer"
+          summary: "{{ $labels.instance }} refuses writes: its disk is unresponsive"
       - alert: DistdbCertificateEnds
         expr: distdb_certificate_end_timestamp_seconds - time() < 7 * 24 * 3600
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} needs a new certificate for clients"
+          summary: "{{ $labels.instance }} has a TLS certificate that expires within 7 days"
       - alert: DistdbLogDamaged
         expr: distdb_log_damaged_files > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has a damaged log: do not stop it, and test its disk"
+          summary: "{{ $labels.instance }} has a corrupted log: keep it running, and test its disk"
       - alert: DistdbKeysCorrected
         expr: increase(distdb_keys_corrected_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} held wrong keys: test its memory"
+          summary: "{{ $labels.instance }} repaired keys that had diverged: test its memory"
       - alert: DistdbNodeLies
         expr: sum by (instance, node) (distdb_faults_proven_total) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has proof that node {{ $labels.node }} lies"
+          summary: "{{ $labels.instance }} has proof that node {{ $labels.node }} is Byzantine"
       - alert: DistdbSlowDisk
         expr: >-
           rate(distdb_log_sync_duration_seconds_sum[5m])
@@ -96,4 +96,4 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} waits for its disk for over 100 ms per write"
+          summary: "{{ $labels.instance }} has a mean fsync latency above 100 ms"

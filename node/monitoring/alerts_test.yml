@@ -32,71 +32,71 @@ tests:
         alertname: DistdbDiskFull
         exp_alerts:
           - exp_labels: {severity: critical, job: distdb, instance: a}
-            exp_annotations: {summary: "a takes no writes: its disk is full"}
+            exp_annotations: {summary: "a refuses writes: its disk is full"}
       - {eval_time: 2m, alertname: DistdbMemoryScarce, exp_alerts: []}
       - eval_time: 3m
         alertname: DistdbMemoryScarce
         exp_alerts:
           - exp_labels: {severity: critical, job: distdb, instance: a}
             exp_annotations:
-              summary: "a has little memory left: soon all nodes refuse new data"
+              summary: "a uses over 90% of memory_max: at 100% writes are refused"
       - {eval_time: 5m, alertname: DistdbDiskNearlyFull, exp_alerts: []}
       - eval_time: 6m
         alertname: DistdbDiskNearlyFull
         exp_alerts:
           - exp_labels: {severity: warning, job: distdb, instance: a}
             exp_annotations:
-              summary: "a will soon take no writes: its disk is nearly full"
+              summary: "a will soon refuse writes: its disk is nearly full"
       - {eval_time: 2m, alertname: DistdbDiskHangs, exp_alerts: []}
       - eval_time: 3m
         alertname: DistdbDiskHangs
         exp_alerts:
           - exp_labels: {severity: critical, job: distdb, instance: a}
-            exp_annotations: {summary: "a takes no writes: its disk does not answer"}
+            exp_annotations: {summary: "a refuses writes: its disk is unresponsive"}
       - {eval_time: 1m, alertname: DistdbCertificateEnds, exp_alerts: []}
       - eval_time: 2m
         alertname: DistdbCertificateEnds
         exp_alerts:
           - exp_labels: {severity: warning, job: distdb, instance: a}
-            exp_annotations: {summary: "a needs a new certificate for clients"}
+            exp_annotations: {summary: "a has a TLS certificate that expires within 7 days"}
       - eval_time: 9m
         alertname: DistdbNodeSilent
         exp_alerts:
           - exp_labels: {severity: warning, job: distdb, instance: b}
-            exp_annotations: {summary: "b does not answer"}
+            exp_annotations: {summary: "b is down or unreachable"}
       - eval_time: 9m
         alertname: DistdbWritesWait
         exp_alerts:
           - exp_labels: {severity: critical, job: distdb}
-            exp_annotations: {summary: "too few nodes reach each other: writes are refused"}
+            exp_annotations: {summary: "no node reaches a quorum: writes are refused"}
       - eval_time: 9m
         alertname: DistdbPeerDown
         exp_alerts:
           - exp_labels: {severity: warning, job: distdb, instance: a, node: "2"}
-            exp_annotations: {summary: "a has no link to node 2"}
+            exp_annotations: {summary: "a is disconnected from node 2"}
       - {eval_time: 1m, alertname: DistdbLogDamaged, exp_alerts: []}
       - eval_time: 9m
         alertname: DistdbLogDamaged
         exp_alerts:
           - exp_labels: {severity: critical, job: distdb, instance: a}
             exp_annotations:
-              summary: "a has a damaged log: do not stop it, and test its disk"
+              summary: "a has a corrupted log: keep it running, and test its disk"
       - eval_time: 9m
         alertname: DistdbKeysCorrected
         exp_alerts:
           - exp_labels: {severity: critical, job: distdb, instance: a}
-            exp_annotations: {summary: "a held wrong keys: test its memory"}
+            exp_annotations: {summary: "a repaired keys that had diverged: test its memory"}
       - eval_time: 9m
         alertname: DistdbNodeLies
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, node: "4"}
-            exp_annotations: {summary: "a has proof that node 4 lies"}
+            exp_annotations: {summary: "a has proof that node 4 is Byzantine"}
       - eval_time: 10m
         alertname: DistdbSlowDisk
         exp_alerts:
           - exp_labels: {severity: warning, job: distdb, instance: a}
             exp_annotations:
-              summary: "a waits for its disk for over 100 ms per write"
+              summary: "a has a mean fsync latency above 100 ms"
   - interval: 1m
     input_series:
       - {series: 'up{job="distdb", instance="a"}', values: "1 0x10"}
@@ -108,7 +108,7 @@ tests:
         alertname: DistdbWritesWait
         exp_alerts:
           - exp_labels: {severity: critical, job: distdb}
-            exp_annotations: {summary: "too few nodes reach each other: writes are refused"}
+            exp_annotations: {summary: "no node reaches a quorum: writes are refused"}
   # All of three nodes answer. First c is cut off from the others, and then each is alone.
   - interval: 1m
     input_series:
@@ -131,7 +131,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: distdb}
             exp_annotations:
-              summary: "too few nodes reach each other: writes are refused"
+              summary: "no node reaches a quorum: writes are refused"
   # All of three nodes reach each other. First the leader alone does not answer Prometheus, and then
   # nobody leads.
   - interval: 1m
@@ -146,7 +146,7 @@ tests:
         alertname: DistdbNoLeader
         exp_alerts:
           - exp_labels: {severity: critical, job: distdb}
-            exp_annotations: {summary: "no node leads: reads and writes wait"}
+            exp_annotations: {summary: "the cluster has no leader: reads and writes are blocked"}
   - interval: 1m
     input_series:
       - {series: 'distdb_grant_quota_bytes{job="distdb", instance="a", grant="kube"}', values: "100x20"}

@@ -69,9 +69,9 @@ function fill(field, bytes) {
 // Why a value is not all there, or may not be written back.
 function noteOf(bytes) {
   const {text, isWhole} = readable(bytes);
-  if (!isWhole && bytes.length > SHOWN_MAX) return `The first part of ${bytes.length.toLocaleString('en')} bytes.`;
-  if (!isWhole) return `${bytes.length.toLocaleString('en')} bytes that are no text, in hex.`;
-  return mayWrite && text !== '' ? 'Put ends an expiry that the key may have.' : '';
+  if (!isWhole && bytes.length > SHOWN_MAX) return `Truncated; the value has ${bytes.length.toLocaleString('en')} bytes.`;
+  if (!isWhole) return `${bytes.length.toLocaleString('en')} bytes of binary data, in hex.`;
+  return mayWrite && text !== '' ? 'Put removes the TTL or lease of the key.' : '';
 }
 
 function showEntry(key, value) {
@@ -115,7 +115,7 @@ async function openKey(key) {
   wanted = key;
   const {kvs = []} = await ask('kv/range', {key});
   if (wanted !== key) return;  // Another one has been chosen meanwhile.
-  if (kvs.length === 0) throw new Error('This key is gone.');
+  if (kvs.length === 0) throw new Error('Key not found.');
   showEntry(key, kvs[0].value);
 }
 
@@ -141,7 +141,7 @@ async function put() {
 
 async function remove() {
   if (find('delete').textContent === 'Delete') {
-    find('delete').textContent = 'Delete for good';
+    find('delete').textContent = 'Confirm delete';
     return;
   }
   await ask('kv/deleterange', {key: shownKey()});

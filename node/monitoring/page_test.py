@@ -35,7 +35,8 @@ class PageTest(unittest.TestCase):
     def write_time(self) -> str:
         """What the page says of the writes at its node."""
         return str(self.browser.run("""return [...document.querySelectorAll('#charts h2')]
-            .find((head) => head.textContent.startsWith('Writes')).lastChild.textContent"""))
+            .find((head) => head.textContent.startsWith('Write latency'))
+            .lastChild.textContent"""))
 
     def lack(self, behind: int, leader: int) -> str:
         """What node 1 says of a member that is so far behind, when 90 batches have just come."""
@@ -88,7 +89,7 @@ class PageTest(unittest.TestCase):
         self.assertEqual(self.browser.complaints(), [])
         self.cluster.nodes[1].kill()
         self.await_that(
-            lambda: self.browser.text('#summary') == 'This node does not answer.')
+            lambda: self.browser.text('#summary') == 'This node is not responding.')
 
 
 class KeysTest(unittest.TestCase):
@@ -183,7 +184,7 @@ class KeysTest(unittest.TestCase):
         watched_cluster.await_that(lambda: self.value() == 'älice', self.value)
         # Another key cannot be read: what is shown stays what is deleted.
         self.browser.run("return attempt(() => openKey(btoa('gone')))")
-        watched_cluster.await_that(lambda: self.browser.text('#problem') == 'This key is gone.')
+        watched_cluster.await_that(lambda: self.browser.text('#problem') == 'Key not found.')
         self.assertEqual(self.value(), 'älice')
         self.browser.click('#delete')
         self.browser.click('#delete')
