@@ -208,7 +208,7 @@ class EtcdAlertsTest(unittest.TestCase):
 
     def test_a_raft_cluster_counts_what_its_clients_see(self) -> None:
         cluster = self.enterContext(EndpointCluster('node/distdb', endpoints=0))
-        init_raft(cluster, f'memory_max: {64 << 20}\n')
+        init_raft(cluster, f'memory_max: {32 << 20}\n')
         start(cluster, 1, 2, 3)
         nodes = [Node(cluster, number) for number in (1, 2, 3)]
         leader, = (node for node in nodes if node.sample('etcd_server_is_leader'))
