@@ -35,11 +35,14 @@ copying=$(sed -n "s/^Exec[A-Za-z]*=-+.bin.sh -c '\\(.*\\)'$/\\1/p" "$unit")
 root=$TEST_TMPDIR/root
 mkdir -p "$root"/{etc,run,var/lib}/distdb
 touch "$root/etc/distdb/own.pem"
-chmod 600 "$root/etc/distdb/own.pem"
+echo secret >"$root/server.key"
+chmod 600 "$root/etc/distdb/own.pem" "$root/server.key"
+ln -s "$root/server.key" "$root/etc/distdb/"
 command=$(head -n 1 <<<"$copying" |
   sed -e 's/\$\$/$/g' -e 's/%%/%/g' -e "s# /\([a-z]\)# $root/\1#g")
 sh -c "$command"
 [[ $(stat -c %a-%g "$root/run/distdb/own.pem") == 640-$(id -g) ]]
+[[ $(stat -c %a-%F "$root/run/distdb/server.key") == "640-regular file" ]]
 
 # A minimal Debian has what it runs: no /bin/kill, for instance, which is of procps.
 others=$(sed -n 's/^Exec[A-Za-z]*=[-+]*\([^ ]*\).*/\1/p' "$unit" | sort -u |

@@ -169,8 +169,9 @@ Next HttpDoor::Guest::Look() {
     }
     return Next::kEnd;
   }
-  absl::StatusOr<std::unique_ptr<Stream>> stream =
-      NewServerStream(std::move(socket_), door_.tls_);
+  // Health checks have no certificate.
+  absl::StatusOr<std::unique_ptr<Stream>> stream = NewServerStream(
+      std::move(socket_), door_.tls_, /*admits_anonymous=*/true);
   if (!stream.ok()) return Next::kEnd;
   stream_ = *std::move(stream);
   return Next::kGoOn;

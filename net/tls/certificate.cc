@@ -84,19 +84,20 @@ bool SetNumber(X509* certificate, const EVP_PKEY* signer, uint64_t number) {
 }
 
 // Without an authority it signs itself, so that it can be trusted alone, and may be the
-// authority of others of the same key, within the constraints if there are any.
+// authority of others, within the constraints if there are any.
 Certificate MakeCertificate(EVP_PKEY* key, const Name& subject,
                             const std::vector<std::string>& hosts,
-                            X509* authority = nullptr,
+                            const Authority* authority = nullptr,
                             const std::string& constraints = "") {
   Certificate certificate(X509_new(), &X509_free);
   X509* const x509 = certificate.get();
   DISTDB_CHECK(x509 != nullptr, "there is memory for a certificate");
   const bool signs_itself = authority == nullptr;
-  X509* const issuer = signs_itself ? x509 : authority;
+  X509* const issuer = signs_itself ? x509 : authority->root.get();
+  EVP_PKEY* const signer = signs_itself ? key : authority->key.get();
   const bool made =
       X509_set_version(x509, X509_VERSION_3) == 1 &&
-      SetNumber(x509, key, signs_itself ? 1 : 2) &&
+      SetNumber(x509, signer, signs_itself ? 1 : 2) &&
       ASN1_TIME_set_string_X509(X509_getm_notBefore(x509), "20000101000000Z") ==
           1 &&
       ASN1_TIME_set_string_X509(X509_getm_notAfter(x509), "99991231235959Z") ==
@@ -113,10 +114,11 @@ Certificate MakeCertificate(EVP_PKEY* key, const Name& subject,
       AddExtension(x509, issuer, NID_subject_key_identifier, "hash") &&
       (signs_itself || AddExtension(x509, issuer, NID_authority_key_identifier,
                                     "keyid:always")) &&
-      AddExtension(x509, issuer, NID_subject_alt_name, NamesOf(hosts)) &&
+      (hosts.empty() ||
+       AddExtension(x509, issuer, NID_subject_alt_name, NamesOf(hosts))) &&
       (constraints.empty() ||
        AddExtension(x509, issuer, NID_name_constraints, constraints)) &&
-      X509_sign(x509, key, nullptr) != 0;
+      X509_sign(x509, signer, nullptr) != 0;
   DISTDB_CHECK(made, "a key and hosts make a certificate");
   return certificate;
 }
@@ -146,8 +148,18 @@ Authority P256AuthorityOf(const PrivateKey& key,
 
 std::shared_ptr<X509> MakeLeaf(const Authority& authority,
                                const std::vector<std::string>& hosts) {
-  return MakeCertificate(authority.key.get(), {{"CN", "distdb node"}}, hosts,
-                         authority.root.get());
+  return IssueLeaf(authority, authority.key.get(), hosts);
+}
+
+Authority MakeAuthority(std::shared_ptr<EVP_PKEY> key,
+                        const std::string& name) {
+  Certificate root = MakeCertificate(key.get(), {{"CN", name}}, {});
+  return {std::move(key), std::move(root)};
+}
+
+std::shared_ptr<X509> IssueLeaf(const Authority& authority, EVP_PKEY* key,
+                                const std::vector<std::string>& hosts) {
+  return MakeCertificate(key, {{"CN", "distdb node"}}, hosts, &authority);
 }
 
 std::shared_ptr<X509> CrossSign(const Authority& other,

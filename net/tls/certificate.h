@@ -33,6 +33,11 @@ Authority P256AuthorityOf(const PrivateKey& key,
 std::shared_ptr<X509> MakeLeaf(const Authority& authority,
                                const std::vector<std::string>& hosts);
 
+// A root for any key that names no host, and a leaf that it issues for another key.
+Authority MakeAuthority(std::shared_ptr<EVP_PKEY> key, const std::string& name);
+std::shared_ptr<X509> IssueLeaf(const Authority& authority, EVP_PKEY* key,
+                                const std::vector<std::string>& hosts);
+
 // The root of `other`, signed by `authority`. A server shows it behind a leaf of `other`, for
 // clients that trust `authority` alone.
 std::shared_ptr<X509> CrossSign(const Authority& other,

@@ -24,6 +24,7 @@
 #include "core/check.h"
 #include "net/socket.h"
 #include "net/tls/certificate.h"
+#include "net/tls/p256_key.h"
 #include "net/tls/ssl_stream.h"
 #include "net/tls/stream.h"
 
@@ -150,22 +151,48 @@ absl::StatusOr<ClientTls> ServeWith(const PrivateKey& key,
   return tls;
 }
 
-absl::StatusOr<ClientTls> ServeWithFile(const std::string& path) {
+absl::StatusOr<ClientTls> ServeWithIssued(const PrivateKey& key,
+                                          X509& certificate) {
   absl::StatusOr<ClientTls> tls = NewContext();
   if (!tls.ok()) return tls;
-  if (SSL_CTX_use_certificate_chain_file(tls->get(), path.c_str()) != 1) {
-    return BadFile(path, "certificate in PEM");
-  }
-  if (SSL_CTX_use_PrivateKey_file(tls->get(), path.c_str(), SSL_FILETYPE_PEM) !=
-      1) {
-    return BadFile(path,
-                   "private key of its certificate in PEM without a password");
+  if (SSL_CTX_use_cert_and_key(tls->get(), &certificate, P256KeyOf(key).get(),
+                               nullptr, 1) != 1) {
+    ERR_clear_error();
+    return absl::InvalidArgumentError("it was issued for another key");
   }
   SSL_CTX_set_alpn_select_cb(tls->get(), &ChooseHttp, nullptr);
   return tls;
 }
 
-absl::Status TakeCertificatesOf(const ClientTls& tls, const std::string& path) {
+absl::Status UseCertificate(const ClientTls& tls, const std::string& path,
+                            const std::string& key_path) {
+  if (SSL_CTX_use_certificate_chain_file(tls.get(), path.c_str()) != 1) {
+    return BadFile(path, "certificate in PEM");
+  }
+  const std::string& key = key_path.empty() ? path : key_path;
+  // Loading does not compare a key with a certificate of another algorithm.
+  if (SSL_CTX_use_PrivateKey_file(tls.get(), key.c_str(), SSL_FILETYPE_PEM) !=
+          1 ||
+      SSL_CTX_check_private_key(tls.get()) != 1) {
+    return BadFile(key, absl::StrCat("private key of ",
+                                     key == path ? "its certificate" : path,
+                                     " in PEM without a password"));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ClientTls> ServeWithFile(const std::string& path,
+                                        const std::string& key_path) {
+  absl::StatusOr<ClientTls> tls = NewContext();
+  if (!tls.ok()) return tls;
+  const absl::Status status = UseCertificate(*tls, path, key_path);
+  if (!status.ok()) return status;
+  SSL_CTX_set_alpn_select_cb(tls->get(), &ChooseHttp, nullptr);
+  return tls;
+}
+
+absl::Status TakeCertificatesOf(const ClientTls& tls, const std::string& path,
+                                bool are_required) {
   STACK_OF(X509_NAME)* const authorities =
       SSL_load_client_CA_file(path.c_str());
   if (authorities == nullptr ||
@@ -178,7 +205,10 @@ absl::Status TakeCertificatesOf(const ClientTls& tls, const std::string& path) {
   // the clients of that root's other intermediates.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(tls.get()),
                               X509_V_FLAG_PARTIAL_CHAIN);
-  SSL_CTX_set_verify(tls.get(), SSL_VERIFY_PEER, nullptr);
+  SSL_CTX_set_verify(
+      tls.get(),
+      SSL_VERIFY_PEER | (are_required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
+      nullptr);
   // Without one, OpenSSL refuses clients that go on with an earlier session.
   constexpr unsigned char kPort[] = "distdb";
   SSL_CTX_set_session_id_context(tls.get(), kPort, sizeof(kPort));
@@ -206,10 +236,26 @@ absl::StatusOr<ClientTls> Trust(const std::string& path) {
 
 namespace {
 
+// The certified name of a certificate without one. No configured user has a space in its name.
+constexpr char kNoCommonName[] = "(no common name)";
+
 class ServerStream : public SslStream {
  public:
   explicit ServerStream(UniqueFd socket)
       : SslStream(std::move(socket), kRecordsPerKey) {}
+
+  absl::Status Begin(const ClientTls& tls, bool admits_anonymous) {
+    absl::Status status = Init(tls.get(), TlsSide::kAccepts);
+    if (!status.ok()) return status;
+    // Establish checks this instead of OpenSSL, which would skip it for a session that is resumed
+    // from a stream that admits anonymous clients.
+    const int mode = SSL_get_verify_mode(ssl());
+    needs_certificate_ =
+        !admits_anonymous && (mode & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0;
+    SSL_set_verify(ssl(), mode & ~SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+    return status;
+  }
+
   std::string certified_name() const override {
     const X509* const certificate =
         established() ? SSL_get0_peer_certificate(ssl()) : nullptr;
@@ -221,14 +267,14 @@ class ServerStream : public SslStream {
                             subject, NID_commonName, place)) >= 0;) {
       place = next;
     }
-    if (place < 0) return "";
+    if (place < 0) return kNoCommonName;
     unsigned char* text = nullptr;
     const int size = ASN1_STRING_to_UTF8(
         &text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, place)));
-    if (size < 0) return "";
+    if (size < 0) return kNoCommonName;
     std::string name(reinterpret_cast<char*>(text), static_cast<size_t>(size));
     OPENSSL_free(text);
-    return name;
+    return name.empty() ? kNoCommonName : name;
   }
 
   ~ServerStream() override {
@@ -255,19 +301,30 @@ class ServerStream : public SslStream {
         return absl::InvalidArgumentError("it speaks no TLS");
       }
     }
-    return SslStream::Establish();
+    absl::StatusOr<bool> done = SslStream::Establish();
+    if (!done.value_or(false) || !needs_certificate_ ||
+        !certified_name().empty())
+      return done;
+    Write(absl::StrCat(
+              "-", kNoCertificateError,
+              " this node requires a client certificate: give distdb "
+              "--tls_cert and --tls_key, or redis-cli --cert and --key\r\n"))
+        .IgnoreError();
+    return absl::UnauthenticatedError("it has shown no client certificate");
   }
 
  private:
+  bool needs_certificate_ = false;
   bool has_begun_ = false;
 };
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Stream>> NewServerStream(UniqueFd socket,
-                                                        const ClientTls& tls) {
+                                                        const ClientTls& tls,
+                                                        bool admits_anonymous) {
   auto stream = std::make_unique<ServerStream>(std::move(socket));
-  const absl::Status status = stream->Init(tls.get(), TlsSide::kAccepts);
+  const absl::Status status = stream->Begin(tls, admits_anonymous);
   if (!status.ok()) return status;
   return stream;
 }
@@ -322,8 +379,8 @@ class ClientStream : public SslStream {
         "its certificate is not trusted: ",
         X509_verify_cert_error_string(verdict),
         is_elsewhere
-            ? "; use an address that it names, or, if the node made it, set "
-              "client_address to this one there, and reload the node"
+            ? "; use an address that it names, or add this one to the node's "
+              "client_names, renew its certificate, and reload the node"
             : "; `distdb certificate` at that node prints the one that is, if "
               "this is its port for clients"));
   }

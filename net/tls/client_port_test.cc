@@ -163,7 +163,7 @@ TEST(ClientPortTest, WhoTrustsANodeFindsItAtOtherHostsToo) {
         ShakeTrusting(trusted, key, hosts, host, nullptr, others);
     EXPECT_THAT(std::string(shaken.message()),
                 AllOf(HasSubstr("mismatch"),
-                      HasSubstr("if the node made it, set client_address"),
+                      HasSubstr("add this one to the node's client_names"),
                       Not(HasSubstr("distdb certificate"))));
   }
 }

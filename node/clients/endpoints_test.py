@@ -28,7 +28,8 @@ def init_as_stored(cluster: EndpointCluster) -> None:
     cluster.init()
     configs = [cluster.folder / f'node-{node}.textproto' for node in VOTERS]
     edits = {r'cluster_id: .*': 'cluster_id: 7 segment_bytes: 65536 snapshot_log_bytes: 65536',
-             r'(first_entry_format|value_bytes_max): .*': ''}
+             r'(first_entry_format|value_bytes_max|issue[dr]_certificate): .*': ''}
+    (cluster.folder / 'ca-key.pem').unlink()
     for node in VOTERS:
         key = cluster.folder / f'node-{node}' / 'key.pem'
         drawn = re.escape(public_key(cluster, key))

@@ -21,6 +21,7 @@
 #include "core/types.h"
 #include "net/resp/client.h"
 #include "net/socket.h"
+#include "net/tls/client_port.h"
 
 namespace distdb {
 namespace {
@@ -93,9 +94,12 @@ absl::StatusOr<RespClient> Enter(const DatabaseClient::Access& access,
             .status();
     if (!signed_in.ok()) return signed_in;
   } else if (has_others) {
-    const absl::Status answered =
-        client->Call({"PING"}, kConnectTimeout).status();
-    if (!answered.ok()) return answered;
+    const absl::StatusOr<RespValue> answer =
+        client->Call({"PING"}, kConnectTimeout);
+    if (!answer.ok()) return answer.status();
+    // The node closes the connection after this error.
+    if (absl::StartsWith(answer->text, kNoCertificateError))
+      return absl::AbortedError(answer->text);
   }
   return client;
 }

@@ -1,15 +1,48 @@
 #include "node/command/how_to_start.h"
 
 #include <cstdlib>
+#include <fstream>
+#include <set>
+#include <sstream>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "node/command/child_process.h"
 #include "node/config/cluster_files.h"
+#include "node/config/config.h"
 #include "node/tell/format.h"
 
 namespace distdb {
+namespace {
+
+// The service gets copies of what is in /etc/distdb, so certificate files elsewhere on the node's
+// machine are linked there. Empty if there are none.
+std::string HowToLinkCertificates(const std::string& config_path,
+                                  const std::string& host) {
+  std::stringstream text;
+  text << std::ifstream(config_path, std::ios::binary).rdbuf();
+  const NodeConfig config =
+      ParseNodeConfig(text.str(), config_path).value_or(NodeConfig());
+  std::string files;
+  for (const std::string& file :
+       std::set{config.client_certificate_file(), config.client_key_file(),
+                config.client_ca_file()}) {
+    // A link called key.pem would replace the node's own key.
+    if (absl::StartsWith(file, "/") &&
+        !absl::StartsWith(file, "/etc/distdb/") &&
+        !absl::EndsWith(file, "/key.pem"))
+      absl::StrAppend(&files, " ", ShellWord(file));
+  }
+  if (files.empty()) return "";
+  return absl::StrCat(
+      "ssh -n root@", host, " ",
+      ShellWord(absl::StrCat("ls -L", files, " >/dev/null && ln -sf", files,
+                             " /etc/distdb/")),
+      " && ");
+}
+
+}  // namespace
 
 std::string HowToRun() {
   return std::getenv("BUILD_WORKING_DIRECTORY") == nullptr
@@ -40,6 +73,7 @@ std::string HowToInstall(const std::string& dir, uint32_t id,
       "1; }' <",
       config, " && scp ", config, there, "node.textproto && scp ",
       ShellWord(KeyPath(dir, id)), there, "key.pem && ",
+      HowToLinkCertificates(ConfigPath(dir, id), host),
       // The service has a user of its own, and an umask of 027
       // here or there would keep the file from it.
       "ssh -n root@", host,

@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
+#include <fstream>
+#include <optional>
 #include <set>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/flags/declare.h"
 #include "absl/flags/flag.h"
 #include "absl/flags/marshalling.h"
 #include "absl/status/status.h"
@@ -21,18 +25,23 @@
 #include "core/modes.h"
 #include "core/node_set.h"
 #include "net/socket.h"
+#include "net/tls/cluster_ca.h"
 #include "node/command/cluster_flags.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
 #include "node/command/how_to_start.h"
-#include "node/config/client_tls.h"
+#include "node/command/init_tls.h"
+#include "node/command/kubernetes_flags.h"
 #include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/config/issued_certificate.h"
 #include "node/config/key_file.h"
+#include "node/config/manifests.h"
 #include "node/members/added_node.h"
 #include "node/tell/format.h"
 
+ABSL_DECLARE_FLAG(bool, allow_plain_http);
 ABSL_FLAG(distdb::Hosts, hosts, {},
           "The machines, one for each node, by their IP addresses or names, "
           "with commas between them; without it all nodes are on this "
@@ -155,131 +164,142 @@ absl::Status AddHttp(bool is_one_machine, std::vector<NodePorts>& places) {
   return absl::OkStatus();
 }
 
-// What clients trust: DIR/ca.pem.
-absl::StatusOr<std::string> CertificatesOf(const std::string& dir, size_t first,
-                                           size_t last) {
-  std::string all;
-  for (auto id = static_cast<uint32_t>(first); id <= last; ++id) {
-    const absl::StatusOr<NodeConfig> config =
-        LoadNodeConfig(ConfigPath(dir, id));
-    if (!config.ok()) return config.status();
-    const absl::StatusOr<std::string> certificate = CertificateFor(*config);
-    if (!certificate.ok()) return certificate.status();
-    all += *certificate;
+// What `init` has written so far. It writes all files or none, so that it can be tried again.
+class InitFiles {
+ public:
+  absl::Status Write(const std::string& path, const std::string& text,
+                     bool is_secret) {
+    absl::Status status =
+        is_secret ? WriteSecretFile(path, text) : WriteOpenFile(path, text);
+    if (status.ok()) paths_.push_back(path);
+    return status;
   }
-  return all;
+  void Remove() {
+    for (const std::string& path : paths_) std::remove(path.c_str());
+  }
+
+ private:
+  std::vector<std::string> paths_;
+};
+
+// The voters or the endpoints, which have separate credentials.
+struct NodeGroup {
+  uint32_t first = 0;
+  uint32_t last = 0;
+  std::string folder;
+  TlsFiles tls_files;
+  std::string password;  // Empty: they have no users.
+};
+
+// Those that serve applications are last.
+std::vector<NodeGroup> GroupsOf(const ClusterPlan& plan,
+                                const std::string& dir) {
+  const auto voters = static_cast<uint32_t>(plan.voters());
+  std::vector<NodeGroup> groups = {{1, voters, dir}};
+  if (plan.endpoints > 0) {
+    groups.push_back({voters + 1, static_cast<uint32_t>(plan.ports.size()),
+                      CredentialsPath(dir, kFirstGrant)});
+  }
+  groups.back().tls_files = plan.tls_files;
+  return groups;
 }
 
-// For the clients of the voters, or of the endpoints.
-absl::Status WriteCredentials(const ClusterPlan& plan, const std::string& dir,
-                              bool of_endpoints, const std::string& password,
-                              std::vector<std::string>& written) {
-  const std::string folder =
-      CredentialsPath(dir, of_endpoints ? kFirstGrant : "");
-  if (!password.empty()) {
-    if (absl::Status status =
-            WriteSecretFile(folder + "/password", password + "\n");
-        !status.ok())
-      return status;
-    written.push_back(folder + "/password");
+// Gives each group a default user, unless its clients have certificates.
+void DrawUsers(std::vector<NodeGroup>& groups, ClusterPlan& plan) {
+  for (NodeGroup& group : groups) {
+    if (!group.tls_files.client_ca.empty()) continue;
+    group.password = DrawPassword();
+    (group.first == 1 ? plan.users : plan.endpoint_users) = {
+        MakeDefaultUser(group.password)};
   }
-  if (!plan.client_tls) return absl::OkStatus();
-  const absl::StatusOr<std::string> trusted =
-      of_endpoints ? CertificatesOf(dir, plan.voters() + 1, plan.ports.size())
-                   : CertificatesOf(dir, 1, plan.voters());
-  absl::Status status = trusted.ok()
-                            ? WriteOpenFile(folder + "/ca.pem", *trusted)
-                            : trusted.status();
-  if (status.ok()) written.push_back(folder + "/ca.pem");
+}
+
+// Writes what the group's clients trust, and issues its certificates unless the operator has some.
+absl::Status WriteCa(const NodeGroup& group, const std::string& dir,
+                     InitFiles& files) {
+  const std::string bundle = group.folder + "/ca.pem";
+  if (!group.tls_files.certificate.empty()) {
+    if (group.tls_files.client_ca.empty()) return absl::OkStatus();
+    // With etcd, one CA usually signs for both servers and clients.
+    std::stringstream pem;
+    pem << std::ifstream(group.tls_files.client_ca).rdbuf();
+    return files.Write(
+        bundle, pem.str(),
+        /*is_secret=*/absl::StrContains(pem.str(), "PRIVATE KEY"));
+  }
+  const absl::StatusOr<ClusterCa> ca = ClusterCa::Generate();
+  if (!ca.ok()) return ca.status();
+  absl::Status status = files.Write(bundle, CertificateToPem(ca->certificate()),
+                                    /*is_secret=*/false);
+  if (status.ok())
+    status =
+        files.Write(CaKeyPath(group.folder), ca->ToPem(), /*is_secret=*/true);
+  for (uint32_t id = group.first; id <= group.last && status.ok(); ++id)
+    status = IssueCertificateInFile(*ca, ConfigPath(dir, id));
   return status;
 }
 
-// All files or none, so that it can be tried again. Without a password there is no file
-// of it.
+std::string ManifestsPath(const std::string& dir) {
+  return dir + "/kubernetes.yaml";
+}
+
 absl::Status WriteFiles(const ClusterPlan& plan, const std::string& dir,
-                        const std::string& password,
-                        const std::string& endpoints_password) {
+                        const std::vector<NodeGroup>& groups,
+                        const std::optional<KubernetesPlan>& kubernetes) {
   absl::Status status = WriteClusterFiles(plan, dir);
   if (!status.ok()) return status;
-  std::vector<std::string> written;
-  status =
-      WriteCredentials(plan, dir, /*of_endpoints=*/false, password, written);
-  if (status.ok() && plan.endpoints > 0)
-    status = WriteCredentials(plan, dir, /*of_endpoints=*/true,
-                              endpoints_password, written);
+  InitFiles files;
+  for (const NodeGroup& group : groups) {
+    if (status.ok() && !group.password.empty())
+      status = files.Write(group.folder + "/password", group.password + "\n",
+                           /*is_secret=*/true);
+    if (status.ok() && plan.client_tls) status = WriteCa(group, dir, files);
+  }
+  if (status.ok() && kubernetes.has_value()) {
+    const absl::StatusOr<std::string> yaml =
+        Manifests(*kubernetes, plan, dir, groups.back().folder);
+    status = yaml.ok()
+                 ? files.Write(ManifestsPath(dir), *yaml, /*is_secret=*/true)
+                 : yaml.status();
+  }
   if (status.ok()) return status;
-  for (const std::string& path : written) std::remove(path.c_str());
+  files.Remove();
   RemoveClusterFiles(plan, dir);
   return status;
 }
 
-void TellClients(const ClusterPlan& plan, const std::string& dir,
-                 bool has_password) {
-  const NodePorts& ports = plan.ports[plan.endpoints > 0 ? plan.voters() : 0];
-  const Endpoint first{ports.host, ports.client};
-  std::fprintf(
-      stderr, "Clients talk TLS%s:\n  %s\n",
-      has_password ? ", and need a password" : "",
-      absl::StrCat(HowToRun(), " status",
-                   first.port == 0 ? "" : " --addr=" + ToString(first),
-                   " --tls_ca=", ShellWord(dir + "/ca.pem"),
-                   has_password ? absl::StrCat(" --password_file=",
-                                               ShellWord(dir + "/password"))
-                                : "")
-          .c_str());
+void TellClients(const ClusterPlan& plan, const NodeGroup& group) {
+  const NodePorts& ports = plan.ports[group.first - 1];
+  std::string command = HowToRun() + " status";
+  if (ports.client != 0)
+    command += " --addr=" + ToString(Endpoint{ports.host, ports.client});
+  const bool needs_certificate = !group.tls_files.client_ca.empty();
+  const bool has_bundle =
+      group.tls_files.certificate.empty() || needs_certificate;
+  command += " --tls_ca=" +
+             (has_bundle ? ShellWord(group.folder + "/ca.pem") : "CA_FILE");
+  std::string needs;
+  if (needs_certificate) {
+    needs = ", and need a certificate";
+    command += " --tls_cert=CERT_FILE --tls_key=KEY_FILE";
+  } else if (!group.password.empty()) {
+    needs = ", and need a password";
+    command += " --password_file=" + ShellWord(group.folder + "/password");
+  }
+  std::fprintf(stderr, "Clients talk TLS%s:\n  %s\n", needs.c_str(),
+               command.c_str());
 }
 
-}  // namespace
-
-int RunInit(const std::vector<std::string>&) {
-  const absl::StatusOr<ClusterFlags> flags = ReadClusterFlags();
-  if (!flags.ok()) return Fail(kExitBadUsage, flags.status());
-  const Hosts flag = absl::GetFlag(FLAGS_hosts);
-  std::vector<std::string> hosts = flag.all;
-  hosts.insert(hosts.end(), flags->endpoint_hosts.begin(),
-               flags->endpoint_hosts.end());
-  const absl::Status possible = CheckHosts(flag, *flags);
-  if (!possible.ok()) return Fail(kExitBadUsage, possible);
-  const std::string typed_dir = absl::GetFlag(FLAGS_dir);
-  if (typed_dir.empty()) {
-    return Fail(kExitBadUsage, "--dir is missing; write --dir=DIR");
-  }
-  std::vector<NodePorts> places = PlacesOf(hosts, *flags);
-  const absl::Status has_http = AddHttp(hosts.empty(), places);
-  if (!has_http.ok()) return Fail(kExitBadUsage, has_http);
-  absl::StatusOr<ClusterPlan> plan = DrawPlan(flags->mode, std::move(places));
-  if (!plan.ok()) return Fail(kExitFailed, plan.status());
-  plan->value_bytes_max = flags->value_bytes_max;
-  plan->memory_max = flags->memory_max;
-  plan->endpoints = static_cast<size_t>(flags->endpoints);
-  plan->quota = absl::GetFlag(FLAGS_quota)
-                    .value_or(Size{DefaultQuota(flags->memory_max)})
-                    .bytes;
-  const std::string dir = ResolvePath(typed_dir);
-  const bool is_open = hosts.empty() || absl::GetFlag(FLAGS_open_to_all);
-  plan->client_tls = !is_open || absl::GetFlag(FLAGS_client_tls);
-  const std::string password = is_open ? "" : DrawPassword();
-  const std::string endpoints_password = is_open ? "" : DrawPassword();
-  if (!is_open) {
-    plan->users = {MakeDefaultUser(password)};
-    plan->endpoint_users = {MakeDefaultUser(endpoints_password)};
-  }
-  const absl::Status written =
-      WriteFiles(*plan, dir, password, endpoints_password);
-  if (!written.ok()) return Fail(kExitBadUsage, written);
-  if (plan->endpoints > 0) {
+void TellPlan(const ClusterPlan& plan) {
+  if (plan.endpoints > 0) {
     std::fprintf(stderr,
                  "Nodes 1 to %zu vote. Only the endpoints after them serve "
                  "clients: their grant, %s, covers all keys, up to %s.\n",
-                 plan->voters(), kFirstGrant,
-                 AbslUnparseFlag(Size{plan->quota}).c_str());
+                 plan.voters(), kFirstGrant,
+                 AbslUnparseFlag(Size{plan.quota}).c_str());
   }
-  if (plan->client_tls)
-    TellClients(*plan,
-                CredentialsPath(dir, plan->endpoints > 0 ? kFirstGrant : ""),
-                !is_open);
-  const ModeRow& mode = RowOf(static_cast<Mode>(flags->mode));
-  const auto nodes = static_cast<int>(plan->voters());
+  const ModeRow& mode = RowOf(static_cast<Mode>(plan.mode));
+  const auto nodes = static_cast<int>(plan.voters());
   if (nodes > 1 && !mode.IsBestEffort() && mode.faults_max(nodes) == 0) {
     std::fprintf(
         stderr, "With %d nodes, mode %s survives no node that is down; %s.\n",
@@ -287,23 +307,147 @@ int RunInit(const std::vector<std::string>&) {
         mode.survives_liars ? "it does with four, and --mode=raft with three"
                             : "it does with three");
   }
+}
+
+void TellHowToStart(const ClusterPlan& plan, const std::string& dir,
+                    bool is_one_machine) {
   std::fprintf(stderr,
                "Each node knows the others by their keys; its own is in "
                "%s/node-N/key.pem, for its eyes alone.\n%s\n",
                dir.c_str(),
-               hosts.empty()
+               is_one_machine
                    ? "Start each of these in a terminal of its own:"
                    : "On a machine without systemd, copy node-N.textproto and "
                      "the folder node-N there, and run: distdb serve "
                      "--config=node-N.textproto\n"
                      "With the Debian package on these machines, each "
                      "line starts a node:");
-  for (uint32_t id = 1; id <= plan->ports.size(); ++id) {
-    std::printf("%s\n",
-                (hosts.empty() ? HowToServe(dir, id, flags->base_port == 0)
-                               : HowToInstall(dir, id, hosts[id - 1]))
-                    .c_str());
+  for (uint32_t id = 1; id <= plan.ports.size(); ++id) {
+    const NodePorts& ports = plan.ports[id - 1];
+    std::printf("%s\n", (is_one_machine ? HowToServe(dir, id, ports.client == 0)
+                                        : HowToInstall(dir, id, ports.host))
+                            .c_str());
   }
+}
+
+void TellHowToApply(const KubernetesPlan& plan, const std::string& dir) {
+  std::fprintf(stderr,
+               "Clients use TLS at %s.%s.svc, port 2379 for etcd and 6379 for "
+               "Redis. The Secret %s-client has their ca.pem and the password "
+               "of the user default.\nThe manifests hold every node's key. "
+               "This starts the cluster:\n",
+               plan.name.c_str(), plan.name_space.c_str(), plan.name.c_str());
+  std::printf("kubectl apply -f %s\n", ShellWord(ManifestsPath(dir)).c_str());
+}
+
+// Refuses what contradicts --kubernetes.
+absl::Status CheckForPods(const ClusterFlags& flags,
+                          const TlsFiles& tls_files) {
+  if (absl::GetFlag(FLAGS_hosts).are_given || !flags.endpoint_hosts.empty()) {
+    return absl::InvalidArgumentError(
+        "--kubernetes names the pods itself; leave --hosts out, and give "
+        "--nodes and --endpoints as numbers");
+  }
+  if (flags.base_port == 0 || absl::GetFlag(FLAGS_http_base_port) == 0u) {
+    return absl::InvalidArgumentError(
+        "--kubernetes needs fixed ports; leave out --base_port=0 and "
+        "--http_base_port=0");
+  }
+  if (absl::GetFlag(FLAGS_open_to_all) || !tls_files.certificate.empty() ||
+      !tls_files.client_ca.empty()) {
+    return absl::InvalidArgumentError(
+        "--kubernetes uses the cluster's own CA and a password; leave out "
+        "--open_to_all, --cert_file and --trusted_ca_file");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<NodePorts>> PlacesOfPods(const KubernetesPlan& plan,
+                                                    const ClusterFlags& flags,
+                                                    const TlsFiles& tls_files) {
+  absl::Status status = CheckForPods(flags, tls_files);
+  if (!status.ok()) return status;
+  std::vector<std::string> hosts;
+  for (int id = 1; id <= flags.nodes + flags.endpoints; ++id)
+    hosts.push_back(plan.HostOf(static_cast<uint32_t>(id)));
+  std::vector<NodePorts> places = PlacesOf(hosts, flags);
+  status = AddHttp(/*is_one_machine=*/false, places);
+  if (!status.ok()) return status;
+  // Probes and clients come from outside the pod.
+  for (NodePorts& place : places) place.http_host.clear();
+  return places;
+}
+
+absl::StatusOr<std::vector<NodePorts>> PlacesOfMachines(
+    const ClusterFlags& flags) {
+  const Hosts flag = absl::GetFlag(FLAGS_hosts);
+  absl::Status status = CheckHosts(flag, flags);
+  if (!status.ok()) return status;
+  std::vector<std::string> hosts = flag.all;
+  hosts.insert(hosts.end(), flags.endpoint_hosts.begin(),
+               flags.endpoint_hosts.end());
+  std::vector<NodePorts> places = PlacesOf(hosts, flags);
+  status = AddHttp(hosts.empty(), places);
+  if (!status.ok()) return status;
+  return places;
+}
+
+}  // namespace
+
+int RunInit(const std::vector<std::string>&) {
+  const absl::StatusOr<ClusterFlags> flags = ReadClusterFlags();
+  if (!flags.ok()) return Fail(kExitBadUsage, flags.status());
+  const absl::StatusOr<TlsFiles> tls_files = ReadTlsFileFlags();
+  if (!tls_files.ok()) return Fail(kExitBadUsage, tls_files.status());
+  const bool requires_certificates = !tls_files->client_ca.empty();
+  if (requires_certificates && (absl::GetFlag(FLAGS_open_to_all) ||
+                                absl::GetFlag(FLAGS_allow_plain_http))) {
+    return Fail(kExitBadUsage,
+                "--trusted_ca_file admits only clients with a certificate; "
+                "leave out --open_to_all and --allow_plain_http");
+  }
+  const absl::StatusOr<std::optional<KubernetesPlan>> asked =
+      ReadKubernetesFlags();
+  if (!asked.ok()) return Fail(kExitBadUsage, asked.status());
+  const std::optional<KubernetesPlan>& kubernetes = *asked;
+  absl::StatusOr<std::vector<NodePorts>> places =
+      kubernetes.has_value() ? PlacesOfPods(*kubernetes, *flags, *tls_files)
+                             : PlacesOfMachines(*flags);
+  if (!places.ok()) return Fail(kExitBadUsage, places.status());
+  const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
+  if (dir.empty())
+    return Fail(kExitBadUsage, "--dir is missing; write --dir=DIR");
+  absl::StatusOr<ClusterPlan> plan = DrawPlan(flags->mode, *std::move(places));
+  if (!plan.ok()) return Fail(kExitFailed, plan.status());
+  plan->value_bytes_max = flags->value_bytes_max;
+  plan->memory_max = flags->memory_max;
+  if (kubernetes.has_value()) {
+    plan->memory_max = flags->memory_max.value_or(kPodDataBytes);
+    plan->client_names = kubernetes->ServiceNames();
+  }
+  plan->endpoints = static_cast<size_t>(flags->endpoints);
+  plan->quota = absl::GetFlag(FLAGS_quota)
+                    .value_or(Size{DefaultQuota(plan->memory_max)})
+                    .bytes;
+  plan->tls_files = *tls_files;
+  plan->allow_plain_http = absl::GetFlag(FLAGS_allow_plain_http);
+  const bool is_one_machine =
+      !kubernetes.has_value() && absl::GetFlag(FLAGS_hosts).all.empty();
+  const bool is_open = (is_one_machine && !requires_certificates) ||
+                       absl::GetFlag(FLAGS_open_to_all);
+  plan->client_tls = !is_open || absl::GetFlag(FLAGS_client_tls) ||
+                     !tls_files->certificate.empty();
+  std::vector<NodeGroup> groups = GroupsOf(*plan, dir);
+  if (!is_open) DrawUsers(groups, *plan);
+  const absl::Status written = WriteFiles(*plan, dir, groups, kubernetes);
+  if (!written.ok()) return Fail(kExitBadUsage, written);
+  TellPlan(*plan);
+  if (kubernetes.has_value()) {
+    TellHowToApply(*kubernetes, dir);
+    return kExitDone;
+  }
+  if (plan->client_tls) TellClients(*plan, groups.back());
+  TellHowToStart(*plan, dir, is_one_machine);
   return kExitDone;
 }
 

@@ -263,9 +263,13 @@ absl::Status AskPastRefusals(DatabaseClient& client, ChangeCommand& command) {
   }
 }
 
-// Clients that talk TLS know the nodes by their certificates in DIR/ca.pem.
+// Without a CA, clients that talk TLS know the nodes by their certificates in DIR/ca.pem.
 absl::Status TrustNode(const std::string& dir, uint32_t id) {
   if (!std::ifstream(dir + "/ca.pem")) return absl::OkStatus();
+  const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
+  if (!config.ok()) return config.status();
+  if (config->has_issued_certificate() || config->has_client_certificate_file())
+    return absl::OkStatus();
   const std::string path =
       CredentialsPath(dir, ApplicationOf(dir, id)) + "/ca.pem";
   if (!std::ifstream(path)) {
@@ -275,8 +279,6 @@ absl::Status TrustNode(const std::string& dir, uint32_t id) {
   std::ifstream old(path);
   std::stringstream trusted;
   trusted << old.rdbuf();
-  const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
-  if (!config.ok()) return config.status();
   const absl::StatusOr<std::string> certificate = CertificateFor(*config);
   if (!certificate.ok()) return certificate.status();
   // Only the last of a node's certificates is the same each time.

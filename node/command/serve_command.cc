@@ -63,6 +63,7 @@ absl::StatusOr<NodeOptions::Credentials> LoadCredentials(
   absl::StatusOr<ClientTls> client_tls = LoadClientTls(config, told_host);
   if (!client_tls.ok()) return client_tls.status();
   credentials.client_tls = *std::move(client_tls);
+  credentials.client_tls_source = ClientTlsSourceOf(config, told_host);
   credentials.users = UsersOf(config);
   return credentials;
 }
@@ -88,6 +89,12 @@ absl::StatusOr<Setup> LoadSetup(const std::string& path,
         absl::StrCat(path,
                      " is another node's or another membership's; keys and "
                      "users alone are read again, restart for the rest"));
+  }
+  // Open connections would not follow it.
+  if (running != nullptr && config->client_certificate_required() !=
+                                running->client_certificate_required()) {
+    return absl::FailedPreconditionError(
+        "client_certificate_required has changed; restart the node for that");
   }
   absl::StatusOr<NodeOptions::Credentials> credentials =
       LoadCredentials(path, *config, told_host);
@@ -160,12 +167,14 @@ int Serve(std::function<Message(NodeId to, const Message&)> lie,
   const std::string path = ResolvePath(typed);
   absl::StatusOr<Setup> setup = LoadSetup(path, nullptr);
   if (!setup.ok()) return FailToBegin(setup.status());
-  NodeOptions options{.config = std::move(setup->config),
-                      .log = *log,
-                      .keys = std::move(setup->credentials.keys),
-                      .client_tls = std::move(setup->credentials.client_tls),
-                      .lie = std::move(lie),
-                      .each_turn = std::move(each_turn)};
+  NodeOptions options{
+      .config = std::move(setup->config),
+      .log = *log,
+      .keys = std::move(setup->credentials.keys),
+      .client_tls = std::move(setup->credentials.client_tls),
+      .client_tls_source = std::move(setup->credentials.client_tls_source),
+      .lie = std::move(lie),
+      .each_turn = std::move(each_turn)};
   options.load_again =
       [path,
        running = options.config]() -> absl::StatusOr<NodeOptions::Credentials> {

@@ -29,9 +29,15 @@ ABSL_FLAG(std::string, listen_host, "",
           "Listen on this IP address (file: listen_host).");
 ABSL_FLAG(std::string, data_dir, "", "The folder of its log (file: data_dir).");
 ABSL_FLAG(std::string, key_file, "",
-          "The file of its private key (file: key_file).");
+          "The file of the node's private key (file: key_file). With init: "
+          "that of --cert_file.");
+ABSL_FLAG(
+    bool, allow_plain_http, false,
+    "Serve the etcd API to other machines without TLS; keys, values and "
+    "passwords then cross the network unencrypted (file: allow_plain_http).");
 ABSL_FLAG(std::string, certificate_copies, "",
-          "A folder with copies of client_certificate_file and client_ca_file, "
+          "A folder with copies of client_certificate_file, client_key_file "
+          "and client_ca_file, "
           "by the same names, for a node that may not read the files "
           "themselves; distdb.service has one.");
 ABSL_FLAG(std::vector<std::string>, join, {},
@@ -219,7 +225,8 @@ absl::Status FindCopy(absl::string_view field, std::string* file_of_field) {
   if (access(copy.c_str(), R_OK) != 0) {
     return absl::InvalidArgumentError(absl::StrCat(
         field, ": cannot read ", file, ": ", why, ", nor a copy in ", copies,
-        "; distdb.service copies /etc/distdb/*.pem there: put it with these"));
+        "; distdb.service copies /etc/distdb/*.pem, *.crt and *.key there: put "
+        "or link it with these"));
   }
   *file_of_field = copy;
   return absl::OkStatus();
@@ -231,10 +238,25 @@ absl::Status OverrideCertificates(NodeConfig& config) {
     status.Update(FindCopy("client_certificate_file",
                            config.mutable_client_certificate_file()));
   }
+  if (config.has_client_key_file()) {
+    status.Update(
+        FindCopy("client_key_file", config.mutable_client_key_file()));
+  }
   if (config.has_client_ca_file()) {
     status.Update(FindCopy("client_ca_file", config.mutable_client_ca_file()));
   }
   return status;
+}
+
+absl::Status OverridePlainHttp(NodeConfig& config) {
+  if (!absl::GetFlag(FLAGS_allow_plain_http)) return absl::OkStatus();
+  if (config.client_certificate_required()) {
+    return absl::InvalidArgumentError(
+        "--allow_plain_http contradicts client_certificate_required, as a "
+        "certificate needs TLS; remove one");
+  }
+  config.set_allow_plain_http(true);
+  return absl::OkStatus();
 }
 
 absl::Status OverrideRecording(NodeConfig& config) {
@@ -254,13 +276,28 @@ absl::Status OverrideRecording(NodeConfig& config) {
 }  // namespace
 
 std::vector<absl::string_view> OverridingFlags() {
-  return {"join",           "discover",           "multicast_group",
-          "listen_host",    "data_dir",           "key_file",
-          "mode",           "request_timeout",    "retained_max",
-          "idle_timeout",   "handshake_timeout",  "segment_size",
-          "peer_queue_max", "snapshot_log",       "record",
-          "record_size",    "record_files",       "election_timeout",
-          "three_phases",   "certificate_copies", "memory_max"};
+  return {"join",
+          "discover",
+          "multicast_group",
+          "listen_host",
+          "data_dir",
+          "key_file",
+          "mode",
+          "request_timeout",
+          "retained_max",
+          "idle_timeout",
+          "handshake_timeout",
+          "segment_size",
+          "peer_queue_max",
+          "snapshot_log",
+          "record",
+          "record_size",
+          "record_files",
+          "election_timeout",
+          "three_phases",
+          "certificate_copies",
+          "memory_max",
+          "allow_plain_http"};
 }
 
 absl::Status OverrideFromFlags(NodeConfig& config) {
@@ -296,6 +333,7 @@ absl::Status OverrideFromFlags(NodeConfig& config) {
       FLAGS_snapshot_log, kSnapshotLogBytesRange,
       [&](uint64_t bytes) { config.set_snapshot_log_bytes(bytes); }));
   if (absl::GetFlag(FLAGS_three_phases)) config.set_three_phases(true);
+  status.Update(OverridePlainHttp(config));
   status.Update(OverrideRecording(config));
   return status;
 }

@@ -41,6 +41,12 @@ ABSL_FLAG(
 ABSL_FLAG(std::string, tls_ca, "",
           "Talk TLS, and trust the certificates in this file (`distdb "
           "certificate`).");
+ABSL_FLAG(std::string, tls_cert, "",
+          "Present this client certificate, in PEM; without it, client.crt in "
+          "--dir if that exists.");
+ABSL_FLAG(std::string, tls_key, "",
+          "The private key of --tls_cert, unless it is in that file; "
+          "client.key goes with client.crt.");
 
 namespace distdb {
 namespace {
@@ -105,11 +111,39 @@ bool IsOnlyForEndpoints(const std::string& dir, const std::string& user,
   return is_known;
 }
 
+// Null: without TLS.
+absl::StatusOr<ClientTls> TlsAsAsked(const std::string& dir) {
+  std::string ca = ResolvePath(absl::GetFlag(FLAGS_tls_ca));
+  if (ca.empty()) ca = FileIn(dir, "ca.pem");
+  std::string certificate = ResolvePath(absl::GetFlag(FLAGS_tls_cert));
+  std::string key = ResolvePath(absl::GetFlag(FLAGS_tls_key));
+  if (certificate.empty() && !key.empty()) {
+    return absl::InvalidArgumentError(
+        "--tls_key is the key of a client certificate; give --tls_cert, too");
+  }
+  if (ca.empty()) {
+    if (certificate.empty()) return ClientTls();
+    return absl::InvalidArgumentError(
+        "--tls_cert needs TLS; give --tls_ca, the CA of the node's "
+        "certificate");
+  }
+  if (certificate.empty()) {
+    certificate = FileIn(dir, "client.crt");
+    key = FileIn(dir, "client.key");
+  }
+  absl::StatusOr<ClientTls> tls = Trust(ca);
+  if (!tls.ok() || certificate.empty()) return tls;
+  const absl::Status status = UseCertificate(*tls, certificate, key);
+  if (!status.ok()) return status;
+  return tls;
+}
+
 }  // namespace
 
 std::vector<absl::string_view> WithConnectFlags(
     std::vector<absl::string_view> more) {
-  more.insert(more.begin(), {"addr", "user", "password_file", "tls_ca"});
+  more.insert(more.begin(), {"addr", "user", "password_file", "tls_ca",
+                             "tls_cert", "tls_key"});
   return more;
 }
 
@@ -169,13 +203,9 @@ absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
   }
   access.user = user.empty() ? "default" : user;
   access.password = *std::move(password);
-  std::string ca = ResolvePath(absl::GetFlag(FLAGS_tls_ca));
-  if (ca.empty()) ca = FileIn(dir, "ca.pem");
-  if (!ca.empty()) {
-    absl::StatusOr<ClientTls> trusting = Trust(ca);
-    if (!trusting.ok()) return trusting.status();
-    access.tls = *std::move(trusting);
-  }
+  absl::StatusOr<ClientTls> tls = TlsAsAsked(dir);
+  if (!tls.ok()) return tls.status();
+  access.tls = *std::move(tls);
   return DatabaseClient::Connect(std::move(access));
 }
 

@@ -47,6 +47,14 @@ std::string AddressFilePath(const std::string& key_file) {
   return std::filesystem::path(key_file).parent_path() / "addresses";
 }
 
+std::string AddressFileOf(const NodeConfig& config) {
+  const std::filesystem::path beside_key = AddressFilePath(config.key_file());
+  const std::string folder =
+      beside_key.has_parent_path() ? beside_key.parent_path().string() : ".";
+  if (access(folder.c_str(), W_OK) == 0 || errno == ENOENT) return beside_key;
+  return config.data_dir() / beside_key.filename();
+}
+
 std::string AddressesDigest(const NodeConfig& config) {
   std::string text;
   for (const NodeId node : MembersOf(config)) {

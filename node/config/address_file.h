@@ -25,6 +25,8 @@ namespace distdb {
 
 // `addresses`, in the folder of the key's file.
 std::string AddressFilePath(const std::string& key_file);
+// The same, or in `data_dir` if that folder is read-only, as a mounted Secret is.
+std::string AddressFileOf(const NodeConfig& config);
 
 // The digest of what `config` says of where the members are.
 std::string AddressesDigest(const NodeConfig& config);

@@ -1,13 +1,16 @@
 #include "node/config/client_tls.h"
 
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "net/discovery/interfaces.h"
 #include "net/socket.h"
+#include "net/tls/cluster_ca.h"
 #include "net/tls/keys.h"
 #include "node/config/config.h"
 #include "node/config/key_file.h"
@@ -22,8 +25,11 @@ std::vector<std::string> HostsOf(const NodeConfig& config,
       FindMember(config, config.node_id()).client_address();
   const absl::StatusOr<Endpoint> endpoint = ParseEndpoint(address);
   const std::string host = endpoint.ok() ? endpoint->host : listen_host;
-  if (IsLoopback(host)) return {host, "localhost"};
-  return {host};
+  std::vector<std::string> hosts = {host};
+  if (IsLoopback(host)) hosts.emplace_back("localhost");
+  hosts.insert(hosts.end(), config.client_names().begin(),
+               config.client_names().end());
+  return hosts;
 }
 
 // Where clients reach what listens at `listen_host`.
@@ -58,15 +64,44 @@ absl::StatusOr<PrivateKey> KeyOf(const NodeConfig& config) {
       "key_file; `distdb init` draws keys, or give client_certificate_file");
 }
 
+absl::Status BadIssued(const NodeConfig& config, absl::string_view field,
+                       absl::string_view why) {
+  return absl::InvalidArgumentError(absl::StrCat(
+      field, ": ", why,
+      "; in the cluster's folder, run `distdb certificate --renew node-",
+      config.node_id(), ".textproto`, and copy that file to the node"));
+}
+
+absl::StatusOr<ClientTls> LoadIssued(const NodeConfig& config,
+                                     const PrivateKey& key) {
+  const std::shared_ptr<X509> issued =
+      CertificateFromBase64(config.issued_certificate());
+  if (issued == nullptr)
+    return BadIssued(config, "issued_certificate", "it is no certificate");
+  absl::StatusOr<ClientTls> tls = ServeWithIssued(key, *issued);
+  if (!absl::IsInvalidArgument(tls.status())) return tls;
+  return BadIssued(config, "issued_certificate", tls.status().message());
+}
+
 // What the node shows.
 absl::StatusOr<ClientTls> LoadCertificate(const NodeConfig& config,
                                           const std::string& told_host) {
+  if (config.has_client_key_file()) {
+    const absl::Status is_private =
+        ReadPrivateFile(
+            config.client_key_file(),
+            "client_key_file must name the key of client_certificate_file")
+            .status();
+    if (!is_private.ok()) return is_private;
+  }
   if (config.has_client_certificate_file()) {
-    return ServeWithFile(config.client_certificate_file());
+    return ServeWithFile(config.client_certificate_file(),
+                         config.client_key_file());
   }
   if (!config.client_tls()) return ClientTls();
   const absl::StatusOr<PrivateKey> key = KeyOf(config);
   if (!key.ok()) return key.status();
+  if (config.has_issued_certificate()) return LoadIssued(config, *key);
   const std::vector<std::string> hosts = HostsOf(config, told_host);
   return ServeWith(*key, hosts, OthersThan(hosts, config));
 }
@@ -77,9 +112,20 @@ absl::StatusOr<ClientTls> LoadClientTls(const NodeConfig& config,
                                         const std::string& told_host) {
   absl::StatusOr<ClientTls> tls = LoadCertificate(config, told_host);
   if (!tls.ok() || *tls == nullptr || !config.has_client_ca_file()) return tls;
-  const absl::Status status = TakeCertificatesOf(*tls, config.client_ca_file());
+  const absl::Status status = TakeCertificatesOf(
+      *tls, config.client_ca_file(), config.client_certificate_required());
   if (!status.ok()) return status;
   return tls;
+}
+
+ClientTlsSource ClientTlsSourceOf(const NodeConfig& config,
+                                  const std::string& told_host) {
+  ClientTlsSource source{
+      {config.client_certificate_file(), config.client_key_file(),
+       config.client_ca_file()},
+      [config, told_host] { return LoadClientTls(config, told_host); }};
+  std::erase(source.files, "");
+  return source;
 }
 
 absl::StatusOr<std::string> CertificateFor(const NodeConfig& config) {
@@ -87,6 +133,13 @@ absl::StatusOr<std::string> CertificateFor(const NodeConfig& config) {
     return absl::InvalidArgumentError(absl::StrCat(
         "node ", config.node_id(), " shows the certificate in ",
         config.client_certificate_file(), "; trust who has signed that"));
+  }
+  if (config.has_issued_certificate()) {
+    const std::shared_ptr<X509> issuer =
+        CertificateFromBase64(config.issuer_certificate());
+    if (issuer == nullptr)
+      return BadIssued(config, "issuer_certificate", "it is no certificate");
+    return CertificateToPem(*issuer);
   }
   const absl::StatusOr<PrivateKey> key = KeyOf(config);
   if (!key.ok()) return key.status();

@@ -3,7 +3,9 @@
 #ifndef DISTDB_NODE_CONFIG_CLIENT_TLS_H_
 #define DISTDB_NODE_CONFIG_CLIENT_TLS_H_
 
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "net/tls/client_port.h"
@@ -17,8 +19,16 @@ namespace distdb {
 absl::StatusOr<ClientTls> LoadClientTls(const NodeConfig& config,
                                         const std::string& told_host);
 
-// The certificates that this node makes of its key, in PEM. Who trusts them trusts the node
-// wherever that listens.
+// The certificate, key and CA files that LoadClientTls reads, and that call for later.
+struct ClientTlsSource {
+  std::vector<std::string> files;
+  std::function<absl::StatusOr<ClientTls>()> load;
+};
+ClientTlsSource ClientTlsSourceOf(const NodeConfig& config,
+                                  const std::string& told_host);
+
+// What the node's clients trust, in PEM: the CA that has issued its certificate, or else the
+// roots that it makes of its own key, which hold wherever it listens.
 absl::StatusOr<std::string> CertificateFor(const NodeConfig& config);
 
 }  // namespace distdb

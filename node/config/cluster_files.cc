@@ -80,6 +80,25 @@ std::string FirstConfigurations(const ClusterPlan& plan,
   return text;
 }
 
+std::string ApplicationSettings(const ClusterPlan& plan) {
+  std::string text;
+  const auto append = [&text](absl::string_view field,
+                              const std::string& value) {
+    if (!value.empty())
+      absl::StrAppend(&text, field, ": \"", absl::Utf8SafeCEscape(value),
+                      "\"\n");
+  };
+  append("client_certificate_file", plan.tls_files.certificate);
+  append("client_key_file", plan.tls_files.key);
+  append("client_ca_file", plan.tls_files.client_ca);
+  if (!plan.tls_files.client_ca.empty())
+    text += "client_certificate_required: true\n";
+  for (const std::string& name : plan.client_names)
+    append("client_names", name);
+  if (plan.allow_plain_http) text += "allow_plain_http: true\n";
+  return text;
+}
+
 void RemoveFiles(const std::vector<std::string>& paths) {
   std::error_code ignored;
   for (const std::string& path : paths) {
@@ -192,6 +211,7 @@ std::string ConfigText(const ClusterPlan& plan, uint32_t id) {
                     ToString(Endpoint{host, *own.http}), "\"\n");
   }
   if (plan.client_tls) absl::StrAppend(&text, "client_tls: true\n");
+  if (plan.ServesApplications(id)) text += ApplicationSettings(plan);
   const bool is_endpoint = id > plan.voters();
   for (const ClientUser& user : is_endpoint ? plan.endpoint_users : plan.users)
     text += TextOf(user);

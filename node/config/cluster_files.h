@@ -49,8 +49,19 @@ inline uint64_t DefaultQuota(std::optional<uint64_t> memory_max) {
                                 : kDefaultQuota;
 }
 
+// The operator's own files for the client ports, as paths on the nodes; each may be empty.
+struct TlsFiles {
+  std::string certificate;
+  std::string key;
+  std::string client_ca;  // With it, clients need a certificate.
+};
+
 struct ClusterPlan {
   size_t voters() const { return ports.size() - endpoints; }
+  // Whether applications connect to node `id` (from 1): the endpoints, if there are any.
+  bool ServesApplications(uint32_t id) const {
+    return endpoints == 0 || id > voters();
+  }
 
   uint64_t cluster_id = 0;
   ReplicationMode mode = BRACHA;
@@ -59,6 +70,10 @@ struct ClusterPlan {
   // Of the client port; none: whoever reaches it.
   std::vector<ClientUser> users;
   bool client_tls = false;
+  // These three hold only for the nodes that serve applications.
+  TlsFiles tls_files;
+  std::vector<std::string> client_names;
+  bool allow_plain_http = false;
   // In mode ordered, so many of the last nodes are endpoints, with these users and one grant.
   size_t endpoints = 0;
   std::vector<ClientUser> endpoint_users;

@@ -96,6 +96,10 @@ absl::StatusOr<NodeConfig> LoadNodeConfig(const std::string& path) {
     config->set_client_certificate_file(
         (folder / config->client_certificate_file()).lexically_normal());
   }
+  if (config->has_client_key_file()) {
+    config->set_client_key_file(
+        (folder / config->client_key_file()).lexically_normal());
+  }
   if (config->has_client_ca_file()) {
     config->set_client_ca_file(
         (folder / config->client_ca_file()).lexically_normal());

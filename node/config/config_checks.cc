@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -18,6 +19,7 @@
 #include "net/socket.h"
 #include "net/tls/keys.h"
 #include "node/config/client_users.h"
+#include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/config.pb.h"
 #include "node/config/config_limits.h"
@@ -236,17 +238,52 @@ absl::Status CheckUsers(const NodeConfig& config, const ConfigPlaces& places) {
                                                 " is there twice; remove one"));
     }
   }
+  return absl::OkStatus();
+}
+
+absl::Status CheckServerCertificate(const NodeConfig& config,
+                                    const ConfigPlaces& places) {
+  if (config.has_client_key_file() && !config.has_client_certificate_file()) {
+    return places.Error("client_key_file",
+                        "client_key_file is the key of a server certificate; "
+                        "add client_certificate_file");
+  }
+  for (const std::string& name : config.client_names()) {
+    if (NamesMachine(name)) continue;
+    return places.Error("client_names",
+                        absl::StrCat("client_names: \"", absl::CEscape(name),
+                                     "\" is no host name or IP address; give "
+                                     "one without a port, as in db.example"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckClientCa(const NodeConfig& config,
+                           const ConfigPlaces& places) {
+  const bool is_required = config.client_certificate_required();
+  if (is_required && !config.has_client_ca_file()) {
+    return places.Error("client_certificate_required",
+                        "client_certificate_required needs the CA of these "
+                        "certificates; add client_ca_file");
+  }
+  if (is_required && config.allow_plain_http()) {
+    return places.Error(
+        "allow_plain_http",
+        "allow_plain_http contradicts client_certificate_required, as a "
+        "certificate needs TLS; remove one");
+  }
   if (!config.has_client_ca_file()) return absl::OkStatus();
   if (!config.client_tls() && !config.has_client_certificate_file()) {
     return places.Error("client_ca_file",
                         "client_ca_file needs TLS, in which clients show their "
                         "certificates; add client_tls: true");
   }
-  if (config.users().empty()) {
+  if (config.users().empty() && !is_required) {
     return places.Error(
         "client_ca_file",
         "client_ca_file says who clients are, and without users everybody may "
-        "do everything; add the user of each certificate (`distdb user NAME`)");
+        "do everything; add the user of each certificate (`distdb user NAME`), "
+        "or client_certificate_required: true");
   }
   return absl::OkStatus();
 }
@@ -367,6 +404,8 @@ absl::Status CheckNodeConfig(const NodeConfig& config,
   status = CheckDiscovery(config, places);
   if (!status.ok()) return status;
   status = CheckUsers(config, places);
+  status.Update(CheckServerCertificate(config, places));
+  status.Update(CheckClientCa(config, places));
   if (!status.ok()) return status;
   return CheckLimits(config, places);
 }

@@ -21,7 +21,7 @@ namespace {
 
 // Many times a key's text.
 constexpr size_t kKeyFileBytesMax = 16 * 1024;
-constexpr mode_t kOthers = S_IRWXG | S_IRWXO;
+constexpr mode_t kOthers = S_IWGRP | S_IXGRP | S_IRWXO;
 
 absl::Status FileError(const std::string& path, int error,
                        absl::string_view mend) {
@@ -34,13 +34,13 @@ absl::Status CheckMode(const std::string& path, const UniqueFd& file) {
   struct stat about {};
   if (fstat(file.get(), &about) != 0 || !S_ISREG(about.st_mode)) {
     return absl::InvalidArgumentError(
-        absl::StrCat(path, " is no file; key_file is to name one"));
+        absl::StrCat(path, " is no file; name that of a private key"));
   }
   if ((about.st_mode & kOthers) == 0) return absl::OkStatus();
   return absl::PermissionDeniedError(absl::StrFormat(
-      "%s is open to others (mode %04o): a private key must be its owner's "
-      "alone; run `chmod 600 %s`, and draw a new one if others may have read "
-      "it",
+      "%s is open to others (mode %04o): only its owner and group may read a "
+      "private key, and only its owner write it; run `chmod 600 %s`, and draw "
+      "a new one if others may have read it",
       path, about.st_mode & 07777, path));
 }
 
@@ -83,21 +83,27 @@ absl::Status WriteNewFile(const std::string& path, const std::string& text,
 
 }  // namespace
 
-absl::StatusOr<PrivateKey> ReadKeyFile(const std::string& path) {
+absl::StatusOr<std::string> ReadPrivateFile(const std::string& path,
+                                            absl::string_view remedy) {
   const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  if (!file.is_open()) {
-    return FileError(path, errno,
-                     "this is where the node's private key is to be; "
-                     "`distdb init` makes one per node, and `distdb key FILE` "
-                     "a new one, whose public half all configurations need");
-  }
+  if (!file.is_open()) return FileError(path, errno, remedy);
   absl::Status mode = CheckMode(path, file);
   if (!mode.ok()) return mode;
   std::string text(kKeyFileBytesMax, '\0');
   const ssize_t size = read(file.get(), text.data(), text.size());
   if (size < 0) return FileError(path, errno, "is the disk all right?");
   text.resize(static_cast<size_t>(size));
-  const absl::StatusOr<PrivateKey> key = PrivateKey::FromPem(text);
+  return text;
+}
+
+absl::StatusOr<PrivateKey> ReadKeyFile(const std::string& path) {
+  const absl::StatusOr<std::string> text =
+      ReadPrivateFile(path,
+                      "this is where the node's private key is to be; `distdb "
+                      "init` makes one per node, and `distdb key FILE` a new "
+                      "one, whose public half all configurations need");
+  if (!text.ok()) return text.status();
+  const absl::StatusOr<PrivateKey> key = PrivateKey::FromPem(*text);
   if (key.ok()) return key;
   return absl::InvalidArgumentError(absl::StrCat(
       path, ": ", key.status().message(),

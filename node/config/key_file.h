@@ -1,4 +1,5 @@
-// A private key in its file: readable by its owner alone, or not used.
+// A private key in its file: readable by its owner and at most its group, or not used.
+// A Kubernetes Secret belongs to root, and is shared with the pod's user through the group.
 
 #ifndef DISTDB_NODE_CONFIG_KEY_FILE_H_
 #define DISTDB_NODE_CONFIG_KEY_FILE_H_
@@ -7,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "net/tls/keys.h"
 
 namespace distdb {
@@ -15,6 +17,11 @@ namespace distdb {
 // PermissionDenied when others can read it, InvalidArgument when it holds no
 // Ed25519 key.
 absl::StatusOr<PrivateKey> ReadKeyFile(const std::string& path);
+
+// The text of a private key of any kind, with the same check of its mode. `remedy` is for a file
+// that cannot be opened.
+absl::StatusOr<std::string> ReadPrivateFile(const std::string& path,
+                                            absl::string_view remedy);
 
 // Creates the file, durably, with mode 0600, and its directory with mode 0700
 // where that is missing. AlreadyExists when there is one: no key is ever

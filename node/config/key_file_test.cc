@@ -54,13 +54,22 @@ TEST_F(KeyFileTest, IsItsOwnersAloneAndReadsBack) {
 
 TEST_F(KeyFileTest, IsNotUsedWhenOthersCanReadIt) {
   WriteNew();
-  for (const mode_t mode : {0640, 0604, 0610, 0666}) {
+  for (const mode_t mode : {0660, 0620, 0604, 0444, 0610, 0666}) {
     ASSERT_EQ(chmod(path().c_str(), mode), 0);
     EXPECT_TRUE(absl::IsPermissionDenied(ReadKeyFile(path()).status()));
     EXPECT_THAT(Error(), HasSubstr("run `chmod 600 " + path() + "`"));
   }
-  ASSERT_EQ(chmod(path().c_str(), 0400), 0);
-  EXPECT_TRUE(ReadKeyFile(path()).ok());
+}
+
+TEST_F(KeyFileTest, MayBeReadByItsGroupAndThroughALink) {
+  WriteNew();
+  const std::string link = dir_.path() + "/link.pem";
+  std::filesystem::create_symlink(path(), link);
+  for (const mode_t mode : {0400, 0440, 0640}) {
+    ASSERT_EQ(chmod(path().c_str(), mode), 0);
+    EXPECT_TRUE(ReadKeyFile(path()).ok());
+    EXPECT_TRUE(ReadKeyFile(link).ok());
+  }
 }
 
 TEST_F(KeyFileTest, IsNeverWrittenOver) {

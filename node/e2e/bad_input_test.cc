@@ -107,7 +107,7 @@ TEST(BadCommandLineTest, AnInitThatFailedCanBeRepeated) {
   const TempDir dir;
   const std::vector<std::string> init = {
       "init", "--hosts=10.0.0.1,10.0.0.2,10.0.0.3", "--dir=" + dir.path()};
-  for (const char* name : {"/password", "/ca.pem"}) {
+  for (const char* name : {"/password", "/ca.pem", "/ca-key.pem"}) {
     const std::string path = dir.path() + name;
     std::ofstream(path) << "of another cluster\n";
     ExpectRefused(init, path + " is there already");

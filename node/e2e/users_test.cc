@@ -27,8 +27,8 @@ using ::testing::Not;
 
 constexpr ChildExit kDone{0, 0};
 
-// The last certificate of a file, which has the node's own key. Only of that kind does a node
-// make the same bytes each time.
+// The last certificate of a file: the cluster's CA, or else the one with the node's own key.
+// Only these have the same bytes each time.
 std::string LastOf(const std::string& certificates) {
   const size_t at = certificates.rfind("-----BEGIN CERTIFICATE-----");
   return at == std::string::npos ? "" : certificates.substr(at);
@@ -58,6 +58,13 @@ class UsersTest : public ::testing::Test {
     if (!flag.empty()) words.push_back(flag);
     if (std::filesystem::exists(cluster_ + "/ca.pem")) words.push_back(trust_);
     return RunDistdb(words);
+  }
+
+  // Makes the cluster one whose node signs its own certificates.
+  void RemoveCa() {
+    const std::string text = ReadFile(config_);
+    WriteFile(config_, text.substr(0, text.find("issued_certificate:")));
+    WriteFile(cluster_ + "/ca.pem", RunDistdb({"certificate", config_}).out);
   }
 
   TempDir dir_;
@@ -143,6 +150,7 @@ TEST_F(UsersTest, ANodeShowsACopyOfACertificateThatItCannotRead) {
                  absl::StrCat("--base_port=", port_), "--dir=" + cluster_})
           .exit,
       kDone);
+  RemoveCa();
   std::ofstream(config_, std::ios::app)
       << "client_certificate_file: \"roots/own.pem\"\n";
   std::ofstream(cluster_ + "/roots") << "no folder: it cannot be read";
@@ -163,12 +171,13 @@ TEST_F(UsersTest, ANodeShowsACopyOfACertificateThatItCannotRead) {
   })) << node.Err();
 }
 
-TEST_F(UsersTest, AFlagMayLetATrustedNodeListenElsewhere) {
+TEST_F(UsersTest, AFlagMayLetANodeWithoutACaListenElsewhere) {
   ASSERT_EQ(
       RunDistdb({"init", "--nodes=1", "--client_tls",
                  absl::StrCat("--base_port=", port_), "--dir=" + cluster_})
           .exit,
       kDone);
+  RemoveCa();
   Program node({DistdbPath(), "serve", "--config=" + config_,
                 "--listen_host=127.0.0.2"});
   const std::string there = absl::StrCat("--addr=127.0.0.2:", port_);

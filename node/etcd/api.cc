@@ -62,11 +62,19 @@ EtcdApi::StreamId EtcdApi::Open(const EtcdMethod& method, EtcdCaller caller,
   const Stream& stream =
       streams_[id] = {&method, std::move(caller), std::move(reply)};
   if (!IsWatch(method) || stream.caller.has_one_request) ++counts_[method.name];
-  if (!options_.is_on_loopback && !stream.caller.is_encrypted) {
+  if (options_.requires_certificate && stream.caller.common_name.empty()) {
+    Finish(
+        id,
+        absl::PermissionDeniedError(
+            "this node requires a client certificate: begin the address with "
+            "https://, and give one, as with etcdctl --cert and --key"));
+  } else if (!options_.is_on_loopback && !options_.allows_plain_http &&
+             !stream.caller.is_encrypted) {
     Finish(id, absl::PermissionDeniedError(
                    "passwords and data would cross the network in the clear: "
                    "begin the address with https://, for which the node needs "
-                   "client_tls: true in its configuration"));
+                   "client_tls: true in its configuration; or, on a trusted "
+                   "network, set allow_plain_http: true there"));
   } else if (IsLoading()) {
     Finish(id,
            absl::UnavailableError(

@@ -79,6 +79,8 @@ class EtcdApi : private service::Host {
     Tokens::Keys keys;
     // Whether no other machine reaches the port.
     bool is_on_loopback = false;
+    bool allows_plain_http = false;  // From other machines, too.
+    bool requires_certificate = false;
     service::Options service;
     EtcdAdmin::Options admin;
     // Hands a command to the replica. Its reply goes to service().OnReply.
@@ -112,6 +114,7 @@ class EtcdApi : private service::Host {
     return 2 * (options_.value_bytes_max + kValueBytesMax);
   }
   bool HasUsers() const { return !authenticator_.users().empty(); }
+  bool AllowsPlainHttp() const { return options_.allows_plain_http; }
   // Until the node has read its log, requests are refused.
   bool IsLoading() const { return backend_.IsLoading(); }
 

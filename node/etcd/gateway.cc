@@ -145,7 +145,8 @@ HttpAnswer EtcdGateway::Refusal(int code, std::string why) const {
 }
 
 void EtcdGateway::OnPost(HttpId id, HttpPost post) {
-  absl::Status status = CheckSite(post, api_.HasUsers());
+  absl::Status status =
+      CheckSite(post, api_.HasUsers(), api_.AllowsPlainHttp());
   const absl::StatusOr<const EtcdMethod*> method =
       FindEtcdMethod(MethodOf(post.path));
   status.Update(method.status());

@@ -27,8 +27,12 @@ bool IsOfNoSite(const std::string& host) {
 
 }  // namespace
 
-absl::Status CheckSite(const HttpPost& post, bool has_users) {
-  if (!has_users && !IsOfNoSite(HostOf(post.host))) {
+absl::Status CheckSite(const HttpPost& post, bool has_users,
+                       bool allows_plain_http) {
+  // A client with a certificate has checked that the node's own names this host.
+  const bool may_use_any_name = has_users || !post.client.empty() ||
+                                (allows_plain_http && post.origin.empty());
+  if (!may_use_any_name && !IsOfNoSite(HostOf(post.host))) {
     return absl::PermissionDeniedError(absl::StrCat(
         "the request is for the host ", absl::CEscape(post.host.substr(0, 64)),
         ", as from a page of another site: name an IP address or localhost, "

@@ -14,8 +14,10 @@
 namespace distdb {
 
 // PermissionDenied with the mend. `has_users`: a request needs a token, which no such
-// page has.
-absl::Status CheckSite(const HttpPost& post, bool has_users);
+// page has. `allows_plain_http`: programs on other machines may use any name of the node; a
+// browser is told from them by the Origin header, which it adds to every POST.
+absl::Status CheckSite(const HttpPost& post, bool has_users,
+                       bool allows_plain_http);
 
 }  // namespace distdb
 

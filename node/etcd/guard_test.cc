@@ -8,14 +8,15 @@ namespace distdb {
 namespace {
 
 bool Passes(const std::string& host, const std::string& origin,
-            const std::string& type = "", bool has_users = false) {
+            const std::string& type = "", bool has_users = false,
+            bool allows_plain_http = false) {
   return CheckSite({.path = "",
                     .body = "",
                     .host = host,
                     .origin = origin,
                     .content_type = type,
                     .authorization = ""},
-                   has_users)
+                   has_users, allows_plain_http)
       .ok();
 }
 
@@ -39,6 +40,13 @@ TEST(CheckSiteTest, ANameThatPointsHereIsNotEnoughWithoutUsers) {
       Passes("a.example:9001", "http://a.example:9001", "application/json"));
   EXPECT_FALSE(Passes("localhost.a.example", ""));
   EXPECT_TRUE(Passes("a.example:9001", "", "", /*has_users=*/true));
+}
+
+TEST(CheckSiteTest, WithPlainHttpProgramsMayUseANameAndPagesMayNot) {
+  EXPECT_TRUE(
+      Passes("a.example:9001", "", "", false, /*allows_plain_http=*/true));
+  EXPECT_FALSE(Passes("a.example:9001", "http://a.example:9001",
+                      "application/json", false, /*allows_plain_http=*/true));
 }
 
 }  // namespace

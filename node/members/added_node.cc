@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <set>
 #include <sstream>
 #include <system_error>
@@ -14,10 +15,12 @@
 #include "absl/strings/str_cat.h"
 #include "core/node_set.h"
 #include "net/socket.h"
+#include "net/tls/cluster_ca.h"
 #include "net/tls/keys.h"
 #include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/config/issued_certificate.h"
 #include "node/config/key_file.h"
 
 namespace distdb {
@@ -74,6 +77,12 @@ void SetAside(const std::string& path) {
 absl::Status Dedicate(const std::string& dir, const std::string& application,
                       NodeConfig& config) {
   config.set_application(application);
+  config.clear_client_names();
+  if (config.has_issued_certificate()) {
+    absl::Status created =
+        ReadOrCreateCa(CredentialsPath(dir, application)).status();
+    if (!created.ok()) return created;
+  }
   if (config.users().empty()) return absl::OkStatus();
   const std::string path = CredentialsPath(dir, application) + "/password";
   std::string password;
@@ -159,6 +168,12 @@ absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
     if (absl::Status status = Dedicate(dir, application, *config); !status.ok())
       return status;
   }
+  std::optional<ClusterCa> ca;
+  if (config->has_issued_certificate()) {
+    absl::StatusOr<ClusterCa> read = ReadCa(CredentialsPath(dir, application));
+    if (!read.ok()) return read.status();
+    ca = *std::move(read);
+  }
   config->clear_first_configurations();
   DropDraft(dir, id);
   const absl::StatusOr<PrivateKey> key = PrivateKey::Generate();
@@ -201,6 +216,8 @@ absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
     config->set_http_address(
         AddressOn(config->listen_host(), config->http_address(), up, taken));
   }
+  if (ca.has_value()) status = IssueCertificate(*ca, *key, *config);
+  if (!status.ok()) return status;
   std::string text;
   google::protobuf::TextFormat::PrintToString(*config, &text);
   status = WriteOpenFile(

@@ -31,7 +31,8 @@ absl::StatusOr<NodeConfig> ConfigOfMember(const std::string& dir,
 // Node `id` on the machine `host`, or on this one where that is empty. `members`: all
 // others. What ConfigOfMember says holds for it, too. Returns its configuration.
 // An endpoint of an `application` gets the users of that instead: voters learn the others'
-// passwords.
+// passwords. If that file has an issued certificate, the new node gets one of its own, from the CA
+// in CredentialsPath.
 absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
                                      const std::string& host,
                                      std::vector<Member> members,

@@ -88,7 +88,7 @@ Finder::Finder(const NodeConfig& config, EventLoop* loop, Narrator* narrator)
     : config_(config),
       loop_(loop),
       narrator_(narrator),
-      path_(AddressFilePath(config.key_file())) {}
+      path_(AddressFileOf(config)) {}
 
 Finder::~Finder() {
   if (save_ == TimerId()) return;

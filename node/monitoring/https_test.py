@@ -35,13 +35,16 @@ class HttpsTest(unittest.TestCase):
         subprocess.run([DISTDB, 'init', f'--hosts={HOST}', '--http_base_port=7201',
                         f'--dir={self.folder}'], check=True, capture_output=True)
         self.password = (self.folder / 'password').read_text('utf-8').strip()
-        node = subprocess.Popen([DISTDB, 'serve', f'--config={self.folder}/node-1.textproto'],
-                                stderr=subprocess.DEVNULL)
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
         trusted = ssl.create_default_context(cafile=str(self.folder / 'ca.pem'))
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
                                                   urllib.request.HTTPSHandler(context=trusted))
+
+    def start(self, *flags: str) -> None:
+        with (self.folder / 'log').open('w') as log:
+            node = subprocess.Popen(
+                [DISTDB, 'serve', f'--config={self.folder}/node-1.textproto', *flags], stderr=log)
+        self.addCleanup(node.wait)
+        self.addCleanup(node.kill)
         await_that(lambda: self.get('http', '/readyz') == 200)
 
     def get(self, scheme: str, path: str) -> int:
@@ -67,6 +70,7 @@ class HttpsTest(unittest.TestCase):
                 return error.code, json.load(error)
 
     def test_data_and_passwords_cross_the_network_with_tls_alone(self) -> None:
+        self.start()
         for scheme in ('http', 'https'):
             for path in ('/metrics', '/status', '/'):
                 self.assertEqual(self.get(scheme, path), 200)
@@ -75,15 +79,25 @@ class HttpsTest(unittest.TestCase):
         for path, body in (('kv/range', key), ('auth/authenticate', who)):
             code, said = self.post('http', path, body)
             self.assertEqual(code, 403)
-            self.assertIn('https://', said['message'])
+            self.assertRegex(said['message'], 'https://.*allow_plain_http')
         self.assertEqual(self.post('https', 'kv/put', key)[0], 401)
         token = self.post('https', 'auth/authenticate', who)[1]['token']
         self.assertEqual(self.post('https', 'kv/put', key, token)[0], 200)
         self.assertEqual(self.post('https', 'kv/range', key, token)[1]['count'], '1')
 
+    def test_plain_http_is_served_on_request_with_a_warning(self) -> None:
+        self.start('--allow_plain_http')
+        key = {'key': base64.b64encode(b'name').decode()}
+        who = {'name': 'default', 'password': self.password}
+        self.assertEqual(self.post('http', 'kv/put', key)[0], 401)
+        token = self.post('http', 'auth/authenticate', who)[1]['token']
+        self.assertEqual(self.post('http', 'kv/put', key, token)[0], 200)
+        self.assertIn('warning: allow_plain_http', (self.folder / 'log').read_text('utf-8'))
+
     def test_a_browser_shows_the_keys_with_tls_alone(self) -> None:
         if browser.missing():
             self.skipTest(f'there is no {browser.missing()}')
+        self.start()
         with browser.Browser(400, 900, trusts=True) as page:
             page.open(f'http://{HOST}:7201/')
             await_that(lambda: 'https://' in page.text('#problem'), lambda: page.text('body'))

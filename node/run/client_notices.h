@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "node/config/config.pb.h"
@@ -16,6 +17,9 @@ namespace distdb {
 // Whether there are users may have changed since the node began.
 std::string TellWhatIsOpen(const NodeConfig& config, uint16_t port,
                            bool has_users);
+
+// Of plain HTTP beyond loopback, and of addresses that the issued certificate lacks.
+std::vector<std::string> TransportWarnings(const NodeConfig& config);
 
 // Empty while the certificate is good for some days.
 std::string TellCertificateIsDue(absl::Time ends, absl::Time now);

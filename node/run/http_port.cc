@@ -143,6 +143,8 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
       .user_source = parts_.users.get(),
       .keys = TokenKeys(),
       .is_on_loopback = is_on_loopback,
+      .allows_plain_http = parts_.config.allow_plain_http(),
+      .requires_certificate = parts_.config.client_certificate_required(),
       .service = {.request_bytes_max =
                       parts_.config.value_bytes_max() + kEtcdExtraBytes,
                   .progress_interval =

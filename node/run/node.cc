@@ -308,6 +308,19 @@ std::string Node::Greeting() const {
                           : ", links with TLS 1.3)");
 }
 
+void Node::UseClientTls(ClientTls tls) {
+  parts_.options.client_tls = std::move(tls);
+  clients_->SetTls(parts_.options.client_tls);
+  if (http_ != nullptr) http_->SetTls(parts_.options.client_tls);
+  TellCertificate();
+}
+
+void Node::WatchCertificates(ClientTlsSource source) {
+  certificate_watch_ = std::make_unique<CertificateWatch>(
+      std::move(source), parts_.loop.get(), &parts_.narrator,
+      [this](ClientTls tls) { UseClientTls(std::move(tls)); });
+}
+
 void Node::TellCertificate() {
   if (parts_.options.client_tls == nullptr) return;
   parts_.loop->Cancel(certificate_timer_);
@@ -339,7 +352,10 @@ absl::Status Node::Run() {
   absl::Status status;
   manager_->Ready(Greeting());
   TellWhoMayEnter(!parts_.users->users().empty());
+  for (const std::string& warning : TransportWarnings(parts_.config))
+    parts_.narrator.Error("clients", warning);
   TellCertificate();
+  WatchCertificates(parts_.options.client_tls_source);
   while (status.ok() && !IsDrained()) {
     const Time deadline =
         std::min({parts_.driver->NextDeadline(), backend_.NextDeadline(),
@@ -501,10 +517,8 @@ absl::Status Node::LoadAgain() {
                          "SIGHUP: new links use the keys as they are now");
   }
   if (now->client_tls != nullptr) {
-    parts_.options.client_tls = std::move(now->client_tls);
-    clients_->SetTls(parts_.options.client_tls);
-    if (http_ != nullptr) http_->SetTls(parts_.options.client_tls);
-    TellCertificate();
+    UseClientTls(std::move(now->client_tls));
+    WatchCertificates(std::move(now->client_tls_source));
   }
   parts_.users->SetConfigured(std::move(now->users));
   parts_.narrator.Info("clients",

@@ -45,6 +45,7 @@
 #include "node/etcd/api.h"
 #include "node/redis/server.h"
 #include "node/run/backups.h"
+#include "node/run/certificate_watch.h"
 #include "node/run/client_backend.h"
 #include "node/run/driver.h"
 #include "node/run/http_port.h"
@@ -87,6 +88,9 @@ class Node : private PeerObserver, private DriverHost {
   // Says in the log, and to the process that has asked for it, what it has refused.
   void Reload();
   absl::Status LoadAgain();
+  // For clients that connect from now on.
+  void UseClientTls(ClientTls tls);
+  void WatchCertificates(ClientTlsSource source);
   // To the log, where the one for clients is about to end: now, and once a day.
   void TellCertificate();
   // To the log, where others than users may read and write.
@@ -142,6 +146,7 @@ class Node : private PeerObserver, private DriverHost {
 
   uint64_t corrected_ = 0;  // Keys, as it was told.
   TimerId certificate_timer_;
+  std::unique_ptr<CertificateWatch> certificate_watch_;
 };
 
 }  // namespace distdb

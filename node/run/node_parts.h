@@ -26,6 +26,7 @@
 #include "net/tls/context.h"
 #include "net/tls/key_signer.h"
 #include "node/api/users.h"
+#include "node/config/client_tls.h"
 #include "node/config/config.h"
 #include "node/log/sync_thread.h"
 #include "node/members/finder.h"
@@ -56,10 +57,12 @@ struct NodeOptions {
   std::shared_ptr<const TlsContext> keys;
   // What secures the client port; null: in the clear.
   ClientTls client_tls;
+  ClientTlsSource client_tls_source;
   // Loads both again, and the users of the client port. Null: they stay.
   struct Credentials {
     std::shared_ptr<const TlsContext> keys;
     ClientTls client_tls;
+    ClientTlsSource client_tls_source;
     Users users;
   };
   std::function<absl::StatusOr<Credentials>()> load_again;

@@ -30,7 +30,7 @@ struct FormerPorts {
 
 FormerPorts RememberPorts(const NodeConfig& config) {
   const absl::StatusOr<std::vector<std::string>> records =
-      ReadAddressFile(AddressFilePath(config.key_file()));
+      ReadAddressFile(AddressFileOf(config));
   // What is wrong with the file, the finder tells.
   if (!records.ok()) return {};
   for (const std::string& bytes : *records) {

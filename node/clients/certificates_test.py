@@ -1,0 +1,302 @@
+#!/usr/bin/python3
+"""Real nodes with an operator's certificate files, and with the CA that `distdb init` creates."""
+
+import http.client
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from pathlib import Path
+
+import grpc
+
+from endpoint_cluster import PATIENCE, EndpointCluster, wait_for
+
+RANGE = '{"key": "aw=="}'
+RSA = ['genrsa', '-traditional']  # PKCS #1, as kubeadm writes it.
+P256 = ['ecparam', '-genkey', '-noout', '-name', 'prime256v1']
+
+
+def run(*words: object) -> str:
+    done = subprocess.run(list(map(str, words)), capture_output=True, text=True, check=False,
+                          timeout=PATIENCE)
+    return done.stdout + done.stderr
+
+
+def handshake(host: str, port: int, ca: Path, name: str = '') -> bytes:
+    """The certificate that is served there, if `ca` certifies it for `name`."""
+    with socket.create_connection((host, port), timeout=PATIENCE) as plain:
+        with ssl.create_default_context(cafile=ca).wrap_socket(
+                plain, server_hostname=name or host) as tls:
+            return tls.getpeercert(binary_form=True) or b''
+
+
+class OwnFilesTest(unittest.TestCase):
+    """One node that requires client certificates, with its files laid out as a mounted Secret."""
+
+    def setUp(self) -> None:
+        self.cluster = self.enterContext(EndpointCluster('node/distdb', endpoints=0))
+        self.host, self.port = self.cluster.host(1), self.cluster.port
+        self.pki = self.cluster.folder / 'pki'
+        self.secret = self.cluster.folder / 'secret'
+        self.pki.mkdir()
+        self.secret.mkdir()
+        self.issue('ca', ca='')
+        self.issue('server', key=RSA)
+        self.issue('client')
+        self.project('server')
+        for name in ('server.crt', 'server.key', 'ca.crt'):
+            (self.secret / name).symlink_to(f'..data/{name}')
+
+    def issue(self, name: str, ca: str = 'ca', key: list[str] = P256, subject: str = '') -> None:
+        signed = ['-CA', f'{ca}.crt', '-CAkey', f'{ca}.key', '-addext', 'basicConstraints=CA:FALSE',
+                  '-addext', f'subjectAltName=IP:{self.host}']
+        for words in ([*key, '-out', f'{name}.key'],
+                      ['req', '-x509', '-key', f'{name}.key', '-subj', subject or f'/CN={name}',
+                       '-out', f'{name}.crt',
+                       *(signed if ca else ['-addext', 'keyUsage=keyCertSign'])]):
+            subprocess.run(['openssl', *words], cwd=self.pki, check=True, capture_output=True)
+
+    def project(self, server: str) -> None:
+        """Swaps all three files at once, as a kubelet does."""
+        version = self.secret / f'..{server}'
+        version.mkdir()
+        for source, name in ((f'{server}.crt', 'server.crt'), (f'{server}.key', 'server.key'),
+                             ('ca.crt', 'ca.crt')):
+            shutil.copy(self.pki / source, version / name)
+            (version / name).chmod(0o440)
+        (self.secret / '..new').symlink_to(version.name)
+        (self.secret / '..new').rename(self.secret / '..data')
+
+    def replace(self, name: str, text: str) -> None:
+        draft = self.secret / 'draft'
+        draft.write_text(text)
+        draft.chmod(0o600)
+        draft.rename(self.secret / name)
+
+    def init(self, *flags: str) -> str:
+        return self.cluster.operate(
+            'init', f'--base_port={self.port}', f'--cert_file={self.secret}/server.crt',
+            f'--key_file={self.secret}/server.key', f'--trusted_ca_file={self.secret}/ca.crt',
+            *(flags or ['--mode=raft', f'--hosts={self.host}']))
+
+    def start(self) -> None:
+        self.init()
+        self.cluster.start(1)
+        wait_for('the node', lambda: self.redis('client', 'SET', 'k', 'v') == 'OK\n')
+
+    def redis(self, client: str, *words: str) -> str:
+        own = ['--cert', f'{self.pki}/{client}.crt', '--key', f'{self.pki}/{client}.key']
+        return run('redis-cli', '-h', self.host, '-p', self.port, '--tls', '--cacert',
+                   self.pki / 'ca.crt', *(own if client else []), *words)
+
+    def http(self, client: str | None, path: str, body: str | None = None) -> tuple[int, str]:
+        """`client` is None for plain HTTP, and empty for TLS without a certificate."""
+        tls = ssl.create_default_context(cafile=self.pki / 'ca.crt')
+        if client:
+            tls.load_cert_chain(self.pki / f'{client}.crt', self.pki / f'{client}.key')
+        connection = (http.client.HTTPConnection(self.host, self.port + 200) if client is None else
+                      http.client.HTTPSConnection(self.host, self.port + 200, context=tls))
+        self.addCleanup(connection.close)
+        connection.request('POST' if body else 'GET', path, body,
+                           {'Host': 'db.example'} if client else {})
+        answer = connection.getresponse()
+        return answer.status, answer.read().decode()
+
+    def grpc_range(self, client: str) -> bytes:
+        files = ['ca.crt', *([f'{client}.key', f'{client}.crt'] if client else [])]
+        tls = grpc.ssl_channel_credentials(*((self.pki / name).read_bytes() for name in files))
+        with grpc.secure_channel(f'{self.host}:{self.port + 200}', tls,
+                                 [('grpc.enable_http_proxy', 0)]) as channel:
+            return bytes(channel.unary_unary('/etcdserverpb.KV/Range')(b'\n\1k', timeout=PATIENCE))
+
+    def serves(self, name: str) -> bool:
+        expected = ssl.PEM_cert_to_DER_cert((self.pki / f'{name}.crt').read_text())
+        return all(handshake(self.host, port, self.pki / 'ca.crt') == expected
+                   for port in (self.port, self.port + 200))
+
+    def has_refused(self, times: int) -> bool:
+        return self.cluster.log(1).read_text().count('the old ones stay in use') == times
+
+    def test_only_a_certificate_of_the_ca_gets_data(self) -> None:
+        self.issue('nameless', subject='/O=no common name')
+        self.issue('other-ca', ca='')
+        self.issue('foreign', ca='other-ca')
+        self.start()
+        self.assertFalse((self.cluster.folder / 'password').exists())
+        for client in ('client', 'nameless'):
+            self.assertEqual(self.redis(client, 'GET', 'k'), 'v\n')
+            self.assertIn('"value":"dg=="', self.http(client, '/v3/kv/range', RANGE)[1])
+            self.assertIn(b'*\1v', self.grpc_range(client))
+        self.assertIn('NOCERT', self.redis('', 'GET', 'k'))
+        self.assertRegex(self.redis('foreign', 'GET', 'k'), 'Error|error|NOCERT')
+        with self.assertRaises(OSError):
+            self.http('foreign', '/v3/kv/range', RANGE)
+        with self.assertRaisesRegex(grpc.RpcError, 'requires a client certificate'):
+            self.grpc_range('')
+        for anonymous in ('', None):
+            self.assertEqual(self.http(anonymous, '/v3/kv/range', RANGE)[0], 403)
+            for path in ('/livez', '/readyz', '/health', '/metrics', '/version'):
+                self.assertEqual(self.http(anonymous, path)[0], 200, path)
+
+    def test_a_session_of_a_health_check_does_not_open_the_redis_port(self) -> None:
+        self.start()
+        tls = ssl.create_default_context(cafile=self.pki / 'ca.crt')
+        with tls.wrap_socket(socket.create_connection((self.host, self.port + 200), PATIENCE),
+                             server_hostname=self.host) as check:
+            check.sendall(b'GET /livez HTTP/1.1\r\n\r\n')
+            self.assertIn(b'200', check.recv(100))
+            session = check.session
+        with tls.wrap_socket(socket.create_connection((self.host, self.port), PATIENCE),
+                             server_hostname=self.host, session=session) as resumed:
+            self.assertTrue(resumed.session_reused)
+            resumed.sendall(b'GET k\r\n')
+            self.assertIn(b'-NOCERT', resumed.recv(100))
+
+    def test_commands_present_a_certificate(self) -> None:
+        self.start()
+        with self.assertRaisesRegex(SystemExit, '--tls_cert'):
+            self.cluster.operate('members')
+        own = [f'--tls_cert={self.pki}/client.crt', f'--tls_key={self.pki}/client.key']
+        self.assertIn(self.host, self.cluster.operate('members', *own))
+        self.assertEqual('v\n', run(
+            'env', f'DISTDB_TLS_CA={self.pki}/ca.crt', f'DISTDB_TLS_CERT={self.pki}/client.crt',
+            f'DISTDB_TLS_KEY={self.pki}/client.key', 'node/distdb', 'get', 'k',
+            f'--addr={self.host}:{self.port}'))
+        for name in ('client.crt', 'client.key'):
+            shutil.copy(self.pki / name, self.cluster.folder)
+        self.assertIn(self.host, self.cluster.operate('members'))
+
+    def test_renewed_files_are_served_and_broken_ones_are_not(self) -> None:
+        for name in ('second', 'third'):
+            self.issue(name, key=RSA if name == 'second' else P256)
+        self.start()
+        self.assertTrue(self.serves('server'))
+        self.project('second')
+        wait_for('the swapped link', lambda: self.serves('second'))
+
+        third = (self.pki / 'third.crt').read_text()
+        for count, text in enumerate((third[:len(third) // 2], third), start=1):
+            self.replace('server.crt', text)
+            wait_for('the refusal', partial(self.has_refused, count))
+            self.assertTrue(self.serves('second'))
+        self.replace('server.key', (self.pki / 'third.key').read_text())
+        wait_for('the renamed files', lambda: self.serves('third'))
+        self.assertTrue(self.has_refused(2))
+
+        self.issue('next-ca', ca='')
+        self.issue('next-client', ca='next-ca')
+        (self.secret / 'ca.crt').chmod(0o644)
+        (self.secret / 'ca.crt').write_text((self.pki / 'next-ca.crt').read_text())
+        wait_for('the CA', lambda: self.redis('next-client', 'GET', 'k') == 'v\n')
+        self.assertNotEqual(self.redis('client', 'GET', 'k'), 'v\n')
+
+    def test_init_refuses_a_key_that_is_public_or_of_another_certificate(self) -> None:
+        for mode in (0o444, 0o460):
+            (self.secret / 'server.key').chmod(mode)
+            with self.assertRaisesRegex(SystemExit, 'chmod 600'):
+                self.init()
+        self.replace('server.key', (self.pki / 'client.key').read_text())
+        with self.assertRaisesRegex(SystemExit, 'server.key holds no private key of .*server.crt'):
+            self.init()
+
+    def test_with_endpoints_no_voter_gets_the_files(self) -> None:
+        lines = self.init('--mode=ordered', '--hosts=192.0.2.1', '--endpoints=192.0.2.2')
+        self.assertEqual(['ln -sf' in line for line in lines.splitlines()], [False, True])
+        voter, endpoint = ((self.cluster.folder / f'node-{node}.textproto').read_text()
+                           for node in (1, 2))
+        self.assertNotIn(str(self.secret), voter)
+        self.assertIn('users {', voter)
+        self.assertIn('client_certificate_required: true', endpoint)
+
+
+class ClusterCaTest(unittest.TestCase):
+
+    def setUp(self) -> None:
+        self.cluster = self.enterContext(EndpointCluster('node/distdb', endpoints=0))
+        self.ca = self.cluster.folder / 'ca.pem'
+        self.config = self.cluster.folder / 'node-1.textproto'
+        self.cluster.operate('init', '--mode=raft', f'--base_port={self.cluster.port}',
+                             f'--hosts={self.cluster.host(1)}')
+
+    def start(self, node: int) -> None:
+        self.cluster.start(node)
+        wait_for(f'node {node}', lambda: self.cluster.redis(node)('SET', 'k', 'v'))
+
+    def bring_in(self, node: int, *words: str) -> None:
+        with ThreadPoolExecutor() as pool:
+            adding = pool.submit(self.cluster.operate, 'members', *words,
+                                 f'--host={self.cluster.host(node)}')
+            wait_for('its files', lambda: adding.done() or
+                     (self.cluster.folder / f'node-{node}' / 'awaited').exists())
+            self.cluster.start(node)
+            adding.result()
+
+    def certificate(self, *words: object) -> str:
+        return run('node/distdb', 'certificate', *words)
+
+    def test_clients_keep_their_ca_while_members_change(self) -> None:
+        before = self.ca.read_text()
+        self.start(1)
+        self.bring_in(2, 'add')
+        self.bring_in(3, 'add')
+        self.cluster.kill(2)
+        self.bring_in(2, 'replace', '2', '--yes')
+        self.cluster.operate('members', 'remove', '1', '--yes')
+        self.assertEqual(self.ca.read_text(), before)
+        self.assertEqual(self.certificate(*self.cluster.folder.glob('*.textproto')), before)
+        wait_for('reads', lambda: all(self.cluster.redis(node)('GET', 'k') for node in (2, 3)))
+        with self.assertRaisesRegex(ssl.SSLError, 'mismatch'):
+            handshake(self.cluster.host(2), self.cluster.port, self.ca, self.cluster.host(3))
+
+    def test_an_applications_ca_certifies_no_voter(self) -> None:
+        self.start(1)
+        self.bring_in(2, 'add', '--observer', '--for=app')
+        own = self.cluster.folder / 'for-app' / 'ca.pem'
+        handshake(self.cluster.host(2), self.cluster.port, own)
+        for node, ca in ((1, own), (2, self.ca)):
+            with self.assertRaises(ssl.SSLCertVerificationError):
+                handshake(self.cluster.host(node), self.cluster.port, ca)
+
+    def test_a_new_address_needs_a_renewal_and_no_new_ca(self) -> None:
+        moved = self.cluster.host(9)
+        self.config.write_text(self.config.read_text().replace(self.cluster.host(1), moved) +
+                               'client_names: "db.example"  # The load balancer.\n')
+        self.cluster.start(1)
+        wait_for('the warning', lambda: f'does not name {moved}, db.example' in
+                 self.cluster.log(1).read_text())
+        self.assertIn('has a new certificate', self.certificate('--renew', self.config))
+        self.assertIn('# The load balancer.', self.config.read_text())
+        self.cluster.run('reload', str(self.cluster.processes[1].pid)).check_returncode()
+        for name in (moved, 'db.example', 'localhost'):
+            handshake(moved, self.cluster.port, self.ca, name)
+
+    def test_a_lost_ca_is_replaced_only_on_request(self) -> None:
+        (self.cluster.folder / 'ca-key.pem').unlink()
+        self.start(1)
+        with self.assertRaisesRegex(SystemExit, 'ca-key.pem.*--new_ca'):
+            self.cluster.operate('members', 'add', f'--host={self.cluster.host(2)}')
+        self.assertIn('--new_ca', self.certificate('--renew', self.config))
+        old = self.ca.read_text()
+        self.certificate('--renew', '--new_ca', self.config)
+        self.assertEqual(self.ca.read_text(), old + self.certificate(self.config))
+        self.cluster.run('reload', str(self.cluster.processes[1].pid)).check_returncode()
+        self.ca.write_text(self.certificate(self.config))
+        self.assertEqual(self.cluster.redis(1)('GET', 'k'), 'v')
+
+    def test_a_cluster_without_a_ca_still_bundles_its_nodes_certificates(self) -> None:
+        (self.cluster.folder / 'ca-key.pem').unlink()
+        self.config.write_text(re.sub(r'issue[dr]_certificate: .*\n', '', self.config.read_text()))
+        self.ca.write_text(self.certificate(self.config))
+        self.start(1)
+        self.bring_in(2, 'add')
+        self.assertEqual(self.ca.read_text().count('BEGIN CERTIFICATE'), 4)
+        self.assertEqual(self.cluster.redis(2)('GET', 'k'), 'v')
+
+
+if __name__ == '__main__':
+    unittest.main()

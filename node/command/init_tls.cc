@@ -1,0 +1,61 @@
+#include "node/command/init_tls.h"
+
+#include <filesystem>
+#include <string>
+#include <system_error>
+
+#include "absl/flags/declare.h"
+#include "absl/flags/flag.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "net/tls/client_port.h"
+#include "node/command/command_line.h"
+#include "node/config/cluster_files.h"
+#include "node/config/key_file.h"
+
+ABSL_DECLARE_FLAG(std::string, key_file);
+ABSL_FLAG(std::string, cert_file, "",
+          "A server certificate of your own, in PEM. Each node that serves "
+          "applications reads its own from this path (file: "
+          "client_certificate_file, and client_key_file for --key_file).");
+ABSL_FLAG(std::string, trusted_ca_file, "",
+          "Require client certificates of this CA instead of a password, as "
+          "etcd does with --client-cert-auth (file: client_ca_file, "
+          "client_certificate_required).");
+
+namespace distdb {
+namespace {
+
+// Symbolic links stay, since a renewal may swap them.
+std::string AbsolutePathOf(const absl::Flag<std::string>& flag) {
+  const std::string path = ResolvePath(absl::GetFlag(flag));
+  std::error_code none;
+  return path.empty() ? ""
+                      : std::filesystem::absolute(path, none)
+                            .lexically_normal()
+                            .string();
+}
+
+}  // namespace
+
+absl::StatusOr<TlsFiles> ReadTlsFileFlags() {
+  TlsFiles files{AbsolutePathOf(FLAGS_cert_file),
+                 AbsolutePathOf(FLAGS_key_file),
+                 AbsolutePathOf(FLAGS_trusted_ca_file)};
+  if (files.certificate.empty() && !files.key.empty()) {
+    return absl::InvalidArgumentError(
+        "--key_file is the key of a server certificate; give --cert_file, too");
+  }
+  absl::Status status;
+  if (!files.key.empty())
+    status.Update(ReadPrivateFile(files.key,
+                                  "--key_file must name the key of --cert_file")
+                      .status());
+  if (!files.certificate.empty())
+    status.Update(ServeWithFile(files.certificate, files.key).status());
+  if (!files.client_ca.empty()) status.Update(Trust(files.client_ca).status());
+  if (!status.ok()) return status;
+  return files;
+}
+
+}  // namespace distdb

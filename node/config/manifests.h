@@ -1,0 +1,46 @@
+// The Kubernetes manifests of a new cluster. node/package/STATEFULSET.md describes them.
+//
+// Each member is a StatefulSet of one replica with a Secret of its own. A pod template cannot
+// choose a Secret by ordinal, so the pods of a shared StatefulSet would all mount every key, and
+// one compromised pod could sign for a quorum.
+
+#ifndef DISTDB_NODE_CONFIG_MANIFESTS_H_
+#define DISTDB_NODE_CONFIG_MANIFESTS_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "node/config/cluster_files.h"
+
+namespace distdb {
+
+inline constexpr uint64_t kStorageBytesMin = uint64_t{256} << 20;
+// Half of a pod's memory limit, unless the cluster has a memory_max.
+inline constexpr uint64_t kPodDataBytes = uint64_t{1} << 30;
+
+// Its names are valid in Kubernetes, and need no escaping in YAML.
+struct KubernetesPlan {
+  // Where the other pods reach node `id` (from 1), whatever the cluster's DNS domain.
+  std::string HostOf(uint32_t id) const;
+  // The names of the client Service.
+  std::vector<std::string> ServiceNames() const;
+
+  std::string name_space = "default";
+  std::string name = "distdb";
+  std::string image;
+  uint64_t storage_bytes = uint64_t{8} << 30;
+  std::string storage_class{};  // Empty: the default one.
+};
+
+// YAML documents, with the files of `cluster` in `dir` as Secrets. `credentials` is the folder with
+// the applications' ca.pem and password. Requires a fixed HTTP port.
+absl::StatusOr<std::string> Manifests(const KubernetesPlan& plan,
+                                      const ClusterPlan& cluster,
+                                      const std::string& dir,
+                                      const std::string& credentials);
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_CONFIG_MANIFESTS_H_
