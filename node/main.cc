@@ -15,6 +15,7 @@
 #include "node/command/key_command.h"
 #include "node/command/members_command.h"
 #include "node/command/reload_command.h"
+#include "node/command/restore_command.h"
 #include "node/command/serve_command.h"
 #include "node/command/undo_command.h"
 #include "node/command/user_command.h"
@@ -158,10 +159,14 @@ std::vector<Subcommand> ClientSubcommands() {
        "Writes all that a running node holds to a new file, and verifies it.",
        BackupFlags(), 1, 1, RunBackup,
        "distdb backup /backups/monday --addr=127.0.0.1:7002\n"
-       "  distdb backup - | gzip > monday.gz      to standard output"},
-      {"restore", "FILE", "Writes what a backup holds to a running cluster.",
+       "  distdb backup --format=etcd snapshot.db   for etcd\n"
+       "  distdb backup - | gzip > monday.gz        to standard output"},
+      {"restore", "FILE",
+       "Writes a backup, or an etcd snapshot, to a running cluster.",
        RestoreFlags(), 1, 1, RunRestore,
        "distdb restore /backups/monday\n"
+       "  distdb restore snapshot.db                 from `etcdctl snapshot "
+       "save`\n"
        "  gunzip < monday.gz | distdb restore -\n"
        "  distdb restore /backups/monday --dry_run   verifies the file alone"},
       {"members", "[add | replace N | remove N]",

@@ -14,6 +14,7 @@
 #include "core/entry_format.h"
 #include "core/store/arrivals.h"
 #include "core/types.h"
+#include "node/api/backup_detail.h"
 
 namespace distdb {
 
@@ -101,10 +102,10 @@ class Backend {
 
   // DISTDB.BACKUP: the next page of a backup of everything that this node
   // holds; 0 begins one, and beyond four ends the one that has been idle longest.
-  // NotFound for a session that is not, or no longer, under way. With history: of one that
-  // begins, revisions and leases are part of it.
+  // NotFound for a session that is not, or no longer, under way. `detail` counts only for
+  // one that begins.
   virtual absl::StatusOr<BackupPage> Backup(uint64_t session,
-                                            bool with_history) = 0;
+                                            BackupDetail detail) = 0;
   // For one of the last backups that are complete (node/backup/attestation.h). Only a node
   // that holds a grant signs them. Empty: there is none.
   virtual std::string BackupSignature(uint64_t /*session*/) const { return ""; }

@@ -30,52 +30,33 @@
 #include "net/tls/sha256.h"
 #include "net/unique_fd.h"
 #include "node/backup/attestation.h"
+#include "node/backup/file_io.h"
 #include "node/backup/format.h"
 #include "node/backup/page.h"
+#include "node/backup/source.h"
 
 namespace distdb {
 
-// Writes PATH.partial, which gets its name once it is whole and on disk. What
-// is abandoned is removed; what a crash leaves never has the name. Errors are
-// the system's and name the file. Where there are neither hard links nor a
-// rename that replaces nothing, a file that comes to be at `path` in the moment
-// between a last look and the rename is lost.
 class BackupWriter {
  public:
-  // AlreadyExists when `path` is there: a backup is never written over.
+  // See OutputFile::Create.
   static absl::StatusOr<std::unique_ptr<BackupWriter>> Create(
       const std::string& path);
-  // Writes to what is open already, as standard output is; `name` is for errors. Whoever
-  // reads it finds out whether it is whole.
-  static std::unique_ptr<BackupWriter> To(UniqueFd fd, const std::string& name);
-  ~BackupWriter();
-
-  BackupWriter(const BackupWriter&) = delete;
-  BackupWriter& operator=(const BackupWriter&) = delete;
+  explicit BackupWriter(std::unique_ptr<OutputFile> file)
+      : file_(std::move(file)) {}
 
   // First of all.
   absl::Status Begin(const BackupHeader& header);
   // A page that DecodePage takes; an empty one adds nothing.
   absl::Status Add(absl::string_view page, uint64_t entries);
-  // Writes the end, and puts the file in its place. PATH.partial stays where
-  // that name cannot be given to it any more.
+  // Writes the end, and finishes the file.
   absl::Status Finish();
 
   const BackupTotals& totals() const { return encoder_.totals(); }
 
  private:
-  // With an empty path the draft has its name already.
-  BackupWriter(std::string path, std::string draft, UniqueFd fd);
-  // Renames the file, in the place of no other. False with an errno.
-  bool TakeName() const;
-  absl::Status Write(absl::string_view bytes);
-  absl::Status Failed(absl::string_view doing) const;
-
-  const std::string path_;
-  const std::string draft_;
-  UniqueFd fd_;
+  std::unique_ptr<OutputFile> file_;
   BackupEncoder encoder_;
-  bool finished_ = false;
 };
 
 // Reads a file once, front to back, and verifies it on the way: what Next
@@ -83,7 +64,7 @@ class BackupWriter {
 //
 // DataLoss where it is damaged or cut off, InvalidArgument where it is no
 // backup, otherwise what the system said; all name the file and the byte.
-class BackupReader {
+class BackupReader final : public BackupSource {
  public:
   // `name`: what errors call the file; empty: by its path.
   static absl::StatusOr<std::unique_ptr<BackupReader>> Open(
@@ -92,9 +73,19 @@ class BackupReader {
   const BackupHeader& header() const { return header_; }
   uint64_t file_bytes() const { return file_bytes_; }
 
-  // The next page; nothing at the end. Its bytes are added to `pages`.
+  // BackupSource.
+  absl::StatusOr<std::optional<std::vector<BackupEntry>>> Next() override {
+    return Next(nullptr);
+  }
+  absl::Status Rewind() override;
+  uint64_t EntriesRead() const override { return totals_.entries; }
+  uint64_t TenthsRead() const override {
+    return totals_.bytes * 10 / file_bytes_;
+  }
+
+  // Also adds the page's bytes to `pages`.
   absl::StatusOr<std::optional<std::vector<BackupEntry>>> Next(
-      PagesDigest* pages = nullptr);
+      PagesDigest* pages);
   // Of what was read.
   const BackupTotals& totals() const { return totals_; }
 

@@ -28,7 +28,8 @@ absl::StatusOr<BackupHeader> DecodeBackupHeader(absl::string_view bytes) {
   ByteReader reader(bytes);
   if (reader.ReadBytes(kBackupMagic.size()) != kBackupMagic) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "no backup of distdb: at byte 0 there is no \"", kBackupMagic, "\""));
+        "no backup of distdb: at byte 0 there is no \"", kBackupMagic,
+        "\"; if the file is compressed, unpack it first"));
   }
   const uint32_t format = reader.ReadU32();
   BackupHeader header;

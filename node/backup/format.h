@@ -26,7 +26,6 @@ struct BackupTotals {
 };
 
 inline constexpr absl::string_view kBackupMagic = "distdbbk";
-inline constexpr char kBackupDraftSuffix[] = ".partial";
 inline constexpr size_t kBackupHeaderBytes = 8 + 4 + 8 + 4 + 8 + 4;
 
 // No node sends a larger page: one may hold BackupSession::kCatchUpBytes and

@@ -5,7 +5,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "core/check.h"
 #include "core/command.h"
+#include "core/fields.h"
 #include "core/little_endian.h"
 
 namespace distdb {
@@ -44,7 +46,13 @@ bool HasRightSizes(const BackupEntry& entry) {
     case Kind::kRevision:
       return entry.key.empty() && entry.value.size() == kNumber;
     case Kind::kPadding:
+    case Kind::kAuth:
       return entry.key.empty();
+    case Kind::kExactPut:
+      return entry.value.size() >= kLineageBytes + kNumber &&
+             entry.value.size() <= kLineageBytes + kNumber + kValueBytesCeiling;
+    case Kind::kLocalUser:
+      return entry.value.empty();
   }
   return false;
 }
@@ -53,8 +61,11 @@ bool HasRightSizes(const BackupEntry& entry) {
 // sense.
 bool ReadNumbers(BackupEntry& entry) {
   if (entry.kind == Kind::kPut || entry.kind == Kind::kDelete) return true;
+  if (AuthChange change; entry.kind == Kind::kAuth)
+    return ReadAll(entry.value, change);
   const std::string value = std::exchange(entry.value, "");
-  if (entry.kind == Kind::kPadding) return true;
+  if (entry.kind == Kind::kPadding || entry.kind == Kind::kLocalUser)
+    return true;
   ByteReader reader(value);
   const uint64_t first = reader.ReadU64();
   if (entry.kind == Kind::kExpiry) {
@@ -69,7 +80,9 @@ bool ReadNumbers(BackupEntry& entry) {
     entry.lineage.create_revision = first;
     entry.lineage.version = reader.ReadU64();
     entry.lineage.lease = static_cast<int64_t>(reader.ReadU64());
-    entry.value = value.substr(kLineageBytes);
+    if (entry.kind == Kind::kExactPut)
+      entry.lineage.mod_revision = reader.ReadU64();
+    entry.value = value.substr(reader.offset());
   }
   return true;
 }
@@ -88,6 +101,14 @@ void AppendPut(absl::string_view key, absl::string_view value,
   AppendU64(head, lineage.version);
   AppendU64(head, static_cast<uint64_t>(lineage.lease));
   AppendEntry(Kind::kPutOfHistory, key, value, page, head);
+}
+
+void AppendExactPut(absl::string_view key, absl::string_view value,
+                    const Lineage& lineage, std::string& page) {
+  std::string head;
+  AppendNumbers(head, lineage.create_revision, lineage.version,
+                static_cast<uint64_t>(lineage.lease), lineage.mod_revision);
+  AppendEntry(Kind::kExactPut, key, value, page, head);
 }
 
 void AppendDelete(absl::string_view key, std::string& page) {
@@ -112,6 +133,27 @@ void AppendRevision(Revision revision, std::string& page) {
   std::string value;
   AppendU64(value, revision);
   AppendEntry(Kind::kRevision, "", value, page);
+}
+
+void AppendAuth(const AuthChange& change, std::string& page) {
+  AppendEntry(Kind::kAuth, "", AuthEntry(change).value, page);
+}
+
+void AppendLocalUser(absl::string_view name, std::string& page) {
+  AppendEntry(Kind::kLocalUser, name, "", page);
+}
+
+BackupEntry AuthEntry(const AuthChange& change) {
+  BackupEntry entry{.kind = Kind::kAuth};
+  FieldWriter{&entry.value}(change);
+  return entry;
+}
+
+AuthChange AuthChangeOf(const BackupEntry& entry) {
+  AuthChange change;
+  const bool is_valid = ReadAll(entry.value, change);
+  DISTDB_CHECK(is_valid, "DecodePage has checked it");
+  return change;
 }
 
 void AppendPadding(size_t bytes, std::string& page) {

@@ -38,6 +38,13 @@ absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::Open(
 BackupReader::BackupReader(std::string name, UniqueFd fd, uint64_t file_bytes)
     : name_(std::move(name)), fd_(std::move(fd)), file_bytes_(file_bytes) {}
 
+absl::Status BackupReader::Rewind() {
+  lseek(fd_.get(), 0, SEEK_SET);  // It is a regular file.
+  digest_ = Sha256();
+  totals_ = {};
+  return ReadHeader();
+}
+
 absl::Status BackupReader::ReadHeader() {
   const absl::StatusOr<std::string> bytes =
       Read(kBackupHeaderBytes, "the header");

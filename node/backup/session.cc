@@ -19,14 +19,16 @@ constexpr size_t kChangedKeyBytes = 64;
 
 void BackupSession::AppendLive(absl::string_view key, const Entry& entry,
                                std::string& page) {
-  if (entry.expires_at != kNoExpiry) {
-    AppendPut(key, entry.value, page);
-    AppendExpiry(key, std::max<int64_t>(entry.expires_at - ahead_, 0), page);
-  } else if (with_history_ && store_->history() != nullptr) {
+  const bool expires = entry.expires_at != kNoExpiry;
+  if (SendsHistory() && detail_ == BackupDetail::kExport) {
+    AppendExactPut(key, entry.value, LineageOf(entry), page);
+  } else if (SendsHistory() && !expires) {
     AppendPut(key, entry.value, LineageOf(entry), page);
   } else {
     AppendPut(key, entry.value, page);
   }
+  if (expires)
+    AppendExpiry(key, std::max<int64_t>(entry.expires_at - ahead_, 0), page);
 }
 
 void BackupSession::OnDelivered(const Delivery& delivery) {
@@ -57,6 +59,7 @@ void BackupSession::NoteChange(absl::string_view key) {
 absl::StatusOr<BackupSession::Page> BackupSession::NextPage(
     int64_t expiries_ahead) {
   ahead_ = expiries_ahead;
+  if (!users_page_.empty()) return Page{std::move(users_page_), /*last=*/true};
   if (overrun_) {
     return absl::ResourceExhaustedError(
         "more is written than a backup can follow: try again when less is");
@@ -65,13 +68,23 @@ absl::StatusOr<BackupSession::Page> BackupSession::NextPage(
     return absl::AbortedError(
         "all keys were deleted while the backup was made: try again");
   }
+  if (detail_ == BackupDetail::kExport &&
+      SendsHistory() != began_with_history_) {
+    return absl::AbortedError(
+        "the MVCC history started during the export: try again");
+  }
   Page page = read_through_ ? NextOfChanged() : NextOfStore();
-  if (!page.last || !with_history_ || store_->history() == nullptr) return page;
+  if (!page.last || !SendsHistory()) return page;
   for (const auto& [id, lease] : store_->leases()->all()) {
     // A member that lies may have granted one without any time.
     AppendLease(id, std::max<int64_t>(lease.ttl, 1), page.bytes);
   }
   AppendRevision(store_->history()->now(), page.bytes);
+  if (detail_ >= BackupDetail::kUsers) {
+    for (const AuthChange& change : store_->auth().AsChanges())
+      AppendAuth(change, users_page_);
+    page.last = users_page_.empty();
+  }
   return page;
 }
 

@@ -15,6 +15,9 @@
 // again in the place where it is restored. A FLUSHALL leaves nothing that could be
 // noted key by key: NextPage then says Aborted.
 //
+// Users and roles are those of that same moment. They follow in a page of their own, since they
+// may take AuthTable::kBytesMax.
+//
 // Bounds: a page looks at kPageEntries, and holds at most kPageBytes and one
 // entry more; the last ones, which must overtake the writes, kCatchUpBytes.
 // What is noted is at most kChangedBytesMax of keys: with more, NextPage says
@@ -35,6 +38,7 @@
 #include "core/effects.h"
 #include "core/store/change_cursor.h"
 #include "core/store/store.h"
+#include "node/api/backup_detail.h"
 
 namespace distdb {
 
@@ -45,10 +49,11 @@ class BackupSession {
   static constexpr size_t kCatchUpBytes = 8 * 1024 * 1024;
   static constexpr size_t kChangedBytesMax = 64 * 1024 * 1024;
 
-  // `store` outlives the session. With history: where there are revisions and leases, these
-  // are in the pages, for programs that know them.
-  BackupSession(const Store* store, bool with_history)
-      : store_(store), with_history_(with_history) {
+  // `store` outlives the session.
+  BackupSession(const Store* store, BackupDetail detail)
+      : store_(store),
+        detail_(detail),
+        began_with_history_(store->history() != nullptr) {
     changes_.Skip(*store);
   }
 
@@ -66,13 +71,17 @@ class BackupSession {
   absl::StatusOr<Page> NextPage(int64_t expiries_ahead = 0);
 
  private:
+  bool SendsHistory() const {
+    return detail_ >= BackupDetail::kHistory && store_->history() != nullptr;
+  }
   void NoteChange(absl::string_view key);
   void AppendLive(absl::string_view key, const Entry& entry, std::string& page);
   Page NextOfStore();
   Page NextOfChanged();
 
   const Store* store_;
-  bool with_history_;
+  BackupDetail detail_;
+  bool began_with_history_;
   ChangeCursor changes_;
   int64_t ahead_ = 0;  // Of this page.
   bool started_ = false;
@@ -82,6 +91,7 @@ class BackupSession {
   size_t changed_bytes_ = 0;
   bool overrun_ = false;
   bool flushed_ = false;
+  std::string users_page_;  // Not empty: only this is left to send.
 };
 
 }  // namespace distdb

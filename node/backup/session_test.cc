@@ -93,7 +93,7 @@ class BackupSessionTest : public ::testing::Test {
   }
 
   Store store_;
-  BackupSession session_{&store_, /*with_history=*/true};
+  BackupSession session_{&store_, BackupDetail::kUsers};
   std::map<std::string, std::string> restored_;
   std::map<std::string, int64_t> expiries_;
   Seq seq_;
@@ -132,7 +132,7 @@ TEST_F(BackupSessionTest, WhileWritesGoOnIsTheStoreAtTheLastPage) {
              {MutationKind::kPut, two, value + two}});
   };
   for (int round = 0; round < 8; ++round) {
-    session_ = BackupSession(&store_, /*with_history=*/true);
+    session_ = BackupSession(&store_, BackupDetail::kUsers);
     restored_.clear();
     for (int i = 0; i < 20; ++i) write();
     while (!TakePage()) {
@@ -195,8 +195,34 @@ TEST_F(BackupSessionTest, HasRevisionsAndLeasesForWhoKnowsThem) {
   EXPECT_EQ(entries[1].lease_seconds, 10);
   EXPECT_EQ(entries[2].lineage.mod_revision, store_.history()->now());
 
-  BackupSession earlier(&store_, /*with_history=*/false);
+  BackupSession earlier(&store_, BackupDetail::kKeys);
   EXPECT_EQ(kinds(earlier.NextPage()), (std::vector<Kind>{Kind::kPut}));
+}
+
+TEST_F(BackupSessionTest, SendsUsersOnlyToClientsThatAskForThem) {
+  const auto first_page = [this](BackupDetail detail) {
+    return BackupSession(&store_, detail).NextPage().value();
+  };
+  Transact({etcd::AsOperation(etcd::Put{.key = "a"})});
+  EXPECT_TRUE(first_page(BackupDetail::kUsers).last);
+  EXPECT_EQ(first_page(BackupDetail::kUsers).bytes,
+            first_page(BackupDetail::kHistory).bytes);
+
+  const AuthChange add{.kind = AuthChange::Kind::kAddUser, .user = "alice"};
+  ASSERT_TRUE(store_.MutableAuth().Apply(add).ok());
+  EXPECT_TRUE(first_page(BackupDetail::kHistory).last);
+  EXPECT_EQ(session_.NextPage()->bytes,
+            first_page(BackupDetail::kHistory).bytes);
+  store_.MutableAuth().Clear();  // After the moment of the backup.
+  const BackupSession::Page users = session_.NextPage().value();
+  EXPECT_TRUE(users.last);
+  EXPECT_EQ(*DecodePage(users.bytes), std::vector{AuthEntry(add)});
+}
+
+TEST_F(BackupSessionTest, AnExportFailsIfTheHistoryStartsMeanwhile) {
+  session_ = BackupSession(&store_, BackupDetail::kExport);
+  Transact({etcd::AsOperation(etcd::Put{.key = "a"})});
+  EXPECT_TRUE(absl::IsAborted(session_.NextPage().status()));
 }
 
 TEST_F(BackupSessionTest, CanBeReadThoughALiarHasGrantedALeaseWithoutTime) {

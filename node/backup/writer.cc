@@ -1,135 +1,38 @@
-#include <fcntl.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
-#include <filesystem>
+#include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "node/backup/file.h"
+#include "node/backup/file_io.h"
 #include "node/backup/format.h"
-#include "node/log/directory.h"
-#include "node/log/leftover.h"
 
 namespace distdb {
 
 absl::StatusOr<std::unique_ptr<BackupWriter>> BackupWriter::Create(
     const std::string& path) {
-  if (access(path.c_str(), F_OK) == 0) {
-    return absl::AlreadyExistsError(absl::StrCat(
-        path, " is there already; give another name, or remove it"));
-  }
-  const std::string draft = path + kBackupDraftSuffix;
-  UniqueFd fd(open(draft.c_str(), O_RDWR | O_CREAT | O_CLOEXEC,
-                   0600));  // It holds everybody's data.
-  if (!fd.is_open()) {
-    return absl::UnavailableError(
-        absl::StrCat("cannot create ", draft, ": ", std::strerror(errno)));
-  }
-  if (flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
-    if (errno != EWOULDBLOCK) {
-      return absl::UnavailableError(
-          absl::StrCat("cannot lock ", draft, ": ", std::strerror(errno)));
-    }
-    return absl::AlreadyExistsError(absl::StrCat(
-        draft, " is being written by another backup; give another name"));
-  }
-  if (!MayBeLeftOver(fd, kBackupMagic)) {
-    return absl::AlreadyExistsError(
-        absl::StrCat(draft,
-                     " is there already, and is no backup; give another name, "
-                     "or remove it"));
-  }
-  if (ftruncate(fd.get(), 0) != 0) {
-    return absl::UnavailableError(
-        absl::StrCat("cannot empty ", draft, ": ", std::strerror(errno)));
-  }
-  return std::unique_ptr<BackupWriter>(
-      new BackupWriter(path, draft, std::move(fd)));
-}
-
-std::unique_ptr<BackupWriter> BackupWriter::To(UniqueFd fd,
-                                               const std::string& name) {
-  return std::unique_ptr<BackupWriter>(
-      new BackupWriter("", name, std::move(fd)));
-}
-
-BackupWriter::BackupWriter(std::string path, std::string draft, UniqueFd fd)
-    : path_(std::move(path)), draft_(std::move(draft)), fd_(std::move(fd)) {}
-
-BackupWriter::~BackupWriter() {
-  if (!finished_ && !path_.empty()) unlink(draft_.c_str());
+  absl::StatusOr<std::unique_ptr<OutputFile>> file =
+      OutputFile::Create(path, kBackupMagic);
+  if (!file.ok()) return file.status();
+  return std::make_unique<BackupWriter>(*std::move(file));
 }
 
 absl::Status BackupWriter::Begin(const BackupHeader& header) {
-  return Write(encoder_.Begin(header));
+  return file_->Write(encoder_.Begin(header));
 }
 
 absl::Status BackupWriter::Add(absl::string_view page, uint64_t entries) {
   if (page.empty()) return absl::OkStatus();
-  const absl::Status status = Write(encoder_.Head(page, entries));
-  return status.ok() ? Write(page) : status;
+  const absl::Status status = file_->Write(encoder_.Head(page, entries));
+  return status.ok() ? file_->Write(page) : status;
 }
 
 absl::Status BackupWriter::Finish() {
-  const absl::Status status = Write(encoder_.End());
-  if (!status.ok()) return status;
-  const bool is_synced = fsync(fd_.get()) == 0;
-  // A pipe has no disk.
-  if (!is_synced && (!path_.empty() || errno != EINVAL)) return Failed("sync");
-  finished_ = true;
-  if (path_.empty()) return absl::OkStatus();
-  if (!TakeName()) {
-    return absl::UnavailableError(absl::StrCat(
-        "cannot rename ", draft_, " to ", path_, ": ", std::strerror(errno),
-        "; it is a whole backup, which you can rename"));
-  }
-  const std::string folder = std::filesystem::path(path_).parent_path();
-  return SyncFolder(folder.empty() ? "." : folder);
-}
-
-bool BackupWriter::TakeName() const {
-  const char* from = draft_.c_str();
-  const char* to = path_.c_str();
-  if (link(from, to) == 0) {
-    unlink(from);
-    return true;
-  }
-  // FAT has no hard links, and many file systems that reach over a network have
-  // none; NFS and some others have no rename that takes no other file's place.
-  if (errno == EEXIST) return false;
-  if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0) {
-    return true;
-  }
-  if (errno == EEXIST) return false;
-  struct stat other {};
-  if (lstat(to, &other) == 0) {
-    errno = EEXIST;
-    return false;
-  }
-  return errno == ENOENT && rename(from, to) == 0;
-}
-
-absl::Status BackupWriter::Write(absl::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = write(fd_.get(), bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return Failed("write");
-    bytes.remove_prefix(static_cast<size_t>(written));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status BackupWriter::Failed(absl::string_view doing) const {
-  return absl::UnavailableError(
-      absl::StrCat("cannot ", doing, " ", draft_, ": ", std::strerror(errno)));
+  const absl::Status status = file_->Write(encoder_.End());
+  return status.ok() ? file_->Finish() : status;
 }
 
 }  // namespace distdb

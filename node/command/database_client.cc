@@ -39,6 +39,27 @@ absl::Status Unexpected(const RespValue& value) {
                                           "; is this a distdb node?"));
 }
 
+// Whether the node's release does not know an optional argument.
+bool IsUnknownWord(const absl::Status& status) {
+  return absl::StrContains(status.message(), kWrongNumber) ||
+         absl::StrContains(status.message(), "ERR syntax error");
+}
+
+absl::StatusOr<DatabaseClient::BackupPage> AsBackupPage(
+    absl::StatusOr<RespValue> answer) {
+  if (!answer.ok()) return answer.status();
+  std::vector<RespValue>& parts = answer->elements;
+  DatabaseClient::BackupPage page;
+  if (parts.size() != 5 || !absl::SimpleAtoi(parts[3].text, &page.cluster_id)) {
+    return Unexpected(*answer);
+  }
+  page.session = static_cast<uint64_t>(parts[0].integer);
+  page.last = parts[1].integer == 1;
+  page.bytes = std::move(parts[2].text);
+  page.node = static_cast<uint32_t>(parts[4].integer);
+  return page;
+}
+
 // Of the errors that are answers, those after which nothing has changed (node/redis/server.h)
 // and another node may do better.
 constexpr absl::string_view kNothingWasDone[] = {"LOADING", "TRYAGAIN",
@@ -186,26 +207,28 @@ absl::StatusOr<std::vector<KeyValue>> DatabaseClient::List(
   }
 }
 
-absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::Backup(
+absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginBackup() {
+  absl::StatusOr<RespValue> answer = Call({"DISTDB.BACKUP", "0", "USERS"});
+  if (IsUnknownWord(answer.status()))
+    answer = Call({"DISTDB.BACKUP", "0", "HISTORY"});
+  if (IsUnknownWord(answer.status())) answer = Call({"DISTDB.BACKUP", "0"});
+  return AsBackupPage(std::move(answer));
+}
+
+absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginExport() {
+  absl::StatusOr<RespValue> answer = Call({"DISTDB.BACKUP", "0", "EXPORT"});
+  if (IsUnknownWord(answer.status())) {
+    return absl::UnimplementedError(
+        "this node is of an earlier release, which cannot export for etcd; "
+        "upgrade it");
+  }
+  return AsBackupPage(std::move(answer));
+}
+
+absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::NextBackupPage(
     uint64_t session) {
-  absl::StatusOr<RespValue> answer =
-      session == 0
-          ? Call({"DISTDB.BACKUP", "0", "HISTORY"})
-          : Call({"DISTDB.BACKUP", absl::StrCat(session)}, Repeat::kNowhere);
-  if (absl::StrContains(answer.status().message(), kWrongNumber)) {
-    answer = Call({"DISTDB.BACKUP", "0"});  // Of a release without histories.
-  }
-  if (!answer.ok()) return answer.status();
-  std::vector<RespValue>& parts = answer->elements;
-  BackupPage page;
-  if (parts.size() != 5 || !absl::SimpleAtoi(parts[3].text, &page.cluster_id)) {
-    return Unexpected(*answer);
-  }
-  page.session = static_cast<uint64_t>(parts[0].integer);
-  page.last = parts[1].integer == 1;
-  page.bytes = std::move(parts[2].text);
-  page.node = static_cast<uint32_t>(parts[4].integer);
-  return page;
+  return AsBackupPage(
+      Call({"DISTDB.BACKUP", absl::StrCat(session)}, Repeat::kNowhere));
 }
 
 std::string DatabaseClient::BackupSignature(uint64_t session) {

@@ -73,7 +73,6 @@ class DatabaseClient {
   absl::StatusOr<std::vector<KeyValue>> List(const std::string& prefix,
                                              const Freshness& freshness);
 
-  // The next page of a backup; with session 0 the first of a new one.
   struct BackupPage {
     uint64_t session = 0;
     bool last = false;
@@ -81,7 +80,11 @@ class DatabaseClient {
     uint64_t cluster_id = 0;
     uint32_t node = 0;  // From 1.
   };
-  absl::StatusOr<BackupPage> Backup(uint64_t session);
+  // The first page, with all that the node's release can send.
+  absl::StatusOr<BackupPage> BeginBackup();
+  // The same for BackupDetail::kExport.
+  absl::StatusOr<BackupPage> BeginExport();
+  absl::StatusOr<BackupPage> NextBackupPage(uint64_t session);
   // Empty unless the node has signed that backup.
   std::string BackupSignature(uint64_t session);
 

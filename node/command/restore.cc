@@ -16,9 +16,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "core/command.h"
+#include "core/entry_format.h"
 #include "core/etcd/refusals.h"
 #include "core/types.h"
 #include "node/backup/page.h"
+#include "node/command/restore_users.h"
 #include "node/redis/commands/history_commands.h"
 
 namespace distdb {
@@ -35,15 +37,13 @@ constexpr int kTriesWhenFull = 50;  // It may be compacting its history.
 constexpr int kTriesUntold = 20;
 constexpr timespec kTryAgainAfter{0, 100 * kMillisecond};
 
-using Report = std::function<void(const std::string&)>;
-
 // More writes than clients will have made since the backup.
 constexpr Revision kFarAbove = 1'000'000'000;
 constexpr size_t kLeasesAtOnce = 1'000;
 
 // Again and again while the node has too much in flight.
 absl::Status Insist(const std::function<absl::Status()>& write,
-                    const Report& report) {
+                    const ReportLine& report) {
   for (int tries = 1;; ++tries) {
     absl::Status status = write();
     const bool may_pass =
@@ -68,8 +68,36 @@ int64_t MillisecondsSince1970() {
 
 class Restorer {
  public:
-  Restorer(const Demands* demands, DatabaseClient* client, Report report)
-      : demands_(*demands), client_(*client), report_(std::move(report)) {}
+  Restorer(const BackupSource* source, const Demands* demands,
+           DatabaseClient* client, ReportLine report)
+      : source_(*source),
+        demands_(*demands),
+        client_(*client),
+        report_(std::move(report)) {}
+
+  // `request` is one of UserRequests.
+  absl::Status WriteUsers(const std::string& request) {
+    absl::Status status = Restore({"AUTH", request});
+    if (!absl::StartsWith(status.message(), "NOPERM")) return status;
+    return absl::AbortedError(
+        absl::StrCat(status.message(),
+                     "; restoring users needs the role root, or the "
+                     "permissions read, write and backup"));
+  }
+
+  // UserRequests::last. The node closes a session whose password has changed, even before the
+  // reply. Then it shows that the request was applied if the same credentials are refused.
+  absl::Status WriteLastUsers(const std::string& request) {
+    absl::Status status = WriteUsers(request);
+    if (!absl::IsUnavailable(status)) return status;
+    absl::StatusOr<DatabaseClient> again =
+        DatabaseClient::Connect(client_.access());
+    if (absl::StartsWith(again.status().message(), "WRONGPASS"))
+      return absl::OkStatus();
+    if (!again.ok()) return status;
+    client_ = *std::move(again);
+    return WriteUsers(request);
+  }
 
   // Puts or deletes kRestoreMarkerKey.
   absl::Status Mark(BackupEntry::Kind kind) {
@@ -109,8 +137,12 @@ class Restorer {
   absl::Status Finish() {
     if (!keeps_history_) return absl::OkStatus();
     std::map<int64_t, std::vector<BackupEntry>> keys;
-    for (auto& [key, entry] : leased_)
+    uint64_t total = 0;
+    for (auto& [key, entry] : leased_) {
+      total += key.size() + entry.ValueBytes();
       keys[entry.lineage.lease].push_back(std::move(entry));
+    }
+    ProgressLines progress("leased keys", total, report_);
     std::vector<LeaseWithKeys> leases;
     for (const auto& [id, seconds] : demands_.leases)
       leases.push_back({id, seconds, std::move(keys[id])});
@@ -129,6 +161,8 @@ class Restorer {
       }
       if (absl::Status done = WriteLeases(rest.first(count)); !done.ok())
         return done;
+      for (const LeaseWithKeys& lease : rest.first(count))
+        progress.Add(lease.Bytes());
       rest.remove_prefix(count);
     }
     return absl::OkStatus();
@@ -145,7 +179,7 @@ class Restorer {
     size_t Bytes() const {
       size_t bytes = 0;
       for (const BackupEntry& each : keys)
-        bytes += each.key.size() + each.value.size();
+        bytes += each.key.size() + each.ValueBytes();
       return bytes;
     }
   };
@@ -156,7 +190,7 @@ class Restorer {
     std::vector<BackupEntry> together;
     size_t bytes = 0;
     for (BackupEntry& entry : page) {
-      const size_t size = entry.key.size() + entry.value.size();
+      const size_t size = entry.key.size() + entry.ValueBytes();
       const bool fits =
           bytes + size <= kWriteBytes && together.size() < kWriteEntries &&
           (together.empty() || (together.front().kind == entry.kind &&
@@ -168,6 +202,8 @@ class Restorer {
         bytes = 0;
       }
       bytes += size;
+      if (absl::Status loaded = source_.Load(entry); !loaded.ok())
+        return loaded;
       together.push_back(std::move(entry));
     }
     return together.empty() ? absl::OkStatus() : WriteTogether(together);
@@ -214,7 +250,8 @@ class Restorer {
     std::vector<BackupEntry> prepared;
     for (BackupEntry& entry : page) {
       if (entry.kind == Kind::kLease || entry.kind == Kind::kRevision ||
-          entry.kind == Kind::kPadding) {
+          entry.kind == Kind::kPadding || entry.kind == Kind::kAuth ||
+          entry.kind == Kind::kLocalUser) {
         continue;
       }
       if (entry.kind == Kind::kExpiry) {
@@ -227,14 +264,14 @@ class Restorer {
         prepared.back().expires_at_ms = entry.expires_at_ms;
         continue;
       }
-      if (entry.kind == Kind::kPutOfHistory && !keeps_history_) {
+      if (entry.HasLineage() && !keeps_history_) {
         entry.kind = Kind::kPut;
         const auto lease = demands_.leases.find(entry.lineage.lease);
         if (lease != demands_.leases.end()) {
           entry.expires_at_ms = MillisecondsSince1970() + 1'000 * lease->second;
         }
       }
-      if (entry.kind == Kind::kPutOfHistory && LeaseOf(entry) != 0) {
+      if (entry.HasLineage() && LeaseOf(entry) != 0) {
         BackupEntry& latest = leased_[entry.key];
         latest = std::move(entry);
         continue;
@@ -248,13 +285,15 @@ class Restorer {
 
   // Entries of one kind, as the node's commands take them.
   absl::Status WriteTogether(const std::vector<BackupEntry>& entries) {
-    if (entries.front().kind == Kind::kPutOfHistory) {
-      std::vector<std::string> words{"KEYS"};
+    if (entries.front().HasLineage()) {
+      const bool is_exact = entries.front().kind == Kind::kExactPut;
+      std::vector<std::string> words{is_exact ? "IMPORT" : "KEYS"};
       for (const BackupEntry& each : entries) {
         words.insert(words.end(),
                      {each.key, each.value, absl::StrCat(LeaseOf(each)),
                       absl::StrCat(each.lineage.create_revision),
                       absl::StrCat(each.lineage.version)});
+        if (is_exact) words.push_back(absl::StrCat(each.lineage.mod_revision));
       }
       return Restore(words);
     }
@@ -290,16 +329,17 @@ class Restorer {
                                                          : 0;
   }
 
+  const BackupSource& source_;
   const Demands& demands_;
   DatabaseClient& client_;
-  const Report report_;
+  const ReportLine report_;
   bool keeps_history_ = false;
   std::map<std::string, BackupEntry> leased_;  // By key, until Finish.
 };
 
 }  // namespace
 
-absl::StatusOr<Demands> ReadDemands(BackupReader& backup) {
+absl::StatusOr<Demands> ReadDemands(BackupSource& backup) {
   Demands demands;
   for (;;) {
     const absl::StatusOr<std::optional<std::vector<BackupEntry>>> page =
@@ -307,11 +347,17 @@ absl::StatusOr<Demands> ReadDemands(BackupReader& backup) {
     if (!page.ok()) return page.status();
     if (!page->has_value()) return demands;
     for (const BackupEntry& entry : **page) {
-      demands.value_bytes = std::max(demands.value_bytes, entry.value.size());
+      demands.value_bytes = std::max(demands.value_bytes, entry.ValueBytes());
+      demands.has_mod_revisions |= entry.kind == BackupEntry::Kind::kExactPut;
       if (entry.kind == BackupEntry::Kind::kRevision) {
         demands.revision = entry.lineage.mod_revision;
       } else if (entry.kind == BackupEntry::Kind::kLease) {
         demands.leases[entry.lineage.lease] = entry.lease_seconds;
+      } else if (entry.kind == BackupEntry::Kind::kAuth &&
+                 !demands.users.Apply(AuthChangeOf(entry)).ok()) {
+        return absl::DataLossError(
+            "the backup's users and roles are inconsistent; take another "
+            "backup");
       }
     }
   }
@@ -323,11 +369,17 @@ absl::Status CheckDemands(const Demands& demands, const std::string& status) {
                         &value_bytes_max)) {
     value_bytes_max = kValueBytesMax;  // Earlier releases do not tell it.
   }
-  const absl::string_view mode = ValueInStatus(status, "mode");
+  uint32_t format = 0;
+  if (!absl::SimpleAtoi(ValueInStatus(status, "entry_format"), &format))
+    format = kFirstEntryFormat;
+  if (HasOrderedLog(status) && format < kEntryFormat2 &&
+      (demands.has_mod_revisions || !demands.users.empty())) {
+    return absl::InvalidArgumentError(
+        "this cluster has entry format 1, which takes neither etcd snapshots "
+        "nor users; run `distdb upgrade` first");
+  }
   const size_t extra =
-      demands.revision > 0 && (mode == "raft" || mode == "ordered")
-          ? kEtcdExtraBytes
-          : 0;
+      demands.revision > 0 && HasOrderedLog(status) ? kEtcdExtraBytes : 0;
   if (demands.value_bytes > value_bytes_max + extra) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the backup has a value of ", demands.value_bytes,
@@ -338,11 +390,18 @@ absl::Status CheckDemands(const Demands& demands, const std::string& status) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<uint64_t> WriteBackup(
-    BackupReader& backup, const Demands& demands, DatabaseClient& client,
-    const std::function<void(const std::string&)>& report) {
+absl::StatusOr<uint64_t> WriteBackup(BackupSource& backup,
+                                     const Demands& demands,
+                                     DatabaseClient& client,
+                                     const ReportLine& report) {
   client.set_call_timeout(kRestoreTimeout + 10 * kSecond);
-  Restorer restorer(&demands, &client, report);
+  Restorer restorer(&backup, &demands, &client, report);
+  const UserRequests users =
+      PlanUserRequests(demands.users, client.access().user);
+  for (const std::string& request : users.first) {
+    if (absl::Status status = restorer.WriteUsers(request); !status.ok())
+      return status;
+  }
   absl::Status begun = restorer.Begin();
   if (!begun.ok()) return begun;
   uint64_t tenths = 0;
@@ -353,17 +412,19 @@ absl::StatusOr<uint64_t> WriteBackup(
     if (!page->has_value()) break;
     absl::Status status = restorer.Write(**std::move(page));
     if (!status.ok()) return status;
-    const uint64_t done = backup.totals().bytes * 10 / backup.file_bytes();
+    const uint64_t done = backup.TenthsRead();
     if (done > tenths) {
       tenths = done;
-      report(absl::StrCat(tenths * 10, "%, ", backup.totals().entries,
-                          " entries"));
+      report(
+          absl::StrCat(tenths * 10, "%, ", backup.EntriesRead(), " entries"));
     }
   }
   absl::Status finished = restorer.Finish();
   if (finished.ok()) finished = restorer.Mark(BackupEntry::Kind::kDelete);
+  if (finished.ok() && !users.last.empty())
+    finished = restorer.WriteLastUsers(users.last);
   if (!finished.ok()) return finished;
-  return backup.totals().entries;
+  return backup.EntriesRead();
 }
 
 }  // namespace distdb

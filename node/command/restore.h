@@ -5,14 +5,16 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/store/auth_table.h"
 #include "core/store/lineage.h"
 #include "node/backup/file.h"
+#include "node/backup/report.h"
+#include "node/backup/source.h"
 #include "node/command/database_client.h"
 
 namespace distdb {
@@ -23,10 +25,12 @@ struct Demands {
   // 0: the backup has none, nor leases.
   Revision revision = 0;
   std::map<int64_t, int64_t> leases;  // For how many seconds each is granted.
+  bool has_mod_revisions = false;     // As an etcd snapshot has.
+  AuthTable users;
 };
 
 // Reads `backup`, of which nothing has been read, to its end.
-absl::StatusOr<Demands> ReadDemands(BackupReader& backup);
+absl::StatusOr<Demands> ReadDemands(BackupSource& backup);
 
 // InvalidArgument with the mend where a cluster with this status (`distdb
 // status`) cannot hold it.
@@ -40,9 +44,12 @@ absl::Status CheckDemands(const Demands& demands, const std::string& status);
 // Where the cluster may have revisions, its own go on far above those of the backup: whoever
 // remembers one from there finds that it is compacted, and reads anew. Elsewhere the keys of
 // a lease expire when that would have ended.
-absl::StatusOr<uint64_t> WriteBackup(
-    BackupReader& backup, const Demands& demands, DatabaseClient& client,
-    const std::function<void(const std::string&)>& report);
+//
+// Requires that AdmitUsers has passed `demands.users`. Authentication is enabled last of all.
+absl::StatusOr<uint64_t> WriteBackup(BackupSource& backup,
+                                     const Demands& demands,
+                                     DatabaseClient& client,
+                                     const ReportLine& report);
 
 }  // namespace distdb
 

@@ -2,7 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+#include <vector>
+
 #include "absl/status/status.h"
+#include "core/fields.h"
+#include "core/store/auth_table.h"
+#include "node/command/restore_users.h"
 
 namespace distdb {
 namespace {
@@ -12,6 +18,34 @@ TEST(RestoreTest, ANodeOfAnEarlierReleaseTakesTheValuesThatItAlwaysTook) {
   EXPECT_TRUE(CheckDemands({.value_bytes = 1024 * 1024}, kStatus).ok());
   EXPECT_TRUE(absl::IsInvalidArgument(
       CheckDemands({.value_bytes = 1024 * 1024 + 1}, kStatus)));
+}
+
+TEST(RestoreTest, TheOwnPasswordAndTheSwitchComeLastOfManyUsers) {
+  using Kind = AuthChange::Kind;
+  AuthTable users;
+  for (int i = 0; i < 600; ++i) {
+    const std::string name = std::to_string(i) + std::string(1'000, 'u');
+    ASSERT_TRUE(users.Apply({.kind = Kind::kAddUser, .user = name}).ok());
+  }
+  const std::vector<AuthChange> of_root{
+      {.kind = Kind::kAddUser, .user = "root"},
+      {.kind = Kind::kGrantRole, .user = "root", .role = "root"},
+      {.kind = Kind::kEnable}};
+  for (const AuthChange& change : of_root)
+    ASSERT_TRUE(users.Apply(change).ok());
+
+  UserRequests requests = PlanUserRequests(users, "root");
+  EXPECT_EQ(requests.first.size(), 3);
+  requests.first.push_back(requests.last);
+  AuthTable restored;
+  std::vector<AuthChange> changes;
+  for (const std::string& request : requests.first) {
+    ASSERT_TRUE(ReadAll(request, changes));
+    for (const AuthChange& change : changes)
+      ASSERT_TRUE(restored.Apply(change).ok());
+  }
+  EXPECT_EQ(changes, of_root);
+  EXPECT_EQ(restored, users);
 }
 
 }  // namespace

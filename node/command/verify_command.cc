@@ -23,6 +23,7 @@
 #include "core/ordered/equivocation.h"
 #include "net/codec/sha256.h"
 #include "net/codec/text_file.h"
+#include "node/backup/etcd_reader.h"
 #include "node/backup/file.h"
 #include "node/command/backup_command.h"
 #include "node/command/cluster_flags.h"
@@ -111,6 +112,12 @@ int VerifyProof(const std::string& path, absl::string_view bytes) {
 }
 
 int VerifyBackup(const std::string& path) {
+  if (IsEtcdSnapshot(path)) {
+    return Fail(kExitBadUsage,
+                path +
+                    " is an etcd snapshot, which has no signature; `distdb "
+                    "restore --dry_run` checks its hash");
+  }
   const absl::StatusOr<std::unique_ptr<BackupReader>> reader =
       BackupReader::Open(path);
   if (!reader.ok())

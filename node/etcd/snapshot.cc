@@ -9,7 +9,7 @@ namespace distdb {
 
 absl::StatusOr<std::string> EtcdSnapshot::Next() {
   const absl::StatusOr<BackupPage> page =
-      backend_.Backup(session_, /*with_history=*/true);
+      backend_.Backup(session_, BackupDetail::kUsers);
   if (!page.ok()) {
     done_ = true;
     return page.status();

@@ -111,7 +111,7 @@ class EtcdTestNode : private Backend {
       const std::vector<std::string>&) override {
     return "OK";
   }
-  absl::StatusOr<BackupPage> Backup(uint64_t, bool) override {
+  absl::StatusOr<BackupPage> Backup(uint64_t, BackupDetail) override {
     return BackupPage{.session = 1, .last = true};
   }
 

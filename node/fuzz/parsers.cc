@@ -46,6 +46,7 @@
 #include "node/etcd/json.h"
 #include "node/etcd/messages.h"
 #include "node/etcd/tokens.h"
+#include "node/fuzz/etcd_snapshots.h"
 #include "node/fuzz/grpc_streams.h"
 #include "node/redis/client_list.h"
 #include "node/redis/commands/command_context.h"
@@ -558,10 +559,12 @@ std::vector<std::string> BackupSamples() {
   AppendPut("key", "value", page);
   AppendExpiry("key", 1'000, page);
   AppendDelete("other", page);
+  AppendExactPut("exact", "value", {2, 3, 2, 7}, page);
+  AppendAuth({.kind = AuthChange::Kind::kAddUser, .user = "root"}, page);
   const auto writer = BackupWriter::Create(path);
   const bool is_written =
       writer.ok() && (*writer)->Begin({.cluster = 1, .node = 2}).ok() &&
-      (*writer)->Add(page, 3).ok() && (*writer)->Finish().ok();
+      (*writer)->Add(page, 5).ok() && (*writer)->Finish().ok();
   std::string bytes(1'000, '\0');
   const UniqueFd file(open(path.c_str(), O_RDONLY));
   const ssize_t size = read(file.get(), bytes.data(), bytes.size());
@@ -584,6 +587,7 @@ constexpr Parser kParsers[] = {
     {"configurations", ReadsConfigurations, ConfigurationSamples},
     {"recordings", ReadsRecordings, RecordingSamples},
     {"backups", ReadsBackups, BackupSamples},
+    {"etcd_snapshots", ReadsEtcdSnapshot, EtcdSnapshotSamples},
 };
 
 }  // namespace

@@ -48,7 +48,7 @@ class FakeBackend : public Backend {
   std::string Status() const override { return "well\n"; }
   std::string StatusJson() const override { return "{}\n"; }
   absl::StatusOr<BackupPage> Backup(uint64_t session,
-                                    bool /*with_history*/) override {
+                                    BackupDetail /*detail*/) override {
     if (session > 1) return absl::NotFoundError("no such backup");
     return BackupPage{.session = 1,
                       .last = session == 1,

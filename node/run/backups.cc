@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -11,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/replica/health.h"
 #include "core/replica/log_tail.h"
+#include "node/backup/page.h"
 
 namespace distdb {
 
@@ -21,12 +23,13 @@ size_t Backups::UnconfirmedEntries() const {
 }
 
 absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
-                                             bool with_history) {
+                                             BackupDetail detail) {
   if (!HasItsData(parts_.replica())) {
     return absl::UnavailableError(
         "this node has yet to get its data from the others; ask another one");
   }
-  if (session == 0) {
+  const bool begins = session == 0;
+  if (begins) {
     // Nothing says that a client has abandoned its backup.
     constexpr size_t kBackupsMax = 4;
     if (backups_.size() == kBackupsMax) {
@@ -51,8 +54,13 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
       added.pages.emplace();
     added.session = std::make_unique<BackupSession>(
         added.copy != nullptr ? added.copy.get() : &parts_.replica().store(),
-        with_history);
+        detail);
     parts_.narrator.Info("backup", absl::StrCat("backup ", session, " begins"));
+    if (detail < BackupDetail::kUsers &&
+        !parts_.replica().store().auth().empty())
+      parts_.narrator.Error("backup",
+                            "this backup lacks the users and roles, since the "
+                            "client's release cannot read them; upgrade it");
   }
   const auto backup = backups_.find(session);
   if (backup == backups_.end()) {
@@ -63,6 +71,8 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
   backup->second.read_at = parts_.loop->now();
   absl::StatusOr<BackupSession::Page> page =
       backup->second.session->NextPage(parts_.replica().ExpiriesAhead());
+  if (page.ok() && begins && detail == BackupDetail::kExport)
+    page->bytes += LocalUsers();
   if (std::optional<PagesDigest>& pages = backup->second.pages;
       page.ok() && pages.has_value()) {
     pages->Add(page->bytes);
@@ -90,6 +100,14 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
                     .bytes = std::move(page->bytes),
                     .cluster_id = parts_.config.cluster_id(),
                     .node = parts_.replica().config().self};
+}
+
+std::string Backups::LocalUsers() const {
+  std::string entries;
+  for (const User& user : parts_.users->users().all()) {
+    if (!user.is_replicated) AppendLocalUser(user.name, entries);
+  }
+  return entries;
 }
 
 void Backups::NoteLogRead() {

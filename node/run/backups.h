@@ -32,7 +32,7 @@ class Backups {
   // The number of such entries, or 0 if there is a quorum.
   size_t UnconfirmedEntries() const;
   // See Backend::Backup.
-  absl::StatusOr<BackupPage> NextPage(uint64_t session, bool with_history);
+  absl::StatusOr<BackupPage> NextPage(uint64_t session, BackupDetail detail);
 
   std::string SignatureOf(uint64_t session) const {
     return signatures_.contains(session) ? signatures_.at(session) : "";
@@ -43,6 +43,9 @@ class Backups {
   void NoteStateTransfer();
 
  private:
+  // As entries of a page.
+  std::string LocalUsers() const;
+
   struct RunningBackup {
     std::unique_ptr<Store> copy;  // Null if it reads the live store.
     std::unique_ptr<BackupSession> session;

@@ -20,14 +20,15 @@ TEST_F(BackupsTest, AFifthOneEndsTheOneThatWasReadLongestAgo) {
     ASSERT_TRUE(Put(absl::StrCat(i), std::string(250'000, 'v')).ok());
   }
   for (uint64_t session = 1; session <= 5; ++session) {
-    const BackupPage page =
-        backups_.NextPage(0, /*with_history=*/false).value();
+    const BackupPage page = backups_.NextPage(0, BackupDetail::kKeys).value();
     EXPECT_EQ(page.session, session);
     ASSERT_FALSE(page.last);
   }
-  EXPECT_TRUE(absl::IsNotFound(backups_.NextPage(1, false).status()));
-  while (!backups_.NextPage(2, false).value().last) continue;
-  EXPECT_TRUE(absl::IsNotFound(backups_.NextPage(2, false).status()));
+  EXPECT_TRUE(
+      absl::IsNotFound(backups_.NextPage(1, BackupDetail::kKeys).status()));
+  while (!backups_.NextPage(2, BackupDetail::kKeys).value().last) continue;
+  EXPECT_TRUE(
+      absl::IsNotFound(backups_.NextPage(2, BackupDetail::kKeys).status()));
 }
 
 }  // namespace

@@ -68,8 +68,8 @@ class ClientBackend final : public Backend {
   std::string Status() const override;
   std::string StatusJson() const override;
   absl::StatusOr<BackupPage> Backup(uint64_t session,
-                                    bool with_history) override {
-    return backups_.NextPage(session, with_history);
+                                    BackupDetail detail) override {
+    return backups_.NextPage(session, detail);
   }
   absl::StatusOr<std::string> ChangeMembers(
       const std::vector<std::string>& words) override {

@@ -45,6 +45,13 @@ void AppendSlow(const SlowLog& log, size_t count, std::string& reply) {
   }
 }
 
+std::optional<BackupDetail> ReadBackupDetail(absl::string_view word) {
+  if (absl::EqualsIgnoreCase(word, "history")) return BackupDetail::kHistory;
+  if (absl::EqualsIgnoreCase(word, "users")) return BackupDetail::kUsers;
+  if (absl::EqualsIgnoreCase(word, "export")) return BackupDetail::kExport;
+  return std::nullopt;
+}
+
 }  // namespace
 
 TaskPtr ParseEcho(CommandArguments& arguments) {
@@ -195,14 +202,13 @@ TaskPtr ParseBackup(CommandArguments& arguments,
       AppendBulk(backend->BackupSignature(session), reply);
     });
   }
-  const bool with_history = arguments.size() == 3;
-  if (with_history && !absl::EqualsIgnoreCase(arguments[2], "history")) {
-    return MakeSyntaxError();
-  }
+  const std::optional<BackupDetail> detail =
+      arguments.size() == 3 ? ReadBackupDetail(arguments[2])
+                            : BackupDetail::kKeys;
+  if (!detail.has_value()) return MakeSyntaxError();
   return MakeLookup([backend = context.backend, session,
-                     with_history](std::string& reply) {
-    const absl::StatusOr<BackupPage> page =
-        backend->Backup(session, with_history);
+                     level = *detail](std::string& reply) {
+    const absl::StatusOr<BackupPage> page = backend->Backup(session, level);
     if (!page.ok()) {
       return AppendError(absl::StrCat("ERR ", page.status().message()), reply);
     }

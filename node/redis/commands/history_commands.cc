@@ -13,6 +13,7 @@
 #include "core/command.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/request.h"
+#include "core/fields.h"
 #include "core/store/transaction_codec.h"
 #include "core/transaction.h"
 #include "net/resp/reply_writer.h"
@@ -27,6 +28,7 @@ namespace {
 constexpr size_t kFirst = 2;  // Of the arguments behind the name of what comes.
 constexpr size_t kPerLease = 2;
 constexpr size_t kPerKey = 5;
+constexpr size_t kPerImportedKey = kPerKey + 1;
 
 void TellRefusal(absl::Span<const Result> results, Protocol /*protocol*/,
                  std::string& reply) {
@@ -71,9 +73,10 @@ std::string ReadLeases(const CommandArguments& arguments,
   return "";
 }
 
-std::string ReadKeys(CommandArguments& arguments, size_t value_bytes_max,
-                     etcd::Restore& restore) {
-  for (size_t i = kFirst; i < arguments.size(); i += kPerKey) {
+std::string ReadKeys(CommandArguments& arguments, size_t per_key,
+                     const CommandContext& context, etcd::Restore& restore) {
+  const size_t value_bytes_max = context.value_bytes_max + kEtcdExtraBytes;
+  for (size_t i = kFirst; i < arguments.size(); i += per_key) {
     const std::optional<int64_t> lease = ReadInteger(arguments[i + 2]);
     const std::optional<uint64_t> created = ReadPositive(arguments[i + 3]);
     const std::optional<uint64_t> version = ReadPositive(arguments[i + 4]);
@@ -94,6 +97,31 @@ std::string ReadKeys(CommandArguments& arguments, size_t value_bytes_max,
   return "";
 }
 
+TaskPtr ParseImport(CommandArguments& arguments,
+                    const CommandContext& context) {
+  if ((arguments.size() - kFirst) % kPerImportedKey != 0)
+    return MakeSyntaxError();
+  etcd::Import keys;
+  const std::string wrong =
+      ReadKeys(arguments, kPerImportedKey, context, keys.restore);
+  if (!wrong.empty()) return MakeError(wrong);
+  for (size_t i = kFirst + kPerKey; i < arguments.size();
+       i += kPerImportedKey) {
+    const std::optional<uint64_t> modified = ReadPositive(arguments[i]);
+    if (!modified.has_value()) return MakeError(kNoInteger);
+    keys.mod_revisions.push_back(*modified);
+  }
+  return MakeStep(etcd::AsOperation(std::move(keys)), TellRefusal);
+}
+
+TaskPtr ParseAuthChanges(const CommandArguments& arguments) {
+  etcd::ChangeAuth request{.overwrites = true};
+  if (arguments.size() != kFirst + 1 ||
+      !ReadAll(arguments[kFirst], request.changes))
+    return MakeSyntaxError();
+  return MakeStep(etcd::AsOperation(std::move(request)), TellRefusal);
+}
+
 }  // namespace
 
 bool IsOfRestore(const Command& command, const Store& store) {
@@ -110,6 +138,14 @@ TaskPtr ParseRestore(CommandArguments& arguments,
         "ERR this cluster has no revisions yet: all members must have been up "
         "with a release that knows of them");
   }
+  const bool imports = absl::EqualsIgnoreCase(arguments[1], "import");
+  if (imports || absl::EqualsIgnoreCase(arguments[1], "auth")) {
+    if (context.backend->EntryFormat() < kEntryFormat2)
+      return MakeError(
+          "ERR this needs entry format 2; run `distdb upgrade` first");
+    return imports ? ParseImport(arguments, context)
+                   : ParseAuthChanges(arguments);
+  }
   etcd::Restore restore;
   const size_t count = arguments.size() - kFirst;
   std::string wrong;
@@ -122,8 +158,7 @@ TaskPtr ParseRestore(CommandArguments& arguments,
     wrong = ReadLeases(arguments, restore);
   } else if (absl::EqualsIgnoreCase(arguments[1], "keys") &&
              count % kPerKey == 0) {
-    wrong =
-        ReadKeys(arguments, context.value_bytes_max + kEtcdExtraBytes, restore);
+    wrong = ReadKeys(arguments, kPerKey, context, restore);
   } else {
     return MakeSyntaxError();
   }

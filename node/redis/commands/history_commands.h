@@ -5,6 +5,11 @@
 //   DISTDB.RESTORE REVISION revision
 //   DISTDB.RESTORE LEASES [id seconds]…
 //   DISTDB.RESTORE KEYS [key value lease create_revision version]…
+//
+// With entry format 2, also the keys of an etcd snapshot, and users and roles:
+//
+//   DISTDB.RESTORE IMPORT [key value lease create_revision version mod_revision]…
+//   DISTDB.RESTORE AUTH changes           the Fields of a vector of AuthChange
 
 #ifndef DISTDB_NODE_REDIS_COMMANDS_HISTORY_COMMANDS_H_
 #define DISTDB_NODE_REDIS_COMMANDS_HISTORY_COMMANDS_H_

@@ -47,7 +47,7 @@ class OneStore : public Backend {
   std::string Status() const override { return ""; }
   std::string StatusJson() const override { return ""; }
   absl::StatusOr<BackupPage> Backup(uint64_t /*session*/,
-                                    bool /*with_history*/) override {
+                                    BackupDetail /*detail*/) override {
     return absl::UnimplementedError("");
   }
 

@@ -1,0 +1,178 @@
+#include "node/command/restore_command.h"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstddef>
+#include <cstdint>
+#include <cstdio>
+#include <cstring>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/flags/flag.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "node/backup/etcd_reader.h"
+#include "node/backup/file.h"
+#include "node/backup/file_io.h"
+#include "node/backup/report.h"
+#include "node/command/command_line.h"
+#include "node/command/database_client.h"
+#include "node/command/exit.h"
+#include "node/command/restore.h"
+#include "node/command/restore_users.h"
+#include "node/command/sign_in.h"
+
+ABSL_FLAG(bool, force, false,
+          "Overwrites existing keys, and keeps those that the file lacks. Also "
+          "accepts that a "
+          "cluster which cannot import users is left open.");
+ABSL_FLAG(bool, dry_run, false, "Verifies the file, and writes nothing.");
+
+namespace distdb {
+namespace {
+
+struct VerifiedBackup {
+  std::unique_ptr<BackupSource> source;
+  Demands demands;
+  std::string contents;  // "40 entries"
+  std::string origin;
+};
+
+std::string DescribeOrigin(const BackupHeader& header) {
+  return absl::StrCat(
+      "node ", header.node + 1, " of cluster 0x",
+      absl::Hex(header.cluster, absl::kZeroPad16), ", ",
+      absl::FormatTime(
+          "%Y-%m-%d %H:%M:%S UTC",
+          absl::FromUnixSeconds(static_cast<int64_t>(header.seconds)),
+          absl::UTCTimeZone()));
+}
+
+// A backup is read twice, to verify it first. So standard input is kept in a temporary file.
+absl::StatusOr<std::unique_ptr<OutputFile>> KeepInput() {
+  absl::StatusOr<std::unique_ptr<OutputFile>> file =
+      OutputFile::Temporary(TemporaryFolder());
+  absl::Status status = file.status();
+  char buffer[64 * 1024];
+  for (ByteCountLines progress("standard input", ReportToStderr);
+       status.ok();) {
+    const ssize_t count = read(STDIN_FILENO, buffer, sizeof(buffer));
+    if (count == 0) return file;
+    if (count < 0) {
+      return absl::UnavailableError(
+          absl::StrCat("cannot read standard input: ", std::strerror(errno)));
+    }
+    status = (*file)->Write({buffer, static_cast<size_t>(count)});
+    progress.Add(static_cast<uint64_t>(count));
+  }
+  return absl::UnavailableError(
+      absl::StrCat(status.message(), "; set TMPDIR to another folder"));
+}
+
+absl::StatusOr<VerifiedBackup> OpenAndVerify(const std::string& path,
+                                             const std::string& name) {
+  VerifiedBackup backup;
+  if (IsEtcdSnapshot(path)) {
+    auto reader = EtcdSnapshotReader::Open(path, name, ReportToStderr);
+    if (!reader.ok()) return reader.status();
+    backup.contents = (*reader)->Summary();
+    backup.origin = "an etcd snapshot";
+    backup.source = *std::move(reader);
+  } else {
+    auto reader = BackupReader::Open(path, name);
+    if (!reader.ok()) return reader.status();
+    backup.origin = DescribeOrigin((*reader)->header());
+    backup.source = *std::move(reader);
+  }
+  absl::StatusOr<Demands> demands = ReadDemands(*backup.source);
+  if (!demands.ok()) return demands.status();
+  backup.demands = *std::move(demands);
+  if (backup.contents.empty())
+    backup.contents = absl::StrCat(backup.source->EntriesRead(), " entries");
+  if (absl::Status status = backup.source->Rewind(); !status.ok())
+    return status;
+  return backup;
+}
+
+// An open node accepts any password of the user `default`, so having signed in proves nothing.
+bool ServesAnonymousClients(const DatabaseClient& client) {
+  DatabaseClient::Access access = client.access();
+  if (access.password.empty()) return true;
+  access.password.clear();
+  absl::StatusOr<DatabaseClient> anonymous =
+      DatabaseClient::Connect(std::move(access));
+  return !anonymous.ok() ||
+         !absl::StartsWith(anonymous->KeyCount().status().message(), "NOAUTH");
+}
+
+int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
+  Demands& demands = backup.demands;
+  const bool is_forced = absl::GetFlag(FLAGS_force);
+  const absl::StatusOr<int64_t> keys = client.KeyCount();
+  if (!keys.ok()) return Fail(kExitFailed, keys.status());
+  if (*keys > 0 && !is_forced) {
+    return Fail(kExitBadUsage,
+                absl::StrCat("the cluster holds ", *keys,
+                             " keys; restore into an empty one, or write over "
+                             "them with --force"));
+  }
+  const absl::StatusOr<std::string> status = client.Status();
+  if (!status.ok()) return Fail(kExitFailed, status.status());
+  absl::Status holds = CheckDemands(demands, *status);
+  if (holds.ok() && !demands.users.empty()) {
+    holds = AdmitUsers({*status, ServesAnonymousClients(client), is_forced},
+                       demands.users, ReportToStderr);
+  }
+  if (!holds.ok()) return Fail(kExitBadUsage, holds);
+  const absl::StatusOr<uint64_t> written =
+      WriteBackup(*backup.source, demands, client, ReportToStderr);
+  if (!written.ok()) {
+    const absl::string_view why = written.status().message();
+    return Fail(kExitFailed,
+                absl::StrCat(why, absl::StartsWith(why, "NOPERM")
+                                      ? ""
+                                      : "; what came before is written: run it "
+                                        "again with --force"));
+  }
+  if (demands.users.is_enabled())
+    ReportToStderr(
+        "authentication is enabled: clients sign in as the restored users");
+  std::printf("%s restored\n", backup.contents.c_str());
+  return kExitDone;
+}
+
+}  // namespace
+
+std::vector<absl::string_view> RestoreFlags() {
+  return WithConnectFlags({"force", "dry_run"});
+}
+
+int RunRestore(const std::vector<std::string>& arguments) {
+  const bool is_piped = arguments[0] == "-";
+  absl::StatusOr<std::unique_ptr<OutputFile>> input =
+      std::unique_ptr<OutputFile>();
+  if (is_piped) input = KeepInput();
+  if (!input.ok()) return Fail(kExitFailed, input.status());
+  const std::string path = is_piped
+                               ? absl::StrCat("/proc/self/fd/", (*input)->fd())
+                               : ResolvePath(arguments[0]);
+  const std::string name = is_piped ? "standard input" : path;
+  absl::StatusOr<VerifiedBackup> backup = OpenAndVerify(path, name);
+  if (!backup.ok()) return Fail(kExitBadUsage, backup.status());
+  ReportToStderr(absl::StrCat(name, ": ", backup->contents, " of ",
+                              backup->origin, ", verified"));
+  if (absl::GetFlag(FLAGS_dry_run)) return kExitDone;
+  absl::StatusOr<DatabaseClient> client = ConnectAsAsked();
+  if (!client.ok()) return FailToConnect(client.status());
+  return RestoreInto(*client, *backup);
+}
+
+}  // namespace distdb

@@ -1,0 +1,100 @@
+#include "node/command/restore_users.h"
+
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "core/fields.h"
+#include "node/command/database_client.h"
+
+namespace distdb {
+namespace {
+
+std::string EncodedFields(const auto& value) {
+  std::string bytes;
+  FieldWriter{&bytes}(value);
+  return bytes;
+}
+
+// Empty if it can have them.
+std::string WhyNoReplicatedUsers(absl::string_view status) {
+  if (!HasOrderedLog(status))
+    return absl::StrCat("mode ", ValueInStatus(status, "mode"));
+  return absl::StrContains(status, "\ngrant_") ? "a cluster with grants" : "";
+}
+
+}  // namespace
+
+bool HasOrderedLog(absl::string_view status) {
+  const absl::string_view mode = ValueInStatus(status, "mode");
+  return mode == "raft" || mode == "ordered";
+}
+
+absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
+                        const ReportLine& report) {
+  if (users.empty()) return absl::OkStatus();
+  std::vector<std::string> names;
+  for (const auto& [name, account] : users.users())
+    names.push_back(QuotedName(name));
+  const std::string why = WhyNoReplicatedUsers(target.status);
+  if (why.empty()) {
+    if (!users.is_enabled() && !target.is_open) {
+      ReportNames(report,
+                  "authentication was disabled in the source, but this cluster "
+                  "requires it, so "
+                  "these users get access",
+                  names);
+    }
+    return absl::OkStatus();
+  }
+  const bool opens = users.is_enabled() && target.is_open;
+  if (opens && !target.is_forced) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the source required authentication, but ", why,
+                     " cannot import its users, so the data would be open to "
+                     "every client; add users to the "
+                     "configuration (`distdb user`), or give --force"));
+  }
+  report(absl::StrCat("users and roles are not restored, since ", why,
+                      " has only the users of its configuration files"));
+  ReportNames(report, "skipped users", names);
+  if (opens)
+    report(
+        "WARNING: the restored data is open to every client that can connect");
+  users = AuthTable();
+  return absl::OkStatus();
+}
+
+UserRequests PlanUserRequests(const AuthTable& users,
+                              absl::string_view own_user) {
+  constexpr size_t kRequestBytes = size_t{256} * 1024;
+  UserRequests requests;
+  if (users.empty()) return requests;
+  std::vector<AuthChange> chunk;
+  std::vector<AuthChange> last;
+  size_t bytes = 0;
+  for (AuthChange& change : users.AsChanges()) {
+    if (change.kind == AuthChange::Kind::kEnable ||
+        (!own_user.empty() && change.user == own_user)) {
+      last.push_back(std::move(change));
+      continue;
+    }
+    if (bytes >= kRequestBytes) {
+      requests.first.push_back(EncodedFields(chunk));
+      chunk.clear();
+      bytes = 0;
+    }
+    bytes += EncodedFields(change).size();
+    chunk.push_back(std::move(change));
+  }
+  requests.first.push_back(EncodedFields(chunk));
+  if (!last.empty()) requests.last = EncodedFields(last);
+  return requests;
+}
+
+}  // namespace distdb

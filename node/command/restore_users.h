@@ -1,0 +1,44 @@
+// The users and roles of a restore: whether the cluster can take them, and in which requests.
+
+#ifndef DISTDB_NODE_COMMAND_RESTORE_USERS_H_
+#define DISTDB_NODE_COMMAND_RESTORE_USERS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "core/store/auth_table.h"
+#include "node/backup/report.h"
+
+namespace distdb {
+
+// Whether a cluster with this status (`distdb status`) has a total order of writes.
+bool HasOrderedLog(absl::string_view status);
+
+struct RestoreTarget {
+  std::string status;
+  bool is_open = false;  // It serves clients that have not authenticated.
+  bool is_forced = false;
+};
+
+// Before anything is written. If the cluster cannot have replicated users, this reports it and
+// clears `users`; but unless forced, it fails if the data would then lose its protection.
+absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
+                        const ReportLine& report);
+
+// Each string is the argument of one DISTDB.RESTORE AUTH. All of them can be repeated.
+struct UserRequests {
+  // Before all other writes. Unless the table is empty there is at least one, so a client that
+  // lacks the permission fails before it has written anything.
+  std::vector<std::string> first;
+  // After all other writes, since it may end the client's session: it sets the password of the
+  // client's own user, and enables authentication. May be empty.
+  std::string last;
+};
+UserRequests PlanUserRequests(const AuthTable& users,
+                              absl::string_view own_user);
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_COMMAND_RESTORE_USERS_H_
