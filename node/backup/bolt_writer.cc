@@ -65,10 +65,12 @@ void BoltWriter::PlanNodes(Level& level) {
     for (; next < items.count; ++next, ++node.count) {
       const size_t added = bolt::kElementBytes + items.key(next).size() +
                            (level.is_branch ? 0 : items.value_bytes(next));
-      // bbolt panics when it rebalances under a branch with one child. Leaves get two items, too,
-      // as in bbolt: that halves the padding after large values.
-      const bool must_fit =
-          node.count < 2 || (level.is_branch && next + 1 == items.count);
+      // bbolt panics when it rebalances under a branch with one child. A leaf grows until at most
+      // a ninth is padding, since padding counts against etcd's quota.
+      const size_t padding = BoltPagesFor(bytes) * kPageBytes - bytes;
+      const bool must_fit = level.is_branch
+                                ? node.count < 2 || next + 1 == items.count
+                                : 8 * padding > bytes;
       if (!must_fit && BoltPagesFor(bytes + added) > BoltPagesFor(bytes)) break;
       bytes += added;
     }

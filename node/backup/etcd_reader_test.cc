@@ -208,6 +208,11 @@ TEST_F(EtcdSnapshotFileTest, NoBranchHasASingleChild) {
   EXPECT_EQ(BranchOffsets(Database()).size(), 3);
 }
 
+TEST_F(EtcdSnapshotFileTest, ValuesJustOverAPageWasteLittleSpace) {
+  for (int i = 0; i < 500; ++i) Put("key", i + 2, std::string(kBoltPage, 'v'));
+  EXPECT_LT(Database().size(), 600 * kBoltPage);
+}
+
 TEST_F(EtcdSnapshotFileTest, RevisionsAreReplayedInOrder) {
   Put("a", 2);
   Put("b", 3);

@@ -31,7 +31,7 @@ namespace distdb {
 
 class EtcdSnapshotWriter {
  public:
-  // `spool` is from OutputFile::Temporary. `report` gets the progress, and all that differs in etcd.
+  // `spool` is from OutputFile::Temporary. `report` gets the progress, and what differs in etcd.
   EtcdSnapshotWriter(std::unique_ptr<OutputFile> spool, ReportLine report)
       : spool_(std::move(spool)), report_(std::move(report)) {}
 

@@ -12,6 +12,7 @@ import time
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Self
 
 PATIENCE = 60.0  # Seconds, for a server to start or to end.
 TRICKS = ('two_logs', 'silence', 'false_states', 'leaves_out', 'slow', 'false_pieces')
@@ -77,7 +78,7 @@ class Servers:
         self.ports = [self.reserved.take() for _ in range(nodes)]
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
 
-    def __enter__(self) -> 'Servers':
+    def __enter__(self) -> Self:
         # So that whoever ends the program ends the block.
         signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
         try:

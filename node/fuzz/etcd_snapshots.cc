@@ -49,7 +49,7 @@ std::vector<std::string> EtcdSnapshotSamples() {
   using Kind = AuthChange::Kind;
   std::string page;
   for (const size_t bytes :
-       {0, 10, 3'000, 5'000})  // A branch, and an overflow page.
+       {0, 10, 3'700, 5'000})  // A branch, and an overflow page.
     AppendExactPut(absl::StrCat("key", bytes), std::string(bytes, 'v'),
                    {2, bytes + 2, 1, 7}, page);
   AppendLease(7, 60, page);
