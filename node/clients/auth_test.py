@@ -140,6 +140,20 @@ class AuthTest(unittest.TestCase):
             self.redis(0, 'AUTH ann ann-pw', 'SET ann/a 1', 'SET b 1', 'AUTH admin admin-pw',
                        'SET b 1'), ['+OK', '+OK', '-NOPERM', '+OK', '+OK'])
 
+    def test_a_replicated_root_can_add_a_member(self):
+        self.start('raft', 1)
+        self.enable()
+        adding = self.enterContext(subprocess.Popen(
+            [self.cluster.program, 'members', 'add', '--observer',
+             f'--dir={self.cluster.data}', f'--addr=127.0.0.1:{self.cluster.base}'],
+            env={'DISTDB_USER': 'root', 'DISTDB_PASSWORD': 'root-pw'}, stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE, text=True))
+        self.addCleanup(adding.kill)
+        while not self.cluster.config(1).exists():
+            if adding.poll() is not None:
+                self.assertEqual(adding.returncode, 0, adding.stderr.read())
+            time.sleep(0.02)
+
     def test_the_first_grant_is_refused_if_it_would_leave_nodes_open(self):
         self.start()
         self.enable()

@@ -306,6 +306,11 @@ absl::Status CheckUsers(const DatabaseClient& client, const std::string& dir,
       UsersOf(draft).SignInSlowly(access.user, access.password) != nullptr) {
     return absl::OkStatus();
   }
+  // The new node gets the users of etcd's Auth API from the log.
+  absl::StatusOr<DatabaseClient> known = DatabaseClient::Connect(access);
+  if (known.ok() &&
+      ValueInStatus(known->Status().value_or(""), "auth_enabled") == "yes")
+    return absl::OkStatus();
   // A node without users takes any password.
   access.password.clear();
   absl::StatusOr<DatabaseClient> stranger = DatabaseClient::Connect(access);
