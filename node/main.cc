@@ -36,19 +36,20 @@ std::vector<Subcommand> NodeSubcommands() {
   return {
       {"demo",
        "",
-       "Starts a cluster of real nodes on this machine and a prompt.",
+       "Starts a local cluster with an interactive prompt.",
        {"nodes", "endpoints", "mode", "base_port", "value_max", "memory_max",
         "dir", "log", "insecure"},
        0,
        0,
        RunDemo,
-       "distdb demo                 a prompt; `help` there lists commands\n"
+       "distdb demo                 a prompt; type `help` for its commands\n"
        "  printf 'put name alice\\nkill 4\\nget name\\n' | distdb demo\n"
-       "  distdb demo </dev/null      a tour of its own\n"
-       "  distdb demo --dir=cluster   starts or makes the cluster there"},
+       "  distdb demo </dev/null      a scripted tour\n"
+       "  distdb demo --dir=cluster   creates or restarts a cluster in that "
+       "directory"},
       {"init",
        "",
-       "Writes the configurations and draws the keys of a new cluster.",
+       "Generates the configuration files and keys of a new cluster.",
        {"nodes",
         "hosts",
         "endpoints",
@@ -84,7 +85,8 @@ std::vector<Subcommand> NodeSubcommands() {
        {"key_file", "namespace", "name", "image", "storage", "storage_class"}},
       {"key",
        "FILE",
-       "Prints the public key of a private key; draws one where there is none.",
+       "Prints the public key of a private key file; generates the file if "
+       "missing.",
        {},
        1,
        1,
@@ -92,8 +94,8 @@ std::vector<Subcommand> NodeSubcommands() {
        "distdb key /tmp/cluster/node-1/key.pem"},
       {"certificate",
        "CONFIG…",
-       "Prints what clients of these nodes trust, where "
-       "they talk TLS, or renews their certificates.",
+       "Prints the TLS certificates that clients must trust, or renews the "
+       "nodes' certificates.",
        {"renew", "new_ca"},
        1,
        64,
@@ -103,32 +105,35 @@ std::vector<Subcommand> NodeSubcommands() {
        "change of address",
        nullptr,
        {"renew", "new_ca"}},
-      {"user", "NAME", "Makes a user of the client port, for a configuration.",
-       UserFlags(), 1, 1, RunUser,
-       "distdb user default >> node-1.textproto      clients give its password "
-       "alone\n"
+      {"user", "NAME",
+       "Generates a client user entry for a configuration file.", UserFlags(),
+       1, 1, RunUser,
+       "distdb user default >> node-1.textproto      clients need only the "
+       "password\n"
        "  distdb user reports --rights=read --keys='sales:*'\n"
-       "  distdb user reports --change=node-1.textproto     another password",
+       "  distdb user reports --change=node-1.textproto     rotates the "
+       "password",
        nullptr, UserFlags()},
       {"serve", "", "Runs one node until SIGTERM or Ctrl-C.", ServeFlags(), 0,
        0, RunServe,
        "distdb serve --config=/tmp/cluster/node-1.textproto\n"
-       "  distdb serve --config=… --discover=multicast    finds its peers\n"
-       "  distdb serve --config=… --join=10.0.0.1:7101    asks that one\n"
+       "  distdb serve --config=… --discover=multicast    discovers its peers\n"
+       "  distdb serve --config=… --join=10.0.0.1:7101    discovers them "
+       "through this peer\n"
        "  distdb serve --config=… --request_timeout=250ms "
        "--peer_queue_max=64MiB\n"
        "  DISTDB_LOG=debug distdb serve --config=… --log_phases=echo,ready\n"
-       "  kill PID                    answers what is in flight, and ends\n"
-       "  kill -HUP PID               reads keys, users and certificates "
-       "again, drops no link"},
+       "  kill PID                    completes in-flight requests, then "
+       "exits\n"
+       "  kill -HUP PID               reloads keys, users and certificates; "
+       "keeps connections"},
       {"check", "CONFIG",
-       "Says whether a node would start with that file, its key, users and "
-       "certificates.",
+       "Validates a node's configuration file, key, users and certificates.",
        CheckFlags(), 1, 1, RunCheck, "distdb check /etc/distdb/node.textproto"},
       {"reload",
        "PID",
-       "Has a node read its keys, users and certificates again. Exit code 1: "
-       "it has refused them, and goes on with the old ones.",
+       "Makes a node reload its keys, users and certificates. Exit code 1: the "
+       "node rejected them and keeps the old ones.",
        {},
        1,
        1,
@@ -140,48 +145,48 @@ std::vector<Subcommand> NodeSubcommands() {
 // Those that talk to a running cluster, and `version`.
 std::vector<Subcommand> ClientSubcommands() {
   return {
-      {"put", "KEY [VALUE]", "Writes, and prints the write's token.",
+      {"put", "KEY [VALUE]", "Writes a key, and prints the write's token.",
        PutFlags(), 1, 2, RunPut,
        "distdb put name alice\n"
        "  distdb put session ab12 --expires_in=30m\n"
        "  distdb put logo < logo.png      any bytes, from a file or a pipe"},
-      {"get", "KEY", "Prints the value, or (nil) with exit code 1.",
+      {"get", "KEY", "Prints a key's value, or (nil) with exit code 1.",
        ReadFlags(), 1, 1, RunGet,
        "distdb get name --addr=127.0.0.1:7003 --at_least=1:5\n"
-       "  distdb get logo > logo.png      the same bytes; a text gets a last "
-       "line end if it has none\n"
-       "  distdb get name --raw           nothing but the value, anywhere"},
-      {"delete", "KEY", "Deletes, and prints the write's token.", ClientFlags(),
-       1, 1, RunDelete, "distdb delete name"},
-      {"list", "[PREFIX]", "Prints KEY<tab>VALUE of each key, in order.",
+       "  distdb get logo > logo.png      binary is unchanged; text gets a "
+       "final newline if it lacks one\n"
+       "  distdb get name --raw           always the exact bytes"},
+      {"delete", "KEY", "Deletes a key, and prints the write's token.",
+       ClientFlags(), 1, 1, RunDelete, "distdb delete name"},
+      {"list", "[PREFIX]", "Prints KEY<tab>VALUE for each key, in key order.",
        ReadFlags(), 0, 1, RunList, "distdb list user/"},
       {"backup", "FILE",
-       "Writes all that a running node holds to a new file, and verifies it.",
+       "Backs up a running node's data to a new file, and verifies the file.",
        BackupFlags(), 1, 1, RunBackup,
        "distdb backup /backups/monday --addr=127.0.0.1:7002\n"
-       "  distdb backup --format=etcd snapshot.db   for etcd\n"
+       "  distdb backup --format=etcd snapshot.db   an etcd snapshot\n"
        "  distdb backup - | gzip > monday.gz        to standard output"},
       {"restore", "FILE",
-       "Writes a backup, or an etcd snapshot, to a running cluster.",
+       "Restores a backup or an etcd snapshot into a running cluster.",
        RestoreFlags(), 1, 1, RunRestore,
        "distdb restore /backups/monday\n"
        "  distdb restore snapshot.db                 from `etcdctl snapshot "
        "save`\n"
        "  gunzip < monday.gz | distdb restore -\n"
-       "  distdb restore /backups/monday --dry_run   verifies the file alone"},
+       "  distdb restore /backups/monday --dry_run   only verifies the file"},
       {"members", "[add | replace N | remove N]",
-       "Says who belongs to the cluster, or changes that (modes raft and "
-       "ordered).",
+       "Lists or changes the cluster's members (modes raft and ordered).",
        MembersFlags(), 0, 2, RunMembers,
        "distdb members\n"
        "  distdb members add --dir=cluster --host=10.0.0.5\n"
-       "  distdb members replace 4 --dir=cluster      another machine in place "
-       "of a dead one\n"
+       "  distdb members replace 4 --dir=cluster      replaces a failed "
+       "machine\n"
        "  distdb members remove 4 --dir=cluster"},
-      {"lead", "N", "Lets that node lead (modes raft and ordered).",
+      {"lead", "N", "Transfers leadership to node N (modes raft and ordered).",
        LeadFlags(), 1, 1, RunLead, "distdb lead 2 --dir=cluster"},
       {"grant", "[NAME]",
-       "Says which nodes may write which keys, or changes that (mode ordered).",
+       "Lists or changes grants: which nodes may write which keys (mode "
+       "ordered).",
        GrantFlags(), 0, 1, RunGrant,
        "distdb grant --dir=cluster\n"
        "  distdb grant kube --nodes=5,6 --prefix= --dir=cluster\n"
@@ -189,25 +194,25 @@ std::vector<Subcommand> ClientSubcommands() {
        "--dir=cluster\n"
        "  distdb grant jobs --remove --dir=cluster"},
       {"retention", "",
-       "Says how much of etcd's history the cluster keeps, or changes that.",
+       "Shows or changes the retention limits of the MVCC history.",
        RetentionFlags(), 0, 0, RunRetention,
        "distdb retention --max_size=4GiB --max_age=2h --dir=cluster"},
       {"undo",
        "",
-       "Shows or reverts what has changed under a prefix since a revision.",
+       "Shows or reverts the changes under a prefix since a revision.",
        UndoFlags(),
        0,
        0,
        RunUndo,
-       "distdb undo --prefix=config/ --to_revision=1200         shows the "
-       "keys\n"
-       "  distdb undo --prefix=config/ --to_revision=1200 --yes   writes them; "
-       "exit code 1 if one is skipped",
+       "distdb undo --prefix=config/ --to_revision=1200         lists the "
+       "changed keys\n"
+       "  distdb undo --prefix=config/ --to_revision=1200 --yes   reverts "
+       "them; exit code 1 if any is skipped",
        nullptr,
        {"prefix", "to_revision", "from_revision", "yes"}},
       {"verify",
        "FILE",
-       "Checks who has signed a backup, or a proof against a Byzantine leader.",
+       "Verifies a backup's signature, or a proof that a leader equivocated.",
        {"node", "signature", "dir", "earlier"},
        1,
        1,
@@ -215,11 +220,11 @@ std::vector<Subcommand> ClientSubcommands() {
        "distdb verify /backups/monday --node=5 --dir=cluster\n"
        "  distdb verify cluster/node-1/equivocation-of-2 --dir=cluster"},
       {"upgrade", "",
-       "Switches to the latest entry format; this ends rollback.",
+       "Switches to the latest log entry format; rollback is then impossible.",
        UpgradeFlags(), 0, 0, RunUpgrade, "distdb upgrade --dir=cluster"},
       {"nodes",
        "",
-       "Prints one line per node, as the asked node sees it.",
+       "Prints each node's state, as seen by the queried node.",
        NodesFlags(),
        0,
        0,
@@ -229,8 +234,8 @@ std::vector<Subcommand> ClientSubcommands() {
        {"dir"}},
       {"status",
        "",
-       "Says how many more nodes may fail, and counters. Exit code 1: writes "
-       "wait, or something is wrong.",
+       "Prints health, remaining fault tolerance and counters. Exit code 1: "
+       "writes cannot commit, or a fault was detected.",
        StatusFlags(),
        0,
        0,
@@ -240,12 +245,12 @@ std::vector<Subcommand> ClientSubcommands() {
        {"dir"}},
       {"version",
        "",
-       "Prints the name and the version of this program.",
+       "Prints the program's name and version.",
        {},
        0,
        0,
        PrintVersion,
-       "distdb --version            the same"},
+       "distdb --version            same as distdb version"},
   };
 }
 

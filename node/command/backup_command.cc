@@ -34,12 +34,12 @@
 #include "node/config/key_file.h"
 #include "node/redis/commands/history_commands.h"
 
-ABSL_FLAG(std::string, signature, "",
-          "The file with an endpoint's signature of the backup; without it "
-          "FILE.sig.");
 ABSL_FLAG(
-    std::string, format, "distdb",
-    "distdb, or etcd for a snapshot that `etcdutl snapshot restore` reads.");
+    std::string, signature, "",
+    "The file for an endpoint's signature of the backup; by default FILE.sig.");
+ABSL_FLAG(std::string, format, "distdb",
+          "The backup format: distdb, or etcd for a snapshot that `etcdutl "
+          "snapshot restore` reads.");
 
 namespace distdb {
 namespace {

@@ -34,31 +34,34 @@
 #include "node/tell/format.h"
 
 ABSL_DECLARE_FLAG(std::string, dir);
-ABSL_FLAG(std::string, at_least, "",
-          "A token that put printed: wait until the node has that write.");
 ABSL_FLAG(
-    bool, stale, false,
-    "Read what this node has, and ask no other (modes raft and ordered).");
-ABSL_FLAG(bool, raw, false,
-          "Write keys and values byte for byte, and add nothing to a value.");
+    std::string, at_least, "",
+    "A token printed by put: wait until the node has applied that write.");
+ABSL_FLAG(bool, stale, false,
+          "Modes raft and ordered: a serializable read of the local replica, "
+          "which may lag.");
+ABSL_FLAG(
+    bool, raw, false,
+    "Print keys and values byte for byte, and add no newline to a value.");
 ABSL_FLAG(bool, escaped, false,
-          "Write what is not printable, and backslashes, as C-style escapes; "
-          "one line each.");
+          "Print backslashes and non-printable bytes as C-style escapes, one "
+          "entry per line.");
 
-ABSL_FLAG(
-    absl::optional<distdb::Size>, max_size, absl::nullopt,
-    "The most history to keep, as in 4GiB. 0: half of the least memory_max.");
+ABSL_FLAG(absl::optional<distdb::Size>, max_size, absl::nullopt,
+          "The size limit of the MVCC history, such as 4GiB; 0 means half of "
+          "the smallest memory_max.");
 ABSL_FLAG(absl::optional<absl::Duration>, max_age, absl::nullopt,
-          "Older history is compacted, as in 30m or 72h.");
+          "Compact MVCC history older than this, such as 30m or 72h.");
 ABSL_FLAG(absl::optional<absl::Duration>, expires_in, absl::nullopt,
-          "After so long the key is gone, as in 30s, 250ms or 24h; without it "
-          "the key stays.");
+          "The key's time to live, such as 250ms, 30s or 24h; by default it "
+          "never expires.");
 
-ABSL_FLAG(bool, watch, false, "Print it again every second.");
+ABSL_FLAG(bool, watch, false, "Print the output again every second.");
 ABSL_FLAG(bool, all, false,
-          "Print all fields at a terminal, too, which is shown the most "
-          "important ones. Files and pipes always get all.");
-ABSL_FLAG(bool, json, false, "Print it as JSON, with a list of the nodes.");
+          "Print all fields on a terminal, instead of a summary. Files and "
+          "pipes always receive all fields.");
+ABSL_FLAG(bool, json, false,
+          "Print the status as JSON, including the list of nodes.");
 
 namespace distdb {
 namespace {

@@ -21,37 +21,36 @@
 #include "node/config/config_limits.h"
 #include "node/config/mode_words.h"
 
+ABSL_FLAG(distdb::Hosts, endpoints, {},
+          "Mode ordered: add endpoints, non-voting nodes that alone serve "
+          "clients and may write. Give their number or, with --hosts, the "
+          "applications' machines.");
+ABSL_FLAG(absl::optional<distdb::Size>, quota, absl::nullopt,
+          "The storage quota of a grant, such as 64MiB; by default at most "
+          "2GiB for a new grant.");
 ABSL_FLAG(
-    distdb::Hosts, endpoints, {},
-    "In mode ordered: nodes beside the voters, which alone serve clients and "
-    "may write. Their number, or with --hosts the applications' machines.");
+    distdb::NodesFlag, nodes, {},
+    "The number of nodes, 1 to 64; by default 4, or 3 in mode raft; either "
+    "tolerates one failed node. With grant: the node IDs, such as 5,6.");
 ABSL_FLAG(
-    absl::optional<distdb::Size>, quota, absl::nullopt,
-    "How much the keys of a grant may take, as in 64MiB; 2GiB for a new one.");
-ABSL_FLAG(distdb::NodesFlag, nodes, {},
-          "How many nodes, 1 to 64: unless told otherwise 4, and 3 in mode "
-          "raft. Each survives one that is down. With grant: which nodes, as "
-          "in 5,6.");
-ABSL_FLAG(std::string, mode, "",
-          "How writes are replicated: bracha (unless told otherwise), ordered, "
-          "raft or broadcast.");
-ABSL_FLAG(int, base_port, 7001,
-          "Clients at this port, peers 100 above, one up per node; 0 is any "
-          "that are free, and nodes then find each other.");
+    std::string, mode, "",
+    "The replication mode: bracha (default), ordered, raft or broadcast.");
 ABSL_FLAG(
-    std::optional<distdb::Size>, value_max, std::nullopt,
-    "The largest value that a new cluster takes, up to 16MiB: unless told "
-    "otherwise 1MiB, and 1536KiB in modes ordered and raft, as etcd. It stays "
-    "so for good (file: value_bytes_max).");
+    int, base_port, 7001,
+    "The first node's client port; further nodes count up, and peer ports are "
+    "100 higher. 0 selects free ports, and the nodes discover each other.");
+ABSL_FLAG(std::optional<distdb::Size>, value_max, std::nullopt,
+          "The maximum value size, up to 16MiB, fixed when the cluster is "
+          "created; by default 1MiB, or etcd's 1536KiB in modes ordered and "
+          "raft (file: value_bytes_max).");
 ABSL_FLAG(std::optional<distdb::Size>, memory_max, std::nullopt,
-          "What the data of a node may take of the memory; unless told "
-          "otherwise half of what there is, shared by the nodes of one machine "
-          "(file: memory_max).");
-ABSL_FLAG(std::string, dir, "",
-          "The folder of the cluster's files, which init writes.");
+          "The memory limit for a node's data; by default half of the "
+          "machine's or cgroup's memory, divided among the nodes on that "
+          "machine (file: memory_max).");
+ABSL_FLAG(std::string, dir, "", "The cluster directory, which init writes.");
 ABSL_FLAG(bool, insecure, false,
-          "Let nodes talk in the clear and believe each other who they are, "
-          "all of them or none; on this machine alone.");
+          "Disable encryption and authentication between nodes. Loopback only; "
+          "set it on all nodes or none.");
 
 namespace distdb {
 namespace {

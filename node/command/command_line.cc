@@ -224,17 +224,16 @@ std::string HelpText(absl::Span<const Subcommand> subcommands) {
   }
   absl::StrAppend(
       &text,
-      "\nA cluster on this machine, with a prompt:\n"
+      "\nStart a local cluster with a prompt:\n"
       "  distdb demo\n"
-      "\nThe same by hand:\n"
+      "\nOr set one up manually:\n"
       "  distdb init --nodes=4 --dir=/tmp/cluster\n"
-      "  distdb serve --config=/tmp/cluster/node-1.textproto   (one per "
-      "node)\n"
+      "  distdb serve --config=/tmp/cluster/node-1.textproto   (one per node)\n"
       "  distdb put name alice\n"
       "  distdb get name --addr=127.0.0.1:7003\n"
       "  redis-cli -p 7002 GET name\n"
-      "\n`distdb help COMMAND` tells more. Exit codes: 0 done, 1 failed, 2 bad "
-      "usage.\n");
+      "\nSee `distdb help COMMAND` for details. Exit codes: 0 success, 1 "
+      "failure, 2 usage error.\n");
   return text;
 }
 
@@ -245,9 +244,10 @@ std::string HelpText(const Subcommand& subcommand) {
       subcommand.arguments.empty() ? "" : " ", subcommand.arguments, "\n\n",
       subcommand.summary, "\n");
   if (!subcommand.flags.empty()) {
-    absl::StrAppend(&text, "\nFlags, which may also stand in the environment (",
+    absl::StrAppend(&text,
+                    "\nFlags, which can also be set as environment variables (",
                     VariableOf(subcommand.flags.front()),
-                    "=…); a flag wins over that, and that over a file:\n");
+                    "=…); precedence is flag, environment, file:\n");
   }
   for (const absl::string_view name : subcommand.flags) {
     const absl::CommandLineFlag* flag = absl::FindCommandLineFlag(name);

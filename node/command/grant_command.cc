@@ -54,14 +54,14 @@ std::set<std::string>& GivenPrefixes() {
 }  // namespace distdb
 
 ABSL_FLAG(distdb::PrefixFlag, prefix, {},
-          "The keys that begin with this. Empty: all keys, which a grant for "
-          "Kubernetes needs. A grant may have several: repeat the flag.")
+          "The key prefix. Empty matches all keys, as a grant for Kubernetes "
+          "requires. Repeat the flag to give a grant several prefixes.")
     .OnUpdate([] {
       if (const auto text = absl::GetFlag(FLAGS_prefix).text)
         distdb::GivenPrefixes().insert(*text);
     });
 ABSL_DECLARE_FLAG(std::string, dir);
-ABSL_FLAG(bool, remove, false, "Removes the grant. Its keys stay.");
+ABSL_FLAG(bool, remove, false, "Remove the grant, and keep its keys.");
 
 namespace distdb {
 namespace {

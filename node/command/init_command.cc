@@ -43,21 +43,20 @@
 
 ABSL_DECLARE_FLAG(bool, allow_plain_http);
 ABSL_FLAG(distdb::Hosts, hosts, {},
-          "The machines, one for each node, by their IP addresses or names, "
-          "with commas between them; without it all nodes are on this "
-          "machine.");
+          "Comma-separated IP addresses or host names, one per node; by "
+          "default all nodes run on this machine.");
 
 ABSL_FLAG(bool, open_to_all, false,
-          "With --hosts: whoever reaches a client port may read and write, in "
-          "the clear and without a password.");
+          "With --hosts: disable client TLS and authentication, so that anyone "
+          "who reaches a client port can read and write.");
 ABSL_FLAG(bool, client_tls, false,
-          "Clients talk TLS with the nodes, as they do with --hosts.");
-ABSL_FLAG(absl::optional<uint32_t>, http_base_port, absl::nullopt,
-          "Each node has a page for browsers, and answers monitoring, at this "
-          "port, one up per node; 0 is any that are free. With --hosts it is "
-          "the same port on each machine, and whoever reaches it is answered; "
-          "without this flag each machine has it for itself alone, at "
-          "127.0.0.1:7201 (file: http_address).");
+          "Use TLS for client connections, as --hosts does by default.");
+ABSL_FLAG(
+    absl::optional<uint32_t>, http_base_port, absl::nullopt,
+    "The first node's HTTP port, for the status dashboard and monitoring; "
+    "further nodes count up, and 0 selects free ports. With --hosts, every "
+    "machine uses this port and accepts remote connections; by default it "
+    "listens on 127.0.0.1:7201 only (file: http_address).");
 
 namespace distdb {
 namespace {

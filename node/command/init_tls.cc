@@ -15,12 +15,12 @@
 
 ABSL_DECLARE_FLAG(std::string, key_file);
 ABSL_FLAG(std::string, cert_file, "",
-          "A server certificate of your own, in PEM. Each node that serves "
-          "applications reads its own from this path (file: "
+          "Your own server certificate, in PEM. Each node that serves "
+          "applications reads its certificate from this path (file: "
           "client_certificate_file, and client_key_file for --key_file).");
 ABSL_FLAG(std::string, trusted_ca_file, "",
-          "Require client certificates of this CA instead of a password, as "
-          "etcd does with --client-cert-auth (file: client_ca_file, "
+          "Require client certificates issued by this CA instead of a "
+          "password, like etcd's --client-cert-auth (file: client_ca_file, "
           "client_certificate_required).");
 
 namespace distdb {

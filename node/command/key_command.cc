@@ -24,8 +24,8 @@
 
 ABSL_FLAG(
     bool, renew, false,
-    "Issue each node's certificate again, for its current addresses and key, "
-    "and write it into CONFIG. The CA is ca-key.pem in the cluster's folder.");
+    "Reissue each node's certificate for its current addresses and key, and "
+    "write it into CONFIG. The CA key is ca-key.pem in the cluster directory.");
 ABSL_FLAG(bool, new_ca, false,
           "With --renew: create the CA if there is no ca-key.pem, and add it "
           "to ca.pem.");

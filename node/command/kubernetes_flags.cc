@@ -23,16 +23,16 @@ ABSL_FLAG(
 ABSL_FLAG(std::string, namespace, "",
           "With --kubernetes: the namespace; by default `default`.");
 ABSL_FLAG(std::string, name, "",
-          "With --kubernetes: the client Service's name, and the prefix of all "
-          "others; by default distdb.");
+          "With --kubernetes: the name of the client Service, and the prefix "
+          "of all other names; by default distdb.");
 ABSL_FLAG(std::string, image, "",
           "With --kubernetes: the container image; by default distdb:VERSION.");
 ABSL_FLAG(
     absl::optional<distdb::Size>, storage, absl::nullopt,
     "With --kubernetes: the size of each node's volume; by default 8GiB.");
 ABSL_FLAG(std::string, storage_class, "",
-          "With --kubernetes: the StorageClass of the volumes, unless it is "
-          "the default one.");
+          "With --kubernetes: the StorageClass of the volumes; if omitted, "
+          "Kubernetes uses its default class.");
 
 namespace distdb {
 namespace {

@@ -10,11 +10,11 @@
 #include "node/tell/narrator.h"
 
 ABSL_FLAG(std::string, log, "info",
-          "What is told on standard error: error, info or debug.");
+          "The level of logging to standard error: error, info or debug.");
 ABSL_FLAG(std::string, log_format, "text",
-          "How: text, or json with an object per line.");
+          "The log format: text, or json with one object per line.");
 ABSL_FLAG(std::vector<std::string>, log_phases, {},
-          "Of what is told at --log=debug, these phases alone: send, echo, "
+          "With --log=debug: log only these protocol phases: send, echo, "
           "ready, delivering, delivered, pull, payload, watermark, hello.");
 
 namespace distdb {

@@ -56,19 +56,18 @@
 
 ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_FLAG(std::string, host, "",
-          "The machine of the new node, by its IP address or name; without it "
-          "the node is on this machine.");
-ABSL_FLAG(
-    bool, observer, false,
-    "With add: the node has all data and serves reads, and never counts.");
+          "The new node's IP address or host name; by default this machine.");
+ABSL_FLAG(bool, observer, false,
+          "With add: add an observer, which replicates all data and serves "
+          "reads, but never votes.");
 ABSL_FLAG(std::string, for, "",
-          "With add --observer: the application whose endpoint it is. Its "
-          "endpoints share a password and a ca.pem in DIR/for-NAME, which no "
-          "voter gets.");
+          "With add --observer: make the node an endpoint of this application. "
+          "An application's endpoints share a password and a ca.pem in "
+          "DIR/for-NAME, which no voter receives.");
 ABSL_FLAG(bool, yes, false,
-          "Go on, though fewer nodes may fail during the change or after it, "
-          "or though nodes differ in keys or users. With upgrade: though "
-          "members are down. With undo: write the keys.");
+          "Proceed even if fault tolerance drops during or after the change, "
+          "or the nodes' keys or users differ. With upgrade: even if members "
+          "are down. With undo: write the keys.");
 
 namespace distdb {
 namespace {

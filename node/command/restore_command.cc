@@ -31,10 +31,10 @@
 #include "node/command/sign_in.h"
 
 ABSL_FLAG(bool, force, false,
-          "Overwrites existing keys, and keeps those that the file lacks. Also "
-          "accepts that a "
-          "cluster which cannot import users is left open.");
-ABSL_FLAG(bool, dry_run, false, "Verifies the file, and writes nothing.");
+          "Restore into a non-empty cluster: overwrite existing keys, and keep "
+          "those not in the file. Also proceed if the cluster cannot import "
+          "users, and so is left without authentication.");
+ABSL_FLAG(bool, dry_run, false, "Verify the file, and write nothing.");
 
 namespace distdb {
 namespace {

@@ -27,70 +27,67 @@
 
 ABSL_FLAG(std::string, listen_host, "",
           "Listen on this IP address (file: listen_host).");
-ABSL_FLAG(std::string, data_dir, "", "The folder of its log (file: data_dir).");
+ABSL_FLAG(std::string, data_dir, "",
+          "The directory of the write-ahead log (file: data_dir).");
 ABSL_FLAG(std::string, key_file, "",
-          "The file of the node's private key (file: key_file). With init: "
-          "that of --cert_file.");
+          "The node's private key file (file: key_file). With init: the "
+          "private key of --cert_file.");
 ABSL_FLAG(
     bool, allow_plain_http, false,
     "Serve the etcd API to other machines without TLS; keys, values and "
     "passwords then cross the network unencrypted (file: allow_plain_http).");
 ABSL_FLAG(std::string, certificate_copies, "",
-          "A folder with copies of client_certificate_file, client_key_file "
-          "and client_ca_file, "
-          "by the same names, for a node that may not read the files "
-          "themselves; distdb.service has one.");
+          "A directory with same-named copies of client_certificate_file, "
+          "client_key_file and client_ca_file, for a node that cannot read the "
+          "originals; distdb.service uses this.");
 ABSL_FLAG(std::vector<std::string>, join, {},
-          "Peer addresses of other members, one or several with commas between "
-          "them, where to learn of the rest (file: seed_addresses).");
+          "Comma-separated peer addresses of members from which to discover "
+          "the others (file: seed_addresses).");
 ABSL_FLAG(std::string, discover, "",
-          "Find peers by multicast, without any address; or none (file: "
-          "discover).");
-ABSL_FLAG(
-    std::string, multicast_group, "",
-    "The group and port for that; 239.255.71.1:7100 unless told otherwise "
-    "(file: multicast_group).");
+          "The peer discovery method: multicast, which needs no addresses, or "
+          "none (file: discover).");
+ABSL_FLAG(std::string, multicast_group, "",
+          "The group and port for multicast discovery; by default "
+          "239.255.71.1:7100 (file: multicast_group).");
 ABSL_FLAG(absl::optional<absl::Duration>, request_timeout, absl::nullopt,
-          "A request that takes longer fails; by default 1.8s, and for etcd "
-          "requests the client's deadline (file: "
-          "request_timeout_ms).");
+          "The timeout of client requests; by default 1.8s, or the client's "
+          "deadline for etcd requests (file: request_timeout_ms).");
 ABSL_FLAG(absl::optional<distdb::Size>, retained_max, absl::nullopt,
-          "At most so much is kept of writes that some node lacks; 1GiB unless "
-          "told otherwise (file: retained_bytes_max).");
+          "The size limit of writes retained for lagging nodes; by default "
+          "1GiB (file: retained_bytes_max).");
 ABSL_FLAG(absl::optional<absl::Duration>, handshake_timeout, absl::nullopt,
-          "A peer has proven who it is by then; 3s unless told otherwise "
-          "(file: handshake_timeout_ms).");
+          "The timeout for connecting to and authenticating a peer; by default "
+          "3s (file: handshake_timeout_ms).");
 ABSL_FLAG(absl::optional<absl::Duration>, idle_timeout, absl::nullopt,
-          "A peer that is silent for so long is down; 5s unless told otherwise "
-          "(file: idle_timeout_ms).");
+          "Close a peer connection after this long without incoming traffic; "
+          "by default 5s (file: idle_timeout_ms).");
 ABSL_FLAG(absl::optional<distdb::Size>, peer_queue_max, absl::nullopt,
-          "What may wait to be sent to one peer; 32MiB unless told otherwise "
-          "(file: peer_queue_bytes_max).");
+          "The size limit of each peer's send queue; by default 32MiB (file: "
+          "peer_queue_bytes_max).");
 ABSL_FLAG(absl::optional<distdb::Size>, segment_size, absl::nullopt,
-          "How large the log's files are; 16MiB unless told otherwise (file: "
+          "The size of a write-ahead log segment; by default 16MiB (file: "
           "segment_bytes).");
 ABSL_FLAG(absl::optional<distdb::Size>, snapshot_log, absl::nullopt,
-          "After so much log a snapshot is written, and takes its place; 64MiB "
-          "unless told otherwise (file: snapshot_log_bytes).");
+          "The amount of write-ahead log after which a snapshot replaces it; "
+          "by default 64MiB (file: snapshot_log_bytes).");
 ABSL_FLAG(
     absl::optional<absl::Duration>, election_timeout, absl::nullopt,
-    "Modes raft and ordered: a leader that is silent for so long is given up; "
-    "500ms unless told otherwise (file: election_timeout_ms).");
+    "How long followers wait for a silent leader before an election (raft) or "
+    "a view change (ordered); by default 500ms (file: election_timeout_ms).");
 
-ABSL_FLAG(
-    bool, three_phases, false,
-    "Mode bracha: wait for ECHO and READY, also where ECHO suffices (file: "
-    "three_phases).");
+ABSL_FLAG(bool, three_phases, false,
+          "Mode bracha: disable the fast path, and always wait for both ECHO "
+          "and READY (file: three_phases).");
 
 ABSL_FLAG(std::string, record, "",
-          "Record what the node is given in this file, for `sim replay "
+          "Record the node's inputs in this file, for `sim replay "
           "--recording=FILE` (file: record_file).");
 ABSL_FLAG(absl::optional<distdb::Size>, record_size, absl::nullopt,
-          "A recording takes about so much, then the next one begins; 256MiB "
-          "unless told otherwise (file: record_bytes).");
+          "The approximate size at which a recording is rotated; by default "
+          "256MiB (file: record_bytes).");
 ABSL_FLAG(absl::optional<uint32_t>, record_files, absl::nullopt,
-          "So many recordings are kept, FILE, FILE.1, …; 4 unless told "
-          "otherwise (file: record_files).");
+          "The number of recordings to keep (FILE, FILE.1, …); by default 4 "
+          "(file: record_files).");
 
 namespace distdb {
 namespace {

@@ -27,26 +27,25 @@
 #include "node/config/config.h"
 #include "node/members/added_node.h"
 
-ABSL_FLAG(
-    std::vector<std::string>, addr, {},
-    "The node to ask, or several with commas between them: the next one "
-    "is asked where one fails, unless a write may have been done. Without "
-    "it: those in --dir, if the command has that, or 127.0.0.1:7001.");
+ABSL_FLAG(std::vector<std::string>, addr, {},
+          "Comma-separated client addresses. After a failure the next is "
+          "tried, unless a write may have been applied. By default the nodes "
+          "in --dir, if the command takes that flag, or else 127.0.0.1:7001.");
 ABSL_FLAG(std::string, user, "",
-          "Sign in as this user; without it, and with a password, as default.");
+          "Authenticate as this user; `default` if only a password is given.");
 ABSL_FLAG(
     std::string, password_file, "",
-    "The file that has the password; it may also stand in DISTDB_PASSWORD.");
+    "The file that contains the password; alternatively, set DISTDB_PASSWORD.");
 
 ABSL_FLAG(std::string, tls_ca, "",
-          "Talk TLS, and trust the certificates in this file (`distdb "
+          "Use TLS, and trust the certificates in this file (see `distdb "
           "certificate`).");
 ABSL_FLAG(std::string, tls_cert, "",
-          "Present this client certificate, in PEM; without it, client.crt in "
-          "--dir if that exists.");
+          "The client certificate, in PEM; by default client.crt in --dir, if "
+          "it exists.");
 ABSL_FLAG(std::string, tls_key, "",
-          "The private key of --tls_cert, unless it is in that file; "
-          "client.key goes with client.crt.");
+          "The private key of --tls_cert, if that file does not contain it; "
+          "client.crt uses client.key.");
 
 namespace distdb {
 namespace {

@@ -35,11 +35,10 @@
 
 ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_DECLARE_FLAG(bool, yes);
-ABSL_FLAG(std::string, to_revision, "",
-          "The revision to which the keys return.");
+ABSL_FLAG(std::string, to_revision, "", "The revision to revert the keys to.");
 ABSL_FLAG(std::string, from_revision, "",
-          "The last revision to undo; by default the current one. A key that "
-          "has changed after it is skipped.");
+          "The last revision to undo; by default the current one. Keys "
+          "modified after it are skipped.");
 
 namespace distdb {
 namespace {

@@ -23,16 +23,15 @@
 
 ABSL_FLAG(std::vector<std::string>, rights,
           (std::vector<std::string>{"read", "write"}),
-          "What the user may do: read, write, backup.");
+          "The user's permissions: read, write, backup.");
 ABSL_FLAG(
     std::vector<std::string>, keys, {"*"},
-    "Patterns, such as app:*,job:*, of the keys that the user may read and "
-    "write.");
+    "Patterns of the keys that the user may access, such as app:*,job:*.");
 ABSL_FLAG(bool, scripts, true,
           "Whether the user may load and run Lua scripts.");
 ABSL_FLAG(std::string, change, "",
-          "A configuration that has the user: print it with a new password, "
-          "beside which the one until now stays good.");
+          "Print the user from this configuration file with a new password; "
+          "the current password remains valid too.");
 
 namespace distdb {
 namespace {

@@ -34,10 +34,10 @@
 #include "node/run/proof_file.h"
 
 ABSL_FLAG(absl::optional<uint32_t>, node, absl::nullopt,
-          "The node that must have signed it.");
+          "The ID of the node that must have signed the backup.");
 ABSL_FLAG(std::string, earlier, "",
-          "Take the key from this configuration of a replaced machine, as in "
-          "cluster/node-5.textproto.old.");
+          "Read the public key from a replaced machine's configuration, such "
+          "as cluster/node-5.textproto.old.");
 
 namespace distdb {
 namespace {

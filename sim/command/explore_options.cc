@@ -34,39 +34,42 @@ absl::StatusOr<std::string> PropertyOfModel(const Given& given);
 absl::StatusOr<int> Seconds(const Given& given);
 
 constexpr FlagRow<Choices> kFlags[] = {
-    {"nodes", "4", "2 to 10; beyond 4 it soon takes hours",
+    {"nodes", "4", "the number of nodes, 2 to 10; more than 4 can take hours",
      &Fill<Number<2, kModelNodesMax>, &Choices::nodes>},
     {"quorum_policy", "safe|n_minus_2f",
-     "n_minus_2f: the threshold that is wrong",
+     "the quorum thresholds; n_minus_2f is deliberately unsafe",
      &Fill<EnumWord<bracha::QuorumPolicy>, &Choices::policy>},
-    {"early", "", "nodes also decide on ECHOs alone",
+    {"early", "", "enable the fast path: nodes also decide on ECHOs alone",
      &Fill<Switch, &Choices::early>},
-    {"symmetry", "", "count what differs by names alone as one",
+    {"symmetry", "",
+     "symmetry reduction: merge states that differ only by renaming",
      &Fill<Switch, &Choices::options, &Options::model, &Model::symmetry>},
-    {"origin", "liar|correct", "what the node is that proposes",
+    {"origin", "liar|correct", "whether the origin is Byzantine or correct",
      &Fill<IsFirstWord, &Choices::origin_lies>},
-    {"sync", "at_once|later", "when an own vote is durable",
+    {"sync", "at_once|later", "when a node's own vote becomes durable",
      &Fill<IsFirstWord, &Choices::options, &Options::model,
            &Model::syncs_at_once>},
-    {"lies", "echo,ready,delivered|none", "the votes that liars say",
+    {"lies", "echo,ready,delivered|none",
+     "the message kinds that Byzantine nodes send",
      &Fill<Votes, &Choices::options, &Options::model, &Model::lies>},
-    {"delivered", "", "nodes also say DELIVERED",
+    {"delivered", "", "nodes also send DELIVERED",
      &Fill<Switch, &Choices::options, &Options::model, &Model::claims>},
-    {"restarts", "0", "how often correct nodes restart",
+    {"restarts", "0", "the total number of restarts of correct nodes",
      &Fill<Number<0, 127>, &Choices::options, &Options::model,
            &Model::restarts>},
-    {"forget", "echo,ready|none", "what a restart loses",
+    {"forget", "echo,ready|none", "the votes that a node loses in a restart",
      &Fill<VotesOnDisk, &Choices::forgotten>},
-    {"mutant", "NAME", "plant a bug (--mutant=? names them)",
+    {"mutant", "NAME",
+     "enable a mutant, a deliberate bug (--mutant=? lists them)",
      &Fill<MutantName, &Choices::options, &Options::mutant>},
-    {"property", "NAME", "look at this property alone",
+    {"property", "NAME", "check only this property",
      &Fill<PropertyOfModel, &Choices::options, &Options::model,
            &Model::property>},
-    {"max_states", "50000000", "give up there",
+    {"max_states", "50000000", "stop after this many states",
      &Fill<Number<1, 2'000'000'000>, &Choices::options, &Options::states_max>},
-    {"time", "60s", "or there",
+    {"time", "60s", "stop after this time",
      &Fill<Seconds, &Choices::options, &Options::seconds_max>},
-    {"out", "FILE.textproto", "write what breaks a property as a scenario",
+    {"out", "FILE.textproto", "write the counterexample as a scenario",
      &Fill<Path, &Choices::options, &Options::out>},
 };
 
@@ -178,9 +181,10 @@ absl::StatusOr<Options> ParseOptions(absl::Span<const std::string> arguments) {
 }
 
 std::string OptionsUsage() {
-  std::string text = absl::StrCat(
-      ProgramName(),
-      " explore: every interleaving of one instance, two values, f liars\n");
+  std::string text =
+      absl::StrCat(ProgramName(),
+                   " explore: checks every interleaving of one bracha instance "
+                   "with two values and f Byzantine nodes\n");
   for (const FlagRow<Choices>& flag : kFlags) {
     absl::StrAppend(&text, HelpLines(flag));
   }

@@ -18,46 +18,46 @@ struct Form {
 constexpr Form kForms[] = {
     {"replay",
      " --seed=N [--check] [--trace=FILE] [--write_tape=FILE] [VIEW] [SHAPE]",
-     "one run, and what became of it"},
+     "runs one seed and reports the outcome"},
     {"replay", " --tape=FILE [--write_tape=FILE] [VIEW] [SHAPE]",
-     "the same with these decisions"},
+     "replays a tape of random decisions"},
     {"replay", " --bytes=FILE [--write_tape=FILE] [VIEW] [SHAPE]",
-     "what a fuzzer has found (sim/schedules)"},
+     "replays a fuzzer input (sim/schedules)"},
     {"replay", " SCENARIO.textproto [--check] [--trace=FILE] [VIEW]",
-     "a run written by hand, and whether what it expects came true"},
+     "runs a scripted scenario and checks its expectations"},
     {"replay", " --recording=FILE [VIEW]",
-     "what a node recorded (distdb serve --record=FILE), and whether\n"
-     "it is the same"},
+     "replays a node's recording (distdb serve --record=FILE) and\n"
+     "checks for divergence"},
     {"fuzz",
      " --seeds=N [--first_seed=K] [--jobs=J] [--time=60s] [--traces=DIR|-]\n"
      "         [--shard=I/N] [--json=FILE [--resume]] [--junit=FILE] "
      "[--report=FILE.html] [SHAPE]",
-     "many runs, and those that failed"},
+     "runs many seeds and reports the failures"},
     {"fuzz", " --guide=states|random --seeds=N [--traces=-]",
-     "schedules of the model that `explore` explores, and the states\n"
-     "they reach"},
+     "samples schedules of the `explore` model and counts the states\n"
+     "reached"},
     {"merge", " FILE.json… [--json=FILE] [--junit=FILE] [--report=FILE.html]",
-     "joins the shards of a campaign, and names those that are missing"},
+     "merges a campaign's shards and reports missing ones"},
     {"hashes", " --seeds=N [--first_seed=K] [SHAPE]",
-     "a line `SEED HASH` for each run"},
+     "prints `SEED HASH` for each run"},
     {"mutants", " [--mutant=NAME] [--seeds=N] [--first_seed=K] [SHAPE]",
-     "plants each bug of core and looks for it"},
+     "enables each mutant in turn and searches for a violation"},
     {"mutants", " --shrink [--out=DIR] [--mutant=NAME] [SHAPE]",
-     "and shrinks what it has found"},
+     "also shrinks each failing run"},
     {"mutants",
      " --guards [--time=25s] [--survivors=FILE] [--mutant=PLACE] [--jobs=J]",
-     "how many mechanical mutants that much CPU time of `fuzz` finds"},
+     "counts the guard mutants that fuzzing kills in the given CPU time"},
     {"mutants",
      " --compare [--fuzzer=FILE] [--time=2s] [--mutant=NAME] [SHAPE]",
-     "how soon each schedule finds them"},
+     "compares how quickly each schedule kills the mutants"},
     {"shrink",
      " --seed=N|--tape=FILE|--bytes=FILE [--out=FILE.textproto] [SHAPE]",
-     "the few events without which nothing would have failed, as a\n"
-     "scenario"},
+     "reduces a failing run to the events that the violation needs,\n"
+     "as a scenario"},
     {"shrink", " SCENARIO.textproto [--out=FILE.textproto] [--mutant=NAME]",
-     "the same of a scenario"},
-    {"help", "", "this text"},
-    {"version", "", "the name and the version of this program"},
+     "shrinks a failing scenario"},
+    {"help", "", "prints this help"},
+    {"version", "", "prints the program's name and version"},
 };
 
 std::string HelpOf(absl::string_view section) {
@@ -92,10 +92,10 @@ std::string Usage() {
                                                   form.command, form.arguments),
                                      form.what));
   }
-  absl::StrAppend(&text, "Where a command has them:\n", HelpOf(""),
-                  "VIEW, of one run:\n", HelpOf("VIEW"),
-                  "SHAPE: the seed draws what is not given, but never modes "
-                  "raft and ordered:\n",
+  absl::StrAppend(&text, "Where a command accepts them, the flags are:\n",
+                  HelpOf(""), "VIEW flags display one run:\n", HelpOf("VIEW"),
+                  "SHAPE flags constrain runs; the seed generates the rest, "
+                  "but never selects mode raft or ordered:\n",
                   HelpOf("SHAPE"));
   return text;
 }
