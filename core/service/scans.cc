@@ -83,11 +83,28 @@ void Scans::Tick() {
     if (history == nullptr || scan.cursor.revision() < history->intact() ||
         scan.cursor.revision() > history->now())
       return Fail(stream);
+    if (scan.phase == Phase::kMeasuring && !HasRoomToSort(scan)) {
+      host_.Fail(stream,
+                 absl::UnavailableError(
+                     "too many large ranges are being sorted; try again"));
+      return End(stream);
+    }
     if (scan.phase == Phase::kMeasuring) return Measure(scan, budget);
     if (scan.phase == Phase::kHashing ? Hash(stream, scan, budget)
                                       : Send(stream, scan, budget))
       End(stream);
   });
+}
+
+bool Scans::HasRoomToSort(const Scan& scan) const {
+  if (!scan.sorted.has_value() || scan.sorted->memory_bytes() <= slice_bytes_)
+    return true;
+  size_t others = 0;
+  for (const auto& [stream, other] : scans_) {
+    if (&other != &scan && other.sorted.has_value())
+      others += other.sorted->memory_bytes();
+  }
+  return others <= kSortedSlicesMax * slice_bytes_;
 }
 
 void Scans::FailOvertaken() {

@@ -29,6 +29,9 @@ namespace distdb::service {
 class Scans {
  public:
   static constexpr Duration kPinTime = 30 * kSecond;
+  // While other scans hold more than so many slices for sorting, one that needs more than a slice
+  // is refused.
+  static constexpr size_t kSortedSlicesMax = 256;
 
   // `host` outlives it.
   Scans(Host* host, size_t slice_bytes)
@@ -69,6 +72,7 @@ class Scans {
   bool Hash(StreamId stream, Scan& scan, size_t& budget);
   std::vector<etcd::KeyValueView> NextSorted(Scan& scan, size_t& budget);
   size_t WireBytes(const Scan& scan, etcd::KeyValueView kv) const;
+  bool HasRoomToSort(const Scan& scan) const;
   void FailOvertaken();
   void Fail(StreamId stream);
 

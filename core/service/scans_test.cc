@@ -101,6 +101,20 @@ TEST_F(ScansTest, ARangeInAnyOrderComesInPartsAndEqualsTheOneSortedAtOnce) {
   }
 }
 
+TEST_F(ScansTest, StalledSortedRangesHoldBoundedMemory) {
+  const Read by_value{{.keys = {"k", "l"}, .target = etcd::SortTarget::kValue}};
+  size_t held = 0;
+  for (StreamId stream = 1; stream <= 40; ++stream) {
+    service_.Handle(stream, {}, by_value);
+    for (const auto& command : service_.TakeCommands()) Commit(command);
+    while (responses_[stream].empty() && errors_[stream].ok()) service_.Tick();
+    slow_.insert(stream);
+    held += errors_[stream].ok() ? 1 : 0;
+  }
+  EXPECT_GT(held, 20u);
+  EXPECT_TRUE(absl::IsUnavailable(errors_[40]));
+}
+
 TEST_F(ScansTest, AStalledClientHoldsCompactedHistoryOnlyForAWhile) {
   BeginList();
   Pass(2 * Scans::kPinTime);

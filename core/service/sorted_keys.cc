@@ -35,19 +35,25 @@ void SortedKeys::Add(const etcd::KeyValueView& kv, size_t bytes) {
       item.number = kv.lineage.mod_revision;
       break;
   }
+  memory_bytes_ += item.MemoryBytes();
   const bool is_new = items_.insert(std::move(item)).second;
   DISTDB_CHECK(is_new, "a range has each key once");
   bytes_ += bytes;
   if (limit_ <= 0 || std::ssize(items_) <= limit_) return;
-  bytes_ -= items_.extract(std::prev(items_.end())).value().bytes;
+  Take(std::prev(items_.end()));
   has_dropped_ = true;
 }
 
 std::string SortedKeys::TakeFirst() {
   DISTDB_CHECK(!empty(), "the caller asks first");
-  auto first = items_.extract(items_.begin());
-  bytes_ -= first.value().bytes;
-  return std::move(first.value().key);
+  return Take(items_.begin()).key;
+}
+
+SortedKeys::Item SortedKeys::Take(std::set<Item, Order>::iterator item) {
+  Item taken = std::move(items_.extract(item).value());
+  bytes_ -= taken.bytes;
+  memory_bytes_ -= taken.MemoryBytes();
+  return taken;
 }
 
 }  // namespace distdb::service

@@ -29,6 +29,7 @@ class SortedKeys {
   bool empty() const { return items_.empty(); }
   // Of the keys that it holds.
   size_t bytes() const { return bytes_; }
+  size_t memory_bytes() const { return memory_bytes_; }
   bool has_dropped() const { return has_dropped_; }
 
  private:
@@ -37,6 +38,10 @@ class SortedKeys {
     std::string text;
     std::string key;
     size_t bytes = 0;
+
+    size_t MemoryBytes() const {
+      return 2 * sizeof(Item) + text.size() + key.size();
+    }
   };
   // Equal ones are in ascending order of their keys, as with etcd::Sort.
   struct Order {
@@ -44,10 +49,13 @@ class SortedKeys {
     bool operator()(const Item& a, const Item& b) const;
   };
 
+  Item Take(std::set<Item, Order>::iterator item);
+
   etcd::SortTarget target_;
   int64_t limit_;
   std::set<Item, Order> items_;
   size_t bytes_ = 0;
+  size_t memory_bytes_ = 0;
   bool has_dropped_ = false;
 };
 
