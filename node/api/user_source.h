@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/types.h"
 
 namespace distdb {
 
@@ -22,8 +23,15 @@ class UserSource {
 
   // Whether the log may have users of which this node has not heard yet.
   virtual bool MayLag() const = 0;
-  // Until the node's Users include all changes that were acknowledged before.
-  virtual void CatchUp(std::function<void(absl::Status)> then) = 0;
+  // Until the node's Users include all changes that were acknowledged before. `timeout` is that of
+  // a Request.
+  virtual void CatchUp(Duration timeout,
+                       std::function<void(absl::Status)> then) = 0;
+  // Whether that has succeeded since the start.
+  virtual bool HasCaughtUp() const = 0;
+  // A node that is new, or was down, may find no users only because it lacks the entries that have
+  // added them.
+  virtual bool MayBeWronglyOpen() const = 0;
 
   // Whether Users::SignIn needs the result of Verify for these.
   virtual bool NeedsVerifying(absl::string_view name,

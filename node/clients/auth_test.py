@@ -9,6 +9,7 @@ import socket
 import subprocess
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from etcd_servers import PATIENCE, Distdb
 
@@ -62,7 +63,7 @@ class AuthTest(unittest.TestCase):
         with socket.create_connection(('127.0.0.1', self.cluster.base + node), PATIENCE) as link:
             link.sendall(''.join(f'{line}\r\n' for line in lines).encode())
             replies = link.makefile()
-            return [replies.readline().split()[0] for _ in lines]
+            return [(replies.readline().split() or ['-closed'])[0] for _ in lines]
 
     def distdb(self, *arguments, **more):
         return subprocess.run([self.cluster.program, *arguments], capture_output=True, text=True,
@@ -113,13 +114,14 @@ class AuthTest(unittest.TestCase):
             self.cluster.start(3)
             deadline = time.monotonic() + PATIENCE
             replies = []
-            while replies != ['-NOAUTH'] * 2:
+            while replies != ['-NOAUTH'] * 3:
                 self.assertLess(time.monotonic(), deadline)
                 try:
-                    replies = self.redis(3, 'SET intruder 1', 'GET secret')
+                    # Each waits in the pipeline for the one before it.
+                    replies = self.redis(3, 'GET intruder', 'SET intruder 1', 'KEYS *')
                 except ConnectionError:
                     continue
-                self.assertEqual([reply[0] for reply in replies], ['-', '-'], replies)
+                self.assertEqual([reply[0] for reply in replies], ['-'] * 3, replies)
             self.cluster.wait_for(3)
             self.assertEqual(self.redis(3, 'AUTH root root-pw', 'EXISTS intruder'), ['+OK', ':0'])
 
@@ -139,6 +141,17 @@ class AuthTest(unittest.TestCase):
         self.assertEqual(
             self.redis(0, 'AUTH ann ann-pw', 'SET ann/a 1', 'SET b 1', 'AUTH admin admin-pw',
                        'SET b 1'), ['+OK', '+OK', '-NOPERM', '+OK', '+OK'])
+
+    def test_a_burst_of_guesses_is_refused_and_one_of_the_right_password_is_not(self):
+        self.start('raft', 1)
+        self.enable()
+        self.add_tenant('ann')
+        with ThreadPoolExecutor(60) as pool:
+            right = list(pool.map(lambda _: self.token('ann'), range(60)))
+            codes = list(pool.map(lambda guess: self.call(
+                0, 'auth/authenticate', name='root', password=str(guess))['code'], range(120)))
+        self.assertTrue(all(right))
+        self.assertLess(codes.count(3), 100, 'so many guesses were checked')
 
     def test_a_replicated_root_can_add_a_member(self):
         self.start('raft', 1)

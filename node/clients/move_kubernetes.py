@@ -4,8 +4,8 @@
   ./bazelw run //node/clients:move_kubernetes [-- --etcd=PROGRAM --etcdutl=PROGRAM --programs=DIR]
 
 kubeadm makes the certificates. distdb runs in mode ordered, with four voters and one endpoint. No
-process of Kubernetes is restarted. After each move the objects must be unchanged, a watch must work,
-the controllers must reconcile, and an event from before the move must expire.
+process of Kubernetes is restarted. After each move the objects must be unchanged, a watch must
+work, the controllers must reconcile, and an event from before the move must expire.
 
 Needs etcdctl. --programs is the folder with kubeadm and the control plane's programs; without it
 micromamba installs them. Everything listens on loopback, and is gone at the end. Ends with 1 if a

@@ -144,14 +144,17 @@ void WarnOfSharedUsers(uint32_t id) {
 }
 
 // The first grant deletes the users of etcd's Auth API.
-absl::Status CheckNoNodeOpens(const DatabaseClient& client,
+absl::Status CheckNoNodeOpens(DatabaseClient& client,
                               const ClusterListing& listing) {
   if (listing.grants.has_value()) return absl::OkStatus();
   DatabaseClient::Access anonymous = client.access();
   anonymous.password.clear();
   absl::StatusOr<DatabaseClient> stranger =
       DatabaseClient::Connect(std::move(anonymous));
-  if (stranger.ok() && stranger->Status().ok()) return absl::OkStatus();
+  // A client certificate authenticates the stranger too.
+  if (stranger.ok() && stranger->Status().ok() &&
+      ValueInStatus(client.Status().value_or(""), "auth_enabled") != "yes")
+    return absl::OkStatus();
   for (const auto& [id, member] : listing.members) {
     const std::string path =
         ConfigPath(ResolvePath(absl::GetFlag(FLAGS_dir)), id);

@@ -34,6 +34,15 @@ bool IsKeepAlive(const EtcdMethod& method) {
   return method.name == "lease/keepalive";
 }
 
+bool IsSnapshot(const EtcdMethod& method) {
+  return method.name == "maintenance/snapshot";
+}
+bool IsOperatorsCall(absl::string_view name) {
+  return name == "maintenance/snapshot" ||
+         name == "maintenance/transfer-leadership" ||
+         name == "cluster/member/remove";
+}
+
 }  // namespace
 
 EtcdApi::EtcdApi(Options options)
@@ -118,20 +127,28 @@ void EtcdApi::Identify(StreamId id, EtcdMessage& request, bool has_caught_up) {
   const EtcdCaller& caller = Find(id)->caller;
   const absl::StatusOr<const User*> user =
       authenticator_.Identify(caller.token, caller.common_name, WallNow());
-  if (user.ok()) {
+  UserSource* const source = options_.user_source;
+  // The service has its own checks, and the other calls that need rights have none.
+  const bool waits =
+      !has_caught_up && source != nullptr &&
+      (user.ok() ? IsOperatorsCall(Find(id)->method->name) &&
+                       source->MayBeWronglyOpen()
+                 : source->MayLag() &&
+                       authenticator_.MayBeKnownLater(
+                           caller.token, caller.common_name, WallNow()));
+  if (user.ok() && !waits) {
     const absl::Status status = Dispatch(id, *user, request);
     if (!status.ok()) Refuse(id, status);
     return;
   }
-  UserSource* const source = options_.user_source;
-  if (!has_caught_up && source != nullptr && source->MayLag() &&
-      authenticator_.MayBeKnownLater(caller.token, caller.common_name,
-                                     WallNow())) {
+  if (waits) {
     const std::shared_ptr kept = NewMessage(&request);
     kept->CopyFrom(request);
-    return source->CatchUp([this, id, kept](const absl::Status& /*status*/) {
-      if (Find(id) != nullptr) Identify(id, *kept, /*has_caught_up=*/true);
-    });
+    return source->CatchUp(/*timeout=*/0,
+                           [this, id, kept](const absl::Status& /*status*/) {
+                             if (Find(id) != nullptr)
+                               Identify(id, *kept, /*has_caught_up=*/true);
+                           });
   }
   if (absl::IsPermissionDenied(user.status())) {
     options_.log(absl::StrCat("a client's certificate names ",
@@ -152,7 +169,7 @@ absl::Status EtcdApi::Dispatch(StreamId id, const User* user,
   Stream& stream = *Find(id);
   stream.is_dispatched = true;
   if (user != nullptr && stream.user == nullptr &&
-      IsLongCall(stream.method->name))
+      (IsLongCall(stream.method->name) || IsSnapshot(*stream.method)))
     stream.user = std::make_unique<User>(*user);
   if (auto typed = ToServiceRequest(*stream.method, request)) {
     if (!typed->ok()) return typed->status();
@@ -365,8 +382,13 @@ void EtcdApi::SetUsers(Users users) {
     const User* const now = stream.user == nullptr
                                 ? nullptr
                                 : authenticator_.users().Find(*stream.user);
-    if (now == nullptr || *now != *stream.user)
+    if (now != nullptr && *now == *stream.user) continue;
+    if (IsSnapshot(*stream.method)) {
+      Finish(id, absl::UnavailableError(
+                     "the users of this node have changed; try again"));
+    } else {
       EndLongCall(id, "the users of this node have changed; watch again");
+    }
   }
 }
 

@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
@@ -37,6 +38,14 @@ constexpr size_t kReadBytes = 64 * 1024;
 constexpr size_t kWriteBytesPerTurn = 256 * 1024;
 // What is taken from its backlog: more than comes in.
 constexpr size_t kBacklogBytesPerTurn = 2 * kReadBytes;
+
+// Whether it needs rights, and yet never waits for the replica.
+bool BypassesReplica(const CommandArguments& arguments) {
+  return arguments.size() > 1 &&
+         (absl::EqualsIgnoreCase(arguments[0], "distdb.members") ||
+          (absl::EqualsIgnoreCase(arguments[0], "distdb.backup") &&
+           arguments[1] == "0"));
+}
 
 }  // namespace
 
@@ -159,6 +168,7 @@ void Session::Read() {
 }
 
 void Session::Pump() {
+  if (broken_) return;
   size_t backlog_bytes = kBacklogBytesPerTurn;
   do {
     ParseRequests(backlog_bytes);
@@ -232,22 +242,40 @@ void Session::Add(RequestParser::Arguments arguments) {
 }
 
 bool Session::HoldToVerify(RequestParser::Arguments& arguments) {
-  const std::optional<Credentials> as = CredentialsOf(arguments);
   UserSource* const source = context_.user_source;
-  if (!as.has_value() || source == nullptr ||
-      !source->NeedsVerifying(as->user, as->password))
+  if (source == nullptr) return false;
+  const std::optional<Credentials> as = CredentialsOf(arguments);
+  if (as.has_value()
+          ? !source->NeedsVerifying(as->user, as->password)
+          : !(source->MayBeWronglyOpen() && BypassesReplica(arguments)))
     return false;
   verified_ = std::make_shared<std::optional<absl::StatusOr<std::string>>>();
-  source->Verify(std::string(as->user), std::string(as->password),
-                 [this, weak = std::weak_ptr(verified_)](
-                     absl::StatusOr<std::string> hash) {
-                   const auto result = weak.lock();
-                   if (result == nullptr) return;  // The session has ended.
-                   result->emplace(std::move(hash));
-                   PumpLater();
-                 });
+  const auto resume = [this, weak = std::weak_ptr(verified_)](
+                          absl::StatusOr<std::string> hash) {
+    const auto result = weak.lock();
+    if (result == nullptr) return;  // The session has ended.
+    result->emplace(std::move(hash));
+    PumpLater();
+  };
+  if (as.has_value()) {
+    source->Verify(std::string(as->user), std::string(as->password), resume);
+  } else {
+    // A backup has to work without a quorum, too.
+    source->CatchUp(/*timeout=*/0, [resume](const absl::Status& /*status*/) {
+      resume(std::string());
+    });
+  }
   held_ = std::move(arguments);
   return true;
+}
+
+bool Session::RenewUser() {
+  broken_ |= !connection_.RenewUser();
+  // The pipeline's commands were permitted only because the node had not heard of the users yet.
+  broken_ |= !was_stranger_ && is_stranger() && !pipeline_.empty() &&
+             context_.user_source != nullptr &&
+             !context_.user_source->HasCaughtUp();
+  return !broken_;
 }
 
 void Session::EndWith(absl::string_view error) {

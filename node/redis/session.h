@@ -143,10 +143,7 @@ class Session : public FdHandler {
     return before != was_stranger_;
   }
   // See Connection. After false it is finished.
-  bool RenewUser() {
-    broken_ |= !connection_.RenewUser();
-    return !broken_;
-  }
+  bool RenewUser();
   const std::string& network() const { return *context_.network; }
   bool has_output() const { return !output_.empty(); }
   // Since when there is output and the client has taken none; kNever: there is
@@ -168,7 +165,7 @@ class Session : public FdHandler {
   // Takes at most `bytes_max` from the backlog, and counts it off.
   void ParseRequests(size_t& bytes_max);
   void Add(RequestParser::Arguments arguments);
-  // Holds a request with a password that cannot be checked at once.
+  // Holds a request whose password or permission cannot be checked at once.
   bool HoldToVerify(RequestParser::Arguments& arguments);
   // The last answer: no more requests are looked for.
   void EndWith(absl::string_view error);

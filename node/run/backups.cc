@@ -43,6 +43,14 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
     if (const size_t entries = UnconfirmedEntries(); entries > 0) {
       added.copy =
           std::make_unique<Store>(StoreWithUnapplied(parts_.replica()));
+      if (added.copy->auth().is_enabled() && parts_.users != nullptr &&
+          parts_.users->MayBeWronglyOpen()) {
+        backups_.erase(session);
+        return absl::UnavailableError(
+            "this node's log enables authentication, and it cannot check that "
+            "without a quorum; ask another "
+            "node, or add a user to this one's configuration");
+      }
       parts_.narrator.Error(
           "backup",
           absl::StrCat("there is no quorum, so this backup includes ", entries,

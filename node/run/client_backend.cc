@@ -47,6 +47,7 @@ void ClientBackend::Submit(Request asked) {
                   absl::UnavailableError("this node is a member no more, "
                                          "nothing was done; ask another"));
   }
+  has_seen_first_format_ |= EntryFormat() < kEntryFormat2;
   ToLogTime(ExpiriesAhead(), command);
   const bool writes = IsWrite(command);
   if (writes && parts_.links->StandsAside()) {
@@ -82,15 +83,18 @@ void ClientBackend::Submit(Request asked) {
 }
 
 void ClientBackend::Pass(Request request) {
-  // The etcd service has its own checks, in the log.
-  const bool is_exempt = service::Service::Owns(request.client) ||
-                         request.client == UserDirectory::kClient ||
-                         IsStaleRead(request.command);
+  // From entry format 2 on, the etcd service has its own checks, in the log.
+  const bool is_exempt =
+      (service::Service::Owns(request.client) && !has_seen_first_format_) ||
+      request.client == UserDirectory::kClient ||
+      request.client == MemoryCare::kClient || IsStaleRead(request.command);
   const bool waits = !unchecked_.empty() || (parts_.users != nullptr &&
                                              parts_.users->MayBeWronglyOpen());
   if (is_exempt || !waits) return parts_.driver->Handle(std::move(request));
+  const Duration timeout = request.timeout;
   unchecked_.emplace(++last_unchecked_, std::move(request));
   parts_.users->CatchUp(
+      timeout,
       std::bind_front(&ClientBackend::ReleaseUnchecked, this, last_unchecked_));
 }
 

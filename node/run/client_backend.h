@@ -116,6 +116,7 @@ class ClientBackend final : public Backend {
   std::vector<Reply> refused_;
   std::map<uint64_t, Request> unchecked_;  // In the order of their arrival.
   uint64_t last_unchecked_ = 0;
+  bool has_seen_first_format_ = false;
 };
 
 }  // namespace distdb

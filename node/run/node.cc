@@ -264,12 +264,10 @@ void Node::OpenUsers() {
                ? &none
                : &parts_.replica().store().auth();
   };
+  // Whatever the entry format: the node may have missed the upgrade, too.
   users.may_lag = [this] {
-    if (!backend_.MayTransact() || parts_.IsLoading())
-      return backend_.MayTransact();
-    const Replica& replica = parts_.replica();
-    return replica.grants() == nullptr &&
-           (replica.EntryFormat() >= kEntryFormat2 || !HasItsData(replica));
+    return backend_.MayTransact() &&
+           (parts_.IsLoading() || parts_.replica().grants() == nullptr);
   };
   users.submit = [this](Request read) { backend_.Submit(std::move(read)); };
   users.on_change = [this](const Users& now) {

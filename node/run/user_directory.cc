@@ -11,8 +11,17 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "node/api/bcrypt.h"
+#include "node/api/sign_in_pace.h"
 
 namespace distdb {
+namespace {
+
+absl::Status TooManyPasswords() {
+  return absl::UnavailableError(
+      "too many passwords wait to be checked; try again in a moment");
+}
+
+}  // namespace
 
 void UserDirectory::SetConfigured(Users users) {
   options_.configured = std::move(users);
@@ -41,10 +50,12 @@ void UserDirectory::Rebuild() {
   options_.on_change(users_);
 }
 
-void UserDirectory::CatchUp(std::function<void(absl::Status)> then) {
+void UserDirectory::CatchUp(Duration timeout,
+                            std::function<void(absl::Status)> then) {
   const RequestId id(++last_read_);
   reads_[id] = std::move(then);
-  options_.submit({.client = kClient, .request = id, .command = Get()});
+  options_.submit(
+      {.client = kClient, .request = id, .command = Get(), .timeout = timeout});
 }
 
 void UserDirectory::OnReply(const Reply& reply) {
@@ -57,7 +68,9 @@ void UserDirectory::OnReply(const Reply& reply) {
 
 bool UserDirectory::NeedsVerifying(absl::string_view name,
                                    absl::string_view password) const {
-  if (users_.SignIn(name, password) != nullptr) return false;
+  if (std::max(name.size(), password.size()) > AuthTable::kNameBytesMax ||
+      users_.SignIn(name, password) != nullptr)
+    return false;
   const auto named = users_.Named(name);
   if (named.empty()) return MayLag();
   return std::any_of(named.begin(), named.end(), [](const User& user) {
@@ -71,7 +84,7 @@ void UserDirectory::Verify(std::string name, std::string password,
   if (!MayLag() ||
       (!configured.empty() && configured.size() == users_.Named(name).size()))
     return Match(name, password, std::move(then));
-  CatchUp([=, this](const absl::Status& status) {
+  CatchUp(/*timeout=*/0, [=, this](const absl::Status& status) {
     // A cluster that does not use the Auth API answers without a quorum, too.
     const AuthTable* const table = options_.table();
     if (!status.ok() && (table == nullptr || !table->empty()))
@@ -92,24 +105,38 @@ void UserDirectory::Match(const std::string& name, const std::string& password,
         matched->second == HashPassword(password, user.password))
       known = user.password;
   }
-  if (hashes.empty() || !known.empty()) {
-    loop_.AddTimer(Time(0), [then = std::move(then), known] { then(known); });
-    return;
-  }
-  Enqueue({.work =
-               [hashes, password] {
-                 for (const std::string& hash : hashes) {
-                   if (MatchesBcrypt(password, hash)) return hash;
-                 }
-                 return std::string();
-               },
-           .then =
-               [this, password,
-                then = std::move(then)](absl::StatusOr<std::string> hash) {
-                 if (hash.ok() && !hash->empty())
-                   matched_[*hash] = HashPassword(password, *hash);
-                 then(std::move(hash));
-               }});
+  if (hashes.empty() || !known.empty()) return Post(std::move(then), known);
+  auto& passwords = matching_[hashes];
+  if (!passwords.contains(password) &&
+      std::ssize(passwords) >= SignInPace::kWrongAtOnce)
+    return Post(std::move(then), TooManyPasswords());
+  passwords[password].push_back(std::move(then));
+  if (passwords[password].size() > 1) return;
+  const auto work = [hashes, password] {
+    for (const std::string& hash : hashes) {
+      if (MatchesBcrypt(password, hash)) return hash;
+    }
+    return std::string();
+  };
+  Enqueue({work, std::bind_front(&UserDirectory::FinishMatch, this, hashes,
+                                 password)});
+}
+
+void UserDirectory::FinishMatch(const std::vector<std::string>& hashes,
+                                const std::string& password,
+                                const absl::StatusOr<std::string>& hash) {
+  if (hash.ok() && !hash->empty())
+    matched_[*hash] = HashPassword(password, *hash);
+  auto& passwords = matching_.at(hashes);
+  const auto waiting = passwords.extract(password);
+  if (passwords.empty()) matching_.erase(hashes);
+  for (const OnHash& then : waiting.mapped()) then(hash);
+}
+
+void UserDirectory::Post(OnHash then, absl::StatusOr<std::string> result) {
+  loop_.AddTimer(Time(0), [then = std::move(then), result = std::move(result)] {
+    then(result);
+  });
 }
 
 void UserDirectory::Hash(std::string password, OnHash then) {
@@ -118,13 +145,8 @@ void UserDirectory::Hash(std::string password, OnHash then) {
 }
 
 void UserDirectory::Enqueue(Job job) {
-  if (jobs_.size() >= kWaitingMax) {
-    loop_.AddTimer(Time(0), [then = std::move(job.then)] {
-      then(absl::UnavailableError(
-          "too many passwords wait to be checked; try again in a moment"));
-    });
-    return;
-  }
+  if (jobs_.size() >= kWaitingMax)
+    return Post(std::move(job.then), TooManyPasswords());
   jobs_.push_back(std::move(job));
   if (jobs_.size() == 1) StartNext();
 }

@@ -3,7 +3,8 @@
 // Clients have to authenticate if the configuration has users, or if the table is enabled. Then
 // the users of both count. Under grants only those of the configuration do.
 //
-// One thread computes bcrypt hashes. Beyond kWaitingMax passwords, a sign-in is refused.
+// One thread computes bcrypt hashes. A sign-in is refused beyond kWaitingMax different passwords,
+// or as many for one user as SignInPace lets be wrong at once.
 
 #ifndef DISTDB_NODE_RUN_USER_DIRECTORY_H_
 #define DISTDB_NODE_RUN_USER_DIRECTORY_H_
@@ -16,8 +17,10 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
 #include "core/event.h"
@@ -56,15 +59,14 @@ class UserDirectory final : public UserSource {
   void Refresh();
   void OnReply(const Reply& reply);
 
-  // A node that is new, or was down, may find no users only because it lacks the entries that have
-  // added them. This is true until it has caught up once.
-  bool MayBeWronglyOpen() const {
-    return !has_caught_up_ && users_.empty() && MayLag();
-  }
-
   // UserSource.
   bool MayLag() const override { return options_.may_lag(); }
-  void CatchUp(std::function<void(absl::Status)> then) override;
+  void CatchUp(Duration timeout,
+               std::function<void(absl::Status)> then) override;
+  bool HasCaughtUp() const override { return has_caught_up_; }
+  bool MayBeWronglyOpen() const override {
+    return !has_caught_up_ && users_.empty() && MayLag();
+  }
   bool NeedsVerifying(absl::string_view name,
                       absl::string_view password) const override;
   void Verify(std::string name, std::string password, OnHash then) override;
@@ -78,6 +80,10 @@ class UserDirectory final : public UserSource {
 
   void Rebuild();
   void Match(const std::string& name, const std::string& password, OnHash then);
+  void FinishMatch(const std::vector<std::string>& hashes,
+                   const std::string& password,
+                   const absl::StatusOr<std::string>& hash);
+  void Post(OnHash then, absl::StatusOr<std::string> result);
   void Enqueue(Job job);
   void StartNext();
 
@@ -92,6 +98,9 @@ class UserDirectory final : public UserSource {
   // For each bcrypt hash that has been matched, a fast hash of that password. Pools of clients
   // reconnect all at once.
   std::map<std::string, std::string> matched_;
+  // Who waits for a job, by the user's hashes and the password.
+  std::map<std::vector<std::string>, std::map<std::string, std::vector<OnHash>>>
+      matching_;
   std::deque<Job> jobs_;                // The first is running.
   std::unique_ptr<SyncThread> thread_;  // From the first job on.
 };
