@@ -148,9 +148,7 @@ absl::Status WriteEtcdSnapshot(DatabaseClient& client, OutputFile& file,
   // without a quorum or the permission to read, which a backup does not need.
   if (const auto marker = client.Get(kRestoreMarkerKey, {});
       marker.ok() && marker->has_value())
-    ReportToStderr(
-        "WARNING: a restore into this cluster has not finished, so keys may be "
-        "missing");
+    ReportToStderr(kPartialBackupWarning);
   EtcdSnapshotWriter writer(*std::move(spool), ReportToStderr);
   const absl::Status status =
       TakePages(client, client.BeginExport(),

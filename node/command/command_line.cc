@@ -217,7 +217,7 @@ std::string HelpText(absl::Span<const Subcommand> subcommands) {
       "usage: distdb COMMAND [--flag=value …] [ARGUMENT …]\n\n";
   for (const Subcommand& subcommand : subcommands) {
     absl::StrAppendFormat(
-        &text, "  %-18s %s\n",
+        &text, "  %-17s  %s\n",
         absl::StrCat(subcommand.name, subcommand.arguments.empty() ? "" : " ",
                      subcommand.arguments),
         subcommand.summary);

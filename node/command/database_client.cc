@@ -93,7 +93,8 @@ absl::StatusOr<std::vector<RespValue>> AskOnce(
     return absl::AbortedError(absl::StrCat(
         answer.text, is_stranger
                          ? " Give --password_file, or DISTDB_PASSWORD in "
-                           "the environment, and --user."
+                           "the environment, and --user. A client certificate "
+                           "needs a user named after its CN."
                          : ""));
   }
   return answers;

@@ -349,6 +349,8 @@ absl::StatusOr<Demands> ReadDemands(BackupSource& backup) {
     for (const BackupEntry& entry : **page) {
       demands.value_bytes = std::max(demands.value_bytes, entry.ValueBytes());
       demands.has_mod_revisions |= entry.kind == BackupEntry::Kind::kExactPut;
+      if (entry.key == kRestoreMarkerKey)
+        demands.is_partial = entry.kind != BackupEntry::Kind::kDelete;
       if (entry.kind == BackupEntry::Kind::kRevision) {
         demands.revision = entry.lineage.mod_revision;
       } else if (entry.kind == BackupEntry::Kind::kLease) {

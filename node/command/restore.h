@@ -27,7 +27,12 @@ struct Demands {
   std::map<int64_t, int64_t> leases;  // For how many seconds each is granted.
   bool has_mod_revisions = false;     // As an etcd snapshot has.
   AuthTable users;
+  bool is_partial = false;  // It was taken during a restore.
 };
+
+inline constexpr char kPartialBackupWarning[] =
+    "WARNING: a restore into the source cluster had not finished, so keys may "
+    "be missing";
 
 // Reads `backup`, of which nothing has been read, to its end.
 absl::StatusOr<Demands> ReadDemands(BackupSource& backup);

@@ -122,7 +122,10 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
     return Fail(kExitBadUsage,
                 absl::StrCat("the cluster holds ", *keys,
                              " keys; restore into an empty one, or write over "
-                             "them with --force"));
+                             "them with --force",
+                             demands.has_mod_revisions
+                                 ? ", which also compacts all history"
+                                 : ""));
   }
   const absl::StatusOr<std::string> status = client.Status();
   if (!status.ok()) return Fail(kExitFailed, status.status());
@@ -169,6 +172,7 @@ int RunRestore(const std::vector<std::string>& arguments) {
   if (!backup.ok()) return Fail(kExitBadUsage, backup.status());
   ReportToStderr(absl::StrCat(name, ": ", backup->contents, " of ",
                               backup->origin, ", verified"));
+  if (backup->demands.is_partial) ReportToStderr(kPartialBackupWarning);
   if (absl::GetFlag(FLAGS_dry_run)) return kExitDone;
   absl::StatusOr<DatabaseClient> client = ConnectAsAsked();
   if (!client.ok()) return FailToConnect(client.status());

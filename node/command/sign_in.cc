@@ -15,6 +15,7 @@
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/node_set.h"
 #include "net/codec/text_file.h"
@@ -174,6 +175,11 @@ absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
   }
   if (addresses.empty()) addresses = {kFirstNode};
   for (const std::string& text : addresses) {
+    if (absl::StrContains(text, "://")) {
+      return absl::InvalidArgumentError(
+          "--addr: give HOST:PORT, not a URL; the port is that of the Redis "
+          "API, by default 7001");
+    }
     absl::StatusOr<Endpoint> endpoint =
         ParseEndpoint(absl::StripAsciiWhitespace(text));
     if (!endpoint.ok()) {
