@@ -10,6 +10,7 @@ import subprocess
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
 from etcd_servers import PATIENCE, Distdb
 
@@ -17,59 +18,59 @@ DENIED = 'etcdserver: permission denied'
 ANONYMOUS = 'etcdserver: user name is empty'
 
 
-def encoded(text):
+def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
 class AuthTest(unittest.TestCase):
 
-    def start(self, mode='ordered', nodes=4):
-        self.cluster = self.enterContext(Distdb('node/distdb', nodes, mode=mode))
+    def start(self, mode: str = 'ordered', nodes: int = 4) -> None:
+        self.cluster: Distdb = self.enterContext(Distdb('node/distdb', nodes, mode=mode))
         self.root = ''
 
-    def open(self, node, method, token, fields):
+    def open(self, node: int, method: str, token: str, fields: Any) -> http.client.HTTPResponse:
         connection = http.client.HTTPConnection('127.0.0.1', self.cluster.ports[node], PATIENCE)
         self.addCleanup(connection.close)
         connection.request('POST', f'/v3/{method}', json.dumps(fields),
                            {'Authorization': token} if token else {})
         return connection.getresponse()
 
-    def call(self, node, method, token='', /, **fields):
+    def call(self, node: int, method: str, token: str = '', /, **fields: Any) -> Any:
         return json.loads(self.open(node, method, token, fields).readline())
 
-    def must(self, method, /, **fields):
+    def must(self, method: str, /, **fields: Any) -> Any:
         answer = self.call(0, method, self.root, **fields)
         self.assertIn('header', answer)
         return answer
 
-    def token(self, name, node=0):
+    def token(self, name: str, node: int = 0) -> Any:
         return self.call(node, 'auth/authenticate', name=name, password=f'{name}-pw')['token']
 
-    def add_tenant(self, name):
+    def add_tenant(self, name: str) -> None:
         self.must('auth/user/add', name=name, password=f'{name}-pw')
         self.must('auth/role/add', name=name)
         self.must('auth/role/grant', name=name, perm={
             'permType': 'READWRITE', 'key': encoded(f'{name}/'), 'range_end': encoded(f'{name}0')})
         self.must('auth/user/grant', user=name, role=name)
 
-    def enable(self):
+    def enable(self) -> None:
         self.must('auth/user/add', name='root', password='root-pw')
         self.must('auth/user/grant', user='root', role='root')
         self.must('auth/enable')
         self.root = self.token('root')
 
-    def redis(self, node, *lines):
+    def redis(self, node: int, *lines: str) -> list[str]:
         """Sends all lines at once, and returns the first line of each reply."""
         with socket.create_connection(('127.0.0.1', self.cluster.base + node), PATIENCE) as link:
             link.sendall(''.join(f'{line}\r\n' for line in lines).encode())
             replies = link.makefile()
             return [(replies.readline().split() or ['-closed'])[0] for _ in lines]
 
-    def distdb(self, *arguments, **more):
+    def distdb(self, *arguments: str, env: dict[str, str]) -> 'subprocess.CompletedProcess[str]':
         return subprocess.run([self.cluster.program, *arguments], capture_output=True, text=True,
-                              timeout=PATIENCE, **more)
+                              timeout=PATIENCE, env=env)
 
-    def test_both_protocols_obey_the_same_roles_at_every_node(self):
+    def test_both_protocols_obey_the_same_roles_at_every_node(self) -> None:
         self.start()
         self.add_tenant('ann')
         self.enable()
@@ -88,7 +89,7 @@ class AuthTest(unittest.TestCase):
         self.assertEqual(self.call(0, 'kv/put', ann, key=encoded('ann/a'))['code'], 16)
         self.assertEqual(self.redis(3, 'AUTH ann ann-pw', 'AUTH ann other'), ['-WRONGPASS', '+OK'])
 
-    def test_a_revocation_ends_the_watches_of_that_user_alone(self):
+    def test_a_revocation_ends_the_watches_of_that_user_alone(self) -> None:
         self.start('raft', 3)
         self.enable()
         watches = {}
@@ -103,7 +104,7 @@ class AuthTest(unittest.TestCase):
         self.assertIn('events', json.loads(watches['ann'].readline())['result'])
         self.assertTrue(json.loads(watches['bob'].readline())['result']['canceled'])
 
-    def test_a_node_that_has_missed_the_switch_is_never_open(self):
+    def test_a_node_that_has_missed_the_switch_is_never_open(self) -> None:
         self.start()
         self.cluster.end(3)
         self.enable()
@@ -113,7 +114,7 @@ class AuthTest(unittest.TestCase):
                 self.cluster.lose_disk(3)
             self.cluster.start(3)
             deadline = time.monotonic() + PATIENCE
-            replies = []
+            replies: list[str] = []
             while replies != ['-NOAUTH'] * 3:
                 self.assertLess(time.monotonic(), deadline)
                 try:
@@ -125,7 +126,7 @@ class AuthTest(unittest.TestCase):
             self.cluster.wait_for(3)
             self.assertEqual(self.redis(3, 'AUTH root root-pw', 'EXISTS intruder'), ['+OK', ':0'])
 
-    def test_users_of_the_configuration_work_beside_replicated_ones(self):
+    def test_users_of_the_configuration_work_beside_replicated_ones(self) -> None:
         self.start('raft', 1)
         user = self.distdb('user', 'admin', '--rights=read,write,backup',
                            env={'DISTDB_PASSWORD': 'admin-pw'}).stdout
@@ -142,7 +143,7 @@ class AuthTest(unittest.TestCase):
             self.redis(0, 'AUTH ann ann-pw', 'SET ann/a 1', 'SET b 1', 'AUTH admin admin-pw',
                        'SET b 1'), ['+OK', '+OK', '-NOPERM', '+OK', '+OK'])
 
-    def test_a_burst_of_guesses_is_refused_and_one_of_the_right_password_is_not(self):
+    def test_a_burst_of_guesses_is_refused_but_not_one_of_the_right_password(self) -> None:
         self.start('raft', 1)
         self.enable()
         self.add_tenant('ann')
@@ -153,7 +154,7 @@ class AuthTest(unittest.TestCase):
         self.assertTrue(all(right))
         self.assertLess(codes.count(3), 100, 'so many guesses were checked')
 
-    def test_a_replicated_root_can_add_a_member(self):
+    def test_a_replicated_root_can_add_a_member(self) -> None:
         self.start('raft', 1)
         self.enable()
         adding = self.enterContext(subprocess.Popen(
@@ -164,10 +165,10 @@ class AuthTest(unittest.TestCase):
         self.addCleanup(adding.kill)
         while not self.cluster.config(1).exists():
             if adding.poll() is not None:
-                self.assertEqual(adding.returncode, 0, adding.stderr.read())
+                self.assertEqual(adding.returncode, 0, adding.communicate()[1])
             time.sleep(0.02)
 
-    def test_the_first_grant_is_refused_if_it_would_leave_nodes_open(self):
+    def test_the_first_grant_is_refused_if_it_would_leave_nodes_open(self) -> None:
         self.start()
         self.enable()
         refused = self.distdb('grant', 'all', '--nodes=1', '--prefix=', '--quota=64MiB', '--yes',

@@ -12,9 +12,12 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-import grpc
-
 from endpoint_cluster import PATIENCE, EndpointCluster, wait_for
+
+try:
+    import grpc
+except ImportError:
+    grpc = None
 
 RANGE = '{"key": "aw=="}'
 RSA = ['genrsa', '-traditional']  # PKCS #1, as kubeadm writes it.
@@ -35,6 +38,7 @@ def handshake(host: str, port: int, ca: Path, name: str = '') -> bytes:
             return tls.getpeercert(binary_form=True) or b''
 
 
+@unittest.skipIf(grpc is None, 'it needs the package python3-grpcio')
 class OwnFilesTest(unittest.TestCase):
     """One node that requires client certificates, with its files laid out as a mounted Secret."""
 

@@ -140,6 +140,8 @@ class EarlierNode(socketserver.BaseRequestHandler):
                                  if b'HISTORY' in request else b'-ERR syntax error\r\n')
 
 
+@unittest.skipUnless(Path(ETCD).exists() and Path(ETCDCTL).exists(),
+                     'it needs the packages etcd-server and etcd-client')
 class MigrationTest(unittest.TestCase):
     folder: Path
     snapshot: Path
@@ -278,6 +280,13 @@ class MigrationTest(unittest.TestCase):
                              *cluster.flags(5))
             self.assertIn('nor their passwords: "default"', errors)
             self.assertIn('etcd is open', errors)
+
+    def test_a_backup_taken_during_a_restore_warns(self) -> None:
+        with Distdb(DISTDB) as cluster:
+            succeed(DISTDB, 'put', '__distdb__:restore-in-progress', '', addr(cluster))
+            file = self.folder / 'partial'
+            for words in ['backup', file, addr(cluster)], ['restore', file, '--dry_run']:
+                self.assertIn('keys may be missing', succeed(DISTDB, *words))
 
     def test_an_earlier_node_gives_a_backup_but_no_export(self) -> None:
         with contextlib.ExitStack() as stack:

@@ -242,7 +242,8 @@ def main() -> int:
             options.programs, [f'https://{stores.address}'],
             [f'--etcd-cafile={stores.ca}', f'--etcd-certfile={client}.crt',
              f'--etcd-keyfile={client}.key', f'--event-ttl={EVENT_SECONDS}s']))
-        return 0 if all(run_step(name, step) for name, step in Move(stores, plane).all()) else 1
+        has_passed = all(run_step(name, step) for name, step in Move(stores, plane).all())
+    return 0 if has_passed else 1
 
 
 if __name__ == '__main__':

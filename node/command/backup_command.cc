@@ -129,10 +129,12 @@ absl::Status BackUpNatively(DatabaseClient& client,
   // What is on disk, as a restore will read it.
   const absl::StatusOr<std::unique_ptr<BackupReader>> reader =
       BackupReader::Open(path);
-  status = reader.ok() ? ReadDemands(**reader).status() : reader.status();
-  if (status.ok())
-    std::printf("%s: %s, verified\n", path.c_str(), totals.c_str());
-  return status;
+  if (!reader.ok()) return reader.status();
+  const absl::StatusOr<Demands> verified = ReadDemands(**reader);
+  if (!verified.ok()) return verified.status();
+  if (verified->is_partial) ReportToStderr(kPartialBackupWarning);
+  std::printf("%s: %s, verified\n", path.c_str(), totals.c_str());
+  return absl::OkStatus();
 }
 
 absl::Status WriteEtcdSnapshot(DatabaseClient& client, OutputFile& file,

@@ -236,8 +236,9 @@ class StatefulSetTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
+    os.environ['PATH'] += ':/usr/sbin'  # For chroot.
     UNSHARE = ['unshare', '--net', '--mount']
-    if INSIDE not in os.environ and subprocess.run(
+    if INSIDE not in os.environ and shutil.which('ip') and subprocess.run(
             [*UNSHARE, 'ip', 'link', 'add', 'type', 'veth'], check=False).returncode == 0:
         os.environ[INSIDE] = '1'
         os.execvp('unshare', [*UNSHARE, sys.executable, *sys.argv])

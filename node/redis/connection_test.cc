@@ -103,10 +103,9 @@ TEST_F(ConnectionTest, SaysWhoIsWhom) {
   EXPECT_EQ(Ask(c, {"ACL", "WHOAMI"}), Bulk("default"));
   EXPECT_EQ(Ask(c, {"acl", "whoami", "x"}),
             "-ERR wrong number of arguments for 'acl|whoami' command\r\n");
-  EXPECT_EQ(
-      Ask(c, {"ACL", "SETUSER", "bob"}),
-      "-ERR unknown subcommand 'SETUSER' of ACL: there is WHOAMI. Users "
-      "are in each node's configuration; `distdb user NAME` makes one\r\n");
+  EXPECT_EQ(Ask(c, {"ACL", "SETUSER", "bob"}),
+            "-ERR unknown subcommand 'SETUSER' of ACL: there is WHOAMI. "
+            "`etcdctl user add` or `distdb user NAME` makes a user\r\n");
 }
 
 TEST_F(ConnectionTest, TheListShowsAllClientsAndWhatTheySay) {

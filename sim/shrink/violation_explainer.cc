@@ -65,7 +65,8 @@ std::string PropertyPhrase(Property property) {
       return "a renewed lease lasts its TTL, in runs without clock faults "
              "(and, in protocol 1, without Byzantine nodes)";
     case Property::kEtcdPermissions:
-      return "no user reads or deletes a key outside its patterns";
+      return "no user reads or writes a key without permission, and a granted "
+             "permission holds at every node";
     case Property::kEtcdProgress:
       return "a node honours deadlines, and ends the watches that require a "
              "leader when it falls behind";
