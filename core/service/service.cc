@@ -128,7 +128,8 @@ void Service::Handle(StreamId stream, const Caller& caller, Request request) {
   }
   if (!caller.account.empty() || !Permits(caller.user, request, host_.store()))
     return Refuse(stream, request, PermissionDenied());
-  if (!HasUnrestricted(caller.user, kRightToRead | kRightToWrite))
+  if (caller.user != nullptr &&
+      !HasUnrestricted(caller.user, kRightToRead | kRightToWrite))
     context.user = std::make_shared<User>(*caller.user);
   Dispatch(context, std::move(request));
 }
@@ -189,9 +190,6 @@ void Service::Dispatch(const Context& context, Request request) {
                              std::is_same_v<Is, Proclaim> ||
                              std::is_same_v<Is, FindOwner>) {
           locks_.Handle(context, std::move(call));
-        } else if constexpr (std::is_same_v<Is, ReadAuth> ||
-                             std::is_same_v<Is, etcd::ChangeAuth>) {
-          mvcc_.Handle(context, std::move(call));
         } else if (is_plain) {
           plain_.Handle(context, std::move(call));
         } else {

@@ -148,9 +148,9 @@ class AuthTest(unittest.TestCase):
         self.enable()
         self.add_tenant('ann')
         with ThreadPoolExecutor(60) as pool:
-            right = list(pool.map(lambda _: self.token('ann'), range(60)))
-            codes = list(pool.map(lambda guess: self.call(
-                0, 'auth/authenticate', name='root', password=str(guess))['code'], range(120)))
+            right = list(pool.map(lambda _: str(self.token('ann')), range(60)))
+            codes = list(pool.map(lambda guess: int(self.call(
+                0, 'auth/authenticate', name='root', password=str(guess))['code']), range(120)))
         self.assertTrue(all(right))
         self.assertLess(codes.count(3), 100, 'so many guesses were checked')
 
