@@ -19,7 +19,7 @@ def _impl(ctx):
         mnemonic = "ContainerImage",
         use_default_shell_env = True,
     )
-    return [DefaultInfo(files = depset([archive]))]
+    return [DefaultInfo(files = depset([archive]), runfiles = ctx.runfiles([archive]))]
 
 image = rule(
     implementation = _impl,
