@@ -197,11 +197,14 @@ class Move:
         expect('the event is there', f'move-{self.moves}' in until(self.events, 'it lists'), True)
 
     def watch(self) -> None:
-        name = f'after-move-{self.moves}'
-        version = self.steps.api('GET', MAPS)['metadata']['resourceVersion']
-        self.steps.api('POST', MAPS, config_map(name))
-        until(lambda: any(event['object']['metadata'].get('name') == name
-                          for event in self.steps.api.watch(MAPS, version, 5)), 'it is seen')
+        # A client lists again if the API server's cache has restarted after its list.
+        def list_and_watch() -> bool:
+            name = f'after-move-{time.monotonic_ns()}'
+            version = self.steps.api('GET', MAPS)['metadata']['resourceVersion']
+            self.steps.api('POST', MAPS, config_map(name))
+            return any(event['object']['metadata'].get('name') == name
+                       for event in self.steps.api.watch(MAPS, version, 5))
+        until(list_and_watch, 'it is seen')
 
     def check_not_restarted(self) -> None:
         for name, process in self.plane.processes.items():
@@ -233,6 +236,7 @@ def main() -> int:
     parser.add_argument('--etcdutl', help='the program; without it etcdctl restores, up to 3.5')
     options = parser.parse_args()
     options.programs = find_programs(options.programs)
+    signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
     with contextlib.ExitStack() as stack:
         ports = stack.enter_context(contextlib.closing(Ports()))
         stores = Stores(options, stack.enter_context(EndpointCluster(options.distdb, 1)), ports)

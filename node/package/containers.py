@@ -26,7 +26,7 @@ from pathlib import Path
 USER = 65532
 NODES = (1, 2, 3, 4)
 PATIENCE = 60
-JOB = Path(__file__).with_name('fuzz-job.yaml')
+JOB = Path(__file__).resolve().with_name('fuzz-job.yaml')
 
 
 def job_command() -> list[str]:
