@@ -29,8 +29,9 @@ PeerLinksOptions PeerPortOptions(const NodeParts& parts) {
     };
   }
   options.liars_max = FaultBudget(parts.replica().config());
-  // In modes with a leader nobody lies, and all have to reach it.
-  options.relays = parts.replica().replicator().Leads().has_value();
+  // All nodes have to reach a leader. But a Byzantine relay could forge what it passes on.
+  options.relays = parts.replica().replicator().Leads().has_value() &&
+                   !RowOf(parts.replica().config().mode).survives_liars;
   options.has_history = [&parts] {
     return parts.replica().store().history() != nullptr;
   };
