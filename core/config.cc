@@ -58,7 +58,7 @@ absl::Status CheckCluster(const Config& config) {
   }
   if (config.starts_under_grants && config.entry_format < kEntryFormat3) {
     return absl::InvalidArgumentError(
-        "starts_under_grants needs mode ordered with entry format 3");
+        "starts_under_grants needs mode ordered with entry format 3 or later");
   }
   if (config.epoch == Epoch(0)) {
     return absl::InvalidArgumentError("epoch is 0: must be at least 1");
@@ -98,6 +98,7 @@ absl::Status CheckDurations(const Config& config) {
       {"resend_interval_max", config.resend_interval_max, 1, kDurationMax},
       {"watermark_interval", config.watermark_interval, 1, kDurationMax},
       {"request_timeout", config.request_timeout, 1, kDurationMax},
+      {"founding_wait", config.founding_wait, 0, kDurationMax},
   });
   if (!status.ok()) return status;
   status = CheckRanges<Duration>({

@@ -125,10 +125,16 @@ struct Config {
   // Whether nobody may write until there is a grant (grants.h). Requires that the
   // cluster starts with protocol 2.
   bool starts_under_grants = false;
+  // In mode ordered, for a machine that is not among `members`: the number of the configuration
+  // whose voters those are, if its files say. It adopts no earlier one.
+  uint32_t joins_from = 0;
+  // In mode ordered: how long a voter with an empty disk waits for the answers of all others,
+  // before it founds the cluster with a quorum of them. At most a day.
+  Duration founding_wait = 0;
 };
 
 constexpr uint32_t LatestEntryFormat(Mode mode) {
-  return mode == Mode::kOrdered ? kEntryFormat3 : kEntryFormat2;
+  return mode == Mode::kOrdered ? kEntryFormat4 : kEntryFormat2;
 }
 
 inline NodeSet MembersOf(const Config& config) {
