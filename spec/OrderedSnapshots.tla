@@ -69,12 +69,11 @@ Init ==
 ---------------------------------------------------------------------------
 (* Who has it.                                                           *)
 
-\* CheckpointStore::Clean. From a full store the oldest goes, but not the stable one.
+\* CheckpointStore::Clean. From a full store the middle one goes, which is not the stable one.
 Clean(s) ==
     LET needed == {i \in s.shelf : i >= s.stable}
-    IN  [s EXCEPT !.shelf = IF Cardinality(needed) > Kept
-                            THEN needed \ {Least(needed \ {s.stable})}
-                            ELSE needed]
+        middle == {i \in needed : Cardinality({j \in needed : j < i}) = Kept \div 2}
+    IN  [s EXCEPT !.shelf = IF Cardinality(needed) > Kept THEN needed \ middle ELSE needed]
 
 Shelve(s) ==
     Clean([s EXCEPT !.shelf = {s.applied} \cup
