@@ -1,11 +1,19 @@
 #include "core/ordered/attestations.h"
 
+#include <cstddef>
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "core/ordered/checkpoint_store.h"
 
 namespace distdb::ordered {
+namespace {
+
+// Of one peer. Those of a correct node take a few kilobytes.
+constexpr size_t kAttestationBytesMax = 32 * 1024 * 1024;
+
+}  // namespace
 
 const Attestation* Attestations::Find(NodeId peer, Index index) const {
   for (const Attestation& each : peers_[peer.value()].latest) {
@@ -36,13 +44,16 @@ bool Attestations::IsAnyAhead() const {
   return false;
 }
 
-bool Attestations::HasVoterAfter(Index index) const {
-  for (const NodeId voter : node_.OtherVoters()) {
-    for (const Attestation& each : peers_[voter.value()].latest) {
-      if (each.index > index) return true;
-    }
-  }
-  return false;
+bool Attestations::IsCorrectVoterAhead() const {
+  return VotersAfter(node_.log.commit_index()).size() > node_.quorums().faults;
+}
+
+NodeSet Attestations::VotersAfter(Index index) const {
+  return node_.OtherVoters().Where([&](NodeId voter) {
+    return absl::c_any_of(
+        peers_[voter.value()].latest,
+        [&](const Attestation& each) { return each.index > index; });
+  });
 }
 
 const Attestation* Attestations::FindBest() const {
@@ -85,7 +96,13 @@ bool Attestations::Add(NodeId from, Attestation attestation) {
   const bool is_first = !IsAnyAhead() && node_.now >= quiet_until_;
   if (is_first && attestation.index > node_.log.commit_index())
     quiet_until_ = node_.now + node_.RetryInterval();
-  if (latest.size() == CheckpointStore::kMax) latest.erase(latest.begin());
+  size_t bytes = attestation.state.size();
+  for (const Attestation& each : latest) bytes += each.state.size();
+  while (latest.size() >= CheckpointStore::kMax ||
+         (bytes > kAttestationBytesMax && !latest.empty())) {
+    bytes -= latest.front().state.size();
+    latest.erase(latest.begin());
+  }
   latest.push_back(std::move(attestation));
   return is_first;
 }

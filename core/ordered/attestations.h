@@ -38,8 +38,10 @@ class Attestations {
   NodeSet AttestersOf(Index index, const Payload& state) const;
   // Whether any node attests a checkpoint past this node's commit index.
   bool IsAnyAhead() const;
-  // Whether another voter attests a checkpoint past `index`.
-  bool HasVoterAfter(Index index) const;
+  // Whether f + 1 voters do, and so a correct one.
+  bool IsCorrectVoterAhead() const;
+  // The other voters that attest a checkpoint past `index`.
+  NodeSet VotersAfter(Index index) const;
   // The latest checkpoint past the commit index that f + 1 attest and one can send, or null.
   const Attestation* FindBest() const;
   // Whether f + 1 voters agree on a different state at that index.

@@ -13,19 +13,26 @@ constexpr int kUnreadMax = 8;
 
 void CheckpointStore::Add(Checkpoint checkpoint) {
   // Another one may be of the same entry, where nothing was written since.
+  if (!all_.empty() && all_.back().index == checkpoint.index)
+    checkpoint.is_local = checkpoint.is_local && all_.back().is_local;
   std::erase_if(all_, [&](const Checkpoint& each) {
     return each.index >= checkpoint.index;
   });
   all_.push_back(std::move(checkpoint));
 }
 
-void CheckpointStore::Clean(Time now, Duration patience) {
-  Index needed = stable_;
-  if (now < served_at_ + patience) needed = std::min(needed, served_);
-  while (!all_.empty() && all_.front().index < needed) all_.pop_front();
+void CheckpointStore::Clean(Index replicated, Time now, Duration idle_time) {
+  Index needed = std::max(stable_, replicated);
+  if (now < served_at_ + idle_time) needed = std::min(needed, served_);
+  while (all_.size() > 1 && all_.front().index < needed) all_.pop_front();
   while (all_.size() > kMax) {
-    const auto first = all_.begin();
-    all_.erase(first->index == stable_ ? first + 1 : first);
+    const auto last = all_.end() - 1;
+    auto dropped =
+        std::find_if(all_.begin(), last, [this](const Checkpoint& each) {
+          return each.is_local && each.index != stable_;
+        });
+    if (dropped == last) dropped = all_.begin() + kMax / 2;
+    all_.erase(dropped->index == stable_ ? dropped + 1 : dropped);
   }
   const auto gone = all_.empty() ? unread_.end() : unread_.lower_bound(begin());
   unread_.erase(unread_.begin(), gone);
@@ -68,15 +75,7 @@ std::optional<CheckpointStore::Served> CheckpointStore::Take(Token record) {
 
 bool CheckpointStore::NoteUnread(Token record) {
   wanted_.erase(record);  // It is asked for again.
-  if (++unread_[record] < kUnreadMax) return false;
-  // Others may send it.
-  for (Checkpoint& checkpoint : all_) {
-    if (std::binary_search(checkpoint.runs.begin(), checkpoint.runs.end(),
-                           record)) {
-      checkpoint.runs.clear();
-    }
-  }
-  return true;
+  return ++unread_[record] == kUnreadMax;
 }
 
 }  // namespace distdb::ordered

@@ -1,8 +1,12 @@
 // CheckpointStore: the checkpoints that this node can send to others.
 //
-// It keeps the stable checkpoint until a later one is stable, the latest ones, and
-// for a while one that is being transferred. Their records stay in the write-ahead
-// log, and are read back piece by piece.
+// It keeps a checkpoint until a later one is stable or every member has passed it, and for a while
+// one that is being transferred. It cannot tell which of them a peer has found stable, and has
+// compacted its log for. Their records stay in the write-ahead log, and are read back piece by
+// piece.
+//
+// Beyond kMax it drops a local checkpoint, or else the middle one: a peer's stable checkpoint is
+// likely to be among the oldest, and the next common one among the latest.
 
 #ifndef DISTDB_CORE_ORDERED_CHECKPOINT_STORE_H_
 #define DISTDB_CORE_ORDERED_CHECKPOINT_STORE_H_
@@ -28,16 +32,17 @@ struct Checkpoint {
   Token begin;              // Its first record,
   std::vector<Token> runs;  // and those of the store's entries.
   Payload state;            // As WriteState has it.
+  bool is_local = false;    // The log did not determine its index.
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(number, index, begin, runs, state);
+    archive(number, index, begin, runs, state, is_local);
   }
 };
 
 class CheckpointStore {
  public:
-  static constexpr size_t kMax = 4;
+  static constexpr size_t kMax = 16;
   // Pieces that one message asks for at most.
   static constexpr uint64_t kPiecesMax = 16;
 
@@ -50,8 +55,9 @@ class CheckpointStore {
 
   void Add(Checkpoint checkpoint);
   void SetStable(Index index) { stable_ = index > stable_ ? index : stable_; }
-  // Forgets what nobody needs any more. Who has asked for nothing for `patience` does not.
-  void Clean(Time now, Duration patience);
+  // Drops those that nobody needs. Every member has the log up to `replicated`, and a node that
+  // has asked for nothing for `idle_time` has stopped its transfer. The latest one stays.
+  void Clean(Index replicated, Time now, Duration idle_time);
 
   // Has the pieces read back. False: there are none of that state.
   bool Serve(NodeId to, const Get& get, Time now, Effects& effects);
@@ -61,7 +67,8 @@ class CheckpointStore {
     Piece piece;
   };
   std::optional<Served> Take(Token record);
-  // It could not be read. Whether that is hopeless.
+  // It could not be read, and is tried again at the next request. Returns whether it has failed
+  // so often in a row that a new checkpoint should be written.
   bool NoteUnread(Token record);
 
   // See core/fields.h.

@@ -1,6 +1,7 @@
 #include "core/ordered/checkpoint_store.h"
 
 #include <optional>
+#include <vector>
 
 #include "core/effects.h"
 #include "core/payload.h"
@@ -34,36 +35,55 @@ TEST(CheckpointStoreTest, PiecesAreReadBackForWhoAsks) {
   EXPECT_EQ(served->piece.piece, 1u);
 }
 
-TEST(CheckpointStoreTest, OnePieceThatIsNeverReadIsEnoughToOfferNone) {
+TEST(CheckpointStoreTest, ReadErrorsAskForANewCheckpointButAreRetried) {
   CheckpointStore store;
   store.Add(SnapshotAt(7));
   const Get all{.index = 7, .piece = 0, .count = 2};
-  bool is_hopeless = false;
-  for (int i = 0; i < 20 && !is_hopeless; ++i) {
+  int new_checkpoints = 0;
+  for (int i = 0; i < 20; ++i) {
     Effects effects;
     ASSERT_TRUE(store.Serve(kAsker, all, Time(), effects));
+    ASSERT_EQ(effects.load.size(), 2u);
     // The other one can be read every time.
     EXPECT_TRUE(store.Take(Token(71)).has_value());
-    is_hopeless = store.NoteUnread(Token(72));
+    new_checkpoints += store.NoteUnread(Token(72));
   }
-  EXPECT_TRUE(is_hopeless);
-  Effects effects;
-  EXPECT_FALSE(store.Serve(kAsker, all, Time(), effects));
+  EXPECT_EQ(new_checkpoints, 1);
 }
 
-TEST(CheckpointStoreTest, TheStableOneStaysUntilALaterOneIsStable) {
+std::vector<Index> Kept(CheckpointStore& store, Index replicated = 0) {
+  store.Clean(replicated, Time(kSecond), /*idle_time=*/1);
+  std::vector<Index> indexes;
+  for (const Checkpoint& each : store.all()) indexes.push_back(each.index);
+  return indexes;
+}
+
+TEST(CheckpointStoreTest, OneStaysUntilALaterOneIsStableOrAllHavePassedIt) {
   CheckpointStore store;
-  for (const Index index : {7, 8, 9}) store.Add(SnapshotAt(index));
+  for (Index index = 7; index <= 13; ++index) store.Add(SnapshotAt(index));
   store.SetStable(8);
-  store.Clean(Time(kSecond), /*patience=*/1);
-  EXPECT_EQ(store.first(), 8u);
-  for (const Index index : {10, 11, 12, 13}) store.Add(SnapshotAt(index));
-  store.Clean(Time(kSecond), /*patience=*/1);
-  EXPECT_EQ(store.first(), 8u);
-  EXPECT_EQ(store.all().size(), CheckpointStore::kMax);
-  store.SetStable(13);
-  store.Clean(Time(kSecond), /*patience=*/1);
-  EXPECT_EQ(store.first(), 13u);
+  EXPECT_EQ(Kept(store), (std::vector<Index>{8, 9, 10, 11, 12, 13}));
+  EXPECT_EQ(Kept(store, /*replicated=*/11), (std::vector<Index>{11, 12, 13}));
+  EXPECT_EQ(Kept(store, /*replicated=*/99), std::vector<Index>{13});
+}
+
+TEST(CheckpointStoreTest, LocalOnesDisplaceNoneThatAPeerMayRelyOn) {
+  CheckpointStore store;
+  for (Index index = 1; index <= 100; ++index) {
+    Checkpoint checkpoint = SnapshotAt(index);
+    checkpoint.is_local = index % 10 != 5;
+    store.Add(checkpoint);
+    Kept(store);
+  }
+  EXPECT_EQ(Kept(store), (std::vector<Index>{5, 15, 25, 35, 45, 55, 65, 75, 85,
+                                             94, 95, 96, 97, 98, 99, 100}));
+}
+
+TEST(CheckpointStoreTest, AFullStoreKeepsTheOldestAndTheLatest) {
+  CheckpointStore store;
+  for (Index index = 1; index <= 30; ++index) store.Add(SnapshotAt(index));
+  EXPECT_EQ(Kept(store), (std::vector<Index>{1, 2, 3, 4, 5, 6, 7, 8, 23, 24, 25,
+                                             26, 27, 28, 29, 30}));
 }
 
 }  // namespace

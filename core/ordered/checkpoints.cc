@@ -22,8 +22,8 @@ namespace distdb::ordered {
 
 bool Checkpoints::CanStart(bool soon) const {
   return (writer_.MayBegin() || (soon && writer_.IsSettling())) &&
-         !transfer_.IsActive() && !node_.configuration.pending().has_value() &&
-         (node_.disk.is_admitted() || !node_.votes.IsConfigurationStale());
+         !transfer_.IsVerified() && !node_.configuration.IsJoining() &&
+         !node_.configuration.pending().has_value();
 }
 
 void Checkpoints::NoteApplied(uint64_t bytes_before) {
@@ -33,7 +33,7 @@ void Checkpoints::NoteApplied(uint64_t bytes_before) {
   if (log_.applied_bytes() / interval == bytes_before / interval) return;
   // Only a checkpoint that 2f + 1 share frees the log, so a node also takes one for the others.
   if (writer_.IsWorthwhile() || IsLatestUnstable() ||
-      attestations_.HasVoterAfter(empty() ? 0 : store_.all().back().index)) {
+      !attestations_.VotersAfter(latest_index()).empty()) {
     is_due_ = CanStart(/*soon=*/true);
   }
 }
@@ -41,7 +41,16 @@ void Checkpoints::NoteApplied(uint64_t bytes_before) {
 void Checkpoints::TakeHere() {
   requested_since_ = node_.now;
   if (!writer_.IsMakingRoom() && !transfer_.IsWriting()) Abort();
-  is_due_ = CanStart(/*soon=*/true);
+  is_due_ = true;
+}
+
+Index Checkpoints::FindMissed() const {
+  for (Index index = log_.commit_index(); index > log_.applied_index();
+       --index) {
+    const Entry& entry = log_.entries().At(index);
+    if (entry.LetsInDisk() || entry.ListsMembers()) return index;
+  }
+  return 0;
 }
 
 void Checkpoints::Abort() {
@@ -49,24 +58,19 @@ void Checkpoints::Abort() {
 }
 
 void Checkpoints::MaybeStart(Effects& effects) {
-  // The state after a reconfiguration entry must name the new members.
+  if ((!is_due_ && !writer_.IsOverdue()) || !CanStart()) return;
   const Configuration& configuration = node_.configuration;
-  if (configuration.pending().has_value() ||
-      (is_due_ && writer_.IsSettling())) {
-    return;
-  }
-  const bool is_wanted = std::exchange(is_due_, false) || writer_.IsOverdue();
-  if (!is_wanted || !CanStart()) return;
   State state{.place = log_.chain().PlaceAt(log_.applied_index()),
               .log_bytes = log_.applied_bytes(),
               .sessions = log_.applied_sessions(),
               .listed = configuration.first_view().place};
   if (configuration.number() > 0) state.members = configuration.members();
   if (configuration.HasProtocol2()) state.size = 0;
-  Start(state, effects);
+  Start(state, /*is_local=*/!is_due_, effects);
 }
 
-void Checkpoints::Start(const State& state, Effects& effects) {
+void Checkpoints::Start(const State& state, bool is_local, Effects& effects) {
+  is_due_ = false;
   const sequence::Log& entries = log_.entries();
   const CheckpointHeader header{
       .state = state,
@@ -92,7 +96,9 @@ void Checkpoints::Start(const State& state, Effects& effects) {
     }
   }
   writer_.Begin(Payload(WriteCheckpointHeader(header)), effects);
-  writing_ = {.number = writer_.number(), .index = state.place.index};
+  writing_ = {.number = writer_.number(),
+              .index = state.place.index,
+              .is_local = is_local};
   state_ = state;
   sum_ = StateSum(node_.config.digester);
   pieces_written_ = 0;
@@ -123,7 +129,7 @@ void Checkpoints::WriteDownload(Effects& effects) {
     Abort();  // A local checkpoint would be of an older state.
     if (!writer_.MayBegin()) return;
     transfer_.StartWriting();
-    return Start(download.state, effects);
+    return Start(download.state, /*is_local=*/false, effects);
   }
   const size_t total = download.pieces.size();
   if (!writer_.WantsEntries() || pieces_written_ == total) return;
@@ -167,13 +173,14 @@ void Checkpoints::AttestLatest(Effects& effects) const {
   Attest(node_.others(), store_.all().back(), effects);
 }
 
-void Checkpoints::Offer(NodeId peer, Effects& effects) {
+// The last resort of a node that cannot ask through the log: a voter without which nothing commits,
+// if the checkpoint stores have overflowed, or a member that runs an earlier release.
+void Checkpoints::TakeIfAskedForLong(NodeId peer) {
   const Time now = node_.now;
   if (now >= std::exchange(last_request_at_, now) + IdleTime()) {
     requested_since_ = now;
   }
-  const std::deque<Checkpoint>& all = store_.all();
-  const Index latest = all.empty() ? 0 : all.back().index;
+  const Index latest = latest_index();
   // If requests go on, no f + 1 nodes may have a checkpoint in common. New ones
   // match once writes pause. They back off, as a Byzantine node may ask for ever.
   // An application waits for its endpoint.
@@ -188,10 +195,20 @@ void Checkpoints::Offer(NodeId peer, Effects& effects) {
   // The disk may have been full at the last reconfiguration.
   if (has_waited || latest < node_.configuration.first_view().place.index) {
     requested_since_ = now;
-    is_due_ = CanStart(/*soon=*/true);
+    if (!is_due_ && !writer_.is_under_way()) writer_.Want();
+  }
+}
+
+void Checkpoints::Offer(NodeId peer, Effects& effects) {
+  if (!node_.configuration.HasFormat4() ||
+      node_.quorums().voters.Contains(peer))
+    TakeIfAskedForLong(peer);
+  if (const Index base = log_.entries().base(); base > 0) {
+    node_.Send(NodeSet::Of(peer), Vouch{.index = base}, effects);
   }
   // After a reconfiguration the latest comes first: the members of an old
   // checkpoint may all be gone.
+  const std::deque<Checkpoint>& all = store_.all();
   const bool latest_first = node_.configuration.number() > 0;
   for (size_t i = 0; i < all.size(); ++i) {
     Attest(NodeSet::Of(peer), all[latest_first ? all.size() - 1 - i : i],
@@ -206,7 +223,7 @@ void Checkpoints::AskForAttestations(Effects& effects) const {
 }
 
 void Checkpoints::HandleGet(NodeId from, const Get& get, Effects& effects) {
-  if (node_.HasProtocol2() && get.index > 0 && get.count == 0) {
+  if (get.index > 0 && get.count == 0) {
     for (const Checkpoint& each : store_.all()) {
       if (each.index <= get.index) Attest(NodeSet::Of(from), each, effects);
     }
@@ -238,7 +255,7 @@ bool Checkpoints::CompareWithPeers() {
         (node_.configuration.IsVoter() ? 1 : 0);
     if (attesters > 2 * node_.quorums().faults) store_.SetStable(own.index);
   }
-  store_.Clean(node_.now, IdleTime());
+  Clean();
   return true;
 }
 
@@ -247,11 +264,15 @@ void Checkpoints::CompactLog() {
   const Index applied = log_.applied_index();
   Index replicated = applied;
   for (const NodeId peer : node_.others()) {
-    replicated = std::min(replicated, node_.peers.CommitIndexOf(peer));
+    // If a machine without a session loses its disk, it is taken for new, and asks for no
+    // checkpoint. So the one that it has started from must stay of use.
+    replicated =
+        std::min(replicated,
+                 node_.HasSession(peer) ? node_.peers.CommitIndexOf(peer) : 0);
   }
   log_.Compact(compactor_.Advance(replicated, entries, applied));
   if (compactor_.ExceedsSoftLimit(entries)) {
-    store_.Clean(node_.now, IdleTime());
+    Clean();
     std::vector<Index> connected;
     for (const NodeId peer : node_.others() & node_.peers.up()) {
       connected.push_back(node_.peers.CommitIndexOf(peer));
@@ -274,6 +295,7 @@ void Checkpoints::DiscardRecords(Effects& effects) const {
 void Checkpoints::Reset() {
   Abort();
   transfer_.Cancel();
+  is_due_ = false;
   writing_ = {};
   store_ = CheckpointStore();
 }

@@ -1,7 +1,11 @@
 // Checkpoints: takes, attests and serves checkpoints, and compacts the log.
 //
-// All nodes take checkpoints at the same entries: whenever the applied log has
-// grown by a power of two in bytes, and after a readmission or reconfiguration.
+// The log determines where all nodes take checkpoints. One is *mandatory* after a reconfiguration
+// or a readmission, by which a machine without data asks for it: a node takes it whatever its disk
+// is doing, and again if it crashes meanwhile, unless a later mandatory one replaces it. One is
+// optional whenever the applied log has grown by a power of two in bytes. A node also takes local
+// ones at any index, to free its disk or memory, on which nobody relies.
+//
 // They broadcast the digest of the state (VOUCH). As in PBFT, a checkpoint is
 // *stable* once 2f + 1 nodes attest it. Then f + 1 correct nodes can send it, so
 // the entries before it may be compacted although some member still lacks them.
@@ -61,8 +65,11 @@ class Checkpoints {
 
   // Taking checkpoints. An entry was applied to a log of `bytes_before`.
   void NoteApplied(uint64_t bytes_before);
-  // Takes one at the applied index, for a machine that needs exactly this state.
+  // Takes a mandatory one at the applied index.
   void TakeHere();
+  // The index of the mandatory checkpoint that a crash has prevented, or 0. To be called before
+  // the recovered entries are applied.
+  Index FindMissed() const;
   void MaybeStart(Effects& effects);
   // Writes the next part of a downloaded checkpoint.
   void WriteDownload(Effects& effects);
@@ -80,7 +87,7 @@ class Checkpoints {
 
   // Serving other nodes.
   void AttestLatest(Effects& effects) const;
-  // Attests all checkpoints to `peer`, and takes a new one if none may help it.
+  // Attests all checkpoints to `peer`, which cannot go on without one.
   void Offer(NodeId peer, Effects& effects);
   void HandleGet(NodeId from, const Get& get, Effects& effects);
   void HandleLoaded(const Record& record, Effects& effects);
@@ -107,11 +114,12 @@ class Checkpoints {
   Duration IdleTime() const { return 4 * node_.config.resend_interval_max; }
   // With `soon`, the previous checkpoint may still be on its way to the disk.
   bool CanStart(bool soon = false) const;
-  void Start(const State& state, Effects& effects);
+  void Start(const State& state, bool is_local, Effects& effects);
   void Abort();
-  bool IsLatestUnstable() const {
-    return !empty() && store_.stable() < store_.all().back().index;
-  }
+  void TakeIfAskedForLong(NodeId peer);
+  void Clean() { store_.Clean(replicated_index(), node_.now, IdleTime()); }
+  Index latest_index() const { return empty() ? 0 : store_.all().back().index; }
+  bool IsLatestUnstable() const { return store_.stable() < latest_index(); }
   bool IsLogTooLarge() const {
     return node_.HasProtocol2() && compactor_.ExceedsHardLimit(log_.entries());
   }
@@ -131,7 +139,7 @@ class Checkpoints {
   State state_;
   StateSum sum_;
   size_t pieces_written_ = 0;
-  // Checkpoints that are taken on request.
+  // For TakeIfAskedForLong.
   Time requested_since_;
   Time last_request_at_;
   uint32_t taken_on_request_ = 0;

@@ -145,9 +145,10 @@ class ComponentTest : public ::testing::Test {
                           &node_.peers, &node_.wal, &monitor_};
   HeldWrites held_{node_};
   Proposer proposer_{node_, &node_.proposals, &held_, &normal_case_, &monitor_};
+  DiskCertificates certificates_{node_, &node_.wal};
   Readmission readmission_{node_,      &node_.disk,      &node_.views,
                            &node_.wal, &node_.proposals, &proposer_,
-                           &monitor_};
+                           &monitor_,  &certificates_};
   Attestations attestations_{node_};
   StateTransfer transfer_{node_, &attestations_};
   LogFetcher fetcher_{node_, &view_changes_, &normal_case_, &monitor_};

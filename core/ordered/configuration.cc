@@ -28,21 +28,36 @@ Quorums FirstQuorums(const Config& config) {
 }  // namespace
 
 Configuration::Configuration(const Config& config)
-    : config_(config), quorums_(FirstQuorums(config)), others_(OtherVoters()) {
+    : config_(config),
+      quorums_(FirstQuorums(config)),
+      others_(OtherVoters()),
+      is_joining_(!quorums_.voters.Contains(config.self)) {
   members_.voters = quorums_.voters;
   if (config.starts_under_grants) members_.grants.emplace();
   Share();
 }
 
 void Configuration::Share() {
-  if (std::max(config_.entry_format, members_.FormatAt(UINT64_MAX)) >=
-      kEntryFormat3)
+  format_ = std::max(config_.entry_format, members_.FormatAt(UINT64_MAX));
+  if (format_ >= kEntryFormat3)
     shared_ = std::make_shared<const Members>(members_);
 }
 
+bool Configuration::HasOwnKey(const Machine& machine) const {
+  const std::string text = "distdb: my own key";
+  return config_.signer->VerifyBy(machine.key, text,
+                                  config_.signer->Sign(text));
+}
+
+bool Configuration::MayJoin(const Members& members) const {
+  const auto machine = members.machines.find(config_.self);
+  return members.number >= config_.joins_from &&
+         machine != members.machines.end() && HasOwnKey(machine->second);
+}
+
 Quorums Configuration::Attesters() const {
-  // The voters of an old configuration may be gone. The files name later ones.
-  return predates_this_machine_ ? FirstQuorums(config_) : quorums_;
+  // A joining machine has other quorums only if an earlier release began to replay the log.
+  return is_joining_ ? FirstQuorums(config_) : quorums_;
 }
 
 Notary Configuration::notary() const {
@@ -88,15 +103,11 @@ void Configuration::Adopt(const Members& members, const Place& place) {
   quorums_ = Quorums(members.voters);
 
   const auto machine = members.machines.find(config_.self);
-  const std::string text = "distdb: my own key";
-  names_this_machine_ = machine == members.machines.end() ||
-                        config_.signer->VerifyBy(machine->second.key, text,
-                                                 config_.signer->Sign(text));
-  predates_this_machine_ =
-      !MembersOf(config_).Contains(config_.self) &&
-      !(names_this_machine_ && members.All().Contains(config_.self));
+  names_this_machine_ =
+      machine == members.machines.end() || HasOwnKey(machine->second);
+  is_joining_ = is_joining_ && !MayJoin(members);
   others_ = members.All().Without(config_.self);
-  if (predates_this_machine_) others_ = others_ | MembersOf(config_);
+  if (is_joining_) others_ = others_ | MembersOf(config_);
 
   first_view_ = {
       .view = FirstViewOf(members.number), .place = place, .safes = {}};

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/config.h"
+#include "core/entry_format.h"
 #include "core/members.h"
 #include "core/node_set.h"
 #include "core/ordered/choice.h"
@@ -44,9 +45,17 @@ class Configuration {
   NodeSet others() const { return others_; }
   NodeSet OtherVoters() const { return quorums_.voters.Without(config_.self); }
   bool IsVoter() const {
-    return names_this_machine_ && quorums_.voters.Contains(config_.self);
+    return names_this_machine_ && !is_joining_ &&
+           quorums_.voters.Contains(config_.self);
   }
-  // The nodes whose checkpoint attestations count.
+  bool HasFormat4() const { return format_ >= kEntryFormat4; }
+  // Whether this machine, which is no founder, has yet to get its first configuration. It takes
+  // that from a checkpoint, and never replays the log: an earlier configuration may have had too
+  // few voters to withstand a Byzantine one, or voters whose keys have been stolen since.
+  bool IsJoining() const { return is_joining_; }
+  // Whether it can start from `members`, which must name it and be no older than its files.
+  bool MayJoin(const Members& members) const;
+  // The voters that it believes: those in force, or while it is joining those of its files.
   Quorums Attesters() const;
   Notary notary() const;
   const OrderedLimits& limits() const { return config_.ordered; }
@@ -76,24 +85,23 @@ class Configuration {
                   const std::vector<sequence::Session>& sessions);
 
   void Fields(auto& archive) {
-    archive(members_, quorums_, others_, names_this_machine_,
-            predates_this_machine_, first_view_, history_, pending_,
-            pending_index_, certificate_);
+    archive(members_, quorums_, others_, names_this_machine_, is_joining_,
+            first_view_, history_, pending_, pending_index_, certificate_);
     if constexpr (requires { archive.Fail(); }) Share();
   }
 
  private:
   void Share();
+  bool HasOwnKey(const Machine& machine) const;
 
   const Config& config_;
   Members members_;
   std::shared_ptr<const Members> shared_;
   Quorums quorums_;
   NodeSet others_;
-  // A new machine replays configurations from before it joined. In these, its
-  // node number is unused or belongs to another machine.
-  bool names_this_machine_ = true;
-  bool predates_this_machine_ = false;
+  uint32_t format_ = kFirstEntryFormat;
+  bool names_this_machine_ = true;  // Its number may belong to another machine.
+  bool is_joining_;
   Beginning first_view_;
   std::map<uint32_t, Beginning> history_;
   std::optional<Members> pending_;

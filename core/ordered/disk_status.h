@@ -29,6 +29,8 @@ class DiskStatus {
   // The index of the entry that readmits it; 0 until that is applied.
   sequence::Index readmitted_at() const { return readmitted_at_; }
   bool NeedsReadmission() const { return is_lost_ && readmitted_at_ == 0; }
+  // The generation that its request names, or 0 before entry format 4.
+  uint32_t replaces() const { return replaces_; }
   // What records store: the generation, or 0 if the disk is not admitted.
   uint32_t Recorded() const { return is_admitted_ ? generation_ : 0; }
 
@@ -43,8 +45,9 @@ class DiskStatus {
     is_admitted_ = false;
     readmitted_at_ = 0;
   }
-  void MarkLost() {
+  void MarkLost(uint32_t replaces) {
     DISTDB_CHECK(!is_admitted_, "a lost disk is not admitted");
+    replaces_ = replaces;
     is_lost_ = true;
   }
   void NoteReadmission(uint32_t generation, sequence::Index index) {
@@ -55,7 +58,7 @@ class DiskStatus {
 
   void Fields(auto& archive) {
     archive(generation_, is_admitted_, admission_record_, is_lost_,
-            readmitted_at_);
+            readmitted_at_, replaces_);
   }
 
  private:
@@ -64,6 +67,7 @@ class DiskStatus {
   uint64_t admission_record_ = 0;
   bool is_lost_ = false;
   sequence::Index readmitted_at_ = 0;
+  uint32_t replaces_ = 0;
 };
 
 }  // namespace distdb::ordered

@@ -11,9 +11,9 @@ using DiskStatusTest = ComponentTest;
 
 TEST_F(DiskStatusTest, ALostDiskIsRecordedOnlyOnceItIsAdmittedAgain) {
   DiskStatus& disk = node_.disk;
-  EXPECT_DEATH(disk.MarkLost(), "a lost disk is not admitted");
+  EXPECT_DEATH(disk.MarkLost(/*replaces=*/0), "a lost disk is not admitted");
   disk.Revoke();
-  disk.MarkLost();
+  disk.MarkLost(/*replaces=*/0);
   EXPECT_TRUE(disk.NeedsReadmission());
   disk.NoteReadmission(/*generation=*/2, /*index=*/9);
   EXPECT_FALSE(disk.NeedsReadmission());

@@ -18,6 +18,7 @@
 #include "core/foreign_record.h"
 #include "core/little_endian.h"
 #include "core/numbers.h"
+#include "core/ordered/disk_certificates.h"
 #include "core/ordered/log_server.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
@@ -52,7 +53,8 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   }
   VotedLog& log = node_.log;
   log.Restore(*state);
-  while (log.CanApply()) {
+  const Index missed = checkpoints_.FindMissed();
+  while (log.CanApply() && (missed == 0 || log.applied_index() < missed)) {
     if (log.ApplyNext().IsWrite()) {
       const Index index = log.applied_index();
       recovered.push_back(log.DeliveryOf(
@@ -62,11 +64,13 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   if (const Index last = log.applied_index(); log.entries().Holds(last)) {
     node_.configuration.NoteApplied(log.entries().At(last), last);
   }
+  if (missed != 0) checkpoints_.TakeHere();
   // In unverified entries, a leader may have forged a session of this node.
   const auto sessions = log.entries().SessionsAt(log.verified_index());
   node_.proposals.Renew(sessions[node_.self().value()].life + 1, node_.now);
   reads_.SetQuorums(node_.quorums());
   reconfiguration_.NoteConfigurationStarted();
+  certificates_.Restore(state->certificates);
   readmission_.Restore(*state);
   fetcher_.Restore(std::move(state->endorsed));
   normal_case_.Resume(state->abstains_in);
@@ -109,6 +113,9 @@ void Engine::HandleTick(Time now, Effects& effects) {
   if (!std::exchange(has_ticked_, true)) {
     monitor_.Start();
     node_.proposals.RestartWait(now);
+    // An earlier release began to replay the log here, under old configurations.
+    if (node_.configuration.IsJoining() && node_.log.last_index() > 0)
+      DiscardState(effects);
     readmission_.Start(effects);
   } else if (!is_due) {
     return;
@@ -125,6 +132,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   }
   read_fallback_.Tick(effects);
   if (now >= CatchUpAt()) CatchUp(effects);
+  fetcher_.Tick(effects);
   if (now >= retransmit_at_) {
     checkpoints_.AskForAttestations(effects);
     Retransmit(node_.others(), effects);
@@ -140,7 +148,13 @@ void Engine::HandleTick(Time now, Effects& effects) {
 void Engine::HandleMessage(NodeId from, const Message& message,
                            Effects& effects) {
   const InstanceId& id = message.instance;
-  if (id.epoch != node_.config.epoch || !node_.others().Contains(from)) return;
+  if (id.epoch != node_.config.epoch) return;
+  if (IsDiskCertificate(message)) {
+    // The sender may be a member of a configuration that this node has lost.
+    readmission_.HandleCertificate(from, message, effects);
+    return Advance(effects);
+  }
+  if (!node_.others().Contains(from) || Ignores(from, message)) return;
   if (!Has(message.kind, message_traits::kNumbers) ||
       id.origin.value() >= static_cast<uint32_t>(node_.config.nodes)) {
     effects.faults.push_back(
@@ -158,7 +172,9 @@ void Engine::HandleMessage(NodeId from, const Message& message,
                            effects);
         // Part of a log changes nothing, and Advance is slow in a view change.
         if (fetcher_.target() != nullptr) return;
-      } else if (normal_case_.HandleOrder(from, message, effects)) {
+      } else if (normal_case_.HandleOrder(from, message, effects) &&
+                 node_.configuration.IsVoter()) {
+        // Only a voter may wait for the leader, because only a voter can depose it.
         behind_since_ = node_.now;
       }
       break;
@@ -170,14 +186,17 @@ void Engine::HandleMessage(NodeId from, const Message& message,
     case MessageKind::kAccept:
       if (normal_case_.HandleAccept(from, message, effects)) {
         readmission_.NoteVote(from, ReadNumbers<Accept>(numbers).view);
+        fetcher_.NoteVote();
       }
       break;
     case MessageKind::kAsk:
       AnswerFetch(node_, fetcher_, checkpoints_, from, message, effects);
       break;
-    case MessageKind::kGiveUp:
-      monitor_.NoteRequest(from, ReadNumbers<GiveUp>(numbers).view);
+    case MessageKind::kGiveUp: {
+      const auto [view, transferee] = ReadNumbers<GiveUp>(numbers);
+      monitor_.NoteRequest(from, view, transferee);
       break;
+    }
     case MessageKind::kLeft:
       readmission_.NoteViewChange(from);
       view_changes_.Add(from, ReadNumbers<Left>(numbers).view, message.payload);
@@ -219,6 +238,25 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       return;
   }
   Advance(effects);
+}
+
+bool Engine::Ignores(NodeId from, const Message& message) const {
+  const MessageKind kind = message.kind;
+  if (certificates_.is_refounded()) return true;
+  if (certificates_.IsRefounded(from))
+    return kind != MessageKind::kKnow && kind != MessageKind::kPropose;
+  if (node_.configuration.IsJoining()) {
+    return kind != MessageKind::kKnow && kind != MessageKind::kVouch &&
+           kind != MessageKind::kPiece;
+  }
+  if (node_.MayReplayReconfiguration()) return false;
+  const Digest& numbers = message.digest;
+  return (kind == MessageKind::kOrder &&
+          ReadNumbers<Order>(numbers).life == 0) ||
+         (kind == MessageKind::kSafe &&
+          ListOf(ReadNumbers<Safe>(numbers).view) > 0) ||
+         (kind == MessageKind::kBegun &&
+          ListOf(ReadNumbers<Begun>(numbers).view) > 0);
 }
 
 void Engine::HandlePropose(NodeId from, const Message& message,
@@ -272,7 +310,8 @@ void Engine::HandleVouch(NodeId from, const Message& message,
   if (node_.HasProtocol2()) Compact();
   if (vouch.index <= node_.log.commit_index()) return;
   // A transfer needs the attestations of f more nodes.
-  if (is_first) node_.Send(node_.others().Without(from), Get(), effects);
+  if (is_first)
+    node_.Send(node_.others().Without(from), kWhichCheckpoints, effects);
   node_.log.Commit(transfer_.MaybeStart(effects));
 }
 
@@ -305,8 +344,10 @@ void Engine::HandlePersistFailed(Token token, Effects&) {
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   node_.peers.SetLink(peer, true);
-
+  certificates_.NoteLinkUp(peer, effects);
   if (!node_.others().Contains(peer)) return;  // It is no member.
+  if (node_.configuration.IsJoining())
+    node_.Send(NodeSet::Of(peer), Get(), effects);
   if (peer == node_.leader()) node_.proposals.SetRetryInterval(0);
   readmission_.NoteLinkUp(peer, effects);
   proposer_.BroadcastAgain();
@@ -356,10 +397,12 @@ void Engine::Advance(Effects& effects) {
   monitor_.UnwatchOrdered();
   proposer_.AdvanceHeld(effects);
   normal_case_.RecordCommitIndex(effects);
+  if (readmission_.IsAsking() && !LacksState()) readmission_.NoteHasState();
   UpdateTimers();
   ScheduleRetransmission();
   checkpoints_.WriteDownload(effects);
   checkpoints_.MaybeStart(effects);
+  certificates_.Advance(effects);
   if (normal_case_.abstains() || DownloadConflicts())
     normal_case_.Abstain(effects);
 }
@@ -423,14 +466,14 @@ void Engine::CompleteReconfiguration(Effects& effects) {
     node_.peers.ForgetCommitIndex(changed);
   }
   StartConfiguration(effects);
-  // A machine that is new, or loses its disk later, learns who votes from f + 1
-  // equal checkpoints. Those that are taken on request differ while clients write.
+  // A new machine starts from this one.
   checkpoints_.TakeHere();
 }
 
 void Engine::StartConfiguration(Effects& effects) {
   reconfiguration_.NoteConfigurationStarted();
   reads_.SetQuorums(node_.quorums());
+  certificates_.DropInvalid();
   monitor_.UnwatchAll();  // Origins that are still members broadcast again.
   proposer_.NoteConfigurationStarted();
   view_changer_.InstallFirstView(effects);
@@ -502,14 +545,19 @@ void Engine::DiscardState(Effects& effects) {
   readmission_.Revoke(effects);
 }
 
+bool Engine::LacksState() const {
+  return node_.AwaitsCheckpoint() || attestations_.AreNeededEntriesCompacted();
+}
+
 void Engine::CatchUp(Effects& effects) {
   behind_since_ = node_.now;
   if (transfer_.IsActive()) return transfer_.Retry(effects);
-  // A learner or observer asks until the voters take a checkpoint for it.
-  if (attestations_.IsAnyAhead() ||
-      (!node_.configuration.IsVoter() &&
-       attestations_.AreNeededEntriesCompacted())) {
+  if (LacksState()) {
     node_.Send(node_.others(), Get(), effects);
+    if (node_.AwaitsCheckpoint()) return;
+    readmission_.NoteLacksState(effects);
+  } else if (attestations_.IsCorrectVoterAhead()) {
+    node_.Send(node_.others(), kWhichCheckpoints, effects);
   }
   fetcher_.AskForCertificates(effects);
   if (fetcher_.target() == nullptr) return fetcher_.FetchMissing(effects);
@@ -548,7 +596,7 @@ void Engine::Retransmit(NodeSet to, Effects& effects) {
     reconfiguration_.SendEndorsement(to, effects);
     view_changer_.Retransmit(to, effects);
     if (monitor_.suspected_view() != 0) {
-      node_.Send(to, GiveUp{monitor_.suspected_view()}, effects);
+      node_.Send(to, monitor_.Request(), effects);
     }
   }
   normal_case_.Retransmit(to, effects);
@@ -589,11 +637,13 @@ void Engine::UpdateTimers() {
   if (!is_behind_) behind_since_ = node_.now;
   is_behind_ = fetcher_.target() != nullptr || transfer_.IsActive() ||
                normal_case_.LacksSealedEntries() ||
-               attestations_.IsAnyAhead() ||
+               node_.configuration.IsJoining() ||
+               attestations_.IsCorrectVoterAhead() ||
                node_.votes.IsAnyAhead(node_.installed_view());
 }
 
 Time Engine::CatchUpAt() const {
+  if (certificates_.is_refounded()) return kNever;
   return is_behind_ ? behind_since_ + node_.RetryInterval() : kNever;
 }
 
@@ -612,8 +662,8 @@ Time Engine::NextDeadline() const {
       std::min({node_.wal.journal().NextDeadline(), normal_case_.NextDeadline(),
                 monitor_.NextDeadline(), proposer_.NextDeadline(),
                 readmission_.NextDeadline(), reconfiguration_.NextDeadline(),
-                read_fallback_.NextDeadline(), ReadRoundAt(), CatchUpAt(),
-                retransmit_at_}));
+                read_fallback_.NextDeadline(), fetcher_.NextDeadline(),
+                ReadRoundAt(), CatchUpAt(), retransmit_at_}));
 }
 
 // --- Queries ---
@@ -622,6 +672,12 @@ absl::Status Engine::Admission() const {
   if (node_.configuration.members().listeners.Contains(node_.self())) {
     return absl::UnavailableError(
         "this node is still catching up; use another node");
+  }
+  if (certificates_.is_refounded()) {
+    return absl::UnavailableError(
+        "this node has lost its disk together with other voters, and must not "
+        "serve: back up a node that still has the data, and restore that "
+        "backup into a new cluster");
   }
   return node_.wal.snapshots().Admission();
 }
@@ -637,11 +693,11 @@ std::optional<Leadership> Engine::Leads() const {
 bool Engine::Counts(NodeId node) const {
   if (node_.quorums().voters.Contains(node)) {
     return node == node_.self() ? node_.CanVote()
-                                : !readmission_.IsAwaited(node);
+                                : !readmission_.IsAwaited(node) &&
+                                      !certificates_.IsRefounded(node);
   }
   // An observer that has lost its disk may have to wait for a newer checkpoint.
-  if (node == node_.self() && attestations_.AreNeededEntriesCompacted())
-    return false;
+  if (node == node_.self() && LacksState()) return false;
   // Any other member counts once it has the configuration that names it.
   const Index has = node == node_.self() ? node_.log.applied_index()
                                          : node_.peers.CommitIndexOf(node);

@@ -31,6 +31,7 @@
 #include "core/node_set.h"
 #include "core/ordered/attestations.h"
 #include "core/ordered/checkpoints.h"
+#include "core/ordered/disk_certificates.h"
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/log_fetcher.h"
 #include "core/ordered/node_state.h"
@@ -136,10 +137,10 @@ class Engine final : public Replicator {
 
   void Fields(auto& archive) {
     archive(node_, reads_, view_changes_, monitor_, normal_case_, held_,
-            proposer_, read_fallback_, readmission_, attestations_, transfer_,
-            fetcher_, checkpoints_, view_changer_, reconfiguration_,
-            has_ticked_, retransmit_at_, retransmit_interval_, is_behind_,
-            behind_since_, barrier_read_);
+            proposer_, read_fallback_, certificates_, readmission_,
+            attestations_, transfer_, fetcher_, checkpoints_, view_changer_,
+            reconfiguration_, has_ticked_, retransmit_at_, retransmit_interval_,
+            is_behind_, behind_since_, barrier_read_);
   }
 
  private:
@@ -150,6 +151,8 @@ class Engine final : public Replicator {
   absl::Status Recover(absl::Span<const Record> records,
                        std::vector<Delivery>& recovered);
 
+  // Whether this node, in its present state, must not act on the message.
+  bool Ignores(NodeId from, const Message& message) const;
   // These messages concern more than one component.
   void HandlePropose(NodeId from, const Message& message, Effects& effects);
   void HandleSafe(NodeId from, const Message& message, Effects& effects);
@@ -169,6 +172,8 @@ class Engine final : public Replicator {
   void CompleteCheckpoint(Effects& effects);
   void InstallCheckpoint(Effects& effects);
   void DiscardState(Effects& effects);
+  // Whether no entries can bring this node further.
+  bool LacksState() const;
   void CatchUp(Effects& effects);
   void HandleFetchFailure(LogFetcher::Failure failure, Effects& effects);
   std::optional<Index> OwnReadIndex() const;
@@ -190,9 +195,10 @@ class Engine final : public Replicator {
   HeldWrites held_{node_};
   Proposer proposer_{node_, &node_.proposals, &held_, &normal_case_, &monitor_};
   ReadFallback read_fallback_{node_, &reads_, &proposer_};
+  DiskCertificates certificates_{node_, &node_.wal};
   Readmission readmission_{node_,      &node_.disk,      &node_.views,
                            &node_.wal, &node_.proposals, &proposer_,
-                           &monitor_};
+                           &monitor_,  &certificates_};
   Attestations attestations_{node_};
   StateTransfer transfer_{node_, &attestations_};
   LogFetcher fetcher_{node_, &view_changes_, &normal_case_, &monitor_};

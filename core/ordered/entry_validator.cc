@@ -61,8 +61,11 @@ bool EntryValidator::CanFollow(
   if (entry.life / kSessionsPerConfiguration > configuration_.number())
     return false;
   const absl::string_view body = BodyOf(entry.payload.bytes());
-  return sessions[id.origin.value()].IsNext(id.seq, entry.life) &&
-         (entry.IsWrite() ? IsBatch(body) : IsOpeningOf(entry.life, body));
+  const sequence::Session& session = sessions[id.origin.value()];
+  if (!session.IsNext(id.seq, entry.life)) return false;
+  if (entry.IsWrite()) return IsBatch(body);
+  return IsOpeningOf(entry.life, configuration_.HasFormat4() ? session.disk : 0,
+                     body);
 }
 
 bool EntryValidator::IsTimely(const sequence::Entry& entry) const {

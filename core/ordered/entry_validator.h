@@ -2,7 +2,10 @@
 //
 // They keep a Byzantine leader from forging, repeating or reordering the writes
 // of other nodes, and from advancing the log clock. CanFollow and IsTimely are
-// cheap and run on arrival. IsSigned runs later, while the disk syncs.
+// cheap and run on arrival. A voter runs IsSigned later, while the disk syncs.
+//
+// A node that does not vote runs all checks on arrival, also on entries that are said to be
+// committed. So whatever it believes about votes, its log has no write that nobody made.
 
 #ifndef DISTDB_CORE_ORDERED_ENTRY_VALIDATOR_H_
 #define DISTDB_CORE_ORDERED_ENTRY_VALIDATOR_H_
@@ -41,9 +44,12 @@ class EntryValidator {
   // Whether its timestamp is within the bound of times.h.
   bool IsTimely(const sequence::Entry& entry) const;
   // Whether its origin has signed it; for a reconfiguration, the operator. In protocol 2 the
-  // configuration in force must also permit it. Committed entries are never checked again.
-  // Requires an entry that has passed CanFollow.
+  // configuration in force must also permit it. Requires an entry that has passed CanFollow.
   bool IsSigned(const sequence::Entry& entry) const;
+  // Whether the entry may enter the log or a draft, with the same requirement.
+  bool PassesOnArrival(const sequence::Entry& entry) const {
+    return configuration_.IsVoter() || IsSigned(entry);
+  }
   struct Review {
     bool is_permitted = false;
     bool renews = false;

@@ -47,7 +47,7 @@ class Inspector {
   }
   Index applied() const { return engine_.node_.log.applied_index(); }
   const sequence::Log& log() const { return engine_.node_.log.entries(); }
-  // Entries are appended before they are verified, and an observer verifies none.
+  // A voter appends entries before it verifies them.
   Index LastValid() const {
     Index last = decided();
     while (last < log().last() &&

@@ -77,6 +77,7 @@ void EntryLayout(const Message& message, PayloadLayout& layout) {
     layout.RecordBefore(kTrailer, "opening", [&] {
       layout.Number("life", 4);
       layout.Number("process", 4);
+      if (layout.rest().size() > 8) layout.Number("replaces", 8);
       layout.Bytes("has_new_disk", kToEnd);
     });
   }

@@ -12,6 +12,7 @@
 #include "core/largest.h"
 #include "core/node_set.h"
 #include "core/ordered/messages.h"
+#include "core/ordered/proofs.h"
 
 namespace distdb::ordered {
 namespace {
@@ -116,7 +117,11 @@ void LeaderMonitor::Tick(Effects& effects) {
 void LeaderMonitor::Suspect(Effects& effects) {
   if (Suspects() || node_.OtherVoters().empty() || !node_.CanVote()) return;
   suspected_view_ = node_.view();
-  node_.Send(node_.others(), GiveUp{suspected_view_}, effects);
+  node_.Send(node_.others(), Request(), effects);
+}
+
+GiveUp LeaderMonitor::Request() const {
+  return {suspected_view_, IsTransferring() ? transferee_.value() + 1 : 0};
 }
 
 void LeaderMonitor::SuspectIfUnreachable(Effects& effects) {
@@ -129,11 +134,48 @@ void LeaderMonitor::Abandon(Effects& effects) {
   if (views_.IsNormal()) Suspect(effects);
 }
 
-void LeaderMonitor::TransferLeadership(NodeId transferee) {
+void LeaderMonitor::BeginTransfer(NodeId transferee, View after) {
   transferee_ = transferee;
+  transfer_after_ = after;
   transfer_until_ =
       node_.now + kTransferTimeouts * node_.config.raft.election_timeout;
+}
+
+void LeaderMonitor::EndTransferIfDone() {
+  if ((transferee_ == node_.leader() && node_.view() > transfer_after_) ||
+      !node_.quorums().voters.Contains(transferee_)) {
+    transfer_until_ = Time();
+  }
+}
+
+void LeaderMonitor::TransferLeadership(NodeId transferee) {
+  BeginTransfer(transferee, /*after=*/0);
   ShortenTimeout(transferee);
+}
+
+void LeaderMonitor::RestartView() {
+  if (!views_.IsNormal()) return;
+  if (!Suspects() && !IsTransferring())
+    BeginTransfer(node_.leader(), node_.view());
+  EndView(node_.view());
+}
+
+void LeaderMonitor::JoinTransfer() {
+  const NodeSet asking = node_.OtherVoters().Where([this](NodeId other) {
+    const PeerRequest& request = requests_[other.value()];
+    return request.view == node_.view() && request.transferee != 0;
+  });
+  for (const NodeId first : asking) {
+    const uint32_t named = requests_[first.value()].transferee;
+    const NodeSet agreeing = asking.Where([&](NodeId other) {
+      return requests_[other.value()].transferee == named;
+    });
+    if (agreeing.size() <= node_.quorums().faults || named > kNodesMax)
+      continue;
+    if (!Suspects() && !IsTransferring())
+      BeginTransfer(NodeId(named - 1), node_.view());
+    return EndView(node_.view());
+  }
 }
 
 // Otherwise a Byzantine node could stall writes twice as long each time that the operator
@@ -171,19 +213,24 @@ bool LeaderMonitor::IsAhead(NodeId peer) const {
 
 bool LeaderMonitor::CountRequests(Effects& effects) {
   const Quorums& quorums = node_.quorums();
-  const auto wants_change = [this](NodeId other) {
-    return requests_[other.value()] == node_.view() || IsAhead(other);
-  };
-  const int others = node_.OtherVoters().Where(wants_change).size();
+  const NodeSet others = node_.OtherVoters().Where([this](NodeId other) {
+    return requests_[other.value()].view == node_.view() || IsAhead(other);
+  });
+  const NodeSet suspecting = others.Where([this](NodeId other) {
+    return requests_[other.value()].transferee == 0;
+  });
   // A Byzantine leader can serve some nodes only, and the others need these to
   // join them. Joining is final, or two nodes could follow each other for ever.
-  if (quorums.faults > 0 && others > quorums.faults) EndView(node_.view());
-  if (IsTransferring() && (transferee_ == node_.leader() ||
-                           !quorums.voters.Contains(transferee_))) {
-    transfer_until_ = Time();
+  if (quorums.faults > 0 && others.size() > quorums.faults) {
+    if (suspecting.size() > quorums.faults) {
+      EndView(node_.view());
+    } else {
+      JoinTransfer();
+    }
   }
+  EndTransferIfDone();
   if (MustViewEnd() || IsTransferring()) Suspect(effects);
-  return others + (Suspects() ? 1 : 0) >= quorums.most;
+  return others.size() + (Suspects() ? 1 : 0) >= quorums.most;
 }
 
 View LeaderMonitor::ViewOfPeers() const {
@@ -213,7 +260,7 @@ void LeaderMonitor::NoteCommit() {
 
 void LeaderMonitor::NoteViewEntered(Effects& effects) {
   RestartTimer();
-  if (transferee_ == node_.leader()) transfer_until_ = Time();
+  EndTransferIfDone();
   if (IsFencedLeader() || IsTransferring()) Suspect(effects);
   SuspectIfUnreachable(effects);
 }
@@ -234,6 +281,15 @@ void LeaderMonitor::Watch(const Entry& proposal) {
 void LeaderMonitor::UnwatchOrdered() {
   std::erase_if(forwarded_, [this](const auto& each) {
     const auto& [origin, proposal] = each;
+    // A request for readmission is void once another one has replaced the disk that it names.
+    if (proposal.seq == Seq(0) && node_.configuration.HasFormat4() &&
+        !IsOpeningOf(proposal.session, node_.log.AppliedSession(origin).disk,
+                     BodyOf(proposal.payload.bytes())) &&
+        !IsOpeningOf(proposal.session,
+                     node_.log.entries().SessionOf(origin).disk,
+                     BodyOf(proposal.payload.bytes()))) {
+      return true;
+    }
     // A leader that has ordered a write may still delay its commit.
     const Session& ordered = node_.HasProtocol2()
                                  ? node_.log.AppliedSession(origin)

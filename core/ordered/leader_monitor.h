@@ -10,9 +10,14 @@
 //      supersedes its log (Abandon); or it proposes an unsafe initial log;
 //   4. the leader is consistently slow (pace.h), or stalls the log clock (times.h);
 //   5. it is this node's turn to lead, but an earlier process may have done so;
-//   6. the view must end (EndView): f + 1 others suspect the leader, a node was
-//      readmitted, or the leader ignores a reconfiguration; or
-//   7. the operator has asked for another leader.
+//   6. the view must end (EndView): f + 1 others suspect the leader, or it ignores
+//      a reconfiguration or the backoff of readmissions; or
+//   7. leadership is being transferred: the operator has asked for another leader,
+//      or a readmission needs a new view, which the same node is to lead.
+//
+// A request for a transfer names the transferee, and counts apart from suspicions
+// when a node decides to join f + 1 others. Otherwise a Byzantine voter could add
+// its suspicion to the first such request, and so choose another leader.
 //
 // Suspicion alone promises nothing: the node keeps voting, and withdraws it once
 // the cause is gone and no work is pending. EndView and Abandon are final for the
@@ -34,6 +39,7 @@
 
 #include "core/effects.h"
 #include "core/fields.h"
+#include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/pace.h"
 #include "core/ordered/quorums.h"
@@ -68,6 +74,7 @@ class LeaderMonitor {
   // The view whose leader this node suspects, or 0.
   View suspected_view() const { return suspected_view_; }
   bool Suspects() const { return suspected_view_ == node_.view(); }
+  GiveUp Request() const;
   bool MustViewEnd() const { return node_.view() <= ended_view_; }
   bool IsLeaderSlow() const { return pace_.IsSlow(node_.now); }
   Time installed_at() const { return installed_at_; }
@@ -92,10 +99,14 @@ class LeaderMonitor {
   void Abandon(Effects& effects);
   void EndView(View view) { ended_view_ = view; }
   void TransferLeadership(NodeId transferee);
+  // Ends the installed view, and passes on the leadership until it is back at its leader.
+  void RestartView();
   void MaybeWithdraw(Effects& effects);
 
   // The requests of other nodes. View 0 withdraws a request.
-  void NoteRequest(NodeId from, View view) { requests_[from.value()] = view; }
+  void NoteRequest(NodeId from, View view, uint32_t transferee = 0) {
+    requests_[from.value()] = {view, transferee};
+  }
   void NoteLinkDown(NodeId peer);
   // Joins f + 1 requests, and returns whether a quorum wants to leave the view.
   bool CountRequests(Effects& effects);
@@ -124,10 +135,20 @@ class LeaderMonitor {
     archive(pace_, suspected_view_, ended_view_, InPlace{requests_},
             has_lost_leader_, is_timer_running_, waiting_since_, installed_at_,
             backoff_, backoff_changed_at_, transferee_, transfer_until_,
-            forwarded_);
+            transfer_after_, forwarded_);
   }
 
  private:
+  struct PeerRequest {
+    View view = 0;
+    uint32_t transferee = 0;  // As in GiveUp.
+
+    void Fields(auto& archive) { archive(view, transferee); }
+  };
+
+  void BeginTransfer(NodeId transferee, View after);
+  void EndTransferIfDone();
+  void JoinTransfer();
   bool IsWorkPending() const;
   Time TimeoutAt() const;
   Time ClockStalledAt() const {
@@ -148,7 +169,7 @@ class LeaderMonitor {
   Pace pace_;
   View suspected_view_ = 0;
   View ended_view_ = 0;
-  std::vector<View> requests_;    // By node.
+  std::vector<PeerRequest> requests_;  // By node.
   bool has_lost_leader_ = false;  // The link has closed since the last tick.
   bool is_timer_running_ = false;
   Time waiting_since_;
@@ -157,6 +178,8 @@ class LeaderMonitor {
   Time backoff_changed_at_;
   NodeId transferee_;
   Time transfer_until_;
+  View transfer_after_ =
+      0;  // The transferee is to lead a later view than this.
   std::map<NodeId, Forwarded> forwarded_;
 };
 

@@ -28,6 +28,8 @@ constexpr int kShortAnswersMax = 8;
 constexpr int kPatienceIntervals = 8;
 // Fewer local entries are not worth the delay of a wrong guess.
 constexpr Index kGuessedMin = 32;
+// The leader is bypassed for this long after the last entry that it has not sent.
+constexpr Duration kBypassTime = 10 * kSecond;
 
 }  // namespace
 
@@ -168,6 +170,19 @@ void LogFetcher::FetchCommitted(const Place& head, NodeId source,
   if (IsFetching(view)) fetch_.target.commit_index = head.index;
 }
 
+NodeId LogFetcher::SourceAmong(NodeSet voters) const {
+  if (!node_.configuration.IsVoter() && voters.size() > 1)
+    voters.Erase(node_.InstalledLeader());
+  // Or a Byzantine voter with a low number would delay every fetch.
+  return node_.HasProtocol2() && voters.Contains(good_source_)
+             ? good_source_
+             : *voters.begin();
+}
+
+void LogFetcher::Tick(Effects& effects) {
+  if (std::exchange(is_due_, false) && !is_active_) FetchMissing(effects);
+}
+
 void LogFetcher::FetchMissing(Effects& effects) {
   const View view = node_.installed_view();
   const Quorums& quorums = node_.quorums();
@@ -188,11 +203,7 @@ void LogFetcher::FetchMissing(Effects& effects) {
   for (const auto& [key, support] : heads) {
     if (support.voters.size() <= quorums.faults) continue;
     const Place head{key.first, key.second};
-    // Or a Byzantine voter with a low number would delay every fetch.
-    const NodeId source =
-        node_.HasProtocol2() && support.voters.Contains(good_source_)
-            ? good_source_
-            : *support.voters.begin();
+    const NodeId source = SourceAmong(support.voters);
     // Under steady load, no vote is for a log that is committed to its end.
     const Index committed =
         support.voters.size() >= quorums.decides
@@ -359,10 +370,12 @@ bool LogFetcher::AppendToDraft(Entry entry) {
   if (fetch_.expected.IsProven() &&
       content != fetch_.expected.At(draft_.last() + 1))
     return false;
-  entry.Take(draft_.sessions);
   const Digest digest = Extend(digester, draft_.LastPlace().digest, content);
-  if (!node_.log.Has({draft_.last() + 1, digest}))
+  if (!node_.log.Has({draft_.last() + 1, digest})) {
+    if (!node_.validator.PassesOnArrival(entry)) return false;
     fetch_.new_bytes += entry.payload.size();
+  }
+  entry.Take(draft_.sessions);
   draft_.items.push_back({std::move(entry), content, digest});
   return true;
 }
@@ -480,6 +493,10 @@ void LogFetcher::ContinueOrFinish(Effects& effects) {
   good_source_ = fetch_.source;
   if (target.view != node_.installed_view()) return;
   has_draft_ = false;
+  if (!node_.configuration.IsVoter() && !node_.log.Has(head)) {
+    bypasses_until_ = node_.now + kBypassTime;
+    is_due_ = true;
+  }
   normal_case_.Merge(std::exchange(draft_, {}), target.commit_index, effects);
   // What the leader ordered during the fetch did not fit, and was dropped. Unless
   // it sends that again now, this node stays behind as long as clients write.

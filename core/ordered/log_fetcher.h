@@ -9,6 +9,9 @@
 // fetch moves on to the next node when it stalls, ends when all have failed, and
 // takes only a bounded amount that no correct node is known to hold.
 //
+// A node that does not vote cannot depose a leader that withholds entries from it. So it fetches
+// from the other voters, and once that was necessary, as soon as f + 1 votes name new entries.
+//
 // Invariant: there is at most one fetch, and it has a draft.
 
 #ifndef DISTDB_CORE_ORDERED_LOG_FETCHER_H_
@@ -22,6 +25,7 @@
 
 #include "core/effects.h"
 #include "core/message.h"
+#include "core/node_set.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/draft.h"
 #include "core/ordered/expected_contents.h"
@@ -90,6 +94,10 @@ class LogFetcher {
   void FetchCommitted(const Place& head, NodeId source, Effects& effects);
   // Fetches what f + 1 votes or the leader's seal show to be missing, if anything.
   void FetchMissing(Effects& effects);
+  // The same without waiting for the leader, while this node bypasses it.
+  void NoteVote() { is_due_ = node_.now < bypasses_until_; }
+  Time NextDeadline() const { return is_due_ ? node_.now : kNever; }
+  void Tick(Effects& effects);
   // Asks the nodes that vote in later views for their progress certificates.
   void AskForCertificates(Effects& effects) const;
   Failure HandleEntry(NodeId from, const Message& message, Effects& effects);
@@ -117,7 +125,7 @@ class LogFetcher {
 
   void Fields(auto& archive) {
     archive(is_active_, fetch_, has_draft_, draft_, endorsed_, request_number_,
-            timeout_, patience_, good_source_);
+            timeout_, patience_, good_source_, bypasses_until_, is_due_);
   }
 
  private:
@@ -146,6 +154,7 @@ class LogFetcher {
   };
 
   NodeId NextAfter(NodeId source) const;
+  NodeId SourceAmong(NodeSet voters) const;
   Index KnownCommitIndex() const;
   Index ProvenIndex();
   void AskForCertificate(NodeId peer, Effects& effects) const;
@@ -175,6 +184,8 @@ class LogFetcher {
   // For how long a source is believed that says its answer is in transit.
   Duration patience_ = 0;
   NodeId good_source_;  // It has completed the last fetch.
+  Time bypasses_until_;
+  bool is_due_ = false;
 };
 
 }  // namespace distdb::ordered

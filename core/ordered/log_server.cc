@@ -85,10 +85,7 @@ void AnswerFetch(const NodeState& node, const LogFetcher& drafts,
     return node.Send(to, Begun{certificate->view, certificate->place.index},
                      effects, std::move(payload));
   }
-  if (const Index base = node.log.entries().base(); ask.after < base) {
-    node.Send(to, Vouch{.index = base}, effects);
-    checkpoints.Offer(from, effects);
-  }
+  if (ask.after < node.log.entries().base()) checkpoints.Offer(from, effects);
   ByteReader reader(message.payload.bytes());
   const Place head{ask.index, ReadDigest(reader)};
   if (reader.ok() && drafts.Holds(head)) {

@@ -110,10 +110,13 @@ struct Digests {
 struct GiveUp {
   static constexpr MessageKind kKind = MessageKind::kGiveUp;
   View view = 0;
+  // Unless it is 0, I do not suspect the leader: the node with this id less 1 should lead.
+  uint32_t transferee = 0;
 
   template <typename List>
   constexpr void Numbers(List& list) {
     list("view", view);
+    list("transferee", transferee);
   }
 };
 
@@ -142,7 +145,8 @@ struct Choice {
   }
 };
 
-// "I have counted: so we may. And I have all of it on disk." With digest and signature.
+// "I have counted: so we may. And I have all of it on disk." With digest and signature. With view
+// 0 it is a disk certificate instead (disk_certificates.h), which earlier releases ignore.
 struct Safe {
   static constexpr MessageKind kKind = MessageKind::kSafe;
   View view = 0;
@@ -209,7 +213,8 @@ struct Vouch {
   }
 };
 
-// "Send me `count` pieces of that state, from `piece` on." Index 0: which ones do you have?
+// "Send me `count` pieces of that state, from `piece` on." Count 0: attest your checkpoints up to
+// that index. Index 0: attest all, because I cannot go on without one.
 struct Get {
   static constexpr MessageKind kKind = MessageKind::kGet;
   Index index = 0;
@@ -223,6 +228,9 @@ struct Get {
     list("count", count);
   }
 };
+
+// Unlike index 0, this makes no node take a checkpoint, except an earlier release in protocol 1.
+inline constexpr Get kWhichCheckpoints{.index = UINT64_MAX};
 
 struct Piece {
   static constexpr MessageKind kKind = MessageKind::kPiece;
@@ -242,14 +250,17 @@ struct Know {
   static constexpr MessageKind kKind = MessageKind::kKnow;
   enum Answer : uint32_t { kAsks = 0, kIsNew = 1, kIsKnown = 2, kWaits = 3 };
   uint32_t answer = kAsks;
-  // Of the last session of who asks. Where it is new, the number of the members to whom. Who
-  // waits for the next view names its disk, which was let in.
+  // Of the last session of who asks. Where it is new, the number of the members to whom. With
+  // kWaits, an earlier release names its readmitted disk, and asks for the view to end.
   uint32_t life = 0;
+  // In entry format 4: the generation of the asker's last disk.
+  uint32_t generation = 0;
 
   template <typename List>
   constexpr void Numbers(List& list) {
     list("answer", answer);
     list("life", life);
+    list("generation", generation);
   }
 };
 
@@ -304,7 +315,8 @@ struct HeldRecord {
 };
 
 // "The leader has signed this." With what a SEAL has. `locked`: as in an Accept. In
-// protocol 2 it also records the commit index, and with index 0 nothing else.
+// protocol 2 it also records the commit index, and with index 0 nothing else. With view 0 it holds
+// the disk certificates instead (disk_certificates.h), which earlier releases ignore.
 struct SealRecord {
   static constexpr RecordKind kKind = RecordKind::kSealed;
   View view = 0;

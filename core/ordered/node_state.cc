@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <functional>
+#include <utility>
 
 #include "core/fault.h"
 
@@ -16,11 +17,28 @@ bool NodeState::ConfigurationEndsAt(Index index) const {
           log.entries().At(index).ListsMembers());
 }
 
+bool NodeState::IsSessionOf(NodeId node, uint32_t session) const {
+  const Members& members = configuration.members();
+  const auto replaced = members.lives.find(node);
+  return session > (replaced == members.lives.end() ? 0 : replaced->second);
+}
+
 Index NodeState::WindowOf(NodeId origin) const {
   if (!configuration.members().Serves(origin)) return 1;
   // The windows of all nodes together stay well below the uncommitted limit.
   const auto nodes = static_cast<Index>(others().size()) + 1;
   return std::max<Index>(Window() / (2 * nodes), 1);
+}
+
+NodeId NodeState::TypicalVoter() const {
+  std::array<std::pair<Duration, NodeId>, kNodesMax> trips;
+  auto end = trips.begin();
+  for (const NodeId voter : quorums().voters) {
+    *end++ = {peers.WayTo(voter).round_trip(), voter};
+  }
+  const auto typical = trips.begin() + quorums().faults;
+  std::nth_element(trips.begin(), typical, end, std::greater<>());
+  return typical->second;
 }
 
 Index NodeState::StableIndex() const {

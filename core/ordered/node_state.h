@@ -71,14 +71,33 @@ struct NodeState {
     return disk.is_admitted() && configuration.IsVoter() &&
            wal.durable_views() >= disk.admission_record();
   }
+  // A founder with an empty disk trusts the voters of its files, as a joining machine does. So it
+  // leaves their configuration by a checkpoint only.
+  bool MayReplayReconfiguration() const {
+    return disk.is_admitted() || configuration.number() > 0;
+  }
+  // Whether only a checkpoint can bring this node further, whatever its peers have compacted.
+  bool AwaitsCheckpoint() const {
+    return configuration.IsJoining() ||
+           (!MayReplayReconfiguration() && votes.IsConfigurationStale());
+  }
+  // Whether the number is that of a session of the present machine of `node`.
+  bool IsSessionOf(NodeId node, uint32_t session) const;
+  bool HasSession(NodeId node) const {
+    return IsSessionOf(node, log.AppliedSession(node).life);
+  }
   bool IsLeading() const { return views.Leads() && CanVote(); }
   // Whether the entry at `index` is a reconfiguration that is not in force yet.
   // No entry may follow it until then.
   bool ConfigurationEndsAt(Index index) const;
   // How long to wait for an answer before a request is repeated.
   Duration RetryInterval() const {
-    return peers.WayTo(leader()).ResendInterval(config, proposals.bytes());
+    return peers.WayTo(configuration.IsVoter() ? leader() : TypicalVoter())
+        .ResendInterval(config, proposals.bytes());
   }
+  // The voter with the (f+1)-th longest round trip, which Byzantine voters cannot inflate. A node
+  // that does not vote could not depose a leader that answers its pings late.
+  NodeId TypicalVoter() const;
 
   // Builds a message that names this node and its view as the sender.
   template <typename Numbers>

@@ -144,7 +144,8 @@ bool NormalCase::HandleOrder(NodeId from, const Message& message,
               .payload = message.payload};
   if (entry.IsWrite() && wal_.snapshots().IsMakingRoom()) return false;
   if (node_.ConfigurationEndsAt(last) ||
-      !node_.validator.CanFollow(entry, log_.entries().sessions())) {
+      !node_.validator.CanFollow(entry, log_.entries().sessions()) ||
+      !node_.validator.PassesOnArrival(entry)) {
     monitor_.Abandon(effects);
     return false;
   }

@@ -20,7 +20,8 @@ std::string TextOf(Purpose purpose, const Notary& notary, View view,
   AppendNumbers(text, static_cast<uint8_t>(purpose), notary.epoch.value(), view,
                 place.index);
   AppendDigest(text, place.digest);
-  if (purpose == Purpose::kStampedWrite) AppendU64(text, notary.cluster_id);
+  if (purpose == Purpose::kStampedWrite || purpose == Purpose::kDisk)
+    AppendU64(text, notary.cluster_id);
   return text;
 }
 
@@ -83,18 +84,23 @@ Digest Extend(const Digester& digester, const Digest& before,
   return digester.Compute({}, both);
 }
 
-std::string WriteOpening(uint64_t process, uint32_t life, bool has_new_disk) {
+std::string WriteOpening(uint64_t process, uint32_t life, bool has_new_disk,
+                         uint32_t replaces) {
   std::string body;
   AppendNumbers(body, life, static_cast<uint32_t>(process));
+  if (has_new_disk && replaces != 0) AppendU64(body, replaces);
   if (has_new_disk) AppendU8(body, 1);
   return body;
 }
 
-bool IsOpeningOf(uint32_t life, absl::string_view body) {
+bool IsOpeningOf(uint32_t life, uint32_t replaces, absl::string_view body) {
   ByteReader reader(body);
   const bool is_of_life = reader.ReadU32() == life;
   reader.ReadU32();  // The process.
-  return is_of_life && reader.ok() && reader.remaining() <= 1;
+  if (!is_of_life || !reader.ok()) return false;
+  if (reader.remaining() == 0) return true;
+  if (replaces != 0 && reader.ReadU64() != replaces) return false;
+  return reader.ok() && reader.remaining() == 1;
 }
 
 std::string WriteDigest(const Digest& digest) {

@@ -32,7 +32,8 @@ enum class Purpose : uint8_t {
   kStatement = 3,  // "This is what I have accepted."
   kWrite = 4,      // "This write is mine."
   kStampedWrite =
-      5,  // The same in protocol 2, with its timestamp and the cluster id.
+      5,      // The same in protocol 2, with its timestamp and the cluster id.
+  kDisk = 6,  // "I have this disk." It also covers the cluster id.
 };
 
 struct Beginning;
@@ -134,8 +135,10 @@ inline absl::string_view BodyOf(absl::string_view signed_bytes) {
 
 // The body of an entry that opens a session. The digest of an entry covers its instance and its
 // payload alone, so the life stands in here, too. Else a liar could pass it on with another one.
-std::string WriteOpening(uint64_t process, uint32_t life, bool has_new_disk);
-bool IsOpeningOf(uint32_t life, absl::string_view body);
+// In entry format 4 a new disk names the generation that it `replaces`. Before, that is 0.
+std::string WriteOpening(uint64_t process, uint32_t life, bool has_new_disk,
+                         uint32_t replaces = 0);
+bool IsOpeningOf(uint32_t life, uint32_t replaces, absl::string_view body);
 
 std::string WriteDigest(const Digest& digest);
 void AppendDigest(std::string& out, const Digest& digest);

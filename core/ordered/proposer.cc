@@ -51,8 +51,9 @@ std::string Proposer::Sign(Seq seq, absl::string_view body) const {
 }
 
 Payload Proposer::Opening() const {
-  std::string bytes = WriteOpening(node_.config.raft.process, queue_.session(),
-                                   node_.disk.NeedsReadmission());
+  std::string bytes =
+      WriteOpening(node_.config.raft.process, queue_.session(),
+                   node_.disk.NeedsReadmission(), node_.disk.replaces());
   bytes += Sign(Seq(0), bytes);
   return Payload(std::move(bytes));
 }
@@ -97,7 +98,9 @@ void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
   NodeSet to = NodeSet::Of(node_.leader())
                    .With(node_.InstalledLeader())
                    .Without(node_.self());
-  if (broadcast || to.empty()) to = node_.others();
+  // A joining machine does not know the leader.
+  if (broadcast || to.empty() || node_.configuration.IsJoining())
+    to = node_.others();
   effects.send.push_back(
       {to, Tell(sequence::Propose{node_.view(), proposal.life},
                 proposal.instance, std::move(proposal.payload))});

@@ -29,7 +29,7 @@ TEST_F(ProposerTest, ForwardsASignedProposalOnceAndAForgedOneNever) {
 
 TEST_F(ProposerTest, NoSessionNumberThatAPeerNamesLowersItsOwn) {
   node_.disk.Revoke();
-  node_.disk.MarkLost();
+  node_.disk.MarkLost(/*replaces=*/0);
   for (const uint32_t named : {5000u, 0u, ~0u - 1, ~0u}) {
     const uint32_t before = node_.proposals.session();
     proposer_.RenewSession(named);

@@ -15,9 +15,25 @@
 namespace distdb::ordered {
 namespace {
 
-Duration Backoff(uint32_t earlier) { return kSecond << std::min(earlier, 12u); }
+constexpr uint32_t kBackoffMax = 12;
+// One readmission is forgiven in this time.
+constexpr Duration kBackoffDecay = 600 * kSecond;
+// Proposer::RenewSession skips fewer session numbers than this.
+constexpr uint32_t kSessionsSkipped = 1024;
 
 }  // namespace
+
+Duration Readmission::Peer::Backoff() const {
+  return readmissions == 0 ? 0 : kSecond << (readmissions - 1);
+}
+
+void Readmission::Peer::CountReadmission(Time now) {
+  const Duration forgiven = (now - readmitted_at) / kBackoffDecay;
+  readmissions -=
+      static_cast<uint32_t>(std::min<Duration>(readmissions, forgiven));
+  readmissions = std::min(readmissions, kBackoffMax) + 1;
+  readmitted_at = now;
+}
 
 void Readmission::Restore(const RecoveredState& state) {
   disk_.Admit(state.disk, /*record=*/0);
@@ -25,108 +41,177 @@ void Readmission::Restore(const RecoveredState& state) {
   const std::optional<Members>& next = node_.configuration.pending();
   const bool is_leaving = next.has_value() && next->changed == node_.self();
   const bool is_old_copy = LoggedGeneration() > state.disk && !is_leaving;
-  if (!state.is_admitted || is_old_copy) disk_.Revoke();
+  if (!state.is_admitted || is_old_copy || certificates_.is_refounded())
+    disk_.Revoke();
 }
 
 void Readmission::Start(Effects& effects) {
-  if (disk_.is_admitted() || !node_.configuration.IsVoter()) return;
+  const Configuration& configuration = node_.configuration;
+  if (disk_.is_admitted() || (!configuration.IsVoter() &&
+                              !configuration.IsJoining() && !disk_.is_lost())) {
+    return;
+  }
   if (node_.OtherVoters().empty()) return Join(effects);
   proposals_.RestartWait(node_.now);  // These voters get their time to answer.
   Ask(node_.OtherVoters(), effects);
 }
 
+void Readmission::Tick(Effects& effects) {
+  if (node_.now < ask_at_) return;
+  if (disk_.is_lost() && disk_.readmitted_at() != 0) {
+    // The others may have restarted, and forgotten that the view must end. Another entry ends it
+    // at all of them, which no message could.
+    ++view_waits_;
+    const uint32_t replaces = disk_.generation();
+    disk_.Revoke();
+    disk_.MarkLost(node_.configuration.HasFormat4() ? replaces : 0);
+    proposer_.RenewSession(proposals_.session() + 1);
+  }
+  Ask(node_.OtherVoters(), effects);
+}
+
 void Readmission::Ask(NodeSet to, Effects& effects) {
+  if (certificates_.is_refounded()) {
+    ask_at_ = kNever;
+    return;
+  }
+  if (disk_.is_lost() && disk_.readmitted_at() != 0) {
+    // It waits for the next view, and needs no answer.
+    ask_at_ = std::min(ask_at_, node_.now + (node_.config.resend_interval_max
+                                             << std::min(view_waits_, 4u)));
+    return;
+  }
   ask_at_ = node_.now + (disk_.is_lost() ? node_.config.resend_interval_max
                                          : node_.config.resend_interval);
-  const bool awaits_view = disk_.is_lost() && disk_.readmitted_at() != 0;
-  node_.Send(to, awaits_view ? Know{Know::kWaits, disk_.generation()} : Know{},
-             effects);
+  // A voter that lags may have another machine under this number, and must not answer for that.
+  if (node_.configuration.IsJoining())
+    return certificates_.SendQuery(to, effects);
+  node_.Send(to, Know{}, effects);
+}
+
+void Readmission::NoteLacksState(Effects& effects) {
+  if (IsObserver() && !IsAsking()) Ask(node_.OtherVoters(), effects);
+}
+
+void Readmission::NoteHasState() {
+  if (!IsObserver()) return;
+  disk_ = DiskStatus();
+  ForgetAnswers();
+  ask_at_ = kNever;
+}
+
+void Readmission::ForgetAnswers() { known_by_ = new_to_ = NodeSet(); }
+
+void Readmission::HandleCertificate(NodeId from, const Message& message,
+                                    Effects& effects) {
+  using enum DiskCertificates::Meaning;
+  switch (certificates_.Handle(from, message)) {
+    case kQuery:
+      return Answer(from, effects);
+    case kOtherDisk:
+      return Revoke(effects);
+    case kNothing:
+      return;
+  }
 }
 
 void Readmission::HandleKnow(NodeId from, const Know& know, Effects& effects) {
-  const Quorums& quorums = node_.quorums();
-  if (!quorums.voters.Contains(from)) return;
   if (know.answer == Know::kAsks) return Answer(from, effects);
+  if (!node_.configuration.Attesters().voters.Contains(from)) return;
   if (know.answer == Know::kWaits) return HandleReminder(from, know.life);
-  if (disk_.is_admitted() || disk_.readmitted_at() != 0) return;
+  if (!IsAsking() || disk_.is_admitted() || disk_.readmitted_at() != 0) return;
   if (know.answer == Know::kIsNew) {
     // This answer holds only for the configuration that it names.
     if (know.life != node_.configuration.number()) return;
     new_to_.Insert(from);
   } else {
-    HandleKnown(from, know.life);
+    HandleKnown(from, know);
   }
-  if (!disk_.is_lost() && IsNew()) Join(effects);
+  if (!disk_.is_lost() && node_.configuration.IsVoter() && IsNew())
+    Join(effects);
 }
 
 bool Readmission::IsNew() const {
+  if (certificates_.has_past()) return false;
+  const Duration waited = node_.now - proposals_.waiting_since();
+  // The last one to answer may be the only one that has kept its disk.
+  if (node_.configuration.number() == 0 && new_to_ != node_.OtherVoters() &&
+      waited < node_.config.founding_wait) {
+    return false;
+  }
   const int correct = node_.quorums().nodes - node_.quorums().faults;
   const bool has_waited = (known_by_ | new_to_).size() >= correct &&
-                          node_.now >= proposals_.waiting_since() +
-                                           4 * node_.config.resend_interval_max;
+                          waited >= 4 * node_.config.resend_interval_max;
   const NodeSet agreeing =
       has_waited ? new_to_ | (only_voted_at_ & known_by_) : new_to_;
   return agreeing.size() + 1 >= correct;
 }
 
-bool Readmission::IsSessionOf(NodeId node, uint32_t session) const {
-  const Members& members = node_.configuration.members();
-  const auto replaced = members.lives.find(node);
-  return session > (replaced == members.lives.end() ? 0 : replaced->second);
-}
-
 void Readmission::Answer(NodeId to, Effects& effects) {
+  if (node_.configuration.IsJoining() || certificates_.is_refounded()) return;
   Peer& peer = peers_[to.value()];
-  peer.is_awaited = true;
+  peer.is_awaited = peer.is_awaited || node_.quorums().voters.Contains(to);
   // In unverified entries, the leader may have forged any session number.
   const uint32_t session =
       node_.log.entries()
           .SessionsAt(node_.log.verified_index())[to.value()]
           .life;
-  const bool is_known = peer.has_voted || IsSessionOf(to, session);
+  const uint32_t generation =
+      node_.configuration.HasFormat4() ? node_.log.AppliedSession(to).disk : 0;
+  const bool is_known = peer.has_voted || node_.IsSessionOf(to, session);
+  certificates_.SendProof(to, effects);
   node_.Send(NodeSet::Of(to),
-             is_known ? Know{Know::kIsKnown, session}
+             is_known ? Know{Know::kIsKnown, session, generation}
                       : Know{Know::kIsNew, node_.configuration.number()},
              effects);
 }
 
-// A node that has restarted since the readmission forgot that the view must end.
+// An earlier release sends this in place of another request. Not all voters need get it, so a
+// Byzantine node could have the view end without its leader being restored.
 void Readmission::HandleReminder(NodeId from, uint32_t generation) {
   Peer& peer = peers_[from.value()];
-  if (generation <= 1 || generation != node_.log.AppliedSession(from).disk ||
-      node_.now < peer.readmitted_at + Backoff(peer.reminders)) {
+  if (node_.configuration.HasFormat4() || generation <= 1 ||
+      generation != node_.log.AppliedSession(from).disk ||
+      node_.now < peer.readmitted_at + peer.Backoff()) {
     return;
   }
-  peer.readmitted_at = node_.now;
-  ++peer.reminders;
-  monitor_.EndView(node_.installed_view());
+  peer.CountReadmission(node_.now);
+  monitor_.RestartView();
 }
 
-void Readmission::HandleKnown(NodeId from, uint32_t session) {
-  const Quorums& quorums = node_.quorums();
+void Readmission::HandleKnown(NodeId from, const Know& know) {
+  const Quorums attesters = node_.configuration.Attesters();
   // A later answer may name the session that this very process has proposed.
   if (!(known_by_ | new_to_).Contains(from) ||
-      session != proposals_.session()) {
-    uint32_t& known = peers_[from.value()].known_session;
-    known = std::max(known, session);
+      know.life != proposals_.session()) {
+    Peer& peer = peers_[from.value()];
+    peer.known_session = std::max(peer.known_session, know.life);
+    peer.known_generation = std::max(peer.known_generation, know.generation);
   }
   new_to_.Erase(from);
   known_by_.Insert(from);
   only_voted_at_.Erase(from);
-  if (!IsSessionOf(node_.self(), session)) only_voted_at_.Insert(from);
-  if (known_by_.size() <= quorums.faults) return;
+  if (!node_.IsSessionOf(node_.self(), know.life)) only_voted_at_.Insert(from);
+  if (known_by_.size() <= attesters.faults) return;
 
+  const auto believed = [&](uint32_t Peer::*number) {
+    std::vector<uint32_t> numbers;
+    for (const NodeId other : attesters.voters.Without(node_.self())) {
+      numbers.push_back(peers_[other.value()].*number);
+    }
+    return Largest(std::move(numbers), attesters.faults + 1);
+  };
+  const uint32_t used = believed(&Peer::known_session);
+  const uint32_t replaces =
+      std::max(believed(&Peer::known_generation), disk_.replaces());
   const bool was_lost = disk_.is_lost();
+  if (was_lost && used < proposals_.session() && replaces == disk_.replaces())
+    return;
   if (!was_lost) ask_at_ = node_.now + node_.config.resend_interval_max;
-  disk_.MarkLost();
-  std::vector<uint32_t> sessions;
-  for (const NodeId other : node_.OtherVoters()) {
-    sessions.push_back(peers_[other.value()].known_session);
-  }
-  const uint32_t used = Largest(std::move(sessions), quorums.faults + 1);
-  if (!was_lost || used >= proposals_.session()) {
-    proposer_.RenewSession(std::max(proposals_.session(), used + 1));
-  }
+  disk_.MarkLost(replaces);
+  // No two requests of one process have the same number, which tells them apart in a checkpoint.
+  proposer_.RenewSession(
+      std::max(proposals_.session() + (was_lost ? 1 : 0), used + 1));
 }
 
 void Readmission::Join(Effects& effects) {
@@ -137,7 +222,9 @@ void Readmission::Join(Effects& effects) {
   // What the lost disk reported went into the stable index, so no restart may fall below it.
   if (disk_.is_lost() && node_.HasProtocol2())
     wal_.AppendSeal({}, /*locked=*/0, node_.log.commit_index(), effects);
+  certificates_.NoteAdmitted(generation, /*is_new=*/!disk_.is_lost(), effects);
   disk_.Admit(generation, wal_.AppendView(generation, effects));
+  view_waits_ = 0;
   ask_at_ = kNever;
   monitor_.RestartTimer();
   proposals_.RestartTimer(node_.now, 0);
@@ -153,21 +240,28 @@ void Readmission::MaybeRejoin(Effects& effects) {
 void Readmission::Revoke(Effects& effects) {
   views_.Fence();
   disk_.Revoke();
-  known_by_ = new_to_ = NodeSet();
+  ForgetAnswers();
   wal_.AppendView(disk_.Recorded(), effects);  // This must survive a restart.
   Ask(node_.OtherVoters(), effects);
 }
 
 void Readmission::NoteApplied(const Entry& entry, Effects& effects) {
   const NodeId origin = entry.instance.origin;
-  const Index index = node_.log.applied_index();
-  peers_[origin.value()].readmitted_at = node_.now;
+  Peer& peer = peers_[origin.value()];
+  // The margin is for nodes that applied the last one later than the leader.
+  const bool is_early = node_.now < peer.readmitted_at + peer.Backoff() / 2;
+  peer.CountReadmission(node_.now);
   if (origin != node_.self()) {
+    certificates_.NoteReadmitted(origin);
     const Beginning& installed = views_.installed();
-    if (index > installed.place.index) monitor_.EndView(installed.view);
+    if (node_.log.applied_index() <= installed.place.index) return;
+    if (is_early || origin == node_.InstalledLeader()) {
+      monitor_.EndView(installed.view);
+    } else if (node_.quorums().voters.Contains(origin)) {
+      monitor_.RestartView();
+    }
   } else if (disk_.is_lost() && entry.payload == proposer_.Opening()) {
-    disk_.NoteReadmission(LoggedGeneration(), index);
-    MaybeRejoin(effects);  // The next view may be installed already.
+    NoteReadmitted(effects);
   } else if (disk_.is_admitted() && LoggedGeneration() > disk_.generation()) {
     Revoke(effects);
   }
@@ -176,13 +270,22 @@ void Readmission::NoteApplied(const Entry& entry, Effects& effects) {
 void Readmission::NoteCheckpointInstalled(Effects& effects) {
   // The session number identifies the entry; see Proposer::RenewSession.
   const Session& own = node_.log.AppliedSession(node_.self());
-  if (disk_.NeedsReadmission() && own.disk > 1 &&
+  if (disk_.NeedsReadmission() && own.disk > std::max(disk_.replaces(), 1u) &&
       own.life == proposals_.session()) {
-    disk_.NoteReadmission(own.disk, node_.log.applied_index());
-    ask_at_ = node_.now + node_.config.resend_interval_max;
-    MaybeRejoin(effects);
+    NoteReadmitted(effects);
   }
   if (disk_.is_admitted() && own.disk > disk_.generation()) Revoke(effects);
+}
+
+void Readmission::NoteReadmitted(Effects& effects) {
+  if (IsObserver()) return NoteHasState();
+  disk_.NoteReadmission(LoggedGeneration(), node_.log.applied_index());
+  // Without the compare-and-swap, only a higher session number voids the earlier requests.
+  if (!node_.configuration.HasFormat4())
+    proposer_.RenewSession(proposals_.session() + kSessionsSkipped);
+  ask_at_ = kNever;
+  Ask(node_.OtherVoters(), effects);
+  MaybeRejoin(effects);  // The next view may be installed already.
 }
 
 void Readmission::NoteConfigurationStarted(Effects& effects) {
@@ -196,9 +299,10 @@ void Readmission::NoteConfigurationStarted(Effects& effects) {
 bool Readmission::IsThrottled(const Entry& proposal) const {
   if (!proposal.LetsInDisk()) return false;
   const NodeId origin = proposal.instance.origin;
-  const uint32_t generation = node_.log.entries().SessionOf(origin).disk;
-  return generation >= 2 && node_.now < peers_[origin.value()].readmitted_at +
-                                            Backoff(generation - 2);
+  const Peer& peer = peers_[origin.value()];
+  const bool is_pending = node_.log.entries().SessionOf(origin).disk >
+                          node_.log.AppliedSession(origin).disk;
+  return is_pending || node_.now < peer.readmitted_at + peer.Backoff();
 }
 
 void Readmission::NoteVote(NodeId from, View view) {
@@ -222,7 +326,7 @@ void Readmission::NoteReplaced(NodeId node) {
     return;
   }
   disk_ = DiskStatus();
-  known_by_ = new_to_ = NodeSet();
+  ForgetAnswers();
 }
 
 }  // namespace distdb::ordered

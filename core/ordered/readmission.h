@@ -3,7 +3,8 @@
 //
 // A voter that starts with an empty disk asks the others whether they know it:
 //
-//   n − f do not, counting itself     It is new, and votes.
+//   n − f do not, counting itself     It is new, and votes. A founder first waits for the
+//                                     rest to say the same, up to Config::founding_wait.
 //   f + 1 do                          It has lost a disk, and needs readmission.
 //   neither, after a long wait        It is new if n − f others have answered, and n − f,
 //                                     counting itself, know no session of it.
@@ -11,18 +12,22 @@
 // The last rule ends the wait of a node whose first votes only a few have seen.
 // A committed session is known to too many for it. Doubt never leads to
 // readmission: that needs a quorum without this node, which f Byzantine voters
-// could then deny for good.
+// could then deny for good. A node that is shown its own signature of an earlier
+// disk is never new (disk_certificates.h).
 //
 // It is readmitted by the entry that opens its session, which the others commit
-// without it. They take a checkpoint at that entry and end the view. The node
+// without it. In entry format 4 that is a compare-and-swap: the entry names the
+// generation that it replaces, so an old request is void. The others take a
+// checkpoint at the entry, and go on in a new view with the same leader. The node
 // votes again in a view whose initial log has the entry; there, view-change
 // messages of its earlier disk are void (choice.h). Until then it counts as one
 // of the f faulty nodes.
 //
 // The same happens to a node that starts from an old copy of its data, once it
 // finds a later disk in the log, or lacks entries that it had reported to have.
+// An observer asks for a checkpoint by the same entry, which then ends no view.
 //
-// spec/Ordered.tla models this as `Losers`.
+// spec/Ordered.tla models this as `Losers`, and spec/OrderedDisks.tla the requests.
 
 #ifndef DISTDB_CORE_ORDERED_READMISSION_H_
 #define DISTDB_CORE_ORDERED_READMISSION_H_
@@ -33,7 +38,9 @@
 
 #include "core/effects.h"
 #include "core/fields.h"
+#include "core/message.h"
 #include "core/node_set.h"
+#include "core/ordered/disk_certificates.h"
 #include "core/ordered/disk_status.h"
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/messages.h"
@@ -53,7 +60,7 @@ class Readmission {
  public:
   Readmission(const NodeState& node, DiskStatus* disk, ViewState* views,
               Wal* wal, sequence::ProposalQueue* proposals, Proposer* proposer,
-              LeaderMonitor* monitor)
+              LeaderMonitor* monitor, DiskCertificates* certificates)
       : node_(node),
         disk_(*disk),
         views_(*views),
@@ -61,23 +68,23 @@ class Readmission {
         proposals_(*proposals),
         proposer_(*proposer),
         monitor_(*monitor),
+        certificates_(*certificates),
         peers_(static_cast<size_t>(node.config.nodes)) {}
   // To be called once the committed entries are replayed.
   void Restore(const RecoveredState& state);
 
   // Whether `peer` is known to have a disk that is not admitted yet.
   bool IsAwaited(NodeId peer) const { return peers_[peer.value()].is_awaited; }
-  // Each readmission costs a view change, so those of one node back off.
+  // Each readmission costs a checkpoint and a view change, so those of one node back off.
   bool IsThrottled(const Entry& proposal) const;
+  bool IsAsking() const { return ask_at_ != kNever; }
   Time NextDeadline() const { return ask_at_; }
 
   // This node's own disk.
   void Start(Effects& effects);
-  void Tick(Effects& effects) {
-    if (node_.now >= ask_at_) Ask(node_.OtherVoters(), effects);
-  }
+  void Tick(Effects& effects);
   void NoteLinkUp(NodeId peer, Effects& effects) {
-    if (ask_at_ != kNever) Ask(NodeSet::Of(peer), effects);
+    if (IsAsking()) Ask(NodeSet::Of(peer), effects);
   }
   // Stops voting, because this disk lacks something that the node has promised.
   void Revoke(Effects& effects);
@@ -85,7 +92,11 @@ class Readmission {
   void MaybeRejoin(Effects& effects);
   void NoteCheckpointInstalled(Effects& effects);
   void NoteConfigurationStarted(Effects& effects);
+  // An observer asks for a checkpoint only while no entries can bring it further.
+  void NoteLacksState(Effects& effects);
+  void NoteHasState();
 
+  void HandleCertificate(NodeId from, const Message& message, Effects& effects);
   void HandleKnow(NodeId from, const Know& know, Effects& effects);
   // The entry just applied readmits its origin.
   void NoteApplied(const Entry& entry, Effects& effects);
@@ -95,33 +106,43 @@ class Readmission {
   void NoteReplaced(NodeId node);
 
   void Fields(auto& archive) {
-    archive(InPlace{peers_}, new_to_, known_by_, only_voted_at_, ask_at_);
+    archive(InPlace{peers_}, new_to_, known_by_, only_voted_at_, ask_at_,
+            view_waits_);
   }
 
  private:
   struct Peer {
     bool has_voted = false;
     bool is_awaited = false;
-    uint32_t known_session =
-        0;  // The last one of this node that the peer knows.
+    // The last session and disk generation of this node that the peer knows.
+    uint32_t known_session = 0;
+    uint32_t known_generation = 0;
+    // The peer's last readmission, and how many recent ones it has had.
     Time readmitted_at;
-    uint32_t reminders = 0;  // How often it has asked for the view to end.
+    uint32_t readmissions = 0;
 
+    // How long after the last one the next one must wait.
+    Duration Backoff() const;
+    void CountReadmission(Time now);
     void Fields(auto& archive) {
-      archive(has_voted, is_awaited, known_session, readmitted_at, reminders);
+      archive(has_voted, is_awaited, known_session, known_generation,
+              readmitted_at, readmissions);
     }
   };
 
   uint32_t LoggedGeneration() const {
     return node_.log.AppliedSession(node_.self()).disk;
   }
-  // Whether the number is of the present machine of `node`, not of one it has replaced.
-  bool IsSessionOf(NodeId node, uint32_t session) const;
+  bool IsObserver() const {
+    return node_.configuration.members().observers.Contains(node_.self());
+  }
   bool IsNew() const;
   void Ask(NodeSet to, Effects& effects);
   void Answer(NodeId to, Effects& effects);
   void HandleReminder(NodeId from, uint32_t generation);
-  void HandleKnown(NodeId from, uint32_t session);
+  void HandleKnown(NodeId from, const Know& know);
+  void NoteReadmitted(Effects& effects);
+  void ForgetAnswers();
   void Join(Effects& effects);
 
   const NodeState& node_;
@@ -131,12 +152,14 @@ class Readmission {
   sequence::ProposalQueue& proposals_;
   Proposer& proposer_;
   LeaderMonitor& monitor_;
+  DiskCertificates& certificates_;
   std::vector<Peer> peers_;  // By node.
   NodeSet new_to_;
   NodeSet known_by_;
   // Those of `known_by_` whose last answer names no session.
   NodeSet only_voted_at_;
   Time ask_at_ = kNever;
+  uint32_t view_waits_ = 0;  // How often it has waited for a view in vain.
 };
 
 }  // namespace distdb::ordered

@@ -182,7 +182,7 @@ void Reconfiguration::HandleEndorsement(NodeId from, const SignedPlace& end,
                              end.signature)) {
     return;
   }
-  peers_[from.value()].signed_end = end;
+  ends_[from.value()] = end;
   Beginning certificate{.view = view, .place = end.place};
   if (configuration_.pending().has_value() && node_.CanVote() &&
       log_.Has(end.place) &&
@@ -190,7 +190,7 @@ void Reconfiguration::HandleEndorsement(NodeId from, const SignedPlace& end,
     certificate.safes.emplace_back(node_.self(), SignEnd().signature);
   }
   for (const NodeId voter : node_.OtherVoters()) {
-    const auto& [place, signature] = peers_[voter.value()].signed_end;
+    const auto& [place, signature] = ends_[voter.value()];
     if (place == end.place) certificate.safes.emplace_back(voter, signature);
   }
   if (static_cast<int>(certificate.safes.size()) > node_.quorums().faults) {
@@ -202,12 +202,7 @@ void Reconfiguration::HandleCertificate(NodeId from,
                                         const Beginning& certificate,
                                         Effects& effects) {
   const Place& end = certificate.place;
-  peers_[from.value()].reported_end = end;
-  // A new machine does not know the keys of the founding members. It believes
-  // f + 1 of the nodes that its files name.
-  const bool is_new = configuration_.number() == 0 && !configuration_.IsVoter();
   const NodeSet support = node_.quorums().voters.Where([&](NodeId voter) {
-    if (is_new) return peers_[voter.value()].reported_end == end;
     const auto found =
         absl::c_find_if(certificate.safes,
                         [&](const auto& each) { return each.first == voter; });
@@ -252,13 +247,15 @@ bool Reconfiguration::MaybeSwitch() {
     configuration_.Certify(
         {configuration_.NextFirstView(), end.place, {{self, end.signature}}});
   }
-  if (!configuration_.certificate().has_value()) return false;
+  // The keys of a cluster that was founded twice have certified two different logs.
+  const std::optional<Beginning>& certificate = configuration_.certificate();
+  const Place end = log_.chain().PlaceAt(log_.applied_index());
+  if (!certificate.has_value() || certificate->place != end) return false;
   // A voter that leaves switches last, as the others may need its signature.
   const bool leaves = next->changed == self &&
                       (next->is_new_machine || !next->All().Contains(self));
   if (leaves && configuration_.IsVoter() && !HaveOthersSwitched()) return false;
-  configuration_.AdoptEntry(*next, log_.chain().PlaceAt(log_.applied_index()),
-                            log_.applied_sessions());
+  configuration_.AdoptEntry(*next, end, log_.applied_sessions());
   return true;
 }
 

@@ -60,7 +60,7 @@ class Reconfiguration {
         monitor_(*monitor),
         normal_case_(*normal_case),
         fetcher_(*fetcher),
-        peers_(static_cast<size_t>(node.config.nodes)) {}
+        ends_(static_cast<size_t>(node.config.nodes)) {}
 
   // Whether the log that ends this configuration is being fetched. A view change
   // must wait for that, or it would replace the fetch.
@@ -92,22 +92,14 @@ class Reconfiguration {
   // Returns whether it has put the pending configuration into force.
   bool MaybeSwitch();
   void NoteConfigurationStarted();
-  void Forget(NodeId peer) { peers_[peer.value()] = {}; }
+  void Forget(NodeId peer) { ends_[peer.value()] = {}; }
 
   void Fields(auto& archive) {
-    archive(InPlace{peers_}, promote_index_, promote_at_, requested_since_,
+    archive(InPlace{ends_}, promote_index_, promote_at_, requested_since_,
             last_request_at_, promotion_backoff_, deferred_);
   }
 
  private:
-  // Where this configuration ends, according to a peer.
-  struct Peer {
-    SignedPlace signed_end;
-    Place reported_end;
-
-    void Fields(auto& archive) { archive(signed_end, reported_end); }
-  };
-
   Entry EntryOf(NodeId changed, std::string signed_members) const;
   void Forward(NodeSet to, const Entry& entry, Effects& effects) const;
   bool HasCaughtUp(NodeId learner);
@@ -127,7 +119,7 @@ class Reconfiguration {
   LeaderMonitor& monitor_;
   NormalCase& normal_case_;
   LogFetcher& fetcher_;
-  std::vector<Peer> peers_;  // By node.
+  std::vector<SignedPlace> ends_;  // By node: where this configuration ends.
   // A learner must reach this index by that time. On the learner itself, the
   // time is that of its next request.
   Index promote_index_ = 0;

@@ -176,6 +176,7 @@ void Replayer::ReplayEntry(const Record& record) {
 
 void Replayer::ReplaySeal(const Record& record) {
   const auto seal = ReadNumbers<SealRecord>(record.digest);
+  if (seal.view == 0) state_.certificates = record.payload;
   state_.commit_index = std::max(state_.commit_index, seal.decided);
   if (seal.view != state_.installed.view || seal.view != state_.view) return;
   state_.locked_index = std::max(state_.locked_index, seal.locked);

@@ -23,6 +23,7 @@
 #include "core/ordered/entry_validator.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/quorums.h"
+#include "core/payload.h"
 #include "core/record.h"
 #include "core/sequence/index.h"
 #include "core/sequence/log.h"
@@ -61,6 +62,7 @@ struct RecoveredState {
 
   bool is_admitted = false;
   uint32_t disk = 1;
+  Payload certificates;  // The last record of disk_certificates.h.
 };
 
 // Also advances `configuration`, on which `validator` must be built. Fails if

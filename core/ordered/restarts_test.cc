@@ -563,7 +563,9 @@ TEST(RestartsTest, WhoAsksLongForAStateGetsOneOfTheSamePlaceFromAll) {
   cluster.Run(kSecond);
   std::map<int, Index> vouched;
   cluster.EditSent([&](InFlight& sent) {
-    if (sent.message.kind != MessageKind::kVouch) return;
+    if (sent.message.kind != MessageKind::kVouch ||
+        sent.message.payload.size() == 0)
+      return;
     vouched[sent.from] = ReadNumbers<Vouch>(sent.message.digest).index;
   });
   const auto ask_for = [&](int seconds) {
@@ -633,7 +635,9 @@ TEST(RestartsTest, WhoGetsItsDataSlowlyIsLetInOnce) {
   });
   cluster.Restart(3);
   cluster.Run(40 * kSecond);
-  EXPECT_EQ(EngineAt(cluster, 0).view(), 2u);
+  EXPECT_EQ(EngineAt(cluster, 0).log().SessionOf(NodeId(3)).disk, 2u);
+  EXPECT_EQ(EngineAt(cluster, 0).view(),
+            5u);  // The next one of the same leader.
   cluster.DropWhere(nullptr);
   cluster.Run(5 * kSecond);
   EXPECT_TRUE(cluster.replica(3).replicator().Counts(NodeId(3)));

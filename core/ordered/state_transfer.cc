@@ -28,8 +28,10 @@ Index StateTransfer::MaybeStart(Effects& effects) {
   const std::optional<State> state =
       ReadState(best->state.bytes(), node_.config.nodes);
   if (!state.has_value() || state->place.index != best->index) return 0;
-  // Such a checkpoint does not name its voters, and a new machine cannot know them.
-  if (!state->members.has_value() && node_.votes.IsConfigurationStale()) {
+  const std::optional<Members>& members = state->members;
+  if (node_.configuration.IsJoining()
+          ? !members.has_value() || !node_.configuration.MayJoin(*members)
+          : !members.has_value() && node_.votes.IsConfigurationStale()) {
     return 0;
   }
   if (node_.log.Has(state->place)) return best->index;
@@ -68,12 +70,16 @@ void StateTransfer::TryNextSource(Effects& effects) {
     // The attesters may have later checkpoints by now.
     Cancel();
     attestations_.Clear();
-    return node_.Send(node_.others(), Get(), effects);
+    return node_.Send(node_.others(), kWhichCheckpoints, effects);
   }
-  // All pieces stay in memory. Further attesters may still confirm the number.
+  // All pieces stay in memory, and in protocol 1 only their number bounds them. Further
+  // attesters may still confirm it.
   const uint64_t usual =
       Largest(std::move(totals), node_.configuration.Attesters().faults + 1);
-  if (total_ / kPiecesFactor > usual + kPiecesFactor) return Cancel();
+  if (!download_.state.size.has_value() &&
+      total_ / kPiecesFactor > usual + kPiecesFactor) {
+    return Cancel();
+  }
   tried_.Insert(source_);
   source_since_ = node_.now;
   Request(effects);

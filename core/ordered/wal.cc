@@ -66,6 +66,11 @@ uint64_t Wal::AppendSeal(const SignedPlace& head, Index locked, Index commit,
   return ++seals_.appended;
 }
 
+uint64_t Wal::AppendCertificates(Payload certificates, Effects& effects) {
+  Append(SealRecord{}, std::move(certificates), effects);
+  return ++seals_.appended;
+}
+
 uint64_t Wal::AppendInstalledView(Effects& effects) {
   const Beginning& installed = views_.installed();
   std::string certificate;

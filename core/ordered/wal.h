@@ -50,6 +50,8 @@ class Wal {
   // A signed log head of the installed view, the index locked in it, and a commit index or 0.
   uint64_t AppendSeal(const SignedPlace& head, Index locked, Index commit,
                       Effects& effects);
+  // All that disk_certificates.h keeps. It counts as a seal.
+  uint64_t AppendCertificates(Payload certificates, Effects& effects);
   // The view just installed. It counts as the seal of the initial log.
   uint64_t AppendInstalledView(Effects& effects);
   // The current view, and the generation of the disk if it may vote.

@@ -241,7 +241,7 @@ constexpr absl::string_view kWithoutScenario[] = {
     "ordered_votes_for_void_log", "ordered_behind_list",
     "ordered_end_on_one_word", "ordered_change_left_out",
     "ordered_end_makes_way", "ordered_seals_to_listeners",
-    "ordered_old_key_counts", "ordered_old_vouchers", "raft_change_untended",
+    "ordered_old_key_counts", "raft_change_untended",
     "ordered_locks_outlive_log", "ordered_drops_first_log", "ordered_any_life"};
 
 TEST(PlantedBugTest, EachHasAScenarioThatShowsWhatItBreaks) {

@@ -1,0 +1,167 @@
+// An endpoint depends on no leader, and checks every entry for itself.
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/next_members.h"
+#include "core/ordered/endpoint_test_util.h"
+#include "core/ordered/test_util.h"
+#include "core/testing/changing_cluster.h"
+#include "core/testing/cluster.h"
+
+namespace distdb::ordered {
+namespace {
+
+using ::distdb::testing::ChangingCluster;
+using ::distdb::testing::Cluster;
+using ::distdb::testing::InFlight;
+
+class StarvedEndpointTest : public ::testing::Test {
+ protected:
+  static constexpr int kSeconds = 60;
+
+  void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group_));
+    view_ = EngineOf(group_, 0).view();
+    cluster_.DropWhere([](const InFlight& sent) {
+      return sent.from == kFirstLeader && sent.to == kEndpoint;
+    });
+  }
+
+  // Sends a write and a read each second, and counts those that succeed within the real node's
+  // timeout. `meanwhile` runs every 50 ms.
+  int CountAnswers(const std::function<void()>& meanwhile) {
+    const auto before =
+        static_cast<ptrdiff_t>(cluster_.replies(kEndpoint).size());
+    uint64_t id = 1'000'000;
+    for (int step = 0; step < 20 * kSeconds; ++step) {
+      if (step % 20 == 0) {
+        const Write write{{{.kind = MutationKind::kPut, .key = "k"}}};
+        for (const Command& command :
+             {Command(write), Command(distdb::Get{.key = "k"})}) {
+          Request request{ClientId(1), RequestId(++id), command};
+          request.timeout = 1800 * kMillisecond;
+          cluster_.Step(kEndpoint, request);
+        }
+      }
+      meanwhile();
+      cluster_.Run(50 * kMillisecond);
+    }
+    EXPECT_EQ(EngineOf(group_, 0).view(), view_) << "the leader was to stay";
+    const std::vector<Reply>& replies = cluster_.replies(kEndpoint);
+    return static_cast<int>(
+        std::count_if(replies.begin() + before, replies.end(),
+                      [](const Reply& reply) { return reply.status.ok(); }));
+  }
+
+  ChangingCluster group_{Mode::kOrdered, 4};
+  Cluster& cluster_ = group_.cluster();
+  View view_ = 0;
+};
+
+TEST_F(StarvedEndpointTest, ASilentLeaderCostsNoAnswer) {
+  EXPECT_EQ(CountAnswers([] {}), 2 * kSeconds);
+}
+
+TEST_F(StarvedEndpointTest, EntriesThatNeverCommitCostNoAnswer) {
+  const auto order_no_op = [&] {
+    const sequence::Log& log = EngineOf(group_, kEndpoint).log();
+    const Session& own = log.SessionOf(NodeId(kFirstLeader));
+    const Index next = log.last() + 1;
+    const Entry no_op =
+        SignedEntry(cluster_, kFirstLeader, own.life, own.seq.value() + 1,
+                    EmptyBatch(Timestamp(0)));
+    cluster_.Step(kEndpoint, Receive{NodeId(kFirstLeader),
+                                     OrderMessage(view_, no_op, next)});
+    EXPECT_EQ(log.last(), next) << "the entry was to fit";
+  };
+  EXPECT_EQ(CountAnswers(order_no_op), 2 * kSeconds);
+}
+
+TEST_F(StarvedEndpointTest, LatePongsCostNoAnswer) {
+  cluster_.Step(kEndpoint, RoundTrip{NodeId(kFirstLeader), 2 * kSecond});
+  EXPECT_EQ(CountAnswers([] {}), 2 * kSeconds);
+}
+
+TEST_F(StarvedEndpointTest, OnlyTheFirstWriteWaitsForATimer) {
+  const Write write{{{.kind = MutationKind::kPut, .key = "k"}}};
+  ASSERT_TRUE(cluster_.Call(kEndpoint, write, kSecond).status.ok());
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_TRUE(cluster_.Call(kEndpoint, write, kMillisecond).status.ok()) << i;
+  }
+}
+
+// As if some bug let one voter speak for all of them, each reports the entry as committed, and
+// sends it as the leader or as the source of a fetch. Returns whether the endpoint applies it.
+bool AppliesOnTheWordOfAllVoters(
+    bool is_fetched, const std::function<Entry(ChangingCluster&)>& forge) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  StartWithEndpoint(group);
+  const Entry entry = forge(group);
+  const View view = EngineOf(group, 0).view();
+  const Place head = PlaceAfter(LastPlaceAt(cluster, kEndpoint), entry);
+  std::vector<InFlight> asks;
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.from == kEndpoint && sent.message.kind == MessageKind::kAsk)
+      asks.push_back(sent);
+    return sent.from == kEndpoint || sent.to == kEndpoint;
+  });
+  if (!is_fetched)
+    cluster.Inject(kFirstLeader, kEndpoint,
+                   OrderMessage(view, entry, head.index));
+  for (int voter = 0; voter < 4; ++voter) {
+    cluster.Inject(
+        voter, kEndpoint,
+        Tell(Accept{view, head.index, head.index}, cluster.Id(voter, view),
+             Payload(WriteDigest(head.digest))));
+  }
+  for (int step = 0; step < 100; ++step) {
+    cluster.Run(20 * kMillisecond);
+    for (const InFlight& ask : std::exchange(asks, {})) {
+      if (!is_fetched) continue;
+      cluster.Inject(ask.to, kEndpoint,
+                     OrderMessage(view, entry, head.index,
+                                  ReadNumbers<Ask>(ask.message.digest).number));
+    }
+  }
+  return EngineOf(group, kEndpoint).applied() >= head.index;
+}
+
+TEST(EndpointChecksTest, NoWordOfTheVotersInventsAWrite) {
+  const auto by = [](int origin, int signer, uint64_t ahead, std::string body) {
+    return [=](ChangingCluster& group) {
+      const Session last =
+          EngineOf(group, kEndpoint).log().SessionOf(NodeId(origin));
+      Entry entry = SignedEntry(group.cluster(), origin, last.life,
+                                last.seq.value() + ahead, body);
+      if (signer != origin) entry.payload = Unsigned(body);
+      return entry;
+    };
+  };
+  const auto removal = [](ChangingCluster& group) {
+    return Entry{.instance = group.cluster().Id(0, 0),
+                 .payload = Unsigned(
+                     WriteMembers(ListWithout(group.ListOf(0), NodeId(0))))};
+  };
+  const std::string put = testing::PutPayload("owner", "forged");
+  for (const bool is_fetched : {false, true}) {
+    SCOPED_TRACE(is_fetched);
+    const auto applies =
+        std::bind_front(AppliesOnTheWordOfAllVoters, is_fetched);
+    EXPECT_TRUE(applies(by(kEndpoint, kEndpoint, 1, put))) << "a valid write";
+    EXPECT_FALSE(applies(by(kEndpoint, 0, 1, put))) << "without its signature";
+    EXPECT_FALSE(applies(by(kEndpoint, kEndpoint, 0, put))) << "a repeated one";
+    EXPECT_FALSE(applies(by(0, 0, 1, put))) << "without a grant";
+    EXPECT_FALSE(applies(removal)) << "without the operator's signature";
+  }
+}
+
+}  // namespace
+}  // namespace distdb::ordered
