@@ -17,8 +17,10 @@ namespace distdb::sim {
 
 void NotCensored::NoteArrival(const Receive& received, const Replica& replica) {
   const auto& [epoch, origin, seq] = received.message.instance;
+  // A removed node keeps its links for a moment, and may still propose.
   if (seq == Seq(0) || origin.value() >= kNodesMax ||
       !population().honest.Contains(origin) ||
+      !replica.Members().Contains(origin) ||
       !replica.replicator().AppliedMembers()->Serves(origin))
     return;
   const auto propose = ReadNumbers<sequence::Propose>(received.message.digest);

@@ -1,7 +1,7 @@
 // NotCensored: in protocol 2 of mode ordered, no tick overtakes a write that its voter had.
 //
 //   A voter signs a tick with the clock c. Before its clock showed c, it received the write w
-//   from w's origin, which is correct and may write. Each earlier write of that session had been
+//   from w's origin, a correct member that may write. Each earlier write of that session had been
 //   received too, or applied by some node. Then the voter has applied w.
 //
 //   And an origin sends a pending renewal to all voters within an election timeout.

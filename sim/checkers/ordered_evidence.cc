@@ -43,6 +43,39 @@ bool OrderedEvidence::IsReadProven(Node& node, const Replica& replica) {
          });
 }
 
+const char* OrderedEvidence::CheckEntries(const Replica& replica) {
+  // A longer tail would make a run quadratic. Its first entries were checked as they came.
+  constexpr ordered::Index kTailMax = 16;
+  const ordered::Inspector engine(replica.replicator());
+  const NodeId self = replica.config().self;
+  const ordered::Index last = engine.log().last();
+  if (!MembersOf(replica.config()).Contains(self) &&
+      engine.configuration_index() == 0 && last > 0) {
+    return "takes entries without a checkpoint that names its voters";
+  }
+  if (!replica.Voters().Contains(self) && last <= engine.decided() + kTailMax &&
+      engine.LastValid() < last) {
+    return "holds an entry that no correct voter would accept";
+  }
+  return nullptr;
+}
+
+const char* OrderedEvidence::CheckVote(Node& node, const Effects& effects,
+                                       const Replica& replica) {
+  const ordered::Inspector engine(replica.replicator());
+  const bool could_vote = std::exchange(node.can_vote, engine.CanVote());
+  // A process that starts as a voter may run on an old copy of its disk.
+  const bool is_admitted_here = could_vote && node.was_unadmitted;
+  node.was_unadmitted = node.was_unadmitted || !node.can_vote;
+  const bool has_switched =
+      ordered::ListOf(node.view) != ordered::ListOf(engine.begun().view);
+  if (is_admitted_here && !node.can_vote && !has_switched &&
+      !effects.restored.has_value() && replica.EntryFormat() >= kEntryFormat4) {
+    return "loses its vote, although it has kept its disk";
+  }
+  return nullptr;
+}
+
 void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
                               const Effects& effects, const Replica& replica) {
   const ordered::Inspector engine(replica.replicator());
@@ -55,6 +88,7 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
             "has a proof of misbehaviour against a correct leader");
   }
   Node& node = nodes_[id.value()];
+  if (const char* const wrong = CheckVote(node, effects, replica)) fail(wrong);
   const bool has_started = node.view == 0;
   const bool is_same_view =
       std::exchange(node.view, engine.begun().view) == engine.begun().view;
@@ -66,6 +100,8 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
       const auto round = node.answers.find(
           ReadNumbers<ordered::Looked>(message.digest).ticket);
       if (round != node.answers.end()) round->second.Insert(received->from);
+    } else if (message.kind == MessageKind::kOrder) {
+      if (const char* const wrong = CheckEntries(replica)) fail(wrong);
     } else if (message.kind == MessageKind::kAccept) {
       const auto vote = ReadNumbers<ordered::Accept>(message.digest);
       Reached& reached = node.votes[{vote.view, received->from}];

@@ -4,6 +4,9 @@
 //   a read              has a quorum's answers to a round of this process that began after
 //                       it, or an own write. It waits while a reconfiguration takes effect.
 //   a restart           keeps the last vote that was sent, as far as no commit has replaced it
+//   a node that does not vote       holds only entries that pass the voters' checks
+//   a machine that is no founder    takes no entry before a checkpoint has given it its voters
+//   a disk that has been admitted   keeps its vote in entry format 4, unless it is corrupted
 
 #ifndef DISTDB_SIM_CHECKERS_ORDERED_EVIDENCE_H_
 #define DISTDB_SIM_CHECKERS_ORDERED_EVIDENCE_H_
@@ -44,6 +47,8 @@ class OrderedEvidence final : public StateChecker {
     ordered::Index commit = 0;
     uint64_t readable = 0;
     bool is_reconfiguring = false;
+    bool was_unadmitted = false;
+    bool can_vote = false;
   };
   struct Vote {
     ordered::View view = 0;
@@ -53,6 +58,10 @@ class OrderedEvidence final : public StateChecker {
   static bool IsCommitProven(NodeId self, Node& node,
                              const ordered::Inspector& engine);
   static bool IsReadProven(Node& node, const Replica& replica);
+  // Each returns what is wrong, or null.
+  static const char* CheckEntries(const Replica& replica);
+  static const char* CheckVote(Node& node, const Effects& effects,
+                               const Replica& replica);
 
   std::vector<Node> nodes_;
   std::vector<Vote> last_votes_;  // By node.

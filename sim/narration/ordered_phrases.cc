@@ -63,7 +63,9 @@ std::string Rest(const Message& message, ValueNames& names) {
       return absl::StrCat(" ", ReadNumbers<ordered::Looked>(numbers).index);
     case MessageKind::kGiveUp: {
       const auto said = ReadNumbers<ordered::GiveUp>(numbers);
-      return said.view == 0 ? " withdrawn" : ViewPhrase(said.view);
+      if (said.view == 0) return " withdrawn";
+      if (said.transferee == 0) return ViewPhrase(said.view);
+      return absl::StrCat(ViewPhrase(said.view), " for p", said.transferee - 1);
     }
     case MessageKind::kLeft:
       return absl::StrCat(" for view ",
@@ -73,7 +75,8 @@ std::string Rest(const Message& message, ValueNames& names) {
                           ReadNumbers<ordered::Vouch>(numbers).index);
     case MessageKind::kGet: {
       const auto get = ReadNumbers<ordered::Get>(numbers);
-      if (get.index == 0) return " available checkpoints";
+      if (get.index == 0 || get.index == ordered::kWhichCheckpoints.index)
+        return " available checkpoints";
       return absl::StrCat(" checkpoint ", get.index, " from piece ", get.piece);
     }
     case MessageKind::kKnow: {
@@ -89,6 +92,10 @@ std::string Rest(const Message& message, ValueNames& names) {
     }
     default: {  // All say with which log a view begins.
       const auto begun = ReadNumbers<ordered::Begun>(numbers);
+      if (message.kind == MessageKind::kSafe && begun.view == 0) {
+        return begun.index == 0 ? " (query)"
+                                : absl::StrCat(" for disk ", begun.index);
+      }
       return absl::StrCat(" up to ", begun.index, " for view ", begun.view);
     }
   }

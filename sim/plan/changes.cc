@@ -16,9 +16,11 @@ namespace {
 using What = Change::What;
 
 Roster FirstRoster(const Plan& plan) {
+  const uint32_t format = plan.config.entry_format;
+  const uint32_t latest = LatestEntryFormat(plan.config.mode);
   return {.voters = MembersOf(plan.config),
-          .is_upgraded =
-              plan.config.entry_format >= LatestEntryFormat(plan.config.mode)};
+          .is_upgraded = format >= std::min(latest, kEntryFormat3),
+          .has_latest_format = format >= latest};
 }
 
 // Empty: nothing.
@@ -30,7 +32,7 @@ std::string WhatIsWrong(const Plan& plan, const Roster& roster,
                  : "is not a member at that point; changes are applied in file "
                    "order";
   }
-  if (change.what == What::kUpgrade && roster.is_upgraded)
+  if (change.what == What::kUpgrade && roster.has_latest_format)
     return "already uses the latest entry format; remove this change";
   if (change.what == What::kGrant) {
     if (plan.config.mode != Mode::kOrdered || !roster.is_upgraded)
@@ -87,7 +89,7 @@ void Roster::Apply(const Change& change) {
   }
   if (change.what == What::kGrant) grants.erase(change.name);
   if (change.grant.has_value()) grants[change.name] = *change.grant;
-  is_upgraded |= change.what == What::kUpgrade;
+  if (change.what == What::kUpgrade) is_upgraded = has_latest_format = true;
   if (change.BringsMachine()) renewed.Insert(change.node);
   if (change.what == What::kAdd) voters.Insert(change.node);
   if (change.what == What::kObserve) observers.Insert(change.node);

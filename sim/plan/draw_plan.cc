@@ -294,11 +294,13 @@ class PlanDrawer : private Drawer {
         plan.corners ? 1 + static_cast<int>(Choose(Decision::kProtocol, 2)) : 1;
     if (!options_.grants && options_.protocol.value_or(drawn) == 1)
       return false;
+    const bool has_format3 = Choose(Decision::kProtocol, 3, 4) == 2;
     if (options_.changes && Choose(Decision::kProtocol, 3, 1) == 2) {
+      if (has_format3) plan.config.entry_format = kEntryFormat3;
       Act(TimeBelow(Decision::kProtocol, 2, active / 2),
           Change{.what = Change::What::kUpgrade});
     } else {
-      plan.config.entry_format = kEntryFormat3;
+      plan.config.entry_format = has_format3 ? kEntryFormat3 : kEntryFormat4;
     }
     return options_.grants ||
            (options_.changes && Choose(Decision::kProtocol, 2, 3) == 1);
