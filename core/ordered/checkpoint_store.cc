@@ -8,6 +8,9 @@ namespace {
 
 // The disk may fail so often in a row to read a record.
 constexpr int kUnreadMax = 8;
+// A transfer keeps an outdated checkpoint only in a store of this many. The whole write-ahead log
+// after it stays on disk, and a Byzantine member can ask for ever.
+constexpr size_t kTransferredMax = 4;
 
 }  // namespace
 
@@ -22,9 +25,14 @@ void CheckpointStore::Add(Checkpoint checkpoint) {
 }
 
 void CheckpointStore::Clean(Index replicated, Time now, Duration idle_time) {
-  Index needed = std::max(stable_, replicated);
-  if (now < served_at_ + idle_time) needed = std::min(needed, served_);
-  while (all_.size() > 1 && all_.front().index < needed) all_.pop_front();
+  const auto is_transferred = [&](const Checkpoint& each) {
+    return all_.size() <= kTransferredMax && each.served_at.has_value() &&
+           now < *each.served_at + idle_time;
+  };
+  while (all_.size() > 1 && first() < std::max(stable_, replicated) &&
+         !is_transferred(all_.front())) {
+    all_.pop_front();
+  }
   while (all_.size() > kMax) {
     const auto last = all_.end() - 1;
     auto dropped =
@@ -43,11 +51,8 @@ bool CheckpointStore::Serve(NodeId to, const Get& get, Time now,
   const auto found = std::find_if(
       all_.begin(), all_.end(),
       [&](const Checkpoint& each) { return each.index == get.index; });
-  if (get.index == 0 || found == all_.end() || found->runs.empty()) {
-    return false;
-  }
-  served_ = get.index;
-  served_at_ = now;
+  if (get.index == 0 || found == all_.end()) return false;
+  found->served_at = now;
   const uint64_t count = std::min<uint64_t>(get.count, kPiecesMax);
   for (uint64_t i = 0; i < count && get.piece + i < found->runs.size(); ++i) {
     const Token token = found->runs[get.piece + i];

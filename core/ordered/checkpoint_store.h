@@ -28,15 +28,16 @@ namespace distdb::ordered {
 
 struct Checkpoint {
   Seq number;
-  Index index = 0;          // It is of the state after this entry.
-  Token begin;              // Its first record,
-  std::vector<Token> runs;  // and those of the store's entries.
-  Payload state;            // As WriteState has it.
-  bool is_local = false;    // The log did not determine its index.
+  Index index = 0;                // It is of the state after this entry.
+  Token begin;                    // Its first record,
+  std::vector<Token> runs;        // and those of the store's entries.
+  Payload state;                  // As WriteState has it.
+  bool is_local = false;          // The log did not determine its index.
+  std::optional<Time> served_at;  // When a peer has last asked for pieces.
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(number, index, begin, runs, state, is_local);
+    archive(number, index, begin, runs, state, is_local, served_at);
   }
 };
 
@@ -74,14 +75,12 @@ class CheckpointStore {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(all_, stable_, served_, served_at_, wanted_, unread_);
+    archive(all_, stable_, wanted_, unread_);
   }
 
  private:
   std::deque<Checkpoint> all_;
   Index stable_ = 0;
-  Index served_ = 0;  // Which one was asked for last, and when.
-  Time served_at_;
   std::map<Token, NodeSet> wanted_;  // Who waits for which record.
   std::map<Token, int> unread_;  // How often in a row one could not be read.
 };

@@ -67,6 +67,20 @@ TEST(CheckpointStoreTest, OneStaysUntilALaterOneIsStableOrAllHavePassedIt) {
   EXPECT_EQ(Kept(store, /*replicated=*/99), std::vector<Index>{13});
 }
 
+TEST(CheckpointStoreTest, ATransferKeepsAnOutdatedOneButNotForEver) {
+  CheckpointStore store;
+  Effects effects;
+  store.Add(SnapshotAt(1));
+  for (Index index = 2; index <= 5; ++index) {
+    store.Add(SnapshotAt(index));
+    store.SetStable(index);
+    ASSERT_TRUE(store.Serve(kAsker, {1, 0, 1}, Time(kSecond), effects));
+    // Another node's request does not displace it.
+    store.Serve(NodeId(3), {index, 0, 1}, Time(kSecond), effects);
+    EXPECT_EQ(Kept(store).front(), index < 5 ? 1u : 2u);
+  }
+}
+
 TEST(CheckpointStoreTest, LocalOnesDisplaceNoneThatAPeerMayRelyOn) {
   CheckpointStore store;
   for (Index index = 1; index <= 100; ++index) {

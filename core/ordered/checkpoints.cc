@@ -39,12 +39,13 @@ void Checkpoints::NoteApplied(uint64_t bytes_before) {
 }
 
 void Checkpoints::TakeHere() {
+  if (LastMandatory() != 0) return;  // That one would replace it.
   requested_since_ = node_.now;
   if (!writer_.IsMakingRoom() && !transfer_.IsWriting()) Abort();
   is_due_ = true;
 }
 
-Index Checkpoints::FindMissed() const {
+Index Checkpoints::LastMandatory() const {
   for (Index index = log_.commit_index(); index > log_.applied_index();
        --index) {
     const Entry& entry = log_.entries().At(index);
@@ -185,7 +186,8 @@ void Checkpoints::TakeIfAskedForLong(NodeId peer) {
   // match once writes pause. They back off, as a Byzantine node may ask for ever.
   // An application waits for its endpoint.
   const Members& members = node_.configuration.members();
-  const bool is_endpoint = members.grants.has_value() && members.Serves(peer);
+  const bool is_endpoint = members.grants.has_value() && members.Serves(peer) &&
+                           !members.voters.Contains(peer);
   const Duration wait = is_endpoint
                             ? IdleTime() / 16 << std::min(taken_on_request_, 3u)
                             : IdleTime() << std::min(taken_on_request_, 6u);

@@ -67,9 +67,8 @@ class Checkpoints {
   void NoteApplied(uint64_t bytes_before);
   // Takes a mandatory one at the applied index.
   void TakeHere();
-  // The index of the mandatory checkpoint that a crash has prevented, or 0. To be called before
-  // the recovered entries are applied.
-  Index FindMissed() const;
+  // The index of the last mandatory one among the committed entries that are not applied, or 0.
+  Index LastMandatory() const;
   void MaybeStart(Effects& effects);
   // Writes the next part of a downloaded checkpoint.
   void WriteDownload(Effects& effects);

@@ -105,7 +105,9 @@ void Configuration::Adopt(const Members& members, const Place& place) {
   const auto machine = members.machines.find(config_.self);
   names_this_machine_ =
       machine == members.machines.end() || HasOwnKey(machine->second);
-  is_joining_ = is_joining_ && !MayJoin(members);
+  // Its files may have been renewed since it joined.
+  if (names_this_machine_ && machine != members.machines.end())
+    is_joining_ = false;
   others_ = members.All().Without(config_.self);
   if (is_joining_) others_ = others_ | MembersOf(config_);
 

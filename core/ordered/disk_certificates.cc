@@ -78,6 +78,8 @@ bool DiskCertificates::IsValid(const DiskCertificate& certificate) const {
 void DiskCertificates::DropInvalid() {
   std::erase_if(held_,
                 [this](const auto& each) { return !IsValid(each.second); });
+  refounded_ =
+      refounded_.Where([this](NodeId peer) { return held_.contains(peer); });
 }
 
 DiskCertificates::Meaning DiskCertificates::Handle(NodeId from,
@@ -142,9 +144,9 @@ void DiskCertificates::SendProof(NodeId peer, Effects& effects) const {
 }
 
 void DiskCertificates::NoteLinkUp(NodeId peer, Effects& effects) {
-  refounded_.Erase(peer);  // It may have another disk by now.
   SendProof(peer, effects);
-  if (is_refounded() || (is_published_ && node_.CanVote())) {
+  // A second founder shows its certificate even once it has stopped, so that it stays ignored.
+  if (node_.HasSession(node_.self()) && (node_.CanVote() || OwnId() != 0)) {
     SendOwn(NodeSet::Of(peer), node_.disk.generation(), OwnId(), effects);
   }
 }

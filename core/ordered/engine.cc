@@ -53,7 +53,8 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   }
   VotedLog& log = node_.log;
   log.Restore(*state);
-  const Index missed = checkpoints_.FindMissed();
+  // A crash has prevented this checkpoint. It is taken before the rest is applied.
+  const Index missed = checkpoints_.LastMandatory();
   while (log.CanApply() && (missed == 0 || log.applied_index() < missed)) {
     if (log.ApplyNext().IsWrite()) {
       const Index index = log.applied_index();
@@ -114,7 +115,8 @@ void Engine::HandleTick(Time now, Effects& effects) {
     monitor_.Start();
     node_.proposals.RestartWait(now);
     // An earlier release began to replay the log here, under old configurations.
-    if (node_.configuration.IsJoining() && node_.log.last_index() > 0)
+    if (node_.configuration.IsJoining() && node_.log.last_index() > 0 &&
+        !node_.disk.is_admitted())
       DiscardState(effects);
     readmission_.Start(effects);
   } else if (!is_due) {
@@ -452,7 +454,7 @@ void Engine::Compact() {
 void Engine::StartView(Effects& effects) {
   retransmit_interval_ = node_.config.resend_interval;
   node_.proposals.SetRetryInterval(node_.RetryInterval());
-  readmission_.MaybeRejoin(effects);
+  readmission_.NoteViewInstalled(effects);
   proposer_.Retry(/*broadcast=*/false, effects);
 }
 

@@ -143,6 +143,12 @@ TEST(JoiningTest, NoCheckpointIsTakenThatIsOlderThanTheFiles) {
   group.Observe(0, 5);
   cluster.Run(kSecond);
   EXPECT_EQ(ReadAt(cluster, kEndpoint, "owner"), "v");
+
+  // Files that are newer than a disk take nothing from it.
+  cluster.Crash(kEndpoint);
+  cluster.config(kEndpoint).joins_from = 3;
+  cluster.Restart(kEndpoint);
+  EXPECT_EQ(ReadAt(cluster, kEndpoint, "owner"), "v");
 }
 
 TEST(JoiningTest, TheAttestedDigestCoversEveryBitOfACheckpoint) {
@@ -320,10 +326,29 @@ TEST(JoiningTest, AnObserverThatAsksForEverCausesFewCheckpoints) {
                           request.payload));
       cluster.Inject(kEndpoint, voter, Tell(Get(), cluster.Id(kEndpoint, 1)));
     }
+    // A voter that forgets the backoff must not hold it against the leader.
+    if (second == 140 || second == 150) {
+      const int voter = second == 140 ? 2 : 3;
+      cluster.Crash(voter);
+      cluster.Restart(voter);
+    }
     cluster.Run(kSecond);
   }
   EXPECT_EQ(taken, 9);  // After 0, 1, 3, 7, … 255 seconds.
   EXPECT_EQ(EngineOf(group, 0).view(), view);
+}
+
+TEST(JoiningTest, ALeaderThatCensorsTheRequestOfAWipedEndpointIsDeposed) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
+  Wipe(cluster, kEndpoint);
+  cluster.DropWhere([](const InFlight& sent) {
+    return sent.to == kFirstLeader &&
+           sent.message.instance.origin == NodeId(kEndpoint);
+  });
+  group.Start(kEndpoint);
+  EXPECT_LT(TimeToGet(cluster, kEndpoint, "name"), 2 * kSecond);
 }
 
 // Nobody would take another one for the learner, and writes go on.

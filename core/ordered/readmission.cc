@@ -15,25 +15,16 @@
 namespace distdb::ordered {
 namespace {
 
-constexpr uint32_t kBackoffMax = 12;
-// One readmission is forgiven in this time.
-constexpr Duration kBackoffDecay = 600 * kSecond;
 // Proposer::RenewSession skips fewer session numbers than this.
 constexpr uint32_t kSessionsSkipped = 1024;
 
+// How long a request must wait after this many earlier ones.
+Duration Backoff(uint32_t earlier) {
+  constexpr uint32_t kDoublingsMax = 9;
+  return earlier == 0 ? 0 : kSecond << std::min(earlier - 1, kDoublingsMax);
+}
+
 }  // namespace
-
-Duration Readmission::Peer::Backoff() const {
-  return readmissions == 0 ? 0 : kSecond << (readmissions - 1);
-}
-
-void Readmission::Peer::CountReadmission(Time now) {
-  const Duration forgiven = (now - readmitted_at) / kBackoffDecay;
-  readmissions -=
-      static_cast<uint32_t>(std::min<Duration>(readmissions, forgiven));
-  readmissions = std::min(readmissions, kBackoffMax) + 1;
-  readmitted_at = now;
-}
 
 void Readmission::Restore(const RecoveredState& state) {
   disk_.Admit(state.disk, /*record=*/0);
@@ -46,6 +37,12 @@ void Readmission::Restore(const RecoveredState& state) {
 }
 
 void Readmission::Start(Effects& effects) {
+  started_at_ = node_.now;
+  leader_ = node_.InstalledLeader();
+  AskUnlessAdmitted(effects);
+}
+
+void Readmission::AskUnlessAdmitted(Effects& effects) {
   const Configuration& configuration = node_.configuration;
   if (disk_.is_admitted() || (!configuration.IsVoter() &&
                               !configuration.IsJoining() && !disk_.is_lost())) {
@@ -172,10 +169,12 @@ void Readmission::HandleReminder(NodeId from, uint32_t generation) {
   Peer& peer = peers_[from.value()];
   if (node_.configuration.HasFormat4() || generation <= 1 ||
       generation != node_.log.AppliedSession(from).disk ||
-      node_.now < peer.readmitted_at + peer.Backoff()) {
+      node_.now < std::max(peer.readmitted_at, peer.reminded_at) +
+                      Backoff(peer.reminders + 1)) {
     return;
   }
-  peer.CountReadmission(node_.now);
+  peer.reminded_at = node_.now;
+  ++peer.reminders;
   monitor_.RestartView();
 }
 
@@ -249,8 +248,10 @@ void Readmission::NoteApplied(const Entry& entry, Effects& effects) {
   const NodeId origin = entry.instance.origin;
   Peer& peer = peers_[origin.value()];
   // The margin is for nodes that applied the last one later than the leader.
-  const bool is_early = node_.now < peer.readmitted_at + peer.Backoff() / 2;
-  peer.CountReadmission(node_.now);
+  const bool is_early =
+      node_.now < peer.readmitted_at + Backoff(peer.readmissions) / 2;
+  peer.readmitted_at = node_.now;
+  ++peer.readmissions;
   if (origin != node_.self()) {
     certificates_.NoteReadmitted(origin);
     const Beginning& installed = views_.installed();
@@ -267,7 +268,16 @@ void Readmission::NoteApplied(const Entry& entry, Effects& effects) {
   }
 }
 
+void Readmission::NoteViewInstalled(Effects& effects) {
+  if (std::exchange(leader_, node_.InstalledLeader()) !=
+      node_.InstalledLeader()) {
+    for (Peer& peer : peers_) peer.readmissions = 0;
+  }
+  MaybeRejoin(effects);
+}
+
 void Readmission::NoteCheckpointInstalled(Effects& effects) {
+  started_at_ = node_.now;
   // The session number identifies the entry; see Proposer::RenewSession.
   const Session& own = node_.log.AppliedSession(node_.self());
   if (disk_.NeedsReadmission() && own.disk > std::max(disk_.replaces(), 1u) &&
@@ -293,16 +303,20 @@ void Readmission::NoteConfigurationStarted(Effects& effects) {
   // Byzantine nodes that have left must not count beside those that remain.
   known_by_ = known_by_ & node_.quorums().voters;
   new_to_ = new_to_ & node_.quorums().voters;
-  Start(effects);
+  AskUnlessAdmitted(effects);
 }
 
 bool Readmission::IsThrottled(const Entry& proposal) const {
   if (!proposal.LetsInDisk()) return false;
   const NodeId origin = proposal.instance.origin;
   const Peer& peer = peers_[origin.value()];
-  const bool is_pending = node_.log.entries().SessionOf(origin).disk >
-                          node_.log.AppliedSession(origin).disk;
-  return is_pending || node_.now < peer.readmitted_at + peer.Backoff();
+  const uint32_t generation = node_.log.entries().SessionOf(origin).disk;
+  if (generation > node_.log.AppliedSession(origin).disk) return true;
+  if (node_.IsLeading())
+    return node_.now < peer.readmitted_at + Backoff(peer.readmissions);
+  // The margin is for a leader that applied the last one later than this node.
+  return node_.now < std::max(peer.readmitted_at, started_at_) +
+                         2 * Backoff(generation - 1);
 }
 
 void Readmission::NoteVote(NodeId from, View view) {

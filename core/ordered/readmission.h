@@ -75,7 +75,9 @@ class Readmission {
 
   // Whether `peer` is known to have a disk that is not admitted yet.
   bool IsAwaited(NodeId peer) const { return peers_[peer.value()].is_awaited; }
-  // Each readmission costs a checkpoint and a view change, so those of one node back off.
+  // Each readmission costs a checkpoint and a view change, so those of one node back off. The
+  // leader counts those that it has ordered. The others may have restarted or lagged, so they
+  // expect a request to be ordered only after the longest backoff that the log allows.
   bool IsThrottled(const Entry& proposal) const;
   bool IsAsking() const { return ask_at_ != kNever; }
   Time NextDeadline() const { return ask_at_; }
@@ -88,8 +90,6 @@ class Readmission {
   }
   // Stops voting, because this disk lacks something that the node has promised.
   void Revoke(Effects& effects);
-  // Votes again if the installed view has the entry that readmits this node.
-  void MaybeRejoin(Effects& effects);
   void NoteCheckpointInstalled(Effects& effects);
   void NoteConfigurationStarted(Effects& effects);
   // An observer asks for a checkpoint only while no entries can bring it further.
@@ -102,12 +102,13 @@ class Readmission {
   void NoteApplied(const Entry& entry, Effects& effects);
   void NoteVote(NodeId from, View view);
   void NoteViewChange(NodeId from);
+  void NoteViewInstalled(Effects& effects);
   // This machine was removed, or its number has another machine or disk now.
   void NoteReplaced(NodeId node);
 
   void Fields(auto& archive) {
     archive(InPlace{peers_}, new_to_, known_by_, only_voted_at_, ask_at_,
-            view_waits_);
+            view_waits_, started_at_, leader_);
   }
 
  private:
@@ -117,16 +118,16 @@ class Readmission {
     // The last session and disk generation of this node that the peer knows.
     uint32_t known_session = 0;
     uint32_t known_generation = 0;
-    // The peer's last readmission, and how many recent ones it has had.
+    // When this process has last applied a readmission of the peer, and how many under this leader.
     Time readmitted_at;
     uint32_t readmissions = 0;
+    // The same for the reminders of earlier releases.
+    Time reminded_at;
+    uint32_t reminders = 0;
 
-    // How long after the last one the next one must wait.
-    Duration Backoff() const;
-    void CountReadmission(Time now);
     void Fields(auto& archive) {
       archive(has_voted, is_awaited, known_session, known_generation,
-              readmitted_at, readmissions);
+              readmitted_at, readmissions, reminded_at, reminders);
     }
   };
 
@@ -137,6 +138,7 @@ class Readmission {
     return node_.configuration.members().observers.Contains(node_.self());
   }
   bool IsNew() const;
+  void AskUnlessAdmitted(Effects& effects);
   void Ask(NodeSet to, Effects& effects);
   void Answer(NodeId to, Effects& effects);
   void HandleReminder(NodeId from, uint32_t generation);
@@ -144,6 +146,8 @@ class Readmission {
   void NoteReadmitted(Effects& effects);
   void ForgetAnswers();
   void Join(Effects& effects);
+  // Votes again if the installed view has the entry that readmits this node.
+  void MaybeRejoin(Effects& effects);
 
   const NodeState& node_;
   DiskStatus& disk_;
@@ -160,6 +164,9 @@ class Readmission {
   NodeSet only_voted_at_;
   Time ask_at_ = kNever;
   uint32_t view_waits_ = 0;  // How often it has waited for a view in vain.
+  Time
+      started_at_;  // When this process got its log, from its disk or a checkpoint.
+  NodeId leader_;  // For which Peer::readmissions counts.
 };
 
 }  // namespace distdb::ordered
