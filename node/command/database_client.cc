@@ -65,6 +65,9 @@ absl::StatusOr<DatabaseClient::BackupPage> AsBackupPage(
 constexpr absl::string_view kNothingWasDone[] = {"LOADING", "TRYAGAIN",
                                                  "UNAVAILABLE"};
 
+// In the refusal of a backup, also by earlier releases.
+constexpr absl::string_view kLacksData = "this node is still catching up";
+
 bool DidNothing(const absl::Status& status) {
   return absl::IsAborted(status) &&
          std::any_of(std::begin(kNothingWasDone), std::end(kNothingWasDone),
@@ -208,16 +211,29 @@ absl::StatusOr<std::vector<KeyValue>> DatabaseClient::List(
   }
 }
 
+absl::StatusOr<RespValue> DatabaseClient::CallNodeWithData(
+    const std::vector<std::string>& words) {
+  for (size_t left = access_.nodes.size();; --left) {
+    absl::StatusOr<RespValue> answer = Call(words);
+    if (!absl::StrContains(answer.status().message(), kLacksData) ||
+        left == 1 || !TurnToNext())
+      return answer;
+  }
+}
+
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginBackup() {
-  absl::StatusOr<RespValue> answer = Call({"DISTDB.BACKUP", "0", "USERS"});
+  absl::StatusOr<RespValue> answer =
+      CallNodeWithData({"DISTDB.BACKUP", "0", "USERS"});
   if (IsUnknownWord(answer.status()))
-    answer = Call({"DISTDB.BACKUP", "0", "HISTORY"});
-  if (IsUnknownWord(answer.status())) answer = Call({"DISTDB.BACKUP", "0"});
+    answer = CallNodeWithData({"DISTDB.BACKUP", "0", "HISTORY"});
+  if (IsUnknownWord(answer.status()))
+    answer = CallNodeWithData({"DISTDB.BACKUP", "0"});
   return AsBackupPage(std::move(answer));
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginExport() {
-  absl::StatusOr<RespValue> answer = Call({"DISTDB.BACKUP", "0", "EXPORT"});
+  absl::StatusOr<RespValue> answer =
+      CallNodeWithData({"DISTDB.BACKUP", "0", "EXPORT"});
   if (IsUnknownWord(answer.status())) {
     return absl::UnimplementedError(
         "this node runs an older release, which cannot export for etcd; "

@@ -153,6 +153,9 @@ class DatabaseClient {
 
   absl::StatusOr<RespValue> Call(std::vector<std::string> words,
                                  Repeat repeat = Repeat::kAlways);
+  // Passes over the nodes that refuse because they lack their data.
+  absl::StatusOr<RespValue> CallNodeWithData(
+      const std::vector<std::string>& words);
   // An error that is an answer is a Status here, Aborted.
   absl::StatusOr<std::vector<RespValue>> CallAll(const Requests& requests,
                                                  Repeat repeat);

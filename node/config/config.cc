@@ -165,6 +165,7 @@ Config CoreConfig(const NodeConfig& config, const Digester* digester) {
   }
   core.raft.heartbeat_interval =
       std::min(core.raft.heartbeat_interval, core.raft.election_timeout / 4);
+  core.founding_wait = 3 * kSecond;
   core.raft.first_wait = core.raft.heartbeat_interval;
   core.bracha.early = config.three_phases() ? bracha::Early::kFollows
                                             : bracha::Early::kWhereMostDo;

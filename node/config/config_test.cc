@@ -351,5 +351,12 @@ TEST(ConfigTest, SaysWhoMustBeAbleToReadAFile) {
               HasSubstr("`chmod a+r " + path + "`"));
 }
 
+TEST(CoreConfigTest, FoundersWaitThreeSecondsForEachOther) {
+  NodeConfig config;
+  config.set_node_id(1);
+  config.add_members()->set_id(1);
+  EXPECT_EQ(CoreConfig(config, nullptr).founding_wait, 3 * kSecond);
+}
+
 }  // namespace
 }  // namespace distdb

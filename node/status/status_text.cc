@@ -20,6 +20,7 @@
 #include "core/config.h"
 #include "core/fault.h"
 #include "core/largest.h"
+#include "core/membership/node_names.h"
 #include "core/modes.h"
 #include "core/replica/health.h"
 #include "core/types.h"
@@ -168,6 +169,28 @@ std::string OrderedAlarms(const NodeView& view) {
   return text;
 }
 
+// In mode ordered a quorum must readmit a voter that has lost its disk, so too many such voters
+// halt the cluster for good. Empty unless that is so, and some voter has kept its data.
+std::string TooManyLostDisks(const NodeView& view, const Health& health) {
+  const int voters = health.members.size();
+  const NodeSet survivors(health.members.bits() & ~health.lacking.bits());
+  if (view.mode != Mode::kOrdered || survivors.empty() ||
+      survivors.size() >= RowOf(view.mode).nodes_needed(voters))
+    return "";
+  // Founders lack data too, for a moment. Only a node that has applied a write can rule that out.
+  const bool is_founded = absl::c_any_of(view.Own().watermarks,
+                                         [](Seq seq) { return seq > Seq(0); });
+  return absl::StrCat(
+      is_founded ? "" : "unless the cluster is just being created, ",
+      membership::Names(health.lacking),
+      health.lacking.size() == 1 ? " has lost its disk"
+                                 : " have lost their disks",
+      ", and no quorum is left to readmit ",
+      health.lacking.size() == 1 ? "it" : "them", ": back up the data of ",
+      membership::Names(survivors),
+      " with `distdb backup`, and restore it into a new cluster");
+}
+
 // What FoundationDB's operators look at first.
 std::string Headline(const NodeView& view) {
   if (view.loading.has_value()) return Loading(*view.loading);
@@ -192,6 +215,8 @@ std::string Headline(const NodeView& view) {
     return absl::StrCat(of, "; mode ", mode.name,
                         " is best effort and guarantees no fault tolerance");
   }
+  if (const std::string lost = TooManyLostDisks(view, health); !lost.empty())
+    return absl::StrCat(of, "; ", lost);
   const int f = health.faults_max;
   const int missing = view.nodes_needed - up + health.Idle().size();
   if (missing > 0 && view.nodes_needed > mode.nodes_needed(n) &&

@@ -189,6 +189,28 @@ TEST(StatusTextTest, TheFirstLineSaysWhatWritesWaitFor) {
               StartsWith("3 of 3 nodes up; too many have lost their data"));
 }
 
+TEST(StatusTextTest, ItNamesTheSurvivorsOnceLostDisksLeaveNoQuorum) {
+  NodeView view = ViewOf(4, 4, Mode::kOrdered);
+  view.members[0].watermarks = {Seq(1)};
+  view.members[3].is_filling = true;
+  EXPECT_THAT(StatusText(view), Not(HasSubstr("back up")));
+  view.members[2].is_filling = true;
+  EXPECT_THAT(
+      StatusText(view),
+      StartsWith("4 of 4 nodes up; nodes 3 and 4 have lost their disks, and no "
+                 "quorum is left to readmit them: back up the data of nodes 1 "
+                 "and 2 with `distdb backup`, and restore it into a new "
+                 "cluster\nhealthy: no\n"));
+  view.members[1].is_filling = true;
+  EXPECT_THAT(StatusText(view), HasSubstr("back up the data of node 1 with"));
+  view.self = NodeId(3);
+  EXPECT_THAT(StatusText(view),
+              HasSubstr("unless the cluster is just being created, nodes 2, 3 "
+                        "and 4 have lost"));
+  view.members[0].is_filling = true;
+  EXPECT_THAT(StatusText(view), Not(HasSubstr("back up"))) << "all are new";
+}
+
 // As where the link to the leader is cut, and another node reaches both.
 TEST(StatusTextTest, ANodeWithoutALeaderIsNotHealthy) {
   NodeView view = ViewOf(3, 2, Mode::kRaft);
