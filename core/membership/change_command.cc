@@ -206,10 +206,9 @@ void ChangeCommand::FollowJoin() {
         absl::StrCat("node ", id, " was removed while it was joining")));
   }
   if (listed->IsUp() && listed->HasJoined()) return Go(Step::kConfirm);
-  const bool has_started =
-      listed->IsUp() || listed->state == Listed::State::kFilling;
-  Poll(absl::StrCat("Node ", id,
-                    has_started ? " is catching up." : " is expected."));
+  Poll(absl::StrCat(
+      "Node ", id,
+      listed->IsConnected() ? " is catching up." : " is expected."));
 }
 
 }  // namespace distdb::membership

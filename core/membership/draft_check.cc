@@ -4,6 +4,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
+#include "core/config.h"
+#include "core/membership/safeguards.h"
 
 namespace distdb::membership {
 namespace {
@@ -63,6 +65,21 @@ bool KeepsFirstMachines(const Members& draft, const Listing& agreed) {
          });
 }
 
+Availability AvailabilityAsListed(const ChangeRequest& request,
+                                  const Listing& agreed) {
+  Availability cluster;
+  for (const auto& [id, listed] : agreed.members) {
+    const NodeId node(id - 1);
+    cluster.members.Insert(node);
+    if (!listed.is_learner && !listed.is_observer) cluster.voters.Insert(node);
+    if (listed.IsConnected()) cluster.up.Insert(node);
+    if (listed.IsConnected() && request.verb == Verb::kUpgrade &&
+        listed.supported_format < request.number)
+      cluster.outdated.Insert(node);
+  }
+  return cluster;
+}
+
 }  // namespace
 
 absl::Status CheckDraft(const ChangeRequest& request, const Members& draft,
@@ -73,8 +90,15 @@ absl::Status CheckDraft(const ChangeRequest& request, const Members& draft,
     return absl::UnavailableError(
         "the contacted node's membership configuration differs from that of "
         "the other nodes");
-  return MakesTheChange(request, draft, agreed) ? absl::OkStatus()
-                                                : DraftsSomethingElse();
+  if (!MakesTheChange(request, draft, agreed)) return DraftsSomethingElse();
+  const bool only_resets_views =
+      request.verb == Verb::kUpgrade &&
+      absl::c_none_of(draft.formats,
+                      [](const auto& each) { return each.second == 0; });
+  return only_resets_views
+             ? absl::OkStatus()
+             : CheckSafeguards(Mode::kOrdered, request,
+                               AvailabilityAsListed(request, agreed));
 }
 
 absl::Status DraftsSomethingElse() {

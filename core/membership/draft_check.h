@@ -11,7 +11,7 @@
 namespace distdb::membership {
 
 // `agreed` is the current configuration (agreed_listing.h). Unavailable means that the node
-// may only lag.
+// may only lag, and FailedPrecondition that the change needs `--yes` (safeguards.h).
 absl::Status CheckDraft(const ChangeRequest& request, const Members& draft,
                         const Listing& agreed);
 

@@ -43,6 +43,7 @@ struct Listed {
   enum class State : uint8_t { kUp, kDown, kFilling, kExpected };
 
   bool IsUp() const { return state == State::kUp; }
+  bool IsConnected() const { return IsUp() || state == State::kFilling; }
   bool HasJoined() const {
     return !is_learner && (IsUp() || state == State::kDown);
   }
@@ -54,6 +55,8 @@ struct Listed {
   bool is_learner = false;
   bool is_observer = false;
   bool leads = false;
+  // The latest entry format that its release supports; 0 if that is not known.
+  uint32_t supported_format = 0;
 };
 
 // The applied configuration of one node, which may lag.

@@ -1,20 +1,20 @@
 #include "core/membership/planner.h"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/string_view.h"
 #include "core/check.h"
+#include "core/membership/node_names.h"
 #include "core/membership/roster.h"
+#include "core/membership/safeguards.h"
 #include "core/modes.h"
 #include "core/next_members.h"
 #include "core/replica/health.h"
@@ -22,21 +22,6 @@
 
 namespace distdb::membership {
 namespace {
-
-// "node 4", "nodes 3 and 4".
-std::string Names(NodeSet nodes) {
-  std::vector<uint32_t> numbers;
-  for (const NodeId node : nodes) numbers.push_back(node.value() + 1);
-  if (numbers.size() == 1) return absl::StrCat("node ", numbers[0]);
-  const uint32_t last = numbers.back();
-  numbers.pop_back();
-  return absl::StrCat("nodes ", absl::StrJoin(numbers, ", "), " and ", last);
-}
-
-// "node 4 is", "nodes 3 and 4 are".
-std::string NamesAre(NodeSet nodes) {
-  return absl::StrCat(Names(nodes), nodes.size() == 1 ? " is" : " are");
-}
 
 NodeSet Minus(NodeSet all, NodeSet some) {
   return NodeSet(all.bits() & ~some.bits());
@@ -53,14 +38,6 @@ int VotersNeeded(const MembersView& view) {
 
 bool AreTooFewUp(const MembersView& view) {
   return (view.applied.voters & view.up).size() < VotersNeeded(view);
-}
-
-// `old` are the nodes of an earlier release that would be needed.
-absl::Status CheckNoneIsOld(NodeSet old, absl::string_view which_release) {
-  if (old.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      Names(old), old.size() == 1 ? " runs" : " run", " an older release ",
-      which_release, ": upgrade ", old.size() == 1 ? "it" : "them", " first"));
 }
 
 // Whether all know that members may change. After the first change, with a history or
@@ -158,42 +135,15 @@ absl::Status CheckRest(const MembersView& view, const Members& next,
   return absl::OkStatus();
 }
 
-// Why fewer nodes may fail during the change to `next`, or after it.
-absl::Status CheckReserve(const MembersView& view, const Members& next) {
-  const NodeId node = next.changed;
-  const NodeSet before = view.applied.voters;
-  if (next.is_new_machine && view.applied.All().Contains(node) &&
-      view.up.Contains(node)) {
-    if (!before.Contains(node)) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("node ", node.value() + 1,
-                       " is up, and replacing it would disconnect its clients; "
-                       "pass --yes to proceed"));
-    }
-    return absl::FailedPreconditionError(
-        absl::StrCat("node ", node.value() + 1,
-                     " is up, and the cluster would tolerate one failure fewer "
-                     "until its replacement has caught up. Add a node and then "
-                     "remove this one, or pass --yes"));
-  }
-  const NodeSet away = VotersAway(view);
-  if (!next.is_new_machine && (before & view.up).Contains(node) &&
-      !away.empty()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "node ", node.value() + 1, " is up, but ", NamesAre(away),
-        " down. Start or remove the nodes that are down first, or pass --yes"));
-  }
-  const ModeRow& mode = RowOf(view.mode);
-  const int voters = next.voters.size();
-  if (mode.faults_max(voters) == 0 && mode.faults_max(before.size()) > 0) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "with ", voters, voters == 1 ? " node" : " nodes", ", mode ", mode.name,
-        mode.survives_liars
-            ? " tolerates no Byzantine node, and may stall if a node is down"
-            : " tolerates no node failure",
-        "; pass --yes to proceed"));
-  }
-  return absl::OkStatus();
+Availability AvailabilityIn(const MembersView& view) {
+  return {.members = view.applied.All(),
+          .voters = view.applied.voters,
+          .up = view.up};
+}
+
+uint32_t FormatSupportedBy(const MembersView& view, NodeId node) {
+  const auto format = view.supported_formats.find(node);
+  return format == view.supported_formats.end() ? 0 : format->second;
 }
 
 // With its machines, which the first list takes from the configuration.
@@ -208,14 +158,19 @@ Members NamedMembers(const MembersView& view) {
 }
 
 absl::StatusOr<ChangeMembers> DraftUpgrade(const MembersView& view,
-                                           uint32_t format, bool is_sure) {
+                                           const ChangeRequest& request) {
+  const uint32_t format = request.number;
   const NodeId any = view.leader.value_or(NodeId());
-  if (format == view.entry_format && view.lacks_views) {
+  if (format <= view.entry_format && view.lacks_views) {
     if (absl::Status status = CheckMoment(view, any); !status.ok())
       return status;
     return ChangeMembers{ListAgain(NamedMembers(view), any)};
   }
-  if (format != LatestEntryFormat(view.mode) || format <= view.entry_format) {
+  // The command of an earlier release asks for the latest format that it knows.
+  const uint32_t earliest =
+      view.mode == Mode::kOrdered ? kEntryFormat3 : kEntryFormat2;
+  if (format < earliest || format > LatestEntryFormat(view.mode) ||
+      format <= view.entry_format) {
     return absl::FailedPreconditionError(
         absl::StrCat("the cluster has entry format ", view.entry_format,
                      ", and the latest that this node supports is ",
@@ -223,20 +178,17 @@ absl::StatusOr<ChangeMembers> DraftUpgrade(const MembersView& view,
                      "; run the command with the same release as the nodes"));
   }
   absl::Status status = CheckMoment(view, any);
-  const NodeSet down = Minus(view.applied.All(), view.up);
-  const NodeSet old =
-      Minus(view.applied.All() & view.up, view.know_latest_format);
-  // A Byzantine member can claim any release, and must have no veto.
-  if (!is_sure || view.mode == Mode::kRaft)
-    status.Update(
-        CheckNoneIsOld(old, absl::StrCat("without entry format ", format)));
-  if (!is_sure && !down.empty()) {
-    status.Update(absl::FailedPreconditionError(
-        absl::StrCat(NamesAre(down),
-                     " down, and could rejoin only with this release: start or "
-                     "remove the nodes that are down first, or pass --yes")));
+  Availability cluster = AvailabilityIn(view);
+  cluster.outdated = (cluster.members & view.up).Where([&](NodeId node) {
+    return FormatSupportedBy(view, node) < format;
+  });
+  // In mode ordered --yes overrides this: a Byzantine member can claim any release.
+  if (view.mode == Mode::kRaft) {
+    status.Update(CheckNoneIsOld(
+        cluster.outdated, absl::StrCat("without entry format ", format)));
   }
-  if ((view.applied.voters & view.know_latest_format).size() <
+  status.Update(CheckSafeguards(view.mode, request, cluster));
+  if (Minus(cluster.voters & view.up, cluster.outdated).size() <
       VotersNeeded(view)) {
     status.Update(absl::FailedPreconditionError(absl::StrCat(
         VotersNeeded(view), " voters must be up and running this release")));
@@ -279,6 +231,8 @@ MembersView ViewOf(const Replica& replica, const Tracker& tracker,
   const auto is_expected = [&](NodeId node) {
     return !up.Contains(node) && !replicator.Counts(node);
   };
+  std::map<NodeId, uint32_t> formats;
+  for (const NodeId node : up) formats[node] = kLatestEntryFormat;
   return {
       .mode = replica.config().mode,
       .tracker = tracker,
@@ -293,7 +247,7 @@ MembersView ViewOf(const Replica& replica, const Tracker& tracker,
                     ? std::nullopt
                     : LeadershipOf(replica).value_or(Leadership()).leader,
       .entry_format = replica.EntryFormat(),
-      .know_latest_format = up,
+      .supported_formats = std::move(formats),
       .has_history = replica.store().history() != nullptr,
       .lacks_views = replicator.LacksViews()};
 }
@@ -317,7 +271,8 @@ Listing ListingOf(const MembersView& view) {
                                                : State::kUp,
         .is_learner = view.applied.listeners.Contains(node),
         .is_observer = view.applied.observers.Contains(node),
-        .leads = is_up && view.leader == node};
+        .leads = is_up && view.leader == node,
+        .supported_format = FormatSupportedBy(view, node)};
   }
   return listing;
 }
@@ -340,7 +295,7 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> PlanChange(
   if (verb == Verb::kGrant) return DraftGrant(view, request);
   DISTDB_CHECK(number >= 1 && number <= kNodesMax,
                "the caller checks the number");
-  if (verb == Verb::kUpgrade) return DraftUpgrade(view, number, is_sure);
+  if (verb == Verb::kUpgrade) return DraftUpgrade(view, request);
   const NodeId node(number - 1);
   const bool adds = verb == Verb::kAdd || verb == Verb::kObserve;
   const bool is_member = view.applied.All().Contains(node);
@@ -387,7 +342,7 @@ absl::StatusOr<std::variant<ChangeMembers, LetLead>> PlanChange(
                                              : Arrival::kReplaces);
   }
   absl::Status status = CheckRest(view, next, out);
-  if (status.ok() && !is_sure) status = CheckReserve(view, next);
+  status.Update(CheckSafeguards(view.mode, request, AvailabilityIn(view)));
   if (!status.ok()) return status;
   return ChangeMembers{std::move(next)};
 }

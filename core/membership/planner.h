@@ -7,6 +7,7 @@
 #define DISTDB_CORE_MEMBERSHIP_PLANNER_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -36,7 +37,8 @@ struct MembersView {
   NodeSet can_reconfigure;  // By the release that they run.
   std::optional<NodeId> leader;
   uint32_t entry_format = kFirstEntryFormat;
-  NodeSet know_latest_format;
+  // Of the nodes that are up: the latest entry format that each supports.
+  std::map<NodeId, uint32_t> supported_formats;
   bool has_history = false;
   bool lacks_views = false;
 };

@@ -11,6 +11,8 @@
 #include "node/command/child_process.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/members/cluster_directory.h"
+#include "node/members/members_file.h"
 #include "node/tell/format.h"
 
 namespace distdb {
@@ -62,6 +64,13 @@ std::string HowToInstall(const std::string& dir, uint32_t id,
   const std::string there = absl::StrCat(
       " root@", is_v6 ? absl::StrCat("[", host, "]") : host, ":/etc/distdb/");
   const std::string config = ShellWord(ConfigPath(dir, id));
+  std::string copy_members;
+  std::string open_files = "/etc/distdb/node.textproto";
+  if (std::ifstream(ConfirmedMembersIn(dir))) {
+    copy_members = absl::StrCat("scp ", ShellWord(ConfirmedMembersIn(dir)),
+                                there, kConfirmedMembers, " && ");
+    absl::StrAppend(&open_files, " /etc/distdb/", kConfirmedMembers);
+  }
   return absl::StrCat(
       "ssh root@", host,
       " 'cd /etc/distdb || exit 1; if test -e node.textproto; then cmp -s - "
@@ -72,21 +81,20 @@ std::string HowToInstall(const std::string& dir, uint32_t id,
       "there manually. To delete that node and its data, run there: apt purge "
       "distdb\" >&2; exit 1; }' <",
       config, " && scp ", config, there, "node.textproto && scp ",
-      ShellWord(KeyPath(dir, id)), there, "key.pem && ",
+      ShellWord(KeyPath(dir, id)), there, "key.pem && ", copy_members,
       HowToLinkCertificates(ConfigPath(dir, id), host),
       // The service has a user of its own, and an umask of 027
       // here or there would keep the file from it.
-      "ssh -n root@", host,
-      " 'chmod a+r /etc/distdb/node.textproto && systemctl "
-      "enable --now distdb'");
+      "ssh -n root@", host, " 'chmod a+r ", open_files,
+      " && systemctl enable --now distdb'");
 }
 
 std::string HowToJoin(const std::string& dir, uint32_t id,
                       const std::string& host) {
   if (absl::EndsWith(host, ".svc")) {
     return absl::StrCat("# Copy another node's StatefulSet and Secret for ",
-                        ConfigPath(dir, id), " and ", KeyPath(dir, id),
-                        ", and apply them.");
+                        ConfigPath(dir, id), ", ", KeyPath(dir, id), " and ",
+                        ConfirmedMembersIn(dir), ", and apply them.");
   }
   return HowToInstall(dir, id, host);
 }

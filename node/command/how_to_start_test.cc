@@ -1,5 +1,9 @@
 #include "node/command/how_to_start.h"
 
+#include <cstdio>
+#include <fstream>
+#include <string>
+
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -16,6 +20,17 @@ TEST(HowToStartTest, AMachineIsReachedBySshAndAPodIsNot) {
   EXPECT_THAT(HowToJoin("cluster", 5, "db-5-0.db-peers.default.svc"),
               AllOf(StartsWith("# "), HasSubstr("StatefulSet"),
                     HasSubstr("cluster/node-5.textproto")));
+}
+
+TEST(HowToStartTest, AMachineGetsTheConfirmedMembersIfThereAreAny) {
+  const std::string dir = ::testing::TempDir();
+  const std::string record = dir + "/members.textproto";
+  std::ofstream(record).close();
+  EXPECT_THAT(HowToJoin(dir, 5, "db5"),
+              HasSubstr(" root@db5:/etc/distdb/members.textproto && "));
+  std::remove(record.c_str());
+  EXPECT_THAT(HowToInstall(dir, 1, "db1"),
+              ::testing::Not(HasSubstr("members.textproto")));
 }
 
 TEST(HowToStartTest, ANewClusterHasNoStatefulSetToCopy) {

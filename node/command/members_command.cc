@@ -10,6 +10,7 @@
 #include <cstring>
 #include <fstream>
 #include <future>
+#include <iterator>
 #include <map>
 #include <sstream>
 #include <string>
@@ -32,7 +33,6 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "core/entry_format.h"
-#include "core/membership/agreed_listing.h"
 #include "core/membership/change_command.h"
 #include "core/modes.h"
 #include "core/node_set.h"
@@ -43,6 +43,7 @@
 #include "node/command/database_client.h"
 #include "node/command/exit.h"
 #include "node/command/how_to_start.h"
+#include "node/command/look.h"
 #include "node/command/operators_word.h"
 #include "node/command/sign_in.h"
 #include "node/config/client_tls.h"
@@ -52,6 +53,7 @@
 #include "node/config/key_file.h"
 #include "node/config/roster.h"
 #include "node/members/added_node.h"
+#include "node/members/cluster_directory.h"
 #include "node/members/encoding.h"
 
 ABSL_DECLARE_FLAG(std::string, dir);
@@ -72,8 +74,6 @@ namespace {
 constexpr absl::Duration kLook = absl::Milliseconds(200);
 // A leader may have fallen silent with what it was asked.
 constexpr Duration kAskAgain = 2 * kSecond;
-// For a node that is asked beside the first one.
-constexpr Duration kTellWait = 2 * kSecond;
 // How long to wait for a removed node to end; a liar may never.
 constexpr absl::Duration kEndWait = absl::Seconds(3);
 
@@ -89,7 +89,8 @@ absl::StatusOr<std::string> FirstLook(DatabaseClient& client) {
   const ClusterListing first = ReadListing(*text);
   if (first.HasLeader()) return text;
   for (const Endpoint& address : client.OtherNodes()) {
-    absl::StatusOr<DatabaseClient> other = client.ConnectTo(address, kTellWait);
+    absl::StatusOr<DatabaseClient> other =
+        client.ConnectTo(address, kOtherNodeWait);
     if (!other.ok()) continue;
     absl::StatusOr<std::string> told = other->Members({});
     const ClusterListing listing = ReadListing(told.value_or(""));
@@ -115,21 +116,6 @@ absl::Status CheckCluster(const std::string& dir,
                    "correct --dir or --addr"));
 }
 
-// The members of that cluster. After a failure the next call has another connection.
-absl::StatusOr<ClusterListing> Look(DatabaseClient& client,
-                                    uint64_t cluster_id) {
-  const absl::StatusOr<std::string> text = client.Members({});
-  if (!text.ok()) {
-    client.Reconnect();
-    return text.status();
-  }
-  ClusterListing listing = ReadListing(*text);
-  if (listing.cluster_id == cluster_id) return listing;
-  return absl::FailedPreconditionError(
-      "a node of a different cluster responded; repeat the command with the "
-      "--addr of a node that remains a member");
-}
-
 // The node that was asked may be the one that goes. Then the others tell the rest.
 void AskOthersToo(DatabaseClient& client, const ClusterListing& listing) {
   for (const auto& [id, member] : listing.members) {
@@ -144,10 +130,7 @@ void AskOthersToo(DatabaseClient& client, const ClusterListing& listing) {
 std::map<uint32_t, Endpoint> UnlistedAddresses(
     const DatabaseClient& client, const membership::Listing& listing) {
   const auto number_at = [&](const Endpoint& address) {
-    absl::StatusOr<DatabaseClient> node = client.ConnectTo(address, kTellWait);
-    const std::string status = node.ok() ? node->Status().value_or("") : "";
-    uint32_t id = 0;
-    return absl::SimpleAtoi(ValueInStatus(status, "node"), &id) ? id : 0;
+    return NumberClaimedAt(client, address);
   };
   std::vector<Endpoint> unlisted = client.access().nodes;
   for (const auto& [id, member] : listing.members) {
@@ -179,9 +162,10 @@ std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
   const auto ask = [&, unlisted](
                        uint32_t id,
                        const Endpoint& address) -> absl::StatusOr<std::string> {
-    absl::StatusOr<DatabaseClient> node = client.ConnectTo(address, kTellWait);
+    absl::StatusOr<DatabaseClient> node =
+        client.ConnectTo(address, kOtherNodeWait);
     if (!node.ok() && unlisted.get().contains(id))
-      node = client.ConnectTo(unlisted.get().at(id), kTellWait);
+      node = client.ConnectTo(unlisted.get().at(id), kOtherNodeWait);
     if (!node.ok()) return node.status();
     return node->Members(words);
   };
@@ -250,43 +234,54 @@ absl::Status CheckKeys(const DatabaseClient& client,
   return absl::OkStatus();
 }
 
-// Says `words` to each node that votes and is up. More than f have to hear them.
-absl::Status TellEach(const DatabaseClient& client,
-                      const membership::Listing& listing,
-                      const std::vector<std::string>& words) {
+// Sends `words` to each voter that is up, and returns the answers. Fails unless there are f + 1.
+absl::StatusOr<std::vector<std::string>> AskVoters(
+    const DatabaseClient& client, const membership::Listing& listing,
+    const std::vector<std::string>& words) {
   const auto votes = [](uint32_t, const Listed& member) {
     return !member.is_learner && !member.is_observer;
   };
-  int told = 0;
+  std::vector<std::string> answers;
   absl::Status why = absl::UnavailableError("their addresses are not known");
   for (const auto& [id, answer] : AskEach(client, listing, words, votes)) {
-    told += answer.ok();
+    if (answer.ok()) answers.push_back(*answer);
     // A refusal explains more than an unreachable node.
     if (!answer.ok() && absl::IsUnavailable(why)) why = answer.status();
   }
-  int voters = 0;
-  for (const auto& [id, member] : listing.members) voters += votes(id, member);
-  const int needed = RowOf(Mode::kOrdered).Liars(voters) + 1;
-  if (told >= needed) return absl::OkStatus();
+  const int needed = VotersToBelieve(listing);
+  if (std::ssize(answers) >= needed) return answers;
   return absl::FailedPreconditionError(
-      absl::StrCat("the request reached ", told, " of the ", needed,
+      absl::StrCat("the request reached ", answers.size(), " of the ", needed,
                    " voters that it needs: ", why.message()));
 }
 
-// Where the members may lie, the operator signs a change, and tells each node who is to lead.
+// Asks the voters for their views, and sends each the signed request.
+absl::Status TransferLeadership(const DatabaseClient& client,
+                                const std::string& dir,
+                                const membership::Listing& listing,
+                                const std::vector<std::string>& words) {
+  const absl::StatusOr<std::vector<std::string>> views =
+      AskVoters(client, listing, words);
+  if (!views.ok()) return views.status();
+  const absl::StatusOr<std::vector<std::string>> signed_words =
+      SignLead(dir, words, *views, listing);
+  if (!signed_words.ok()) return signed_words.status();
+  return AskVoters(client, listing, *signed_words).status();
+}
+
+// Where members may be Byzantine, the operator signs a change or a leadership transfer.
 absl::Status Ask(DatabaseClient& client, ChangeCommand& command) {
   const membership::Listing& listing = command.listing();
   const std::vector<std::string> words = WordsOf(command.request());
   const absl::StatusOr<std::string> answer = client.Members(words);
   if (!answer.ok()) return answer.status();
-  const bool tells_each = words[0] == "LEAD" && WantsEachTold(*answer);
-  if (!tells_each && !WantsSignature(*answer)) return absl::OkStatus();
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
+  if (words[0] == "LEAD" && WantsEachTold(*answer))
+    return TransferLeadership(client, dir, listing, words);
+  if (!WantsSignature(*answer)) return absl::OkStatus();
   const absl::StatusOr<std::vector<std::string>> signed_words =
-      tells_each ? SignLead(dir, words, *answer)
-                 : SignProposal(dir, words, *answer, listing);
+      SignProposal(dir, words, *answer, listing);
   if (!signed_words.ok()) return signed_words.status();
-  if (tells_each) return TellEach(client, listing, *signed_words);
   command.NoteSigned();
   return client.Members(*signed_words).status();
 }
@@ -386,7 +381,7 @@ void AwaitEnd(const DatabaseClient& client, const Listed& gone) {
   if (!address.ok() || !gone.IsUp()) return;
   const absl::Time until = absl::Now() + kEndWait;
   while (absl::Now() < until) {
-    if (!client.ConnectTo(*address, kTellWait).ok()) return;
+    if (!client.ConnectTo(*address, kOtherNodeWait).ok()) return;
     absl::SleepFor(kLook);
   }
 }
@@ -469,53 +464,55 @@ absl::Status Place(const std::string& dir, uint32_t id,
   return absl::OkStatus();
 }
 
-// Returns 0 for a release that does not report it.
-uint32_t EntryFormatAt(DatabaseClient& client) {
-  uint32_t format = 0;
-  const std::string status = client.Status().value_or("");
-  return absl::SimpleAtoi(ValueInStatus(status, "entry_format"), &format)
-             ? format
-             : 0;
-}
-
 bool IsOrderedByFiles() {
   return AnyConfigIn(ResolvePath(absl::GetFlag(FLAGS_dir)))
              .value_or(NodeConfig())
              .mode() == ORDERED;
 }
 
-absl::StatusOr<ClusterListing> AgreedListing(const DatabaseClient& client,
-                                             uint64_t cluster_id) {
-  const auto look =
-      [&](const Endpoint& address) -> absl::StatusOr<ClusterListing> {
-    absl::StatusOr<DatabaseClient> node = client.ConnectTo(address, kTellWait);
-    if (!node.ok()) return node.status();
-    absl::StatusOr<ClusterListing> listing = Look(*node, cluster_id);
-    if (listing.ok()) listing->entry_format = EntryFormatAt(*node);
-    return listing;
-  };
-  std::vector<std::future<absl::StatusOr<ClusterListing>>> asked;
-  for (const Endpoint& address : client.access().nodes)
-    asked.push_back(std::async(std::launch::async, look, address));
-  std::vector<ClusterListing> seen;
-  for (auto& answer : asked) {
-    if (absl::StatusOr<ClusterListing> listing = answer.get(); listing.ok())
-      seen.push_back(*std::move(listing));
+// Keeps the directory's members.textproto current. A change does not depend on it, so a failure
+// is only reported, once.
+class DirectoryKeeper {
+ public:
+  explicit DirectoryKeeper(std::string dir)
+      : dir_(std::move(dir)),
+        is_active_(!dir_.empty() && AnyConfigIn(dir_).ok()) {}
+
+  // `listing` is confirmed, or of a mode whose nodes are trusted.
+  void Record(const ClusterListing& listing) {
+    if (!is_active_) return;
+    const absl::Status status =
+        RecordListing(dir_, listing.cluster_id, listing);
+    if (status.ok()) return;
+    is_active_ = false;
+    std::fprintf(stderr,
+                 "Warning: the cluster directory is out of date: %s. Then run "
+                 "`distdb members --dir=DIR` to update it.\n",
+                 std::string(status.message()).c_str());
   }
-  if (const auto agreed =
-          membership::FindAgreedListing({seen.begin(), seen.end()}))
-    return seen[*agreed];
-  return absl::UnavailableError(
-      "too few nodes report the same configuration; to trust a single node, "
-      "pass its --addr");
+
+ private:
+  const std::string dir_;
+  bool is_active_;
+};
+
+// The listing that the nodes agree on. In mode ordered the directory's voters must confirm it.
+// Only a command's first look may fail for what the node of `first` claims.
+absl::StatusOr<ClusterListing> LookAtAll(const DatabaseClient& client,
+                                         const ClusterListing& first,
+                                         bool is_first_look) {
+  if (!IsOrderedByFiles()) return AgreedListing(client, first.cluster_id);
+  const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
+  absl::StatusOr<ClusterListing> listing = ConfirmedListing(client, dir, first);
+  if (listing.ok() || !is_first_look) return listing;
+  return ExplainUnconfirmed(listing.status(), dir, first);
 }
 
 // Does the I/O for the steps of a ChangeCommand.
-absl::Status Run(DatabaseClient& client, uint64_t cluster_id,
+absl::Status Run(DatabaseClient& client, const ClusterListing& first,
                  membership::ChangeRequest request) {
   const Verb verb = request.verb;
-  const bool trusts_none =
-      verb == Verb::kUpgrade || (verb != Verb::kLead && IsOrderedByFiles());
+  const bool trusts_none = verb == Verb::kUpgrade || IsOrderedByFiles();
   request.is_sure = absl::GetFlag(FLAGS_yes);
   bool has_requested = false;
   using Step = ChangeCommand::Step;
@@ -524,6 +521,7 @@ absl::Status Run(DatabaseClient& client, uint64_t cluster_id,
   if (BringsMachine(verb)) unfinished = UnfinishedNodes(dir);
   ChangeCommand command(std::move(request), absl::GetFlag(FLAGS_host),
                         std::move(unfinished), kAskAgain);
+  DirectoryKeeper keeper(dir);
   std::string shown;
   while (true) {
     if (std::exchange(shown, command.progress()) != command.progress() &&
@@ -536,8 +534,9 @@ absl::Status Run(DatabaseClient& client, uint64_t cluster_id,
       case Step::kLook: {
         if (command.is_polling()) absl::SleepFor(kLook);
         const absl::StatusOr<ClusterListing> seen =
-            trusts_none ? AgreedListing(client, cluster_id)
-                        : Look(client, cluster_id);
+            trusts_none ? LookAtAll(client, first, listing.members.empty())
+                        : Look(client, first.cluster_id);
+        if (seen.ok()) keeper.Record(*seen);
         command.HandleListing(seen, EventLoop::ReadClock());
         break;
       }
@@ -581,10 +580,32 @@ int ExitCode(const absl::Status& status) {
   return status.ok() ? kExitDone : Fail(kExitFailed, status);
 }
 
+// Prints one node's listing, and brings the directory up to date.
+int ListMembers(const DatabaseClient& client, const std::string& dir,
+                const ClusterListing& listing) {
+  std::fwrite(listing.text.data(), 1, listing.text.size(), stdout);
+  std::fflush(stdout);
+  const absl::StatusOr<ClusterListing> believed =
+      IsOrderedByFiles() ? LookAtAll(client, listing, /*is_first_look=*/true)
+                         : listing;
+  if (!believed.ok()) {
+    std::fprintf(stderr, "Warning: %s.\n",
+                 std::string(believed.status().message()).c_str());
+    return kExitDone;
+  }
+  if (believed->OthersThan(0) != listing.OthersThan(0)) {
+    std::fprintf(stderr,
+                 "Warning: the voters confirm configuration %u, whose members "
+                 "differ from these; choose another node with --addr.\n",
+                 believed->number);
+  }
+  DirectoryKeeper(dir).Record(*believed);
+  return kExitDone;
+}
+
 int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
            const ClusterListing& listing) {
-  const absl::Status status =
-      Run(client, listing.cluster_id, {Verb::kRemove, id});
+  const absl::Status status = Run(client, listing, {Verb::kRemove, id});
   if (!status.ok()) return ExitCode(status);
   if (listing.members.contains(id)) AwaitEnd(client, listing.members.at(id));
   std::fprintf(stderr, "Node %u was removed.\n", id);
@@ -615,7 +636,7 @@ int Upgrade(DatabaseClient& client, const ClusterListing& listing) {
       Reconfigure(client, listing, {Verb::kUpgrade, format});
   if (status.ok()) {
     std::fprintf(stderr, "The cluster has entry format %u%s.\n", format,
-                 is_ordered ? ", which is protocol 2" : "");
+                 is_ordered ? ", which includes protocol 2" : "");
   }
   return ExitCode(status);
 }
@@ -638,8 +659,7 @@ int ReplaceOrAdd(DatabaseClient& client, const std::string& dir, uint32_t id,
   const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
   if (!config.ok()) return Fail(kExitBadUsage, config.status());
   const Verb add = absl::GetFlag(FLAGS_observer) ? Verb::kObserve : Verb::kAdd;
-  return ExitCode(
-      Run(client, listing.cluster_id, {id != 0 ? Verb::kReplace : add, id}));
+  return ExitCode(Run(client, listing, {id != 0 ? Verb::kReplace : add, id}));
 }
 
 // Connects as the flags say, and returns the exit code.
@@ -704,10 +724,7 @@ int RunMembers(const std::vector<std::string>& arguments) {
   }
   return WithCluster(
       id, [&](DatabaseClient& client, const ClusterListing& listing) -> int {
-        if (verb.empty()) {
-          std::fwrite(listing.text.data(), 1, listing.text.size(), stdout);
-          return kExitDone;
-        }
+        if (verb.empty()) return ListMembers(client, dir, listing);
         if (id != 0 && listing.members.count(id) == 0 && !IsOrderedByFiles()) {
           return Fail(kExitFailed,
                       absl::StrCat("node ", id, " is not a member"));
@@ -716,7 +733,7 @@ int RunMembers(const std::vector<std::string>& arguments) {
             !same.ok()) {
           return Fail(kExitFailed, same);
         }
-        // Addresses from one Byzantine node would give it several voices.
+        // Addresses from a Byzantine node would only delay requests, if there are others.
         if (id != 0 &&
             (!IsOrderedByFiles() || client.access().nodes.size() == 1))
           AskOthersToo(client, listing);
@@ -730,7 +747,7 @@ int RunLead(const std::vector<std::string>& arguments) {
   if (!id.ok()) return Fail(kExitBadUsage, id.status());
   return WithCluster(/*leaving=*/0, [&](DatabaseClient& client,
                                         const ClusterListing& listing) {
-    return ExitCode(Run(client, listing.cluster_id, {Verb::kLead, *id}));
+    return ExitCode(Run(client, listing, {Verb::kLead, *id}));
   });
 }
 
@@ -747,15 +764,17 @@ int WithAgreedListing(
   return WithCluster(
       /*leaving=*/0, [&](DatabaseClient& client, const ClusterListing& first) {
         const absl::StatusOr<ClusterListing> agreed =
-            AgreedListing(client, first.cluster_id);
-        return agreed.ok() ? run(client, *agreed) : ExitCode(agreed.status());
+            LookAtAll(client, first, /*is_first_look=*/true);
+        if (!agreed.ok()) return ExitCode(agreed.status());
+        DirectoryKeeper(ResolvePath(absl::GetFlag(FLAGS_dir))).Record(*agreed);
+        return run(client, *agreed);
       });
 }
 
 absl::Status Reconfigure(DatabaseClient& client, const ClusterListing& listing,
                          const membership::ChangeRequest& request) {
   const absl::Status keys = CheckKeys(client, listing, /*but=*/0);
-  return keys.ok() ? Run(client, listing.cluster_id, request) : keys;
+  return keys.ok() ? Run(client, listing, request) : keys;
 }
 
 }  // namespace distdb

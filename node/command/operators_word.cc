@@ -2,15 +2,20 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/largest.h"
 #include "core/members.h"
 #include "core/membership/draft_check.h"
+#include "core/membership/roster.h"
+#include "core/modes.h"
 #include "core/types.h"
 #include "net/tls/keys.h"
 #include "node/config/cluster_files.h"
@@ -115,18 +120,35 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
                                   absl::BytesToHexString(signature)};
 }
 
+int VotersToBelieve(const membership::Listing& agreed) {
+  const NodeSet voters = FoundersOf(agreed.OthersThan(0), Mode::kOrdered);
+  return RowOf(Mode::kOrdered).Liars(voters.size()) + 1;
+}
+
 bool WantsEachTold(absl::string_view answer) {
   return absl::StartsWith(answer, kTellEach);
 }
 
 absl::StatusOr<std::vector<std::string>> SignLead(
     const std::string& dir, std::vector<std::string> asked,
-    absl::string_view answer) {
+    const std::vector<std::string>& answers,
+    const membership::Listing& agreed) {
   const absl::StatusOr<PrivateKey> key = ReadAdminKey(dir);
   if (!key.ok()) return key.status();
-  absl::ConsumePrefix(&answer, kTellEach);
-  const std::string signature = key->Sign(LeadText(asked[1], answer));
-  asked.emplace_back(answer);
+  // Without a readable configuration, no voters have confirmed `agreed`.
+  if (const auto config = AnyConfigIn(dir); !config.ok())
+    return config.status();
+  std::vector<uint64_t> views;
+  for (absl::string_view answer : answers) {
+    uint64_t view = 0;
+    if (absl::ConsumePrefix(&answer, kTellEach) &&
+        absl::SimpleAtoi(answer, &view))
+      views.push_back(view);
+  }
+  const std::string view =
+      absl::StrCat(Largest(std::move(views), VotersToBelieve(agreed)));
+  const std::string signature = key->Sign(LeadText(asked[1], view));
+  asked.push_back(view);
   asked.push_back(absl::BytesToHexString(signature));
   return asked;
 }

@@ -25,11 +25,15 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
     const std::string& dir, const std::vector<std::string>& asked,
     absl::string_view answer, const membership::Listing& agreed);
 
-// The same where a node is to lead. The next words are for each node that votes.
+// f + 1: so many of the listed voters include a correct one.
+int VotersToBelieve(const membership::Listing& agreed);
+
+// The same where a node is to lead. `answers` are those of the voters, to which the next words go.
+// They are signed for a view that f + 1 voters have reached, so that they cannot be saved for later.
 bool WantsEachTold(absl::string_view answer);
 absl::StatusOr<std::vector<std::string>> SignLead(
     const std::string& dir, std::vector<std::string> asked,
-    absl::string_view answer);
+    const std::vector<std::string>& answers, const membership::Listing& agreed);
 
 }  // namespace distdb
 

@@ -111,5 +111,14 @@ TEST_F(OperatorsWordTest, AGrantIsSignedOnlyAsItWasAskedFor) {
   EXPECT_FALSE(IsSigned(asked));
 }
 
+TEST_F(OperatorsWordTest, NoSingleVoterChoosesTheViewOfALeadershipTransfer) {
+  for (const char* lie : {"EACH 0", "EACH 9000", "EACH later", "OK"}) {
+    const absl::StatusOr<std::vector<std::string>> words = SignLead(
+        dir_.path(), {"LEAD", "2"}, {lie, "EACH 7", "EACH 7"}, agreed_);
+    ASSERT_TRUE(words.ok()) << words.status();
+    EXPECT_EQ((*words)[2], "7") << lie;
+  }
+}
+
 }  // namespace
 }  // namespace distdb

@@ -32,6 +32,7 @@
 #include "node/config/config.pb.h"
 #include "node/config/link_keys.h"
 #include "node/config/reload.h"
+#include "node/members/members_file.h"
 #include "node/run/node.h"
 #include "node/tell/narrator.h"
 
@@ -140,6 +141,9 @@ int RunCheck(const std::vector<std::string>& arguments) {
   const absl::StatusOr<Setup> setup = LoadSetup(path, nullptr);
   if (!setup.ok()) return FailToBegin(setup.status());
   const NodeConfig& config = setup->config;
+  const absl::Status members =
+      ReadRoster(ConfirmedMembersBeside(path), config.cluster_id()).status();
+  if (!members.ok()) return FailToBegin(members);
   std::printf("%s: node %u of %d would start\n", path.c_str(), config.node_id(),
               config.members_size());
   return kExitDone;
@@ -160,6 +164,7 @@ int Serve(std::function<Message(NodeId to, const Message&)> lie,
   if (!setup.ok()) return FailToBegin(setup.status());
   NodeOptions options{
       .config = std::move(setup->config),
+      .confirmed_members = ConfirmedMembersBeside(path),
       .log = *log,
       .keys = std::move(setup->credentials.keys),
       .client_tls = std::move(setup->credentials.client_tls),

@@ -654,7 +654,7 @@ TEST_P(EtcdGrpcModesTest, AClusterOfTheFirstFormatIsUpgradedOnce) {
   ASSERT_TRUE(Eventually([&] {
     return RunDistdb(upgrade).exit == ChildExit{0, 0};
   }));
-  const int latest = GetParam() == RAFT ? 2 : 3;
+  const int latest = GetParam() == RAFT ? 2 : 4;
   EXPECT_THAT(RunDistdb(upgrade).err,
               HasSubstr(absl::StrCat("has entry format ", latest)));
   cluster_.EndAll(SIGKILL);

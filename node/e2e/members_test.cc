@@ -147,6 +147,24 @@ class MembersTest : public ::testing::Test {
     killed.Wait();
   }
 
+  // Leaves only the files that an operator deploys.
+  void LoseVolume(int id) {
+    Kill(id);
+    const std::string folder = Path(absl::StrCat("node-", id, "/"));
+    for (const std::string& name : FilesIn(folder)) {
+      if (name != "key.pem") std::filesystem::remove_all(folder + name);
+    }
+  }
+
+  std::string Addr(int id) const {
+    return "--addr=" + ToString(EndpointOf(id));
+  }
+  bool AwaitStatus(int id, const std::string& text) const {
+    return Eventually([&] {
+      return absl::StrContains(Run({"status", Addr(id)}).out, text);
+    });
+  }
+
   std::string Path(const std::string& name) const {
     return absl::StrCat(dir_.path(), "/cluster/", name);
   }
@@ -286,6 +304,15 @@ TEST_F(MembersTest, TheFirstNodeFindsTheOthersWithoutItsLog) {
   }));
   load.Stop();
   ExpectHolds(1, load.answered());
+}
+
+TEST_F(MembersTest, TheFounderFoundsNoSecondClusterAfterLosingItsVolume) {
+  for (int id = 2; id <= 3; ++id) BringIn(id, {"add"});
+  ASSERT_EQ(Run({"put", "name", "alice", Dir()}).exit.code, 0);
+  LoseVolume(1);
+  Start(1);
+  ASSERT_TRUE(AwaitStatus(1, "3 of 3 nodes up; 1 more may fail"));
+  EXPECT_EQ(Run({"get", "name", Addr(1)}).out, "alice\n");
 }
 
 TEST_F(MembersTest, WhatWasInterruptedAndIsDoneIsNotDoneAgain) {
@@ -486,6 +513,7 @@ TEST_F(MembersTest, CommandsPassOverANodeThatKnowsOnlyMembersThatHaveGone) {
   ASSERT_EQ(Run({"members", "remove", "1", Dir()}).exit.code, 0);
   nodes_[1]->Wait();
   ASSERT_EQ(Run({"lead", "3", Dir()}).exit.code, 0);
+  std::filesystem::remove(Path("members.textproto"));
   StartWithoutLog(2, /*keeps_members=*/false);
   const std::string second = "--addr=" + ToString(EndpointOf(2));
   ASSERT_TRUE(Eventually([&] {
@@ -759,6 +787,125 @@ TEST_F(OrderedMembersTest, OnlyTheOperatorsKeyChangesThem) {
   }));
   load.Stop();
   for (int id = 2; id <= kNodes; ++id) ExpectHolds(id, load.answered());
+}
+
+TEST_F(OrderedMembersTest, TheOnlyVoterThatAnswersIsNotBelieved) {
+  for (int id = 2; id <= 4; ++id) Kill(id);
+  const std::set<std::string> files = FilesIn(Path(""));
+  // It must not count twice for being known under two addresses.
+  const std::string twice = absl::StrCat(Addr(1), ",localhost:", base_);
+  for (const std::string& asked : {Addr(1), twice}) {
+    Program add(Words({"members", "add", Dir(), asked}));
+    EXPECT_TRUE(Eventually([&] {
+      return absl::StrContains(add.Err(), "fewer than 2 of the 4 voters");
+    })) << add.Err();
+    EXPECT_EQ(FilesIn(Path("")), files) << "nothing is drafted";
+    add.Signal(SIGKILL);
+    add.Wait();
+  }
+}
+
+TEST_F(OrderedMembersTest, ACopyOfTheDirectoryCatchesUpOrSaysHowTo) {
+  const std::string copy = dir_.path() + "/copy";
+  std::filesystem::create_directory(copy);
+  for (const std::string& name : FilesIn(Path(""))) {
+    if (!std::filesystem::is_directory(Path(name)))
+      std::filesystem::copy(Path(name), copy);
+  }
+  const std::string record = copy + "/members.textproto";
+  const std::vector<std::string> list = {"members", "--dir=" + copy};
+  for (const int id : {2, 3, 4}) {
+    Kill(id);
+    BringIn(id, {"replace", absl::StrCat(id),
+                 absl::StrCat("--host=127.0.0.", id), "--yes"});
+    if (id == 4) break;
+    EXPECT_TRUE(Eventually([&] {
+      return Run(list).err.empty() &&
+             ReadFile(record) == ReadFile(Path("members.textproto"));
+    }));
+    std::filesystem::remove(record);
+  }
+  const std::vector<std::string> lead = {"lead", "1", "--dir=" + copy};
+  const Finished refused = Run(lead);
+  EXPECT_EQ(refused.exit.code, 1);
+  EXPECT_THAT(refused.err, HasSubstr("--dir is out of date"));
+  std::filesystem::copy(Path("node-1/members"), record);
+  EXPECT_EQ(Run(lead).exit.code, 0);
+}
+
+TEST_F(OrderedMembersTest, TheSurvivorsOfTwoLostDisksGiveABackup) {
+  ASSERT_EQ(Run({"put", "name", "alice", Addr(4)}).exit.code, 0);
+  ASSERT_EQ(Run({"get", "name", Addr(3)}).out, "alice\n");
+  for (const int id : {1, 2}) LoseVolume(id);
+  for (const int id : {1, 2}) Start(id);
+  for (int id = 1; id <= 4; ++id) {
+    EXPECT_TRUE(AwaitStatus(
+        id,
+        "nodes 1 and 2 have lost their disks, and no quorum is left to readmit "
+        "them: back up the data of nodes 3 and 4"));
+  }
+  EXPECT_EQ(Run({"status", Dir()}).exit.code, 1);
+  const Finished backup = Run({"backup", dir_.path() + "/backup", Dir()});
+  EXPECT_EQ(backup.exit.code, 0) << backup.err;
+  EXPECT_THAT(ReadFile(dir_.path() + "/backup"), HasSubstr("alice"));
+}
+
+TEST_F(OrderedMembersTest, EachEarlierEntryFormatIsUpgraded) {
+  std::string last = "first_entry_format: 4";
+  for (const int format : {1, 2, 3}) {
+    const std::string first = absl::StrCat("first_entry_format: ", format);
+    for (int id = 1; id <= 4; ++id) LoseVolume(id);
+    std::filesystem::remove(Path("members.textproto"));
+    for (int id = 1; id <= 4; ++id) {
+      PutKeyInConfig(id, last, first);
+      Start(id);
+    }
+    last = first;
+    for (int id = 1; id <= 4; ++id) ASSERT_TRUE(AwaitAll(id));
+    ASSERT_TRUE(AwaitStatus(1, absl::StrCat("\nentry_format: ", format)));
+    ASSERT_EQ(Run({"put", "name", first, Dir()}).exit.code, 0);
+    const Finished upgraded = Run({"upgrade", Dir()});
+    EXPECT_THAT(upgraded.err, HasSubstr("The cluster has entry format 4"));
+    for (int id = 1; id <= 4; ++id)
+      EXPECT_TRUE(AwaitStatus(id, "\nentry_format: 4"));
+    EXPECT_EQ(Run({"get", "name", Dir()}).out, first + "\n");
+  }
+}
+
+class GrownMembersTest : public MembersTest {
+ protected:
+  GrownMembersTest() : MembersTest("ordered", 3) {}
+};
+
+// The founders' configuration files name three voters, for which f is 0.
+TEST_F(GrownMembersTest, AWipedFounderTrustsTwoOfFourVotersAndNotOneOfThree) {
+  const std::string config = ReadFile(Path("node-1.textproto"));
+  ASSERT_EQ(Run({"put", "name", "alice", Dir()}).exit.code, 0);
+  BringIn(4, {"add"});
+  EXPECT_EQ(ReadFile(Path("node-1.textproto")), config);
+  // A founder with its log is not affected by the newer file.
+  Kill(2);
+  Start(2);
+  ASSERT_TRUE(AwaitStatus(2, "4 of 4 nodes up; 1 more may fail"));
+  EXPECT_FALSE(std::filesystem::exists(Path("node-2/members.first")));
+
+  LoseVolume(1);
+  Kill(3);
+  Kill(4);
+  Start(1);
+  ASSERT_TRUE(Eventually(
+      [&] { return absl::StrContains(nodes_[1]->Err(), "node 2 is up"); }));
+  EXPECT_THAT(nodes_[1]->Err(), HasSubstr("peers: 3; configuration: 2"));
+  const std::string first = ReadFile(Path("node-1/members.first"));
+  EXPECT_THAT(first, HasSubstr("# configuration: 2\n"));
+  EXPECT_THAT(first, HasSubstr("id: 4\n"));
+  EXPECT_TRUE(AwaitStatus(1, "this node has no data yet"));
+  Start(3);
+  Start(4);
+  ASSERT_TRUE(AwaitStatus(1, "4 of 4 nodes up; 1 more may fail"));
+  EXPECT_EQ(Run({"get", "name", Addr(1)}).out, "alice\n");
+  EXPECT_THAT(ReadFile(Path("node-1/members")),
+              HasSubstr("configuration: 2\n"));
 }
 
 }  // namespace

@@ -32,6 +32,7 @@ constexpr absl::string_view kToldMember = "member ";
 constexpr absl::string_view kUnderGrants = "writes need a grant";
 constexpr absl::string_view kLacksViews = "view numbers run low";
 constexpr absl::string_view kIsJoining = "this node is catching up";
+constexpr absl::string_view kMayUpgrade = "nodes that support entry format ";
 // By Verb, and by Listed::State.
 constexpr absl::string_view kVerbs[] = {"ADD",  "OBSERVE", "REPLACE", "REMOVE",
                                         "LEAD", "UPGRADE", "GRANT"};
@@ -106,6 +107,31 @@ Listed ReadListed(const std::vector<absl::string_view>& words) {
   }
   member.host = ParseEndpoint(at.peer_address).value_or(Endpoint()).host;
   return member;
+}
+
+// "nodes that support entry format 4: 1,2,3", while the cluster has an earlier format.
+std::string SupportText(const membership::Listing& listing, Mode mode) {
+  const uint32_t latest = LatestEntryFormat(mode);
+  NodeSet nodes;
+  for (const auto& [id, member] : listing.members) {
+    if (member.supported_format >= latest) nodes.Insert(NodeId(id - 1));
+  }
+  if (listing.entry_format >= latest || nodes.empty()) return "";
+  return absl::StrCat(kMayUpgrade, latest, ": ", NumbersOf(nodes), "\n");
+}
+
+// `text` is what follows kMayUpgrade.
+void ReadSupportText(absl::string_view text, membership::Listing& listing) {
+  const std::pair<absl::string_view, absl::string_view> parts =
+      absl::StrSplit(text, ": ");
+  uint32_t format = 0;
+  NodeSet nodes;
+  if (!absl::SimpleAtoi(parts.first, &format) ||
+      !ReadNodeNumbers(parts.second, nodes))
+    return;
+  for (auto& [id, member] : listing.members) {
+    if (nodes.Contains(NodeId(id - 1))) member.supported_format = format;
+  }
 }
 
 // Whether the operator has signed `text`. Requires kSignatureBytes in `bytes`.
@@ -234,7 +260,8 @@ std::string MembersText(const NodeConfig& config,
                    " list=", view.applied.number,
                    config.has_admin_key() ? " admin_key=" : "",
                    config.admin_key(), " change: ", ChangeUnderWay(view), "\n");
-  for (const auto& [id, member] : ListingOf(view).members) {
+  const membership::Listing listing = ListingOf(view);
+  for (const auto& [id, member] : listing.members) {
     const membership::Location& at = member.location;
     absl::StrAppend(&text, id, " ",
                     at.client_address.empty() ? "unknown" : at.client_address,
@@ -250,6 +277,7 @@ std::string MembersText(const NodeConfig& config,
     for (const auto& [name, grant] : *view.applied.grants)
       absl::StrAppend(&text, "grant ", name, " ", GrantText(grant), "\n");
   }
+  text += SupportText(listing, view.mode);
   if (view.lacks_views) absl::StrAppend(&text, kLacksViews, "\n");
   if (!view.tracker.was_member()) absl::StrAppend(&text, kIsJoining, "\n");
   return text;
@@ -263,6 +291,8 @@ ClusterListing ReadListing(absl::string_view text) {
     if (words.size() < 3) continue;
     listing.lacks_views |= line == kLacksViews;
     listing.is_joining |= line == kIsJoining;
+    if (absl::StartsWith(line, kMayUpgrade))
+      ReadSupportText(line.substr(kMayUpgrade.size()), listing);
     if (line == kUnderGrants) listing.grants.emplace();
     if (words[0] == "grant" && listing.grants.has_value())
       (*listing.grants)[std::string(words[1])] = ReadGrantText(words);

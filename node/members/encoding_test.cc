@@ -274,7 +274,8 @@ TEST_F(MembershipTest, AnUpgradeWaitsForAllMembersUnlessTheOperatorInsists) {
             .status()
             .message());
   };
-  view.know_latest_format = NodeSet::FirstN(3);
+  for (const NodeId node : NodeSet::FirstN(3))
+    view.supported_formats[node] = kLatestEntryFormat;
   EXPECT_THAT(refusal("YES"),
               HasSubstr("node 4 runs an older release without"));
   view.mode = Mode::kOrdered;
@@ -282,8 +283,32 @@ TEST_F(MembershipTest, AnUpgradeWaitsForAllMembersUnlessTheOperatorInsists) {
   EXPECT_EQ(refusal("YES"), "") << "a Byzantine member has no veto";
   view.up = NodeSet::FirstN(3);
   EXPECT_THAT(refusal(""), HasSubstr("node 4 is down"));
-  view.know_latest_format = NodeSet::FirstN(2);
+  view.supported_formats.erase(NodeId(2));
   EXPECT_THAT(refusal("YES"), HasSubstr("3 voters must be up"));
+}
+
+TEST_F(MembershipTest, TheCommandOfAnEarlierReleaseUpgradesToItsOwnFormat) {
+  config_.set_mode(ORDERED);
+  membership::MembersView view = View();
+  const auto drafted = [&](const std::string& format) {
+    const auto next = ReadMembersRequest(view, {"UPGRADE", format});
+    return next.ok() ? std::get<ChangeMembers>(*next).next.formats.size() : 0;
+  };
+  for (const NodeId node : up_) view.supported_formats[node] = kEntryFormat4;
+  for (const uint32_t from : {1, 2, 3}) {
+    view.entry_format = from;
+    EXPECT_EQ(drafted("2"), 0u);
+    EXPECT_EQ(drafted("3"), from < 3 ? 1u : 0u);
+    EXPECT_EQ(drafted("4"), 1u);
+    EXPECT_EQ(drafted("5"), 0u);
+  }
+  view.entry_format = kFirstEntryFormat;
+  view.supported_formats[NodeId(3)] = kEntryFormat3;
+  EXPECT_EQ(drafted("3"), 1u);
+  EXPECT_EQ(drafted("4"), 0u);
+  const ClusterListing listing = ReadListing(MembersText(config_, view));
+  EXPECT_EQ(listing.members.at(3).supported_format, kEntryFormat4);
+  EXPECT_LT(listing.members.at(4).supported_format, kEntryFormat4);
 }
 
 TEST_F(MembershipTest, WithTwoOfFiveDownEitherCanBeRemoved) {

@@ -19,9 +19,7 @@ class MemberUrls {
  public:
   // `config` outlives it, and names the current members.
   explicit MemberUrls(const NodeConfig* config)
-      : config_(*config),
-        known_(ReadMembersFile(*config, kMemberUrls)
-                   .value_or(std::vector<Member>())) {}
+      : config_(*config), known_(ReadMemberUrls(*config)) {}
 
   // Empty if it is unknown, or another machine has taken the member's place.
   std::string Of(NodeId peer) const {
@@ -46,7 +44,7 @@ class MemberUrls {
     }
     if (!is_dirty_ || now < write_at_) return;
     write_at_ = now + kSecond / 2;
-    is_dirty_ = !WriteMembersFile(config_, kMemberUrls, known_).ok();
+    is_dirty_ = !WriteMemberUrls(config_, known_).ok();
   }
 
  private:

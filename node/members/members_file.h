@@ -1,33 +1,63 @@
-// Members, in two files of the data folder: `members` has those that the log has named last, for
-// a start without a log. The configuration may name those with which the cluster began, and who
-// is there no more. `members.first` has those with which such a log began: for each later start.
+// The files that name a cluster's members after reconfigurations, which a node's configuration
+// file does not follow (core/membership/roster.h). All have the same format.
+//
+//   members             In the data directory: the last configuration that the node has applied.
+//   members.first       There too: the one with which its present log began, if not the founders'.
+//   members.textproto   Beside the configuration file: the last one that a command has confirmed.
+//
+// The configuration's number is in a comment, because earlier releases reject unknown fields.
 
 #ifndef DISTDB_NODE_MEMBERS_MEMBERS_FILE_H_
 #define DISTDB_NODE_MEMBERS_MEMBERS_FILE_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/membership/roster.h"
 #include "node/config/config.pb.h"
 
 namespace distdb {
 
 inline constexpr char kLastMembers[] = "members";
 inline constexpr char kFirstMembers[] = "members.first";
+inline constexpr char kConfirmedMembers[] = "members.textproto";
 // A cache: as client_address, the URL of etcd's API that each peer has last reported.
 inline constexpr char kMemberUrls[] = "members.urls";
 
-// Of the cluster and the folder that `config` names. Replaces the file as a whole, and
-// durably unless it is the cache. Without members it goes.
-absl::Status WriteMembersFile(const NodeConfig& config, const std::string& name,
-                              const std::vector<Member>& members);
+struct SavedRoster {
+  uint32_t number = 0;  // Of the configuration; 0 if the file does not say.
+  membership::Roster roster;
 
-// Empty where there is no file, or one of another cluster. An error names the file, and the
-// mend.
-absl::StatusOr<std::vector<Member>> ReadMembersFile(const NodeConfig& config,
-                                                    const std::string& name);
+  friend bool operator==(const SavedRoster&, const SavedRoster&) = default;
+};
+
+// Replaces the file atomically and durably. An empty roster removes it.
+absl::Status WriteRoster(const std::string& path, uint64_t cluster_id,
+                         const SavedRoster& saved);
+// The roster is empty if there is no file, or one of another cluster. An error names the file and
+// the remedy.
+absl::StatusOr<SavedRoster> ReadRoster(const std::string& path,
+                                       uint64_t cluster_id);
+
+// The path of one of the files in the node's data directory.
+std::string InDataDir(const NodeConfig& config, const std::string& name);
+// The path of the members.textproto that belongs to this configuration file.
+std::string ConfirmedMembersBeside(const std::string& config_path);
+
+// The roster with which the node starts; empty for that of `config`. With a log it is
+// members.first. Without one it is the later of `members` and `confirmed_path`, among those that
+// name the node's key, and is saved as members.first.
+absl::StatusOr<SavedRoster> SettleFirstRoster(const NodeConfig& config,
+                                              const std::string& confirmed_path,
+                                              bool has_log);
+
+// The cache is replaced atomically, but not durably, and reads as empty after any error.
+absl::Status WriteMemberUrls(const NodeConfig& config,
+                             const std::vector<Member>& members);
+std::vector<Member> ReadMemberUrls(const NodeConfig& config);
 
 }  // namespace distdb
 

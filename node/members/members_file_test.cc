@@ -1,51 +1,132 @@
 #include "node/members/members_file.h"
 
+#include <google/protobuf/text_format.h>
+
+#include <cstdint>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "net/tls/keys.h"
+#include "node/config/roster.h"
 #include "node/testing/files.h"
 #include "node/testing/temp_dir.h"
 
 namespace distdb {
 namespace {
 
+// Node 1 of three founders.
 class MembersFileTest : public ::testing::Test {
  protected:
   MembersFileTest() {
+    for (const NodeId node : NodeSet::FirstN(6)) {
+      machines_[node].machine = {ToString(PrivateKey::Generate()->public_key()),
+                                 "a:1 a:2"};
+    }
+    config_.set_mode(ORDERED);
     config_.set_cluster_id(7);
+    config_.set_node_id(1);
     config_.set_data_dir(dir_.path());
+    for (const Member& member : MembersIn(Voters(0, 3).roster))
+      *config_.add_members() = member;
+  }
+
+  SavedRoster Voters(uint32_t number, int voters) const {
+    SavedRoster saved{number};
+    for (const NodeId node : NodeSet::FirstN(voters))
+      saved.roster[node] = machines_.at(node);
+    return saved;
+  }
+  // As node 1 starts from it.
+  SavedRoster Joining(uint32_t number, int voters) const {
+    SavedRoster saved = Voters(number, voters);
+    saved.roster[NodeId(0)].joins = true;
+    return saved;
+  }
+  std::string Path(const std::string& name) const {
+    return InDataDir(config_, name);
+  }
+  void Write(const std::string& name, const SavedRoster& saved) const {
+    ASSERT_TRUE(WriteRoster(Path(name), 7, saved).ok());
+  }
+  absl::StatusOr<SavedRoster> Start(bool has_log) const {
+    return SettleFirstRoster(config_, Path(kConfirmedMembers), has_log);
   }
 
   TempDir dir_;
+  membership::Roster machines_;
   NodeConfig config_;
 };
 
-TEST_F(MembersFileTest, WhoWasThereIsRead) {
-  EXPECT_TRUE(ReadMembersFile(config_, kLastMembers)->empty());
-  Member member;
-  member.set_id(5);
-  member.set_public_key("key");
-  member.set_joins(true);
-  ASSERT_TRUE(WriteMembersFile(config_, kLastMembers, {member, member}).ok());
-  const std::vector<Member> read = *ReadMembersFile(config_, kLastMembers);
-  ASSERT_EQ(read.size(), 2u);
-  EXPECT_EQ(read[0].DebugString(), member.DebugString());
-  EXPECT_TRUE(ReadMembersFile(config_, kFirstMembers)->empty());
-  config_.set_cluster_id(8);
-  EXPECT_TRUE(ReadMembersFile(config_, kLastMembers)->empty());
-  config_.set_cluster_id(7);
-  ASSERT_TRUE(WriteMembersFile(config_, kLastMembers, {}).ok());
-  EXPECT_TRUE(ReadMembersFile(config_, kLastMembers)->empty());
+TEST_F(MembersFileTest, WhatWasWrittenIsReadInTheSameCluster) {
+  EXPECT_EQ(ReadRoster(Path(kLastMembers), 7).value(), SavedRoster());
+  Write(kLastMembers, Joining(9, 4));
+  EXPECT_EQ(ReadRoster(Path(kLastMembers), 7).value(), Joining(9, 4));
+  EXPECT_EQ(ReadRoster(Path(kLastMembers), 8).value(), SavedRoster());
+  Write(kLastMembers, {});
+  EXPECT_EQ(ReadRoster(Path(kLastMembers), 7).value(), SavedRoster());
 }
 
-TEST_F(MembersFileTest, ADamagedOneIsNamed) {
-  WriteFile(dir_.path() + "/members", "members { id: \x01");
-  EXPECT_THAT(
-      std::string(ReadMembersFile(config_, kLastMembers).status().message()),
-      ::testing::HasSubstr("/members is corrupted; remove it"));
+TEST_F(MembersFileTest, EarlierReleasesReadAndWriteTheSameFields) {
+  Write(kLastMembers, Joining(9, 4));
+  NodeConfig fields;
+  ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(
+      ReadFile(Path(kLastMembers)), &fields));
+  WriteFile(Path(kLastMembers), fields.DebugString());
+  EXPECT_EQ(Start(/*has_log=*/false).value(), Joining(0, 4));
+  fields.clear_cluster_id();
+  fields.clear_members();
+  EXPECT_EQ(fields.DebugString(), "");
+}
+
+TEST_F(MembersFileTest, ANodeWithoutALogStartsFromTheLatestFileThatNamesIt) {
+  EXPECT_EQ(Start(/*has_log=*/false).value(), SavedRoster()) << "it founds";
+  Write(kConfirmedMembers, Voters(2, 4));
+  EXPECT_EQ(Start(/*has_log=*/false).value(), Joining(2, 4));
+  Write(kLastMembers, Joining(4, 5));
+  EXPECT_EQ(Start(/*has_log=*/false).value(), Joining(4, 5));
+  Write(kConfirmedMembers, Voters(6, 6));
+  EXPECT_EQ(Start(/*has_log=*/false).value(), Joining(6, 6));
+  SavedRoster replaced = Voters(7, 5);
+  replaced.roster[NodeId(0)] = machines_.at(NodeId(5));
+  Write(kConfirmedMembers, replaced);
+  EXPECT_EQ(Start(/*has_log=*/false).value(), Joining(4, 5));
+}
+
+TEST_F(MembersFileTest, NewerFilesDoNotChangeTheRosterOfALog) {
+  for (const bool is_founder : {true, false}) {
+    const SavedRoster first = Start(/*has_log=*/false).value();
+    EXPECT_EQ(first.roster.empty(), is_founder);
+    Write(kConfirmedMembers, Voters(first.number + 2, is_founder ? 4 : 5));
+    Write(kLastMembers, Joining(first.number + 1, 6));
+    EXPECT_EQ(Start(/*has_log=*/true).value(), first);
+  }
+}
+
+TEST_F(MembersFileTest, TheOnlyVoterCannotRecoverWithoutItsLog) {
+  Write(kConfirmedMembers, Voters(1, 1));
+  EXPECT_THAT(Start(/*has_log=*/false).status().ToString(),
+              ::testing::HasSubstr("knows no other voter"));
+}
+
+TEST_F(MembersFileTest, ACorruptedOneIsNamed) {
+  Write(kLastMembers, Joining(9, 4));
+  const std::string text = ReadFile(Path(kLastMembers));
+  for (const auto& [right, wrong] :
+       {std::pair{"id: 2", "id: \x01"},
+        {"id: 2", "id: 65"},
+        {"id: 2", "id: 0"},
+        {"ed25519:", "x"},
+        {"a:1", "a"},
+        {"configuration: 9", "configuration: x"}}) {
+    WriteFile(Path(kLastMembers), absl::StrReplaceAll(text, {{right, wrong}}));
+    EXPECT_THAT(Start(/*has_log=*/false).status().ToString(),
+                ::testing::HasSubstr("/members is corrupted; remove it"))
+        << wrong;
+  }
 }
 
 }  // namespace

@@ -72,21 +72,18 @@ absl::Status MemberLinks::ReadFiles(bool has_log) {
   const NodeConfig& config = parts_.config;
   absl::Status status;
   if (may_change_) {
-    const auto saved =
-        ReadMembersFile(config, has_log ? kFirstMembers : kLastMembers);
-    if (!saved.ok()) return saved.status();
-    const membership::Roster roster =
-        RosterAtStart(RosterOf(config), RosterOf(*saved), parts_.self());
-    if (!has_log) {
-      status = WriteMembersFile(config, kFirstMembers, MembersIn(roster));
-    }
-    if (!roster.empty()) status.Update(Configure(roster, {}));
+    const absl::StatusOr<SavedRoster> first =
+        SettleFirstRoster(config, parts_.options.confirmed_members, has_log);
+    if (!first.ok()) return first.status();
+    const membership::Roster& roster = first->roster;
+    joins_from_ = first->number;
+    if (!roster.empty()) status = Configure(roster, {});
     if (!roster.empty() && !has_log) {
       parts_.narrator.Info(
           "members",
           absl::StrCat("this node has no write-ahead log, and recovers from "
                        "the last known members; peers: ",
-                       roster.size() - 1));
+                       roster.size() - 1, "; configuration: ", joins_from_));
     }
   }
   tracker_ = std::make_unique<membership::Tracker>(
@@ -158,8 +155,9 @@ membership::Tracker::Update MemberLinks::Update() {
     parts_.memory->SetMax(parts_.config.memory_max());
   }
   if (!update.to_save.empty()) {
-    const absl::Status saved = WriteMembersFile(parts_.config, kLastMembers,
-                                                MembersIn(update.to_save));
+    const absl::Status saved = WriteRoster(
+        InDataDir(parts_.config, kLastMembers), parts_.config.cluster_id(),
+        {tracker_->Announce().number, update.to_save});
     if (!saved.ok()) parts_.narrator.Error("members", saved.message());
   }
   return update;
@@ -249,10 +247,8 @@ membership::MembersView MemberLinks::View() const {
   view.can_reconfigure = view.up.Where([&](NodeId node) {
     return node == self || links.Stats(node).knows_members;
   });
-  view.know_latest_format = view.up.Where([&](NodeId node) {
-    return node == self ||
-           links.Stats(node).entry_format >= LatestEntryFormat(view.mode);
-  });
+  for (const NodeId peer : links.Up())
+    view.supported_formats[peer] = links.Stats(peer).entry_format;
   return view;
 }
 

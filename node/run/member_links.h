@@ -29,6 +29,8 @@ class MemberLinks {
   // To be called before the log is read, and after that.
   absl::Status ReadFiles(bool has_log);
   absl::Status Start();
+  // For Config::joins_from. Requires ReadFiles.
+  uint32_t joins_from() const { return joins_from_; }
 
   const membership::Tracker& tracker() const { return *tracker_; }
   // Requires a cluster whose members may change.
@@ -64,6 +66,7 @@ class MemberLinks {
   // The nodes on this machine share this much memory. It is 0 if the
   // configuration sets the limit.
   uint64_t shared_memory_ = 0;
+  uint32_t joins_from_ = 0;
   std::unique_ptr<membership::Tracker> tracker_;
   absl::Status failure_;
 };

@@ -140,6 +140,7 @@ Node::Node(NodeOptions options) : parts_(std::move(options)) {}
 
 absl::Status Node::OpenLog(std::unique_ptr<Directory> directory) {
   Config core = CoreConfig(parts_.config, &parts_.digester);
+  core.joins_from = members_.joins_from();
   core.raft.process = static_cast<uint64_t>(ReadClocks().wall.value());
   if (parts_.options.keys != nullptr) {
     std::optional<PublicKey> admin;

@@ -128,6 +128,8 @@ void Machines::Configure(MachineId id, bool has_log, Config& config) {
   membership::Roster roster = RosterAtStart(
       configured, has_log ? host.first_file : host.members_file, id.node);
   if (!has_log) host.first_file = roster;
+  if (!has_log) host.first_number = roster.empty() ? 0 : host.saved.number;
+  config.joins_from = host.first_number;
   if (roster.empty()) roster = configured;
   config.members = FoundersOf(roster, config.mode);
   if (roster.at(id.node).joins) config.raft.has_its_disk = false;

@@ -101,6 +101,7 @@ class Machines {
     // These files outlive the loss of the log (core/membership/roster.h).
     membership::Roster members_file;
     membership::Roster first_file;
+    uint32_t first_number = 0;  // Of the configuration in first_file.
     // For WouldStrand: the applied configuration, and that of members_file.
     Members applied;
     Members saved;

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -16,10 +17,52 @@
 #include "core/membership/agreed_listing.h"
 #include "core/membership/draft_check.h"
 #include "core/membership/planner.h"
+#include "core/membership/roster.h"
+#include "core/modes.h"
 #include "sim/adversary/forged_configuration.h"
 #include "sim/observe/fault_counters.h"
 
 namespace distdb::sim {
+namespace {
+
+int FaultsTolerated(NodeSet voters) {
+  return RowOf(Mode::kOrdered).Liars(voters.size());
+}
+
+// Whether the command would believe a Byzantine voter that alone answers, and lists only itself.
+bool BelievesALoneVoter(const membership::Listing& truth) {
+  membership::KnownMembers known{truth.number, truth.OthersThan(0)};
+  const NodeSet voters = FoundersOf(known.roster, Mode::kOrdered);
+  if (FaultsTolerated(voters) == 0) return false;
+  for (const auto& [node, entry] : known.roster)
+    known.machines.push_back(entry.machine);
+  const uint32_t id = (*voters.begin()).value() + 1;
+  const membership::Listing forged{.number = truth.number + 1,
+                                   .members = {{id, truth.members.at(id)}}};
+  return ConfirmListing(known, {{id, forged}}).ok();
+}
+
+// Whether the command would sign `draft` without --yes, although it ends the last tolerated fault,
+// replaces a live node, or shuts out one that is down.
+bool SignsWithoutYes(membership::ChangeRequest request, const Members& draft,
+                     const membership::Listing& agreed) {
+  using membership::Verb;
+  request.is_sure = false;
+  if (!CheckDraft(request, draft, agreed).ok()) return false;
+  if (request.verb == Verb::kReplace)
+    return agreed.members.at(request.number).IsUp();
+  if (request.verb == Verb::kUpgrade) {
+    return !agreed.lacks_views &&
+           absl::c_any_of(agreed.members, [](const auto& each) {
+             return each.second.state == membership::Listed::State::kDown;
+           });
+  }
+  const NodeSet voters = FoundersOf(agreed.OthersThan(0), Mode::kOrdered);
+  return request.verb == Verb::kRemove && FaultsTolerated(voters) > 0 &&
+         FaultsTolerated(voters.Without(draft.changed)) == 0;
+}
+
+}  // namespace
 
 bool HasChange(const Members& list, const Change& change) {
   if (change.what == Change::What::kUpgrade) return !list.formats.empty();
@@ -110,6 +153,10 @@ Change::Lie MembersCommand::NextLie() {
 absl::StatusOr<membership::Listing> MembersCommand::Look(
     const membership::MembersView& view) {
   membership::Listing listing = ListingOf(view);
+  if (view.mode == Mode::kOrdered && BelievesALoneVoter(listing)) {
+    ReportWrongChange(run_, change_.node,
+                      "is changed on the word of a single voter");
+  }
   if (pretended_.has_value()) {
     std::vector<membership::Listing> answers(3, listing);
     answers[0] = membership::ListingOf({.mode = view.mode,
@@ -147,6 +194,10 @@ std::optional<Members> MembersCommand::Request(
     if (!verdict.ok()) {
       command_->HandleResult(verdict);
       return std::nullopt;
+    }
+    if (SignsWithoutYes(command_->request(), next, command_->listing())) {
+      ReportWrongChange(run_, change_.node,
+                        "is changed without the --yes that the change needs");
     }
     command_->NoteSigned();
   }

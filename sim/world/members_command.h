@@ -4,8 +4,9 @@
 // With Change::How::kInterrupted, the command is killed once after each of its
 // steps, before it learns the outcome. The operator runs it again then, and also
 // when it fails. It checks that the command
-//   * never discards or replaces a key that a node was asked to admit, and
-//   * places files and reports success only for a committed change.
+//   * never discards or replaces a key that a node was asked to admit,
+//   * places files and reports success only for a committed change, and
+//   * in mode ordered would neither believe a lone voter, nor sign without a --yes that is due.
 //
 // With Change::lie, a Byzantine node answers in place of the node that is asked. It
 // knows all that this node knows, and submits to it what the operator has signed.

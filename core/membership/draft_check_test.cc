@@ -1,0 +1,90 @@
+#include "core/membership/draft_check.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/entry_format.h"
+#include "core/next_members.h"
+
+namespace distdb::membership {
+namespace {
+
+// A Byzantine node drafts the requested change, although a correct one would ask for --yes.
+class DraftCheckTest : public ::testing::Test {
+ protected:
+  void HaveVoters(int voters) {
+    members_ = {.number = 1, .voters = NodeSet::FirstN(voters)};
+    agreed_ = {.number = 1, .entry_format = kEntryFormat3};
+    for (const NodeId node : members_.voters) {
+      members_.machines[node].key = absl::StrCat("key ", node.value());
+      agreed_.members[node.value() + 1] = {.key = members_.machines[node].key,
+                                           .state = Listed::State::kUp,
+                                           .supported_format = kEntryFormat4};
+    }
+  }
+
+  // Empty if the draft is signed. With --yes it must be.
+  std::string Refusal(ChangeRequest request, const Members& draft) const {
+    const absl::Status status = CheckDraft(request, draft, agreed_);
+    request.is_sure = true;
+    EXPECT_EQ(CheckDraft(request, draft, agreed_), absl::OkStatus());
+    return std::string(status.message());
+  }
+  std::string RefusalToRemove(uint32_t id) const {
+    return Refusal({Verb::kRemove, id}, ListWithout(members_, NodeId(id - 1)));
+  }
+
+  Members members_;
+  Listing agreed_;
+};
+
+TEST_F(DraftCheckTest, TheCommandSignsAwayNoFaultToleranceWithoutYes) {
+  HaveVoters(4);
+  EXPECT_TRUE(absl::StrContains(RefusalToRemove(3), "tolerates no Byzantine"));
+  HaveVoters(5);
+  EXPECT_EQ(RefusalToRemove(3), "");
+}
+
+TEST_F(DraftCheckTest, RemovingALiveVoterWhileAnotherIsDownNeedsYes) {
+  HaveVoters(5);
+  agreed_.members[2].state = Listed::State::kDown;
+  EXPECT_TRUE(absl::StrContains(RefusalToRemove(3), "but node 2 is down"));
+  EXPECT_EQ(RefusalToRemove(2), "");
+}
+
+TEST_F(DraftCheckTest, ReplacingALiveNodeNeedsYes) {
+  HaveVoters(4);
+  const Machine machine{"new"};
+  using enum Listed::State;
+  for (const Listed::State state : {kUp, kFilling, kDown, kExpected}) {
+    agreed_.members[3].state = state;
+    const std::string refusal =
+        Refusal({Verb::kReplace, 3, machine},
+                ListWith(members_, NodeId(2), machine, Arrival::kReplaces));
+    EXPECT_EQ(absl::StrContains(refusal, "node 3 is up"),
+              state == kUp || state == kFilling);
+  }
+}
+
+TEST_F(DraftCheckTest, AnUpgradeThatShutsAMemberOutNeedsYes) {
+  HaveVoters(4);
+  const ChangeRequest request{Verb::kUpgrade, kEntryFormat4};
+  const Members draft = ListWithFormat(members_, NodeId(0), kEntryFormat4);
+  EXPECT_EQ(Refusal(request, draft), "");
+  agreed_.members[4].supported_format = kEntryFormat3;
+  EXPECT_TRUE(absl::StrContains(Refusal(request, draft), "node 4 runs an old"));
+  agreed_.members[4].state = Listed::State::kDown;
+  EXPECT_TRUE(absl::StrContains(Refusal(request, draft), "node 4 is down"));
+  agreed_.lacks_views = true;
+  EXPECT_NE(Refusal(request, draft), "");
+  EXPECT_EQ(Refusal(request, ListAgain(members_, NodeId(0))), "")
+      << "resetting the view counter shuts nobody out";
+}
+
+}  // namespace
+}  // namespace distdb::membership

@@ -1,0 +1,46 @@
+// How commands learn a cluster's membership configuration from its nodes.
+
+#ifndef DISTDB_NODE_COMMAND_LOOK_H_
+#define DISTDB_NODE_COMMAND_LOOK_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/types.h"
+#include "net/socket.h"
+#include "node/command/database_client.h"
+#include "node/members/encoding.h"
+
+namespace distdb {
+
+// How long a node may take that is asked beside the first one.
+inline constexpr Duration kOtherNodeWait = 2 * kSecond;
+
+// Returns 0 for a release that does not report it.
+uint32_t EntryFormatAt(DatabaseClient& client);
+// The number that the node at `address` claims, or 0.
+uint32_t NumberClaimedAt(const DatabaseClient& client, const Endpoint& address);
+
+// One node's listing of that cluster. After a failure the next call has another connection.
+absl::StatusOr<ClusterListing> Look(DatabaseClient& client,
+                                    uint64_t cluster_id);
+
+// What FindAgreedListing makes of the answers of the client's nodes.
+absl::StatusOr<ClusterListing> AgreedListing(const DatabaseClient& client,
+                                             uint64_t cluster_id);
+
+// What ConfirmListing makes of the answers of the voters that `dir` names: at the addresses of
+// --addr if these suffice, and else at those in `dir`. `first` is any node's listing.
+absl::StatusOr<ClusterListing> ConfirmedListing(const DatabaseClient& client,
+                                                const std::string& dir,
+                                                const ClusterListing& first);
+// What to report after ConfirmedListing has failed with `why`: that, unless `first` shows that
+// `dir` is too far behind.
+absl::Status ExplainUnconfirmed(const absl::Status& why, const std::string& dir,
+                                const ClusterListing& first);
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_COMMAND_LOOK_H_

@@ -1,0 +1,33 @@
+// What the cluster directory knows of the members, and how commands keep that current.
+//
+// The record is DIR/members.textproto (members_file.h). `init` writes none, so that the founders
+// found the cluster, and no command rewrites a node's configuration file.
+
+#ifndef DISTDB_NODE_MEMBERS_CLUSTER_DIRECTORY_H_
+#define DISTDB_NODE_MEMBERS_CLUSTER_DIRECTORY_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/membership/agreed_listing.h"
+#include "core/membership/listing.h"
+
+namespace distdb {
+
+std::string ConfirmedMembersIn(const std::string& dir);
+
+// Without a record, as after `init` or the commands of an earlier release, the members are those
+// that the configuration files name.
+absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
+                                                        uint64_t cluster_id);
+
+// Requires a listing that is to be believed. Does nothing if it shows no reconfiguration, or is
+// older than the record.
+absl::Status RecordListing(const std::string& dir, uint64_t cluster_id,
+                           const membership::Listing& listing);
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_MEMBERS_CLUSTER_DIRECTORY_H_

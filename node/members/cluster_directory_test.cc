@@ -1,0 +1,96 @@
+#include "node/members/cluster_directory.h"
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+
+#include "absl/status/status.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "net/tls/keys.h"
+#include "node/config/cluster_files.h"
+#include "node/config/roster.h"
+#include "node/members/added_node.h"
+#include "node/testing/files.h"
+#include "node/testing/temp_dir.h"
+
+namespace distdb {
+namespace {
+
+class ClusterDirectoryTest : public ::testing::Test {
+ protected:
+  void Init(int voters, int endpoints = 0) {
+    plan_ = *DrawPlan(ORDERED, ConsecutivePorts(voters + endpoints, 7001));
+    plan_.endpoints = endpoints;
+    ASSERT_TRUE(WriteClusterFiles(plan_, dir_.path()).ok());
+    for (int id = 1; id <= voters; ++id)
+      listing_.members[id].key = ToString(plan_.keys[id - 1].public_key());
+  }
+  // As the command of an earlier release does, which keeps no record.
+  void Add(uint32_t id, bool is_observer) {
+    const NodeConfig config =
+        *DraftNode(dir_.path(), id, "", MembersIn(listing_.OthersThan(id)));
+    ASSERT_TRUE(PlaceNode(dir_.path(), id, ++listing_.number).ok());
+    listing_.members[id] = {
+        .key = RosterOf(config).at(NodeId(id - 1)).machine.key,
+        .is_observer = is_observer};
+  }
+  membership::KnownMembers Known() const {
+    return KnownMembersIn(dir_.path(), plan_.cluster_id).value();
+  }
+  absl::Status Record() const {
+    return RecordListing(dir_.path(), plan_.cluster_id, listing_);
+  }
+
+  TempDir dir_;
+  ClusterPlan plan_;
+  membership::Listing listing_;
+};
+
+TEST_F(ClusterDirectoryTest, ANewOneKnowsItsFoundersAndGetsNoRecord) {
+  Init(4, /*endpoints=*/2);
+  EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(4));
+  EXPECT_TRUE(Record().ok());
+  EXPECT_FALSE(std::filesystem::exists(ConfirmedMembersIn(dir_.path())));
+}
+
+TEST_F(ClusterDirectoryTest, WithoutARecordTheFilesOfAddedNodesCount) {
+  Init(3);
+  Add(4, /*is_observer=*/true);
+  Add(5, /*is_observer=*/false);
+  EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(5).Without(NodeId(3)));
+}
+
+TEST_F(ClusterDirectoryTest, AMissingFileLowersNoThreshold) {
+  Init(4);
+  for (const uint32_t id : {2, 3, 4})
+    std::filesystem::remove(ConfigPath(dir_.path(), id));
+  EXPECT_EQ(Known().Needed(), 2);
+}
+
+TEST_F(ClusterDirectoryTest, TheRecordOnlyAdvancesAndChangesNoOtherFile) {
+  Init(4);
+  const std::string config = ReadFile(ConfigPath(dir_.path(), 1));
+  listing_.number = 5;
+  listing_.members.erase(4);
+  ASSERT_TRUE(Record().ok());
+  listing_.members.erase(3);
+  listing_.number = 4;
+  ASSERT_TRUE(Record().ok());
+  listing_.number = 6;
+  listing_.is_joining = true;
+  ASSERT_TRUE(Record().ok());
+  EXPECT_EQ(Known().number, 5u);
+  EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(3));
+  EXPECT_EQ(ReadFile(ConfigPath(dir_.path(), 1)), config);
+}
+
+TEST_F(ClusterDirectoryTest, ACorruptedRecordIsNamedWithTheRemedy) {
+  Init(4);
+  WriteFile(ConfirmedMembersIn(dir_.path()), "");
+  EXPECT_THAT(KnownMembersIn(dir_.path(), plan_.cluster_id).status().ToString(),
+              ::testing::HasSubstr("remove it and run `distdb members"));
+}
+
+}  // namespace
+}  // namespace distdb
