@@ -85,7 +85,8 @@ absl::StatusOr<Setup> LoadSetup(const std::string& path,
   const absl::Status overridden = OverrideFromFlags(*config);
   if (!overridden.ok()) return overridden;
   absl::StatusOr<std::vector<std::string>> unapplied =
-      ReviewReload(running == nullptr ? *config : *running, *config);
+      running == nullptr ? std::vector<std::string>()
+                         : ReviewReload(*running, *config);
   if (!unapplied.ok()) return WithName(path, unapplied.status());
   absl::StatusOr<NodeOptions::Credentials> credentials =
       LoadCredentials(path, *config, told_host);

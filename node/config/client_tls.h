@@ -13,6 +13,10 @@
 
 namespace distdb {
 
+inline bool ServesTls(const NodeConfig& config) {
+  return config.client_tls() || config.has_client_certificate_file();
+}
+
 // Null where clients talk in the clear. `config` has passed its checks. `told_host` is the
 // listen_host of its file, in place of which a flag may have put another one. Errors are
 // one line with the mend.

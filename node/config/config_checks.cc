@@ -18,6 +18,7 @@
 #include "net/discovery/multicast.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"
+#include "node/config/client_tls.h"
 #include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
@@ -278,7 +279,7 @@ absl::Status CheckClientCa(const NodeConfig& config,
         "certificate needs TLS; remove one");
   }
   if (!config.has_client_ca_file()) return absl::OkStatus();
-  if (!config.client_tls() && !config.has_client_certificate_file()) {
+  if (!ServesTls(config)) {
     return places.Error("client_ca_file",
                         "client_ca_file needs TLS, in which clients present "
                         "their certificates; add client_tls: true");

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "node/config/client_tls.h"
 
 namespace distdb {
 namespace {
@@ -22,10 +23,6 @@ void ClearReloaded(NodeConfig& config) {
   config.clear_client_certificate_file();
   config.clear_client_key_file();
   config.clear_client_ca_file();
-}
-
-bool ServesTls(const NodeConfig& config) {
-  return config.client_tls() || config.has_client_certificate_file();
 }
 
 // Keys are read by member number, and open connections would not follow the TLS settings.

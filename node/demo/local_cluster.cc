@@ -30,6 +30,7 @@
 #include "net/unique_fd.h"
 #include "node/command/child_process.h"
 #include "node/command/database_client.h"
+#include "node/config/client_tls.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/config.pb.h"
@@ -157,8 +158,7 @@ absl::Status LocalCluster::PlanNew(const LocalClusterOptions& options) {
 absl::Status LocalCluster::UseExisting() {
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir_, 1));
   if (!config.ok()) return config.status();
-  if (config->client_tls() || config->has_client_certificate_file() ||
-      config->users_size() > 0) {
+  if (ServesTls(*config) || config->users_size() > 0) {
     return absl::FailedPreconditionError(
         absl::StrCat(ConfigPath(dir_, 1),
                      ": this cluster uses client TLS or authentication, which "

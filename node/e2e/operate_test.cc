@@ -33,6 +33,11 @@ TEST(OperateTest, WhoHasANodeReadItsFilesAgainHearsWhetherItHasTakenThem) {
   EXPECT_THAT(RunDistdb({"check", config}).out,
               HasSubstr("node 1 of 1 would start"));
 
+  std::ofstream(config, std::ios::app) << "idle_timeout_ms: 6000\n";
+  const Finished partial = RunDistdb({"reload", process});
+  EXPECT_EQ(partial.exit, (ChildExit{1, 0}));
+  EXPECT_THAT(partial.err, HasSubstr("of idle_timeout_ms; restart the node"));
+
   std::ofstream(config, std::ios::app) << "nonsense: 1\n";
   const Finished reload = RunDistdb({"reload", process});
   EXPECT_EQ(reload.exit, (ChildExit{1, 0}));

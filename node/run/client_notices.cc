@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "net/socket.h"
+#include "node/config/client_tls.h"
 #include "node/config/issued_certificate.h"
 
 namespace distdb {
@@ -16,8 +17,7 @@ constexpr absl::Duration kCertificateIsDue = absl::Hours(7 * 24);
 std::string TellWhatIsOpen(const NodeConfig& config, uint16_t port,
                            bool has_users) {
   if (config.client_certificate_required()) return "";
-  const bool has_tls =
-      config.client_tls() || config.has_client_certificate_file();
+  const bool has_tls = ServesTls(config);
   Endpoint open{config.listen_host(), port};
   if (IsLoopback(open.host)) {
     // With TLS or allow_plain_http, etcd's API lets others in at the HTTP port.

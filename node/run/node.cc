@@ -484,7 +484,8 @@ void Node::AnswerRefused() {
 }
 
 void Node::Reload() {
-  const absl::Status status = LoadAgain();
+  const absl::StatusOr<std::string> unapplied = LoadAgain();
+  const absl::Status& status = unapplied.status();
   if (!status.ok()) {
     parts_.narrator.Error("keys",
                           absl::StrCat("SIGHUP: reload failed; keys, users and "
@@ -493,11 +494,11 @@ void Node::Reload() {
   }
   // A sender other than `distdb reload` does not listen.
   SendDatagram(ReloadAnswerSocket(signals_->reloader()),
-               std::string(status.message()));
+               unapplied.value_or(std::string(status.message())));
 }
 
-absl::Status Node::LoadAgain() {
-  if (parts_.options.load_again == nullptr) return absl::OkStatus();
+absl::StatusOr<std::string> Node::LoadAgain() {
+  if (parts_.options.load_again == nullptr) return "";
   absl::StatusOr<NodeOptions::Credentials> now = parts_.options.load_again();
   if (!now.ok()) return now.status();
   if (now->keys != nullptr) {
@@ -515,14 +516,14 @@ absl::Status Node::LoadAgain() {
   parts_.users->SetConfigured(std::move(now->users));
   parts_.narrator.Info(
       "clients", "SIGHUP: reloaded the users and any certificate for clients");
-  if (!now->unapplied.empty()) {
-    parts_.narrator.Error(
-        "reload", absl::StrCat("SIGHUP: a reload does not apply the change of ",
-                               absl::StrJoin(now->unapplied, ", "),
-                               "; restart the node"));
-  }
   TellWhoMayEnter(!parts_.users->users().empty());
-  return absl::OkStatus();
+  if (now->unapplied.empty()) return "";
+  std::string unapplied = absl::StrCat(
+      "keys, users and certificates were reloaded, but a reload does not apply "
+      "the change of ",
+      absl::StrJoin(now->unapplied, ", "), "; restart the node");
+  parts_.narrator.Error("reload", "SIGHUP: " + unapplied);
+  return unapplied;
 }
 
 void Node::OnPeerUp(NodeId peer) {

@@ -87,7 +87,8 @@ class Node : private PeerObserver, private DriverHost {
   std::string Greeting() const;
   // Says in the log, and to the process that has asked for it, what it has refused.
   void Reload();
-  absl::Status LoadAgain();
+  // Returns a message that names the changes which need a restart, if there are any.
+  absl::StatusOr<std::string> LoadAgain();
   // For clients that connect from now on.
   void UseClientTls(ClientTls tls);
   void WatchCertificates(ClientTlsSource source);
