@@ -29,7 +29,7 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
 int VotersToBelieve(const membership::Listing& agreed);
 
 // The same where a node is to lead. `answers` are those of the voters, to which the next words go.
-// They are signed for a view that f + 1 voters have reached, so that they cannot be saved for later.
+// They are signed for a view that f + 1 voters have reached, so they cannot be saved for later.
 bool WantsEachTold(absl::string_view answer);
 absl::StatusOr<std::vector<std::string>> SignLead(
     const std::string& dir, std::vector<std::string> asked,
