@@ -140,7 +140,7 @@ absl::StatusOr<Listing> ConfirmListing(
       "fewer than ", known.Needed(), " of the ", known.Witnesses().size(),
       " voters that --dir names confirm the membership configuration; start "
       "them, or pass their addresses in --addr. If they have left the cluster, "
-      "copy a current members.textproto into --dir"));
+      "copy a current members.current into --dir"));
 }
 
 absl::Status CheckConfirmable(const KnownMembers& known,
@@ -159,7 +159,7 @@ absl::Status CheckConfirmable(const KnownMembers& known,
       "configuration ",
       listing.number,
       ", which too few of the voters that --dir names can confirm. Copy "
-      "members.textproto from the directory in which the changes were made, or "
+      "members.current from the directory in which the changes were made, or "
       "copy the file `members` from a trusted node's data directory to that "
       "name"));
 }

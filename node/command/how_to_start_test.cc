@@ -24,13 +24,13 @@ TEST(HowToStartTest, AMachineIsReachedBySshAndAPodIsNot) {
 
 TEST(HowToStartTest, AMachineGetsTheConfirmedMembersIfThereAreAny) {
   const std::string dir = ::testing::TempDir();
-  const std::string record = dir + "/members.textproto";
+  const std::string record = dir + "/members.current";
   std::ofstream(record).close();
   EXPECT_THAT(HowToJoin(dir, 5, "db5"),
-              HasSubstr(" root@db5:/etc/distdb/members.textproto && "));
+              HasSubstr(" root@db5:/etc/distdb/members.current && "));
   std::remove(record.c_str());
   EXPECT_THAT(HowToInstall(dir, 1, "db1"),
-              ::testing::Not(HasSubstr("members.textproto")));
+              ::testing::Not(HasSubstr("members.current")));
 }
 
 TEST(HowToStartTest, ANewClusterHasNoStatefulSetToCopy) {

@@ -470,7 +470,7 @@ bool IsOrderedByFiles() {
              .mode() == ORDERED;
 }
 
-// Keeps the directory's members.textproto current. A change does not depend on it, so a failure
+// Keeps the directory's members.current current. A change does not depend on it, so a failure
 // is only reported, once.
 class DirectoryKeeper {
  public:

@@ -312,7 +312,7 @@ TEST_F(MembersTest, CommandsPassOverANodeThatKnowsOnlyMembersThatHaveGone) {
   ASSERT_EQ(Run({"members", "remove", "1", Dir()}).exit.code, 0);
   nodes_[1]->Wait();
   ASSERT_EQ(Run({"lead", "3", Dir()}).exit.code, 0);
-  std::filesystem::remove(Path("members.textproto"));
+  std::filesystem::remove(Path("members.current"));
   StartWithoutLog(2, /*keeps_members=*/false);
   const std::string second = "--addr=" + ToString(EndpointOf(2));
   ASSERT_TRUE(Eventually([&] {

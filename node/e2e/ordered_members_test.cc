@@ -237,7 +237,7 @@ TEST_F(OrderedMembersTest, ACopyOfTheDirectoryCatchesUpOrSaysHowTo) {
     if (!std::filesystem::is_directory(Path(name)))
       std::filesystem::copy(Path(name), copy);
   }
-  const std::string record = copy + "/members.textproto";
+  const std::string record = copy + "/members.current";
   const std::vector<std::string> list = {"members", "--dir=" + copy};
   for (const int id : {2, 3, 4}) {
     Kill(id);
@@ -246,7 +246,7 @@ TEST_F(OrderedMembersTest, ACopyOfTheDirectoryCatchesUpOrSaysHowTo) {
     if (id == 4) break;
     EXPECT_TRUE(Eventually([&] {
       return Run(list).err.empty() &&
-             ReadFile(record) == ReadFile(Path("members.textproto"));
+             ReadFile(record) == ReadFile(Path("members.current"));
     }));
     std::filesystem::remove(record);
   }
@@ -280,7 +280,7 @@ TEST_F(OrderedMembersTest, EachEarlierEntryFormatIsUpgraded) {
   for (const int format : {1, 2, 3}) {
     const std::string first = absl::StrCat("first_entry_format: ", format);
     for (int id = 1; id <= 4; ++id) LoseVolume(id);
-    std::filesystem::remove(Path("members.textproto"));
+    std::filesystem::remove(Path("members.current"));
     for (int id = 1; id <= 4; ++id) {
       PutKeyInConfig(id, last, first);
       Start(id);

@@ -1,6 +1,6 @@
 // What the cluster directory knows of the members, and how commands keep that current.
 //
-// The record is DIR/members.textproto (members_file.h). `init` writes none, so that the founders
+// The record is DIR/members.current (members_file.h). `init` writes none, so that the founders
 // found the cluster, and no command rewrites a node's configuration file.
 
 #ifndef DISTDB_NODE_MEMBERS_CLUSTER_DIRECTORY_H_

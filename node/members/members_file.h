@@ -3,7 +3,7 @@
 //
 //   members             In the data directory: the last configuration that the node has applied.
 //   members.first       There too: the one with which its present log began, if not the founders'.
-//   members.textproto   Beside the configuration file: the last one that a command has confirmed.
+//   members.current     Beside the configuration file: the last one that a command has confirmed.
 //
 // The configuration's number is in a comment, because earlier releases reject unknown fields.
 
@@ -23,7 +23,7 @@ namespace distdb {
 
 inline constexpr char kLastMembers[] = "members";
 inline constexpr char kFirstMembers[] = "members.first";
-inline constexpr char kConfirmedMembers[] = "members.textproto";
+inline constexpr char kConfirmedMembers[] = "members.current";
 // A cache: as client_address, the URL of etcd's API that each peer has last reported.
 inline constexpr char kMemberUrls[] = "members.urls";
 
@@ -44,7 +44,7 @@ absl::StatusOr<SavedRoster> ReadRoster(const std::string& path,
 
 // The path of one of the files in the node's data directory.
 std::string InDataDir(const NodeConfig& config, const std::string& name);
-// The path of the members.textproto that belongs to this configuration file.
+// The path of the members.current that belongs to this configuration file.
 std::string ConfirmedMembersBeside(const std::string& config_path);
 
 // The roster with which the node starts; empty for that of `config`. With a log it is

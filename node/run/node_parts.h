@@ -54,7 +54,7 @@ struct NodeParts;
 struct NodeOptions {
   // Has passed its checks.
   NodeConfig config;
-  // The path of members.textproto (node/members/members_file.h), which may be missing.
+  // The path of members.current (node/members/members_file.h), which may be missing.
   std::string confirmed_members;
   NarratorOptions log;
   // What secures the links; null: in the clear.
