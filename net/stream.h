@@ -5,7 +5,7 @@
 // any more. Errors say whose fault it is, by their code:
 //   Unauthenticated    the other side is not who it should be
 //   PermissionDenied   the other side says that of us
-//   NotFound           the other side says that we were somebody once
+//   NotFound           the other side has proven its key, and says that ours is retired
 //   InvalidArgument    what it sends is malformed
 //   Unavailable        the connection is broken
 

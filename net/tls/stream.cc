@@ -66,7 +66,9 @@ absl::Status TlsStream::ProtocolError() const {
                   "the peer presented a key that is not pinned here; compare "
                   "the members' public_key in both configurations"));
   }
-  if (reason == SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED) {
+  // Anybody can send an alert during the handshake. After it, the peer has proven
+  // its key, and OpenSSL accepts only encrypted alerts.
+  if (reason == SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED && established()) {
     return absl::NotFoundError(
         "the peer reports that this node has been removed, or replaced by "
         "another machine");

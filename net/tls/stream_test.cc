@@ -175,6 +175,39 @@ TEST_F(TlsStreamTest, WhoWasAMemberOnceIsToldSo) {
   EXPECT_TRUE(absl::IsNotFound(NextError(*dialling_)));
 }
 
+TEST_F(TlsStreamTest, AnAlertInTheClearRetiresNoKeyAtAnyStep) {
+  const absl::string_view certificate_revoked("\x15\3\3\0\2\2\x2c", 7);
+  for (int steps = 0; steps <= 4; ++steps) {
+    for (const bool to_dialler : {false, true}) {
+      NewSockets();
+      Accept();
+      Dial(keys_[1]);
+      bool done[2] = {};
+      for (int step = 0; step < steps; ++step) {
+        Stream& end = step % 2 == 0 ? *dialling_ : *accepting_;
+        ASSERT_TRUE(Advance(end, done[step % 2]).ok());
+      }
+      Stream& target = to_dialler ? *dialling_ : *accepting_;
+      const Stream& other = to_dialler ? *accepting_ : *dialling_;
+      ASSERT_TRUE(WriteSome(other.socket(), certificate_revoked).ok());
+      absl::Status status = target.Establish().status();
+      if (status.ok()) status = NextError(target);
+      EXPECT_FALSE(status.ok() || absl::IsNotFound(status))
+          << status << " after " << steps << " steps";
+    }
+  }
+}
+
+TEST_F(TlsStreamTest, ADiallerThatHasProvenNoKeyRetiresNone) {
+  const PrivateKey stranger = NewKey();
+  Accept();
+  gone_.push_back(keys_[0].public_key());
+  keys_[0] = NewKey();
+  Dial(stranger);
+  const auto [accepting, dialling] = Establish();
+  EXPECT_TRUE(absl::IsPermissionDenied(accepting)) << accepting;
+}
+
 TEST_F(TlsStreamTest, BytesArriveInOrderHoweverTheSocketTakesThem) {
   EstablishBoth();
   std::string sent;
