@@ -87,7 +87,7 @@ RecordVerdict AddressBook::Judge(absl::string_view bytes, TokenBucket& budget,
   }
   last_taken_ = record.node;
   entry.record = std::move(record);
-  entry.bytes = std::string(bytes);
+  entry.bytes = std::move(read->bytes);
   return RecordVerdict::kNew;
 }
 

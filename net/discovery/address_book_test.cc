@@ -235,5 +235,14 @@ TEST_F(AddressBookTest, NewKeysEndWhatOldOnesSigned) {
   EXPECT_EQ(Merge(peer, book.Bytes(NodeId(0))), RecordVerdict::kNew);
 }
 
+TEST_F(AddressBookTest, PassesOnNothingThatWasAddedAroundARecord) {
+  AddressBook book = BookOf(0);
+  const std::string record = Signed(RecordOf(2, 5));
+  // To protobuf these are two unknown fields.
+  const std::string disguise = "member " + std::string(32, '0');
+  EXPECT_EQ(Merge(book, disguise + record), RecordVerdict::kNew);
+  EXPECT_EQ(book.Bytes(NodeId(2)), record);
+}
+
 }  // namespace
 }  // namespace distdb

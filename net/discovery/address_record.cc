@@ -88,9 +88,13 @@ absl::StatusOr<SignedRecord> ReadRecord(absl::string_view bytes) {
   }
   absl::StatusOr<AddressRecord> record = ReadFields(fields);
   if (!record.ok()) return record.status();
+  wire::SignedAddressRecord known;
+  known.set_record(from.record());
+  known.set_signature(from.signature());
   return SignedRecord{.record = *std::move(record),
                       .text = absl::StrCat(kPurpose, from.record()),
-                      .signature = from.signature()};
+                      .signature = from.signature(),
+                      .bytes = known.SerializeAsString()};
 }
 
 }  // namespace distdb

@@ -49,6 +49,9 @@ struct SignedRecord {
   AddressRecord record;
   std::string text;
   std::string signature;
+  // The encoding to pass on. It lacks unknown fields, which no signature covers: with
+  // these a peer could make a forwarded record read as a statement of the forwarder.
+  std::string bytes;
 
   bool IsBy(const PublicKey& key) const { return Verify(key, text, signature); }
 };
