@@ -1,5 +1,6 @@
 #include "core/membership/tracker.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -18,19 +19,26 @@ Tracker::Tracker(Mode mode, NodeId self, Roster roster, Duration farewell)
       farewell_(farewell),
       initial_(std::move(roster)),
       roster_(initial_),
-      was_member_(!initial_.at(self).joins) {}
+      was_member_(!initial_.at(self).joins),
+      weak_quorum_(QuorumInForce()) {}
 
 bool Tracker::Accepts(NodeId node, const std::string& key) const {
   const auto found = roster_.find(node);
   return found != roster_.end() && found->second.machine.key == key;
 }
 
-bool Tracker::IsListedIn(const Members& members) const {
-  const auto own = members.machines.find(self_);
-  return own != members.machines.end() && own->second.key == key();
+bool Tracker::IsListedIn(const std::map<NodeId, Machine>& machines) const {
+  const auto own = machines.find(self_);
+  return own != machines.end() && own->second.key == key();
 }
 
-bool Tracker::IsJoining() const { return !was_member_ && !IsListedIn(last_); }
+bool Tracker::IsJoining() const {
+  return !was_member_ && !IsListedIn(last_.machines);
+}
+
+bool Tracker::TrustsOnlyFiles() const {
+  return RowOf(mode_).survives_liars && IsJoining();
+}
 
 bool Tracker::HasAppliedRemoval() const {
   // Being absent proves nothing: a new machine also replays the configurations
@@ -46,11 +54,13 @@ bool Tracker::Observe(const Members& applied, const Members& last, Time now) {
   }
   applied_ = applied;
   last_ = last;
-  was_member_ = was_member_ || IsListedIn(applied);
+  was_member_ = was_member_ || IsListedIn(applied.machines);
+  weak_quorum_ = QuorumInForce();
+  for (const auto& [peer, each] : announcements_) MaybeBelieve(each);
   UpdateLeaving();
   replaced_ = NodesOf(roster_).Where([&](NodeId node) {
     const auto machine = last.machines.find(node);
-    return machine != last.machines.end() &&
+    return !TrustsOnlyFiles() && machine != last.machines.end() &&
            !Accepts(node, machine->second.key);
   });
   relink_at_ = Departing().empty() ? now : now + farewell_;
@@ -63,84 +73,110 @@ NodeSet Tracker::Departing() const {
       [&](NodeId node) { return !staying.Contains(node); });
 }
 
-// --- What peers say ---
+// --- Reports of peers ---
 
-bool Tracker::IncludeCorrectNode(NodeSet peers) const {
+WeakQuorum Tracker::QuorumInForce() const {
   const ModeRow& mode = RowOf(mode_);
-  if (!mode.survives_liars) return !peers.empty();
-  // The bound on Byzantine nodes holds for each configuration, not for a union.
-  const auto exceed_bound = [&](NodeSet voters) {
-    return (peers & voters).size() > mode.Liars(voters.size());
-  };
-  if (last_.number > 0 && exceed_bound(last_.voters)) return true;
-  // For a machine that is still joining, its files may be newer than its log.
-  return (last_.number == 0 || IsJoining()) &&
-         exceed_bound(FoundersOf(initial_, mode_).With(self_));
+  if (!mode.survives_liars) return {};
+  KeysByNode voters;
+  if (last_.number == 0 || TrustsOnlyFiles()) {
+    // The files do not say whether this machine votes. If it does, f may be larger.
+    for (const NodeId node : FoundersOf(initial_, mode_).With(self_)) {
+      voters[node] = initial_.at(node).machine.key;
+    }
+  } else {
+    for (const auto& [node, machine] : last_.machines) {
+      if (last_.voters.Contains(node)) voters[node] = machine.key;
+    }
+  }
+  const int faults = mode.Liars(static_cast<int>(voters.size()));
+  return {std::move(voters), faults};
+}
+
+bool Tracker::AddSender(NodeId peer, KeysByNode& senders) const {
+  const auto sender = roster_.find(peer);
+  if (sender == roster_.end()) return false;
+  senders[peer] = sender->second.machine.key;
+  return true;
 }
 
 bool Tracker::HandleAnnouncement(NodeId from, Announcement announcement,
                                  Time now) {
-  if (announcement.number <= last_.number ||
-      announcements_[from] == announcement) {
-    return false;
-  }
+  if (!AddSender(from, announced_by_)) return false;
   announcements_[from] = std::move(announcement);
+  if (!MaybeBelieve(announcements_[from])) return false;
   UpdateLeaving();
   relink_at_ = now;
   return true;
 }
 
-// The latest one counts: a removed node may still announce an earlier one.
-const Announcement* Tracker::LaterConfiguration() const {
-  const Announcement* latest = nullptr;
-  for (const auto& candidate : announcements_) {
-    const Announcement& announced = candidate.second;
-    if (announced.number <=
-        (latest == nullptr ? last_.number : latest->number)) {
-      continue;
-    }
-    NodeSet agreeing;
-    for (const auto& [peer, each] : announcements_) {
-      if (each == announced) agreeing.Insert(peer);
-    }
-    if (IncludeCorrectNode(agreeing)) {
-      latest = &announced;
-    }
+bool Tracker::MaybeBelieve(const Announcement& announcement) {
+  // The latest one counts: a removed node may still announce an earlier one.
+  if (announcement.number <= std::max(last_.number, later_.number))
+    return false;
+  // One without this machine may be older than its files, and name retired keys.
+  if (TrustsOnlyFiles() && !IsListedIn(announcement.machines)) return false;
+  KeysByNode senders;
+  for (const auto& [peer, each] : announcements_) {
+    if (each == announcement) senders[peer] = announced_by_.at(peer);
   }
-  return latest;
+  if (!weak_quorum_.IsMetBy(senders)) return false;
+  later_ = announcement;
+  return true;
 }
 
 void Tracker::UpdateLeaving() {
   // In mode ordered, a voter that leaves is the last one to apply its removal.
-  const Announcement* const later = LaterConfiguration();
-  is_leaving_ = HasAppliedRemoval() || (was_member_ && later != nullptr &&
-                                        !later->machines.contains(self_));
+  is_leaving_ =
+      HasAppliedRemoval() || (was_member_ && later_.number > last_.number &&
+                              !later_.machines.contains(self_));
 }
 
 void Tracker::HandleRejection(NodeId peer) {
-  rejected_by_.Insert(peer);
-  if (!IncludeCorrectNode(rejected_by_)) return;
+  AddSender(peer, rejected_by_);
+  if (!weak_quorum_.IsMetBy(rejected_by_)) return;
   status_.Update(absl::FailedPreconditionError(absl::StrCat(
       "its peers report that node ", self_.value() + 1,
       " was removed from the cluster or replaced by another machine; to use "
       "this machine again, run `distdb members add`")));
 }
 
+bool Tracker::HandleKeyInUse(NodeId peer) {
+  AddSender(peer, key_in_use_at_);
+  return weak_quorum_.IsMetBy(key_in_use_at_);
+}
+
+void Tracker::NoteLinkUp(NodeId peer) {
+  key_in_use_at_.erase(peer);
+  announcements_.erase(peer);
+}
+
+bool Tracker::MayRelay(NodeId relay, NodeId peer) const {
+  const auto announced = announcements_.find(relay);
+  // Configuration 0 is never announced.
+  if (announced == announcements_.end()) {
+    return last_.number == 0 && later_.number == 0 && was_member_;
+  }
+  const std::map<NodeId, Machine>& machines = announced->second.machines;
+  return machines.contains(peer) && Accepts(peer, machines.at(peer).key);
+}
+
 // --- The roster ---
 
 Roster Tracker::NextRoster() const {
   // Configuration 0 names no machines. It returns if its successor is truncated.
-  Roster roster = applied_.number == 0 ? initial_ : Roster();
+  Roster roster =
+      applied_.number == 0 || TrustsOnlyFiles() ? initial_ : Roster();
   const auto add = [&](const std::map<NodeId, Machine>& machines) {
     for (const auto& [node, machine] : machines) {
       roster[node].machine = machine;
     }
   };
-  add(applied_.machines);
-  add(last_.machines);
-  if (const Announcement* const later = LaterConfiguration()) {
-    add(later->machines);
+  if (!TrustsOnlyFiles()) {
+    add(applied_.machines);
+    add(last_.machines);
   }
+  if (later_.number > last_.number) add(later_.machines);
   return roster;
 }
 
@@ -165,13 +201,13 @@ Tracker::Update Tracker::Relink() {
   update.announces =
       std::exchange(announced_, applied_.number) != applied_.number;
   // A configuration from before this machine joined must not replace a later one.
-  if (applied_.number == last_.number && IsListedIn(applied_)) {
+  if (applied_.number == last_.number && IsListedIn(applied_.machines)) {
     update.to_save = RosterToJoin(applied_, self_);
   }
   return update;
 }
 
-absl::Status Tracker::ReloadKeys(const std::map<NodeId, std::string>& keys) {
+absl::Status Tracker::ReloadKeys(const KeysByNode& keys) {
   // Once the log has a configuration, only the node's own key comes from a file.
   const bool has_configuration = last_.number > 0;
   Roster reloaded = initial_;
@@ -191,6 +227,7 @@ absl::Status Tracker::ReloadKeys(const std::map<NodeId, std::string>& keys) {
         "node's key"));
   }
   initial_ = std::move(reloaded);
+  weak_quorum_ = QuorumInForce();
   return absl::OkStatus();
 }
 

@@ -4,15 +4,18 @@
 // A link needs each end to have the other's key in its roster(). That holds
 //   * the members of the applied configuration and of the last one in the log, or
 //     the roster of the start while the log has none; and
-//   * the members of a later configuration that f + 1 voters announce. A node that
+//   * the members of a later configuration that a weak quorum announces. A node that
 //     was away could not otherwise reach a leader that has joined since.
 //
-// A machine is out once it applies a configuration without it, or once f + 1
-// voters reject its key as retired. Learners and observers have no say in any of
-// this, since any number of them may be faulty.
+// A machine is out once it applies a configuration without it, or once a weak quorum
+// rejects its key as retired.
+//
+// The weak quorum is that of the last configuration. In mode ordered, a machine that
+// is still joining takes its roster and its voters from its files alone: more than f
+// keys of an earlier configuration in its log may have been stolen since.
 //
 // Invariants: the roster has one key per node number, and changes only in Relink.
-// A machine that is out stays out.
+// A machine that is out stays out. It keeps one report of each kind per node number.
 
 #ifndef DISTDB_CORE_MEMBERSHIP_TRACKER_H_
 #define DISTDB_CORE_MEMBERSHIP_TRACKER_H_
@@ -26,6 +29,7 @@
 #include "core/config.h"
 #include "core/members.h"
 #include "core/membership/roster.h"
+#include "core/membership/weak_quorum.h"
 #include "core/node_set.h"
 #include "core/types.h"
 
@@ -50,6 +54,8 @@ class Tracker {
   const Roster& initial_roster() const { return initial_; }
   const std::vector<std::string>& retired_keys() const { return retired_; }
   bool Accepts(NodeId node, const std::string& key) const;
+  // It follows the configuration, and keeps its address.
+  const WeakQuorum& weak_quorum() const { return weak_quorum_; }
   // Whether the link to `peer` leads to a machine that the log has replaced. Its
   // messages must be dropped: they would count for the new machine, or against it.
   bool IsReplaced(NodeId peer) const { return replaced_.Contains(peer); }
@@ -70,10 +76,20 @@ class Tracker {
   // has changed. Then Departing() should get the announcement.
   bool Observe(const Members& applied, const Members& last, Time now);
   NodeSet Departing() const;
+
+  // Reports of peers, each of which has proven the key that roster() names for it.
   // Returns whether it has scheduled a Relink.
   bool HandleAnnouncement(NodeId from, Announcement announcement, Time now);
   // `peer` has refused this machine's key as a retired one.
   void HandleRejection(NodeId peer);
+  // `peer` is linked to another process with this machine's key. Returns whether
+  // this process must withdraw from the cluster.
+  bool HandleKeyInUse(NodeId peer);
+  // `peer` has accepted this process after all, and will announce again.
+  void NoteLinkUp(NodeId peer);
+  // Whether `relay` has the same key for `peer`. If it lags, it may still be linked to
+  // a replaced machine.
+  bool MayRelay(NodeId relay, NodeId peer) const;
 
   struct Update {
     NodeSet rekeyed;         // The links to these lead to the wrong machine.
@@ -84,14 +100,18 @@ class Tracker {
   Update Relink();
   // The operator has reloaded the configuration file, with these keys. Fails if
   // the log depends on a key that differs.
-  absl::Status ReloadKeys(const std::map<NodeId, std::string>& keys);
+  absl::Status ReloadKeys(const KeysByNode& keys);
 
  private:
   const std::string& key() const { return initial_.at(self_).machine.key; }
-  bool IsListedIn(const Members& members) const;
+  bool IsListedIn(const std::map<NodeId, Machine>& machines) const;
   bool HasAppliedRemoval() const;
-  bool IncludeCorrectNode(NodeSet peers) const;
-  const Announcement* LaterConfiguration() const;
+  bool TrustsOnlyFiles() const;
+  WeakQuorum QuorumInForce() const;
+  // Returns false if `peer` is not in the roster.
+  bool AddSender(NodeId peer, KeysByNode& senders) const;
+  // Returns whether it has become the later configuration.
+  bool MaybeBelieve(const Announcement& announcement);
   void UpdateLeaving();
   Roster NextRoster() const;
 
@@ -105,9 +125,14 @@ class Tracker {
   Members last_;
   bool was_member_;
   NodeSet replaced_;
+  WeakQuorum weak_quorum_;
   std::map<NodeId, Announcement> announcements_;
+  KeysByNode announced_by_;
+  // The latest one that was believed. It is committed, so no peer can take it back.
+  Announcement later_;
   uint32_t announced_ = 0;
-  NodeSet rejected_by_;
+  KeysByNode rejected_by_;
+  KeysByNode key_in_use_at_;
   Time relink_at_ = kNever;
   bool is_leaving_ = false;
   absl::Status status_;

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -47,7 +48,7 @@ TEST(TrackerTest, ATruncatedReconfigurationLeavesNoKeyInForce) {
   }
 }
 
-TEST(TrackerTest, OnlyVotersCountForAnnouncementsAndRejections) {
+TEST(TrackerTest, OnlyVotersCountForEachKindOfReport) {
   const Members members =
       With(With(Founders(), 4, Arrival::kObserves), 5, Arrival::kListens);
   Tracker tracker = FounderZero(Mode::kOrdered);
@@ -57,6 +58,7 @@ TEST(TrackerTest, OnlyVotersCountForAnnouncementsAndRejections) {
                                Time());
     tracker.Relink();
     EXPECT_EQ(tracker.Accepts(NodeId(1), "other"), peer == 2);
+    EXPECT_EQ(tracker.HandleKeyInUse(NodeId(peer)), peer == 2);
     tracker.HandleRejection(NodeId(peer));
     EXPECT_EQ(tracker.status().ok(), peer != 2);
   }
@@ -101,6 +103,133 @@ TEST(TrackerTest, ANewMachineNeitherSavesNorObeysAConfigurationFromBeforeIt) {
   EXPECT_TRUE(
       RosterAtStart(files, RosterToJoin(Founders(), NodeId(3)), NodeId(3))
           .empty());
+}
+
+void Apply(Tracker& tracker, const Members& members) {
+  tracker.Observe(members, members, Time());
+  tracker.Relink();
+}
+
+using Report = std::function<void(Tracker&, NodeId from)>;
+
+// Voter 3 is compromised, sends a report, and is replaced. Later voter 2 sends the same.
+Tracker AfterTwoIncidents(const Report& report) {
+  Tracker tracker = FounderZero(Mode::kOrdered);
+  report(tracker, NodeId(3));
+  Apply(tracker, With(Founders(), 3, Arrival::kReplaces));
+  report(tracker, NodeId(2));
+  tracker.Relink();
+  return tracker;
+}
+
+// Whoever has a voter's link has its votes.
+TEST(TrackerTest, AnAnnouncementOfAReplacedVoterInstallsNoKey) {
+  const Report announce = [](Tracker& tracker, NodeId from) {
+    tracker.HandleAnnouncement(
+        from, {1'000, {{NodeId(0), {"key 0"}}, {NodeId(1), {"false"}}}},
+        Time());
+  };
+  Tracker tracker = AfterTwoIncidents(announce);
+  EXPECT_FALSE(tracker.Accepts(NodeId(1), "false"));
+  announce(tracker, NodeId(3));
+  tracker.Relink();
+  EXPECT_TRUE(tracker.Accepts(NodeId(1), "false")) << "the new machine counts";
+}
+
+TEST(TrackerTest, ARejectionByAReplacedVoterStopsNoNode) {
+  Tracker tracker = AfterTwoIncidents(&Tracker::HandleRejection);
+  EXPECT_TRUE(tracker.status().ok());
+  tracker.HandleRejection(NodeId(3));
+  EXPECT_FALSE(tracker.status().ok()) << "the new machine counts";
+}
+
+TEST(TrackerTest, AReplacedVoterMakesNoProcessWithdraw) {
+  Tracker tracker = AfterTwoIncidents(&Tracker::HandleKeyInUse);
+  EXPECT_FALSE(tracker.HandleKeyInUse(NodeId(2)));
+  EXPECT_TRUE(tracker.HandleKeyInUse(NodeId(3))) << "the new machine counts";
+}
+
+TEST(TrackerTest, TheWeakQuorumGrowsWithTheCluster) {
+  Members three = ListWithout(Founders(), NodeId(3));
+  three.number = 0;
+  Tracker tracker(Mode::kOrdered, NodeId(0), RosterToJoin(three, kOperator),
+                  kSecond);
+  EXPECT_EQ(tracker.weak_quorum().size(), 1);
+  Apply(tracker, ListWithVoter(With(three, 3, Arrival::kListens), NodeId(3)));
+  EXPECT_FALSE(tracker.HandleKeyInUse(NodeId(3)));
+  EXPECT_TRUE(tracker.HandleKeyInUse(NodeId(2)));
+}
+
+TEST(TrackerTest, APeerThatAcceptsThisProcessNoLongerCountsAgainstIt) {
+  Tracker tracker = FounderZero(Mode::kOrdered);
+  EXPECT_FALSE(tracker.HandleKeyInUse(NodeId(1)));
+  tracker.NoteLinkUp(NodeId(1));
+  EXPECT_FALSE(tracker.HandleKeyInUse(NodeId(2)));
+}
+
+TEST(TrackerTest, InRaftAnyOneMemberSuffices) {
+  Tracker tracker = FounderZero(Mode::kRaft);
+  Apply(tracker, With(Founders(), 4, Arrival::kObserves));
+  EXPECT_TRUE(tracker.HandleKeyInUse(NodeId(4)));
+  tracker.HandleRejection(NodeId(4));
+  EXPECT_FALSE(tracker.status().ok());
+}
+
+TEST(TrackerTest, OneVoterNeitherCausesARelinkNorRetractsAnAnnouncement) {
+  const Members later = With(Founders(), 4, Arrival::kListens);
+  const Announcement announcement{later.number, later.machines};
+  Tracker tracker = FounderZero(Mode::kOrdered);
+  EXPECT_FALSE(tracker.HandleAnnouncement(NodeId(1), announcement, Time()));
+  EXPECT_TRUE(tracker.HandleAnnouncement(NodeId(2), announcement, Time()));
+  tracker.Relink();
+  EXPECT_FALSE(tracker.HandleAnnouncement(NodeId(2), {9, {}}, Time()));
+  EXPECT_FALSE(tracker.HandleAnnouncement(NodeId(2), announcement, Time()));
+  tracker.HandleAnnouncement(NodeId(2), {9, {}}, Time());
+  EXPECT_EQ(tracker.relink_at(), kNever);
+  tracker.Relink();
+  EXPECT_TRUE(tracker.Accepts(NodeId(4), "new 4"));
+}
+
+TEST(TrackerTest, AJoiningMachineTrustsOnlyTheVotersThatItsFilesName) {
+  // With three voters f is 0. Voter 2 has been replaced since.
+  const Members old = ListWithout(Founders(), NodeId(3));
+  const Members four =
+      ListWithVoter(With(old, 3, Arrival::kListens), NodeId(3));
+  const Members joined =
+      With(With(four, 2, Arrival::kReplaces), 4, Arrival::kObserves);
+  Tracker tracker(Mode::kOrdered, NodeId(4), RosterToJoin(joined, NodeId(4)),
+                  kSecond);
+  tracker.Observe(old, old, Time());
+  EXPECT_FALSE(tracker.IsReplaced(NodeId(2)));
+  // Voter 0 lags, and voter 1 is Byzantine.
+  for (const NodeId peer : NodeSet::FirstN(2)) {
+    tracker.HandleAnnouncement(peer, {four.number, four.machines}, Time());
+  }
+  tracker.Relink();
+  EXPECT_EQ(tracker.roster(), tracker.initial_roster());
+  EXPECT_FALSE(tracker.weak_quorum().Counts(NodeId(2), "key 2"));
+  tracker.HandleRejection(NodeId(1));
+  EXPECT_TRUE(tracker.status().ok());
+  tracker.HandleRejection(NodeId(3));
+  EXPECT_FALSE(tracker.status().ok());
+}
+
+TEST(TrackerTest, ALaggingPeerRelaysForNoReplacedMachine) {
+  const Members first = ListAgain(Founders(), NodeId(0));
+  const Members replaced = With(first, 3, Arrival::kReplaces);
+  Tracker tracker = FounderZero(Mode::kRaft);
+  EXPECT_TRUE(tracker.MayRelay(NodeId(1), NodeId(3)));
+  Apply(tracker, replaced);
+  EXPECT_FALSE(tracker.MayRelay(NodeId(1), NodeId(3)));
+  tracker.HandleAnnouncement(NodeId(1), {first.number, first.machines}, Time());
+  EXPECT_FALSE(tracker.MayRelay(NodeId(1), NodeId(3)));
+  EXPECT_TRUE(tracker.MayRelay(NodeId(1), NodeId(2)));
+  tracker.HandleAnnouncement(NodeId(1), {replaced.number, replaced.machines},
+                             Time());
+  EXPECT_TRUE(tracker.MayRelay(NodeId(1), NodeId(3)));
+  tracker.NoteLinkUp(NodeId(1));
+  EXPECT_FALSE(tracker.MayRelay(NodeId(1), NodeId(3)))
+      << "it may have lost its disk";
 }
 
 }  // namespace

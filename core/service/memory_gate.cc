@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -129,26 +131,31 @@ std::optional<etcd::Request> MemoryGate::DefaultRetention(
   const uint64_t limit = history->retention().bytes;
   if (history->bytes() <= (limit == 0 ? KeyHistory::kBytesWanted : limit) / 2)
     return std::nullopt;
-  uint64_t least = max_;
-  std::vector<uint64_t> others;
-  others.reserve(peers_.size());
-  for (const MemoryOf& peer : peers_) others.push_back(peer.max);
-  absl::c_sort(others);
-  if (std::ssize(others) > liars_max_)
-    least = std::min(least, others[liars_max_]);
+  const std::optional<MemoryOf> smallest =
+      LeastBelieved([](const MemoryOf& peer) { return peer.max; });
+  const uint64_t least = smallest ? std::min(max_, smallest->max) : max_;
   const uint64_t wanted = std::min(least / 2, ceiling);
   if (wanted <= limit) return std::nullopt;
   return etcd::Retain{.bytes = wanted, .is_default = true};
 }
 
-void MemoryGate::Hear(const MemoryOf& peer) {
-  Forget(peer.node);
-  if (peer.max != 0) peers_.push_back(peer);
+void MemoryGate::Hear(const MemoryOf& peer, std::string key) {
+  if (peer.max == 0) return Forget(peer.node);
+  reports_[peer.node] = {peer, std::move(key)};
 }
 
-void MemoryGate::Forget(NodeId peer) {
-  std::erase_if(peers_,
-                [peer](const MemoryOf& each) { return each.node == peer; });
+std::optional<MemoryOf> MemoryGate::LeastBelieved(
+    absl::FunctionRef<uint64_t(const MemoryOf&)> measure) const {
+  std::vector<MemoryOf> peers;
+  peers.reserve(reports_.size());
+  for (const auto& [node, report] : reports_) {
+    if (quorum_->Counts(node, report.key)) peers.push_back(report.memory);
+  }
+  if (std::ssize(peers) < quorum_->size()) return std::nullopt;
+  absl::c_sort(peers, [&](const MemoryOf& a, const MemoryOf& b) {
+    return measure(a) < measure(b);
+  });
+  return peers[static_cast<size_t>(quorum_->size() - 1)];
 }
 
 void MemoryGate::NoteTaken(ClientId client, RequestId request,
@@ -181,14 +188,14 @@ void MemoryGate::NoteAnswered(ClientId client, RequestId request) {
 
 MemoryOf MemoryGate::Tightest(uint64_t used) const {
   const MemoryOf own{self_, used, max_};
-  std::vector<MemoryOf> peers = peers_;
-  for (MemoryOf& peer : peers) peer.used = std::max(peer.used, used);
-  absl::c_sort(peers, [](const MemoryOf& a, const MemoryOf& b) {
-    return a.room() < b.room();
-  });
-  const auto counts = static_cast<size_t>(liars_max_);
-  if (peers.size() <= counts || own.room() <= peers[counts].room()) return own;
-  return peers[counts];
+  const auto caught_up = [used](MemoryOf peer) {
+    peer.used = std::max(peer.used, used);
+    return peer;
+  };
+  const std::optional<MemoryOf> peer = LeastBelieved(
+      [&](const MemoryOf& each) { return caught_up(each).room(); });
+  if (!peer.has_value() || own.room() <= caught_up(*peer).room()) return own;
+  return caught_up(*peer);
 }
 
 }  // namespace distdb

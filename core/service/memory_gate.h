@@ -1,15 +1,15 @@
 // MemoryGate: refuses commands that add data where a member that is up has no
 // memory left for them, since all members must apply what is committed.
 //
-//   gate.Hear({peer, used, max});
+//   gate.Hear({peer, used, max}, key);
 //   gate.Forget(peer);                         // its link is down
 //   if (!gate.Admits(command, heap.bytes())) … // answer kOutOfMemory
 //   gate.NoteTaken(client, request, command);  // until gate.NoteAnswered(client, request)
 //
 // Members hold the same data. So a peer is about to take at least what this node
 // takes, whatever it has told a second ago. A peer that tells nothing runs an
-// earlier release, and does not count. Where members may lie, neither do the f
-// peers that claim to have the least room.
+// earlier release, and does not count. A shortage counts once a weak quorum
+// reports it (core/membership/weak_quorum.h).
 //
 // A write that is under way takes about the memory that it will take in the store. A SETRANGE
 // does not: a few bytes stand for a long value. So these count until they are answered, or have
@@ -27,10 +27,11 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "core/command.h"
 #include "core/etcd/request.h"
+#include "core/membership/weak_quorum.h"
 #include "core/service/pending_copies.h"
 #include "core/store/store.h"
 #include "core/types.h"
@@ -61,17 +62,18 @@ size_t BytesAdded(const Command& command);
 
 class MemoryGate {
  public:
-  // `liars_max`: f. `store` outlives it; null counts as one without a history.
-  MemoryGate(NodeId self, uint64_t max, int liars_max,
+  // `quorum` and `store` outlive it. A null store counts as one without a history.
+  MemoryGate(NodeId self, uint64_t max, const membership::WeakQuorum* quorum,
              const Store* store = nullptr)
       : self_(self),
         max_(max),
-        liars_max_(liars_max),
+        quorum_(quorum),
         store_(store),
         copies_(store) {}
 
-  void Hear(const MemoryOf& peer);
-  void Forget(NodeId peer);
+  // `key` is the one that the link to that peer has proven.
+  void Hear(const MemoryOf& peer, std::string key);
+  void Forget(NodeId peer) { reports_.erase(peer); }
 
   // The member with the least room of those that count. `used`: by this node.
   MemoryOf Tightest(uint64_t used) const;
@@ -106,13 +108,22 @@ class MemoryGate {
     size_t writes = 0;
   };
 
+  struct Report {
+    MemoryOf memory;
+    std::string key;
+  };
+
+  // The peer that completes a weak quorum, in ascending order of `measure`.
+  std::optional<MemoryOf> LeastBelieved(
+      absl::FunctionRef<uint64_t(const MemoryOf&)> measure) const;
+
   NodeId self_;
   uint64_t max_;
-  int liars_max_;
+  const membership::WeakQuorum* quorum_;
   const Store* store_;
   size_t refused_bytes_ = 0;
   PendingCopies copies_;
-  std::vector<MemoryOf> peers_;  // As they have told it.
+  std::map<NodeId, Report> reports_;
   std::map<std::string, Zeros> zeros_;
   std::multimap<std::pair<ClientId, RequestId>, std::string> zeros_asked_;
   size_t zero_bytes_ = 0;  // Of all keys.

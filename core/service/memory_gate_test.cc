@@ -4,6 +4,7 @@
 
 #include "core/command.h"
 #include "core/etcd/apply.h"
+#include "core/membership/weak_quorum.h"
 #include "core/types.h"
 #include "gtest/gtest.h"
 
@@ -12,6 +13,13 @@ namespace {
 
 constexpr NodeId kSelf(0);
 constexpr uint64_t kLarge = 1'000'000;
+
+const membership::WeakQuorum kAnyPeer;
+const membership::WeakQuorum kTwoVoters({{kSelf, "key"},
+                                         {NodeId(1), "key"},
+                                         {NodeId(2), "key"},
+                                         {NodeId(3), "key"}},
+                                        1);
 
 Command Put(size_t bytes) {
   return Write{{{MutationKind::kPut, "k", std::string(bytes, 'v')}}};
@@ -22,7 +30,7 @@ Command Do(Operation operation) {
 }
 
 TEST(MemoryGateTest, RefusesWhatThisNodeHasNoRoomFor) {
-  const MemoryGate gate(kSelf, kLarge, 0);
+  const MemoryGate gate(kSelf, kLarge, &kAnyPeer);
   EXPECT_TRUE(gate.Admits(Put(1000), kLarge - 2000));
   EXPECT_FALSE(gate.Admits(Put(2000), kLarge - 2000));
   EXPECT_FALSE(gate.Admits(Put(0), kLarge));
@@ -30,7 +38,7 @@ TEST(MemoryGateTest, RefusesWhatThisNodeHasNoRoomFor) {
 }
 
 TEST(MemoryGateTest, LetsPassWhatAddsNothing) {
-  const MemoryGate gate(kSelf, kLarge, 0);
+  const MemoryGate gate(kSelf, kLarge, &kAnyPeer);
   const auto admits = [&gate](const Command& command) {
     return gate.Admits(command, 2 * kLarge);
   };
@@ -44,7 +52,7 @@ TEST(MemoryGateTest, LetsPassWhatAddsNothing) {
 }
 
 TEST(MemoryGateTest, CountsTheZerosOfASetRange) {
-  const MemoryGate gate(kSelf, kLarge, 0);
+  const MemoryGate gate(kSelf, kLarge, &kAnyPeer);
   const Operation far{.kind = OperationKind::kSetRange,
                       .key = "k",
                       .value = "v",
@@ -54,7 +62,7 @@ TEST(MemoryGateTest, CountsTheZerosOfASetRange) {
 }
 
 TEST(MemoryGateTest, CountsTheZerosOfEachKeyUntilItsWritesAreAnswered) {
-  MemoryGate gate(kSelf, kLarge, 0);
+  MemoryGate gate(kSelf, kLarge, &kAnyPeer);
   const auto far = [](const std::string& key) {
     return Do({.kind = OperationKind::kSetRange,
                .key = key,
@@ -75,12 +83,12 @@ TEST(MemoryGateTest, CountsTheZerosOfEachKeyUntilItsWritesAreAnswered) {
 }
 
 TEST(MemoryGateTest, TheSmallestMemberCounts) {
-  MemoryGate gate(kSelf, kLarge, 0);
-  gate.Hear({NodeId(1), 0, kLarge / 2});
+  MemoryGate gate(kSelf, kLarge, &kAnyPeer);
+  gate.Hear({NodeId(1), 0, kLarge / 2}, "key");
   // It will soon hold what this one does.
   EXPECT_FALSE(gate.Admits(Put(1), kLarge / 2));
   EXPECT_EQ(gate.Tightest(0).node, NodeId(1));
-  gate.Hear({NodeId(2), kLarge, kLarge});
+  gate.Hear({NodeId(2), kLarge, kLarge}, "key");
   EXPECT_EQ(gate.Tightest(0).node, NodeId(2));
   EXPECT_FALSE(gate.Admits(Put(1), 0));
   gate.Forget(NodeId(2));
@@ -88,23 +96,37 @@ TEST(MemoryGateTest, TheSmallestMemberCounts) {
 }
 
 TEST(MemoryGateTest, WhoTellsNothingDoesNotCount) {
-  MemoryGate gate(kSelf, kLarge, 0);
-  gate.Hear({NodeId(1)});
+  MemoryGate gate(kSelf, kLarge, &kAnyPeer);
+  gate.Hear({NodeId(1)}, "key");
   EXPECT_TRUE(gate.Admits(Put(1), 0));
   EXPECT_EQ(gate.Tightest(0).node, kSelf);
 }
 
 TEST(MemoryGateTest, LiarsStopNobodyAndHideNothing) {
-  MemoryGate gate(kSelf, kLarge, 1);
-  gate.Hear({NodeId(1), kLarge, 1});
-  gate.Hear({NodeId(2), 0, kLarge});
-  gate.Hear({NodeId(3), 0, kLarge});
+  MemoryGate gate(kSelf, kLarge, &kTwoVoters);
+  gate.Hear({NodeId(1), kLarge, 1}, "key");
+  gate.Hear({NodeId(2), 0, kLarge}, "key");
+  gate.Hear({NodeId(3), 0, kLarge}, "key");
   EXPECT_TRUE(gate.Admits(Put(1), 0));
   // One that lies is not the only one that says it.
-  gate.Hear({NodeId(2), kLarge, kLarge});
+  gate.Hear({NodeId(2), kLarge, kLarge}, "key");
   EXPECT_FALSE(gate.Admits(Put(1), 0));
   // What this node knows of itself is no claim.
-  EXPECT_FALSE(MemoryGate(kSelf, kLarge, 1).Admits(Put(1), kLarge));
+  EXPECT_FALSE(MemoryGate(kSelf, kLarge, &kTwoVoters).Admits(Put(1), kLarge));
+}
+
+TEST(MemoryGateTest, OnlyVotersOfTheConfigurationInForceCount) {
+  membership::WeakQuorum quorum;
+  MemoryGate gate(kSelf, kLarge, &quorum);
+  gate.Hear({NodeId(4), kLarge, kLarge}, "observer");
+  gate.Hear({NodeId(5), kLarge, kLarge}, "observer");
+  gate.Hear({NodeId(3), kLarge, kLarge}, "replaced");
+  gate.Hear({NodeId(2), kLarge, kLarge}, "key");
+  EXPECT_FALSE(gate.Admits(Put(1), 0));
+  quorum = kTwoVoters;
+  EXPECT_TRUE(gate.Admits(Put(1), 0));
+  gate.Hear({NodeId(3), kLarge, kLarge}, "key");
+  EXPECT_FALSE(gate.Admits(Put(1), 0));
 }
 
 class FullStoreTest : public ::testing::Test {
@@ -119,7 +141,7 @@ class FullStoreTest : public ::testing::Test {
 
   Store store_;
   uint64_t position_ = 0;
-  MemoryGate gate_{kSelf, kLarge, 0, &store_};
+  MemoryGate gate_{kSelf, kLarge, &kAnyPeer, &store_};
 };
 
 TEST_F(FullStoreTest, AnAppendCountsTheValueThatTheHistoryKeeps) {
@@ -191,9 +213,10 @@ TEST_F(FullStoreTest, ARestoreMayExceedTheLimitByAQuarter) {
 
 TEST_F(FullStoreTest, TheDefaultRetentionFollowsTheLeastMemoryThatCounts) {
   constexpr uint64_t kMiB = HistoryRetention::kBytesMin;
-  MemoryGate gate(kSelf, 64 * kMiB, /*liars_max=*/1, &store_);
-  gate.Hear({NodeId(5), 0, kMiB});
-  gate.Hear({NodeId(6), 0, 32 * kMiB});
+  MemoryGate gate(kSelf, 64 * kMiB, &kTwoVoters, &store_);
+  gate.Hear({NodeId(1), 0, kMiB}, "key");
+  gate.Hear({NodeId(2), 0, 32 * kMiB}, "key");
+  gate.Hear({NodeId(5), 0, kMiB}, "key");
   Apply(etcd::Retain{.bytes = kMiB, .is_default = true});
   EXPECT_FALSE(gate.DefaultRetention(UINT64_MAX).has_value());
   for (int i = 0; i < 2; ++i) Apply(etcd::Put{"k", std::string(kMiB / 2, 'v')});

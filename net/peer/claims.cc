@@ -17,18 +17,15 @@ void Claims::Tell(NodeId peer, const Claim::Signs& signs, Time now,
 
 absl::Status Claims::Check(const Handshake& theirs, const Claim::Signs& signs,
                            Time now) {
-  const bool knows_another =
-      theirs.linked_process != 0 && theirs.linked_process != process_;
-  if (knows_another && !theirs.linked_process_lives) {
-    return absl::UnavailableError(
-        "the peer is first checking whether another process with this node's "
-        "key is still alive");
-  }
-  if (knows_another) {
-    refused_by_.Insert(theirs.node);
+  if (SaysKeyIsInUse(theirs)) {
     return absl::AlreadyExistsError(
         "the peer is connected to another process that holds this node's key, "
         "and refuses this one");
+  }
+  if (NamesAnother(theirs)) {
+    return absl::UnavailableError(
+        "the peer is first checking whether another process with this node's "
+        "key is still alive");
   }
   const uint32_t id = theirs.node.value() + 1;
   switch (peers_[theirs.node.value()].Judge(theirs.process, signs, now)) {

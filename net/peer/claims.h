@@ -1,5 +1,5 @@
 // Claims: which process is which node, as one node sees it: each of its peers
-// (claim.h), and itself, by what they say.
+// (claim.h).
 //
 //   claims.Tell(peer, signs, now, handshake);  // to one with that peer's key
 //   status = claims.Check(handshake, signs, now);  // what such a one says
@@ -16,7 +16,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/node_set.h"
 #include "core/types.h"
 #include "net/claim.h"
 #include "net/codec/frame.h"
@@ -25,16 +24,13 @@ namespace distdb {
 
 class Claims {
  public:
-  // `process` is this one's number; at most `liars_max` peers lie together.
-  Claims(uint64_t process, size_t nodes, int liars_max, Duration patience)
-      : process_(process),
-        liars_max_(liars_max),
-        peers_(nodes, Claim(patience)) {}
+  // `process` is this one's number.
+  Claims(uint64_t process, size_t nodes, Duration patience)
+      : process_(process), peers_(nodes, Claim(patience)) {}
 
   // The link with `peer` is up, and with which of its processes; or it is down.
   void Begin(NodeId peer, uint64_t process) {
     peers_[peer.value()].Begin(process);
-    refused_by_.Erase(peer);
   }
   void End(NodeId peer) { peers_[peer.value()].End(); }
 
@@ -49,15 +45,18 @@ class Claims {
   absl::Status Check(const Handshake& theirs, const Claim::Signs& signs,
                      Time now);
 
-  // More peers than may lie together say that another process is this node.
-  bool is_displaced() const { return refused_by_.size() > liars_max_; }
+  // Whether the peer claims to be linked to another live process with this node's key.
+  bool SaysKeyIsInUse(const Handshake& theirs) const {
+    return NamesAnother(theirs) && theirs.linked_process_lives;
+  }
 
  private:
+  bool NamesAnother(const Handshake& theirs) const {
+    return theirs.linked_process != 0 && theirs.linked_process != process_;
+  }
+
   uint64_t process_;
-  int liars_max_;
   std::vector<Claim> peers_;
-  // Those that are linked with another process as this node.
-  NodeSet refused_by_;
 };
 
 }  // namespace distdb

@@ -31,7 +31,8 @@ absl::Status CheckDialler(const Handshake& ours, const Handshake& theirs,
         "an unauthenticated node requested peer addresses");
   }
   if (theirs.introduction) return absl::OkStatus();
-  if (theirs.node > ours.node && context.members.Contains(theirs.node)) {
+  if (theirs.node > ours.node && theirs.node.value() < kNodesMax &&
+      context.members.Contains(theirs.node)) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(

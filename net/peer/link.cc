@@ -24,6 +24,8 @@ namespace {
 
 // A stranger may make us hold this much.
 constexpr size_t kHandshakeBytesMax = 1024;
+// The most that a relayed frame adds to its messages: tags, sizes and four numbers.
+constexpr size_t kRelayOverheadMax = 64;
 // What one link may read or write in one turn, so that others have theirs.
 constexpr size_t kReadBytesPerTurn = 256 * 1024;
 constexpr size_t kWriteBytesPerTurn = 256 * 1024;
@@ -33,6 +35,21 @@ constexpr size_t kFillBytes = 64 * 1024;
 constexpr Duration kMoment = 20 * kMillisecond;
 // Payloads that wait for others to arrive are looked after so often.
 constexpr Duration kWriteInterval = kMillisecond;
+
+// An earlier release relays a frame of the largest size, although it grows on the way.
+// Closing the link for that would let any peer cut two correct nodes apart.
+size_t ReadLimit(const LinkOptions& options) {
+  return options.frame_bytes_max + kRelayOverheadMax;
+}
+
+bool FitsFrame(const AddressRecords& records) {
+  const auto fits = [](const std::string& record) {
+    return !record.empty() && record.size() <= kAddressRecordBytesMax;
+  };
+  return !records.records.empty() &&
+         records.records.size() <= kAddressRecordsMax &&
+         std::all_of(records.records.begin(), records.records.end(), fits);
+}
 
 Link::Failure Malformed(absl::string_view what) {
   return {LinkProblem::kMalformed, std::string(what)};
@@ -107,7 +124,7 @@ bool Link::Queue(absl::string_view message, bool has_payload) {
 
 void Link::QueueRecords(const AddressRecords& records) {
   DISTDB_CHECK(state_ >= State::kIntroducing, "hands are shaken first");
-  if (!records.records.empty() && HasRoom(1, /*has_payload=*/false)) {
+  if (FitsFrame(records) && HasRoom(1, /*has_payload=*/false)) {
     outbox_.Add(records);
   }
 }
@@ -119,7 +136,9 @@ void Link::QueueNeighbours(const Neighbours& neighbours) {
 }
 
 void Link::QueueRelayed(const Relayed& relayed) {
-  if (!takes_parts_ || !HasRoom(relayed.messages.size(), relayed.has_payload)) {
+  const size_t bytes = relayed.messages.size();
+  if (!takes_parts_ || bytes + kRelayOverheadMax > options_.frame_bytes_max ||
+      !HasRoom(bytes, relayed.has_payload)) {
     return;
   }
   relayed.has_payload ? outbox_.AddLarge(relayed) : outbox_.Add(relayed);
@@ -279,7 +298,7 @@ std::optional<Link::Failure> Link::HandleFrame(Frame frame) {
 }
 
 std::optional<Link::Failure> Link::HandlePart(Part part) {
-  if (parts_.size() + part.bytes.size() > options_.frame_bytes_max) {
+  if (parts_.size() + part.bytes.size() > ReadLimit(options_)) {
     return Malformed("a fragmented frame exceeds the size limit");
   }
   parts_ += part.bytes;
@@ -311,7 +330,7 @@ std::optional<Link::Failure> Link::HandleHandshake(const Handshake& theirs) {
     reader_.set_frame_bytes_max(kRecordsFrameBytesMax);
     return std::nullopt;
   }
-  reader_.set_frame_bytes_max(options_.frame_bytes_max);
+  reader_.set_frame_bytes_max(ReadLimit(options_));
   // How far away the other side is, is worth knowing from the start.
   AskForLife();
   return std::nullopt;

@@ -117,10 +117,11 @@ class Link : public FdHandler {
   bool Queue(absl::string_view message, bool has_payload);
 
   // Queues address records, also on a link that introduces; drops them where
-  // the queue is full or there are none. Requires that a handshake has come.
+  // the queue is full or they are no valid frame. Requires that a handshake has come.
   void QueueRecords(const AddressRecords& records);
 
-  // The same for these, where the other side reads them and the queue has room.
+  // The same for these, where the other side reads them and the frame and the queue
+  // have room.
   void QueueNeighbours(const Neighbours& neighbours);
   void QueueRelayed(const Relayed& relayed);
 

@@ -27,6 +27,8 @@ class LinkMaker {
 
   const Handshake& handshake() const { return handshake_; }
   bool secured() const { return tls_ != nullptr; }
+  // Requires secured().
+  const TlsContext& tls() const { return *tls_; }
   void SetTls(std::shared_ptr<const TlsContext> tls) { tls_ = std::move(tls); }
 
   // A link that has been started, to one of the nodes `expected`; one of them

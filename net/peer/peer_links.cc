@@ -55,6 +55,9 @@ constexpr Duration kCalm = kSecond;
 // Introductions that we have asked for and that are under way.
 constexpr size_t kIntroductionsMax = 8;
 
+// What a frame adds to the payload of its only message.
+constexpr size_t kMessageOverheadMax = kFrameBytesMax - kFramePayloadBytesMax;
+
 std::string NameOf(NodeId node) {
   return absl::StrCat("node-", node.value() + 1);
 }
@@ -70,7 +73,7 @@ class Mesh : public PeerLinks, public Link::Owner {
         strangers_(kStrangersMax, options_.strangers_per_address_max),
         introductions_(kIntroductionsMax, 1),
         resolver_(loop, options_.look_up),
-        claims_(options_.process, options_.peers.size(), options_.liars_max,
+        claims_(options_.process, options_.peers.size(),
                 kPingsMissed * options_.ping_interval),
         routes_(options_.peers.size()),
         members_(options_.members.empty()
@@ -167,6 +170,7 @@ class Mesh : public PeerLinks, public Link::Owner {
   void BecomeDown(NodeId node);
   // A peer without a link may now be reached by way of another one, or no more.
   void UpdateRoutes();
+  NodeSet RelaysTo(NodeId node) const;
   void TellNeighbours();
   void SendByWayOfOthers(NodeSet to, const Message& message);
   // Counts it, and tells the observer unless it was told a moment ago.
@@ -215,6 +219,10 @@ absl::Status Mesh::Start() {
 
 void Mesh::Send(NodeSet to, const Message& message) {
   DISTDB_CHECK(!to.Contains(options_.self), "no node sends to itself");
+  if (message.payload.size() + kMessageOverheadMax > options_.frame_bytes_max) {
+    for (const NodeId node : to) ++PeerOf(node).stats.dropped_full;
+    return;
+  }
   // To encode a payload takes long: not for queues that will not take it.
   if (!(to & relayed_).empty()) SendByWayOfOthers(to & relayed_, message);
   const bool has_payload = message.payload.size() > 0;
@@ -345,7 +353,18 @@ LinkTotals Mesh::Totals() const {
 void Mesh::SetTls(std::shared_ptr<const TlsContext> tls) {
   DISTDB_CHECK(tls != nullptr && maker_.secured(),
                "links that are secured stay so");
+  const bool has_same_pins = tls->pins() == maker_.tls().pins();
   maker_.SetTls(std::move(tls));
+  if (has_same_pins) return;
+  // These have checked the old pins, or will, and so may hold a retired key.
+  strangers_.CloseAll();
+  introductions_.CloseAll();
+  for (const NodeId node : Others()) {
+    Peer& peer = PeerOf(node);
+    if (peer.link == nullptr || up_.Contains(node)) continue;
+    peer.link.reset();
+    DialNow(node);
+  }
 }
 
 std::optional<NodeId> Mesh::FindPeer(const Link* link) const {
@@ -477,7 +496,8 @@ absl::Status Mesh::OnHandshake(Link* link, const Handshake& theirs) {
         "this process has withdrawn, because another one holds its key");
   const NodeId node = theirs.node;
   const absl::Status alone = claims_.Check(theirs, SignsOf(node), loop_->now());
-  if (claims_.is_displaced()) {
+  if (link->proven_peer().has_value() && claims_.SaysKeyIsInUse(theirs) &&
+      observer_->OnKeyInUse(node)) {
     loop_->Cancel(stand_aside_);
     stand_aside_ = loop_->AddTimer(Time(0), [this] { StandAside(); });
   }
@@ -560,6 +580,7 @@ void Mesh::OnRelayed(Link* link, Relayed relayed) {
     return peer.link->QueueRelayed(relayed);
   }
   if (!relayed_.Contains(relayed.node) ||
+      !observer_->MayRelay(*from, relayed.node) ||
       !routes_.IsOpen(relayed.node, {.by = *from, .link = relayed.link})) {
     return;
   }
@@ -579,6 +600,7 @@ bool Mesh::OnRecords(Link* link, AddressRecords records) {
       peer.has_value() ? peer : link->proven_peer();
   DISTDB_CHECK(from.has_value(), "only who is known introduces itself");
   observer_->OnRecords(*from, std::move(records.records));
+  UpdateRoutes();
   if (peer.has_value()) return true;
   // Who asked has its answer.
   if (introductions_.Has(link)) return false;
@@ -652,13 +674,19 @@ void Mesh::TellNeighbours() {
   for (const NodeId node : up_) PeerOf(node).link->QueueNeighbours(neighbours);
 }
 
+NodeSet Mesh::RelaysTo(NodeId node) const {
+  if (!members_.Contains(node)) return {};
+  return up_.Where([&](NodeId by) { return observer_->MayRelay(by, node); });
+}
+
 void Mesh::UpdateRoutes() {
   if (!options_.relays) return;
   Time next = kNever;
-  for (const NodeId node : Others()) {
+  for (const NodeId node : Others() | relayed_) {
     Peer& peer = PeerOf(node);
     if (peer.route.has_value() &&
-        (up_.Contains(node) || !routes_.IsOpen(node, *peer.route))) {
+        (up_.Contains(node) || !routes_.IsOpen(node, *peer.route) ||
+         !RelaysTo(node).Contains(peer.route->by))) {
       peer.route.reset();
       relayed_.Erase(node);
       observer_->OnPeerDown(node);
@@ -669,7 +697,7 @@ void Mesh::UpdateRoutes() {
       next = std::min(next, peer.stats.since + kCalm);
       continue;
     }
-    peer.route = routes_.Find(node);
+    peer.route = routes_.Find(node, RelaysTo(node));
     if (!peer.route.has_value()) continue;
     relayed_.Insert(node);
     observer_->OnPeerUp(node);

@@ -10,8 +10,8 @@
 //
 // When a peer comes in again, the newest link wins, where the old one is of the
 // same process, or of one that gives no sign of life any more. Otherwise two
-// processes hold one key, and the second is refused (net/peer/claims.h). Told so by
-// more peers than may lie together, a process stands aside: it dials and
+// processes hold one key, and the second is refused (net/peer/claims.h). Its observer
+// decides whether to believe that. If so, the process stands aside: it dials and
 // accepts nobody any more. Without keys it is refused as well, and not told
 // why.
 //
@@ -29,8 +29,9 @@
 // Strangers, connections that have not shaken hands, are few at once, in all
 // and of one address, and have handshake_timeout to do it.
 //
-// Where nobody lies, peers relay: a node that is cut off from another one reaches it by
-// way of a third, after a second (net/peer/routes.h). Then it counts as up.
+// With `relays`, a node that is cut off from another one reaches it through a third,
+// after a second (net/peer/routes.h). Then it counts as up. Without, a message from a
+// peer has always come over that peer's own link.
 //
 // Sending never blocks and never waits. Send queues; Flush, at the end of a
 // loop turn, writes everything that the turn had for a peer in as few frames
@@ -44,7 +45,8 @@
 //   (*links)->Send(to, message);           // also from within a callback
 //   (*links)->Flush();
 //
-// A peer that sends what cannot be decoded is cut off and counted. Reports are
+// A peer that sends what cannot be decoded is cut off and counted. So a frame beyond
+// the limits is never sent, also if another peer has supplied its content. Reports are
 // given at most once a minute per peer and kind of problem.
 //
 // Not thread-safe.
@@ -89,6 +91,14 @@ class PeerObserver {
   virtual void OnTransit(NodeId /*peer*/, bool /*there*/, bool /*here*/) {}
   // Records that the peer `from` passes on. It has proven its key.
   virtual void OnRecords(NodeId from, std::vector<std::string> records) = 0;
+  // `peer` has proven its key, and claims to be linked to another process with this
+  // node's key. True: this process stands aside.
+  virtual bool OnKeyInUse(NodeId /*peer*/) { return false; }
+  // Whether the machine that `relay` knows as `peer` is the one that this node expects.
+  // Asked again after each OnRecords and SetMembers.
+  virtual bool MayRelay(NodeId /*relay*/, NodeId /*peer*/) const {
+    return true;
+  }
   virtual void OnLinkReport(const LinkReport& report) = 0;
 };
 
@@ -102,7 +112,6 @@ class PeerLinks {
       PeerLinksOptions options, EventLoop* loop, PeerObserver* observer);
 
   // Queues `message` for each node of `to`, which must not contain self.
-  // Requires a payload of at most kFramePayloadBytesMax.
   virtual void Send(NodeSet to, const Message& message) = 0;
 
   // Writes what is queued, as far as the sockets take it; the rest follows
@@ -142,8 +151,9 @@ class PeerLinks {
   // Another process is this node.
   virtual bool StandsAside() const = 0;
 
-  // The keys for connections from now on; those that are there stay. Requires
-  // options with `tls`, and a context.
+  // The keys for connections from now on. Links that are up stay, until SetMembers
+  // closes them. If a pin changes, all other connections are closed. Requires options
+  // with `tls`, and a context. Not from within a callback.
   virtual void SetTls(std::shared_ptr<const TlsContext> tls) = 0;
 };
 

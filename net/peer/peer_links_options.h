@@ -52,18 +52,16 @@ struct PeerLinksOptions {
   // Tells this process apart from any other that holds the same key: draw it at
   // the start. 0: it is not told.
   uint64_t process = 0;
-  // So many peers may lie together: what more of them say is so.
-  int liars_max = 0;
   // Whether peers pass on messages between others that have no link to each other.
-  // Only where nobody lies, as they could make up some.
+  // Never with Byzantine nodes: a relay could forge messages.
   bool relays = false;
   // Whether this node has a history, and talks to nobody who does not know of it. Null: no.
   std::function<bool()> has_history;
   // Called on other threads for the names among the addresses.
   Resolver::Ask look_up = LookUpHost;
 
-  // What is taken of a peer at once: at least kUsualFrameBytesMax, at most
-  // kFrameBytesMax.
+  // The largest frame, the same at all nodes: at least kUsualFrameBytesMax, at most
+  // kFrameBytesMax. A message that does not fit is dropped.
   size_t frame_bytes_max = kUsualFrameBytesMax;
   // Per peer. A single message is queued also where it is larger.
   size_t queue_bytes_max = 32 * 1024 * 1024;

@@ -274,5 +274,137 @@ TEST_F(PeerLinksTest, APeerHearsAtOnceWhatIsNewOfANode) {
             nodes_[0].observer.own_vitals);
 }
 
+TEST_F(PeerLinksTest, WithoutRelaysNoPeerSpeaksForAnother) {
+  MakeNodes(3);
+  Start(0);
+  const UniqueFd byzantine = Connect(0);
+  Write(byzantine, HandshakeOf(1, 3));
+  WriteFrame(byzantine, Neighbours{{1, 0, 1}});
+  // A route would be taken after a second, and a ping is sent each second.
+  const TestObserver& observer = nodes_[0].observer;
+  for (uint64_t nonce = 1; nonce <= 3; ++nonce) {
+    const Time before = nodes_[0].links->Stats(NodeId(1)).last_answered;
+    ASSERT_TRUE(RunUntil([&] {
+      WriteFrame(byzantine, Pong{nonce});
+      return nodes_[0].links->Stats(NodeId(1)).last_answered > before;
+    }));
+  }
+  WriteFrame(byzantine,
+             Relayed{.node = NodeId(2),
+                     .link = 1,
+                     .arrived = true,
+                     .messages = EncodeFrame(MessageBatch{{Vote(1)}})});
+  WriteFrame(byzantine, MessageBatch{{Vote(2)}});
+  ASSERT_TRUE(RunUntil([&] { return !observer.messages.empty(); }));
+  EXPECT_EQ(observer.messages.front(), std::pair(NodeId(1), Vote(2)));
+  EXPECT_EQ(observer.up, NodeSet::Of(NodeId(1)));
+}
+
+Relayed RelayedOfSize(size_t frame_bytes, bool has_payload) {
+  Relayed relayed{.link = 1,
+                  .messages = std::string(frame_bytes, 'x'),
+                  .has_payload = has_payload};
+  relayed.messages.resize(2 * frame_bytes - EncodeFrame(relayed).size());
+  return relayed;
+}
+
+TEST_F(PeerLinksTest, ARelayPassesOnNoFrameThatMayGrowBeyondTheLimit) {
+  MakeNodes(3);
+  for (size_t i = 0; i < 2; ++i) {
+    PeerLinksOptions options = OptionsFor(i);
+    options.relays = true;
+    Start(i, std::move(options));
+  }
+  ASSERT_TRUE(RunUntil([&] { return nodes_[1].observer.ups == 1; }));
+  const UniqueFd third = Connect(1);
+  Write(third, HandshakeOf(2, 3));
+  for (const bool has_payload : {false, true}) {
+    WriteFrame(third, RelayedOfSize(kUsualFrameBytesMax, has_payload));
+  }
+  WriteFrame(third, MessageBatch{{Vote(1)}});
+  ASSERT_TRUE(RunUntil([&] { return !nodes_[1].observer.messages.empty(); }));
+  const PeerStats stats = nodes_[1].links->Stats(NodeId(0));
+  EXPECT_LT(stats.bytes_out + stats.queued_bytes, kUsualFrameBytesMax);
+}
+
+TEST_F(PeerLinksTest, AFrameThatGrewAtARelayOfAnEarlierReleaseClosesNoLink) {
+  MakeNodes(2);
+  Start(0);
+  const UniqueFd relay = Connect(0);
+  Write(relay, HandshakeOf(1, 2));
+  // The sender has left out each field that it could, and the relay adds them.
+  const Relayed grown{.node = NodeId(kNodesMax - 1),
+                      .link = UINT64_MAX,
+                      .arrived = true,
+                      .messages = std::string(kUsualFrameBytesMax, 'x')};
+  WriteFrame(relay, grown);
+  const std::string whole = EncodeFrame(grown);
+  WriteFrame(relay, Part{.bytes = whole.substr(0, 1'000)});
+  WriteFrame(relay, Part{.bytes = whole.substr(1'000), .last = true});
+  WriteFrame(relay, MessageBatch{{Vote(1)}});
+  const TestObserver& observer = nodes_[0].observer;
+  ASSERT_TRUE(RunUntil(
+      [&] { return !observer.messages.empty() || !observer.reports.empty(); }));
+  EXPECT_EQ(observer.up, NodeSet::Of(NodeId(1)));
+}
+
+TEST_F(PeerLinksTest, NothingIsSentThatWouldMakeThePeerCloseTheLink) {
+  StartAll(2);
+  PeerLinks& links = *nodes_[0].links;
+  const NodeSet peer = NodeSet::Of(NodeId(1));
+  links.TellRecords(peer, {std::string(kAddressRecordBytesMax + 1, 'x')});
+  links.TellRecords(peer, {""});
+  links.TellRecords(peer,
+                    std::vector<std::string>(kAddressRecordsMax + 1, "x"));
+  links.Send(peer, SendOf(1, kUsualFrameBytesMax + 1'000));
+  links.Send(peer, SendOf(2, kFrameBytesMax));
+  links.Send(peer, SendOf(3, 100'000));
+  const TestObserver& observer = nodes_[1].observer;
+  ASSERT_TRUE(RunUntil(
+      [&] { return !observer.messages.empty() || !observer.reports.empty(); }));
+  EXPECT_EQ(observer.Received(), std::vector<Message>{SendOf(3, 100'000)});
+  EXPECT_EQ(links.Stats(NodeId(1)).dropped_full, 2u);
+}
+
+TEST_F(PeerLinksTest, AHandshakeInTheClearEndsNoNode) {
+  MakeNodes(2);
+  Start(0);
+  for (const Handshake& handshake : {Handshake{.node = NodeId(kNodesMax + 1)},
+                                     Handshake{.node = NodeId(1),
+                                     .linked_process = 7,
+                                     .linked_process_lives = true}}) {
+    Handshake sent = handshake;
+    sent.cluster_id = "test";
+    sent.epoch = Epoch(1);
+    sent.nodes = 2;
+    const UniqueFd socket = Connect(0);
+    WriteFrame(socket, sent);
+    ReadToTheEnd(socket);
+  }
+  EXPECT_EQ(nodes_[0].links->Totals().Ended(LinkProblem::kRefused), 1u);
+  EXPECT_TRUE(nodes_[0].observer.key_in_use_at.empty());
+}
+
+TEST_F(PeerLinksTest, AReplacedOrRemovedMachineIsNotReachedThroughARelay) {
+  MakeNodes(3);
+  for (size_t i = 0; i < 3; ++i) {
+    PeerLinksOptions options = OptionsFor(i);
+    options.relays = true;
+    options.members = NodeSet::FirstN(3);
+    if (i == 2) options.peers[0] = Endpoint();
+    Start(i, std::move(options));
+  }
+  ASSERT_TRUE(RunUntil([&] { return AllUp(); }));
+  PeerLinks& links = *nodes_[0].links;
+  nodes_[0].observer.trusts_relays = false;
+  links.SetMembers(NodeSet::FirstN(3), endpoints_, NodeSet::Of(NodeId(2)));
+  EXPECT_EQ(links.Up(), NodeSet::Of(NodeId(1)));
+  nodes_[0].observer.trusts_relays = true;
+  nodes_[1].links->TellRecords(NodeSet::Of(NodeId(0)), {"it has caught up"});
+  ASSERT_TRUE(RunUntil([&] { return AllUp(); }));
+  links.SetMembers(NodeSet::FirstN(2), endpoints_, NodeSet());
+  EXPECT_EQ(links.Up(), NodeSet::Of(NodeId(1)));
+}
+
 }  // namespace
 }  // namespace distdb

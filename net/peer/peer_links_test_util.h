@@ -82,6 +82,11 @@ struct TestObserver : PeerObserver {
       records.emplace_back(from, std::move(record));
     }
   }
+  bool OnKeyInUse(NodeId peer) override {
+    key_in_use_at.Insert(peer);
+    return key_in_use_at.size() > 1;
+  }
+  bool MayRelay(NodeId, NodeId) const override { return trusts_relays; }
   void OnLinkReport(const LinkReport& report) override {
     reports.push_back(report);
   }
@@ -102,6 +107,8 @@ struct TestObserver : PeerObserver {
   Vitals vitals;  // Of the peer that has told them last.
   NodeSet up;
   int ups = 0;
+  NodeSet key_in_use_at;
+  bool trusts_relays = true;
   std::vector<std::pair<NodeId, Message>> messages;
   std::vector<std::pair<NodeId, std::string>> records;
   std::vector<LinkReport> reports;
@@ -136,7 +143,6 @@ class PeerLinksTest : public ::testing::Test {
     options.cluster_id = "test";
     options.self = NodeId(static_cast<uint32_t>(i));
     options.peers = endpoints_;
-    options.liars_max = static_cast<int>(endpoints_.size() - 1) / 3;
     options.seed = i;
     options.backoff_first = kMillisecond;
     options.backoff_max = 10 * kMillisecond;
@@ -208,6 +214,18 @@ class PeerLinksTest : public ::testing::Test {
     const absl::StatusOr<Transfer> written = WriteSome(socket, bytes);
     ASSERT_TRUE(written.ok()) << written.status();
     ASSERT_EQ(written->bytes, bytes.size());
+  }
+
+  // Runs until `socket` has taken all of the frame.
+  void WriteFrame(const UniqueFd& socket, const Frame& frame) {
+    std::string framed;
+    AppendFramed(EncodeFrame(frame), framed);
+    absl::string_view rest = framed;
+    EXPECT_TRUE(RunUntil([&] {
+      const absl::StatusOr<Transfer> written = WriteSome(socket, rest);
+      if (written.ok()) rest.remove_prefix(written->bytes);
+      return !written.ok() || rest.empty();
+    }));
   }
 
   // Runs until the other side has closed `socket`; what it said before.

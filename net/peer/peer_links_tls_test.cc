@@ -230,6 +230,7 @@ TEST_F(TwiceTest, OneLiarCannotPushANodeAside) {
     ReadToTheEnd(*stream);
   }
   EXPECT_TRUE(nodes_[3].observer.HasReport(LinkProblem::kSecondProcess));
+  EXPECT_EQ(nodes_[3].observer.key_in_use_at, NodeSet::Of(NodeId(0)));
   EXPECT_FALSE(nodes_[3].links->StandsAside());
   Start(1, OptionsFor(1, 101));
   EXPECT_TRUE(RunUntil([&] { return nodes_[3].observer.ups == 1; }));
@@ -418,6 +419,89 @@ TEST_F(SecuredLinksTest, AnOldKeyIsRefusedOnceThereIsANewOne) {
   Start(1, std::move(old));
   ASSERT_TRUE(RunUntil([&] { return Ended(0, LinkProblem::kWrongKey) >= 1; }));
   EXPECT_EQ(nodes_[0].observer.ups, 1);
+}
+
+// Node 1 of three retires the key of a peer that has a connection in mid-handshake.
+class RetiredKeyTest : public SecuredLinksTest {
+ protected:
+  RetiredKeyTest() {
+    MakeNodes(3);
+    PeerLinksOptions options = OptionsFor(1);
+    options.handshake_timeout = options.idle_timeout = 10 * kPatience;
+    Start(1, std::move(options));
+  }
+
+  std::unique_ptr<Stream> Secure(size_t peer, UniqueFd socket, TlsSide side) {
+    return NewTlsStream(std::move(socket), side, NodeSet::Of(NodeId(1)),
+                        ContextOf(keys_[peer]))
+        .value();
+  }
+  std::unique_ptr<Stream> AcceptAs(size_t peer) {
+    UniqueFd socket;
+    EXPECT_TRUE(RunUntil([&] {
+      socket = Accept(listeners_[peer]).value();
+      return socket.is_open();
+    }));
+    return Secure(peer, std::move(socket), TlsSide::kAccepts);
+  }
+  // Until node 1 has sent its handshake, or closed the connection.
+  void FinishTls(Stream& stream) {
+    EXPECT_TRUE(RunUntil([&] { return stream.Establish().value_or(true); }));
+    EXPECT_TRUE(RunUntil([&] {
+      char buffer[64 * 1024];
+      const absl::StatusOr<Transfer> read = stream.Read(buffer, sizeof(buffer));
+      return !read.ok() || read->closed || read->bytes > 0;
+    }));
+  }
+
+  void ExpectLockedOut(uint32_t peer, Stream& stream, bool has_finished_tls,
+                       bool introduction = false) {
+    if (has_finished_tls) FinishTls(stream);
+    keys_[peer] = NewKey();
+    nodes_[1].links->SetTls(ContextOf(keys_[1]));
+    if (!has_finished_tls) FinishTls(stream);
+    const Handshake handshake{.cluster_id = "test",
+                              .node = NodeId(peer),
+                              .epoch = Epoch(1),
+                              .nodes = 3,
+                              .introduction = introduction};
+    stream.Write(Framed(handshake) + Framed(AddressRecords{{"record"}}))
+        .IgnoreError();
+    const TestObserver& observer = nodes_[1].observer;
+    EXPECT_TRUE(RunUntil([&] {
+      char buffer[64 * 1024];
+      const absl::StatusOr<Transfer> read = stream.Read(buffer, sizeof(buffer));
+      return !read.ok() || read->closed || !observer.records.empty();
+    }));
+    EXPECT_EQ(observer.ups, 0);
+    EXPECT_TRUE(observer.records.empty());
+  }
+};
+
+TEST_F(RetiredKeyTest, ItLosesAnAcceptedConnection) {
+  for (const bool has_finished_tls : {false, true}) {
+    for (const bool introduction : {false, true}) {
+      const auto stream = Secure(2, Connect(1), TlsSide::kDials);
+      ASSERT_TRUE(
+          RunUntil([&] { return nodes_[1].links->Totals().strangers > 0; }));
+      ExpectLockedOut(2, *stream, has_finished_tls, introduction);
+    }
+  }
+}
+
+TEST_F(RetiredKeyTest, ItLosesADialledConnectionAndTheNewKeyIsDialled) {
+  for (const bool has_finished_tls : {false, true}) {
+    ExpectLockedOut(0, *AcceptAs(0), has_finished_tls);
+  }
+  StartSecured(0);
+  EXPECT_TRUE(RunUntil([&] { return nodes_[1].observer.ups == 1; }));
+}
+
+TEST_F(RetiredKeyTest, ItLosesAnIntroductionThatWasAskedOfIt) {
+  for (const bool has_finished_tls : {false, true}) {
+    nodes_[1].links->Introduce(endpoints_[2], NodeSet::Of(NodeId(2)));
+    ExpectLockedOut(2, *AcceptAs(2), has_finished_tls);
+  }
 }
 
 }  // namespace

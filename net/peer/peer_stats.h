@@ -28,7 +28,7 @@ struct PeerStats {
   uint64_t bytes_out = 0;
   uint64_t messages_in = 0;
   uint64_t messages_out = 0;  // Queued for a link that was up.
-  uint64_t dropped_full = 0;  // The queue was full.
+  uint64_t dropped_full = 0;  // The queue was full, or no frame could hold it.
   uint64_t dropped_down = 0;  // The link was down.
   uint64_t connects = 0;      // How often the link came up.
   uint64_t malformed = 0;     // Links closed for what came on them.

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/node_set.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -38,8 +39,8 @@ class Routes {
     return route.link != 0 && LinkOf(route.by, to) == route.link;
   }
 
-  std::optional<Route> Find(NodeId to) const {
-    for (NodeId by; by.value() < links_.size(); ++by) {
+  std::optional<Route> Find(NodeId to, NodeSet relays) const {
+    for (const NodeId by : relays) {
       const uint64_t link = LinkOf(by, to);
       if (link != 0) return Route{by, link};
     }

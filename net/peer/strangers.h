@@ -34,6 +34,7 @@ class Strangers {
   std::unique_ptr<Link> Take(const Link* link);
 
   void Flush();
+  void CloseAll() { links_.clear(); }
 
  private:
   struct Stranger {

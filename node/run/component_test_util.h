@@ -63,7 +63,8 @@ class NodeComponentTest : public ::testing::Test,
         std::make_unique<LogCare>(kSecond, loop, driver, &parts_.narrator);
     parts_.disk = std::make_unique<DiskWatch>(loop, driver, &parts_.narrator);
     parts_.memory = std::make_unique<MemoryCare>(
-        parts_.config.memory_max(), loop, driver, &parts_.narrator);
+        parts_.config.memory_max(), &members_.tracker().weak_quorum(), loop,
+        driver, &parts_.narrator);
     PeerLinksOptions links = PeerPortOptions(parts_);
     links.listener = OpenPeerPort(parts_.config, parts_.own).value();
     parts_.links = PeerLinks::Create(std::move(links), loop, this).value();

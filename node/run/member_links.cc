@@ -1,7 +1,7 @@
 #include "node/run/member_links.h"
 
+#include <algorithm>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -23,6 +23,8 @@
 #include "core/modes.h"
 #include "core/replica.h"
 #include "core/replicator.h"
+#include "net/codec/frame.h"
+#include "net/discovery/address_record.h"
 #include "net/event_loop.h"
 #include "net/peer/peer_links.h"
 #include "net/tls/keys.h"
@@ -202,20 +204,35 @@ void MemberLinks::NotePeersChanged() {
   if (parts_.finder != nullptr) parts_.finder->discovery().OnPeersChanged();
 }
 
+void MemberLinks::NoteLinkUp(NodeId peer) {
+  tracker_->NoteLinkUp(peer);
+  NotePeersChanged();
+  Announce(NodeSet::Of(peer));
+}
+
 void MemberLinks::Announce(NodeSet to) {
   const membership::Announcement announcement = tracker_->Announce();
   if (announcement.number == 0) return;
-  parts_.links->TellRecords(to & parts_.links->Up(),
-                            WriteAnnouncement(announcement));
+  std::vector<std::string> records = WriteAnnouncement(announcement);
+  // A Byzantine node may have drafted a location of any length. It comes last.
+  for (std::string& record : records) {
+    record.resize(std::min(record.size(), kAddressRecordBytesMax));
+  }
+  parts_.links->TellRecords(to & parts_.links->Up(), records);
 }
 
 bool MemberLinks::HandleRecords(NodeId from,
                                 const std::vector<std::string>& records) {
   const auto announcement = ReadAnnouncement(records);
-  if (announcement.has_value() && may_change_) {
+  // An earlier release forwards an address record with its unknown fields, which a
+  // Byzantine node can make read as an announcement.
+  if (!announcement.has_value() || ReadRecord(records.front()).ok()) {
+    return false;
+  }
+  if (may_change_) {
     tracker_->HandleAnnouncement(from, *announcement, parts_.loop->now());
   }
-  return announcement.has_value();
+  return true;
 }
 
 void MemberLinks::HandleRejection(NodeId peer) {
@@ -223,7 +240,7 @@ void MemberLinks::HandleRejection(NodeId peer) {
 }
 
 absl::Status MemberLinks::ReloadKeys(std::shared_ptr<const TlsContext> keys) {
-  std::map<NodeId, std::string> named;
+  membership::KeysByNode named;
   for (uint32_t i = 0; i < keys->pins().size(); ++i) {
     named[NodeId(i)] = ToString(keys->pins()[i]);
   }

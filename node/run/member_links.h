@@ -41,10 +41,12 @@ class MemberLinks {
   void Relink();
   // A link has opened or closed.
   void NotePeersChanged();
-  void Announce(NodeSet to);
+  void NoteLinkUp(NodeId peer);
   // Returns false if the records are no announcement.
   bool HandleRecords(NodeId from, const std::vector<std::string>& records);
   void HandleRejection(NodeId peer);
+  // Returns whether this process must withdraw from the cluster.
+  bool HandleKeyInUse(NodeId peer) { return tracker_->HandleKeyInUse(peer); }
   // If the keys are refused, nothing has changed.
   absl::Status ReloadKeys(std::shared_ptr<const TlsContext> keys);
   absl::StatusOr<std::string> HandleCommand(
@@ -58,6 +60,7 @@ class MemberLinks {
   absl::Status Configure(const membership::Roster& roster,
                          const std::vector<std::string>& retired);
   membership::Tracker::Update Update();
+  void Announce(NodeSet to);
   // Submits the next of NodeConfig.first_configurations, until all are committed.
   void Bootstrap();
 

@@ -8,7 +8,6 @@
 #include "core/config.h"
 #include "core/etcd/apply.h"
 #include "core/event.h"
-#include "core/modes.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -18,21 +17,18 @@ constexpr Duration kLookEvery = kSecond;
 // Once there was a warning, the next one comes only after it has been as little.
 constexpr uint64_t kEnoughPercent = kMemoryScarcePercent - 10;
 
-int LiarsMax(const Config& config) {
-  return RowOf(config.mode).Liars(MembersOf(config).size());
-}
-
 std::string MiB(uint64_t bytes) { return absl::StrCat(bytes >> 20, " MiB"); }
 
 }  // namespace
 
-MemoryCare::MemoryCare(uint64_t memory_max, EventLoop* loop, Driver* driver,
-                       Narrator* narrator)
+MemoryCare::MemoryCare(uint64_t memory_max,
+                       const membership::WeakQuorum* quorum, EventLoop* loop,
+                       Driver* driver, Narrator* narrator)
     : loop_(loop),
       driver_(driver),
       narrator_(narrator),
-      gate_(driver->replica().config().self, memory_max,
-            LiarsMax(driver->replica().config()), &driver->replica().store()),
+      gate_(driver->replica().config().self, memory_max, quorum,
+            &driver->replica().store()),
       settled_at_(EventLoop::ReadClock() + kSettles) {
   // In the first turn of the loop: a start that fails says only why.
   timer_ = loop_->AddTimer(EventLoop::ReadClock(), [this] {

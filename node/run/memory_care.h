@@ -15,6 +15,7 @@
 
 #include "core/command.h"
 #include "core/event.h"
+#include "core/membership/weak_quorum.h"
 #include "core/service/memory_gate.h"
 #include "core/types.h"
 #include "net/codec/vitals.h"
@@ -32,15 +33,15 @@ class MemoryCare {
   static constexpr ClientId kClient{uint64_t{1} << 62};
 
   // `memory_max`: of this node. The others outlive it.
-  MemoryCare(uint64_t memory_max, EventLoop* loop, Driver* driver,
-             Narrator* narrator);
+  MemoryCare(uint64_t memory_max, const membership::WeakQuorum* quorum,
+             EventLoop* loop, Driver* driver, Narrator* narrator);
   ~MemoryCare() { loop_->Cancel(timer_); }
 
   MemoryCare(const MemoryCare&) = delete;
   MemoryCare& operator=(const MemoryCare&) = delete;
 
-  void Hear(NodeId peer, const Vitals& vitals) {
-    gate_.Hear({peer, vitals.memory_used, vitals.memory_max});
+  void Hear(NodeId peer, const std::string& key, const Vitals& vitals) {
+    gate_.Hear({peer, vitals.memory_used, vitals.memory_max}, key);
   }
   void Forget(NodeId peer) { gate_.Forget(peer); }
   bool Admits(const Command& command, bool restores);

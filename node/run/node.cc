@@ -192,8 +192,8 @@ absl::Status Node::OpenLog(std::unique_ptr<Directory> directory) {
       parts_.config.log_check_interval_ms() * kMillisecond, parts_.loop.get(),
       parts_.driver.get(), &parts_.narrator);
   parts_.memory = std::make_unique<MemoryCare>(
-      parts_.config.memory_max(), parts_.loop.get(), parts_.driver.get(),
-      &parts_.narrator);
+      parts_.config.memory_max(), &members_.tracker().weak_quorum(),
+      parts_.loop.get(), parts_.driver.get(), &parts_.narrator);
   backups_.NoteLogRead();
   parts_.disk = std::make_unique<DiskWatch>(
       parts_.loop.get(), parts_.driver.get(), &parts_.narrator);
@@ -531,8 +531,7 @@ void Node::OnPeerUp(NodeId peer) {
   parts_.narrator.Info("peer_up",
                        absl::StrCat("node ", peer.value() + 1, " is up"),
                        {{"peer", NumberOf(peer)}});
-  members_.NotePeersChanged();
-  members_.Announce(NodeSet::Of(peer));
+  members_.NoteLinkUp(peer);
   parts_.care->OnPeerUp();
   parts_.driver->Handle(PeerUp{peer});
 }
@@ -570,9 +569,11 @@ void Node::OnTransit(NodeId peer, bool there, bool here) {
 }
 
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {
+  if (members_.tracker().IsReplaced(peer)) return;
   // Under grants the quotas bound the data, and no peer's word refuses a write.
   if (parts_.replica().grants() == nullptr) {
-    parts_.memory->Hear(peer, vitals);
+    const Machine& machine = members_.tracker().roster().at(peer).machine;
+    parts_.memory->Hear(peer, machine.key, vitals);
   } else {
     parts_.memory->Forget(peer);
   }

@@ -115,6 +115,12 @@ class Node : private PeerObserver, private DriverHost {
   void OnTransit(NodeId peer, bool there, bool here) override;
   void OnVitals(NodeId peer, const Vitals& vitals) override;
   void OnRecords(NodeId from, std::vector<std::string> records) override;
+  bool OnKeyInUse(NodeId peer) override {
+    return members_.HandleKeyInUse(peer);
+  }
+  bool MayRelay(NodeId relay, NodeId peer) const override {
+    return members_.tracker().MayRelay(relay, peer);
+  }
   void OnLinkReport(const LinkReport& report) override;
 
   // DriverHost.

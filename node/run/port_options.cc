@@ -28,7 +28,6 @@ PeerLinksOptions PeerPortOptions(const NodeParts& parts) {
       return parts.replica().replicator().LastMembers()->number > 0;
     };
   }
-  options.liars_max = FaultBudget(parts.replica().config());
   // All nodes have to reach a leader. But a Byzantine relay could forge what it passes on.
   options.relays = parts.replica().replicator().Leads().has_value() &&
                    !RowOf(parts.replica().config().mode).survives_liars;
