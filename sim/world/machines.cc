@@ -153,12 +153,53 @@ void Machines::NoteStep(MachineId id, const Replicator& replicator) {
   if (!host.tracker->Observe(applied, *replicator.LastMembers(), run_.now())) {
     return;
   }
+  CheckWeakQuorum(id, applied);
   host.applied = applied;
   if (applied.number > latest_.number) {
     latest_ = applied;
     run_.Count(FaultName::kMembersChange);
   }
   Schedule(id, host.tracker->relink_at());
+}
+
+void Machines::CheckWeakQuorum(MachineId id, const Members& next) {
+  const ModeRow& mode = RowOf(run_.plan.config.mode);
+  if (!mode.survives_liars || next.number == 0) return;
+  const Host& host = HostOf(id);
+  const membership::Roster& files = host.tracker->initial_roster();
+  membership::Tracker probe(mode.mode, id.node, files, /*farewell=*/0);
+  probe.Observe(host.applied, host.applied, Time());
+  probe.Relink();
+  probe.Observe(next, next, Time());
+  const auto own = next.machines.find(id.node);
+  const bool is_listed =
+      own != next.machines.end() && own->second.key == host.key;
+  if (!is_listed && !probe.IsJoining()) return;  // It was removed.
+  const membership::Roster trusted =
+      is_listed ? membership::RosterToJoin(next, kOperator) : files;
+  const NodeSet voters = FoundersOf(trusted, mode.mode);
+  NodeSet correct = voters.Without(id.node);
+  for (int i = 0; i < mode.Liars(voters.size()); ++i)
+    correct.Erase(*correct.begin());
+  bool is_deceived = false;
+  // First with the keys of the former configuration, then with the new ones.
+  for (int round = 0; round < 2; ++round) {
+    for (const auto& [peer, entry] : probe.roster()) {
+      if (peer == id.node ||
+          (correct.Contains(peer) &&
+           entry.machine.key == trusted.at(peer).machine.key)) {
+        continue;
+      }
+      is_deceived |= probe.HandleKeyInUse(peer);
+      is_deceived |= probe.HandleAnnouncement(
+          peer, {UINT32_MAX, {{id.node, {host.key}}}}, Time());
+    }
+    probe.Relink();
+  }
+  if (is_deceived) {
+    ReportWrongChange(run_, id.node,
+                      "would believe a report of at most f voters");
+  }
 }
 
 void Machines::Announce(MachineId from, MachineId to) {

@@ -117,6 +117,9 @@ class Machines {
   }
   bool Accepts(MachineId id, MachineId other) const;
   void Update(MachineId id);
+  // Checks that f voters, together with all other keys, cannot deceive the machine
+  // as it moves from Host::applied to `next`. A run may have fewer Byzantine machines.
+  void CheckWeakQuorum(MachineId id, const Members& next);
   void Schedule(MachineId id, Time at);
 
   RunState& run_;
