@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Runs 13 attacks by one Byzantine voter of four, while a client works through two endpoints.
+"""Runs 18 attacks by one Byzantine voter of four, while a client works through two endpoints.
 
-The Byzantine voter is //node/testing:lying_node, with the real key of node 1. It is made the leader
-before each attack on the protocol. The client increments a counter at one endpoint and reads it at
-the other. Concurrent etcd clients record a history, which must be linearizable. Exits with 1 if an
-attack succeeds or the history is not linearizable.
+The Byzantine voter is //node/testing:lying_node, with a real voter's key. It is made the leader
+before each attack on the protocol. For the attacks on links, a mock with that key takes its place.
+The client increments a counter at one endpoint and reads it at the other. Concurrent etcd clients
+record a history, which must be linearizable. Exits with 1 if an attack succeeds or the history is
+not linearizable.
 """
 
 import argparse
@@ -19,19 +20,9 @@ from typing import Any
 
 from endpoint_cluster import EndpointCluster, RedisError, wait_for
 from endpoint_history import EndpointHistory
+from link_attacks import BreachError, LinkAttacks, expect
 
-BYZANTINE = 1
-CORRECT = (2, 3, 4, 5, 6)
-
-
-class BreachError(Exception):
-    pass
-
-
-def expect(holds: object, what: str) -> str:
-    if not holds:
-        raise BreachError(f'failed the check "{what}"')
-    return what
+VOTERS = (1, 2, 3, 4)
 
 
 def is_refused(attempt: Callable[[], object], words: str) -> bool:
@@ -89,20 +80,25 @@ class Client(threading.Thread):
 
 
 class Drill:
-    def __init__(self, cluster: EndpointCluster) -> None:
+    def __init__(self, cluster: EndpointCluster, byzantine: int) -> None:
         self.cluster = cluster
+        self.byzantine = byzantine
+        self.name = f'node {byzantine}'
+        self.correct = sorted(cluster.processes)
+        self.witness, _, self.straggler = self.correct[:3]
         self.app = cluster.redis(5)
         self.app('SET', 'owner', 'alice')
         self.client = Client(cluster)
         self.client.start()
         self.history = EndpointHistory(cluster)
+        self.links = LinkAttacks(cluster, byzantine, lambda: self.client.work(5))
 
     @contextlib.contextmanager
     def attack(self, trick: str) -> Iterator[None]:
         cluster = self.cluster
         # It may still be catching up after its last attack.
-        wait_for('node 1 to become the leader', lambda: cluster.run(
-            'lead', str(BYZANTINE), f'--dir={cluster.folder}').returncode == 0)
+        wait_for(f'{self.name} to become the leader', lambda: cluster.run(
+            'lead', str(self.byzantine), f'--dir={cluster.folder}').returncode == 0)
         self.client.work(2)
         (cluster.folder / 'trick').write_text(trick)
         try:
@@ -111,10 +107,10 @@ class Drill:
             (cluster.folder / 'trick').unlink()
 
     def has_played(self, trick: str) -> bool:
-        return f'has lied: {trick}' in self.cluster.log(BYZANTINE).read_text()
+        return f'has lied: {trick}' in self.cluster.log(self.byzantine).read_text()
 
     def endure(self, trick: str) -> None:
-        wait_for(f'node 1 to run the attack {trick}', lambda: self.has_played(trick))
+        wait_for(f'{self.name} to run the attack {trick}', lambda: self.has_played(trick))
         self.client.work(5)
 
     def play(self, *tricks: str) -> None:
@@ -124,6 +120,9 @@ class Drill:
 
     def etcd(self, method: str, **fields: object) -> dict[str, Any]:
         return self.cluster.etcd(6, self.cluster.token(5), method, **fields)
+
+    def status(self) -> dict[str, Any]:
+        return self.cluster.status(self.witness)
 
     def lives(self, lease: str) -> bool:
         return self.etcd('lease/timetolive', ID=lease).get('TTL') != '-1'
@@ -136,23 +135,23 @@ class Drill:
         return expect(took >= 2, f'a 2 s lease expired after {took:.1f} s, not early')
 
     def memory(self) -> int:
-        return max(int(self.cluster.status(node)['memory_used']) for node in CORRECT) >> 20
+        return max(int(self.cluster.status(node)['memory_used']) for node in self.correct) >> 20
 
     def block_leases(self) -> str:
-        if BYZANTINE in self.cluster.processes:
-            self.cluster.kill(BYZANTINE)
+        if self.byzantine in self.cluster.processes:
+            self.cluster.kill(self.byzantine)
         outcome = self.outlast_lease()
-        self.cluster.start(BYZANTINE)
-        wait_for('node 1 to rejoin', lambda: self.cluster.status(BYZANTINE)['healthy'] and not any(
-            each['filling'] or not each['up'] for each in self.cluster.status(2)['members']))
+        self.cluster.start(self.byzantine)
+        wait_for(f'{self.name} to rejoin', lambda: self.cluster.status(self.byzantine)['healthy']
+                 and all(each['up'] and not each['filling'] for each in self.status()['members']))
         return outcome
 
     def forge(self) -> str:
         self.play('overwrite', 'flush_all')
-        expect(self.cluster.status(2).get('proven_faulty') == 'node 1',
-               'status reports node 1 as faulty')
+        expect(self.status().get('proven_faulty') == self.name,
+               f'status reports {self.name} as faulty')
         return expect(self.app('GET', 'owner') == 'alice',
-                      'key unchanged; status reports node 1 as faulty')
+                      f'key unchanged; status reports {self.name} as faulty')
 
     def answer_falsely(self) -> str:
         self.play('fool_endpoints')
@@ -161,8 +160,8 @@ class Drill:
 
     def impersonate(self) -> str:
         cluster = self.cluster
-        token = cluster.token(BYZANTINE)
-        return expect(is_refused(lambda: cluster.redis(5, cluster.password(BYZANTINE)), 'WRONGPASS')
+        token = cluster.token(self.byzantine)
+        return expect(is_refused(lambda: cluster.redis(5, cluster.password(self.byzantine)), 'WRONGPASS')
                       and is_refused(lambda: cluster.etcd(5, token, 'kv/put', key='eA=='), '401'),
                       "endpoints reject the voters' password and token")
 
@@ -176,7 +175,7 @@ class Drill:
         for trick in tricks:
             with self.attack(trick):
                 self.endure(trick)
-                wait_for('a view change', lambda: self.cluster.status(2)['leader'] in CORRECT)
+                wait_for('a view change', lambda: self.status()['leader'] in self.correct)
         return 'a view change replaces it as leader'
 
     def expire_early(self) -> str:
@@ -204,30 +203,31 @@ class Drill:
         return 'reads continue'
 
     def bloat_fetch(self) -> str:
-        cluster = self.cluster
+        cluster, node = self.cluster, self.straggler
         self.app('DEL', 'lock')  # Its expiry would lower the count of keys.
 
         def fetches_from_it() -> bool:
-            cluster.kill(4)
+            cluster.kill(node)
             for key in ['filler'] * 100 + [f'last-{time.time_ns()}']:
                 wait_for('a write to succeed', functools.partial(self.app, 'SET', key, 'x'))
-            cluster.start(4)
+            cluster.start(node)
             target = cluster.status(5)['keys']
-            wait_for('node 4 to catch up', lambda: cluster.status(4)['keys'] >= target)
+            wait_for(f'node {node} to catch up', lambda: cluster.status(node)['keys'] >= target)
             return self.has_played('bloat_fetch')
 
         with self.attack('bloat_fetch'):
-            wait_for('node 4 to fetch entries from node 1', fetches_from_it)
-        peak = (cluster.redis(4)('INFO', 'memory') or '').split('used_memory_peak:')[1].split()[0]
+            wait_for(f'node {node} to fetch entries from {self.name}', fetches_from_it)
+        memory = cluster.redis(node)('INFO', 'memory') or ''
+        peak = memory.split('used_memory_peak:')[1].split()[0]
         return expect(int(peak) >> 20 < 150,
-                      f'node 4 catches up using {int(peak) >> 20} MiB (limit: 150)')
+                      f'node {node} catches up using {int(peak) >> 20} MiB (limit: 150)')
 
     def forge_backup(self) -> str:
         cluster = self.cluster
-        real, forged = (f'{cluster.folder}/backup-{time.time_ns()}-{i}' for i in (5, BYZANTINE))
+        real, forged = (f'{cluster.folder}/{name}-{time.time_ns()}' for name in ('real', 'forged'))
         cluster.run('backup', real, *cluster.flags(5)).check_returncode()
         self.client.work(5)
-        cluster.run('backup', forged, *cluster.flags(BYZANTINE)).check_returncode()
+        cluster.run('backup', forged, *cluster.flags(self.byzantine)).check_returncode()
         cluster.operate('verify', real, '--node=5')
         done = cluster.run('verify', forged, f'--signature={real}.sig', '--node=5',
                            f'--dir={cluster.folder}')
@@ -235,12 +235,19 @@ class Drill:
 
     def equivocate(self) -> str:
         def proofs() -> list[str]:
-            return [str(each) for each in self.cluster.folder.glob('node-*/equivocation-of-1')]
+            pattern = f'node-*/equivocation-of-{self.byzantine}'
+            return [str(each) for each in self.cluster.folder.glob(pattern)]
 
         # A write that is under way may leave the voters without a vote for their forks.
         wait_for('a proof of equivocation', lambda: self.is_deposed_for('equivocate') and proofs())
-        return expect('node 1 equivocated' in self.cluster.operate('verify', proofs()[0]),
+        return expect(f'{self.name} equivocated' in self.cluster.operate('verify', proofs()[0]),
                       'replaced as leader; proof of equivocation saved')
+
+    def as_mock(self, attack: Callable[[], str]) -> str:
+        if self.byzantine in self.cluster.processes:
+            self.cluster.kill(self.byzantine)
+            self.client.work(5)
+        return attack()
 
     def run(self) -> int:
         """Returns how many attacks have succeeded."""
@@ -258,8 +265,13 @@ class Drill:
             'bloat a catch-up response': self.bloat_fetch,
             'forge a backup': self.forge_backup,
             'equivocate (sign two logs)': self.equivocate,
+            'speak for a voter that is down': lambda: self.as_mock(self.links.forge_relay),
+            'cut links by oversized relays': lambda: self.as_mock(self.links.oversize_relay),
+            'claim that keys are in use': lambda: self.as_mock(self.links.claim_keys_in_use),
+            'smuggle in a false membership': lambda: self.as_mock(self.links.disguise_record),
+            'stay linked after replacement': lambda: self.as_mock(self.links.outstay_replacement),
         }
-        print(f'{"Byzantine node 1 tries to":33}{"Result":46}Max client latency')
+        print(f'{f"Byzantine {self.name} tries to":33}{"Result":46}Max client latency')
         breaches = 0
         for name, row in rows.items():
             print(f'{name:33}', end='', flush=True)
@@ -280,16 +292,18 @@ class Drill:
 
 
 def main() -> int:
-    argparse.ArgumentParser(description=__doc__).parse_args()
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument('--voter', type=int, choices=VOTERS, default=1, help='the Byzantine one')
+    byzantine = parser.parse_args().voter
     signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
     with EndpointCluster('node/distdb', endpoints=2) as cluster:
-        cluster.programs[BYZANTINE] = 'node/testing/lying_node'
+        cluster.programs[byzantine] = 'node/testing/lying_node'
         cluster.init()
-        for node in CORRECT:
+        for node in sorted({*VOTERS, *cluster.endpoints} - {byzantine}):
             cluster.start(node)
         wait_for('the endpoints to accept writes', lambda: all(
             cluster.redis(node)('SET', 'counter', 0) for node in cluster.endpoints))
-        return 1 if Drill(cluster).run() else 0
+        return 1 if Drill(cluster, byzantine).run() else 0
 
 
 if __name__ == '__main__':
