@@ -160,8 +160,8 @@ class Drill:
 
     def impersonate(self) -> str:
         cluster = self.cluster
-        token = cluster.token(self.byzantine)
-        return expect(is_refused(lambda: cluster.redis(5, cluster.password(self.byzantine)), 'WRONGPASS')
+        token, password = cluster.token(self.byzantine), cluster.password(self.byzantine)
+        return expect(is_refused(lambda: cluster.redis(5, password), 'WRONGPASS')
                       and is_refused(lambda: cluster.etcd(5, token, 'kv/put', key='eA=='), '401'),
                       "endpoints reject the voters' password and token")
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Real nodes of mode ordered whose links are cut or attacked."""
+"""Real nodes whose links are cut or attacked."""
 
 import contextlib
 import os
@@ -118,17 +118,22 @@ class LinksTest(unittest.TestCase):
     def await_writes(self, node: int) -> None:
         wait_for('a write to succeed', lambda: self.cluster.redis(node)('SET', 'key', 'value'))
 
-    def survive_cuts(self, endpoints: int, other_end: int) -> None:
-        """Cuts the link between node 1 and `other_end`, under each kind of leader."""
-        cluster = self.create(endpoints)
-        cluster.init()
+    def hide_node_1(self) -> Proxy:
+        """Returns the proxy through which all other nodes dial it."""
+        cluster = self.cluster
         hidden = cluster.host(101)
         config = cluster.folder / 'node-1.textproto'
         config.write_text(''.join(line for line in config.read_text().splitlines(keepends=True)
                                   if not line.startswith('listen_host'))
                           + f'listen_host: "{hidden}"\n')
         self.enterContext(Proxy((cluster.host(1), cluster.port), hidden))
-        proxy = self.enterContext(Proxy(peer_address(cluster, 1), hidden))
+        return self.enterContext(Proxy(peer_address(cluster, 1), hidden))
+
+    def survive_cuts(self, endpoints: int, other_end: int) -> None:
+        """Cuts the link between node 1 and `other_end`, under each kind of leader."""
+        cluster = self.create(endpoints)
+        cluster.init()
+        proxy = self.hide_node_1()
         self.start(1, 2, 3, 4, *cluster.endpoints)
         serving = cluster.endpoints or [1, 2, 3, 4]
         for node in serving:
@@ -155,6 +160,19 @@ class LinksTest(unittest.TestCase):
 
     def test_a_cut_link_to_an_endpoint_is_survived(self) -> None:
         self.survive_cuts(endpoints=2, other_end=5)
+
+    def test_raft_relays_around_a_cut_link_after_a_reconfiguration(self) -> None:
+        cluster = self.create(endpoints=0)
+        cluster.operate('init', '--mode=raft', f'--base_port={cluster.port}',
+                        '--hosts=' + ','.join(map(cluster.host, (1, 2, 3, 4))))
+        proxy = self.hide_node_1()
+        self.start(1, 2, 3, 4)
+        cluster.operate('members', 'remove', '4', '--yes')
+        cluster.operate('lead', '1')
+        logged = len(cluster.log(2).read_text())
+        proxy.cut_pid = cluster.processes[2].pid
+        wait_for('a relay', lambda: 'node 1 is up' in cluster.log(2).read_text()[logged:])
+        self.work(1, 2, 3)
 
     def test_a_stranger_ends_no_node_but_its_removal_does(self) -> None:
         cluster = self.create(endpoints=0)
