@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs 18 attacks by one Byzantine voter of four, while a client works through two endpoints.
+"""Runs up to 18 attacks by one Byzantine voter of four, while a client works through two endpoints.
 
 The Byzantine voter is //node/testing:lying_node, with a real voter's key. It is made the leader
 before each attack on the protocol. For the attacks on links, a mock with that key takes its place.
@@ -271,6 +271,8 @@ class Drill:
             'smuggle in a false membership': lambda: self.as_mock(self.links.disguise_record),
             'stay linked after replacement': lambda: self.as_mock(self.links.outstay_replacement),
         }
+        if self.byzantine != 1:  # A lagging node asks the voter with the lowest number first.
+            del rows['bloat a catch-up response']
         print(f'{f"Byzantine {self.name} tries to":33}{"Result":46}Max client latency')
         breaches = 0
         for name, row in rows.items():
