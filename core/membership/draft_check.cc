@@ -1,5 +1,6 @@
 #include "core/membership/draft_check.h"
 
+#include <cstddef>
 #include <string>
 
 #include "absl/algorithm/container.h"
@@ -17,7 +18,12 @@ bool IsAsListed(NodeId node, const Members& draft, const Listing& agreed) {
   const Listed* const listed =
       agreed.Find(node.value() + 1, machine->second.key);
   const Location at = LocationOf(machine->second);
+  // Every later configuration, and every attestation, would repeat any padding.
+  constexpr size_t kSinceBytesMax = 22;
   return listed != nullptr &&
+         machine->second.place.size() <= at.peer_address.size() +
+                                             at.client_address.size() +
+                                             kSinceBytesMax &&
          listed->is_learner == draft.listeners.Contains(node) &&
          at.peer_address == listed->location.peer_address &&
          at.client_address == listed->location.client_address;

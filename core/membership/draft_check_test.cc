@@ -57,6 +57,16 @@ TEST_F(DraftCheckTest, RemovingALiveVoterWhileAnotherIsDownNeedsYes) {
   EXPECT_EQ(RefusalToRemove(2), "");
 }
 
+TEST_F(DraftCheckTest, TheFirstConfigurationCarriesNoPadding) {
+  HaveVoters(5);
+  members_.number = agreed_.number = 0;
+  const ChangeRequest request{Verb::kRemove, 3};
+  Members draft = ListWithout(members_, NodeId(2));
+  EXPECT_EQ(CheckDraft(request, draft, agreed_), absl::OkStatus());
+  draft.machines[NodeId(0)].place = "   " + std::string(1000, 'x');
+  EXPECT_FALSE(CheckDraft(request, draft, agreed_).ok());
+}
+
 TEST_F(DraftCheckTest, ReplacingALiveNodeNeedsYes) {
   HaveVoters(4);
   const Machine machine{"new"};
