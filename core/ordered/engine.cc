@@ -638,8 +638,7 @@ void Engine::UpdateTimers() {
   monitor_.UpdateTimer();
   if (!is_behind_) behind_since_ = node_.now;
   is_behind_ = fetcher_.target() != nullptr || transfer_.IsActive() ||
-               normal_case_.LacksSealedEntries() ||
-               node_.configuration.IsJoining() ||
+               normal_case_.LacksSealedEntries() || LacksState() ||
                attestations_.IsCorrectVoterAhead() ||
                node_.votes.IsAnyAhead(node_.installed_view());
 }

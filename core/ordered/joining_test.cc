@@ -291,6 +291,24 @@ TEST(JoiningTest, AWipedObserverGetsACheckpointAtOnceAndEndsNoView) {
   }
 }
 
+// It takes the outdated checkpoint of its reconfiguration before it hears that it is known.
+TEST(JoiningTest, AWipedObserverGoesOnAskingInAnIdleCluster) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
+  ASSERT_TRUE(group.CanWrite(kEndpoint));
+  Wipe(cluster, kEndpoint);
+  cluster.DropWhere([](const InFlight& sent) {
+    return sent.message.kind == MessageKind::kKnow ||
+           sent.message.kind == MessageKind::kAccept;
+  });
+  group.Start(kEndpoint);
+  cluster.Run(kSecond);
+  cluster.DropWhere(nullptr);
+  cluster.Run(kSecond);
+  EXPECT_EQ(cluster.Get(kEndpoint, "name"), "v");
+}
+
 TEST(JoiningTest, AnObserverOnAnOldCopyOfItsDiskGetsOneToo) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();

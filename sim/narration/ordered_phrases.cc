@@ -71,7 +71,8 @@ std::string Rest(const Message& message, ValueNames& names) {
       return absl::StrCat(" for view ",
                           ReadNumbers<ordered::Left>(numbers).view);
     case MessageKind::kVouch:
-      return absl::StrCat(" for checkpoint ",
+      return absl::StrCat(message.payload.size() == 0 ? " compacted up to "
+                                                      : " for checkpoint ",
                           ReadNumbers<ordered::Vouch>(numbers).index);
     case MessageKind::kGet: {
       const auto get = ReadNumbers<ordered::Get>(numbers);
