@@ -117,7 +117,9 @@ NodeSet KnownMembers::Witnesses() const {
 int KnownMembers::Needed() const {
   const int voters = Witnesses().size();
   // Of two voters, only one is left to confirm the other's removal.
-  return std::max(RowOf(Mode::kOrdered).Liars(voters) + 1, voters > 2 ? 2 : 1);
+  return std::max(
+      RowOf(Mode::kOrdered).Liars(voters + may_have_another_voter) + 1,
+      voters > 2 ? 2 : 1);
 }
 
 absl::StatusOr<Listing> ConfirmListing(

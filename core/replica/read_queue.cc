@@ -156,6 +156,8 @@ Time ReadQueue::DeadlineOf(const Waiting& read) const {
 
 absl::Status ReadQueue::TimeoutError(const Waiting& read) const {
   if (WaitsForFullDisk(read)) {
+    // A node without its data has other reasons to refuse writes.
+    if (!replicator_.Counts(config_.self)) return replicator_.Admission();
     return absl::UnavailableError(
         "this node's disk is full, so it lacks recent writes; free disk space, "
         "or use another node");

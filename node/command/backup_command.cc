@@ -61,6 +61,12 @@ void ReportUnconfirmedEntries(DatabaseClient& client) {
 absl::Status TakePages(DatabaseClient& client,
                        absl::StatusOr<DatabaseClient::BackupPage> page,
                        const PageConsumer& consume) {
+  if (page.ok() && !page->barrier.ok()) {
+    ReportToStderr(absl::StrCat(
+        "Warning: the backup may lack acknowledged writes, because a "
+        "linearizable read at this node failed: ",
+        page->barrier.message()));
+  }
   if (page.ok()) ReportUnconfirmedEntries(client);
   ByteCountLines progress("received", ReportToStderr);
   for (; page.ok(); page = client.NextBackupPage(page->session)) {
@@ -146,11 +152,6 @@ absl::Status WriteEtcdSnapshot(DatabaseClient& client, OutputFile& file,
                             : folder.empty() ? "."
                                              : folder);
   if (!spool.ok()) return spool.status();
-  // This linearizable read also makes a lagging node apply all acknowledged writes. It fails
-  // without a quorum or the permission to read, which a backup does not need.
-  if (const auto marker = client.Get(kRestoreMarkerKey, {});
-      marker.ok() && marker->has_value())
-    ReportToStderr(kPartialBackupWarning);
   EtcdSnapshotWriter writer(*std::move(spool), ReportToStderr);
   const absl::Status status =
       TakePages(client, client.BeginExport(),
@@ -158,6 +159,9 @@ absl::Status WriteEtcdSnapshot(DatabaseClient& client, OutputFile& file,
                   return writer.Add(entries);
                 });
   if (!status.ok()) return status;
+  if (const auto marker = client.Get(kRestoreMarkerKey, {.stale = true});
+      marker.ok() && marker->has_value())
+    ReportToStderr(kPartialBackupWarning);
   return writer.Finish(file, absl::ToUnixMillis(absl::Now()));
 }
 

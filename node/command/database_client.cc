@@ -22,6 +22,7 @@
 #include "net/resp/client.h"
 #include "net/socket.h"
 #include "net/tls/client_port.h"
+#include "node/redis/commands/history_commands.h"
 
 namespace distdb {
 namespace {
@@ -211,35 +212,44 @@ absl::StatusOr<std::vector<KeyValue>> DatabaseClient::List(
   }
 }
 
-absl::StatusOr<RespValue> DatabaseClient::CallNodeWithData(
-    const std::vector<std::string>& words) {
+absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginAtNodeWithData(
+    const Requests& alternatives) {
   for (size_t left = access_.nodes.size();; --left) {
-    absl::StatusOr<RespValue> answer = Call(words);
-    if (!absl::StrContains(answer.status().message(), kLacksData) ||
-        left == 1 || !TurnToNext())
-      return answer;
+    // A linearizable read makes a lagging node apply all acknowledged writes.
+    const absl::Status barrier =
+        Call({"DISTDB.GET", std::string(kRestoreMarkerKey)}, Repeat::kNowhere)
+            .status();
+    if (!barrier.ok() && !absl::IsAborted(barrier)) Reconnect();
+    absl::StatusOr<RespValue> answer;
+    for (const std::vector<std::string>& words : alternatives) {
+      answer = Call(words, Repeat::kNowhere);
+      if (!IsUnknownWord(answer.status())) break;
+    }
+    const bool is_unable =
+        HasFailed(answer.status()) ||
+        absl::StrContains(answer.status().message(), kLacksData);
+    if (is_unable && left > 1 && TurnToNext()) continue;
+    absl::StatusOr<BackupPage> page = AsBackupPage(std::move(answer));
+    if (page.ok()) page->barrier = barrier;
+    return page;
   }
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginBackup() {
-  absl::StatusOr<RespValue> answer =
-      CallNodeWithData({"DISTDB.BACKUP", "0", "USERS"});
-  if (IsUnknownWord(answer.status()))
-    answer = CallNodeWithData({"DISTDB.BACKUP", "0", "HISTORY"});
-  if (IsUnknownWord(answer.status()))
-    answer = CallNodeWithData({"DISTDB.BACKUP", "0"});
-  return AsBackupPage(std::move(answer));
+  return BeginAtNodeWithData({{"DISTDB.BACKUP", "0", "USERS"},
+                              {"DISTDB.BACKUP", "0", "HISTORY"},
+                              {"DISTDB.BACKUP", "0"}});
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginExport() {
-  absl::StatusOr<RespValue> answer =
-      CallNodeWithData({"DISTDB.BACKUP", "0", "EXPORT"});
-  if (IsUnknownWord(answer.status())) {
+  absl::StatusOr<BackupPage> page =
+      BeginAtNodeWithData({{"DISTDB.BACKUP", "0", "EXPORT"}});
+  if (IsUnknownWord(page.status())) {
     return absl::UnimplementedError(
         "this node runs an older release, which cannot export for etcd; "
         "upgrade it");
   }
-  return AsBackupPage(std::move(answer));
+  return page;
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::NextBackupPage(

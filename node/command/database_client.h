@@ -79,6 +79,9 @@ class DatabaseClient {
     std::string bytes;
     uint64_t cluster_id = 0;
     uint32_t node = 0;  // From 1.
+    // In the first page: the linearizable read before it. It needs a quorum and the permission to
+    // read, which a backup does not.
+    absl::Status barrier;
   };
   // The first page, with all that the node's release can send.
   absl::StatusOr<BackupPage> BeginBackup();
@@ -153,9 +156,9 @@ class DatabaseClient {
 
   absl::StatusOr<RespValue> Call(std::vector<std::string> words,
                                  Repeat repeat = Repeat::kAlways);
-  // Passes over the nodes that refuse because they lack their data.
-  absl::StatusOr<RespValue> CallNodeWithData(
-      const std::vector<std::string>& words);
+  // Sends the first of `alternatives` that the node's release knows. Passes over the nodes that
+  // fail, or refuse because they lack their data.
+  absl::StatusOr<BackupPage> BeginAtNodeWithData(const Requests& alternatives);
   // An error that is an answer is a Status here, Aborted.
   absl::StatusOr<std::vector<RespValue>> CallAll(const Requests& requests,
                                                  Repeat repeat);

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -34,18 +35,25 @@ ConfigsByNode ConfigsIn(const std::string& dir, uint64_t cluster_id) {
   return configs;
 }
 
-// An added node's own file does not say whether it votes; those of later nodes do. The node that
-// was added last is taken for a voter, unless it is an endpoint.
+// An added node's own file does not say whether it votes; those of later nodes do.
 bool IsVoterByFiles(const ConfigsByNode& configs, NodeId node,
                     const std::string& key) {
-  bool is_observer = false;
-  for (const auto& [owner, config] : configs) {
-    const Member* const member = FindMemberOrNull(config, node.value() + 1);
-    if (member == nullptr || member->public_key() != key) continue;
-    if (!member->joins()) return true;
-    is_observer |= owner != node || !config.application().empty();
-  }
-  return !is_observer;
+  return absl::c_any_of(configs, [&](const auto& each) {
+    const Member* const member =
+        FindMemberOrNull(each.second, node.value() + 1);
+    return member != nullptr && member->public_key() == key && !member->joins();
+  });
+}
+
+// Then one of the two has been removed, and the other must not answer in its name.
+bool SharesItsAddress(const membership::Roster& roster, NodeId node) {
+  const auto address = [&](NodeId of) {
+    return membership::LocationOf(roster.at(of).machine).client_address;
+  };
+  return !address(node).empty() &&
+         absl::c_any_of(roster, [&](const auto& other) {
+           return other.first != node && address(other.first) == address(node);
+         });
 }
 
 membership::Roster RosterOfFiles(const ConfigsByNode& configs) {
@@ -56,8 +64,10 @@ membership::Roster RosterOfFiles(const ConfigsByNode& configs) {
       if (node == owner || !roster.contains(node)) roster[node] = entry;
     }
   }
-  for (auto& [node, entry] : roster)
-    entry.joins = !IsVoterByFiles(configs, node, entry.machine.key);
+  for (auto& [node, entry] : roster) {
+    entry.joins = !IsVoterByFiles(configs, node, entry.machine.key) ||
+                  SharesItsAddress(roster, node);
+  }
   return roster;
 }
 
@@ -77,6 +87,11 @@ absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
                                  .roster = record->roster.empty()
                                                ? RosterOfFiles(configs)
                                                : record->roster};
+  known.may_have_another_voter =
+      record->roster.empty() && absl::c_any_of(configs, [&](const auto& each) {
+        return each.second.application().empty() &&
+               known.roster.at(each.first).joins;
+      });
   for (const auto& [node, entry] : record->roster)
     known.machines.push_back(entry.machine);
   for (const auto& [owner, config] : configs) {

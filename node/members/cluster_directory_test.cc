@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "net/tls/keys.h"
@@ -58,7 +59,29 @@ TEST_F(ClusterDirectoryTest, WithoutARecordTheFilesOfAddedNodesCount) {
   Init(3);
   Add(4, /*is_observer=*/true);
   Add(5, /*is_observer=*/false);
+  Add(6, /*is_observer=*/true);
   EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(5).Without(NodeId(3)));
+}
+
+TEST_F(ClusterDirectoryTest, ANodeOfUnknownRoleRaisesFButIsNoWitness) {
+  Init(6);
+  EXPECT_EQ(Known().Needed(), 2);
+  Add(7, /*is_observer=*/true);
+  EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(6));
+  EXPECT_EQ(Known().Needed(), 3);
+}
+
+TEST_F(ClusterDirectoryTest, NoNodeAnswersAtTheAddressOfARemovedVoter) {
+  Init(6);
+  const std::string path = ConfigPath(dir_.path(), 5);
+  const auto address = [&](int id) {
+    return LoadNodeConfig(path)->members(id - 1).client_address();
+  };
+  WriteFile(path,
+            absl::StrReplaceAll(ReadFile(path), {{address(6), "127.0.0.1:1"},
+                                                 {address(5), address(6)}}));
+  std::filesystem::remove(ConfigPath(dir_.path(), 6));
+  EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(4));
 }
 
 TEST_F(ClusterDirectoryTest, AMissingFileLowersNoThreshold) {

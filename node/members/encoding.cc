@@ -17,6 +17,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "core/ordered/quorums.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"
 #include "node/config/config.h"
@@ -190,11 +191,13 @@ std::string LeadText(absl::string_view number, absl::string_view view) {
 }
 
 absl::Status CheckSignedLead(const std::vector<std::string>& words,
-                             const Signer& signer, uint64_t view, int voters) {
+                             const Signer& signer, uint64_t view,
+                             NodeSet voters) {
+  uint32_t number = 0;
   uint64_t asked_in = 0;
   const std::string bytes =
       words.size() == 4 ? absl::HexStringToBytes(words[3]) : "";
-  if (bytes.size() != kSignatureBytes ||
+  if (bytes.size() != kSignatureBytes || !absl::SimpleAtoi(words[1], &number) ||
       !absl::SimpleAtoi(words[2], &asked_in)) {
     return absl::InvalidArgumentError(
         "expected a view and a signature, as `distdb lead` sends them");
@@ -202,7 +205,11 @@ absl::Status CheckSignedLead(const std::vector<std::string>& words,
   absl::Status status =
       CheckSignature(signer, LeadText(words[1], words[2]), bytes);
   if (!status.ok()) return status;
-  if (view < asked_in || view - asked_in >= static_cast<uint64_t>(voters)) {
+  bool is_valid = view >= asked_in &&
+                  view - asked_in < static_cast<uint64_t>(voters.size());
+  for (uint64_t past = asked_in; is_valid && past < view; ++past)
+    is_valid = ordered::Quorums(voters).LeaderOf(past).value() + 1 != number;
+  if (!is_valid) {
     return absl::UnavailableError(
         absl::StrCat("the request was signed for view ", asked_in,
                      ", but this node is in view ", view));

@@ -61,10 +61,11 @@ absl::StatusOr<ChangeMembers> ReadSignedMembers(
 // LeadText, and says "LEAD N VIEW SIGNATURE" to each node.
 inline constexpr absl::string_view kTellEach = "EACH ";
 std::string LeadText(absl::string_view number, absl::string_view view);
-// Whether the operator has signed these words. They hold until each of the `voters` has had its
-// turn to lead, so that a liar cannot use them later. `view`: the one that this node is in.
+// Whether the operator has signed these words. They hold only until node N has had its turn to
+// lead, so that a Byzantine node cannot replay them. `view`: the one that this node is in.
 absl::Status CheckSignedLead(const std::vector<std::string>& words,
-                             const Signer& signer, uint64_t view, int voters);
+                             const Signer& signer, uint64_t view,
+                             NodeSet voters);
 
 // The answer to DISTDB.MEMBERS without arguments. It has no entry format.
 struct ClusterListing : membership::Listing {

@@ -238,29 +238,30 @@ TEST_F(MembershipTest, WordsThatSayNothingAreRefused) {
       HasSubstr("node 1 already has that key"));
 }
 
-TEST(SignedLeadTest, HoldsForOneRoundOfLeadersAndForThatNodeAlone) {
+TEST(SignedLeadTest, HoldsUntilThatNodeHasLedAndForItAlone) {
   const testing::TestDigester digester;
   const DigestSigner node(&digester, NodeId(0));
   const auto signed_by = [&](NodeId signer) {
     const Signature signature =
-        DigestSigner(&digester, signer).Sign(LeadText("3", "10"));
+        DigestSigner(&digester, signer).Sign(LeadText("3", "8"));
     return absl::BytesToHexString(
         std::string(signature.bytes.begin(), signature.bytes.end()));
   };
   const std::string signature = signed_by(kOperator);
-  for (uint64_t view = 8; view < 16; ++view) {
+  const NodeSet voters = NodeSet::FirstN(4);  // Node 3 leads view 10.
+  for (uint64_t view = 6; view < 16; ++view) {
     EXPECT_EQ(
-        CheckSignedLead({"LEAD", "3", "10", signature}, node, view, 4).ok(),
-        view >= 10 && view < 14)
+        CheckSignedLead({"LEAD", "3", "8", signature}, node, view, voters).ok(),
+        view >= 8 && view <= 10)
         << view;
   }
   for (const std::vector<std::string>& words :
-       {std::vector<std::string>{"LEAD", "2", "10", signature},
-        {"LEAD", "3", "11", signature},
-        {"LEAD", "3", "10", signed_by(NodeId(1))},
-        {"LEAD", "3", "10", "00"},
+       {std::vector<std::string>{"LEAD", "2", "8", signature},
+        {"LEAD", "3", "9", signature},
+        {"LEAD", "3", "8", signed_by(NodeId(1))},
+        {"LEAD", "3", "8", "00"},
         {"LEAD", "3", "HERE"}}) {
-    EXPECT_FALSE(CheckSignedLead(words, node, 11, 4).ok()) << words[2];
+    EXPECT_FALSE(CheckSignedLead(words, node, 9, voters).ok()) << words[2];
   }
 }
 

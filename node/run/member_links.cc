@@ -295,7 +295,7 @@ absl::StatusOr<std::string> MemberLinks::HandleCommand(
     const uint64_t view = replica.replicator().Leads()->term;
     if (words.size() == 2) return absl::StrCat(kTellEach, view);
     absl::Status status =
-        CheckSignedLead(words, *parts_.signer, view, replica.Voters().size());
+        CheckSignedLead(words, *parts_.signer, view, replica.Voters());
     if (!status.ok()) return status;
   }
   parts_.narrator.Info(

@@ -158,6 +158,8 @@ NodeView Reporter::View() const {
     view.is_joining =
         !members_.tracker().is_leaving() && members_.tracker().IsJoining();
   }
+  if ((health.members & health.lacking).Contains(view.self))
+    view.refusal = std::string(replica.replicator().Admission().message());
   AddMembers(health.lacking, now, view);
   return view;
 }

@@ -170,16 +170,19 @@ std::string OrderedAlarms(const NodeView& view) {
 }
 
 // In mode ordered a quorum must readmit a voter that has lost its disk, so too many such voters
-// halt the cluster for good. Empty unless that is so, and some voter has kept its data.
+// halt the cluster for good. Empty unless that is so, and some node has kept its data.
 std::string TooManyLostDisks(const NodeView& view, const Health& health) {
   const int voters = health.members.size();
-  const NodeSet survivors(health.members.bits() & ~health.lacking.bits());
-  if (view.mode != Mode::kOrdered || survivors.empty() ||
-      survivors.size() >= RowOf(view.mode).nodes_needed(voters))
-    return "";
+  NodeSet survivors(health.members.bits() & ~health.lacking.bits());
   // Founders lack data too, for a moment. Only a node that has applied a write can rule that out.
   const bool is_founded = absl::c_any_of(view.Own().watermarks,
                                          [](Seq seq) { return seq > Seq(0); });
+  if (view.mode != Mode::kOrdered ||
+      survivors.size() >= RowOf(view.mode).nodes_needed(voters))
+    return "";
+  if (survivors.empty() && view.Own().observes && is_founded)
+    survivors.Insert(view.self);
+  if (survivors.empty()) return "";
   return absl::StrCat(
       is_founded ? "" : "unless the cluster is just being created, ",
       membership::Names(health.lacking),
@@ -206,6 +209,7 @@ std::string Headline(const NodeView& view) {
         "includes it; it reaches ",
         reached, " of the other nodes: query them for the cluster's status");
   }
+  if (!view.refusal.empty()) return view.refusal;
   const Health health = HealthOf(view);
   const int n = health.members.size();
   const int up = health.up.size();
@@ -564,7 +568,7 @@ std::string Loading(uint64_t percent) {
 
 bool IsHealthy(const NodeView& view) {
   if (view.loading.has_value() || view.is_joining || view.is_leaving ||
-      view.is_half_restored)
+      view.is_half_restored || !view.refusal.empty())
     return false;
   const Health health = HealthOf(view);
   return health.WritesGoOn() && !KnowsNoLeader(view) &&

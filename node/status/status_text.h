@@ -130,6 +130,8 @@ struct NodeView {
   // the cluster is.
   bool is_joining = false;
   bool is_leaving = false;
+  // Why this node, a voter without its data, refuses writes; empty if it does not.
+  std::string refusal;
   bool is_draining = false;  // It is ending, and refuses clients.
   // How much of its log the node has read, in percent, while it starts. Then most of the
   // rest is not known.

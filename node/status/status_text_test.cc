@@ -211,6 +211,22 @@ TEST(StatusTextTest, ItNamesTheSurvivorsOnceLostDisksLeaveNoQuorum) {
   EXPECT_THAT(StatusText(view), Not(HasSubstr("back up"))) << "all are new";
 }
 
+TEST(StatusTextTest, AnObserverThatAloneHasTheDataSaysSo) {
+  NodeView view = ViewOf(5, 5, Mode::kOrdered);
+  for (int voter = 0; voter < 4; ++voter) view.members[voter].is_filling = true;
+  view.self = NodeId(4);
+  view.members[4].observes = true;
+  view.members[4].watermarks = {Seq(1)};
+  EXPECT_THAT(StatusText(view), HasSubstr("back up the data of node 5 with"));
+}
+
+TEST(StatusTextTest, AVoterThatHasStoppedForGoodSaysWhyAndIsNotHealthy) {
+  NodeView view = ViewOf(4, 4, Mode::kOrdered);
+  view.refusal = "this node must not serve";
+  EXPECT_THAT(StatusText(view),
+              StartsWith("this node must not serve\nhealthy: no\n"));
+}
+
 // As where the link to the leader is cut, and another node reaches both.
 TEST(StatusTextTest, ANodeWithoutALeaderIsNotHealthy) {
   NodeView view = ViewOf(3, 2, Mode::kRaft);
