@@ -199,7 +199,8 @@ class SegmentedLog {
   uint64_t first_needed_;  // Segments of lower numbers can go.
   // Files to remove once a mark without them is on disk.
   std::deque<std::string> unneeded_;
-  size_t removable_ = 0;  // For so many of the first, it is.
+  // How many of them, from the front, the durable mark no longer names.
+  size_t removable_ = 0;
   // Whether the disk has been full since all of them were last removed.
   bool is_short_of_room_ = false;
 

@@ -115,11 +115,9 @@ NodeSet KnownMembers::Witnesses() const {
 }
 
 int KnownMembers::Needed() const {
-  const int voters = Witnesses().size();
+  const int voters = Witnesses().size() + unproven_voters;
   // Of two voters, only one is left to confirm the other's removal.
-  return std::max(
-      RowOf(Mode::kOrdered).Liars(voters + may_have_another_voter) + 1,
-      voters > 2 ? 2 : 1);
+  return std::max(RowOf(Mode::kOrdered).Liars(voters) + 1, voters > 2 ? 2 : 1);
 }
 
 absl::StatusOr<Listing> ConfirmListing(
@@ -142,7 +140,8 @@ absl::StatusOr<Listing> ConfirmListing(
       "fewer than ", known.Needed(), " of the ", known.Witnesses().size(),
       " voters that --dir names confirm the membership configuration; start "
       "them, or pass their addresses in --addr. If they have left the cluster, "
-      "copy a current members.current into --dir"));
+      "copy a current members.current into --dir, or copy the file `members` "
+      "from a trusted node's data directory to that name"));
 }
 
 absl::Status CheckConfirmable(const KnownMembers& known,

@@ -35,8 +35,8 @@ struct KnownMembers {
   Roster roster;
   // The keys and addresses in any of its files, including those of a drafted node.
   std::vector<Machine> machines;
-  // The files do not show the role of the node that was added last. It raises f, but is no witness.
-  bool may_have_another_voter = false;
+  // Nodes that may be voters, though the files do not prove it. They raise f, but are no witnesses.
+  int unproven_voters = 0;
 };
 
 // Returns the latest listing that enough witnesses confirm, or Unavailable. `answers` are by node

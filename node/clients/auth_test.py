@@ -4,9 +4,12 @@
 import base64
 import http.client
 import json
+import select
 import signal
 import socket
+import socketserver
 import subprocess
+import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -222,11 +225,34 @@ class AuthTest(unittest.TestCase):
     def test_the_first_grant_is_refused_if_it_would_leave_nodes_open(self) -> None:
         self.start()
         self.enable()
-        refused = self.distdb('grant', 'all', '--nodes=1', '--prefix=', '--quota=64MiB', '--yes',
-                              f'--dir={self.cluster.data}', f'--addr=127.0.0.1:{self.cluster.base}',
-                              env={'DISTDB_USER': 'root', 'DISTDB_PASSWORD': 'root-pw'})
-        self.assertEqual(refused.returncode, 2)
-        self.assertIn('would accept unauthenticated clients', refused.stderr)
+        for port in self.cluster.base, self.start_open_relay():
+            refused = self.distdb(
+                'grant', 'all', '--nodes=1', '--prefix=', '--quota=64MiB', '--yes',
+                f'--dir={self.cluster.data}', f'--addr=127.0.0.1:{port}',
+                env={'DISTDB_USER': 'root', 'DISTDB_PASSWORD': 'root-pw'})
+            self.assertEqual(refused.returncode, 2)
+            self.assertIn('would accept unauthenticated clients', refused.stderr)
+
+    def start_open_relay(self) -> int:
+        """Returns the port of a stand-in for node 1 that claims authentication is disabled."""
+        port = self.cluster.base
+
+        class Relay(socketserver.BaseRequestHandler):
+            def handle(self) -> None:
+                with socket.create_connection(('127.0.0.1', port)) as node:
+                    node.sendall(b'AUTH root root-pw\r\n')
+                    node.recv(64)
+                    while True:
+                        source = select.select([node, self.request], [], [])[0][0]
+                        if not (data := source.recv(1 << 20)):
+                            return
+                        (self.request if source is node else node).sendall(
+                            data.replace(b'auth_enabled: yes', b'auth_enabled: no\n'))
+
+        server = self.enterContext(socketserver.ThreadingTCPServer(('127.0.0.1', 0), Relay))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        return server.server_address[1]
 
 
 if __name__ == '__main__':

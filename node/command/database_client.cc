@@ -214,12 +214,13 @@ absl::StatusOr<std::vector<KeyValue>> DatabaseClient::List(
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginAtNodeWithData(
     const Requests& alternatives) {
+  absl::Status barrier;
   for (size_t left = access_.nodes.size();; --left) {
-    // A linearizable read makes a lagging node apply all acknowledged writes.
-    const absl::Status barrier =
-        Call({"DISTDB.GET", std::string(kRestoreMarkerKey)}, Repeat::kNowhere)
-            .status();
-    if (!barrier.ok() && !absl::IsAborted(barrier)) Reconnect();
+    // A linearizable read makes a lagging node apply all acknowledged writes. Once it has failed
+    // at every node, it is not tried again.
+    if (!HasFailed(barrier))
+      barrier = CallIdempotent({"DISTDB.GET", kRestoreMarkerKey}).status();
+    if (HasFailed(barrier)) Reconnect();
     absl::StatusOr<RespValue> answer;
     for (const std::vector<std::string>& words : alternatives) {
       answer = Call(words, Repeat::kNowhere);

@@ -79,8 +79,8 @@ class DatabaseClient {
     std::string bytes;
     uint64_t cluster_id = 0;
     uint32_t node = 0;  // From 1.
-    // In the first page: the linearizable read before it. It needs a quorum and the permission to
-    // read, which a backup does not.
+    // In the first page: the linearizable read before it. It needs a quorum, which a backup does
+    // not.
     absl::Status barrier;
   };
   // The first page, with all that the node's release can send.

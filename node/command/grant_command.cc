@@ -6,8 +6,10 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/flags/declare.h"
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
@@ -22,7 +24,9 @@
 #include "node/command/cluster_flags.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
+#include "node/command/look.h"
 #include "node/command/members_command.h"
+#include "node/command/operators_word.h"
 #include "node/command/sign_in.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
@@ -147,17 +151,40 @@ void WarnOfSharedUsers(uint32_t id) {
                id);
 }
 
-// The first grant deletes the users of etcd's Auth API.
-absl::Status CheckNoNodeOpens(DatabaseClient& client,
+// How many of `nodes` already accept unauthenticated clients.
+int CountOpen(const DatabaseClient& client,
+              const std::vector<Endpoint>& nodes) {
+  return absl::c_count_if(nodes, [&](const Endpoint& node) {
+    DatabaseClient::Access anonymous = client.access();
+    anonymous.password.clear();
+    anonymous.nodes = {node};
+    anonymous.wait_max = kOtherNodeWait;
+    absl::StatusOr<DatabaseClient> stranger =
+        DatabaseClient::Connect(std::move(anonymous));
+    if (!stranger.ok()) return false;
+    // A client certificate authenticates the stranger too.
+    const absl::StatusOr<std::string> status = stranger->Status();
+    return status.ok() && ValueInStatus(*status, "auth_enabled") != "yes";
+  });
+}
+
+// The first grant deletes the users of etcd's Auth API. It takes f + 1 nodes to show that these
+// protect nothing.
+absl::Status CheckNoNodeOpens(const DatabaseClient& client,
                               const ClusterListing& listing) {
   if (listing.grants.has_value()) return absl::OkStatus();
-  DatabaseClient::Access anonymous = client.access();
-  anonymous.password.clear();
-  absl::StatusOr<DatabaseClient> stranger =
-      DatabaseClient::Connect(std::move(anonymous));
-  // A client certificate authenticates the stranger too.
-  if (stranger.ok() && stranger->Status().ok() &&
-      ValueInStatus(client.Status().value_or(""), "auth_enabled") != "yes")
+  std::vector<Endpoint> voters;
+  for (const auto& [id, member] : listing.members) {
+    const absl::StatusOr<Endpoint> address =
+        ParseEndpoint(member.location.client_address);
+    if (address.ok() && member.IsUp() && !member.is_observer &&
+        !member.is_learner)
+      voters.push_back(*address);
+  }
+  // The listed addresses may be reachable only inside the cluster.
+  const int needed = VotersToBelieve(listing);
+  if (CountOpen(client, client.access().nodes) >= needed ||
+      CountOpen(client, voters) >= needed)
     return absl::OkStatus();
   for (const auto& [id, member] : listing.members) {
     const std::string path =

@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -35,40 +34,48 @@ ConfigsByNode ConfigsIn(const std::string& dir, uint64_t cluster_id) {
   return configs;
 }
 
+enum class Role : uint8_t { kVoter, kObserver, kUnknown };
+
 // An added node's own file does not say whether it votes; those of later nodes do.
-bool IsVoterByFiles(const ConfigsByNode& configs, NodeId node,
-                    const std::string& key) {
-  return absl::c_any_of(configs, [&](const auto& each) {
-    const Member* const member =
-        FindMemberOrNull(each.second, node.value() + 1);
-    return member != nullptr && member->public_key() == key && !member->joins();
-  });
+Role RoleByFiles(const ConfigsByNode& configs, NodeId node,
+                 const std::string& key) {
+  Role role = Role::kUnknown;
+  for (const auto& [owner, config] : configs) {
+    const Member* const member = FindMemberOrNull(config, node.value() + 1);
+    if (member == nullptr || member->public_key() != key) continue;
+    if (!member->joins()) return Role::kVoter;
+    if (owner != node || !config.application().empty()) role = Role::kObserver;
+  }
+  return role;
 }
 
-// Then one of the two has been removed, and the other must not answer in its name.
-bool SharesItsAddress(const membership::Roster& roster, NodeId node) {
-  const auto address = [&](NodeId of) {
-    return membership::LocationOf(roster.at(of).machine).client_address;
-  };
-  return !address(node).empty() &&
-         absl::c_any_of(roster, [&](const auto& other) {
-           return other.first != node && address(other.first) == address(node);
-         });
-}
-
-membership::Roster RosterOfFiles(const ConfigsByNode& configs) {
-  membership::Roster roster;
+membership::KnownMembers MembersOfFiles(const ConfigsByNode& configs) {
+  membership::KnownMembers known;
   for (const auto& [owner, config] : configs) {
     for (const auto& [node, entry] : RosterOf(config)) {
       // The others' files may name a machine that has been replaced since.
-      if (node == owner || !roster.contains(node)) roster[node] = entry;
+      if (node == owner || !known.roster.contains(node))
+        known.roster[node] = entry;
     }
   }
-  for (auto& [node, entry] : roster) {
-    entry.joins = !IsVoterByFiles(configs, node, entry.machine.key) ||
-                  SharesItsAddress(roster, node);
+  const auto role = [&](NodeId node) {
+    return RoleByFiles(configs, node, known.roster.at(node).machine.key);
+  };
+  const auto address = [&](NodeId node) {
+    return membership::LocationOf(known.roster.at(node).machine).client_address;
+  };
+  for (auto& [number, entry] : known.roster) {
+    const NodeId node = number;
+    // The files still name removed voters. Whoever has the address of one now answers only once,
+    // and only if it is a voter itself.
+    const NodeSet rivals = NodesOf(known.roster).Where([&](NodeId other) {
+      return !address(node).empty() && address(other) == address(node) &&
+             (other < node || role(other) != Role::kVoter);
+    });
+    entry.joins = role(node) != Role::kVoter || !rivals.empty();
+    if (entry.joins && role(node) != Role::kObserver) ++known.unproven_voters;
   }
-  return roster;
+  return known;
 }
 
 }  // namespace
@@ -83,15 +90,10 @@ absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
       ReadRoster(ConfirmedMembersIn(dir), cluster_id);
   if (!record.ok()) return record.status();
   const ConfigsByNode configs = ConfigsIn(dir, cluster_id);
-  membership::KnownMembers known{.number = record->number,
-                                 .roster = record->roster.empty()
-                                               ? RosterOfFiles(configs)
-                                               : record->roster};
-  known.may_have_another_voter =
-      record->roster.empty() && absl::c_any_of(configs, [&](const auto& each) {
-        return each.second.application().empty() &&
-               known.roster.at(each.first).joins;
-      });
+  membership::KnownMembers known =
+      record->roster.empty()
+          ? MembersOfFiles(configs)
+          : membership::KnownMembers{record->number, record->roster};
   for (const auto& [node, entry] : record->roster)
     known.machines.push_back(entry.machine);
   for (const auto& [owner, config] : configs) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_replace.h"
@@ -71,17 +72,24 @@ TEST_F(ClusterDirectoryTest, ANodeOfUnknownRoleRaisesFButIsNoWitness) {
   EXPECT_EQ(Known().Needed(), 3);
 }
 
-TEST_F(ClusterDirectoryTest, NoNodeAnswersAtTheAddressOfARemovedVoter) {
-  Init(6);
-  const std::string path = ConfigPath(dir_.path(), 5);
-  const auto address = [&](int id) {
-    return LoadNodeConfig(path)->members(id - 1).client_address();
-  };
-  WriteFile(path,
-            absl::StrReplaceAll(ReadFile(path), {{address(6), "127.0.0.1:1"},
-                                                 {address(5), address(6)}}));
-  std::filesystem::remove(ConfigPath(dir_.path(), 6));
-  EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(4));
+TEST_F(ClusterDirectoryTest, AnAddressCountsOnceAndThatLowersNoThreshold) {
+  // A voter or an endpoint takes over the address of the last voter, which was removed.
+  for (const auto& [voters, endpoints] : {std::pair{3, 0}, {7, 0}, {7, 2}}) {
+    for (const auto& each : std::filesystem::directory_iterator(dir_.path()))
+      std::filesystem::remove_all(each);
+    Init(voters, endpoints);
+    const int needed = Known().Needed();
+    const int moved = endpoints > 0 ? voters + 1 : voters - 1;
+    const std::string path = ConfigPath(dir_.path(), moved);
+    const auto address = [&](int id) {
+      return LoadNodeConfig(path)->members(id - 1).client_address();
+    };
+    WriteFile(path, absl::StrReplaceAll(ReadFile(path),
+                                        {{address(voters), "127.0.0.1:1"},
+                                         {address(moved), address(voters)}}));
+    EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(voters - 1));
+    EXPECT_EQ(Known().Needed(), needed);
+  }
 }
 
 TEST_F(ClusterDirectoryTest, AMissingFileLowersNoThreshold) {

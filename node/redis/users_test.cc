@@ -113,6 +113,10 @@ TEST_F(UsersTest, AUserMayDoWhatItsRightsSay) {
   const User* backup = SomeUsers().SignIn("backup", "b");
   EXPECT_EQ(Denial(backup, {"DISTDB.BACKUP", "0"}), "");
   EXPECT_THAT(Denial(backup, {"GET", "k"}), StartsWith("NOPERM"));
+  EXPECT_EQ(Denial(backup, {"DISTDB.GET", "__distdb__:restore-in-progress"}),
+            "")
+      << "the read barrier";
+  EXPECT_THAT(Denial(backup, {"DISTDB.GET", "k"}), StartsWith("NOPERM"));
   EXPECT_THAT(Denial(backup, {"KEYS", "*"}), StartsWith("NOPERM"));
 }
 

@@ -130,6 +130,8 @@ NodeView Reporter::View() const {
   view.lacks_views = replica.replicator().LacksViews();
   if (replica.grants() != nullptr) {
     view.grants = *replica.grants();
+    view.awaits_grant =
+        !parts_.config.application().empty() && !replica.ServesData();
     for (const auto& [name, grant] : *view.grants)
       view.grants_used[name] = replica.store().BytesUsedBy(name);
   }

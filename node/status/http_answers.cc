@@ -143,6 +143,15 @@ constexpr absl::string_view kDataCheck = "data";
 constexpr absl::string_view kDiskCheck = "disk";
 constexpr absl::string_view kQuorumCheck = "quorum";
 constexpr absl::string_view kRestoreCheck = "restore";
+constexpr absl::string_view kGrantCheck = "grant";
+
+bool HasQuorum(const NodeView& view) {
+  Health health = HealthOf(view);
+  // In mode ordered a voter without its data does not vote.
+  if (view.mode == Mode::kOrdered)
+    health.up = NodeSet(health.up.bits() & ~health.lacking.bits());
+  return health.WritesGoOn();
+}
 
 // What has to hold for clients to be served here.
 std::vector<std::pair<absl::string_view, bool>> Checks(const NodeView& view) {
@@ -152,11 +161,12 @@ std::vector<std::pair<absl::string_view, bool>> Checks(const NodeView& view) {
       {kRunningCheck, !view.is_draining && !view.is_leaving},
       {kDataCheck, !self.is_filling},
       {kDiskCheck, !self.disk_is_full && !self.disk_hangs},
-      {kQuorumCheck, HealthOf(view).WritesGoOn()}};
+      {kQuorumCheck, HasQuorum(view)}};
   if (view.leadership.has_value()) {
     checks.emplace_back("leader", view.leadership->leader.has_value());
   }
   if (view.is_half_restored) checks.emplace_back(kRestoreCheck, false);
+  if (view.awaits_grant) checks.emplace_back(kGrantCheck, false);
   return checks;
 }
 
@@ -167,6 +177,8 @@ std::string WhyNot(absl::string_view check, const NodeView& view) {
   if (check == kRestoreCheck)
     return "a restore has not finished; if it was interrupted, repeat it with "
            "--force";
+  if (check == kGrantCheck)
+    return "this endpoint has no grant yet; see `distdb grant`";
   if (check == kDataCheck) {
     return "this node is still catching up";
   }
@@ -176,7 +188,7 @@ std::string WhyNot(absl::string_view check, const NodeView& view) {
   }
   if (check != kQuorumCheck) return "no leader is known";
   const Health health = HealthOf(view);
-  if (view.nodes_needed > health.members.size()) {
+  if (view.nodes_needed > health.members.size() || health.WritesGoOn()) {
     return absl::StrCat(NodesUp(health), ", but too many lack their data");
   }
   return absl::StrCat(NodesUp(health), ", ", view.nodes_needed, " needed");

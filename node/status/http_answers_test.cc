@@ -76,6 +76,17 @@ TEST(HttpAnswersTest, ANodeIsReadyWhileItHasDataAndAQuorum) {
               HasSubstr("[+]quorum ok\n[+]leader ok\nok\n"));
 }
 
+TEST(HttpAnswersTest, ANodeThatWouldRefuseEveryRequestIsNotReady) {
+  NodeView view = ViewOf(4, Mode::kOrdered);
+  view.members[3].is_filling = true;
+  EXPECT_EQ(Get("/readyz", view).code, 200);
+  view.members[2].is_filling = true;
+  EXPECT_THAT(Get("/health", view).body, HasSubstr("too many lack their data"));
+  view = ViewOf(4, Mode::kOrdered);
+  view.awaits_grant = true;
+  EXPECT_EQ(Get("/readyz", view).body, "[-]grant failed\nnot ready\n");
+}
+
 // A load balancer sends its clients elsewhere while the node answers the last ones.
 TEST(HttpAnswersTest, ANodeThatDrainsIsNotReady) {
   NodeView view = ViewOf(4);

@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "core/etcd/undo.h"
 #include "node/redis/commands/commands.h"
+#include "node/redis/commands/history_commands.h"
 
 namespace distdb {
 namespace {
@@ -113,6 +114,11 @@ std::string Denial(const User* user, const CommandArguments& arguments) {
   }
   const CommandEntry* const command = FindCommand(name);
   if (command == nullptr) return "";
+  // The read barrier before a backup.
+  if (name == "distdb.get" && arguments.size() > 1 &&
+      arguments[1] == kRestoreMarkerKey &&
+      HasUnrestricted(user, kRightToBackUp))
+    return "";
   const uint8_t needed = RightsFor(*command, arguments);
   const bool is_script = name == "script" || name.starts_with("eval");
   if ((user->rights & needed) != needed ||
