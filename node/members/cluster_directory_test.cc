@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "net/tls/keys.h"
 #include "node/config/cluster_files.h"
+#include "node/config/config.h"
 #include "node/config/roster.h"
 #include "node/members/added_node.h"
 #include "node/testing/files.h"
