@@ -35,6 +35,8 @@ const Reasons kOnlyInTheSpecification = {
     {"NotEarly", "here it is NoEarlyExpiry and EtcdLeases"},
     {"TimedIsValid", "a lemma behind Liveness"},
     {"ViewCanBegin", "a lemma behind Liveness"},
+    {"KeepsItsVote", "a part of QuorumEvidence"},
+    {"OneDiskPerGeneration", "a lemma behind DecidedIsDurable"},
     {"RefinesBracha", "relates two specifications"},
     {"EarlyValidity", "Validity, where ECHOs alone decide"},
     {"EarlyTotality", "Totality, where ECHOs alone decide"},
