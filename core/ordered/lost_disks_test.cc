@@ -1,4 +1,4 @@
-// What Byzantine voters gain from lost disks, real or claimed, and what happens if too many are lost.
+// What Byzantine voters gain from lost disks, real or claimed, and what too many lost disks do.
 
 #include <gtest/gtest.h>
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <variant>
 
+#include "core/ordered/disk_certificates.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
@@ -95,7 +96,8 @@ void OrderedTracer::WriteMessage(NodeId node, const Message& message) {
   } else if (message.kind == MessageKind::kChoice) {
     const auto [view, log] = SubjectOf<ordered::Choice>(message);
     Write("propose", node, view, log);
-  } else if (message.kind == MessageKind::kSafe) {
+  } else if (message.kind == MessageKind::kSafe &&
+             !ordered::IsDiskCertificate(message)) {
     const auto [view, log] = SubjectOf<ordered::Safe>(message);
     Write("endorse", node, view, log);
   } else if (message.kind == MessageKind::kLeft) {
