@@ -61,9 +61,10 @@ found=$("$sim" "${tamper[@]}" --mutant=ordered_statement_unbound) || true
 [[ $found == *property=NoFalseConviction* ]]
 
 echo "== a known limit is counted apart, and --claim makes it a failure"
-known=$("$sim" fuzz --mode=ordered --protocol=1 --first_seed=894 --seeds=1)
+known=$("$sim" fuzz --mode=ordered --protocol=1 --nodes=4 --liars=1 --first_seed=2004 --seeds=1)
 [[ $known == *'known limit in 1: FetchBound in ordered'*'--claim=FetchBound'*' failed=0 '* ]]
-claimed=$("$sim" replay --mode=ordered --protocol=1 --seed=894 --claim=FetchBound) || true
+claimed=$("$sim" replay --mode=ordered --protocol=1 --nodes=4 --liars=1 --seed=2004 \
+  --claim=FetchBound) || true
 [[ $claimed == *'result=violated:FetchBound' ]]
 
 echo "== a transcript shows what the adversary changed"
