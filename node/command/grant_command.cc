@@ -152,8 +152,8 @@ void WarnOfSharedUsers(uint32_t id) {
 }
 
 // How many of `nodes` already accept unauthenticated clients.
-int CountOpen(const DatabaseClient& client,
-              const std::vector<Endpoint>& nodes) {
+int64_t CountOpen(const DatabaseClient& client,
+                  const std::vector<Endpoint>& nodes) {
   return absl::c_count_if(nodes, [&](const Endpoint& node) {
     DatabaseClient::Access anonymous = client.access();
     anonymous.password.clear();
