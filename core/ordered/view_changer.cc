@@ -316,10 +316,12 @@ bool ViewChanger::InstallOrFetch(const Beginning& certificate,
     Install(certificate, effects);
     return true;
   }
-  // Following a view that this node has left does not interrupt another fetch.
+  // Following a view that this node has left interrupts only a fetch for an earlier view, whose
+  // uncommitted entries may exist nowhere any more.
   const bool is_fetching =
       fetcher_.IsFetching(head) && fetcher_.IsFetching(certificate.view);
   if (fetcher_.target() == nullptr ||
+      fetcher_.target()->view < certificate.view ||
       (certificate.view >= node_.view() && !is_fetching)) {
     // A Byzantine endorser could list itself first, and then send nothing.
     const NodeId leader = node_.quorums().LeaderOf(certificate.view);

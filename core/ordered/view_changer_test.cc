@@ -48,5 +48,23 @@ TEST_F(ViewChangerTest, TwoValidEndorsementsInstallTheView) {
   EXPECT_EQ(log_.commit_index(), 0u);
 }
 
+// The entries of view 1 may have been replaced everywhere, and each new view would start that
+// fetch anew before it has failed.
+TEST_F(ViewChangerTest, ACertifiedViewInterruptsAFetchForAnEarlierOne) {
+  EnterNextView();
+  EnterNextView();
+  ASSERT_EQ(node_.view(), 3u);
+  fetcher_.Fetch({1, After(Head(), Opening(1))}, NodeId(1), effects_);
+  Beginning certificate{.view = 2, .place = After(Head(), Opening(2))};
+  for (const int voter : {1, 2, 3}) {
+    certificate.safes.emplace_back(
+        NodeId(voter),
+        NotaryOf(voter).Sign(Purpose::kSafe, 2, certificate.place));
+  }
+  view_changer_.HandleCertificate(NodeId(2), certificate, effects_);
+  EXPECT_FALSE(view_changer_.Advance(effects_));
+  EXPECT_TRUE(fetcher_.IsFetching(certificate.place));
+}
+
 }  // namespace
 }  // namespace distdb::ordered
