@@ -21,14 +21,16 @@ CONSTANTS
 
 Rules == {
     "none",
-    "no compare",          \* A request must name the generation in the log.
-    "believes any answer", \* That generation comes from f + 1 voters, so it is committed.
+    "no compare",          \* A request must name the version in the log.
+    "no first session",    \* A new disk's first session voids the requests before it.
+    "believes any answer", \* That version comes from f + 1 voters, so it is committed.
     "takes back"}          \* A process that signs a new request gives up its earlier one.
 
 ASSUME Wrong \in Rules
 
 VARIABLES
-    log,       \* The voter's session, its generation, and the requests committed.
+    log,       \* The voter's session, its generation, whether a new disk has opened the
+               \* first session, and the requests committed.
     requests,  \* All that the voter has signed.
     voter
 
@@ -36,8 +38,12 @@ vars == <<log, requests, voter>>
 
 None == [process |-> 0, session |-> 0, replaces |-> 0]
 
+\* DiskVersion.
+Version ==
+    2 * log.generation + (IF log.session > 0 \/ Wrong = "no first session" THEN 1 ELSE 0)
+
 Init ==
-    /\ log = [session |-> 1, generation |-> 1, committed |-> {}]
+    /\ log = [session |-> 0, generation |-> 1, opened |-> FALSE, committed |-> {}]
     /\ requests = {}
     /\ voter = [process |-> 1, admitted |-> TRUE, generation |-> 1, request |-> None]
 
@@ -48,11 +54,23 @@ Restart ==
         voter' = [voter EXCEPT !.process = @ + 1, !.admitted = @ /\ keeps, !.request = None]
     /\ UNCHANGED <<log, requests>>
 
+\* Votes are remembered in memory only. So until it has a session, it may be taken for new.
+JoinAsNew ==
+    /\ ~voter.admitted /\ voter.request = None /\ log.session = 0
+    /\ voter' = [voter EXCEPT !.admitted = TRUE]
+    /\ UNCHANGED <<log, requests>>
+
+OpenFirstSession ==
+    /\ voter.admitted /\ log.session = 0
+    /\ log' = [log EXCEPT !.session = 1, !.opened = TRUE]
+    /\ UNCHANGED <<requests, voter>>
+
 \* Readmission::HandleKnown, and Tick if the next view does not come.
 Request ==
     /\ ~voter.admitted
     /\ \E session \in {s \in 2..Sessions : s > voter.request.session},
-          replaces \in 1..log.generation + (IF Wrong = "believes any answer" THEN 1 ELSE 0) :
+          replaces \in {v \in 2..Version + (IF Wrong = "believes any answer" THEN 2 ELSE 0) :
+                          v = 2 \/ v % 2 = 1} :
         LET request == [process |-> voter.process, session |-> session, replaces |-> replaces]
         IN  /\ replaces >= voter.request.replaces
             /\ voter' = [voter EXCEPT !.request = request]
@@ -63,9 +81,9 @@ Request ==
 Commit ==
     /\ \E request \in requests :
         /\ request.session > log.session
-        /\ request.replaces = log.generation \/ Wrong = "no compare"
-        /\ log' = [session |-> request.session, generation |-> log.generation + 1,
-                   committed |-> log.committed \cup {<<request, log.generation + 1>>}]
+        /\ request.replaces = Version \/ Wrong = "no compare"
+        /\ log' = [log EXCEPT !.session = request.session, !.generation = @ + 1,
+                              !.committed = @ \cup {<<request, log.generation + 1>>}]
     /\ UNCHANGED <<requests, voter>>
 
 \* Readmission::NoteApplied and Join. The log may have gone on since.
@@ -77,15 +95,17 @@ Join ==
         /\ voter' = [voter EXCEPT !.admitted = TRUE, !.generation = entry[2], !.request = None]
     /\ UNCHANGED <<log, requests>>
 
-Next == Restart \/ Request \/ Commit \/ Join
+Next == Restart \/ JoinAsNew \/ OpenFirstSession \/ Request \/ Commit \/ Join
 
 Spec == Init /\ [][Next]_vars
 
 ---------------------------------------------------------------------------
 (* Properties.                                                           *)
 
-\* No old request takes the vote from a disk that has been admitted.
-KeepsItsVote == voter.admitted => voter.generation = log.generation
+\* No old request takes the vote from a disk that the log has admitted. One that
+\* was taken for new must yield to a request that is committed before its session.
+KeepsItsVote ==
+    voter.admitted /\ (log.opened \/ voter.generation > 1) => voter.generation = log.generation
 
 \* Each generation has one disk.
 OneDiskPerGeneration ==

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/check.h"
+#include "core/ordered/disk_status.h"
 
 namespace distdb::ordered {
 namespace {
@@ -58,6 +59,17 @@ bool Configuration::MayJoin(const Members& members) const {
 Quorums Configuration::Attesters() const {
   // A joining machine has other quorums only if an earlier release began to replay the log.
   return is_joining_ ? FirstQuorums(config_) : quorums_;
+}
+
+bool Configuration::IsSessionOf(NodeId node, uint32_t session) const {
+  const auto replaced = members_.lives.find(node);
+  return session > (replaced == members_.lives.end() ? 0 : replaced->second);
+}
+
+uint32_t Configuration::DiskVersionOf(NodeId node,
+                                      const sequence::Session& last) const {
+  return HasFormat4() ? DiskVersion(last.disk, IsSessionOf(node, last.life))
+                      : 0;
 }
 
 Notary Configuration::notary() const {

@@ -57,6 +57,10 @@ class Configuration {
   bool MayJoin(const Members& members) const;
   // The voters that it believes: those in force, or while it is joining those of its files.
   Quorums Attesters() const;
+  // Whether `session` is of the machine that has this number now.
+  bool IsSessionOf(NodeId node, uint32_t session) const;
+  // What a request for readmission after `last` must name (disk_status.h). 0 before format 4.
+  uint32_t DiskVersionOf(NodeId node, const sequence::Session& last) const;
   Notary notary() const;
   const OrderedLimits& limits() const { return config_.ordered; }
 

@@ -18,6 +18,12 @@
 
 namespace distdb::ordered {
 
+// What a request for readmission compares and swaps. It never decreases. A disk's first session
+// counts as a change, so it voids the requests of an earlier disk whose votes were forgotten.
+constexpr uint32_t DiskVersion(uint32_t generation, bool has_session) {
+  return 2 * generation + (has_session ? 1 : 0);
+}
+
 class DiskStatus {
  public:
   uint32_t generation() const { return generation_; }
@@ -29,7 +35,7 @@ class DiskStatus {
   // The index of the entry that readmits it; 0 until that is applied.
   sequence::Index readmitted_at() const { return readmitted_at_; }
   bool NeedsReadmission() const { return is_lost_ && readmitted_at_ == 0; }
-  // The generation that its request names, or 0 before entry format 4.
+  // The DiskVersion that its request names, or 0 before entry format 4.
   uint32_t replaces() const { return replaces_; }
   // What records store: the generation, or 0 if the disk is not admitted.
   uint32_t Recorded() const { return is_admitted_ ? generation_ : 0; }

@@ -64,8 +64,8 @@ bool EntryValidator::CanFollow(
   const sequence::Session& session = sessions[id.origin.value()];
   if (!session.IsNext(id.seq, entry.life)) return false;
   if (entry.IsWrite()) return IsBatch(body);
-  return IsOpeningOf(entry.life, configuration_.HasFormat4() ? session.disk : 0,
-                     body);
+  return IsOpeningOf(entry.life,
+                     configuration_.DiskVersionOf(id.origin, session), body);
 }
 
 bool EntryValidator::IsTimely(const sequence::Entry& entry) const {

@@ -27,6 +27,21 @@ class Inspector {
   const HeldWrites& held() const { return engine_.held_; }
   const VoteTally& votes() const { return engine_.node_.votes; }
   bool HasOpenSession() const { return engine_.node_.proposals.is_open(); }
+  bool HasCommittedSession() const {
+    return engine_.node_.HasSession(engine_.node_.self());
+  }
+  // Whether the log shows a session of this machine before the entry that last readmitted it.
+  bool HadSessionBeforeReadmission() const {
+    const NodeId self = engine_.node_.self();
+    for (Index index = applied(); index > log().base(); --index) {
+      const sequence::Entry& entry = log().At(index);
+      if (!entry.LetsInDisk() || entry.instance.origin != self) continue;
+      return engine_.node_.configuration.IsSessionOf(
+          self, log().SessionsAt(index - 1)[self.value()].life);
+    }
+    return false;
+  }
+  bool IsAdmitted() const { return engine_.node_.disk.is_admitted(); }
   bool CanVote() const { return engine_.node_.CanVote(); }
   bool IsReconfiguring() const {
     return engine_.node_.configuration.pending().has_value();

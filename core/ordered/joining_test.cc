@@ -337,7 +337,8 @@ TEST(JoiningTest, AnObserverThatAsksForEverCausesFewCheckpoints) {
     const uint32_t session = last.life + 1;
     const Entry request =
         SignedEntry(cluster, kEndpoint, session, 0,
-                    WriteOpening(1, session, true, last.disk));
+                    WriteOpening(1, session, true,
+                                 DiskVersion(last.disk, /*has_session=*/true)));
     for (int voter = 0; voter < 4; ++voter) {
       cluster.Inject(kEndpoint, voter,
                      Tell(sequence::Propose{view, session}, request.instance,

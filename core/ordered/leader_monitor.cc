@@ -282,12 +282,14 @@ void LeaderMonitor::UnwatchOrdered() {
   std::erase_if(forwarded_, [this](const auto& each) {
     const auto& [origin, proposal] = each;
     // A request for readmission is void once another one has replaced the disk that it names.
+    const auto may_follow = [&](const Session& last) {
+      return IsOpeningOf(each.second.session,
+                         node_.configuration.DiskVersionOf(each.first, last),
+                         BodyOf(each.second.payload.bytes()));
+    };
     if (proposal.seq == Seq(0) && node_.configuration.HasFormat4() &&
-        !IsOpeningOf(proposal.session, node_.log.AppliedSession(origin).disk,
-                     BodyOf(proposal.payload.bytes())) &&
-        !IsOpeningOf(proposal.session,
-                     node_.log.entries().SessionOf(origin).disk,
-                     BodyOf(proposal.payload.bytes()))) {
+        !may_follow(node_.log.AppliedSession(origin)) &&
+        !may_follow(node_.log.entries().SessionOf(origin))) {
       return true;
     }
     // A leader that has ordered a write may still delay its commit.

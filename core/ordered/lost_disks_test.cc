@@ -51,9 +51,10 @@ TEST(LostDisksTest, ClaimingLostDisksChoosesNoLeader) {
       for (uint32_t session = 10; session < 110; ++session) {
         const Inspector engine = EngineAt(cluster, 2);
         const uint32_t disk = engine.log().SessionOf(NodeId(0)).disk;
-        std::string bytes =
-            WriteOpening(session, session, /*has_new_disk=*/true,
-                         format == kEntryFormat4 ? disk : 0);
+        std::string bytes = WriteOpening(
+            session, session, /*has_new_disk=*/true,
+            format == kEntryFormat4 ? DiskVersion(disk, /*has_session=*/true)
+                                    : 0);
         AppendSignature(bytes,
                         liar.notary.Sign(Purpose::kWrite, session,
                                          {0, cluster.DigestOf(id, bytes)}));
@@ -107,6 +108,37 @@ TEST(LostDisksTest, NoOldRequestTakesAVoteAway) {
       EXPECT_TRUE(Commits(cluster, 1)) << format << " " << process;
     }
   }
+}
+
+// Node 2 votes, loses its disk before anything is committed, and asks for readmission. Then all
+// restart, so the others forget its vote and take it for new.
+TEST(LostDisksTest, AFirstSessionVoidsTheRequestsBeforeIt) {
+  Cluster cluster(4, WithFormat(kEntryFormat4));
+  std::optional<Message> request;
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.from != 2 || sent.message.kind != MessageKind::kPropose)
+      return false;
+    request = sent.message;
+    return true;
+  });
+  cluster.Run(5 * kSecond);
+  Wipe(cluster, 2);
+  cluster.Restart(2);
+  cluster.Run(kSecond);
+  const Message old_request = request.value();
+  ASSERT_TRUE((Entry{.life = 1, .payload = old_request.payload}.LetsInDisk()));
+
+  for (int node = 0; node < 4; ++node) cluster.Crash(node);
+  cluster.DropWhere(nullptr);
+  for (int node = 0; node < 4; ++node) cluster.Restart(node);
+  cluster.Run(20 * kSecond);
+  ASSERT_TRUE(Commits(cluster, 2));
+  ASSERT_EQ(EngineAt(cluster, 2).log().SessionOf(NodeId(2)).disk, 1u);
+
+  for (const int to : {0, 1, 3}) cluster.Inject(2, to, old_request);
+  cluster.Run(20 * kSecond);
+  EXPECT_EQ(EngineAt(cluster, 2).log().SessionOf(NodeId(2)).disk, 1u);
+  EXPECT_TRUE(EngineAt(cluster, 2).CanVote());
 }
 
 // It is held up until the next process has asked, so that one names a generation that is gone.

@@ -253,14 +253,14 @@ struct Know {
   // Of the last session of who asks. Where it is new, the number of the members to whom. With
   // kWaits, an earlier release names its readmitted disk, and asks for the view to end.
   uint32_t life = 0;
-  // In entry format 4: the generation of the asker's last disk.
-  uint32_t generation = 0;
+  // In entry format 4: the DiskVersion of the asker's last disk.
+  uint32_t disk_version = 0;
 
   template <typename List>
   constexpr void Numbers(List& list) {
     list("answer", answer);
     list("life", life);
-    list("generation", generation);
+    list("disk_version", disk_version);
   }
 };
 

@@ -17,12 +17,6 @@ bool NodeState::ConfigurationEndsAt(Index index) const {
           log.entries().At(index).ListsMembers());
 }
 
-bool NodeState::IsSessionOf(NodeId node, uint32_t session) const {
-  const Members& members = configuration.members();
-  const auto replaced = members.lives.find(node);
-  return session > (replaced == members.lives.end() ? 0 : replaced->second);
-}
-
 Index NodeState::WindowOf(NodeId origin) const {
   if (!configuration.members().Serves(origin)) return 1;
   // The windows of all nodes together stay well below the uncommitted limit.

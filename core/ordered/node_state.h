@@ -81,10 +81,8 @@ struct NodeState {
     return configuration.IsJoining() ||
            (!MayReplayReconfiguration() && votes.IsConfigurationStale());
   }
-  // Whether the number is that of a session of the present machine of `node`.
-  bool IsSessionOf(NodeId node, uint32_t session) const;
   bool HasSession(NodeId node) const {
-    return IsSessionOf(node, log.AppliedSession(node).life);
+    return configuration.IsSessionOf(node, log.AppliedSession(node).life);
   }
   bool IsLeading() const { return views.Leads() && CanVote(); }
   // Whether the entry at `index` is a reconfiguration that is not in force yet.

@@ -135,7 +135,7 @@ inline absl::string_view BodyOf(absl::string_view signed_bytes) {
 
 // The body of an entry that opens a session. The digest of an entry covers its instance and its
 // payload alone, so the life stands in here, too. Else a liar could pass it on with another one.
-// In entry format 4 a new disk names the generation that it `replaces`. Before, that is 0.
+// In entry format 4 a new disk names the DiskVersion that it `replaces`. Before, that is 0.
 std::string WriteOpening(uint64_t process, uint32_t life, bool has_new_disk,
                          uint32_t replaces = 0);
 bool IsOpeningOf(uint32_t life, uint32_t replaces, absl::string_view body);

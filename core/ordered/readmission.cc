@@ -59,7 +59,8 @@ void Readmission::Tick(Effects& effects) {
     // The others may have restarted, and forgotten that the view must end. Another entry ends it
     // at all of them, which no message could.
     ++view_waits_;
-    const uint32_t replaces = disk_.generation();
+    const uint32_t replaces =
+        DiskVersion(disk_.generation(), /*has_session=*/true);
     disk_.Revoke();
     disk_.MarkLost(node_.configuration.HasFormat4() ? replaces : 0);
     proposer_.RenewSession(proposals_.session() + 1);
@@ -117,7 +118,10 @@ void Readmission::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   if (!node_.configuration.Attesters().voters.Contains(from)) return;
   if (know.answer == Know::kWaits) return HandleReminder(from, know.life);
   if (!IsAsking() || disk_.is_admitted() || disk_.readmitted_at() != 0) return;
-  if (know.answer == Know::kIsNew) {
+  if (know.answer == Know::kIsNew && disk_.is_lost()) {
+    // The peer has forgotten this node's votes, but its answer still keeps the request current.
+    HandleKnown(from, {Know::kIsKnown, /*life=*/0, know.disk_version});
+  } else if (know.answer == Know::kIsNew) {
     // This answer holds only for the configuration that it names.
     if (know.life != node_.configuration.number()) return;
     new_to_.Insert(from);
@@ -153,13 +157,15 @@ void Readmission::Answer(NodeId to, Effects& effects) {
       node_.log.entries()
           .SessionsAt(node_.log.verified_index())[to.value()]
           .life;
-  const uint32_t generation =
-      node_.configuration.HasFormat4() ? node_.log.AppliedSession(to).disk : 0;
-  const bool is_known = peer.has_voted || node_.IsSessionOf(to, session);
+  const uint32_t version =
+      node_.configuration.DiskVersionOf(to, node_.log.AppliedSession(to));
+  const bool is_known =
+      peer.has_voted || node_.configuration.IsSessionOf(to, session);
   certificates_.SendProof(to, effects);
   node_.Send(NodeSet::Of(to),
-             is_known ? Know{Know::kIsKnown, session, generation}
-                      : Know{Know::kIsNew, node_.configuration.number()},
+             is_known
+                 ? Know{Know::kIsKnown, session, version}
+                 : Know{Know::kIsNew, node_.configuration.number(), version},
              effects);
 }
 
@@ -185,12 +191,13 @@ void Readmission::HandleKnown(NodeId from, const Know& know) {
       know.life != proposals_.session()) {
     Peer& peer = peers_[from.value()];
     peer.known_session = std::max(peer.known_session, know.life);
-    peer.known_generation = std::max(peer.known_generation, know.generation);
+    peer.known_version = std::max(peer.known_version, know.disk_version);
   }
   new_to_.Erase(from);
   known_by_.Insert(from);
   only_voted_at_.Erase(from);
-  if (!node_.IsSessionOf(node_.self(), know.life)) only_voted_at_.Insert(from);
+  if (!node_.configuration.IsSessionOf(node_.self(), know.life))
+    only_voted_at_.Insert(from);
   if (known_by_.size() <= attesters.faults) return;
 
   const auto believed = [&](uint32_t Peer::*number) {
@@ -202,7 +209,7 @@ void Readmission::HandleKnown(NodeId from, const Know& know) {
   };
   const uint32_t used = believed(&Peer::known_session);
   const uint32_t replaces =
-      std::max(believed(&Peer::known_generation), disk_.replaces());
+      std::max(believed(&Peer::known_version), disk_.replaces());
   const bool was_lost = disk_.is_lost();
   if (was_lost && used < proposals_.session() && replaces == disk_.replaces())
     return;
@@ -280,7 +287,8 @@ void Readmission::NoteCheckpointInstalled(Effects& effects) {
   started_at_ = node_.now;
   // The session number identifies the entry; see Proposer::RenewSession.
   const Session& own = node_.log.AppliedSession(node_.self());
-  if (disk_.NeedsReadmission() && own.disk > std::max(disk_.replaces(), 1u) &&
+  if (disk_.NeedsReadmission() && own.disk > 1 &&
+      DiskVersion(own.disk, /*has_session=*/false) > disk_.replaces() &&
       own.life == proposals_.session()) {
     NoteReadmitted(effects);
   }

@@ -17,7 +17,7 @@
 //
 // It is readmitted by the entry that opens its session, which the others commit
 // without it. In entry format 4 that is a compare-and-swap: the entry names the
-// generation that it replaces, so an old request is void. The others take a
+// DiskVersion that it replaces, so an old request is void. The others take a
 // checkpoint at the entry, and go on in a new view with the same leader. The node
 // votes again in a view whose initial log has the entry; there, view-change
 // messages of its earlier disk are void (choice.h). Until then it counts as one
@@ -115,9 +115,9 @@ class Readmission {
   struct Peer {
     bool has_voted = false;
     bool is_awaited = false;
-    // The last session and disk generation of this node that the peer knows.
+    // The last session and DiskVersion of this node that the peer knows.
     uint32_t known_session = 0;
-    uint32_t known_generation = 0;
+    uint32_t known_version = 0;
     // When this process has last applied a readmission of the peer, and how many under this leader.
     Time readmitted_at;
     uint32_t readmissions = 0;
@@ -126,7 +126,7 @@ class Readmission {
     uint32_t reminders = 0;
 
     void Fields(auto& archive) {
-      archive(has_voted, is_awaited, known_session, known_generation,
+      archive(has_voted, is_awaited, known_session, known_version,
               readmitted_at, readmissions, reminded_at, reminders);
     }
   };

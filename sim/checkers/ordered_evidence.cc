@@ -27,6 +27,12 @@ bool OrderedEvidence::IsCommitProven(NodeId self, Node& node,
          count(&Reached::committed) > quorums.faults;
 }
 
+bool OrderedEvidence::ReplaysReconfiguration(const ordered::Inspector& engine) {
+  const sequence::Log& log = engine.log();
+  return !engine.IsAdmitted() && engine.configuration_index() == 0 &&
+         log.Holds(log.last()) && log.At(log.last()).ListsMembers();
+}
+
 bool OrderedEvidence::IsReadProven(Node& node, const Replica& replica) {
   const ordered::Inspector engine(replica.replicator());
   const ordered::Quorums quorums = engine.notary().quorums;
@@ -67,9 +73,14 @@ const char* OrderedEvidence::CheckVote(Node& node, const Effects& effects,
   // A process that starts as a voter may run on an old copy of its disk.
   const bool is_admitted_here = could_vote && node.was_unadmitted;
   node.was_unadmitted = node.was_unadmitted || !node.can_vote;
+  // Until its first session is committed, it may have been taken for new although an earlier disk
+  // has voted. Then it must be readmitted.
+  const bool had_session =
+      std::exchange(node.has_session, engine.HasCommittedSession());
   const bool has_switched =
       ordered::ListOf(node.view) != ordered::ListOf(engine.begun().view);
-  if (is_admitted_here && !node.can_vote && !has_switched &&
+  if (is_admitted_here && !node.can_vote &&
+      (had_session || engine.HadSessionBeforeReadmission()) && !has_switched &&
       !effects.restored.has_value() && replica.EntryFormat() >= kEntryFormat4) {
     return "loses its vote, although it has kept its disk";
   }
@@ -90,6 +101,8 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
   Node& node = nodes_[id.value()];
   if (const char* const wrong = CheckVote(node, effects, replica)) fail(wrong);
   const bool has_started = node.view == 0;
+  const bool has_grown =
+      std::exchange(node.last, engine.log().last()) < engine.log().last();
   const bool is_same_view =
       std::exchange(node.view, engine.begun().view) == engine.begun().view;
   const bool has_committed =
@@ -102,6 +115,10 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
       if (round != node.answers.end()) round->second.Insert(received->from);
     } else if (message.kind == MessageKind::kOrder) {
       if (const char* const wrong = CheckEntries(replica)) fail(wrong);
+      if (has_grown && ReplaysReconfiguration(engine))
+        fail(
+            "has lost its disk, and replays the end of the first "
+            "configuration");
     } else if (message.kind == MessageKind::kAccept) {
       const auto vote = ReadNumbers<ordered::Accept>(message.digest);
       Reached& reached = node.votes[{vote.view, received->from}];

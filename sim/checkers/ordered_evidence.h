@@ -6,7 +6,8 @@
 //   a restart           keeps the last vote that was sent, as far as no commit has replaced it
 //   a node that does not vote       holds only entries that pass the voters' checks
 //   a machine that is no founder    takes no entry before a checkpoint has given it its voters
-//   a disk that has been admitted   keeps its vote in entry format 4, unless it is corrupted
+//   a founder without its disk      takes no reconfiguration from the log
+//   an admitted disk with a session keeps its vote in entry format 4, unless it is corrupted
 
 #ifndef DISTDB_SIM_CHECKERS_ORDERED_EVIDENCE_H_
 #define DISTDB_SIM_CHECKERS_ORDERED_EVIDENCE_H_
@@ -45,10 +46,12 @@ class OrderedEvidence final : public StateChecker {
     std::map<uint64_t, NodeSet> answers;  // By the tickets that it has sent.
     ordered::View view = 0;
     ordered::Index commit = 0;
+    ordered::Index last = 0;
     uint64_t readable = 0;
     bool is_reconfiguring = false;
     bool was_unadmitted = false;
     bool can_vote = false;
+    bool has_session = false;
   };
   struct Vote {
     ordered::View view = 0;
@@ -59,6 +62,7 @@ class OrderedEvidence final : public StateChecker {
                              const ordered::Inspector& engine);
   static bool IsReadProven(Node& node, const Replica& replica);
   // Each returns what is wrong, or null.
+  static bool ReplaysReconfiguration(const ordered::Inspector& engine);
   static const char* CheckEntries(const Replica& replica);
   static const char* CheckVote(Node& node, const Effects& effects,
                                const Replica& replica);

@@ -30,10 +30,23 @@ Property PropertyOf(const MutantInfo& mutant) {
   return Property::kCrash;
 }
 
+// A seed that also fails without the mutant says nothing about it.
+bool Kills(uint64_t seed, const MutantInfo& mutant, RunOptions options) {
+  const Property property = PropertyOf(mutant);
+  PlantMutant(mutant.name);
+  if (!RunSeedFor(property, seed, options).violation.has_value()) return false;
+  PlantMutant("");
+  options.mutant.clear();
+  if (!RunSeedFor(property, seed, options).violation.has_value()) return true;
+  absl::FPrintF(
+      stderr,
+      "sim: mutants: --seed=%d%s fails without a mutant, and is skipped\n",
+      seed, PrintOptions(options));
+  return false;
+}
+
 // Returns whether it was found. Interrupted, it tells how far it came.
 bool Hunt(const MutantInfo& mutant, const Flags& flags) {
-  PlantMutant(mutant.name);
-  const Property property = PropertyOf(mutant);
   const RunOptions options = OptionsFor(mutant, flags.run);
   const uint64_t seeds_max = flags.seeds.value_or(kSeedsDefault);
   if (!mutant.elusive.empty()) {
@@ -50,7 +63,7 @@ bool Hunt(const MutantInfo& mutant, const Flags& flags) {
   for (uint64_t next = 0; !found && next < seeds_max && !IsInterrupted();) {
     const bool is_own = has_own && seeds == 0;
     seed = flags.first_seed + (is_own ? own : next++);
-    found = RunSeedFor(property, seed, options).violation.has_value();
+    found = Kills(seed, mutant, options);
     ++seeds;
   }
   const double seconds =
@@ -85,6 +98,7 @@ RunOptions OptionsFor(const MutantInfo& mutant, RunOptions options) {
   options.changes |= needs("changes");
   options.etcd |= needs("etcd");
   options.grants |= needs("grants");
+  if (needs("protocol1")) options.protocol = 1;
   if (needs("protocol2")) options.protocol = 2;
   return options;
 }
