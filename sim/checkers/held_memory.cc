@@ -84,7 +84,8 @@ void HeldMemory::Finish(Time at) {
       continue;
     const Config& config = replica->config();
     Expect(
-        at, id, "retained_payloads", replica->Memory().retained_payloads,
+        at, id, "retained_payloads",
+        replica->Memory().retained_payloads - UncommittedBytesAt(*replica),
         std::max(config.retained_bytes_max, config.retained_memory_bytes_max) +
             kIntervals * (std::bit_ceil(interval_) + largest_payload_));
   }

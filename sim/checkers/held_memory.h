@@ -2,7 +2,7 @@
 // grows with the store between snapshots.
 //
 //   always    waiting requests, own proposals and evidence stay within the configuration
-//   at rest   the log in memory is within retained_bytes_max, plus the entries of
+//   at rest   the committed log in memory is within retained_bytes_max, plus the entries of
 //             kIntervals snapshot intervals. An interval lasts until its snapshot is durable.
 //
 // As in memory_bound.h, a payload counts as the largest one that has been seen.

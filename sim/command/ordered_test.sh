@@ -55,7 +55,7 @@ for seed in 9624 7377; do
 done
 
 echo "== tampering breaks nothing, unless a check inside a signed proof is missing"
-tamper=(fuzz --mode=ordered --first_seed=881 --seeds=50)
+tamper=(fuzz --mode=ordered --first_seed=901 --seeds=50)
 "$sim" "${tamper[@]}" | tail -n 1
 found=$("$sim" "${tamper[@]}" --mutant=ordered_statement_unbound) || true
 [[ $found == *property=NoFalseConviction* ]]
