@@ -77,6 +77,8 @@ Fields NetworkOf(const Plan& plan) {
 
 void AddClocks(const Plan& plan, Fields& fields) {
   for (const NodeId node : NodeSet::FirstN(plan.nodes())) {
+    // A scenario lists what a Byzantine node says, and when.
+    if (plan.liars.Contains(node)) continue;
     const size_t i = node.value();
     Fields clock;
     clock.Node("node", node);

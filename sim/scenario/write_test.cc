@@ -205,6 +205,14 @@ void ExpectField(const google::protobuf::Descriptor* message,
   EXPECT_EQ(meant, setting.get(empty)) << setting.name;
 }
 
+TEST(WriteScenarioTest, LeavesOutTheClockAndTheLoopOfAByzantineNode) {
+  Scenario scenario =
+      ParseScenario("file", "name: 'a' nodes: 4 liars: 'p3'").value();
+  scenario.plan.wall_offset[3] = kSecond;
+  scenario.plan.step_time[3] = kMillisecond;
+  EXPECT_EQ(Again(scenario).plan.nodes(), 4);
+}
+
 TEST(WriteScenarioTest, LongValuesAreWrittenOnShortLines) {
   std::string value;
   for (int i = 0; i < 200; ++i) value += "\\377";
