@@ -141,7 +141,7 @@ void ReadQueue::ServeReady(Effects& effects) {
                "only waiting reads take memory");
 }
 
-bool ReadQueue::WaitsForFullDisk(const Waiting& read) const {
+bool ReadQueue::CannotCatchUp(const Waiting& read) const {
   return read.ticket > replicator_.ReadableUpTo() &&
          absl::IsUnavailable(replicator_.Admission());
 }
@@ -149,14 +149,13 @@ bool ReadQueue::WaitsForFullDisk(const Waiting& read) const {
 Time ReadQueue::DeadlineOf(const Waiting& read) const {
   const Duration timeout = read.request.TimeoutOr(config_.request_timeout);
   // The writes that it must see may never fit, so the client should move on soon.
-  return read.since + (WaitsForFullDisk(read)
+  return read.since + (CannotCatchUp(read)
                            ? std::min(timeout, 2 * config_.resend_interval)
                            : timeout);
 }
 
 absl::Status ReadQueue::TimeoutError(const Waiting& read) const {
-  if (WaitsForFullDisk(read)) {
-    // A node without its data has other reasons to refuse writes.
+  if (CannotCatchUp(read)) {
     if (!replicator_.Counts(config_.self)) return replicator_.Admission();
     return absl::UnavailableError(
         "this node's disk is full, so it lacks recent writes; free disk space, "

@@ -81,7 +81,8 @@ class ReadQueue {
   bool HasApplied(Dot dot) const;
   bool IsInDoubt(const Command& read) const;
   bool IsReady(const Command& read, Dot at_least, uint64_t ticket) const;
-  bool WaitsForFullDisk(const Waiting& read) const;
+  // The node lags, and its disk is full or has lost its data.
+  bool CannotCatchUp(const Waiting& read) const;
   Time DeadlineOf(const Waiting& read) const;
   absl::Status TimeoutError(const Waiting& read) const;
   void Serve(const Request& request, Effects& effects) const;
