@@ -183,12 +183,18 @@ absl::Status RespClient::WriteAll(absl::string_view bytes, Time deadline) {
 
 // Reads all that has arrived: a large reply is not parsed once per packet.
 absl::Status RespClient::ReadMore(Time deadline) {
-  if (!stream_->has_buffered() &&
-      !WaitFor(stream_->socket(), POLLIN, deadline)) {
+  if (buffer_.size() > reply_bytes_max_) {
+    return absl::DataLossError(absl::StrCat(ToString(endpoint_),
+                                            " sent a reply of more than ",
+                                            reply_bytes_max_, " bytes"));
+  }
+  if (stream_->has_buffered() ? EventLoop::ReadClock() >= deadline
+                              : !WaitFor(stream_->socket(), POLLIN, deadline)) {
     return TooLate(endpoint_, "did not answer");
   }
   char buffer[kReadBytes];
-  while (true) {
+  // The limit and the deadline are checked again whenever the reply has doubled.
+  for (const size_t end = 2 * buffer_.size(); buffer_.size() <= end;) {
     const absl::StatusOr<Transfer> read = stream_->Read(buffer, sizeof(buffer));
     if (!read.ok()) return Broken(endpoint_, read.status().message());
     if (read->closed) {
@@ -199,8 +205,9 @@ absl::Status RespClient::ReadMore(Time deadline) {
     }
     if (read->bytes == 0) return absl::OkStatus();
     buffer_.append(buffer, read->bytes);
-    if (read->bytes < sizeof(buffer)) return absl::OkStatus();
+    if (read->bytes < sizeof(buffer)) break;
   }
+  return absl::OkStatus();
 }
 
 }  // namespace distdb

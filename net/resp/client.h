@@ -42,6 +42,8 @@ class RespClient {
   // The same for several: sends all before it reads the first reply.
   absl::StatusOr<std::vector<RespValue>> CallAll(
       const std::vector<std::vector<std::string>>& requests, Duration timeout);
+  // A longer reply may fail with DataLoss, and one of twice that length does.
+  void LimitReplies(size_t bytes) { reply_bytes_max_ = bytes; }
 
  private:
   RespClient(std::unique_ptr<Stream> stream, Endpoint endpoint)
@@ -60,7 +62,8 @@ class RespClient {
 
   std::unique_ptr<Stream> stream_;
   Endpoint endpoint_;
-  std::string buffer_;         // Read and not yet used.
+  std::string buffer_;  // Read and not yet used.
+  size_t reply_bytes_max_ = SIZE_MAX;
   bool has_answered_ = false;  // So it is a port for clients.
 };
 

@@ -66,6 +66,9 @@ absl::StatusOr<DatabaseClient::BackupPage> AsBackupPage(
 constexpr absl::string_view kNothingWasDone[] = {"LOADING", "TRYAGAIN",
                                                  "UNAVAILABLE"};
 
+// Far more than a status or a listing. A Byzantine node must not fill the command's memory.
+constexpr size_t kOtherNodeReplyMax = 2 << 20;
+
 // In the refusal of a backup, also by earlier releases.
 constexpr absl::string_view kLacksData = "this node is still catching up";
 
@@ -111,6 +114,7 @@ absl::StatusOr<RespClient> Enter(const DatabaseClient::Access& access,
   absl::StatusOr<RespClient> client = RespClient::Connect(
       node, std::min(kConnectTimeout, access.wait_max), access.tls);
   if (!client.ok()) return client;
+  client->LimitReplies(access.reply_bytes_max);
   const bool has_others = access.nodes.size() > 1;
   if (!access.password.empty()) {
     const absl::Status signed_in =
@@ -381,6 +385,7 @@ absl::StatusOr<DatabaseClient> DatabaseClient::ConnectTo(
     const Endpoint& node, Duration wait_max) const {
   Access access = access_;
   access.wait_max = wait_max;
+  access.reply_bytes_max = kOtherNodeReplyMax;
   access.nodes = {node};
   return Connect(std::move(access));
 }

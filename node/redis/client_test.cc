@@ -109,6 +109,30 @@ TEST(RespClientTimeoutTest, ASilentServerIsGivenUpOn) {
             absl::StatusCode::kDeadlineExceeded);
 }
 
+TEST(RespClientTimeoutTest, AnEndlessReplyEndsAtTheLimitOrTheDeadline) {
+  for (const bool has_limit : {true, false}) {
+    const absl::StatusOr<UniqueFd> listener = Listen({"127.0.0.1", 0});
+    ASSERT_TRUE(listener.ok());
+    absl::StatusOr<RespClient> client =
+        RespClient::Connect({"127.0.0.1", *LocalPort(*listener)}, kTimeout);
+    ASSERT_TRUE(client.ok());
+    const UniqueFd accepted(accept(listener->get(), nullptr, nullptr));
+    std::thread server([&] {
+      const std::string part = "+" + std::string(1 << 20, 'x');
+      while (send(accepted.get(), part.data(), part.size(), MSG_NOSIGNAL) > 0) {
+      }
+    });
+    if (has_limit) client->LimitReplies(1 << 20);
+    EXPECT_EQ(client->Call({"PING"}, has_limit ? kTimeout : 10 * kMillisecond)
+                  .status()
+                  .code(),
+              has_limit ? absl::StatusCode::kDataLoss
+                        : absl::StatusCode::kDeadlineExceeded);
+    client = absl::CancelledError();
+    server.join();
+  }
+}
+
 // As that of nodes, or the one for HTTP.
 TEST(RespClientTimeoutTest, APortThatHangsUpMayBeTheWrongOne) {
   const absl::StatusOr<UniqueFd> listener = Listen({"127.0.0.1", 0});
