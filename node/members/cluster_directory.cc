@@ -94,6 +94,8 @@ absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
       record->roster.empty()
           ? MembersOfFiles(configs)
           : membership::KnownMembers{record->number, record->roster};
+  if (!record->roster.empty() && IsCopyOfNodesFile(ConfirmedMembersIn(dir)))
+    known.unproven_voters = 1;
   for (const auto& [node, entry] : record->roster)
     known.machines.push_back(entry.machine);
   for (const auto& [owner, config] : configs) {

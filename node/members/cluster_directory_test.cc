@@ -14,6 +14,7 @@
 #include "node/config/config.h"
 #include "node/config/roster.h"
 #include "node/members/added_node.h"
+#include "node/members/members_file.h"
 #include "node/testing/files.h"
 #include "node/testing/temp_dir.h"
 
@@ -97,6 +98,22 @@ TEST_F(ClusterDirectoryTest, AMissingFileLowersNoThreshold) {
   Init(4);
   for (const uint32_t id : {2, 3, 4})
     std::filesystem::remove(ConfigPath(dir_.path(), id));
+  EXPECT_EQ(Known().Needed(), 2);
+}
+
+TEST_F(ClusterDirectoryTest, ACopyOfANodesFileLowersNoThreshold) {
+  Init(7);
+  listing_.number = 1;
+  membership::Roster roster = listing_.OthersThan(0);
+  roster.at(NodeId(4)).joins = true;
+  const std::string copied = dir_.path() + "/members";
+  ASSERT_TRUE(WriteRoster(copied, plan_.cluster_id, {1, roster}).ok());
+  std::filesystem::copy(copied, ConfirmedMembersIn(dir_.path()));
+  EXPECT_EQ(Known().Needed(), 3);
+
+  // A command's record says that it is an observer.
+  listing_.members[5].is_observer = true;
+  ASSERT_TRUE(Record().ok());
   EXPECT_EQ(Known().Needed(), 2);
 }
 

@@ -17,6 +17,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -36,6 +37,7 @@ namespace distdb {
 namespace {
 
 constexpr absl::string_view kNumberComment = "# configuration: ";
+constexpr absl::string_view kConfirmedComment = "# confirmed by a command\n";
 
 bool SyncPath(const std::string& path) {
   const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
@@ -134,8 +136,9 @@ absl::Status WriteRoster(const std::string& path, uint64_t cluster_id,
   return ReplaceMembersFile(
       path,
       absl::StrCat("# The cluster's members. distdb writes this file, and also "
-                   "reads the next line.\n",
+                   "reads these comments.\n",
                    kNumberComment, saved.number, "\n",
+                   IsConfirmedMembers(path) ? kConfirmedComment : "",
                    MembersFileText(cluster_id, MembersIn(saved.roster))),
       /*is_durable=*/true);
 }
@@ -161,6 +164,11 @@ absl::StatusOr<SavedRoster> ReadRoster(const std::string& path,
       return CorruptedMembersFile(path);
   }
   return saved;
+}
+
+bool IsCopyOfNodesFile(const std::string& path) {
+  return !absl::StrContains(TextIn(path),
+                            absl::StripSuffix(kConfirmedComment, "\n"));
 }
 
 std::string InDataDir(const NodeConfig& config, const std::string& name) {

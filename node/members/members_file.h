@@ -41,6 +41,8 @@ absl::Status WriteRoster(const std::string& path, uint64_t cluster_id,
 // the remedy.
 absl::StatusOr<SavedRoster> ReadRoster(const std::string& path,
                                        uint64_t cluster_id);
+// Whether a members.current is a node's `members`, which does not say whether that node votes.
+bool IsCopyOfNodesFile(const std::string& path);
 
 // The path of one of the files in the node's data directory.
 std::string InDataDir(const NodeConfig& config, const std::string& name);
