@@ -77,7 +77,7 @@ Availability AvailabilityAsListed(const ChangeRequest& request,
   for (const auto& [id, listed] : agreed.members) {
     const NodeId node(id - 1);
     cluster.members.Insert(node);
-    if (!listed.is_learner && !listed.is_observer) cluster.voters.Insert(node);
+    if (listed.IsVoter()) cluster.voters.Insert(node);
     if (listed.IsConnected()) cluster.up.Insert(node);
     if (listed.IsConnected() && request.verb == Verb::kUpgrade &&
         listed.supported_format < request.number)

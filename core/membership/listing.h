@@ -42,6 +42,7 @@ struct ChangeRequest {
 struct Listed {
   enum class State : uint8_t { kUp, kDown, kFilling, kExpected };
 
+  bool IsVoter() const { return !is_learner && !is_observer; }
   bool IsUp() const { return state == State::kUp; }
   bool IsConnected() const { return IsUp() || state == State::kFilling; }
   bool HasJoined() const {
@@ -79,7 +80,7 @@ struct Listing {
       const Location& at = listed.location;
       roster[NodeId(other - 1)] = {
           {listed.key, at.peer_address + " " + at.client_address},
-          listed.is_learner || listed.is_observer};
+          !listed.IsVoter()};
     }
     return roster;
   }

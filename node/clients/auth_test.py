@@ -4,6 +4,7 @@
 import base64
 import http.client
 import json
+import pathlib
 import select
 import signal
 import socket
@@ -225,13 +226,27 @@ class AuthTest(unittest.TestCase):
     def test_the_first_grant_is_refused_if_it_would_leave_nodes_open(self) -> None:
         self.start()
         self.enable()
-        for port in self.cluster.base, self.start_open_relay():
+        liar = f'127.0.0.1:{self.start_open_relay()}'
+        for addr in f'127.0.0.1:{self.cluster.base}', liar, f'{liar},{liar}':
             refused = self.distdb(
                 'grant', 'all', '--nodes=1', '--prefix=', '--quota=64MiB', '--yes',
-                f'--dir={self.cluster.data}', f'--addr=127.0.0.1:{port}',
+                f'--dir={self.cluster.data}', f'--addr={addr}',
                 env={'DISTDB_USER': 'root', 'DISTDB_PASSWORD': 'root-pw'})
             self.assertEqual(refused.returncode, 2)
             self.assertIn('would accept unauthenticated clients', refused.stderr)
+
+    def test_the_first_grant_is_refused_if_it_would_lock_the_command_out(self) -> None:
+        self.start()
+        self.enable()
+        user = self.distdb('user', 'ops', env={'DISTDB_PASSWORD': 'ops-pw'}).stdout
+        for path in pathlib.Path(self.cluster.data).glob('node-*.textproto'):
+            path.write_text(path.read_text() + user)
+        refused = self.distdb(
+            'grant', 'all', '--nodes=1', '--prefix=', '--quota=64MiB', '--yes',
+            f'--dir={self.cluster.data}',
+            env={'DISTDB_USER': 'root', 'DISTDB_PASSWORD': 'root-pw'})
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn('would refuse this command', refused.stderr)
 
     def start_open_relay(self) -> int:
         """Returns the port of a stand-in for node 1 that claims authentication is disabled."""

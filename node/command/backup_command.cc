@@ -91,7 +91,13 @@ absl::Status SaveSignature(const std::string& signature,
         "the backup is complete but not signed; take it from an endpoint that "
         "has a quorum");
   }
-  if (signature.empty()) return absl::OkStatus();
+  if (signature.empty()) {
+    if (IsOrderedByFiles())
+      ReportToStderr(
+          "the backup is not signed, because its node is no endpoint or has no "
+          "quorum");
+    return absl::OkStatus();
+  }
   if (backup.empty() && !is_asked_for) {
     ReportToStderr("to keep the endpoint's signature, pass --signature=FILE");
     return absl::OkStatus();

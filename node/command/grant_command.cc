@@ -28,6 +28,7 @@
 #include "node/command/members_command.h"
 #include "node/command/operators_word.h"
 #include "node/command/sign_in.h"
+#include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 
@@ -151,55 +152,65 @@ void WarnOfSharedUsers(uint32_t id) {
                id);
 }
 
-// How many of `nodes` already accept unauthenticated clients.
-int64_t CountOpen(const DatabaseClient& client,
-                  const std::vector<Endpoint>& nodes) {
-  return absl::c_count_if(nodes, [&](const Endpoint& node) {
-    DatabaseClient::Access anonymous = client.access();
-    anonymous.password.clear();
-    anonymous.nodes = {node};
-    anonymous.wait_max = kOtherNodeWait;
-    absl::StatusOr<DatabaseClient> stranger =
-        DatabaseClient::Connect(std::move(anonymous));
-    if (!stranger.ok()) return false;
-    // A client certificate authenticates the stranger too.
-    const absl::StatusOr<std::string> status = stranger->Status();
-    return status.ok() && ValueInStatus(*status, "auth_enabled") != "yes";
-  });
+// The status that the node gives to a client without a password.
+absl::StatusOr<std::string> StatusForStranger(DatabaseClient& node) {
+  DatabaseClient::Access anonymous = node.access();
+  anonymous.password.clear();
+  absl::StatusOr<DatabaseClient> stranger =
+      DatabaseClient::Connect(std::move(anonymous));
+  if (!stranger.ok()) return stranger.status();
+  // Without a linearizable read, a node that lags may not know of `auth enable`.
+  const absl::Status read = stranger->KeyCount().status();
+  if (!read.ok()) return read;
+  return stranger->Status();
 }
 
-// The first grant deletes the users of etcd's Auth API. It takes f + 1 nodes to show that these
-// protect nothing.
-absl::Status CheckNoNodeOpens(const DatabaseClient& client,
-                              const ClusterListing& listing) {
-  if (listing.grants.has_value()) return absl::OkStatus();
-  std::vector<Endpoint> voters;
-  for (const auto& [id, member] : listing.members) {
-    const absl::StatusOr<Endpoint> address =
-        ParseEndpoint(member.location.client_address);
-    if (address.ok() && member.IsUp() && !member.is_observer &&
-        !member.is_learner)
-      voters.push_back(*address);
+// Whether f + 1 voters show that the users of etcd's Auth API protect nothing.
+bool IsOpenAlready(const DatabaseClient& client,
+                   const ClusterListing& listing) {
+  int open = 0;
+  for (const auto& [id, status] :
+       AskEach(client, listing, IsVoter, StatusForStranger)) {
+    // A client certificate authenticates the stranger too.
+    open += status.ok() && ValueInStatus(*status, "auth_enabled") != "yes";
   }
-  // The listed addresses may be reachable only inside the cluster.
-  const int needed = VotersToBelieve(listing);
-  if (CountOpen(client, client.access().nodes) >= needed ||
-      CountOpen(client, voters) >= needed)
+  return open >= VotersToBelieve(listing);
+}
+
+// The first grant deletes the users of etcd's Auth API. That must neither open a node, nor lock
+// this command out before it has seen its change.
+absl::Status CheckUsersAfterFirstGrant(const DatabaseClient& client,
+                                       const ClusterListing& listing) {
+  if (listing.grants.has_value() || IsOpenAlready(client, listing))
     return absl::OkStatus();
+  constexpr absl::string_view kRule =
+      "with grants, only the users in a node's configuration file apply, so "
+      "node ";
+  const DatabaseClient::Access& access = client.access();
+  bool is_known = access.password.empty();
+  uint32_t refuses = 0;
   for (const auto& [id, member] : listing.members) {
     const std::string path =
         ConfigPath(ResolvePath(absl::GetFlag(FLAGS_dir)), id);
     const absl::StatusOr<NodeConfig> config = LoadNodeConfig(path);
-    if (!config.ok() || !config->users().empty()) continue;
-    return absl::FailedPreconditionError(
-        absl::StrCat("with grants, only the users in a node's configuration "
-                     "file apply, so node ",
-                     id,
-                     " would accept unauthenticated clients; add a user from "
-                     "`distdb user NAME` to ",
-                     path, ", and reload the node"));
+    if (!config.ok()) continue;
+    if (config->users().empty()) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(kRule, id,
+                       " would accept unauthenticated clients; add a user from "
+                       "`distdb user NAME` to ",
+                       path, ", and reload the node"));
+    }
+    if (is_known || !member.IsVoter()) continue;
+    is_known =
+        UsersOf(*config).SignInSlowly(access.user, access.password) != nullptr;
+    refuses = id;
   }
-  return absl::OkStatus();
+  if (is_known || refuses == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(kRule, refuses,
+                   " would refuse this command; pass the --user and password "
+                   "of such a user"));
 }
 
 int SetGrant(DatabaseClient& client, const ClusterListing& listing,
@@ -216,7 +227,8 @@ int SetGrant(DatabaseClient& client, const ClusterListing& listing,
             ValidateGrants(grants, NodeSet::FirstN(kNodesMax));
         !valid.ok())
       return Fail(kExitBadUsage, valid);
-    if (const absl::Status safe = CheckNoNodeOpens(client, listing); !safe.ok())
+    if (const absl::Status safe = CheckUsersAfterFirstGrant(client, listing);
+        !safe.ok())
       return Fail(kExitBadUsage, safe);
   }
   if (const absl::Status status = Reconfigure(client, listing, request);

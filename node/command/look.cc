@@ -5,6 +5,7 @@
 #include <future>
 #include <map>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "core/membership/agreed_listing.h"
 #include "core/membership/listing.h"
 #include "core/membership/roster.h"
@@ -32,7 +34,47 @@ uint32_t NumberInStatus(DatabaseClient& client, const char* name) {
   return absl::SimpleAtoi(ValueInStatus(status, name), &number) ? number : 0;
 }
 
-// All are asked at once, so one that hangs keeps no other waiting.
+// Returns `ask(item)` for each item. All run at once, so a node that hangs delays no other.
+template <typename Item, typename Ask>
+auto InParallel(const std::vector<Item>& items, const Ask& ask) {
+  using Answer = std::invoke_result_t<const Ask&, const Item&>;
+  std::vector<std::future<Answer>> asked;
+  asked.reserve(items.size());
+  for (const Item& item : items)
+    asked.push_back(std::async(std::launch::async, [&] { return ask(item); }));
+  std::vector<Answer> answers;
+  answers.reserve(items.size());
+  for (std::future<Answer>& answer : asked) answers.push_back(answer.get());
+  return answers;
+}
+
+// By the number that the node there claims, or 0. The first claim to a number counts.
+std::map<uint32_t, Endpoint> ByClaimedNumber(
+    const DatabaseClient& client, const std::vector<Endpoint>& addresses) {
+  const auto numbers = InParallel(addresses, [&](const Endpoint& address) {
+    absl::StatusOr<DatabaseClient> node =
+        client.ConnectTo(address, kOtherNodeWait);
+    return node.ok() ? NumberInStatus(*node, "node") : 0;
+  });
+  std::map<uint32_t, Endpoint> nodes;
+  for (size_t i = 0; i < addresses.size(); ++i)
+    nodes.emplace(numbers[i], addresses[i]);
+  return nodes;
+}
+
+// The addresses of --addr that `listing` does not have, such as forwarded ports, by the number that
+// the node there claims.
+std::map<uint32_t, Endpoint> UnlistedAddresses(
+    const DatabaseClient& client, const membership::Listing& listing) {
+  std::vector<Endpoint> unlisted = client.access().nodes;
+  for (const auto& [id, member] : listing.members) {
+    if (const auto address = ParseEndpoint(member.location.client_address);
+        address.ok())
+      std::erase(unlisted, *address);
+  }
+  return ByClaimedNumber(client, unlisted);
+}
+
 std::vector<absl::StatusOr<ClusterListing>> LookAtEach(
     const DatabaseClient& client, const std::vector<Endpoint>& addresses,
     uint64_t cluster_id) {
@@ -45,14 +87,7 @@ std::vector<absl::StatusOr<ClusterListing>> LookAtEach(
     if (listing.ok()) listing->entry_format = EntryFormatAt(*node);
     return listing;
   };
-  std::vector<std::future<absl::StatusOr<ClusterListing>>> asked;
-  asked.reserve(addresses.size());
-  for (const Endpoint& address : addresses)
-    asked.push_back(std::async(std::launch::async, look, address));
-  std::vector<absl::StatusOr<ClusterListing>> answers;
-  answers.reserve(asked.size());
-  for (auto& answer : asked) answers.push_back(answer.get());
-  return answers;
+  return InParallel(addresses, look);
 }
 
 // Client addresses by node number.
@@ -73,7 +108,7 @@ NodeAddresses KnownAddresses(const membership::KnownMembers& known) {
 NodeAddresses GivenAddresses(const DatabaseClient& client,
                              const NodeAddresses& known) {
   NodeAddresses given;
-  std::map<std::string, std::pair<Endpoint, std::future<uint32_t>>> claims;
+  std::vector<Endpoint> unknown;
   for (const std::string& text : absl::GetFlag(FLAGS_addr)) {
     const absl::StatusOr<Endpoint> address =
         ParseEndpoint(absl::StripAsciiWhitespace(text));
@@ -82,15 +117,11 @@ NodeAddresses GivenAddresses(const DatabaseClient& client,
         known, [&](const auto& each) { return each.second == *address; });
     if (listed != known.end()) {
       given.insert(*listed);
-    } else {
-      claims[ToString(*address)] = {
-          *address, std::async(std::launch::async, [&client, at = *address] {
-            return NumberClaimedAt(client, at);
-          })};
+    } else if (absl::c_find(unknown, *address) == unknown.end()) {
+      unknown.push_back(*address);
     }
   }
-  for (auto& [text, claim] : claims)
-    given.emplace(claim.second.get(), claim.first);
+  given.merge(ByClaimedNumber(client, unknown));
   return given;
 }
 
@@ -107,10 +138,17 @@ absl::StatusOr<membership::Listing> ConfirmAt(
   }
   const auto listings = LookAtEach(client, addresses, cluster_id);
   std::map<uint32_t, membership::Listing> answers;
+  std::string refusal;
   for (size_t i = 0; i < ids.size(); ++i) {
     if (listings[i].ok()) answers[ids[i]] = *listings[i];
+    if (absl::IsAborted(listings[i].status()))
+      refusal = absl::StrCat("node ", ids[i],
+                             " refuses: ", listings[i].status().message());
   }
-  return ConfirmListing(known, answers);
+  absl::StatusOr<membership::Listing> listing = ConfirmListing(known, answers);
+  if (listing.ok() || refusal.empty()) return listing;
+  return absl::UnavailableError(absl::StrCat(
+      "too few voters confirm the membership configuration; ", refusal));
 }
 
 }  // namespace
@@ -119,11 +157,35 @@ uint32_t EntryFormatAt(DatabaseClient& client) {
   return NumberInStatus(client, "entry_format");
 }
 
-uint32_t NumberClaimedAt(const DatabaseClient& client,
-                         const Endpoint& address) {
-  absl::StatusOr<DatabaseClient> node =
-      client.ConnectTo(address, kOtherNodeWait);
-  return node.ok() ? NumberInStatus(*node, "node") : 0;
+std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
+    const DatabaseClient& client, const membership::Listing& listing,
+    absl::FunctionRef<bool(uint32_t id, const membership::Listed&)> is_meant,
+    absl::FunctionRef<absl::StatusOr<std::string>(DatabaseClient&)> ask) {
+  std::vector<std::pair<uint32_t, Endpoint>> nodes;
+  for (const auto& [id, member] : listing.members) {
+    const absl::StatusOr<Endpoint> address =
+        ParseEndpoint(member.location.client_address);
+    if (address.ok() && member.IsUp() && is_meant(id, member))
+      nodes.emplace_back(id, *address);
+  }
+  const std::shared_future unlisted =
+      std::async(std::launch::deferred, [&] {
+        return UnlistedAddresses(client, listing);
+      }).share();
+  auto answers =
+      InParallel(nodes, [&](const auto& each) -> absl::StatusOr<std::string> {
+        const auto& [id, address] = each;
+        absl::StatusOr<DatabaseClient> node =
+            client.ConnectTo(address, kOtherNodeWait);
+        if (!node.ok() && unlisted.get().contains(id))
+          node = client.ConnectTo(unlisted.get().at(id), kOtherNodeWait);
+        if (!node.ok()) return node.status();
+        return ask(*node);
+      });
+  std::map<uint32_t, absl::StatusOr<std::string>> by_number;
+  for (size_t i = 0; i < nodes.size(); ++i)
+    by_number.emplace(nodes[i].first, std::move(answers[i]));
+  return by_number;
 }
 
 absl::StatusOr<ClusterListing> Look(DatabaseClient& client,

@@ -4,8 +4,10 @@
 #define DISTDB_NODE_COMMAND_LOOK_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/types.h"
@@ -20,8 +22,16 @@ inline constexpr Duration kOtherNodeWait = 2 * kSecond;
 
 // Returns 0 for a release that does not report it.
 uint32_t EntryFormatAt(DatabaseClient& client);
-// The number that the node at `address` claims, or 0.
-uint32_t NumberClaimedAt(const DatabaseClient& client, const Endpoint& address);
+
+// Runs `ask` at each member that is up and `is_meant`, all at once, and returns the answers by
+// number. If its own address fails, it is sought at those of --addr, such as forwarded ports.
+std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
+    const DatabaseClient& client, const membership::Listing& listing,
+    absl::FunctionRef<bool(uint32_t id, const membership::Listed&)> is_meant,
+    absl::FunctionRef<absl::StatusOr<std::string>(DatabaseClient&)> ask);
+inline bool IsVoter(uint32_t, const membership::Listed& member) {
+  return member.IsVoter();
+}
 
 // One node's listing of that cluster. After a failure the next call has another connection.
 absl::StatusOr<ClusterListing> Look(DatabaseClient& client,

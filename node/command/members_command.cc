@@ -9,7 +9,6 @@
 #include <cstdio>
 #include <cstring>
 #include <fstream>
-#include <future>
 #include <iterator>
 #include <map>
 #include <sstream>
@@ -125,62 +124,6 @@ void AskOthersToo(DatabaseClient& client, const ClusterListing& listing) {
   }
 }
 
-// The addresses of --addr that `listing` does not have, such as forwarded ports, by the number that
-// the node there claims.
-std::map<uint32_t, Endpoint> UnlistedAddresses(
-    const DatabaseClient& client, const membership::Listing& listing) {
-  const auto number_at = [&](const Endpoint& address) {
-    return NumberClaimedAt(client, address);
-  };
-  std::vector<Endpoint> unlisted = client.access().nodes;
-  for (const auto& [id, member] : listing.members) {
-    if (const auto address = ParseEndpoint(member.location.client_address);
-        address.ok())
-      std::erase(unlisted, *address);
-  }
-  std::vector<std::future<uint32_t>> numbers;
-  numbers.reserve(unlisted.size());
-  for (const Endpoint& address : unlisted)
-    numbers.push_back(std::async(std::launch::async, number_at, address));
-  std::map<uint32_t, Endpoint> addresses;
-  for (size_t i = 0; i < unlisted.size(); ++i)
-    addresses.emplace(numbers[i].get(), unlisted[i]);
-  return addresses;
-}
-
-// Says `words` to each member that is up and `is_meant`, and returns the answers by number. All
-// are asked at once, so one that hangs keeps no other waiting. A member's own address comes first,
-// since a Byzantine node may claim any number.
-std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
-    const DatabaseClient& client, const membership::Listing& listing,
-    const std::vector<std::string>& words,
-    absl::FunctionRef<bool(uint32_t id, const Listed&)> is_meant) {
-  const std::shared_future unlisted =
-      std::async(std::launch::deferred, [&] {
-        return UnlistedAddresses(client, listing);
-      }).share();
-  const auto ask = [&, unlisted](
-                       uint32_t id,
-                       const Endpoint& address) -> absl::StatusOr<std::string> {
-    absl::StatusOr<DatabaseClient> node =
-        client.ConnectTo(address, kOtherNodeWait);
-    if (!node.ok() && unlisted.get().contains(id))
-      node = client.ConnectTo(unlisted.get().at(id), kOtherNodeWait);
-    if (!node.ok()) return node.status();
-    return node->Members(words);
-  };
-  std::map<uint32_t, std::future<absl::StatusOr<std::string>>> asked;
-  for (const auto& [id, member] : listing.members) {
-    const absl::StatusOr<Endpoint> address =
-        ParseEndpoint(member.location.client_address);
-    if (!address.ok() || !member.IsUp() || !is_meant(id, member)) continue;
-    asked[id] = std::async(std::launch::async, ask, id, *address);
-  }
-  std::map<uint32_t, absl::StatusOr<std::string>> answers;
-  for (auto& [id, answer] : asked) answers[id] = answer.get();
-  return answers;
-}
-
 // `what` is wrong, or only looks so. The operator may overrule it.
 absl::Status RefuseUnlessSure(const std::string& what) {
   if (!absl::GetFlag(FLAGS_yes)) {
@@ -219,7 +162,8 @@ absl::Status CheckKeys(const DatabaseClient& client,
                        const ClusterListing& listing, uint32_t but) {
   if (listing.admin_key.empty() && listing.number > 0) return absl::OkStatus();
   const auto stays = [but](uint32_t id, const Listed&) { return id != but; };
-  for (const auto& [id, answer] : AskEach(client, listing, {}, stays)) {
+  const auto list = [](DatabaseClient& node) { return node.Members({}); };
+  for (const auto& [id, answer] : AskEach(client, listing, stays, list)) {
     if (!answer.ok() && !listing.members.at(id).is_observer) {
       std::fprintf(stderr,
                    "Warning: the keys of node %u were not checked: %s.\n", id,
@@ -238,12 +182,10 @@ absl::Status CheckKeys(const DatabaseClient& client,
 absl::StatusOr<std::vector<std::string>> AskVoters(
     const DatabaseClient& client, const membership::Listing& listing,
     const std::vector<std::string>& words) {
-  const auto votes = [](uint32_t, const Listed& member) {
-    return !member.is_learner && !member.is_observer;
-  };
+  const auto say = [&](DatabaseClient& node) { return node.Members(words); };
   std::vector<std::string> answers;
   absl::Status why = absl::UnavailableError("their addresses are not known");
-  for (const auto& [id, answer] : AskEach(client, listing, words, votes)) {
+  for (const auto& [id, answer] : AskEach(client, listing, IsVoter, say)) {
     if (answer.ok()) answers.push_back(*answer);
     // A refusal explains more than an unreachable node.
     if (!answer.ok() && absl::IsUnavailable(why)) why = answer.status();
@@ -462,12 +404,6 @@ absl::Status Place(const std::string& dir, uint32_t id,
                           .c_str());
   std::fflush(stdout);
   return absl::OkStatus();
-}
-
-bool IsOrderedByFiles() {
-  return AnyConfigIn(ResolvePath(absl::GetFlag(FLAGS_dir)))
-             .value_or(NodeConfig())
-             .mode() == ORDERED;
 }
 
 // Keeps the directory's members.current current. A change does not depend on it, so a failure

@@ -14,7 +14,6 @@
 #include "core/largest.h"
 #include "core/members.h"
 #include "core/membership/draft_check.h"
-#include "core/membership/roster.h"
 #include "core/modes.h"
 #include "core/types.h"
 #include "net/tls/keys.h"
@@ -121,8 +120,9 @@ absl::StatusOr<std::vector<std::string>> SignProposal(
 }
 
 int VotersToBelieve(const membership::Listing& agreed) {
-  const NodeSet voters = FoundersOf(agreed.OthersThan(0), Mode::kOrdered);
-  return RowOf(Mode::kOrdered).Liars(voters.size()) + 1;
+  const auto voters = absl::c_count_if(
+      agreed.members, [](const auto& each) { return each.second.IsVoter(); });
+  return RowOf(Mode::kOrdered).Liars(static_cast<int>(voters)) + 1;
 }
 
 bool WantsEachTold(absl::string_view answer) {

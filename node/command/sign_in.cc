@@ -21,6 +21,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/membership/roster.h"
 #include "core/node_set.h"
 #include "net/codec/text_file.h"
 #include "net/socket.h"
@@ -31,6 +32,8 @@
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/members/added_node.h"
+#include "node/members/cluster_directory.h"
+#include "node/members/members_file.h"
 
 ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_FLAG(std::string, for, "",
@@ -106,6 +109,23 @@ AddressesByApplication ClientAddressesIn(const std::string& dir,
     if (!address.empty()) addresses[config->application()].push_back(address);
   }
   return addresses;
+}
+
+// Under grants, an observer that was added without --for may be the only node that serves data.
+void MoveObserversToFront(const std::string& dir,
+                          std::vector<std::string>& addresses) {
+  const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
+  if (!config.ok()) return;
+  const SavedRoster members =
+      ReadRoster(ConfirmedMembersIn(dir), config->cluster_id())
+          .value_or(SavedRoster());
+  absl::c_stable_partition(addresses, [&](const std::string& address) {
+    return absl::c_any_of(members.roster, [&](const auto& each) {
+      return each.second.joins &&
+             membership::LocationOf(each.second.machine).client_address ==
+                 address;
+    });
+  });
 }
 
 // The application that has all addresses of --addr; empty if there is none.
@@ -258,6 +278,12 @@ std::vector<absl::string_view> WithDataFlags(
   return WithConnectFlags(std::move(more));
 }
 
+bool IsOrderedByFiles() {
+  return AnyConfigIn(ResolvePath(absl::GetFlag(FLAGS_dir)))
+             .value_or(NodeConfig())
+             .mode() == ORDERED;
+}
+
 std::string PasswordOfEnvironment() {
   const char* const password = std::getenv("DISTDB_PASSWORD");
   return password == nullptr ? "" : password;
@@ -279,6 +305,7 @@ absl::StatusOr<DatabaseClient> ConnectToData() {
   AddressesByApplication known = ClientAddressesIn(dir, 0);
   const absl::StatusOr<std::string> application = ApplicationForData(known);
   if (!application.ok()) return application.status();
+  if (!dir.empty()) MoveObserversToFront(dir, known[""]);
   return ConnectToApplication(dir, *application, known[*application]);
 }
 

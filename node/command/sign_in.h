@@ -41,6 +41,9 @@ absl::StatusOr<DatabaseClient> ConnectToData();
 // Tells why that failed, and returns the exit code.
 int FailToConnect(const absl::Status& status);
 
+// Whether the configuration files in --dir say mode ordered. A node may lie about that.
+bool IsOrderedByFiles();
+
 }  // namespace distdb
 
 #endif  // DISTDB_NODE_COMMAND_SIGN_IN_H_

@@ -14,6 +14,7 @@
 #include "net/socket.h"
 #include "node/e2e/members_test_util.h"
 #include "node/testing/files.h"
+#include "node/testing/http_client.h"
 #include "node/testing/program.h"
 #include "node/testing/workload.h"
 
@@ -73,6 +74,29 @@ TEST_F(OrderedMembersTest, TheNodeThatGoesMayBeTheOneThatIsAsked) {
 TEST_F(OrderedMembersTest, AnObserverGetsWritesUnaskedAndServesClients) {
   BringIn(5, {"add", "--observer"}, "an observer");
   ExpectObserves(5);
+}
+
+TEST_F(OrderedMembersTest, AnObserverWithoutAnApplicationMayHoldTheGrant) {
+  ASSERT_NO_FATAL_FAILURE(Interrupt({"add", "--observer"}));
+  WriteFile(Path("node-5.textproto"), ReadFile(Path("node-5.textproto")) +
+                                          "http_address: '127.0.0.1:0'\n");
+  Start(5);
+  ASSERT_EQ(Run({"members", "add", "--observer", Dir()}).exit.code, 0);
+  ASSERT_EQ(Run({"grant", "app", "--nodes=5", "--prefix=", Dir()}).exit.code,
+            0);
+  ASSERT_TRUE(Eventually([&] {
+    return Run({"put", "k", "v", Dir()}).exit.code == 0;
+  }));
+  EXPECT_THAT(Run({"backup", Path("signed"), Dir()}).err,
+              HasSubstr("the endpoint's signature"));
+  EXPECT_THAT(Run({"backup", Path("unsigned"), Dir(), Addr(1)}).err,
+              HasSubstr("not signed"));
+
+  ASSERT_EQ(Run({"grant", "app", "--remove", Dir()}).exit.code, 0);
+  EXPECT_TRUE(Eventually([&] {
+    return absl::StrContains(HttpGet(HttpEndpoint(nodes_[5]->Err()), "/readyz"),
+                             "[-]grant");
+  }));
 }
 
 TEST_F(OrderedMembersTest, AReloadChangesNoKeyThatSignsTheLog) {

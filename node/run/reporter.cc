@@ -131,7 +131,7 @@ NodeView Reporter::View() const {
   if (replica.grants() != nullptr) {
     view.grants = *replica.grants();
     view.awaits_grant =
-        !parts_.config.application().empty() && !replica.ServesData();
+        !replica.Voters().Contains(view.self) && !replica.ServesData();
     for (const auto& [name, grant] : *view.grants)
       view.grants_used[name] = replica.store().BytesUsedBy(name);
   }

@@ -124,7 +124,7 @@ struct NodeView {
   std::string members_change;
   std::optional<Grants> grants;
   std::map<std::string, uint64_t> grants_used;  // In bytes, by name.
-  bool awaits_grant = false;  // It is an application's endpoint, and has none.
+  bool awaits_grant = false;  // It neither votes nor has a grant.
   bool lacks_views = false;
   IterationTimes iterations;
   // The lists that it knows do not name this machine: not yet, or no more. So it cannot say how
