@@ -207,7 +207,7 @@ void ExpectField(const google::protobuf::Descriptor* message,
 
 TEST(WriteScenarioTest, LeavesOutTheClockAndTheLoopOfAByzantineNode) {
   Scenario scenario =
-      ParseScenario("file", "name: 'a' nodes: 4 liars: 'p3'").value();
+      ParseScenario("file", "name: 'a' nodes: 4 liars: 'p3' expect {}").value();
   scenario.plan.wall_offset[3] = kSecond;
   scenario.plan.step_time[3] = kMillisecond;
   EXPECT_EQ(Again(scenario).plan.nodes(), 4);
