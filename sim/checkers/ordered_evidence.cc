@@ -151,6 +151,13 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
         engine.chain().Has(engine.accepted()))
       last = {node.view, engine.accepted()};
   }
+  // So may a checkpoint that becomes durable just before a crash.
+  if (const ordered::StateTransfer& transfer = engine.transfer();
+      transfer.IsWriting()) {
+    const ordered::Place& committed = transfer.download().state.place;
+    if (committed.index <= last.place.index && !engine.chain().Has(committed))
+      last = Vote();
+  }
   const bool has_applied_own =
       effects.restored.has_value() ||
       absl::c_any_of(effects.delivered, [id](const Delivery& each) {

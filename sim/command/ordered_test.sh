@@ -54,6 +54,10 @@ for seed in 9624 7377; do
   "$sim" replay --mode=ordered --changes --protocol=1 --seed=$seed | tail -1
 done
 
+echo "== no false alarm: an uncommitted window at rest, and a vote that a checkpoint has replaced"
+"$sim" replay --mode=ordered --seed=939 | tail -1
+"$sim" replay --mode=ordered --etcd --seed=22003335 | tail -1
+
 echo "== tampering breaks nothing, unless a check inside a signed proof is missing"
 tamper=(fuzz --mode=ordered --first_seed=901 --seeds=50)
 "$sim" "${tamper[@]}" | tail -n 1
