@@ -80,8 +80,11 @@ struct Loaded {
 
 // It cannot be read: the replica asks its peers instead. Token 0, which nobody
 // asks for: some of what is in the log cannot be read any more, so the replica
-// writes a snapshot that begins from now on.
+// writes a snapshot that begins from now on. kRecoveredEntry: an entry that has stayed
+// on disk since the start could not be sent.
 struct LoadFailed {
+  static constexpr Token kRecoveredEntry{~uint64_t{0}};
+
   Token token;
   std::string why;
 };

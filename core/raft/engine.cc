@@ -16,6 +16,7 @@
 #include "absl/types/span.h"
 #include "core/check.h"
 #include "core/digest.h"
+#include "core/event.h"
 #include "core/fault.h"
 #include "core/foreign_record.h"
 #include "core/node_set.h"
@@ -288,9 +289,23 @@ void Engine::HandleLoaded(const Record& record, Effects& effects) {
 
 void Engine::HandleLoadFailed(Token token, Effects& effects) {
   if (token == Token(0)) return snapshotter_.Request(effects);
+  if (token == LoadFailed::kRecoveredEntry) return CompactRecovered(effects);
   if (const auto follower = sender_.HandleLoadFailed(token)) {
     replication_.SendSnapshot(*follower, effects);
   }
+}
+
+// Followers then get a snapshot instead. Until that is written, each retransmission fails anew.
+void Engine::CompactRecovered(Effects& effects) {
+  const Index end = std::min(recovered_index_, node_.log.applied_index());
+  if (end <= node_.log.entries().base()) return;
+  if (snapshotter_.latest().index < end) {
+    if (!node_.wal.snapshots().is_under_way()) snapshotter_.Request(effects);
+    return;
+  }
+  if (sender_.snapshot() != nullptr && sender_.snapshot()->index < end)
+    sender_.Cancel();
+  node_.log.Compact(end);
 }
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {

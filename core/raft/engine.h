@@ -156,6 +156,7 @@ class Engine final : public Replicator {
   void ApplyCommitted(Effects& effects);
   // Every member has the log up to `replicated`.
   void Compact(Index replicated);
+  void CompactRecovered(Effects& effects);
   void CompleteSnapshot(Effects& effects);
   void InstallSnapshot(Effects& effects);
 
