@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "core/entry_format.h"
 #include "core/etcd/apply.h"
 
 namespace distdb {
@@ -32,6 +33,10 @@ struct WriteReview::EtcdVisitor {
     std::visit(*this, request.is);
   }
   void operator()(const etcd::Compact&) { review.NeedKey(""); }
+  // Earlier releases cannot decode it.
+  void operator()(const etcd::Trim&) {
+    review.is_covered_ &= review.format_ >= kEntryFormat4;
+  }
   void operator()(const etcd::Retain&) { review.NeedKey(""); }
   void operator()(const etcd::Restore&) { review.NeedKey(""); }
   void operator()(const etcd::Import&) { review.NeedKey(""); }
@@ -52,8 +57,10 @@ struct WriteReview::EtcdVisitor {
   WriteReview& review;
 };
 
-WriteReview::WriteReview(const Members& configuration, NodeId origin)
+WriteReview::WriteReview(const Members& configuration, NodeId origin,
+                         uint32_t format)
     : configuration_(configuration),
+      format_(format),
       origin_(origin),
       own_(configuration.grants.has_value()
                ? GrantOf(*configuration.grants, origin)

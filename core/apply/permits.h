@@ -31,8 +31,8 @@ inline constexpr size_t kRangeComparesMax = 128;
 // Reviews the writes of one request, or of one batch.
 class WriteReview {
  public:
-  // `configuration` outlives the review.
-  WriteReview(const Members& configuration, NodeId origin);
+  // `configuration` outlives the review. `format` is its entry format.
+  WriteReview(const Members& configuration, NodeId origin, uint32_t format);
 
   void Add(const Write& write);
   void Add(const Transaction& transaction);
@@ -58,6 +58,7 @@ class WriteReview {
                     absl::string_view value);
 
   const Members& configuration_;
+  const uint32_t format_;
   const NodeId origin_;
   const Grants::value_type* const own_;
   bool is_covered_ = true;

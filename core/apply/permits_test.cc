@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "core/entry_format.h"
 #include "core/etcd/apply.h"
 
 namespace distdb {
@@ -17,11 +18,11 @@ Members Roles() {
 }
 
 // The nodes that may propose the batch.
-std::string WhoMay(const std::string& batch) {
+std::string WhoMay(const std::string& batch, uint32_t format = kEntryFormat4) {
   const Members roles = Roles();
   std::string nodes;
   for (const int node : {0, 1, 2}) {
-    WriteReview review(roles, NodeId(node));
+    WriteReview review(roles, NodeId(node), format);
     review.Add(*DecodeOrderedBatch(batch));
     EXPECT_EQ(review.Verdict().ok(), review.IsPermitted());
     if (review.IsPermitted()) nodes += std::to_string(node);
@@ -64,6 +65,14 @@ TEST(PermitsTest, WhatAffectsAllKeysNeedsTheEmptyPrefix) {
   EXPECT_EQ(WhoMayDo({OperationKind::kFlush}), "2");
   EXPECT_EQ(WhoMayAsk(etcd::Compact{1}), "2");
   EXPECT_EQ(WhoMayAsk(etcd::Restore()), "2");
+}
+
+TEST(PermitsTest, AnyGrantMayTrimTheHistoryInEntryFormat4) {
+  BatchBuilder builder;
+  builder.Add(Transaction{.operations = {etcd::AsOperation(etcd::Trim{1})}});
+  const std::string batch = builder.Build(Timestamp(0));
+  EXPECT_EQ(WhoMay(batch), "12");
+  EXPECT_EQ(WhoMay(batch, kEntryFormat3), "");
 }
 
 TEST(PermitsTest, NestedRangeComparesCountTogether) {

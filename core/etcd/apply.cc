@@ -75,6 +75,16 @@ class Applier {
     return Answer::Done();
   }
 
+  Outcome operator()(const Trim& trim) {
+    KeyHistory& history = *store_.history();
+    if (trim.revision > history.now()) {
+      history.GoOnFrom(history.now() + 1);
+    } else if (trim.revision > history.compacted()) {
+      history.Compact(trim.revision);
+    }
+    return Answer::Done();
+  }
+
   Outcome operator()(const LeaseGrant& grant) {
     if (IsVoid(grant)) return NoSuchLease();
     if (store_.leases()->Find(grant.id) != nullptr) return LeaseExists();
@@ -446,6 +456,7 @@ size_t BytesOf(const Restricted& request) {
 }  // namespace
 
 uint32_t FormatOf(const Request& request) {
+  if (std::holds_alternative<Trim>(request)) return kEntryFormat4;
   const bool is_new = std::holds_alternative<BeginAtOne>(request) ||
                       std::holds_alternative<Restricted>(request) ||
                       std::holds_alternative<Retain>(request) ||

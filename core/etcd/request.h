@@ -267,10 +267,19 @@ struct Import {
   void Fields(auto& archive) { archive(restore, mod_revisions); }
 };
 
+// An endpoint frees history that has filled its memory. Unlike Compact it needs no more than a
+// grant, and no client can send it. A later revision than the current one skips just one, which
+// also frees what the last write has deleted.
+struct Trim {
+  Revision revision = 0;
+
+  void Fields(auto& archive) { archive(revision); }
+};
+
 using Request =
     std::variant<Txn, Put, DeleteRange, Compact, LeaseGrant, LeaseRevoke,
                  LeaseKeepAlive, EndLeases, Begin, Restore, ExtendLeases,
-                 BeginAtOne, Restricted, Retain, ChangeAuth, Import>;
+                 BeginAtOne, Restricted, Retain, ChangeAuth, Import, Trim>;
 
 struct KeyValue {
   std::string key;

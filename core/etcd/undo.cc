@@ -67,6 +67,7 @@ class UndoPlanner {
       : undo_(undo), user_(user), store_(store) {}
 
   size_t work() const { return work_; }
+  const UndoBytes& added() const { return added_; }
 
   // `last` is the number of the key's last change. Not set: the undo does not concern the key.
   std::optional<UndoStep> Plan(const std::string& key, uint64_t last) {
@@ -95,12 +96,33 @@ class UndoPlanner {
       step.state =
           expires ? UndoStep::State::kHasExpiry : CheckLease(wanted->second);
     }
-    if (step.state == UndoStep::State::kPending)
+    if (step.state == UndoStep::State::kPending) {
       step.txn = CompareAndSwap(key, entry, wanted);
+      added_ += BytesAdded(key, current, wanted);
+    }
     return step;
   }
 
  private:
+  // The current value moves into the history, and the wanted one is copied from there.
+  UndoBytes BytesAdded(const std::string& key, const KeyContent& current,
+                       const KeyContent& wanted) const {
+    const auto cost = [&](const KeyContent& content) {
+      return content.has_value()
+                 ? static_cast<int64_t>(Usage::CostOf(key, ValueBytes(content)))
+                 : 0;
+    };
+    const auto change =
+        static_cast<int64_t>(KeyHistory::kChangeBytes + 2 * key.size());
+    const std::string* const payer = store_.usage().PayerOf(key);
+    const std::string* const of_prefix = store_.usage().PayerOf(undo_.prefix);
+    const bool is_charged =
+        payer != nullptr && of_prefix != nullptr && *payer == *of_prefix;
+    return {.memory = change + cost(wanted),
+            .history = change + static_cast<int64_t>(ValueBytes(current)),
+            .quota = is_charged ? cost(wanted) - cost(current) : 0};
+  }
+
   // KeyHistory::FirstAfter for both revisions, in one walk that counts as work: a key may have
   // very many changes.
   std::pair<const KeyHistory::Change*, const KeyHistory::Change*>
@@ -135,6 +157,7 @@ class UndoPlanner {
   const User* const user_;
   const Store& store_;
   size_t work_ = 0;
+  UndoBytes added_;
 };
 
 }  // namespace
@@ -142,7 +165,7 @@ class UndoPlanner {
 UndoPage PlanUndo(const Undo& undo, const std::string& start, const User* user,
                   const Store& store, size_t budget) {
   const KeyHistory& history = *store.history();
-  DISTDB_CHECK(history.compacted() <= undo.to && undo.to <= undo.from &&
+  DISTDB_CHECK(history.intact() <= undo.to && undo.to <= undo.from &&
                    undo.from <= history.now(),
                "the caller has checked the revisions");
   UndoPlanner planner(undo, user, store);
@@ -157,6 +180,7 @@ UndoPage PlanUndo(const Undo& undo, const std::string& start, const User* user,
     if (std::optional<UndoStep> step = planner.Plan(each->first, each->second))
       page.steps.push_back(*std::move(step));
   }
+  page.added = planner.added();
   return page;
 }
 
@@ -170,8 +194,7 @@ UndoStep::State StateAfter(const Answer& answer, const std::string& key,
   // An earlier attempt, whose answer was lost, may have committed just before this one.
   const KeyHistory& history = *store.history();
   const KeyHistory::Change* const first =
-      undo.to < history.compacted() ? nullptr
-                                    : history.FirstAfter(key, undo.to);
+      undo.to < history.intact() ? nullptr : history.FirstAfter(key, undo.to);
   return first != nullptr &&
                  ContentBefore(*first) == ContentOf(store.entries().Find(key))
              ? UndoStep::State::kAlreadyDone

@@ -50,16 +50,30 @@ struct UndoStep {
   Txn txn;  // If pending: a compare-and-swap of this key alone.
 };
 
+// What writes add, or the room for that.
+struct UndoBytes {
+  int64_t memory = 0;
+  int64_t history = 0;
+  int64_t quota = 0;  // Of the grant that is charged for the prefix.
+
+  void operator+=(const UndoBytes& more) {
+    memory += more.memory;
+    history += more.history;
+    quota += more.quota;
+  }
+};
+
 struct UndoPage {
   std::vector<UndoStep> steps;      // In key order. There may be none.
   std::optional<std::string> next;  // Where the next page starts, if any.
+  UndoBytes added;                  // By the pending steps.
 };
 
 // With one more value of the largest size, the writes of a page still fit into a log entry.
 inline constexpr size_t kUndoPageBytes = 256 * 1024;
 
 // Plans the keys from `start` on, until their bytes and changes have used up `budget`, which is
-// positive. Requires compacted() <= to <= from <= now() of the store's history. The caller checks
+// positive. Requires intact() <= to <= from <= now() of the store's history. The caller checks
 // that `user` may access the prefix; this checks only the leases.
 UndoPage PlanUndo(const Undo& undo, const std::string& start, const User* user,
                   const Store& store, size_t budget = kUndoPageBytes);

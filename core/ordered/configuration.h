@@ -48,6 +48,7 @@ class Configuration {
     return names_this_machine_ && !is_joining_ &&
            quorums_.voters.Contains(config_.self);
   }
+  uint32_t format() const { return format_; }
   bool HasFormat4() const { return format_ >= kEntryFormat4; }
   // Whether this machine, which is no founder, has yet to get its first configuration. It takes
   // that from a checkpoint, and never replays the log: an earlier configuration may have had too

@@ -43,7 +43,7 @@ EntryValidator::Review EntryValidator::ReviewBatch(
   if (batch->tick.has_value() &&
       batch->tick->quorum != configuration_.quorums().faults + 1)
     return {};
-  WriteReview review(configuration_.members(), origin);
+  WriteReview review(configuration_.members(), origin, configuration_.format());
   review.Add(*batch);
   return {review.IsPermitted(), review.renews()};
 }

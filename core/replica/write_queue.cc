@@ -135,7 +135,9 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
   if (const Members* const members =
           Protocol2Configuration(config_, replicator_)) {
     // Voters would reject the whole batch.
-    WriteReview review(*members, config_.self);
+    WriteReview review(
+        *members, config_.self,
+        std::max(config_.entry_format, members->FormatAt(UINT64_MAX)));
     if (const auto* const write = std::get_if<Write>(&request.command)) {
       review.Add(*write);
     } else {

@@ -107,18 +107,38 @@ std::optional<NodeId> MemoryGate::Alarm(uint64_t used) const {
   return std::nullopt;
 }
 
-std::optional<etcd::Request> MemoryGate::Relief(uint64_t used) const {
+std::optional<uint64_t> MemoryGate::ReliefPercent(size_t history_bytes,
+                                                  uint64_t max) const {
+  if (history_bytes <= max / 32) return std::nullopt;
+  const bool is_large =
+      store_->history()->retention().follows_memory && history_bytes > max / 2;
+  return is_large ? kMemoryHighPercent : kMemoryScarcePercent;
+}
+
+uint64_t MemoryGate::RoomBeforeRelief(uint64_t used,
+                                      size_t added_history) const {
+  MemoryOf tightest = Tightest(used);
+  const std::optional<uint64_t> percent =
+      ReliefPercent(store_->history()->bytes() + added_history, tightest.max);
+  if (percent.has_value()) tightest.max = tightest.max / 100 * *percent;
+  return tightest.room();
+}
+
+std::optional<etcd::Request> MemoryGate::Relief(uint64_t used,
+                                                bool may_compact) const {
   const KeyHistory* const history = store_->history();
   if (history == nullptr) return std::nullopt;
   const MemoryOf tightest = Tightest(used);
-  const bool is_scarce =
-      tightest.percent() >= kMemoryScarcePercent || Alarm(used).has_value();
-  if (!is_scarce && !history->retention().follows_memory) return std::nullopt;
-  if (history->bytes() <= tightest.max / (is_scarce ? 32 : 2))
+  const std::optional<uint64_t> percent =
+      ReliefPercent(history->bytes(), tightest.max);
+  if (!percent.has_value() ||
+      (tightest.percent() < *percent && !Alarm(used).has_value()))
     return std::nullopt;
   // The newer half stays, for watches that lag.
   const Revision first = history->FirstWithin(history->bytes() / 2);
-  if (first < history->now()) return etcd::Compact{static_cast<int64_t>(first)};
+  const bool skips = first >= history->now();
+  if (!may_compact) return etcd::Trim{skips ? history->now() + 1 : first};
+  if (!skips) return etcd::Compact{static_cast<int64_t>(first)};
   // Compact keeps what the current revision has deleted. This skips a revision.
   return etcd::Restore{.revision = history->now() + 1};
 }
@@ -129,12 +149,15 @@ std::optional<etcd::Request> MemoryGate::DefaultRetention(
   if (history == nullptr || !history->retention().follows_memory)
     return std::nullopt;
   const uint64_t limit = history->retention().bytes;
-  if (history->bytes() <= (limit == 0 ? KeyHistory::kBytesWanted : limit) / 2)
+  // One delete can move all data into the history.
+  const uint64_t possible = history->bytes() + store_->bytes() +
+                            store_->live_keys() * KeyHistory::kChangeBytes;
+  if (possible <= (limit == 0 ? KeyHistory::kBytesWanted : limit) / 2)
     return std::nullopt;
   const std::optional<MemoryOf> smallest =
       LeastBelieved([](const MemoryOf& peer) { return peer.max; });
   const uint64_t least = smallest ? std::min(max_, smallest->max) : max_;
-  const uint64_t wanted = std::min(least / 2, ceiling);
+  const uint64_t wanted = std::min(least, ceiling);
   if (wanted <= limit) return std::nullopt;
   return etcd::Retain{.bytes = wanted, .is_default = true};
 }

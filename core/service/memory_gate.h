@@ -48,6 +48,8 @@ struct MemoryOf {
   uint64_t percent() const { return max == 0 ? 100 : 100 * used / max; }
 };
 
+// From here on a history of half the limit is compacted. Below, a large delete can be undone.
+inline constexpr uint64_t kMemoryHighPercent = 80;
 // From so much on an operator is warned.
 inline constexpr uint64_t kMemoryScarcePercent = 90;
 // From here on writes are refused: what is left is too little for them.
@@ -91,11 +93,15 @@ class MemoryGate {
   void Disarm() { refused_bytes_ = 0; }
 
   // A log entry that frees history, where that has crowded out data. All replicas
-  // apply it, so they stay equal whatever their own memory is.
-  std::optional<etcd::Request> Relief(uint64_t used) const;
+  // apply it, so they stay equal whatever their own memory is. `may_compact` is false at an
+  // endpoint without the empty prefix, which needs entry format 4.
+  std::optional<etcd::Request> Relief(uint64_t used,
+                                      bool may_compact = true) const;
+  // How much more memory may be used before that, or before writes are refused. Requires a history.
+  uint64_t RoomBeforeRelief(uint64_t used, size_t added_history) const;
 
-  // A log entry that lets the history take half of the least memory_max that counts, once it
-  // nears its limit. It only raises a limit, so nodes that see different peers do not take turns.
+  // A log entry that lets the history take the least memory_max that counts, once it
+  // could near its limit. It only raises a limit, so nodes that see different peers do not take turns.
   std::optional<etcd::Request> DefaultRetention(uint64_t ceiling) const;
 
   uint64_t max() const { return max_; }
@@ -113,6 +119,9 @@ class MemoryGate {
     std::string key;
   };
 
+  // From how much memory in use such a history is compacted, if at all.
+  std::optional<uint64_t> ReliefPercent(size_t history_bytes,
+                                        uint64_t max) const;
   // The peer that completes a weak quorum, in ascending order of `measure`.
   std::optional<MemoryOf> LeastBelieved(
       absl::FunctionRef<uint64_t(const MemoryOf&)> measure) const;

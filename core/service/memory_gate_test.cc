@@ -171,6 +171,27 @@ TEST_F(FullStoreTest, WhatTheLastRevisionHasDeletedIsFreedToo) {
   EXPECT_EQ(store_.history()->bytes(), 0u);
 }
 
+TEST_F(FullStoreTest, ADeleteIsKeptWhileMemoryIsFarFromFull) {
+  for (const char* key : {"a", "b", "c", "d", "e", "f"}) PutTenth(key);
+  Apply(etcd::DeleteRange{{"a", "z"}});
+  const uint64_t used = kLarge / 10 * 7;
+  EXPECT_FALSE(gate_.Relief(used).has_value());
+  const uint64_t room = gate_.RoomBeforeRelief(used, 0);
+  EXPECT_FALSE(gate_.Relief(used + room - 1).has_value());
+  EXPECT_TRUE(gate_.Relief(used + room + kLarge / 100).has_value());
+}
+
+TEST_F(FullStoreTest, WhoMayNotCompactTrimsAsMuch) {
+  for (int i = 0; i < 5; ++i) PutTenth("k");
+  Apply(std::get<etcd::Trim>(
+      gate_.Relief(kLarge, /*may_compact=*/false).value()));
+  EXPECT_EQ(store_.history()->bytes() / (kLarge / 10), 2u);
+  const Revision now = store_.history()->now();
+  Apply(etcd::Trim{UINT64_MAX});
+  EXPECT_EQ(store_.history()->bytes(), 0u);
+  EXPECT_EQ(store_.history()->now(), now + 1);
+}
+
 TEST_F(FullStoreTest, TheAlarmLastsUntilThereIsRoomOrItIsDisarmed) {
   gate_.NoteRefused(Put(kLarge));
   EXPECT_EQ(gate_.Alarm(kLarge / 4), std::nullopt) << "it would never fit";
@@ -219,10 +240,11 @@ TEST_F(FullStoreTest, TheDefaultRetentionFollowsTheLeastMemoryThatCounts) {
   gate.Hear({NodeId(5), 0, kMiB}, "key");
   Apply(etcd::Retain{.bytes = kMiB, .is_default = true});
   EXPECT_FALSE(gate.DefaultRetention(UINT64_MAX).has_value());
-  for (int i = 0; i < 2; ++i) Apply(etcd::Put{"k", std::string(kMiB / 2, 'v')});
+  Apply(etcd::Put{
+      "k", std::string(kMiB / 2, 'v')});  // A delete would move it there.
   EXPECT_FALSE(gate.DefaultRetention(/*ceiling=*/kMiB).has_value());
   Apply(gate.DefaultRetention(UINT64_MAX).value());
-  EXPECT_EQ(store_.history()->BytesMax(), 16 * kMiB);
+  EXPECT_EQ(store_.history()->BytesMax(), 32 * kMiB);
 }
 
 }  // namespace

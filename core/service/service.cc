@@ -129,6 +129,12 @@ void Service::Handle(StreamId stream, const Caller& caller, Request request) {
   if (!caller.account.name.empty() ||
       !Permits(caller.user, request, host_.store()))
     return Refuse(stream, request, PermissionDenied());
+  // It may have missed both the upgrade and `auth enable`.
+  if (caller.user == nullptr && host_.HasLog() && !host_.HasGrants()) {
+    context.authorize = [this] {
+      return Authorize({}, ListLeases(), host_.store());
+    };
+  }
   if (caller.user != nullptr &&
       !HasUnrestricted(caller.user, kRightToRead | kRightToWrite))
     context.user = std::make_shared<User>(*caller.user);

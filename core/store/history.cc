@@ -79,11 +79,12 @@ int64_t KeyHistory::GrowthSince(Revision revision, absl::string_view start,
                        });
 }
 
-std::shared_ptr<const void> KeyHistory::Pin(Revision revision) const {
-  if (pins_ == nullptr) pins_ = std::make_shared<std::multiset<Revision>>();
-  return {nullptr, [pins = pins_, pin = pins_->insert(revision)](const void*) {
-            pins->erase(pin);
-          }};
+std::shared_ptr<const void> KeyHistory::Pin(Revision revision,
+                                            size_t bytes_max) const {
+  if (pins_ == nullptr)
+    pins_ = std::make_shared<std::multimap<Revision, size_t>>();
+  return {nullptr, [pins = pins_, pin = pins_->emplace(revision, bytes_max)](
+                       const void*) { pins->erase(pin); }};
 }
 
 // A batch may have many short writes, and each may copy a large value. A compaction among them ends
@@ -255,10 +256,12 @@ size_t KeyHistory::SnapshotBytes() const {
 
 Revision KeyHistory::FirstNeeded() const {
   if (pins_ == nullptr) return compacted_;
-  const auto pin = pins_->lower_bound(intact_);
-  const bool holds = pin != pins_->end() && *pin < compacted_ &&
-                     compacted_offset_ - OffsetOf(*pin) <= kBytesWanted;
-  return holds ? *pin : compacted_;
+  for (auto pin = pins_->lower_bound(intact_);
+       pin != pins_->end() && pin->first < compacted_; ++pin) {
+    if (compacted_offset_ - OffsetOf(pin->first) <= pin->second)
+      return pin->first;
+  }
+  return compacted_;
 }
 
 uint64_t KeyHistory::OffsetOf(Revision revision) const {

@@ -25,6 +25,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -167,8 +168,9 @@ class KeyHistory {
   }
 
   // While the result lives, a compaction does not free what a read at `revision` needs. This is
-  // local, and holds at most kBytesWanted. Clear and GoOnFrom ignore it: see intact().
-  std::shared_ptr<const void> Pin(Revision revision) const;
+  // local, and holds at most `bytes_max`. Clear and GoOnFrom ignore it: see intact().
+  std::shared_ptr<const void> Pin(Revision revision,
+                                  size_t bytes_max = kBytesWanted) const;
 
   // How many more keys [start, end) has now than at `revision`.
   int64_t GrowthSince(Revision revision, absl::string_view start,
@@ -245,7 +247,7 @@ class KeyHistory {
   uint64_t paced_offset_ = 0;  // end_offset_ at the last FreeLongValues.
   HistoryRetention retention_;
   Revision forced_ = 0;
-  mutable std::shared_ptr<std::multiset<Revision>> pins_;
+  mutable std::shared_ptr<std::multimap<Revision, size_t>> pins_;
   std::deque<Mark> marks_;  // One a minute, where something has changed.
 };
 

@@ -67,6 +67,26 @@ bool KeyRanges::Covers(absl::string_view key, absl::string_view end) const {
   return limit.empty() || (key < limit && end != kZeroByte && end <= limit);
 }
 
+bool KeyRanges::Covers(const KeyRanges& other) const {
+  return std::all_of(
+      other.spans_.begin(), other.spans_.end(), [&](const auto& span) {
+        return Covers(span.first, span.second.empty()
+                                      ? kZeroByte
+                                      : absl::string_view(span.second));
+      });
+}
+
+bool KeepsRights(const User& before, const User& after) {
+  if ((before.rights & ~after.rights) != 0 ||
+      (before.may_run_scripts && !after.may_run_scripts))
+    return false;
+  if (HasUnrestricted(&after, before.rights)) return true;
+  if (!before.ranges.has_value() || !after.ranges.has_value())
+    return before.ranges == after.ranges && before.keys == after.keys;
+  return after.ranges->readable.Covers(before.ranges->readable) &&
+         after.ranges->writable.Covers(before.ranges->writable);
+}
+
 bool MayAccess(const User* user, uint8_t rights, absl::string_view key,
                absl::string_view end) {
   if (HasUnrestricted(user, rights)) return true;

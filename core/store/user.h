@@ -31,6 +31,7 @@ class KeyRanges {
   explicit KeyRanges(std::vector<std::pair<std::string, std::string>> ranges);
 
   bool Covers(absl::string_view key, absl::string_view end) const;
+  bool Covers(const KeyRanges& other) const;
 
   friend bool operator==(const KeyRanges&, const KeyRanges&) = default;
 
@@ -68,6 +69,8 @@ bool MayAccess(const User* user, uint8_t rights, absl::string_view key,
                absl::string_view end = "");
 // Whether the user has all these rights, without a list of keys. Administration needs this.
 bool HasUnrestricted(const User* user, uint8_t rights);
+// Whether `after` may do all that `before` may. Any change of patterns counts as a loss.
+bool KeepsRights(const User& before, const User& after);
 
 }  // namespace distdb
 

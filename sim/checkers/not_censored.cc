@@ -71,7 +71,8 @@ void NotCensored::CheckRenewals(Time at, const Event& event,
   for (const Proposal& proposal : effects.proposed) {
     const absl::StatusOr<BatchView> batch =
         DecodeOrderedBatch(proposal.payload.bytes());
-    WriteReview review(*replica.replicator().AppliedMembers(), origin);
+    WriteReview review(*replica.replicator().AppliedMembers(), origin,
+                       replica.EntryFormat());
     if (batch.ok()) review.Add(*batch);
     if (review.renews() && review.IsPermitted())
       pending[proposal.instance.seq] = kNever;

@@ -308,6 +308,13 @@ class PlainRevisions::Etcd {
     return etcd::Answer::Done();
   }
 
+  Outcome Do(const etcd::Trim& trim) {
+    if (trim.revision > revisions_.now_)
+      return Do(etcd::Restore{.revision = revisions_.now_ + 1});
+    revisions_.compacted_ = std::max(revisions_.compacted_, trim.revision);
+    return etcd::Answer::Done();
+  }
+
   // --- Leases ---
 
   uint64_t Renewal() const {
