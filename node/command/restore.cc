@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/types/span.h"
 #include "core/command.h"
 #include "core/entry_format.h"
@@ -343,6 +344,13 @@ class Restorer {
 
 }  // namespace
 
+std::string SizeText(uint64_t bytes) {
+  const bool is_small = bytes < (1 << 20);
+  return absl::StrFormat(
+      "%.1f %s", static_cast<double>(bytes) / (is_small ? 1 << 10 : 1 << 20),
+      is_small ? "KiB" : "MiB");
+}
+
 absl::StatusOr<Demands> ReadDemands(BackupSource& backup) {
   Demands demands;
   for (;;) {
@@ -352,6 +360,10 @@ absl::StatusOr<Demands> ReadDemands(BackupSource& backup) {
     if (!page->has_value()) return demands;
     for (const BackupEntry& entry : **page) {
       demands.value_bytes = std::max(demands.value_bytes, entry.ValueBytes());
+      if (PutsKey(entry)) {
+        ++demands.keys;
+        demands.bytes += entry.key.size() + entry.ValueBytes();
+      }
       demands.has_mod_revisions |= entry.kind == BackupEntry::Kind::kExactPut;
       if (entry.key == kRestoreMarkerKey)
         demands.is_partial = entry.kind != BackupEntry::Kind::kDelete;

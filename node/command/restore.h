@@ -22,6 +22,9 @@ namespace distdb {
 // What a backup asks of the cluster that is to hold it.
 struct Demands {
   size_t value_bytes = 0;  // The largest value.
+  // A key that changed during the backup counts more than once.
+  uint64_t keys = 0;
+  uint64_t bytes = 0;  // Of those keys and their values.
   // 0: the backup has none, nor leases.
   Revision revision = 0;
   std::map<int64_t, int64_t> leases;  // For how many seconds each is granted.
@@ -33,6 +36,12 @@ struct Demands {
 inline constexpr char kPartialBackupWarning[] =
     "WARNING: a restore into the source cluster had not finished, so keys may "
     "be missing";
+
+inline bool PutsKey(const BackupEntry& entry) {
+  return entry.kind == BackupEntry::Kind::kPut || entry.HasLineage();
+}
+// "7.6 MiB"
+std::string SizeText(uint64_t bytes);
 
 // Reads `backup`, of which nothing has been read, to its end.
 absl::StatusOr<Demands> ReadDemands(BackupSource& backup);

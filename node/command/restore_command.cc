@@ -27,6 +27,7 @@
 #include "node/command/database_client.h"
 #include "node/command/exit.h"
 #include "node/command/restore.h"
+#include "node/command/restore_room.h"
 #include "node/command/restore_users.h"
 #include "node/command/sign_in.h"
 
@@ -34,7 +35,9 @@ ABSL_FLAG(bool, force, false,
           "Restore into a non-empty cluster: overwrite existing keys, and keep "
           "those not in the file. Also proceed if the cluster cannot import "
           "users, and so is left without authentication.");
-ABSL_FLAG(bool, dry_run, false, "Verify the file, and write nothing.");
+ABSL_FLAG(bool, dry_run, false,
+          "Verify the file, and write nothing. With --dir or --addr, also "
+          "check that the cluster can take it.");
 
 namespace distdb {
 namespace {
@@ -113,6 +116,23 @@ bool ServesAnonymousClients(const DatabaseClient& client) {
          !absl::StartsWith(anonymous->KeyCount().status().message(), "NOAUTH");
 }
 
+// The other nodes that the command knows are asked too, as their limits may be lower.
+absl::Status CheckRoom(const DatabaseClient& client, const std::string& status,
+                       VerifiedBackup& backup) {
+  absl::Status fits =
+      CheckQuotas(*backup.source, backup.demands, status, ReportToStderr);
+  if (fits.ok())
+    fits = CheckMemoryAndDisk(backup.demands, status, ReportToStderr);
+  for (const Endpoint& address : client.OtherNodes()) {
+    if (!fits.ok()) break;
+    absl::StatusOr<DatabaseClient> other = client.ConnectTo(address, kSecond);
+    if (other.ok())
+      fits = CheckMemoryAndDisk(backup.demands, other->Status().value_or(""),
+                                ReportToStderr);
+  }
+  return fits;
+}
+
 int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   Demands& demands = backup.demands;
   const bool is_forced = absl::GetFlag(FLAGS_force);
@@ -130,11 +150,16 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   const absl::StatusOr<std::string> status = client.Status();
   if (!status.ok()) return Fail(kExitFailed, status.status());
   absl::Status holds = CheckDemands(demands, *status);
+  if (holds.ok()) holds = CheckRoom(client, *status, backup);
   if (holds.ok() && !demands.users.empty()) {
     holds = AdmitUsers({*status, ServesAnonymousClients(client), is_forced},
                        demands.users, ReportToStderr);
   }
   if (!holds.ok()) return Fail(kExitBadUsage, holds);
+  if (absl::GetFlag(FLAGS_dry_run)) {
+    ReportToStderr("the cluster can take it; nothing was written");
+    return kExitDone;
+  }
   const absl::StatusOr<uint64_t> written =
       WriteBackup(*backup.source, demands, client, ReportToStderr);
   if (!written.ok()) {
@@ -175,7 +200,9 @@ int RunRestore(const std::vector<std::string>& arguments) {
   ReportToStderr(absl::StrCat(name, ": ", backup->contents, " of ",
                               backup->origin, ", verified"));
   if (backup->demands.is_partial) ReportToStderr(kPartialBackupWarning);
-  if (absl::GetFlag(FLAGS_dry_run)) return kExitDone;
+  ReportToStderr(
+      absl::StrCat("keys and values take ", SizeText(backup->demands.bytes)));
+  if (absl::GetFlag(FLAGS_dry_run) && !NamesCluster()) return kExitDone;
   absl::StatusOr<DatabaseClient> client = ConnectToData();
   if (!client.ok()) return FailToConnect(client.status());
   return RestoreInto(*client, *backup);

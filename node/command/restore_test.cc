@@ -8,6 +8,7 @@
 #include "absl/status/status.h"
 #include "core/fields.h"
 #include "core/store/auth_table.h"
+#include "node/command/restore_room.h"
 #include "node/command/restore_users.h"
 
 namespace distdb {
@@ -18,6 +19,23 @@ TEST(RestoreTest, ANodeOfAnEarlierReleaseTakesTheValuesThatItAlwaysTook) {
   EXPECT_TRUE(CheckDemands({.value_bytes = 1024 * 1024}, kStatus).ok());
   EXPECT_TRUE(absl::IsInvalidArgument(
       CheckDemands({.value_bytes = 1024 * 1024 + 1}, kStatus)));
+}
+
+TEST(RestoreTest, WhatCannotFitIsRefusedAndWhatMayNotGetsAWarning) {
+  const auto verdict = [](uint64_t bytes, const std::string& status) {
+    std::string result = "fits";
+    const auto warn = [&](const auto& /*line*/) { result = "warns"; };
+    return CheckMemoryAndDisk({.bytes = bytes}, "up\n" + status, warn).ok()
+               ? result
+               : "refused";
+  };
+  EXPECT_EQ(verdict(1'000, ""), "fits");
+  EXPECT_EQ(verdict(1'000, "memory_max: 1000\n"), "fits");
+  EXPECT_EQ(verdict(1'250, "memory_max: 1000\n"), "warns");
+  EXPECT_EQ(verdict(1'251, "memory_max: 1000\n"), "refused");
+  EXPECT_EQ(verdict(1'000, "disk_free_bytes: 3000\n"), "fits");
+  EXPECT_EQ(verdict(1'000, "disk_free_bytes: 1000\n"), "warns");
+  EXPECT_EQ(verdict(1'001, "disk_free_bytes: 1000\n"), "refused");
 }
 
 TEST(RestoreTest, TheOwnPasswordAndTheSwitchComeLastOfManyUsers) {

@@ -43,6 +43,14 @@ absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
     names.push_back(QuotedName(name));
   const std::string why = WhyNoReplicatedUsers(target.status);
   if (why.empty()) {
+    std::vector<std::string> without_password;
+    for (const auto& [name, account] : users.users()) {
+      if (account.no_password) without_password.push_back(QuotedName(name));
+    }
+    ReportNames(report,
+                "these users have no password, and can sign in only if the "
+                "nodes trust the CA of their client certificates",
+                without_password);
     if (!users.is_enabled() && !target.is_open) {
       ReportNames(report,
                   "authentication was disabled in the source, but this cluster "

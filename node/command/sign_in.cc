@@ -278,6 +278,11 @@ std::vector<absl::string_view> WithDataFlags(
   return WithConnectFlags(std::move(more));
 }
 
+bool NamesCluster() {
+  return !absl::GetFlag(FLAGS_dir).empty() ||
+         !absl::GetFlag(FLAGS_addr).empty();
+}
+
 bool IsOrderedByFiles() {
   return AnyConfigIn(ResolvePath(absl::GetFlag(FLAGS_dir)))
              .value_or(NodeConfig())

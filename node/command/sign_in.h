@@ -41,6 +41,8 @@ absl::StatusOr<DatabaseClient> ConnectToData();
 // Tells why that failed, and returns the exit code.
 int FailToConnect(const absl::Status& status);
 
+// Whether --dir or --addr is given.
+bool NamesCluster();
 // Whether the configuration files in --dir say mode ordered. A node may lie about that.
 bool IsOrderedByFiles();
 

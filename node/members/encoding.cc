@@ -58,21 +58,6 @@ bool ReadNodeNumbers(absl::string_view text, NodeSet& nodes) {
   return true;
 }
 
-Grant ReadGrantText(const std::vector<absl::string_view>& words) {
-  Grant grant;
-  for (absl::string_view word : words) {
-    if (absl::ConsumePrefix(&word, "nodes=")) {
-      ReadNodeNumbers(word, grant.nodes);
-    } else if (absl::ConsumePrefix(&word, "quota=")) {
-      if (!absl::SimpleAtoi(word, &grant.quota)) grant.quota = 0;
-    } else if (absl::ConsumePrefix(&word, "prefix=\"") &&
-               absl::ConsumeSuffix(&word, "\"")) {
-      absl::CUnescape(word, &grant.prefixes.emplace_back());
-    }
-  }
-  return grant;
-}
-
 absl::StatusOr<membership::ChangeRequest> ReadGrantRequest(
     const std::vector<std::string>& words) {
   membership::ChangeRequest request{.verb = membership::Verb::kGrant,
@@ -353,6 +338,21 @@ std::string NumbersOf(NodeSet nodes) {
   for (const NodeId node : nodes)
     absl::StrAppend(&text, text.empty() ? "" : ",", node.value() + 1);
   return text;
+}
+
+Grant ReadGrantText(const std::vector<absl::string_view>& words) {
+  Grant grant;
+  for (absl::string_view word : words) {
+    if (absl::ConsumePrefix(&word, "nodes=")) {
+      ReadNodeNumbers(word, grant.nodes);
+    } else if (absl::ConsumePrefix(&word, "quota=")) {
+      if (!absl::SimpleAtoi(word, &grant.quota)) grant.quota = 0;
+    } else if (absl::ConsumePrefix(&word, "prefix=\"") &&
+               absl::ConsumeSuffix(&word, "\"")) {
+      absl::CUnescape(word, &grant.prefixes.emplace_back());
+    }
+  }
+  return grant;
 }
 
 std::string GrantText(const Grant& grant) {

@@ -81,6 +81,8 @@ ClusterListing ReadListing(absl::string_view text);
 std::string NumbersOf(NodeSet nodes);
 // `nodes=5,6 quota=2147483648 prefix="jobs:"`. No word has a space.
 std::string GrantText(const Grant& grant);
+// From the words of that text, and any others.
+Grant ReadGrantText(const std::vector<absl::string_view>& words);
 
 }  // namespace distdb
 
