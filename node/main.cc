@@ -258,7 +258,7 @@ std::vector<Subcommand> AdminSubcommands() {
        "  distdb undo --prefix=config/ --to_revision=1200 --yes   reverts "
        "them; exit code 1 if any is skipped",
        nullptr,
-       {"prefix", "to_revision", "from_revision", "yes"}},
+       {"prefix", "to_revision", "to_time", "from_revision", "yes"}},
       {"verify",
        "FILE",
        "Verifies a backup's signature, or a proof that a leader equivocated.",

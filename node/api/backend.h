@@ -12,13 +12,12 @@
 #include "absl/status/statusor.h"
 #include "core/command.h"
 #include "core/entry_format.h"
+#include "core/etcd/undo.h"
 #include "core/store/arrivals.h"
 #include "core/types.h"
 #include "node/api/backup_detail.h"
 
 namespace distdb {
-
-class Store;
 
 struct BackupPage {
   uint64_t session = 0;
@@ -66,6 +65,14 @@ class Backend {
   // Whether writes have revisions, or may have them from the next request on
   // (core/store/history.h).
   virtual bool MayKeepHistory() const { return false; }
+  // These require a history. Keeps the revision readable at this node for some minutes, despite
+  // compactions. False: it is gone already.
+  virtual bool PinHistory(Revision /*revision*/) { return false; }
+  // What writes to the prefix may add before they are refused, or cause a compaction.
+  virtual etcd::UndoBytes RoomForUndo(const std::string& /*prefix*/,
+                                      int64_t /*added_history*/) const {
+    return {};
+  }
   virtual uint32_t EntryFormat() const { return kFirstEntryFormat; }
 
   // What TIME adds to the clock of this machine, which may be wrong.

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/store/user.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -27,16 +28,17 @@ class UserSource {
   // a Request.
   virtual void CatchUp(Duration timeout,
                        std::function<void(absl::Status)> then) = 0;
-  // Whether that has succeeded since the start.
-  virtual bool HasCaughtUp() const = 0;
-  // A node that is new, or was down, may find no users only because it lacks the entries that have
-  // added them.
-  virtual bool MayBeWronglyOpen() const = 0;
+  // Whether a backup or a membership change by this user, which is null at an open node, must
+  // wait for that. If the wait fails, a backup goes on with what the node had before.
+  virtual bool MustConfirm(const User* user) const = 0;
+  // Why a membership change is refused after that wait. Without a quorum it is not: it can have no
+  // effect then, and its own answer says which nodes to start.
+  virtual absl::Status RefusalOfChange(const absl::Status& wait) const = 0;
 
   // Whether Users::SignIn needs the result of Verify for these.
   virtual bool NeedsVerifying(absl::string_view name,
                               absl::string_view password) const = 0;
-  // Catches up, and finds the user's bcrypt hash that the password matches. Empty: there is none.
+  // Catches up if it can, and finds the user's bcrypt hash that the password matches, or "".
   virtual void Verify(std::string name, std::string password, OnHash then) = 0;
   // For a new password.
   virtual void Hash(std::string password, OnHash then) = 0;

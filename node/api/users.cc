@@ -96,4 +96,13 @@ const User* Users::Find(const User& earlier) const {
   return nullptr;
 }
 
+bool Users::KeepRightsOf(const Users& earlier) const {
+  if (empty() || earlier.empty()) return empty();
+  return std::all_of(earlier.users_.begin(), earlier.users_.end(),
+                     [this](const User& before) {
+                       const User* const after = Find(before);
+                       return after != nullptr && KeepsRights(before, *after);
+                     });
+}
+
 }  // namespace distdb

@@ -51,6 +51,9 @@ class Users {
   // same password; else null.
   const User* Find(const User& earlier) const;
 
+  // Whether no client loses a right if these take the place of `earlier`.
+  bool KeepRightsOf(const Users& earlier) const;
+
   friend bool operator==(const Users&, const Users&) = default;
 
  private:

@@ -2,9 +2,9 @@
 """Replicated users at real nodes, through etcd's JSON API and Redis's protocol."""
 
 import base64
+import contextlib
 import http.client
 import json
-import pathlib
 import select
 import signal
 import socket
@@ -181,6 +181,65 @@ class AuthTest(unittest.TestCase):
             self.cluster.wait_for(3)
             self.assertEqual(self.redis(3, 'AUTH root root-pw', 'EXISTS intruder'), ['+OK', ':0'])
 
+    def test_a_paused_node_serves_nobody_who_has_lost_the_right(self) -> None:
+        requests = ['GET ann/later', 'MGET ann/later ann/a', 'SET ann/a intruder', 'DEL ann/a',
+                    'MULTI\r\nSET ann/a intruder\r\nGET ann/later\r\nEXEC',
+                    'GET ann/a\r\nSET ann/a intruder', 'DISTDB.BACKUP 0', 'FLUSHALL',
+                    'EVAL "redis.call(\'SET\', KEYS[1], \'intruder\')" 1 ann/a',
+                    'EVAL "return redis.call(\'GET\', KEYS[1])" 1 ann/later']
+        for mode, nodes in ('raft', 3), ('ordered', 4):
+            self.start(mode, nodes)
+            self.must('kv/put', key=encoded('ann/a'), value=encoded('owner'))
+            lead = self.distdb('lead', '1', f'--dir={self.cluster.data}', env={})
+            self.assertEqual(lead.returncode, 0, lead.stderr)
+            self.add_tenant('ann')
+            self.add_tenant('bob')
+            # First nobody signs in, and `auth enable` follows. Then ann does, and loses her role.
+            for user in '', 'ann':
+                links = [self.connect(nodes - 1, user) for _ in requests]
+                bob = self.connect(nodes - 1, 'bob') if user else None
+                self.cluster.pause(nodes - 1)
+                if user:
+                    self.must('auth/user/revoke', name='ann', role='ann')
+                else:
+                    self.enable()
+                self.must('kv/put', key=encoded('ann/later'), value=encoded(f'secret{user}'))
+                for link, request in zip(links, requests, strict=True):
+                    link.sendall(f'{request}\r\nQUIT\r\n'.encode())
+                if bob:
+                    bob.sendall(b'SET bob/a 1\r\n')
+                self.cluster.go_on(nodes - 1)
+                for link, request in zip(links, requests, strict=True):
+                    with contextlib.suppress(ConnectionError):
+                        self.assertNotIn(f'secret{user}'.encode(), link.makefile('rb').read(),
+                                         (mode, user, request))
+                if bob:
+                    self.assertEqual(bob.recv(64), b'+OK\r\n')
+                # This write follows any that the node has let through.
+                self.assertEqual(self.redis(nodes - 1, 'AUTH root root-pw', 'SET b 1'), ['+OK'] * 2)
+                self.assertEqual(self.must('kv/range', key=encoded('ann/a'))['kvs'][0]['value'],
+                                 encoded('owner'), (mode, user))
+
+    def connect(self, node: int, user: str) -> socket.socket:
+        link = self.enterContext(
+            socket.create_connection(('127.0.0.1', self.cluster.base + node), PATIENCE))
+        link.sendall(f'AUTH {user} {user}-pw\r\n'.encode() if user else b'PING\r\n')
+        self.assertEqual(link.recv(64)[:1], b'+')
+        return link
+
+    def test_root_gets_the_status_and_a_backup_of_a_lone_survivor(self) -> None:
+        self.start('raft', 3)
+        self.must('kv/put', key=encoded('a'))
+        self.enable()
+        for node in 1, 2:
+            self.cluster.end(node, signal.SIGKILL)
+        flags = ['--user=root', f'--addr=127.0.0.1:{self.cluster.base}']
+        backup = ['backup', str(self.cluster.folder / 'backup'), *flags]
+        self.assertEqual(self.distdb(*backup, env={'DISTDB_PASSWORD': 'wrong'}).returncode, 1)
+        env = {'DISTDB_PASSWORD': 'root-pw'}
+        self.assertIn('nodes_up: 1', self.distdb('status', *flags, env=env).stdout)
+        self.assertIn('verified', self.distdb(*backup, env=env).stdout)
+
     def test_users_of_the_configuration_work_beside_replicated_ones(self) -> None:
         self.start('raft', 1)
         user = self.distdb('user', 'admin', '--rights=read,write,backup',
@@ -239,7 +298,7 @@ class AuthTest(unittest.TestCase):
         self.start()
         self.enable()
         user = self.distdb('user', 'ops', env={'DISTDB_PASSWORD': 'ops-pw'}).stdout
-        for path in pathlib.Path(self.cluster.data).glob('node-*.textproto'):
+        for path in self.cluster.data.glob('node-*.textproto'):
             path.write_text(path.read_text() + user)
         refused = self.distdb(
             'grant', 'all', '--nodes=1', '--prefix=', '--quota=64MiB', '--yes',

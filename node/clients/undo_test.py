@@ -2,6 +2,7 @@
 """`distdb undo` against real nodes, as etcd's JSON API and a watcher see it."""
 
 import base64
+import datetime
 import json
 import os
 import re
@@ -171,6 +172,8 @@ class UndoTest(unittest.TestCase):
         expect('one --prefix', '--prefix=a', '--prefix=b', '--to_revision=1')
         expect('--to_revision is missing', '--prefix=')
         expect('--to_revision is not a valid revision', '--prefix=', '--to_revision=-1')
+        expect('not a time in the past', '--prefix=', '--to_time=2999-01-01 10:00')
+        expect('either', '--prefix=', '--to_time=2020-01-01 10:00', '--to_revision=1')
         expect('is before', '--prefix=', '--to_revision=3', '--from_revision=2')
         self.assertIn('EXECABORT', self.redis('MULTI\nDISTDB.UNDO a 1 2 a APPLY\nEXEC\n'))
         self.assertIn('from_revision', self.redis('DISTDB.UNDO a 1 0 a APPLY\n'))
@@ -190,16 +193,49 @@ class UndoTest(unittest.TestCase):
         self.asked = 1
         self.assertTrue(self.read('big/') == keys)
 
-    def test_a_compaction_stops_it(self) -> None:
+    def test_it_survives_a_compaction_and_then_a_kill(self) -> None:
         self.start()
         process, keys, revision = self.begin_long_undo()
-        self.call('kv/compaction', revision=revision)
-        lines, notes = process.communicate(timeout=PATIENCE)
-        self.assertEqual(process.returncode, 1)
-        self.assertIn(f'incomplete: revision {revision - 1} has been compacted', notes)
-        written = [line.split('\t')[1] for line in lines.splitlines()]
-        self.assertLess(len(written), len(keys))
-        self.assertEqual(list(self.read('big/')), written)
+        self.call('kv/compaction', revision=self.put('other', ''))
+        process.kill()
+        self.assertLess(len(self.read('big/')), len(keys))
+        self.undo(0, '--prefix=big/', f'--to_revision={revision - 1}',
+                  f'--from_revision={revision}', '--yes')
+        self.assertTrue(self.read('big/') == keys)
+
+    def set_memory_max(self, mib: int) -> None:
+        self.servers.end(0)
+        config = self.servers.config(0)
+        config.write_text(re.sub(r'(?m)^memory_max.*$', '', config.read_text())
+                          + f'memory_max: {mib << 20}\n')
+        self.servers.start_all()
+
+    def test_what_does_not_fit_is_refused_and_kept_until_it_does(self) -> None:
+        for mode in 'raft', 'ordered':
+            self.start(mode)
+            self.set_memory_max(64)
+            revision = max(self.put(f'a/{number}', 'v' * 100_000) for number in range(360))
+            self.delete('a/')
+            flags = ('--prefix=a/', f'--to_revision={revision}')
+            self.assertIn('raise memory_max', self.undo(1, *flags)[1])
+            self.assertRegex(self.undo(1, *flags, '--yes')[1], 'memory_max.*nothing was written')
+            self.assertEqual(self.read('a/'), {})
+            self.set_memory_max(256)
+            self.undo(0, *flags, '--yes')
+            self.assertEqual(len(self.read('a/')), 360)
+
+    def test_a_time_stands_for_a_revision(self) -> None:
+        self.start()
+        self.assertIn('no MVCC history', self.undo(2, '--prefix=', '--to_time=2020-01-01 10:00')[1])
+        self.put('a', 'x')
+        self.put('a', 'y')
+        self.assertIn('no revision of that time',
+                      self.undo(2, '--prefix=', '--to_time=2020-01-01 10:00')[1])
+        lines, notes = self.undo(0, '--prefix=a', '--to_time='
+                                 + datetime.datetime.now(datetime.UTC).isoformat())
+        revision = re.findall(r'with a known time before that is (\d+), at 20', notes)[0]
+        self.assertEqual(lines, self.undo(0, '--prefix=a', f'--to_revision={revision}')[0])
+        self.assertEqual(len(lines), 1)
 
     def test_the_user_must_read_and_write_the_whole_prefix(self) -> None:
         self.start()
@@ -223,7 +259,7 @@ class UndoTest(unittest.TestCase):
         self.assertEqual(lines,
                          ['recreate\ta/1', 'skip\ta/2\tno permission for the key or its lease'])
 
-    def test_grants_and_quotas_hold_and_it_can_resume(self) -> None:
+    def test_grants_and_quotas_hold(self) -> None:
         cluster = self.enterContext(EndpointCluster(DISTDB, endpoints=2))
         cluster.init()
         for node in range(1, 7):
@@ -243,11 +279,9 @@ class UndoTest(unittest.TestCase):
 
         self.assertIn('holds no grant', undo(1, '--prefix=jobs:').stderr)
         self.assertIn('covers only keys that begin with', undo(6, '--prefix=name').stderr)
-        refusal = undo(6, '--prefix=jobs:').stderr
-        self.assertRegex(refusal, 'incomplete: .*quota.*to resume')
+        self.assertRegex(undo(6, '--prefix=jobs:').stderr, 'quota.*nothing was written')
         cluster.operate('grant', 'jobs', '--quota=1MiB')
-        resume = re.findall(r'--from_revision=\d+', refusal)
-        wait_for('the quota', lambda: undo(6, '--prefix=jobs:', *resume).returncode == 0)
+        wait_for('the quota', lambda: undo(6, '--prefix=jobs:').returncode == 0)
         self.assertEqual(cluster.redis(5)('GET', 'jobs:1'), 'x' * 2000)
 
 

@@ -35,6 +35,9 @@
 
 ABSL_DECLARE_FLAG(bool, yes);
 ABSL_FLAG(std::string, to_revision, "", "The revision to revert the keys to.");
+ABSL_FLAG(std::string, to_time, "",
+          "In place of --to_revision: a time, such as 2026-03-01T14:05:00Z, or "
+          "\"2026-03-01 14:05\" in this machine's time zone.");
 ABSL_FLAG(std::string, from_revision, "",
           "The last revision to undo; by default the current one. Keys "
           "modified after it are skipped.");
@@ -62,14 +65,33 @@ absl::StatusOr<Revision> ParseRevisionFlag(absl::string_view name,
       "current revision"));
 }
 
-// Its `from` is 0 unless that flag is given.
+absl::StatusOr<absl::Time> ParseTimeFlag(const std::string& text) {
+  for (const char* const format :
+       {absl::RFC3339_full, "%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M"}) {
+    absl::Time time;
+    if (absl::ParseTime(format, text, absl::LocalTimeZone(), &time, nullptr) &&
+        time > absl::UnixEpoch() + absl::Seconds(1) && time <= absl::Now())
+      return time;
+  }
+  return absl::InvalidArgumentError(
+      "--to_time is not a time in the past; pass one like 2026-03-01T14:05:00Z "
+      "or \"2026-03-01 14:05\"");
+}
+
+// Its `from` is 0 unless that flag is given, and its `to` with --to_time.
 absl::StatusOr<etcd::Undo> ReadUndoFlags() {
   if (GivenPrefixes().size() != 1) {
     return absl::InvalidArgumentError(
         "pass exactly one --prefix; for all keys, pass --prefix=");
   }
+  const std::string time = absl::GetFlag(FLAGS_to_time);
+  const std::string revision = absl::GetFlag(FLAGS_to_revision);
+  if (!time.empty() && !revision.empty())
+    return absl::InvalidArgumentError("pass either --to_time or --to_revision");
+  if (const auto parsed = ParseTimeFlag(time); !time.empty() && !parsed.ok())
+    return parsed.status();
   const absl::StatusOr<Revision> to =
-      ParseRevisionFlag("to_revision", absl::GetFlag(FLAGS_to_revision));
+      time.empty() ? ParseRevisionFlag("to_revision", revision) : Revision{0};
   if (!to.ok()) return to.status();
   etcd::Undo undo{.prefix = *GivenPrefixes().begin(), .to = *to};
   const std::string given = absl::GetFlag(FLAGS_from_revision);
@@ -94,37 +116,49 @@ bool ParseUndoName(absl::Span<const absl::string_view> names,
   return found != names.end();
 }
 
-// OutOfRange: the history lacks one of the revisions.
-absl::StatusOr<UndoReply> AskUndoPage(DatabaseClient& client,
-                                      const etcd::Undo& undo,
-                                      const std::string& start, bool applies) {
-  absl::StatusOr<RespValue> answer = client.CallIdempotent(
-      {"DISTDB.UNDO", undo.prefix, absl::StrCat(undo.to),
-       absl::StrCat(undo.from), start, applies ? "APPLY" : "PLAN"});
+// OutOfRange: the history lacks one of the revisions. Unimplemented: the node's release lacks `mode`.
+absl::StatusOr<RespValue> AskUndo(DatabaseClient& client,
+                                  const etcd::Undo& undo,
+                                  const std::string& start,
+                                  const std::string& mode) {
+  absl::StatusOr<RespValue> answer =
+      client.CallIdempotent({"DISTDB.UNDO", undo.prefix, absl::StrCat(undo.to),
+                             absl::StrCat(undo.from), start, mode});
   absl::string_view error = answer.status().message();
   if (absl::ConsumePrefix(&error, kBadRevisionError))
     return absl::OutOfRangeError(error);
-  if (absl::StartsWith(error, "ERR unknown command")) {
+  if (absl::StartsWith(error, "ERR unknown command") ||
+      absl::StartsWith(error, "ERR syntax")) {
     return absl::UnimplementedError(
-        "this node runs an older release, which does not support undo; upgrade "
+        "this node runs an older release, which does not support this undo; "
+        "upgrade "
         "it, or select another node with --addr");
   }
-  if (!answer.ok()) return answer.status();
+  return answer;
+}
 
+absl::Status UnexpectedUndoReply() {
+  return absl::DataLossError("unexpected response; is this a distdb node?");
+}
+
+absl::StatusOr<UndoReply> AskUndoPage(DatabaseClient& client,
+                                      const etcd::Undo& undo,
+                                      const std::string& start, bool applies) {
+  absl::StatusOr<RespValue> answer =
+      AskUndo(client, undo, start, applies ? "APPLY" : "PLAN");
+  if (!answer.ok()) return answer.status();
   std::vector<RespValue>& parts = answer->elements;
-  const absl::Status malformed =
-      absl::DataLossError("unexpected response; is this a distdb node?");
-  if (parts.size() % 3 != 2) return malformed;
+  if (parts.size() % 3 != 2) return UnexpectedUndoReply();
   UndoReply reply{.revision = static_cast<Revision>(parts[0].integer)};
   if (parts[1].type != RespType::kNil) {
-    if (parts[1].text <= start) return malformed;
+    if (parts[1].text <= start) return UnexpectedUndoReply();
     reply.page.next = std::move(parts[1].text);
   }
   for (size_t i = 2; i < parts.size(); i += 3) {
     UndoStep step{.key = std::move(parts[i].text)};
     if (!ParseUndoName(kUndoActionNames, parts[i + 1].text, step.action) ||
         !ParseUndoName(kUndoStateNames, parts[i + 2].text, step.state))
-      return malformed;
+      return UnexpectedUndoReply();
     reply.page.steps.push_back(std::move(step));
   }
   return reply;
@@ -150,6 +184,63 @@ const char* WhySkipped(UndoStep::State state) {
 void PrintUndoNote(const std::string& line) {
   std::fflush(stdout);
   std::fprintf(stderr, "%s\n", line.c_str());
+}
+
+// The history records a time at most once a minute, so this says which it has found.
+absl::StatusOr<Revision> RevisionAt(DatabaseClient& client,
+                                    const std::string& prefix,
+                                    absl::Time time) {
+  const absl::StatusOr<RespValue> answer = AskUndo(
+      client,
+      {.prefix = prefix, .to = static_cast<Revision>(absl::ToUnixMillis(time))},
+      "", "TIME");
+  if (!answer.ok()) return answer.status();
+  const std::vector<RespValue>& parts = answer->elements;
+  if (parts.size() != 2 && parts.size() != 4) return UnexpectedUndoReply();
+  const auto describe = [&](size_t i) {
+    return absl::StrCat(
+        parts[i].integer, ", at ",
+        absl::FormatTime(absl::RFC3339_sec,
+                         absl::FromUnixMillis(parts[i + 1].integer),
+                         absl::LocalTimeZone()));
+  };
+  PrintUndoNote(absl::StrCat(
+      "The last revision with a known time before that is ", describe(0),
+      parts.size() == 4 ? ". The next is " + describe(2) : "", "."));
+  return static_cast<Revision>(parts[0].integer);
+}
+
+// ResourceExhausted if the whole undo does not fit.
+absl::Status CheckUndoRoom(DatabaseClient& client, const etcd::Undo& undo) {
+  absl::Time progress_at = absl::Now() + kUndoProgressInterval;
+  etcd::UndoBytes added;
+  for (std::string start;;) {
+    absl::StatusOr<RespValue> answer = AskUndo(client, undo, start, "SIZE");
+    if (absl::IsUnimplemented(answer.status())) {
+      PrintUndoNote(
+          "Warning: this node runs an older release, which cannot tell whether "
+          "the undo "
+          "fits. Its writes may compact the revision that it reads.");
+      return absl::OkStatus();
+    }
+    if (!answer.ok()) return answer.status();
+    std::vector<RespValue>& parts = answer->elements;
+    if (parts.size() != 8) return UnexpectedUndoReply();
+    added += {parts[2].integer, parts[3].integer, parts[4].integer};
+    if (parts[1].type == RespType::kNil) {
+      const std::string why = WhyNoRoom(
+          added, {parts[5].integer, parts[6].integer, parts[7].integer});
+      return why.empty()
+                 ? absl::OkStatus()
+                 : absl::ResourceExhaustedError(why + "; nothing was written");
+    }
+    if (parts[1].text <= start) return UnexpectedUndoReply();
+    start = std::move(parts[1].text);
+    if (absl::Now() < progress_at) continue;
+    PrintUndoNote(
+        absl::StrCat("Checking that it fits, at ", Escaped(start), "."));
+    progress_at = absl::Now() + kUndoProgressInterval;
+  }
 }
 
 // Prints each key, and counts them.
@@ -225,7 +316,8 @@ absl::Status RunUndoPages(DatabaseClient& client, const etcd::Undo& undo,
 }  // namespace
 
 std::vector<absl::string_view> UndoFlags() {
-  return WithDataFlags({"prefix", "to_revision", "from_revision", "yes"});
+  return WithDataFlags(
+      {"prefix", "to_revision", "to_time", "from_revision", "yes"});
 }
 
 int RunUndo(const std::vector<std::string>& /*arguments*/) {
@@ -234,18 +326,26 @@ int RunUndo(const std::vector<std::string>& /*arguments*/) {
   absl::StatusOr<DatabaseClient> client = ConnectToData();
   if (!client.ok()) return FailToConnect(client.status());
 
+  const auto fail = [](const absl::Status& status) {
+    return Fail(absl::IsOutOfRange(status) ? kExitBadUsage : kExitFailed,
+                status);
+  };
+  if (undo->to == 0) {
+    const absl::StatusOr<Revision> to = RevisionAt(
+        *client, undo->prefix, *ParseTimeFlag(absl::GetFlag(FLAGS_to_time)));
+    if (!to.ok()) return fail(to.status());
+    undo->to = *to;
+  }
   // This fixes the revisions before any write, so that every page can be repeated.
   const absl::StatusOr<UndoReply> first =
       AskUndoPage(*client, *undo, "", /*applies=*/false);
-  if (!first.ok()) {
-    return Fail(
-        absl::IsOutOfRange(first.status()) ? kExitBadUsage : kExitFailed,
-        first.status());
-  }
+  if (!first.ok()) return fail(first.status());
   if (undo->from == 0) undo->from = first->revision;
   const std::string same_undo = absl::StrCat("--from_revision=", undo->from);
   const bool applies = absl::GetFlag(FLAGS_yes);
   if (applies) {
+    if (const absl::Status room = CheckUndoRoom(*client, *undo); !room.ok())
+      return fail(room);
     PrintUndoNote(absl::StrCat(
         "The revision before this undo is ", first->revision,
         ". To revert the undo, use --to_revision=", first->revision, "."));
@@ -271,6 +371,8 @@ int RunUndo(const std::vector<std::string>& /*arguments*/) {
   }
   if (applies) return report.skipped() == 0 ? kExitDone : kExitFailed;
   if (report.writes() > 0) {
+    if (const absl::Status room = CheckUndoRoom(*client, *undo); !room.ok())
+      return fail(room);
     PrintUndoNote(absl::StrCat(
         "Nothing was written. To apply this, add: ", same_undo, " --yes"));
   }

@@ -101,9 +101,10 @@ void EtcdAdmin::Handle(const User* user, EtcdMessage& request,
 void EtcdAdmin::Status(pb::StatusResponse& response) const {
   const EtcdStatus status = options_.status();
   response.set_version(std::string(kEtcdVersion));
-  response.set_dbsize(static_cast<int64_t>(status.log_bytes));
+  response.set_dbsize(static_cast<int64_t>(status.bytes));
   response.set_dbsizeinuse(
-      static_cast<int64_t>(options_.backend->store()->bytes()));
+      response.dbsize());  // There is nothing to defragment.
+  response.set_dbsizequota(static_cast<int64_t>(status.quota));
   response.set_leader(status.leader);
   response.set_raftterm(status.term);
   response.set_raftindex(static_cast<uint64_t>(response.header().revision()));

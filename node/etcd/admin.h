@@ -24,7 +24,9 @@ inline constexpr absl::string_view kEtcdVersion = "3.5.24";
 
 // What etcd tells of a node.
 struct EtcdStatus {
-  uint64_t log_bytes = 0;
+  // As etcd's metrics have them (node/status/etcd_metrics.h).
+  uint64_t bytes = 0;
+  uint64_t quota = 0;
   // As people count; 0: none is known, or the mode has none.
   uint64_t leader = 0;
   uint64_t term = 0;

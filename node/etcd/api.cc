@@ -137,12 +137,8 @@ bool EtcdApi::MustCatchUp(const Stream& stream, EtcdMessage& request,
                           const User* user) const {
   const UserSource* const source = options_.user_source;
   if (source == nullptr || !source->MayLag()) return false;
-  // The service has its own checks, and the other calls that need rights have none. A backup must
-  // be possible without a quorum.
-  if (IsOperatorsCall(stream.method->name) &&
-      (source->MayBeWronglyOpen() ||
-       ((!HasUsers() || (user != nullptr && user->is_replicated)) &&
-        !service_.LacksLeader())))
+  // The service has its own checks, and the other calls that need rights have none.
+  if (IsOperatorsCall(stream.method->name) && source->MustConfirm(user))
     return true;
   if (user != nullptr || (!HasUsers() && IsLocal(*stream.method, request)))
     return false;
@@ -165,8 +161,15 @@ void EtcdApi::Identify(StreamId id, EtcdMessage& request, bool has_caught_up) {
     const std::shared_ptr kept = NewMessage(&request);
     kept->CopyFrom(request);
     return options_.user_source->CatchUp(
-        /*timeout=*/0, [this, id, kept](const absl::Status& /*status*/) {
-          if (Find(id) != nullptr) Identify(id, *kept, /*has_caught_up=*/true);
+        /*timeout=*/0, [this, id, kept](const absl::Status& wait) {
+          const Stream* const stream = Find(id);
+          if (stream == nullptr) return;
+          const absl::Status refusal =
+              options_.user_source->RefusalOfChange(wait);
+          if (!refusal.ok() && IsOperatorsCall(stream->method->name) &&
+              !IsSnapshot(*stream->method))
+            return Finish(id, refusal);
+          Identify(id, *kept, /*has_caught_up=*/true);
         });
   }
   if (absl::IsPermissionDenied(user.status())) {

@@ -125,8 +125,10 @@ struct StalledUserSource : UserSource {
   void CatchUp(Duration, std::function<void(absl::Status)>) override {
     ++waiting;
   }
-  bool HasCaughtUp() const override { return true; }
-  bool MayBeWronglyOpen() const override { return false; }
+  bool MustConfirm(const User*) const override { return false; }
+  absl::Status RefusalOfChange(const absl::Status& wait) const override {
+    return wait;
+  }
   bool NeedsVerifying(absl::string_view, absl::string_view) const override {
     return false;
   }

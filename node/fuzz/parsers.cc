@@ -289,7 +289,8 @@ class Answering : public RespServer {
     return has_read;
   }
 
-  void SetUsers(Users /*users*/) override {}
+  bool SetUsers(Users /*users*/) override { return false; }
+  bool HasKeptRights(ClientId /*client*/) const override { return true; }
   void SetTls(ClientTls /*tls*/) override {}
   void OnReply(Reply reply) override {
     pipeline_.HandleReply(std::move(reply), requests_);

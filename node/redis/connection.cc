@@ -103,6 +103,10 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
       !context.backend->ServesData() && IsAboutKeys(arguments)) {
     denial = absl::StrCat("NOPERM ", HoldsNoGrant().message());
   }
+  if (denial.empty() && !client_.verified.ok() &&
+      !CredentialsOf(arguments).has_value()) {
+    denial = absl::StrCat("UNAVAILABLE ", client_.verified.status().message());
+  }
   if (!denial.empty()) {
     TaskPtr refused = MakeError(denial);
     refused->set_protocol(context.protocol);

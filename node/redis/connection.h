@@ -38,6 +38,8 @@ class Connection {
   // Of the commands that are queued for a transaction.
   size_t queued_bytes() const { return client_.multi.bytes(); }
 
+  // Null: it has not signed in.
+  const User* user() const { return client_.user; }
   // There are users, and it has not signed in.
   bool is_stranger() const {
     return client_.user == nullptr && client_.HasUsers();
@@ -50,7 +52,7 @@ class Connection {
   }
   // The users are others now. False: it had signed in as one that there is no more.
   bool RenewUser();
-  // What UserSource has found of the next request's password.
+  // What UserSource has found of the next request's password, or why it refuses another request.
   void NoteVerified(absl::StatusOr<std::string> hash) {
     client_.verified = std::move(hash);
   }

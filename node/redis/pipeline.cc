@@ -79,6 +79,19 @@ void Pipeline::Join(uint64_t serial, Entry& entry) {
   }
 }
 
+bool Pipeline::AwaitsOnlyOneWrite() const {
+  int writes = 0;
+  for (size_t i = 0; i < entries_.size(); ++i) {
+    const Task& task = *entries_[i].task;
+    if (task.done()) continue;
+    if (task.access() != Access::kWrite || task.AsksFirst() ||
+        task.LooksFirst())
+      return false;
+    ++writes;
+  }
+  return writes <= 1 && writes_.empty();
+}
+
 bool Pipeline::WriteMayStart(size_t unsent) const {
   if (writes_.empty() || write_bytes_in_flight_ >= kWriteBytesInFlightMax) {
     return false;

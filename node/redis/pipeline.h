@@ -80,6 +80,8 @@ class Pipeline {
     return entries_.size() < kPipelineMax && bytes() < kPipelineBytesMax;
   }
   bool empty() const { return entries_.empty(); }
+  // Whether all are answered, but for at most one plain write that has started.
+  bool AwaitsOnlyOneWrite() const;
   // Of requests that have not started and of answers that are not due.
   size_t bytes() const { return request_bytes_ + answer_bytes_; }
 

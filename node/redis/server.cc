@@ -72,7 +72,11 @@ class Server : public RespServer, public Session::Owner {
 
   absl::Status Start();
 
-  void SetUsers(Users users) override;
+  bool SetUsers(Users users) override;
+  bool HasKeptRights(ClientId client) const override {
+    const auto found = sessions_.find(client);
+    return found != sessions_.end() && found->second->has_kept_rights();
+  }
   void SetTls(ClientTls tls) override { options_.tls = std::move(tls); }
   void OnReply(Reply reply) override;
   void DisconnectSubscribers() override;
@@ -224,14 +228,18 @@ void Server::NoteStanding(Session& session) {
   }
 }
 
-void Server::SetUsers(Users users) {
-  std::swap(options_.users,
-            users);  // Sessions refer to the old ones until the end.
+bool Server::SetUsers(Users users) {
+  // Sessions refer to the old ones until the end.
+  std::swap(options_.users, users);
   for (const auto& [id, session] : sessions_) {
     // Flush closes it: this may be called while the session runs.
-    if (!session->RenewUser()) active_.push_back(id);
+    if (!session->RenewUser(/*was_open=*/users.empty())) active_.push_back(id);
     NoteStanding(*session);
   }
+  if (options_.users.KeepRightsOf(users)) return false;
+  scripts_.DropUnless(
+      [this](ClientId client) { return HasKeptRights(client); });
+  return true;
 }
 
 void Server::DisconnectSubscribers() {

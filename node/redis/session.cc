@@ -246,9 +246,9 @@ bool Session::HoldToVerify(RequestParser::Arguments& arguments) {
   UserSource* const source = context_.user_source;
   if (source == nullptr) return false;
   const std::optional<Credentials> as = CredentialsOf(arguments);
-  if (as.has_value()
-          ? !source->NeedsVerifying(as->user, as->password)
-          : !(source->MayBeWronglyOpen() && BypassesReplica(arguments)))
+  if (as.has_value() ? !source->NeedsVerifying(as->user, as->password)
+                     : !(BypassesReplica(arguments) &&
+                         source->MustConfirm(connection_.user())))
     return false;
   verified_ = std::make_shared<std::optional<absl::StatusOr<std::string>>>();
   const auto resume = [this, weak = std::weak_ptr(verified_)](
@@ -261,8 +261,10 @@ bool Session::HoldToVerify(RequestParser::Arguments& arguments) {
   if (as.has_value()) {
     source->Verify(std::string(as->user), std::string(as->password), resume);
   } else {
-    // A backup has to work without a quorum, too.
-    source->CatchUp(/*timeout=*/0, [resume](const absl::Status& /*status*/) {
+    const bool changes = absl::EqualsIgnoreCase(arguments[0], "distdb.members");
+    source->CatchUp(/*timeout=*/0, [=](const absl::Status& wait) {
+      const absl::Status refusal = source->RefusalOfChange(wait);
+      if (changes && !refusal.ok()) return resume(refusal);
       resume(std::string());
     });
   }
@@ -270,12 +272,15 @@ bool Session::HoldToVerify(RequestParser::Arguments& arguments) {
   return true;
 }
 
-bool Session::RenewUser() {
+bool Session::RenewUser(bool was_open) {
+  const User* const before = connection_.user();
   broken_ |= !connection_.RenewUser();
-  // The pipeline's commands were permitted only because the node had not heard of the users yet.
-  broken_ |= !was_stranger_ && is_stranger() && !pipeline_.empty() &&
-             context_.user_source != nullptr &&
-             !context_.user_source->HasCaughtUp();
+  const User* const after = connection_.user();
+  has_kept_rights_ = after == nullptr ? !connection_.is_stranger() ||
+                                            (!was_open && before == nullptr)
+                                      : KeepsRights(*before, *after);
+  // These were checked against the old rights. The backend refuses a write that it still holds.
+  broken_ |= !has_kept_rights_ && !pipeline_.AwaitsOnlyOneWrite();
   return !broken_;
 }
 

@@ -143,7 +143,8 @@ class Session : public FdHandler {
     return before != was_stranger_;
   }
   // See Connection. After false it is finished.
-  bool RenewUser();
+  bool RenewUser(bool was_open);
+  bool has_kept_rights() const { return has_kept_rights_; }
   const std::string& network() const { return *context_.network; }
   bool has_output() const { return !output_.empty(); }
   // Since when there is output and the client has taken none; kNever: there is
@@ -189,6 +190,7 @@ class Session : public FdHandler {
   std::unique_ptr<Stream> stream_;
   bool established_ = false;
   bool was_stranger_ = false;
+  bool has_kept_rights_ = true;
   CommandContext context_;
   Connection connection_;
   EventLoop* loop_;

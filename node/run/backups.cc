@@ -44,7 +44,7 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
       added.copy =
           std::make_unique<Store>(StoreWithUnapplied(parts_.replica()));
       if (added.copy->auth().is_enabled() && parts_.users != nullptr &&
-          parts_.users->MayBeWronglyOpen()) {
+          parts_.users->users().empty()) {
         backups_.erase(session);
         return absl::UnavailableError(
             "this node's log enables authentication, which the node cannot "

@@ -75,54 +75,33 @@ void ClientBackend::Submit(Request asked) {
   }
   if (writes) {
     parts_.memory->NoteTaken(asked);
+    if (NeedsAuthBarrier(client))
+      return auth_.Hold(std::move(asked), *parts_.users);
     return gate_.Add(std::move(asked), parts_.loop->now());
   }
   if (parts_.quorum->HopelessAt() != kNever && IsForALeader(asked.command)) {
     return parts_.quorum->Add(std::move(asked), parts_.loop->now());
   }
-  Pass(std::move(asked));
+  parts_.driver->Handle(std::move(asked));
 }
 
-void ClientBackend::Pass(Request request) {
-  // From entry format 2 on, the etcd service has its own checks, in the log.
-  const bool is_exempt =
-      (service::Service::Owns(request.client) && !has_seen_first_format_) ||
-      request.client == UserDirectory::kClient ||
-      request.client == MemoryCare::kClient || IsStaleRead(request.command);
-  const bool waits = !unchecked_.empty() || (parts_.users != nullptr &&
-                                             parts_.users->MayBeWronglyOpen());
-  if (is_exempt || !waits) return parts_.driver->Handle(std::move(request));
-  const Duration timeout = request.timeout;
-  unchecked_.emplace(++last_unchecked_, std::move(request));
-  parts_.users->CatchUp(
-      timeout,
-      std::bind_front(&ClientBackend::ReleaseUnchecked, this, last_unchecked_));
+bool ClientBackend::NeedsAuthBarrier(ClientId client) const {
+  if (service::Service::Owns(client) && !has_seen_first_format_) return false;
+  return !auth_.empty() ||
+         (parts_.users != nullptr && parts_.users->MayBeStale());
 }
 
-void ClientBackend::ReleaseUnchecked(uint64_t number,
-                                     const absl::Status& status) {
-  if (!unchecked_.contains(number)) return;
-  if (!status.ok()) {
-    const Request late = std::move(unchecked_.extract(number).mapped());
-    if (IsWrite(late.command)) ++parts_.cluster_stats.writes_dropped;
-    return Refuse(
-        late.client, late.request,
-        IsWrite(late.command)
-            ? absl::UnavailableError(
-                  "this node has not reached a quorum since it started, so the "
-                  "request was not applied; use another node")
-            : status);
-  }
-  for (auto& [id, request] : std::exchange(unchecked_, {})) {
-    if (parts_.users->users().empty()) {
-      parts_.driver->Handle(std::move(request));
-    } else {
-      Refuse(request.client, request.request,
-             absl::UnavailableError(
-                 "the cluster requires authentication, so the request was not "
-                 "applied; authenticate and retry"));
-    }
-  }
+void ClientBackend::RefuseHeld(const Request& write, const absl::Status& why) {
+  ++parts_.cluster_stats.writes_dropped;
+  if (parts_.quorum->HopelessAt() != kNever)
+    return Refuse(write.client, write.request,
+                  parts_.quorum->Refusal(write.command));
+  Refuse(write.client, write.request,
+         absl::IsUnavailable(why)
+             ? why
+             : absl::UnavailableError(
+                   "a quorum did not respond in time, so the request was not "
+                   "applied; retry, or use another node"));
 }
 
 bool ClientBackend::IsForALeader(const Command& read) const {
@@ -151,7 +130,7 @@ void ClientBackend::PassWrites() {
     parts_.quorum->Add(std::move(request), now);
   }
   for (Request& request : parts_.quorum->TakePassing()) {
-    Pass(std::move(request));
+    parts_.driver->Handle(std::move(request));
   }
   for (const Request& request : parts_.quorum->TakeRefused(now)) {
     if (IsWrite(request.command)) ++parts_.cluster_stats.writes_dropped;
@@ -166,6 +145,26 @@ bool ClientBackend::CanMakeProgress() const {
   return leads.has_value() && leads->leader.has_value() &&
          parts_.quorum->HopelessAt() == kNever && !parts_.disk->is_lost() &&
          !absl::IsUnavailable(parts_.replica().replicator().Admission());
+}
+
+etcd::UndoBytes ClientBackend::RoomForUndo(const std::string& prefix,
+                                           int64_t added_history) const {
+  const Store& state = parts_.replica().store();
+  const auto left = [](uint64_t limit, uint64_t used) {
+    return static_cast<int64_t>(
+        std::min<uint64_t>(limit - std::min(used, limit), INT64_MAX));
+  };
+  etcd::UndoBytes room{
+      .memory = left(
+          parts_.memory->RoomBeforeRelief(static_cast<size_t>(added_history)),
+          0),
+      .history = left(state.history()->BytesMax(), state.history()->bytes()),
+      .quota = INT64_MAX};
+  const Grants* const grants = parts_.replica().grants();
+  const std::string* const payer = state.usage().PayerOf(prefix);
+  if (grants != nullptr && payer != nullptr && grants->contains(*payer))
+    room.quota = left(grants->at(*payer).quota, state.BytesUsedBy(*payer));
+  return room;
 }
 
 bool ClientBackend::MayTransact() const {

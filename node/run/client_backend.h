@@ -2,7 +2,7 @@
 //
 // It refuses what this node cannot serve, and passes the rest to the replica:
 //
-//   write ─► memory and disk checks ─► WriteGate ─► QuorumGate ─► Driver
+//   write ─► memory and disk checks ─► AuthBarrier ─► WriteGate ─► QuorumGate ─► Driver
 //
 // Invariant: a request that it refuses has had no effect, and its reply is never
 // given from within Execute or Submit.
@@ -13,11 +13,11 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/command.h"
@@ -26,6 +26,7 @@
 #include "core/store/store.h"
 #include "core/types.h"
 #include "node/api/backend.h"
+#include "node/run/auth_barrier.h"
 #include "node/run/backups.h"
 #include "node/run/member_links.h"
 #include "node/run/node_parts.h"
@@ -53,6 +54,10 @@ class ClientBackend final : public Backend {
                     parts_.quorum->RefusesAt());
   }
   std::vector<Reply> TakeRefused() { return std::exchange(refused_, {}); }
+  // See AuthBarrier.
+  void Revoke(absl::FunctionRef<bool(ClientId)> has_kept_rights) {
+    auth_.Revoke(has_kept_rights);
+  }
   // Whether a leader is known, a quorum is connected, and the disk responds.
   bool CanMakeProgress() const;
 
@@ -82,6 +87,11 @@ class ClientBackend final : public Backend {
     return IsLoading() || parts_.replica().ServesData();
   }
   bool MayKeepHistory() const override;
+  bool PinHistory(Revision revision) override {
+    return parts_.memory->Pin(revision);
+  }
+  etcd::UndoBytes RoomForUndo(const std::string& prefix,
+                              int64_t added_history) const override;
   uint32_t EntryFormat() const override {
     return parts_.replica().EntryFormat();
   }
@@ -103,9 +113,8 @@ class ClientBackend final : public Backend {
   bool IsForALeader(const Command& read) const;
   // Whether every member has connected, with a release that keeps MVCC history.
   bool AllKnowHistory() const;
-  // Hands it to the replica, or holds it while the node may be wrongly open (user_directory.h).
-  void Pass(Request request);
-  void ReleaseUnchecked(uint64_t number, const absl::Status& status);
+  bool NeedsAuthBarrier(ClientId client) const;
+  void RefuseHeld(const Request& write, const absl::Status& why);
   void Refuse(ClientId client, RequestId request, absl::Status why);
 
   NodeParts& parts_;
@@ -114,8 +123,13 @@ class ClientBackend final : public Backend {
   const Reporter& reporter_;
   WriteGate gate_;
   std::vector<Reply> refused_;
-  std::map<uint64_t, Request> unchecked_;  // In the order of their arrival.
-  uint64_t last_unchecked_ = 0;
+  AuthBarrier auth_{[this](Request write) {
+                      gate_.Add(std::move(write), parts_.loop->now());
+                    },
+                    [this](const Request& write, const absl::Status& why) {
+                      RefuseHeld(write, why);
+                    }};
+  // Then writes of the etcd service may lack the account by which the log checks them.
   bool has_seen_first_format_ = false;
 };
 

@@ -26,6 +26,7 @@
 #include "node/log/open_files.h"
 #include "node/members/finder.h"
 #include "node/run/driver.h"
+#include "node/status/etcd_metrics.h"
 #include "node/status/http_answers.h"
 #include "node/status/status_text.h"
 
@@ -184,7 +185,8 @@ NodeView HttpPort::ViewForMetrics() {
 
 EtcdStatus HttpPort::StatusForEtcd() const {
   const NodeView view = reporter_.View();
-  EtcdStatus status{.log_bytes = view.log_bytes};
+  const SpaceLimit limit = ReportedSpaceLimit(view);
+  EtcdStatus status{.bytes = limit.used, .quota = limit.quota};
   if (const auto full = parts_.memory->Alarm())
     status.full_member = full->value() + 1;
   const std::optional<NodeSet> trusted = TrustedByClients(parts_);

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -14,6 +15,7 @@ namespace distdb {
 namespace {
 
 constexpr Duration kLookEvery = kSecond;
+constexpr size_t kPinsMax = 16;
 // Once there was a warning, the next one comes only after it has been as little.
 constexpr uint64_t kEnoughPercent = kMemoryScarcePercent - 10;
 
@@ -45,11 +47,30 @@ bool MemoryCare::Admits(const Command& command, bool restores) {
   return false;
 }
 
+bool MemoryCare::Pin(Revision revision) {
+  const KeyHistory& history = *driver_->replica().store().history();
+  const bool is_kept = !pins_.empty() && pins_.begin()->first <= revision;
+  if (revision < (is_kept ? history.intact() : history.compacted()))
+    return false;
+  // The earliest one keeps all later revisions too.
+  if (pins_.size() == kPinsMax && !pins_.contains(revision))
+    pins_.erase(std::prev(pins_.end()));
+  pins_[revision] = {history.Pin(revision, /*bytes_max=*/SIZE_MAX),
+                     loop_->now() + kPinTime};
+  return true;
+}
+
 void MemoryCare::Turn() {
   if (loop_->now() < relief_at_) return;
   relief_at_ = loop_->now() + 10 * kMillisecond;
   const KeyHistory* const history = driver_->replica().store().history();
   if (history == nullptr) return;
+  const bool is_short =
+      !pins_.empty() &&
+      (Tightest().percent() >= kMemoryScarcePercent || Alarm().has_value());
+  std::erase_if(pins_, [&](const auto& each) {
+    return is_short || each.second.until <= loop_->now();
+  });
   if (history->forced() > forced_ && loop_->now() >= log_forced_at_) {
     forced_ = history->forced();
     log_forced_at_ = loop_->now() + 60 * kSecond;
@@ -62,20 +83,21 @@ void MemoryCare::Turn() {
   const Grant* grant = nullptr;
   if (const Grants* const grants = replica.grants()) {
     const auto* const own = GrantOf(*grants, replica.config().self);
-    if (own == nullptr || !own->second.CoversAll())
-      return;  // It may not compact.
+    if (own == nullptr) return;
     grant = &own->second;
   }
+  const bool may_compact = grant == nullptr || grant->CoversAll();
+  if (!may_compact && replica.EntryFormat() < kEntryFormat4) return;
   std::optional<etcd::Request> request;
   // What the last compaction has left may be enough, once it is freed.
   if (history->first() == history->FirstOf(history->compacted()))
-    request = gate_.Relief(used());
+    request = gate_.Relief(used(), may_compact);
   if (request.has_value()) {
     narrator_->Info(
         "memory",
         absl::StrCat("compacting the MVCC history of ", MiB(history->bytes()),
                      " to make room; raise memory_max to keep more"));
-  } else if (replica.EntryFormat() >= kEntryFormat2) {
+  } else if (may_compact && replica.EntryFormat() >= kEntryFormat2) {
     request = gate_.DefaultRetention(etcd::RetentionCeiling(grant));
   }
   if (!request.has_value()) return;

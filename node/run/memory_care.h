@@ -10,6 +10,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -29,6 +31,7 @@ namespace distdb {
 class MemoryCare {
  public:
   static constexpr Duration kSettles = 5 * kSecond;
+  static constexpr Duration kPinTime = 300 * kSecond;
   // Of its own writes. Neither front end has this client.
   static constexpr ClientId kClient{uint64_t{1} << 62};
 
@@ -47,6 +50,11 @@ class MemoryCare {
   bool Admits(const Command& command, bool restores);
   std::optional<NodeId> Alarm() const { return gate_.Alarm(used()); }
   void Disarm() { gate_.Disarm(); }
+  // See Backend. A pin lasts for kPinTime, or until memory is scarce.
+  bool Pin(Revision revision);
+  uint64_t RoomBeforeRelief(size_t added_history) const {
+    return gate_.RoomBeforeRelief(used(), added_history);
+  }
   // In each iteration of the loop: proposes MemoryGate::Relief or DefaultRetention, one at a time.
   void Turn();
   void NoteTaken(const Request& request) {
@@ -64,6 +72,11 @@ class MemoryCare {
   MemoryOf Tightest() const { return gate_.Tightest(used()); }
 
  private:
+  struct TimedPin {
+    std::shared_ptr<const void> pin;
+    Time until;
+  };
+
   // Every second.
   void Look();
 
@@ -72,6 +85,7 @@ class MemoryCare {
   Narrator* narrator_;
   Heap heap_;
   MemoryGate gate_;
+  std::map<Revision, TimedPin> pins_;
   TimerId timer_;
   const Time settled_at_;
   Revision forced_ = 0;  // As it was logged.

@@ -132,6 +132,10 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Create(NodeOptions options) {
   if (node->http_ != nullptr) node->http_->LogAddress();
   node->parts_.quorum = std::make_unique<QuorumGate>(
       node->parts_.replica().config(), EventLoop::ReadClock());
+  if (node->backend_.MayTransact()) {
+    node->parts_.probe = std::make_unique<ReadProbe>(node->parts_.loop.get(),
+                                                     node->parts_.users.get());
+  }
   node->parts_.narrator.Info("serving", node->Greeting());
   return node;
 }
@@ -271,10 +275,16 @@ void Node::OpenUsers() {
     return backend_.MayTransact() &&
            (parts_.IsLoading() || parts_.replica().grants() == nullptr);
   };
+  users.has_quorum = [this] {
+    return !parts_.IsLoading() && backend_.CanMakeProgress();
+  };
   users.submit = [this](Request read) { backend_.Submit(std::move(read)); };
   users.on_change = [this](const Users& now) {
     if (etcd_ != nullptr) etcd_->SetUsers(now);
-    clients_->SetUsers(now);
+    if (clients_->SetUsers(now)) {
+      backend_.Revoke(
+          [this](ClientId client) { return clients_->HasKeptRights(client); });
+    }
   };
   parts_.users =
       std::make_unique<UserDirectory>(std::move(users), parts_.loop.get());
@@ -632,11 +642,16 @@ void Node::Send(const Envelope& envelope) {
     const absl::StatusOr<Payload> read =
         parts_.payloads.TryBorrow(envelope.message.payload);
     if (!read.ok()) {
+      const std::string why(read.status().message());
       if (!std::exchange(has_unread_entry_, true))
-        parts_.narrator.Error("log_damaged",
-                              absl::StrCat(read.status().message(),
-                                           "; a peer must get this entry from "
-                                           "another node: see `distdb lead`"));
+        parts_.narrator.Error(
+            "log_damaged",
+            why + "; the peer gets a snapshot, or asks another node");
+      if (parts_.replica().config().mode == Mode::kRaft) {
+        parts_.loop->Post([this, why] {
+          parts_.driver->Handle(LoadFailed{LoadFailed::kRecoveredEntry, why});
+        });
+      }
       return;
     }
     Envelope loaded = envelope;

@@ -41,6 +41,7 @@
 #include "node/run/observer_mail.h"
 #include "node/run/ports.h"
 #include "node/run/quorum_gate.h"
+#include "node/run/read_probe.h"
 #include "node/run/user_directory.h"
 #include "node/run/vote_pacer.h"
 #include "node/status/cluster_stats.h"
@@ -113,6 +114,7 @@ struct NodeParts {
   std::unique_ptr<MemoryCare> memory;
   std::unique_ptr<PeerLinks> links;
   std::unique_ptr<QuorumGate> quorum;
+  std::unique_ptr<ReadProbe> probe;  // Null in modes without a leader.
   ObserverMail mail{
       [this](NodeSet to, const Message& message) { links->Send(to, message); }};
   VotePacer votes{[this](NodeSet to, const Message& message) {

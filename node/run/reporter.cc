@@ -127,6 +127,7 @@ NodeView Reporter::View() const {
     view.memory_bytes_max = memory_bound(replica.config()).Total();
   }
   view.faults = FaultsProven(replica);
+  view.fails_reads = parts_.probe != nullptr && !parts_.probe->serves();
   view.lacks_views = replica.replicator().LacksViews();
   if (replica.grants() != nullptr) {
     view.grants = *replica.grants();

@@ -50,20 +50,47 @@ void UserDirectory::Rebuild() {
   options_.on_change(users_);
 }
 
+bool UserDirectory::MayBeStale() const {
+  const AuthTable* const table = options_.table();
+  return MayLag() &&
+         (options_.configured.empty() || table == nullptr || !table->empty());
+}
+
+bool UserDirectory::MustConfirm(const User* user) const {
+  return MayLag() && (user == nullptr ? users_.empty() : user->is_replicated);
+}
+
+absl::Status UserDirectory::RefusalOfChange(const absl::Status& wait) const {
+  if (wait.ok() || !options_.has_quorum()) return absl::OkStatus();
+  return absl::UnavailableError(
+      "this node may lack recent changes of the users, so the request was not "
+      "applied; retry, or use another node");
+}
+
 void UserDirectory::CatchUp(Duration timeout,
                             std::function<void(absl::Status)> then) {
-  const RequestId id(++last_read_);
-  reads_[id] = std::move(then);
-  options_.submit(
-      {.client = kClient, .request = id, .command = Get(), .timeout = timeout});
+  if (unsent_.empty()) loop_.AddTimer(Time(0), [this] { SendReads(); });
+  const auto [read, is_new] = unsent_.try_emplace(timeout);
+  if (is_new) read->second = RequestId(++last_read_);
+  reads_[read->second].push_back(std::move(then));
+}
+
+void UserDirectory::SendReads() {
+  for (const auto& [timeout, id] : std::exchange(unsent_, {})) {
+    options_.submit({.client = kClient,
+                     .request = id,
+                     .command = Get(),
+                     .timeout = timeout});
+  }
 }
 
 void UserDirectory::OnReply(const Reply& reply) {
-  has_caught_up_ |= reply.status.ok();
   // Replies come at the end of an iteration of the event loop, too late for what `then` starts.
   loop_.AddTimer(Time(0),
-                 [then = std::move(reads_.extract(reply.request).mapped()),
-                  status = reply.status] { then(status); });
+                 [waiting = std::move(reads_.extract(reply.request).mapped()),
+                  status = reply.status] {
+                   for (const auto& then : waiting) then(status);
+                 });
 }
 
 bool UserDirectory::NeedsVerifying(absl::string_view name,
@@ -84,13 +111,23 @@ void UserDirectory::Verify(std::string name, std::string password,
   if (!MayLag() ||
       (!configured.empty() && configured.size() == users_.Named(name).size()))
     return Match(name, password, std::move(then));
-  CatchUp(/*timeout=*/0, [=, this](const absl::Status& status) {
-    // A cluster that does not use the Auth API answers without a quorum, too.
-    const AuthTable* const table = options_.table();
-    if (!status.ok() && (table == nullptr || !table->empty()))
-      return then(status);
-    Match(name, password, then);
-  });
+  // Without a quorum the node goes by the users that it has, so root can back up a survivor. Such
+  // a session gets no later data: its writes and linearizable reads are checked again.
+  const auto match = [=, this](const absl::Status& read) {
+    Match(name, password, [=, this](absl::StatusOr<std::string> hash) {
+      const AuthTable* const table = options_.table();
+      const bool may_be_newer =
+          !read.ok() && (table == nullptr || !table->empty());
+      then(hash.ok() && hash->empty() && may_be_newer ? read : std::move(hash));
+    });
+  };
+  const bool is_known = users_.Named(name).size() > configured.size();
+  if (is_known && !options_.has_quorum()) {
+    return match(
+        absl::UnavailableError("this node has no quorum, and that is not the "
+                               "last password that it knows"));
+  }
+  CatchUp(/*timeout=*/0, match);
 }
 
 void UserDirectory::Match(const std::string& name, const std::string& password,

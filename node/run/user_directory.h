@@ -42,6 +42,7 @@ class UserDirectory final : public UserSource {
     // Null while the log is being read.
     std::function<const AuthTable*()> table;
     std::function<bool()> may_lag;  // See UserSource.
+    std::function<bool()> has_quorum;
     // Hands a read to the replica. Its reply goes to OnReply.
     std::function<void(Request)> submit;
     std::function<void(const Users&)> on_change;
@@ -54,6 +55,8 @@ class UserDirectory final : public UserSource {
         users_(options_.configured) {}
 
   const Users& users() const { return users_; }
+  // Whether any client's permission may rest on the replicated users, or on their absence.
+  bool MayBeStale() const;
   void SetConfigured(Users users);
   // After the table may have changed, before any client hears of a later write.
   void Refresh();
@@ -63,10 +66,8 @@ class UserDirectory final : public UserSource {
   bool MayLag() const override { return options_.may_lag(); }
   void CatchUp(Duration timeout,
                std::function<void(absl::Status)> then) override;
-  bool HasCaughtUp() const override { return has_caught_up_; }
-  bool MayBeWronglyOpen() const override {
-    return !has_caught_up_ && users_.empty() && MayLag();
-  }
+  bool MustConfirm(const User* user) const override;
+  absl::Status RefusalOfChange(const absl::Status& wait) const override;
   bool NeedsVerifying(absl::string_view name,
                       absl::string_view password) const override;
   void Verify(std::string name, std::string password, OnHash then) override;
@@ -79,6 +80,7 @@ class UserDirectory final : public UserSource {
   };
 
   void Rebuild();
+  void SendReads();
   void Match(const std::string& name, const std::string& password, OnHash then);
   void FinishMatch(const std::vector<std::string>& hashes,
                    const std::string& password,
@@ -92,9 +94,10 @@ class UserDirectory final : public UserSource {
   Users users_;
   // The table's revision and switch, as of users_.
   std::pair<uint64_t, bool> seen_;
-  bool has_caught_up_ = false;
   uint64_t last_read_ = 0;
-  std::map<RequestId, std::function<void(absl::Status)>> reads_;
+  // Who waits for each read. Those of one iteration of the event loop share one, by timeout.
+  std::map<RequestId, std::vector<std::function<void(absl::Status)>>> reads_;
+  std::map<Duration, RequestId> unsent_;
   // For each bcrypt hash that has been matched, a fast hash of that password. Pools of clients
   // reconnect all at once.
   std::map<std::string, std::string> matched_;

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
@@ -144,6 +145,7 @@ constexpr absl::string_view kDiskCheck = "disk";
 constexpr absl::string_view kQuorumCheck = "quorum";
 constexpr absl::string_view kRestoreCheck = "restore";
 constexpr absl::string_view kGrantCheck = "grant";
+constexpr absl::string_view kReadCheck = "linearizable_read";
 
 bool HasQuorum(const NodeView& view) {
   Health health = HealthOf(view);
@@ -167,6 +169,10 @@ std::vector<std::pair<absl::string_view, bool>> Checks(const NodeView& view) {
   }
   if (view.is_half_restored) checks.emplace_back(kRestoreCheck, false);
   if (view.awaits_grant) checks.emplace_back(kGrantCheck, false);
+  // Any other failure explains it.
+  if (view.fails_reads &&
+      absl::c_all_of(checks, [](const auto& each) { return each.second; }))
+    checks.emplace_back(kReadCheck, false);
   return checks;
 }
 
@@ -179,6 +185,8 @@ std::string WhyNot(absl::string_view check, const NodeView& view) {
            "--force";
   if (check == kGrantCheck)
     return "this endpoint has no grant yet; see `distdb grant`";
+  if (check == kReadCheck)
+    return "linearizable reads at this node do not complete";
   if (check == kDataCheck) {
     return "this node is still catching up";
   }
@@ -344,6 +352,7 @@ std::string StatusJson(const NodeView& view) {
   for (const MemberView& member : view.members) {
     JsonObject each("node", NumberOf(member.id), "client_address",
                     member.client_address);
+    each.Add("role", std::string(RoleOf(view, member)));
     each.Add("up", member.up, "filling", member.is_filling);
     each.Add("disk_full", member.disk_is_full, "disk_hangs", member.disk_hangs);
     each.Add("disk_nearly_full", member.disk_is_nearly_full);

@@ -55,6 +55,9 @@ TEST(HttpAnswersTest, ANodeIsReadyWhileItHasDataAndAQuorum) {
   view.members[0].is_filling = true;
   EXPECT_EQ(Get("/readyz", view).code, 503);
   view = ViewOf(4);
+  view.fails_reads = true;
+  EXPECT_EQ(Get("/readyz", view).body,
+            "[-]linearizable_read failed\nnot ready\n");
   view.members[0].disk_is_full = true;
   EXPECT_EQ(Get("/readyz", view).body, "[-]disk failed\nnot ready\n");
   EXPECT_THAT(Get("/metrics", view).body, HasSubstr("\ndistdb_disk_full 1\n"));

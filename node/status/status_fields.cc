@@ -106,7 +106,9 @@ using View = const NodeView&;
 // In the order in which StatusText shows them.
 constexpr StatusField kFields[] = {
     StatusField{
-        "healthy", "Whether writes can commit and no fault has been detected.",
+        "healthy",
+        "Whether this node serves, all endpoints are up, and no fault has been "
+        "detected.",
         [](View view) -> StatusValue { return IsHealthy(view) ? "yes" : "no"; },
         InfoSection::kNone, Brief::kAlways},
     {"node", "The number of the node that was asked.",
@@ -376,6 +378,8 @@ constexpr StatusField kFields[] = {
     {"members.node", "The number of that node."},
     {"members.client_address", "Its client address."},
     {"members.up", "Whether that node is connected."},
+    {"members.role",
+     "voter, learner, observer, or endpoint: an observer with a grant."},
     {"members.leads", "Whether it leads, in modes ordered and raft."},
     {"members.release", "Its release; empty if unknown."},
     {"members.filling", "Whether that node is still catching up."},

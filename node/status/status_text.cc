@@ -139,8 +139,8 @@ std::string ObserversDown(const NodeView& view) {
   std::string text;
   for (const MemberView& member : view.members) {
     if (!member.observes || member.up) continue;
-    absl::StrAppend(&text, "; node ", member.id.value() + 1,
-                    ", an observer, is down");
+    absl::StrAppend(&text, "; node ", member.id.value() + 1, ", an ",
+                    RoleOf(view, member), ", is down");
   }
   return text;
 }
@@ -566,10 +566,20 @@ std::string Loading(uint64_t percent) {
                       "% of its log");
 }
 
+absl::string_view RoleOf(const NodeView& view, const MemberView& member) {
+  if (!member.observes) return member.listens ? "learner" : "voter";
+  const bool has_grant =
+      view.grants.has_value() && GrantOf(*view.grants, member.id) != nullptr;
+  return has_grant ? "endpoint" : "observer";
+}
+
 bool IsHealthy(const NodeView& view) {
   if (view.loading.has_value() || view.is_joining || view.is_leaving ||
-      view.is_half_restored || !view.refusal.empty())
+      view.is_half_restored || view.fails_reads || !view.refusal.empty())
     return false;
+  for (const MemberView& member : view.members) {
+    if (!member.up && RoleOf(view, member) == "endpoint") return false;
+  }
   const Health health = HealthOf(view);
   return health.WritesGoOn() && !KnowsNoLeader(view) &&
          !HaveTooManyFailed(view, health) && health.Idle().empty() &&
@@ -588,6 +598,9 @@ std::string StatusText(const NodeView& view) {
   for (const StatusField& field : StatusFields()) AddField(field, view, lines);
   std::string alarms;
   if (view.is_half_restored) alarms += "; a restore has not finished";
+  if (view.fails_reads && HealthOf(view).WritesGoOn() && !KnowsNoLeader(view) &&
+      !view.Own().is_filling)
+    alarms += "; linearizable reads at this node do not complete";
   if (view.keys_corrected > 0) {
     absl::StrAppend(&alarms, "; ", KeysCorrected(view.keys_corrected));
   }

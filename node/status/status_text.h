@@ -125,6 +125,7 @@ struct NodeView {
   std::optional<Grants> grants;
   std::map<std::string, uint64_t> grants_used;  // In bytes, by name.
   bool awaits_grant = false;  // It neither votes nor has a grant.
+  bool fails_reads = false;   // See node/run/read_probe.h.
   bool lacks_views = false;
   IterationTimes iterations;
   // The lists that it knows do not name this machine: not yet, or no more. So it cannot say how
@@ -193,6 +194,9 @@ std::string Loading(uint64_t percent);
 // Whether an operator has nothing to mend at once: writes go on, and nothing has
 // been found wrong.
 bool IsHealthy(const NodeView& view);
+
+// "voter", "learner", "observer", or "endpoint" for an observer with a grant.
+absl::string_view RoleOf(const NodeView& view, const MemberView& member);
 
 // "3 keys here were not as the other nodes have them, and are corrected".
 std::string KeysCorrected(uint64_t keys);

@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/command.h"
 #include "core/etcd/apply.h"
@@ -27,19 +28,24 @@
 namespace distdb {
 namespace {
 
-// Empty if the history has both revisions.
-std::string CheckUndoRevisions(const etcd::Undo& undo,
-                               const KeyHistory* history) {
-  if (history == nullptr) {
-    return "there is no MVCC history yet, so nothing can be undone; it begins "
-           "with the first etcd request, such as `etcdctl get x`";
-  }
+enum class UndoMode : uint8_t { kPlan, kApply, kSize, kTime };
+constexpr absl::string_view kUndoModeNames[] = {"plan", "apply", "size",
+                                                "time"};
+
+constexpr absl::string_view kNoHistoryYet =
+    "there is no MVCC history yet, so nothing can be undone; it begins with "
+    "the first etcd request, such as `etcdctl get x`";
+
+// Empty if the history has both revisions, and now keeps them.
+std::string PinUndoRevisions(const etcd::Undo& undo, Backend& backend) {
+  const KeyHistory* const history = backend.store()->history();
+  if (history == nullptr) return std::string(kNoHistoryYet);
   if (const Revision later = std::max(undo.to, undo.from);
       later > history->now()) {
     return absl::StrCat("revision ", later, " is in the future; use one from ",
                         history->compacted(), " to ", history->now());
   }
-  if (undo.to < history->compacted()) {
+  if (!backend.PinHistory(undo.to)) {
     return absl::StrCat(
         "revision ", undo.to, " has been compacted; the oldest revision is ",
         history->compacted(), ", and `distdb retention` sets how much is kept");
@@ -47,16 +53,43 @@ std::string CheckUndoRevisions(const etcd::Undo& undo,
   return "";
 }
 
+void AppendRevisionsAround(int64_t time, const Backend& backend,
+                           std::string& reply) {
+  const KeyHistory* const history = backend.store()->history();
+  if (history == nullptr)
+    return AppendError(absl::StrCat(kBadRevisionError, kNoHistoryYet), reply);
+  const int64_t ahead = backend.ExpiriesAhead();
+  const auto& marks = history->marks();
+  const auto next = std::partition_point(
+      marks.begin(), marks.end(),
+      [&](const KeyHistory::Mark& mark) { return mark.time - ahead <= time; });
+  if (next == marks.begin() ||
+      std::prev(next)->revision < history->compacted()) {
+    return AppendError(
+        absl::StrCat(kBadRevisionError,
+                     "the history has no revision of that time; pass a later "
+                     "one, or a --to_revision from ",
+                     history->compacted(), " to ", history->now()),
+        reply);
+  }
+  const auto end = next == marks.end() ? next : std::next(next);
+  AppendArrayHeader(next == marks.end() ? 2 : 4, reply);
+  for (auto mark = std::prev(next); mark != end; ++mark) {
+    AppendInteger(static_cast<int64_t>(mark->revision), reply);
+    AppendInteger(mark->time - ahead, reply);
+  }
+}
+
 // It counts as a read of many keys even where it writes: that keeps it out of MULTI, which
 // cannot hold a command of two round trips.
 class UndoTask : public Task {
  public:
-  UndoTask(etcd::Undo undo, std::string start, bool applies,
+  UndoTask(etcd::Undo undo, std::string start, UndoMode mode,
            const CommandContext& context)
       : Task(Access::kReadAlone),
         undo_(std::move(undo)),
         start_(std::move(start)),
-        applies_(applies),
+        mode_(mode),
         backend_(*context.backend) {
     if (context.user != nullptr) user_ = *context.user;
   }
@@ -71,8 +104,10 @@ class UndoTask : public Task {
       AppendStatus(from.status, reply());
       return Finish();
     }
-    if (part == kBarrier) return Plan(requests);
-    Settle(from.results);
+    if (part == kWrites) return Settle(from.results);
+    if (mode_ != UndoMode::kTime) return Plan(requests);
+    AppendRevisionsAround(static_cast<int64_t>(undo_.to), backend_, reply());
+    Finish();
   }
 
  private:
@@ -81,13 +116,19 @@ class UndoTask : public Task {
 
   void Plan(std::vector<PartRequest>& requests) {
     const Store& store = *backend_.store();
-    const std::string wrong = CheckUndoRevisions(undo_, store.history());
+    const std::string wrong = PinUndoRevisions(undo_, backend_);
     if (!wrong.empty()) return Refuse(absl::StrCat(kBadRevisionError, wrong));
     planned_at_ = store.history()->now();
     if (undo_.from == 0) undo_.from = planned_at_;
     page_ = etcd::PlanUndo(undo_, start_, user_.has_value() ? &*user_ : nullptr,
                            store);
-    if (!applies_) return Render();
+    if (mode_ == UndoMode::kPlan) return Render();
+    etcd::UndoBytes room =
+        backend_.RoomForUndo(undo_.prefix, page_.added.history);
+    if (mode_ == UndoMode::kSize) return RenderSize(room);
+    room.quota = INT64_MAX;  // The log checks that, and exactly.
+    if (const std::string why = WhyNoRoom(page_.added, room); !why.empty())
+      return Refuse(absl::StrCat("OOM ", why));
 
     std::optional<etcd::Account> account;
     if (user_.has_value() && user_->is_replicated)
@@ -115,14 +156,27 @@ class UndoTask : public Task {
     Render();
   }
 
-  void Render() {
-    AppendArrayHeader(2 + 3 * page_.steps.size(), reply());
+  void RenderHead(size_t more) {
+    AppendArrayHeader(2 + more, reply());
     AppendInteger(static_cast<int64_t>(planned_at_), reply());
     if (page_.next.has_value()) {
       AppendBulk(*page_.next, reply());
     } else {
       AppendNil(protocol(), reply());
     }
+  }
+
+  void RenderSize(const etcd::UndoBytes& room) {
+    RenderHead(6);
+    for (const etcd::UndoBytes& bytes : {page_.added, room}) {
+      for (const int64_t each : {bytes.memory, bytes.history, bytes.quota})
+        AppendInteger(each, reply());
+    }
+    Finish();
+  }
+
+  void Render() {
+    RenderHead(3 * page_.steps.size());
     for (const etcd::UndoStep& step : page_.steps) {
       AppendBulk(step.key, reply());
       AppendSimple(kUndoActionNames[static_cast<size_t>(step.action)], reply());
@@ -138,8 +192,8 @@ class UndoTask : public Task {
 
   etcd::Undo undo_;
   const std::string start_;
-  const bool applies_;
-  const Backend& backend_;
+  const UndoMode mode_;
+  Backend& backend_;
   std::optional<User> user_;
   Revision planned_at_ = 0;
   etcd::UndoPage page_;
@@ -147,21 +201,46 @@ class UndoTask : public Task {
 
 }  // namespace
 
+std::string WhyNoRoom(const etcd::UndoBytes& added,
+                      const etcd::UndoBytes& room) {
+  const auto why = [](absl::string_view what, int64_t needed, int64_t left,
+                      absl::string_view remedy) {
+    return absl::StrCat("the undo needs ", (needed + 1023) / 1024, " KiB of ",
+                        what, ", but only ", left / 1024, " KiB are left",
+                        remedy);
+  };
+  if (added.memory > room.memory) {
+    return why("memory", added.memory, room.memory,
+               " before nodes compact the revision that it reads; raise "
+               "memory_max at all nodes, or undo a longer prefix");
+  }
+  if (added.history > room.history) {
+    return why("MVCC history", added.history, room.history,
+               "; raise `distdb retention --max_size`");
+  }
+  if (added.quota > room.quota)
+    return why("the grant's quota", added.quota, room.quota,
+               "; raise it with `distdb grant --quota`");
+  return "";
+}
+
 TaskPtr ParseUndo(CommandArguments& arguments, const CommandContext& context) {
-  const bool applies = absl::EqualsIgnoreCase(arguments[5], "apply");
-  if (!applies && !absl::EqualsIgnoreCase(arguments[5], "plan"))
-    return MakeSyntaxError();
+  const auto* const name =
+      std::find(std::begin(kUndoModeNames), std::end(kUndoModeNames),
+                absl::AsciiStrToLower(arguments[5]));
+  if (name == std::end(kUndoModeNames)) return MakeSyntaxError();
+  const auto mode = static_cast<UndoMode>(name - std::begin(kUndoModeNames));
   const int64_t to = ReadInteger(arguments[2]).value_or(-1);
   const int64_t from = ReadInteger(arguments[3]).value_or(-1);
   if (to < 1 || from < 0) return MakeError(kNoInteger);
   // A repeated APPLY must not take the writes of others for part of the undo.
-  if (from < to && (from != 0 || applies))
+  if (from < to && (from != 0 || mode == UndoMode::kApply))
     return MakeError("ERR from_revision must be at least to_revision");
   return std::make_unique<UndoTask>(
       etcd::Undo{.prefix = std::move(arguments[1]),
                  .to = static_cast<Revision>(to),
                  .from = static_cast<Revision>(from)},
-      std::move(arguments[4]), applies, context);
+      std::move(arguments[4]), mode, context);
 }
 
 }  // namespace distdb

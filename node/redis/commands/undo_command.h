@@ -1,20 +1,28 @@
 // DISTDB.UNDO: one page of `distdb undo` (core/etcd/undo.h).
 //
-//   DISTDB.UNDO prefix to_revision from_revision start PLAN|APPLY
+//   DISTDB.UNDO prefix to_revision from_revision start PLAN|APPLY|SIZE
+//   DISTDB.UNDO prefix unix_milliseconds 0 "" TIME
 //
-// With PLAN, from_revision 0 means the current one. The reply is one array:
+// Except with APPLY, from_revision 0 means the current one. The reply is one array:
 //
 //   the revision at which the page was planned
 //   the `start` of the next page, or nil
 //   then for each key: the key, its action, and its state, by the names below
 //
-// Each page follows a linearizable read, and its writes are one revision. The node keeps nothing
-// between pages, so any page may be repeated at any node.
+// With SIZE, two UndoBytes follow in place of the keys: what the page adds, and the node's room.
+// TIME replies with the last revision whose time is recorded up to then, and that time. The next
+// such pair follows, if there is one.
+//
+// Each page follows a linearizable read, and its writes are one revision. Any page may be repeated
+// at any node. Each pins to_revision at its node, and none is applied that would compact it.
 
 #ifndef DISTDB_NODE_REDIS_COMMANDS_UNDO_COMMAND_H_
 #define DISTDB_NODE_REDIS_COMMANDS_UNDO_COMMAND_H_
 
+#include <string>
+
 #include "absl/strings/string_view.h"
+#include "core/etcd/undo.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/task.h"
 
@@ -29,6 +37,10 @@ inline constexpr absl::string_view kUndoStateNames[] = {
 
 // The error for a revision that the history does not have begins with this.
 inline constexpr absl::string_view kBadRevisionError = "BADREVISION ";
+
+// Names the limit to raise; empty if all fits.
+std::string WhyNoRoom(const etcd::UndoBytes& added,
+                      const etcd::UndoBytes& room);
 
 TaskPtr ParseUndo(CommandArguments& arguments, const CommandContext& context);
 

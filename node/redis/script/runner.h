@@ -32,6 +32,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "core/command.h"
 #include "core/types.h"
@@ -57,6 +58,11 @@ class ScriptRunner {
   ~ScriptRunner();
 
   void Add(ClientId client, RequestId request, std::shared_ptr<ScriptJob> job);
+  // Drops the waiting jobs of all other clients, without an answer.
+  void DropUnless(absl::FunctionRef<bool(ClientId)> stays) {
+    std::erase_if(waiting_,
+                  [&](const Waiting& each) { return !stays(each.client); });
+  }
   // The answer to a request of kSelf.
   void OnReply(Reply reply);
 

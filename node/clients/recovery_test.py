@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+"""Real nodes on a bad day: full memory, damaged logs, restores that cannot fit, dead endpoints."""
+
+import base64
+import signal
+import subprocess
+import unittest
+
+from endpoint_cluster import EndpointCluster, wait_for
+from etcd_servers import PATIENCE, Distdb
+
+DISTDB = 'node/distdb'
+
+
+def encoded(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def run(servers: Distdb, node: int, *words: str) -> 'subprocess.CompletedProcess[str]':
+    return subprocess.run([DISTDB, *words, f'--addr=127.0.0.1:{servers.base + node}'],
+                          capture_output=True, text=True, check=False, timeout=PATIENCE)
+
+
+class RecoveryTest(unittest.TestCase):
+
+    def start_endpoints(self, count: int, setting: str = '') -> EndpointCluster:
+        cluster = self.enterContext(EndpointCluster(DISTDB, endpoints=count))
+        cluster.init()
+        for node in range(1, 5 + count):
+            with (cluster.folder / f'node-{node}.textproto').open('a') as config:
+                config.write(setting)
+            cluster.start(node)
+        wait_for('the endpoints', lambda: all(
+            cluster.redis(node)('DBSIZE') for node in cluster.endpoints))
+        return cluster
+
+    def test_history_fills_no_cluster_of_prefix_grants(self) -> None:
+        cluster = self.start_endpoints(1, f'memory_max: {32 << 20}\n')
+        cluster.operate('grant', 'app', '--nodes=5', '--prefix=app/', '--quota=8MiB')
+        token = cluster.token(5)
+        for _ in range(120):
+            wait_for('room', lambda: 'header' in cluster.etcd(
+                5, token, 'kv/put', key=encoded('app/one'), value=encoded('x' * 500_000)))
+        with self.assertRaisesRegex(OSError, 'Forbidden'):
+            cluster.etcd(5, token, 'kv/compaction', revision=120)
+
+    def test_an_endpoint_shows_its_quota_and_is_missed_when_it_is_down(self) -> None:
+        cluster = self.start_endpoints(2)
+        cluster.operate('grant', 'app', '--quota=8MiB')
+        cluster.redis(5)('SET', 'k', 'v' * 871)
+        status = cluster.etcd(5, cluster.token(5), 'maintenance/status')
+        self.assertEqual((status['dbSize'], status['dbSizeQuota']), ('1000', str(8 << 20)))
+        wait_for('health', lambda: cluster.status(1)['healthy'])
+        self.assertEqual([each['role'] for each in cluster.status(1)['members']],
+                         ['voter'] * 4 + ['endpoint'] * 2)
+        cluster.kill(6)
+        wait_for('the alarm', lambda: not cluster.status(1)['healthy'])
+        self.assertIn('node 6, an endpoint, is down',
+                      cluster.run('status', *cluster.flags(1)).stdout)
+
+    def test_a_restore_that_cannot_fit_writes_nothing(self) -> None:
+        source = self.enterContext(Distdb(DISTDB, 1))
+        for number in range(20):
+            self.assertEqual(run(source, 0, 'put', f'jobs/{number}', 'v' * 100_000).returncode, 0)
+        backup = str(source.folder / 'backup')
+        self.assertEqual(run(source, 0, 'backup', backup).returncode, 0)
+
+        cluster = self.start_endpoints(2)
+
+        def restore(*flags: str) -> 'subprocess.CompletedProcess[str]':
+            return cluster.run('restore', backup, *cluster.flags(5), *flags)
+
+        def expect_refusal(grant: str) -> None:
+            cluster.redis(5)('GET', 'k')
+            for flags in ['--dry_run'], []:
+                refused = restore(*flags)
+                self.assertEqual(refused.returncode, 2, refused.stderr)
+                self.assertIn(f'1.9 MiB of the grant {grant}, whose quota', refused.stderr)
+            self.assertEqual(cluster.redis(5)('DBSIZE'), '0')
+
+        cluster.operate('grant', 'app', '--nodes=5', '--quota=1MiB')
+        expect_refusal('app')
+        cluster.operate('grant', 'jobs', '--nodes=6', '--prefix=jobs/', '--quota=1MiB')
+        expect_refusal('jobs')
+        cluster.operate('grant', 'jobs', '--quota=2MiB')
+        self.assertIn('the cluster can take it', restore('--dry_run').stderr)
+        self.assertEqual(cluster.redis(5)('DBSIZE'), '0')
+        self.assertEqual(restore().returncode, 0)
+
+    def test_a_follower_catches_up_although_no_node_can_read_an_entry(self) -> None:
+        servers = self.enterContext(Distdb(DISTDB, 3))
+        self.assertEqual(run(servers, 2, 'put', 'a', '1').returncode, 0)
+        servers.end(2, signal.SIGKILL)
+        wait_for('a leader', lambda: run(servers, 0, 'put', 'b', 'MARKED' * 200).returncode == 0)
+        for node in 0, 1:
+            self.assertEqual(run(servers, node, 'put', 'c', '1').returncode, 0)
+        for node in 0, 1:
+            servers.end(node)
+        for node in 0, 1:
+            servers.start(node)
+        for node in 0, 1:
+            servers.wait_for(node)
+            for path in (servers.data / f'node-{node + 1}').glob('log*'):
+                with path.open('r+b') as log:
+                    if (offset := log.read().find(b'MARKED')) >= 0:
+                        log.seek(offset)
+                        log.write(b'X')
+        servers.start(2)
+        servers.wait_for(2)
+        # It is ready only once it serves.
+        self.assertEqual(run(servers, 2, 'get', 'b', '--stale').stdout, 'MARKED' * 200 + '\n')
+
+
+if __name__ == '__main__':
+    unittest.main()
