@@ -27,6 +27,7 @@
 #include "net/tls/p256_key.h"
 #include "net/tls/ssl_stream.h"
 #include "net/tls/stream.h"
+#include "net/tls/verification.h"
 
 namespace distdb {
 namespace {
@@ -195,23 +196,14 @@ absl::Status TakeCertificatesOf(const ClientTls& tls, const std::string& path,
                                 bool are_required) {
   STACK_OF(X509_NAME)* const authorities =
       SSL_load_client_CA_file(path.c_str());
-  if (authorities == nullptr ||
-      SSL_CTX_load_verify_file(tls.get(), path.c_str()) != 1) {
+  const int mode =
+      SSL_VERIFY_PEER | (are_required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0);
+  if (authorities == nullptr || !VerifyPeersWith(*tls, path, mode)) {
     sk_X509_NAME_pop_free(authorities, &X509_NAME_free);
     return BadFile(path, "PEM certificate");
   }
   SSL_CTX_set_client_CA_list(tls.get(), authorities);
-  // An intermediate CA is trusted by itself. Adding its root would also admit
-  // the clients of that root's other intermediates.
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(tls.get()),
-                              X509_V_FLAG_PARTIAL_CHAIN);
-  SSL_CTX_set_verify(
-      tls.get(),
-      SSL_VERIFY_PEER | (are_required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
-      nullptr);
-  // Without one, OpenSSL refuses clients that go on with an earlier session.
-  constexpr unsigned char kPort[] = "distdb";
-  SSL_CTX_set_session_id_context(tls.get(), kPort, sizeof(kPort));
+  ResumeOnlyUnexpiredSessions(*tls);
   return absl::OkStatus();
 }
 
@@ -227,10 +219,9 @@ absl::Time EndOfCertificate(const ClientTls& tls) {
 absl::StatusOr<ClientTls> Trust(const std::string& path) {
   absl::StatusOr<ClientTls> tls = NewContext();
   if (!tls.ok()) return tls;
-  if (SSL_CTX_load_verify_file(tls->get(), path.c_str()) != 1) {
+  if (!VerifyPeersWith(**tls, path, SSL_VERIFY_PEER)) {
     return BadFile(path, "PEM certificate");
   }
-  SSL_CTX_set_verify(tls->get(), SSL_VERIFY_PEER, nullptr);
   return tls;
 }
 

@@ -2,11 +2,13 @@
 """Real nodes with an operator's certificate files, and with the CA that `distdb init` creates."""
 
 import http.client
+import itertools
 import re
 import shutil
 import socket
 import ssl
 import subprocess
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -21,6 +23,7 @@ except ImportError:
 
 RANGE = '{"key": "aw=="}'
 RSA = ['genrsa', '-traditional']  # PKCS #1, as kubeadm writes it.
+IS_CA = 'basicConstraints=critical,CA:TRUE'
 P256 = ['ecparam', '-genkey', '-noout', '-name', 'prime256v1']
 
 
@@ -73,6 +76,65 @@ class OwnFilesTest(unittest.TestCase):
                        '-out', f'{name}.crt',
                        *(signed if ca else ['-addext', 'keyUsage=keyCertSign'])]):
             subprocess.run(['openssl', *words], cwd=self.pki, check=True, capture_output=True)
+
+    def sign(self, name: str, *extensions: str, ca: str = 'ca', subject: str = '',
+             valid: tuple[int, int] = (-60, 3600), key: list[str] = P256) -> None:
+        """Issues a certificate without key identifiers, valid between these seconds from now.
+
+        Without `ca` it is self-signed. An existing key of that name is kept."""
+        (self.pki / 'index').write_text('')
+        (self.pki / 'ca.cnf').write_text('\n'.join([
+            '[ca]', 'default_ca=own', '[own]', 'database=index', 'new_certs_dir=.',
+            'rand_serial=yes', 'default_md=sha256', 'policy=policy', 'x509_extensions=extensions',
+            '[policy]', 'commonName=supplied', '[extensions]', 'authorityKeyIdentifier=none',
+            'subjectKeyIdentifier=none', f'subjectAltName=IP:{self.host}', *extensions, '']))
+        openssl = partial(subprocess.run, cwd=self.pki, check=True, capture_output=True)
+        if not (self.pki / f'{name}.key').exists():
+            openssl(['openssl', *key, '-out', f'{name}.key'])
+        openssl(['openssl', 'req', '-new', '-key', f'{name}.key', '-subj',
+                 f'/CN={subject or name}', '-out', 'request'])
+        start, end = (time.strftime('%Y%m%d%H%M%SZ', time.gmtime(time.time() + seconds))
+                      for seconds in valid)
+        openssl(['openssl', 'ca', '-batch', '-notext', '-config', 'ca.cnf', '-in', 'request',
+                 '-out', f'{name}.crt', '-startdate', start, '-enddate', end,
+                 '-keyfile', f'{ca or name}.key',
+                 *(['-cert', f'{ca}.crt'] if ca else ['-selfsign'])])
+
+    def bundle(self, name: str, *parts: str) -> str:
+        text = ''.join((self.pki / f'{part}.crt').read_text() for part in parts)
+        (self.pki / f'{name}.crt').write_text(text)
+        return text
+
+    def context(self, client: str) -> ssl.SSLContext:
+        tls = ssl.create_default_context(cafile=self.pki / 'ca.crt')
+        tls.load_cert_chain(self.pki / f'{client}.crt', self.pki / f'{client}.key')
+        return tls
+
+    def visit(self, tls: ssl.SSLContext, port: int,
+              session: ssl.SSLSession | None = None) -> tuple[ssl.SSLSession | None, bool]:
+        """The session, or None if the node serves no data; and whether it was resumed."""
+        request, reply = ((b'GET k\r\n', b'$1') if port == self.port else
+                          (b'POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nContent-Length: %d\r\n\r\n%s'
+                           % (len(RANGE), RANGE.encode()), b'HTTP/1.1 200'))
+        try:
+            with tls.wrap_socket(socket.create_connection((self.host, port), PATIENCE),
+                                 server_hostname=self.host, session=session) as stream:
+                stream.sendall(request)
+                is_served = stream.recv(4096).startswith(reply)
+                return stream.session if is_served else None, bool(stream.session_reused)
+        except OSError:
+            return None, False
+
+    def admits(self, client: str) -> bool:
+        redis, etcd = (self.visit(self.context(client), port)[0] is not None
+                       for port in (self.port, self.port + 200))
+        self.assertEqual(redis, etcd, client)
+        return redis
+
+    def get_by_command(self, ca: str, client: str = 'client') -> str:
+        return run('node/distdb', 'get', 'k', f'--addr={self.host}:{self.port}',
+                   f'--tls_ca={self.pki}/{ca}.crt', f'--tls_cert={self.pki}/{client}.crt',
+                   f'--tls_key={self.pki}/{client}.key')
 
     def project(self, server: str) -> None:
         """Swaps all three files at once, as a kubelet does."""
@@ -170,6 +232,89 @@ class OwnFilesTest(unittest.TestCase):
             self.assertTrue(resumed.session_reused)
             resumed.sendall(b'GET k\r\n')
             self.assertIn(b'-NOCERT', resumed.recv(100))
+
+    def test_a_session_is_resumed_only_until_its_chain_expires(self) -> None:
+        self.start()
+        # Loading the files voids all tickets, and a node loads them once more after its start.
+        self.replace('ca.crt', (self.pki / 'ca.crt').read_text())
+        wait_for('the files', lambda: 'new connections use' in self.cluster.log(1).read_text())
+        self.sign('issuer', IS_CA)
+        self.sign('below', ca='issuer')
+        self.sign('issuer', IS_CA, valid=(-60, 15))
+        self.bundle('below', 'below', 'issuer')
+        self.sign('brief', valid=(-60, 15))
+        visits = []
+        for client, version, has_tickets, port in itertools.product(
+                ('client', 'brief', 'below'), (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3),
+                (True, False), (self.port, self.port + 200)):
+            tls = self.context(client)
+            tls.maximum_version = version
+            if not has_tickets:
+                tls.options |= ssl.OP_NO_TICKET
+            # A resumption yields a new ticket, which must not extend the access.
+            session, is_resumed = self.visit(tls, port, self.visit(tls, port)[0])
+            self.assertIsNotNone(session, client)
+            self.assertTrue(is_resumed or not has_tickets, client)
+            visits.append((client, tls, port, session, is_resumed))
+        wait_for('the expiry', lambda: not any(self.visit(self.context(client), self.port)[0]
+                                               for client in ('brief', 'below')))
+        self.sign('brief')
+        for client, tls, port, session, was_resumed in visits:
+            with self.subTest(client=client, version=tls.maximum_version, port=port):
+                again, is_resumed = self.visit(tls, port, session)
+                self.assertEqual(again is not None, client == 'client')
+                self.assertEqual(is_resumed, was_resumed and client == 'client')
+                if client == 'brief':
+                    tls.load_cert_chain(self.pki / 'brief.crt', self.pki / 'brief.key')
+                    self.assertIsNotNone(self.visit(tls, port, session)[0], 'after its renewal')
+
+    def test_cas_of_one_name_are_told_apart_by_their_keys(self) -> None:
+        for ca in ('old', 'new', 'foreign'):
+            self.sign(ca, IS_CA, ca='', subject='etcd-ca')
+            self.sign(f'of-{ca}', ca=ca)
+        shutil.copy(self.pki / 'new.key', self.pki / 'expired.key')
+        self.sign('expired', IS_CA, ca='', subject='etcd-ca', valid=(-60, -30))
+        self.replace('ca.crt', self.bundle('ca', 'ca', 'expired', 'old', 'new'))
+        self.start()
+        self.assertEqual([self.admits(f'of-{ca}') for ca in ('old', 'new', 'foreign')],
+                         [True, True, False])
+        for ca in ('old', 'new'):
+            self.project(f'of-{ca}')
+            wait_for('the certificate', partial(self.is_trusted_by_commands, ca))
+            self.assertEqual(self.get_by_command('ca'), 'v\n')
+        self.assertIn('not trusted', self.get_by_command('foreign'))
+
+    def is_trusted_by_commands(self, ca: str) -> bool:
+        return self.get_by_command(ca) == 'v\n'
+
+    def test_commands_trust_an_intermediate_ca_but_not_its_sibling(self) -> None:
+        self.start()
+        for ca in ('issuer', 'sibling'):
+            self.sign(ca, IS_CA)
+        self.sign('below', 'extendedKeyUsage=anyExtendedKeyUsage', ca='issuer')
+        self.project('below')
+        wait_for('the certificate', partial(self.is_trusted_by_commands, 'issuer'))
+        self.assertIn('not trusted', self.get_by_command('sibling'))
+
+    def test_only_the_extended_key_usage_restricts_a_client(self) -> None:
+        self.start()
+        for name, extension, is_admitted in (
+                ('any', 'extendedKeyUsage=anyExtendedKeyUsage', True),
+                ('encipher', 'keyUsage=critical,keyEncipherment', True),
+                ('serves', 'extendedKeyUsage=serverAuth', False)):
+            self.sign(name, extension, key=RSA)
+            self.assertEqual(self.admits(name), is_admitted, name)
+            self.assertEqual(self.get_by_command('ca', name) == 'v\n', is_admitted, name)
+        for number, (extensions, is_admitted) in enumerate((
+                ([IS_CA, 'extendedKeyUsage=anyExtendedKeyUsage'], True),
+                ([IS_CA, 'extendedKeyUsage=serverAuth'], False),
+                ([IS_CA, 'keyUsage=digitalSignature'], False),
+                (['basicConstraints=CA:FALSE'], False),
+                (['extendedKeyUsage=clientAuth'], False))):
+            self.sign(f'issuer-{number}', *extensions)
+            self.sign('below', ca=f'issuer-{number}')
+            self.bundle('below', 'below', f'issuer-{number}')
+            self.assertEqual(self.admits('below'), is_admitted, extensions)
 
     def test_commands_present_a_certificate(self) -> None:
         self.start()
