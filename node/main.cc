@@ -133,8 +133,8 @@ std::vector<Subcommand> NodeSubcommands() {
       {"reload",
        "PID",
        "Makes a node reload its keys, users and certificates. Exit code 1: the "
-       "node rejected them and keeps the old ones, or another change needs a "
-       "restart.",
+       "node rejected some of them and keeps the old ones, or another change "
+       "needs a restart.",
        {},
        1,
        1,

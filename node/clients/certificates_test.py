@@ -354,6 +354,50 @@ class OwnFilesTest(unittest.TestCase):
         wait_for('the CA', lambda: self.redis('next-client', 'GET', 'k') == 'v\n')
         self.assertNotEqual(self.redis('client', 'GET', 'k'), 'v\n')
 
+    def unfit_certificates(self) -> dict[str, str]:
+        """Their names, and what distdb reports."""
+        self.sign('for-clients', 'extendedKeyUsage=clientAuth')
+        self.sign('expired', valid=(-60, -30))
+        self.sign('early', valid=(3600, 7200))
+        return {'for-clients': 'lacks serverAuth', 'expired': 'expired at',
+                'early': 'not valid before'}
+
+    def test_init_refuses_a_certificate_that_cannot_serve(self) -> None:
+        for name, why in self.unfit_certificates().items():
+            self.project(name)
+            with self.assertRaisesRegex(SystemExit, f'--cert_file=.*{why}'):
+                self.init()
+
+    def test_a_renewal_that_cannot_serve_is_refused_and_holds_up_no_user(self) -> None:
+        self.start()
+        unfit = self.unfit_certificates()
+        for count, (name, why) in enumerate(unfit.items(), start=1):
+            self.project(name)
+            wait_for('the refusal', partial(self.has_refused, count))
+            self.assertIn(why, self.cluster.log(1).read_text())
+            self.assertTrue(self.serves('server'))
+        with (self.cluster.folder / 'node-1.textproto').open('a') as config:
+            config.write(f'users {{ name: "client" password: "sha256:{"0" * 32}:{"0" * 64}" '
+                         'rights: READ } window: 32\n')
+        done = self.cluster.run('reload', str(self.cluster.processes[1].pid))
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, 'not the certificates: .*not valid before.* of window;')
+        self.assertTrue(self.serves('server'))
+        self.assertIn('NOPERM', self.redis('client', 'SET', 'k', 'w'))
+
+    def test_a_node_starts_and_reloads_with_a_certificate_that_cannot_serve(self) -> None:
+        self.init()
+        self.unfit_certificates()
+        self.project('expired')
+        done = self.cluster.run('check', f'{self.cluster.folder}/node-1.textproto')
+        self.assertEqual(done.returncode, 0)
+        self.assertIn('Warning: the server certificate expired at', done.stderr)
+        self.cluster.start(1)
+        wait_for('the node', lambda: self.http(None, '/readyz')[0] == 200)
+        self.cluster.run('reload', str(self.cluster.processes[1].pid)).check_returncode()
+        self.project('client')
+        wait_for('the renewal', lambda: self.serves('client'))
+
     def test_init_refuses_a_key_that_is_public_or_of_another_certificate(self) -> None:
         for mode in (0o444, 0o460):
             (self.secret / 'server.key').chmod(mode)

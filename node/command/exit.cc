@@ -28,6 +28,10 @@ int Fail(int code, const absl::Status& status) {
   return Fail(code, status.message());
 }
 
+void Warn(absl::string_view what) {
+  std::fprintf(stderr, "Warning: %s.\n", std::string(what).c_str());
+}
+
 int FailToBegin(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kInvalidArgument:

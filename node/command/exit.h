@@ -13,6 +13,9 @@ namespace distdb {
 int Fail(int code, absl::string_view why);
 int Fail(int code, const absl::Status& status);
 
+// Prints "Warning: WHAT." on standard error.
+void Warn(absl::string_view what);
+
 // A program that could not begin: kExitFailed for what may pass by itself (a
 // port that is taken, a full disk, a log that another process still holds), so
 // that whoever started it tries again; kExitBadUsage for what a person must

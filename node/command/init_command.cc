@@ -38,6 +38,8 @@
 #include "node/config/issued_certificate.h"
 #include "node/config/key_file.h"
 #include "node/config/manifests.h"
+#include "node/config/memory_limit.h"
+#include "node/config/size_warnings.h"
 #include "node/members/added_node.h"
 #include "node/tell/format.h"
 
@@ -309,6 +311,26 @@ void TellPlan(const ClusterPlan& plan) {
   }
 }
 
+// All nodes have the sizes of node 1.
+void WarnOfSizes(const std::string& dir) {
+  const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, 1));
+  if (!config.ok()) return;
+  for (const std::string& warning : SizeWarnings(*config, MachineMemory()))
+    Warn(warning);
+}
+
+void WarnOfVolume(const KubernetesPlan& plan, uint64_t memory_max) {
+  const Size needed{StorageBytesFor(memory_max)};
+  if (plan.storage_bytes >= needed.bytes) return;
+  Warn(
+      absl::StrCat("--storage=", AbslUnparseFlag(Size{plan.storage_bytes}),
+                   " may fill up before the data reaches --memory_max=",
+                   AbslUnparseFlag(Size{memory_max}),
+                   ", and a StatefulSet's claim template cannot change; repeat "
+                   "init with --storage=",
+                   AbslUnparseFlag(needed), " or a lower --memory_max"));
+}
+
 void TellHowToStart(const ClusterPlan& plan, const std::string& dir,
                     bool is_one_machine) {
   std::fprintf(stderr,
@@ -406,8 +428,9 @@ int RunInit(const std::vector<std::string>&) {
                 "--trusted_ca_file admits only clients with a certificate; "
                 "omit --open_to_all and --allow_plain_http");
   }
+  const uint64_t pod_memory_max = flags->memory_max.value_or(kPodDataBytes);
   const absl::StatusOr<std::optional<KubernetesPlan>> asked =
-      ReadKubernetesFlags();
+      ReadKubernetesFlags(pod_memory_max);
   if (!asked.ok()) return Fail(kExitBadUsage, asked.status());
   const std::optional<KubernetesPlan>& kubernetes = *asked;
   absl::StatusOr<std::vector<NodePorts>> places =
@@ -422,7 +445,7 @@ int RunInit(const std::vector<std::string>&) {
   plan->value_bytes_max = flags->value_bytes_max;
   plan->memory_max = flags->memory_max;
   if (kubernetes.has_value()) {
-    plan->memory_max = flags->memory_max.value_or(kPodDataBytes);
+    plan->memory_max = pod_memory_max;
     plan->client_names = kubernetes->ServiceNames();
   }
   plan->endpoints = static_cast<size_t>(flags->endpoints);
@@ -442,7 +465,9 @@ int RunInit(const std::vector<std::string>&) {
   const absl::Status written = WriteFiles(*plan, dir, groups, kubernetes);
   if (!written.ok()) return Fail(kExitBadUsage, written);
   TellPlan(*plan);
+  WarnOfSizes(dir);
   if (kubernetes.has_value()) {
+    WarnOfVolume(*kubernetes, pod_memory_max);
     TellHowToApply(*kubernetes, dir);
     return kExitDone;
   }

@@ -8,7 +8,10 @@
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "net/tls/client_port.h"
+#include "net/tls/verification.h"
 #include "node/command/command_line.h"
 #include "node/config/cluster_files.h"
 #include "node/config/key_file.h"
@@ -36,6 +39,16 @@ std::string AbsolutePathOf(const absl::Flag<std::string>& flag) {
                             .string();
 }
 
+absl::Status CheckCertFileFlag(const TlsFiles& files) {
+  const absl::StatusOr<ClientTls> tls =
+      ServeWithFile(files.certificate, files.key);
+  if (!tls.ok()) return tls.status();
+  const absl::Status status = CheckCanServe(**tls, absl::Now());
+  if (status.ok()) return status;
+  return absl::InvalidArgumentError(
+      absl::StrCat("--cert_file=", files.certificate, ": ", status.message()));
+}
+
 }  // namespace
 
 absl::StatusOr<TlsFiles> ReadTlsFileFlags() {
@@ -51,8 +64,7 @@ absl::StatusOr<TlsFiles> ReadTlsFileFlags() {
     status.Update(ReadPrivateFile(files.key,
                                   "--key_file must name the key of --cert_file")
                       .status());
-  if (!files.certificate.empty())
-    status.Update(ServeWithFile(files.certificate, files.key).status());
+  if (!files.certificate.empty()) status.Update(CheckCertFileFlag(files));
   if (!files.client_ca.empty()) status.Update(Trust(files.client_ca).status());
   if (!status.ok()) return status;
   return files;

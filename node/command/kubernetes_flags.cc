@@ -1,6 +1,8 @@
 #include "node/command/kubernetes_flags.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -27,9 +29,9 @@ ABSL_FLAG(std::string, name, "",
           "of all other names; by default distdb.");
 ABSL_FLAG(std::string, image, "",
           "With --kubernetes: the container image; by default distdb:VERSION.");
-ABSL_FLAG(
-    absl::optional<distdb::Size>, storage, absl::nullopt,
-    "With --kubernetes: the size of each node's volume; by default 8GiB.");
+ABSL_FLAG(absl::optional<distdb::Size>, storage, absl::nullopt,
+          "With --kubernetes: the size of each node's volume; by default three "
+          "times --memory_max, and at least 8GiB.");
 ABSL_FLAG(std::string, storage_class, "",
           "With --kubernetes: the StorageClass of the volumes; if omitted, "
           "Kubernetes uses its default class.");
@@ -64,7 +66,8 @@ absl::Status TakeObjectName(const absl::Flag<std::string>& flag,
 
 }  // namespace
 
-absl::StatusOr<std::optional<KubernetesPlan>> ReadKubernetesFlags() {
+absl::StatusOr<std::optional<KubernetesPlan>> ReadKubernetesFlags(
+    uint64_t memory_max) {
   const absl::optional<Size> storage = absl::GetFlag(FLAGS_storage);
   KubernetesPlan plan{.image = absl::GetFlag(FLAGS_image)};
   if (!absl::GetFlag(FLAGS_kubernetes)) {
@@ -101,7 +104,10 @@ absl::StatusOr<std::optional<KubernetesPlan>> ReadKubernetesFlags() {
                      " is not a valid image reference; use for example "
                      "--image=REGISTRY/distdb:TAG"));
   }
-  if (storage.has_value()) plan.storage_bytes = storage->bytes;
+  plan.storage_bytes =
+      storage.has_value()
+          ? storage->bytes
+          : std::max(plan.storage_bytes, StorageBytesFor(memory_max));
   if (plan.storage_bytes < kStorageBytesMin) {
     return absl::InvalidArgumentError(
         absl::StrCat("--storage=", AbslUnparseFlag(Size{plan.storage_bytes}),

@@ -3,6 +3,7 @@
 #ifndef DISTDB_NODE_COMMAND_KUBERNETES_FLAGS_H_
 #define DISTDB_NODE_COMMAND_KUBERNETES_FLAGS_H_
 
+#include <cstdint>
 #include <optional>
 
 #include "absl/status/statusor.h"
@@ -10,8 +11,10 @@
 
 namespace distdb {
 
-// None without --kubernetes. InvalidArgument names the flag and the remedy.
-absl::StatusOr<std::optional<KubernetesPlan>> ReadKubernetesFlags();
+// None without --kubernetes. The default volume holds the data of a pod with this `memory_max`.
+// InvalidArgument names the flag and the remedy.
+absl::StatusOr<std::optional<KubernetesPlan>> ReadKubernetesFlags(
+    uint64_t memory_max);
 
 }  // namespace distdb
 

@@ -17,9 +17,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
 #include "core/check.h"
 #include "core/store/entry_record.h"
 #include "net/tls/context.h"
+#include "net/tls/verification.h"
 #include "node/command/cluster_flags.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
@@ -31,7 +33,9 @@
 #include "node/config/config.h"
 #include "node/config/config.pb.h"
 #include "node/config/link_keys.h"
+#include "node/config/memory_limit.h"
 #include "node/config/reload.h"
+#include "node/config/size_warnings.h"
 #include "node/members/members_file.h"
 #include "node/run/node.h"
 #include "node/tell/narrator.h"
@@ -62,9 +66,6 @@ absl::StatusOr<NodeOptions::Credentials> LoadCredentials(
     if (!keys.ok()) return WithName(path, keys.status());
     credentials.keys = *std::move(keys);
   }
-  absl::StatusOr<ClientTls> client_tls = LoadClientTls(config, told_host);
-  if (!client_tls.ok()) return client_tls.status();
-  credentials.client_tls = *std::move(client_tls);
   credentials.client_tls_source = ClientTlsSourceOf(config, told_host);
   credentials.users = UsersOf(config);
   return credentials;
@@ -74,6 +75,8 @@ absl::StatusOr<NodeOptions::Credentials> LoadCredentials(
 struct Setup {
   NodeConfig config;
   NodeOptions::Credentials credentials;
+  // Null in a reload: the node loads it, and applies the rest even if that fails.
+  ClientTls client_tls;
 };
 
 // `running`: the node that is to take it over, but for what needs a restart; may be null.
@@ -92,7 +95,11 @@ absl::StatusOr<Setup> LoadSetup(const std::string& path,
       LoadCredentials(path, *config, told_host);
   if (!credentials.ok()) return credentials.status();
   credentials->unapplied = *std::move(unapplied);
-  return Setup{*std::move(config), *std::move(credentials)};
+  absl::StatusOr<ClientTls> client_tls =
+      running == nullptr ? credentials->client_tls_source.load() : ClientTls();
+  if (!client_tls.ok()) return client_tls.status();
+  return Setup{*std::move(config), *std::move(credentials),
+               *std::move(client_tls)};
 }
 
 // A service has its key beside the configuration, whatever that says.
@@ -145,6 +152,13 @@ int RunCheck(const std::vector<std::string>& arguments) {
   const absl::Status members =
       ReadRoster(ConfirmedMembersBeside(path), config.cluster_id()).status();
   if (!members.ok()) return FailToBegin(members);
+  // These only warn: the package's upgrade keeps the old release if `check` fails.
+  if (setup->client_tls != nullptr) {
+    const absl::Status serves = CheckCanServe(*setup->client_tls, absl::Now());
+    if (!serves.ok()) Warn(serves.message());
+  }
+  for (const std::string& warning : SizeWarnings(config, MachineMemory()))
+    Warn(warning);
   std::printf("%s: node %u of %d would start\n", path.c_str(), config.node_id(),
               config.members_size());
   return kExitDone;
@@ -168,7 +182,7 @@ int Serve(std::function<Message(NodeId to, const Message&)> lie,
       .confirmed_members = ConfirmedMembersBeside(path),
       .log = *log,
       .keys = std::move(setup->credentials.keys),
-      .client_tls = std::move(setup->credentials.client_tls),
+      .client_tls = std::move(setup->client_tls),
       .client_tls_source = std::move(setup->credentials.client_tls_source),
       .lie = std::move(lie),
       .each_turn = std::move(each_turn)};

@@ -8,10 +8,12 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
 #include "net/discovery/interfaces.h"
 #include "net/socket.h"
 #include "net/tls/cluster_ca.h"
 #include "net/tls/keys.h"
+#include "net/tls/verification.h"
 #include "node/config/config.h"
 #include "node/config/key_file.h"
 
@@ -127,6 +129,18 @@ ClientTlsSource ClientTlsSourceOf(const NodeConfig& config,
       [config, told_host] { return LoadClientTls(config, told_host); }};
   std::erase(source.files, "");
   return source;
+}
+
+absl::StatusOr<ClientTls> LoadRenewal(const ClientTlsSource& source,
+                                      const ClientTls& in_use) {
+  absl::StatusOr<ClientTls> tls = source.load();
+  if (!tls.ok() || *tls == nullptr ||
+      (in_use != nullptr && HaveSameCertificate(**tls, *in_use))) {
+    return tls;
+  }
+  const absl::Status status = CheckCanServe(**tls, absl::Now());
+  if (!status.ok()) return status;
+  return tls;
 }
 
 absl::StatusOr<std::string> CertificateFor(const NodeConfig& config) {

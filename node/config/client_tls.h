@@ -30,6 +30,10 @@ struct ClientTlsSource {
 };
 ClientTlsSource ClientTlsSourceOf(const NodeConfig& config,
                                   const std::string& told_host);
+// Loads what is to replace `in_use`, and refuses a new certificate that cannot serve. The one in
+// use is exempt, so that it holds up no other change.
+absl::StatusOr<ClientTls> LoadRenewal(const ClientTlsSource& source,
+                                      const ClientTls& in_use);
 
 // What the node's clients trust, in PEM: the CA that has issued its certificate, or else the
 // roots that it makes of its own key, which hold wherever it listens.

@@ -7,6 +7,7 @@
 #ifndef DISTDB_NODE_CONFIG_MANIFESTS_H_
 #define DISTDB_NODE_CONFIG_MANIFESTS_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -19,6 +20,11 @@ namespace distdb {
 inline constexpr uint64_t kStorageBytesMin = uint64_t{256} << 20;
 // Half of a pod's memory limit, unless the cluster has a memory_max.
 inline constexpr uint64_t kPodDataBytes = uint64_t{1} << 30;
+
+// The disk holds a snapshot, the log since then, and the next snapshot.
+inline uint64_t StorageBytesFor(uint64_t memory_max) {
+  return 3 * std::min(memory_max, UINT64_MAX / 4);
+}
 
 // Its names are valid in Kubernetes, and need no escaping in YAML.
 struct KubernetesPlan {

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "node/config/client_tls.h"
 
 namespace distdb {
@@ -58,6 +59,19 @@ absl::StatusOr<std::vector<std::string>> ReviewReload(NodeConfig running,
       names.push_back(field->name());
   }
   return names;
+}
+
+std::string DescribeUnapplied(const absl::Status& certificates,
+                              const std::vector<std::string>& fields) {
+  if (certificates.ok() && fields.empty()) return "";
+  const std::string restart =
+      absl::StrCat("a reload does not apply the change of ",
+                   absl::StrJoin(fields, ", "), "; restart the node");
+  if (certificates.ok())
+    return "keys, users and certificates were reloaded, but " + restart;
+  return absl::StrCat(
+      "keys and users were reloaded, but not the certificates: ",
+      certificates.message(), fields.empty() ? "" : ". Also, " + restart);
 }
 
 }  // namespace distdb

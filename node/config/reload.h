@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "node/config/config.pb.h"
 
@@ -15,6 +16,11 @@ namespace distdb {
 // keys, users and certificates. Fails if a change keeps those from being applied too.
 absl::StatusOr<std::vector<std::string>> ReviewReload(NodeConfig running,
                                                       NodeConfig now);
+
+// What a reload has left undone after it applied the keys and users, or an empty string.
+// `certificates` is the result of loading those, and `fields` that of ReviewReload.
+std::string DescribeUnapplied(const absl::Status& certificates,
+                              const std::vector<std::string>& fields);
 
 }  // namespace distdb
 

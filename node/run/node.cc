@@ -18,7 +18,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "core/config.h"
@@ -40,6 +39,7 @@
 #include "node/config/client_users.h"
 #include "node/config/config.h"
 #include "node/config/key_file.h"
+#include "node/config/reload.h"
 #include "node/log/directory.h"
 #include "node/log/sync_thread.h"
 #include "node/members/finder.h"
@@ -316,6 +316,9 @@ void Node::UseClientTls(ClientTls tls) {
 }
 
 void Node::WatchCertificates(ClientTlsSource source) {
+  source.load = [this, source] {
+    return LoadRenewal(source, parts_.options.client_tls);
+  };
   certificate_watch_ = std::make_unique<CertificateWatch>(
       std::move(source), parts_.loop.get(), &parts_.narrator,
       [this](ClientTls tls) { UseClientTls(std::move(tls)); });
@@ -509,19 +512,20 @@ absl::StatusOr<std::string> Node::LoadAgain() {
     parts_.narrator.Info("keys",
                          "SIGHUP: reloaded the keys for new peer links");
   }
-  if (now->client_tls != nullptr) {
-    UseClientTls(std::move(now->client_tls));
+  const absl::StatusOr<ClientTls> tls =
+      LoadRenewal(now->client_tls_source, parts_.options.client_tls);
+  if (tls.ok() && *tls != nullptr) {
+    UseClientTls(*tls);
     WatchCertificates(std::move(now->client_tls_source));
   }
   parts_.users->SetConfigured(std::move(now->users));
   parts_.narrator.Info(
-      "clients", "SIGHUP: reloaded the users and any certificate for clients");
+      "clients",
+      absl::StrCat("SIGHUP: reloaded the users",
+                   tls.ok() ? " and any certificate for clients" : ""));
   TellWhoMayEnter(!parts_.users->users().empty());
-  if (now->unapplied.empty()) return "";
-  std::string unapplied = absl::StrCat(
-      "keys, users and certificates were reloaded, but a reload does not apply "
-      "the change of ",
-      absl::StrJoin(now->unapplied, ", "), "; restart the node");
+  std::string unapplied = DescribeUnapplied(tls.status(), now->unapplied);
+  if (unapplied.empty()) return "";
   parts_.narrator.Error("reload", "SIGHUP: " + unapplied);
   return unapplied;
 }

@@ -65,7 +65,6 @@ struct NodeOptions {
   // Loads both again, and the users of the client port. Null: they stay.
   struct Credentials {
     std::shared_ptr<const TlsContext> keys;
-    ClientTls client_tls;
     ClientTlsSource client_tls_source;
     Users users;
     // Other fields of the configuration that have changed since the start.
