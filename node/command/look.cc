@@ -20,9 +20,11 @@
 #include "core/membership/agreed_listing.h"
 #include "core/membership/listing.h"
 #include "core/membership/roster.h"
+#include "node/command/command_line.h"
 #include "node/members/cluster_directory.h"
 
 ABSL_DECLARE_FLAG(std::vector<std::string>, addr);
+ABSL_DECLARE_FLAG(std::string, dir);
 
 namespace distdb {
 namespace {
@@ -161,8 +163,10 @@ std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
     const DatabaseClient& client, const membership::Listing& listing,
     absl::FunctionRef<bool(uint32_t id, const membership::Listed&)> is_meant,
     absl::FunctionRef<absl::StatusOr<std::string>(DatabaseClient&)> ask) {
+  const membership::Listing located =
+      RelocateListing(ResolvePath(absl::GetFlag(FLAGS_dir)), listing);
   std::vector<std::pair<uint32_t, Endpoint>> nodes;
-  for (const auto& [id, member] : listing.members) {
+  for (const auto& [id, member] : located.members) {
     const absl::StatusOr<Endpoint> address =
         ParseEndpoint(member.location.client_address);
     if (address.ok() && member.IsUp() && is_meant(id, member))
@@ -170,7 +174,7 @@ std::map<uint32_t, absl::StatusOr<std::string>> AskEach(
   }
   const std::shared_future unlisted =
       std::async(std::launch::deferred, [&] {
-        return UnlistedAddresses(client, listing);
+        return UnlistedAddresses(client, located);
       }).share();
   auto answers =
       InParallel(nodes, [&](const auto& each) -> absl::StatusOr<std::string> {

@@ -116,7 +116,7 @@ absl::Status CheckCluster(const std::string& dir,
 }
 
 // The node that was asked may be the one that goes. Then the others tell the rest.
-void AskOthersToo(DatabaseClient& client, const ClusterListing& listing) {
+void AskOthersToo(DatabaseClient& client, const membership::Listing& listing) {
   for (const auto& [id, member] : listing.members) {
     const absl::StatusOr<Endpoint> address =
         ParseEndpoint(member.location.client_address);
@@ -360,7 +360,8 @@ absl::StatusOr<Machine> Draft(const DatabaseClient& client,
   const bool had_draft = HasDraft(dir, id);
   const bool replaces = listing.members.contains(id);
   const absl::StatusOr<NodeConfig> draft = DraftNode(
-      dir, id, absl::GetFlag(FLAGS_host), MembersIn(listing.OthersThan(id)),
+      dir, id, absl::GetFlag(FLAGS_host),
+      MembersIn(RelocateListing(dir, listing).OthersThan(id)),
       replaces ? ApplicationOf(dir, id) : absl::GetFlag(FLAGS_for), replaces);
   if (!draft.ok()) return draft.status();
   if (absl::Status status = CheckUsers(client, dir, *draft); !status.ok()) {
@@ -519,7 +520,9 @@ int ExitCode(const absl::Status& status) {
 // Prints one node's listing, and brings the directory up to date.
 int ListMembers(const DatabaseClient& client, const std::string& dir,
                 const ClusterListing& listing) {
-  std::fwrite(listing.text.data(), 1, listing.text.size(), stdout);
+  const std::string text =
+      WithAddressesOf(RelocateListing(dir, listing), listing.text);
+  std::fwrite(text.data(), 1, text.size(), stdout);
   std::fflush(stdout);
   const absl::StatusOr<ClusterListing> believed =
       IsOrderedByFiles() ? LookAtAll(client, listing, /*is_first_look=*/true)
@@ -543,7 +546,8 @@ int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
            const ClusterListing& listing) {
   const absl::Status status = Run(client, listing, {Verb::kRemove, id});
   if (!status.ok()) return ExitCode(status);
-  if (listing.members.contains(id)) AwaitEnd(client, listing.members.at(id));
+  if (listing.members.contains(id))
+    AwaitEnd(client, RelocateListing(dir, listing).members.at(id));
   std::fprintf(stderr, "Node %u was removed.\n", id);
   if (!dir.empty()) {
     // Its machine may never have come.
@@ -672,7 +676,7 @@ int RunMembers(const std::vector<std::string>& arguments) {
         // Addresses from a Byzantine node would only delay requests, if there are others.
         if (id != 0 &&
             (!IsOrderedByFiles() || client.access().nodes.size() == 1))
-          AskOthersToo(client, listing);
+          AskOthersToo(client, RelocateListing(dir, listing));
         if (verb != "remove") return ReplaceOrAdd(client, dir, id, listing);
         return Remove(client, dir, id, listing);
       });

@@ -117,8 +117,7 @@ void MoveObserversToFront(const std::string& dir,
   const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
   if (!config.ok()) return;
   const SavedRoster members =
-      ReadRoster(ConfirmedMembersIn(dir), config->cluster_id())
-          .value_or(SavedRoster());
+      ReadConfirmedMembers(dir, config->cluster_id()).value_or(SavedRoster());
   absl::c_stable_partition(addresses, [&](const std::string& address) {
     return absl::c_any_of(members.roster, [&](const auto& each) {
       return each.second.joins &&

@@ -1,5 +1,6 @@
 #include "node/config/roster.h"
 
+#include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -37,6 +38,28 @@ std::vector<Member> MembersIn(const membership::Roster& roster) {
     }
   }
   return members;
+}
+
+membership::Location Relocate(membership::Location logged, NodeId node,
+                              const std::string& key,
+                              const membership::Roster& files) {
+  const auto entry = files.find(node);
+  if (entry == files.end() || entry->second.machine.key != key) return logged;
+  const membership::Location at = membership::LocationOf(entry->second.machine);
+  if (!at.peer_address.empty()) logged.peer_address = at.peer_address;
+  if (!at.client_address.empty()) logged.client_address = at.client_address;
+  return logged;
+}
+
+membership::Roster Relocate(membership::Roster logged,
+                            const membership::Roster& files) {
+  for (auto& [node, entry] : logged) {
+    Machine& machine = entry.machine;
+    const membership::Location at =
+        Relocate(membership::LocationOf(machine), node, machine.key, files);
+    machine.place = absl::StrCat(at.peer_address, " ", at.client_address);
+  }
+  return logged;
 }
 
 }  // namespace distdb

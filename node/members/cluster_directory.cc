@@ -11,6 +11,7 @@
 #include "core/membership/roster.h"
 #include "core/node_set.h"
 #include "core/types.h"
+#include "net/socket.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/roster.h"
@@ -32,6 +33,14 @@ ConfigsByNode ConfigsIn(const std::string& dir, uint64_t cluster_id) {
       configs[NodeId(id - 1)] = *std::move(config);
   }
   return configs;
+}
+
+// Each node as its own file has it.
+membership::Roster OwnersOf(const ConfigsByNode& configs) {
+  membership::Roster owners;
+  for (const auto& [owner, config] : configs)
+    owners[owner] = RosterOf(config).at(owner);
+  return owners;
 }
 
 enum class Role : uint8_t { kVoter, kObserver, kUnknown };
@@ -84,10 +93,39 @@ std::string ConfirmedMembersIn(const std::string& dir) {
   return absl::StrCat(dir, "/", kConfirmedMembers);
 }
 
+absl::StatusOr<SavedRoster> ReadConfirmedMembers(const std::string& dir,
+                                                 uint64_t cluster_id) {
+  absl::StatusOr<SavedRoster> record =
+      ReadRoster(ConfirmedMembersIn(dir), cluster_id);
+  if (!record.ok()) return record;
+  record->roster =
+      Relocate(std::move(record->roster), OwnersOf(ConfigsIn(dir, cluster_id)));
+  return record;
+}
+
+membership::Listing RelocateListing(const std::string& dir,
+                                    membership::Listing listing) {
+  // Until the first reconfiguration, nodes list the addresses of their configuration files.
+  if (dir.empty() || listing.number == 0) return listing;
+  const absl::StatusOr<NodeConfig> any = AnyConfigIn(dir);
+  if (!any.ok()) return listing;
+  const SavedRoster record =
+      ReadRoster(ConfirmedMembersIn(dir), any->cluster_id())
+          .value_or(SavedRoster());
+  const membership::Roster owners = OwnersOf(ConfigsIn(dir, any->cluster_id()));
+  for (auto& [id, member] : listing.members) {
+    membership::Location& at = member.location;
+    at = Relocate(at, NodeId(id - 1), member.key, record.roster);
+    at = Relocate(at, NodeId(id - 1), member.key, owners);
+    member.host = ParseEndpoint(at.peer_address).value_or(Endpoint()).host;
+  }
+  return listing;
+}
+
 absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
                                                         uint64_t cluster_id) {
   const absl::StatusOr<SavedRoster> record =
-      ReadRoster(ConfirmedMembersIn(dir), cluster_id);
+      ReadConfirmedMembers(dir, cluster_id);
   if (!record.ok()) return record.status();
   const ConfigsByNode configs = ConfigsIn(dir, cluster_id);
   membership::KnownMembers known =
@@ -114,7 +152,9 @@ absl::Status RecordListing(const std::string& dir, uint64_t cluster_id,
   const std::string path = ConfirmedMembersIn(dir);
   const absl::StatusOr<SavedRoster> record = ReadRoster(path, cluster_id);
   if (!record.ok() || listing.number < record->number) return record.status();
-  return WriteRoster(path, cluster_id, {listing.number, listing.OthersThan(0)});
+  return WriteRoster(
+      path, cluster_id,
+      {listing.number, RelocateListing(dir, listing).OthersThan(0)});
 }
 
 }  // namespace distdb

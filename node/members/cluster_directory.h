@@ -2,6 +2,9 @@
 //
 // The record is DIR/members.current (members_file.h). `init` writes none, so that the founders
 // found the cluster, and no command rewrites a node's configuration file.
+//
+// A member's addresses are those in its own configuration file. If the directory lacks that, they
+// are those in the record, and else those in the log.
 
 #ifndef DISTDB_NODE_MEMBERS_CLUSTER_DIRECTORY_H_
 #define DISTDB_NODE_MEMBERS_CLUSTER_DIRECTORY_H_
@@ -13,10 +16,19 @@
 #include "absl/status/statusor.h"
 #include "core/membership/agreed_listing.h"
 #include "core/membership/listing.h"
+#include "node/members/members_file.h"
 
 namespace distdb {
 
 std::string ConfirmedMembersIn(const std::string& dir);
+
+// The record, with the current addresses.
+absl::StatusOr<SavedRoster> ReadConfirmedMembers(const std::string& dir,
+                                                 uint64_t cluster_id);
+// `listing` with the current addresses, to reach its members. Voters confirm, and the operator
+// signs, those in the log. `dir` may be empty.
+membership::Listing RelocateListing(const std::string& dir,
+                                    membership::Listing listing);
 
 // Without a record, as after `init` or the commands of an earlier release, the members are those
 // that the configuration files name.

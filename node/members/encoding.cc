@@ -317,6 +317,25 @@ ClusterListing ReadListing(absl::string_view text) {
   return listing;
 }
 
+std::string WithAddressesOf(const membership::Listing& located,
+                            absl::string_view text) {
+  std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  for (std::string& line : lines) {
+    std::vector<std::string> words = absl::StrSplit(line, ' ');
+    uint32_t id = 0;
+    if (words.size() < 3 || !absl::SimpleAtoi(words[0], &id) ||
+        !located.members.contains(id))
+      continue;
+    const membership::Location& at = located.members.at(id).location;
+    if (!at.client_address.empty()) words[1] = at.client_address;
+    for (std::string& word : words) {
+      if (absl::StartsWith(word, "peer=")) word = "peer=" + at.peer_address;
+    }
+    line = absl::StrJoin(words, " ");
+  }
+  return absl::StrJoin(lines, "\n");
+}
+
 std::vector<std::string> WriteAnnouncement(
     const membership::Announcement& announcement) {
   std::vector<std::string> records;

@@ -76,6 +76,9 @@ struct ClusterListing : membership::Listing {
 std::string MembersText(const NodeConfig& config,
                         const membership::MembersView& view);
 ClusterListing ReadListing(absl::string_view text);
+// `text`, a node's listing, with the addresses that `located` has for its members.
+std::string WithAddressesOf(const membership::Listing& located,
+                            absl::string_view text);
 
 // "5,6": the numbers that an operator sees.
 std::string NumbersOf(NodeSet nodes);

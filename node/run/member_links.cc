@@ -63,7 +63,9 @@ absl::Status WhyMembersStay(const NodeConfig& config) {
 }  // namespace
 
 MemberLinks::MemberLinks(NodeParts* parts)
-    : parts_(*parts), may_change_(MayMembersChange(parts->config)) {
+    : parts_(*parts),
+      may_change_(MayMembersChange(parts->config)),
+      configured_(RosterOf(parts->config)) {
   if (parts_.config.has_memory_max()) return;
   shared_memory_ = MachineMemory();
   parts_.options.config.set_memory_max(
@@ -124,7 +126,7 @@ void MemberLinks::Bootstrap() {
 absl::Status MemberLinks::Configure(const membership::Roster& roster,
                                     const std::vector<std::string>& retired) {
   NodeOptions& options = parts_.options;
-  const std::vector<Member> members = MembersIn(roster);
+  const std::vector<Member> members = MembersIn(Relocate(roster, configured_));
   options.config.mutable_members()->Assign(members.begin(), members.end());
   std::vector<PublicKey> revoked;
   for (const std::string& key : retired) {

@@ -66,6 +66,8 @@ class MemberLinks {
 
   NodeParts& parts_;
   const bool may_change_;
+  // The members of the configuration file, whose addresses override those in the log.
+  const membership::Roster configured_;
   // The nodes on this machine share this much memory. It is 0 if the
   // configuration sets the limit.
   uint64_t shared_memory_ = 0;
