@@ -35,12 +35,13 @@ class SizesTest(unittest.TestCase):
             self.assertEqual(self.check(), warnings)
 
     def test_sizes_that_fit_get_no_warning(self) -> None:
-        for flags in ([], ENDPOINTS, [*ENDPOINTS, '--memory_max=64MiB'], ['--kubernetes'],
-                      ['--hosts=db.example', '--memory_max=1000000GiB']):
+        for flags in (['--mode=raft'], ENDPOINTS, [*ENDPOINTS, '--memory_max=64MiB'],
+                      ['--kubernetes'], ['--hosts=db.example', '--memory_max=1000000GiB']):
             self.assertEqual(self.init(*flags) + self.check(), [], flags)
 
     def test_a_pods_volume_holds_three_times_its_data(self) -> None:
-        for flags, mebibytes in (([], 8 << 10), (['--memory_max=16GiB'], 48 << 10),
+        for flags, mebibytes in ((['--mode=raft'], 8 << 10),
+                                 (['--memory_max=16GiB'], 48 << 10),
                                  (['--memory_max=64MiB', '--storage=1GiB'], 1 << 10)):
             self.assertEqual(self.init('--kubernetes', *flags), [])
             self.assertRegex((self.folder / 'kubernetes.yaml').read_text(),
