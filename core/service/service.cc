@@ -179,9 +179,12 @@ void Service::Dispatch(const Context& context, Request request) {
         if constexpr (std::is_same_v<Is, CreateWatch>) {
           if (is_plain || host_.store().history() != nullptr)
             return watches_.Create(stream, std::move(call));
-          mvcc_.Barrier(context, /*serializable=*/false, [this, stream, call] {
-            watches_.Create(stream, call);
-          });
+          const auto entry = waiting_.emplace(stream, call);
+          mvcc_.Barrier(context, /*serializable=*/false,
+                        [this, stream, call, entry] {
+                          waiting_.erase(entry);
+                          watches_.Create(stream, call);
+                        });
         } else if constexpr (std::is_same_v<Is, CancelWatch>) {
           watches_.Cancel(stream, call.id);
         } else if constexpr (std::is_same_v<Is, RequestProgress>) {
@@ -190,6 +193,7 @@ void Service::Dispatch(const Context& context, Request request) {
         } else if constexpr (std::is_same_v<Is, Acquire> ||
                              std::is_same_v<Is, Proclaim> ||
                              std::is_same_v<Is, FindOwner>) {
+          waiting_.emplace(stream, call);
           locks_.Handle(context, std::move(call));
         } else if (is_plain) {
           plain_.Handle(context, std::move(call));
@@ -205,7 +209,18 @@ void Service::RequireLeader(StreamId stream, bool throughout) {
   if (throughout) requiring_leader_.insert(stream);
 }
 
+bool Service::IsStillPermitted(StreamId stream, const User& user) const {
+  const auto permits = [&](const Request& request) {
+    return Permits(&user, request, host_.store());
+  };
+  const auto [first, end] = waiting_.equal_range(stream);
+  return watches_.AllOf(stream, permits) &&
+         std::all_of(first, end,
+                     [&](const auto& each) { return permits(each.second); });
+}
+
 void Service::End(StreamId stream) {
+  waiting_.erase(stream);
   requiring_leader_.erase(stream);
   if (!locks_.IsEnqueuing(stream)) steps_.Cancel(stream);
   scans_.End(stream);

@@ -16,6 +16,7 @@
 #define DISTDB_CORE_SERVICE_SERVICE_H_
 
 #include <cstddef>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -76,6 +77,9 @@ class Service {
   // The stream fails with NoLeader if this node has lost its leader, or with
   // `throughout` whenever it does. Only streaming calls ask for that.
   void RequireLeader(StreamId stream, bool throughout);
+  // Whether the user, as it is now, may make the stream's open watches, or its lock or election
+  // call. If not, the host must end the stream.
+  bool IsStillPermitted(StreamId stream, const User& user) const;
   // Must follow for each stream, however it has ended.
   void End(StreamId stream);
 
@@ -132,6 +136,8 @@ class Service {
   Locks locks_;
   Health health_;
   std::set<StreamId> requiring_leader_;
+  // Lock and election calls, and watches that wait for the history to start.
+  std::multimap<StreamId, Request> waiting_;
   std::vector<std::string> expired_;
   Time check_at_;
   Time probes_until_;

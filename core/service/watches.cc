@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -135,6 +136,33 @@ void Watches::Create(StreamId stream, CreateWatch request) {
   synced_.Add(handle, request.keys);
   watches_[handle] = {stream, std::move(request), next, host_.Now()};
   if (next <= published_) Unsync(handle, next);
+  PinUnpublished();
+}
+
+void Watches::PinUnpublished() {
+  const KeyHistory* const history = host_.store().history();
+  unpublished_pin_ =
+      history == nullptr || empty() ? nullptr : history->Pin(published_ + 1);
+}
+
+void Watches::EndGracePeriods() {
+  const Time now = host_.Now();
+  std::erase_if(graces_,
+                [now](const auto& each) { return each.second.until <= now; });
+  grace_ends_at_ = kNever;
+  for (const auto& [handle, grace] : graces_)
+    grace_ends_at_ = std::min(grace_ends_at_, grace.until);
+}
+
+bool Watches::AllOf(
+    StreamId stream,
+    const std::function<bool(const CreateWatch&)>& holds) const {
+  const auto own = streams_.find(stream);
+  return own == streams_.end() ||
+         std::all_of(own->second.watches.begin(), own->second.watches.end(),
+                     [&](const auto& each) {
+                       return holds(watches_.at(each.second).request);
+                     });
 }
 
 void Watches::Unsync(Handle handle, Revision next) {
@@ -153,6 +181,7 @@ void Watches::Remove(Handle handle) {
   if (own.unsynced.erase(handle) == 0)
     synced_.Remove(handle, watch.request.keys);
   own.watches.erase(watch.request.id);
+  graces_.erase(handle);
   watches_.erase(handle);
 }
 
@@ -194,8 +223,9 @@ void Watches::Publish() {
         "state, and watch again");
   }
   const Revision first = std::exchange(published_, history->now()) + 1;
+  PinUnpublished();
   if (empty() || first == published_ + 1) return;
-  // FLUSHALL, or a state transfer. A compaction in the same step has freed little yet.
+  // FLUSHALL, a state transfer, or more writes in one step than a pin holds.
   if (first > published_ || history->intact() > first) {
     for (const auto& [handle, watch] : watches_) Unsync(handle, first);
   }
@@ -215,6 +245,9 @@ void Watches::Publish() {
     Watch& watch = watches_.at(handle);
     if (is_backlog || IsSlow(watch)) {
       Unsync(handle, first);
+      const Time until = host_.Now() + kGracePeriod;
+      graces_[handle] = {history->Pin(first), until};
+      grace_ends_at_ = std::min(grace_ends_at_, until);
     } else {
       SendEvents(watch, changes, /*compacted=*/0);
     }
@@ -294,6 +327,7 @@ void Watches::Tick() {
   const Time now = host_.Now();
   if (now < NextDeadline()) return;
   Publish();
+  if (now >= grace_ends_at_) EndGracePeriods();
   lagging_.Serve(kSliceBytes, std::bind_front(&Watches::ServeBacklog, this));
   if (now >= notify_at_) NotifyIdle();
 }
@@ -319,7 +353,8 @@ size_t Watches::CatchUp(Handle handle) {
   }
   const KeyHistory& history = *host_.store().history();
   Watch& watch = watches_.at(handle);
-  if (watch.next < history.compacted()) {
+  const bool has_grace = graces_.contains(handle);
+  if (watch.next < (has_grace ? history.intact() : history.compacted())) {
     CancelWith(handle, {.compact_revision = history.compacted()});
     return 0;
   }
@@ -354,10 +389,12 @@ size_t Watches::CatchUp(Handle handle) {
       bytes += change.before->value.size();
     if (!change.deletes) bytes += After(change, host_.store()).value.size();
   }
-  if (!changes.empty()) SendEvents(watch, changes, history.compacted());
+  if (!changes.empty())
+    SendEvents(watch, changes, has_grace ? 0 : history.compacted());
   if (i == count) {
     watch.next = std::max(watch.next, published_ + 1);
     streams_.at(watch.stream).unsynced.erase(handle);
+    graces_.erase(handle);
     synced_.Add(handle, watch.request.keys);
   }
   return bytes + (steps_max - steps) * kStepBytes;

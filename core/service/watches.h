@@ -4,7 +4,10 @@
 // A *synced* watch gets each write as it is applied. One that starts in the past, or
 // whose client is slow, is *unsynced*: it reads the history in slices, and becomes
 // synced at its end. Both read the same changes, so none is lost or repeated in
-// between. An unsynced watch that compaction overtakes is cancelled.
+// between.
+//
+// Compaction cancels only an unsynced watch. The history stays pinned for the synced ones, and for
+// kGracePeriod after a burst of writes has made one unsynced.
 //
 // The events of one revision come in one response, unless the client asks for
 // fragments. Without an MVCC history there are only synced watches.
@@ -15,7 +18,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -45,6 +50,8 @@ class Watches {
   // Without a history, a watch with so many unread bytes is cancelled.
   static constexpr size_t kUnreadBytesMax = 32 * kBytesMax;
 
+  static constexpr Duration kGracePeriod = 5 * kSecond;
+
   // `host` outlives it.
   Watches(Host* host, Duration progress_interval)
       : host_(*host),
@@ -70,10 +77,13 @@ class Watches {
 
   void Tick();
   Time NextDeadline() const {
-    return std::min(lagging_.NextDeadline(), notify_at_);
+    return std::min({lagging_.NextDeadline(), notify_at_, grace_ends_at_});
   }
 
   bool empty() const { return watches_.empty(); }
+  // Whether `holds` is true for the request of each watch of the stream.
+  bool AllOf(StreamId stream,
+             const std::function<bool(const CreateWatch&)>& holds) const;
 
  private:
   using Handle = uint64_t;
@@ -96,12 +106,19 @@ class Watches {
     Handle last_served = 0;
     bool awaits_progress = false;
   };
+  struct Grace {
+    std::shared_ptr<const void> pin;
+    Time until;
+  };
 
   void Send(StreamId stream, WatchUpdate update);
   // `changes`: their numbers in the history. Up to `compacted` they get no prev_kv.
   void SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
                   Revision compacted);
   void Unsync(Handle handle, Revision next);
+  // Keeps what the next step writes, even if that step also compacts it.
+  void PinUnpublished();
+  void EndGracePeriods();
   void Remove(Handle handle);
   void CancelWith(Handle handle, WatchUpdate update);
   // Sends an unsynced watch its next slice, and returns the work in bytes.
@@ -128,6 +145,9 @@ class Watches {
   WatchIndex synced_;
   RoundRobin lagging_;  // Includes all streams that have an unsynced watch.
   Time notify_at_ = kNever;
+  std::shared_ptr<const void> unpublished_pin_;
+  std::map<Handle, Grace> graces_;  // Only of unsynced watches.
+  Time grace_ends_at_ = kNever;
 };
 
 }  // namespace distdb::service

@@ -129,19 +129,76 @@ TEST_F(WatchesTest, CancelsWhatBeginsBeforeACompaction) {
   EXPECT_THAT(Said(2), ElementsAre("created", absl::StrCat("-a@", r)));
 }
 
-TEST_F(WatchesTest, ASyncedWatchOutlivesACompactionUntilItsEventsAreFreed) {
-  Watch(1, "a");
-  EXPECT_THAT(Said(1), ElementsAre("created"));
-  const auto in_one_step = [&](const std::string& value) {
-    for (int i = 0; i < 3; ++i) Do(etcd::Put{"a", value});
+class CompactedWatchesTest : public WatchesTest {
+ protected:
+  CompactedWatchesTest() { Watch(1, "a"); }
+
+  // One step of the replica, which frees all that it may.
+  void WriteAndCompact(size_t writes, size_t bytes) {
+    for (size_t i = 0; i < writes; ++i) Put("a", std::string(bytes, 'x'));
     Do(etcd::Compact{now()});
-    for (int i = 0; i < 3; ++i) store_.history()->FreeLongValues(0);
-    service_.OnDelivered({}, {});
-    Pass();
-    return std::get<WatchUpdate>(responses_[1].back().is);
-  };
-  EXPECT_EQ(in_one_step("short").events.size(), 3u);
-  EXPECT_TRUE(in_one_step(std::string(KeyHistory::kLongBytes, 'x')).canceled);
+    for (size_t i = 0; i < writes; ++i) store_.BeginWrite();
+    Free();
+    Run();
+  }
+  void Free() {
+    while (store_.IsFreeing()) store_.FreeCleared();
+  }
+  bool HasFreedAll() {
+    Free();
+    return store_.history()->intact() == store_.history()->compacted();
+  }
+  // Checks that all but the first have their previous value.
+  size_t CountEvents() {
+    size_t events = 0;
+    for (size_t i = 0; i < responses_[1].size(); ++i) {
+      for (const WatchEvent& event : At(1, i).events)
+        EXPECT_EQ(event.previous.has_value(), events++ > 0);
+    }
+    return events;
+  }
+  bool IsCancelled() { return At(1, responses_[1].size() - 1).canceled; }
+};
+
+TEST_F(CompactedWatchesTest, ASyncedWatchGetsWhatOneStepWritesAndCompacts) {
+  WriteAndCompact(3, KeyHistory::kLongBytes);
+  WriteAndCompact(3, 1);
+  WriteAndCompact(3 * Watches::kRevisionsMax, 1);
+  EXPECT_EQ(CountEvents(), 6 + 3 * Watches::kRevisionsMax);
+  EXPECT_FALSE(IsCancelled());
+  EXPECT_TRUE(HasFreedAll());
+}
+
+TEST_F(CompactedWatchesTest, AClientMayTakeAMomentToReadABurst) {
+  slow_.insert(1);
+  WriteAndCompact(3, KeyHistory::kLongBytes);
+  Pass(Watches::kGracePeriod / 2);
+  WriteAndCompact(3, KeyHistory::kLongBytes);
+  slow_.clear();
+  Run();
+  EXPECT_EQ(CountEvents(), 6u);
+  EXPECT_FALSE(IsCancelled());
+  EXPECT_TRUE(HasFreedAll());
+}
+
+TEST_F(CompactedWatchesTest, AClientThatStopsReadingHoldsNoHistory) {
+  slow_.insert(1);
+  WriteAndCompact(3, KeyHistory::kLongBytes);
+  Pass(Watches::kGracePeriod);
+  EXPECT_TRUE(HasFreedAll());
+  slow_.clear();
+  Run();
+  EXPECT_EQ(CountEvents(), 0u);
+  EXPECT_TRUE(IsCancelled());
+}
+
+TEST_F(WatchesTest, AStreamIsPermittedWhileItsUserMayReadAllItsOpenWatches) {
+  const User user{.name = "u", .keys = {"a*"}};
+  Watch(1, "a");
+  Watch(1, "b");
+  EXPECT_FALSE(service_.IsStillPermitted(1, user));
+  service_.Handle(1, {}, CancelWatch{1});
+  EXPECT_TRUE(service_.IsStillPermitted(1, user));
 }
 
 TEST_F(WatchesTest, WhoReadsSlowlyMissesNothing) {

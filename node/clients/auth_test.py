@@ -159,6 +159,18 @@ class AuthTest(unittest.TestCase):
         self.assertIn('events', json.loads(watches['ann'].readline())['result'])
         self.assertTrue(json.loads(watches['bob'].readline())['result']['canceled'])
 
+    def test_a_watch_outlives_changes_of_other_permissions(self) -> None:
+        self.start()
+        self.enable()
+        self.add_tenant('ann')
+        key = encoded('ann/a')
+        watch = self.open(1, 'watch', self.token('ann'), {'create_request': {'key': key}})
+        self.assertTrue(json.loads(watch.readline())['result']['created'])
+        self.must('auth/role/grant', name='ann', perm={'permType': 'READ', 'key': encoded('x')})
+        self.must('auth/role/revoke', role='ann', key=encoded('x'))
+        self.must('kv/put', key=key)
+        self.assertIn('events', json.loads(watch.readline())['result'])
+
     def test_a_node_that_has_missed_the_switch_is_never_open(self) -> None:
         self.start()
         self.cluster.end(3)

@@ -403,19 +403,34 @@ void EtcdApi::SetUsers(Users users) {
     return;
   }
   for (auto at = streams_.begin(); at != streams_.end();) {
-    const auto& [id, stream] = *at++;
-    if (!stream.is_dispatched) continue;
-    const User* const now = stream.user == nullptr
-                                ? nullptr
-                                : authenticator_.users().Find(*stream.user);
-    if (now != nullptr && *now == *stream.user) continue;
+    auto& [id, stream] = *at++;
+    if (!stream.is_dispatched || RenewUser(id, stream)) continue;
+    constexpr absl::string_view kWhy =
+        "the caller's credentials or permissions no longer allow this call; "
+        "authenticate, and try again";
     if (IsSnapshot(*stream.method)) {
-      Finish(id, absl::UnavailableError(
-                     "the users of this node have changed; try again"));
+      Finish(id, absl::UnavailableError(kWhy));
     } else {
-      EndLongCall(id, "the users of this node have changed; watch again");
+      EndLongCall(id, kWhy);
     }
   }
+}
+
+bool EtcdApi::RenewUser(StreamId id, Stream& stream) {
+  const Users& users = authenticator_.users();
+  const User* now = nullptr;
+  if (stream.caller.token.empty()) {
+    if (!stream.caller.common_name.empty())
+      now = users.Certified(stream.caller.common_name);
+  } else if (stream.user != nullptr) {
+    // The call outlives its token, but not the password.
+    now = users.Find(*stream.user);
+  }
+  if (now == nullptr) return false;
+  if (stream.user != nullptr && *now == *stream.user) return true;
+  stream.user = std::make_unique<User>(*now);
+  return IsSnapshot(*stream.method) ? HasUnrestricted(now, kRightToBackUp)
+                                    : service_.IsStillPermitted(id, *now);
 }
 
 void EtcdApi::EndLongCalls(absl::string_view why) {

@@ -126,7 +126,7 @@ class EtcdApi : private service::Host {
   void Tick();
   Time NextDeadline() const;
 
-  // Ends the long calls of those users who have changed.
+  // Ends the long calls and snapshots that their users may no longer make.
   void SetUsers(Users users);
   // Ends watches, and calls that wait for a lock. Clients resume at another node.
   void EndLongCalls(absl::string_view why);
@@ -159,6 +159,8 @@ class EtcdApi : private service::Host {
                     const etcdserverpb::AuthenticateRequest& request);
   void HandleAuth(StreamId id, const User* user, AuthCall call);
   void Serve(StreamId id, const User* user, service::Request request);
+  // Brings the stream's user up to date. False: it may not go on with this call.
+  bool RenewUser(StreamId id, Stream& stream);
   void EndLongCall(StreamId id, absl::string_view why);
   std::unique_ptr<EtcdMessage> NewResponse(const Stream& stream,
                                            Revision revision) const;

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -303,6 +304,72 @@ TEST_F(EtcdGatewayTest, AWatchEndsOnlyWhereTheUsersChange) {
 }
 
 constexpr char kWatch[] = R"({"create_request":{"key":"YQ=="}})";
+
+class EtcdLongCallsTest : public EtcdGatewayTest {
+ protected:
+  EtcdLongCallsTest() {
+    keeps_history_ = true;
+    Start({ann_});
+    token_ = TokenOf("ann");
+  }
+
+  void Apply() { api_->SetUsers(Users(std::vector<User>{ann_})); }
+  bool HasEnded(HttpId id) const {
+    return http_.answers.contains(id) || absl::c_count(http_.ended, id) > 0;
+  }
+
+  User ann_{.name = "ann",
+            .password = HashPassword("secret", "salt"),
+            .keys = {"a*", "b*"}};
+  std::string token_;
+};
+
+TEST_F(EtcdLongCallsTest, EndOnlyWhenTheirOwnPermissionIsLost) {
+  store_.BeginHistory(1);
+  constexpr char kName[] = R"({"name":"YQ==","lease":7})";
+  const HttpId writers[] = {Post("/v3/lock/lock", kName, token_),
+                            Post("/v3/election/campaign", kName, token_)};
+  const HttpId readers[] = {
+      Post("/v3/watch", kWatch, token_),
+      Post("/v3/election/observe", R"({"name":"YQ=="})", token_)};
+  const auto expect_ended = [&](bool of_writers, bool of_readers) {
+    Apply();
+    for (const HttpId id : writers) EXPECT_EQ(HasEnded(id), of_writers);
+    for (const HttpId id : readers) EXPECT_EQ(HasEnded(id), of_readers);
+  };
+  ann_.keys = {"a*", "b*", "c*"};
+  expect_ended(false, false);
+  ann_.keys = {"a*"};
+  expect_ended(false, false);
+  ann_.rights = kRightToRead;
+  expect_ended(true, false);
+  ann_.keys = {"b*"};
+  expect_ended(true, true);
+}
+
+TEST_F(EtcdLongCallsTest, AWatchThatWaitsForTheHistoryIsCheckedToo) {
+  const HttpId watch = Post("/v3/watch", kWatch, token_);
+  ann_.keys = {"a*"};
+  Apply();
+  EXPECT_FALSE(HasEnded(watch));
+  ann_.keys = {"b*"};
+  Apply();
+  EXPECT_TRUE(HasEnded(watch));
+}
+
+TEST_F(EtcdLongCallsTest, ANewPasswordEndsOnlyThoseThatHaveUsedTheOldOne) {
+  store_.BeginHistory(1);
+  const HttpId by_token = Post("/v3/watch", kWatch, token_);
+  const HttpId by_certificate =
+      Post({.path = "/v3/watch", .body = kWatch, .client = "ann"});
+  ann_.password = HashPassword("another", "salt");
+  Apply();
+  EXPECT_TRUE(HasEnded(by_token));
+  EXPECT_FALSE(HasEnded(by_certificate));
+  ann_.name = "bob";
+  Apply();
+  EXPECT_TRUE(HasEnded(by_certificate));
+}
 
 TEST_F(EtcdGatewayTest, AnEmptyNodeDoesNotAssumeThatThereIsNoHistory) {
   has_data_ = false;
