@@ -136,7 +136,7 @@ TEST_F(AccountsTest, GrantsEndReplicatedUsers) {
   EXPECT_EQ(Do(etcd::Put{"a"}, Account{"ann"}, kLatestEntryFormat, &granted),
             denied_);
   EXPECT_TRUE(store_.auth().empty() && !store_.auth().is_enabled());
-  WriteReview review(granted, NodeId(0));
+  WriteReview review(granted, NodeId(0), kEntryFormat3);
   review.Add(Transaction{
       .operations = {etcd::AsOperation(etcd::ChangeAuth{{{kAddUser, "x"}}})}});
   EXPECT_FALSE(review.IsPermitted());
