@@ -335,7 +335,7 @@ void HttpDoor::Update() {
   const bool is_full = PlacesTaken() >= clients_max_;
   if (is_full)
     log_(
-        "too many HTTP/1 connections and TLS handshakes; new connections are "
+        "too many HTTP connections and TLS handshakes; new connections are "
         "queued");
   acceptor_->SetFull(is_full);
   if (is_full && drop_timer_ == TimerId())

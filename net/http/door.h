@@ -9,13 +9,14 @@
 // hangs up on clients that stand still. The door then still sends what was said to them, and
 // hangs up, too, on one that takes nothing of it for kPatience.
 //
-// The last eighth of the places is a reserve for health checks. A client that comes while
-// the port is so crowded has only kCrowdedPatience. While it is full, all clients that have
+// Some places are a reserve for health checks and other short requests. A client that comes while
+// half of it is taken has only kCrowdedPatience. While it is full, all clients that have
 // sent nothing for kFullPatience are dropped.
 
 #ifndef DISTDB_NET_HTTP_DOOR_H_
 #define DISTDB_NET_HTTP_DOOR_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -52,8 +53,7 @@ class HttpDoor {
 
   // `loop` outlives it. Beyond `clients_max` connections others wait to be taken. One with
   // TLS counts here and where it went, and one that may come to talk TLS counts as two
-  // already. HTTP/2 connections have a limit of their own (grpc_server.h), so that they
-  // cannot keep health checks out.
+  // already.
   static absl::StatusOr<std::unique_ptr<HttpDoor>> Create(
       UniqueFd listener, ClientTls tls, size_t clients_max, EventLoop* loop,
       HandOn hand_on, Duration patience = kPatience);
@@ -65,10 +65,13 @@ class HttpDoor {
   void SetLog(std::function<void(absl::string_view)> log) {
     log_ = std::move(log);
   }
-  // So many of those that were handed on are open.
+  // The connections that were handed on take so many places.
   void SetInside(size_t connections);
+  static constexpr size_t ReserveOf(size_t clients_max) {
+    return std::min<size_t>(clients_max / 4, 256);
+  }
   bool IsCrowded() const {
-    return PlacesTaken() > clients_max_ - clients_max_ / 8;
+    return PlacesTaken() > clients_max_ - ReserveOf(clients_max_) / 2;
   }
   // Whether all that was said inside has left.
   bool IsIdle() const;

@@ -36,6 +36,7 @@ GrpcTestClient::GrpcTestClient(std::unique_ptr<Stream> stream)
                                 name_bytes);
         const std::string text(reinterpret_cast<const char*>(value),
                                value_bytes);
+        answer.headers[about] = text;
         int code = 0;
         if (about == "grpc-status" && absl::SimpleAtoi(text, &code)) {
           answer.code = code;
@@ -47,6 +48,11 @@ GrpcTestClient::GrpcTestClient(std::unique_ptr<Stream> stream)
       callbacks, [](nghttp2_session*, uint8_t, int32_t call,
                     const uint8_t* data, size_t bytes, void* own) {
         auto* const client = static_cast<GrpcTestClient*>(own);
+        Answer& answer = client->answers_[call];
+        if (answer.headers["content-type"] != "application/grpc") {
+          answer.body.append(reinterpret_cast<const char*>(data), bytes);
+          return 0;
+        }
         std::string& heard = client->heard_[call];
         heard.append(reinterpret_cast<const char*>(data), bytes);
         while (heard.size() >= kPrefixBytes) {
@@ -73,11 +79,29 @@ GrpcTestClient::GrpcTestClient(std::unique_ptr<Stream> stream)
 
 int32_t GrpcTestClient::Call(const std::string& path, const std::string& token,
                              bool needs_leader) {
-  const std::vector<std::pair<std::string, std::string>> headers = {
-      {":method", "POST"}, {":scheme", "http"},
-      {":path", path},     {":authority", "http://a:1"},
-      {"te", "trailers"},  {"content-type", "application/grpc"},
-      {"token", token},    {"hasleader", needs_leader ? "true" : ""}};
+  return Submit({{":method", "POST"},
+                 {":scheme", "http"},
+                 {":path", path},
+                 {":authority", "http://a:1"},
+                 {"te", "trailers"},
+                 {"content-type", "application/grpc"},
+                 {"token", token},
+                 {"hasleader", needs_leader ? "true" : ""}});
+}
+
+int32_t GrpcTestClient::Request(const std::string& method,
+                                const std::string& path,
+                                const std::string& body, Headers headers) {
+  headers.insert(headers.begin(), {{":method", method},
+                                   {":scheme", "http"},
+                                   {":path", path},
+                                   {":authority", "127.0.0.1"}});
+  const int32_t request = Submit(headers);
+  sent_[request] = {.bytes = body, .is_last = true};
+  return request;
+}
+
+int32_t GrpcTestClient::Submit(const Headers& headers) {
   std::vector<nghttp2_nv> all;
   for (const auto& [name, value] : headers) {
     if (!value.empty()) all.push_back(Header(name, value));

@@ -1,4 +1,4 @@
-// GrpcTestClient: a client of gRPC for tests, by nghttp2's other half.
+// GrpcTestClient: a client of gRPC, and of other HTTP/2 requests, for tests.
 
 #ifndef DISTDB_NET_HTTP_GRPC_TEST_CLIENT_H_
 #define DISTDB_NET_HTTP_GRPC_TEST_CLIENT_H_
@@ -21,11 +21,15 @@ namespace distdb {
 
 class GrpcTestClient {
  public:
+  using Headers = std::vector<std::pair<std::string, std::string>>;
+
   struct Answer {
     std::vector<std::string> messages;
     std::optional<int> code;  // Of the status, once it has come.
     std::string why;
     bool is_over = false;
+    std::map<std::string, std::string> headers;
+    std::string body;  // Unless it is gRPC.
   };
 
   // `stream` is established.
@@ -37,6 +41,9 @@ class GrpcTestClient {
   // Begins a call, and returns what it is called here.
   int32_t Call(const std::string& path, const std::string& token = "",
                bool needs_leader = false);
+  // Sends a whole request that is not gRPC.
+  int32_t Request(const std::string& method, const std::string& path,
+                  const std::string& body = "", Headers headers = {});
   // `is_last`: nothing else will be said.
   void Say(int32_t call, absl::string_view message, bool is_last);
   // Of what was said the last bytes are not sent.
@@ -56,6 +63,9 @@ class GrpcTestClient {
     bool is_last = false;
     bool waits = false;
   };
+
+  // Leaves out the headers without a value.
+  int32_t Submit(const Headers& headers);
 
   std::unique_ptr<Stream> stream_;
   nghttp2_session* session_ = nullptr;

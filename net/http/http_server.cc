@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -30,6 +31,14 @@ constexpr unsigned kOneThread = MHD_USE_NO_THREAD_SAFETY;
 #else
 constexpr unsigned kOneThread = 0;
 #endif
+
+// The descriptors that one of the door's places stands for. An HTTP/1 connection needs a second one
+// while it is sent a stream.
+constexpr size_t kFilesPerPlace = 2;
+constexpr absl::string_view kPortIsFull =
+    "too many watches, locks and HTTP/2 connections are open, so the request "
+    "was not applied: use another node, or raise this node's limit of open "
+    "files";
 
 std::string HeaderOf(MHD_Connection* connection, const char* name) {
   const char* const value =
@@ -63,7 +72,7 @@ struct Exchange {
   MHD_Connection* connection = nullptr;
   bool takes_chunks = false;
   bool is_post = false;
-  size_t places = 0;    // Of a long POST that was admitted.
+  size_t files = 0;     // Of a long POST that was admitted.
   bool closes = false;  // The connection ends with the answer.
   HttpPost post;
   size_t body_bytes_max = 0;  // Its Content-Length, if it has one.
@@ -124,6 +133,13 @@ class Server final : public HttpServer, private FdHandler {
  private:
   void OnReady(Interest /*ready*/) override { Run(); }
   void Take(HttpDoor::Connection connection);
+  void HandOnHttp2(std::unique_ptr<Stream> stream);
+  // Whether another long POST or HTTP/2 connection leaves the reserve free.
+  bool HasRoomToStay() const {
+    return lasting_files_ <
+           kFilesPerPlace * (clients_max_ - HttpDoor::ReserveOf(clients_max_));
+  }
+  void ReportConnections();
   void Run();
 
   static MHD_Result Send(Exchange& exchange);
@@ -133,7 +149,9 @@ class Server final : public HttpServer, private FdHandler {
   void Take(Exchange& exchange, absl::string_view upload);
   void OnBudget(Exchange& exchange, bool admitted);
   void Refuse(Exchange& exchange, HttpAnswer answer);
-  HttpAnswer TooLarge() const;
+  HttpAnswer TooLarge() const {
+    return BodyTooLarge(*posts_, posts_->BodyBytesMax());
+  }
   MHD_Result HandOver(Exchange& exchange);
   void Resume(Exchange& exchange);
 
@@ -142,7 +160,11 @@ class Server final : public HttpServer, private FdHandler {
   HttpPosts* posts_;
   const TakeHttp2 take_http2_;
   const size_t clients_max_;
-  size_t long_places_ = 0;
+  size_t lasting_files_ =
+      0;  // Of long POSTs, and of HTTP/2 connections that may stay.
+  size_t http2_connections_ = 0;
+  // The slots of HTTP/2 connections may outlive this object.
+  std::shared_ptr<const bool> is_alive_ = std::make_shared<bool>(true);
   UploadBudget uploads_;
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   std::unique_ptr<HttpDoor> door_;
@@ -190,6 +212,7 @@ ssize_t OnWantsMore(void* exchange, uint64_t /*position*/, char* /*to*/,
 }
 
 Server::~Server() {
+  is_alive_.reset();
   door_.reset();
   loop_.Cancel(timer_);
   if (epoll_ >= 0) loop_.Remove(epoll_);
@@ -222,7 +245,7 @@ absl::Status Server::Start(UniqueFd listener, ClientTls tls) {
                          if (connection.http2 == nullptr)
                            return Take(std::move(connection));
                          if (take_http2_ != nullptr)
-                           take_http2_(std::move(connection.http2));
+                           HandOnHttp2(std::move(connection.http2));
                        });
   if (!door.ok()) return door.status();
   door_ = *std::move(door);
@@ -245,13 +268,36 @@ void Server::Take(HttpDoor::Connection connection) {
   Run();
 }
 
+void Server::HandOnHttp2(std::unique_ptr<Stream> stream) {
+  const bool may_stay = HasRoomToStay();
+  if (!may_stay) log_(kPortIsFull);
+  const size_t files = may_stay ? 1 : 0;
+  lasting_files_ += files;
+  ++http2_connections_;
+  ReportConnections();
+  const auto release = [this, files,
+                        server = std::weak_ptr(is_alive_)](const void*) {
+    if (server.expired()) return;
+    lasting_files_ -= files;
+    --http2_connections_;
+    ReportConnections();
+  };
+  take_http2_({.stream = std::move(stream),
+               .slot = std::shared_ptr<const void>(nullptr, release),
+               .refusal = std::string(may_stay ? "" : kPortIsFull)});
+}
+
+void Server::ReportConnections() {
+  if (door_ == nullptr) return;
+  const size_t http1 =
+      MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)
+          ->num_connections;
+  door_->SetInside(http1 + http2_connections_ / kFilesPerPlace);
+}
+
 void Server::Run() {
   MHD_run(daemon_);
-  if (door_ != nullptr) {
-    door_->SetInside(
-        MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)
-            ->num_connections);
-  }
+  ReportConnections();
   loop_.Cancel(timer_);
   MHD_UNSIGNED_LONG_LONG wait = 0;
   if (MHD_get_timeout(daemon_, &wait) != MHD_YES) return;
@@ -320,8 +366,7 @@ MHD_Result Server::OnRequest(MHD_Connection* connection, const char* url,
         posts_->Takes(url)) {
       return Begin(own, url);
     }
-    return SendNow(own, {.code = MHD_HTTP_METHOD_NOT_ALLOWED,
-                         .body = "only GET and HEAD are supported here\n"});
+    return SendNow(own, MethodNotAllowed());
   }
   Exchange& exchange = *static_cast<Exchange*>(*seen);
   if (!upload.empty()) {
@@ -366,27 +411,17 @@ MHD_Result Server::Begin(Exchange& exchange, const char* url) {
   }
   exchange.body_bytes_max = told > 0 ? told : posts_->BodyBytesMax();
   if (!posts_->IsLong(url)) return MHD_YES;
-  if (long_places_ >= clients_max_ / 4 * 3) {
-    const std::string why =
-        "too many HTTP/1 watches and locks are open, so the request was not "
-        "applied: use gRPC or another node, or raise this node's limit of open "
-        "files";
-    log_(why);
+  if (!HasRoomToStay()) {
+    log_(kPortIsFull);
     // The body is still read: a client that is cut off would miss the answer.
-    exchange.answer = posts_->Refusal(MHD_HTTP_SERVICE_UNAVAILABLE, why);
+    exchange.answer =
+        posts_->Refusal(MHD_HTTP_SERVICE_UNAVAILABLE, std::string(kPortIsFull));
     exchange.closes = true;
     return MHD_YES;
   }
-  exchange.places = exchange.post.is_encrypted ? 2 : 1;
-  long_places_ += exchange.places;
+  exchange.files = kFilesPerPlace * (exchange.post.is_encrypted ? 2 : 1);
+  lasting_files_ += exchange.files;
   return MHD_YES;
-}
-
-HttpAnswer Server::TooLarge() const {
-  constexpr int kContentTooLarge = 413;
-  return posts_->Refusal(kContentTooLarge,
-                         absl::StrCat("request is too large: the limit is ",
-                                      posts_->BodyBytesMax(), " bytes"));
 }
 
 void Server::Take(Exchange& exchange, absl::string_view upload) {
@@ -432,7 +467,7 @@ MHD_Result Server::HandOver(Exchange& exchange) {
   if (exchange.stream != nullptr) return BeginStream(exchange);
   exchange.is_suspended = true;
   MHD_suspend_connection(exchange.connection);
-  if (exchange.places == 0) return MHD_YES;
+  if (exchange.files == 0) return MHD_YES;
   // The library does not watch a suspended connection.
   exchange.lookout = std::make_unique<StreamWriter>(
       &loop_, /*in_chunks=*/false, [this, id = exchange.id](bool) {
@@ -455,7 +490,7 @@ ssize_t Server::OnWantsMore(Exchange& exchange) {
 
 void Server::OnCompleted(Exchange* exchange) {
   if (exchange->is_large) uploads_.Release(exchange->id);
-  long_places_ -= exchange->places;
+  lasting_files_ -= exchange->files;
   const HttpId id = exchange->id;
   const bool was_handed_over = exchange->was_handed_over;
   exchanges_.erase(id);
@@ -488,7 +523,7 @@ void Server::Say(HttpId id, absl::string_view line) {
           Resume(exchange);
         });
     Resume(exchange);
-    if (exchange.places == 0)
+    if (exchange.files == 0)
       exchange.stream->SetPatience(kPatienceSeconds * kSecond);
   }
   exchange.stream->Say(line);
@@ -511,7 +546,7 @@ size_t Server::UnsentBytes() const {
   size_t bytes = 0;
   for (const auto& [id, exchange] : exchanges_) {
     if (exchange->answer.has_value()) bytes += exchange->answer->body.size();
-    if (exchange->stream != nullptr && exchange->places == 0)
+    if (exchange->stream != nullptr && exchange->files == 0)
       bytes += exchange->stream->unread_bytes();
   }
   return bytes;
@@ -527,6 +562,18 @@ bool Server::IsIdle() const {
 }
 
 }  // namespace
+
+HttpAnswer MethodNotAllowed() {
+  return {.code = MHD_HTTP_METHOD_NOT_ALLOWED,
+          .body = "only GET and HEAD are supported here\n"};
+}
+
+HttpAnswer BodyTooLarge(const HttpPosts& posts, size_t bytes_max) {
+  constexpr int kContentTooLarge = 413;
+  return posts.Refusal(
+      kContentTooLarge,
+      absl::StrCat("request is too large: the limit is ", bytes_max, " bytes"));
+}
 
 absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Create(
     UniqueFd listener, EventLoop* loop, Handler handler, HttpPosts* posts,

@@ -15,13 +15,15 @@
 // here: the library would cut them, and would not notice that a silent client has gone.
 //
 // With `tls` clients may speak HTTPS, too, on the same port (door.h). Connections with HTTP/2
-// are handed on to `take_http2` (grpc_server.h).
+// are handed on to `take_http2` (http2_server.h).
 //
 // Bounds, and what happens:
 //   - at most `clients_max` connections are open, of which one with TLS counts as two, as
-//     does one that has yet to say what it speaks; others wait to be taken;
-//   - so that health checks find a place, long POSTs beyond three quarters of them are answered
-//     with 503, and while the port is crowded (door.h) a connection ends with its answer;
+//     does one that has yet to say what it speaks; others wait to be taken. One with HTTP/2 needs
+//     half as many descriptors, and counts as a half;
+//   - long POSTs and HTTP/2 connections share all but a reserve (door.h), so that health checks
+//     find a place. Beyond that a long POST gets 503, and an HTTP/2 connection may not stay. While
+//     the port is crowded, an HTTP/1 connection ends with its answer;
 //   - one that stands still for kPatienceSeconds is closed, unless it waits for us;
 //   - a body beyond HttpPosts::BodyBytesMax is answered with 413, at once where the
 //     request says how long it is; none of it is kept;
@@ -98,6 +100,18 @@ class HttpPosts {
   virtual void OnEnd(HttpId id) = 0;
 };
 
+// The answers that HTTP/1 and HTTP/2 give by themselves.
+HttpAnswer MethodNotAllowed();
+HttpAnswer BodyTooLarge(const HttpPosts& posts, size_t bytes_max);
+
+struct Http2Connection {
+  std::unique_ptr<Stream> stream;
+  // The connection counts against the port's limit while this lives.
+  std::shared_ptr<const void> slot;
+  // Why it may not stay, which is what its gRPC calls and long POSTs are told. Empty: it may.
+  std::string refusal;
+};
+
 // Where the answers to requests go. What is over already is ignored by all of these.
 class HttpReplies {
  public:
@@ -120,7 +134,7 @@ class HttpServer : public HttpReplies {
 
   using Handler = std::function<HttpAnswer(const HttpRequest&)>;
 
-  using TakeHttp2 = std::function<void(std::unique_ptr<Stream> connection)>;
+  using TakeHttp2 = std::function<void(Http2Connection connection)>;
 
   // `loop` and `posts` outlive it. Null: nothing is to be posted, or taken.
   static absl::StatusOr<std::unique_ptr<HttpServer>> Create(

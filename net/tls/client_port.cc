@@ -108,11 +108,10 @@ std::string CertificateOf(const PrivateKey& key,
 
 namespace {
 
-// HTTP/2 is for gRPC, whose clients speak nothing else. Browsers offer it, too, and get the
-// pages in HTTP/1.1.
+// HTTP/2 comes first: a client that offers both may want gRPC, which only HTTP/2 carries.
 int ChooseHttp(SSL*, const unsigned char** chosen, unsigned char* chosen_bytes,
                const unsigned char* offered, unsigned offered_bytes, void*) {
-  for (const absl::string_view name : {"http/1.1", "h2"}) {
+  for (const absl::string_view name : {"h2", "http/1.1"}) {
     // Each offer has its length in front.
     for (unsigned i = 0; i < offered_bytes; i += 1u + offered[i]) {
       if (i + 1 + offered[i] > offered_bytes) break;

@@ -157,6 +157,23 @@ class OwnFilesTest(unittest.TestCase):
             for path in ('/livez', '/readyz', '/health', '/metrics', '/version'):
                 self.assertEqual(self.http(anonymous, path)[0], 200, path)
 
+    @unittest.skipIf(shutil.which('curl') is None, 'it needs the package curl')
+    def test_http2_serves_pages_and_json_with_the_same_checks(self) -> None:
+        def ask(path: str, *words: object) -> str:
+            return run('curl', '--silent', '--noproxy', '*', '--cacert', self.pki / 'ca.crt',
+                       '--write-out', ' HTTP/%{http_version} %{http_code}',
+                       f'https://{self.host}:{self.port + 200}{path}', *words)
+
+        self.start()
+        client = ['--cert', self.pki / 'client.crt', '--key', self.pki / 'client.key']
+        self.assertEqual(self.redis('client', 'GET', 'k'), 'v\n')
+        self.assertRegex(ask('/v3/kv/range', '-d', RANGE, *client), '(?s)"dg==".* HTTP/2 200$')
+        self.assertRegex(ask('/v3/kv/range', '-d', RANGE), '(?s)certificate.* HTTP/2 403$')
+        self.assertRegex(ask('/v3/kv/range', '-d', RANGE, '-H', 'Origin: https://a', *client),
+                         '(?s)cross-origin.* HTTP/2 403$')
+        self.assertRegex(ask('/livez'), ' HTTP/2 200$')
+        self.assertRegex(ask('/nothing'), ' HTTP/2 404$')
+
     def test_a_session_of_a_health_check_does_not_open_the_redis_port(self) -> None:
         self.start()
         tls = ssl.create_default_context(cafile=self.pki / 'ca.crt')

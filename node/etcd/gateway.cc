@@ -14,7 +14,7 @@
 #include "absl/strings/strip.h"
 #include "core/out_of_memory.h"
 #include "net/codec/json.h"
-#include "net/http/grpc_server.h"
+#include "net/http/http2_headers.h"
 #include "node/etcd/guard.h"
 #include "node/etcd/json.h"
 

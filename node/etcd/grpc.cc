@@ -94,12 +94,12 @@ class EtcdGrpc::Responder final : public EtcdReply {
   const GrpcId id_;
 };
 
-EtcdGrpc::EtcdGrpc(EtcdApi* api, EventLoop* loop, size_t connections_max)
+EtcdGrpc::EtcdGrpc(EtcdApi* api, EventLoop* loop)
     : api_(*api),
       loop_(*loop),
       timer_(loop->AddTimer(loop->now(), [this] { Tick(); })),
-      waiting_max_(connections_max),
-      server_(loop, this, api->MessageBytesMax(), connections_max) {
+      server_(loop, this, api->MessageBytesMax()) {
+  server_.HoldGrpc();
   for (const auto* file : EtcdFiles()) {
     for (int i = 0; i < file->service_count(); ++i) {
       for (int j = 0; j < file->service(i)->method_count(); ++j) {
@@ -116,13 +116,6 @@ EtcdGrpc::EtcdGrpc(EtcdApi* api, EventLoop* loop, size_t connections_max)
                       .is_timed = true});
 }
 
-bool EtcdGrpc::Take(std::unique_ptr<Stream> connection) {
-  if (is_ready_) return server_.Take(std::move(connection));
-  if (waiting_.size() == waiting_max_) return false;
-  waiting_.emplace_back(std::move(connection));
-  return true;
-}
-
 void EtcdGrpc::Tick() {
   if (!is_ready_ && !api_.IsLoading()) {
     ready_by_ = std::min(ready_by_, loop_.now() + kStartPatience);
@@ -131,8 +124,7 @@ void EtcdGrpc::Tick() {
   timer_ = loop_.AddTimer(loop_.now() + (is_ready_ ? kSecond : kStartPause),
                           [this] { Tick(); });
   if (!is_ready_) return;
-  for (auto& connection : std::exchange(waiting_, {}))
-    server_.Take(std::move(connection));
+  server_.ReleaseGrpc();
   if (api_.service().AwaitsRoom())
     server_.ResetStalled(HttpServer::kPatienceSeconds * kSecond);
 }

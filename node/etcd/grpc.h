@@ -6,18 +6,14 @@
 
 #include <cstddef>
 #include <map>
-#include <memory>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/types.h"
 #include "net/event_loop.h"
-#include "net/http/grpc_server.h"
-#include "net/stream.h"
+#include "net/http/http2_server.h"
 #include "node/etcd/api.h"
 #include "node/etcd/grpc_stats.h"
 
@@ -25,16 +21,14 @@ namespace distdb {
 
 class EtcdGrpc : private GrpcCalls {
  public:
-  // `api` and `loop` outlive it.
-  EtcdGrpc(EtcdApi* api, EventLoop* loop, size_t connections_max);
+  // `api` and `loop` outlive it. A node that starts holds gRPC clients back until it has a leader,
+  // as etcd does, but for no more than 10 s.
+  EtcdGrpc(EtcdApi* api, EventLoop* loop);
   ~EtcdGrpc() override { loop_.Cancel(timer_); }
   EtcdGrpc(const EtcdGrpc&) = delete;
   EtcdGrpc& operator=(const EtcdGrpc&) = delete;
 
-  // As GrpcServer::Take. A node that starts holds connections back until it has
-  // a leader, as etcd does, but for no more than 10 s.
-  bool Take(std::unique_ptr<Stream> connection);
-  GrpcServer& server() { return server_; }
+  Http2Server& server() { return server_; }
   const GrpcStats& stats() const { return stats_; }
 
  private:
@@ -66,15 +60,12 @@ class EtcdGrpc : private GrpcCalls {
   TimerId timer_;
   bool is_ready_ = false;
   Time ready_by_ = kNever;
-  // Until it is ready.
-  std::vector<std::unique_ptr<Stream>> waiting_;
-  const size_t waiting_max_;
   GrpcStats stats_;
   absl::flat_hash_map<const google::protobuf::MethodDescriptor*,
                       GrpcMethodStats*>
       stats_by_method_;
   GrpcMethodStats* health_stats_ = nullptr;
-  GrpcServer server_;
+  Http2Server server_;
   std::map<GrpcId, Rpc> calls_;
 };
 

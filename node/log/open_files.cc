@@ -6,7 +6,6 @@
 #include <cstddef>
 
 #include "core/node_set.h"
-#include "net/http/grpc_server.h"
 #include "net/http/http_server.h"
 #include "net/peer/peer_links.h"
 
@@ -22,8 +21,8 @@ constexpr size_t kReserved = kNodesMax + kStrangersMax + 32;
 // A client for HTTP takes one, and another while it is sent a stream. With TLS it takes two
 // more, and counts as two.
 constexpr size_t kReservedForHttp = size_t{2} * HttpServer::kClientsMax;
-constexpr size_t kBesideGrpc = kClientsMax + kReserved + kReservedForHttp;
-constexpr size_t kGrpcMax = 20'000;
+// Under a low limit the HTTP port may use so many more, of those that Redis clients leave unused.
+constexpr size_t kLentToHttp = 1024;
 constexpr rlim_t kUseful = 90'000;
 
 }  // namespace
@@ -45,15 +44,14 @@ size_t ClientsMax(size_t open_files, bool has_http) {
   return std::min(open_files - reserved, kClientsMax);
 }
 
-size_t GrpcConnectionsMax(size_t open_files) {
-  const size_t spare = open_files - std::min(open_files, kBesideGrpc);
-  return std::min(GrpcServer::kConnectionsMin + spare, kGrpcMax);
-}
-
 size_t HttpPlacesMax(size_t open_files) {
-  const size_t spare =
-      open_files - std::min(open_files, kBesideGrpc + kGrpcMax);
-  return HttpServer::kClientsMax + spare / 2;
+  if (open_files <= kReserved + kReservedForHttp)
+    return HttpServer::kClientsMax;
+  const size_t for_clients = open_files - kReserved;
+  const size_t own = for_clients - ClientsMax(open_files, /*has_http=*/true);
+  return std::min({own + kLentToHttp, for_clients,
+                   size_t{kUseful} - kReserved - kClientsMax}) /
+         2;
 }
 
 }  // namespace distdb

@@ -18,10 +18,8 @@ size_t RaiseOpenFilesLimit();
 // ever need, but at least 1, at most 10,000.
 size_t ClientsMax(size_t open_files, bool has_http);
 
-// 1,024, and those that the others leave, up to 20,000.
-size_t GrpcConnectionsMax(size_t open_files);
-
-// Of HTTP/1 (net/http/http_server.h): 256, and what gRPC leaves in turn.
+// The one budget of gRPC, JSON and pages, in places of two descriptors (net/http/http_server.h):
+// what the others leave, and at least 256.
 size_t HttpPlacesMax(size_t open_files);
 
 }  // namespace distdb

@@ -35,12 +35,12 @@ TEST(OpenFilesTest, AndForThoseWhoComeByHttp) {
   EXPECT_EQ(ClientsMax(1'000'000, true), 10'000u);
 }
 
-TEST(OpenFilesTest, GrpcAndThenHttpGetWhatTheOthersLeave) {
-  EXPECT_EQ(GrpcConnectionsMax(4096), 1024u);
-  EXPECT_EQ(GrpcConnectionsMax(20'000), 10'288u);
-  EXPECT_EQ(GrpcConnectionsMax(90'000), 20'000u);
-  EXPECT_EQ(HttpPlacesMax(20'000), 256u);
-  EXPECT_EQ(HttpPlacesMax(90'000), 29'888u);
+TEST(OpenFilesTest, TheHttpPortGetsWhatTheOthersLeave) {
+  EXPECT_EQ(HttpPlacesMax(0), 256u);
+  EXPECT_EQ(HttpPlacesMax(1024), 400u) << "peers and the log keep theirs";
+  EXPECT_EQ(HttpPlacesMax(4096), 768u);
+  EXPECT_EQ(HttpPlacesMax(20'000), 5'400u);
+  EXPECT_EQ(HttpPlacesMax(90'000), 39'888u);
 }
 
 }  // namespace

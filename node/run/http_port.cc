@@ -17,8 +17,8 @@
 #include "core/command.h"
 #include "core/replica/health.h"
 #include "net/event_loop.h"
+#include "net/http/http2_server.h"
 #include "net/socket.h"
-#include "net/stream.h"
 #include "net/tls/keys.h"
 #include "net/unique_fd.h"
 #include "node/config/client_users.h"
@@ -87,9 +87,8 @@ absl::Status HttpPort::Open() {
   etcd_ = std::make_unique<EtcdApi>(EtcdOptions(IsLoopback(address.host)));
 
   etcd_json_ = std::make_unique<EtcdGateway>(etcd_.get());
-  etcd_grpc_ =
-      std::make_unique<EtcdGrpc>(etcd_.get(), parts_.loop.get(),
-                                 GrpcConnectionsMax(RaiseOpenFilesLimit()));
+  etcd_json_http2_ = std::make_unique<EtcdGateway>(etcd_.get());
+  etcd_grpc_ = std::make_unique<EtcdGrpc>(etcd_.get(), parts_.loop.get());
   history_ = std::make_unique<History>(parts_.loop.get(), [this] {
     uint64_t requests = 0;
     for (const auto& [method, count] : etcd_->Requests()) requests += count;
@@ -97,35 +96,21 @@ absl::Status HttpPort::Open() {
         backend_.IsLoading() ? DriverStats() : parts_.driver->stats(),
         redis_.Stats().commands, requests);
   });
+  const HttpServer::Handler pages =
+      std::bind_front(&HttpPort::AnswerPage, this);
   absl::StatusOr<std::unique_ptr<HttpServer>> http = HttpServer::Create(
-      *std::move(listener), parts_.loop.get(),
-      [this](const HttpRequest& request) {
-        if (request.path == "/history") {
-          return HttpAnswer{.type = "application/json",
-                            .body = history_->Json(EventLoop::ReadClock())};
-        }
-        if (request.path == "/metrics")
-          return AnswerHttp(request, ViewForMetrics());
-        const auto etcd = EtcdGateway::AnswerGet(request.path);
-        return etcd.has_value() ? *etcd : AnswerHttp(request, reporter_.View());
-      },
-      etcd_json_.get(), parts_.options.client_tls,
-      [this, log = ClientLog()](std::unique_ptr<Stream> connection) {
-        // Else a client that was sent away would come back at once.
-        if (members_.tracker().is_leaving() ||
-            etcd_grpc_->Take(std::move(connection)))
-          return;
-        log("too many gRPC connections, so new ones are closed; spread clients "
-            "over more nodes, or raise the limit of open files if it is below "
-            "30,000");
-      },
+      *std::move(listener), parts_.loop.get(), pages, etcd_json_.get(),
+      parts_.options.client_tls, std::bind_front(&HttpPort::TakeHttp2, this),
       HttpPlacesMax(RaiseOpenFilesLimit()));
   if (!http.ok()) return http.status();
   http_ = *std::move(http);
   etcd_json_->SetReplies(http_.get());
   http_->SetLog(ClientLog());
-  etcd_grpc_->server().set_partial_bytes_max(RequestMemory(parts_.config));
-  etcd_grpc_->server().SetLog(ClientLog());
+  Http2Server& http2 = etcd_grpc_->server();
+  http2.ServeHttp(pages, etcd_json_http2_.get());
+  etcd_json_http2_->SetReplies(&http2);
+  http2.set_partial_bytes_max(RequestMemory(parts_.config));
+  http2.SetLog(ClientLog());
   const std::string there = ToString(address);
   address_line_ =
       absl::StrCat("monitoring on http://", there,
@@ -133,6 +118,23 @@ absl::Status HttpPort::Open() {
                        ? ""
                        : absl::StrCat(", and with TLS on https://", there));
   return absl::OkStatus();
+}
+
+HttpAnswer HttpPort::AnswerPage(const HttpRequest& request) {
+  if (request.path == "/history") {
+    return {.type = "application/json",
+            .body = history_->Json(EventLoop::ReadClock())};
+  }
+  if (request.path == "/metrics") return AnswerHttp(request, ViewForMetrics());
+  const auto etcd = EtcdGateway::AnswerGet(request.path);
+  return etcd.has_value() ? *etcd : AnswerHttp(request, reporter_.View());
+}
+
+void HttpPort::TakeHttp2(Http2Connection connection) {
+  // Else a client that was sent away would come back at once.
+  if (members_.tracker().is_leaving())
+    connection.refusal = "this node is leaving the cluster; use another node";
+  etcd_grpc_->server().Take(std::move(connection));
 }
 
 EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {

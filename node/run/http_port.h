@@ -68,6 +68,8 @@ class HttpPort {
   };
 
   EtcdApi::Options EtcdOptions(bool is_on_loopback);
+  HttpAnswer AnswerPage(const HttpRequest& request);
+  void TakeHttp2(Http2Connection connection);
   // The reporter's view, and what only this port knows.
   NodeView ViewForMetrics();
   EtcdStatus StatusForEtcd() const;
@@ -85,6 +87,7 @@ class HttpPort {
   const RespServer& redis_;
   std::unique_ptr<EtcdApi> etcd_;
   std::unique_ptr<EtcdGateway> etcd_json_;
+  std::unique_ptr<EtcdGateway> etcd_json_http2_;
   std::unique_ptr<EtcdGrpc> etcd_grpc_;
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<History> history_;

@@ -1,19 +1,21 @@
-// GrpcServer: answers gRPC on connections that speak HTTP/2.
+// Http2Server: answers gRPC calls, pages and POSTs on connections that speak HTTP/2.
 //
-//   GrpcServer server(&loop, &calls, message_bytes_max);
+//   Http2Server server(&loop, &calls, message_bytes_max);
+//   server.ServeHttp(pages, &posts);        // as HttpServer does in HTTP/1
 //   server.Take(std::move(connection));     // HttpServer finds these on its port
 //   … calls.OnCall(id, …), calls.OnMessage(id, …) …
 //   server.Say(id, message);
 //   server.Finish(id, absl::OkStatus());
 //
-// nghttp2 knows the frames, the compression of headers and the windows. It does no I/O of
-// its own, and both releases of Debian have it. gRPC's own part is small: a message has a
-// length in front, and a status ends the answer.
+// Http2Session moves the frames. gRPC's own part is small: a message has a length in front, and a
+// status ends the answer.
 //
 // Bounds, and what happens:
-//   - a connection beyond `connections_max` is closed;
+//   - HttpServer counts the connections. One that may not stay gets only pages and short POSTs, and
+//     is closed within seconds;
+//   - a connection is sent one page at a time, and at most one in each event-loop iteration;
 //   - a call with a longer message than `message_bytes_max` ends with RESOURCE_EXHAUSTED,
-//     also after gzip;
+//     also after gzip, and a POST with a longer body gets 413;
 //   - large messages share kMessagesMax times as much, and wait for that by flow control
 //     (upload_budget.h). Beyond a limit for other partial messages a call is refused;
 //   - one with more than kHeaderBytesMax of headers is reset;
@@ -22,8 +24,8 @@
 //
 // Not thread-safe.
 
-#ifndef DISTDB_NET_HTTP_GRPC_SERVER_H_
-#define DISTDB_NET_HTTP_GRPC_SERVER_H_
+#ifndef DISTDB_NET_HTTP_HTTP2_SERVER_H_
+#define DISTDB_NET_HTTP_HTTP2_SERVER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -31,33 +33,21 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "net/event_loop.h"
+#include "net/http/http2_headers.h"
+#include "net/http/http_server.h"
 #include "net/http/upload_budget.h"
-#include "net/stream.h"
 
 namespace distdb {
 
 // Names a call; never used again.
-using GrpcId = uint64_t;
+using GrpcId = HttpId;
 
-struct GrpcCall {
-  std::string path;   // "/package.Service/Method"
-  std::string token;  // Of the metadata `token` or `authorization`.
-  bool is_encrypted = false;
-  std::string client;   // See Stream::certified_name.
-  std::string address;  // Of the client, without the port.
-  // The metadata `hasleader`: it is to end where the node knows of no leader.
-  bool needs_leader = false;
-  Duration timeout = 0;  // 0: the client has no deadline.
-};
-
-// The header grpc-timeout, such as "500m", up to a day. 0 if it is malformed.
-Duration ParseGrpcTimeout(absl::string_view text);
-
-// Who answers. What is over already is ignored by GrpcServer.
+// Who answers. What is over already is ignored by Http2Server.
 class GrpcCalls {
  public:
   virtual ~GrpcCalls() = default;
@@ -71,24 +61,32 @@ class GrpcCalls {
   virtual void OnGone(GrpcId id, absl::StatusCode code) = 0;
 };
 
-class GrpcServer {
+class Http2Server final : public HttpReplies {
  public:
-  static constexpr size_t kConnectionsMin = 1024;
-  static constexpr uint32_t kCallsMax = 10'000;  // Of one connection at a time.
   static constexpr size_t kMessagesMax = 8;
   static constexpr int kIgnoredMax = 5'000;
   static constexpr size_t kHeaderBytesMax = 16 * 1024;
   static constexpr size_t kUnreadBytesMax = 32 * 1024 * 1024;
 
   // `loop` and `calls` outlive it.
-  GrpcServer(EventLoop* loop, GrpcCalls* calls, size_t message_bytes_max,
-             size_t connections_max = kConnectionsMin);
-  ~GrpcServer();
-  GrpcServer(const GrpcServer&) = delete;
-  GrpcServer& operator=(const GrpcServer&) = delete;
+  Http2Server(EventLoop* loop, GrpcCalls* calls, size_t message_bytes_max);
+  ~Http2Server() override;
+  Http2Server(const Http2Server&) = delete;
+  Http2Server& operator=(const Http2Server&) = delete;
 
-  // One whose client begins with HTTP/2's preface. False: it is beyond the limit.
-  bool Take(std::unique_ptr<Stream> connection);
+  // `posts` outlives it, and answers through this object. Null: nothing is to be posted. Without
+  // this call, there are no pages either.
+  void ServeHttp(HttpServer::Handler pages, HttpPosts* posts) {
+    pages_ = std::move(pages);
+    posts_ = posts;
+  }
+
+  void Take(Http2Connection connection);
+
+  // Until ReleaseGrpc, gRPC calls wait, and a new connection is sent nothing unless it asks for a
+  // page or posts. So a gRPC client, which waits for the server's settings, uses other servers.
+  void HoldGrpc() { holds_grpc_ = true; }
+  void ReleaseGrpc();
 
   // Hears of each limit that is reached.
   void SetLog(std::function<void(absl::string_view)> log) {
@@ -97,12 +95,17 @@ class GrpcServer {
 
   void set_partial_bytes_max(size_t bytes) { partial_bytes_max_ = bytes; }
 
-  void Say(GrpcId id, absl::string_view message);
+  // For a POST.
+  void Answer(HttpId id, HttpAnswer answer) override;
+  void End(HttpId id) override { Finish(id, absl::OkStatus()); }
+
+  // Sends a gRPC message, or a line in the answer to a POST.
+  void Say(GrpcId id, absl::string_view message) override;
   // Begins or continues a message, of which `bytes_after` are still to come. Unlike what Say
   // sends, it counts in unsent_bytes() while the call goes on.
   void SayPart(GrpcId id, absl::string_view part, size_t bytes_after);
   // So much of what was said has not left yet.
-  size_t Unread(GrpcId id) const;
+  size_t Unread(GrpcId id) const override;
   // Ends the call behind what was said.
   void Finish(GrpcId id, const absl::Status& status);
 
@@ -124,7 +127,11 @@ class GrpcServer {
   EventLoop& loop_;
   GrpcCalls* calls_;
   const size_t message_bytes_max_;
-  const size_t connections_max_;
+  HttpServer::Handler pages_ = [](const HttpRequest&) {
+    return HttpAnswer{.code = 404};
+  };
+  HttpPosts* posts_ = nullptr;
+  bool holds_grpc_ = false;
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   UploadBudget uploads_;
   size_t partial_bytes_max_ = 64 * 1024 * 1024;
@@ -136,4 +143,4 @@ class GrpcServer {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NET_HTTP_GRPC_SERVER_H_
+#endif  // DISTDB_NET_HTTP_HTTP2_SERVER_H_

@@ -1,0 +1,517 @@
+#include "net/http/http2_server.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <openssl/ssl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <fstream>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/types.h"
+#include "net/event_loop.h"
+#include "net/http/grpc_test_client.h"
+#include "net/http/http2_session.h"
+#include "net/http/http_server.h"
+#include "net/socket.h"
+#include "net/stream.h"
+#include "net/tls/client_port.h"
+#include "net/tls/keys.h"
+#include "net/unique_fd.h"
+
+namespace distdb {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+constexpr Duration kPatience = 60 * kSecond;
+constexpr size_t kMessageMax = 3'000'000;
+
+enum class Speech { kClear, kTls };
+
+// On the port of an HttpServer. It answers each message with the same one.
+class Http2ServerTest : public ::testing::TestWithParam<Speech>,
+                        public GrpcCalls,
+                        public HttpPosts {
+ protected:
+  Http2ServerTest()
+      : loop_(EventLoop::Create().value()),
+        grpc_(std::make_unique<Http2Server>(loop_.get(), this, kMessageMax)) {
+    const PrivateKey key = PrivateKey::Generate().value();
+    const std::string trusted = testing::TempDir() + "/grpc_ca.pem";
+    std::ofstream(trusted) << CertificateOf(key, {"127.0.0.1"});
+    trusts_ = Trust(trusted).value();
+    const unsigned char offers[] = "\x08http/1.1\x02h2";
+    SSL_CTX_set_alpn_protos(trusts_.get(), offers, sizeof(offers) - 1);
+    grpc_->ServeHttp(
+        [this](const HttpRequest& request) {
+          ++pages_;
+          return HttpAnswer{
+              .code = request.path == "/readyz" ? 503 : 200,
+              .body = request.path == "/large"
+                          ? std::string(1'000'000, 'x')
+                          : absl::StrCat(
+                                request.path, request.verbose ? " verbose" : "",
+                                request.serializable ? " serializable" : "")};
+        },
+        this);
+    UniqueFd listener = Listen({"127.0.0.1", 0}).value();
+    port_ = LocalPort(listener).value();
+    http_ = HttpServer::Create(
+                std::move(listener), loop_.get(),
+                [](const HttpRequest&) { return HttpAnswer{.body = "page"}; },
+                this, ServeWith(key, {"127.0.0.1"}).value(),
+                [this](Http2Connection connection) {
+                  grpc_->Take(std::move(connection));
+                })
+                .value();
+  }
+
+  void OnCall(GrpcId id, GrpcCall call) override {
+    calls_.push_back(absl::StrCat(call.path, " ", call.token));
+    EXPECT_EQ(call.is_encrypted, GetParam() == Speech::kTls);
+    EXPECT_EQ(call.address, "127.0.0.1");
+    if (call.path == "/refused") {
+      grpc_->Finish(id, absl::NotFoundError("no 100% \"café\"\n"));
+    }
+  }
+  void OnMessage(GrpcId id, std::string message) override {
+    last_ = id;
+    const bool is_last = message != "more";
+    grpc_->Say(id, message);
+    if (is_last) grpc_->Finish(id, absl::OkStatus());
+  }
+  void OnHalfClose(GrpcId /*id*/) override {}
+  void OnGone(GrpcId id, absl::StatusCode /*code*/) override {
+    gone_.push_back(id);
+  }
+
+  bool Takes(absl::string_view path) const override { return path != "/get"; }
+  bool IsLong(absl::string_view path) const override {
+    return path == "/watch";
+  }
+  size_t BodyBytesMax() const override { return kMessageMax; }
+  HttpAnswer Refusal(int code, std::string why) const override {
+    return {.code = code, .body = std::move(why)};
+  }
+  void OnPost(HttpId id, HttpPost post) override {
+    last_ = id;
+    if (post.path == "/echo")
+      grpc_->Answer(id, {.code = 201, .body = post.body});
+    posts_.push_back(std::move(post));
+  }
+  void OnEnd(HttpId id) override { ended_.push_back(id); }
+
+  template <typename Holds>
+  bool Turn(Holds holds) {
+    const Time end = EventLoop::ReadClock() + kPatience;
+    while (!holds()) {
+      if (EventLoop::ReadClock() > end) return false;
+      loop_->RunOnce(kMillisecond);
+      http_->Flush();
+    }
+    return true;
+  }
+
+  std::unique_ptr<GrpcTestClient> Connect() {
+    UniqueFd socket = StartConnect({"127.0.0.1", port_}).value();
+    if (GetParam() == Speech::kClear) {
+      return std::make_unique<GrpcTestClient>(
+          std::make_unique<PlainStream>(std::move(socket)));
+    }
+    auto stream =
+        NewClientStream(std::move(socket), trusts_, "127.0.0.1").value();
+    EXPECT_TRUE(Turn([&] { return stream->Establish().value_or(false); }));
+    return std::make_unique<GrpcTestClient>(std::move(stream));
+  }
+  bool Ends(GrpcTestClient& client, int32_t call) {
+    return Turn([&] { return !client.Go() || client.At(call).is_over; });
+  }
+  // The HTTP status of the answer, once all of it has come.
+  std::string StatusOf(GrpcTestClient& client, int32_t request) {
+    GrpcTestClient::Answer& answer = client.At(request);
+    EXPECT_TRUE(Ends(client, request));
+    return answer.headers[":status"];
+  }
+  int CodeOfACall(GrpcTestClient& client) {
+    const int32_t call = client.Call("/a");
+    client.Say(call, "x", /*is_last=*/true);
+    EXPECT_TRUE(Ends(client, call));
+    return client.At(call).code.value_or(-1);
+  }
+
+  int pages_ = 0;
+  std::vector<HttpPost> posts_;
+  std::vector<HttpId> ended_;
+  std::vector<std::string> calls_;
+  std::vector<GrpcId> gone_;
+  GrpcId last_ = 0;
+  std::unique_ptr<EventLoop> loop_;
+  std::unique_ptr<Http2Server> grpc_;
+  std::unique_ptr<HttpServer> http_;
+  uint16_t port_ = 0;
+  ClientTls trusts_;
+};
+
+TEST_P(Http2ServerTest, AnswersCallsOfOneConnectionSideBySide) {
+  const auto client = Connect();
+  const int32_t small = client->Call("/a.B/C", "secret");
+  const int32_t large = client->Call("/a.B/D");
+  const std::string text(2'500'000, 'x');
+  client->Say(large, text, /*is_last=*/true);
+  client->Say(small, "", /*is_last=*/true);
+  ASSERT_TRUE(Ends(*client, small));
+  ASSERT_TRUE(Ends(*client, large));
+  EXPECT_THAT(calls_, ElementsAre("/a.B/C secret", "/a.B/D "));
+  EXPECT_THAT(client->At(small).messages, ElementsAre(""));
+  EXPECT_EQ(client->At(small).code, 0);
+  ASSERT_EQ(client->At(large).messages.size(), 1u);
+  EXPECT_TRUE(client->At(large).messages[0] == text);
+  EXPECT_TRUE(gone_.empty());
+  EXPECT_TRUE(Turn([&] { return grpc_->IsIdle(); }));
+}
+
+TEST_P(Http2ServerTest, TellsWhyACallFails) {
+  const auto client = Connect();
+  const int32_t refused = client->Call("/refused");
+  client->Say(refused, "", /*is_last=*/true);
+  ASSERT_TRUE(Ends(*client, refused));
+  EXPECT_EQ(client->At(refused).code, 5);
+  EXPECT_EQ(client->At(refused).why, "no 100%25 \"caf%C3%A9\"%0A");
+  const int32_t large = client->Call("/a.B/C");
+  client->Say(large, std::string(kMessageMax + 1, 'x'), /*is_last=*/true);
+  ASSERT_TRUE(Turn(
+      [&] { return !client->Go() || client->At(large).code.has_value(); }));
+  EXPECT_EQ(client->At(large).code, 8);
+  EXPECT_THAT(client->At(large).why, HasSubstr("the limit is 3000000"));
+}
+
+TEST_P(Http2ServerTest, LargeMessagesWaitForEachOtherAndOnlyStalledOnesFail) {
+  const auto client = Connect();
+  std::vector<int32_t> calls;
+  for (size_t i = 0; i < 2 * Http2Server::kMessagesMax + 2; ++i) {
+    calls.push_back(client->Call("/a.B/C"));
+    client->Say(calls.back(), std::string(kMessageMax, 'x'), /*is_last=*/true);
+    if (i < Http2Server::kMessagesMax) client->KeepBack(calls.back(), 1);
+  }
+  const int32_t small = client->Call("/a.B/C");
+  client->Say(small, "small", /*is_last=*/true);
+  ASSERT_TRUE(Ends(*client, small));
+  EXPECT_FALSE(client->At(calls.back()).is_over);
+  for (size_t i = Http2Server::kMessagesMax; i < calls.size(); ++i) {
+    ASSERT_TRUE(Ends(*client, calls[i]));
+    EXPECT_EQ(client->At(calls[i]).code, 0);
+  }
+  EXPECT_FALSE(gone_.empty());
+}
+
+TEST_P(Http2ServerTest, AStreamGoesOnUntilTheClientLeaves) {
+  auto client = Connect();
+  const int32_t stream = client->Call("/a.B/C");
+  for (size_t said = 1; said <= 3; ++said) {
+    client->Say(stream, "more", /*is_last=*/false);
+    ASSERT_TRUE(Turn([&] {
+      return !client->Go() || client->At(stream).messages.size() == said;
+    }));
+  }
+  client->Cancel(stream);
+  ASSERT_TRUE(Turn([&] { return !client->Go() || !gone_.empty(); }));
+  EXPECT_THAT(gone_, ElementsAre(last_));
+  grpc_->Say(last_, "to nobody");
+  const int32_t other = client->Call("/a.B/C");
+  client->Say(other, "more", /*is_last=*/false);
+  ASSERT_TRUE(Turn(
+      [&] { return !client->Go() || !client->At(other).messages.empty(); }));
+  client.reset();
+  EXPECT_TRUE(Turn([&] { return gone_.size() == 2; }));
+}
+
+TEST_P(Http2ServerTest, OnlyAClientThatAsksWithoutReadingIsCutOff) {
+  const auto client = Connect();
+  const int32_t stream = client->Call("/a.B/C");
+  client->Say(stream, "more", /*is_last=*/false);
+  ASSERT_TRUE(Turn(
+      [&] { return !client->Go() || !client->At(stream).messages.empty(); }));
+  const auto burst = [&] {
+    for (int i = 0; i < 40; ++i) grpc_->Say(last_, std::string(1'000'000, 'x'));
+  };
+  burst();
+  ASSERT_TRUE(Turn([&] {
+    return client->Go() && client->At(stream).messages.size() == 41;
+  }));
+  client->SetReads(false);
+  burst();
+  // These fit the stream's window, which the client does not see reopen.
+  for (int i = 0; i <= Http2Server::kIgnoredMax; ++i)
+    client->Say(stream, "more", /*is_last=*/false);
+  EXPECT_TRUE(Turn([&] { return client->Go() && !gone_.empty(); }));
+}
+
+TEST_P(Http2ServerTest, PagesAreOnTheSamePort) {
+  if (GetParam() == Speech::kTls) GTEST_SKIP() << "ALPN selects HTTP/2";
+  PlainStream client(StartConnect({"127.0.0.1", port_}).value());
+  std::string answer;
+  // Letter by letter, as it begins like HTTP/2.
+  for (const char letter :
+       std::string("PROPFIND / HTTP/1.1\r\nHost: a\r\n\r\n")) {
+    ASSERT_TRUE(Turn([&] {
+      const auto wrote = client.Write(absl::string_view(&letter, 1));
+      return wrote.ok() && wrote->bytes == 1;
+    }));
+    loop_->RunOnce(0);
+  }
+  EXPECT_TRUE(Turn([&] {
+    char bytes[1000];
+    const auto read = client.Read(bytes, sizeof(bytes));
+    if (read.ok()) answer.append(bytes, read->bytes);
+    return !answer.empty();
+  }));
+  EXPECT_THAT(answer, HasSubstr("HTTP/1.1 405"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Speeches, Http2ServerTest,
+                         ::testing::Values(Speech::kClear, Speech::kTls),
+                         [](const auto& each) {
+                           return each.param == Speech::kClear ? "Clear"
+                                                               : "Tls";
+                         });
+
+TEST_P(Http2ServerTest, AnAnswerCountsUntilItIsSentResetOrAbandoned) {
+  auto client = Connect();
+  const auto stall = [&] {
+    const int32_t call = client->Call("/a");
+    client->Say(call, "more", /*is_last=*/true);
+    EXPECT_TRUE(Turn(
+        [&] { return !client->Go() || !client->At(call).messages.empty(); }));
+    grpc_->Say(last_, std::string(1'000'000, 'x'));
+    grpc_->Finish(last_, absl::OkStatus());
+    grpc_->ResetStalled(kPatience);
+    EXPECT_GE(grpc_->unsent_bytes(), 1'000'000u);
+    return call;
+  };
+  const int32_t reset = stall();
+  grpc_->ResetStalled(0);
+  EXPECT_EQ(grpc_->unsent_bytes(), 0u);
+  ASSERT_TRUE(Ends(*client, reset));
+  EXPECT_NE(client->At(reset).code, 0);
+
+  const int32_t sent = stall();
+  ASSERT_TRUE(Ends(*client, sent));
+  EXPECT_EQ(client->At(sent).code, 0);
+  EXPECT_EQ(grpc_->unsent_bytes(), 0u);
+
+  stall();
+  client.reset();
+  EXPECT_TRUE(Turn([&] { return grpc_->unsent_bytes() == 0; }));
+}
+
+TEST_P(Http2ServerTest, AClientMayCancelAnyNumberOfCalls) {
+  const auto client = Connect();
+  for (size_t done = 100; done <= 3'000; done += 100) {
+    std::vector<int32_t> calls;
+    while (calls.size() < 100) calls.push_back(client->Call("/a"));
+    ASSERT_TRUE(Turn([&] { return !client->Go() || calls_.size() == done; }));
+    for (const int32_t call : calls) client->Cancel(call);
+    ASSERT_TRUE(Turn([&] { return !client->Go() || gone_.size() == done; }));
+    ASSERT_EQ(gone_.size(), done);
+  }
+  EXPECT_EQ(CodeOfACall(*client), 0);
+}
+
+TEST_P(Http2ServerTest, AClientThatCancelsCallsWithoutReadingIsCutOff) {
+  if (GetParam() == Speech::kTls) GTEST_SKIP() << "it does not use the port";
+  int ends[2];
+  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+  grpc_->Take({std::make_unique<PlainStream>(UniqueFd(ends[1]))});
+  GrpcTestClient client(std::make_unique<PlainStream>(UniqueFd(ends[0])));
+  EXPECT_EQ(StatusOf(client, client.Request("PUT", "/")), "405");
+  client.SetReads(false);
+  size_t sent = 0;
+  for (; sent < 3 * Http2Session::kQueuedFramesMax && client.Go();
+       sent += 100) {
+    std::vector<int32_t> requests;
+    while (requests.size() < 100)
+      requests.push_back(client.Request("PUT", "/"));
+    client.Go();
+    for (const int32_t request : requests) client.Cancel(request);
+    loop_->RunOnce(0);
+  }
+  EXPECT_GT(sent, Http2Session::kQueuedFramesMax);
+  EXPECT_LT(sent, 3 * Http2Session::kQueuedFramesMax);
+}
+
+TEST_P(Http2ServerTest, APageHasItsOwnStatusAndTheHeadersOfHttp1) {
+  const auto client = Connect();
+  const int32_t page =
+      client->Request("GET", "/a%20b?x&verbose&serializable=true");
+  const int32_t head = client->Request("HEAD", "/page");
+  const int32_t unready = client->Request(
+      "GET", "/readyz", "", {{"content-type", "application/grpc"}});
+  EXPECT_EQ(StatusOf(*client, page), "200");
+  EXPECT_EQ(client->At(page).body, "/a b verbose serializable");
+  EXPECT_EQ(client->At(page).headers["x-frame-options"], "SAMEORIGIN");
+  EXPECT_EQ(client->At(page).headers["cache-control"], "no-store");
+  EXPECT_EQ(StatusOf(*client, head), "200");
+  EXPECT_EQ(client->At(head).headers["content-length"], "5");
+  EXPECT_EQ(client->At(head).body, "");
+  EXPECT_EQ(StatusOf(*client, unready), "503");
+  EXPECT_TRUE(calls_.empty());
+}
+
+TEST_P(Http2ServerTest, AClientThatDoesNotReadIsMadeOnlyOnePage) {
+  const auto client = Connect();
+  client->SetReads(false);
+  std::vector<int32_t> pages;
+  while (pages.size() < 20) pages.push_back(client->Request("GET", "/large"));
+  client->Call("/last");
+  ASSERT_TRUE(Turn([&] { return !client->Go() || !calls_.empty(); }));
+  EXPECT_EQ(CodeOfACall(*Connect()), 0);
+  EXPECT_EQ(pages_, 1);
+  client->SetReads(true);
+  for (const int32_t page : pages) EXPECT_EQ(StatusOf(*client, page), "200");
+}
+
+TEST_P(Http2ServerTest, APostBringsAllThatItsPermissionChecksNeed) {
+  const auto client = Connect();
+  const std::string body(kMessageMax, 'x');
+  const int32_t request =
+      client->Request("POST", "/echo?a", body,
+                      {{"origin", "o"},
+                       {"content-type", "application/grpc-web"},
+                       {"authorization", "a"},
+                       {"grpc-metadata-hasleader", "true"},
+                       {"grpc-timeout", "1S"}});
+  EXPECT_EQ(StatusOf(*client, request), "201");
+  EXPECT_TRUE(client->At(request).body == body);
+  ASSERT_EQ(posts_.size(), 1u);
+  const HttpPost& post = posts_[0];
+  EXPECT_THAT((std::vector{post.host, post.origin, post.content_type,
+                           post.authorization, post.has_leader, post.timeout,
+                           post.address}),
+              ElementsAre("127.0.0.1", "o", "application/grpc-web", "a", "true",
+                          "1S", "127.0.0.1"));
+  EXPECT_EQ(post.is_encrypted, GetParam() == Speech::kTls);
+  EXPECT_THAT(ended_, ElementsAre(last_));
+}
+
+TEST_P(Http2ServerTest, ARequestThatIsNotServedGetsAnHttpError) {
+  const auto client = Connect();
+  const auto status = [&](const std::string& method, const std::string& path,
+                          const std::string& body,
+                          const std::string& length = "") {
+    return StatusOf(*client, client->Request(method, path, body,
+                                             {{"content-length", length}}));
+  };
+  EXPECT_EQ(status("POST", "/get", "{}"), "405");
+  EXPECT_EQ(status("OPTIONS", "/echo", ""), "405");
+  EXPECT_EQ(status("POST", "/echo", "{}", "1"), "400");
+  EXPECT_EQ(status("POST", "/echo", "{}", "3"), "400");
+  EXPECT_EQ(status("POST", "/echo", "{}", "1000000000"), "413");
+  EXPECT_EQ(status("POST", "/echo", std::string(kMessageMax + 1, 'x')), "413");
+  EXPECT_TRUE(posts_.empty());
+}
+
+TEST_P(Http2ServerTest, AStreamOfLinesGoesOnUntilEitherSideEndsIt) {
+  const auto client = Connect();
+  for (const size_t count : {1, 2}) {
+    const int32_t watch = client->Request("POST", "/watch", "{}");
+    ASSERT_TRUE(Turn([&] { return !client->Go() || posts_.size() == count; }));
+    grpc_->Say(last_, "one\n");
+    ASSERT_TRUE(Turn(
+        [&] { return !client->Go() || client->At(watch).body == "one\n"; }));
+    if (count == 1) {
+      grpc_->Say(last_, "two\n");
+      grpc_->End(last_);
+      EXPECT_EQ(StatusOf(*client, watch), "200");
+      EXPECT_EQ(client->At(watch).body, "one\ntwo\n");
+    } else {
+      client->Cancel(watch);
+    }
+    EXPECT_TRUE(Turn([&] { return client->Go() && ended_.size() == count; }));
+  }
+}
+
+TEST_P(Http2ServerTest, WhatGoawayTellsTheClientToRepeatIsNotExecuted) {
+  const auto client = Connect();
+  EXPECT_EQ(CodeOfACall(*client), 0);
+  client->Call("/late");
+  const int32_t post = client->Request("POST", "/echo", "{}");
+  ASSERT_TRUE(client->Go());
+  grpc_->SayGoodbye();
+  EXPECT_EQ(StatusOf(*client, post), "");
+  EXPECT_EQ(calls_.size(), 1u);
+  EXPECT_TRUE(posts_.empty());
+}
+
+TEST_P(Http2ServerTest, PagesAreServedWhileGrpcIsHeldBack) {
+  grpc_->HoldGrpc();
+  const auto client = Connect();
+  const int32_t call = client->Call("/a");
+  client->Say(call, std::string(200'000, 'x'), /*is_last=*/true);
+  EXPECT_EQ(StatusOf(*client, client->Request("GET", "/livez")), "200");
+  EXPECT_TRUE(calls_.empty());
+  grpc_->ReleaseGrpc();
+  ASSERT_TRUE(Ends(*client, call));
+  EXPECT_EQ(client->At(call).code, 0);
+}
+
+TEST_P(Http2ServerTest,
+       ConnectionsShareOneBudgetWithWatchesAndLeaveRoomForHealthChecks) {
+  rlimit files{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &files), 0);
+  files.rlim_cur = files.rlim_max;
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &files), 0);
+  const auto http1 = [&](absl::string_view request) {
+    UniqueFd socket = StartConnect({"127.0.0.1", port_}).value();
+    EXPECT_TRUE(WriteSome(socket, request).ok());
+    return socket;
+  };
+  const auto status_line = [&](const UniqueFd& socket) {
+    std::string line(12, ' ');
+    EXPECT_TRUE(Turn(
+        [&] { return ReadSome(socket, line.data(), line.size())->bytes > 0; }));
+    return line;
+  };
+  constexpr absl::string_view kWatch =
+      "POST /watch HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n";
+  // Of 192 places, watches take 150, and connections half a place each.
+  std::vector<UniqueFd> watches;
+  while (watches.size() < 150) {
+    watches.push_back(http1(kWatch));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == watches.size(); }));
+  }
+  std::vector<std::unique_ptr<GrpcTestClient>> clients;
+  while (clients.size() < 84)
+    ASSERT_EQ(CodeOfACall(*clients.emplace_back(Connect())), 0);
+
+  EXPECT_EQ(CodeOfACall(*Connect()), 14);
+  EXPECT_EQ(status_line(http1(kWatch)), "HTTP/1.1 503");
+  const auto watcher = Connect();
+  EXPECT_EQ(StatusOf(*watcher, watcher->Request("POST", "/watch")), "503");
+  EXPECT_EQ(status_line(http1("GET /livez HTTP/1.0\r\n\r\n")), "HTTP/1.1 200");
+  const auto probe = Connect();
+  EXPECT_EQ(StatusOf(*probe, probe->Request("GET", "/livez")), "200");
+  const auto silent = Connect();
+  EXPECT_TRUE(Turn([&] { return !silent->Go(); }));
+
+  clients.pop_back();
+  EXPECT_TRUE(Turn([&] { return CodeOfACall(*Connect()) == 0; }));
+}
+
+TEST(GrpcTimeoutTest, ReadsEachUnitAndNeverOverflows) {
+  EXPECT_EQ(ParseGrpcTimeout("4999873u"), 4'999'873 * kMicrosecond);
+  EXPECT_EQ(ParseGrpcTimeout("2M"), 120 * kSecond);
+  EXPECT_EQ(ParseGrpcTimeout("99999999H"), 86'400 * kSecond);
+  for (const char* bad : {"", "S", "5", "-1S", "1.5S"})
+    EXPECT_EQ(ParseGrpcTimeout(bad), 0) << bad;
+}
+
+}  // namespace
+}  // namespace distdb
