@@ -197,6 +197,8 @@ class AuthTest(unittest.TestCase):
         requests = ['GET ann/later', 'MGET ann/later ann/a', 'SET ann/a intruder', 'DEL ann/a',
                     'MULTI\r\nSET ann/a intruder\r\nGET ann/later\r\nEXEC',
                     'GET ann/a\r\nSET ann/a intruder', 'DISTDB.BACKUP 0', 'FLUSHALL',
+                    'GET ann/later\r\nRESET', 'SET ann/a intruder\r\nRESET',
+                    'GET ann/later\r\nAUTH bob bob-pw',
                     'EVAL "redis.call(\'SET\', KEYS[1], \'intruder\')" 1 ann/a',
                     'EVAL "return redis.call(\'GET\', KEYS[1])" 1 ann/later']
         for mode, nodes in ('raft', 3), ('ordered', 4):
@@ -210,6 +212,7 @@ class AuthTest(unittest.TestCase):
             for user in '', 'ann':
                 links = [self.connect(nodes - 1, user) for _ in requests]
                 bob = self.connect(nodes - 1, 'bob') if user else None
+                script = self.connect(nodes - 1, user and 'bob')
                 self.cluster.pause(nodes - 1)
                 if user:
                     self.must('auth/user/revoke', name='ann', role='ann')
@@ -220,13 +223,14 @@ class AuthTest(unittest.TestCase):
                     link.sendall(f'{request}\r\nQUIT\r\n'.encode())
                 if bob:
                     bob.sendall(b'SET bob/a 1\r\n')
+                    script.sendall(b'EVAL "return redis.call(\'SET\', KEYS[1], 1)" 1 bob/b\r\n')
                 self.cluster.go_on(nodes - 1)
                 for link, request in zip(links, requests, strict=True):
                     with contextlib.suppress(ConnectionError):
                         self.assertNotIn(f'secret{user}'.encode(), link.makefile('rb').read(),
                                          (mode, user, request))
                 if bob:
-                    self.assertEqual(bob.recv(64), b'+OK\r\n')
+                    self.assertEqual([bob.recv(64), script.recv(64)], [b'+OK\r\n'] * 2)
                 # This write follows any that the node has let through.
                 self.assertEqual(self.redis(nodes - 1, 'AUTH root root-pw', 'SET b 1'), ['+OK'] * 2)
                 self.assertEqual(self.must('kv/range', key=encoded('ann/a'))['kvs'][0]['value'],

@@ -47,6 +47,11 @@ bool BypassesReplica(const CommandArguments& arguments) {
            arguments[1] == "0"));
 }
 
+bool ChangesUser(const CommandArguments& arguments) {
+  return absl::EqualsIgnoreCase(arguments[0], "reset") ||
+         CredentialsOf(arguments).has_value();
+}
+
 }  // namespace
 
 Session::Session(std::unique_ptr<Stream> stream, const CommandContext& context,
@@ -188,10 +193,7 @@ void Session::Pump() {
 }
 
 void Session::ParseRequests(size_t& bytes_max) {
-  if (!held_.empty() && loop_->now() >= held_timer_.deadline &&
-      (verified_ == nullptr || verified_->has_value())) {
-    Add(std::exchange(held_, {}));
-  }
+  if (MayTakeHeld()) Add(std::exchange(held_, {}));
   while (parsing_ && HasRoom()) {
     parser_.set_is_stranger(is_stranger());
     absl::StatusOr<std::optional<RequestParser::Arguments>> arguments =
@@ -218,7 +220,17 @@ void Session::ParseRequests(size_t& bytes_max) {
   }
 }
 
+bool Session::MayTakeHeld() const {
+  return !held_.empty() && loop_->now() >= held_timer_.deadline &&
+         (verified_ == nullptr || verified_->has_value()) &&
+         (pipeline_.empty() || !ChangesUser(held_));
+}
+
 void Session::Add(RequestParser::Arguments arguments) {
+  if (!pipeline_.empty() && ChangesUser(arguments)) {
+    held_ = std::move(arguments);
+    return;
+  }
   const Time from = connection_.UnderstandableFrom(arguments);
   if (from > loop_->now()) {
     held_ = std::move(arguments);
@@ -358,7 +370,8 @@ bool Session::GiveUpWhenStuck(Time since) {
 }
 
 bool Session::CanGoOn() const {
-  if (!requests_.empty() || pipeline_.CanStart(output_.size())) return true;
+  if (!requests_.empty() || pipeline_.CanStart(output_.size()) || MayTakeHeld())
+    return true;
   return parsing_ && HasRoom() &&
          (!parser_is_hungry_ || !backlog_.empty() || input_ended_);
 }

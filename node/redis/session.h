@@ -17,6 +17,9 @@
 // and as much of answers. A password may be held until sign_in_pace.h lets it
 // pass and UserSource has verified it, and so is what follows.
 //
+// Invariant: all unanswered requests are of the session's current user, so RenewUser can judge
+// them. A request that changes the user is held until those before it are answered.
+//
 // States, in this order:
 //   open       requests are read, until QUIT, the client's end, or an error
 //              after which no request can be found
@@ -165,6 +168,7 @@ class Session : public FdHandler {
   void Pump();
   // Takes at most `bytes_max` from the backlog, and counts it off.
   void ParseRequests(size_t& bytes_max);
+  bool MayTakeHeld() const;
   void Add(RequestParser::Arguments arguments);
   // Holds a request whose password or permission cannot be checked at once.
   bool HoldToVerify(RequestParser::Arguments& arguments);
@@ -204,7 +208,7 @@ class Session : public FdHandler {
   RequestParser parser_;
   // There is no whole request in the parser.
   bool parser_is_hungry_ = true;
-  // One that tries a password too soon; empty: none.
+  // The request that has to wait; empty: none.
   RequestParser::Arguments held_;
   TimerId held_timer_;
   // While its password is verified, and until it is understood: the result.
