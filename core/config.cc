@@ -56,7 +56,8 @@ absl::Status CheckCluster(const Config& config) {
     return absl::InvalidArgumentError(
         absl::StrCat("members contains a node id above ", config.nodes - 1));
   }
-  if (config.starts_under_grants && config.entry_format < kEntryFormat3) {
+  if (config.starts_under_grants &&
+      (config.mode != Mode::kOrdered || config.entry_format < kEntryFormat3)) {
     return absl::InvalidArgumentError(
         "starts_under_grants needs mode ordered with entry format 3 or later");
   }

@@ -134,7 +134,8 @@ struct Config {
 };
 
 constexpr uint32_t LatestEntryFormat(Mode mode) {
-  return mode == Mode::kOrdered ? kEntryFormat4 : kEntryFormat2;
+  return mode == Mode::kOrdered || mode == Mode::kRaft ? kEntryFormat4
+                                                       : kEntryFormat2;
 }
 
 inline NodeSet MembersOf(const Config& config) {

@@ -207,14 +207,16 @@ std::vector<Subcommand> DataSubcommands() {
        "FILE",
        "Restores a backup or an etcd snapshot into a running cluster.",
        RestoreFlags(),
-       1,
+       0,
        1,
        RunRestore,
        "distdb restore /backups/monday --dir=new\n"
        "  distdb restore snapshot.db                 from `etcdctl snapshot "
        "save`\n"
        "  gunzip < monday.gz | distdb restore -\n"
-       "  distdb restore /backups/monday --dry_run   only verifies the file",
+       "  distdb restore /backups/monday --dry_run   only verifies the file\n"
+       "  distdb restore --abandon --dir=new         drops an unfinished "
+       "restore",
        nullptr,
        {"dir"}},
   };

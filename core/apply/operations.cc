@@ -325,6 +325,7 @@ class Transactor {
     std::optional<etcd::Account> account;
     if (!etcd::Decode(operation.value, request, &account) ||
         etcd::FormatOf(request) > format_ ||
+        std::holds_alternative<etcd::RestoreStep>(request) ||
         (account.has_value() && format_ < kEntryFormat2)) {
       return Error("ERR a request that no node has made");
     }
@@ -354,12 +355,45 @@ bool Holds(const GuardView& guard, const Store& store) {
          (entry == nullptr ? 0 : entry->version.timestamp.value());
 }
 
+// The request of the first operation, if that is of this type.
+template <typename Is>
+std::optional<Is> FirstRequest(const TransactionView& transaction) {
+  etcd::Request request;
+  if (transaction.operations.empty() ||
+      transaction.operations[0].kind != OperationKind::kEtcd ||
+      !etcd::Decode(transaction.operations[0].value, request) ||
+      !std::holds_alternative<Is>(request))
+    return std::nullopt;
+  return std::get<Is>(std::move(request));
+}
+
+std::optional<etcd::RestoreStep> RestoreStepOf(
+    const TransactionView& transaction, uint32_t format) {
+  if (format < kEntryFormat4 || transaction.operations.empty() ||
+      !etcd::IsRestoreStep(transaction.operations[0].value))
+    return std::nullopt;
+  return FirstRequest<etcd::RestoreStep>(transaction);
+}
+
+// Nodes propose these to keep the history within their memory, also during a restore.
+bool OnlyLimitsHistory(const TransactionView& transaction) {
+  if (transaction.operations.size() != 1) return false;
+  const auto retain = FirstRequest<etcd::Retain>(transaction);
+  return retain.has_value() ? retain->is_default
+                            : FirstRequest<etcd::Trim>(transaction).has_value();
+}
+
 }  // namespace
 
 Outcome Transact(const TransactionView& transaction, const Version& version,
                  size_t value_bytes_max, Store& store, bool is_awaited,
                  uint32_t format, const WriteRules& rules) {
   Outcome outcome;
+  const std::optional<etcd::RestoreStep> step =
+      RestoreStepOf(transaction, format);
+  outcome.meets_restore = store.is_restoring() && !step.has_value() &&
+                          !OnlyLimitsHistory(transaction);
+  if (outcome.meets_restore) return outcome;
   for (const GuardView& guard : transaction.guards) {
     if (!Holds(guard, store)) return outcome;
   }
@@ -376,6 +410,17 @@ Outcome Transact(const TransactionView& transaction, const Version& version,
     if (skipped > 0) {
       --skipped;
       outcome.results.push_back(Nothing());
+      continue;
+    }
+    if (step.has_value() && outcome.results.empty()) {
+      // A repeated kBegin must not remove what has been restored since the first.
+      const bool is_repeated = step->kind == etcd::RestoreStep::Kind::kBegin &&
+                               step->id == store.restore_state().id;
+      const etcd::Answer answer =
+          etcd::Apply(*step, version, store, is_awaited, rules);
+      outcome.results.push_back(Bytes(etcd::Encode(answer)));
+      if (is_repeated || std::holds_alternative<etcd::Refusal>(answer.is))
+        skipped = INT64_MAX;
       continue;
     }
     outcome.results.push_back(transactor.Do(operation));

@@ -22,7 +22,9 @@ namespace distdb {
 struct Outcome {
   bool executed = false;  // Whether all guards held.
   std::vector<Result> results;
-  bool exceeds_quota = false;  // Then nothing was done.
+  // With either of these, nothing was done.
+  bool exceeds_quota = false;
+  bool meets_restore = false;
 };
 
 // Does the operations in order, at the store's time, as the write with this

@@ -72,6 +72,7 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
   } else {
     applied.expired = store.RemoveExpired(version);
     rules = {.expires_by_votes = true,
+             .has_format4 = format >= kEntryFormat4,
              .stamp = MillisecondsOf(batch),
              .changed_leases = &applied.changed_leases};
     if (configuration->grants.has_value()) {
@@ -97,8 +98,10 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
     if (i + kPrefetched < mutations.size()) {
       store.Prefetch(mutations[i + kPrefetched].key);
     }
-    if (rules.own != nullptr && !FitsQuotas(mutations[i], rules, store)) {
-      applied.refused.push_back(i);
+    if (store.is_restoring() ||
+        (rules.own != nullptr && !FitsQuotas(mutations[i], rules, store))) {
+      (store.is_restoring() ? applied.met_restore : applied.refused)
+          .push_back(i);
       applied.existed.push_back(false);
       continue;
     }

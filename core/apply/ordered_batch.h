@@ -27,6 +27,8 @@ struct Applied {
   // leases that were created, renewed or removed.
   std::vector<size_t> refused;
   std::vector<int64_t> changed_leases;
+  std::vector<size_t>
+      met_restore;  // The mutations that were refused for one, ascending.
 };
 
 // First the time goes on to that of the batch, then all that it holds is done,

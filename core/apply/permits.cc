@@ -40,6 +40,11 @@ struct WriteReview::EtcdVisitor {
   void operator()(const etcd::Retain&) { review.NeedKey(""); }
   void operator()(const etcd::Restore&) { review.NeedKey(""); }
   void operator()(const etcd::Import&) { review.NeedKey(""); }
+  void operator()(const etcd::RestoreStep& step) {
+    review.is_covered_ &= review.format_ >= kEntryFormat4;
+    review.NeedKey("");
+    if (!step.last_changes.empty()) (*this)(etcd::ChangeAuth());
+  }
   // Under grants users are local: a node can claim any user, and voters would learn the hashes.
   void operator()(const etcd::ChangeAuth&) {
     review.is_covered_ &= !review.configuration_.grants.has_value();

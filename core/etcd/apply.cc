@@ -27,6 +27,9 @@ constexpr int64_t kMsMax = int64_t{1} << 50;
 constexpr Revision kRevisionMax = Revision{1} << 62;
 constexpr int kLevelsMax = 100;  // Of transactions in transactions.
 
+// Added to each TTL while a restore runs, since no client can renew a lease then.
+constexpr int64_t kPausedSeconds = 1'000'000'000;
+
 // In place of a request's index: an account follows, or only its name, and then the request.
 constexpr uint8_t kAccountTag = 0xfe;
 constexpr uint8_t kAccountNameTag = 0xff;
@@ -88,10 +91,11 @@ class Applier {
   Outcome operator()(const LeaseGrant& grant) {
     if (IsVoid(grant)) return NoSuchLease();
     if (store_.leases()->Find(grant.id) != nullptr) return LeaseExists();
-    store_.leases()->Grant(grant.id, grant.ttl, EndOf(grant.ttl));
+    Renew(grant.id, store_.is_restoring()
+                        ? std::min(grant.ttl, kMsMax) + kPausedSeconds
+                        : grant.ttl);
     if (rules_.own != nullptr)
       store_.leases()->SetOwner(grant.id, rules_.own->first);
-    NoteRenewal(grant.id);
     return LeaseAnswer{grant.id, grant.ttl};
   }
   Outcome operator()(const LeaseRevoke& revoke) {
@@ -108,10 +112,10 @@ class Applier {
       return LeaseAnswer{alive.id, 0};
     }
     if (!MayUse(alive.id)) return IsDenied();
-    const int64_t ttl = lease->ttl;
-    store_.leases()->Grant(alive.id, ttl, EndOf(ttl));
-    NoteRenewal(alive.id);
-    return LeaseAnswer{alive.id, ttl};
+    if (rules_.own != nullptr && lease->owner == Lease::kUnclaimed)
+      store_.leases()->SetOwner(alive.id, rules_.own->first);
+    Renew(alive.id, lease->ttl);
+    return LeaseAnswer{alive.id, lease->ttl};
   }
   Outcome operator()(const EndLeases&) {
     Leases& leases = *store_.leases();
@@ -194,7 +198,71 @@ class Applier {
     return outcome;
   }
 
+  Outcome operator()(const RestoreStep& step) {
+    const RestoreState& state = store_.restore_state();
+    const bool is_own = step.id != 0 && step.id == state.id;
+    switch (step.kind) {
+      case RestoreStep::Kind::kBegin:
+        if (step.id == 0) return NoRestore();
+        return is_own ? Answer::Done() : BeginRestore(step.id);
+      case RestoreStep::Kind::kAbandon:
+        if (!state.is_running) return NoRestore();
+        DropRestored();
+        store_.SetRestoreState({}, version_);
+        return Answer::Done();
+      case RestoreStep::Kind::kContinue:
+        if (!is_own || !state.is_running) return IsSuperseded();
+        return Answer::Done();
+      case RestoreStep::Kind::kFinish:
+        if (!is_own) return IsSuperseded();
+        return state.is_running ? FinishRestore(step) : Answer::Done();
+    }
+    return NoRestore();
+  }
+
  private:
+  Outcome BeginRestore(uint64_t id) {
+    if (!store_.is_restoring() && store_.CountKeys().all > 0)
+      return IsNotEmpty();
+    DropRestored();
+    store_.SetRestoreState(
+        {.id = id, .is_running = true, .had_users = !store_.auth().empty()},
+        version_);
+    return Answer::Done();
+  }
+
+  void DropRestored() {
+    if (store_.history() == nullptr) return;
+    while (!store_.leases()->all().empty())
+      End(store_.leases()->all().begin()->first);
+    if (store_.is_restoring() && !store_.restore_state().had_users)
+      store_.MutableAuth().Clear();
+    // Or a client could read what is removed at an earlier revision.
+    if (store_.is_restoring())
+      store_.history()->GoOnFrom(store_.history()->now() + 1);
+  }
+
+  Outcome FinishRestore(const RestoreStep& step) {
+    Outcome changed = (*this)(ChangeAuth{step.last_changes, true});
+    if (!std::holds_alternative<Answer::Done>(changed)) return changed;
+    store_.SetRestoreState({.id = step.id}, version_);
+    KeyHistory* const history = store_.history();
+    if (history == nullptr) return changed;
+    for (const auto& [id, lease] : store_.leases()->all())
+      Renew(id, std::max(lease.ttl, kPausedSeconds + 1) - kPausedSeconds);
+    // Earlier revisions have only a part of the data.
+    if (history->compacted() < history->now()) history->Compact(history->now());
+    return changed;
+  }
+
+  // Whether the grant that owns the key's lease could attach the key itself.
+  bool IsOfSameGrant(const Restore::Key& key) const {
+    if (!rules_.has_format4) return false;
+    const auto owner =
+        rules_.grants->find(store_.leases()->Find(key.lease)->owner);
+    return owner != rules_.grants->end() && owner->second.Covers(key.key);
+  }
+
   // `modified` is empty, or has the mod_revision of each key.
   Outcome Load(const Restore& restore, const std::vector<Revision>& modified) {
     if (restore.revision > kRevisionMax) return IsInFuture();
@@ -210,10 +278,14 @@ class Applier {
     for (const Restore::Key& each : restore.keys) {
       if (IsTooLarge(each.key, each.value)) return TooLarge();
       if (!is_granted(each.lease)) return NoSuchLease();
-      if (!MayUse(each.lease)) return IsDenied();
+      if (!MayUse(each.lease) && !IsOfSameGrant(each)) return IsDenied();
     }
     store_.history()->GoOnFrom(restore.revision);
-    for (const LeaseGrant& grant : restore.leases) (*this)(grant);
+    for (const LeaseGrant& grant : restore.leases) {
+      if (std::holds_alternative<LeaseAnswer>((*this)(grant)) &&
+          rules_.own != nullptr && rules_.has_format4)
+        store_.leases()->SetOwner(grant.id, Lease::kUnclaimed);
+    }
     for (size_t i = 0; i < restore.keys.size(); ++i) {
       const Restore::Key& each = restore.keys[i];
       const Lineage was{.create_revision = each.create_revision,
@@ -231,7 +303,8 @@ class Applier {
            std::clamp(ttl, -kMax, kMax) * kMsPerSecond;
   }
 
-  void NoteRenewal(int64_t id) {
+  void Renew(int64_t id, int64_t ttl) {
+    store_.leases()->Grant(id, ttl, EndOf(ttl));
     if (rules_.expires_by_votes)
       store_.leases()->SetRenewal(id, version_.timestamp.value());
     if (rules_.changed_leases != nullptr) rules_.changed_leases->push_back(id);
@@ -395,11 +468,10 @@ distdb::Operation AsOperation(const Request& request,
 std::string Encode(const Answer& answer) { return Write(answer); }
 bool Decode(absl::string_view bytes, Request& request,
             std::optional<Account>* account) {
-  const uint8_t tag = bytes.empty() ? 0 : static_cast<uint8_t>(bytes[0]);
-  if (tag == kAccountTag || tag == kAccountNameTag) {
+  if (HasAccount(bytes)) {
     FieldReader head(bytes.substr(1));
     Account read;
-    if (tag == kAccountTag) {
+    if (static_cast<uint8_t>(bytes[0]) == kAccountTag) {
       head(read);
     } else {
       head(read.name);
@@ -455,8 +527,20 @@ size_t BytesOf(const Restricted& request) {
 
 }  // namespace
 
+bool HasAccount(absl::string_view bytes) {
+  const uint8_t tag = bytes.empty() ? 0 : static_cast<uint8_t>(bytes[0]);
+  return tag == kAccountTag || tag == kAccountNameTag;
+}
+
+bool IsRestoreStep(absl::string_view bytes) {
+  static const size_t index = Request(RestoreStep()).index();
+  return !bytes.empty() && static_cast<uint8_t>(bytes[0]) == index;
+}
+
 uint32_t FormatOf(const Request& request) {
-  if (std::holds_alternative<Trim>(request)) return kEntryFormat4;
+  if (std::holds_alternative<Trim>(request) ||
+      std::holds_alternative<RestoreStep>(request))
+    return kEntryFormat4;
   const bool is_new = std::holds_alternative<BeginAtOne>(request) ||
                       std::holds_alternative<Restricted>(request) ||
                       std::holds_alternative<Retain>(request) ||
@@ -478,11 +562,15 @@ size_t BytesAdded(const Request& request) {
 
 Answer Apply(const Request& request, const Version& version, Store& store,
              bool is_awaited, const WriteRules& rules) {
-  store.BeginHistory(version.timestamp.value(),
-                     std::holds_alternative<BeginAtOne>(request));
+  // A history costs a cluster that has only Redis clients.
+  const auto* const step = std::get_if<RestoreStep>(&request);
+  if (step == nullptr || !step->last_changes.empty()) {
+    store.BeginHistory(version.timestamp.value(),
+                       std::holds_alternative<BeginAtOne>(request));
+  }
   Answer answer;
   answer.is = std::visit(Applier(version, is_awaited, rules, &store), request);
-  answer.revision = store.history()->now();
+  if (store.history() != nullptr) answer.revision = store.history()->now();
   return answer;
 }
 

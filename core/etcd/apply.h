@@ -30,6 +30,10 @@ bool Decode(absl::string_view bytes, Request& request,
             std::optional<Account>* account = nullptr);
 bool Decode(absl::string_view bytes, Answer& answer);
 
+// Of an encoded request, which these do not decode.
+bool HasAccount(absl::string_view bytes);
+bool IsRestoreStep(absl::string_view bytes);
+
 // The first entry format that has it (core/entry_format.h).
 uint32_t FormatOf(const Request& request);
 

@@ -38,6 +38,18 @@ inline Refusal NoSuchLease() {
 inline Refusal IsDenied() {
   return {kPermissionDenied, "etcdserver: permission denied"};
 }
+inline Refusal IsNotEmpty() {
+  return {kFailedPrecondition,
+          "the cluster holds keys; restore into an empty one, or overwrite "
+          "them with --force"};
+}
+inline Refusal IsSuperseded() {
+  return {kFailedPrecondition,
+          "this restore was abandoned, or another one has taken its place"};
+}
+inline Refusal NoRestore() {
+  return {kFailedPrecondition, "no restore is in progress"};
+}
 inline Refusal LeaseExists() {
   return {kFailedPrecondition, "etcdserver: lease already exists"};
 }

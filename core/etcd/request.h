@@ -276,10 +276,29 @@ struct Trim {
   void Fields(auto& archive) { archive(revision); }
 };
 
-using Request =
-    std::variant<Txn, Put, DeleteRange, Compact, LeaseGrant, LeaseRevoke,
-                 LeaseKeepAlive, EndLeases, Begin, Restore, ExtendLeases,
-                 BeginAtOne, Restricted, Retain, ChangeAuth, Import, Trim>;
+// A step of a restore into an empty store (core/store/restore_state.h). It counts only as the first
+// operation of a transaction, whose other operations are skipped unless it takes effect.
+struct RestoreStep {
+  enum class Kind : uint8_t {
+    // These two remove the leases and users of an unfinished restore, and a kFlush that follows
+    // them removes its keys.
+    kBegin,
+    kAbandon,  // It needs no ID.
+    kContinue,
+    kFinish,  // Applies `last_changes`, and starts the TTLs of all leases.
+  };
+
+  Kind kind = Kind::kContinue;
+  uint64_t id = 0;  // Random.
+  std::vector<AuthChange> last_changes;
+
+  void Fields(auto& archive) { archive(kind, id, last_changes); }
+};
+
+using Request = std::variant<Txn, Put, DeleteRange, Compact, LeaseGrant,
+                             LeaseRevoke, LeaseKeepAlive, EndLeases, Begin,
+                             Restore, ExtendLeases, BeginAtOne, Restricted,
+                             Retain, ChangeAuth, Import, Trim, RestoreStep>;
 
 struct KeyValue {
   std::string key;

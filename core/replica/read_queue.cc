@@ -106,7 +106,9 @@ bool ReadQueue::IsReady(const Command& read, Dot at_least,
 void ReadQueue::Serve(const Request& request, Effects& effects) const {
   Reply reply = Answer(request.client, request.request, absl::OkStatus());
   const Get* const get = std::get_if<Get>(&request.command);
-  if (get == nullptr) {
+  if (store_.is_restoring()) {
+    reply.status = RestoreInProgress();
+  } else if (get == nullptr) {
     reply.entries = store_.Page(std::get<List>(request.command), reply.more);
   } else if (const EntryPtr entry = store_.Find(get->key); entry != nullptr) {
     reply.entries.push_back({get->key, std::string(entry->value)});

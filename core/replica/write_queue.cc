@@ -318,6 +318,8 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
                                "a quota took effect while the write was in "
                                "flight; it may be partly applied");
     }
+    if (begin < end && std::ranges::binary_search(applied.met_restore, begin))
+      reply.status = RestoreInProgress();
     if (is_there && IsGuessed(applied, begin, end)) {
       reply.status = absl::DeadlineExceededError(kDoneUnseen);
     }
@@ -329,6 +331,7 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
     if (is_there && write.kind != Kind::kWrite) {
       Outcome& outcome = applied.transactions[transactions++];
       if (outcome.exceeds_quota) reply.status = QuotaExceeded();
+      if (outcome.meets_restore) reply.status = RestoreInProgress();
       if (write.kind == Kind::kWriteAsTransaction) {
         NoteExisted(outcome, reply);
       } else {

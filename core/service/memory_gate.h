@@ -93,8 +93,8 @@ class MemoryGate {
   void Disarm() { refused_bytes_ = 0; }
 
   // A log entry that frees history, where that has crowded out data. All replicas
-  // apply it, so they stay equal whatever their own memory is. `may_compact` is false at an
-  // endpoint without the empty prefix, which needs entry format 4.
+  // apply it, so they stay equal whatever their own memory is. Without `may_compact` it is an
+  // etcd::Trim, which needs entry format 4.
   std::optional<etcd::Request> Relief(uint64_t used,
                                       bool may_compact = true) const;
   // How much more memory may be used before that, or before writes are refused. Requires a history.

@@ -145,6 +145,9 @@ void MvccCalls::Barrier(const Context& context, bool serializable,
   steps_.Execute(context, std::move(command),
                  [this, stream = context.stream, authorize = context.authorize,
                   then = std::move(then)](Reply& reply) {
+                   // It may have begun since the replica served the read.
+                   if (host_.store().is_restoring())
+                     reply.status = RestoreInProgress();
                    if (reply.status.ok() && authorize != nullptr)
                      reply.status = authorize();
                    if (!reply.status.ok())

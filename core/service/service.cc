@@ -62,13 +62,18 @@ bool Service::ReplicatesUsers() const {
 
 absl::Status Service::Admit(const Request& request) const {
   absl::Status valid = Validate(request);
-  if (!valid.ok() || host_.ServesData()) return valid;
+  if (!valid.ok()) return valid;
   // `etcdctl endpoint health` reads this key, and takes only etcd's own refusal for healthy.
   const Read* const read = std::get_if<Read>(&request);
-  return read != nullptr && read->range.keys.key == "health" &&
-                 host_.HasLeader()
-             ? PermissionDenied()
-             : HoldsNoGrant();
+  const bool checks_health =
+      read != nullptr && read->range.keys.key == "health";
+  // Other requests meet a restore in the log or at their barrier, so a node that lags refuses none.
+  if (host_.store().is_restoring() &&
+      (checks_health || std::holds_alternative<CreateWatch>(request)))
+    return RestoreInProgress();
+  if (host_.ServesData()) return valid;
+  return checks_health && host_.HasLeader() ? PermissionDenied()
+                                            : HoldsNoGrant();
 }
 
 absl::Status Service::CheckSupport(const Request& request) const {
@@ -238,6 +243,12 @@ void Service::OnReply(Reply reply) { steps_.HandleReply(reply); }
 
 void Service::OnDelivered(const Delivery& delivery,
                           const std::vector<std::string>& keys) {
+  if (host_.store().is_restoring()) {
+    for (const StreamId stream : watches_.Streams())
+      host_.Fail(stream, RestoreInProgress());
+    for (const auto& [stream, request] : waiting_)
+      host_.Fail(stream, RestoreInProgress());
+  }
   if (host_.store().history() != nullptr) {
     watches_.Publish();
     return locks_.Publish();

@@ -110,6 +110,9 @@ class Service {
   // Whether the Auth API is served, and its users count.
   bool ReplicatesUsers() const;
   bool LacksLeader() const { return health_.LacksLeader(); }
+  bool IsServing() const {
+    return !LacksLeader() && !host_.store().is_restoring();
+  }
   Revision revision() const;
   // Whether no client waits for the replica, for memory or for the rest of a read.
   bool IsIdle() const { return steps_.IsIdle() && scans_.empty(); }

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/command.h"
 #include "core/etcd/refusals.h"
+#include "core/store/restore_state.h"
 
 namespace distdb::service {
 namespace {
@@ -107,6 +108,9 @@ struct Validator {
   }
   absl::Status operator()(const etcd::Put& put) const {
     absl::Status status = CheckKey(put.key);
+    if (put.key == kRestoreMarkerKey)
+      status.Update(absl::InvalidArgumentError(
+          "this key is reserved for `distdb restore`; use another one"));
     if (put.ignore_value && !put.value.empty())
       status.Update(
           absl::InvalidArgumentError("etcdserver: value is provided"));

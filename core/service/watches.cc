@@ -205,6 +205,12 @@ void Watches::CancelAll(absl::string_view reason) {
     CancelWith(watches_.begin()->first, {.reason = absl::AbortedError(reason)});
 }
 
+std::vector<StreamId> Watches::Streams() const {
+  std::vector<StreamId> all;
+  for (const auto& [stream, state] : streams_) all.push_back(stream);
+  return all;
+}
+
 void Watches::End(StreamId stream) {
   const auto own = streams_.find(stream);
   if (own == streams_.end()) return;

@@ -81,6 +81,7 @@ class Watches {
   }
 
   bool empty() const { return watches_.empty(); }
+  std::vector<StreamId> Streams() const;
   // Whether `holds` is true for the request of each watch of the stream.
   bool AllOf(StreamId stream,
              const std::function<bool(const CreateWatch&)>& holds) const;

@@ -104,6 +104,7 @@ std::string EncodeSnapshot(Store& store, bool& last, size_t bytes) {
     if (store.keeps_time() && time != 0) AppendTime(out, time);
     AppendVoterClocks(out, past.time().has_value() ? past.voter_clocks()
                                                    : store.voter_clocks());
+    AppendRestoreState(out, past.restore().value_or(store.restore_state()));
     past.End();
   }
   return out;
@@ -161,6 +162,11 @@ bool ParseOther(EntryKind kind, const Version& head, absl::string_view key,
     if (store != nullptr)
       store->RestoreRetention(
           {first, static_cast<uint32_t>(second), head.index != 0});
+    return true;
+  }
+  if (kind == EntryKind::kRestoreState) {
+    if (store != nullptr)
+      store->SetRestoreState({first, second != 0, head.index != 0});
     return true;
   }
   if (kind == EntryKind::kTime) {

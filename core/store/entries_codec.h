@@ -30,6 +30,10 @@
 //
 //   12  the retention    bytes 0 seconds follows_memory 12 0 0
 //   13  users and roles  revision 0 0 0 13 0 value, with one of AuthTable::AsChanges
+//
+// From entry format 4 on:
+//
+//   14  a restore        ID 0 is_running had_users 14 0 0
 
 #ifndef DISTDB_CORE_STORE_ENTRIES_CODEC_H_
 #define DISTDB_CORE_STORE_ENTRIES_CODEC_H_

@@ -74,6 +74,13 @@ void AppendVoterClocks(std::string& out, const VoterClocks& clocks) {
   }
 }
 
+void AppendRestoreState(std::string& out, const RestoreState& state) {
+  if (state == RestoreState()) return;
+  AppendHead(out, state.id, state.is_running ? 1 : 0, state.had_users ? 1 : 0,
+             EntryKind::kRestoreState, "");
+  AppendU32(out, 0);
+}
+
 void AppendChange(std::string& out, const KeyHistory::Change& change) {
   change.CheckValue();
   const bool was_there = change.before.has_value();

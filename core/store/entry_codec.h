@@ -13,6 +13,7 @@
 #include "core/store/entry.h"
 #include "core/store/history.h"
 #include "core/store/leases.h"
+#include "core/store/restore_state.h"
 #include "core/store/voter_clocks.h"
 
 namespace distdb {
@@ -37,6 +38,7 @@ enum class EntryKind : uint8_t {
   // From entry format 2 on.
   kRetention = 12,
   kAuth = 13,
+  kRestoreState = 14,  // From entry format 4 on.
 };
 
 // What an entry takes beside its key and its value,
@@ -48,6 +50,8 @@ inline constexpr size_t kLineageBytes = 4 * 8;
 void AppendEntry(std::string& out, absl::string_view key, const Entry& entry);
 void AppendTime(std::string& out, int64_t time);
 void AppendVoterClocks(std::string& out, const VoterClocks& clocks);
+// Nothing, for a store that has never been restored.
+void AppendRestoreState(std::string& out, const RestoreState& state);
 void AppendChange(std::string& out, const KeyHistory::Change& change);
 // The revisions the leases without their keys, and the users.
 void AppendRevisions(std::string& out, const KeyHistory& history,

@@ -279,6 +279,13 @@ Revision KeyHistory::FirstWithin(size_t bytes) const {
              : std::max(compacted_, std::prev(kept)->revision + 1);
 }
 
+size_t KeyHistory::RoomKeeping(Revision revision) const {
+  const size_t unused = BytesMax() - std::min(BytesMax(), bytes());
+  const size_t kept = retention_.bytes == 0 ? 0 : BytesMax() / 4 * 3;
+  const size_t needed = end_offset_ - OffsetOf(revision);
+  return std::max(unused, kept - std::min(kept, needed));
+}
+
 void KeyHistory::CompactBySize(Revision revision) {
   if (revision > compacted_) forced_ = revision;
   Compact(revision);

@@ -133,6 +133,8 @@ class KeyHistory {
   Revision forced() const { return forced_; }
   // The first revision whose changes and all later ones take at most `bytes`, up to now() + 1.
   Revision FirstWithin(size_t bytes) const;
+  // How many bytes may be added before the limit of its size compacts this revision.
+  size_t RoomKeeping(Revision revision) const;
   const std::deque<Mark>& marks() const { return marks_; }
 
   // The time of the log has gone on, before the next write.

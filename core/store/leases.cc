@@ -29,7 +29,8 @@ void Leases::Extend(int64_t until) {
 }
 
 void Leases::SetOwner(int64_t id, const std::string& owner) {
-  all_.at(id).owner = owner;
+  const std::string before = std::exchange(all_.at(id).owner, owner);
+  if (!before.empty() && --owned_[before] == 0) owned_.erase(before);
   if (!owner.empty()) ++owned_[owner];
 }
 
@@ -59,8 +60,7 @@ void Leases::Remove(int64_t id) {
   const auto found = all_.find(id);
   if (found == all_.end()) return;
   ends_.erase({found->second.ends_at, id});
-  const std::string& owner = found->second.owner;
-  if (!owner.empty() && --owned_[owner] == 0) owned_.erase(owner);
+  SetOwner(id, "");
   all_.erase(found);
 }
 

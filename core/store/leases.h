@@ -23,6 +23,10 @@
 namespace distdb {
 
 struct Lease {
+  // The owner of a restored lease, until a grant that covers its keys renews it. A backup does not
+  // say whose it was. The grant of the empty prefix pays for it. No grant has this name.
+  static constexpr char kUnclaimed[] = "*";
+
   int64_t ttl = 0;      // In seconds, as granted.
   int64_t ends_at = 0;  // In milliseconds, as Store::time().
   std::set<std::string> keys;
@@ -49,7 +53,7 @@ class Leases {
   void Grant(int64_t id, int64_t ttl, int64_t ends_at);
   // None ends before that.
   void Extend(int64_t until);
-  // These require that the lease exists. An owner is set once.
+  // These require that the lease exists.
   void SetOwner(int64_t id, const std::string& owner);
   void SetRenewal(int64_t id, uint64_t renewal, NodeSet votes = {});
   // Returns how many votes the lease has now, or 0 if this is not its last renewal.

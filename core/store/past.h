@@ -27,6 +27,7 @@
 #include "absl/strings/string_view.h"
 #include "core/store/entry.h"
 #include "core/store/entry_codec.h"
+#include "core/store/restore_state.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -70,6 +71,12 @@ class Past {
   // Requires time().
   const VoterClocks& voter_clocks() const { return voter_clocks_; }
 
+  // The same of the state of a restore.
+  void BeforeRestoreStep(const RestoreState& state, const Version& next) {
+    if (IsLater(next) && !restore_.has_value()) restore_ = state;
+  }
+  const std::optional<RestoreState>& restore() const { return restore_; }
+
   // The same of the revisions and the leases, which are `head` until then, with changes up
   // to before `end` (history.h).
   bool KeepsRevisions(const Version& next) const {
@@ -105,6 +112,7 @@ class Past {
     position_.reset();
     after_.reset();
     time_.reset();
+    restore_.reset();
     head_.reset();
     next_change_ = 0;
   }
@@ -112,8 +120,8 @@ class Past {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(number_, position_, time_, voter_clocks_, after_, kept_, head_,
-            end_, next_change_);
+    archive(number_, position_, time_, voter_clocks_, restore_, after_, kept_,
+            head_, end_, next_change_);
   }
 
  private:
@@ -121,6 +129,7 @@ class Past {
   std::optional<uint64_t> position_;
   std::optional<int64_t> time_;
   VoterClocks voter_clocks_;
+  std::optional<RestoreState> restore_;
   std::optional<std::string> after_;
   std::deque<std::string> kept_;
   std::optional<std::string> head_;

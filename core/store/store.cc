@@ -403,8 +403,11 @@ void Store::CountUsage(uint32_t configuration, const Grants& grants) {
 }
 
 uint64_t Store::BytesUsedBy(const std::string& grant) const {
-  const size_t owned =
-      annals_.has_value() ? annals_->leases.CountOwnedBy(grant) : 0;
+  if (!annals_.has_value()) return usage_.Of(grant);
+  size_t owned = annals_->leases.CountOwnedBy(grant);
+  if (const std::string* const restorer = usage_.PayerOf("");
+      restorer != nullptr && *restorer == grant)
+    owned += annals_->leases.CountOwnedBy(Lease::kUnclaimed);
   return usage_.Of(grant) + owned * Usage::kLeaseBytes;
 }
 

@@ -44,6 +44,7 @@
 #include "core/store/history.h"
 #include "core/store/leases.h"
 #include "core/store/past.h"
+#include "core/store/restore_state.h"
 #include "core/store/usage.h"
 #include "core/store/voter_clocks.h"
 #include "core/types.h"
@@ -175,6 +176,14 @@ class Store {
     if (arrivals_ != nullptr) arrivals_->Note(key);
   }
 
+  const RestoreState& restore_state() const { return restore_state_; }
+  bool is_restoring() const { return restore_state_.is_running; }
+  // `version` is that of the write. A snapshot passes none.
+  void SetRestoreState(const RestoreState& state, const Version& version = {}) {
+    past_.BeforeRestoreStep(restore_state_, version);
+    restore_state_ = state;
+  }
+
   // --- Where there is a history: it has been asked for once (etcd/apply.h) ---
 
   // What was written before counts as compacted.
@@ -237,7 +246,8 @@ class Store {
   // All but the entries. See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(past_, time_, keeps_time_, forgotten_, voter_clocks_);
+    archive(past_, time_, keeps_time_, forgotten_, voter_clocks_,
+            restore_state_);
     bool has_annals = annals_.has_value();
     archive(has_annals);
     if (has_annals) archive(GetAnnals());
@@ -317,6 +327,7 @@ class Store {
   Arrivals* arrivals_ = nullptr;
   std::optional<Annals> annals_;
   VoterClocks voter_clocks_;
+  RestoreState restore_state_;
   // Derived from the entries, so these are not saved.
   Usage usage_;
   std::optional<uint32_t> usage_configuration_;

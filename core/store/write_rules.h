@@ -20,6 +20,7 @@ struct WriteRules {
   }
 
   bool expires_by_votes = false;
+  bool has_format4 = false;
   int64_t stamp = 0;  // The origin's log clock, in milliseconds.
   // All grants, and that of the origin. Both are null in a cluster without grants.
   const Grants* grants = nullptr;

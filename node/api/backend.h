@@ -68,8 +68,8 @@ class Backend {
   // These require a history. Keeps the revision readable at this node for some minutes, despite
   // compactions. False: it is gone already.
   virtual bool PinHistory(Revision /*revision*/) { return false; }
-  // What writes to the prefix may add before they are refused, or cause a compaction.
-  virtual etcd::UndoBytes RoomForUndo(const std::string& /*prefix*/,
+  // What its writes may add before they are refused, or compact what it reads.
+  virtual etcd::UndoBytes RoomForUndo(const etcd::Undo& /*undo*/,
                                       int64_t /*added_history*/) const {
     return {};
   }
@@ -84,6 +84,9 @@ class Backend {
   // Whether it still reads its data from the disk. Then only what tells of the node is
   // asked of it, and clients hear so, as from Redis.
   virtual bool IsLoading() const { return false; }
+  // See core/store/restore_state.h. The replica refuses requests then; this is for those that read
+  // the store themselves.
+  virtual bool IsRestoring() const { return false; }
   // False at a member without a grant (core/grants.h).
   virtual bool ServesData() const { return true; }
 

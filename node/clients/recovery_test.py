@@ -83,6 +83,9 @@ class RecoveryTest(unittest.TestCase):
         cluster.operate('grant', 'jobs', '--nodes=6', '--prefix=jobs/', '--quota=1MiB')
         expect_refusal('jobs')
         cluster.operate('grant', 'jobs', '--quota=2MiB')
+        cluster.redis(1)('DBSIZE')
+        self.assertIn('whose grant has the empty prefix',
+                      cluster.run('restore', backup, *cluster.flags(1), '--dry_run').stderr)
         self.assertIn('the cluster can take it', restore('--dry_run').stderr)
         self.assertEqual(cluster.redis(5)('DBSIZE'), '0')
         self.assertEqual(restore().returncode, 0)

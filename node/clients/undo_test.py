@@ -224,6 +224,16 @@ class UndoTest(unittest.TestCase):
             self.undo(0, *flags, '--yes')
             self.assertEqual(len(self.read('a/')), 360)
 
+    def test_older_history_leaves_room_for_it(self) -> None:
+        self.start()
+        self.put('a', 'v' * 300_000)
+        subprocess.run([DISTDB, 'retention', '--max_size=4MiB',
+                        f'--addr=127.0.0.1:{self.servers.base}'], check=True, capture_output=True)
+        revision = max(self.put('other', 'v' * 100_000) for _ in range(37))
+        self.put('a', 'w' * 300_000)
+        self.undo(0, '--prefix=a', f'--to_revision={revision}', '--yes')
+        self.assertEqual(self.read('a'), {'a': 'v' * 300_000})
+
     def test_a_time_stands_for_a_revision(self) -> None:
         self.start()
         self.assertIn('no MVCC history', self.undo(2, '--prefix=', '--to_time=2020-01-01 10:00')[1])
@@ -231,6 +241,8 @@ class UndoTest(unittest.TestCase):
         self.put('a', 'y')
         self.assertIn('no revision of that time',
                       self.undo(2, '--prefix=', '--to_time=2020-01-01 10:00')[1])
+        self.assertIn('without --yes first',
+                      self.undo(2, '--prefix=', '--to_time=2020-01-01 10:00', '--yes')[1])
         lines, notes = self.undo(0, '--prefix=a', '--to_time='
                                  + datetime.datetime.now(datetime.UTC).isoformat())
         revision = re.findall(r'with a known time before that is (\d+), at 20', notes)[0]

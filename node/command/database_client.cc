@@ -18,11 +18,11 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "core/command.h"
+#include "core/store/restore_state.h"
 #include "core/types.h"
 #include "net/resp/client.h"
 #include "net/socket.h"
 #include "net/tls/client_port.h"
-#include "node/redis/commands/history_commands.h"
 
 namespace distdb {
 namespace {
@@ -73,7 +73,8 @@ constexpr size_t kOtherNodeReplyMax = 2 << 20;
 constexpr absl::string_view kLacksData = "this node is still catching up";
 
 bool DidNothing(const absl::Status& status) {
-  return absl::IsAborted(status) &&
+  // A restore holds up all nodes alike.
+  return absl::IsAborted(status) && !IsRestoreInProgress(status) &&
          std::any_of(std::begin(kNothingWasDone), std::end(kNothingWasDone),
                      [&](absl::string_view word) {
                        return absl::StartsWith(status.message(), word);
@@ -278,12 +279,14 @@ absl::StatusOr<std::string> DatabaseClient::Retention(
   return answer->text;
 }
 
-absl::Status DatabaseClient::Restore(std::vector<std::string> words) {
+absl::Status DatabaseClient::Restore(std::vector<std::string> words,
+                                     uint64_t restore_id) {
   words.insert(words.begin(), "DISTDB.RESTORE");
-  return Call(std::move(words)).status();
+  return WriteAll({std::move(words)}, restore_id);
 }
 
-absl::Status DatabaseClient::Write(std::vector<Mutation> mutations) {
+absl::Status DatabaseClient::Write(std::vector<Mutation> mutations,
+                                   uint64_t restore_id) {
   Requests requests;
   if (mutations.front().expiry.kind == Expiry::Kind::kAt) {
     for (Mutation& put : mutations) {
@@ -299,11 +302,35 @@ absl::Status DatabaseClient::Write(std::vector<Mutation> mutations) {
       if (puts) words.push_back(std::move(mutation.value));
     }
   }
-  return CallAll(requests, Repeat::kAlways).status();
+  return WriteAll(std::move(requests), restore_id);
 }
 
-absl::Status DatabaseClient::ExpireAt(const std::string& key, int64_t unix_ms) {
-  return Call({"PEXPIREAT", key, absl::StrCat(unix_ms)}).status();
+absl::Status DatabaseClient::ExpireAt(const std::string& key, int64_t unix_ms,
+                                      uint64_t restore_id) {
+  return WriteAll({{"PEXPIREAT", key, absl::StrCat(unix_ms)}}, restore_id);
+}
+
+absl::Status DatabaseClient::WriteAll(Requests requests, uint64_t restore_id) {
+  if (restore_id != 0) {
+    requests.insert(
+        requests.begin(),
+        {{"MULTI"}, {"DISTDB.RESTORE", "CONTINUE", absl::StrCat(restore_id)}});
+    requests.push_back({"EXEC"});
+  }
+  const auto answers = CallAll(requests, Repeat::kAlways);
+  if (!answers.ok() || restore_id == 0) return answers.status();
+  if (answers->back().elements.size() != requests.size() - 2)
+    return Unexpected(answers->back());
+  for (const RespValue& answer : answers->back().elements) {
+    if (answer.type == RespType::kError) return absl::AbortedError(answer.text);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DatabaseClient::MayRestore(const std::string& kind) {
+  // The permission is checked before the syntax.
+  const absl::Status status = Call({"DISTDB.RESTORE", kind, "?"}).status();
+  return absl::StartsWith(status.message(), "ERR ") ? absl::OkStatus() : status;
 }
 
 absl::StatusOr<int64_t> DatabaseClient::KeyCount() {

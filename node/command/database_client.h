@@ -94,16 +94,17 @@ class DatabaseClient {
 
   // DISTDB.RETENTION with these arguments.
   absl::StatusOr<std::string> Retention(std::vector<std::string> words);
-  // Implements DISTDB.RESTORE (node/redis/commands/history_commands.h). It may be done twice,
-  // where a node fails.
-  absl::Status Restore(std::vector<std::string> words);
+  // The writes of a restore. Each may be done twice, where a node fails. With a `restore_id` they
+  // belong to the restore that has begun with it (node/redis/commands/history_commands.h).
+  absl::Status Restore(std::vector<std::string> words, uint64_t restore_id = 0);
+  // Requires only deletes, only puts, or only puts with an Expiry::Kind::kAt.
+  absl::Status Write(std::vector<Mutation> mutations, uint64_t restore_id = 0);
+  absl::Status ExpireAt(const std::string& key, int64_t unix_ms,
+                        uint64_t restore_id);
 
-  // Writes all of them together. Requires puts only, or deletes only. Puts that say
-  // when they expire (Expiry::Kind::kAt) are writes of their own; then all do. They may
-  // be written twice, where a node fails.
-  absl::Status Write(std::vector<Mutation> mutations);
+  // Whether the user may send this kind of DISTDB.RESTORE. It writes nothing.
+  absl::Status MayRestore(const std::string& kind);
 
-  absl::Status ExpireAt(const std::string& key, int64_t unix_ms);
   absl::StatusOr<int64_t> KeyCount();
 
   // What stands behind DISTDB.MEMBERS (node/members/encoding.h). It may be asked twice, where
@@ -163,6 +164,7 @@ class DatabaseClient {
   // An error that is an answer is a Status here, Aborted.
   absl::StatusOr<std::vector<RespValue>> CallAll(const Requests& requests,
                                                  Repeat repeat);
+  absl::Status WriteAll(Requests requests, uint64_t restore_id);
   // Appends one page; says whether there are more keys after it.
   absl::StatusOr<bool> ListPage(const std::string& prefix,
                                 const Freshness& freshness,

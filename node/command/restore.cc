@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -66,6 +67,12 @@ int64_t MillisecondsSince1970() {
   return now.tv_sec * 1'000 + now.tv_nsec / kMillisecond;
 }
 
+// Not 0, and within Redis' integers.
+uint64_t DrawRestoreId() {
+  std::random_device random;
+  return std::uniform_int_distribution<uint64_t>(1, INT64_MAX)(random);
+}
+
 class Restorer {
  public:
   Restorer(const BackupSource* source, const Demands* demands,
@@ -75,50 +82,85 @@ class Restorer {
         client_(*client),
         report_(std::move(report)) {}
 
-  // `request` is one of UserRequests.
-  absl::Status WriteUsers(const std::string& request) {
-    absl::Status status = Restore({"AUTH", request});
-    if (!absl::StartsWith(status.message(), "NOPERM")) return status;
-    return absl::AbortedError(
-        absl::StrCat(status.message(),
-                     "; restoring users needs the role root, or the "
-                     "permissions read, write and backup"));
+  // All that comes before the first page. With `overwrites` the cluster may hold keys.
+  absl::Status Begin(const UserRequests& users, bool overwrites) {
+    // A client that may not restore the users fails before it has written anything.
+    absl::Status status = users.first.empty()
+                              ? absl::OkStatus()
+                              : WriteUsers({"AUTH", NoUserChanges()}, 0);
+    if (status.ok() || IsRestoreInProgress(status))
+      status = KeepClientsOut(overwrites);
+    for (const std::string& request : users.first) {
+      if (status.ok()) status = WriteUsers({"AUTH", request}, id_);
+    }
+    return status.ok() ? BeginRevisions() : status;
   }
 
-  // UserRequests::last. The node closes a session whose password has changed, even before the
-  // reply. Then it shows that the request was applied if the same credentials are refused.
-  absl::Status WriteLastUsers(const std::string& request) {
-    absl::Status status = WriteUsers(request);
-    if (!absl::IsUnavailable(status)) return status;
-    absl::StatusOr<DatabaseClient> again =
-        DatabaseClient::Connect(client_.access());
-    if (absl::StartsWith(again.status().message(), "WRONGPASS"))
-      return absl::OkStatus();
-    if (!again.ok()) return status;
-    client_ = *std::move(again);
-    return WriteUsers(request);
+  absl::Status Write(std::vector<BackupEntry> page) {
+    if (absl::Status made = Prepare(page); !made.ok()) return made;
+    return WriteInBatches(std::move(page));
+  }
+
+  // All that comes after the last page.
+  absl::Status Finish(const UserRequests& users) {
+    absl::Status status = WriteLeasedKeys();
+    if (!status.ok()) return status;
+    if (id_ != 0) {
+      std::vector<std::string> words{"FINISH", absl::StrCat(id_)};
+      if (!users.last.empty()) words.push_back(users.last);
+      return WriteLast(words);
+    }
+    status = Mark(Kind::kDelete);
+    return status.ok() && !users.last.empty() ? WriteLast({"AUTH", users.last})
+                                              : status;
+  }
+
+  // What the operator can do after a failure.
+  const char* Remedy() const {
+    return id_ != 0 ? "; the cluster refuses its clients until you repeat the "
+                      "restore, or run `distdb restore --abandon`"
+                    : "; the restore is incomplete, and what it wrote "
+                      "remains; repeat it with --force";
+  }
+
+ private:
+  using Kind = BackupEntry::Kind;
+
+  // If the cluster is empty, or half restored.
+  absl::Status KeepClientsOut(bool overwrites) {
+    const uint64_t id = DrawRestoreId();
+    const absl::Status begun = Restore({"BEGIN", absl::StrCat(id)}, 0);
+    const absl::string_view why = begun.message();
+    if (absl::EndsWith(why, etcd::IsNotEmpty().why))
+      return overwrites ? absl::OkStatus()
+                        : absl::FailedPreconditionError(etcd::IsNotEmpty().why);
+    // A user with key patterns restores only a part of the cluster.
+    if (absl::StartsWith(why, "NOPERM")) return absl::OkStatus();
+    if (!absl::StartsWith(why, "ERR ")) {
+      id_ = id;
+      return begun;
+    }
+    const absl::StatusOr<int64_t> keys = client_.KeyCount();
+    if (!keys.ok() || *keys > 0) return keys.status();
+    report_(
+        "Warning: this cluster serves its clients during the restore; only "
+        "modes raft and ordered with entry format 4 refuse them");
+    return Mark(Kind::kPut);
   }
 
   // Puts or deletes kRestoreMarkerKey.
-  absl::Status Mark(BackupEntry::Kind kind) {
+  absl::Status Mark(Kind kind) {
     const absl::Status status =
         WriteTogether({{.kind = kind, .key = kRestoreMarkerKey}});
-    // A user with key patterns restores only a part of the cluster.
     return absl::StartsWith(status.message(), "NOPERM") ? absl::OkStatus()
                                                         : status;
   }
 
-  // What comes before the first page.
-  absl::Status Begin() {
-    const absl::StatusOr<int64_t> keys = client_.KeyCount();
-    if (!keys.ok()) return keys.status();
-    if (*keys == 0) {
-      if (absl::Status marked = Mark(Kind::kPut); !marked.ok()) return marked;
-    }
+  absl::Status BeginRevisions() {
     if (demands_.revision == 0) return absl::OkStatus();
     const std::string revision = absl::StrCat(demands_.revision + kFarAbove);
-    const absl::Status begun = Restore({"REVISION", revision});
-    if (absl::StartsWith(begun.message(), "ERR ")) {
+    const absl::Status begun = Restore({"REVISION", revision}, id_);
+    if (id_ == 0 && absl::StartsWith(begun.message(), "ERR ")) {
       const bool lacks_command =
           absl::StrContains(begun.message(), "unknown command");
       report_(absl::StrCat(
@@ -132,14 +174,37 @@ class Restorer {
     return begun;
   }
 
-  absl::Status Write(std::vector<BackupEntry> page) {
-    if (absl::Status made = Prepare(page); !made.ok()) return made;
-    return WriteInBatches(std::move(page));
+  absl::Status WriteUsers(const std::vector<std::string>& words, uint64_t id) {
+    absl::Status status = Restore(words, id);
+    if (!absl::StartsWith(status.message(), "NOPERM")) return status;
+    return absl::AbortedError(
+        absl::StrCat(status.message(),
+                     "; restoring users needs the role root, or the "
+                     "permissions read, write and backup"));
   }
 
-  // After the last page. A lease's time runs from its grant, so leases and their
-  // keys come last, and the shortest last of all.
-  absl::Status Finish() {
+  // The request with UserRequests::last, which may end the session before its reply. Then it shows
+  // that the request was applied if the same credentials are refused.
+  absl::Status WriteLast(const std::vector<std::string>& words) {
+    absl::Status status = WriteUsers(words, 0);
+    if (absl::IsUnavailable(status)) {
+      absl::StatusOr<DatabaseClient> again =
+          DatabaseClient::Connect(client_.access());
+      if (absl::StartsWith(again.status().message(), "WRONGPASS"))
+        return absl::OkStatus();
+      if (!again.ok()) return status;
+      client_ = *std::move(again);
+      status = WriteUsers(words, 0);
+    }
+    // During a restore, nobody else can have enabled authentication.
+    const bool is_locked_out = id_ != 0 && demands_.users.is_enabled() &&
+                               absl::StartsWith(status.message(), "NOAUTH");
+    return is_locked_out ? absl::OkStatus() : status;
+  }
+
+  // Unless clients are kept out, a lease's time runs from its grant. So leases and their keys come
+  // last, and the shortest last of all.
+  absl::Status WriteLeasedKeys() {
     if (!keeps_history_) return absl::OkStatus();
     std::map<int64_t, std::vector<BackupEntry>> keys;
     uint64_t total = 0;
@@ -172,9 +237,6 @@ class Restorer {
     }
     return absl::OkStatus();
   }
-
- private:
-  using Kind = BackupEntry::Kind;
 
   struct LeaseWithKeys {
     int64_t id = 0;
@@ -218,8 +280,8 @@ class Restorer {
     return entry.expires_at_ms != 0;
   }
 
-  absl::Status Restore(const std::vector<std::string>& words) {
-    return Insist([&] { return client_.Restore(words); }, report_);
+  absl::Status Restore(const std::vector<std::string>& words, uint64_t id) {
+    return Insist([&] { return client_.Restore(words, id); }, report_);
   }
 
   absl::Status WriteLeases(absl::Span<const LeaseWithKeys> leases) {
@@ -230,7 +292,7 @@ class Restorer {
                    {absl::StrCat(lease.id), absl::StrCat(lease.seconds)});
       keys.insert(keys.end(), lease.keys.begin(), lease.keys.end());
     }
-    absl::Status status = Restore(words);
+    absl::Status status = Restore(words, id_);
     if (status.ok()) status = WriteInBatches(std::move(keys));
     if (!absl::EndsWith(status.message(), etcd::NoSuchLease().why))
       return status;
@@ -269,6 +331,8 @@ class Restorer {
         prepared.back().expires_at_ms = entry.expires_at_ms;
         continue;
       }
+      // The backup was taken during a restore.
+      if (entry.key == kRestoreMarkerKey) continue;
       if (entry.HasLineage() && !keeps_history_) {
         entry.kind = Kind::kPut;
         const auto lease = demands_.leases.find(entry.lineage.lease);
@@ -300,17 +364,17 @@ class Restorer {
                       absl::StrCat(each.lineage.version)});
         if (is_exact) words.push_back(absl::StrCat(each.lineage.mod_revision));
       }
-      return Restore(words);
+      return Restore(words, id_);
     }
     // A value of etcd's API may be too large for SET. Such a one comes alone.
     if (const BackupEntry& large = entries.front();
         keeps_history_ && Expires(large) &&
         large.value.size() > kValueBytesMax) {
       absl::Status put =
-          Restore({"KEYS", large.key, large.value, "0", "1", "1"});
+          Restore({"KEYS", large.key, large.value, "0", "1", "1"}, id_);
       if (!put.ok()) return put;
       return Insist(
-          [&] { return client_.ExpireAt(large.key, large.expires_at_ms); },
+          [&] { return client_.ExpireAt(large.key, large.expires_at_ms, id_); },
           report_);
     }
     std::vector<Mutation> mutations;
@@ -324,7 +388,7 @@ class Restorer {
         mutation.expiry = {Expiry::Kind::kAt, each.expires_at_ms};
       }
     }
-    return Insist([&] { return client_.Write(mutations); }, report_);
+    return Insist([&] { return client_.Write(mutations, id_); }, report_);
   }
 
   // A lease that ended while the backup was made has taken the key with it, as a later page
@@ -338,6 +402,7 @@ class Restorer {
   const Demands& demands_;
   DatabaseClient& client_;
   const ReportLine report_;
+  uint64_t id_ = 0;  // Of the RestoreState. 0: clients are not kept out.
   bool keeps_history_ = false;
   std::map<std::string, BackupEntry> leased_;  // By key, until Finish.
 };
@@ -409,40 +474,34 @@ absl::Status CheckDemands(const Demands& demands, const std::string& status) {
 }
 
 absl::StatusOr<uint64_t> WriteBackup(BackupSource& backup,
-                                     const Demands& demands,
+                                     const Demands& demands, bool overwrites,
                                      DatabaseClient& client,
                                      const ReportLine& report) {
   client.set_call_timeout(kRestoreTimeout + 10 * kSecond);
   Restorer restorer(&backup, &demands, &client, report);
   const UserRequests users =
       PlanUserRequests(demands.users, client.access().user);
-  for (const std::string& request : users.first) {
-    if (absl::Status status = restorer.WriteUsers(request); !status.ok())
-      return status;
-  }
-  absl::Status begun = restorer.Begin();
-  if (!begun.ok()) return begun;
-  uint64_t tenths = 0;
-  for (;;) {
+  absl::Status status = restorer.Begin(users, overwrites);
+  for (uint64_t tenths = 0; status.ok();) {
     absl::StatusOr<std::optional<std::vector<BackupEntry>>> page =
         backup.Next();
-    if (!page.ok()) return page.status();
-    if (!page->has_value()) break;
-    absl::Status status = restorer.Write(**std::move(page));
-    if (!status.ok()) return status;
-    const uint64_t done = backup.TenthsRead();
-    if (done > tenths) {
-      tenths = done;
+    if (page.ok() && !page->has_value()) {
+      status = restorer.Finish(users);
+      break;
+    }
+    status = page.ok() ? restorer.Write(**std::move(page)) : page.status();
+    if (status.ok() && backup.TenthsRead() > tenths) {
+      tenths = backup.TenthsRead();
       report(
           absl::StrCat(tenths * 10, "%, ", backup.EntriesRead(), " entries"));
     }
   }
-  absl::Status finished = restorer.Finish();
-  if (finished.ok()) finished = restorer.Mark(BackupEntry::Kind::kDelete);
-  if (finished.ok() && !users.last.empty())
-    finished = restorer.WriteLastUsers(users.last);
-  if (!finished.ok()) return finished;
-  return backup.EntriesRead();
+  if (status.ok()) return backup.EntriesRead();
+  const absl::string_view why = status.message();
+  if (absl::IsFailedPrecondition(status) || absl::StartsWith(why, "NOPERM") ||
+      absl::EndsWith(why, etcd::IsSuperseded().why))
+    return status;
+  return absl::Status(status.code(), absl::StrCat(why, restorer.Remedy()));
 }
 
 }  // namespace distdb

@@ -51,9 +51,10 @@ absl::StatusOr<Demands> ReadDemands(BackupSource& backup);
 absl::Status CheckDemands(const Demands& demands, const std::string& status);
 
 // Reads `backup`, of which nothing has been read, to its end. Tells `report` a
-// line for each tenth. Returns how many entries it has written. After an error,
-// which is the reader's or the node's, some are; writing all of them again
-// gives the same.
+// line for each tenth. Returns how many entries it has written. An error names
+// its remedy; FailedPrecondition means that the cluster holds keys, and `overwrites` is false.
+//
+// An empty cluster with entry format 4 refuses other clients until the end.
 //
 // Where the cluster may have revisions, its own go on far above those of the backup: whoever
 // remembers one from there finds that it is compacted, and reads anew. Elsewhere the keys of
@@ -61,7 +62,7 @@ absl::Status CheckDemands(const Demands& demands, const std::string& status);
 //
 // Requires that AdmitUsers has passed `demands.users`. Authentication is enabled last of all.
 absl::StatusOr<uint64_t> WriteBackup(BackupSource& backup,
-                                     const Demands& demands,
+                                     const Demands& demands, bool overwrites,
                                      DatabaseClient& client,
                                      const ReportLine& report);
 

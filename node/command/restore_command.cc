@@ -19,6 +19,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "core/etcd/refusals.h"
+#include "core/store/restore_state.h"
 #include "node/backup/etcd_reader.h"
 #include "node/backup/file.h"
 #include "node/backup/file_io.h"
@@ -34,10 +36,14 @@
 ABSL_FLAG(bool, force, false,
           "Restore into a non-empty cluster: overwrite existing keys, and keep "
           "those not in the file. Also proceed if the cluster cannot import "
-          "users, and so is left without authentication.");
+          "users, and so is left without authentication, or if its memory may "
+          "not suffice.");
 ABSL_FLAG(bool, dry_run, false,
           "Verify the file, and write nothing. With --dir or --addr, also "
           "check that the cluster can take it.");
+ABSL_FLAG(bool, abandon, false,
+          "Instead of restoring: delete what an unfinished restore has "
+          "written, so that the cluster is empty and serves clients again.");
 
 namespace distdb {
 namespace {
@@ -119,16 +125,18 @@ bool ServesAnonymousClients(const DatabaseClient& client) {
 // The other nodes that the command knows are asked too, as their limits may be lower.
 absl::Status CheckRoom(const DatabaseClient& client, const std::string& status,
                        VerifiedBackup& backup) {
+  const bool is_forced = absl::GetFlag(FLAGS_force);
   absl::Status fits =
       CheckQuotas(*backup.source, backup.demands, status, ReportToStderr);
   if (fits.ok())
-    fits = CheckMemoryAndDisk(backup.demands, status, ReportToStderr);
+    fits =
+        CheckMemoryAndDisk(backup.demands, status, is_forced, ReportToStderr);
   for (const Endpoint& address : client.OtherNodes()) {
     if (!fits.ok()) break;
     absl::StatusOr<DatabaseClient> other = client.ConnectTo(address, kSecond);
     if (other.ok())
       fits = CheckMemoryAndDisk(backup.demands, other->Status().value_or(""),
-                                ReportToStderr);
+                                is_forced, ReportToStderr);
   }
   return fits;
 }
@@ -136,7 +144,11 @@ absl::Status CheckRoom(const DatabaseClient& client, const std::string& status,
 int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   Demands& demands = backup.demands;
   const bool is_forced = absl::GetFlag(FLAGS_force);
-  const absl::StatusOr<int64_t> keys = client.KeyCount();
+  absl::StatusOr<int64_t> keys = client.KeyCount();
+  if (IsRestoreInProgress(keys.status())) {
+    ReportToStderr("an earlier restore has not finished; this one replaces it");
+    keys = 0;
+  }
   if (!keys.ok()) return Fail(kExitFailed, keys.status());
   if (*keys > 0 && !is_forced) {
     return Fail(
@@ -157,19 +169,18 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   }
   if (!holds.ok()) return Fail(kExitBadUsage, holds);
   if (absl::GetFlag(FLAGS_dry_run)) {
+    if (demands.revision > 0 && HasOrderedLog(*status))
+      holds = client.MayRestore(demands.users.empty() ? "KEYS" : "AUTH");
+    if (!holds.ok()) return Fail(kExitFailed, holds);
     ReportToStderr("the cluster can take it; nothing was written");
     return kExitDone;
   }
   const absl::StatusOr<uint64_t> written =
-      WriteBackup(*backup.source, demands, client, ReportToStderr);
+      WriteBackup(*backup.source, demands, is_forced, client, ReportToStderr);
   if (!written.ok()) {
-    const absl::string_view why = written.status().message();
-    return Fail(
-        kExitFailed,
-        absl::StrCat(why, absl::StartsWith(why, "NOPERM")
-                              ? ""
-                              : "; the restore is incomplete, and what it "
-                                "wrote remains; repeat it with --force"));
+    return Fail(absl::IsFailedPrecondition(written.status()) ? kExitBadUsage
+                                                             : kExitFailed,
+                written.status());
   }
   if (demands.users.is_enabled())
     ReportToStderr(
@@ -179,13 +190,32 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   return kExitDone;
 }
 
+int Abandon() {
+  if (absl::GetFlag(FLAGS_dry_run) || absl::GetFlag(FLAGS_force))
+    return Fail(kExitBadUsage, "--abandon takes neither --dry_run nor --force");
+  absl::StatusOr<DatabaseClient> client = ConnectToData();
+  if (!client.ok()) return FailToConnect(client.status());
+  const absl::Status keys = client->KeyCount().status();
+  if (keys.ok()) return Fail(kExitFailed, etcd::NoRestore().why);
+  const absl::Status status =
+      IsRestoreInProgress(keys) ? client->Restore({"ABANDON"}) : keys;
+  if (!status.ok()) return Fail(kExitFailed, status);
+  std::printf("the restore is abandoned, and the cluster is empty\n");
+  return kExitDone;
+}
+
 }  // namespace
 
 std::vector<absl::string_view> RestoreFlags() {
-  return WithDataFlags({"force", "dry_run"});
+  return WithDataFlags({"force", "dry_run", "abandon"});
 }
 
 int RunRestore(const std::vector<std::string>& arguments) {
+  if (absl::GetFlag(FLAGS_abandon) != arguments.empty()) {
+    return Fail(kExitBadUsage,
+                "pass either FILE, the backup to restore, or --abandon");
+  }
+  if (arguments.empty()) return Abandon();
   const bool is_piped = arguments[0] == "-";
   absl::StatusOr<std::unique_ptr<OutputFile>> input =
       std::unique_ptr<OutputFile>();

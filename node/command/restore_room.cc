@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -20,10 +21,11 @@
 namespace distdb {
 namespace {
 
-// The least that a key takes in memory beside its bytes.
-constexpr uint64_t kKeyMemoryBytes = 60;
+// What a key takes in memory beside its bytes: at least, and as a rule.
+constexpr uint64_t kKeyMemoryBytesMin = 60;
+constexpr uint64_t kKeyMemoryBytes = 100;
 
-std::optional<uint64_t> BytesInStatus(absl::string_view status,
+std::optional<uint64_t> CountInStatus(absl::string_view status,
                                       const char* name) {
   uint64_t bytes = 0;
   if (!absl::SimpleAtoi(ValueInStatus(status, name), &bytes))
@@ -48,13 +50,22 @@ Grants GrantsInStatus(absl::string_view status,
   return grants;
 }
 
-absl::Status AddKeys(BackupSource& backup, Usage& usage) {
+absl::Status LacksGrant() {
+  return absl::PermissionDeniedError(
+      "this restore needs a node whose grant has the empty prefix; pass its "
+      "--addr, or see `distdb grant`");
+}
+
+// Returns that if `own` does not cover one of them.
+absl::Status AddKeys(BackupSource& backup, const Grant& own, Usage& usage) {
   while (true) {
     const auto page = backup.Next();
     if (!page.ok()) return page.status();
     if (!page->has_value()) return backup.Rewind();
     for (const BackupEntry& entry : **page) {
-      if (PutsKey(entry)) usage.Add(entry.key, entry.ValueBytes());
+      if (!PutsKey(entry)) continue;
+      if (!own.Covers(entry.key)) return LacksGrant();
+      usage.Add(entry.key, entry.ValueBytes());
     }
   }
 }
@@ -62,23 +73,31 @@ absl::Status AddKeys(BackupSource& backup, Usage& usage) {
 }  // namespace
 
 absl::Status CheckMemoryAndDisk(const Demands& demands,
-                                absl::string_view status,
+                                absl::string_view status, bool is_forced,
                                 const ReportLine& warn) {
   const std::string node = absl::StrCat("node ", ValueInStatus(status, "node"));
   const uint64_t memory = demands.bytes + demands.keys * kKeyMemoryBytes;
-  const uint64_t memory_max = BytesInStatus(status, "memory_max").value_or(0);
-  const std::string lacks_memory = absl::StrCat(
-      "the data need at least ", SizeText(memory), " of memory, but ", node,
-      " has a memory_max of ", SizeText(memory_max));
+  const uint64_t memory_max = CountInStatus(status, "memory_max").value_or(0);
+  const std::string lacks_memory =
+      absl::StrCat("the data need about ", SizeText(memory), " of memory, but ",
+                   node, " has a memory_max of ", SizeText(memory_max));
+  // Keys that are there are replaced, or were of an unfinished restore.
+  const bool is_empty = ValueInStatus(status, "keys") == "0";
+  const uint64_t used = CountInStatus(status, "memory_used").value_or(0);
   // A restore may exceed the limit by a quarter.
-  if (memory_max > 0 && memory > memory_max + memory_max / 4)
-    return absl::InvalidArgumentError(lacks_memory +
-                                      "; raise that at all nodes");
+  const bool cannot_fit = demands.bytes + demands.keys * kKeyMemoryBytesMin >
+                          memory_max + memory_max / 4;
   if (memory_max > 0 &&
-      memory + BytesInStatus(status, "memory_used").value_or(0) > memory_max)
+      (cannot_fit ||
+       (!is_forced && memory + (is_empty ? used : 0) > memory_max))) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(lacks_memory, "; raise that at all nodes",
+                     cannot_fit ? "" : ", or try it with --force"));
+  }
+  if (memory_max > 0 && is_forced && memory + used > memory_max)
     warn(absl::StrCat("Warning: ", lacks_memory, ", so it may refuse writes"));
 
-  const std::optional<uint64_t> free = BytesInStatus(status, "disk_free_bytes");
+  const std::optional<uint64_t> free = CountInStatus(status, "disk_free_bytes");
   if (!free.has_value() || *free / 3 >= demands.bytes) return absl::OkStatus();
   const std::string lacks_disk = absl::StrCat(
       node, " has only ", SizeText(*free),
@@ -93,8 +112,19 @@ absl::Status CheckQuotas(BackupSource& backup, const Demands& demands,
   std::map<std::string, uint64_t> used;
   const Grants grants = GrantsInStatus(status, used);
   Usage usage(grants);
-  if (grants.size() > 1) {
-    if (absl::Status read = AddKeys(backup, usage); !read.ok()) return read;
+  if (grants.empty()) {
+    return absl::StartsWith(ValueInStatus(status, "writers"), "nobody")
+               ? LacksGrant()
+               : absl::OkStatus();
+  }
+  const auto* const own =
+      GrantOf(grants, NodeId(static_cast<uint32_t>(
+                          CountInStatus(status, "node").value_or(1) - 1)));
+  if (own == nullptr || (demands.revision > 0 && !own->second.CoversAll()))
+    return LacksGrant();
+  if (grants.size() > 1 || !own->second.CoversAll()) {
+    if (absl::Status read = AddKeys(backup, own->second, usage); !read.ok())
+      return read;
   }
   for (const auto& [name, grant] : grants) {
     uint64_t needed = usage.Of(name);

@@ -11,12 +11,12 @@
 
 namespace distdb {
 
-// Both refuse what cannot fit, with InvalidArgument, and warn of what may not. A limit that the
-// status does not name is not checked.
+// Both refuse what cannot fit, and warn of what may not. A limit that the status does not name is
+// not checked. What probably exceeds the memory is refused unless it is forced.
 absl::Status CheckMemoryAndDisk(const Demands& demands,
-                                absl::string_view status,
+                                absl::string_view status, bool is_forced,
                                 const ReportLine& warn);
-// With several grants it reads `backup` to its end, and rewinds it.
+// Also refuses what the node's grant does not cover. With grants it may read `backup` to its end, and rewind it.
 absl::Status CheckQuotas(BackupSource& backup, const Demands& demands,
                          absl::string_view status, const ReportLine& warn);
 

@@ -22,10 +22,13 @@ TEST(RestoreTest, ANodeOfAnEarlierReleaseTakesTheValuesThatItAlwaysTook) {
 }
 
 TEST(RestoreTest, WhatCannotFitIsRefusedAndWhatMayNotGetsAWarning) {
-  const auto verdict = [](uint64_t bytes, const std::string& status) {
+  const auto verdict = [](uint64_t bytes, const std::string& status,
+                          bool is_forced = true) {
     std::string result = "fits";
     const auto warn = [&](const auto& /*line*/) { result = "warns"; };
-    return CheckMemoryAndDisk({.bytes = bytes}, "up\n" + status, warn).ok()
+    return CheckMemoryAndDisk({.bytes = bytes}, "up\n" + status, is_forced,
+                              warn)
+                   .ok()
                ? result
                : "refused";
   };
@@ -33,6 +36,13 @@ TEST(RestoreTest, WhatCannotFitIsRefusedAndWhatMayNotGetsAWarning) {
   EXPECT_EQ(verdict(1'000, "memory_max: 1000\n"), "fits");
   EXPECT_EQ(verdict(1'250, "memory_max: 1000\n"), "warns");
   EXPECT_EQ(verdict(1'251, "memory_max: 1000\n"), "refused");
+  EXPECT_EQ(verdict(1'001, "memory_max: 1000\n", false), "refused");
+  EXPECT_EQ(
+      verdict(901, "memory_max: 1000\nmemory_used: 100\nkeys: 0\n", false),
+      "refused");
+  EXPECT_EQ(
+      verdict(901, "memory_max: 1000\nmemory_used: 100\nkeys: 1\n", false),
+      "fits");
   EXPECT_EQ(verdict(1'000, "disk_free_bytes: 3000\n"), "fits");
   EXPECT_EQ(verdict(1'000, "disk_free_bytes: 1000\n"), "warns");
   EXPECT_EQ(verdict(1'001, "disk_free_bytes: 1000\n"), "refused");

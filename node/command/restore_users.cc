@@ -77,6 +77,8 @@ absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
   return absl::OkStatus();
 }
 
+std::string NoUserChanges() { return EncodedFields(std::vector<AuthChange>()); }
+
 UserRequests PlanUserRequests(const AuthTable& users,
                               absl::string_view own_user) {
   constexpr size_t kRequestBytes = size_t{256} * 1024;

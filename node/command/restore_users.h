@@ -29,13 +29,14 @@ absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
 
 // Each string is the argument of one DISTDB.RESTORE AUTH. All of them can be repeated.
 struct UserRequests {
-  // Before all other writes. Unless the table is empty there is at least one, so a client that
-  // lacks the permission fails before it has written anything.
+  // Before all other writes. Unless the table is empty there is at least one.
   std::vector<std::string> first;
   // After all other writes, since it may end the client's session: it sets the password of the
   // client's own user, and enables authentication. May be empty.
   std::string last;
 };
+// A request that only tests the permission.
+std::string NoUserChanges();
 UserRequests PlanUserRequests(const AuthTable& users,
                               absl::string_view own_user);
 

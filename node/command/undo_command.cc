@@ -331,6 +331,11 @@ int RunUndo(const std::vector<std::string>& /*arguments*/) {
                 status);
   };
   if (undo->to == 0) {
+    if (absl::GetFlag(FLAGS_yes) && undo->from == 0) {
+      return Fail(kExitBadUsage,
+                  "--to_time may also undo the writes of the minute before it; "
+                  "run the command without --yes first, to see them");
+    }
     const absl::StatusOr<Revision> to = RevisionAt(
         *client, undo->prefix, *ParseTimeFlag(absl::GetFlag(FLAGS_to_time)));
     if (!to.ok()) return fail(to.status());

@@ -24,7 +24,6 @@
 #include "net/tls/sha256.h"
 #include "node/config/client_users.h"
 #include "node/etcd/rpc.pb.h"
-#include "node/redis/commands/history_commands.h"
 #include "node/testing/files.h"
 #include "node/testing/http_client.h"
 #include "node/testing/program.h"
@@ -683,7 +682,7 @@ TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {
   RespClient redis =
       RespClient::Connect(next->endpoint(1), kTestPatience).value();
   // As a restore that was interrupted leaves it.
-  ASSERT_EQ(redis.Call({"SET", kRestoreMarkerKey, ""}, kTestPatience)->text,
+  ASSERT_EQ(redis.Call({"DISTDB.RESTORE", "BEGIN", "1"}, kTestPatience)->text,
             "OK");
   const auto readiness = [&] {
     return HttpGet(HttpEndpoint(next.Told(1)), "/readyz");

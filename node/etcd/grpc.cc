@@ -178,7 +178,7 @@ void EtcdGrpc::OnMessage(GrpcId id, std::string message) {
   if (call.is_health) {
     api_.service().KeepProbing();
     // HealthCheckResponse{status: SERVING}, or NOT_SERVING.
-    Send(id, api_.service().LacksLeader() ? "\x08\x02" : "\x08\x01");
+    Send(id, api_.service().IsServing() ? "\x08\x01" : "\x08\x02");
     return Finish(id, absl::OkStatus());
   }
   const std::string answer = Reflect(message);

@@ -55,6 +55,13 @@ bool WorksWhileLoading(absl::string_view name) {
                      });
 }
 
+// A health check, and what would report the keys of a restore. These never reach the replica.
+bool NeedsWholeStore(absl::string_view name) {
+  return absl::EqualsIgnoreCase(name, "ping") ||
+         absl::EqualsIgnoreCase(name, "subscribe") ||
+         absl::EqualsIgnoreCase(name, "psubscribe");
+}
+
 }  // namespace
 
 Connection::Connection(const CommandContext& context)
@@ -102,6 +109,10 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
   if (denial.empty() && context.backend != nullptr &&
       !context.backend->ServesData() && IsAboutKeys(arguments)) {
     denial = absl::StrCat("NOPERM ", HoldsNoGrant().message());
+  }
+  if (denial.empty() && context.backend != nullptr &&
+      context.backend->IsRestoring() && NeedsWholeStore(arguments[0])) {
+    denial = absl::StrCat("LOADING ", kRestoreInProgress);
   }
   if (denial.empty() && !client_.verified.ok() &&
       !CredentialsOf(arguments).has_value()) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
+#include "core/store/restore_state.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "node/redis/commands/acl.h"
@@ -110,6 +111,16 @@ TEST_F(UsersTest, AUserMayDoWhatItsRightsSay) {
   for (const auto& [arguments, denial] : cases) {
     EXPECT_EQ(Denial(reader, arguments), denial) << arguments[0];
   }
+  const User underscore{.name = "app", .keys = {"_*"}};
+  EXPECT_EQ(Denial(&underscore, {"SET", "_own", ""}), "");
+  EXPECT_THAT(Denial(&underscore, {"RENAME", "_own", kRestoreMarkerKey}),
+              StartsWith("NOPERM"));
+  EXPECT_THAT(Denial(&underscore, {"DISTDB.RESTORE", "BEGIN", "1"}),
+              StartsWith("NOPERM"));
+  const User writer{.name = "writer"};
+  EXPECT_EQ(Denial(&writer, {"DISTDB.RESTORE", "FINISH", "1"}), "");
+  EXPECT_THAT(Denial(&writer, {"DISTDB.RESTORE", "FINISH", "1", "users"}),
+              StartsWith("NOPERM"));
   const User* backup = SomeUsers().SignIn("backup", "b");
   EXPECT_EQ(Denial(backup, {"DISTDB.BACKUP", "0"}), "");
   EXPECT_THAT(Denial(backup, {"GET", "k"}), StartsWith("NOPERM"));

@@ -6,7 +6,7 @@
 // change that takes rights from the client, the write is refused.
 //
 // Reads need no such wait: they are answered after their own barrier, and a front end checks them
-// again. Neither do etcd's writes from entry format 2 on, which are checked in the log.
+// again. Neither do scripts, nor etcd's writes from entry format 2 on, which the log checks.
 //
 // Invariant: writes leave in the order of their arrival.
 

@@ -28,6 +28,7 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
     return absl::UnavailableError(
         "this node is still catching up; use another node");
   }
+  if (parts_.replica().store().is_restoring()) return RestoreInProgress();
   const bool begins = session == 0;
   if (begins) {
     // Nothing says that a client has abandoned its backup.
@@ -43,6 +44,10 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
     if (const size_t entries = UnconfirmedEntries(); entries > 0) {
       added.copy =
           std::make_unique<Store>(StoreWithUnapplied(parts_.replica()));
+      if (added.copy->is_restoring()) {
+        backups_.erase(session);
+        return RestoreInProgress();
+      }
       if (added.copy->auth().is_enabled() && parts_.users != nullptr &&
           parts_.users->users().empty()) {
         backups_.erase(session);

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "core/config.h"
+#include "core/etcd/apply.h"
 #include "core/modes.h"
 #include "core/out_of_memory.h"
 #include "core/replica.h"
@@ -17,6 +18,7 @@
 #include "core/service/service.h"
 #include "core/store/clocks.h"
 #include "node/redis/commands/history_commands.h"
+#include "node/redis/script/runner.h"
 #include "node/run/expiry_times.h"
 #include "node/status/http_answers.h"
 #include "node/status/status_text.h"
@@ -49,7 +51,6 @@ void ClientBackend::Submit(Request asked) {
         absl::UnavailableError("this node is no longer a member, so the "
                                "request was not applied; use another node"));
   }
-  has_seen_first_format_ |= EntryFormat() < kEntryFormat2;
   ToLogTime(ExpiriesAhead(), command);
   const bool writes = IsWrite(command);
   if (writes && parts_.links->StandsAside()) {
@@ -59,7 +60,7 @@ void ClientBackend::Submit(Request asked) {
                       "was not applied; see this node's log output"));
   }
   const bool restores = writes && !service::Service::Owns(client) &&
-                        IsOfRestore(command, *store());
+                        IsOfRestore(command, *store(), EntryFormat());
   if (restores && !parts_.config.has_request_timeout_ms())
     asked.timeout = kRestoreTimeout;
   if (writes && !parts_.memory->Admits(command, restores)) {
@@ -75,7 +76,7 @@ void ClientBackend::Submit(Request asked) {
   }
   if (writes) {
     parts_.memory->NoteTaken(asked);
-    if (NeedsAuthBarrier(client))
+    if (NeedsAuthBarrier(asked))
       return auth_.Hold(std::move(asked), *parts_.users);
     return gate_.Add(std::move(asked), parts_.loop->now());
   }
@@ -85,10 +86,17 @@ void ClientBackend::Submit(Request asked) {
   parts_.driver->Handle(std::move(asked));
 }
 
-bool ClientBackend::NeedsAuthBarrier(ClientId client) const {
-  if (service::Service::Owns(client) && !has_seen_first_format_) return false;
-  return !auth_.empty() ||
-         (parts_.users != nullptr && parts_.users->MayBeStale());
+bool ClientBackend::NeedsAuthBarrier(const Request& write) const {
+  // A script runs only after a barrier of its own.
+  if (parts_.users == nullptr || write.client == ScriptRunner::kSelf)
+    return false;
+  if (!service::Service::Owns(write.client))
+    return !auth_.empty() || parts_.users->MayBeStale();
+  // The log checks an account. Without one, the client is anonymous or a configured user.
+  const auto* const transaction = std::get_if<Transaction>(&write.command);
+  return (transaction == nullptr ||
+          !etcd::HasAccount(transaction->operations.front().value)) &&
+         parts_.users->MustConfirm(/*user=*/nullptr);
 }
 
 void ClientBackend::RefuseHeld(const Request& write, const absl::Status& why) {
@@ -147,7 +155,7 @@ bool ClientBackend::CanMakeProgress() const {
          !absl::IsUnavailable(parts_.replica().replicator().Admission());
 }
 
-etcd::UndoBytes ClientBackend::RoomForUndo(const std::string& prefix,
+etcd::UndoBytes ClientBackend::RoomForUndo(const etcd::Undo& undo,
                                            int64_t added_history) const {
   const Store& state = parts_.replica().store();
   const auto left = [](uint64_t limit, uint64_t used) {
@@ -158,10 +166,10 @@ etcd::UndoBytes ClientBackend::RoomForUndo(const std::string& prefix,
       .memory = left(
           parts_.memory->RoomBeforeRelief(static_cast<size_t>(added_history)),
           0),
-      .history = left(state.history()->BytesMax(), state.history()->bytes()),
+      .history = left(state.history()->RoomKeeping(undo.to), 0),
       .quota = INT64_MAX};
   const Grants* const grants = parts_.replica().grants();
-  const std::string* const payer = state.usage().PayerOf(prefix);
+  const std::string* const payer = state.usage().PayerOf(undo.prefix);
   if (grants != nullptr && payer != nullptr && grants->contains(*payer))
     room.quota = left(grants->at(*payer).quota, state.BytesUsedBy(*payer));
   return room;

@@ -67,6 +67,9 @@ class ClientBackend final : public Backend {
   uint64_t MemoryMax() const override { return parts_.config.memory_max(); }
   Duration ClockCorrection() const override;
   bool IsLoading() const override { return parts_.driver == nullptr; }
+  bool IsRestoring() const override {
+    return !IsLoading() && store()->is_restoring();
+  }
   size_t KeyCount() const override;
   std::string Info(const std::string& section) const override;
   std::string Nodes() const override;
@@ -90,7 +93,7 @@ class ClientBackend final : public Backend {
   bool PinHistory(Revision revision) override {
     return parts_.memory->Pin(revision);
   }
-  etcd::UndoBytes RoomForUndo(const std::string& prefix,
+  etcd::UndoBytes RoomForUndo(const etcd::Undo& undo,
                               int64_t added_history) const override;
   uint32_t EntryFormat() const override {
     return parts_.replica().EntryFormat();
@@ -113,7 +116,7 @@ class ClientBackend final : public Backend {
   bool IsForALeader(const Command& read) const;
   // Whether every member has connected, with a release that keeps MVCC history.
   bool AllKnowHistory() const;
-  bool NeedsAuthBarrier(ClientId client) const;
+  bool NeedsAuthBarrier(const Request& write) const;
   void RefuseHeld(const Request& write, const absl::Status& why);
   void Refuse(ClientId client, RequestId request, absl::Status why);
 
@@ -129,8 +132,6 @@ class ClientBackend final : public Backend {
                     [this](const Request& write, const absl::Status& why) {
                       RefuseHeld(write, why);
                     }};
-  // Then writes of the etcd service may lack the account by which the log checks them.
-  bool has_seen_first_format_ = false;
 };
 
 }  // namespace distdb

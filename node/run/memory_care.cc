@@ -91,7 +91,7 @@ void MemoryCare::Turn() {
   std::optional<etcd::Request> request;
   // What the last compaction has left may be enough, once it is freed.
   if (history->first() == history->FirstOf(history->compacted()))
-    request = gate_.Relief(used(), may_compact);
+    request = gate_.Relief(used(), replica.EntryFormat() < kEntryFormat4);
   if (request.has_value()) {
     narrator_->Info(
         "memory",

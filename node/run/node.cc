@@ -676,8 +676,9 @@ void Node::OnDelivered(const Delivery& delivery) {
   parts_.users->Refresh();
   backups_.NoteDelivered(delivery);
   parts_.narrator.Delivered(delivery);
-  const bool has_subscribers =
-      clients_ != nullptr && clients_->HasSubscribers();
+  const bool has_subscribers = clients_ != nullptr &&
+                               clients_->HasSubscribers() &&
+                               !backend_.IsRestoring();
   const bool has_watches = etcd_ != nullptr && etcd_->service().NeedsKeys();
   std::vector<std::string> keys;
   if (has_subscribers || has_watches) {
@@ -694,14 +695,16 @@ void Node::OnDelivered(const Delivery& delivery) {
 void Node::OnApplied() {
   key_events_.FinishStep(parts_.replica().store(),
                          [&](absl::string_view key, KeyEvent event) {
-                           if (clients_ != nullptr)
+                           if (clients_ != nullptr && !backend_.IsRestoring())
                              clients_->Publish(key, event);
                          });
 }
 
 void Node::OnExpired(const std::vector<std::string>& keys) {
   if (etcd_ != nullptr) etcd_->service().OnExpired(keys);
-  if (clients_ == nullptr || !clients_->HasSubscribers()) return;
+  if (clients_ == nullptr || !clients_->HasSubscribers() ||
+      backend_.IsRestoring())
+    return;
   for (const std::string& key : keys) {
     clients_->Publish(key, KeyEvent::kExpired);
     key_events_.NoteExpired(key);
@@ -766,7 +769,8 @@ void Node::Answer(Reply reply) {
 void Node::FollowMembers() {
   members_.Observe();
   parts_.users->Refresh();
-  if (!backend_.ServesData() && clients_->HasSubscribers())
+  if ((!backend_.ServesData() || backend_.IsRestoring()) &&
+      clients_->HasSubscribers())
     clients_->DisconnectSubscribers();
   if (!members_.tracker().is_leaving() || std::exchange(has_left_, true)) {
     return;

@@ -82,7 +82,8 @@ NodeView Reporter::View() const {
   view.self = replica.config().self;
   view.mode = replica.config().mode;
   view.unconfirmed_entries = backups_.UnconfirmedEntries();
-  view.is_half_restored = replica.store().Find(kRestoreMarkerKey) != nullptr;
+  view.is_half_restored =
+      IsHalfRestored(replica.store(), replica.EntryFormat());
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
   view.now = now;

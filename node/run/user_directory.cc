@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/store/restore_state.h"
 #include "node/api/bcrypt.h"
 #include "node/api/sign_in_pace.h"
 
@@ -88,7 +89,8 @@ void UserDirectory::OnReply(const Reply& reply) {
   // Replies come at the end of an iteration of the event loop, too late for what `then` starts.
   loop_.AddTimer(Time(0),
                  [waiting = std::move(reads_.extract(reply.request).mapped()),
-                  status = reply.status] {
+                  status = IsRestoreInProgress(reply.status) ? absl::OkStatus()
+                                                             : reply.status] {
                    for (const auto& then : waiting) then(status);
                  });
 }

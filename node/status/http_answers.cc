@@ -21,6 +21,7 @@
 #include "core/fault.h"
 #include "core/modes.h"
 #include "core/replica/health.h"
+#include "core/store/restore_state.h"
 #include "core/types.h"
 #include "net/codec/json.h"
 #include "net/event_loop.h"
@@ -181,8 +182,11 @@ std::string WhyNot(absl::string_view check, const NodeView& view) {
   if (view.loading.has_value()) return Loading(*view.loading);
   if (check == kRunningCheck) return "this node is shutting down";
   if (check == kRestoreCheck)
-    return "a restore has not finished; if it was interrupted, repeat it with "
-           "--force";
+    return view.entry_format >= kEntryFormat4
+               ? std::string(kRestoreInProgress)
+               : "a restore has not finished; if it was interrupted, repeat it "
+                 "with "
+                 "--force";
   if (check == kGrantCheck)
     return "this endpoint has no grant yet; see `distdb grant`";
   if (check == kReadCheck)

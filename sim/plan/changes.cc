@@ -19,7 +19,9 @@ Roster FirstRoster(const Plan& plan) {
   const uint32_t format = plan.config.entry_format;
   const uint32_t latest = LatestEntryFormat(plan.config.mode);
   return {.voters = MembersOf(plan.config),
-          .is_upgraded = format >= std::min(latest, kEntryFormat3),
+          .is_upgraded =
+              format >= (plan.config.mode == Mode::kOrdered ? kEntryFormat3
+                                                            : kEntryFormat2),
           .has_latest_format = format >= latest};
 }
 

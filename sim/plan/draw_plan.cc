@@ -279,6 +279,9 @@ class PlanDrawer : private Drawer {
     config.raft.heartbeat_interval = real.raft.election_timeout / 5;
     config.watermark_interval = real.watermark_interval;
     config.entry_format += Choose(Decision::kEtcdWorkload, kEntryFormat2, 0);
+    if (config.mode == Mode::kRaft && config.entry_format == kEntryFormat2 &&
+        Choose(Decision::kProtocol, 2, 5) == 1)
+      config.entry_format = kEntryFormat4;
     plan.etcd_clients = 1 + Choose(Decision::kEtcdWorkload, 1'000'000, 1);
     active = std::max(
         active,

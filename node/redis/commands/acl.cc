@@ -12,8 +12,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "core/etcd/undo.h"
+#include "core/store/restore_state.h"
 #include "node/redis/commands/commands.h"
-#include "node/redis/commands/history_commands.h"
 
 namespace distdb {
 namespace {
@@ -64,13 +64,19 @@ bool IsSetWithGet(const CommandEntry& command,
                      });
 }
 
+bool RestoresUsers(const CommandArguments& arguments) {
+  return absl::EqualsIgnoreCase(arguments[1], "auth") ||
+         (absl::EqualsIgnoreCase(arguments[1], "finish") &&
+          arguments.size() > 3);
+}
+
 // All that it needs.
 uint8_t RightsFor(const CommandEntry& command,
                   const CommandArguments& arguments) {
   if (command.name == "distdb.backup") return kRightToBackUp;
-  if (arguments.size() > 1 && (command.name == "distdb.members" ||
-                               (command.name == "distdb.restore" &&
-                                absl::EqualsIgnoreCase(arguments[1], "auth"))))
+  if (arguments.size() > 1 &&
+      (command.name == "distdb.members" ||
+       (command.name == "distdb.restore" && RestoresUsers(arguments))))
     return kAllRights;
   if (command.name == "distdb.undo") return kRightToRead | kRightToWrite;
   if (HasFlag(command, "write")) {
@@ -97,7 +103,8 @@ bool MayTouchAll(const User& user, uint8_t rights, const CommandEntry& command,
   }
   const std::vector<absl::string_view> keys = KeysOf(command, arguments);
   return std::all_of(keys.begin(), keys.end(), [&](absl::string_view key) {
-    return MayAccess(&user, rights, key);
+    return MayAccess(&user, rights, key) &&
+           (key != kRestoreMarkerKey || (rights & kRightToWrite) == 0);
   });
 }
 

@@ -105,6 +105,7 @@ TaskPtr ParseConfig(CommandArguments& arguments,
 TaskPtr ParseDbSize(CommandArguments& /*arguments*/,
                     const CommandContext& context) {
   return MakeLookup([backend = context.backend](std::string& reply) {
+    if (backend->IsRestoring()) return AppendStatus(RestoreInProgress(), reply);
     AppendInteger(static_cast<int64_t>(backend->KeyCount()), reply);
   });
 }

@@ -53,7 +53,7 @@ constexpr CommandEntry kCommands[] = {
     {"distdb.members", 1, kAnyNumber, "admin", kNone, ParseMembers},
     {"distdb.nodes", 1, 1, "readonly", kNone, ParseNodes},
     {"distdb.put", 3, 5, "write denyoom", kFirst, ParsePut},
-    {"distdb.restore", 3, kAnyNumber, "write denyoom", kNone, ParseRestore,
+    {"distdb.restore", 2, kAnyNumber, "write denyoom", kNone, ParseRestore,
      kTransacts},
     {"distdb.retention", 1, 5, "write", kNone, ParseRetention, kTransacts},
     {"distdb.status", 1, 2, "readonly", kNone, ParseStatus},

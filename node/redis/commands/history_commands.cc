@@ -1,12 +1,15 @@
 #include "node/redis/commands/history_commands.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
@@ -122,13 +125,53 @@ TaskPtr ParseAuthChanges(const CommandArguments& arguments) {
   return MakeStep(etcd::AsOperation(std::move(request)), TellRefusal);
 }
 
+// Null: the arguments name no step.
+TaskPtr ParseStep(const CommandArguments& arguments,
+                  const CommandContext& context) {
+  using Kind = etcd::RestoreStep::Kind;
+  constexpr absl::string_view kNames[] = {"begin", "abandon", "continue",
+                                          "finish"};
+  const auto* const name =
+      std::ranges::find(kNames, absl::AsciiStrToLower(arguments[1]));
+  if (name == std::end(kNames)) return nullptr;
+  if (context.backend->EntryFormat() < kEntryFormat4)
+    return MakeError(
+        "ERR this needs entry format 4; run `distdb upgrade` first");
+  etcd::RestoreStep step{.kind = static_cast<Kind>(name - kNames)};
+  size_t next = kFirst;
+  if (step.kind != Kind::kAbandon) {
+    if (next == arguments.size()) return MakeSyntaxError();
+    step.id = ReadPositive(arguments[next++]).value_or(0);
+    if (step.id == 0) return MakeError(kNoInteger);
+  }
+  if (step.kind == Kind::kFinish && next < arguments.size() &&
+      !ReadAll(arguments[next++], step.last_changes))
+    return MakeSyntaxError();
+  if (next != arguments.size()) return MakeSyntaxError();
+  std::vector<Operation> operations{etcd::AsOperation(step)};
+  if (step.kind == Kind::kBegin || step.kind == Kind::kAbandon)
+    operations.push_back({.kind = OperationKind::kFlush});
+  return MakeStep(std::move(operations), TellRefusal);
+}
+
 }  // namespace
 
-bool IsOfRestore(const Command& command, const Store& store) {
+bool IsOfRestore(const Command& command, const Store& store, uint32_t format) {
+  if (format >= kEntryFormat4) {
+    const auto* const transaction = std::get_if<Transaction>(&command);
+    return transaction != nullptr && !transaction->operations.empty() &&
+           transaction->operations[0].kind == OperationKind::kEtcd &&
+           etcd::IsRestoreStep(transaction->operations[0].value);
+  }
   const auto* const write = std::get_if<Write>(&command);
   return (write != nullptr && write->mutations.size() == 1 &&
           write->mutations[0].key == kRestoreMarkerKey) ||
-         store.Peek(kRestoreMarkerKey) != nullptr;
+         IsHalfRestored(store, format);
+}
+
+bool IsHalfRestored(const Store& store, uint32_t format) {
+  return format >= kEntryFormat4 ? store.is_restoring()
+                                 : store.Peek(kRestoreMarkerKey) != nullptr;
 }
 
 TaskPtr ParseRestore(CommandArguments& arguments,
@@ -138,6 +181,8 @@ TaskPtr ParseRestore(CommandArguments& arguments,
         "ERR this cluster has no revisions yet: all members must have been up "
         "with a release that supports them");
   }
+  if (TaskPtr step = ParseStep(arguments, context)) return step;
+  if (arguments.size() == kFirst) return MakeSyntaxError();
   const bool imports = absl::EqualsIgnoreCase(arguments[1], "import");
   if (imports || absl::EqualsIgnoreCase(arguments[1], "auth")) {
     if (context.backend->EntryFormat() < kEntryFormat2)

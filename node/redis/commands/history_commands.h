@@ -10,6 +10,13 @@
 //
 //   DISTDB.RESTORE IMPORT [key value lease create_revision version mod_revision]…
 //   DISTDB.RESTORE AUTH changes           the Fields of a vector of AuthChange
+//
+// With entry format 4, the steps of a restore into an empty cluster (etcd::RestoreStep):
+//
+//   DISTDB.RESTORE BEGIN id
+//   DISTDB.RESTORE CONTINUE id            first in a MULTI, before the restore's own writes
+//   DISTDB.RESTORE FINISH id [changes]
+//   DISTDB.RESTORE ABANDON
 
 #ifndef DISTDB_NODE_REDIS_COMMANDS_HISTORY_COMMANDS_H_
 #define DISTDB_NODE_REDIS_COMMANDS_HISTORY_COMMANDS_H_
@@ -21,14 +28,12 @@
 
 namespace distdb {
 
-// This key exists from the start to the end of a restore into an empty cluster, in any
-// mode. Meanwhile no node is ready.
-inline constexpr char kRestoreMarkerKey[] = "__distdb__:restore-in-progress";
 // For the writes of a restore, unless the operator has set request_timeout_ms.
 inline constexpr Duration kRestoreTimeout = 120 * kSecond;
 
-// Whether this write begins a restore, or comes during one.
-bool IsOfRestore(const Command& command, const Store& store);
+// Whether this write is of a restore into an empty cluster, which has this entry format.
+bool IsOfRestore(const Command& command, const Store& store, uint32_t format);
+bool IsHalfRestored(const Store& store, uint32_t format);
 
 TaskPtr ParseRestore(CommandArguments& arguments,
                      const CommandContext& context);

@@ -17,6 +17,7 @@
 #include "core/command.h"
 #include "core/out_of_memory.h"
 #include "core/store/glob.h"
+#include "core/store/restore_state.h"
 #include "net/resp/reply_writer.h"
 #include "node/api/token.h"
 
@@ -219,7 +220,7 @@ void AppendStatus(const absl::Status& status, std::string& out) {
       code = "NOPERM";
       break;
     case absl::StatusCode::kUnavailable:
-      code = "UNAVAILABLE";
+      code = IsRestoreInProgress(status) ? "LOADING" : "UNAVAILABLE";
       break;
     case absl::StatusCode::kDeadlineExceeded:
       code = "TIMEOUT";

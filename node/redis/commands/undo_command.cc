@@ -100,6 +100,8 @@ class UndoTask : public Task {
 
   void HandleReply(uint32_t part, Reply from,
                    std::vector<PartRequest>& requests) override {
+    if (part == kBarrier && backend_.IsRestoring())
+      from.status = RestoreInProgress();
     if (!from.status.ok()) {
       AppendStatus(from.status, reply());
       return Finish();
@@ -123,8 +125,7 @@ class UndoTask : public Task {
     page_ = etcd::PlanUndo(undo_, start_, user_.has_value() ? &*user_ : nullptr,
                            store);
     if (mode_ == UndoMode::kPlan) return Render();
-    etcd::UndoBytes room =
-        backend_.RoomForUndo(undo_.prefix, page_.added.history);
+    etcd::UndoBytes room = backend_.RoomForUndo(undo_, page_.added.history);
     if (mode_ == UndoMode::kSize) return RenderSize(room);
     room.quota = INT64_MAX;  // The log checks that, and exactly.
     if (const std::string why = WhyNoRoom(page_.added, room); !why.empty())

@@ -176,6 +176,10 @@ std::vector<ScriptRunner::Group> ScriptRunner::TakeGroups() {
 }
 
 void ScriptRunner::Run(Group group) {
+  if (backend_->IsRestoring()) {
+    for (const Waiting& each : group.jobs) Answer(each, RestoreInProgress());
+    return GoLater();
+  }
   ScriptSpace space(*backend_->store(), backend_->LogTime(), value_bytes_max_,
                     backend_->ExpiriesAhead(), backend_->ExpiresByVotes());
   const Time began = EventLoop::ReadClock();

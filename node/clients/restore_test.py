@@ -1,0 +1,253 @@
+#!/usr/bin/env python3
+"""Clients see a restore whole or not at all, wherever the command is killed."""
+
+import base64
+import contextlib
+import json
+import os
+import random
+import select
+import socket
+import subprocess
+import unittest
+import urllib.error
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+
+from endpoint_cluster import EndpointCluster, wait_for
+from etcd_servers import PATIENCE, Distdb
+
+DISTDB = 'node/distdb'
+KEYS = 400
+VALUE = 'v' * 5_000
+KILLS = 20
+REFUSAL = 'a restore has not finished'
+ROOT = {**os.environ, 'DISTDB_PASSWORD': 'secret'}
+
+
+def encoded(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+ALL = {'key': encoded('data/'), 'range_end': encoded('data0')}
+
+
+def post(servers, node, method, token='', **fields):
+    request = urllib.request.Request(f'{servers.urls[node]}/v3/{method}',
+                                     json.dumps(fields).encode(),
+                                     {'Authorization': token} if token else {})
+    try:
+        return urllib.request.urlopen(request, timeout=PATIENCE)
+    except urllib.error.HTTPError as error:
+        return error
+
+
+def call(servers, node, method, token='', **fields):
+    with post(servers, node, method, token, **fields) as answer:
+        return json.load(answer)
+
+
+def redis(servers, node, line):
+    with socket.create_connection(('127.0.0.1', servers.base + node), PATIENCE) as link:
+        link.sendall(line.encode() + b'\r\n')
+        return link.makefile().readline().strip()
+
+
+def run(servers, *words, env=None):
+    return subprocess.run([DISTDB, *words, f'--addr=127.0.0.1:{servers.base}'], env=env,
+                          capture_output=True, text=True, check=False, timeout=PATIENCE)
+
+
+def run_until(servers, budget, *words):
+    """Kills the command once it has exchanged so many bytes. Returns whether it got that far."""
+    with contextlib.ExitStack() as stack:
+        listener = stack.enter_context(socket.create_server(('127.0.0.1', 0)))
+        command = stack.enter_context(subprocess.Popen(
+            [DISTDB, *words, f'--addr=127.0.0.1:{listener.getsockname()[1]}'],
+            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        stack.callback(command.kill)
+        peers = {}
+        while budget > 0 and command.poll() is None:
+            for link in select.select([listener, *peers], [], [], 0.05)[0]:
+                if link is listener:
+                    near = stack.enter_context(listener.accept()[0])
+                    far = stack.enter_context(socket.create_connection(('127.0.0.1', servers.base)))
+                    peers.update({near: far, far: near})
+                elif link in peers and budget > 0:
+                    data = link.recv(budget)
+                    budget -= len(data)
+                    peers[link].sendall(data)
+                    if not data:
+                        del peers[peers.pop(link)]
+        return budget == 0
+
+
+def fill(servers):
+    for first in range(0, KEYS, 100):
+        puts = [{'request_put': {'key': encoded(f'data/{number}'), 'value': encoded(VALUE)}}
+                for number in range(first, first + 100)]
+        assert call(servers, 0, 'kv/txn', success=puts)['succeeded']
+
+
+class RestoreTest(unittest.TestCase):
+
+    def backup(self, *flags, has_users=False, has_history=True):
+        source = self.enterContext(Distdb(DISTDB))
+        if has_history:
+            fill(source)
+            call(source, 0, 'lease/grant', ID=7, TTL=600)
+            call(source, 0, 'kv/put', key=encoded('lock'), lease=7)
+        else:
+            for key in [f'data/{number}' for number in range(KEYS)] + ['lock']:
+                self.assertEqual(redis(source, 0, f'SET {key} {VALUE} EX 9000'), '+OK')
+        if has_users:
+            call(source, 0, 'auth/user/add', name='root', password=ROOT['DISTDB_PASSWORD'])
+            call(source, 0, 'auth/user/grant', user='root', role='root')
+            call(source, 0, 'auth/enable')
+            flags += ('--user=root',)
+        file = str(source.folder / 'backup')
+        done = run(source, 'backup', file, *flags, env=ROOT if has_users else None)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return file
+
+    @contextlib.contextmanager
+    def clients(self, servers, may_see):
+        """Without a password they count the keys at all nodes, and try to take the lock."""
+        steal = {'compare': [{'key': encoded('data/0'), 'target': 'VERSION', 'result': 'GREATER'},
+                             {'key': encoded('lock'), 'target': 'VERSION', 'result': 'EQUAL'}],
+                 'success': [{'request_put': {'key': encoded('lock')}}]}
+        seen = set()
+        is_over = False
+
+        def work():
+            while not is_over:
+                for node in range(len(servers.ports)):
+                    for is_local in True, False:
+                        answer = call(servers, node, 'kv/range', **ALL, count_only=True,
+                                      serializable=is_local)
+                        seen.add(int(answer.get('count', 0)) if 'header' in answer else 'refused')
+                    size = redis(servers, node, 'DBSIZE')
+                    seen.add('refused' if size[0] == '-' else max(int(size[1:]) - 1, 0))
+                    self.assertNotIn('succeeded', call(servers, node, 'kv/txn', **steal))
+
+        with ThreadPoolExecutor(1) as pool:
+            working = pool.submit(work)
+            try:
+                yield
+            finally:
+                is_over = True
+            working.result()
+        self.assertIn('refused', seen)
+        self.assertLessEqual(seen, {'refused', *may_see})
+
+    def kill_and_repeat(self, servers, file):
+        dice = random.Random(1)
+        for kill in range(KILLS):
+            self.assertTrue(run_until(servers, dice.randrange(KEYS * len(VALUE)), 'restore', file))
+            if kill % 5 == 4:
+                self.assertEqual(run(servers, 'restore', '--abandon').returncode, 0)
+                self.assertEqual(redis(servers, 0, 'DBSIZE'), ':0')
+                self.assertNotIn('users', call(servers, 0, 'auth/user/list'))
+        self.assertTrue(run_until(servers, KEYS * len(VALUE) // 2, 'restore', file))
+        done = run(servers, 'restore', file)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        for node in range(len(servers.ports)):
+            servers.wait_for(node)
+
+    def test_a_killed_restore_shows_all_keys_or_none(self):
+        for mode, nodes, has_history in ('ordered', 4, True), ('raft', 3, False):
+            with self.subTest(mode), Distdb(DISTDB, nodes, mode=mode) as servers:
+                file = self.backup(has_history=has_history)
+                with self.clients(servers, may_see={0, KEYS}):
+                    self.kill_and_repeat(servers, file)
+                self.assertEqual(redis(servers, nodes - 1, 'DBSIZE'), f':{KEYS + 1}')
+
+    def test_a_killed_import_shows_nothing_without_a_password(self):
+        file = self.backup('--format=etcd', has_users=True)
+        for mode, nodes in ('raft', 3), ('ordered', 4):
+            with self.subTest(mode), Distdb(DISTDB, nodes, mode=mode) as servers:
+                with self.clients(servers, may_see={0}):
+                    self.kill_and_repeat(servers, file)
+                token = call(servers, 1, 'auth/authenticate', name='root',
+                             password=ROOT['DISTDB_PASSWORD'])['token']
+                self.assertEqual(call(servers, 1, 'kv/range', token, **ALL, count_only=True)['count'],
+                                 str(KEYS))
+                self.assertEqual(call(servers, 1, 'lease/timetolive', token, ID=7)['grantedTTL'],
+                                 '600')
+
+    def test_a_killed_undo_completes_when_it_is_repeated(self):
+        servers = self.enterContext(Distdb(DISTDB, 3))
+        dice = random.Random(1)
+        fill(servers)
+        kills = 0
+        while kills < KILLS:
+            revision = int(call(servers, 0, 'kv/deleterange', **ALL)['header']['revision'])
+            undo = 'undo', '--prefix=data/', f'--to_revision={revision - 1}', '--yes'
+            kills += run_until(servers, dice.randrange(60_000), *undo)
+            call(servers, 1, 'kv/put', key=encoded('other'))
+            done = run(servers, *undo)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual([each['value'] for each in call(servers, 2, 'kv/range', **ALL)['kvs']],
+                             [encoded(VALUE)] * KEYS)
+
+    def test_a_half_restored_cluster_serves_nothing_also_after_a_restart(self):
+        file = self.backup()
+        servers = self.enterContext(Distdb(DISTDB))
+        watch = self.enterContext(post(servers, 0, 'watch', create_request=ALL))
+        self.assertIn(b'"created"', watch.readline())
+        subscriber = self.enterContext(socket.create_connection(('127.0.0.1', servers.base)))
+        subscriber.sendall(b'PSUBSCRIBE __key*\r\n')
+        self.assertIn(b'psubscribe', subscriber.recv(1000))
+        self.assertTrue(run_until(servers, KEYS * len(VALUE) // 2, 'restore', file))
+        self.assertEqual([REFUSAL in line.decode() for line in watch], [True])
+        self.assertEqual(subscriber.recv(1000), b'')
+        servers.end(0)
+        servers.start(0)
+        wait_for('the log', lambda: REFUSAL in redis(servers, 0, 'GET data/0'))
+        for line in ('PING', 'SET k v', 'DEL data/0', 'INCR n', 'KEYS *', 'SCAN 0', 'RANDOMKEY',
+                     'FLUSHALL', 'WATCH data/0', 'SUBSCRIBE c', 'DISTDB.GET data/0 STALE',
+                     'EVAL "return 1" 0', 'DISTDB.BACKUP 0', 'DISTDB.RESTORE REVISION 5'):
+            self.assertIn(REFUSAL, redis(servers, 0, line), line)
+        for method, fields in (('kv/put', {'key': 'aw=='}), ('lease/grant', {'TTL': 9}),
+                               ('watch', {'create_request': ALL}), ('lock/lock', {'name': 'aw=='}),
+                               ('maintenance/hashkv', {}), ('maintenance/snapshot', {}),
+                               ('auth/user/add', {'name': 'x', 'password': 'y'})):
+            self.assertIn(REFUSAL, str(call(servers, 0, method, **fields)), method)
+        self.assertIn('another one has taken', redis(servers, 0, 'DISTDB.RESTORE FINISH 1'))
+        self.assertFalse(servers.serves(0))
+        for words in ['status'], ['backup', f'{file}.2']:
+            done = run(servers, *words)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(REFUSAL, done.stdout + done.stderr)
+
+    def test_no_client_can_begin_a_restore_over_data_or_fake_one(self):
+        servers = self.enterContext(Distdb(DISTDB))
+        self.assertEqual(redis(servers, 0, 'SET __distdb__:restore-in-progress 1'), '+OK')
+        self.assertIn('holds keys', redis(servers, 0, 'DISTDB.RESTORE BEGIN 1'))
+        self.assertIn('no restore', redis(servers, 0, 'DISTDB.RESTORE ABANDON'))
+        self.assertIn('no restore', run(servers, 'restore', '--abandon').stderr)
+        self.assertTrue(servers.serves(0))
+        self.assertEqual(run(servers, 'restore', self.backup(), '--force').returncode, 0)
+        self.assertEqual(redis(servers, 0, 'DBSIZE'), f':{KEYS + 1}')
+
+    def test_a_lease_returns_to_the_grant_of_its_keys(self):
+        file = self.backup()
+        cluster = self.enterContext(EndpointCluster(DISTDB, endpoints=3))
+        cluster.init()
+        for node in range(1, 8):
+            cluster.start(node)
+        wait_for('the endpoints', lambda: cluster.redis(7)('DBSIZE'))
+        cluster.operate('grant', 'app', '--nodes=5')
+        cluster.operate('grant', 'locks', '--nodes=6', '--prefix=lock')
+        cluster.operate('grant', 'other', '--nodes=7', '--prefix=other/')
+        for flags in [], ['--force']:
+            done = cluster.run('restore', file, *cluster.flags(5), *flags)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            with self.assertRaisesRegex(OSError, 'Forbidden'):
+                cluster.etcd(7, cluster.token(7), 'lease/revoke', ID=7)
+            renewal = cluster.etcd(6, cluster.token(6), 'lease/keepalive', ID=7)
+            self.assertEqual(renewal['result']['TTL'], '600')
+
+
+if __name__ == '__main__':
+    unittest.main()
