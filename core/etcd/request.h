@@ -1,4 +1,4 @@
-// What etcd's v3 API asks of the store, with etcd's names, and what it is answered.
+// What etcd's v3 API asks of the store, with etcd's names.
 //
 // A request that may write goes through the log as one operation of a transaction
 // (OperationKind::kEtcd), and is carried out by apply.h. What only reads is asked of a
@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/etcd/answer.h"
 #include "core/store/auth_table.h"
 #include "core/store/lineage.h"
 
@@ -299,106 +300,6 @@ using Request = std::variant<Txn, Put, DeleteRange, Compact, LeaseGrant,
                              LeaseRevoke, LeaseKeepAlive, EndLeases, Begin,
                              Restore, ExtendLeases, BeginAtOne, Restricted,
                              Retain, ChangeAuth, Import, Trim, RestoreStep>;
-
-struct KeyValue {
-  std::string key;
-  std::string value;
-  Lineage lineage;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(key, value, lineage);
-  }
-};
-
-struct RangeAnswer {
-  std::vector<KeyValue> kvs;
-  bool more = false;
-  int64_t count = 0;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(kvs, more, count);
-  }
-};
-
-struct PutAnswer {
-  std::optional<KeyValue> previous;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(previous);
-  }
-};
-
-struct DeleteAnswer {
-  int64_t deleted = 0;
-  std::vector<KeyValue> previous;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(deleted, previous);
-  }
-};
-
-struct OperationAnswer;
-
-struct TxnAnswer {
-  bool succeeded = false;
-  std::vector<OperationAnswer> responses;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(succeeded, responses);
-  }
-};
-
-struct OperationAnswer {
-  Revision revision = 0;
-  std::variant<RangeAnswer, PutAnswer, DeleteAnswer, TxnAnswer> is;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(revision, is);
-  }
-};
-
-struct LeaseAnswer {
-  int64_t id = 0;
-  int64_t ttl = 0;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(id, ttl);
-  }
-};
-
-// Nothing was done: a code of gRPC, and etcd's own words, which clients compare.
-struct Refusal {
-  uint8_t code = 0;
-  std::string why;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(code, why);
-  }
-  friend bool operator==(const Refusal&, const Refusal&) = default;
-};
-
-struct Answer {
-  Revision revision = 0;  // Of the store, after it.
-  struct Done {
-    template <typename Archive>
-    void Fields(Archive&) {}
-  };
-  std::variant<Done, Refusal, TxnAnswer, PutAnswer, DeleteAnswer, LeaseAnswer>
-      is;
-
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(revision, is);
-  }
-};
 
 }  // namespace distdb::etcd
 

@@ -175,7 +175,8 @@ void Checkpoints::AttestLatest(Effects& effects) const {
 }
 
 // The last resort of a node that cannot ask through the log: a voter without which nothing commits,
-// if the checkpoint stores have overflowed, or a member that runs an earlier release.
+// if the checkpoint stores have overflowed; a member that runs an earlier release; or a new machine,
+// which needs more equal attestations than the voters keep if f has shrunk since its files.
 void Checkpoints::TakeIfAskedForLong(NodeId peer) {
   const Time now = node_.now;
   if (now >= std::exchange(last_request_at_, now) + IdleTime()) {
@@ -186,7 +187,8 @@ void Checkpoints::TakeIfAskedForLong(NodeId peer) {
   // match once writes pause. They back off, as a Byzantine node may ask for ever.
   // An application waits for its endpoint.
   const Members& members = node_.configuration.members();
-  const bool is_endpoint = members.grants.has_value() && members.Serves(peer) &&
+  const bool is_endpoint = !node_.configuration.HasFormat4() &&
+                           members.grants.has_value() && members.Serves(peer) &&
                            !members.voters.Contains(peer);
   const Duration wait = is_endpoint
                             ? IdleTime() / 16 << std::min(taken_on_request_, 3u)
@@ -203,7 +205,7 @@ void Checkpoints::TakeIfAskedForLong(NodeId peer) {
 
 void Checkpoints::Offer(NodeId peer, Effects& effects) {
   if (!node_.configuration.HasFormat4() ||
-      node_.quorums().voters.Contains(peer))
+      node_.quorums().voters.Contains(peer) || !node_.HasSession(peer))
     TakeIfAskedForLong(peer);
   if (const Index base = log_.entries().base(); base > 0) {
     node_.Send(NodeSet::Of(peer), Vouch{.index = base}, effects);

@@ -243,6 +243,32 @@ TEST(JoiningTest, NoEchoedAttestationKeepsANodeFromACheckpoint) {
   }
 }
 
+// With three voters each checkpoint is stable at once, but the files of four demand two equal ones.
+TEST(JoiningTest, ANewMachineJoinsAlthoughFHasShrunkSinceItsFiles) {
+  for (const bool observes : {false, true}) {
+    ChangingCluster group(Mode::kOrdered, 4);
+    Cluster& cluster = group.cluster();
+    Found(group, 4);
+    cluster.DropWhere([](const InFlight& sent) { return sent.to == 4; });
+    observes ? group.Observe(0, 4) : group.Add(0, 4);
+    cluster.Run(kSecond);
+    group.Start(4);
+    group.Remove(0, 3);
+    cluster.Run(10 * kSecond);
+    ASSERT_EQ(group.ListOf(0).voters.size(), 3);
+    group.Stop(3);
+    for (const int voter : {0, 1, 2}) {
+      ASSERT_TRUE(group.CanWrite(0));
+      cluster.Step(voter, LoadFailed{Token(0), "it takes a local checkpoint"});
+      cluster.Run(kSecond);
+    }
+    ASSERT_TRUE(group.CanWrite(0, "last"));
+    cluster.DropWhere(nullptr);
+    cluster.Run(60 * kSecond);
+    EXPECT_EQ(cluster.Get(4, "last"), "v") << observes;
+  }
+}
+
 // Counts the checkpoints that voter 0 completes.
 void CountCheckpoints(Cluster& cluster, int& taken) {
   cluster.EditSent([&taken](InFlight& sent) {

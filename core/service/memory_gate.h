@@ -100,8 +100,8 @@ class MemoryGate {
   // How much more memory may be used before that, or before writes are refused. Requires a history.
   uint64_t RoomBeforeRelief(uint64_t used, size_t added_history) const;
 
-  // A log entry that lets the history take the least memory_max that counts, once it
-  // could near its limit. It only raises a limit, so nodes that see different peers do not take turns.
+  // A log entry that lets the history take the least memory_max that counts, once it could near
+  // its limit. It only raises a limit, so nodes that see different peers do not take turns.
   std::optional<etcd::Request> DefaultRetention(uint64_t ceiling) const;
 
   uint64_t max() const { return max_; }

@@ -170,8 +170,8 @@ class RestoreTest(unittest.TestCase):
                     self.kill_and_repeat(servers, file)
                 token = call(servers, 1, 'auth/authenticate', name='root',
                              password=ROOT['DISTDB_PASSWORD'])['token']
-                self.assertEqual(call(servers, 1, 'kv/range', token, **ALL, count_only=True)['count'],
-                                 str(KEYS))
+                found = call(servers, 1, 'kv/range', token, **ALL, count_only=True)
+                self.assertEqual(found['count'], str(KEYS))
                 self.assertEqual(call(servers, 1, 'lease/timetolive', token, ID=7)['grantedTTL'],
                                  '600')
 

@@ -16,7 +16,8 @@ namespace distdb {
 absl::Status CheckMemoryAndDisk(const Demands& demands,
                                 absl::string_view status, bool is_forced,
                                 const ReportLine& warn);
-// Also refuses what the node's grant does not cover. With grants it may read `backup` to its end, and rewind it.
+// Also refuses what the node's grant does not cover. With grants it may read `backup` to its
+// end, and rewind it.
 absl::Status CheckQuotas(BackupSource& backup, const Demands& demands,
                          absl::string_view status, const ReportLine& warn);
 

@@ -116,7 +116,7 @@ bool ParseUndoName(absl::Span<const absl::string_view> names,
   return found != names.end();
 }
 
-// OutOfRange: the history lacks one of the revisions. Unimplemented: the node's release lacks `mode`.
+// OutOfRange: the history lacks one of the revisions. Unimplemented: the release lacks `mode`.
 absl::StatusOr<RespValue> AskUndo(DatabaseClient& client,
                                   const etcd::Undo& undo,
                                   const std::string& start,

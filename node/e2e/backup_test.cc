@@ -245,11 +245,11 @@ TEST_F(BackupTest, LeasesStartOnlyWhenAllOtherKeysAreRestored) {
   DatabaseClient client = DatabaseClient::Connect(other->endpoint(1)).value();
   int reports = 0;
   const absl::StatusOr<uint64_t> written =
-      WriteBackup(*BackupReader::Open(path()).value(), demands, client,
-                  [&](const std::string&) {
+      WriteBackup(*BackupReader::Open(path()).value(), demands,
+                  /*overwrites=*/false, client, [&](const std::string&) {
                     ++reports;
                     EXPECT_THAT(post(other, "lease/timetolive", R"({"ID":7})"),
-                                HasSubstr(R"("TTL":"-1")"));
+                                HasSubstr(kRestoreInProgress));
                   });
   ASSERT_TRUE(written.ok()) << written.status();
   EXPECT_GT(reports, 1);
@@ -301,7 +301,8 @@ TEST_F(BackupTest, AHalfRestoredClusterIsNotReadyInAnyMode) {
     DatabaseClient client = DatabaseClient::Connect(next->endpoint(1)).value();
     std::string meanwhile;
     ASSERT_TRUE(
-        WriteBackup(*BackupReader::Open(path()).value(), demands, client,
+        WriteBackup(*BackupReader::Open(path()).value(), demands,
+                    /*overwrites=*/false, client,
                     [&](const std::string&) { meanwhile = readiness(); })
             .ok());
     EXPECT_THAT(meanwhile, HasSubstr("[-]restore"));
