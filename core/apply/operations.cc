@@ -424,6 +424,10 @@ Outcome Transact(const TransactionView& transaction, const Version& version,
       continue;
     }
     outcome.results.push_back(transactor.Do(operation));
+    // It is out of place, and so refused. What follows relies on it.
+    if (format >= kEntryFormat4 && operation.kind == OperationKind::kEtcd &&
+        etcd::IsRestoreStep(operation.value))
+      skipped = INT64_MAX;
     if (operation.kind == OperationKind::kSkipIfThere &&
         outcome.results.back().integer == 1) {
       skipped = operation.number;

@@ -115,6 +115,7 @@ TEST_F(RestoreStepTest, ItNeverRemovesDataThatItHasNotWritten) {
   EXPECT_EQ(Clear(Kind::kAbandon), etcd::NoRestore().why);
   EXPECT_EQ(Clear(Kind::kContinue, 0), etcd::IsSuperseded().why);
   EXPECT_EQ(Clear(Kind::kFinish, 0), etcd::IsSuperseded().why);
+  EXPECT_NE(Do({Set("k"), Step(Kind::kBegin), {OperationKind::kFlush}}), "");
   EXPECT_EQ(store_.live_keys(), 1);
   EXPECT_FALSE(store_.is_restoring());
   EXPECT_EQ(store_.history(), nullptr);
@@ -157,6 +158,20 @@ TEST_F(RestoreStepTest, UsersFromBeforeItOutliveItsAbandonment) {
   ASSERT_EQ(Clear(Kind::kBegin, 2), "");
   ASSERT_EQ(Clear(Kind::kAbandon), "");
   EXPECT_TRUE(store_.auth().users().contains("root"));
+}
+
+TEST_F(RestoreStepTest, ItClearsOnlyUsersThatAnybodyMayHaveAdded) {
+  using enum AuthChange::Kind;
+  for (const bool is_enabled : {false, true}) {
+    etcd::ChangeAuth root{{{kAddUser, "root"}, {kGrantRole, "root", "root"}}};
+    if (is_enabled) root.changes.push_back({kEnable});
+    ASSERT_EQ(Do({etcd::AsOperation(root)}), "");
+    ASSERT_EQ(Do({etcd::AsOperation(etcd::RestoreStep{
+                  Kind::kBegin, 1, {}, /*clears_users=*/true})}),
+              "");
+    EXPECT_EQ(store_.auth().empty(), !is_enabled);
+    ASSERT_EQ(Clear(Kind::kAbandon), "");
+  }
 }
 
 TEST_F(RestoreStepTest, ItDoesNotFinishUnlessAuthenticationIsEnabled) {

@@ -204,7 +204,7 @@ class Applier {
     switch (step.kind) {
       case RestoreStep::Kind::kBegin:
         if (step.id == 0) return NoRestore();
-        return is_own ? Answer::Done() : BeginRestore(step.id);
+        return is_own ? Answer::Done() : BeginRestore(step);
       case RestoreStep::Kind::kAbandon:
         if (!state.is_running) return NoRestore();
         DropRestored();
@@ -221,13 +221,17 @@ class Applier {
   }
 
  private:
-  Outcome BeginRestore(uint64_t id) {
+  Outcome BeginRestore(const RestoreStep& step) {
     if (!store_.is_restoring() && store_.CountKeys().all > 0)
       return IsNotEmpty();
     DropRestored();
-    store_.SetRestoreState(
-        {.id = id, .is_running = true, .had_users = !store_.auth().empty()},
-        version_);
+    if (step.clears_users && !store_.auth().empty() &&
+        !store_.auth().is_enabled())
+      store_.MutableAuth().Clear();
+    store_.SetRestoreState({.id = step.id,
+                            .is_running = true,
+                            .had_users = !store_.auth().empty()},
+                           version_);
     return Answer::Done();
   }
 

@@ -292,8 +292,11 @@ struct RestoreStep {
   Kind kind = Kind::kContinue;
   uint64_t id = 0;  // Random.
   std::vector<AuthChange> last_changes;
+  // For kBegin: it also removes the users and roles, unless authentication is enabled. Anybody may
+  // have added them, and they would get access to the restored data.
+  bool clears_users = false;
 
-  void Fields(auto& archive) { archive(kind, id, last_changes); }
+  void Fields(auto& archive) { archive(kind, id, last_changes, clears_users); }
 };
 
 using Request = std::variant<Txn, Put, DeleteRange, Compact, LeaseGrant,

@@ -230,6 +230,13 @@ class RestoreTest(unittest.TestCase):
         self.assertEqual(run(servers, 'restore', self.backup(), '--force').returncode, 0)
         self.assertEqual(redis(servers, 0, 'DBSIZE'), f':{KEYS + 1}')
 
+    def test_no_user_gets_in_that_is_neither_the_operators_nor_restored(self):
+        file = self.backup(has_users=True)
+        servers = self.enterContext(Distdb(DISTDB))
+        call(servers, 0, 'auth/user/add', name='early', password='x')
+        self.assertEqual(run(servers, 'restore', file).returncode, 0)
+        self.assertNotIn('token', call(servers, 0, 'auth/authenticate', name='early', password='x'))
+
     def test_a_lease_returns_to_the_grant_of_its_keys(self):
         file = self.backup()
         cluster = self.enterContext(EndpointCluster(DISTDB, endpoints=3))

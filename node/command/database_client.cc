@@ -327,13 +327,15 @@ absl::Status DatabaseClient::WriteAll(Requests requests, uint64_t restore_id) {
   return absl::OkStatus();
 }
 
-absl::Status DatabaseClient::MayRestore(const std::string& kind) {
+absl::Status DatabaseClient::CheckPermission(std::vector<std::string> words) {
   // The permission is checked before the syntax.
-  const absl::Status status = Call({"DISTDB.RESTORE", kind, "?"}).status();
+  const absl::Status status = Call(std::move(words)).status();
   return absl::StartsWith(status.message(), "ERR ") ? absl::OkStatus() : status;
 }
 
 absl::StatusOr<int64_t> DatabaseClient::KeyCount() {
+  const absl::Status read = Call({"DISTDB.GET", kRestoreMarkerKey}).status();
+  if (!read.ok() && !absl::StartsWith(read.message(), "NOPERM")) return read;
   const absl::StatusOr<RespValue> answer = Call({"DBSIZE"});
   if (!answer.ok()) return answer.status();
   return answer->integer;

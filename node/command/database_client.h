@@ -102,9 +102,10 @@ class DatabaseClient {
   absl::Status ExpireAt(const std::string& key, int64_t unix_ms,
                         uint64_t restore_id);
 
-  // Whether the user may send this kind of DISTDB.RESTORE. It writes nothing.
-  absl::Status MayRestore(const std::string& kind);
+  // Whether the user may send such a command. Its syntax must be wrong, so it has no effect.
+  absl::Status CheckPermission(std::vector<std::string> words);
 
+  // After a linearizable read, if the user may read at the node.
   absl::StatusOr<int64_t> KeyCount();
 
   // What stands behind DISTDB.MEMBERS (node/members/encoding.h). It may be asked twice, where

@@ -70,8 +70,9 @@ absl::Status RenewCertificate(const std::string& path,
   const std::string dir = std::filesystem::path(path).parent_path();
   const std::string folder =
       CredentialsPath(dir.empty() ? "." : dir, config.application());
-  const absl::StatusOr<ClusterCa> ca =
-      absl::GetFlag(FLAGS_new_ca) ? ReadOrCreateCa(folder) : ReadCa(folder);
+  const absl::StatusOr<ClusterCa> ca = absl::GetFlag(FLAGS_new_ca)
+                                           ? ReadOrCreateCa(folder)
+                                           : ReadTrustedCa(folder);
   if (!ca.ok()) return ca.status();
   absl::Status status = IssueCertificateInFile(*ca, path);
   if (!status.ok()) return status;

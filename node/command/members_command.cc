@@ -35,6 +35,7 @@
 #include "core/membership/change_command.h"
 #include "core/modes.h"
 #include "core/node_set.h"
+#include "core/store/restore_state.h"
 #include "net/event_loop.h"
 #include "net/socket.h"
 #include "net/unique_fd.h"
@@ -562,6 +563,13 @@ int Upgrade(DatabaseClient& client, const ClusterListing& listing) {
     return Fail(kExitFailed,
                 "the contacted node runs an older release; restart every node "
                 "with this release first");
+  }
+  // From then on the key that marks it would mean nothing.
+  if (const auto marker = client.Get(kRestoreMarkerKey, {.stale = true});
+      marker.ok() && marker->has_value() &&
+      EntryFormatAt(client) < kEntryFormat4) {
+    return Fail(kExitFailed,
+                "a restore has not finished; repeat it with --force first");
   }
   // The operator's own files are believed before the node.
   const absl::StatusOr<NodeConfig> config =

@@ -83,16 +83,13 @@ class Restorer {
         report_(std::move(report)) {}
 
   // All that comes before the first page. With `overwrites` the cluster may hold keys.
-  absl::Status Begin(const UserRequests& users, bool overwrites) {
+  absl::Status Begin(bool overwrites) {
     // A client that may not restore the users fails before it has written anything.
-    absl::Status status = users.first.empty()
+    absl::Status status = demands_.users.empty()
                               ? absl::OkStatus()
                               : WriteUsers({"AUTH", NoUserChanges()}, 0);
     if (status.ok() || IsRestoreInProgress(status))
       status = KeepClientsOut(overwrites);
-    for (const std::string& request : users.first) {
-      if (status.ok()) status = WriteUsers({"AUTH", request}, id_);
-    }
     return status.ok() ? BeginRevisions() : status;
   }
 
@@ -104,6 +101,9 @@ class Restorer {
   // All that comes after the last page.
   absl::Status Finish(const UserRequests& users) {
     absl::Status status = WriteLeasedKeys();
+    for (const std::string& request : users.first) {
+      if (status.ok()) status = WriteUsers({"AUTH", request}, id_);
+    }
     if (!status.ok()) return status;
     if (id_ != 0) {
       std::vector<std::string> words{"FINISH", absl::StrCat(id_)};
@@ -129,22 +129,24 @@ class Restorer {
   // If the cluster is empty, or half restored.
   absl::Status KeepClientsOut(bool overwrites) {
     const uint64_t id = DrawRestoreId();
-    const absl::Status begun = Restore({"BEGIN", absl::StrCat(id)}, 0);
+    std::vector<std::string> words{"BEGIN", absl::StrCat(id)};
+    if (demands_.replaces_users) words.emplace_back("USERS");
+    const absl::Status begun = Restore(words, 0);
     const absl::string_view why = begun.message();
     if (absl::EndsWith(why, etcd::IsNotEmpty().why))
       return overwrites ? absl::OkStatus()
                         : absl::FailedPreconditionError(etcd::IsNotEmpty().why);
-    // A user with key patterns restores only a part of the cluster.
-    if (absl::StartsWith(why, "NOPERM")) return absl::OkStatus();
-    if (!absl::StartsWith(why, "ERR ")) {
+    // NOPERM: a user with key patterns, or a grant of a prefix, restores a part of the cluster.
+    if (!absl::StartsWith(why, "ERR ") && !absl::StartsWith(why, "NOPERM")) {
       id_ = id;
       return begun;
     }
     const absl::StatusOr<int64_t> keys = client_.KeyCount();
     if (!keys.ok() || *keys > 0) return keys.status();
     report_(
-        "Warning: this cluster serves its clients during the restore; only "
-        "modes raft and ordered with entry format 4 refuse them");
+        "Warning: clients are served during this restore; to refuse them it "
+        "needs mode raft or ordered, entry format 4, and permission for all "
+        "keys");
     return Mark(Kind::kPut);
   }
 
@@ -426,7 +428,7 @@ absl::StatusOr<Demands> ReadDemands(BackupSource& backup) {
     for (const BackupEntry& entry : **page) {
       demands.value_bytes = std::max(demands.value_bytes, entry.ValueBytes());
       if (PutsKey(entry)) {
-        ++demands.keys;
+        if (++demands.keys == 1) demands.first_key = entry.key;
         demands.bytes += entry.key.size() + entry.ValueBytes();
       }
       demands.has_mod_revisions |= entry.kind == BackupEntry::Kind::kExactPut;
@@ -481,7 +483,7 @@ absl::StatusOr<uint64_t> WriteBackup(BackupSource& backup,
   Restorer restorer(&backup, &demands, &client, report);
   const UserRequests users =
       PlanUserRequests(demands.users, client.access().user);
-  absl::Status status = restorer.Begin(users, overwrites);
+  absl::Status status = restorer.Begin(overwrites);
   for (uint64_t tenths = 0; status.ok();) {
     absl::StatusOr<std::optional<std::vector<BackupEntry>>> page =
         backup.Next();

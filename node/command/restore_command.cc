@@ -19,7 +19,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "core/etcd/refusals.h"
 #include "core/store/restore_state.h"
 #include "node/backup/etcd_reader.h"
 #include "node/backup/file.h"
@@ -164,13 +163,18 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   absl::Status holds = CheckDemands(demands, *status);
   if (holds.ok()) holds = CheckRoom(client, *status, backup);
   if (holds.ok() && !demands.users.empty()) {
-    holds = AdmitUsers({*status, ServesAnonymousClients(client), is_forced},
-                       demands.users, ReportToStderr);
+    const bool is_open = ServesAnonymousClients(client);
+    holds = AdmitUsers({*status, is_open, is_forced}, demands.users,
+                       ReportToStderr);
+    demands.replaces_users = is_open && demands.users.is_enabled();
   }
   if (!holds.ok()) return Fail(kExitBadUsage, holds);
   if (absl::GetFlag(FLAGS_dry_run)) {
-    if (demands.revision > 0 && HasOrderedLog(*status))
-      holds = client.MayRestore(demands.users.empty() ? "KEYS" : "AUTH");
+    if (demands.keys > 0)
+      holds = client.CheckPermission({"SET", demands.first_key, "", "?"});
+    if (holds.ok() && demands.revision > 0 && HasOrderedLog(*status))
+      holds = client.CheckPermission(
+          {"DISTDB.RESTORE", demands.users.empty() ? "KEYS" : "AUTH", "?"});
     if (!holds.ok()) return Fail(kExitFailed, holds);
     ReportToStderr("the cluster can take it; nothing was written");
     return kExitDone;
@@ -196,7 +200,11 @@ int Abandon() {
   absl::StatusOr<DatabaseClient> client = ConnectToData();
   if (!client.ok()) return FailToConnect(client.status());
   const absl::Status keys = client->KeyCount().status();
-  if (keys.ok()) return Fail(kExitFailed, etcd::NoRestore().why);
+  if (keys.ok()) {
+    return Fail(kExitFailed,
+                "no restore is in progress that keeps clients out; complete "
+                "any other with --force");
+  }
   const absl::Status status =
       IsRestoreInProgress(keys) ? client->Restore({"ABANDON"}) : keys;
   if (!status.ok()) return Fail(kExitFailed, status);

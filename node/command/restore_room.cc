@@ -91,7 +91,8 @@ absl::Status CheckMemoryAndDisk(const Demands& demands,
       (cannot_fit ||
        (!is_forced && memory + (is_empty ? used : 0) > memory_max))) {
     return absl::InvalidArgumentError(
-        absl::StrCat(lacks_memory, "; raise that at all nodes",
+        absl::StrCat(lacks_memory, ", and uses ", SizeText(used),
+                     "; raise that at all nodes",
                      cannot_fit ? "" : ", or try it with --force"));
   }
   if (memory_max > 0 && is_forced && memory + used > memory_max)

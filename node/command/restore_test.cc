@@ -63,7 +63,7 @@ TEST(RestoreTest, TheOwnPasswordAndTheSwitchComeLastOfManyUsers) {
     ASSERT_TRUE(users.Apply(change).ok());
 
   UserRequests requests = PlanUserRequests(users, "root");
-  EXPECT_EQ(requests.first.size(), 3);
+  EXPECT_EQ(requests.first.size(), 2);
   requests.first.push_back(requests.last);
   AuthTable restored;
   std::vector<AuthChange> changes;
@@ -72,7 +72,7 @@ TEST(RestoreTest, TheOwnPasswordAndTheSwitchComeLastOfManyUsers) {
     for (const AuthChange& change : changes)
       ASSERT_TRUE(restored.Apply(change).ok());
   }
-  EXPECT_EQ(changes, of_root);
+  EXPECT_EQ(std::vector(changes.end() - 3, changes.end()), of_root);
   EXPECT_EQ(restored, users);
 }
 

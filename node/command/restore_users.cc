@@ -101,8 +101,8 @@ UserRequests PlanUserRequests(const AuthTable& users,
     bytes += EncodedFields(change).size();
     chunk.push_back(std::move(change));
   }
-  requests.first.push_back(EncodedFields(chunk));
-  if (!last.empty()) requests.last = EncodedFields(last);
+  chunk.insert(chunk.end(), last.begin(), last.end());
+  requests.last = EncodedFields(chunk);
   return requests;
 }
 

@@ -29,10 +29,10 @@ absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
 
 // Each string is the argument of one DISTDB.RESTORE AUTH. All of them can be repeated.
 struct UserRequests {
-  // Before all other writes. Unless the table is empty there is at least one.
+  // Only of more users than fit into one request.
   std::vector<std::string> first;
-  // After all other writes, since it may end the client's session: it sets the password of the
-  // client's own user, and enables authentication. May be empty.
+  // The last write of all, since it may end the client's session: it sets the password of the
+  // client's own user, and enables authentication. Empty if there are no users.
   std::string last;
 };
 // A request that only tests the permission.

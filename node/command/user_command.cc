@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/flags/flag.h"
+#include "absl/flags/reflection.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
@@ -137,6 +138,16 @@ std::vector<absl::string_view> UserFlags() {
 
 int RunUser(const std::vector<std::string>& arguments) {
   const std::string& name = arguments[0];
+  if (!absl::GetFlag(FLAGS_change).empty() &&
+      (absl::GetFlagReflectionHandle(FLAGS_rights).CurrentValue() !=
+           absl::GetFlagReflectionHandle(FLAGS_rights).DefaultValue() ||
+       absl::GetFlagReflectionHandle(FLAGS_keys).CurrentValue() !=
+           absl::GetFlagReflectionHandle(FLAGS_keys).DefaultValue() ||
+       !absl::GetFlag(FLAGS_scripts))) {
+    return Fail(kExitBadUsage,
+                "--change changes only the password; edit the user's rights, "
+                "keys and scripts in the configuration");
+  }
   const absl::StatusOr<Password> password = ChoosePassword(name);
   if (!password.ok()) return Fail(kExitBadUsage, password.status());
   const std::string changed = ResolvePath(absl::GetFlag(FLAGS_change));

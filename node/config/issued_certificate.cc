@@ -104,6 +104,20 @@ absl::StatusOr<ClusterCa> ReadCa(const std::string& folder) {
       path, ": ", ca.status().message(), "; restore it from a backup"));
 }
 
+absl::StatusOr<ClusterCa> ReadTrustedCa(const std::string& folder) {
+  absl::StatusOr<ClusterCa> ca = ReadCa(folder);
+  std::string bundle = ContentsOf(folder + "/ca.pem");
+  std::erase(bundle, '\r');
+  if (!ca.ok() || bundle.empty() ||
+      absl::StrContains(bundle, CertificateToPem(ca->certificate())))
+    return ca;
+  return absl::InvalidArgumentError(absl::StrCat(
+      CaKeyPath(folder),
+      " is of a CA that ca.pem lacks, so clients would reject its "
+      "certificates; "
+      "put the cluster's own there, or add it to ca.pem with --new_ca"));
+}
+
 absl::StatusOr<ClusterCa> ReadOrCreateCa(const std::string& folder) {
   absl::StatusOr<ClusterCa> ca = ReadCa(folder);
   if (absl::IsNotFound(ca.status())) {

@@ -24,6 +24,8 @@ std::string CaKeyPath(const std::string& folder);
 
 // Errors name the file and the remedy.
 absl::StatusOr<ClusterCa> ReadCa(const std::string& folder);
+// The same, but it refuses one that is missing from the folder's ca.pem.
+absl::StatusOr<ClusterCa> ReadTrustedCa(const std::string& folder);
 // Creates the CA if there is none, and adds it to ca.pem unless it is there.
 absl::StatusOr<ClusterCa> ReadOrCreateCa(const std::string& folder);
 

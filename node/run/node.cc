@@ -507,7 +507,8 @@ void Node::Reload() {
   }
   // A sender other than `distdb reload` does not listen.
   SendDatagram(ReloadAnswerSocket(signals_->reloader()),
-               unapplied.value_or(std::string(status.message())));
+               unapplied.value_or(
+                   absl::StrCat("nothing was applied: ", status.message())));
 }
 
 absl::StatusOr<std::string> Node::LoadAgain() {

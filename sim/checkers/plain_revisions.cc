@@ -308,6 +308,8 @@ class PlainRevisions::Etcd {
     return etcd::Answer::Done();
   }
 
+  // No client of this simulator restores. //node/sim checks that.
+  static Outcome Do(const etcd::RestoreStep&) { return etcd::NoRestore(); }
   Outcome Do(const etcd::Trim& trim) {
     if (trim.revision > revisions_.now_)
       return Do(etcd::Restore{.revision = revisions_.now_ + 1});

@@ -143,6 +143,9 @@ struct EtcdFormat {
   static std::string Of(const etcd::EndLeases&) { return "EndLeases()"; }
   static std::string Of(const etcd::Begin&) { return "Begin()"; }
   static std::string Of(const etcd::Retain&) { return "Retain()"; }
+  static std::string Of(const etcd::RestoreStep& is) {
+    return Rpc("RestoreStep", {absl::StrCat(is.id)});
+  }
   static std::string Of(const etcd::Trim& is) {
     return Rpc("Trim", {absl::StrCat(is.revision)});
   }

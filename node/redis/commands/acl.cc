@@ -66,7 +66,8 @@ bool IsSetWithGet(const CommandEntry& command,
 
 bool RestoresUsers(const CommandArguments& arguments) {
   return absl::EqualsIgnoreCase(arguments[1], "auth") ||
-         (absl::EqualsIgnoreCase(arguments[1], "finish") &&
+         ((absl::EqualsIgnoreCase(arguments[1], "begin") ||
+           absl::EqualsIgnoreCase(arguments[1], "finish")) &&
           arguments.size() > 3);
 }
 

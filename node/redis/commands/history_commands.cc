@@ -147,7 +147,10 @@ TaskPtr ParseStep(const CommandArguments& arguments,
   if (step.kind == Kind::kFinish && next < arguments.size() &&
       !ReadAll(arguments[next++], step.last_changes))
     return MakeSyntaxError();
-  if (next != arguments.size()) return MakeSyntaxError();
+  step.clears_users = step.kind == Kind::kBegin && next < arguments.size() &&
+                      absl::EqualsIgnoreCase(arguments[next], "users");
+  if (next + (step.clears_users ? 1 : 0) != arguments.size())
+    return MakeSyntaxError();
   std::vector<Operation> operations{etcd::AsOperation(step)};
   if (step.kind == Kind::kBegin || step.kind == Kind::kAbandon)
     operations.push_back({.kind = OperationKind::kFlush});

@@ -13,7 +13,7 @@
 //
 // With entry format 4, the steps of a restore into an empty cluster (etcd::RestoreStep):
 //
-//   DISTDB.RESTORE BEGIN id
+//   DISTDB.RESTORE BEGIN id [USERS]       with RestoreStep::clears_users
 //   DISTDB.RESTORE CONTINUE id            first in a MULTI, before the restore's own writes
 //   DISTDB.RESTORE FINISH id [changes]
 //   DISTDB.RESTORE ABANDON
