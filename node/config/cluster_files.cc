@@ -217,6 +217,9 @@ std::string ConfigText(const ClusterPlan& plan, uint32_t id) {
     text += TextOf(user);
   if (is_endpoint) {
     absl::StrAppend(&text, "application: \"", kFirstGrant, "\"\n");
+    absl::StrAppend(&text,
+                    "watch_progress_interval_ms: ", kEndpointProgressIntervalMs,
+                    "\n");
   } else if (plan.endpoints > 0 && plan.admin.has_value()) {
     text += FirstConfigurations(plan, *plan.admin);
   }

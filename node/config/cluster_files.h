@@ -41,6 +41,10 @@ bool NamesMachine(const std::string& host);
 std::vector<NodePorts> PortsOn(const std::vector<std::string>& hosts,
                                uint16_t base_port);
 
+// An endpoint's watch_progress_interval_ms. Without recent progress, an idle watch resumes from a
+// compacted revision when its endpoint restarts, and its client must list all keys again.
+inline constexpr uint32_t kEndpointProgressIntervalMs = 5000;
+
 // The grant of a new cluster's endpoints. etcd has the same quota by default.
 inline constexpr char kFirstGrant[] = "app";
 inline constexpr uint64_t kDefaultQuota = uint64_t{2} << 30;

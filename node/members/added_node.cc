@@ -185,6 +185,8 @@ absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
     if (absl::Status status = Dedicate(dir, application, *config); !status.ok())
       return status;
   }
+  if (!application.empty() && !config->has_watch_progress_interval_ms())
+    config->set_watch_progress_interval_ms(kEndpointProgressIntervalMs);
   std::optional<ClusterCa> ca;
   if (config->has_issued_certificate()) {
     absl::StatusOr<ClusterCa> read = ReadCa(CredentialsPath(dir, application));

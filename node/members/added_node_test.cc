@@ -71,6 +71,7 @@ TEST(AddedNodeTest, AReplacedEndpointAdmitsTheSameClients) {
     EXPECT_EQ(endpoint.http_address(), "0.0.0.0:45");
     ASSERT_EQ(endpoint.users_size(), 1);
     EXPECT_EQ(endpoint.users(0).name(), "kube");
+    EXPECT_EQ(endpoint.watch_progress_interval_ms(), 5000);
 
     // A node that only gets the number of a removed endpoint is like the others.
     DropDraft(dir.path(), 5);
@@ -82,6 +83,12 @@ TEST(AddedNodeTest, AReplacedEndpointAdmitsTheSameClients) {
     const NodeConfig voter = DraftNode(dir.path(), 7, "", others).value();
     EXPECT_FALSE(voter.has_client_ca_file());
     EXPECT_TRUE(voter.users().empty());
+    EXPECT_FALSE(voter.has_watch_progress_interval_ms());
+
+    // The first endpoint of an application starts from a voter's file.
+    const NodeConfig first =
+        DraftNode(dir.path(), 8, "", others, "jobs").value();
+    EXPECT_EQ(first.watch_progress_interval_ms(), 5000);
   }
 }
 
