@@ -234,6 +234,22 @@ std::map<std::string, BoltItems> EtcdSnapshotWriter::Buckets() {
 }
 
 absl::Status EtcdSnapshotWriter::Finish(OutputFile& file, int64_t now_ms) {
+  absl::Status status =
+      Write([&file](absl::string_view bytes) { return file.Write(bytes); },
+            now_ms, report_);
+  if (status.ok()) status = file.Finish();
+  if (status.ok()) ReportUsers();
+  return status;
+}
+
+absl::Status EtcdSnapshotWriter::Stream(const Sink& sink, int64_t now_ms) {
+  absl::Status status = Write(sink, now_ms, [](const std::string& /*line*/) {});
+  if (status.ok()) ReportUsers();
+  return status;
+}
+
+absl::Status EtcdSnapshotWriter::Write(const Sink& sink, int64_t now_ms,
+                                       const ReportLine& report_progress) {
   if (keys_.erase("") > 0)
     report_("the empty key \"\" is not exported, since etcd cannot hold it");
   ReportKeys();
@@ -242,17 +258,14 @@ absl::Status EtcdSnapshotWriter::Finish(OutputFile& file, int64_t now_ms) {
   if (!status.ok()) return status;
   const BoltWriter database(Buckets());
   ProgressLines progress("writing the snapshot", database.file_bytes(),
-                         report_);
+                         report_progress);
   Sha256 hash;
   status = database.Write([&](absl::string_view bytes) {
     hash.Add(bytes);
     progress.Add(bytes.size());
-    return file.Write(bytes);
+    return sink(bytes);
   });
-  if (status.ok()) status = file.Write(hash.Finish());
-  if (status.ok()) status = file.Finish();
-  if (status.ok()) ReportUsers();
-  return status;
+  return status.ok() ? sink(hash.Finish()) : status;
 }
 
 }  // namespace distdb

@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -20,6 +21,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "core/store/auth_table.h"
 #include "core/store/lineage.h"
 #include "node/backup/bolt_writer.h"
@@ -31,6 +33,8 @@ namespace distdb {
 
 class EtcdSnapshotWriter {
  public:
+  using Sink = std::function<absl::Status(absl::string_view)>;
+
   // `spool` is from OutputFile::Temporary. `report` gets the progress, and what differs in etcd.
   EtcdSnapshotWriter(std::unique_ptr<OutputFile> spool, ReportLine report)
       : spool_(std::move(spool)), report_(std::move(report)) {}
@@ -38,6 +42,8 @@ class EtcdSnapshotWriter {
   absl::Status Add(const std::vector<BackupEntry>& page);
   // Once, after the last page. Writes and finishes `file`. Expiry times count from `now_ms`.
   absl::Status Finish(OutputFile& file, int64_t now_ms);
+  // In place of Finish: passes the file to `sink` in parts, and reports no progress.
+  absl::Status Stream(const Sink& sink, int64_t now_ms);
 
  private:
   // A KeyValue in the spool. It lacks the lease, which is settled only at the end.
@@ -57,6 +63,8 @@ class EtcdSnapshotWriter {
   absl::Status MarkRevision();
   BoltItems KeyItems();
   std::map<std::string, BoltItems> Buckets();
+  absl::Status Write(const Sink& sink, int64_t now_ms,
+                     const ReportLine& report_progress);
 
   const std::unique_ptr<OutputFile> spool_;
   const ReportLine report_;

@@ -5,9 +5,11 @@ ETCD and ETCDUTL name the programs of another release than Debian's."""
 
 import base64
 import contextlib
+import http.client
 import json
 import os
 import re
+import socket
 import socketserver
 import subprocess
 import tempfile
@@ -131,6 +133,14 @@ class FirstFormatCluster(Distdb):
         self.config(0).write_text(re.sub('first_entry_format: .*', '', self.config(0).read_text()))
 
 
+class EtcdFormatCluster(Distdb):
+
+    def prepare(self) -> None:
+        super().prepare()
+        with self.config(0).open('a') as config:
+            config.write('etcd_format_snapshots: true\n')
+
+
 class EarlierNode(socketserver.BaseRequestHandler):
     """Knows DISTDB.BACKUP with HISTORY, but no later word. Its store is empty."""
 
@@ -213,6 +223,45 @@ class MigrationTest(unittest.TestCase):
                 self.assertEqual(state.keys(), self.state.keys())
                 for name in 'user alice', 'role app', 'lease 7':
                     self.assertEqual(state[name], self.state[name])
+
+    def test_snapshot_save_can_return_etcds_format(self) -> None:
+        saved = self.folder / 'saved.db'
+        with EtcdFormatCluster(DISTDB) as cluster:
+            succeed(DISTDB, 'restore', self.snapshot, addr(cluster))
+            for client, error in ((Client(cluster, ALICE), 'permission denied'),
+                                  (Client(cluster), 'user name is empty')):
+                self.assertRaisesRegex(OSError, error, client, 'maintenance/snapshot')
+            revision = Client(cluster, ROOT).revision()
+            succeed(ETCDCTL, f'--endpoints={cluster.address}', '--user=' + ':'.join(ROOT),
+                    'snapshot', 'save', saved)
+        succeed(ETCDUTL, 'snapshot', 'status', saved)
+        with RestoredEtcd(saved) as etcd:
+            self.assert_same(etcd)
+            self.assertEqual(Client(etcd, ROOT).revision(), revision)
+        with Distdb(DISTDB) as cluster:
+            succeed(DISTDB, 'restore', saved, addr(cluster))
+            self.assert_same(cluster)
+
+    def test_unread_snapshots_in_etcds_format_are_bounded_and_block_no_write(self) -> None:
+        with EtcdFormatCluster(DISTDB) as cluster:
+            client = Client(cluster)
+            save = (ETCDCTL, f'--endpoints={cluster.address}', 'snapshot', 'save',
+                    self.folder / 'bounded.db')
+            succeed(*save)  # Of an empty store.
+            succeed(ETCDUTL, 'snapshot', 'status', save[-1])
+            for i in range(16):  # More than the socket buffers hold.
+                client('kv/put', key=b'%d' % i, value=bytes(1_000_000))
+            with contextlib.ExitStack() as stack:
+                for _ in range(2):
+                    reader = http.client.HTTPConnection(cluster.address, timeout=PATIENCE)
+                    stack.callback(reader.close)
+                    reader.request('POST', '/v3/maintenance/snapshot', '{}')
+                    reader.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
+                    self.assertIn(b'blob', stack.enter_context(reader.getresponse()).read(100))
+                self.assertIn('2 snapshots already', run(*save)[2])
+                client('kv/put', key=b'meanwhile')
+            wait_for('the abandoned snapshots to end', lambda: run(*save)[0] == 0)
+            self.assertIn('17 keys', succeed(DISTDB, 'restore', save[-1], '--dry_run'))
 
     def test_root_can_restore_a_snapshot_that_changes_its_password(self) -> None:
         with Distdb(DISTDB) as cluster:

@@ -1,5 +1,6 @@
 #include "node/etcd/api.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -14,10 +15,12 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "node/api/network.h"
+#include "node/backup/etcd_converter.h"
 #include "node/etcd/messages.h"
 #include "node/etcd/rpc.pb.h"
 
@@ -29,6 +32,10 @@ namespace pb = etcdserverpb;
 // Of a snapshot: one message, and the unread bytes at which it pauses.
 constexpr size_t kPartBytes = 32 * 1024;
 constexpr size_t kPauseBytes = 1024 * 1024;
+// Of snapshots in etcd's format: how many may run, since each has an index of all keys and a copy
+// of all values, and how often the event loop polls their threads.
+constexpr size_t kConvertersMax = 2;
+constexpr Duration kConverterPoll = 2 * kMillisecond;
 
 bool IsWatch(const EtcdMethod& method) { return method.name == "watch"; }
 bool IsKeepAlive(const EtcdMethod& method) {
@@ -202,7 +209,7 @@ absl::Status EtcdApi::Dispatch(StreamId id, const User* user,
   } else if (MessageAs<pb::SnapshotRequest>(request) != nullptr) {
     if (!HasUnrestricted(user, kRightToBackUp))
       return service::PermissionDenied();
-    snapshots_.try_emplace(id, &backend_, WallNow().value() / kSecond);
+    return BeginSnapshot(id);
   } else {
     const std::shared_ptr response = NewResponse(stream, service_.revision());
     admin_.Handle(user, request, *response,
@@ -279,7 +286,10 @@ void EtcdApi::OnHalfClose(StreamId id) {
 
 void EtcdApi::Close(StreamId id) {
   if (streams_.erase(id) == 0) return;
-  snapshots_.erase(id);
+  if (auto snapshot = snapshots_.extract(id)) {
+    if (auto converter = snapshot.mapped().Cancel())
+      stopping_.push_back(std::move(converter));
+  }
   finished_.push_back(id);
 }
 
@@ -376,13 +386,35 @@ void EtcdApi::Tick() {
   // A snapshot that ends is erased.
   for (auto at = snapshots_.begin(); at != snapshots_.end();)
     SendSnapshot((at++)->first);
+  std::erase_if(stopping_, [](const auto& each) { return each->HasStopped(); });
 }
 
 Time EtcdApi::NextDeadline() const {
+  Time deadline = service_.NextDeadline();
   for (const auto& [id, snapshot] : snapshots_) {
-    if (Unread(id) <= kPauseBytes) return Now();
+    if (Unread(id) > kPauseBytes) continue;
+    if (!snapshot.IsWaiting()) return Now();
+    deadline = std::min(deadline, Now() + kConverterPoll);
   }
-  return service_.NextDeadline();
+  return deadline;
+}
+
+absl::Status EtcdApi::BeginSnapshot(StreamId id) {
+  absl::StatusOr<std::unique_ptr<EtcdConverter>> converter =
+      std::unique_ptr<EtcdConverter>();
+  if (options_.has_etcd_snapshots) {
+    if (snapshots_.size() + stopping_.size() >= kConvertersMax) {
+      return absl::ResourceExhaustedError(
+          absl::StrCat("this node is sending ", kConvertersMax,
+                       " snapshots already; retry when one has ended"));
+    }
+    converter = EtcdConverter::Start(options_.temporary_folder,
+                                     WallNow().value() / kMillisecond);
+  }
+  if (!converter.ok()) return converter.status();
+  snapshots_.try_emplace(id, &backend_, WallNow().value() / kSecond,
+                         *std::move(converter));
+  return absl::OkStatus();
 }
 
 void EtcdApi::SendSnapshot(StreamId id) {
@@ -395,7 +427,11 @@ void EtcdApi::SendSnapshot(StreamId id) {
     part.set_blob(bytes->substr(at, kPartBytes));
     Send(id, part);
   }
-  if (snapshot.done()) Finish(id, absl::OkStatus());
+  if (!snapshot.done()) return;
+  if (!snapshot.warnings().empty())
+    options_.log(absl::StrCat("in a snapshot in etcd's format, ",
+                              absl::StrJoin(snapshot.warnings(), ". ")));
+  Finish(id, absl::OkStatus());
 }
 
 void EtcdApi::SetUsers(Users users) {

@@ -31,6 +31,7 @@
 #include "node/api/backend.h"
 #include "node/api/user_source.h"
 #include "node/api/users.h"
+#include "node/backup/etcd_converter.h"
 #include "node/etcd/admin.h"
 #include "node/etcd/auth_messages.h"
 #include "node/etcd/authenticator.h"
@@ -81,6 +82,9 @@ class EtcdApi : private service::Host {
     bool is_on_loopback = false;
     bool allows_plain_http = false;  // From other machines, too.
     bool requires_certificate = false;
+    // Snapshots have etcd's format, and a temporary file in `temporary_folder`.
+    bool has_etcd_snapshots = false;
+    std::string temporary_folder;
     service::Options service;
     EtcdAdmin::Options admin;
     // Hands a command to the replica. Its reply goes to service().OnReply.
@@ -168,6 +172,7 @@ class EtcdApi : private service::Host {
   void SendPart(StreamId id, Revision revision, service::RangePart part);
   void FillHeader(Revision revision,
                   etcdserverpb::ResponseHeader& header) const;
+  absl::Status BeginSnapshot(StreamId id);
   void SendSnapshot(StreamId id);
   // By the cluster's clock, so that nodes agree on the age of a token.
   WallTime WallNow() const;
@@ -210,6 +215,8 @@ class EtcdApi : private service::Host {
   // Finished from within the service, which hears of it in the next Tick.
   std::vector<StreamId> finished_;
   std::map<StreamId, EtcdSnapshot> snapshots_;
+  // Of snapshots that have ended. Each is kept until its thread has stopped.
+  std::vector<std::unique_ptr<EtcdConverter>> stopping_;
   std::map<absl::string_view, uint64_t> counts_;
 };
 

@@ -1,5 +1,7 @@
 #include "node/etcd/snapshot.h"
 
+#include <memory>
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -8,6 +10,39 @@
 namespace distdb {
 
 absl::StatusOr<std::string> EtcdSnapshot::Next() {
+  return converter_ == nullptr ? NextNative() : NextConverted();
+}
+
+bool EtcdSnapshot::IsWaiting() const {
+  return converter_ != nullptr && !converter_->WantsPage() &&
+         !converter_->HasOutput();
+}
+
+std::unique_ptr<EtcdConverter> EtcdSnapshot::Cancel() {
+  done_ = true;
+  if (converter_ != nullptr) converter_->Cancel();
+  return std::move(converter_);
+}
+
+absl::StatusOr<std::string> EtcdSnapshot::NextConverted() {
+  if (converter_->WantsPage()) {
+    absl::StatusOr<BackupPage> page =
+        backend_.Backup(session_, BackupDetail::kExport);
+    if (!page.ok()) {
+      done_ = true;
+      return page.status();
+    }
+    session_ = page->session;
+    converter_->AddPage(std::move(page->bytes), page->last);
+  }
+  absl::StatusOr<EtcdConverter::Output> output = converter_->TakeOutput();
+  done_ = !output.ok() || output->is_last;
+  if (!output.ok()) return output.status();
+  warnings_ = std::move(output->warnings);
+  return std::move(output->bytes);
+}
+
+absl::StatusOr<std::string> EtcdSnapshot::NextNative() {
   const absl::StatusOr<BackupPage> page =
       backend_.Backup(session_, BackupDetail::kUsers);
   if (!page.ok()) {

@@ -1,20 +1,24 @@
 // EtcdSnapshot: a backup of all that a node holds, as `etcdctl snapshot save` takes it.
 //
-//   EtcdSnapshot snapshot(backend, seconds);
+//   EtcdSnapshot snapshot(backend, seconds, converter);
 //   while (!snapshot.done()) … = snapshot.Next();      // a part of the file
 //
-// The file is one that `distdb restore` reads. Its size is what etcdctl asks of one that ends
-// with a checksum.
+// The file is a distdb backup, or a snapshot in etcd's format. `distdb restore` reads both. Its
+// size is what etcdctl asks of one that ends with a checksum.
 
 #ifndef DISTDB_NODE_ETCD_SNAPSHOT_H_
 #define DISTDB_NODE_ETCD_SNAPSHOT_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "node/api/backend.h"
+#include "node/backup/etcd_converter.h"
 #include "node/backup/format.h"
 
 namespace distdb {
@@ -24,21 +28,35 @@ class EtcdSnapshot {
   // All but the checksum of the file has a multiple of so many bytes.
   static constexpr size_t kBlock = 512;
 
-  // `backend` outlives it. `seconds`: since 1970.
-  EtcdSnapshot(Backend* backend, uint64_t seconds)
-      : backend_(*backend), seconds_(seconds) {}
+  // `backend` outlives it. `seconds`: since 1970. With a `converter`, the format is etcd's.
+  EtcdSnapshot(Backend* backend, uint64_t seconds,
+               std::unique_ptr<EtcdConverter> converter)
+      : backend_(*backend),
+        seconds_(seconds),
+        converter_(std::move(converter)) {}
 
-  // What follows in the file. After an error there is nothing more.
+  // What follows in the file, which may be nothing yet. After an error there is nothing more.
   absl::StatusOr<std::string> Next();
   bool done() const { return done_; }
+  // Whether Next would make no progress, because the converter is busy.
+  bool IsWaiting() const;
+  // Once it is done: what differs in etcd.
+  const std::vector<std::string>& warnings() const { return warnings_; }
+
+  // Ends the snapshot. Returns its converter, if any, whose thread may still run.
+  std::unique_ptr<EtcdConverter> Cancel();
 
  private:
+  absl::StatusOr<std::string> NextNative();
+  absl::StatusOr<std::string> NextConverted();
   std::string Padding() const;
 
   Backend& backend_;
   const uint64_t seconds_;
+  std::unique_ptr<EtcdConverter> converter_;
   uint64_t session_ = 0;
   BackupEncoder encoder_;
+  std::vector<std::string> warnings_;
   bool done_ = false;
 };
 

@@ -148,6 +148,8 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
       .is_on_loopback = is_on_loopback,
       .allows_plain_http = parts_.config.allow_plain_http(),
       .requires_certificate = parts_.config.client_certificate_required(),
+      .has_etcd_snapshots = parts_.config.etcd_format_snapshots(),
+      .temporary_folder = parts_.config.data_dir(),
       .service = {.request_bytes_max =
                       parts_.config.value_bytes_max() + kEtcdExtraBytes,
                   .progress_interval =
