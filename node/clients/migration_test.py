@@ -258,10 +258,19 @@ class MigrationTest(unittest.TestCase):
                     reader.request('POST', '/v3/maintenance/snapshot', '{}')
                     reader.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
                     self.assertIn(b'blob', stack.enter_context(reader.getresponse()).read(100))
-                self.assertIn('2 snapshots already', run(*save)[2])
+                self.assertRaisesRegex(OSError, '2 snapshots already', client,
+                                       'maintenance/snapshot')
                 client('kv/put', key=b'meanwhile')
-            wait_for('the abandoned snapshots to end', lambda: run(*save)[0] == 0)
+            succeed(*save)  # It retries until the abandoned ones have ended.
             self.assertIn('17 keys', succeed(DISTDB, 'restore', save[-1], '--dry_run'))
+
+    def test_snapshot_save_fails_if_the_conversion_does(self) -> None:
+        with EtcdFormatCluster(DISTDB) as cluster:
+            (cluster.data / 'node-1').rename(cluster.data / 'elsewhere')
+            code, _, errors = run(ETCDCTL, f'--endpoints={cluster.address}', 'snapshot', 'save',
+                                  self.folder / 'failed.db')
+            self.assertNotEqual(code, 0)
+            self.assertIn('cannot create a temporary file', errors)
 
     def test_root_can_restore_a_snapshot_that_changes_its_password(self) -> None:
         with Distdb(DISTDB) as cluster:

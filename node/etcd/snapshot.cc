@@ -4,10 +4,20 @@
 #include <string>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "node/backup/page.h"
 
 namespace distdb {
+namespace {
+
+// Until it has received a part, etcdctl retries most errors forever, and a conversion has no
+// output before the last page. A backup job must fail instead.
+absl::Status NotRetriable(const absl::Status& error) {
+  return absl::FailedPreconditionError(error.message());
+}
+
+}  // namespace
 
 absl::StatusOr<std::string> EtcdSnapshot::Next() {
   return converter_ == nullptr ? NextNative() : NextConverted();
@@ -30,14 +40,14 @@ absl::StatusOr<std::string> EtcdSnapshot::NextConverted() {
         backend_.Backup(session_, BackupDetail::kExport);
     if (!page.ok()) {
       done_ = true;
-      return page.status();
+      return session_ == 0 ? page.status() : NotRetriable(page.status());
     }
     session_ = page->session;
     converter_->AddPage(std::move(page->bytes), page->last);
   }
   absl::StatusOr<EtcdConverter::Output> output = converter_->TakeOutput();
   done_ = !output.ok() || output->is_last;
-  if (!output.ok()) return output.status();
+  if (!output.ok()) return NotRetriable(output.status());
   warnings_ = std::move(output->warnings);
   return std::move(output->bytes);
 }
