@@ -5,7 +5,9 @@
 
 kubeadm makes the certificates. distdb runs in mode ordered, with four voters and one endpoint. No
 process of Kubernetes is restarted. After each move the objects must be unchanged, a watch must
-work, the controllers must reconcile, and an event from before the move must expire.
+work, the controllers must reconcile, and an event from before the move must expire. On distdb,
+kubeadm must upgrade and renew certificates, etcd's tools must read a snapshot, and a restart of the
+endpoint must not make the API server list again. With --auth, etcd has authentication enabled.
 
 Needs etcdctl. --programs is the directory with kubeadm and the control plane binaries; without it
 micromamba installs them. Everything listens on loopback, and is removed at the end. Exits with 1
@@ -14,31 +16,29 @@ if a step fails.
 
 import argparse
 import contextlib
-import os
 import re
 import signal
+import socket
+import ssl
 import subprocess
 import sys
 import time
+import urllib.request
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from endpoint_cluster import EndpointCluster
 from etcd_servers import PATIENCE, Ports
+from kubeadm_machine import KUBECONFIG, KubeadmMachine, code_block, run
 from kubernetes_api import ControlPlane, Json, until
 from try_kubernetes import (DEFAULT, DEPLOYMENTS, MAPS, Steps, config_map, expect, find_programs,
                             run_step)
 
 EVENT_SECONDS = 30
 ENDPOINT = 5
-
-
-def run(*words: object) -> str:
-    done = subprocess.run(list(map(str, words)), capture_output=True, text=True, check=False,
-                          timeout=PATIENCE, env={**os.environ, 'ETCDCTL_API': '3'})
-    if done.returncode != 0:
-        raise AssertionError(f'{words[0]}: {done.stderr.strip()[-400:]}')
-    return done.stdout
+PROGRESS_SECONDS = 5
+CLIENT_NAMES = ('kube-apiserver-etcd-client', 'kube-etcd-healthcheck-client')
+RENEWED = ('etcd/server.crt', 'etcd/healthcheck-client.crt', 'apiserver-etcd-client.crt')
 
 
 class Stores:
@@ -48,49 +48,60 @@ class Stores:
         self.options = options
         self.cluster = cluster
         self.folder = cluster.folder / 'etcd'
-        self.pki = self.folder / 'pki'
+        self.machine = KubeadmMachine(options.programs, self.folder / 'root')
+        self.pki = self.machine.pki
         self.address = f'127.0.0.1:{ports.take()}'
         self.peer_url = f'http://127.0.0.1:{ports.take()}'
         self.import_port = ports.take()
         cluster.port = ports.take_blocks(1)
         self.etcd: subprocess.Popen[bytes] | None = None
-        for name in 'etcd-ca', 'etcd-server', 'etcd-healthcheck-client', 'apiserver-etcd-client':
-            config = self.folder / 'kubeadm.yaml'
-            self.folder.mkdir(exist_ok=True)
-            # With a version, kubeadm does not ask the internet for one.
-            config.write_text(
-                'apiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\n'
-                'localAPIEndpoint: {advertiseAddress: 192.0.2.1}\n---\n'
-                'apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\n'
-                f'kubernetesVersion: v1.34.0\ncertificatesDir: {self.pki}\n')
-            run(options.programs / 'kubeadm', 'init', 'phase', 'certs', name, f'--config={config}')
         self.ca = self.pki / 'etcd/ca.crt'
         self.server = self.pki / 'etcd/server'
         self.operator = self.pki / 'etcd/healthcheck-client'
 
-    def etcdctl(self, *words: object) -> str:
+    def etcdctl(self, *words: object, client: Path | None = None) -> str:
+        client = client or self.operator
         return run('etcdctl', f'--endpoints=https://{self.address}', f'--cacert={self.ca}',
-                   f'--cert={self.operator}.crt', f'--key={self.operator}.key', *words)
+                   f'--cert={client}.crt', f'--key={client}.key', *words)
 
     def distdb(self, *words: object) -> str:
         return run(self.cluster.distdb, *words, f'--addr=127.0.0.1:{self.cluster.port}',
                    f'--tls_ca={self.ca}', f'--tls_cert={self.operator}.crt',
                    f'--tls_key={self.operator}.key')
 
-    def member_flags(self, data: str) -> list[str]:
+    def metrics(self) -> str:
+        """By plain HTTP and without a certificate, as on etcd's port 2381."""
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with opener.open(f'http://{self.address}/metrics', timeout=PATIENCE) as answer:
+            return str(answer.read().decode())
+
+    def served_certificate(self) -> bytes | None:
+        host, port = self.address.split(':')
+        with socket.create_connection((host, int(port)), timeout=PATIENCE) as plain:
+            with ssl.create_default_context(cafile=self.ca).wrap_socket(
+                    plain, server_hostname=host) as tls:
+                return tls.getpeercert(binary_form=True)
+
+    def member_flags(self, data: str = 'data') -> list[str]:
         return ['--name=e1', f'--data-dir={self.folder / data}',
                 f'--initial-advertise-peer-urls={self.peer_url}',
                 f'--initial-cluster=e1={self.peer_url}']
 
-    def start_etcd(self, data: str) -> None:
+    def start_etcd(self) -> None:
         url = f'https://{self.address}'
         with (self.folder / 'log').open('ab') as log:
             self.etcd = subprocess.Popen(
-                [self.options.etcd, *self.member_flags(data), f'--listen-peer-urls={self.peer_url}',
+                [self.options.etcd, *self.member_flags(), f'--listen-peer-urls={self.peer_url}',
                  f'--listen-client-urls={url}', f'--advertise-client-urls={url}',
                  f'--cert-file={self.server}.crt', f'--key-file={self.server}.key',
                  f'--trusted-ca-file={self.ca}', '--client-cert-auth'], stdout=log, stderr=log)
         self.wait_until('etcd serves', lambda: self.etcdctl('get', 'x'))
+
+    def enable_authentication(self) -> None:
+        for name in 'root', *CLIENT_NAMES:
+            self.etcdctl('user', 'add', f'{name}:unused')
+            self.etcdctl('user', 'grant-role', name, 'root')
+        self.etcdctl('auth', 'enable')
 
     def stop_etcd(self) -> None:
         if self.etcd is not None:
@@ -106,10 +117,12 @@ class Stores:
             return False
         until(succeeds, what, PATIENCE)
 
-    def start_endpoint(self, http_address: str) -> None:
+    def configure_endpoint(self, settings: str) -> None:
+        """`settings` replace its http_address."""
         config = self.cluster.folder / f'node-{ENDPOINT}.textproto'
-        config.write_text(re.sub('http_address: .*', f'http_address: "{http_address}"',
-                                 config.read_text()))
+        config.write_text(re.sub('http_address: .*', settings, config.read_text()))
+
+    def start_endpoint(self) -> None:
         self.cluster.start(ENDPOINT)
         self.wait_until('the endpoint serves', lambda: self.distdb('list', 'none'))
 
@@ -120,25 +133,118 @@ class Stores:
                              f'--key_file={self.server}.key', f'--trusted_ca_file={self.ca}')
         for voter in range(1, ENDPOINT):
             self.cluster.start(voter)
-        self.start_endpoint(f'127.0.0.1:{self.import_port}')
+        users = run('bash', '-ec', 'distdb() { "$0" "$@"; }; tee() { cat; }\n'
+                    + code_block('MIGRATION.md', 'distdb user'),
+                    self.cluster.distdb) if self.options.auth else ''
+        self.configure_endpoint(f'{users}http_address: "127.0.0.1:{self.import_port}"')
+        self.start_endpoint()
 
     def to_distdb(self) -> None:
         snapshot = self.folder / 'from-etcd.db'
         self.etcdctl('snapshot', 'save', snapshot)
         self.stop_etcd()
-        self.distdb('restore', snapshot)
+        self.distdb('restore', snapshot, *(['--force'] if self.options.auth else []))
         self.cluster.kill(ENDPOINT)
-        self.start_endpoint(self.address)
+        self.configure_endpoint(
+            code_block('MIGRATION.md', 'http_address').replace('127.0.0.1:2379', self.address))
+        self.start_endpoint()
 
     def to_etcd(self) -> None:
         snapshot = self.folder / 'from-distdb.db'
         self.distdb('backup', '--format=etcd', snapshot)
         for node in list(self.cluster.processes):
             self.cluster.kill(node)
+        (self.folder / 'data').rename(self.folder / 'data.old')
         bump = ['--bump-revision=1000000000', '--mark-compacted'] if self.options.etcdutl else []
         run(self.options.etcdutl or 'etcdctl', 'snapshot', 'restore', snapshot,
-            *self.member_flags('second'), *bump)
-        self.start_etcd('second')
+            *self.member_flags(), *bump)
+        self.start_etcd()
+
+
+class AfterMove:
+    """What operators go on doing while the control plane runs on distdb."""
+
+    def __init__(self, stores: Stores, steps: Steps) -> None:
+        self.stores = stores
+        self.machine = stores.machine
+        self.steps = steps
+
+    def all(self) -> Iterator[tuple[str, Callable[[], None]]]:
+        yield 'the health check and the metrics work', self.check_health
+        yield "etcd's tools read a saved snapshot", self.save_snapshot
+        yield 'kubeadm upgrades with etcd.external', self.upgrade
+        yield 'kubeadm renews the certificates', self.renew
+        yield 'no watch cache lists again after a restart', self.restart_endpoint
+
+    def check_health(self) -> None:
+        self.stores.etcdctl('get', 'health')
+        expect('has a leader', '\netcd_server_has_leader 1' in self.stores.metrics(), True)
+        if not self.stores.options.auth:
+            return
+        try:
+            self.stores.etcdctl('get', 'health', client=self.stores.pki / 'etcd/peer')
+        except AssertionError as error:
+            expect('the error', 'permission denied' in str(error), True)
+        else:
+            raise AssertionError('a certificate without a user has passed the check')
+
+    def save_snapshot(self) -> None:
+        snapshot = self.stores.folder / 'saved.db'
+        self.stores.etcdctl('snapshot', 'save', snapshot)
+        etcdutl = self.stores.options.etcdutl or 'etcdctl'
+        run(etcdutl, 'snapshot', 'status', snapshot)
+        run(etcdutl, 'snapshot', 'restore', snapshot, *self.stores.member_flags('saved'))
+
+    def upgrade(self) -> None:
+        self.machine.register(self.steps.api)
+        self.machine.declare_external_etcd(self.steps.api, self.stores.address)
+        output = self.machine.kubeadm('upgrade', 'node', 'phase', 'control-plane', KUBECONFIG)
+        expect('unchanged manifests', output.count('are equal, skipping upgrade'), 3)
+        expect('etcd.yaml exists', (self.machine.manifests / 'etcd.yaml').exists(), False)
+
+    def renew(self) -> None:
+        before = {name: (self.stores.pki / name).read_text() for name in RENEWED}
+
+        def renewed() -> list[str]:
+            return [name for name, text in before.items()
+                    if (self.stores.pki / name).read_text() != text]
+
+        self.machine.kubeadm('certs', 'renew', 'etcd-server', KUBECONFIG)
+        expect("renewed with the cluster's configuration", renewed(), [])
+        endpoint = self.stores.cluster.processes[ENDPOINT]
+        self.machine.shell(code_block('KUBERNETES.md', 'kubeadm certs renew'),
+                           [str(Path(self.stores.cluster.distdb).resolve()), 'reload',
+                            str(endpoint.pid)])
+        expect('renewed', renewed(), list(RENEWED))
+        expect('the served certificate', self.stores.served_certificate(),
+               ssl.PEM_cert_to_DER_cert((self.stores.pki / RENEWED[0]).read_text()))
+        for client in self.stores.operator, self.stores.pki / 'apiserver-etcd-client':
+            self.stores.etcdctl('get', 'health', client=client)
+
+    def restart_endpoint(self) -> None:
+        def total(pattern: str, metrics: str) -> int:
+            return sum(map(int, re.findall(rf'(?m)^{pattern}.* (\d+)$', metrics)))
+
+        def lists() -> int:
+            return total('apiserver_watch_cache_initializations_total',
+                         self.steps.api.text('GET', '/metrics'))
+
+        def watches() -> int:
+            metrics = self.stores.metrics()
+            return (total('grpc_server_started_total.*"Watch"', metrics)
+                    - total('grpc_server_handled_total.*"Watch"', metrics))
+
+        for name in 'first', 'second':  # So that idle watches are behind the compaction.
+            written = self.steps.api('POST', MAPS, config_map(f'before-restart-{name}'))
+        time.sleep(2 * PROGRESS_SECONDS + 1)
+        self.stores.etcdctl('compact', written['metadata']['resourceVersion'])
+        lists_before, watches_before = lists(), watches()
+        expect('both metrics exist', lists_before > 0 and watches_before > 0, True)
+        self.stores.cluster.kill(ENDPOINT)
+        self.stores.start_endpoint()
+        until(lambda: watches() >= watches_before, 'all watches have resumed')
+        time.sleep(PROGRESS_SECONDS)  # A cache backs off before it lists.
+        expect(f'lists by {watches_before} watches', lists() - lists_before, 0)
 
 
 class Move:
@@ -162,9 +268,13 @@ class Move:
             yield 'a watch sees a new object', self.watch
             yield 'the same controllers create and schedule pods', self.reconcile
             yield 'the event expires', self.expire
+            if target == 'distdb':
+                yield from AfterMove(self.stores, self.steps).all()
 
     def start(self) -> None:
-        self.stores.start_etcd('first')
+        self.stores.start_etcd()
+        if self.stores.options.auth:
+            self.stores.enable_authentication()
         for step in self.steps.start, self.steps.lead, self.steps.join, self.steps.deploy:
             step()
 
@@ -235,6 +345,7 @@ def main() -> int:
     parser.add_argument('--distdb', default='node/distdb', help='path of the distdb binary')
     parser.add_argument('--etcd', default='etcd', help='path of the etcd binary')
     parser.add_argument('--etcdutl', help='path of etcdutl (default: etcdctl, up to 3.5)')
+    parser.add_argument('--auth', action='store_true', help="enable etcd's authentication first")
     options = parser.parse_args()
     options.programs = find_programs(options.programs)
     signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
