@@ -1,13 +1,58 @@
 #include "node/etcd/snapshot.h"
 
+#include <memory>
+#include <string>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "node/backup/page.h"
 
 namespace distdb {
+namespace {
+
+// Until it has received a part, etcdctl retries most errors forever, and a conversion has no
+// output before the last page. A backup job must fail instead.
+absl::Status NotRetriable(const absl::Status& error) {
+  return absl::FailedPreconditionError(error.message());
+}
+
+}  // namespace
 
 absl::StatusOr<std::string> EtcdSnapshot::Next() {
+  return converter_ == nullptr ? NextNative() : NextConverted();
+}
+
+bool EtcdSnapshot::IsWaiting() const {
+  return converter_ != nullptr && !converter_->WantsPage() &&
+         !converter_->HasOutput();
+}
+
+std::unique_ptr<EtcdConverter> EtcdSnapshot::Cancel() {
+  done_ = true;
+  if (converter_ != nullptr) converter_->Cancel();
+  return std::move(converter_);
+}
+
+absl::StatusOr<std::string> EtcdSnapshot::NextConverted() {
+  if (converter_->WantsPage()) {
+    absl::StatusOr<BackupPage> page =
+        backend_.Backup(session_, BackupDetail::kExport);
+    if (!page.ok()) {
+      done_ = true;
+      return session_ == 0 ? page.status() : NotRetriable(page.status());
+    }
+    session_ = page->session;
+    converter_->AddPage(std::move(page->bytes), page->last);
+  }
+  absl::StatusOr<EtcdConverter::Output> output = converter_->TakeOutput();
+  done_ = !output.ok() || output->is_last;
+  if (!output.ok()) return NotRetriable(output.status());
+  warnings_ = std::move(output->warnings);
+  return std::move(output->bytes);
+}
+
+absl::StatusOr<std::string> EtcdSnapshot::NextNative() {
   const absl::StatusOr<BackupPage> page =
       backend_.Backup(session_, BackupDetail::kUsers);
   if (!page.ok()) {
