@@ -143,7 +143,7 @@ class Stores:
         snapshot = self.folder / 'from-etcd.db'
         self.etcdctl('snapshot', 'save', snapshot)
         self.stop_etcd()
-        self.distdb('restore', snapshot, *(['--force'] if self.options.auth else []))
+        self.distdb('restore', snapshot)
         self.cluster.kill(ENDPOINT)
         self.configure_endpoint(
             code_block('MIGRATION.md', 'http_address').replace('127.0.0.1:2379', self.address))

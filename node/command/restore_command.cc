@@ -111,9 +111,14 @@ absl::StatusOr<VerifiedBackup> OpenAndVerify(const std::string& path,
 }
 
 // An open node accepts any password of the user `default`, so having signed in proves nothing.
-bool ServesAnonymousClients(const DatabaseClient& client) {
+bool ServesAnonymousClients(DatabaseClient& client) {
   DatabaseClient::Access access = client.access();
-  if (access.password.empty()) return true;
+  if (access.password.empty()) {
+    // A client certificate may have signed it in.
+    const absl::StatusOr<RespValue> user =
+        client.CallIdempotent({"ACL", "WHOAMI"});
+    return !user.ok() || user->text == "default";
+  }
   access.password.clear();
   absl::StatusOr<DatabaseClient> anonymous =
       DatabaseClient::Connect(std::move(access));
