@@ -36,7 +36,8 @@ bool SslStream::speaks_http2() const {
 }
 
 bool SslStream::has_buffered() const {
-  return SSL_has_pending(ssl_.get()) == 1;
+  // A part of a record is pending too, but gives nothing to read.
+  return SSL_has_pending(ssl_.get()) == 1 && !SSL_want_read(ssl_.get());
 }
 
 absl::Status SslStream::Init(SSL_CTX* context, TlsSide side) {
