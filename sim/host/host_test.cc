@@ -1,0 +1,247 @@
+#include "sim/host/host.h"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <gtest/gtest.h>
+#include <poll.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <condition_variable>
+#include <fstream>
+#include <future>
+#include <iterator>
+#include <mutex>
+#include <random>
+#include <set>
+#include <string>
+#include <thread>
+
+#include "absl/time/clock.h"
+
+namespace distdb::host {
+namespace {
+
+int16_t Await(int fd, int16_t events, int milliseconds = 60'000) {
+  pollfd one{.fd = fd, .events = events};
+  poll(&one, 1, milliseconds);
+  return one.revents;
+}
+
+struct Listener {
+  explicit Listener(uint32_t host = INADDR_LOOPBACK)
+      : address{.sin_family = AF_INET, .sin_addr = {htonl(host)}} {
+    socklen_t size = sizeof(address);
+    EXPECT_EQ(bind(fd, any(), size), 0);
+    EXPECT_EQ(listen(fd, 1), 0);
+    EXPECT_EQ(getsockname(fd, any(), &size), 0);
+  }
+  sockaddr* any() { return reinterpret_cast<sockaddr*>(&address); }
+  int Connect() {
+    const int client = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+    EXPECT_TRUE(connect(client, any(), sizeof(address)) == 0 ||
+                errno == EINPROGRESS);
+    Await(client, POLLOUT);
+    return client;
+  }
+  int Accept() const {
+    Await(fd, POLLIN);
+    return accept4(fd, nullptr, nullptr, SOCK_NONBLOCK);
+  }
+
+  int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+  sockaddr_in address;
+};
+
+int ErrorOf(int fd) {
+  int error = 0;
+  socklen_t size = sizeof(error);
+  getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
+  return error;
+}
+
+// The same code runs on Linux, and on a Host.
+class ContractTest : public ::testing::TestWithParam<bool> {
+ protected:
+  static void Check(const std::function<void()>& code) {
+    if (!GetParam()) return code();
+    EXPECT_TRUE(Host({.network = {.splits = true}}).Run(code));
+  }
+};
+
+TEST_P(ContractTest, AFullBufferHoldsUpTheSenderAndLosesNothing) {
+  Check([] {
+    Listener listener;
+    const int client = listener.Connect();
+    const int server = listener.Accept();
+    std::string buffer(1 << 16, 'x');
+    EXPECT_EQ(recv(server, buffer.data(), 1, 0), -1);
+    EXPECT_EQ(errno, EAGAIN);
+    ssize_t unread = 0;
+    for (ssize_t sent = 0;
+         (sent = send(client, buffer.data(), buffer.size(), 0)) > 0;)
+      unread += sent;
+    EXPECT_EQ(errno, EAGAIN);
+    shutdown(client, SHUT_WR);
+    for (ssize_t got = 1; got > 0 && Await(server, POLLIN) != 0; unread -= got)
+      got = recv(server, buffer.data(), buffer.size(), 0);
+    EXPECT_EQ(unread, 0);
+    EXPECT_EQ(send(server, "a", 1, 0), 1) << "the other direction stays open";
+    EXPECT_NE(Await(client, POLLIN) & POLLIN, 0);
+  });
+}
+
+TEST_P(ContractTest, AClosedPortRefusesAndUnreadDataReset) {
+  Check([] {
+    Listener listener;
+    const int client = listener.Connect();
+    const int server = listener.Accept();
+    close(listener.fd);
+    EXPECT_EQ(ErrorOf(listener.Connect()), ECONNREFUSED);
+    send(client, "a", 1, 0);
+    Await(server, POLLIN);
+    const int copy = dup(server);
+    close(server);
+    char byte = 0;
+    EXPECT_EQ(recv(copy, &byte, 1, MSG_PEEK), 1);
+    close(copy);
+    EXPECT_NE(Await(client, POLLIN) & POLLERR, 0);
+    EXPECT_EQ(ErrorOf(client), ECONNRESET);
+  });
+}
+
+TEST_P(ContractTest, EpollReportsLevelsAndEdgesAlsoWhenItIsNested) {
+  Check([] {
+    int ends[2] = {};
+    ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+    const int levels = epoll_create1(0);
+    const int edges = epoll_create1(0);
+    const int outer = epoll_create1(0);
+    epoll_event event{.events = EPOLLIN};
+    epoll_ctl(levels, EPOLL_CTL_ADD, ends[0], &event);
+    EXPECT_EQ(epoll_ctl(levels, EPOLL_CTL_ADD, ends[0], &event), -1);
+    epoll_ctl(outer, EPOLL_CTL_ADD, edges, &event);
+    event.events |= EPOLLET;
+    epoll_ctl(edges, EPOLL_CTL_ADD, ends[0], &event);
+    const auto ready = [&] {
+      std::string counts;
+      for (const int epoll : {levels, outer, edges})
+        counts += std::to_string(epoll_wait(epoll, &event, 1, 0));
+      return counts;
+    };
+    EXPECT_EQ(ready(), "000");
+    for (int i = 0; i < 2; ++i) {
+      send(ends[1], "a", 1, 0);
+      EXPECT_EQ(ready(), "111");
+      EXPECT_EQ(ready(), "100");
+    }
+  });
+}
+
+TEST_P(ContractTest, ThreadsWaitForEachOtherAndForTheClock) {
+  Check([] {
+    std::mutex mutex;
+    std::condition_variable changed;
+    bool is_set = false;
+    std::unique_lock lock(mutex);
+    const auto began = std::chrono::steady_clock::now();
+    EXPECT_FALSE(changed.wait_for(lock, std::chrono::milliseconds(2),
+                                  [&] { return is_set; }));
+    EXPECT_GE(std::chrono::steady_clock::now() - began,
+              std::chrono::milliseconds(2));
+    auto other = std::async(std::launch::async, [&] {
+      const std::lock_guard held(mutex);
+      is_set = true;
+      changed.notify_one();
+      return 7;
+    });
+    changed.wait(lock, [&] { return is_set; });
+    EXPECT_EQ(other.get(), 7);
+  });
+}
+
+INSTANTIATE_TEST_SUITE_P(RealAndSimulated, ContractTest, ::testing::Bool());
+
+TEST(HostTest, ASeedDecidesClocksAndRandomness) {
+  const auto run = [](uint64_t seed) {
+    std::string seen;
+    Host({.seed = seed}).Run([&] {
+      absl::SleepFor(absl::Hours(1));
+      seen = std::to_string(std::random_device()()) +
+             absl::FormatTime(absl::Now());
+    });
+    return seen;
+  };
+  EXPECT_EQ(run(1), run(1));
+  EXPECT_NE(run(1), run(2));
+}
+
+TEST(HostTest, ACutDelaysDataAndAPowerFailureIsSilent) {
+  Host host({});
+  EXPECT_TRUE(host.Run([&] {
+    Machine& other = host.AddMachine("other");
+    std::optional<Listener> listener;
+    host.Spawn(other, "echo", [&] {
+      const int fd = listener.emplace(other.address).Accept();
+      for (char byte = 0;
+           Await(fd, POLLIN, -1) != 0 && recv(fd, &byte, 1, 0) == 1;)
+        send(fd, &byte, 1, 0);
+      return 0;
+    });
+    host.Sleep(kSecond);
+    const int fd = listener->Connect();
+    host.network().Cut(other, host.self().machine, host.now() + 5 * kSecond);
+    char byte = 0;
+    send(fd, &byte, 1, 0);
+    EXPECT_EQ(Await(fd, POLLIN, 4'000), 0);
+    Await(fd, POLLIN);
+    EXPECT_EQ(recv(fd, &byte, 1, 0), 1);
+    host.CutPower(other);
+    send(fd, &byte, 1, 0);
+    EXPECT_EQ(Await(fd, POLLIN, 10'000), 0);
+    other.has_power = true;
+    Await(fd, POLLIN);
+    EXPECT_EQ(ErrorOf(fd), ECONNRESET);
+  }));
+}
+
+TEST(HostTest, APowerFailureKeepsWhatWasSyncedAndAnyPartOfTheRest) {
+  const std::string path = ::testing::TempDir() + "file";
+  std::set<std::string> outcomes;
+  for (uint64_t seed = 0; seed < 50; ++seed) {
+    Host host({.seed = seed});
+    host.Run([&] {
+      Machine& machine = host.AddMachine("a");
+      host.AwaitEnd(host.Spawn(machine, "writer", [&] {
+        const int fd = open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC, 0600);
+        return pwrite(fd, "aaa", 3, 0) != 3 || fdatasync(fd) != 0 ||
+               pwrite(fd, "bb", 2, 1) != 2;
+      }));
+      host.CutPower(machine);
+    });
+    std::ifstream file(path);
+    outcomes.emplace(std::istreambuf_iterator<char>(file),
+                     std::istreambuf_iterator<char>());
+  }
+  EXPECT_EQ(outcomes, (std::set<std::string>{"aaa", "aba", "abb"}));
+}
+
+TEST(HostTest, APausedProcessDoesNotRunAndAnAbortEndsItAlone) {
+  Host host({});
+  EXPECT_TRUE(host.Run([&] {
+    Process& process = host.Spawn(host.AddMachine("a"), "p", []() -> int {
+      std::puts("last words");
+      std::abort();
+    });
+    host.Pause(process, kSecond);
+    EXPECT_TRUE(process.is_alive());
+    host.AwaitEnd(process);
+    EXPECT_EQ(process.status, kAborted);
+    EXPECT_EQ(process.output, "last words\n");
+  }));
+}
+
+}  // namespace
+}  // namespace distdb::host

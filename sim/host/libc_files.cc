@@ -1,0 +1,142 @@
+// libc's files, for the processes of a Host. They are real, but go through the machine's Disk.
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdarg>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
+#include "absl/strings/match.h"
+#include "sim/host/interpose.h"
+
+namespace distdb::host {
+namespace {
+
+// These describe the real machine.
+bool IsOfRealMachine(const char* path) {
+  return (absl::StartsWith(path, "/proc/") &&
+          !absl::StartsWith(path, "/proc/self/fd/")) ||
+         absl::StartsWith(path, "/sys/") || absl::StartsWith(path, "/dev/tty");
+}
+
+bool HasRoom(Host& host, int fd, off_t size) {
+  return host.self().machine.disk.HasRoom(fd, static_cast<uint64_t>(size));
+}
+
+}  // namespace
+
+extern "C" {
+
+int open(const char* path, int flags, ...) {
+  va_list rest;
+  va_start(rest, flags);
+  const mode_t mode = va_arg(rest, mode_t);
+  va_end(rest);
+  DISTDB_SIMULATED(open, path, flags, mode);
+  if (IsOfRealMachine(path)) return Result(-ENOENT);
+  // It would read the page cache, and take that for the disk.
+  if ((flags & O_DIRECT) != 0) return Result(-EINVAL);
+  return DISTDB_REAL(open)(path, flags, mode);
+}
+int __open_2(const char* path, int flags) { return open(path, flags, 0); }
+
+FILE* fopen64(const char* path, const char* mode) {
+  DISTDB_SIMULATED(fopen64, path, mode);
+  if (!IsOfRealMachine(path)) return DISTDB_REAL(fopen64)(path, mode);
+  errno = ENOENT;
+  return nullptr;
+}
+
+int mkostemp(char* pattern, int flags) {
+  DISTDB_SIMULATED(mkostemp, pattern, flags);
+  char* const end = pattern + std::strlen(pattern);
+  std::generate(end - std::strlen("XXXXXX"), end, [&] {
+    return static_cast<char>('a' + host->self().entropy.Below(26));
+  });
+  return open(pattern, flags | O_RDWR | O_CREAT | O_EXCL, 0600);
+}
+
+int isatty(int fd) noexcept {
+  DISTDB_SIMULATED(isatty, fd);
+  return 0;
+}
+
+int flock(int fd, int operation) noexcept {
+  DISTDB_SIMULATED(flock, fd, operation);
+  host->self().locked_files.insert(fd);
+  int result = 0;
+  // To block would stop all processes.
+  while ((result = DISTDB_REAL(flock)(fd, operation | LOCK_NB)) != 0 &&
+         errno == EWOULDBLOCK && (operation & LOCK_NB) == 0)
+    host->Sleep(kMillisecond);
+  return result;
+}
+
+ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
+  DISTDB_SIMULATED(pwrite, fd, bytes, size, offset);
+  host->MayDie();
+  if (!HasRoom(*host, fd, offset + static_cast<off_t>(size)))
+    return Result(-ENOSPC);
+  host->self().machine.disk.NoteWrite(fd, static_cast<uint64_t>(offset),
+                                      {static_cast<const char*>(bytes), size});
+  return DISTDB_REAL(pwrite)(fd, bytes, size, offset);
+}
+
+int ftruncate(int fd, off_t size) noexcept {
+  DISTDB_SIMULATED(ftruncate, fd, size);
+  if (!HasRoom(*host, fd, size)) return Result(-ENOSPC);
+  const int result = DISTDB_REAL(ftruncate)(fd, size);
+  // It has to hear of a smaller size before the file grows again.
+  if (result == 0) host->self().machine.disk.NoteSize(fd);
+  return result;
+}
+
+// The file stays sparse, which saves memory.
+int fallocate(int fd, int mode, off_t offset, off_t size) {
+  DISTDB_SIMULATED(fallocate, fd, mode, offset, size);
+  return ftruncate(fd, std::max(offset + size, lseek(fd, 0, SEEK_END)));
+}
+
+int fsync(int fd) {
+  DISTDB_SIMULATED(fsync, fd);
+  Disk& disk = host->self().machine.disk;
+  const uint64_t round = disk.BeginSync();
+  host->Sleep(50 * kMicrosecond +
+              host->self().noise.Within(host->options().sync_time_max));
+  while (host->now() < disk.faults().hangs_until)
+    host->Sleep(disk.faults().hangs_until - host->now());
+  host->MayDie();
+  return disk.EndSync(fd, round) ? 0 : Result(-EIO);
+}
+
+int fdatasync(int fd) {
+  DISTDB_SIMULATED(fdatasync, fd);
+  return fsync(fd);
+}
+
+int syncfs(int fd) noexcept {
+  DISTDB_SIMULATED(syncfs, fd);
+  return fsync(fd);
+}
+
+int statvfs(const char* path, struct statvfs* found) noexcept {
+  DISTDB_SIMULATED(statvfs, path, found);
+  constexpr fsblkcnt_t kBlocks = 1 << 24;
+  const fsblkcnt_t free =
+      host->self().machine.disk.faults().fills > 0 ? 0 : kBlocks / 2;
+  *found = {.f_bsize = 4096,
+            .f_frsize = 4096,
+            .f_blocks = kBlocks,
+            .f_bfree = free,
+            .f_bavail = free};
+  return 0;
+}
+
+}  // extern "C"
+
+}  // namespace distdb::host

@@ -1,0 +1,247 @@
+#include "sim/host/network.h"
+
+#include <netinet/in.h>
+#include <sys/epoll.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <functional>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+
+namespace distdb::host {
+namespace {
+
+constexpr Duration kRetransmitMin = 200 * kMillisecond;
+constexpr Duration kRetransmitMax = 3 * kSecond;
+constexpr Duration kConnectionTimeout = 120 * kSecond;
+constexpr uint16_t kFirstEphemeralPort = 32'768;
+constexpr uint16_t kEphemeralPorts = 28'000;
+
+bool IsLoopbackHost(uint32_t host) { return host >> 24 == IN_LOOPBACKNET; }
+
+Duration NextBackoff(Duration backoff) {
+  return std::min(2 * backoff, kRetransmitMax);
+}
+
+}  // namespace
+
+size_t Socket::Room() const {
+  const size_t used = in_flight_bytes_ + peer_->received_.size();
+  return buffer_bytes_ - std::min(buffer_bytes_, used);
+}
+
+uint32_t Socket::Events() const {
+  if (error_ != 0) return EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLERR | EPOLLHUP;
+  uint32_t events = 0;
+  if (!received_.empty() || !backlog_.empty()) events |= EPOLLIN;
+  if (has_received_fin_) events |= EPOLLIN | EPOLLRDHUP;
+  if (has_received_fin_ && has_sent_fin_) events |= EPOLLHUP;
+  if (is_connected() && Room() > 0) events |= EPOLLOUT;
+  return events;
+}
+
+bool Network::Reaches(const Machine& from, const Machine& to) const {
+  const auto cut = cut_until_.find({from.address, to.address});
+  return to.has_power &&
+         (cut == cut_until_.end() || cut->second <= scheduler_.now());
+}
+
+Duration Network::Latency(Socket& from) const {
+  return options_.latency + from.noise_.Within(options_.jitter);
+}
+
+void Network::Signal(Socket& socket) {
+  socket.NoteChange();
+  scheduler_.Wake(&socket.owner());
+}
+
+void Network::Fail(Socket& socket, int error) {
+  if (socket.error_ == 0) socket.error_ = error;
+  Signal(socket);
+}
+
+int Network::Bind(const SocketPtr& socket, Address address) {
+  const uint32_t own = socket->owner().machine.address;
+  if (address.host == INADDR_ANY) address.host = own;
+  if (address.host != own && !IsLoopbackHost(address.host))
+    return -EADDRNOTAVAIL;
+  if (address.port == 0)
+    address.port = kFirstEphemeralPort + ++last_port_ % kEphemeralPorts;
+  if (!listeners_.emplace(address, socket).second) return -EADDRINUSE;
+  socket->local_ = address;
+  return 0;
+}
+
+int Network::Connect(const SocketPtr& socket, Address address) {
+  const Machine& machine = socket->owner().machine;
+  socket->remote_ = address;
+  socket->local_ = {
+      IsLoopbackHost(address.host) ? INADDR_LOOPBACK : machine.address,
+      static_cast<uint16_t>(kFirstEphemeralPort +
+                            ++last_port_ % kEphemeralPorts)};
+  socket->noise_ = noise_.For(
+      absl::StrCat(machine.name, " ", address.host, ":", address.port),
+      ++connections_[{machine.address, address}]);
+  scheduler_.At(scheduler_.now() + 2 * Latency(*socket),
+                [this, socket] { TryConnect(socket, kSecond); });
+  return -EINPROGRESS;
+}
+
+void Network::TryConnect(const SocketPtr& socket, Duration backoff) {
+  if (socket->is_closed_) return;
+  const Machine& from = socket->owner().machine;
+  const auto listener = listeners_.find(socket->remote_);
+  const auto addressed =
+      std::ranges::find(machines_, socket->remote_.host, &Machine::address);
+  const Machine* const to = listener != listeners_.end()
+                                ? &listener->second->owner().machine
+                            : addressed != machines_.end()         ? &*addressed
+                            : IsLoopbackHost(socket->remote_.host) ? &from
+                                                                   : nullptr;
+  if (to == nullptr || !Reaches(from, *to) || !Reaches(*to, from)) {
+    if (backoff > kConnectionTimeout) return Fail(*socket, ETIMEDOUT);
+    return scheduler_.At(scheduler_.now() + backoff, [this, socket, backoff] {
+      TryConnect(socket, 2 * backoff);
+    });
+  }
+  if (listener == listeners_.end()) return Fail(*socket, ECONNREFUSED);
+  const auto accepted = std::make_shared<Socket>(&listener->second->owner());
+  accepted->local_ = socket->remote_;
+  accepted->remote_ = socket->local_;
+  accepted->noise_ = socket->noise_.For("accepted");
+  Pair(socket, accepted);
+  connected_.push_back(socket);
+  listener->second->backlog_.push_back(accepted);
+  Signal(*listener->second);
+  Signal(*socket);
+}
+
+Network::SocketPtr Network::Accept(Socket& listener) {
+  if (listener.backlog_.empty()) return nullptr;
+  SocketPtr accepted = std::move(listener.backlog_.front());
+  listener.backlog_.pop_front();
+  return accepted;
+}
+
+void Network::Pair(const SocketPtr& a, const SocketPtr& b) const {
+  a->peer_ = b;
+  b->peer_ = a;
+  a->buffer_bytes_ = b->buffer_bytes_ = options_.buffer_bytes;
+}
+
+ssize_t Network::Send(const SocketPtr& socket, absl::string_view bytes) {
+  if (socket->error_ != 0) return -socket->error_;
+  if (socket->has_sent_fin_) return -EPIPE;
+  if (!socket->is_connected() || socket->Room() == 0) return -EAGAIN;
+  if (bytes.empty()) return 0;
+  bytes = bytes.substr(0, socket->Room());
+  hash_ = Dice(hash_ + static_cast<uint64_t>(scheduler_.now().value())).Next() ^
+          std::hash<std::string_view>()({bytes.data(), bytes.size()});
+  const size_t first = options_.splits && socket->noise_.OneIn(8)
+                           ? socket->noise_.Below(bytes.size())
+                           : 0;
+  if (first > 0)
+    Transmit(socket, {.bytes = std::string(bytes.substr(0, first))});
+  Transmit(socket, {.bytes = std::string(bytes.substr(first))});
+  return static_cast<ssize_t>(bytes.size());
+}
+
+void Network::Transmit(const SocketPtr& from, Socket::Segment segment) {
+  const bool is_pair = from->remote_ == Address();
+  segment.arrives_at = scheduler_.now() + (is_pair ? 0 : Latency(*from));
+  from->in_flight_bytes_ += segment.bytes.size();
+  from->in_flight_.push_back(std::move(segment));
+  if (from->in_flight_.size() > 1) return;
+  if (is_pair) return Deliver(from, kRetransmitMin);
+  scheduler_.At(from->in_flight_.front().arrives_at,
+                [this, from] { Deliver(from, kRetransmitMin); });
+}
+
+void Network::Deliver(const SocketPtr& from, Duration backoff) {
+  using Kind = Socket::Segment::Kind;
+  Socket& to = *from->peer_;
+  std::deque<Socket::Segment>& segments = from->in_flight_;
+  const Time now = scheduler_.now();
+  if (segments.empty() || from->error_ != 0) return;
+  if (!Reaches(from->owner().machine, to.owner().machine)) {
+    if (now - segments.front().arrives_at > kConnectionTimeout)
+      return Fail(*from, ETIMEDOUT);
+    return scheduler_.At(now + backoff, [this, from, backoff] {
+      Deliver(from, NextBackoff(backoff));
+    });
+  }
+  for (; !segments.empty() && segments.front().arrives_at <= now;
+       segments.pop_front()) {
+    const Socket::Segment& segment = segments.front();
+    from->in_flight_bytes_ -= segment.bytes.size();
+    if (to.is_closed_ || to.error_ != 0) {
+      if (segment.kind == Kind::kData) return Fail(*from, ECONNRESET);
+    } else if (segment.kind == Kind::kReset) {
+      to.error_ = ECONNRESET;
+    } else {
+      to.received_ += segment.bytes;
+      to.has_received_fin_ |= segment.kind == Kind::kFin;
+    }
+  }
+  Signal(to);
+  if (segments.empty()) return;
+  scheduler_.At(segments.front().arrives_at,
+                [this, from] { Deliver(from, kRetransmitMin); });
+}
+
+ssize_t Network::Receive(Socket& socket, char* to, size_t size, bool peeks) {
+  if (socket.received_.empty())
+    return socket.error_ != 0         ? -socket.error_
+           : socket.has_received_fin_ ? 0
+                                      : -EAGAIN;
+  size = socket.received_.copy(to, size);
+  if (peeks) return static_cast<ssize_t>(size);
+  if (socket.peer_->Room() == 0) Signal(*socket.peer_);
+  socket.received_.erase(0, size);
+  return static_cast<ssize_t>(size);
+}
+
+void Network::ShutDown(const SocketPtr& socket) {
+  if (!socket->is_connected() || std::exchange(socket->has_sent_fin_, true))
+    return;
+  Transmit(socket, {.kind = Socket::Segment::Kind::kFin});
+  Signal(*socket);
+}
+
+void Network::Close(const SocketPtr& socket) {
+  socket->is_closed_ = true;
+  std::erase_if(listeners_,
+                [&](const auto& each) { return each.second == socket; });
+  while (const SocketPtr waiting = Accept(*socket)) Close(waiting);
+  if (!socket->is_connected()) return;
+  if (!socket->owner().machine.has_power) {
+    socket->in_flight_.clear();
+    // Its keepalive finds that out.
+    scheduler_.At(scheduler_.now() + kConnectionTimeout,
+                  [this, peer = socket->peer_] { Fail(*peer, ETIMEDOUT); });
+  } else if (socket->received_.empty()) {
+    ShutDown(socket);
+  } else {
+    Transmit(socket, {.kind = Socket::Segment::Kind::kReset});
+  }
+}
+
+void Network::Cut(const Machine& from, const Machine& to, Time until) {
+  Time& end = cut_until_[{from.address, to.address}];
+  end = std::max(end, until);
+}
+
+void Network::Reset(const Machine& machine) {
+  for (const std::weak_ptr<Socket>& each : connected_) {
+    const SocketPtr socket = each.lock();
+    if (socket == nullptr || (&socket->owner().machine != &machine &&
+                              &socket->peer_->owner().machine != &machine))
+      continue;
+    Fail(*socket, ECONNRESET);
+    Fail(*socket->peer_, ECONNRESET);
+  }
+}
+
+}  // namespace distdb::host

@@ -1,0 +1,138 @@
+// Network: TCP between the machines of a Host, and pairs of local sockets.
+//
+// A connection has a latency and a bounded buffer, and may split what is sent. Across a cut, or to
+// a machine without power, data are retransmitted until they arrive or the connection times out.
+// All machines share one loopback address, as the containers of a pod do.
+//
+// The functions return what the system call of their name does, with a negative errno on failure.
+
+#ifndef DISTDB_SIM_HOST_NETWORK_H_
+#define DISTDB_SIM_HOST_NETWORK_H_
+
+#include <sys/types.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/types.h"
+#include "sim/host/dice.h"
+#include "sim/host/process.h"
+#include "sim/host/scheduler.h"
+
+namespace distdb::host {
+
+struct Address {
+  uint32_t host = 0;
+  uint16_t port = 0;
+
+  friend auto operator<=>(const Address&, const Address&) = default;
+};
+
+class Socket final : public Description {
+ public:
+  using Description::Description;
+
+  uint32_t Events() const override;
+  const Address& local() const { return local_; }
+  const Address& remote() const { return remote_; }
+  bool is_connected() const { return peer_ != nullptr; }
+  int error() const { return error_; }
+  size_t unacknowledged_bytes() const { return in_flight_bytes_; }
+
+ private:
+  friend class Network;
+
+  struct Segment {
+    enum class Kind : uint8_t { kData, kFin, kReset };
+    Kind kind = Kind::kData;
+    std::string bytes;
+    Time arrives_at;
+  };
+
+  size_t Room() const;
+
+  Address local_;
+  Address remote_;
+  std::shared_ptr<Socket> peer_;
+  std::deque<std::shared_ptr<Socket>> backlog_;
+  std::deque<Segment> in_flight_;  // To the peer.
+  size_t in_flight_bytes_ = 0;
+  size_t buffer_bytes_ = 0;
+  std::string received_;
+  Dice noise_{0};
+  int error_ = 0;
+  bool has_sent_fin_ = false;
+  bool has_received_fin_ = false;
+  bool is_closed_ = false;
+};
+
+class Network {
+ public:
+  using SocketPtr = std::shared_ptr<Socket>;
+
+  struct Options {
+    Duration latency = 100 * kMicrosecond;
+    Duration jitter = 0;
+    size_t buffer_bytes = 256 << 10;
+    bool splits = false;  // Whether what is sent at once may arrive in parts.
+  };
+
+  // The scheduler and the machines outlive it.
+  Network(const Options& options, Dice noise, Scheduler* scheduler,
+          const std::deque<Machine>* machines)
+      : options_(options),
+        noise_(noise),
+        scheduler_(*scheduler),
+        machines_(*machines) {}
+
+  // It also listens.
+  int Bind(const SocketPtr& socket, Address address);
+  int Connect(const SocketPtr& socket, Address address);
+  SocketPtr Accept(Socket& listener);  // Null: none waits.
+  void Pair(const SocketPtr& a, const SocketPtr& b) const;
+  ssize_t Send(const SocketPtr& socket, absl::string_view bytes);
+  ssize_t Receive(Socket& socket, char* to, size_t size, bool peeks);
+  void ShutDown(const SocketPtr& socket);
+  // Without power the peer hears nothing of it.
+  void Close(const SocketPtr& socket);
+
+  // Nothing passes in this direction until then.
+  void Cut(const Machine& from, const Machine& to, Time until);
+  // Breaks all connections of the machine, at both ends.
+  void Reset(const Machine& machine);
+
+  // Of all that was sent, and when.
+  uint64_t hash() const { return hash_; }
+
+ private:
+  bool Reaches(const Machine& from, const Machine& to) const;
+  Duration Latency(Socket& from) const;
+  void Signal(Socket& socket);
+  void Fail(Socket& socket, int error);
+  void TryConnect(const SocketPtr& socket, Duration backoff);
+  void Transmit(const SocketPtr& from, Socket::Segment segment);
+  void Deliver(const SocketPtr& from, Duration backoff);
+
+  const Options options_;
+  const Dice noise_;
+  Scheduler& scheduler_;
+  const std::deque<Machine>& machines_;
+  std::map<Address, SocketPtr> listeners_;
+  std::vector<std::weak_ptr<Socket>> connected_;
+  std::map<std::pair<uint32_t, uint32_t>, Time> cut_until_;
+  std::map<std::pair<uint32_t, Address>, uint64_t>
+      connections_;  // So far, by their ends.
+  uint16_t last_port_ = 0;
+  uint64_t hash_ = 0;
+};
+
+}  // namespace distdb::host
+
+#endif  // DISTDB_SIM_HOST_NETWORK_H_

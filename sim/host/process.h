@@ -1,0 +1,93 @@
+// The machines of a Host, their processes, and what a file descriptor refers to.
+
+#ifndef DISTDB_SIM_HOST_PROCESS_H_
+#define DISTDB_SIM_HOST_PROCESS_H_
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/types.h"
+#include "sim/host/dice.h"
+#include "sim/host/disk.h"
+
+namespace distdb::host {
+
+struct Machine {
+  Duration Monotonic(Time now) const {
+    return now.value() + now.value() / 1'000 * drift_ppm / 1'000;
+  }
+  // Since the Unix epoch.
+  Duration Wall(Time now) const {
+    return 1'800'000'000 * kSecond + wall_offset + Monotonic(now);
+  }
+  // When so much time has passed on its clock.
+  Time After(Time now, Duration length) const {
+    return now + length - length / 1'000 * drift_ppm / 1'000;
+  }
+
+  std::string name;      // It resolves to the address.
+  uint32_t address = 0;  // IPv4, in host byte order.
+  bool has_power = true;
+  int64_t drift_ppm = 0;
+  Duration wall_offset = 0;
+  uint64_t heap_bytes =
+      8 << 20;  // What the allocator reports to its processes.
+  Disk disk;
+};
+
+struct Process;
+
+// A socket, an epoll instance, an eventfd or a signalfd.
+class Description {
+ public:
+  explicit Description(Process* owner) : owner_(*owner) {}
+  virtual ~Description() = default;
+
+  // As for epoll.
+  virtual uint32_t Events() const = 0;
+
+  Process& owner() const { return owner_; }
+  // Counts what may have changed the events, for edge-triggered epoll.
+  uint64_t changes() const { return changes_; }
+  void NoteChange() { ++changes_; }
+
+ private:
+  Process& owner_;
+  uint64_t changes_ = 1;
+};
+
+// Exit statuses, as a shell reports them.
+inline constexpr int kAborted = 134;
+inline constexpr int kKilled = 137;
+inline constexpr int kReexecuted = 126;
+
+struct Process {
+  bool is_alive() const { return !status.has_value(); }
+
+  const int id;
+  const std::string name;
+  Machine& machine;
+  Dice entropy;
+  Dice noise;
+  std::optional<int> status;
+  int pauses = 0;
+  int calls_left =
+      0;  // It is killed at so many more writes or syncs. 0: never.
+  std::vector<std::shared_ptr<Description>> descriptors;
+  std::set<int> locked_files;  // Real descriptors.
+  std::deque<int> signals;
+  std::string output;  // Standard output and error.
+  size_t reported_output = 0;
+  // If set, it is called with true before any of its threads runs, and with false afterwards.
+  std::function<void(bool is_running)> on_switch;
+};
+
+}  // namespace distdb::host
+
+#endif  // DISTDB_SIM_HOST_PROCESS_H_
