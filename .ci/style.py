@@ -21,15 +21,17 @@ MAY_INCLUDE = {
     'node': ('core/', 'net/', 'node/'),
     'sim': ('core/', 'net/codec/', 'sim/'),
 }
+# It runs the node in the simulator, and nothing includes it.
+WHOLE_NODE = 'node/sim/'
 
 # The wings of a folder, from the ground up: none includes from one that stands behind it here.
 WINGS = {
     'core': ('store', 'etcd', 'apply', 'replica', 'membership'),
     'node': ('api', 'config', 'log', 'tell', 'backup', 'etcd', 'redis', 'members', 'status',
-             'run', 'command', 'demo'),
+             'run', 'command', 'demo', 'sim'),
     'sim': ('choice', 'mutants', 'observe', 'plan', 'adversary', 'checkers', 'schedules', 'world',
-            'run', 'narration', 'trace', 'viewer', 'scenario', 'explore', 'shrink', 'recording',
-            'campaign', 'command'),
+            'host', 'run', 'narration', 'trace', 'viewer', 'scenario', 'explore', 'shrink',
+            'recording', 'campaign', 'command'),
 }
 
 # Wings that stand side by side: neither includes the other.
@@ -153,7 +155,7 @@ def core_iterates_in_order(file):
 
 
 def layers(file):
-    if file.top not in FOLDERS or not file.is_cc:
+    if file.top not in FOLDERS or not file.is_cc or file.path.startswith(WHOLE_NODE):
         return
     for number, header in file.includes():
         if header.split('/')[0] in FOLDERS and not header.startswith(MAY_INCLUDE[file.top]):

@@ -175,8 +175,9 @@ void Checkpoints::AttestLatest(Effects& effects) const {
 }
 
 // The last resort of a node that cannot ask through the log: a voter without which nothing commits,
-// if the checkpoint stores have overflowed; a member that runs an earlier release; or a new machine,
-// which needs more equal attestations than the voters keep if f has shrunk since its files.
+// if the checkpoint stores have overflowed; a member that runs an earlier release; or a new
+// machine, which needs more equal attestations than the voters keep if f has shrunk since its
+// files.
 void Checkpoints::TakeIfAskedForLong(NodeId peer) {
   const Time now = node_.now;
   if (now >= std::exchange(last_request_at_, now) + IdleTime()) {

@@ -62,8 +62,11 @@ ABSL_FLAG(distdb::PrefixFlag, prefix, {},
           "The key prefix. Empty matches all keys, as a grant for Kubernetes "
           "requires. Repeat the flag to give a grant several prefixes.")
     .OnUpdate([] {
-      if (const auto text = absl::GetFlag(FLAGS_prefix).text)
+      if (const auto text = absl::GetFlag(FLAGS_prefix).text) {
         distdb::GivenPrefixes().insert(*text);
+      } else {
+        distdb::GivenPrefixes().clear();
+      }
     });
 ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_FLAG(bool, remove, false, "Remove the grant, and keep its keys.");

@@ -5,10 +5,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
@@ -126,7 +126,11 @@ class Server : public RespServer, public Session::Owner {
   ScriptRunner scripts_{loop_, backend_, options_.value_bytes_max,
                         [this](Reply reply) { OnReply(std::move(reply)); }};
   SessionMemory memory_;
-  absl::flat_hash_map<ClientId, std::unique_ptr<Session>> sessions_;
+  // Unlike Abseil's tables, it has the same order in each process, which the simulator needs.
+  struct ByNumber {
+    size_t operator()(ClientId client) const { return client.value(); }
+  };
+  std::unordered_map<ClientId, std::unique_ptr<Session>, ByNumber> sessions_;
   uint64_t last_client_ = 0;
   // Those that may have something to write.
   std::vector<ClientId> active_;

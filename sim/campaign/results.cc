@@ -18,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "core/check.h"
 #include "core/modes.h"
+#include "sim/campaign/tier.h"
 #include "sim/observe/fault_counters.h"
 
 namespace distdb::sim {
@@ -141,10 +142,10 @@ void Results::Add(const SeedReport& report, const std::string& options) {
   if (report.excused > 0) ++excused;
   if (report.gave_up) ++gave_up;
   if (report.untraced != nullptr) ++untraced[report.untraced];
-  for (size_t i = 0; i < kFaultNames; ++i) {
+  for (size_t i = 0; i < CurrentTier().faults.size(); ++i) {
     const auto name = static_cast<FaultName>(i);
     if (report.faults[name] == 0) continue;
-    faults[std::string(FaultNameText(name))] +=
+    faults[std::string(CurrentTier().faults[i])] +=
         {.count = report.faults[name], .seeds = 1};
   }
   for (const Property property : AllProperties()) {
@@ -218,7 +219,7 @@ std::string Results::Missing(bool needs_all_shards) const {
 
 std::vector<std::string> Results::UncheckedProperties() const {
   std::vector<std::string> names;
-  for (const Property property : AllProperties()) {
+  for (const Property property : CurrentTier().properties) {
     std::string name(PropertyName(property));
     if (!properties.contains(name)) names.push_back(std::move(name));
   }

@@ -363,6 +363,11 @@ enum class Decision : uint16_t {
   kProtocol = 430,
   kGrant = 431,
   kIllicitWrite = 432,
+
+  // Of the simulator of whole nodes (node/sim/plan.cc).
+  kClusterSetting = 500,
+  kClusterAction = 501,
+  kClusterClient = 502,
 };
 
 }  // namespace distdb::sim

@@ -309,6 +309,9 @@ constexpr Named kNames[] = {
     {Decision::kProtocol, "protocol"},
     {Decision::kGrant, "grant"},
     {Decision::kIllicitWrite, "illicit_write"},
+    {Decision::kClusterSetting, "cluster_setting"},
+    {Decision::kClusterAction, "cluster_action"},
+    {Decision::kClusterClient, "cluster_client"},
 };
 
 }  // namespace

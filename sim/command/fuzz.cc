@@ -67,10 +67,11 @@ RunResult RunTraced(uint64_t seed, const Flags& flags, SeedReport& report) {
   return result;
 }
 
-SeedReport RunOne(uint64_t seed, const RunOptions& options,
-                  const Flags& flags) {
+SeedReport RunOne(uint64_t seed, const RunOptions& options, const Flags& flags,
+                  const SeedRunner& run) {
   SeedReport report;
-  const RunResult result = flags.traces.empty()
+  const RunResult result = run != nullptr ? run(seed, options)
+                           : flags.traces.empty()
                                ? RunSeed(seed, options)
                                : RunTraced(seed, flags, report);
   report.events = result.events;
@@ -166,8 +167,8 @@ absl::StatusOr<Results> InitialResults(const Flags& flags) {
 // Runs one shard. Its workers count the shard's seeds from 0.
 class ShardRunner {
  public:
-  ShardRunner(const Flags& flags, Results results)
-      : flags_(flags), results_(std::move(results)) {}
+  ShardRunner(const Flags& flags, const SeedRunner& run, Results results)
+      : flags_(flags), run_(run), results_(std::move(results)) {}
 
   // Returns the exit code.
   absl::StatusOr<int> Run() {
@@ -238,8 +239,9 @@ class ShardRunner {
                     static_cast<int>(progress_.jobs), [this](uint64_t number) {
                       SeedReport report;
                       if (!progress_.HasRun(number)) {
-                        report = RunOne(SeedOf(number),
-                                        OptionsOf(SeedOf(number)), flags_);
+                        report =
+                            RunOne(SeedOf(number), OptionsOf(SeedOf(number)),
+                                   flags_, run_);
                       }
                       report.seed = number;
                       return report;
@@ -293,6 +295,7 @@ class ShardRunner {
   }
 
   const Flags& flags_;
+  const SeedRunner& run_;
   const ModeMix mix_{flags_.run};
   const uint64_t seeds_ = flags_.shard.ShareOf(flags_.seeds.value_or(kEndless));
   std::FILE* const out_ = Streams(flags_) ? stderr : stdout;
@@ -314,7 +317,7 @@ absl::Status JoinBazelTest(Flags& flags) {
   return status.empty() ? absl::OkStatus() : WriteFile("", status);
 }
 
-absl::StatusOr<int> RunShard(Flags flags) {
+absl::StatusOr<int> RunShard(Flags flags, const SeedRunner& run) {
   if (flags.is_bazel_test) {
     if (absl::Status joined = JoinBazelTest(flags); !joined.ok()) return joined;
   }
@@ -323,18 +326,18 @@ absl::StatusOr<int> RunShard(Flags flags) {
   }
   absl::StatusOr<Results> results = InitialResults(flags);
   if (!results.ok()) return RefuseCampaign(results.status().message(), flags);
-  return ShardRunner(flags, *std::move(results)).Run();
+  return ShardRunner(flags, run, *std::move(results)).Run();
 }
 
 }  // namespace
 
-int Fuzz(const Flags& flags) {
+int Fuzz(const Flags& flags, const SeedRunner& run) {
   if (!flags.traces.empty() && !Streams(flags) && !MakeFolder(flags.traces)) {
     return 2;
   }
   // That nobody reads the traces any more must not kill a worker.
   if (Streams(flags)) signal(SIGPIPE, SIG_IGN);
-  const absl::StatusOr<int> code = RunShard(flags);
+  const absl::StatusOr<int> code = RunShard(flags, run);
   if (!code.ok()) absl::FPrintF(stderr, "sim: %s\n", code.status().message());
   return code.value_or(2);
 }

@@ -2,6 +2,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "sim/campaign/tier.h"
 
 namespace distdb::sim {
 namespace {
@@ -18,11 +19,12 @@ void NoteProgram(absl::string_view argv0) {
 }
 
 std::string CommandLine(absl::string_view arguments) {
-  // Where Bazel puts //sim.
+  // Where Bazel puts either simulator.
   const bool is_built =
       absl::EndsWith(absl::StrCat("/", Program()), "/sim/sim");
-  return absl::StrCat(is_built ? "./bazelw run //sim --" : Program(), " ",
-                      arguments);
+  return is_built ? absl::StrCat("./bazelw run ", CurrentTier().target, " -- ",
+                                 arguments)
+                  : absl::StrCat(Program(), " ", arguments);
 }
 
 std::string ProgramName() { return Program().substr(Program().rfind('/') + 1); }

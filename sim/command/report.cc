@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "sim/campaign/tier.h"
 #include "sim/command/program.h"
 #include "sim/viewer/escape.h"
 #include "sim/viewer/frame.h"
@@ -211,12 +212,11 @@ class Page {
         "<table class=\"sheet\" id=\"faults\">\n"
         "<tr><th>fault</th><th class=\"number\">injected</th>"
         "<th class=\"number\">in % of seeds</th><th></th></tr>\n");
-    for (size_t i = 0; i < kFaultNames; ++i) {
-      const auto name = static_cast<FaultName>(i);
-      const Results::Strikes strikes = report_.StrikesOf(FaultNameText(name));
+    for (const absl::string_view name : CurrentTier().faults) {
+      const Results::Strikes strikes = report_.StrikesOf(name);
       const double share = report_.PercentOfSeeds(strikes.seeds);
       Raw("<tr>");
-      Element("td", FaultNameText(name));
+      Element("td", name);
       Number(Grouped(strikes.count));
       Number(absl::StrFormat("%.1f", share));
       absl::StrAppendFormat(

@@ -189,12 +189,16 @@ int ShrinkByTape(const Flags& flags, const Source& source) {
   }
   PlantMutant(flags.run.mutant);
   Progress progress;
-  const ShrunkTape shrunk =
-      ShrinkTape(answers.NewDriver(flags.run).get(), flags.run, kEventsMax,
-                 [&](const ShrunkTape& best) {
-                   progress.Tell("tape", best.tape.size());
-                   return !IsInterrupted();
-                 });
+  const ShrunkTape shrunk = ShrinkTape(
+      answers.NewDriver(flags.run).get(),
+      [&](Driver* driver, Tape* record) {
+        return RunDriver(driver, flags.run, {}, record);
+      },
+      kEventsMax,
+      [&](const ShrunkTape& best) {
+        progress.Tell("tape", best.tape.size());
+        return !IsInterrupted();
+      });
   progress.End();
   const std::string path = flags.out.empty() ? "FILE.tape"
                                              : std::filesystem::path(flags.out)

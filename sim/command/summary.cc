@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "sim/campaign/results_file.h"
+#include "sim/campaign/tier.h"
 #include "sim/command/junit.h"
 #include "sim/command/program.h"
 #include "sim/command/report.h"
@@ -22,8 +23,7 @@ namespace {
 
 void PrintFaults(const Results& results, std::FILE* out) {
   absl::FPrintF(out, "%-20s %14s %16s\n", "fault", "injected", "in % of seeds");
-  for (size_t i = 0; i < kFaultNames; ++i) {
-    const absl::string_view name = FaultNameText(static_cast<FaultName>(i));
+  for (const absl::string_view name : CurrentTier().faults) {
     const Results::Strikes strikes = results.StrikesOf(name);
     absl::FPrintF(out, "%-20s %14d %16.1f\n", name, strikes.count,
                   results.PercentOfSeeds(strikes.seeds));

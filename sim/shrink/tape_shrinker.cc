@@ -13,19 +13,20 @@
 namespace distdb::sim {
 namespace {
 
-RunResult RunAndRecord(Driver* driver, const RunOptions& options, Tape& tape) {
-  RunResult run = RunDriver(driver, options, {}, &tape);
+RunResult RunAndRecord(Driver* driver, const DriverRunner& simulate,
+                       Tape& tape) {
+  RunResult run = simulate(driver, &tape);
   std::erase_if(tape, [](const auto& each) { return each.second == 0; });
   return run;
 }
 
 }  // namespace
 
-ShrunkTape ShrinkTape(Driver* driver, const RunOptions& options,
+ShrunkTape ShrinkTape(Driver* driver, const DriverRunner& simulate,
                       uint64_t events_max,
                       const std::function<bool(const ShrunkTape&)>& may_go_on) {
   ShrunkTape best;
-  best.run = RunAndRecord(driver, options, best.tape);
+  best.run = RunAndRecord(driver, simulate, best.tape);
   DISTDB_CHECK(best.run.violation.has_value(), "only a failure is shrunk");
   best.decisions_before = best.tape.size();
   const RunResult first = best.run;
@@ -37,7 +38,7 @@ ShrunkTape ShrinkTape(Driver* driver, const RunOptions& options,
     Tape tape = best.tape;
     if (std::erase_if(tape, goes) == 0) return false;
     TapeDriver replay(&tape);
-    RunResult run = RunDriver(&replay, options);
+    RunResult run = simulate(&replay, nullptr);
     ++best.runs;
     events += run.events;
     if (ResultWord(run) != ResultWord(first) || run.events > first.events) {

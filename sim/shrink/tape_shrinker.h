@@ -25,9 +25,12 @@ struct ShrunkTape {
   bool is_minimal = false;  // No single decision can go.
 };
 
-// Requires that the run of `driver` fails, with the mutant of `options` planted.
+// A run of any simulator. `record`, if given, becomes its tape.
+using DriverRunner = std::function<RunResult(Driver* driver, Tape* record)>;
+
+// Requires that the run of `driver` fails.
 // Ends once it has simulated `events_max` events, or `may_go_on` returns false.
-ShrunkTape ShrinkTape(Driver* driver, const RunOptions& options,
+ShrunkTape ShrinkTape(Driver* driver, const DriverRunner& simulate,
                       uint64_t events_max,
                       const std::function<bool(const ShrunkTape&)>& may_go_on);
 

@@ -20,7 +20,11 @@ TEST(TapeShrinkerTest, WhatIsLeftIsSmallerAndFailsAlikeFromItsText) {
     ++shrunk_runs;
     SeedDriver driver(seed);
     const ShrunkTape shrunk = ShrinkTape(
-        &driver, options, 100'000, [](const ShrunkTape&) { return true; });
+        &driver,
+        [&](Driver* answers, Tape* record) {
+          return RunDriver(answers, options, {}, record);
+        },
+        100'000, [](const ShrunkTape&) { return true; });
     EXPECT_LT(shrunk.tape.size(), shrunk.decisions_before / 2) << seed;
     const auto tape = ReadTape("tape", WriteTape(shrunk.tape));
     ASSERT_TRUE(tape.ok());

@@ -1,0 +1,285 @@
+#include "node/sim/cluster.h"
+
+#include <openssl/ssl.h>
+
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "core/check.h"
+#include "core/modes.h"
+#include "node/config/config.h"
+#include "node/sim/program.h"
+
+namespace distdb::node_sim {
+namespace {
+
+constexpr Duration kRestartDelay = 50 * kMillisecond;
+constexpr uint16_t kHttpPortOffset = 200;
+
+std::string TextOf(const std::string& path) {
+  std::ifstream file(path);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+std::string WithField(const std::string& config, const std::string& name,
+                      const absl::AlphaNum& value) {
+  std::vector<absl::string_view> lines = absl::StrSplit(config, '\n');
+  std::erase_if(lines, [&](absl::string_view line) {
+    return absl::StartsWith(line, name + ":");
+  });
+  return absl::StrCat(absl::StrJoin(lines, "\n"), name, ": ", value, "\n");
+}
+
+}  // namespace
+
+std::string LastLineOf(const host::Process& process) {
+  const std::vector<std::string> lines =
+      absl::StrSplit(process.output, '\n', absl::SkipEmpty());
+  return lines.empty() ? "" : lines.back();
+}
+
+Cluster::Cluster(const std::string& name, const Plan& plan, host::Host* host,
+                 Story* story)
+    : dir_(name),
+      plan_(plan),
+      host_(*host),
+      story_(*story),
+      operator_machine_(host->AddMachine(name + "-operator")) {}
+
+host::Machine& Cluster::NewMachine() {
+  host::Machine& machine =
+      host_.AddMachine(absl::StrCat(dir_, "-", ++machines_));
+  Dice dice = Dice(plan_.seed).For(machine.name);
+  machine.drift_ppm =
+      dice.Within(2 * plan_.drift_ppm_max) - plan_.drift_ppm_max;
+  machine.wall_offset = dice.Within(plan_.drift_ppm_max * 100 * kMicrosecond);
+  return machine;
+}
+
+std::string Cluster::HostOf(const host::Machine& machine) const {
+  if (plan_.layout == Plan::Layout::kLoopback) return "";
+  return plan_.layout == Plan::Layout::kTlsNames
+             ? machine.name
+             : absl::StrCat("10.0.0.", machine.address % 256);
+}
+
+std::string Cluster::ConfigPath(int id) const {
+  return absl::StrCat(dir_, "/node-", id, ".textproto");
+}
+
+void Cluster::Create() {
+  std::vector<host::Machine*> machines;
+  std::vector<std::string> voters;
+  std::vector<std::string> endpoints;
+  for (int i = 0; i < plan_.voters + plan_.endpoints; ++i) {
+    machines.push_back(&NewMachine());
+    (i < plan_.voters ? voters : endpoints).push_back(HostOf(*machines.back()));
+  }
+  const bool is_local = plan_.layout == Plan::Layout::kLoopback;
+  std::vector<std::string> words{
+      "init", absl::StrCat("--mode=", RowOf(plan_.mode).name), "--dir=" + dir_,
+      absl::StrCat("--memory_max=", kMemoryMax >> 20, "MiB"),
+      is_local ? absl::StrCat("--nodes=", plan_.voters)
+               : "--hosts=" + absl::StrJoin(voters, ",")};
+  if (!endpoints.empty()) {
+    words.push_back("--endpoints=" + (is_local
+                                          ? absl::StrCat(endpoints.size())
+                                          : absl::StrJoin(endpoints, ",")));
+  }
+  if (plan_.layout == Plan::Layout::kOpenHosts)
+    words.insert(words.end(), {"--open_to_all", "--allow_plain_http"});
+  const host::Process& init = StartLocalCommand(words);
+  host_.AwaitEnd(init);
+  story_.Expect(Property::kCrash, init.status == 0,
+                "init failed: " + LastLineOf(init));
+  for (int id = 1; init.status == 0 && id <= std::ssize(machines); ++id) {
+    if (plan_.entry_format != 0) {
+      const std::string config = TextOf(ConfigPath(id));
+      std::ofstream(ConfigPath(id))
+          << WithField(config, "first_entry_format", plan_.entry_format);
+    }
+    Deploy(id, *machines[static_cast<size_t>(id - 1)],
+           /*votes=*/id <= plan_.voters);
+  }
+  host_.Sleep(kMicrosecond);  // A violation ends the run here.
+}
+
+void Cluster::ShutDown() {
+  for (Node& node : nodes_) {
+    ++node.holds;
+    if (node.is_up()) host_.Kill(*node.process);
+  }
+}
+
+Access Cluster::AccessTo(const std::string& application) {
+  if (!plan_.has_tls()) {
+    return root_password_.empty()
+               ? Access()
+               : Access{.user = "root", .password = root_password_};
+  }
+  const auto [found, is_new] = credentials_.try_emplace(application);
+  Access& access = found->second;
+  if (!is_new) return access;
+  const std::string folder =
+      application.empty() ? dir_ : absl::StrCat(dir_, "/for-", application);
+  access.password =
+      std::string(absl::StripAsciiWhitespace(TextOf(folder + "/password")));
+  access.tls = Trust(folder + "/ca.pem").value();
+  access.http2_tls = Trust(folder + "/ca.pem").value();
+  constexpr unsigned char kProtocols[] = {2, 'h', '2'};
+  SSL_CTX_set_alpn_protos(access.http2_tls.get(), kProtocols,
+                          sizeof(kProtocols));
+  return access;
+}
+
+void Cluster::Deploy(int id, host::Machine& machine, bool votes) {
+  const NodeConfig config = LoadNodeConfig(ConfigPath(id)).value();
+  const Member& own = FindMember(config, static_cast<uint32_t>(id));
+  for (Node& earlier : nodes_) {
+    if (earlier.key == own.public_key()) return;
+    if (earlier.id != id) continue;
+    earlier.is_leaving = true;
+    if (&earlier.machine != &machine) continue;
+    ++earlier.holds;
+    if (earlier.is_up()) host_.Kill(*earlier.process);
+  }
+  Node& node = nodes_.emplace_back(Node{
+      .id = id,
+      .machine = machine,
+      .dir = absl::StrCat(machine.name, ".", nodes_.size()),
+      .key = own.public_key(),
+      .access = AccessTo(config.application()),
+      .peer = ParseEndpoint(own.peer_address()).value(),
+      .votes = votes,
+      .serves = plan_.endpoints == 0 ||
+                (id > plan_.voters && id <= plan_.voters + plan_.endpoints)});
+  node.access.redis = node.access.http =
+      ParseEndpoint(own.client_address()).value();
+  node.access.http.port += kHttpPortOffset;
+  const std::string data = absl::StrCat("/node-", id);
+  std::filesystem::create_directories(node.dir + data);
+  std::filesystem::copy(dir_ + data, node.dir + data);
+  CopyConfig(node);
+  CopyMembersFile();
+  host_.Spawn(operator_machine_, "supervisor", [this, &node] {
+    Supervise(node);
+    return 0;
+  });
+}
+
+void Cluster::CopyConfig(const Node& node) const {
+  const bool is_local = plan_.layout == Plan::Layout::kLoopback;
+  std::string config =
+      WithField(TextOf(ConfigPath(node.id)), "http_address",
+                absl::StrCat(is_local ? "\"127.0.0.1:" : "\"0.0.0.0:",
+                             node.access.http.port, "\""));
+  for (const auto& [name, value] : plan_.settings)
+    config = WithField(config, name, value);
+  std::ofstream(node.dir + "/node.textproto") << config;
+}
+
+void Cluster::CopyMembersFile() const {
+  const std::string members = TextOf(dir_ + "/members.current");
+  for (const Node& node : nodes_) {
+    if (!members.empty() && !node.is_leaving)
+      std::ofstream(node.dir + "/members.current") << members;
+  }
+}
+
+void Cluster::ChangeAddresses() {
+  std::vector<std::pair<std::string, std::string>> edits;
+  for (Node* const node : Nodes()) {
+    const std::string before = HostOf(node->machine);
+    host_.ChangeAddress(node->machine);
+    node->peer.host = node->access.redis.host = node->access.http.host =
+        HostOf(node->machine);
+    for (const char* const end : {":", "\""})
+      edits.emplace_back(before + end, node->peer.host + end);
+  }
+  for (const Node* const node : Nodes()) {
+    const std::string config = TextOf(ConfigPath(node->id));
+    std::ofstream(ConfigPath(node->id)) << absl::StrReplaceAll(config, edits);
+  }
+}
+
+void Cluster::UseRoot(const std::string& password) {
+  root_password_ = password;
+  std::ofstream(dir_ + "/root-password") << password;
+  for (Node& node : nodes_) {
+    node.access.user = "root";
+    node.access.password = password;
+  }
+}
+
+void Cluster::Supervise(Node& node) {
+  for (;; host_.Sleep(kRestartDelay)) {
+    if (node.holds > 0 || !node.machine.has_power) continue;
+    const host::Disk::Faults& disk = node.machine.disk.faults();
+    const uint64_t failed_syncs = disk.failed_syncs;
+    node.may_fail = false;
+    node.process =
+        &SpawnDistdb(host_, node.machine, node.name(),
+                     {"serve", "--config=" + node.dir + "/node.textproto"});
+    host_.AwaitEnd(*node.process);
+    const int status = *node.process->status;
+    if (status == host::kKilled) continue;
+    story_.Tell(node.name(), absl::StrCat("(exits with ", status, ")"));
+    node.may_fail |= disk.failed_syncs > failed_syncs ||
+                     (disk.fills > 0 && !absl::StrContains(node.process->output,
+                                                           "serving clients"));
+    story_.Expect(
+        Property::kCrash,
+        node.is_byzantine ||
+            (status != host::kReexecuted && (node.may_fail || node.is_leaving)),
+        absl::StrCat(node.name(),
+                     " exited without a cause: ", LastLineOf(*node.process)));
+    if (node.is_leaving && !node.may_fail) return;
+  }
+}
+
+std::vector<Node*> Cluster::Nodes(
+    const std::function<bool(const Node&)>& fits) {
+  std::vector<Node*> found;
+  for (Node& node : nodes_) {
+    if (!node.is_leaving && (fits == nullptr || fits(node)))
+      found.push_back(&node);
+  }
+  return found;
+}
+
+Node* Cluster::Pick(Dice& dice, const std::function<bool(const Node&)>& fits) {
+  const std::vector<Node*> found = Nodes(fits);
+  return found.empty() ? nullptr : found[dice.Below(found.size())];
+}
+
+Node& Cluster::PickServer(Dice& dice) {
+  Node* const found = Pick(
+      dice, [](const Node& node) { return node.serves && !node.is_byzantine; });
+  DISTDB_CHECK(found != nullptr,
+               "the last node that serves is neither removed nor Byzantine");
+  return *found;
+}
+
+host::Process& Cluster::StartCommand(std::vector<std::string> words) {
+  words.push_back("--dir=" + dir_);
+  if (!root_password_.empty())
+    words.insert(words.end(),
+                 {"--user=root", "--password_file=" + dir_ + "/root-password"});
+  return StartLocalCommand(words);
+}
+
+host::Process& Cluster::StartLocalCommand(
+    const std::vector<std::string>& words) {
+  story_.Tell("operator", "$ distdb " + absl::StrJoin(words, " "));
+  return SpawnDistdb(host_, operator_machine_, words[0], words);
+}
+
+}  // namespace distdb::node_sim

@@ -1,0 +1,114 @@
+// Cluster: the nodes of one `distdb init`, each on a machine with its own copy of its files.
+//
+// As systemd would, it starts each node that is not held down. It reports a correct node that exits
+// without a cause.
+
+#ifndef DISTDB_NODE_SIM_CLUSTER_H_
+#define DISTDB_NODE_SIM_CLUSTER_H_
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "core/types.h"
+#include "net/socket.h"
+#include "net/tls/client_port.h"
+#include "node/sim/plan.h"
+#include "node/sim/story.h"
+#include "sim/host/host.h"
+
+namespace distdb::node_sim {
+
+// How a client gets in.
+struct Access {
+  Endpoint redis;
+  Endpoint http;
+  ClientTls tls;        // Null: none.
+  ClientTls http2_tls;  // The same, but it asks for HTTP/2.
+  std::string user = "default";
+  std::string password;  // Empty: none.
+};
+
+struct Node {
+  std::string name() const { return "node " + std::to_string(id); }
+  bool is_up() const { return process != nullptr && process->is_alive(); }
+
+  const int id;
+  host::Machine& machine;
+  const std::string dir;
+  std::string key;  // Its public key.
+  Access access;
+  Endpoint peer;
+  bool votes = false;
+  bool serves = false;  // Under grants, only endpoints do.
+  bool is_byzantine = false;
+  bool is_leaving = false;  // A command may have removed or replaced it.
+  int holds = 0;            // It is not started while there are any.
+  bool may_fail = false;    // A fault gives its process a cause to exit.
+  host::Process* process = nullptr;
+};
+
+std::string LastLineOf(const host::Process& process);
+
+class Cluster {
+ public:
+  static constexpr uint64_t kMemoryMax = 1 << 30;
+
+  // All arguments outlive it. `name` is also that of the operator's directory.
+  Cluster(const std::string& name, const Plan& plan, host::Host* host,
+          Story* story);
+
+  // Runs `init`, and starts the nodes.
+  void Create();
+  void ShutDown();
+
+  const std::string& dir() const { return dir_; }
+  std::string ConfigPath(int id) const;
+  // What `members` takes as --host; "" on loopback.
+  std::string HostOf(const host::Machine& machine) const;
+  host::Machine& NewMachine();
+  // Copies the node's files from the operator's directory to the machine, unless its key is the
+  // same.
+  void Deploy(int id, host::Machine& machine, bool votes);
+  void CopyConfig(const Node& node) const;
+  void CopyMembersFile() const;
+  // Gives the machine of each node another address, and edits the operator's files. The nodes are
+  // down.
+  void ChangeAddresses();
+  // From now on clients and commands sign in as root.
+  void UseRoot(const std::string& password);
+
+  // The nodes that are not leaving, and for which `fits` holds.
+  std::vector<Node*> Nodes(
+      const std::function<bool(const Node&)>& fits = nullptr);
+  // One of them, or null.
+  Node* Pick(Dice& dice,
+             const std::function<bool(const Node&)>& fits = nullptr);
+  // A correct one that serves clients.
+  Node& PickServer(Dice& dice);
+
+  // Starts `distdb` on the operator's machine, with --dir and what it takes to sign in.
+  host::Process& StartCommand(std::vector<std::string> words);
+  host::Process& StartLocalCommand(const std::vector<std::string>& words);
+
+ private:
+  void Supervise(Node& node);
+  Access AccessTo(const std::string& application);
+
+  const std::string dir_;
+  const Plan& plan_;
+  host::Host& host_;
+  Story& story_;
+  host::Machine& operator_machine_;
+  std::deque<Node> nodes_;
+  std::map<std::string, Access> credentials_;  // By application.
+  std::string root_password_;
+  int machines_ = 0;
+};
+
+}  // namespace distdb::node_sim
+
+#endif  // DISTDB_NODE_SIM_CLUSTER_H_

@@ -1,0 +1,26 @@
+#!/bin/bash
+# A run repeats in another process, from its seed and from its tape, and bad input gets a remedy.
+set -uo pipefail
+sim=$1
+fail() { echo "FAILED: $*"; exit 1; }
+
+for mode in ordered raft; do
+  first=$("$sim" replay --seed=3 --mode=$mode) || fail "$first"
+  [[ $first == *'$ distdb init'*'leads in term'*result=held ]] || fail "the story lacks its parts"
+  [[ $("$sim" replay --seed=3 --mode=$mode) == "$first" ]] || fail "$mode does not repeat"
+done
+
+# What a tape leaves out is a cluster without clients or faults.
+echo 'cluster_client answer=5' >"$TEST_TMPDIR/tape"
+told=$("$sim" replay --tape="$TEST_TMPDIR/tape" --check) || fail "$told"
+[[ $told == *'faults and procedures: none'* ]] || fail "$told"
+
+refuses() { # TEXT ARGUMENTS...
+  local told
+  told=$("$sim" "${@:2}" 2>&1)
+  [[ $? == 2 && $told == *"$1"* ]] || fail "${*:2}: $told"
+}
+refuses 'pass --seeds=N' fuzz
+refuses 'no such flag' fuzz --seeds=1 --tamper
+refuses 'no such command' hashes --seeds=1
+refuses 'violates nothing' shrink --tape="$TEST_TMPDIR/tape"

@@ -1,0 +1,272 @@
+#include "node/sim/connections.h"
+
+#include <poll.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "node/etcd/json.h"
+#include "node/etcd/rpc.pb.h"
+
+namespace distdb::node_sim {
+namespace {
+
+constexpr Duration kConnectTimeout = 2 * kSecond;
+constexpr Duration kCallTimeout = 10 * kSecond;
+
+Time Now() { return host::Host::Current()->now(); }
+
+bool AwaitReady(int fd, int16_t events, Time deadline) {
+  pollfd one{.fd = fd, .events = events};
+  return Now() < deadline &&
+         poll(&one, 1,
+              static_cast<int>((deadline - Now()) / kMillisecond) + 1) > 0;
+}
+
+RespValue ErrorReply(absl::string_view word, const absl::Status& why) {
+  return {.type = RespType::kError,
+          .text = absl::StrCat(word, " ", why.message())};
+}
+
+// etcd reports a timeout as Unavailable.
+absl::Status EtcdError(int code, absl::string_view why) {
+  return absl::StrContains(why, "timed out")
+             ? absl::DeadlineExceededError(why)
+             : absl::Status(static_cast<absl::StatusCode>(code), why);
+}
+
+int NumberAfter(const std::string& text, const std::string& mark) {
+  const size_t at = text.find(mark);
+  return at == std::string::npos ? -1
+                                 : std::atoi(text.c_str() + at + mark.size());
+}
+
+}  // namespace
+
+absl::Status StatusOf(const RespValue& reply) {
+  if (reply.type != RespType::kError) return absl::OkStatus();
+  return absl::StartsWith(reply.text, "TIMEOUT")
+             ? absl::DeadlineExceededError(reply.text)
+             : absl::AbortedError(reply.text);
+}
+
+absl::StatusOr<std::unique_ptr<Stream>> Dial(const Endpoint& endpoint,
+                                             const ClientTls& tls) {
+  const Time deadline = Now() + kConnectTimeout;
+  const absl::Status failed =
+      absl::UnavailableError("no connection to " + ToString(endpoint));
+  absl::StatusOr<UniqueFd> socket = StartConnect(endpoint);
+  if (!socket.ok() || !AwaitReady(socket->get(), POLLOUT, deadline) ||
+      !ConnectResult(*socket).ok())
+    return failed;
+  if (tls == nullptr) return std::make_unique<PlainStream>(*std::move(socket));
+  std::unique_ptr<Stream> stream =
+      NewClientStream(*std::move(socket), tls, endpoint.host).value();
+  for (absl::StatusOr<bool> done; (done = stream->Establish()).ok();) {
+    if (*done) return stream;
+    if (!AwaitReady(stream->socket().get(),
+                    stream->wants_write() ? POLLOUT : POLLIN, deadline))
+      break;
+  }
+  return failed;
+}
+
+absl::Status RedisConnection::Connect() {
+  if (client_.has_value()) return absl::OkStatus();
+  absl::StatusOr<RespClient> client =
+      RespClient::Connect(access_.redis, kConnectTimeout, access_.tls);
+  if (!client.ok()) return client.status();
+  if (!access_.password.empty()) {
+    const auto reply =
+        client->Call({"AUTH", access_.user, access_.password}, kCallTimeout);
+    if (!reply.ok() || !StatusOf(*reply).ok())
+      return reply.ok() ? StatusOf(*reply) : reply.status();
+  }
+  client_ = *std::move(client);
+  return absl::OkStatus();
+}
+
+std::vector<RespValue> RedisConnection::CallAll(
+    const std::vector<Words>& requests) {
+  if (const absl::Status connected = Connect(); !connected.ok())
+    return {requests.size(), ErrorReply("UNSENT", connected)};
+  absl::StatusOr<std::vector<RespValue>> replies =
+      client_->CallAll(requests, kCallTimeout);
+  if (replies.ok()) return *std::move(replies);
+  client_.reset();
+  return {requests.size(), ErrorReply("TIMEOUT", replies.status())};
+}
+
+absl::Status EtcdConnection::Break() {
+  grpc_.reset();
+  stream_.reset();
+  received_.clear();
+  lines_.clear();
+  return absl::DeadlineExceededError("no response");
+}
+
+absl::Status EtcdConnection::Connect() {
+  if (grpc_ != nullptr || stream_ != nullptr) return absl::OkStatus();
+  auto stream = Dial(access_.http, is_grpc_ ? access_.http2_tls : access_.tls);
+  if (!stream.ok()) return stream.status();
+  fd_ = (*stream)->socket().get();
+  if (is_grpc_) {
+    grpc_ = std::make_unique<GrpcTestClient>(*std::move(stream));
+  } else {
+    stream_ = *std::move(stream);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status EtcdConnection::Call(absl::string_view name,
+                                  const EtcdMessage& request,
+                                  EtcdMessage* response) {
+  const absl::Status opened = Open(name, request);
+  return opened.ok() ? Next(response, kCallTimeout) : opened;
+}
+
+absl::Status EtcdConnection::Open(absl::string_view name,
+                                  const EtcdMessage& request) {
+  if (token_.empty() && !access_.password.empty()) {
+    etcdserverpb::AuthenticateRequest credentials;
+    credentials.set_name(access_.user);
+    credentials.set_password(access_.password);
+    etcdserverpb::AuthenticateResponse response;
+    absl::Status status = Send("auth/authenticate", credentials);
+    if (status.ok()) status = Next(&response, kCallTimeout);
+    if (!status.ok()) return absl::UnauthenticatedError(status.message());
+    token_ = response.token();
+  }
+  return Send(name, request);
+}
+
+absl::Status EtcdConnection::Send(absl::string_view name,
+                                  const EtcdMessage& request) {
+  if (absl::Status connected = Connect(); !connected.ok()) return connected;
+  if (!is_grpc_)
+    return SendHttp(absl::StrCat("POST /v3/", name), ToJson(request));
+  const google::protobuf::MethodDescriptor& rpc =
+      *FindEtcdMethod(name).value()->rpc;
+  call_ = grpc_->Call(
+      absl::StrCat("/", rpc.service()->full_name(), "/", rpc.name()), token_);
+  grpc_->Say(call_, request.SerializeAsString(),
+             /*is_last=*/!rpc.client_streaming());
+  return absl::OkStatus();
+}
+
+absl::Status EtcdConnection::SendHttp(absl::string_view head,
+                                      absl::string_view body) {
+  const std::string all = absl::StrCat(
+      head, " HTTP/1.1\r\nHost: ", access_.http.host,
+      "\r\nContent-Length: ", body.size(),
+      token_.empty() ? "" : "\r\nAuthorization: ", token_, "\r\n\r\n", body);
+  const Time deadline = Now() + kCallTimeout;
+  for (absl::string_view rest = all; !rest.empty();) {
+    const absl::StatusOr<Transfer> written = stream_->Write(rest);
+    if (!written.ok() ||
+        (written->bytes == 0 && !AwaitReady(fd_, POLLOUT, deadline)))
+      return Break();
+    rest.remove_prefix(written->bytes);
+  }
+  http_status_ = 0;
+  return absl::OkStatus();
+}
+
+bool EtcdConnection::ReadMore(Time deadline) {
+  char bytes[32 << 10];
+  do {
+    const absl::StatusOr<Transfer> read = stream_->Read(bytes, sizeof(bytes));
+    if (!read.ok() || read->closed) return false;
+    received_.append(bytes, read->bytes);
+    if (read->bytes > 0) return true;
+  } while (AwaitReady(fd_, POLLIN, deadline));
+  return false;
+}
+
+absl::StatusOr<std::string> EtcdConnection::ReadHttp(Time deadline) {
+  const auto take = [&](absl::string_view end,
+                        size_t from) -> std::optional<std::string> {
+    size_t at = 0;
+    while (received_.size() < from ||
+           (at = received_.find(end.data(), from, end.size())) ==
+               std::string::npos) {
+      if (!ReadMore(deadline)) return std::nullopt;
+    }
+    std::string taken = received_.substr(0, at);
+    received_.erase(0, at + end.size());
+    return taken;
+  };
+  if (http_status_ == 0) {
+    const std::optional<std::string> head = take("\r\n\r\n", 0);
+    if (!head.has_value()) return Break();
+    http_status_ = NumberAfter(*head, " ");
+    const int length =
+        NumberAfter(absl::AsciiStrToLower(*head), "content-length:");
+    content_length_ = length < 0 ? std::nullopt : std::optional<size_t>(length);
+  }
+  std::optional<std::string> body;
+  if (content_length_.has_value()) {
+    body = take("", *content_length_);
+  } else if (const std::optional<std::string> size = take("\r\n", 0)) {
+    body = take("\r\n", std::strtoul(size->c_str(), nullptr, 16));
+  }
+  if (!body.has_value() || (body->empty() && !content_length_.has_value()))
+    return Break();
+  return *std::move(body);
+}
+
+absl::Status EtcdConnection::Next(EtcdMessage* response, Duration patience) {
+  const Time deadline = Now() + patience;
+  if (is_grpc_) return NextOfGrpc(response, deadline);
+  // The messages of a stream are lines, which need not be its chunks.
+  while (!absl::StrContains(lines_, '\n')) {
+    const absl::StatusOr<std::string> more = ReadHttp(deadline);
+    if (!more.ok()) return more.status();
+    absl::StrAppend(&lines_, *more, content_length_.has_value() ? "\n" : "");
+  }
+  const std::string line = lines_.substr(0, lines_.find('\n'));
+  lines_.erase(
+      0, content_length_.has_value() ? std::string::npos : line.size() + 1);
+  if (http_status_ != 200 || absl::StartsWith(line, "{\"error\"")) {
+    if (!content_length_.has_value()) Break().IgnoreError();
+    return EtcdError(std::max(NumberAfter(line, "code\":"), 2), line);
+  }
+  absl::string_view json = line;
+  if (absl::ConsumePrefix(&json, "{\"result\":")) json.remove_suffix(1);
+  if (response == nullptr) return absl::OkStatus();
+  response->Clear();
+  return FromJson(json, *response);
+}
+
+absl::Status EtcdConnection::NextOfGrpc(EtcdMessage* response, Time deadline) {
+  while (true) {
+    // The second call sends what the first one has made room for.
+    const bool is_open = grpc_->Go() && grpc_->Go();
+    GrpcTestClient::Answer& answer = grpc_->At(call_);
+    if (!answer.messages.empty()) {
+      const bool is_valid = response == nullptr ||
+                            response->ParseFromString(answer.messages.front());
+      answer.messages.erase(answer.messages.begin());
+      return is_valid ? absl::OkStatus()
+                      : absl::DataLossError("the response is malformed");
+    }
+    if (answer.code.value_or(0) != 0)
+      return EtcdError(*answer.code, answer.why);
+    if (!is_open || answer.is_over || Now() >= deadline) return Break();
+    // It may wait for room to send, too.
+    AwaitReady(fd_, POLLIN, std::min(deadline, Now() + 100 * kMillisecond));
+  }
+}
+
+int EtcdConnection::Get(absl::string_view path) {
+  const bool has_page = Connect().ok() &&
+                        SendHttp(absl::StrCat("GET ", path), "").ok() &&
+                        ReadHttp(Now() + kCallTimeout).ok();
+  return has_page ? http_status_ : 0;
+}
+
+}  // namespace distdb::node_sim

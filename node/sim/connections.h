@@ -1,0 +1,92 @@
+// Blocking clients of a node's two ports. Each connects and signs in at its first request, and
+// again after a failure.
+
+#ifndef DISTDB_NODE_SIM_CONNECTIONS_H_
+#define DISTDB_NODE_SIM_CONNECTIONS_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "core/types.h"
+#include "net/http/grpc_test_client.h"
+#include "net/resp/client.h"
+#include "net/stream.h"
+#include "node/etcd/methods.h"
+#include "node/sim/cluster.h"
+
+namespace distdb::node_sim {
+
+// After DeadlineExceeded a request may still take effect. After any other error it has none.
+inline bool MayTakeEffect(const absl::Status& status) {
+  return absl::IsDeadlineExceeded(status);
+}
+// Of a reply of Redis, in the same terms.
+absl::Status StatusOf(const RespValue& reply);
+
+absl::StatusOr<std::unique_ptr<Stream>> Dial(const Endpoint& endpoint,
+                                             const ClientTls& tls);
+
+class RedisConnection {
+ public:
+  using Words = std::vector<std::string>;
+
+  explicit RedisConnection(Access access) : access_(std::move(access)) {}
+
+  // Sends all at once. There is a reply for each, which may be an error.
+  std::vector<RespValue> CallAll(const std::vector<Words>& requests);
+  RespValue Call(Words words) { return CallAll({std::move(words)})[0]; }
+  absl::Status Connect();
+
+ private:
+  Access access_;
+  std::optional<RespClient> client_;
+};
+
+class EtcdConnection {
+ public:
+  // Without `is_grpc` it sends JSON over HTTP/1.1.
+  EtcdConnection(Access access, bool is_grpc)
+      : access_(std::move(access)), is_grpc_(is_grpc) {}
+
+  // `name` is as in JSON: "kv/put".
+  absl::Status Call(absl::string_view name, const EtcdMessage& request,
+                    EtcdMessage* response = nullptr);
+  // The same in two steps. Next can be repeated for a stream, and then has `patience`.
+  absl::Status Open(absl::string_view name, const EtcdMessage& request);
+  absl::Status Next(EtcdMessage* response, Duration patience);
+  // The HTTP status of a page, or 0. Requires JSON.
+  int Get(absl::string_view path);
+
+ private:
+  absl::Status Connect();
+  absl::Status Send(absl::string_view name, const EtcdMessage& request);
+  absl::Status SendHttp(absl::string_view head, absl::string_view body);
+  // The next response, or the next chunk of one.
+  absl::StatusOr<std::string> ReadHttp(Time deadline);
+  bool ReadMore(Time deadline);
+  absl::Status NextOfGrpc(EtcdMessage* response, Time deadline);
+  absl::Status Break();
+
+  Access access_;
+  bool is_grpc_;
+  std::string token_;
+  std::unique_ptr<GrpcTestClient> grpc_;
+  int fd_ = -1;
+  int32_t call_ = 0;
+  std::unique_ptr<Stream> stream_;
+  std::string received_;
+  std::string lines_;    // Of the body, as far as Next has not returned them.
+  int http_status_ = 0;  // 0: the head has not been read.
+  std::optional<size_t> content_length_;
+};
+
+}  // namespace distdb::node_sim
+
+#endif  // DISTDB_NODE_SIM_CONNECTIONS_H_

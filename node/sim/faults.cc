@@ -1,0 +1,249 @@
+#include "node/sim/faults.h"
+
+#include <signal.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "net/socket.h"
+#include "node/sim/connections.h"
+#include "node/sim/program.h"
+
+namespace distdb::node_sim {
+namespace {
+
+// What somebody without a key or password sends: a TLS alert, the start of some protocol, or noise.
+std::string Garbage(Dice& dice) {
+  if (dice.OneIn(2))
+    return {21, 3, 3, 0, 2, 2, static_cast<char>(dice.Below(128))};
+  std::string bytes = dice.OneOf(
+      {"", "\x16\x03\x01", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "*9\r\n$",
+       "POST /v3/kv/range HTTP/1.1\r\nContent-Length: 9\r\n\r\n"});
+  for (uint64_t left = dice.Below(64); left > 0; --left)
+    bytes += static_cast<char>(dice.Next());
+  return bytes;
+}
+
+}  // namespace
+
+void Faults::Start() {
+  for (const Action& action : plan_.actions) {
+    if (action.act == Act::kByzantine) {
+      Dice dice = action.dice;
+      Node& node =
+          *cluster_.Pick(dice, [](const Node& each) { return each.votes; });
+      node.is_byzantine = true;
+      adversary_.emplace(dice).Follow(node.machine);
+    }
+    if (!action.is_fault()) continue;
+    injectors_.push_back(
+        &host_.Spawn(host_.self().machine, "fault", [this, &action] {
+          host_.Sleep(std::max<Duration>(action.at - host_.now(), 0));
+          Inject(action);
+          return 0;
+        }));
+  }
+}
+
+void Faults::AwaitHealing() {
+  for (const host::Process* const injector : injectors_)
+    host_.AwaitEnd(*injector);
+  host_.Sleep(std::max<Duration>(plan_.heals_at - host_.now(), 0));
+  story_.Tell("fault", "the faults have ended");
+}
+
+void Faults::Tell(const Action& action, const Node& node,
+                  absl::string_view what) {
+  story_.Count(action.act);
+  story_.Tell(
+      "fault",
+      absl::StrCat(node.name(), " ", what,
+                   action.length == 0
+                       ? ""
+                       : ", until " + TimeText(host_.now() + action.length)));
+}
+
+void Faults::Inject(Action action) {
+  Node& node = *cluster_.Pick(action.dice, [&](const Node& each) {
+    return action.act != Act::kByzantine || each.is_byzantine;
+  });
+  host::Machine& machine = node.machine;
+  switch (action.act) {
+    case Act::kPause:
+      if (!node.is_up()) return;
+      Tell(action, node, "is paused");
+      return host_.Pause(*node.process, action.length);
+    case Act::kIsolation:
+    case Act::kCutLink:
+      return CutLinks(action, node);
+    case Act::kReset:
+      action.length = 0;
+      Tell(action, node, "loses all its connections");
+      return host_.network().Reset(machine);
+    case Act::kClockJump: {
+      const Duration size =
+          action.dice.OneOf({kSecond, 30 * kSecond, 3'600 * kSecond});
+      const Duration jump = action.dice.Within(2 * size) - size;
+      Tell(action, node,
+           absl::StrCat("has its clock off by ", jump / kMillisecond, " ms"));
+      machine.wall_offset += jump;
+      host_.Sleep(action.length);
+      machine.wall_offset -= jump;
+      return;
+    }
+    case Act::kFullMemory:
+      Tell(action, node, "has no memory left");
+      machine.heap_bytes += Cluster::kMemoryMax;
+      host_.Sleep(action.length);
+      machine.heap_bytes -= Cluster::kMemoryMax;
+      return;
+    case Act::kFullDisk:
+    case Act::kHungDisk:
+    case Act::kFailedSync:
+      return BreakDisk(action, node);
+    case Act::kStranger:
+      return SendGarbage(action, node);
+    case Act::kByzantine:
+      action.length = 0;
+      Tell(action, node, "turns Byzantine");
+      if (plan_.layout != Plan::Layout::kLoopback && action.dice.OneIn(4))
+        StartTwin(node);
+      return adversary_->Strike();
+    default:
+      return Stop(action, node);
+  }
+}
+
+void Faults::StartTwin(const Node& node) {
+  story_.Tell("fault", "another machine starts with a copy of its key");
+  const std::string data = absl::StrCat("/node-", node.id);
+  std::filesystem::create_directories("twin" + data);
+  for (const std::string& file :
+       {data + "/key.pem", std::string("/node.textproto")})
+    std::filesystem::copy(node.dir + file, "twin" + file);
+  SpawnDistdb(host_, cluster_.NewMachine(), "twin",
+              {"serve", "--config=twin/node.textproto"});
+}
+
+void Faults::HoldDown(Node& node, absl::FunctionRef<void()> meanwhile) {
+  ++node.holds;
+  meanwhile();
+  --node.holds;
+}
+
+void Faults::Stop(Action& action, Node& node) {
+  // The loss of a founder's disk before the first write leaves nothing to recover from.
+  if (!node.is_up() ||
+      (action.act == Act::kLostDisk && !workload_.has_written()))
+    return;
+  host::Process& process = *node.process;
+  HoldDown(node, [&] {
+    if (action.act == Act::kRestart) {
+      Tell(action, node, "is stopped by SIGTERM");
+      node.may_fail = true;
+      host_.Signal(process, SIGTERM);
+      host_.AwaitEnd(process, host_.now() + 90 * kSecond);
+      story_.Expect(Property::kLiveness, !process.is_alive(),
+                    "a node did not exit after SIGTERM");
+    } else if (action.act == Act::kCrashAtCall ||
+               action.act == Act::kPowerFailure) {
+      process.calls_left = static_cast<int>(1 + action.dice.Below(12));
+      host_.AwaitEnd(process, host_.now() + kSecond);
+    }
+    host_.Kill(process);
+    if (action.act == Act::kImpostor) return Impersonate(action, node);
+    if (action.act == Act::kPowerFailure) {
+      Tell(action, node, "has no power");
+      host_.CutPower(node.machine);
+    } else if (action.act == Act::kLostDisk) {
+      Tell(action, node, "loses its log, and is down");
+      for (const auto& file : std::filesystem::directory_iterator(
+               absl::StrCat(node.dir, "/node-", node.id))) {
+        if (absl::StartsWith(file.path().filename().string(), "log"))
+          std::filesystem::remove(file);
+      }
+    } else if (action.act != Act::kRestart) {
+      Tell(action, node, "is killed, and down");
+    }
+    host_.Sleep(action.length);
+    if (action.act == Act::kPowerFailure) node.machine.has_power = true;
+  });
+}
+
+void Faults::CutLinks(Action& action, const Node& node) {
+  const auto is_other = [&](const Node& each) { return &each != &node; };
+  std::vector<Node*> others = cluster_.Nodes(is_other);
+  if (others.empty()) return;
+  if (action.act == Act::kCutLink)
+    others = {cluster_.Pick(action.dice, is_other)};
+  const uint64_t ways = action.dice.OneOf<uint64_t>({3, 3, 1, 2});
+  constexpr const char* kWays[] = {"", "cannot send to ",
+                                   "cannot receive from ", "is cut off from "};
+  Tell(action, node,
+       kWays[ways] +
+           (others.size() == 1 ? others[0]->name() : "all other nodes"));
+  for (const Node* const other : others) {
+    if ((ways & 1) != 0)
+      host_.network().Cut(node.machine, other->machine,
+                          host_.now() + action.length);
+    if ((ways & 2) != 0)
+      host_.network().Cut(other->machine, node.machine,
+                          host_.now() + action.length);
+  }
+  host_.Sleep(action.length);
+}
+
+void Faults::BreakDisk(Action& action, Node& node) {
+  host::Disk::Faults& faults = node.machine.disk.faults();
+  if (action.act == Act::kHungDisk) {
+    Tell(action, node, "has a disk that hangs");
+    faults.hangs_until =
+        std::max(faults.hangs_until, host_.now() + action.length);
+    host_.Sleep(action.length);
+  } else if (action.act == Act::kFullDisk) {
+    Tell(action, node, "has a full disk");
+    ++faults.fills;
+    host_.Sleep(action.length);
+    --faults.fills;
+  } else {
+    Tell(action, node, "fails its next fsync");
+    faults.fails_next_sync = true;
+    host_.Sleep(action.length);
+    faults.fails_next_sync = false;
+  }
+}
+
+void Faults::SendGarbage(Action& action, const Node& node) {
+  Tell(action, node, "gets garbage from a stranger");
+  std::vector<std::unique_ptr<Stream>> open;
+  for (int i = 0; i < 8; ++i, host_.Sleep(action.length / 8)) {
+    auto stream = Dial(action.dice.OneOf({node.peer, node.peer,
+                                          node.access.redis, node.access.http}),
+                       nullptr);
+    if (!stream.ok()) continue;
+    (*stream)->Write(Garbage(action.dice)).IgnoreError();
+    if (action.dice.OneIn(2)) open.push_back(*std::move(stream));
+  }
+}
+
+void Faults::Impersonate(Action& action, const Node& node) {
+  Tell(action, node, "is killed, and a stranger listens at its address");
+  host::Process& impostor = host_.Spawn(node.machine, "impostor", [&] {
+    const absl::StatusOr<UniqueFd> listener = Listen(node.peer);
+    for (; listener.ok(); host_.Sleep(20 * kMillisecond)) {
+      const UniqueFd peer = Accept(*listener).value();
+      if (!peer.is_open()) continue;
+      char hello[4096];
+      host_.Sleep(30 * kMillisecond);
+      ReadSome(peer, hello, sizeof(hello)).IgnoreError();
+      WriteSome(peer, Garbage(action.dice)).IgnoreError();
+    }
+    return 0;
+  });
+  host_.Sleep(action.length);
+  host_.Kill(impostor);
+}
+
+}  // namespace distdb::node_sim

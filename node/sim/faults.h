@@ -1,0 +1,59 @@
+// Faults: injects those of a plan, each from a process of its own, so that they overlap.
+
+#ifndef DISTDB_NODE_SIM_FAULTS_H_
+#define DISTDB_NODE_SIM_FAULTS_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "node/sim/cluster.h"
+#include "node/sim/frame_adversary.h"
+#include "node/sim/plan.h"
+#include "node/sim/story.h"
+#include "node/sim/workload.h"
+#include "sim/host/host.h"
+
+namespace distdb::node_sim {
+
+class Faults {
+ public:
+  // All arguments outlive it.
+  Faults(const Plan& plan, const Workload& workload, Cluster* cluster,
+         host::Host* host, Story* story)
+      : plan_(plan),
+        workload_(workload),
+        cluster_(*cluster),
+        host_(*host),
+        story_(*story) {}
+
+  // Before the nodes' first links. A Byzantine node stays so for ever.
+  void Start();
+  // Returns when all other faults have ended.
+  void AwaitHealing();
+
+ private:
+  void Inject(Action action);
+  void Tell(const Action& action, const Node& node, absl::string_view what);
+  void StartTwin(const Node& node);
+  // Holds the node down while `meanwhile` runs.
+  void HoldDown(Node& node, absl::FunctionRef<void()> meanwhile);
+  void Stop(Action& action, Node& node);
+  void CutLinks(Action& action, const Node& node);
+  void BreakDisk(Action& action, Node& node);
+  void SendGarbage(Action& action, const Node& node);
+  void Impersonate(Action& action, const Node& node);
+
+  const Plan& plan_;
+  const Workload& workload_;
+  Cluster& cluster_;
+  host::Host& host_;
+  Story& story_;
+  std::optional<FrameAdversary> adversary_;
+  std::vector<host::Process*> injectors_;
+};
+
+}  // namespace distdb::node_sim
+
+#endif  // DISTDB_NODE_SIM_FAULTS_H_

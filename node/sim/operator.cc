@@ -1,0 +1,293 @@
+#include "node/sim/operator.h"
+
+#include <signal.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "node/etcd/rpc.pb.h"
+#include "node/sim/connections.h"
+#include "node/sim/revocation.h"
+
+namespace distdb::node_sim {
+namespace {
+
+constexpr Duration kCommandTimeMax = 60 * kSecond;
+constexpr char kStartNode[] = "Start node ";
+
+// The revision after it, or 0.
+int64_t Put(EtcdConnection& etcd, const std::string& key,
+            const std::string& value) {
+  etcdserverpb::PutRequest request;
+  request.set_key(key);
+  request.set_value(value);
+  etcdserverpb::PutResponse response;
+  return etcd.Call("kv/put", request, &response).ok()
+             ? response.header().revision()
+             : 0;
+}
+
+}  // namespace
+
+bool Persist(const Plan& plan, absl::FunctionRef<bool()> attempt) {
+  host::Host& host = *host::Host::Current();
+  const Time deadline = std::max(host.now(), plan.heals_at) + kPatience;
+  for (Duration pause = 100 * kMillisecond; !attempt();
+       pause = std::min(2 * pause, 5 * kSecond)) {
+    if (host.now() > deadline) return false;
+    host.Sleep(pause);
+  }
+  return true;
+}
+
+void Operator::RunProcedures() {
+  for (const Action& action : plan_.actions) {
+    if (action.is_fault() || action.act == Act::kRestore) continue;
+    host_.Sleep(std::max<Duration>(action.at - host_.now(), 0));
+    dice_ = action.dice;
+    story_.Count(action.act);
+    Carry(action.act);
+    cluster_.CopyMembersFile();
+  }
+}
+
+void Operator::Carry(Act act) {
+  switch (act) {
+    case Act::kLead:
+      Run({"lead", absl::StrCat(cluster_.Pick(dice_)->id)}, /*may_kill=*/true);
+      return;
+    case Act::kAdd:
+      return Add();
+    case Act::kReplace:
+      return Replace();
+    case Act::kRemove:
+      return Remove();
+    case Act::kUpgrade:
+      Insist({"upgrade", "--yes"});
+      return ExpectPrinted({"status", "--json"}, "\"entry_format\":4");
+    case Act::kGrant: {
+      const uint64_t mebibytes = 100 + dice_.Below(100);
+      Insist({"grant", "app", absl::StrCat("--quota=", mebibytes, "MiB"),
+              "--yes"});
+      return ExpectPrinted({"grant"}, absl::StrCat("quota=", mebibytes << 20));
+    }
+    case Act::kBackup:
+      return BackUp();
+    case Act::kUndo:
+      return Undo();
+    case Act::kCompact:
+      return Compact();
+    case Act::kRenewal:
+      return RenewCertificate(*cluster_.Pick(dice_));
+    case Act::kMove:
+      return Move();
+    case Act::kRevocation:
+      return RevokeAndCheck(plan_, dice_, cluster_, story_);
+    default:
+      return LookAround();
+  }
+}
+
+const host::Process& Operator::Run(const Words& words, bool may_kill) {
+  host::Process& command = cluster_.StartCommand(words);
+  Time deadline = host_.now() + kCommandTimeMax;
+  if (may_kill && dice_.OneIn(4)) {
+    command.calls_left =
+        static_cast<int>(1 + dice_.Below(dice_.OneOf<uint64_t>({10, 60})));
+  } else if (may_kill && dice_.OneIn(4)) {
+    deadline =
+        host_.now() + dice_.Within(dice_.OneOf({30 * kMillisecond, kSecond}));
+  }
+  size_t looked_at = 0;
+  do {
+    host_.AwaitEnd(command,
+                   std::min(deadline, host_.now() + 100 * kMillisecond));
+    const size_t start = command.output.find(kStartNode, looked_at);
+    if (start == std::string::npos) continue;
+    looked_at = start + sizeof(kStartNode) - 1;
+    cluster_.Deploy(std::atoi(&command.output[looked_at]), *next_machine_,
+                    next_votes_);
+  } while (command.is_alive() && host_.now() < deadline);
+  host_.Kill(command);
+  const bool is_killed = command.status == host::kKilled;
+  if (is_killed) story_.Count(Act::kKilledCommand);
+  story_.Tell(words[0],
+              is_killed ? "(is killed)"
+                        : absl::StrCat("(exits with ", *command.status, ")"));
+  return command;
+}
+
+void Operator::Insist(const Words& words,
+                      const std::function<bool()>& is_done) {
+  int tries = 0;
+  const bool has_succeeded = Persist(plan_, [&] {
+    if (++tries > 1 && is_done != nullptr && is_done()) return true;
+    return Run(words, /*may_kill=*/tries <= 3).status == 0;
+  });
+  story_.Expect(Property::kLiveness, has_succeeded,
+                absl::StrCat("the command ", words[0],
+                             " never succeeds: ", absl::StrJoin(words, " ")));
+}
+
+bool Operator::Prints(const Words& words, absl::string_view text) {
+  return absl::StrContains(Run(words).output, text);
+}
+
+void Operator::ExpectPrinted(const Words& words, absl::string_view text) {
+  story_.Expect(Own().commands,
+                Persist(plan_, [&] { return Prints(words, text); }),
+                absl::StrCat("a command has succeeded, but ", words[0],
+                             " does not show its effect: ", text));
+}
+
+void Operator::LookAround() {
+  Run(dice_.OneOf<Words>({{"status"},
+                          {"status", "--json"},
+                          {"nodes"},
+                          {"members"},
+                          {"retention"},
+                          {"list"},
+                          {"put", "note", "1"},
+                          {"get", "note"},
+                          {"delete", "note"}}));
+  EtcdConnection pages(cluster_.Pick(dice_)->access, /*is_grpc=*/false);
+  for (const char* const path : {"/", "/metrics", "/status", "/health",
+                                 "/livez?verbose", "/instances", "/history"})
+    pages.Get(path);
+}
+
+void Operator::Add() {
+  next_machine_ = &cluster_.NewMachine();
+  next_votes_ = !dice_.OneIn(3);
+  Words words{"members", "add", "--yes"};
+  if (!next_votes_) words.push_back("--observer");
+  if (const std::string host = cluster_.HostOf(*next_machine_); !host.empty())
+    words.push_back("--host=" + host);
+  const auto is_new = [&](const Node& node) {
+    return &node.machine == next_machine_;
+  };
+  // Once it is complete, the same command would add another node.
+  Insist(words, [&] {
+    const std::vector<Node*> added = cluster_.Nodes(is_new);
+    if (added.empty()) return false;
+    const host::Process& listing = Run({"members"});
+    return absl::StrContains(listing.output, added[0]->key) &&
+           !absl::StrContains(listing.output, "change:");
+  });
+  const std::vector<Node*> added = cluster_.Nodes(is_new);
+  story_.Expect(Own().commands, !added.empty(),
+                "members add has succeeded without a new node");
+  if (!added.empty()) ExpectPrinted({"members"}, added[0]->key);
+}
+
+void Operator::Replace() {
+  Node& old =
+      *cluster_.Pick(dice_, [](const Node& node) { return node.votes; });
+  next_machine_ = &cluster_.NewMachine();
+  next_votes_ = true;
+  Words words{"members", "replace", absl::StrCat(old.id), "--yes"};
+  const std::string host = cluster_.HostOf(*next_machine_);
+  if (!host.empty()) words.push_back("--host=" + host);
+  old.is_leaving = true;
+  // Elsewhere the old machine may run on, with its retired key.
+  if (host.empty() || dice_.OneIn(2)) {
+    story_.Tell("operator", old.name() + " is dead");
+    ++old.holds;
+    if (old.is_up()) host_.Kill(*old.process);
+  }
+  Insist(words);
+  const Node* const next =
+      cluster_.Pick(dice_, [&](const Node& node) { return node.id == old.id; });
+  story_.Expect(Own().commands, next != nullptr,
+                "members replace has succeeded without a new node");
+  if (next != nullptr) ExpectPrinted({"members"}, next->key);
+}
+
+void Operator::Remove() {
+  Node& node =
+      *cluster_.Pick(dice_, [](const Node& each) { return each.votes; });
+  node.is_leaving = true;
+  const auto is_gone = [&] {
+    const host::Process& listing = Run({"members"});
+    return listing.status == 0 && !absl::StrContains(listing.output, node.key);
+  };
+  Insist({"members", "remove", absl::StrCat(node.id), "--yes"}, is_gone);
+  story_.Expect(Own().commands, Persist(plan_, is_gone),
+                "members remove has succeeded, but the node is listed");
+  // The next node may get its address.
+  ++node.holds;
+  if (node.is_up() && !host_.AwaitEnd(*node.process, host_.now() + 5 * kSecond))
+    host_.Kill(*node.process);
+}
+
+void Operator::BackUp() {
+  const std::string file = absl::StrCat("backup-", ++files_);
+  Words words{"backup", file};
+  if (dice_.OneIn(3)) words.push_back("--format=etcd");
+  const bool is_complete = Run(words, /*may_kill=*/true).status == 0;
+  const host::Process& check =
+      cluster_.StartLocalCommand({"restore", file, "--dry_run"});
+  host_.AwaitEnd(check);
+  story_.Expect(Own().commands, !is_complete || check.status == 0,
+                "a backup has succeeded, but cannot be read");
+}
+
+void Operator::Undo() {
+  const std::string prefix = absl::StrCat("undo-", ++files_, "/");
+  EtcdConnection etcd(cluster_.PickServer(dice_).access, /*is_grpc=*/true);
+  const int64_t good = Put(etcd, prefix + "a", "good");
+  // A write that has failed may still take effect, also after the undo.
+  if (good == 0 || Put(etcd, prefix + "a", "bad") == 0 ||
+      Put(etcd, prefix + "b", "bad") == 0)
+    return;
+  const Words words{"undo", "--prefix=" + prefix,
+                    absl::StrCat("--to_revision=", good), "--yes"};
+  // It may be refused, since full memory compacts the history.
+  for (int tries = 0; tries < 4; ++tries) {
+    if (Run(words, /*may_kill=*/true).status != 0) continue;
+    const RespValue found = RedisConnection(cluster_.PickServer(dice_).access)
+                                .Call({"MGET", prefix + "a", prefix + "b"});
+    return story_.Expect(
+        Own().commands,
+        !StatusOf(found).ok() || (found.elements[0].text == "good" &&
+                                  found.elements[1].type == RespType::kNil),
+        "an undo has succeeded, but the keys are not as they were");
+  }
+}
+
+void Operator::Compact() {
+  EtcdConnection etcd(cluster_.PickServer(dice_).access, /*is_grpc=*/true);
+  etcdserverpb::CompactionRequest request;
+  request.set_revision(Put(etcd, "note", ""));
+  story_.Tell("operator",
+              absl::StrCat("compacts to revision ", request.revision(), ": ",
+                           etcd.Call("kv/compaction", request).ToString()));
+}
+
+void Operator::Move() {
+  story_.Tell("operator", "stops all nodes, and moves them to new addresses");
+  for (Node* const node : cluster_.Nodes()) {
+    ++node->holds;
+    if (node->is_up()) host_.Kill(*node->process);
+  }
+  cluster_.ChangeAddresses();
+  for (Node* const node : cluster_.Nodes()) {
+    plan_.has_tls() ? RenewCertificate(*node) : cluster_.CopyConfig(*node);
+    --node->holds;
+  }
+}
+
+void Operator::RenewCertificate(const Node& node) {
+  const host::Process& renewal = cluster_.StartLocalCommand(
+      {"certificate", "--renew", cluster_.ConfigPath(node.id)});
+  host_.AwaitEnd(renewal);
+  story_.Expect(Property::kLiveness, renewal.status == 0,
+                "a certificate cannot be renewed");
+  cluster_.CopyConfig(node);
+  if (node.is_up()) host_.Signal(*node.process, SIGHUP);
+}
+
+}  // namespace distdb::node_sim

@@ -1,0 +1,74 @@
+// Operator: carries out the procedures of a plan, one after the other, with the real commands.
+//
+// A command may be killed at any moment, and is repeated until it succeeds. What it reports as done
+// must have taken effect.
+
+#ifndef DISTDB_NODE_SIM_OPERATOR_H_
+#define DISTDB_NODE_SIM_OPERATOR_H_
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/string_view.h"
+#include "node/sim/cluster.h"
+#include "node/sim/plan.h"
+#include "node/sim/story.h"
+#include "sim/host/host.h"
+
+namespace distdb::node_sim {
+
+// How long anything may take once the faults have ended.
+inline constexpr Duration kPatience = 180 * kSecond;
+
+// Repeats `attempt` until it succeeds. Returns false if that takes longer than kPatience.
+bool Persist(const Plan& plan, absl::FunctionRef<bool()> attempt);
+
+class Operator {
+ public:
+  using Words = std::vector<std::string>;
+
+  // All arguments outlive it.
+  Operator(const Plan& plan, Cluster* cluster, host::Host* host, Story* story)
+      : plan_(plan), cluster_(*cluster), host_(*host), story_(*story) {}
+
+  // All but the restore.
+  void RunProcedures();
+  // Repeats the command until it succeeds, or `is_done`.
+  void Insist(const Words& words,
+              const std::function<bool()>& is_done = nullptr);
+  void SetDice(Dice dice) { dice_ = dice; }
+
+ private:
+  void Carry(Act act);
+  // `may_kill`: at a drawn moment, as a rule before its end.
+  const host::Process& Run(const Words& words, bool may_kill = false);
+  // Whether the command succeeds, and prints `text`.
+  bool Prints(const Words& words, absl::string_view text);
+  void ExpectPrinted(const Words& words, absl::string_view text);
+
+  void LookAround();
+  void Add();
+  void Replace();
+  void Remove();
+  void BackUp();
+  void Undo();
+  void Compact();
+  void RenewCertificate(const Node& node);
+  void Move();
+
+  const Plan& plan_;
+  Cluster& cluster_;
+  host::Host& host_;
+  Story& story_;
+  Dice dice_{0};
+  int files_ = 0;  // For their names, and those of keys.
+  // Where a node is started for which a command has written the files, and whether it is to vote.
+  host::Machine* next_machine_ = nullptr;
+  bool next_votes_ = false;
+};
+
+}  // namespace distdb::node_sim
+
+#endif  // DISTDB_NODE_SIM_OPERATOR_H_

@@ -1,0 +1,259 @@
+#include "node/sim/plan.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/entry_format.h"
+#include "core/modes.h"
+#include "sim/choice/decision.h"
+
+namespace distdb::node_sim {
+namespace {
+
+using sim::Decision;
+
+constexpr uint64_t kActs = static_cast<uint64_t>(Act::kKilledCommand);
+constexpr uint64_t kAnyAnswer = uint64_t{1} << 32;
+constexpr uint64_t kActionsMax = 40;
+constexpr uint64_t kClientsMax = 5;
+constexpr Duration kActiveTime = 12 * kSecond;
+
+// Asks for the settings one after the other. The first choice is the simplest.
+class Settings {
+ public:
+  explicit Settings(sim::Chooser* chooser) : chooser_(*chooser) {}
+
+  uint64_t Below(uint64_t bound) {
+    return chooser_.Choose(
+        {.decision = Decision::kClusterSetting, .occurrence = next_++}, bound);
+  }
+  template <typename T>
+  T OneOf(std::initializer_list<T> all) {
+    return all.begin()[Below(all.size())];
+  }
+
+ private:
+  sim::Chooser& chooser_;
+  uint64_t next_ = 0;
+};
+
+void DrawCluster(Settings& draw, const sim::RunOptions& options, Plan& plan) {
+  using enum Mode;
+  using enum Plan::Layout;
+  plan.mode = options.mode.value_or(
+      draw.OneOf({kOrdered, kOrdered, kOrdered, kOrdered, kOrdered, kRaft,
+                  kRaft, kRaft, kBracha, kBracha, kBroadcast}));
+  const int usual = plan.mode == kRaft ? 3 : 4;
+  plan.voters = options.nodes.value_or(
+      draw.OneOf({usual, usual, usual, usual, usual, usual, 1, 2, 3, 5}));
+  const int endpoints = draw.OneOf({0, 0, 1, 2});
+  plan.endpoints = plan.mode == kOrdered ? endpoints : 0;
+  plan.layout = draw.OneOf({kLoopback, kOpenHosts, kTlsHosts, kTlsNames});
+  const uint32_t earlier =
+      plan.mode == kOrdered ? kEntryFormat3 : kEntryFormat2;
+  const auto format =
+      draw.OneOf<uint32_t>({0, 0, 0, 0, earlier, kFirstEntryFormat});
+  // `init` has signed the first grant for the format that it wrote.
+  if (plan.has_log() && plan.endpoints == 0) plan.entry_format = format;
+  const auto limit = [&](const char* name,
+                         std::initializer_list<uint64_t> values) {
+    if (const uint64_t value = draw.OneOf(values); value != 0)
+      plan.settings[name] = value;
+  };
+  // The default size is rare, since recovery reads all of a segment.
+  limit("segment_bytes", {256 << 10, 64 << 10, 64 << 10, 64 << 10, 256 << 10,
+                          1 << 20, 1 << 20, 0});
+  limit("snapshot_log_bytes", {0, 64 << 10, 64 << 10});
+  limit("window", {0, 0, 1, 4});
+  limit("log_check_interval_ms", {0, 0, 2'000});
+  limit("election_timeout_ms", {0, 0, 200, 1'000});
+  limit("idle_timeout_ms", {0, 0, 1'500});
+  limit("request_timeout_ms", {0, 0, 700, 5'000});
+  limit("watch_progress_interval_ms", {0, 500});
+}
+
+void DrawSurroundings(Settings& draw, Plan& plan) {
+  plan.seed = draw.Below(kAnyAnswer);
+  plan.network = {
+      .latency = draw.OneOf<Duration>({100, 100, 1'000, 10'000}) * kMicrosecond,
+      .jitter = draw.OneOf<Duration>({0, 300, 3'000}) * kMicrosecond,
+      .buffer_bytes = draw.OneOf<size_t>({256 << 10, 256 << 10, 16 << 10}),
+      .splits = draw.Below(2) == 1};
+  plan.sync_time_max =
+      draw.OneOf<Duration>({200, 2'000, 20'000}) * kMicrosecond;
+  plan.drift_ppm_max = draw.OneOf<int64_t>({0, 100, 1'000});
+  plan.keys = draw.OneOf<uint32_t>({2, 3, 6});
+  plan.value_bytes_max = draw.OneOf<size_t>({0, 0, 100, 4'000, 40'000});
+}
+
+void DrawClients(sim::Chooser& chooser, Plan& plan) {
+  using enum ClientPlan::Kind;
+  for (uint64_t i = 0; i < kClientsMax; ++i) {
+    const uint64_t answer = chooser.Choose(
+        {.decision = Decision::kClusterClient, .occurrence = i}, kAnyAnswer);
+    if (answer == 0) continue;
+    Dice dice(answer);
+    const auto kind =
+        plan.has_log()
+            ? dice.OneOf({kRedis, kRedis, kRedis, kRedis, kGrpc, kGrpc, kJson,
+                          kGrpcWatch, kJsonWatch, kSubscriber})
+            : dice.OneOf({kRedis, kRedis, kGrpc, kJson, kSubscriber});
+    plan.clients.push_back(
+        {kind, dice.OneOf<Duration>({200, 600, 1'500}) * kMillisecond, dice});
+  }
+}
+
+bool ToleratesAFault(const Plan& plan) {
+  return plan.mode != Mode::kBroadcast &&
+         plan.voters >= (plan.mode == Mode::kRaft ? 3 : 4);
+}
+
+// Each of these may take all of the cluster's tolerance, or change what it is.
+bool UsesTolerance(Act act) {
+  return act == Act::kLostDisk || act == Act::kByzantine ||
+         act == Act::kReplace || act == Act::kRemove;
+}
+
+bool Fits(Act act, const Plan& plan) {
+  if (UsesTolerance(act) &&
+      std::ranges::any_of(plan.actions, UsesTolerance, &Action::act))
+    return false;
+  const bool has_first_format = plan.entry_format == kFirstEntryFormat;
+  switch (act) {
+    case Act::kLostDisk:
+      return ToleratesAFault(plan);
+    case Act::kByzantine:
+      return ToleratesAFault(plan) && plan.mode != Mode::kRaft &&
+             !has_first_format;
+    case Act::kReplace:
+      return ToleratesAFault(plan) && plan.has_log();
+    case Act::kRemove:
+      return plan.has_log() && plan.voters > 1;
+    case Act::kAdd:
+    case Act::kRestore:
+      return plan.has_log() && !plan.Has(act);
+    case Act::kLead:
+    case Act::kUndo:
+    case Act::kCompact:
+      return plan.has_log();
+    case Act::kUpgrade:
+      return plan.entry_format != 0 && !plan.Has(act);
+    case Act::kGrant:
+      return plan.endpoints > 0;
+    case Act::kRenewal:
+      return plan.has_tls();
+    case Act::kMove:
+      return plan.layout != Plan::Layout::kLoopback && !plan.Has(act);
+    case Act::kRevocation:
+      return plan.has_log() && plan.endpoints == 0 && !has_first_format &&
+             !plan.Has(act);
+    default:
+      return true;
+  }
+}
+
+void DrawActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
+  // Swarm testing: each seed does without half of the kinds, so the others meet more often.
+  const uint64_t left_out = draw.Below(uint64_t{1} << kActs);
+  const uint64_t count = kActionsMax - draw.Below(kActionsMax * 3 / 4);
+  for (uint64_t i = 0; i < count; ++i) {
+    const uint64_t answer = chooser.Choose(
+        {.decision = Decision::kClusterAction, .occurrence = i}, kAnyAnswer);
+    Dice dice(answer);
+    // One number more, since the guarantee is about Byzantine nodes.
+    const uint64_t kind = dice.Below(kActs + 1);
+    const Act act = kind == kActs ? Act::kByzantine : static_cast<Act>(kind);
+    if (answer == 0 || (left_out >> kind & 1) != 0 || !Fits(act, plan))
+      continue;
+    const Time at(dice.Within(kActiveTime));
+    const Duration length =
+        dice.Within(dice.OneOf<Duration>({100, 2'000, 7'000}) * kMillisecond);
+    plan.actions.push_back({act, at, length, dice});
+    plan.heals_at = std::max(plan.heals_at, at + length);
+  }
+  std::ranges::stable_sort(plan.actions, {}, &Action::at);
+}
+
+}  // namespace
+
+std::vector<absl::string_view> ActNames() {
+  return {"crash",
+          "crash at a call",
+          "power failure",
+          "restart",
+          "pause",
+          "isolation",
+          "cut link",
+          "reset connections",
+          "clock jump",
+          "full disk",
+          "hung disk",
+          "failed fsync",
+          "full memory",
+          "stranger",
+          "impostor",
+          "lost disk",
+          "Byzantine node",
+          "status",
+          "lead",
+          "members add",
+          "members replace",
+          "members remove",
+          "upgrade",
+          "grant",
+          "backup",
+          "undo",
+          "compaction",
+          "renewal",
+          "move",
+          "revocation",
+          "restore",
+          "killed command"};
+}
+
+bool Plan::Has(Act act) const {
+  return std::ranges::find(actions, act, &Action::act) != actions.end();
+}
+
+Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
+  Plan plan{.heals_at = Time(kActiveTime)};
+  Settings draw(&chooser);
+  DrawCluster(draw, options, plan);
+  DrawSurroundings(draw, plan);
+  DrawClients(chooser, plan);
+  DrawActions(chooser, draw, plan);
+  return plan;
+}
+
+std::string Describe(const Plan& plan) {
+  constexpr const char* kLayouts[] = {"on loopback", "open to all",
+                                      "with TLS and passwords",
+                                      "with TLS, passwords and host names"};
+  constexpr const char* kClients[] = {"Redis",      "gRPC",       "JSON",
+                                      "gRPC watch", "JSON watch", "subscriber"};
+  std::string text =
+      absl::StrCat("cluster: ", RowOf(plan.mode).name, ", ", plan.voters,
+                   " voters and ", plan.endpoints, " endpoints, ",
+                   kLayouts[static_cast<size_t>(plan.layout)],
+                   plan.entry_format == 0
+                       ? ""
+                       : absl::StrCat(", entry format ", plan.entry_format),
+                   "\nsettings: ",
+                   absl::StrJoin(plan.settings, ", ", absl::PairFormatter("=")),
+                   "\nclients:");
+  for (const ClientPlan& client : plan.clients)
+    absl::StrAppend(&text, " ", kClients[static_cast<size_t>(client.kind)],
+                    ";");
+  absl::StrAppend(&text, " ", plan.keys, " keys\nfaults and procedures:",
+                  plan.actions.empty() ? " none\n" : "\n");
+  for (const Action& action : plan.actions) {
+    absl::StrAppend(&text, "  at ", action.at.value() / kMillisecond,
+                    " ms: ", ActNames()[static_cast<size_t>(action.act)], "\n");
+  }
+  return text;
+}
+
+}  // namespace distdb::node_sim

@@ -1,0 +1,123 @@
+// Plan: the cluster, the clients, the faults and the operator's procedures of one run.
+//
+// Each setting, client and action is one decision on the tape, so shrinking removes them one by
+// one.
+
+#ifndef DISTDB_NODE_SIM_PLAN_H_
+#define DISTDB_NODE_SIM_PLAN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/config.h"
+#include "core/types.h"
+#include "sim/choice/choice.h"
+#include "sim/host/dice.h"
+#include "sim/host/network.h"
+#include "sim/plan/run_options.h"
+
+namespace distdb::node_sim {
+
+using host::Dice;
+
+// Tapes hold their numbers. The faults come first.
+enum class Act : uint8_t {
+  kCrash,
+  kCrashAtCall,
+  kPowerFailure,
+  kRestart,
+  kPause,
+  kIsolation,
+  kCutLink,
+  kReset,
+  kClockJump,
+  kFullDisk,
+  kHungDisk,
+  kFailedSync,
+  kFullMemory,
+  kStranger,
+  kImpostor,
+  kLostDisk,
+  kByzantine,
+  // The operator's procedures.
+  kStatus,
+  kLead,
+  kAdd,
+  kReplace,
+  kRemove,
+  kUpgrade,
+  kGrant,
+  kBackup,
+  kUndo,
+  kCompact,
+  kRenewal,
+  kMove,
+  kRevocation,
+  kRestore,
+  kKilledCommand,  // It is only counted.
+};
+// By Act.
+std::vector<absl::string_view> ActNames();
+
+struct Action {
+  bool is_fault() const { return act < Act::kStatus; }
+
+  Act act = Act::kCrash;
+  Time at;
+  Duration length = 0;
+  Dice dice{0};  // For all else.
+};
+
+struct ClientPlan {
+  enum class Kind : uint8_t {
+    kRedis,
+    kGrpc,
+    kJson,
+    kGrpcWatch,
+    kJsonWatch,
+    kSubscriber
+  };
+
+  Kind kind = Kind::kRedis;
+  Duration pause_max = 0;  // Between two requests.
+  Dice dice{0};
+};
+
+struct Plan {
+  enum class Layout : uint8_t { kLoopback, kOpenHosts, kTlsHosts, kTlsNames };
+
+  bool has_log() const { return mode == Mode::kRaft || mode == Mode::kOrdered; }
+  bool has_tls() const { return layout >= Layout::kTlsHosts; }
+  bool Has(Act act) const;
+
+  Mode mode = Mode::kOrdered;
+  int voters = 1;
+  int endpoints = 0;
+  Layout layout = Layout::kLoopback;
+  uint32_t entry_format = 0;  // 0: as `init` writes it.
+  std::map<std::string, uint64_t>
+      settings;       // Further fields of each node's configuration.
+  uint64_t seed = 0;  // Of keys, latencies and other noise.
+  host::Network::Options network;
+  Duration sync_time_max = 0;
+  int64_t drift_ppm_max = 0;
+  uint32_t keys = 1;
+  size_t value_bytes_max = 0;
+  std::vector<ClientPlan> clients;
+  std::vector<Action> actions;  // By time.
+  Time heals_at;                // All faults have ended by then.
+};
+
+// Of `options` it heeds the mode and the number of nodes.
+Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options);
+
+// A few lines for people.
+std::string Describe(const Plan& plan);
+
+}  // namespace distdb::node_sim
+
+#endif  // DISTDB_NODE_SIM_PLAN_H_

@@ -1,0 +1,153 @@
+#include "node/sim/program.h"
+
+#define OPENSSL_SUPPRESS_DEPRECATED
+#include <crypt.h>
+#include <openssl/rand.h>
+#include <sodium.h>
+#include <sys/random.h>
+
+#include <algorithm>
+#include <cstring>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <unordered_set>
+#include <utility>
+
+#include "absl/base/internal/raw_logging.h"
+#include "absl/flags/reflection.h"
+#include "core/check.h"
+#include "sim/host/interpose.h"
+
+int DistdbMain(int argc, char** argv);
+
+namespace distdb::node_sim {
+namespace {
+
+#if ABSL_LTS_RELEASE_VERSION < 20230000
+namespace raw_log = absl::raw_logging_internal;
+#else
+namespace raw_log = absl::raw_log_internal;
+#endif
+
+// Flags are global variables. So a process has its own only while it runs, and leaves the defaults.
+class OwnFlags {
+ public:
+  // A node reads them only before it first waits. That saves their exchange at each switch.
+  explicit OwnFlags(bool is_node) : is_node_(is_node) {}
+
+  void Switch(bool is_running) {
+    if (is_node_ && has_run_) return;
+    has_run_ = !is_running;
+    // The new one saves the current flags, and then the end of the old one restores the others.
+    other_ =
+        is_node_ && has_run_ ? nullptr : std::make_unique<absl::FlagSaver>();
+  }
+
+ private:
+  const bool is_node_;
+  bool has_run_ = false;
+  std::unique_ptr<absl::FlagSaver> other_;
+};
+
+int DrawBytes(unsigned char* to, int size) {
+  return getrandom(to, static_cast<size_t>(size), 0) == size ? 1 : 0;
+}
+
+// Those that were made or verified in this run.
+std::unordered_set<std::string>& ValidSignatures() {
+  static auto& valid = *new std::unordered_set<std::string>();
+  return valid;
+}
+
+std::string SignedText(const unsigned char* key, const unsigned char* signature,
+                       const unsigned char* text, size_t size) {
+  std::string all(key, key + crypto_sign_ed25519_PUBLICKEYBYTES);
+  all.append(signature, signature + crypto_sign_ed25519_BYTES);
+  return all.append(text, text + size);
+}
+
+}  // namespace
+
+void PrepareLibraries() {
+  static constexpr RAND_METHOD kMethod{.bytes = &DrawBytes,
+                                       .pseudorand = &DrawBytes,
+                                       .status = [] { return 1; }};
+  RAND_set_rand_method(&kMethod);
+  // FlagSaver logs each flag that it restores.
+  raw_log::RegisterInternalLogFunction([](absl::LogSeverity severity,
+                                          const char* /*file*/, int /*line*/,
+                                          const std::string& message) {
+    DISTDB_CHECK(severity != absl::LogSeverity::kFatal, message.c_str());
+  });
+}
+
+host::Process& SpawnDistdb(host::Host& host, host::Machine& machine,
+                           const std::string& name,
+                           std::vector<std::string> arguments) {
+  const auto flags =
+      std::make_shared<OwnFlags>(/*is_node=*/arguments[0] == "serve");
+  arguments.insert(arguments.begin(), "distdb");
+  host::Process& process =
+      host.Spawn(machine, name, [arguments = std::move(arguments)]() mutable {
+        std::vector<char*> words;
+        for (std::string& each : arguments) words.push_back(each.data());
+        words.push_back(nullptr);
+        return DistdbMain(static_cast<int>(arguments.size()), words.data());
+      });
+  process.on_switch = [flags](bool is_running) { flags->Switch(is_running); };
+  return process;
+}
+
+// These take the place of the libraries' functions.
+extern "C" {
+
+// Verifying takes half of a run's time, and what was signed in it is known to be valid.
+int crypto_sign_ed25519_detached(unsigned char* signature,
+                                 unsigned long long* signature_size,
+                                 const unsigned char* text,
+                                 unsigned long long size,
+                                 const unsigned char* secret) {
+  const int result = DISTDB_REAL(crypto_sign_ed25519_detached)(
+      signature, signature_size, text, size, secret);
+  ValidSignatures().insert(SignedText(secret + crypto_sign_ed25519_SEEDBYTES,
+                                      signature, text, size));
+  return result;
+}
+
+int crypto_sign_ed25519_verify_detached(const unsigned char* signature,
+                                        const unsigned char* text,
+                                        unsigned long long size,
+                                        const unsigned char* key) {
+  if (ValidSignatures().contains(SignedText(key, signature, text, size)))
+    return 0;
+  return DISTDB_REAL(crypto_sign_ed25519_verify_detached)(signature, text, size,
+                                                          key);
+}
+
+// With a seeded salt, and bcrypt's least cost.
+char* crypt_gensalt_rn(const char* prefix, unsigned long /*cost*/,
+                       const char* /*random*/, int /*random_size*/, char* to,
+                       int size) noexcept {
+  char salt[16];
+  if (getentropy(salt, sizeof(salt)) != 0) return nullptr;
+  return DISTDB_REAL(crypt_gensalt_rn)(prefix, 4, salt, sizeof(salt), to, size);
+}
+
+// jemalloc's statistics. The real ones would differ from run to run, and are those of all
+// processes.
+int mallctl(const char* name, void* to, size_t* /*size*/, void* /*next*/,
+            size_t /*next_size*/) noexcept {
+  static constexpr uint64_t kNone = 0;
+  if (std::string_view(name).ends_with("allocatedp")) {
+    *static_cast<const uint64_t**>(to) = &kNone;
+  } else if (to != nullptr) {
+    *static_cast<size_t*>(to) =
+        host::Host::Current()->self().machine.heap_bytes;
+  }
+  return 0;
+}
+
+}  // extern "C"
+
+}  // namespace distdb::node_sim

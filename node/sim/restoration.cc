@@ -1,0 +1,96 @@
+#include "node/sim/restoration.h"
+
+#include <string>
+#include <vector>
+
+#include "node/etcd/rpc.pb.h"
+#include "node/sim/connections.h"
+#include "node/sim/operator.h"
+
+namespace distdb::node_sim {
+namespace {
+
+constexpr char kBackupFile[] = "last-backup";
+
+// A restore writes these in different log entries. Returns "" if it fails, or else for each key
+// whether it exists.
+std::string Look(RedisConnection& redis) {
+  std::string found;
+  for (const RespValue& each :
+       redis.Call({"MGET", "plain", "expiring", "leased"}).elements)
+    found += each.type == RespType::kNil ? '0' : '1';
+  return found;
+}
+
+bool WriteKeys(const Access& access) {
+  EtcdConnection etcd(access, /*is_grpc=*/true);
+  etcdserverpb::LeaseGrantRequest grant;
+  grant.set_ttl(100'000);
+  etcdserverpb::LeaseGrantResponse lease;
+  if (!etcd.Call("lease/grant", grant, &lease).ok()) return false;
+  etcdserverpb::PutRequest put;
+  put.set_key("leased");
+  put.set_lease(lease.id());
+  RedisConnection redis(access);
+  redis.CallAll(
+      {{"SET", "plain", "1"}, {"SET", "expiring", "1", "EX", "100000"}});
+  return etcd.Call("kv/put", put).ok() && Look(redis) == "111";
+}
+
+}  // namespace
+
+void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
+                     Cluster& target, Story& story) {
+  host::Host& host = *host::Host::Current();
+  story.Count(Act::kRestore);
+  story.Expect(
+      Property::kLiveness,
+      Persist(plan, [&] { return WriteKeys(source.PickServer(dice).access); }),
+      "a leased key cannot be written");
+  Operator at_source(plan, &source, &host, &story);
+  at_source.SetDice(dice.For("backup"));
+  Operator::Words backup{"backup", kBackupFile};
+  if (dice.OneIn(2)) backup.push_back("--format=etcd");
+  at_source.Insist(backup);
+  const Access old_access = source.PickServer(dice).access;
+  const bool brings_root = old_access.user == "root";
+  source.ShutDown();
+
+  target.Create();
+  std::vector<host::Process*> observers;
+  for (const Node* const node :
+       target.Nodes([](const Node& each) { return each.serves; })) {
+    observers.push_back(&host.Spawn(
+        host.self().machine, "observer", [&, access = node->access]() -> int {
+          for (RedisConnection redis(access);;) {
+            const std::string found = Look(redis);
+            story.Expect(
+                Own().whole_restore,
+                found.empty() || found == "000" ||
+                    (found == "111" && !brings_root),
+                "a client saw a restore in part, or without its password: " +
+                    found);
+            host.Sleep(dice.Within(
+                found.empty() ? 100 * kMillisecond
+                              : 20 * kMillisecond + 20 * plan.network.latency));
+          }
+        }));
+  }
+  const auto is_whole = [&] {
+    Access access = target.PickServer(dice).access;
+    if (brings_root) {
+      access.user = old_access.user;
+      access.password = old_access.password;
+    }
+    RedisConnection redis(access);
+    return Look(redis) == "111";
+  };
+  Operator at_target(plan, &target, &host, &story);
+  at_target.SetDice(dice.For("restore"));
+  at_target.Insist({"restore", kBackupFile}, is_whole);
+  story.Expect(Own().commands, Persist(plan, is_whole),
+               "a restore has succeeded, but keys are missing");
+  for (host::Process* const observer : observers) host.Kill(*observer);
+}
+
+}  // namespace distdb::node_sim

@@ -1,0 +1,130 @@
+#include "node/sim/revocation.h"
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "node/etcd/json.h"
+#include "node/etcd/rpc.pb.h"
+#include "node/sim/connections.h"
+#include "node/sim/operator.h"
+
+namespace distdb::node_sim {
+namespace {
+
+constexpr char kPassword[] = "secret";
+
+class Revocation {
+ public:
+  Revocation(const Plan& plan, Dice dice, Cluster* cluster, Story* story)
+      : plan_(plan), dice_(dice), cluster_(*cluster), story_(*story) {}
+
+  void Run() {
+    const std::string name = plan_.has_tls() ? "guest" : "root";
+    Change("auth/user/add",
+           absl::StrCat(R"({"name":")", name, R"(","password":")", kPassword,
+                        "\"}"));
+    Change("auth/user/grant",
+           absl::StrCat(R"({"user":")", name, R"(","role":"root"})"));
+    // A request that has timed out may still bring the user back.
+    if (plan_.has_tls() && may_repeat_) return;
+    std::vector<host::Process*> intruders;
+    for (const Node* const node :
+         cluster_.Nodes([](const Node& each) { return !each.is_byzantine; })) {
+      intruders.push_back(
+          &host_.Spawn(host_.self().machine, "intruder", [this, node] {
+            Intrude(*node);
+            return 0;
+          }));
+    }
+    host_.Sleep(dice_.Within(2 * kSecond));
+    if (plan_.has_tls()) {
+      Change("auth/user/delete", R"({"name":"guest"})");
+    } else {
+      Change("auth/enable", "{}");
+      cluster_.UseRoot(kPassword);
+    }
+    revoked_at_ = host_.now();
+    host_.Sleep(6 * kSecond);
+    for (host::Process* const intruder : intruders) host_.Kill(*intruder);
+  }
+
+ private:
+  void Change(const char* name, const std::string& json) {
+    const auto request = NewMessage(FindEtcdMethod(name).value()->request);
+    FromJson(json, *request).IgnoreError();
+    const bool is_done = Persist(plan_, [&] {
+      const absl::Status status =
+          EtcdConnection(cluster_.PickServer(dice_).access, dice_.OneIn(2))
+              .Call(name, *request);
+      story_.Tell("operator",
+                  absl::StrCat(name, " ", json, ": ", status.ToString()));
+      may_repeat_ |= MayTakeEffect(status);
+      // These say that an earlier attempt has taken effect.
+      return status.ok() ||
+             absl::StrContains(status.message(), "etcdserver: user name");
+    });
+    story_.Expect(Property::kLiveness, is_done,
+                  absl::StrCat("a change of users never succeeds: ", name));
+  }
+
+  // It keeps its connections, and its token, for as long as it can.
+  void Intrude(const Node& node) {
+    Access access = node.access;
+    if (plan_.has_tls()) {
+      access.user = "guest";
+      access.password = kPassword;
+    }
+    Dice dice = dice_.For(node.name());
+    RedisConnection redis(access);
+    EtcdConnection etcd(access, /*is_grpc=*/true);
+    for (;; host_.Sleep(dice.Within(600 * kMillisecond))) {
+      const bool is_revoked = host_.now() >= revoked_at_;
+      const bool is_served =
+          dice.OneIn(4) ? TryEtcd(etcd, dice) : TryRedis(redis, access, dice);
+      story_.Expect(Own().revocation, !is_revoked || !is_served,
+                    "a client was served after its revocation: " + node.name());
+    }
+  }
+
+  static bool TryEtcd(EtcdConnection& etcd, Dice& dice) {
+    const char* const name = dice.OneOf({"kv/range", "kv/put"});
+    const auto request = NewMessage(FindEtcdMethod(name).value()->request);
+    FromJson(R"({"key":"Z3Vlc3Q="})", *request).IgnoreError();
+    return etcd.Call(name, *request).ok();
+  }
+
+  static bool TryRedis(RedisConnection& redis, const Access& access,
+                       Dice& dice) {
+    std::vector<RedisConnection::Words> requests{
+        dice.OneOf<RedisConnection::Words>(
+            {{"GET", "guest"},
+             {"SET", "guest", "1"},
+             {"KEYS", "g*"},
+             {"EVAL", "return redis.call('SET', KEYS[1], 2)", "1", "guest"}})};
+    if (dice.OneIn(3)) {
+      requests.push_back({"RESET"});
+      if (!access.password.empty())
+        requests.push_back({"AUTH", access.user, access.password});
+    }
+    return StatusOf(redis.CallAll(requests)[0]).ok();
+  }
+
+  const Plan& plan_;
+  Dice dice_;
+  Cluster& cluster_;
+  Story& story_;
+  host::Host& host_ = *host::Host::Current();
+  Time revoked_at_ = kNever;
+  bool may_repeat_ = false;
+};
+
+}  // namespace
+
+void RevokeAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
+                    Story& story) {
+  Revocation(plan, dice, &cluster, &story).Run();
+}
+
+}  // namespace distdb::node_sim

@@ -1,0 +1,55 @@
+#include "node/sim/story.h"
+
+#include <functional>
+
+#include "absl/strings/str_format.h"
+
+namespace distdb::node_sim {
+
+const OwnProperties& Own() {
+  static const OwnProperties own{sim::AddPropertyNamed("ReadyServes"),
+                                 sim::AddPropertyNamed("CommandsTakeEffect"),
+                                 sim::AddPropertyNamed("Revocation"),
+                                 sim::AddPropertyNamed("WholeRestore")};
+  return own;
+}
+
+std::vector<Property> AllChecked() {
+  using enum Property;
+  return {
+      kLinearizability,   kTrueReplies,    kReadYourWrites, kEtcdWatches,
+      kConvergence,       kLiveness,       kCrash,          kHang,
+      kNondeterminism,    Own().readiness, Own().commands,  Own().revocation,
+      Own().whole_restore};
+}
+
+void Story::Tell(absl::string_view who, absl::string_view what) {
+  const std::string line =
+      absl::StrFormat("%10s  %-12s %s\n", TimeText(host_.now()), who, what);
+  hash_ = Dice(hash_).Next() ^ std::hash<std::string>()(line);
+  if (out_ == nullptr) return;
+  std::fputs(line.c_str(), out_);
+  std::fflush(out_);  // The real process may crash next.
+}
+
+void Story::Expect(Property property, bool holds, absl::string_view otherwise) {
+  result_.checked.set(static_cast<size_t>(property));
+  if (holds || result_.violation.has_value()) return;
+  result_.violation = {
+      .property = property, .at = host_.now(), .what = std::string(otherwise)};
+  host_.Stop();
+}
+
+sim::RunResult Story::Result() const {
+  sim::RunResult result = result_;
+  result.events = host_.scheduler().events();
+  result.end = host_.now();
+  result.hash = absl::StrFormat("%016x", hash_ ^ host_.network().hash());
+  return result;
+}
+
+std::string TimeText(Time time) {
+  return absl::StrFormat("%.4f s", static_cast<double>(time.value()) / kSecond);
+}
+
+}  // namespace distdb::node_sim

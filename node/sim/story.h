@@ -1,0 +1,58 @@
+// Story: what happens in a run, line by line, and the first violation, which ends it.
+
+#ifndef DISTDB_NODE_SIM_STORY_H_
+#define DISTDB_NODE_SIM_STORY_H_
+
+#include <cstdint>
+#include <cstdio>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "node/sim/plan.h"
+#include "sim/host/host.h"
+#include "sim/observe/verdict.h"
+#include "sim/run/run.h"
+
+namespace distdb::node_sim {
+
+using sim::Property;
+
+// Those that //sim lacks.
+struct OwnProperties {
+  Property readiness;  // A node that reports ready serves.
+  Property commands;   // A command that reports success has taken effect.
+  Property revocation;
+  Property whole_restore;
+};
+const OwnProperties& Own();
+std::vector<Property> AllChecked();
+
+class Story {
+ public:
+  // Lines go to `out`, unless that is null. `host` outlives it.
+  Story(host::Host* host, std::FILE* out) : host_(*host), out_(out) {}
+
+  void Tell(absl::string_view who, absl::string_view what);
+  void Count(Act act) {
+    result_.faults.Count(static_cast<sim::FaultName>(act));
+  }
+  // Each check of a property comes here, so the result can tell which were made.
+  void Expect(Property property, bool holds, absl::string_view otherwise);
+  void GiveUp() { result_.gave_up = true; }
+
+  sim::RunResult Result() const;
+
+ private:
+  host::Host& host_;
+  std::FILE* const out_;
+  sim::RunResult result_;
+  uint64_t hash_ = 0;
+};
+
+// "1.234 s"
+std::string TimeText(Time time);
+
+}  // namespace distdb::node_sim
+
+#endif  // DISTDB_NODE_SIM_STORY_H_

@@ -1,0 +1,339 @@
+#include "node/sim/workload.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "node/etcd/rpc.pb.h"
+
+namespace distdb::node_sim {
+namespace {
+
+namespace pb = etcdserverpb;
+using Words = RedisConnection::Words;
+
+// Returns the old value, and replaces it if it is the expected one. "" stands for none.
+constexpr char kCompareAndSet[] =
+    "local old = redis.call('GET', KEYS[1]) "
+    "if (old or '') == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end "
+    "return old";
+
+// Their replies are not judged, except that they must not end the node.
+std::vector<Words> OtherCommands() {
+  return {{"INFO"},
+          {"DBSIZE"},
+          {"KEYS", "k*"},
+          {"SCAN", "0", "COUNT", "3"},
+          {"RANDOMKEY"},
+          {"CLIENT", "LIST"},
+          {"CLIENT", "SETNAME", "a"},
+          {"COMMAND", "INFO", "get"},
+          {"CONFIG", "GET", "*"},
+          {"SLOWLOG", "GET"},
+          {"ACL", "WHOAMI"},
+          {"ROLE"},
+          {"TIME"},
+          {"DISTDB.STATUS"},
+          {"DISTDB.NODES"},
+          {"DISTDB.LIST", "k", "", "5"},
+          {"TTL", "k0"},
+          {"SET", "brief", "1", "PX", "300"},
+          {"INCR", "counter"},
+          {"APPEND", "text", "a"},
+          {"PEXPIRE", "text", "900"},
+          {"RENAME", "counter", "brief"},
+          {"NONSENSE"}};
+}
+
+// In mode bracha a Byzantine member may write what it likes.
+bool MayReadForgedValues(const Plan& plan) {
+  return plan.mode == Mode::kBracha && plan.Has(Act::kByzantine);
+}
+
+History::Value ValueOf(const RespValue& reply) {
+  return reply.type == RespType::kNil ? History::Value() : reply.text;
+}
+
+History::Value ValueOf(const pb::RangeResponse& response, uint32_t key) {
+  for (const pb::KeyValue& each : response.kvs()) {
+    if (each.key() == History::KeyName(key)) return each.value();
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void Workload::Start() {
+  for (const ClientPlan& client : plan_.clients) {
+    const std::string name =
+        absl::StrCat("client ", writers_.size() + listeners_.size() + 1);
+    (client.kind <= ClientPlan::Kind::kJson ? writers_ : listeners_)
+        .push_back(
+            &host_.Spawn(host_.self().machine, name, [this, &client, name] {
+              Run(client, name);
+              return 0;
+            }));
+  }
+}
+
+void Workload::Stop() {
+  is_stopped_ = true;
+  for (const host::Process* const writer : writers_) host_.AwaitEnd(*writer);
+  for (host::Process* const listener : listeners_) host_.Kill(*listener);
+}
+
+void Workload::Run(const ClientPlan& plan, const std::string& name) {
+  using enum ClientPlan::Kind;
+  Client client{.dice = plan.dice, .last_seen = std::vector<Value>(plan_.keys)};
+  int64_t next_revision = 0;
+  while (!is_stopped_) {
+    const Node& node = cluster_.PickServer(client.dice);
+    client.who = absl::StrCat(name, " at ", node.name());
+    RedisConnection redis(node.access);
+    EtcdConnection etcd(
+        node.access, /*is_grpc=*/plan.kind == kGrpc || plan.kind == kGrpcWatch);
+    if (plan.kind == kSubscriber) redis.Call({"PSUBSCRIBE", "__key*"});
+    // After an error it may stay, as a pool of connections would.
+    for (absl::Status status;
+         !is_stopped_ && !client.dice.OneIn(status.ok() ? 50 : 3);) {
+      if (plan.kind == kGrpcWatch || plan.kind == kJsonWatch) {
+        watches_.Follow(etcd, next_revision);
+        break;
+      }
+      status = plan.kind == kRedis        ? UseRedis(client, redis)
+               : plan.kind == kSubscriber ? StatusOf(redis.Call({"PING"}))
+                                          : UseEtcd(client, etcd);
+      // Many requests follow the last at once, which shows a stale read.
+      if (!status.ok() || client.dice.OneIn(2))
+        host_.Sleep(client.dice.Within(plan.pause_max));
+    }
+    host_.Sleep(client.dice.Within(100 * kMillisecond));
+  }
+}
+
+History::Operation Workload::Begin(Client& client, size_t keys) {
+  Operation operation{.who = client.who, .called = host_.now()};
+  const uint64_t first = keys == plan_.keys ? 0 : client.dice.Below(plan_.keys);
+  for (size_t i = 0; i < keys; ++i)
+    operation.accesses.push_back(
+        {.key = static_cast<uint32_t>((first + i) % plan_.keys)});
+  return operation;
+}
+
+History::Value Workload::NewValue(Client& client) {
+  return history_.NewValue(client.dice.Below(plan_.value_bytes_max + 1));
+}
+
+absl::Status Workload::Finish(Client& client, Operation operation,
+                              const absl::Status& status) {
+  operation.answered = host_.now();
+  operation.status = status;
+  for (History::Access& access : operation.accesses) {
+    if (!status.ok()) access.seen.reset();
+    has_written_ |= status.ok() && access.written.has_value();
+    Value& last = client.last_seen[access.key];
+    if (status.ok()) last = access.seen.value_or(access.written.value_or(last));
+  }
+  history_.Add(std::move(operation));
+  return status;
+}
+
+absl::Status Workload::UseRedis(Client& client, RedisConnection& redis) {
+  enum Kind {
+    kGet,
+    kSet,
+    kSetTwo,
+    kDelete,
+    kReadAll,
+    kPipeline,
+    kOther,
+    kSwap,
+    kWatch,
+    kScript
+  };
+  const auto kind = static_cast<Kind>(
+      client.dice.Below(plan_.has_log() ? kScript + 1 : kSwap));
+  std::vector<RespValue> values;
+  if (kind == kReadAll) return ReadAll(client, redis, values);
+  if (kind == kPipeline) return SendPipeline(client, redis);
+  if (kind == kWatch) return WatchAndSet(client, redis);
+  if (kind == kScript) return RunScript(client, redis);
+  if (kind == kOther) {
+    const std::vector<Words> all = OtherCommands();
+    return StatusOf(redis.Call(all[client.dice.Below(all.size())]));
+  }
+  constexpr const char* kNames[] = {"GET", "SET", "MSET", "DEL"};
+  Operation operation = Begin(client, kind == kSetTwo ? 2 : 1);
+  Words words{kind == kSwap ? "GETSET" : kNames[kind]};
+  for (History::Access& access : operation.accesses) {
+    words.push_back(History::KeyName(access.key));
+    if (kind == kGet) continue;
+    access.written = kind == kDelete ? Value() : NewValue(client);
+    if (kind != kDelete) words.push_back(**access.written);
+  }
+  const RespValue reply = redis.Call(std::move(words));
+  if (kind == kGet || kind == kSwap)
+    operation.accesses[0].seen = ValueOf(reply);
+  return Finish(client, std::move(operation), StatusOf(reply));
+}
+
+absl::Status Workload::ReadAll(Client& client, RedisConnection& redis,
+                               std::vector<RespValue>& values) {
+  Operation operation = Begin(client, plan_.keys);
+  Words words{"MGET"};
+  for (uint32_t key = 0; key < plan_.keys; ++key)
+    words.push_back(History::KeyName(key));
+  const RespValue reply = redis.Call(std::move(words));
+  values = reply.elements;
+  for (size_t key = 0; key < values.size(); ++key)
+    operation.accesses.at(key).seen = ValueOf(values[key]);
+  return Finish(client, std::move(operation), StatusOf(reply));
+}
+
+absl::Status Workload::WatchAndSet(Client& client, RedisConnection& redis) {
+  Operation read = Begin(client, 1);
+  const uint32_t key = read.accesses[0].key;
+  const std::string name = History::KeyName(key);
+  std::vector<RespValue> replies =
+      redis.CallAll({{"WATCH", name}, {"GET", name}});
+  const Value old = *(read.accesses[0].seen = ValueOf(replies[1]));
+  absl::Status status = Finish(client, std::move(read), StatusOf(replies[1]));
+  if (!status.ok() || !StatusOf(replies[0]).ok())
+    return StatusOf(redis.Call({"UNWATCH"}));
+  host_.Sleep(client.dice.Within(50 * kMillisecond));
+  const Value next = NewValue(client);
+  Operation write{.who = client.who,
+                  .accesses = {{key, old, next}},
+                  .expected = old,
+                  .called = host_.now()};
+  replies = redis.CallAll({{"MULTI"}, {"SET", name, *next}, {"EXEC"}});
+  status = replies[2].type == RespType::kNil
+               ? absl::AbortedError("EXEC answered nil")
+               : StatusOf(replies[2]);
+  return Finish(client, std::move(write), status);
+}
+
+absl::Status Workload::RunScript(Client& client, RedisConnection& redis) {
+  Operation operation = Begin(client, 1);
+  History::Access& access = operation.accesses[0];
+  operation.expected = client.last_seen[access.key];
+  access.written = NewValue(client);
+  const RespValue reply =
+      redis.Call({"EVAL", kCompareAndSet, "1", History::KeyName(access.key),
+                  operation.expected->value_or(""), **access.written});
+  access.seen = ValueOf(reply);
+  return Finish(client, std::move(operation), StatusOf(reply));
+}
+
+// A connection sees its own earlier writes, and none of its later ones.
+absl::Status Workload::SendPipeline(Client& client, RedisConnection& redis) {
+  const std::string key = "own-" + history_.NewValue(0);
+  const std::vector<RespValue> replies = redis.CallAll({{"GET", key},
+                                                        {"SET", key, "1"},
+                                                        {"GET", key},
+                                                        {"SET", key, "2"},
+                                                        {"GET", key},
+                                                        {"DEL", key}});
+  std::string seen;
+  for (const RespValue& reply : replies) {
+    if (absl::Status status = StatusOf(reply); !status.ok()) return status;
+    seen += reply.text;
+  }
+  story_.Expect(Property::kReadYourWrites,
+                seen == "OK1OK2" || MayReadForgedValues(plan_),
+                absl::StrCat("a pipeline did not see its own writes in order: ",
+                             client.who, " got ", seen));
+  return absl::OkStatus();
+}
+
+absl::Status Workload::UseEtcd(Client& client, EtcdConnection& etcd) {
+  enum Kind { kRange, kPut, kDelete, kOther, kTxn };
+  const auto kind =
+      static_cast<Kind>(client.dice.Below(plan_.has_log() ? kTxn + 1 : kTxn));
+  if (kind == kTxn) return CompareAndPut(client, etcd);
+  if (kind == kOther) {
+    const char* const name = client.dice.OneOf(
+        {"maintenance/status", "cluster/member/list", "lease/leases",
+         "maintenance/alarm", "maintenance/hashkv", "auth/status"});
+    return etcd.Call(name, *FindEtcdMethod(name).value()->request);
+  }
+  Operation operation = Begin(client, kind == kRange ? plan_.keys : 1);
+  History::Access& first = operation.accesses[0];
+  absl::Status status;
+  if (kind == kRange) {
+    pb::RangeRequest request;
+    request.set_key("k");
+    request.set_range_end("l");
+    pb::RangeResponse response;
+    status = etcd.Call("kv/range", request, &response);
+    for (History::Access& access : operation.accesses)
+      access.seen = ValueOf(response, access.key);
+  } else if (kind == kPut) {
+    pb::PutRequest request;
+    request.set_key(History::KeyName(first.key));
+    request.set_value(**(first.written = NewValue(client)));
+    pb::PutResponse response;
+    status = etcd.Call("kv/put", request, &response);
+    if (status.ok())
+      watches_.NotePut(response.header().revision(), request.key(),
+                       request.value());
+  } else {
+    pb::DeleteRangeRequest request;
+    request.set_key(History::KeyName(first.key));
+    first.written = Value();
+    status = etcd.Call("kv/deleterange", request);
+  }
+  return Finish(client, std::move(operation), status);
+}
+
+absl::Status Workload::CompareAndPut(Client& client, EtcdConnection& etcd) {
+  Operation operation = Begin(client, 2);
+  History::Access& first = operation.accesses[0];
+  const Value expected = *(operation.expected = client.last_seen[first.key]);
+  pb::TxnRequest request;
+  pb::Compare& compare = *request.add_compare();
+  compare.set_key(History::KeyName(first.key));
+  compare.set_target(expected.has_value() ? pb::Compare::VALUE
+                                          : pb::Compare::VERSION);
+  expected.has_value() ? compare.set_value(*expected) : compare.set_version(0);
+  request.add_failure()->mutable_request_range()->set_key(compare.key());
+  for (History::Access& access : operation.accesses) {
+    pb::PutRequest& put = *request.add_success()->mutable_request_put();
+    put.set_key(History::KeyName(access.key));
+    put.set_value(**(access.written = NewValue(client)));
+  }
+  pb::TxnResponse response;
+  const absl::Status status = etcd.Call("kv/txn", request, &response);
+  if (status.ok() && response.succeeded()) {
+    first.seen = expected;
+  } else if (status.ok()) {
+    first.seen = ValueOf(response.responses(0).response_range(), first.key);
+    story_.Expect(Property::kTrueReplies, first.seen != operation.expected,
+                  "a Txn failed although its comparison holds");
+  }
+  return Finish(client, std::move(operation), status);
+}
+
+absl::Status Workload::Probe(const Node& node, std::vector<RespValue>& values) {
+  Client client{"the probe at " + node.name(), Dice(0),
+                std::vector<Value>(plan_.keys)};
+  RedisConnection redis(node.access);
+  const absl::Status written = StatusOf(redis.Call({"SET", "probe", "1"}));
+  has_written_ |= written.ok();
+  return written.ok() ? ReadAll(client, redis, values) : written;
+}
+
+void Workload::Check() {
+  if (MayReadForgedValues(plan_)) return;
+  std::optional<std::string> wrong = history_.FindFalseValue();
+  story_.Expect(Property::kTrueReplies, !wrong.has_value(), wrong.value_or(""));
+  if (wrong.has_value() || !plan_.has_log()) return;
+  bool gives_up = false;
+  wrong = history_.FindUnexplained(&gives_up);
+  if (gives_up) story_.GiveUp();
+  story_.Expect(Property::kLinearizability, !wrong.has_value(),
+                wrong.value_or(""));
+  watches_.Check();
+}
+
+}  // namespace distdb::node_sim

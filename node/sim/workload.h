@@ -1,0 +1,81 @@
+// Workload: the clients of a plan, and the checks of what they see.
+
+#ifndef DISTDB_NODE_SIM_WORKLOAD_H_
+#define DISTDB_NODE_SIM_WORKLOAD_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "node/sim/cluster.h"
+#include "node/sim/connections.h"
+#include "node/sim/history.h"
+#include "node/sim/plan.h"
+#include "node/sim/story.h"
+#include "node/sim/watch_log.h"
+#include "sim/host/host.h"
+
+namespace distdb::node_sim {
+
+class Workload {
+ public:
+  // All arguments outlive it.
+  Workload(const Plan& plan, Cluster* cluster, host::Host* host, Story* story)
+      : plan_(plan),
+        cluster_(*cluster),
+        host_(*host),
+        story_(*story),
+        watches_(story) {}
+
+  void Start();
+  // Returns when each client has finished its request.
+  void Stop();
+  // Whether any write has been acknowledged.
+  bool has_written() const { return has_written_; }
+
+  // Writes a key at the node, and reads all shared keys there into `values`.
+  absl::Status Probe(const Node& node, std::vector<RespValue>& values);
+  void Check();
+
+ private:
+  using Operation = History::Operation;
+  using Value = History::Value;
+
+  struct Client {
+    std::string who;
+    Dice dice;
+    std::vector<Value> last_seen;  // By key.
+  };
+
+  void Run(const ClientPlan& plan, const std::string& name);
+  // With one or two different keys.
+  Operation Begin(Client& client, size_t keys);
+  Value NewValue(Client& client);
+  absl::Status Finish(Client& client, Operation operation,
+                      const absl::Status& status);
+
+  absl::Status UseRedis(Client& client, RedisConnection& redis);
+  absl::Status ReadAll(Client& client, RedisConnection& redis,
+                       std::vector<RespValue>& values);
+  absl::Status WatchAndSet(Client& client, RedisConnection& redis);
+  absl::Status RunScript(Client& client, RedisConnection& redis);
+  absl::Status SendPipeline(Client& client, RedisConnection& redis);
+  absl::Status UseEtcd(Client& client, EtcdConnection& etcd);
+  absl::Status CompareAndPut(Client& client, EtcdConnection& etcd);
+
+  const Plan& plan_;
+  Cluster& cluster_;
+  host::Host& host_;
+  Story& story_;
+  History history_;
+  WatchLog watches_;
+  std::vector<host::Process*> writers_;
+  std::vector<host::Process*> listeners_;
+  bool is_stopped_ = false;
+  bool has_written_ = false;
+};
+
+}  // namespace distdb::node_sim
+
+#endif  // DISTDB_NODE_SIM_WORKLOAD_H_
