@@ -165,7 +165,7 @@ int RunCheck(const std::vector<std::string>& arguments) {
 }
 
 int Serve(std::function<Message(NodeId to, const Message&)> lie,
-          std::function<void(NodeParts&)> each_turn) {
+          std::function<void(const Replica&, PeerLinks&)> each_turn) {
   const absl::StatusOr<NarratorOptions> log = ReadLogFlags();
   if (!log.ok()) return Fail(kExitBadUsage, log.status());
   const std::string typed = absl::GetFlag(FLAGS_config);

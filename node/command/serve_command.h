@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "core/message.h"
 #include "core/types.h"
-#include "node/run/node_parts.h"
+#include "node/run/node_options.h"
 
 namespace distdb {
 
@@ -26,7 +26,7 @@ int RunCheck(const std::vector<std::string>& arguments);
 
 // For tests: the same with a node that lies, where this is given.
 int Serve(std::function<Message(NodeId to, const Message&)> lie,
-          std::function<void(NodeParts&)> each_turn = nullptr);
+          std::function<void(const Replica&, PeerLinks&)> each_turn = nullptr);
 
 }  // namespace distdb
 

@@ -18,17 +18,17 @@ namespace distdb {
 
 size_t Backups::UnconfirmedEntries() const {
   const bool is_unsure =
-      has_recovered_tail_ || parts_.quorum->HopelessAt() != kNever;
-  return is_unsure ? CountUnapplied(parts_.replica()) : 0;
+      has_recovered_tail_ || peers_.quorum().HopelessAt() != kNever;
+  return is_unsure ? CountUnapplied(local_.replica()) : 0;
 }
 
 absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
                                              BackupDetail detail) {
-  if (!HasItsData(parts_.replica())) {
+  if (!HasItsData(local_.replica())) {
     return absl::UnavailableError(
         "this node is still catching up; use another node");
   }
-  if (parts_.replica().store().is_restoring()) return RestoreInProgress();
+  if (local_.replica().store().is_restoring()) return RestoreInProgress();
   const bool begins = session == 0;
   if (begins) {
     // Nothing says that a client has abandoned its backup.
@@ -43,38 +43,36 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
     RunningBackup& added = backups_[session];
     if (const size_t entries = UnconfirmedEntries(); entries > 0) {
       added.copy =
-          std::make_unique<Store>(StoreWithUnapplied(parts_.replica()));
+          std::make_unique<Store>(StoreWithUnapplied(local_.replica()));
       if (added.copy->is_restoring()) {
         backups_.erase(session);
         return RestoreInProgress();
       }
-      if (added.copy->auth().is_enabled() && parts_.users != nullptr &&
-          parts_.users->users().empty()) {
+      if (added.copy->auth().is_enabled() && users_.users().empty()) {
         backups_.erase(session);
         return absl::UnavailableError(
             "this node's log enables authentication, which the node cannot "
             "confirm without a quorum; use another node, or add a user to this "
             "node's configuration file");
       }
-      parts_.narrator.Error(
+      narrator_.Error(
           "backup",
           absl::StrCat("there is no quorum, so this backup includes ", entries,
                        " log entries that are not known to be committed"));
     }
     // A Byzantine leader may have sent the unconfirmed entries.
-    if (added.copy == nullptr && parts_.replica().grants() != nullptr &&
-        parts_.replica().ServesData())
+    if (added.copy == nullptr && local_.replica().grants() != nullptr &&
+        local_.replica().ServesData())
       added.pages.emplace();
     added.session = std::make_unique<BackupSession>(
-        added.copy != nullptr ? added.copy.get() : &parts_.replica().store(),
+        added.copy != nullptr ? added.copy.get() : &local_.replica().store(),
         detail);
-    parts_.narrator.Info("backup",
-                         absl::StrCat("backup ", session, " has started"));
+    narrator_.Info("backup", absl::StrCat("backup ", session, " has started"));
     if (detail < BackupDetail::kUsers &&
-        !parts_.replica().store().auth().empty())
-      parts_.narrator.Error("backup",
-                            "this backup lacks the users and roles, since the "
-                            "client's release cannot read them; upgrade it");
+        !local_.replica().store().auth().empty())
+      narrator_.Error("backup",
+                      "this backup lacks the users and roles, since the "
+                      "client's release cannot read them; upgrade it");
   }
   const auto backup = backups_.find(session);
   if (backup == backups_.end()) {
@@ -83,9 +81,9 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
                      " is not in progress: it has ended, or newer backups on "
                      "this node have displaced it; start it again"));
   }
-  backup->second.read_at = parts_.loop->now();
+  backup->second.read_at = loop_.now();
   absl::StatusOr<BackupSession::Page> page =
-      backup->second.session->NextPage(parts_.replica().ExpiriesAhead());
+      backup->second.session->NextPage(local_.replica().ExpiriesAhead());
   if (page.ok() && begins && detail == BackupDetail::kExport)
     page->bytes += LocalUsers();
   if (std::optional<PagesDigest>& pages = backup->second.pages;
@@ -97,36 +95,36 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
         signatures_.erase(signatures_.begin());
       signatures_[session] =
           BackupAttestation{
-              parts_.config.cluster_id(), parts_.config.node_id(),
-              parts_.replica().LogTime() - parts_.replica().ExpiriesAhead(),
+              config_.cluster_id(), config_.node_id(),
+              local_.replica().LogTime() - local_.replica().ExpiriesAhead(),
               pages->Finish()}
-              .SignedBy(parts_.options.keys->key());
+              .SignedBy(members_.keys()->key());
     }
   }
   if (!page.ok() || page->last) {
-    parts_.narrator.Info(
-        "backup", absl::StrCat("backup ", session,
-                               page.ok() ? " is complete" : " has failed"));
+    narrator_.Info("backup",
+                   absl::StrCat("backup ", session,
+                                page.ok() ? " is complete" : " has failed"));
     backups_.erase(backup);
   }
   if (!page.ok()) return page.status();
   return BackupPage{.session = session,
                     .last = page->last,
                     .bytes = std::move(page->bytes),
-                    .cluster_id = parts_.config.cluster_id(),
-                    .node = parts_.replica().config().self};
+                    .cluster_id = config_.cluster_id(),
+                    .node = local_.replica().config().self};
 }
 
 std::string Backups::LocalUsers() const {
   std::string entries;
-  for (const User& user : parts_.users->users().all()) {
+  for (const User& user : users_.users().all()) {
     if (!user.is_replicated) AppendLocalUser(user.name, entries);
   }
   return entries;
 }
 
 void Backups::NoteLogRead() {
-  has_recovered_tail_ = CountUnapplied(parts_.replica()) > 0;
+  has_recovered_tail_ = CountUnapplied(local_.replica()) > 0;
 }
 
 void Backups::NoteDelivered(const Delivery& delivery) {

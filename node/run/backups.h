@@ -17,17 +17,32 @@
 #include "core/effects.h"
 #include "core/store/store.h"
 #include "core/types.h"
+#include "net/event_loop.h"
 #include "node/api/backend.h"
 #include "node/backup/attestation.h"
 #include "node/backup/session.h"
-#include "node/run/node_parts.h"
+#include "node/config/config.h"
+#include "node/run/local_replica.h"
+#include "node/run/member_links.h"
+#include "node/run/peers.h"
+#include "node/run/user_directory.h"
+#include "node/tell/narrator.h"
 
 namespace distdb {
 
 class Backups {
  public:
-  // `parts` outlives this object.
-  explicit Backups(NodeParts* parts) : parts_(*parts) {}
+  // All arguments outlive this object.
+  Backups(const NodeConfig& config, const LocalReplica& local,
+          const Peers& peers, const MemberLinks& members,
+          const UserDirectory& users, const EventLoop& loop, Narrator* narrator)
+      : config_(config),
+        local_(local),
+        peers_(peers),
+        members_(members),
+        users_(users),
+        loop_(loop),
+        narrator_(*narrator) {}
 
   // The number of such entries, or 0 if there is a quorum.
   size_t UnconfirmedEntries() const;
@@ -53,7 +68,13 @@ class Backups {
     std::optional<PagesDigest> pages;  // Set if it will be signed.
   };
 
-  NodeParts& parts_;
+  const NodeConfig& config_;
+  const LocalReplica& local_;
+  const Peers& peers_;
+  const MemberLinks& members_;
+  const UserDirectory& users_;
+  const EventLoop& loop_;
+  Narrator& narrator_;
   std::map<uint64_t, RunningBackup> backups_;
   std::map<uint64_t, std::string> signatures_;
   uint64_t backup_number_ = 0;

@@ -2,7 +2,7 @@
 //
 // It refuses what this node cannot serve, and passes the rest to the replica:
 //
-//   write ─► memory and disk checks ─► AuthBarrier ─► WriteGate ─► QuorumGate ─► Driver
+//   write ─► RequestGate ─► AuthBarrier ─► WriteGate ─► QuorumGate ─► Driver
 //
 // Invariant: a request that it refuses has had no effect, and its reply is never
 // given from within Execute or Submit.
@@ -25,25 +25,48 @@
 #include "core/store/arrivals.h"
 #include "core/store/store.h"
 #include "core/types.h"
+#include "net/event_loop.h"
 #include "node/api/backend.h"
+#include "node/config/config.h"
 #include "node/run/auth_barrier.h"
 #include "node/run/backups.h"
+#include "node/run/local_replica.h"
 #include "node/run/member_links.h"
-#include "node/run/node_parts.h"
+#include "node/run/peers.h"
 #include "node/run/reporter.h"
+#include "node/run/request_gate.h"
+#include "node/run/user_directory.h"
 #include "node/run/write_gate.h"
+#include "node/status/cluster_stats.h"
 
 namespace distdb {
 
 class ClientBackend final : public Backend {
  public:
-  // All arguments outlive this object.
-  ClientBackend(NodeParts* parts, MemberLinks* members, Backups* backups,
-                const Reporter& reporter)
-      : parts_(*parts),
-        members_(*members),
-        backups_(*backups),
-        reporter_(reporter) {}
+  // All of it outlives this object.
+  struct Uses {
+    const NodeConfig& config;
+    const EventLoop& loop;
+    LocalReplica& local;
+    const Peers& peers;
+    MemberLinks& members;
+    UserDirectory& users;
+    RequestGate& admission;
+    Backups& backups;
+    const Reporter& reporter;
+    ClusterStats& stats;
+  };
+  explicit ClientBackend(const Uses& uses)
+      : config_(uses.config),
+        loop_(uses.loop),
+        local_(uses.local),
+        peers_(uses.peers),
+        members_(uses.members),
+        users_(uses.users),
+        admission_(uses.admission),
+        backups_(uses.backups),
+        reporter_(uses.reporter),
+        stats_(uses.stats) {}
 
   // Like Execute, for a request that may have its own timeout.
   void Submit(Request asked);
@@ -51,7 +74,7 @@ class ClientBackend final : public Backend {
   void PassWrites();
   Time NextDeadline() const {
     return std::min(gate_.OpensAt(HasWritesUnderWay()),
-                    parts_.quorum->RefusesAt());
+                    peers_.quorum().RefusesAt());
   }
   std::vector<Reply> TakeRefused() { return std::exchange(refused_, {}); }
   // See AuthBarrier.
@@ -64,9 +87,9 @@ class ClientBackend final : public Backend {
   // Backend.
   void Execute(ClientId client, RequestId request, Command command) override;
   bool MayTransact() const override;
-  uint64_t MemoryMax() const override { return parts_.config.memory_max(); }
+  uint64_t MemoryMax() const override { return config_.memory_max(); }
   Duration ClockCorrection() const override;
-  bool IsLoading() const override { return parts_.driver == nullptr; }
+  bool IsLoading() const override { return local_.is_loading(); }
   bool IsRestoring() const override {
     return !IsLoading() && store()->is_restoring();
   }
@@ -87,27 +110,27 @@ class ClientBackend final : public Backend {
     return backups_.SignatureOf(session);
   }
   bool ServesData() const override {
-    return IsLoading() || parts_.replica().ServesData();
+    return IsLoading() || local_.replica().ServesData();
   }
   bool MayKeepHistory() const override;
   bool PinHistory(Revision revision) override {
-    return parts_.memory->Pin(revision);
+    return local_.memory().Pin(revision);
   }
   etcd::UndoBytes RoomForUndo(const etcd::Undo& undo,
                               int64_t added_history) const override;
   uint32_t EntryFormat() const override {
-    return parts_.replica().EntryFormat();
+    return local_.replica().EntryFormat();
   }
-  Arrivals* arrivals() override { return &parts_.arrivals; }
-  const Store* store() const override { return &parts_.replica().store(); }
+  Arrivals* arrivals() override { return local_.arrivals(); }
+  const Store* store() const override { return &local_.replica().store(); }
   int64_t LogTime() const override {
-    return IsLoading() ? 0 : parts_.replica().LogTime() - ExpiriesAhead();
+    return IsLoading() ? 0 : local_.replica().LogTime() - ExpiriesAhead();
   }
   bool ExpiresByVotes() const override {
-    return !IsLoading() && parts_.replica().HasProtocol2();
+    return !IsLoading() && local_.replica().HasProtocol2();
   }
   int64_t ExpiriesAhead() const override {
-    return IsLoading() ? 0 : parts_.replica().ExpiriesAhead();
+    return IsLoading() ? 0 : local_.replica().ExpiriesAhead();
   }
 
  private:
@@ -120,18 +143,23 @@ class ClientBackend final : public Backend {
   void RefuseHeld(const Request& write, const absl::Status& why);
   void Refuse(ClientId client, RequestId request, absl::Status why);
 
-  NodeParts& parts_;
+  const NodeConfig& config_;
+  const EventLoop& loop_;
+  LocalReplica& local_;
+  const Peers& peers_;
   MemberLinks& members_;
+  UserDirectory& users_;
+  RequestGate& admission_;
   Backups& backups_;
   const Reporter& reporter_;
+  ClusterStats& stats_;
   WriteGate gate_;
   std::vector<Reply> refused_;
-  AuthBarrier auth_{[this](Request write) {
-                      gate_.Add(std::move(write), parts_.loop->now());
-                    },
-                    [this](const Request& write, const absl::Status& why) {
-                      RefuseHeld(write, why);
-                    }};
+  AuthBarrier auth_{
+      [this](Request write) { gate_.Add(std::move(write), loop_.now()); },
+      [this](const Request& write, const absl::Status& why) {
+        RefuseHeld(write, why);
+      }};
 };
 
 }  // namespace distdb

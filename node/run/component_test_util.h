@@ -13,15 +13,17 @@
 
 #include "absl/status/status.h"
 #include "node/config/config.h"
-#include "node/log/directory.h"
 #include "node/redis/server.h"
 #include "node/run/backups.h"
 #include "node/run/client_backend.h"
+#include "node/run/local_replica.h"
 #include "node/run/member_links.h"
-#include "node/run/node_parts.h"
+#include "node/run/peers.h"
 #include "node/run/port_options.h"
 #include "node/run/ports.h"
 #include "node/run/reporter.h"
+#include "node/run/request_gate.h"
+#include "node/run/user_directory.h"
 #include "node/testing/temp_dir.h"
 
 namespace distdb {
@@ -31,45 +33,25 @@ class NodeComponentTest : public ::testing::Test,
                           private PeerObserver {
  protected:
   NodeComponentTest() {
-    NodeConfig& config = parts_.options.config;
-    config.set_data_dir(dir_.path());
-    config.set_key_file(dir_.path() + "/key.pem");
-    parts_.loop = EventLoop::Create().value();
-    EXPECT_TRUE(members_.ReadFiles(/*has_log=*/false).ok());
-    RespServerOptions server = RedisPortOptions(parts_);
-    server.listener = OpenClientPort(config, parts_.own).value();
-    redis_ = RespServer::Create(std::move(server), parts_.loop.get(), &backend_)
-                 .value();
+    EXPECT_TRUE(members_.ReadFiles("", /*has_log=*/false).ok());
+    RespServerOptions server = RedisPortOptions(config_);
+    server.listener = OpenClientPort(config_, own_).value();
+    redis_ =
+        RespServer::Create(std::move(server), loop_.get(), &backend_).value();
     reporter_.SetRedis(redis_.get());
   }
 
   // Ends the loading phase, and waits for the node to lead.
   void Load() {
-    const Config core = CoreConfig(parts_.config, &parts_.digester);
-    EventLoop* const loop = parts_.loop.get();
-    auto opened = SegmentedLog::Open(LockDirectory(dir_.path()).value(),
-                                     {1, core.self, core.epoch},
-                                     parts_.config.segment_bytes())
-                      .value();
-    const auto clock = [] {
-      const Time now = EventLoop::ReadClock();
-      return Driver::Now{now, WallTime(now.value())};
-    };
-    parts_.driver = std::make_unique<Driver>(Replica::Create(core, {}).value(),
-                                             std::move(opened.log), clock,
-                                             static_cast<DriverHost*>(this));
-    Driver* const driver = parts_.driver.get();
-    parts_.care =
-        std::make_unique<LogCare>(kSecond, loop, driver, &parts_.narrator);
-    parts_.disk = std::make_unique<DiskWatch>(loop, driver, &parts_.narrator);
-    parts_.memory = std::make_unique<MemoryCare>(
-        parts_.config.memory_max(), &members_.tracker().weak_quorum(), loop,
-        driver, &parts_.narrator);
-    PeerLinksOptions links = PeerPortOptions(parts_);
-    links.listener = OpenPeerPort(parts_.config, parts_.own).value();
-    parts_.links = PeerLinks::Create(std::move(links), loop, this).value();
-    parts_.quorum = std::make_unique<QuorumGate>(core, EventLoop::ReadClock());
+    ASSERT_TRUE(local_.Lock().ok());
+    ASSERT_TRUE(
+        local_
+            .Load({.weak_quorum = &members_.tracker().weak_quorum(),
+                   .host = this,
+                   .meanwhile = [this] { loop_->RunOnce(kMillisecond); }})
+            .ok());
     ASSERT_TRUE(members_.Start().ok());
+    ASSERT_TRUE(peers_.Open(local_.replica(), nullptr, own_, this).ok());
     while (!backend_.CanMakeProgress()) Turn();
   }
 
@@ -86,16 +68,32 @@ class NodeComponentTest : public ::testing::Test,
   }
 
   TempDir dir_;
-  NodeParts parts_{{.config = OneNode()}};
-  MemberLinks members_{&parts_};
-  Backups backups_{&parts_};
-  Reporter reporter_{parts_, members_, backups_};
-  ClientBackend backend_{&parts_, &members_, &backups_, reporter_};
+  NodeConfig config_ = OneNode();
+  Narrator narrator_{NodeId(0), {}};
+  const std::unique_ptr<EventLoop> loop_ = EventLoop::Create().value();
+  OwnAddresses own_;
+  ClusterStats stats_;
+  UserDirectory users_{{.table = []() -> const AuthTable* { return nullptr; },
+                        .may_lag = [] { return false; }},
+                       loop_.get()};
+  LocalReplica local_{config_, loop_.get(), &narrator_};
+  Peers peers_{config_, loop_.get(), &narrator_};
+  MemberLinks members_{&config_, nullptr,     &local_,
+                       &peers_,  loop_.get(), &narrator_};
+  RequestGate admission_{local_, peers_, members_, &stats_};
+  Backups backups_{config_, local_, peers_,    members_,
+                   users_,  *loop_, &narrator_};
+  Reporter reporter_{
+      {config_, own_, local_, peers_, members_, admission_, backups_, stats_}};
+  ClientBackend backend_{{config_, *loop_, local_, peers_, members_, users_,
+                          admission_, backups_, reporter_, stats_}};
   std::unique_ptr<RespServer> redis_;
 
  private:
-  static NodeConfig OneNode() {
+  NodeConfig OneNode() const {
     NodeConfig config;
+    config.set_data_dir(dir_.path());
+    config.set_key_file(dir_.path() + "/key.pem");
     config.set_cluster_id(1);
     config.set_node_id(1);
     config.set_mode(RAFT);
@@ -105,17 +103,14 @@ class NodeComponentTest : public ::testing::Test,
   }
 
   void Turn() {
-    parts_.loop->RunOnce(kMillisecond);
+    loop_->RunOnce(kMillisecond);
     backend_.PassWrites();
-    ASSERT_TRUE(parts_.driver->FinishTurn().ok());
+    ASSERT_TRUE(local_.driver().FinishTurn().ok());
   }
 
-  void StartSync() override {
-    parts_.loop->Post(
-        [this] { parts_.driver->OnSynced(parts_.driver->log().Sync()); });
-  }
+  void StartSync() override { local_.StartSync(); }
   void Answer(Reply reply) override {
-    if (parts_.memory != nullptr) parts_.memory->NoteAnswered(reply);
+    if (!local_.is_loading()) local_.memory().NoteAnswered(reply);
     replies_.push_back(std::move(reply));
   }
   void OnDelivered(const Delivery& delivery) override {

@@ -43,11 +43,12 @@ size_t RequestMemory(const NodeConfig& config) {
 }
 
 // Under grants: this node, and the other endpoints of its grant.
-std::optional<NodeSet> TrustedByClients(const NodeParts& parts) {
-  if (parts.IsLoading() || parts.replica().grants() == nullptr)
+std::optional<NodeSet> TrustedByClients(const LocalReplica& local) {
+  if (local.is_loading() || local.replica().grants() == nullptr)
     return std::nullopt;
-  const auto* const own = GrantOf(*parts.replica().grants(), parts.self());
-  return own == nullptr ? NodeSet::Of(parts.self()) : own->second.nodes;
+  const NodeId self = local.replica().config().self;
+  const auto* const own = GrantOf(*local.replica().grants(), self);
+  return own == nullptr ? NodeSet::Of(self) : own->second.nodes;
 }
 
 // On the client's machine, another one's loopback address is somebody else's.
@@ -65,9 +66,9 @@ bool IsReachable(const NodeConfig& config, NodeId node, absl::string_view url) {
 
 }  // namespace
 
-absl::Status HttpPort::Open() {
+absl::Status HttpPort::Open(const ClientTls& tls) {
   // It was looked at with the configuration.
-  Endpoint address = *ParseEndpoint(parts_.config.http_address());
+  Endpoint address = *ParseEndpoint(config_.http_address());
   absl::StatusOr<UniqueFd> listener = Listen(address);
   if (!listener.ok()) {
     return absl::Status(
@@ -77,32 +78,30 @@ absl::Status HttpPort::Open() {
   address.port = LocalPort(*listener).value_or(address.port);
   // Where it listens at all addresses, others come by that of its peers.
   const std::string peers =
-      ConfiguredPeer(parts_.config,
-                     static_cast<uint32_t>(parts_.config.node_id()))
-          .host;
+      ConfiguredPeer(config_, static_cast<uint32_t>(config_.node_id())).host;
   const bool is_at_all = address.host == "0.0.0.0" || address.host == "::";
   url_ = absl::StrCat(
-      parts_.options.client_tls == nullptr ? "http://" : "https://",
+      tls == nullptr ? "http://" : "https://",
       ToString(Endpoint{is_at_all && !peers.empty() ? peers : address.host,
                         address.port}));
   etcd_ = std::make_unique<EtcdApi>(EtcdOptions(IsLoopback(address.host)));
 
   etcd_json_ = std::make_unique<EtcdGateway>(etcd_.get());
   etcd_json_http2_ = std::make_unique<EtcdGateway>(etcd_.get());
-  etcd_grpc_ = std::make_unique<EtcdGrpc>(etcd_.get(), parts_.loop.get());
-  history_ = std::make_unique<History>(parts_.loop.get(), [this] {
+  etcd_grpc_ = std::make_unique<EtcdGrpc>(etcd_.get(), &loop_);
+  history_ = std::make_unique<History>(&loop_, [this] {
     uint64_t requests = 0;
     for (const auto& [method, count] : etcd_->Requests()) requests += count;
     return History::SampleOf(
-        backend_.IsLoading() ? DriverStats() : parts_.driver->stats(),
+        backend_.IsLoading() ? DriverStats() : local_.driver().stats(),
         redis_.Stats().commands, requests);
   });
   const HttpServer::Handler pages =
       std::bind_front(&HttpPort::AnswerPage, this);
-  absl::StatusOr<std::unique_ptr<HttpServer>> http = HttpServer::Create(
-      *std::move(listener), parts_.loop.get(), pages, etcd_json_.get(),
-      parts_.options.client_tls, std::bind_front(&HttpPort::TakeHttp2, this),
-      HttpPlacesMax(RaiseOpenFilesLimit()));
+  absl::StatusOr<std::unique_ptr<HttpServer>> http =
+      HttpServer::Create(*std::move(listener), &loop_, pages, etcd_json_.get(),
+                         tls, std::bind_front(&HttpPort::TakeHttp2, this),
+                         HttpPlacesMax(RaiseOpenFilesLimit()));
   if (!http.ok()) return http.status();
   http_ = *std::move(http);
   etcd_json_->SetReplies(http_.get());
@@ -110,14 +109,12 @@ absl::Status HttpPort::Open() {
   Http2Server& http2 = etcd_grpc_->server();
   http2.ServeHttp(pages, etcd_json_http2_.get());
   etcd_json_http2_->SetReplies(&http2);
-  http2.set_partial_bytes_max(RequestMemory(parts_.config));
+  http2.set_partial_bytes_max(RequestMemory(config_));
   http2.SetLog(ClientLog());
   const std::string there = ToString(address);
-  address_line_ =
-      absl::StrCat("monitoring on http://", there,
-                   parts_.options.client_tls == nullptr
-                       ? ""
-                       : absl::StrCat(", and with TLS on https://", there));
+  address_line_ = absl::StrCat(
+      "monitoring on http://", there,
+      tls == nullptr ? "" : absl::StrCat(", and with TLS on https://", there));
   return absl::OkStatus();
 }
 
@@ -140,36 +137,36 @@ void HttpPort::TakeHttp2(Http2Connection connection) {
 
 EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   EtcdApi::Options etcd{
-      .cluster = parts_.config.cluster_id(),
-      .value_bytes_max = parts_.config.value_bytes_max(),
-      .users = UsersOf(parts_.config),
-      .user_source = parts_.users.get(),
+      .cluster = config_.cluster_id(),
+      .value_bytes_max = config_.value_bytes_max(),
+      .users = UsersOf(config_),
+      .user_source = &users_,
       .keys = TokenKeys(),
       .is_on_loopback = is_on_loopback,
-      .allows_plain_http = parts_.config.allow_plain_http(),
-      .requires_certificate = parts_.config.client_certificate_required(),
-      .has_etcd_snapshots = parts_.config.etcd_format_snapshots(),
-      .temporary_folder = parts_.config.data_dir(),
+      .allows_plain_http = config_.allow_plain_http(),
+      .requires_certificate = config_.client_certificate_required(),
+      .has_etcd_snapshots = config_.etcd_format_snapshots(),
+      .temporary_folder = config_.data_dir(),
       .service = {.request_bytes_max =
-                      parts_.config.value_bytes_max() + kEtcdExtraBytes,
+                      config_.value_bytes_max() + kEtcdExtraBytes,
                   .progress_interval =
-                      parts_.config.watch_progress_interval_ms() * kMillisecond,
-                  .honours_deadlines = !parts_.config.has_request_timeout_ms(),
-                  .queued_bytes_max = RequestMemory(parts_.config)},
-      .admin = {.backend = &backend_, .member = parts_.config.node_id()}};
+                      config_.watch_progress_interval_ms() * kMillisecond,
+                  .honours_deadlines = !config_.has_request_timeout_ms(),
+                  .queued_bytes_max = RequestMemory(config_)},
+      .admin = {.backend = &backend_, .member = config_.node_id()}};
   etcd.admin.status = [this] { return StatusForEtcd(); };
-  etcd.admin.disarm = [this] { parts_.memory->Disarm(); };
+  etcd.admin.disarm = [this] { local_.memory().Disarm(); };
   etcd.admin.await = std::bind_front(&HttpPort::Await, this);
   etcd.submit = std::bind_front(&ClientBackend::Submit, &backend_);
   etcd.term = [this] {
-    const auto leads = parts_.replica().replicator().Leads();
+    const auto leads = local_.replica().replicator().Leads();
     return leads.has_value() ? leads->term : 0;
   };
-  etcd.first_format = parts_.config.first_entry_format();
-  etcd.format = [this] { return parts_.replica().EntryFormat(); };
+  etcd.first_format = config_.first_entry_format();
+  etcd.format = [this] { return local_.replica().EntryFormat(); };
   etcd.has_leader = [this] { return backend_.CanMakeProgress(); };
-  etcd.has_data = [this] { return HasItsData(parts_.replica()); };
-  etcd.has_grants = [this] { return parts_.replica().grants() != nullptr; };
+  etcd.has_data = [this] { return HasItsData(local_.replica()); };
+  etcd.has_grants = [this] { return local_.replica().grants() != nullptr; };
   etcd.has_room = [this] {
     return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes() <=
            backend_.MemoryMax() / 4;
@@ -191,18 +188,18 @@ EtcdStatus HttpPort::StatusForEtcd() const {
   const NodeView view = reporter_.View();
   const SpaceLimit limit = ReportedSpaceLimit(view);
   EtcdStatus status{.bytes = limit.used, .quota = limit.quota};
-  if (const auto full = parts_.memory->Alarm())
+  if (const auto full = local_.memory().Alarm())
     status.full_member = full->value() + 1;
-  const std::optional<NodeSet> trusted = TrustedByClients(parts_);
+  const std::optional<NodeSet> trusted = TrustedByClients(local_);
   // An endpoint may not have its grant yet.
-  const bool is_endpoint = !parts_.config.application().empty() ||
+  const bool is_endpoint = !config_.application().empty() ||
                            (trusted.has_value() && backend_.ServesData());
   for (const MemberView& member : view.members) {
     if (is_endpoint) {
       // Clients that sync their endpoints move to whatever is listed here, but for learners.
       const std::string url = member.self ? url_ : urls_.Of(member.id);
       if (member.self || (trusted.value_or(NodeSet()).Contains(member.id) &&
-                          IsReachable(parts_.config, member.id, url)))
+                          IsReachable(config_, member.id, url)))
         status.members.push_back(
             {.id = uint64_t{member.id.value()} + 1, .url = url});
       continue;
@@ -224,16 +221,16 @@ EtcdStatus HttpPort::StatusForEtcd() const {
 }
 
 Tokens::Keys HttpPort::TokenKeys() const {
-  if (parts_.options.keys == nullptr) return {};
+  if (members_.keys() == nullptr) return {};
   return {.sign =
               [this](absl::string_view text) {
-                return parts_.options.keys->key().Sign(text);
+                return members_.keys()->key().Sign(text);
               },
           .of_member = [this](uint64_t member) -> std::optional<PublicKey> {
-            const std::vector<PublicKey>& keys = parts_.options.keys->pins();
+            const std::vector<PublicKey>& keys = members_.keys()->pins();
             if (member == 0 || member > keys.size() ||
-                !TrustedByClients(parts_)
-                     .value_or(MembersOf(parts_.config))
+                !TrustedByClients(local_)
+                     .value_or(MembersOf(config_))
                      .Contains(NodeId(member - 1))) {
               return std::nullopt;
             }
@@ -243,15 +240,15 @@ Tokens::Keys HttpPort::TokenKeys() const {
 
 std::function<void(absl::string_view)> HttpPort::ClientLog() {
   return [this, next = Time()](absl::string_view what) mutable {
-    if (parts_.loop->now() < next) return;
-    next = parts_.loop->now() + 10 * kSecond;
-    parts_.narrator.Error("clients", what);
+    if (loop_.now() < next) return;
+    next = loop_.now() + 10 * kSecond;
+    narrator_.Error("clients", what);
   };
 }
 
 void HttpPort::LogAddress() {
   const std::string what = std::exchange(address_line_, "");
-  if (!what.empty()) parts_.narrator.Info("http", what);
+  if (!what.empty()) narrator_.Info("http", what);
 }
 
 void HttpPort::SendClientsAway(absl::string_view why) {
@@ -262,7 +259,7 @@ void HttpPort::SendClientsAway(absl::string_view why) {
 void HttpPort::Await(std::function<bool()> holds,
                      std::function<void(bool)> then) {
   awaited_.push_back(
-      {std::move(holds), std::move(then), parts_.loop->now() + kAwaitMax});
+      {std::move(holds), std::move(then), loop_.now() + kAwaitMax});
   if (awaited_.size() == 1) LookForAwaited();
 }
 
@@ -270,7 +267,7 @@ void HttpPort::LookForAwaited() {
   std::vector<Awaited> rest;
   for (Awaited& each : std::exchange(awaited_, {})) {
     const bool holds = each.holds();
-    if (holds || parts_.loop->now() >= each.until) {
+    if (holds || loop_.now() >= each.until) {
       each.then(holds);
     } else {
       rest.push_back(std::move(each));
@@ -279,8 +276,7 @@ void HttpPort::LookForAwaited() {
   awaited_.insert(awaited_.begin(), std::make_move_iterator(rest.begin()),
                   std::make_move_iterator(rest.end()));
   if (awaited_.empty()) return;
-  parts_.loop->AddTimer(parts_.loop->now() + kAwaitInterval,
-                        [this] { LookForAwaited(); });
+  loop_.AddTimer(loop_.now() + kAwaitInterval, [this] { LookForAwaited(); });
 }
 
 }  // namespace distdb

@@ -11,8 +11,10 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/types.h"
+#include "net/event_loop.h"
 #include "net/http/http_server.h"
 #include "net/tls/client_port.h"
+#include "node/config/config.h"
 #include "node/etcd/admin.h"
 #include "node/etcd/api.h"
 #include "node/etcd/gateway.h"
@@ -21,26 +23,42 @@
 #include "node/members/member_urls.h"
 #include "node/redis/server.h"
 #include "node/run/client_backend.h"
+#include "node/run/local_replica.h"
 #include "node/run/member_links.h"
-#include "node/run/node_parts.h"
 #include "node/run/reporter.h"
+#include "node/run/user_directory.h"
 #include "node/status/history.h"
 #include "node/status/status_text.h"
+#include "node/tell/narrator.h"
 
 namespace distdb {
 
 class HttpPort {
  public:
-  // All arguments outlive this object.
-  HttpPort(NodeParts* parts, ClientBackend* backend, const MemberLinks& members,
-           const Reporter& reporter, const RespServer& redis)
-      : parts_(*parts),
-        backend_(*backend),
-        members_(members),
-        reporter_(reporter),
-        redis_(redis) {}
+  // All of it outlives this object.
+  struct Uses {
+    const NodeConfig& config;
+    EventLoop& loop;
+    Narrator& narrator;
+    const LocalReplica& local;
+    const MemberLinks& members;
+    UserDirectory& users;
+    ClientBackend& backend;
+    const Reporter& reporter;
+    const RespServer& redis;
+  };
+  explicit HttpPort(const Uses& uses)
+      : config_(uses.config),
+        loop_(uses.loop),
+        narrator_(uses.narrator),
+        local_(uses.local),
+        members_(uses.members),
+        users_(uses.users),
+        backend_(uses.backend),
+        reporter_(uses.reporter),
+        redis_(uses.redis) {}
   // Must succeed before anything else is called.
-  absl::Status Open();
+  absl::Status Open(const ClientTls& tls);
 
   EtcdApi& etcd() { return *etcd_; }
   // Where other machines reach this port.
@@ -53,7 +71,7 @@ class HttpPort {
   void Flush() { http_->Flush(); }
   void SetTls(const ClientTls& tls) { http_->SetTls(tls); }
   void NotePeerUrl(NodeId peer, const std::string& url) {
-    urls_.Hear(peer, url, parts_.loop->now());
+    urls_.Hear(peer, url, loop_.now());
   }
   // Logs the address, the first time that it is called.
   void LogAddress();
@@ -80,9 +98,13 @@ class HttpPort {
   void Await(std::function<bool()> holds, std::function<void(bool)> then);
   void LookForAwaited();
 
-  NodeParts& parts_;
-  ClientBackend& backend_;
+  const NodeConfig& config_;
+  EventLoop& loop_;
+  Narrator& narrator_;
+  const LocalReplica& local_;
   const MemberLinks& members_;
+  UserDirectory& users_;
+  ClientBackend& backend_;
   const Reporter& reporter_;
   const RespServer& redis_;
   std::unique_ptr<EtcdApi> etcd_;
@@ -91,7 +113,7 @@ class HttpPort {
   std::unique_ptr<EtcdGrpc> etcd_grpc_;
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<History> history_;
-  MemberUrls urls_{&parts_.config};
+  MemberUrls urls_{&config_};
   std::vector<Awaited> awaited_;
   std::string url_;
   std::string address_line_;

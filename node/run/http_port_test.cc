@@ -16,11 +16,13 @@ using HttpPortTest = NodeComponentTest;
 TEST_F(HttpPortTest, NamesTheSettingOfATakenPortAndOpensAFreeOne) {
   UniqueFd taken = Listen({"127.0.0.1", 0}).value();
   const std::string address = ToString(LocalEndpoint(taken).value());
-  parts_.options.config.set_http_address(address);
-  HttpPort port(&parts_, &backend_, members_, reporter_, *redis_);
-  EXPECT_THAT(port.Open().ToString(), ::testing::HasSubstr("http_address: "));
+  config_.set_http_address(address);
+  HttpPort port({config_, *loop_, narrator_, local_, members_, users_, backend_,
+                 reporter_, *redis_});
+  EXPECT_THAT(port.Open(nullptr).ToString(),
+              ::testing::HasSubstr("http_address: "));
   taken = UniqueFd();
-  ASSERT_TRUE(port.Open().ok());
+  ASSERT_TRUE(port.Open(nullptr).ok());
   EXPECT_EQ(port.url(), "http://" + address);
   EXPECT_TRUE(port.IsIdle());
 }

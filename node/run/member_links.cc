@@ -32,7 +32,6 @@
 #include "node/config/memory_limit.h"
 #include "node/config/roster.h"
 #include "node/members/encoding.h"
-#include "node/members/finder.h"
 #include "node/members/members_file.h"
 
 namespace distdb {
@@ -62,28 +61,34 @@ absl::Status WhyMembersStay(const NodeConfig& config) {
 
 }  // namespace
 
-MemberLinks::MemberLinks(NodeParts* parts)
-    : parts_(*parts),
-      may_change_(MayMembersChange(parts->config)),
-      configured_(RosterOf(parts->config)) {
-  if (parts_.config.has_memory_max()) return;
+MemberLinks::MemberLinks(NodeConfig* config, Peers::Keys keys,
+                         LocalReplica* local, Peers* peers, EventLoop* loop,
+                         Narrator* narrator)
+    : config_(*config),
+      keys_(std::move(keys)),
+      local_(*local),
+      peers_(*peers),
+      loop_(*loop),
+      narrator_(*narrator),
+      may_change_(MayMembersChange(*config)),
+      configured_(RosterOf(*config)) {
+  if (config_.has_memory_max()) return;
   shared_memory_ = MachineMemory();
-  parts_.options.config.set_memory_max(
-      DefaultMemoryMax(parts_.config, shared_memory_));
+  config_.set_memory_max(DefaultMemoryMax(config_, shared_memory_));
 }
 
-absl::Status MemberLinks::ReadFiles(bool has_log) {
-  const NodeConfig& config = parts_.config;
+absl::Status MemberLinks::ReadFiles(const std::string& confirmed,
+                                    bool has_log) {
   absl::Status status;
   if (may_change_) {
     const absl::StatusOr<SavedRoster> first =
-        SettleFirstRoster(config, parts_.options.confirmed_members, has_log);
+        SettleFirstRoster(config_, confirmed, has_log);
     if (!first.ok()) return first.status();
     const membership::Roster& roster = first->roster;
     joins_from_ = first->number;
     if (!roster.empty()) status = Configure(roster, {});
     if (!roster.empty() && !has_log) {
-      parts_.narrator.Info(
+      narrator_.Info(
           "members",
           absl::StrCat("this node has no write-ahead log, and recovers from "
                        "the last known members; peers: ",
@@ -91,8 +96,7 @@ absl::Status MemberLinks::ReadFiles(bool has_log) {
     }
   }
   tracker_ = std::make_unique<membership::Tracker>(
-      static_cast<Mode>(config.mode()), parts_.self(), RosterOf(config),
-      kFarewell);
+      static_cast<Mode>(config_.mode()), self(), RosterOf(config_), kFarewell);
   return status;
 }
 
@@ -100,43 +104,41 @@ absl::Status MemberLinks::Start() {
   Observe();
   if (may_change_) Update();
   if (may_change_)
-    parts_.loop->AddTimer(EventLoop::ReadClock(), [this] { Bootstrap(); });
+    loop_.AddTimer(EventLoop::ReadClock(), [this] { Bootstrap(); });
   return status();
 }
 
 void MemberLinks::Bootstrap() {
-  const Members& applied = *parts_.replica().replicator().AppliedMembers();
+  const Members& applied = *local_.replica().replicator().AppliedMembers();
   const auto next = static_cast<int>(applied.number);
-  if (next >= parts_.config.first_configurations_size()) return;
+  if (next >= config_.first_configurations_size()) return;
   absl::StatusOr<ChangeMembers> change = ReadSignedMembers(
-      absl::StrSplit("SIGNED " + parts_.config.first_configurations(next), ' '),
-      *parts_.signer, Epoch(parts_.config.epoch()));
+      absl::StrSplit("SIGNED " + config_.first_configurations(next), ' '),
+      local_.signer(), Epoch(config_.epoch()));
   if (!change.ok() ||
       (applied.number > 0 && !MayFollow(applied, change->next))) {
-    return parts_.narrator.Error(
+    return narrator_.Error(
         "members",
         "first_configurations does not match this cluster; add the endpoints "
         "with `distdb members add --observer` and `distdb grant`");
   }
-  parts_.driver->Handle(*std::move(change));
-  parts_.loop->AddTimer(parts_.loop->now() + 50 * kMillisecond,
-                        [this] { Bootstrap(); });
+  local_.driver().Handle(*std::move(change));
+  loop_.AddTimer(loop_.now() + 50 * kMillisecond, [this] { Bootstrap(); });
 }
 
 absl::Status MemberLinks::Configure(const membership::Roster& roster,
                                     const std::vector<std::string>& retired) {
-  NodeOptions& options = parts_.options;
   const std::vector<Member> members = MembersIn(Relocate(roster, configured_));
-  options.config.mutable_members()->Assign(members.begin(), members.end());
+  config_.mutable_members()->Assign(members.begin(), members.end());
   std::vector<PublicKey> revoked;
   for (const std::string& key : retired) {
     const absl::StatusOr<PublicKey> parsed = ParsePublicKey(key);
     if (parsed.ok()) revoked.push_back(*parsed);
   }
-  auto keys = TlsContext::Create(options.keys->key(), Pins(options.config),
-                                 std::move(revoked));
+  auto keys =
+      TlsContext::Create(keys_->key(), Pins(config_), std::move(revoked));
   if (!keys.ok()) return keys.status();
-  options.keys = *std::move(keys);
+  keys_ = *std::move(keys);
   return absl::OkStatus();
 }
 
@@ -144,38 +146,35 @@ membership::Tracker::Update MemberLinks::Update() {
   membership::Tracker::Update update = tracker_->Relink();
   failure_.Update(Configure(tracker_->roster(), tracker_->retired_keys()));
   if (!may_change_ || !status().ok()) return update;
-  const Replica& replica = parts_.replica();
+  const Replica& replica = local_.replica();
   // The watchers of an endpoint wait for every write.
   const Members& last = *replica.replicator().LastMembers();
   const auto may_wait = [&](NodeId node) {
     return !last.grants.has_value() || !last.Serves(node);
   };
-  parts_.votes.SetVoters(replica.Voters());
-  parts_.mail.SetObservers(last.observers.Where(may_wait),
-                           replica.config().raft.heartbeat_interval);
+  peers_.SetPace(replica.Voters(), last.observers.Where(may_wait),
+                 replica.config().raft.heartbeat_interval);
   if (shared_memory_ != 0 && !tracker_->is_leaving()) {
-    parts_.options.config.set_memory_max(
-        DefaultMemoryMax(parts_.config, shared_memory_));
-    parts_.memory->SetMax(parts_.config.memory_max());
+    config_.set_memory_max(DefaultMemoryMax(config_, shared_memory_));
+    local_.memory().SetMax(config_.memory_max());
   }
   if (!update.to_save.empty()) {
-    const absl::Status saved = WriteRoster(
-        InDataDir(parts_.config, kLastMembers), parts_.config.cluster_id(),
-        {tracker_->Announce().number, update.to_save});
-    if (!saved.ok()) parts_.narrator.Error("members", saved.message());
+    const absl::Status saved =
+        WriteRoster(InDataDir(config_, kLastMembers), config_.cluster_id(),
+                    {tracker_->Announce().number, update.to_save});
+    if (!saved.ok()) narrator_.Error("members", saved.message());
   }
   return update;
 }
 
 void MemberLinks::Observe() {
-  const Replicator& replicator = parts_.replica().replicator();
+  const Replicator& replicator = local_.replica().replicator();
   if (may_change_ &&
       tracker_->Observe(*replicator.AppliedMembers(), *replicator.LastMembers(),
-                        parts_.loop->now()) &&
-      parts_.links != nullptr) {
+                        loop_.now()) &&
+      peers_.is_open()) {
     // Links may close in the next iteration.
-    parts_.votes.Release(parts_.loop->now());
-    parts_.mail.Release();
+    peers_.Release();
     Announce(tracker_->Departing());
   }
 }
@@ -183,27 +182,15 @@ void MemberLinks::Observe() {
 void MemberLinks::Relink() {
   const membership::Tracker::Update update = Update();
   if (!status().ok()) return;
-  const NodeConfig& config = parts_.config;
-  parts_.links->SetTls(parts_.options.keys);
-  parts_.links->SetMembers(MembersOf(config), ConfiguredPeers(config),
-                           update.rekeyed);
-  parts_.finder->discovery().SetMembers(
-      MembersOf(config), ConfiguredPeers(config), parts_.options.keys);
+  peers_.SetMembers(keys_, update.rekeyed);
   NotePeersChanged();
   if (!update.announces) return;
-  Announce(parts_.links->Up());
-  const Members& applied = *parts_.replica().replicator().AppliedMembers();
-  parts_.narrator.Info("members",
-                       absl::StrCat("membership configuration ", applied.number,
-                                    "; members: ", applied.All().size(),
-                                    "; voters: ", applied.voters.size()));
-}
-
-void MemberLinks::NotePeersChanged() {
-  const NodeSet up = parts_.links->Up().With(parts_.self());
-  parts_.quorum->SetUp((up & parts_.replica().Voters()).size(),
-                       parts_.loop->now());
-  if (parts_.finder != nullptr) parts_.finder->discovery().OnPeersChanged();
+  Announce(peers_.links().Up());
+  const Members& applied = *local_.replica().replicator().AppliedMembers();
+  narrator_.Info("members",
+                 absl::StrCat("membership configuration ", applied.number,
+                              "; members: ", applied.All().size(),
+                              "; voters: ", applied.voters.size()));
 }
 
 void MemberLinks::NoteLinkUp(NodeId peer) {
@@ -220,7 +207,7 @@ void MemberLinks::Announce(NodeSet to) {
   for (std::string& record : records) {
     record.resize(std::min(record.size(), kAddressRecordBytesMax));
   }
-  parts_.links->TellRecords(to & parts_.links->Up(), records);
+  peers_.links().TellRecords(to & peers_.links().Up(), records);
 }
 
 bool MemberLinks::HandleRecords(NodeId from,
@@ -232,7 +219,7 @@ bool MemberLinks::HandleRecords(NodeId from,
     return false;
   }
   if (may_change_) {
-    tracker_->HandleAnnouncement(from, *announcement, parts_.loop->now());
+    tracker_->HandleAnnouncement(from, *announcement, loop_.now());
   }
   return true;
 }
@@ -248,23 +235,23 @@ absl::Status MemberLinks::ReloadKeys(std::shared_ptr<const TlsContext> keys) {
   }
   absl::Status refused = tracker_->ReloadKeys(named);
   if (!refused.ok()) return refused;
-  parts_.options.keys = std::move(keys);
+  keys_ = std::move(keys);
   // A reconfiguration that is pending must close links. A reload alone does not.
   if (tracker_->relink_at() != kNever) {
     Relink();
   } else {
     Update();
   }
+  if (status().ok()) peers_.SetKeys(keys_);
   return status();
 }
 
 membership::MembersView MemberLinks::View() const {
-  const PeerLinks& links = *parts_.links;
-  const NodeId self = parts_.self();
+  const PeerLinks& links = peers_.links();
   membership::MembersView view =
-      ViewOf(parts_.replica(), *tracker_, links.Up(), EventLoop::ReadClock());
+      ViewOf(local_.replica(), *tracker_, links.Up(), EventLoop::ReadClock());
   view.can_reconfigure = view.up.Where([&](NodeId node) {
-    return node == self || links.Stats(node).knows_members;
+    return node == self() || links.Stats(node).knows_members;
   });
   for (const NodeId peer : links.Up())
     view.supported_formats[peer] = links.Stats(peer).entry_format;
@@ -273,19 +260,19 @@ membership::MembersView MemberLinks::View() const {
 
 absl::StatusOr<std::string> MemberLinks::HandleCommand(
     const std::vector<std::string>& words) {
-  if (parts_.IsLoading()) {
+  if (local_.is_loading()) {
     return absl::UnavailableError("this node is starting; use another node");
   }
-  const ModeRow& mode = RowOf(static_cast<Mode>(parts_.config.mode()));
+  const ModeRow& mode = RowOf(static_cast<Mode>(config_.mode()));
   const bool wants_lead =
       !words.empty() && absl::EqualsIgnoreCase(words[0], "lead");
-  if (!may_change_) return WhyMembersStay(parts_.config);
-  if (words.empty()) return MembersText(parts_.config, View());
+  if (!may_change_) return WhyMembersStay(config_);
+  if (words.empty()) return MembersText(config_, View());
   if (mode.survives_liars && absl::EqualsIgnoreCase(words[0], "signed")) {
     absl::StatusOr<ChangeMembers> change =
-        ReadSignedMembers(words, *parts_.signer, Epoch(parts_.config.epoch()));
+        ReadSignedMembers(words, local_.signer(), Epoch(config_.epoch()));
     if (!change.ok()) return change.status();
-    parts_.driver->Handle(*std::move(change));
+    local_.driver().Handle(*std::move(change));
     return "OK";
   }
   const auto asked = ReadChangeRequest(words);
@@ -293,14 +280,14 @@ absl::StatusOr<std::string> MemberLinks::HandleCommand(
   auto request = PlanChange(View(), *asked);
   if (!request.ok()) return request.status();
   if (wants_lead && mode.survives_liars) {
-    const Replica& replica = parts_.replica();
+    const Replica& replica = local_.replica();
     const uint64_t view = replica.replicator().Leads()->term;
     if (words.size() == 2) return absl::StrCat(kTellEach, view);
     absl::Status status =
-        CheckSignedLead(words, *parts_.signer, view, replica.Voters());
+        CheckSignedLead(words, local_.signer(), view, replica.Voters());
     if (!status.ok()) return status;
   }
-  parts_.narrator.Info(
+  narrator_.Info(
       "members",
       absl::StrCat("asked to ", absl::AsciiStrToLower(words[0]),
                    absl::EqualsIgnoreCase(words[0], "upgrade") ? " to format "
@@ -311,7 +298,7 @@ absl::StatusOr<std::string> MemberLinks::HandleCommand(
     return absl::StrCat("SIGN ", absl::BytesToHexString(WriteMembers(
                                      std::get<ChangeMembers>(*request).next)));
   }
-  std::visit([this](auto& event) { parts_.driver->Handle(std::move(event)); },
+  std::visit([this](auto& event) { local_.driver().Handle(std::move(event)); },
              *request);
   return "OK";
 }

@@ -16,22 +16,30 @@
 #include "core/membership/tracker.h"
 #include "core/node_set.h"
 #include "core/types.h"
+#include "net/event_loop.h"
 #include "net/tls/context.h"
-#include "node/run/node_parts.h"
+#include "node/config/config.h"
+#include "node/run/local_replica.h"
+#include "node/run/peers.h"
+#include "node/tell/narrator.h"
 
 namespace distdb {
 
 class MemberLinks {
  public:
-  // `parts` outlives this object.
-  explicit MemberLinks(NodeParts* parts);
+  // All pointers outlive this object, which keeps the members and the memory limit in `config`
+  // current.
+  MemberLinks(NodeConfig* config, Peers::Keys keys, LocalReplica* local,
+              Peers* peers, EventLoop* loop, Narrator* narrator);
 
-  // To be called before the log is read, and after that.
-  absl::Status ReadFiles(bool has_log);
+  // To be called before the log is read, and after that. `confirmed` is the path of
+  // members.current.
+  absl::Status ReadFiles(const std::string& confirmed, bool has_log);
   absl::Status Start();
   // For Config::joins_from. Requires ReadFiles.
   uint32_t joins_from() const { return joins_from_; }
 
+  const Peers::Keys& keys() const { return keys_; }
   const membership::Tracker& tracker() const { return *tracker_; }
   // Requires a cluster whose members may change.
   membership::MembersView View() const;
@@ -40,7 +48,7 @@ class MemberLinks {
   void Observe();
   void Relink();
   // A link has opened or closed.
-  void NotePeersChanged();
+  void NotePeersChanged() { peers_.CountUp(local_.replica().Voters()); }
   void NoteLinkUp(NodeId peer);
   // Returns false if the records are no announcement.
   bool HandleRecords(NodeId from, const std::vector<std::string>& records);
@@ -63,8 +71,14 @@ class MemberLinks {
   void Announce(NodeSet to);
   // Submits the next of NodeConfig.first_configurations, until all are committed.
   void Bootstrap();
+  NodeId self() const { return NodeId(config_.node_id() - 1); }
 
-  NodeParts& parts_;
+  NodeConfig& config_;
+  Peers::Keys keys_;
+  LocalReplica& local_;
+  Peers& peers_;
+  EventLoop& loop_;
+  Narrator& narrator_;
   const bool may_change_;
   // The members of the configuration file, whose addresses override those in the log.
   const membership::Roster configured_;

@@ -1,4 +1,4 @@
-// Node: one running member of a cluster. It starts the parts (node_parts.h), runs
+// Node: one running member of a cluster. It starts its parts, runs
 // the event loop, and routes events between the links, the replica's driver and
 // the two front ends.
 //
@@ -33,7 +33,6 @@
 #include "core/command.h"
 #include "core/effects.h"
 #include "core/fault.h"
-#include "core/log/directory.h"
 #include "core/message.h"
 #include "core/replicator.h"
 #include "core/store/change_cursor.h"
@@ -43,6 +42,7 @@
 #include "net/peer/peer_links.h"
 #include "net/peer/peer_stats.h"
 #include "node/etcd/api.h"
+#include "node/members/own_addresses.h"
 #include "node/redis/server.h"
 #include "node/run/backups.h"
 #include "node/run/certificate_watch.h"
@@ -50,11 +50,18 @@
 #include "node/run/driver.h"
 #include "node/run/http_port.h"
 #include "node/run/key_events.h"
+#include "node/run/local_replica.h"
 #include "node/run/member_links.h"
-#include "node/run/node_parts.h"
+#include "node/run/node_options.h"
+#include "node/run/peers.h"
+#include "node/run/read_probe.h"
 #include "node/run/reporter.h"
+#include "node/run/request_gate.h"
 #include "node/run/signal_watch.h"
+#include "node/run/user_directory.h"
 #include "node/status/clock_watch.h"
+#include "node/status/cluster_stats.h"
+#include "node/tell/narrator.h"
 #include "node/tell/service_manager.h"
 
 namespace distdb {
@@ -72,16 +79,12 @@ class Node : private PeerObserver, private DriverHost {
   absl::Status Run();
 
  private:
-  explicit Node(NodeOptions options);
+  Node(NodeOptions options, std::unique_ptr<EventLoop> loop);
 
-  // Also says how far it is, at the node's log and wherever it is asked. `directory` counts
-  // in `parts_.progress`.
-  absl::Status OpenLog(std::unique_ptr<Directory> directory);
+  absl::Status Start();
   // A turn of the loop until it is done, on another thread.
   void TurnWhileLoading(Time& tell_at);
-  absl::Status BeginRecording();
-  absl::Status OpenLinks();
-  void OpenUsers();
+  UserDirectory::Options UserOptions();
   absl::Status OpenServer();
   absl::Status OpenHttp();
   std::string Greeting() const;
@@ -132,14 +135,29 @@ class Node : private PeerObserver, private DriverHost {
   void OnFault(const Fault& fault) override;
   void OnProof(NodeId accused, const Payload& proof) override;
   void OnDisk(const std::string& why) override;
-  void StartSync() override;
+  void StartSync() override { local_.StartSync(); }
   void Answer(Reply reply) override;
 
-  NodeParts parts_;
-  MemberLinks members_{&parts_};
-  Backups backups_{&parts_};
-  Reporter reporter_{parts_, members_, backups_};
-  ClientBackend backend_{&parts_, &members_, &backups_, reporter_};
+  NodeOptions options_;  // Its keys are with members_.
+  const NodeConfig& config_ = options_.config;
+  Narrator narrator_{NodeId(config_.node_id() - 1), options_.log};
+  const std::unique_ptr<EventLoop> loop_;
+  OwnAddresses own_;
+  ClusterStats stats_;
+  UserDirectory users_{UserOptions(), loop_.get()};
+  LocalReplica local_{config_, loop_.get(), &narrator_};
+  Peers peers_{config_, loop_.get(), &narrator_};
+  MemberLinks members_{&options_.config, std::move(options_.keys),
+                       &local_,          &peers_,
+                       loop_.get(),      &narrator_};
+  RequestGate admission_{local_, peers_, members_, &stats_};
+  Backups backups_{config_, local_, peers_,    members_,
+                   users_,  *loop_, &narrator_};
+  Reporter reporter_{
+      {config_, own_, local_, peers_, members_, admission_, backups_, stats_}};
+  ClientBackend backend_{{config_, *loop_, local_, peers_, members_, users_,
+                          admission_, backups_, reporter_, stats_}};
+  std::unique_ptr<ReadProbe> probe_;  // Null in modes without a leader.
   std::unique_ptr<SignalWatch> signals_;
   std::unique_ptr<RespServer> clients_;
   std::unique_ptr<HttpPort> http_;  // Null without an http_address.
@@ -147,7 +165,6 @@ class Node : private PeerObserver, private DriverHost {
   KeyEvents key_events_;            // For who subscribes to keys.
   ClockWatch clock_watch_;
   bool has_left_ = false;
-  bool has_unread_entry_ = false;  // It was logged.
   std::unique_ptr<ServiceManager> manager_;
   std::optional<Leadership> leadership_;  // As it was told.
 

@@ -1,17 +1,19 @@
-// The settings of the peer port and the Redis port, but for their listeners. They
-// refer to `parts`, which must outlive the ports.
+// The settings of the peer port and the Redis port, as far as the configuration decides them.
 
 #ifndef DISTDB_NODE_RUN_PORT_OPTIONS_H_
 #define DISTDB_NODE_RUN_PORT_OPTIONS_H_
 
+#include "core/replica.h"
 #include "net/peer/peer_links_options.h"
+#include "node/config/config.h"
 #include "node/redis/server.h"
-#include "node/run/node_parts.h"
 
 namespace distdb {
 
-PeerLinksOptions PeerPortOptions(const NodeParts& parts);
-RespServerOptions RedisPortOptions(NodeParts& parts);
+// `replica` outlives the port.
+PeerLinksOptions PeerPortOptions(const NodeConfig& config,
+                                 const Replica& replica);
+RespServerOptions RedisPortOptions(const NodeConfig& config);
 
 }  // namespace distdb
 

@@ -21,7 +21,6 @@
 #include "core/version.h"
 #include "net/event_loop.h"
 #include "net/peer/peer_stats.h"
-#include "net/tls/client_port.h"
 #include "net/tls/keys.h"
 #include "node/config/config.h"
 #include "node/redis/commands/history_commands.h"
@@ -49,16 +48,15 @@ std::string ClientAddressOf(const NodeConfig& config, NodeId node) {
 
 NodeView Reporter::ViewWhileLoading() const {
   NodeView view;
-  view.loading = parts_.progress.Percent();
-  view.self = NodeId(parts_.config.node_id() - 1);
-  view.mode = static_cast<Mode>(parts_.config.mode());
-  view.value_bytes_max = parts_.config.value_bytes_max();
-  view.uptime = EventLoop::ReadClock() - parts_.started;
+  view.loading = local_.progress().Percent();
+  view.self = NodeId(config_.node_id() - 1);
+  view.mode = static_cast<Mode>(config_.mode());
+  view.value_bytes_max = config_.value_bytes_max();
+  view.uptime = EventLoop::ReadClock() - started_;
   view.clients = clients_->Stats();
-  view.nodes_needed =
-      RowOf(view.mode).nodes_needed(parts_.config.members_size());
-  view.secured = parts_.options.keys != nullptr;
-  for (const NodeId node : MembersOf(parts_.config)) {
+  view.nodes_needed = RowOf(view.mode).nodes_needed(config_.members_size());
+  view.secured = members_.keys() != nullptr;
+  for (const NodeId node : MembersOf(config_)) {
     MemberView member;
     member.id = node;
     member.self = member.id == view.self;
@@ -66,17 +64,16 @@ NodeView Reporter::ViewWhileLoading() const {
     if (member.self) member.release = Release();
     member.since = view.uptime;
     member.client_address =
-        member.self
-            ? ToString(parts_.own.client)
-            : FindMember(parts_.config, node.value() + 1).client_address();
+        member.self ? ToString(own_.client)
+                    : FindMember(config_, node.value() + 1).client_address();
     view.members.push_back(std::move(member));
   }
   return view;
 }
 
 NodeView Reporter::View() const {
-  if (parts_.IsLoading()) return ViewWhileLoading();
-  const Replica& replica = parts_.replica();
+  if (local_.is_loading()) return ViewWhileLoading();
+  const Replica& replica = local_.replica();
   const Time now = EventLoop::ReadClock();
   NodeView view;
   view.self = replica.config().self;
@@ -87,12 +84,12 @@ NodeView Reporter::View() const {
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
   view.now = now;
-  view.uptime = now - parts_.started;
-  view.is_draining = parts_.drains_since.has_value();
+  view.uptime = now - started_;
+  view.is_draining = admission_.drains_since().has_value();
   const Store::KeyCounts keys = replica.store().CountKeys();
   view.keys = keys.all;
   view.keys_expiring = keys.expiring;
-  view.keys_expired = parts_.driver->stats().expired;
+  view.keys_expired = local_.driver().stats().expired;
   view.keys_deleted =
       replica.store().entries().size() - replica.store().live_keys();
   if (view.keys_deleted > 1) {  // One always stays.
@@ -103,15 +100,15 @@ NodeView Reporter::View() const {
   view.keys_corrected = replica.scrub().corrected();
   view.expiries_ahead = replica.ExpiriesAhead();
   view.filling = replica.transfer().progress();
-  view.log_bytes = parts_.driver->log().bytes();
-  view.log_segments = parts_.driver->log().segments();
-  view.log_reserve_bytes = parts_.driver->log().reserve_bytes();
-  view.log_damaged = parts_.care->damaged();
-  view.disk_free_bytes = parts_.disk->free_bytes();
-  view.driver = parts_.driver->stats();
-  view.cluster = parts_.cluster_stats;
-  view.writes_pending = parts_.driver->writes_pending();
-  view.iterations = parts_.iterations;
+  view.log_bytes = local_.driver().log().bytes();
+  view.log_segments = local_.driver().log().segments();
+  view.log_reserve_bytes = local_.driver().log().reserve_bytes();
+  view.log_damaged = local_.log_care().damaged();
+  view.disk_free_bytes = local_.disk().free_bytes();
+  view.driver = local_.driver().stats();
+  view.cluster = stats_;
+  view.writes_pending = local_.driver().writes_pending();
+  view.iterations = iterations_;
   view.clients = clients_->Stats();
   view.commands_per_second = command_rate_.Look(now, view.clients.commands);
   view.bytes_in_per_second = input_rate_.Look(now, view.clients.bytes_in);
@@ -120,15 +117,15 @@ NodeView Reporter::View() const {
     view.etcd_requests = etcd_->Requests();
     view.clients.failed_sign_ins += etcd_->failed_sign_ins();
   }
-  view.memory_used = parts_.memory->used();
-  view.memory_max = parts_.memory->max();
-  view.memory_tightest = parts_.memory->Tightest();
+  view.memory_used = local_.memory().used();
+  view.memory_max = local_.memory().max();
+  view.memory_tightest = local_.memory().Tightest();
   view.memory_bytes = replica.Memory().Total();
   if (const auto memory_bound = RowOf(view.mode).memory_bound) {
     view.memory_bytes_max = memory_bound(replica.config()).Total();
   }
   view.faults = FaultsProven(replica);
-  view.fails_reads = parts_.probe != nullptr && !parts_.probe->serves();
+  view.fails_reads = probe_ != nullptr && !probe_->serves();
   view.lacks_views = replica.replicator().LacksViews();
   if (replica.grants() != nullptr) {
     view.grants = *replica.grants();
@@ -144,18 +141,16 @@ NodeView Reporter::View() const {
   }
   view.leadership = LeadershipOf(replica);
   const Health health =
-      HealthOf(replica, parts_.links->Up().With(view.self), now);
+      HealthOf(replica, peers_.links().Up().With(view.self), now);
   view.nodes_needed = health.needed;
-  view.secured = parts_.options.keys != nullptr;
-  if (parts_.options.client_tls != nullptr) {
-    view.certificate_ends = EndOfCertificate(parts_.options.client_tls);
+  view.secured = members_.keys() != nullptr;
+  view.certificate_ends = certificate_ends_;
+  view.links = peers_.links().Totals();
+  if (peers_.finder() != nullptr) {
+    view.records = peers_.finder()->book().All().size();
+    view.records_judged = peers_.finder()->book().counts();
   }
-  view.links = parts_.links->Totals();
-  if (parts_.finder != nullptr) {
-    view.records = parts_.finder->book().All().size();
-    view.records_judged = parts_.finder->book().counts();
-  }
-  if (MayMembersChange(parts_.config)) {
+  if (MayMembersChange(config_)) {
     view.members_list = replica.replicator().AppliedMembers()->number;
     view.members_change = ChangeUnderWay(members_.View());
     view.is_leaving = members_.tracker().is_leaving();
@@ -169,7 +164,7 @@ NodeView Reporter::View() const {
 }
 
 void Reporter::AddMembers(NodeSet lacking, Time now, NodeView& view) const {
-  const Replica& replica = parts_.replica();
+  const Replica& replica = local_.replica();
   const Members* const listed = replica.replicator().AppliedMembers();
   const NodeSet members = replica.Members();
   // Numbers behind the last one say nothing.
@@ -179,30 +174,29 @@ void Reporter::AddMembers(NodeSet lacking, Time now, NodeView& view) const {
     member.id = node;
     member.listens = !replica.Voters().Contains(node);
     member.observes = listed != nullptr && listed->observers.Contains(node);
-    const AddressRecord* record = parts_.finder == nullptr
+    const AddressRecord* record = peers_.finder() == nullptr
                                       ? nullptr
-                                      : parts_.finder->book().Find(member.id);
-    member.client_address = record != nullptr
-                                ? ToString(record->client_address)
-                                : ClientAddressOf(parts_.config, node);
+                                      : peers_.finder()->book().Find(member.id);
+    member.client_address = record != nullptr ? ToString(record->client_address)
+                                              : ClientAddressOf(config_, node);
     member.self = member.id == view.self;
     member.is_filling = lacking.Contains(member.id);
     if (member.self) {
-      member.disk_is_full = parts_.driver->disk_is_full();
-      member.disk_hangs = parts_.disk->hangs();
-      member.disk_is_nearly_full = parts_.disk->is_nearly_full();
+      member.disk_is_full = local_.driver().disk_is_full();
+      member.disk_hangs = local_.disk().hangs();
+      member.disk_is_nearly_full = local_.disk().is_nearly_full();
       member.clock_offset = replica.clocks().OwnOffset();
       member.up = true;
       member.since = view.uptime;
-      member.client_address = ToString(parts_.own.client);
-      member.peer_address = ToString(parts_.own.peer.front());
+      member.client_address = ToString(own_.client);
+      member.peer_address = ToString(own_.peer.front());
       member.release = Release();
       for (size_t origin = 0; origin < numbers; ++origin) {
         member.watermarks.push_back(
             replica.Watermark(NodeId(static_cast<uint32_t>(origin))));
       }
     } else {
-      const PeerStats stats = parts_.links->Stats(member.id);
+      const PeerStats stats = peers_.links().Stats(member.id);
       member.up = stats.up;
       member.heard_of = stats.connects > 0;
       member.since = now - stats.since;
@@ -211,15 +205,15 @@ void Reporter::AddMembers(NodeSet lacking, Time now, NodeView& view) const {
       member.bytes_received = stats.bytes_in;
       member.send_failures = stats.dropped_down + stats.dropped_full;
       member.peer_address =
-          parts_.finder == nullptr
+          peers_.finder() == nullptr
               ? stats.address
-              : parts_.finder->PeerAddress(member.id, stats.address);
+              : peers_.finder()->PeerAddress(member.id, stats.address);
       member.release = stats.vitals.release;
       member.disk_is_full = stats.vitals.disk_is_full;
       member.disk_hangs = stats.vitals.disk_hangs;
       member.disk_is_nearly_full = stats.vitals.disk_is_nearly_full;
-      member.suspected = now - std::max(stats.last_heard, parts_.started) >
-                         parts_.config.idle_timeout_ms() * kMillisecond / 2;
+      member.suspected = now - std::max(stats.last_heard, started_) >
+                         config_.idle_timeout_ms() * kMillisecond / 2;
       if (stats.up) member.clock_offset = replica.clocks().OffsetOf(member.id);
       const PeerView peer = replica.View(member.id);
       member.watermarks = peer.latest.empty() ? peer.watermarks : peer.latest;

@@ -3,44 +3,84 @@
 #ifndef DISTDB_NODE_RUN_REPORTER_H_
 #define DISTDB_NODE_RUN_REPORTER_H_
 
+#include <optional>
+
+#include "absl/time/time.h"
 #include "core/node_set.h"
 #include "core/types.h"
+#include "net/event_loop.h"
+#include "node/config/config.h"
 #include "node/etcd/api.h"
+#include "node/members/own_addresses.h"
 #include "node/redis/server.h"
 #include "node/run/backups.h"
+#include "node/run/local_replica.h"
 #include "node/run/member_links.h"
-#include "node/run/node_parts.h"
+#include "node/run/peers.h"
+#include "node/run/read_probe.h"
+#include "node/run/request_gate.h"
+#include "node/status/cluster_stats.h"
 #include "node/status/command_rate.h"
+#include "node/status/iteration_times.h"
 #include "node/status/status_text.h"
 
 namespace distdb {
 
 class Reporter {
  public:
-  // All references outlive this object.
-  Reporter(const NodeParts& parts, const MemberLinks& members,
-           const Backups& backups)
-      : parts_(parts), members_(members), backups_(backups) {}
+  // All of it outlives this object.
+  struct Uses {
+    const NodeConfig& config;
+    const OwnAddresses& own;
+    const LocalReplica& local;
+    const Peers& peers;
+    const MemberLinks& members;
+    const RequestGate& admission;
+    const Backups& backups;
+    const ClusterStats& stats;
+  };
+  explicit Reporter(const Uses& uses)
+      : config_(uses.config),
+        own_(uses.own),
+        local_(uses.local),
+        peers_(uses.peers),
+        members_(uses.members),
+        admission_(uses.admission),
+        backups_(uses.backups),
+        stats_(uses.stats) {}
 
   // The front ends are built later, since they serve the reports. The first one
   // must be set before View is called.
   void SetRedis(const RespServer* server) { clients_ = server; }
   void SetEtcd(const EtcdApi* api) { etcd_ = api; }
+  // In modes with a leader.
+  void SetProbe(const ReadProbe* probe) { probe_ = probe; }
+  void NoteCertificate(absl::Time ends) { certificate_ends_ = ends; }
+  void NoteIteration(Time began, Time ended) { iterations_.Add(began, ended); }
   NodeView View() const;
 
  private:
   NodeView ViewWhileLoading() const;
   void AddMembers(NodeSet lacking, Time now, NodeView& view) const;
 
-  const NodeParts& parts_;
+  const NodeConfig& config_;
+  const OwnAddresses& own_;
+  const LocalReplica& local_;
+  const Peers& peers_;
   const MemberLinks& members_;
+  const RequestGate& admission_;
   const Backups& backups_;
+  const ClusterStats& stats_;
+  const Time started_ = EventLoop::ReadClock();
+  IterationTimes iterations_;
+  std::optional<absl::Time> certificate_ends_;
+  const ReadProbe* probe_ = nullptr;
   const RespServer* clients_ = nullptr;
   const EtcdApi* etcd_ = nullptr;
   // Each report is a sample for these rates.
-  mutable CommandRate command_rate_{parts_.started};
-  mutable CommandRate input_rate_{parts_.started};
-  mutable CommandRate output_rate_{parts_.started};
+  mutable CommandRate command_rate_{started_};
+  mutable CommandRate input_rate_{started_};
+  mutable CommandRate output_rate_{started_};
 };
 
 }  // namespace distdb

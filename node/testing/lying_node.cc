@@ -221,16 +221,17 @@ Message OrderedLie(NodeId to, const Message& message) {
   std::_Exit(Fail(kExitBadUsage, "there is no trick " + name));
 }
 
-void Attack(NodeParts& node) {
+void Attack(const Replica& replica, PeerLinks& links) {
   static Time next;
   static std::string last;
   const std::string name = TrickOfNow();
-  if (std::exchange(last, name) == name && node.loop->now() < next) return;
-  next = node.loop->now() + 200 * kMillisecond;
-  if (!PlayAttack(name, node)) return;
+  if (std::exchange(last, name) == name && EventLoop::ReadClock() < next)
+    return;
+  next = EventLoop::ReadClock() + 200 * kMillisecond;
+  if (!PlayAttack(name, replica, links)) return;
   const bool leads =
-      node.replica().replicator().Leads().value_or(Leadership()).leader ==
-      node.self();
+      replica.replicator().Leads().value_or(Leadership()).leader ==
+      replica.config().self;
   Confess(name, leads ? MessageKind::kOrder : MessageKind::kPropose);
 }
 

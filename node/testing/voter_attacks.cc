@@ -11,6 +11,7 @@
 #include "core/etcd/apply.h"
 #include "core/ordered/forged_log.h"
 #include "core/ordered/limits.h"
+#include "net/event_loop.h"
 
 namespace distdb {
 namespace {
@@ -18,15 +19,21 @@ namespace {
 using ordered::BatchWith;
 using ordered::ForgedLog;
 
+struct Voter {
+  const Replica& replica;
+  PeerLinks& links;
+  NodeId self;
+};
+
 // Asks all voters to order the batch. As the leader, orders it.
-bool Push(NodeParts& node, std::string batch) {
-  ForgedLog log(node.replica().replicator(), node.self());
+bool Push(const Voter& node, std::string batch) {
+  ForgedLog log(node.replica.replicator(), node.self);
   log.Append(std::move(batch));
-  const NodeSet all = node.links->Up();
-  node.links->Send(all, log.AsProposal());
+  const NodeSet all = node.links.Up();
+  node.links.Send(all, log.AsProposal());
   if (!log.IsLeading()) return true;
   for (const Message& each : {log.AsOrder(), log.AsSeal(), log.AsCommitted()})
-    node.links->Send(all, each);
+    node.links.Send(all, each);
   return true;
 }
 
@@ -35,26 +42,25 @@ std::string Forgery() {
       {.kind = OperationKind::kSet, .key = "owner", .value = "the voter"});
 }
 
-bool Overwrite(NodeParts& node) { return Push(node, Forgery()); }
+bool Overwrite(const Voter& node) { return Push(node, Forgery()); }
 
-bool FlushAll(NodeParts& node) {
+bool FlushAll(const Voter& node) {
   return Push(node, BatchWith({.kind = OperationKind::kFlush}));
 }
 
 // Only the endpoints hear of the write, and that it is committed.
-bool FoolEndpoints(NodeParts& node) {
-  ForgedLog log(node.replica().replicator(), node.self());
+bool FoolEndpoints(const Voter& node) {
+  ForgedLog log(node.replica.replicator(), node.self);
   log.Append(Forgery());
   const NodeSet endpoints =
-      node.links->Up() &
-      node.replica().replicator().AppliedMembers()->observers;
+      node.links.Up() & node.replica.replicator().AppliedMembers()->observers;
   for (const Message& each : {log.AsOrder(), log.AsSeal(), log.AsCommitted()})
-    node.links->Send(endpoints, each);
+    node.links.Send(endpoints, each);
   return true;
 }
 
 // 3 KB that would take 100 MB.
-bool FillMemory(NodeParts& node) {
+bool FillMemory(const Voter& node) {
   BatchBuilder batch;
   for (int i = 0; i < 100; ++i) {
     batch.Add(
@@ -64,7 +70,7 @@ bool FillMemory(NodeParts& node) {
   return Push(node, batch.Build(Timestamp(0)));
 }
 
-bool BurnCpu(NodeParts& node) {
+bool BurnCpu(const Voter& node) {
   const std::string all(1, '\0');
   etcd::Txn txn;
   txn.compares.assign(
@@ -73,60 +79,60 @@ bool BurnCpu(NodeParts& node) {
 }
 
 // This one is valid, and counts as one vote.
-bool ExpireEarly(NodeParts& node) {
+bool ExpireEarly(const Voter& node) {
   return Push(node, ordered::FalseTick(
-                        node.replica().store(),
-                        ordered::Quorums(node.replica().Voters()).faults + 1));
+                        node.replica.store(),
+                        ordered::Quorums(node.replica.Voters()).faults + 1));
 }
 
-bool ExtendLeases(NodeParts& node) {
+bool ExtendLeases(const Voter& node) {
   return Push(node,
               BatchWith(etcd::AsOperation(etcd::ExtendLeases{kExpiryMax})));
 }
 
 // As the leader, gives the first `voters` other voters a log of their own each.
-bool Fork(NodeParts& node, int voters, int entries) {
-  if (!ForgedLog(node.replica().replicator(), node.self()).IsLeading())
+bool Fork(const Voter& node, int voters, int entries) {
+  if (!ForgedLog(node.replica.replicator(), node.self).IsLeading())
     return false;
-  for (const NodeId voter : node.links->Up() & node.replica().Voters()) {
+  for (const NodeId voter : node.links.Up() & node.replica.Voters()) {
     if (voters-- == 0) break;
-    ForgedLog log(node.replica().replicator(), node.self());
+    ForgedLog log(node.replica.replicator(), node.self);
     for (int i = 0; i < entries; ++i) {
       log.Append(EmptyBatch(Timestamp(voter.value())));
-      node.links->Send(NodeSet::Of(voter), log.AsOrder());
+      node.links.Send(NodeSet::Of(voter), log.AsOrder());
     }
-    node.links->Send(NodeSet::Of(voter), log.AsSeal());
+    node.links.Send(NodeSet::Of(voter), log.AsSeal());
   }
   return true;
 }
 
 // That voter names an index in each read round that nobody else reaches.
-bool BlockReads(NodeParts& node) {
+bool BlockReads(const Voter& node) {
   return Fork(node, /*voters=*/1, /*entries=*/300);
 }
 
 // Two voters accept a whole window each, which the next view may have to begin with. They ignore
 // what comes before they have installed the view, so a leader that stays in office tries again.
-bool LongLogs(NodeParts& node) {
-  const ordered::Quorums quorums(node.replica().Voters());
+bool LongLogs(const Voter& node) {
+  const ordered::Quorums quorums(node.replica.Voters());
   static std::optional<uint64_t> last_view;
   static Time again_at;
-  const auto leads = node.replica().replicator().Leads();
-  if (!leads.has_value() || leads->leader != node.self()) return false;
+  const auto leads = node.replica.replicator().Leads();
+  if (!leads.has_value() || leads->leader != node.self) return false;
   if (std::exchange(last_view, leads->term) == leads->term &&
-      node.loop->now() < again_at)
+      EventLoop::ReadClock() < again_at)
     return true;
-  again_at = node.loop->now() + 3 * kSecond;
+  again_at = EventLoop::ReadClock() + 3 * kSecond;
   return Fork(node, /*voters=*/2,
               static_cast<int>(
-                  ordered::Protocol2Window(node.replica().config(), quorums)));
+                  ordered::Protocol2Window(node.replica.config(), quorums)));
 }
 
-bool Equivocate(NodeParts& node) {
+bool Equivocate(const Voter& node) {
   return Fork(node, kNodesMax, /*entries=*/1);
 }
 
-constexpr std::pair<absl::string_view, bool (*)(NodeParts&)> kAttacks[] = {
+constexpr std::pair<absl::string_view, bool (*)(const Voter&)> kAttacks[] = {
     {"overwrite", Overwrite},
     {"flush_all", FlushAll},
     {"fool_endpoints", FoolEndpoints},
@@ -140,8 +146,10 @@ constexpr std::pair<absl::string_view, bool (*)(NodeParts&)> kAttacks[] = {
 
 }  // namespace
 
-bool PlayAttack(absl::string_view name, NodeParts& node) {
-  return node.replica().HasProtocol2() &&
+bool PlayAttack(absl::string_view name, const Replica& replica,
+                PeerLinks& links) {
+  const Voter node{replica, links, replica.config().self};
+  return node.replica.HasProtocol2() &&
          absl::c_any_of(kAttacks, [&](const auto& each) {
            return each.first == name && each.second(node);
          });

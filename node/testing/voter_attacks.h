@@ -4,12 +4,14 @@
 #define DISTDB_NODE_TESTING_VOTER_ATTACKS_H_
 
 #include "absl/strings/string_view.h"
-#include "node/run/node_parts.h"
+#include "core/replica.h"
+#include "net/peer/peer_links.h"
 
 namespace distdb {
 
 // Plays the attack of that name once. Returns whether there is one that has sent something.
-bool PlayAttack(absl::string_view name, NodeParts& node);
+bool PlayAttack(absl::string_view name, const Replica& replica,
+                PeerLinks& links);
 bool IsAttack(absl::string_view name);
 
 }  // namespace distdb

@@ -1,0 +1,172 @@
+#include "node/run/local_replica.h"
+
+#include <chrono>
+#include <filesystem>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "core/config.h"
+#include "core/event.h"
+#include "core/log/log_format.h"
+#include "core/log/segmented_log.h"
+#include "core/modes.h"
+#include "core/version.h"
+#include "net/tls/keys.h"
+#include "node/log/directory.h"
+
+namespace distdb {
+namespace {
+
+Driver::Now ReadClocks() {
+  const auto wall = std::chrono::system_clock::now().time_since_epoch();
+  return {EventLoop::ReadClock(),
+          WallTime(std::chrono::nanoseconds(wall).count())};
+}
+
+// What a start has to read.
+uint64_t LogFilesBytes(const Directory& directory) {
+  uint64_t bytes = 0;
+  const absl::StatusOr<std::vector<std::string>> names = directory.List();
+  if (!names.ok()) return 0;
+  for (const std::string& name : *names) {
+    std::error_code error;
+    const uint64_t size =
+        std::filesystem::file_size(directory.path() + "/" + name, error);
+    if (absl::StartsWith(name, "log-") && !error) bytes += size;
+  }
+  return bytes;
+}
+
+}  // namespace
+
+absl::Status LocalReplica::Lock() {
+  absl::StatusOr<std::unique_ptr<Directory>> directory =
+      LockDirectory(config_.data_dir(), &progress_.bytes_read);
+  if (!directory.ok()) return directory.status();
+  directory_ = *std::move(directory);
+  progress_.bytes = LogFilesBytes(*directory_);
+  if (config_.mode() == ORDERED) progress_.passes = 3;
+  return absl::OkStatus();
+}
+
+absl::Status LocalReplica::Load(const Start& start) {
+  DISTDB_CHECK(directory_ != nullptr, "it is locked, and loaded only once");
+  Config core = CoreConfig(config_, &digester_);
+  core.joins_from = start.joins_from;
+  core.raft.process = static_cast<uint64_t>(ReadClocks().wall.value());
+  if (start.keys != nullptr) {
+    std::optional<PublicKey> admin;
+    if (config_.has_admin_key()) admin = *ParsePublicKey(config_.admin_key());
+    signer_ =
+        std::make_unique<KeySigner>(start.keys->key(), Pins(config_), admin);
+    noting_signer_ = std::make_unique<NotingSigner>(signer_.get());
+    core.signer = noting_signer_.get();
+  }
+  std::optional<LongStart> meanwhile;
+  meanwhile.emplace(&loop_, start.meanwhile);
+  absl::StatusOr<SegmentedLog::Opened> opened = SegmentedLog::Open(
+      std::move(directory_),
+      LogIdentity{LogClusterId(config_), core.self, core.epoch},
+      config_.segment_bytes(), &payloads_);
+  if (!opened.ok()) return opened.status();
+  payloads_.ReadFrom(opened->log.get());
+  absl::StatusOr<std::unique_ptr<Replica>> replica =
+      Replica::Create(core, opened->records);
+  absl::Status settled;
+  if (replica.ok()) {
+    (*replica)->TellArrivals(&arrivals_);
+    // The log since the last snapshot may be larger than the store, and peers seldom need it.
+    settled = (RowOf(core.mode).commands & kMayTransact) != 0
+                  ? payloads_.KeepOnDisk()
+                  : payloads_.Settle(std::move(opened->records));
+  }
+  meanwhile.reset();
+  if (opened->torn_bytes > 0) {
+    narrator_.Info(
+        "torn_tail",
+        absl::StrCat(opened->torn_file, ": truncated ", opened->torn_bytes,
+                     " bytes of a torn write left by a crash"));
+  }
+  if (!replica.ok()) {
+    return absl::Status(
+        replica.status().code(),
+        absl::StrCat(opened->log->path(), ": ", replica.status().message()));
+  }
+  if (!settled.ok()) return settled;
+  driver_ = std::make_unique<Driver>(
+      *std::move(replica), std::move(opened->log), ReadClocks, start.host);
+  sync_ = std::make_unique<SyncThread>(&loop_);
+  log_care_ =
+      std::make_unique<LogCare>(config_.log_check_interval_ms() * kMillisecond,
+                                &loop_, driver_.get(), &narrator_);
+  memory_ =
+      std::make_unique<MemoryCare>(config_.memory_max(), start.weak_quorum,
+                                   &loop_, driver_.get(), &narrator_);
+  disk_ = std::make_unique<DiskWatch>(&loop_, driver_.get(), &narrator_);
+  return absl::OkStatus();
+}
+
+absl::Status LocalReplica::BeginRecording() {
+  if (config_.record_file().empty()) return absl::OkStatus();
+  absl::StatusOr<std::unique_ptr<FileRecorder>> recorder =
+      FileRecorder::Create({.path = config_.record_file(),
+                            .bytes = config_.record_bytes(),
+                            .files = config_.record_files(),
+                            .cluster = config_.cluster_id(),
+                            .signer = noting_signer_.get()},
+                           replica(), &narrator_);
+  if (!recorder.ok()) return recorder.status();
+  if ((*recorder)->has_ended()) return absl::OkStatus();
+  recorder_ = *std::move(recorder);
+  driver().SetObserver(recorder_.get());
+  narrator_.Info("recording",
+                 absl::StrCat("recording to ", config_.record_file()));
+  return absl::OkStatus();
+}
+
+void LocalReplica::Turn() {
+  log_care().Turn();
+  disk().Turn();
+  memory().Turn();
+}
+
+void LocalReplica::StartSync() {
+  sync_->Start(
+      [log = &driver().log()] { return log->Sync(); },
+      [this](const absl::Status& status) { driver().OnSynced(status); });
+}
+
+std::optional<Payload> LocalReplica::Read(const Payload& on_disk) {
+  absl::StatusOr<Payload> read = payloads_.TryBorrow(on_disk);
+  if (read.ok()) return *std::move(read);
+  const std::string why(read.status().message());
+  if (!std::exchange(has_logged_read_error_, true))
+    narrator_.Error("log_damaged",
+                    why + "; the peer gets a snapshot, or asks another node");
+  if (replica().config().mode == Mode::kRaft) {
+    loop_.Post([this, why] {
+      driver().Handle(LoadFailed{LoadFailed::kRecoveredEntry, why});
+    });
+  }
+  return std::nullopt;
+}
+
+Vitals LocalReplica::OwnVitals() const {
+  return {.disk_is_full = driver().disk_is_full(),
+          .disk_hangs = disk().hangs(),
+          .disk_is_nearly_full = disk().is_nearly_full(),
+          .wall_now = WallTime(absl::GetCurrentTimeNanos()),
+          .log_time = replica().LogClock(),
+          .release = Release(),
+          .memory_max = memory().max(),
+          .memory_used = memory().used(),
+          .states = replica().Marks()};
+}
+
+}  // namespace distdb

@@ -1,0 +1,123 @@
+// LocalReplica: this node's replica on its write-ahead log, with the monitors of its disk and
+// memory.
+//
+// Reading the log may take minutes, and clients are answered meanwhile. So the object exists before
+// its replica does: see is_loading.
+
+#ifndef DISTDB_NODE_RUN_LOCAL_REPLICA_H_
+#define DISTDB_NODE_RUN_LOCAL_REPLICA_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "core/check.h"
+#include "core/log/directory.h"
+#include "core/log/recovered_payloads.h"
+#include "core/membership/weak_quorum.h"
+#include "core/message.h"
+#include "core/recording/signer_answers.h"
+#include "core/replica.h"
+#include "core/store/arrivals.h"
+#include "core/types.h"
+#include "net/codec/sha256.h"
+#include "net/codec/vitals.h"
+#include "net/event_loop.h"
+#include "net/tls/context.h"
+#include "net/tls/key_signer.h"
+#include "node/config/config.h"
+#include "node/log/sync_thread.h"
+#include "node/run/disk_watch.h"
+#include "node/run/driver.h"
+#include "node/run/file_recorder.h"
+#include "node/run/log_care.h"
+#include "node/run/long_start.h"
+#include "node/run/memory_care.h"
+#include "node/tell/narrator.h"
+
+namespace distdb {
+
+class LocalReplica {
+ public:
+  struct Start {
+    const TlsContext* keys = nullptr;  // Null if the members have none.
+    uint32_t joins_from = 0;           // See Config.
+    // Both outlive the replica.
+    const membership::WeakQuorum* weak_quorum = nullptr;
+    DriverHost* host = nullptr;
+    // An iteration of the event loop. Another thread repeats it while the log is read.
+    std::function<void()> meanwhile;
+  };
+
+  // All arguments outlive this object.
+  LocalReplica(const NodeConfig& config, EventLoop* loop, Narrator* narrator)
+      : config_(config), loop_(*loop), narrator_(*narrator) {}
+
+  // In this order. Errors are those of LockDirectory and SegmentedLog::Open.
+  absl::Status Lock();
+  absl::Status Load(const Start& start);
+  absl::Status BeginRecording();
+
+  // These require Lock.
+  bool has_log() const { return progress_.bytes > 0; }
+  const LoadProgress& progress() const { return progress_; }
+
+  bool is_loading() const { return driver_ == nullptr; }
+  Arrivals* arrivals() { return &arrivals_; }
+
+  // All others require Load.
+  const Replica& replica() const { return Loaded(driver_).replica(); }
+  Driver& driver() const { return Loaded(driver_); }
+  LogCare& log_care() const { return Loaded(log_care_); }
+  DiskWatch& disk() const { return Loaded(disk_); }
+  MemoryCare& memory() const { return Loaded(memory_); }
+  // It also requires keys.
+  const KeySigner& signer() const { return Loaded(signer_); }
+
+  Time NextDeadline() const {
+    return std::min({driver().NextDeadline(), log_care().NextDeadline(),
+                     disk().NextDeadline()});
+  }
+  // Once in each iteration, before the driver's FinishTurn.
+  void Turn();
+  // For DriverHost::StartSync.
+  void StartSync();
+  // Waits for a sync that is running. None may be started afterwards.
+  void StopSyncing() { sync_->Stop(); }
+  // Reads a payload that was left in the log. If that fails, the replica is told.
+  std::optional<Payload> Read(const Payload& on_disk);
+  // All but the URL.
+  Vitals OwnVitals() const;
+
+ private:
+  template <typename T>
+  static T& Loaded(const std::unique_ptr<T>& part) {
+    DISTDB_CHECK(part != nullptr, "the log has been read");
+    return *part;
+  }
+
+  const NodeConfig& config_;
+  EventLoop& loop_;
+  Narrator& narrator_;
+  Sha256Digester digester_;
+  std::unique_ptr<KeySigner> signer_;
+  std::unique_ptr<NotingSigner> noting_signer_;  // The replica uses this one.
+  std::unique_ptr<FileRecorder> recorder_;       // Null unless it records.
+  Arrivals arrivals_;
+  LoadProgress progress_;
+  std::unique_ptr<Directory> directory_;  // From Lock to Load.
+  RecoveredPayloads payloads_;
+  std::unique_ptr<Driver> driver_;
+  std::unique_ptr<SyncThread> sync_;
+  std::unique_ptr<LogCare> log_care_;
+  std::unique_ptr<DiskWatch> disk_;
+  std::unique_ptr<MemoryCare> memory_;
+  bool has_logged_read_error_ = false;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_RUN_LOCAL_REPLICA_H_

@@ -1,0 +1,40 @@
+#include "node/run/request_gate.h"
+
+#include "core/out_of_memory.h"
+
+namespace distdb {
+
+absl::Status RequestGate::CheckAny() const {
+  if (local_.is_loading())
+    return absl::UnavailableError("this node is starting; use another node");
+  if (drains_since_.has_value()) {
+    return absl::UnavailableError(
+        "this node is shutting down, so the request was not applied; use "
+        "another node");
+  }
+  if (members_.tracker().is_leaving()) {
+    return absl::UnavailableError(
+        "this node is no longer a member, so the request was not applied; use "
+        "another node");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RequestGate::CheckWrite(const Request& write, bool restores) {
+  if (peers_.links().StandsAside()) {
+    return absl::UnavailableError(
+        "another process is running as this node, so the request was not "
+        "applied; see this node's log output");
+  }
+  if (!local_.memory().Admits(write.command, restores)) return OutOfMemory();
+  if (write.timeout > 0 ? local_.disk().is_lost() : local_.disk().hangs()) {
+    ++stats_.writes_dropped;
+    return absl::UnavailableError(
+        "this node's disk is unresponsive, so the request was not applied; use "
+        "another node");
+  }
+  local_.memory().NoteTaken(write);
+  return absl::OkStatus();
+}
+
+}  // namespace distdb
