@@ -1,7 +1,4 @@
-// The version of the Debian package that a program came with, as `--version` prints it.
-//
-// It is the time at which the package was made, so a program cannot be compiled with it. It has
-// room for it instead: node/package/build_deb writes it into the program.
+// The program's version. core/BUILD.bazel has its number.
 
 #ifndef DISTDB_CORE_VERSION_H_
 #define DISTDB_CORE_VERSION_H_
@@ -10,7 +7,8 @@
 
 namespace distdb {
 
-// As in "0.20261222.213000"; or "0 (built from source)" of a program that is of no package.
+// "2026.12-20261230033000-8c146054": the number and, where git knows the commit, its time in UTC
+// and its hash. "-dirty" follows if tracked files differ from it. For dpkg, a later one is newer.
 std::string Release();
 
 }  // namespace distdb

@@ -92,10 +92,7 @@ absl::StatusOr<std::optional<KubernetesPlan>> ReadKubernetesFlags(
         absl::StrCat("--name=", plan.name,
                      " names a Service, so it must begin with a letter"));
   }
-  if (plan.image.empty()) {
-    const std::string release = Release();
-    plan.image = "distdb:" + release.substr(0, release.find(' '));
-  }
+  if (plan.image.empty()) plan.image = "distdb:" + Release();
   if (!absl::c_all_of(plan.image, [](char c) {
         return absl::ascii_isalnum(c) || absl::StrContains("-._/:@[]", c);
       })) {

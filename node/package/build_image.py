@@ -4,7 +4,7 @@
   build_image.py ARCHIVE VERSION_FILE DISTDB SIM
 
 There is no base image. One layer has the libraries that the programs load on this machine, and one
-the programs. The archive depends only on those files and on the version.
+the programs. The archive depends only on those files and on the time in VERSION_FILE.
 """
 
 import gzip
@@ -21,7 +21,6 @@ from pathlib import Path, PurePosixPath
 
 USER = 65532
 MEDIA_TYPE = 'application/vnd.oci.image.'
-VERSION_PLACEHOLDER = b'0.00000000.000000'  # See core/version.cc.
 # These are compiled into the programs, so ldd does not list them.
 STATIC_PACKAGES = ('libabsl-dev', 'liblua5.1-0-dev', 'lua-bitop-dev', 'lua-cjson-dev',
                    'rapidjson-dev')
@@ -105,13 +104,6 @@ def architecture() -> str:
     return output_of('dpkg', '--print-architecture').strip()
 
 
-def with_version(program: str, version: str) -> Entry:
-    content = Path(program).read_bytes()
-    if content.count(VERSION_PLACEHOLDER) != 1:
-        raise SystemExit(f'build_image: {program} has no place for its version')
-    return Entry(content.replace(VERSION_PLACEHOLDER, version.encode()), 0o755)
-
-
 def digest_of(content: bytes) -> str:
     return 'sha256:' + hashlib.sha256(content).hexdigest()
 
@@ -163,9 +155,9 @@ def main(archive: str, version_file: str, distdb: str, sim: str) -> None:
     if not stamp:
         raise SystemExit(f'build_image: {version_file} has no line `BUILD_TIMESTAMP SECONDS`')
     built = time.gmtime(int(stamp[1]))
-    version = time.strftime('0.%Y%m%d.%H%M%S', built)  # As in build_deb.
-    programs = {'usr/bin/distdb': with_version(distdb, version),
-                'usr/bin/distdb-sim': with_version(sim, version)}
+    version = output_of(distdb, '--version').split()[1]
+    programs = {'usr/bin/distdb': Entry(Path(distdb).read_bytes(), 0o755),
+                'usr/bin/distdb-sim': Entry(Path(sim).read_bytes(), 0o755)}
     layers = [tar_of(system_layer([distdb, sim])), tar_of(programs)]
     Path(archive).write_bytes(
         archive_of(layers, version, time.strftime('%Y-%m-%dT%H:%M:%SZ', built)))

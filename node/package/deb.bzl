@@ -4,13 +4,11 @@ def _impl(ctx):
     package = ctx.actions.declare_file("distdb.deb")
     ctx.actions.run(
         executable = ctx.executable.script,
-        # The time of the build is in version_file: a later package is a newer one.
-        inputs = ctx.files.files + ctx.files.examples + [ctx.file.service, ctx.version_file],
+        inputs = ctx.files.files + ctx.files.examples + [ctx.file.service],
         tools = [ctx.executable.distdb, ctx.executable.sim],
         outputs = [package],
         arguments = [
             package.path,
-            ctx.version_file.path,
             ctx.executable.distdb.path,
             ctx.executable.sim.path,
             ctx.file.service.path,

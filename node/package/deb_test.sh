@@ -6,21 +6,22 @@ build=$1
 shift
 cd "$TEST_TMPDIR"
 runfiles=("${@/#/$OLDPWD/}")
-echo 'BUILD_TIMESTAMP 86400' >version
-"$OLDPWD/$build" distdb.deb version "${runfiles[@]}"
+"$OLDPWD/$build" distdb.deb "${runfiles[@]}"
 dpkg-deb --extract distdb.deb root
 dpkg-deb --control distdb.deb control
 export PATH=$PWD/root/usr/bin:$PATH
 
 echo "== what it depends on, and its version"
-grep -qx 'Version: 0.19700102.000000' control/control
+version=$(sed -n 's/^Version: //p' control/control)
+# Earlier packages were numbered by the time of their build.
+dpkg --compare-versions "$version" gt 0.20991231.235959
 grep -E '^Depends: .*libc6.*libssl' control/control
 
 echo "== the programs, and their manual pages"
-[[ $(distdb --version) == 'distdb 0.19700102.000000' ]]
+[[ $(distdb --version) == "distdb $version" ]]
 [[ $(distdb version) == "$(distdb --version)" ]]
-[[ $(distdb-sim --version) == 'distdb-sim 0.19700102.000000' ]]
-[[ $("$OLDPWD/$1" --version) == 'distdb 0 (built from source)' ]]
+[[ $(distdb-sim --version) == "distdb-sim $version" ]]
+[[ $("$OLDPWD/$1" --version) == "distdb $version" ]]
 distdb-sim fuzz --seeds=3 | grep 'failed=0'
 zcat root/usr/share/man/man1/distdb.1.gz | grep -F 'distdb serve [\-\-flag'
 zcat root/usr/share/man/man1/distdb.1.gz | grep -F 'peer_turned_away'

@@ -21,7 +21,7 @@ from typing import Any
 from containers import job_command, job_completions
 
 PROGRAMS = sys.argv[1:]
-VERSION = '0.19700102.000000'
+VERSION = subprocess.check_output([PROGRAMS[0], '--version'], text=True).split()[1]
 
 
 def build(folder: Path, name: str) -> bytes:
