@@ -12,7 +12,7 @@ OUTSIDE = re.compile(
     r'|(event|signal)fd|timerfd_\w+|getaddrinfo|gethostbyname\w*|getifaddrs'
     r'|time|times|clock|clock_\w+|gettimeofday|timespec_get|(nano|u)?sleep|alarm|setitimer'
     r'|timer_\w+|getrandom|getentropy|arc4random\w*|mko?stemps?'
-    r'|pthread_(create|join|detach|cond_(signal|broadcast|\w*wait))|sem_\w+'
+    r'|pthread_(create|join|detach|once|cond_(signal|broadcast|\w*wait))|sem_\w+'
     r'|v?fork|exec\w+|posix_spawnp?|system|kill|getpid|waitpid|_Exit|abort'
     r'|pwrite|f(data)?sync|syncfs|sync_file_range|(posix_)?fallocate|ftruncate|flock|statv?fs'
     r')(64)?')

@@ -3,6 +3,7 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <crypt.h>
 #include <openssl/rand.h>
+#include <openssl/ssl.h>
 #include <sodium.h>
 #include <sys/random.h>
 
@@ -70,6 +71,8 @@ std::string SignedText(const unsigned char* key, const unsigned char* signature,
 }  // namespace
 
 void PrepareLibraries() {
+  // The real machine's openssl.cnf would choose ciphers and curves, and so change each run.
+  OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
   static constexpr RAND_METHOD kMethod{.bytes = &DrawBytes,
                                        .pseudorand = &DrawBytes,
                                        .status = [] { return 1; }};

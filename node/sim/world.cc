@@ -176,6 +176,7 @@ struct SharedResult {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   const itimerval limit{.it_value = {.tv_sec = sim::kSeedSecondsMax}};
   setitimer(ITIMER_VIRTUAL, &limit, nullptr);
+  alarm(10 * sim::kSeedSecondsMax);  // A fiber that really blocks takes no CPU time.
   const sim::RunResult result = RunHere(plan, dir, /*out=*/nullptr);
   shared = {true,          result.events,  result.end,
             result.faults, result.checked, result.gave_up};
@@ -229,7 +230,7 @@ sim::RunResult RunInChild(const Plan& plan, const std::string& dir,
   if (!shared.is_complete) {
     const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     result.violation = {
-        .property = signal == SIGVTALRM ? Property::kHang : Property::kCrash,
+        .property = signal == SIGVTALRM || signal == SIGALRM ? Property::kHang : Property::kCrash,
         .what = absl::StrCat("the real process ended by ", strsignal(signal))};
   } else if (shared.violated.has_value()) {
     result.violation = {.property = *shared.violated,

@@ -140,6 +140,19 @@ TEST_P(ContractTest, EpollReportsLevelsAndEdgesAlsoWhenItIsNested) {
   });
 }
 
+TEST_P(ContractTest, ThreadsShareAFutureThatWaits) {
+  Check([] {
+    const std::shared_future<int> shared =
+        std::async(std::launch::deferred, [] {
+          std::this_thread::sleep_for(std::chrono::milliseconds(5));
+          return 7;
+        });
+    std::thread other([shared] { EXPECT_EQ(shared.get(), 7); });
+    EXPECT_EQ(shared.get(), 7);
+    other.join();
+  });
+}
+
 TEST_P(ContractTest, ThreadsWaitForEachOtherAndForTheClock) {
   Check([] {
     std::mutex mutex;

@@ -118,6 +118,19 @@ int pthread_detach(pthread_t thread) noexcept {
   return 0;
 }
 
+// A std::future computes its value in here, and may wait meanwhile.
+int pthread_once(pthread_once_t* once, void (*body)()) {
+  constexpr int kRunning = 1;  // As glibc has it.
+  constexpr int kDone = 2;
+  if (*once == kDone) return 0;
+  DISTDB_SIMULATED(pthread_once, once, body);
+  host->scheduler().Await(once, kNever,
+                          [once] { return (*once & kRunning) == 0; });
+  const int result = DISTDB_REAL(pthread_once)(once, body);
+  host->scheduler().Wake(once);
+  return result;
+}
+
 int pthread_cond_broadcast(pthread_cond_t* condition) noexcept {
   DISTDB_SIMULATED(pthread_cond_broadcast, condition);
   host->scheduler().Wake(condition);
