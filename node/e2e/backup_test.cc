@@ -16,6 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "core/store/restore_state.h"
 #include "net/resp/client.h"
 #include "node/command/child_process.h"
 #include "node/command/database_client.h"
