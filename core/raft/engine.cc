@@ -394,7 +394,10 @@ void Engine::ApplyCommitted(Effects& effects) {
   }
 
   reads_.Release();
-  Compact(node_.compactor.replicated_index());
+  // A leader without followers gets no acknowledgement that would compact its log.
+  const bool is_alone = node_.IsLeader() && node_.others().empty();
+  Compact(is_alone ? replication_.ReplicatedIndex()
+                   : node_.compactor.replicated_index());
 }
 
 void Engine::Compact(Index replicated) {

@@ -164,6 +164,15 @@ TEST(EngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
   }
 }
 
+// Until then a burst of large writes would take twice its memory.
+TEST(EngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
+  Cluster cluster = MakeCluster(1);
+  cluster.Run();
+  cluster.Put(0, "name", "alice");
+  cluster.Settle();
+  EXPECT_EQ(cluster.replica(0).Memory().retained_payloads, 0u);
+}
+
 TEST(EngineTest, WritesGoOnWithoutTheLeader) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
