@@ -39,7 +39,7 @@ ABSL_FLAG(bool, force, false,
           "not suffice.");
 ABSL_FLAG(bool, dry_run, false,
           "Verify the file, and write nothing. With --dir or --addr, also "
-          "check that the cluster can take it.");
+          "check that an empty cluster can take it, or with --force any.");
 ABSL_FLAG(bool, abandon, false,
           "Instead of restoring: delete what an unfinished restore has "
           "written, so that the cluster is empty and serves clients again.");
@@ -155,13 +155,14 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   }
   if (!keys.ok()) return Fail(kExitFailed, keys.status());
   if (*keys > 0 && !is_forced) {
-    return Fail(
-        kExitBadUsage,
-        absl::StrCat(
-            "the cluster holds ", *keys,
-            " keys; restore into an empty one, or overwrite them with --force",
-            demands.has_mod_revisions ? ", which also compacts all history"
-                                      : ""));
+    const std::string refusal = absl::StrCat(
+        "the cluster holds ", *keys,
+        " keys; restore into an empty one, or overwrite them with --force",
+        demands.has_mod_revisions ? ", which also compacts all history" : "");
+    if (!absl::GetFlag(FLAGS_dry_run)) return Fail(kExitBadUsage, refusal);
+    // Scripts verify a backup with the flags of the cluster that it came from.
+    Warn(refusal);
+    return kExitDone;
   }
   const absl::StatusOr<std::string> status = client.Status();
   if (!status.ok()) return Fail(kExitFailed, status.status());
