@@ -653,14 +653,12 @@ TEST_P(EtcdGrpcModesTest, AClusterOfTheFirstFormatIsUpgradedOnce) {
   ASSERT_TRUE(Eventually([&] {
     return RunDistdb(upgrade).exit == ChildExit{0, 0};
   }));
-  const int latest = GetParam() == RAFT ? 2 : 4;
-  EXPECT_THAT(RunDistdb(upgrade).err,
-              HasSubstr(absl::StrCat("has entry format ", latest)));
+  EXPECT_THAT(RunDistdb(upgrade).err, HasSubstr("has entry format 4"));
   cluster_.EndAll(SIGKILL);
   cluster_.StartAll();
   for (int id = 1; id <= nodes; ++id)
     EXPECT_TRUE(Eventually(
-        [&] { return cluster_.Counter(id, "entry_format") == latest; }));
+        [&] { return cluster_.Counter(id, "entry_format") == 4; }));
 }
 
 TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {
