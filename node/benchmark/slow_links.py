@@ -197,6 +197,7 @@ def main() -> int:
     if not all(map(network.can, lines)):
         print('skipped: links with delay or loss. This kernel has no netem; install vde-switch '
               'and vde-wirefilter', file=sys.stderr)
+        return 3  # Incomplete, as for the simulator's campaigns.
     return 0
 
 
