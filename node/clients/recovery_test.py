@@ -2,6 +2,7 @@
 """Real nodes on a bad day: full memory, damaged logs, restores that cannot fit, dead endpoints."""
 
 import base64
+import functools
 import signal
 import subprocess
 import unittest
@@ -31,8 +32,20 @@ class RecoveryTest(unittest.TestCase):
                 config.write(setting)
             cluster.start(node)
         wait_for('the endpoints', lambda: all(
-            cluster.redis(node)('DBSIZE') for node in cluster.endpoints))
+            cluster.redis(node)('DEL', 'k') for node in cluster.endpoints))
         return cluster
+
+    def test_a_change_at_the_start_waits_for_the_endpoints_of_init(self) -> None:
+        cluster = self.enterContext(EndpointCluster(DISTDB, endpoints=2))
+        cluster.init()
+        for node in 1, 2:  # They confirm the members, but commit nothing.
+            cluster.start(node)
+            wait_for('a voter', functools.partial(cluster.status, node))
+        with subprocess.Popen([DISTDB, 'grant', 'app', '--quota=8MiB', f'--dir={cluster.folder}'],
+                              stdout=subprocess.PIPE, text=True) as grant:
+            for node in range(3, 7):
+                cluster.start(node)
+            self.assertIn(f'nodes=5,6 quota={8 << 20}', grant.communicate()[0])
 
     def test_history_fills_no_cluster_of_prefix_grants(self) -> None:
         cluster = self.start_endpoints(1, f'memory_max: {32 << 20}\n')

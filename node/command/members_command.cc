@@ -76,6 +76,7 @@ constexpr absl::Duration kLook = absl::Milliseconds(200);
 constexpr Duration kAskAgain = 2 * kSecond;
 // How long to wait for a removed node to end; a liar may never.
 constexpr absl::Duration kEndWait = absl::Seconds(3);
+constexpr absl::Duration kFirstConfigurationsWait = absl::Seconds(15);
 
 using membership::ChangeCommand;
 using membership::Listed;
@@ -446,9 +447,32 @@ absl::StatusOr<ClusterListing> LookAtAll(const DatabaseClient& client,
   return ExplainUnconfirmed(listing.status(), dir, first);
 }
 
+// A new cluster commits the endpoints and the grant that `init` has signed. Another change would
+// take the number of one of those configurations, and so void the rest.
+absl::Status AwaitFirstConfigurations(const DatabaseClient& client,
+                                      const ClusterListing& first) {
+  const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
+  const auto count = static_cast<uint32_t>(
+      AnyConfigIn(dir).value_or(NodeConfig()).first_configurations_size());
+  if (dir.empty() || first.number >= count) return absl::OkStatus();
+  for (const absl::Time until = absl::Now() + kFirstConfigurationsWait;
+       absl::Now() < until; absl::SleepFor(kLook)) {
+    const absl::StatusOr<ClusterListing> seen =
+        LookAtAll(client, first, /*is_first_look=*/false);
+    if (seen.ok() && seen->number >= count) return absl::OkStatus();
+  }
+  return absl::UnavailableError(absl::StrCat(
+      "the cluster has not yet added the endpoints of `distdb init`; start its "
+      "voters, and repeat the command. If they log that first_configurations "
+      "does not match, delete those lines in ",
+      dir));
+}
+
 // Does the I/O for the steps of a ChangeCommand.
 absl::Status Run(DatabaseClient& client, const ClusterListing& first,
                  membership::ChangeRequest request) {
+  if (absl::Status begun = AwaitFirstConfigurations(client, first); !begun.ok())
+    return begun;
   const Verb verb = request.verb;
   const bool trusts_none = verb == Verb::kUpgrade || IsOrderedByFiles();
   request.is_sure = absl::GetFlag(FLAGS_yes);
@@ -711,6 +735,8 @@ int WithAgreedListing(
     absl::FunctionRef<int(DatabaseClient&, const ClusterListing&)> run) {
   return WithCluster(
       /*leaving=*/0, [&](DatabaseClient& client, const ClusterListing& first) {
+        const absl::Status begun = AwaitFirstConfigurations(client, first);
+        if (!begun.ok()) return ExitCode(begun);
         const absl::StatusOr<ClusterListing> agreed =
             LookAtAll(client, first, /*is_first_look=*/true);
         if (!agreed.ok()) return ExitCode(agreed.status());
