@@ -9,7 +9,7 @@ Each library has a small test program, which connects with the library's default
 pipelines, a transaction and a scan for a client library, expiry for a cache, and scripts for a lock
 or rate limiter. Then its node is restarted, and the program must continue. The latest release of
 each library is installed into a temporary directory with its language's package manager; if that is
-missing, the library is skipped with a message. Exits with 1 if a program fails.
+missing, the library is skipped with a message. Exits with 1 if one is skipped or fails.
 """
 
 import argparse
@@ -321,7 +321,7 @@ def try_library(library: Library, nodes: Cluster | EtcdInstead, folder: Path) ->
     """False if it fails; says how far it came."""
     if not shutil.which(library.tool):
         print(f'{library.name:24}skipped: {library.tool} is not installed')
-        return True
+        return False
     place = folder / library.name
     place.mkdir()
     try:
