@@ -657,8 +657,8 @@ TEST_P(EtcdGrpcModesTest, AClusterOfTheFirstFormatIsUpgradedOnce) {
   cluster_.EndAll(SIGKILL);
   cluster_.StartAll();
   for (int id = 1; id <= nodes; ++id)
-    EXPECT_TRUE(Eventually(
-        [&] { return cluster_.Counter(id, "entry_format") == 4; }));
+    EXPECT_TRUE(
+        Eventually([&] { return cluster_.Counter(id, "entry_format") == 4; }));
 }
 
 TEST_F(EtcdGrpcTest, TheLargestPutIsRestoredAndOnlyThenIsTheClusterReady) {

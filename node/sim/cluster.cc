@@ -1,7 +1,6 @@
 #include "node/sim/cluster.h"
 
-#include <openssl/ssl.h>
-
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -17,6 +16,7 @@
 #include "core/modes.h"
 #include "node/config/config.h"
 #include "node/sim/program.h"
+#include "node/sim/tls_clients.h"
 
 namespace distdb::node_sim {
 namespace {
@@ -40,6 +40,17 @@ std::string WithField(const std::string& config, const std::string& name,
 
 }  // namespace
 
+std::vector<std::string> LogFilesOf(const Node& node) {
+  std::vector<std::string> files;
+  for (const auto& file : std::filesystem::directory_iterator(
+           absl::StrCat(node.dir, "/node-", node.id))) {
+    if (absl::StartsWith(file.path().filename().string(), "log"))
+      files.push_back(file.path());
+  }
+  std::ranges::sort(files);
+  return files;
+}
+
 std::string LastLineOf(const host::Process& process) {
   const std::vector<std::string> lines =
       absl::StrSplit(process.output, '\n', absl::SkipEmpty());
@@ -61,6 +72,7 @@ host::Machine& Cluster::NewMachine() {
   machine.drift_ppm =
       dice.Within(2 * plan_.drift_ppm_max) - plan_.drift_ppm_max;
   machine.wall_offset = dice.Within(plan_.drift_ppm_max * 100 * kMicrosecond);
+  machine.open_files_max = plan_.open_files_max;
   return machine;
 }
 
@@ -96,6 +108,14 @@ void Cluster::Create() {
   }
   if (plan_.layout == Plan::Layout::kOpenHosts)
     words.insert(words.end(), {"--open_to_all", "--allow_plain_http"});
+  const std::string own = dir_ + "-tls";
+  if (plan_.layout == Plan::Layout::kOwnCertificates) {
+    own_ca_.emplace(Dice(plan_.seed).For(own), own + "/ca.crt");
+    RenewOwnCertificate();
+    words.insert(words.end(), {"--cert_file=" + own + "/server.crt",
+                               "--key_file=" + own + "/server.key",
+                               "--trusted_ca_file=" + own + "/ca.crt"});
+  }
   const host::Process& init = StartLocalCommand(words);
   host_.AwaitEnd(init);
   story_.Expect(Property::kCrash, init.status == 0,
@@ -119,24 +139,41 @@ void Cluster::ShutDown() {
   }
 }
 
-Access Cluster::AccessTo(const std::string& application) {
+Access Cluster::Trusting(const std::string& ca_file,
+                         const std::string& certificate) {
+  Dice dice = Dice(plan_.seed).For(ca_file + certificate);
+  return {
+      .tls = NewTlsClient(dice, ca_file, certificate, /*is_http2=*/false),
+      .http2_tls = NewTlsClient(dice, ca_file, certificate, /*is_http2=*/true)};
+}
+
+Access Cluster::IssueAccess(const std::string& name, Duration lifetime) {
+  const std::string stem = absl::StrCat(dir_, "-tls/", name);
+  own_ca_->IssueForClient(stem, name, lifetime);
+  return Trusting(dir_ + "-tls/ca.crt", stem);
+}
+
+Access Cluster::AccessTo(const NodeConfig& config) {
   if (!plan_.has_tls()) {
     return root_password_.empty()
                ? Access()
                : Access{.user = "root", .password = root_password_};
   }
-  const auto [found, is_new] = credentials_.try_emplace(application);
-  Access& access = found->second;
-  if (!is_new) return access;
   const std::string folder =
-      application.empty() ? dir_ : absl::StrCat(dir_, "/for-", application);
-  access.password =
-      std::string(absl::StripAsciiWhitespace(TextOf(folder + "/password")));
-  access.tls = Trust(folder + "/ca.pem").value();
-  access.http2_tls = Trust(folder + "/ca.pem").value();
-  constexpr unsigned char kProtocols[] = {2, 'h', '2'};
-  SSL_CTX_set_alpn_protos(access.http2_tls.get(), kProtocols,
-                          sizeof(kProtocols));
+      config.application().empty()
+          ? dir_
+          : absl::StrCat(dir_, "/for-", config.application());
+  const auto [found, is_new] = credentials_.try_emplace(folder);
+  Access& access = found->second;
+  if (is_new && config.client_certificate_required()) {
+    own_ca_->IssueForClient(folder + "/client", "application",
+                            24 * 3'600 * kSecond);  // Commands find it there.
+    access = Trusting(folder + "/ca.pem", folder + "/client");
+  } else if (is_new) {
+    access = Trusting(folder + "/ca.pem", "");
+    access.password =
+        std::string(absl::StripAsciiWhitespace(TextOf(folder + "/password")));
+  }
   return access;
 }
 
@@ -156,7 +193,7 @@ void Cluster::Deploy(int id, host::Machine& machine, bool votes) {
       .machine = machine,
       .dir = absl::StrCat(machine.name, ".", nodes_.size()),
       .key = own.public_key(),
-      .access = AccessTo(config.application()),
+      .access = AccessTo(config),
       .peer = ParseEndpoint(own.peer_address()).value(),
       .votes = votes,
       .serves = plan_.endpoints == 0 ||
@@ -175,7 +212,7 @@ void Cluster::Deploy(int id, host::Machine& machine, bool votes) {
   });
 }
 
-void Cluster::CopyConfig(const Node& node) const {
+void Cluster::CopyConfig(const Node& node, const std::string& more) const {
   const bool is_local = plan_.layout == Plan::Layout::kLoopback;
   std::string config =
       WithField(TextOf(ConfigPath(node.id)), "http_address",
@@ -183,7 +220,7 @@ void Cluster::CopyConfig(const Node& node) const {
                              node.access.http.port, "\""));
   for (const auto& [name, value] : plan_.settings)
     config = WithField(config, name, value);
-  std::ofstream(node.dir + "/node.textproto") << config;
+  std::ofstream(node.dir + "/node.textproto") << config << more;
 }
 
 void Cluster::CopyMembersFile() const {
@@ -232,6 +269,14 @@ void Cluster::Supervise(Node& node) {
     const int status = *node.process->status;
     if (status == host::kKilled) continue;
     story_.Tell(node.name(), absl::StrCat("(exits with ", status, ")"));
+    if (node.is_corrupted &&
+        absl::StrContains(node.process->output, "corrupt")) {
+      story_.Tell("operator", "removes the log of " + node.name());
+      for (const std::string& file : LogFilesOf(node))
+        std::filesystem::remove(file);
+      node.is_corrupted = false;
+      node.may_fail = true;
+    }
     node.may_fail |= disk.failed_syncs > failed_syncs ||
                      (disk.fills > 0 && !absl::StrContains(node.process->output,
                                                            "serving clients"));

@@ -9,6 +9,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,8 @@
 #include "core/types.h"
 #include "net/socket.h"
 #include "net/tls/client_port.h"
+#include "node/config/config.pb.h"
+#include "node/sim/own_ca.h"
 #include "node/sim/plan.h"
 #include "node/sim/story.h"
 #include "sim/host/host.h"
@@ -45,12 +48,15 @@ struct Node {
   bool votes = false;
   bool serves = false;  // Under grants, only endpoints do.
   bool is_byzantine = false;
-  bool is_leaving = false;  // A command may have removed or replaced it.
-  int holds = 0;            // It is not started while there are any.
-  bool may_fail = false;    // A fault gives its process a cause to exit.
+  bool is_leaving = false;    // A command may have removed or replaced it.
+  int holds = 0;              // It is not started while there are any.
+  bool may_fail = false;      // A fault gives its process a cause to exit.
+  bool is_corrupted = false;  // If it refuses its log, that is removed.
   host::Process* process = nullptr;
 };
 
+// The segments and snapshots, oldest first.
+std::vector<std::string> LogFilesOf(const Node& node);
 std::string LastLineOf(const host::Process& process);
 
 class Cluster {
@@ -73,11 +79,15 @@ class Cluster {
   // Copies the node's files from the operator's directory to the machine, unless its key is the
   // same.
   void Deploy(int id, host::Machine& machine, bool votes);
-  void CopyConfig(const Node& node) const;
+  // With `more` appended.
+  void CopyConfig(const Node& node, const std::string& more = "") const;
   void CopyMembersFile() const;
   // Gives the machine of each node another address, and edits the operator's files. The nodes are
   // down.
   void ChangeAddresses();
+  // With the operator's own certificates: a client's whose validity ends after `lifetime`.
+  Access IssueAccess(const std::string& name, Duration lifetime);
+  void RenewOwnCertificate() { own_ca_->IssueForServers(dir_ + "-tls/server"); }
   // From now on clients and commands sign in as root.
   void UseRoot(const std::string& password);
 
@@ -96,15 +106,18 @@ class Cluster {
 
  private:
   void Supervise(Node& node);
-  Access AccessTo(const std::string& application);
+  Access AccessTo(const NodeConfig& config);
+  // `certificate` is the stem of the files of one, or "".
+  Access Trusting(const std::string& ca_file, const std::string& certificate);
 
   const std::string dir_;
   const Plan& plan_;
   host::Host& host_;
   Story& story_;
   host::Machine& operator_machine_;
+  std::optional<OwnCa> own_ca_;
   std::deque<Node> nodes_;
-  std::map<std::string, Access> credentials_;  // By application.
+  std::map<std::string, Access> credentials_;  // By their folder.
   std::string root_password_;
   int machines_ = 0;
 };

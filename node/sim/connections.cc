@@ -111,10 +111,11 @@ absl::Status EtcdConnection::Break() {
 
 absl::Status EtcdConnection::Connect() {
   if (grpc_ != nullptr || stream_ != nullptr) return absl::OkStatus();
-  auto stream = Dial(access_.http, is_grpc_ ? access_.http2_tls : access_.tls);
+  const bool is_http2 = transport_ != Transport::kJson;
+  auto stream = Dial(access_.http, is_http2 ? access_.http2_tls : access_.tls);
   if (!stream.ok()) return stream.status();
   fd_ = (*stream)->socket().get();
-  if (is_grpc_) {
+  if (is_http2) {
     grpc_ = std::make_unique<GrpcTestClient>(*std::move(stream));
   } else {
     stream_ = *std::move(stream);
@@ -146,16 +147,37 @@ absl::Status EtcdConnection::Open(absl::string_view name,
 
 absl::Status EtcdConnection::Send(absl::string_view name,
                                   const EtcdMessage& request) {
+  const EtcdMethod& method = *FindEtcdMethod(name).value();
+  if (transport_ == Transport::kGrpc) {
+    return OpenGrpc(absl::StrCat("/", method.rpc->service()->full_name(), "/",
+                                 method.rpc->name()),
+                    request.SerializeAsString(),
+                    /*is_last=*/!method.rpc->client_streaming());
+  }
   if (absl::Status connected = Connect(); !connected.ok()) return connected;
-  if (!is_grpc_)
-    return SendHttp(absl::StrCat("POST /v3/", name), ToJson(request));
-  const google::protobuf::MethodDescriptor& rpc =
-      *FindEtcdMethod(name).value()->rpc;
-  call_ = grpc_->Call(
-      absl::StrCat("/", rpc.service()->full_name(), "/", rpc.name()), token_);
-  grpc_->Say(call_, request.SerializeAsString(),
-             /*is_last=*/!rpc.client_streaming());
+  const std::string path = absl::StrCat("/v3/", method.name);
+  if (transport_ == Transport::kJson)
+    return SendHttp("POST " + path, ToJson(request));
+  call_ = grpc_->Request("POST", path, ToJson(request),
+                         {{"authorization", token_}});
   return absl::OkStatus();
+}
+
+absl::Status EtcdConnection::OpenGrpc(const std::string& path,
+                                      absl::string_view message, bool is_last) {
+  if (absl::Status connected = Connect(); !connected.ok()) return connected;
+  call_ = grpc_->Call(path, token_);
+  grpc_->Say(call_, message, is_last);
+  return absl::OkStatus();
+}
+
+void EtcdConnection::Say(const EtcdMessage& request) {
+  if (grpc_ != nullptr)
+    grpc_->Say(call_, request.SerializeAsString(), /*is_last=*/false);
+}
+
+void EtcdConnection::Cancel() {
+  if (grpc_ != nullptr) grpc_->Cancel(call_);
 }
 
 absl::Status EtcdConnection::SendHttp(absl::string_view head,
@@ -219,20 +241,41 @@ absl::StatusOr<std::string> EtcdConnection::ReadHttp(Time deadline) {
   return *std::move(body);
 }
 
-absl::Status EtcdConnection::Next(EtcdMessage* response, Duration patience) {
-  const Time deadline = Now() + patience;
-  if (is_grpc_) return NextOfGrpc(response, deadline);
+absl::StatusOr<std::string> EtcdConnection::NextLine(Time deadline) {
+  const auto take = [](std::string& lines) {
+    std::string line = lines.substr(0, lines.find('\n'));
+    lines.erase(0, line.size() + 1);
+    return line;
+  };
+  if (transport_ == Transport::kJsonOverHttp2) {
+    if (!AwaitHttp2(deadline, [](const auto& answer) {
+          return absl::StrContains(answer.body, '\n');
+        }))
+      return Break();
+    GrpcTestClient::Answer& answer = grpc_->At(call_);
+    if (answer.body.empty()) return Break();
+    http_status_ = NumberAfter(answer.headers[":status"], "");
+    return take(answer.body);
+  }
+  if (stream_ == nullptr) return Break();
   // The messages of a stream are lines, which need not be its chunks.
   while (!absl::StrContains(lines_, '\n')) {
-    const absl::StatusOr<std::string> more = ReadHttp(deadline);
-    if (!more.ok()) return more.status();
-    absl::StrAppend(&lines_, *more, content_length_.has_value() ? "\n" : "");
+    absl::StatusOr<std::string> more = ReadHttp(deadline);
+    if (!more.ok() || content_length_.has_value()) return more;
+    lines_ += *more;
   }
-  const std::string line = lines_.substr(0, lines_.find('\n'));
-  lines_.erase(
-      0, content_length_.has_value() ? std::string::npos : line.size() + 1);
+  return take(lines_);
+}
+
+absl::Status EtcdConnection::Next(EtcdMessage* response, Duration patience) {
+  const Time deadline = Now() + patience;
+  if (transport_ == Transport::kGrpc) return NextOfGrpc(response, deadline);
+  const absl::StatusOr<std::string> next = NextLine(deadline);
+  if (!next.ok()) return next.status();
+  const std::string& line = *next;
   if (http_status_ != 200 || absl::StartsWith(line, "{\"error\"")) {
-    if (!content_length_.has_value()) Break().IgnoreError();
+    if (stream_ != nullptr && !content_length_.has_value())
+      Break().IgnoreError();
     return EtcdError(std::max(NumberAfter(line, "code\":"), 2), line);
   }
   absl::string_view json = line;
@@ -242,24 +285,34 @@ absl::Status EtcdConnection::Next(EtcdMessage* response, Duration patience) {
   return FromJson(json, *response);
 }
 
-absl::Status EtcdConnection::NextOfGrpc(EtcdMessage* response, Time deadline) {
-  while (true) {
+bool EtcdConnection::AwaitHttp2(
+    Time deadline,
+    absl::FunctionRef<bool(const GrpcTestClient::Answer&)> has_come) {
+  while (grpc_ != nullptr) {
     // The second call sends what the first one has made room for.
     const bool is_open = grpc_->Go() && grpc_->Go();
-    GrpcTestClient::Answer& answer = grpc_->At(call_);
-    if (!answer.messages.empty()) {
-      const bool is_valid = response == nullptr ||
-                            response->ParseFromString(answer.messages.front());
-      answer.messages.erase(answer.messages.begin());
-      return is_valid ? absl::OkStatus()
-                      : absl::DataLossError("the response is malformed");
-    }
-    if (answer.code.value_or(0) != 0)
-      return EtcdError(*answer.code, answer.why);
-    if (!is_open || answer.is_over || Now() >= deadline) return Break();
+    if (has_come(grpc_->At(call_)) || grpc_->At(call_).is_over) return true;
+    if (!is_open || Now() >= deadline) return false;
     // It may wait for room to send, too.
     AwaitReady(fd_, POLLIN, std::min(deadline, Now() + 100 * kMillisecond));
   }
+  return false;
+}
+
+absl::Status EtcdConnection::NextOfGrpc(EtcdMessage* response, Time deadline) {
+  if (!AwaitHttp2(deadline, [](const auto& answer) {
+        return !answer.messages.empty() || answer.code.value_or(0) != 0;
+      }))
+    return Break();
+  GrpcTestClient::Answer& answer = grpc_->At(call_);
+  if (answer.messages.empty())
+    return answer.code.value_or(0) != 0 ? EtcdError(*answer.code, answer.why)
+                                        : Break();
+  const bool is_valid =
+      response == nullptr || response->ParseFromString(answer.messages.front());
+  answer.messages.erase(answer.messages.begin());
+  return is_valid ? absl::OkStatus()
+                  : absl::DataLossError("the response is malformed");
 }
 
 int EtcdConnection::Get(absl::string_view path) {

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -51,18 +52,29 @@ class RedisConnection {
 
 class EtcdConnection {
  public:
-  // Without `is_grpc` it sends JSON over HTTP/1.1.
-  EtcdConnection(Access access, bool is_grpc)
-      : access_(std::move(access)), is_grpc_(is_grpc) {}
+  explicit EtcdConnection(Access access, Transport transport = Transport::kGrpc)
+      : access_(std::move(access)), transport_(transport) {}
 
-  // `name` is as in JSON: "kv/put".
+  // `name` is as in JSON, "kv/put", or a path of gRPC.
   absl::Status Call(absl::string_view name, const EtcdMessage& request,
                     EtcdMessage* response = nullptr);
   // The same in two steps. Next can be repeated for a stream, and then has `patience`.
   absl::Status Open(absl::string_view name, const EtcdMessage& request);
   absl::Status Next(EtcdMessage* response, Duration patience);
-  // The HTTP status of a page, or 0. Requires JSON.
+  void Close() { Break().IgnoreError(); }
+  // The HTTP status of a page, or 0. Requires HTTP/1.
   int Get(absl::string_view path);
+
+  // The rest requires HTTP/2. Opens a call of any service.
+  absl::Status OpenGrpc(const std::string& path, absl::string_view message,
+                        bool is_last);
+  // Another message of the call.
+  void Say(const EtcdMessage& request);
+  void Cancel();
+  // Next, Say and Cancel refer to the last call that was opened, or selected.
+  int32_t call() const { return call_; }
+  void Select(int32_t call) { call_ = call; }
+  Transport transport() const { return transport_; }
 
  private:
   absl::Status Connect();
@@ -71,11 +83,16 @@ class EtcdConnection {
   // The next response, or the next chunk of one.
   absl::StatusOr<std::string> ReadHttp(Time deadline);
   bool ReadMore(Time deadline);
+  // Until `has_come`, or the call is over. False: the connection is broken.
+  bool AwaitHttp2(
+      Time deadline,
+      absl::FunctionRef<bool(const GrpcTestClient::Answer&)> has_come);
+  absl::StatusOr<std::string> NextLine(Time deadline);
   absl::Status NextOfGrpc(EtcdMessage* response, Time deadline);
   absl::Status Break();
 
   Access access_;
-  bool is_grpc_;
+  Transport transport_;
   std::string token_;
   std::unique_ptr<GrpcTestClient> grpc_;
   int fd_ = -1;

@@ -4,8 +4,9 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
+#include <iterator>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "net/socket.h"
 #include "node/sim/connections.h"
@@ -103,6 +104,8 @@ void Faults::Inject(Action action) {
     case Act::kHungDisk:
     case Act::kFailedSync:
       return BreakDisk(action, node);
+    case Act::kCorruption:
+      return Corrupt(action, node);
     case Act::kStranger:
       return SendGarbage(action, node);
     case Act::kByzantine:
@@ -159,11 +162,8 @@ void Faults::Stop(Action& action, Node& node) {
       host_.CutPower(node.machine);
     } else if (action.act == Act::kLostDisk) {
       Tell(action, node, "loses its log, and is down");
-      for (const auto& file : std::filesystem::directory_iterator(
-               absl::StrCat(node.dir, "/node-", node.id))) {
-        if (absl::StartsWith(file.path().filename().string(), "log"))
-          std::filesystem::remove(file);
-      }
+      for (const std::string& file : LogFilesOf(node))
+        std::filesystem::remove(file);
     } else if (action.act != Act::kRestart) {
       Tell(action, node, "is killed, and down");
     }
@@ -213,6 +213,23 @@ void Faults::BreakDisk(Action& action, Node& node) {
     host_.Sleep(action.length);
     faults.fails_next_sync = false;
   }
+}
+
+void Faults::Corrupt(Action& action, Node& node) {
+  const std::vector<std::string> files = LogFilesOf(node);
+  if (files.empty() || !workload_.has_written()) return;
+  const std::string& path = files[action.dice.Below(files.size())];
+  std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+  const std::string bytes(std::istreambuf_iterator<char>(file), {});
+  // Damage to the last records looks like a torn write, which is outside the guarantee.
+  const size_t half = (bytes.find_last_not_of('\0') + 1) / 2;
+  if (half == 0) return;
+  const size_t at = action.dice.Below(half);
+  action.length = 0;
+  Tell(action, node, absl::StrCat("has byte ", at, " of ", path, " corrupted"));
+  node.is_corrupted = true;
+  file.seekp(static_cast<std::streamoff>(at))
+      .put(static_cast<char>(bytes[at] ^ 1));
 }
 
 void Faults::SendGarbage(Action& action, const Node& node) {

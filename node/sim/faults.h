@@ -42,6 +42,7 @@ class Faults {
   void Stop(Action& action, Node& node);
   void CutLinks(Action& action, const Node& node);
   void BreakDisk(Action& action, Node& node);
+  void Corrupt(Action& action, Node& node);
   void SendGarbage(Action& action, const Node& node);
   void Impersonate(Action& action, const Node& node);
 

@@ -13,13 +13,10 @@ OUTSIDE = re.compile(
     r'|time|times|clock|clock_\w+|gettimeofday|timespec_get|(nano|u)?sleep|alarm|setitimer'
     r'|timer_\w+|getrandom|getentropy|arc4random\w*|mko?stemps?'
     r'|pthread_(create|join|detach|once|cond_(signal|broadcast|\w*wait))|sem_\w+'
-    r'|v?fork|exec\w+|posix_spawnp?|system|kill|getpid|waitpid|_Exit|abort'
+    r'|v?fork|exec\w+|posix_spawnp?|system|kill|getpid|[gs]etrlimit|waitpid|_Exit|abort'
     r'|pwrite|f(data)?sync|syncfs|sync_file_range|(posix_)?fallocate|ftruncate|flock|statv?fs'
     r')(64)?')
-UNREACHED = {
-    'fork', 'waitpid',  # Only `demo` starts processes.
-    'sendto',  # No datagram socket can be created.
-}
+UNREACHED = {'fork', 'waitpid'}  # Only `demo` starts processes.
 
 
 def symbols(program, which):

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "node/etcd/rpc.pb.h"
+#include "node/sim/bystander.h"
 #include "node/sim/connections.h"
 #include "node/sim/revocation.h"
 
@@ -17,6 +18,12 @@ namespace {
 
 constexpr Duration kCommandTimeMax = 60 * kSecond;
 constexpr char kStartNode[] = "Start node ";
+
+std::string Between(const std::string& text, const std::string& begin,
+                    char end) {
+  const size_t at = text.find(begin) + begin.size();
+  return text.substr(at, text.find(end, at) - at);
+}
 
 // The revision after it, or 0.
 int64_t Put(EtcdConnection& etcd, const std::string& key,
@@ -43,9 +50,11 @@ bool Persist(const Plan& plan, absl::FunctionRef<bool()> attempt) {
   return true;
 }
 
-void Operator::RunProcedures() {
+void Operator::RunProcedures(bool has_healed) {
   for (const Action& action : plan_.actions) {
-    if (action.is_fault() || action.act == Act::kRestore) continue;
+    if (action.is_fault() || action.is_late() != has_healed ||
+        action.act == Act::kRestore)
+      continue;
     host_.Sleep(std::max<Duration>(action.at - host_.now(), 0));
     dice_ = action.dice;
     story_.Count(action.act);
@@ -86,6 +95,12 @@ void Operator::Carry(Act act) {
       return Move();
     case Act::kRevocation:
       return RevokeAndCheck(plan_, dice_, cluster_, story_);
+    case Act::kReload:
+      return Reload();
+    case Act::kBystander:
+      return DisturbAndCheck(plan_, dice_, cluster_, story_);
+    case Act::kSurvivor:
+      return BackUpSurvivor();
     default:
       return LookAround();
   }
@@ -150,10 +165,13 @@ void Operator::LookAround() {
                           {"members"},
                           {"retention"},
                           {"list"},
+                          {"nodes", "--json"},
+                          {"grant"},
+                          {"retention", "--max_age=1h"},
                           {"put", "note", "1"},
                           {"get", "note"},
                           {"delete", "note"}}));
-  EtcdConnection pages(cluster_.Pick(dice_)->access, /*is_grpc=*/false);
+  EtcdConnection pages(cluster_.Pick(dice_)->access, Transport::kJson);
   for (const char* const path : {"/", "/metrics", "/status", "/health",
                                  "/livez?verbose", "/instances", "/history"})
     pages.Get(path);
@@ -237,7 +255,7 @@ void Operator::BackUp() {
 
 void Operator::Undo() {
   const std::string prefix = absl::StrCat("undo-", ++files_, "/");
-  EtcdConnection etcd(cluster_.PickServer(dice_).access, /*is_grpc=*/true);
+  EtcdConnection etcd(cluster_.PickServer(dice_).access);
   const int64_t good = Put(etcd, prefix + "a", "good");
   // A write that has failed may still take effect, also after the undo.
   if (good == 0 || Put(etcd, prefix + "a", "bad") == 0 ||
@@ -259,7 +277,7 @@ void Operator::Undo() {
 }
 
 void Operator::Compact() {
-  EtcdConnection etcd(cluster_.PickServer(dice_).access, /*is_grpc=*/true);
+  EtcdConnection etcd(cluster_.PickServer(dice_).access);
   etcdserverpb::CompactionRequest request;
   request.set_revision(Put(etcd, "note", ""));
   story_.Tell("operator",
@@ -280,7 +298,64 @@ void Operator::Move() {
   }
 }
 
+void Operator::Reload() {
+  const Node& node = cluster_.PickServer(dice_);
+  // A reload adds users to those that a node has, but changes no limit.
+  const bool adds_user = node.access.user == "default" &&
+                         !node.access.password.empty() && dice_.OneIn(2);
+  std::string change = "clients_per_address_max: 900\n";
+  Access access = node.access;
+  if (adds_user) {
+    const host::Process& user =
+        cluster_.StartLocalCommand({"user", "reader", "--rights=read"});
+    host_.AwaitEnd(user);
+    change = "users {" + Between(user.output, "users {", '}') + "}";
+    access.user = "reader";
+    access.password = Between(user.output, "once): ", '\n');
+  }
+  cluster_.CopyConfig(node, change);
+  const host::Process& reload =
+      cluster_.StartLocalCommand({"reload", absl::StrCat(node.process->id)});
+  host_.AwaitEnd(reload);
+  story_.Expect(
+      Own().commands, (reload.status == 0) == adds_user,
+      "reload does not report what it has applied: " + LastLineOf(reload));
+  story_.Expect(
+      Own().commands,
+      Persist(
+          plan_,
+          [&] {
+            return StatusOf(RedisConnection(access).Call({"GET", "note"})).ok();
+          }),
+      "a user cannot read after a reload");
+  cluster_.CopyConfig(node);
+}
+
+void Operator::BackUpSurvivor() {
+  const Node& survivor = cluster_.PickServer(dice_);
+  const std::vector<Node*> others =
+      cluster_.Nodes([&](const Node& each) { return &each != &survivor; });
+  story_.Tell("operator", "stops all nodes but " + survivor.name());
+  for (Node* const node : others) {
+    ++node->holds;
+    if (node->is_up()) host_.Kill(*node->process);
+  }
+  EtcdConnection pages(survivor.access, Transport::kJson);
+  story_.Expect(Own().readiness,
+                Persist(plan_, [&] { return pages.Get("/readyz") == 503; }),
+                "a node without a quorum keeps reporting ready");
+  story_.Expect(Own().commands, Run({"status"}).status != 0,
+                "status succeeds without a quorum");
+  Insist({"backup", "survivor-backup"});
+  for (Node* const node : others) --node->holds;
+}
+
 void Operator::RenewCertificate(const Node& node) {
+  if (plan_.layout == Plan::Layout::kOwnCertificates && node.serves) {
+    story_.Tell("operator", "renews the servers' certificate");
+    cluster_.RenewOwnCertificate();
+    return cluster_.CopyConfig(node);
+  }
   const host::Process& renewal = cluster_.StartLocalCommand(
       {"certificate", "--renew", cluster_.ConfigPath(node.id)});
   host_.AwaitEnd(renewal);

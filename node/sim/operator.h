@@ -33,8 +33,10 @@ class Operator {
   Operator(const Plan& plan, Cluster* cluster, host::Host* host, Story* story)
       : plan_(plan), cluster_(*cluster), host_(*host), story_(*story) {}
 
-  // All but the restore.
-  void RunProcedures();
+  // The late ones, or the others; but not the restore.
+  void RunProcedures(bool has_healed);
+  // `may_kill`: at a drawn moment, as a rule before its end.
+  const host::Process& Run(const Words& words, bool may_kill = false);
   // Repeats the command until it succeeds, or `is_done`.
   void Insist(const Words& words,
               const std::function<bool()>& is_done = nullptr);
@@ -42,8 +44,6 @@ class Operator {
 
  private:
   void Carry(Act act);
-  // `may_kill`: at a drawn moment, as a rule before its end.
-  const host::Process& Run(const Words& words, bool may_kill = false);
   // Whether the command succeeds, and prints `text`.
   bool Prints(const Words& words, absl::string_view text);
   void ExpectPrinted(const Words& words, absl::string_view text);
@@ -57,6 +57,8 @@ class Operator {
   void Compact();
   void RenewCertificate(const Node& node);
   void Move();
+  void Reload();
+  void BackUpSurvivor();
 
   const Plan& plan_;
   Cluster& cluster_;

@@ -51,7 +51,8 @@ void DrawCluster(Settings& draw, const sim::RunOptions& options, Plan& plan) {
       draw.OneOf({usual, usual, usual, usual, usual, usual, 1, 2, 3, 5}));
   const int endpoints = draw.OneOf({0, 0, 1, 2});
   plan.endpoints = plan.mode == kOrdered ? endpoints : 0;
-  plan.layout = draw.OneOf({kLoopback, kOpenHosts, kTlsHosts, kTlsNames});
+  plan.layout = draw.OneOf(
+      {kLoopback, kOpenHosts, kTlsHosts, kTlsNames, kOwnCertificates});
   const uint32_t earlier =
       plan.mode == kOrdered ? kEntryFormat3 : kEntryFormat2;
   const auto format =
@@ -61,7 +62,7 @@ void DrawCluster(Settings& draw, const sim::RunOptions& options, Plan& plan) {
   const auto limit = [&](const char* name,
                          std::initializer_list<uint64_t> values) {
     if (const uint64_t value = draw.OneOf(values); value != 0)
-      plan.settings[name] = value;
+      plan.settings[name] = absl::StrCat(value);
   };
   // The default size is rare, since recovery reads all of a segment.
   limit("segment_bytes", {256 << 10, 64 << 10, 64 << 10, 64 << 10, 256 << 10,
@@ -73,6 +74,16 @@ void DrawCluster(Settings& draw, const sim::RunOptions& options, Plan& plan) {
   limit("idle_timeout_ms", {0, 0, 1'500});
   limit("request_timeout_ms", {0, 0, 700, 5'000});
   limit("watch_progress_interval_ms", {0, 500});
+  if (draw.Below(8) == 1) {
+    plan.settings["record_file"] = R"("recording")";
+    limit("record_bytes", {0, 1 << 20});
+  }
+  if (draw.Below(4) == 1) plan.settings["discover"] = "MULTICAST";
+  if (draw.Below(4) == 1)
+    plan.settings["seed_addresses"] =
+        plan.layout == kLoopback ? R"("127.0.0.1:7101")" : R"("10.0.0.3:7101")";
+  if (plan.has_log() && draw.Below(4) == 1)
+    plan.settings["etcd_format_snapshots"] = "true";
 }
 
 void DrawSurroundings(Settings& draw, Plan& plan) {
@@ -85,12 +96,15 @@ void DrawSurroundings(Settings& draw, Plan& plan) {
   plan.sync_time_max =
       draw.OneOf<Duration>({200, 2'000, 20'000}) * kMicrosecond;
   plan.drift_ppm_max = draw.OneOf<int64_t>({0, 100, 1'000});
+  plan.has_service_manager = draw.Below(4) == 1;
+  plan.open_files_max = draw.OneOf<uint64_t>({90'000, 4'096});
   plan.keys = draw.OneOf<uint32_t>({2, 3, 6});
   plan.value_bytes_max = draw.OneOf<size_t>({0, 0, 100, 4'000, 40'000});
 }
 
 void DrawClients(sim::Chooser& chooser, Plan& plan) {
   using enum ClientPlan::Kind;
+  using enum Transport;
   for (uint64_t i = 0; i < kClientsMax; ++i) {
     const uint64_t answer = chooser.Choose(
         {.decision = Decision::kClusterClient, .occurrence = i}, kAnyAnswer);
@@ -98,11 +112,16 @@ void DrawClients(sim::Chooser& chooser, Plan& plan) {
     Dice dice(answer);
     const auto kind =
         plan.has_log()
-            ? dice.OneOf({kRedis, kRedis, kRedis, kRedis, kGrpc, kGrpc, kJson,
-                          kGrpcWatch, kJsonWatch, kSubscriber})
-            : dice.OneOf({kRedis, kRedis, kGrpc, kJson, kSubscriber});
+            ? dice.OneOf({kRedis, kRedis, kRedis, kRedis, kEtcd, kEtcd, kEtcd,
+                          kWatcher, kWatcher, kSubscriber, kRedisExplorer,
+                          kEtcdExplorer, kLockers})
+            : dice.OneOf({kRedis, kRedis, kRedis, kEtcd, kEtcd, kSubscriber,
+                          kRedisExplorer, kEtcdExplorer});
+    const Transport transport =
+        dice.OneOf({kGrpc, kGrpc, kJson, kJsonOverHttp2});
     plan.clients.push_back(
-        {kind, dice.OneOf<Duration>({200, 600, 1'500}) * kMillisecond, dice});
+        {kind, transport,
+         dice.OneOf<Duration>({200, 600, 1'500}) * kMillisecond, dice});
   }
 }
 
@@ -113,8 +132,8 @@ bool ToleratesAFault(const Plan& plan) {
 
 // Each of these may take all of the cluster's tolerance, or change what it is.
 bool UsesTolerance(Act act) {
-  return act == Act::kLostDisk || act == Act::kByzantine ||
-         act == Act::kReplace || act == Act::kRemove;
+  return act == Act::kLostDisk || act == Act::kCorruption ||
+         act == Act::kByzantine || act == Act::kReplace || act == Act::kRemove;
 }
 
 bool Fits(Act act, const Plan& plan) {
@@ -124,6 +143,7 @@ bool Fits(Act act, const Plan& plan) {
   const bool has_first_format = plan.entry_format == kFirstEntryFormat;
   switch (act) {
     case Act::kLostDisk:
+    case Act::kCorruption:
       return ToleratesAFault(plan);
     case Act::kByzantine:
       return ToleratesAFault(plan) && plan.mode != Mode::kRaft &&
@@ -135,6 +155,11 @@ bool Fits(Act act, const Plan& plan) {
     case Act::kAdd:
     case Act::kRestore:
       return plan.has_log() && !plan.Has(act);
+    case Act::kSurvivor:
+      return ToleratesAFault(plan) && !plan.Has(act);
+    case Act::kReload:
+    case Act::kBystander:
+      return !plan.Has(act);
     case Act::kLead:
     case Act::kUndo:
     case Act::kCompact:
@@ -148,8 +173,9 @@ bool Fits(Act act, const Plan& plan) {
     case Act::kMove:
       return plan.layout != Plan::Layout::kLoopback && !plan.Has(act);
     case Act::kRevocation:
-      return plan.has_log() && plan.endpoints == 0 && !has_first_format &&
-             !plan.Has(act);
+      return !plan.Has(act) &&
+             (plan.layout == Plan::Layout::kOwnCertificates ||
+              (plan.has_log() && plan.endpoints == 0 && !has_first_format));
     default:
       return true;
   }
@@ -172,46 +198,35 @@ void DrawActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
     const Duration length =
         dice.Within(dice.OneOf<Duration>({100, 2'000, 7'000}) * kMillisecond);
     plan.actions.push_back({act, at, length, dice});
-    plan.heals_at = std::max(plan.heals_at, at + length);
+    if (!plan.actions.back().is_late())
+      plan.heals_at = std::max(plan.heals_at, at + length);
   }
-  std::ranges::stable_sort(plan.actions, {}, &Action::at);
+  std::ranges::stable_sort(plan.actions, {}, [](const Action& each) {
+    return std::pair(each.is_late() ? each.act : Act(), each.at);
+  });
 }
 
 }  // namespace
 
 std::vector<absl::string_view> ActNames() {
-  return {"crash",
-          "crash at a call",
-          "power failure",
-          "restart",
-          "pause",
-          "isolation",
-          "cut link",
-          "reset connections",
-          "clock jump",
-          "full disk",
-          "hung disk",
-          "failed fsync",
-          "full memory",
-          "stranger",
-          "impostor",
-          "lost disk",
-          "Byzantine node",
-          "status",
-          "lead",
-          "members add",
-          "members replace",
-          "members remove",
-          "upgrade",
-          "grant",
-          "backup",
-          "undo",
-          "compaction",
-          "renewal",
-          "move",
-          "revocation",
-          "restore",
-          "killed command"};
+  return {"crash",          "crash at a call",
+          "power failure",  "restart",
+          "pause",          "isolation",
+          "cut link",       "reset connections",
+          "clock jump",     "full disk",
+          "hung disk",      "failed fsync",
+          "full memory",    "stranger",
+          "impostor",       "lost disk",
+          "corrupted log",  "Byzantine node",
+          "status",         "lead",
+          "members add",    "members replace",
+          "members remove", "upgrade",
+          "grant",          "backup",
+          "undo",           "compaction",
+          "renewal",        "move",
+          "revocation",     "reload",
+          "bystander",      "lone survivor",
+          "restore",        "killed command"};
 }
 
 bool Plan::Has(Act act) const {
@@ -231,9 +246,11 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
 std::string Describe(const Plan& plan) {
   constexpr const char* kLayouts[] = {"on loopback", "open to all",
                                       "with TLS and passwords",
-                                      "with TLS, passwords and host names"};
-  constexpr const char* kClients[] = {"Redis",      "gRPC",       "JSON",
-                                      "gRPC watch", "JSON watch", "subscriber"};
+                                      "with TLS, passwords and host names",
+                                      "with the operator's own certificates"};
+  constexpr const char* kClients[] = {
+      "Redis",          "etcd",          "watcher", "subscriber",
+      "Redis explorer", "etcd explorer", "lockers"};
   std::string text =
       absl::StrCat("cluster: ", RowOf(plan.mode).name, ", ", plan.voters,
                    " voters and ", plan.endpoints, " endpoints, ",
@@ -250,8 +267,12 @@ std::string Describe(const Plan& plan) {
   absl::StrAppend(&text, " ", plan.keys, " keys\nfaults and procedures:",
                   plan.actions.empty() ? " none\n" : "\n");
   for (const Action& action : plan.actions) {
-    absl::StrAppend(&text, "  at ", action.at.value() / kMillisecond,
-                    " ms: ", ActNames()[static_cast<size_t>(action.act)], "\n");
+    absl::StrAppend(
+        &text,
+        action.is_late()
+            ? "  after healing: "
+            : absl::StrCat("  at ", action.at.value() / kMillisecond, " ms: "),
+        ActNames()[static_cast<size_t>(action.act)], "\n");
   }
   return text;
 }

@@ -42,6 +42,7 @@ enum class Act : uint8_t {
   kStranger,
   kImpostor,
   kLostDisk,
+  kCorruption,
   kByzantine,
   // The operator's procedures.
   kStatus,
@@ -57,6 +58,10 @@ enum class Act : uint8_t {
   kRenewal,
   kMove,
   kRevocation,
+  // Those that follow when the cluster has healed.
+  kReload,
+  kBystander,
+  kSurvivor,
   kRestore,
   kKilledCommand,  // It is only counted.
 };
@@ -65,6 +70,7 @@ std::vector<absl::string_view> ActNames();
 
 struct Action {
   bool is_fault() const { return act < Act::kStatus; }
+  bool is_late() const { return act >= Act::kReload; }
 
   Act act = Act::kCrash;
   Time at;
@@ -72,23 +78,34 @@ struct Action {
   Dice dice{0};  // For all else.
 };
 
+enum class Transport : uint8_t { kGrpc, kJson, kJsonOverHttp2 };
+
 struct ClientPlan {
+  // Those from kWatcher on need not be waited for.
   enum class Kind : uint8_t {
     kRedis,
-    kGrpc,
-    kJson,
-    kGrpcWatch,
-    kJsonWatch,
-    kSubscriber
+    kEtcd,
+    kWatcher,
+    kSubscriber,
+    kRedisExplorer,
+    kEtcdExplorer,
+    kLockers
   };
 
   Kind kind = Kind::kRedis;
-  Duration pause_max = 0;  // Between two requests.
+  Transport transport = Transport::kGrpc;  // Of etcd's API.
+  Duration pause_max = 0;                  // Between two requests.
   Dice dice{0};
 };
 
 struct Plan {
-  enum class Layout : uint8_t { kLoopback, kOpenHosts, kTlsHosts, kTlsNames };
+  enum class Layout : uint8_t {
+    kLoopback,
+    kOpenHosts,
+    kTlsHosts,
+    kTlsNames,
+    kOwnCertificates
+  };
 
   bool has_log() const { return mode == Mode::kRaft || mode == Mode::kOrdered; }
   bool has_tls() const { return layout >= Layout::kTlsHosts; }
@@ -99,8 +116,10 @@ struct Plan {
   int endpoints = 0;
   Layout layout = Layout::kLoopback;
   uint32_t entry_format = 0;  // 0: as `init` writes it.
-  std::map<std::string, uint64_t>
-      settings;       // Further fields of each node's configuration.
+  // Further fields of each node's configuration.
+  std::map<std::string, std::string> settings;
+  bool has_service_manager = false;
+  uint64_t open_files_max = 0;
   uint64_t seed = 0;  // Of keys, latencies and other noise.
   host::Network::Options network;
   Duration sync_time_max = 0;
@@ -108,7 +127,7 @@ struct Plan {
   uint32_t keys = 1;
   size_t value_bytes_max = 0;
   std::vector<ClientPlan> clients;
-  std::vector<Action> actions;  // By time.
+  std::vector<Action> actions;  // By time, and then the late ones by kind.
   Time heals_at;                // All faults have ended by then.
 };
 

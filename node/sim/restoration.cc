@@ -23,7 +23,7 @@ std::string Look(RedisConnection& redis) {
 }
 
 bool WriteKeys(const Access& access) {
-  EtcdConnection etcd(access, /*is_grpc=*/true);
+  EtcdConnection etcd(access);
   etcdserverpb::LeaseGrantRequest grant;
   grant.set_ttl(100'000);
   etcdserverpb::LeaseGrantResponse lease;
@@ -87,6 +87,19 @@ void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
   };
   Operator at_target(plan, &target, &host, &story);
   at_target.SetDice(dice.For("restore"));
+  if (plan.endpoints > 0 && dice.OneIn(2)) {
+    at_target.Insist({"grant", "app", "--quota=600", "--yes"});
+    at_target.Run({"restore", kBackupFile});
+    story.Expect(
+        Own().whole_restore,
+        Persist(plan,
+                [&] {
+                  RedisConnection redis(target.PickServer(dice).access);
+                  return Look(redis) == "000";
+                }),
+        "a restore that cannot fit has begun");
+    at_target.Insist({"grant", "app", "--quota=100MiB", "--yes"});
+  }
   at_target.Insist({"restore", kBackupFile}, is_whole);
   story.Expect(Own().commands, Persist(plan, is_whole),
                "a restore has succeeded, but keys are missing");

@@ -21,6 +21,8 @@ class Revocation {
       : plan_(plan), dice_(dice), cluster_(*cluster), story_(*story) {}
 
   void Run() {
+    if (plan_.layout == Plan::Layout::kOwnCertificates)
+      return LetCertificateExpire();
     const std::string name = plan_.has_tls() ? "guest" : "root";
     Change("auth/user/add",
            absl::StrCat(R"({"name":")", name, R"(","password":")", kPassword,
@@ -51,12 +53,34 @@ class Revocation {
   }
 
  private:
+  // Open connections stay, so each attempt has a new one.
+  void LetCertificateExpire() {
+    if (plan_.Has(Act::kClockJump)) return;
+    story_.Tell("operator", "issues a client certificate for two seconds");
+    const Access guest = cluster_.IssueAccess("guest", 2 * kSecond);
+    revoked_at_ = host_.now() + 3 * kSecond;
+    Access access = cluster_.PickServer(dice_).access;
+    access.tls = guest.tls;
+    access.http2_tls = guest.http2_tls;
+    for (; host_.now() < revoked_at_ + 2 * kSecond;
+         host_.Sleep(400 * kMillisecond)) {
+      const bool is_revoked = host_.now() >= revoked_at_;
+      RedisConnection redis(access);
+      EtcdConnection etcd(access);
+      const bool is_served = dice_.OneIn(2) ? TryEtcd(etcd, dice_)
+                                            : TryRedis(redis, access, dice_);
+      story_.Expect(Own().revocation, !is_revoked || !is_served,
+                    "a client was served after its certificate had expired");
+    }
+  }
+
   void Change(const char* name, const std::string& json) {
     const auto request = NewMessage(FindEtcdMethod(name).value()->request);
     FromJson(json, *request).IgnoreError();
     const bool is_done = Persist(plan_, [&] {
       const absl::Status status =
-          EtcdConnection(cluster_.PickServer(dice_).access, dice_.OneIn(2))
+          EtcdConnection(cluster_.PickServer(dice_).access,
+                         dice_.OneOf({Transport::kGrpc, Transport::kJson}))
               .Call(name, *request);
       story_.Tell("operator",
                   absl::StrCat(name, " ", json, ": ", status.ToString()));
@@ -78,7 +102,7 @@ class Revocation {
     }
     Dice dice = dice_.For(node.name());
     RedisConnection redis(access);
-    EtcdConnection etcd(access, /*is_grpc=*/true);
+    EtcdConnection etcd(access);
     for (;; host_.Sleep(dice.Within(600 * kMillisecond))) {
       const bool is_revoked = host_.now() >= revoked_at_;
       const bool is_served =

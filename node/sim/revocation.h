@@ -1,6 +1,7 @@
 // Takes a client's access away, and checks that no node serves it afterwards, however far it lags.
 //
-// In an open cluster that is `auth enable`. Elsewhere a replicated user is deleted.
+// In an open cluster that is `auth enable`. Elsewhere a replicated user is deleted, or a client
+// certificate expires.
 
 #ifndef DISTDB_NODE_SIM_REVOCATION_H_
 #define DISTDB_NODE_SIM_REVOCATION_H_
@@ -11,7 +12,7 @@
 
 namespace distdb::node_sim {
 
-// Returns some seconds after the revocation. Requires replicated users.
+// Returns some seconds after the revocation. Requires replicated users or client certificates.
 void RevokeAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
                     Story& story);
 

@@ -10,17 +10,20 @@ const OwnProperties& Own() {
   static const OwnProperties own{sim::AddPropertyNamed("ReadyServes"),
                                  sim::AddPropertyNamed("CommandsTakeEffect"),
                                  sim::AddPropertyNamed("Revocation"),
-                                 sim::AddPropertyNamed("WholeRestore")};
+                                 sim::AddPropertyNamed("WholeRestore"),
+                                 sim::AddPropertyNamed("MutualExclusion"),
+                                 sim::AddPropertyNamed("Isolation"),
+                                 sim::AddPropertyNamed("OnlyGrantsWrite")};
   return own;
 }
 
 std::vector<Property> AllChecked() {
   using enum Property;
   return {
-      kLinearizability,   kTrueReplies,    kReadYourWrites, kEtcdWatches,
-      kConvergence,       kLiveness,       kCrash,          kHang,
-      kNondeterminism,    Own().readiness, Own().commands,  Own().revocation,
-      Own().whole_restore};
+      kLinearizability,    kTrueReplies,    kReadYourWrites, kEtcdWatches,
+      kConvergence,        kLiveness,       kCrash,          kHang,
+      kNondeterminism,     Own().readiness, Own().commands,  Own().revocation,
+      Own().whole_restore, Own().locks,     Own().isolation, Own().grants};
 }
 
 void Story::Tell(absl::string_view who, absl::string_view what) {

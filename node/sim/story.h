@@ -24,6 +24,9 @@ struct OwnProperties {
   Property commands;   // A command that reports success has taken effect.
   Property revocation;
   Property whole_restore;
+  Property locks;
+  Property isolation;  // Others do not disturb a client.
+  Property grants;
 };
 const OwnProperties& Own();
 std::vector<Property> AllChecked();

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "node/etcd/rpc.pb.h"
+#include "node/sim/explorers.h"
 
 namespace distdb::node_sim {
 namespace {
@@ -17,33 +18,6 @@ constexpr char kCompareAndSet[] =
     "local old = redis.call('GET', KEYS[1]) "
     "if (old or '') == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end "
     "return old";
-
-// Their replies are not judged, except that they must not end the node.
-std::vector<Words> OtherCommands() {
-  return {{"INFO"},
-          {"DBSIZE"},
-          {"KEYS", "k*"},
-          {"SCAN", "0", "COUNT", "3"},
-          {"RANDOMKEY"},
-          {"CLIENT", "LIST"},
-          {"CLIENT", "SETNAME", "a"},
-          {"COMMAND", "INFO", "get"},
-          {"CONFIG", "GET", "*"},
-          {"SLOWLOG", "GET"},
-          {"ACL", "WHOAMI"},
-          {"ROLE"},
-          {"TIME"},
-          {"DISTDB.STATUS"},
-          {"DISTDB.NODES"},
-          {"DISTDB.LIST", "k", "", "5"},
-          {"TTL", "k0"},
-          {"SET", "brief", "1", "PX", "300"},
-          {"INCR", "counter"},
-          {"APPEND", "text", "a"},
-          {"PEXPIRE", "text", "900"},
-          {"RENAME", "counter", "brief"},
-          {"NONSENSE"}};
-}
 
 // In mode bracha a Byzantine member may write what it likes.
 bool MayReadForgedValues(const Plan& plan) {
@@ -65,14 +39,18 @@ History::Value ValueOf(const pb::RangeResponse& response, uint32_t key) {
 
 void Workload::Start() {
   for (const ClientPlan& client : plan_.clients) {
-    const std::string name =
-        absl::StrCat("client ", writers_.size() + listeners_.size() + 1);
-    (client.kind <= ClientPlan::Kind::kJson ? writers_ : listeners_)
-        .push_back(
-            &host_.Spawn(host_.self().machine, name, [this, &client, name] {
-              Run(client, name);
-              return 0;
-            }));
+    const int count = client.kind == ClientPlan::Kind::kLockers ? 2 : 1;
+    for (int i = 0; i < count; ++i) {
+      const std::string name =
+          absl::StrCat("client ", writers_.size() + listeners_.size() + 1);
+      (client.kind < ClientPlan::Kind::kWatcher ? writers_ : listeners_)
+          .push_back(&host_.Spawn(
+              host_.self().machine, name, [this, &client, i, name] {
+                Run(client, client.dice.For("client", static_cast<uint64_t>(i)),
+                    name);
+                return 0;
+              }));
+    }
   }
 }
 
@@ -82,33 +60,49 @@ void Workload::Stop() {
   for (host::Process* const listener : listeners_) host_.Kill(*listener);
 }
 
-void Workload::Run(const ClientPlan& plan, const std::string& name) {
-  using enum ClientPlan::Kind;
-  Client client{.dice = plan.dice, .last_seen = std::vector<Value>(plan_.keys)};
-  int64_t next_revision = 0;
+void Workload::Run(const ClientPlan& plan, Dice dice, const std::string& name) {
+  Client client{.dice = dice, .last_seen = std::vector<Value>(plan_.keys)};
   while (!is_stopped_) {
     const Node& node = cluster_.PickServer(client.dice);
     client.who = absl::StrCat(name, " at ", node.name());
     RedisConnection redis(node.access);
-    EtcdConnection etcd(
-        node.access, /*is_grpc=*/plan.kind == kGrpc || plan.kind == kGrpcWatch);
-    if (plan.kind == kSubscriber) redis.Call({"PSUBSCRIBE", "__key*"});
+    EtcdConnection etcd(node.access, plan.transport);
+    if (plan.kind == ClientPlan::Kind::kSubscriber)
+      redis.Call({"PSUBSCRIBE", "__key*"});
     // After an error it may stay, as a pool of connections would.
     for (absl::Status status;
          !is_stopped_ && !client.dice.OneIn(status.ok() ? 50 : 3);) {
-      if (plan.kind == kGrpcWatch || plan.kind == kJsonWatch) {
-        watches_.Follow(etcd, next_revision);
-        break;
-      }
-      status = plan.kind == kRedis        ? UseRedis(client, redis)
-               : plan.kind == kSubscriber ? StatusOf(redis.Call({"PING"}))
-                                          : UseEtcd(client, etcd);
+      status = Step(plan.kind, client, redis, etcd);
       // Many requests follow the last at once, which shows a stale read.
       if (!status.ok() || client.dice.OneIn(2))
         host_.Sleep(client.dice.Within(plan.pause_max));
     }
     host_.Sleep(client.dice.Within(100 * kMillisecond));
   }
+}
+
+absl::Status Workload::Step(ClientPlan::Kind kind, Client& client,
+                            RedisConnection& redis, EtcdConnection& etcd) {
+  using enum ClientPlan::Kind;
+  switch (kind) {
+    case kRedis:
+      return UseRedis(client, redis);
+    case kEtcd:
+      return UseEtcd(client, etcd);
+    case kWatcher:
+      watches_.Follow(etcd, client.next_revision);
+      etcd.Close();
+      return absl::AbortedError("the watch has ended");
+    case kSubscriber:
+      return StatusOf(redis.Call({"PING"}));
+    case kRedisExplorer:
+      return ExploreRedis(client.dice, redis);
+    case kEtcdExplorer:
+      return ExploreEtcd(client.dice, etcd);
+    case kLockers:
+      return locks_.TakeAndRelease(client.who, client.dice, etcd);
+  }
+  return absl::OkStatus();
 }
 
 History::Operation Workload::Begin(Client& client, size_t keys) {
@@ -146,7 +140,6 @@ absl::Status Workload::UseRedis(Client& client, RedisConnection& redis) {
     kDelete,
     kReadAll,
     kPipeline,
-    kOther,
     kSwap,
     kWatch,
     kScript
@@ -158,10 +151,6 @@ absl::Status Workload::UseRedis(Client& client, RedisConnection& redis) {
   if (kind == kPipeline) return SendPipeline(client, redis);
   if (kind == kWatch) return WatchAndSet(client, redis);
   if (kind == kScript) return RunScript(client, redis);
-  if (kind == kOther) {
-    const std::vector<Words> all = OtherCommands();
-    return StatusOf(redis.Call(all[client.dice.Below(all.size())]));
-  }
   constexpr const char* kNames[] = {"GET", "SET", "MSET", "DEL"};
   Operation operation = Begin(client, kind == kSetTwo ? 2 : 1);
   Words words{kind == kSwap ? "GETSET" : kNames[kind]};
@@ -247,16 +236,10 @@ absl::Status Workload::SendPipeline(Client& client, RedisConnection& redis) {
 }
 
 absl::Status Workload::UseEtcd(Client& client, EtcdConnection& etcd) {
-  enum Kind { kRange, kPut, kDelete, kOther, kTxn };
+  enum Kind { kRange, kPut, kDelete, kTxn };
   const auto kind =
       static_cast<Kind>(client.dice.Below(plan_.has_log() ? kTxn + 1 : kTxn));
   if (kind == kTxn) return CompareAndPut(client, etcd);
-  if (kind == kOther) {
-    const char* const name = client.dice.OneOf(
-        {"maintenance/status", "cluster/member/list", "lease/leases",
-         "maintenance/alarm", "maintenance/hashkv", "auth/status"});
-    return etcd.Call(name, *FindEtcdMethod(name).value()->request);
-  }
   Operation operation = Begin(client, kind == kRange ? plan_.keys : 1);
   History::Access& first = operation.accesses[0];
   absl::Status status;
@@ -320,7 +303,16 @@ absl::Status Workload::Probe(const Node& node, std::vector<RespValue>& values) {
   RedisConnection redis(node.access);
   const absl::Status written = StatusOf(redis.Call({"SET", "probe", "1"}));
   has_written_ |= written.ok();
-  return written.ok() ? ReadAll(client, redis, values) : written;
+  absl::Status status = written.ok() ? ReadAll(client, redis, values) : written;
+  pb::RangeRequest read;
+  read.set_key("probe");
+  const auto transport =
+      static_cast<Transport>((plan_.seed + static_cast<uint64_t>(node.id)) % 3);
+  pb::RangeResponse response;
+  if (status.ok())
+    status = EtcdConnection(node.access, transport)
+                 .Call("kv/range", read, &response);
+  return status;
 }
 
 void Workload::Check() {
@@ -334,6 +326,8 @@ void Workload::Check() {
   story_.Expect(Property::kLinearizability, !wrong.has_value(),
                 wrong.value_or(""));
   watches_.Check();
+  // A lease is only as good as the clocks.
+  if (!plan_.Has(Act::kClockJump)) locks_.Check();
 }
 
 }  // namespace distdb::node_sim

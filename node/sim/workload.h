@@ -11,6 +11,7 @@
 #include "node/sim/cluster.h"
 #include "node/sim/connections.h"
 #include "node/sim/history.h"
+#include "node/sim/lock_log.h"
 #include "node/sim/plan.h"
 #include "node/sim/story.h"
 #include "node/sim/watch_log.h"
@@ -26,7 +27,8 @@ class Workload {
         cluster_(*cluster),
         host_(*host),
         story_(*story),
-        watches_(story) {}
+        watches_(story),
+        locks_(story) {}
 
   void Start();
   // Returns when each client has finished its request.
@@ -34,7 +36,7 @@ class Workload {
   // Whether any write has been acknowledged.
   bool has_written() const { return has_written_; }
 
-  // Writes a key at the node, and reads all shared keys there into `values`.
+  // Writes a key at the node, reads all shared keys there into `values`, and tries the etcd API.
   absl::Status Probe(const Node& node, std::vector<RespValue>& values);
   void Check();
 
@@ -46,9 +48,12 @@ class Workload {
     std::string who;
     Dice dice;
     std::vector<Value> last_seen;  // By key.
+    int64_t next_revision = 0;     // Of its watch.
   };
 
-  void Run(const ClientPlan& plan, const std::string& name);
+  void Run(const ClientPlan& plan, Dice dice, const std::string& name);
+  absl::Status Step(ClientPlan::Kind kind, Client& client,
+                    RedisConnection& redis, EtcdConnection& etcd);
   // With one or two different keys.
   Operation Begin(Client& client, size_t keys);
   Value NewValue(Client& client);
@@ -70,6 +75,7 @@ class Workload {
   Story& story_;
   History history_;
   WatchLog watches_;
+  LockLog locks_;
   std::vector<host::Process*> writers_;
   std::vector<host::Process*> listeners_;
   bool is_stopped_ = false;

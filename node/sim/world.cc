@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -92,7 +93,7 @@ class World {
     cluster_.Create();
     faults_.Start();
     workload_.Start();
-    Operator(plan_, &cluster_, &host_, &story_).RunProcedures();
+    operator_.RunProcedures(/*has_healed=*/false);
     faults_.AwaitHealing();
     workload_.Stop();
     for (const Node* const node :
@@ -101,6 +102,7 @@ class World {
     if (plan_.mode == Mode::kBracha) AwaitConvergence();
     workload_.Check();
     host_.Sleep(kMicrosecond);  // A violation ends the run here.
+    operator_.RunProcedures(/*has_healed=*/true);
     const auto restore =
         std::ranges::find(plan_.actions, Act::kRestore, &Action::act);
     if (restore != plan_.actions.end())
@@ -110,7 +112,7 @@ class World {
 
   void AwaitService(const Node& node) {
     if (!node.votes && !node.serves) return;  // It waits for a grant.
-    EtcdConnection pages(node.access, /*is_grpc=*/false);
+    EtcdConnection pages(node.access, Transport::kJson);
     int false_readies = 0;
     std::string why;
     const bool serves = Persist(plan_, [&] {
@@ -130,6 +132,12 @@ class World {
         absl::StrCat(
             node.name(),
             " does not serve long after the faults have ended: ", why));
+    if (node.serves) return;
+    story_.Expect(
+        Own().grants,
+        !StatusOf(RedisConnection(node.access).Call({"SET", "probe", "2"}))
+             .ok(),
+        node.name() + " writes without a grant");
   }
 
   void AwaitConvergence() {
@@ -154,6 +162,7 @@ class World {
   Story story_;
   Cluster cluster_{"old", plan_, &host_, &story_};
   Cluster next_cluster_{"new", next_plan_, &host_, &story_};
+  Operator operator_{plan_, &cluster_, &host_, &story_};
   Workload workload_{plan_, &cluster_, &host_, &story_};
   Faults faults_{plan_, workload_, &cluster_, &host_, &story_};
 };
@@ -176,7 +185,8 @@ struct SharedResult {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   const itimerval limit{.it_value = {.tv_sec = sim::kSeedSecondsMax}};
   setitimer(ITIMER_VIRTUAL, &limit, nullptr);
-  alarm(10 * sim::kSeedSecondsMax);  // A fiber that really blocks takes no CPU time.
+  alarm(10 *
+        sim::kSeedSecondsMax);  // A fiber that really blocks takes no CPU time.
   const sim::RunResult result = RunHere(plan, dir, /*out=*/nullptr);
   shared = {true,          result.events,  result.end,
             result.faults, result.checked, result.gave_up};
@@ -195,6 +205,15 @@ sim::RunResult RunHere(const Plan& plan, const std::string& dir,
                        std::FILE* out) {
   DISTDB_CHECK(chdir(dir.c_str()) == 0, "the directory exists");
   clearenv();  // The program takes flags from there.
+  if (plan.has_service_manager) {
+    setenv("NOTIFY_SOCKET", "@systemd", /*replace=*/1);
+    setenv("WATCHDOG_USEC", "10000000", /*replace=*/1);
+  }
+  // Killed processes leave their real files open.
+  if (rlimit files; getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = std::min<rlim_t>(files.rlim_max, host::Host::kFirstFd);
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
   PrepareLibraries();
   // It is never destroyed, like the processes that are still running in it.
   static World* const world = new World(plan, dir, out);
@@ -230,7 +249,8 @@ sim::RunResult RunInChild(const Plan& plan, const std::string& dir,
   if (!shared.is_complete) {
     const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     result.violation = {
-        .property = signal == SIGVTALRM || signal == SIGALRM ? Property::kHang : Property::kCrash,
+        .property = signal == SIGVTALRM || signal == SIGALRM ? Property::kHang
+                                                             : Property::kCrash,
         .what = absl::StrCat("the real process ended by ", strsignal(signal))};
   } else if (shared.violated.has_value()) {
     result.violation = {.property = *shared.violated,

@@ -14,7 +14,8 @@
 namespace distdb::host {
 namespace {
 
-constexpr int kFirstPid = 100;
+constexpr int kFirstPid =
+    5'000'000;  // Beyond Linux's, so /proc has none of them.
 
 Host* running = nullptr;
 
@@ -97,6 +98,13 @@ Process& Host::Spawn(Machine& machine, const std::string& name,
   return process;
 }
 
+Process* Host::FindProcess(int id) {
+  const auto index = static_cast<size_t>(id - kFirstPid);
+  return index < processes_.size() && processes_[index].is_alive()
+             ? &processes_[index]
+             : nullptr;
+}
+
 void Host::End(Process& process, int status) {
   if (!process.is_alive()) return;
   process.status = status;
@@ -115,7 +123,7 @@ void Host::Signal(Process& process, int signal) {
         return dynamic_cast<SignalFd*>(each.get()) != nullptr;
       });
   if (!is_caught) return Kill(process);
-  process.signals.push_back(signal);
+  process.signals.push_back({signal, self().id});
   scheduler_.Wake(&process);
 }
 

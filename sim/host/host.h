@@ -70,6 +70,8 @@ class Host {
 
   Process& Spawn(Machine& machine, const std::string& name,
                  std::function<int()> main);
+  // Null unless it is alive.
+  Process* FindProcess(int id);
   // It does not return if the process is the caller.
   void End(Process& process, int status);
   void Kill(Process& process) { End(process, kKilled); }

@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -137,6 +138,27 @@ TEST_P(ContractTest, EpollReportsLevelsAndEdgesAlsoWhenItIsNested) {
       EXPECT_EQ(ready(), "111");
       EXPECT_EQ(ready(), "100");
     }
+  });
+}
+
+TEST_P(ContractTest, DatagramsKeepTheirBounds) {
+  Check([] {
+    sockaddr_un address{.sun_family = AF_UNIX};
+    ("host_test." + std::to_string(getpid())).copy(address.sun_path + 1, 64);
+    const auto* const any = reinterpret_cast<sockaddr*>(&address);
+    const int receiver = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+    ASSERT_EQ(bind(receiver, any, sizeof(address)), 0);
+    const int sender = socket(AF_UNIX, SOCK_DGRAM, 0);
+    char bytes[8];
+    for (const ssize_t size : {3, 0}) {
+      EXPECT_EQ(sendto(sender, "abc", static_cast<size_t>(size), 0, any,
+                       sizeof(address)),
+                size);
+      EXPECT_EQ(Await(receiver, POLLIN), POLLIN);
+      EXPECT_EQ(recv(receiver, bytes, sizeof(bytes), 0), size);
+    }
+    EXPECT_EQ(recv(receiver, bytes, sizeof(bytes), 0), -1);
+    close(receiver);
   });
 }
 

@@ -1,9 +1,10 @@
-// libc's sockets, name lookup and readiness, for the processes of a Host. Only IPv4 streams exist.
+// libc's sockets, name lookup and readiness, for the processes of a Host. There is no IPv6.
 
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <ifaddrs.h>
 #include <linux/sockios.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -43,6 +44,10 @@ int WriteAddress(const Address& address, sockaddr* to, socklen_t* size) {
   return 0;
 }
 
+std::string BytesOf(const void* bytes, size_t size) {
+  return {static_cast<const char*>(bytes), size};
+}
+
 template <typename T>
 int Open(Host& host) {
   return host.Install(std::make_shared<T>(&host.self()));
@@ -61,9 +66,11 @@ extern "C" {
 
 int socket(int domain, int type, int protocol) noexcept {
   DISTDB_SIMULATED(socket, domain, type, protocol);
-  const bool is_tcp = domain == AF_INET &&
-                      (type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) == SOCK_STREAM;
-  return is_tcp ? Open<Socket>(*host) : Result(-EAFNOSUPPORT);
+  type &= ~(SOCK_NONBLOCK | SOCK_CLOEXEC);
+  if (type == SOCK_DGRAM && (domain == AF_INET || domain == AF_UNIX))
+    return Open<DatagramSocket>(*host);
+  return type == SOCK_STREAM && domain == AF_INET ? Open<Socket>(*host)
+                                                  : Result(-EAFNOSUPPORT);
 }
 
 int socketpair(int domain, int type, int protocol, int ends[2]) noexcept {
@@ -77,6 +84,10 @@ int socketpair(int domain, int type, int protocol, int ends[2]) noexcept {
 
 int bind(int fd, const sockaddr* address, socklen_t size) noexcept {
   DISTDB_SIMULATED_FD(bind, fd, address, size);
+  if (const auto datagrams = host->Find<DatagramSocket>(fd)) {
+    host->network().Bind(datagrams, BytesOf(address, size));
+    return 0;
+  }
   return Result(
       host->network().Bind(host->Find<Socket>(fd), ToAddress(address)));
 }
@@ -149,8 +160,24 @@ ssize_t sendmsg(int fd, const msghdr* message, int flags) {
   return send(fd, all.data(), all.size(), flags);
 }
 
+ssize_t sendto(int fd, const void* bytes, size_t size, int flags,
+               const sockaddr* address, socklen_t address_size) {
+  DISTDB_SIMULATED_FD(sendto, fd, bytes, size, flags, address, address_size);
+  const auto datagrams = host->Find<DatagramSocket>(fd);
+  if (datagrams == nullptr) return send(fd, bytes, size, flags);
+  host->network().Send(*datagrams, BytesOf(address, address_size),
+                       BytesOf(bytes, size));
+  return static_cast<ssize_t>(size);
+}
+
 ssize_t recv(int fd, void* to, size_t size, int flags) {
   DISTDB_SIMULATED_FD(recv, fd, to, size, flags);
+  if (const auto datagrams = host->Find<DatagramSocket>(fd)) {
+    if (datagrams->received.empty()) return Result(-EAGAIN);
+    size = datagrams->received.front().copy(static_cast<char*>(to), size);
+    datagrams->received.pop_front();
+    return static_cast<ssize_t>(size);
+  }
   return Result(host->network().Receive(*host->Find<Socket>(fd),
                                         static_cast<char*>(to), size,
                                         (flags & MSG_PEEK) != 0));
@@ -158,8 +185,26 @@ ssize_t recv(int fd, void* to, size_t size, int flags) {
 
 int getifaddrs(ifaddrs** list) noexcept {
   DISTDB_SIMULATED(getifaddrs, list);
-  *list = nullptr;
+  // Its callers have finished with the last one, since they do not wait meanwhile.
+  static sockaddr_in addresses[2];
+  static ifaddrs interfaces[2];
+  for (const int i : {0, 1}) {
+    auto* const address = reinterpret_cast<sockaddr*>(&addresses[i]);
+    socklen_t size = sizeof(sockaddr_in);
+    WriteAddress(
+        {.host = i == 0 ? INADDR_LOOPBACK : host->self().machine.address},
+        address, &size);
+    interfaces[i] = {.ifa_next = i == 0 ? &interfaces[1] : nullptr,
+                     .ifa_flags = static_cast<unsigned>(
+                         IFF_UP | (i == 0 ? IFF_LOOPBACK : IFF_MULTICAST)),
+                     .ifa_addr = address};
+  }
+  *list = interfaces;
   return 0;
+}
+
+void freeifaddrs(ifaddrs* list) noexcept {
+  DISTDB_SIMULATED(freeifaddrs, list);
 }
 
 int getaddrinfo(const char* name, const char* service, const addrinfo* hints,
@@ -195,11 +240,11 @@ ssize_t read(int fd, void* to, size_t size) {
     return sizeof(uint64_t);
   }
   if (host->Find<SignalFd>(fd) == nullptr) return recv(fd, to, size, 0);
-  std::deque<int>& signals = host->self().signals;
+  std::deque<PendingSignal>& signals = host->self().signals;
   if (signals.empty()) return Result(-EAGAIN);
   *static_cast<signalfd_siginfo*>(to) = {
-      .ssi_signo = static_cast<uint32_t>(signals.front()),
-      .ssi_pid = UINT16_MAX};
+      .ssi_signo = static_cast<uint32_t>(signals.front().number),
+      .ssi_pid = static_cast<uint32_t>(signals.front().sender)};
   signals.pop_front();
   return sizeof(signalfd_siginfo);
 }

@@ -86,6 +86,19 @@ int getrusage(int who, rusage* usage) noexcept {
   return 0;
 }
 
+int getrlimit(int resource, rlimit* limit) noexcept {
+  DISTDB_SIMULATED(getrlimit, resource, limit);
+  limit->rlim_cur = limit->rlim_max = resource == RLIMIT_NOFILE
+                                          ? host->self().machine.open_files_max
+                                          : RLIM_INFINITY;
+  return 0;
+}
+
+int setrlimit(int resource, const rlimit* limit) noexcept {
+  DISTDB_SIMULATED(setrlimit, resource, limit);
+  return Result(-EPERM);
+}
+
 ssize_t getrandom(void* to, size_t size, unsigned flags) {
   DISTDB_SIMULATED(getrandom, to, size, flags);
   std::generate_n(static_cast<uint8_t*>(to), size, [&] {
@@ -122,7 +135,7 @@ int pthread_detach(pthread_t thread) noexcept {
 int pthread_once(pthread_once_t* once, void (*body)()) {
   constexpr int kRunning = 1;  // As glibc has it.
   constexpr int kDone = 2;
-  if (*once == kDone) return 0;
+  if (__atomic_load_n(once, __ATOMIC_ACQUIRE) == kDone) return 0;
   DISTDB_SIMULATED(pthread_once, once, body);
   host->scheduler().Await(once, kNever,
                           [once] { return (*once & kRunning) == 0; });
@@ -163,7 +176,9 @@ pid_t getpid() noexcept {
 // No real process may get a signal, and the real one keeps its mask.
 int kill(pid_t process, int signal) noexcept {
   DISTDB_SIMULATED(kill, process, signal);
-  return Result(-ESRCH);
+  Process* const found = host->FindProcess(process);
+  if (found != nullptr && signal != 0) host->Signal(*found, signal);
+  return found == nullptr ? Result(-ESRCH) : 0;
 }
 
 int sigprocmask(int how, const sigset_t* signals, sigset_t* before) noexcept {

@@ -42,6 +42,10 @@ uint32_t Socket::Events() const {
   return events;
 }
 
+uint32_t DatagramSocket::Events() const {
+  return received.empty() ? EPOLLOUT : EPOLLIN | EPOLLOUT;
+}
+
 bool Network::Reaches(const Machine& from, const Machine& to) const {
   const auto cut = cut_until_.find({from.address, to.address});
   return to.has_power &&
@@ -52,7 +56,7 @@ Duration Network::Latency(Socket& from) const {
   return options_.latency + from.noise_.Within(options_.jitter);
 }
 
-void Network::Signal(Socket& socket) {
+void Network::Signal(Description& socket) {
   socket.NoteChange();
   scheduler_.Wake(&socket.owner());
 }
@@ -225,6 +229,29 @@ void Network::Close(const SocketPtr& socket) {
     ShutDown(socket);
   } else {
     Transmit(socket, {.kind = Socket::Segment::Kind::kReset});
+  }
+}
+
+void Network::Bind(const std::shared_ptr<DatagramSocket>& socket,
+                   std::string address) {
+  receivers_.emplace(std::move(address), socket);
+}
+
+void Network::Send(const DatagramSocket& from, const std::string& address,
+                   const std::string& datagram) {
+  Process& sender = from.owner();
+  const auto [begin, end] = receivers_.equal_range(address);
+  for (auto each = begin; each != end; ++each) {
+    scheduler_.At(
+        scheduler_.now() + options_.latency +
+            sender.noise.Within(options_.jitter),
+        [this, &sender, receiver = each->second, datagram] {
+          const std::shared_ptr<DatagramSocket> to = receiver.lock();
+          if (to == nullptr || !Reaches(sender.machine, to->owner().machine))
+            return;
+          to->received.push_back(datagram);
+          Signal(*to);
+        });
   }
 }
 

@@ -1,4 +1,4 @@
-// Network: TCP between the machines of a Host, and pairs of local sockets.
+// Network: TCP and datagrams between the machines of a Host, and pairs of local sockets.
 //
 // A connection has a latency and a bounded buffer, and may split what is sent. Across a cut, or to
 // a machine without power, data are retransmitted until they arrive or the connection times out.
@@ -73,6 +73,13 @@ class Socket final : public Description {
   bool is_closed_ = false;
 };
 
+struct DatagramSocket final : Description {
+  using Description::Description;
+  uint32_t Events() const override;
+
+  std::deque<std::string> received;
+};
+
 class Network {
  public:
   using SocketPtr = std::shared_ptr<Socket>;
@@ -103,6 +110,12 @@ class Network {
   // Without power the peer hears nothing of it.
   void Close(const SocketPtr& socket);
 
+  // `address` has the bytes of a sockaddr. As with multicast, many sockets may have the same.
+  void Bind(const std::shared_ptr<DatagramSocket>& socket, std::string address);
+  // Across a cut it is lost.
+  void Send(const DatagramSocket& from, const std::string& address,
+            const std::string& datagram);
+
   // Nothing passes in this direction until then.
   void Cut(const Machine& from, const Machine& to, Time until);
   // Breaks all connections of the machine, at both ends.
@@ -114,7 +127,7 @@ class Network {
  private:
   bool Reaches(const Machine& from, const Machine& to) const;
   Duration Latency(Socket& from) const;
-  void Signal(Socket& socket);
+  void Signal(Description& socket);
   void Fail(Socket& socket, int error);
   void TryConnect(const SocketPtr& socket, Duration backoff);
   void Transmit(const SocketPtr& from, Socket::Segment segment);
@@ -126,6 +139,8 @@ class Network {
   const std::deque<Machine>& machines_;
   std::map<Address, SocketPtr> listeners_;
   std::vector<std::weak_ptr<Socket>> connected_;
+  std::multimap<std::string, std::weak_ptr<DatagramSocket>>
+      receivers_;  // By address.
   std::map<std::pair<uint32_t, uint32_t>, Time> cut_until_;
   std::map<std::pair<uint32_t, Address>, uint64_t>
       connections_;  // So far, by their ends.

@@ -38,6 +38,7 @@ struct Machine {
   Duration wall_offset = 0;
   uint64_t heap_bytes =
       8 << 20;  // What the allocator reports to its processes.
+  uint64_t open_files_max = 20'000;  // What getrlimit reports.
   Disk disk;
 };
 
@@ -67,6 +68,11 @@ inline constexpr int kAborted = 134;
 inline constexpr int kKilled = 137;
 inline constexpr int kReexecuted = 126;
 
+struct PendingSignal {
+  int number = 0;
+  int sender = 0;  // Its process ID.
+};
+
 struct Process {
   bool is_alive() const { return !status.has_value(); }
 
@@ -81,7 +87,7 @@ struct Process {
       0;  // It is killed at so many more writes or syncs. 0: never.
   std::vector<std::shared_ptr<Description>> descriptors;
   std::set<int> locked_files;  // Real descriptors.
-  std::deque<int> signals;
+  std::deque<PendingSignal> signals;
   std::string output;  // Standard output and error.
   size_t reported_output = 0;
   // If set, it is called with true before any of its threads runs, and with false afterwards.
