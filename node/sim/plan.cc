@@ -153,12 +153,12 @@ bool Fits(Act act, const Plan& plan) {
     case Act::kRemove:
       return plan.has_log() && plan.voters > 1;
     case Act::kAdd:
+    case Act::kBystander:
     case Act::kRestore:
       return plan.has_log() && !plan.Has(act);
     case Act::kSurvivor:
       return ToleratesAFault(plan) && !plan.Has(act);
     case Act::kReload:
-    case Act::kBystander:
       return !plan.Has(act);
     case Act::kLead:
     case Act::kUndo:

@@ -141,6 +141,17 @@ TEST_P(ContractTest, EpollReportsLevelsAndEdgesAlsoWhenItIsNested) {
   });
 }
 
+TEST_P(ContractTest, APairOfSocketsIsLocal) {
+  Check([] {
+    int ends[2];
+    ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+    sockaddr peer = {};
+    socklen_t size = sizeof(peer);
+    EXPECT_EQ(getpeername(ends[0], &peer, &size), 0);
+    EXPECT_EQ(peer.sa_family, AF_UNIX);
+  });
+}
+
 TEST_P(ContractTest, DatagramsKeepTheirBounds) {
   Check([] {
     sockaddr_un address{.sun_family = AF_UNIX};

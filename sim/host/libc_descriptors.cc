@@ -120,6 +120,11 @@ int getpeername(int fd, sockaddr* address, socklen_t* size) noexcept {
   DISTDB_SIMULATED_FD(getpeername, fd, address, size);
   const auto own = host->Find<Socket>(fd);
   if (!own->is_connected() || own->error() != 0) return Result(-ENOTCONN);
+  if (own->is_paired()) {
+    address->sa_family = AF_UNIX;
+    *size = sizeof(sa_family_t);
+    return 0;
+  }
   return WriteAddress(own->remote(), address, size);
 }
 

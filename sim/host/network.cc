@@ -153,7 +153,7 @@ ssize_t Network::Send(const SocketPtr& socket, absl::string_view bytes) {
 }
 
 void Network::Transmit(const SocketPtr& from, Socket::Segment segment) {
-  const bool is_pair = from->remote_ == Address();
+  const bool is_pair = from->is_paired();
   segment.arrives_at = scheduler_.now() + (is_pair ? 0 : Latency(*from));
   from->in_flight_bytes_ += segment.bytes.size();
   from->in_flight_.push_back(std::move(segment));

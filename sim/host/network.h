@@ -43,6 +43,7 @@ class Socket final : public Description {
   const Address& local() const { return local_; }
   const Address& remote() const { return remote_; }
   bool is_connected() const { return peer_ != nullptr; }
+  bool is_paired() const { return remote_ == Address(); }  // By socketpair.
   int error() const { return error_; }
   size_t unacknowledged_bytes() const { return in_flight_bytes_; }
 
