@@ -27,6 +27,11 @@
 #include "core/value_fields.h"
 
 namespace distdb::raft {
+namespace {
+
+constexpr size_t kSoleLogBytesMax = 1 << 20;
+
+}  // namespace
 
 Engine::Engine(const Config& config, WellFormed well_formed)
     : node_(config),
@@ -394,10 +399,12 @@ void Engine::ApplyCommitted(Effects& effects) {
   }
 
   reads_.Release();
-  // A leader without followers gets no acknowledgement that would compact its log.
-  const bool is_alone = node_.IsLeader() && node_.others().empty();
-  Compact(is_alone ? replication_.ReplicatedIndex()
-                   : node_.compactor.replicated_index());
+  // Without followers no acknowledgement compacts the log, and a burst of writes cannot wait for
+  // the next heartbeat.
+  const bool is_urgent = node_.IsLeader() && node_.others().empty() &&
+                         node_.log.entries().bytes() >= kSoleLogBytesMax;
+  Compact(is_urgent ? replication_.ReplicatedIndex()
+                    : node_.compactor.replicated_index());
 }
 
 void Engine::Compact(Index replicated) {

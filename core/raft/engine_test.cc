@@ -168,8 +168,9 @@ TEST(EngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
 TEST(EngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
   Cluster cluster = MakeCluster(1);
   cluster.Run();
-  cluster.Put(0, "name", "alice");
+  cluster.Put(0, "name", std::string(1 << 20, 'v'));
   cluster.Settle();
+  EXPECT_EQ(cluster.replica(0).store().live_keys(), 1u);
   EXPECT_EQ(cluster.replica(0).Memory().retained_payloads, 0u);
 }
 

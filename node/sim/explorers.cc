@@ -16,56 +16,53 @@ namespace {
 
 using google::protobuf::FieldDescriptor;
 
-// $k is a key, $v a value, $n a number, $t a time, $p a pattern and $s a script. A bar offers a choice, and a
-// comma joins words.
-constexpr absl::
-    string_view
-        kCommands
-            [] =
-                {"GET|EXISTS|TOUCH|STRLEN|TYPE|TTL|PTTL|EXPIRETIME|PEXPIRETIME "
-                 "$k",
-                 "DEL|UNLINK|MGET|EXISTS|RENAME|RENAMENX|WATCH $k $k",
-                 "PERSIST|GETDEL|INCR|DECR|DISTDB.DELETE $k",
-                 "GETRANGE|SUBSTR $k $n $n",
-                 "SET $k $v",
-                 "SET $k $v NX|XX|GET|KEEPTTL|EX,$n|PX,$n|EXAT,$t|PXAT,$t",
-                 "SET $k $v NX|XX|GET GET|KEEPTTL|PX,$n",
-                 "SETEX|PSETEX|SETRANGE $k $n $v",
-                 "SETNX|GETSET|APPEND|DISTDB.PUT $k $v",
-                 "MSET|MSETNX $k $v $k $v",
-                 "GETEX $k PERSIST|EX,$n|PX,$n|EXAT,$t|PXAT,$t",
-                 "INCRBY|DECRBY|INCRBYFLOAT|EXPIRE|PEXPIRE $k $n",
-                 "EXPIRE|PEXPIRE|EXPIREAT|PEXPIREAT $k $n|$t NX|XX|GT|LT",
-                 "KEYS $p",
-                 "SCAN 0|0|$n COUNT,$n|MATCH,$p|TYPE,string",
-                 "DBSIZE|RANDOMKEY|ROLE|TIME|PING|UNWATCH|DISCARD|EXEC|COMMAND|"
-                 "INFO|DISTDB.NODES|DISTDB.STATUS",
-                 "OBJECT ENCODING|REFCOUNT|IDLETIME|HELP $k",
-                 "MEMORY USAGE,$k|STATS|DOCTOR|HELP",
-                 "INFO "
-                 "server|memory|links|replication|persistence|keyspace|"
-                 "commandstats|all",
-                 "SLOWLOG GET|GET,$n|LEN|RESET|HELP",
-                 "CLIENT "
-                 "LIST|INFO|ID|GETNAME|SETNAME,$v|SETINFO,LIB-NAME,$v|NO-EVICT,"
-                 "on|HELP",
-                 "COMMAND "
-                 "COUNT|LIST|INFO,get,set|DOCS,get|GETKEYS,MSET,$k,$v|GETKEYS,"
-                 "EVAL,$s,1,$k",
-                 "CONFIG GET,*|GET,max*|SET,a,b|RESETSTAT",
-                 "ACL WHOAMI|LIST|CAT",
-                 "HELLO 2|2,SETNAME,$v|4|2,AUTH,$v,$v",
-                 "AUTH|ECHO|SELECT|PING $v|$n",
-                 "EVAL|EVAL|EVAL|EVAL_RO $s 2 $k $k $v $p",
-                 "EVAL $s 2 $k $k $v $p",
-                 "EVALSHA|EVALSHA_RO e0e1f9fabfc9d4800c877a703b823ac0578ff8db "
-                 "0",  // return 1
-                 "SCRIPT LOAD,$s|EXISTS,$v|FLUSH|KILL|HELP",
-                 "UNSUBSCRIBE|PUNSUBSCRIBE $p",
-                 "DISTDB.GET $k STALE|AT_LEAST,1:1|AT_LEAST,$v",
-                 "DISTDB.LIST x $k $n STALE|AT_LEAST,1:1",
-                 "LPUSH|HSET|SADD|ZADD|XADD|SETBIT|COPY|PUBLISH|FCALL|NONSENSE "
-                 "$k $v"};
+// $k is a key, $v a value, $n a number, $t a time, $p a pattern and $s a script. A bar offers a
+// choice, and a comma joins words.
+constexpr absl::string_view kCommands[] = {
+    "GET|EXISTS|TOUCH|STRLEN|TYPE|TTL|PTTL|EXPIRETIME|PEXPIRETIME "
+    "$k",
+    "DEL|UNLINK|MGET|EXISTS|RENAME|RENAMENX|WATCH $k $k",
+    "PERSIST|GETDEL|INCR|DECR|DISTDB.DELETE $k",
+    "GETRANGE|SUBSTR $k $n $n",
+    "SET $k $v",
+    "SET $k $v NX|XX|GET|KEEPTTL|EX,$n|PX,$n|EXAT,$t|PXAT,$t",
+    "SET $k $v NX|XX|GET GET|KEEPTTL|PX,$n",
+    "SETEX|PSETEX|SETRANGE $k $n $v",
+    "SETNX|GETSET|APPEND|DISTDB.PUT $k $v",
+    "MSET|MSETNX $k $v $k $v",
+    "GETEX $k PERSIST|EX,$n|PX,$n|EXAT,$t|PXAT,$t",
+    "INCRBY|DECRBY|INCRBYFLOAT|EXPIRE|PEXPIRE $k $n",
+    "EXPIRE|PEXPIRE|EXPIREAT|PEXPIREAT $k $n|$t NX|XX|GT|LT",
+    "KEYS $p",
+    "SCAN 0|0|$n COUNT,$n|MATCH,$p|TYPE,string",
+    "DBSIZE|RANDOMKEY|ROLE|TIME|PING|UNWATCH|DISCARD|EXEC|COMMAND|"
+    "INFO|DISTDB.NODES|DISTDB.STATUS",
+    "OBJECT ENCODING|REFCOUNT|IDLETIME|HELP $k",
+    "MEMORY USAGE,$k|STATS|DOCTOR|HELP",
+    "INFO "
+    "server|memory|links|replication|persistence|keyspace|"
+    "commandstats|all",
+    "SLOWLOG GET|GET,$n|LEN|RESET|HELP",
+    "CLIENT "
+    "LIST|INFO|ID|GETNAME|SETNAME,$v|SETINFO,LIB-NAME,$v|NO-EVICT,"
+    "on|HELP",
+    "COMMAND "
+    "COUNT|LIST|INFO,get,set|DOCS,get|GETKEYS,MSET,$k,$v|GETKEYS,"
+    "EVAL,$s,1,$k",
+    "CONFIG GET,*|GET,max*|SET,a,b|RESETSTAT",
+    "ACL WHOAMI|LIST|CAT",
+    "HELLO 2|2,SETNAME,$v|4|2,AUTH,$v,$v",
+    "AUTH|ECHO|SELECT|PING $v|$n",
+    "EVAL|EVAL|EVAL|EVAL_RO $s 2 $k $k $v $p",
+    "EVAL $s 2 $k $k $v $p",
+    "EVALSHA|EVALSHA_RO e0e1f9fabfc9d4800c877a703b823ac0578ff8db "
+    "0",  // return 1
+    "SCRIPT LOAD,$s|EXISTS,$v|FLUSH|KILL|HELP",
+    "UNSUBSCRIBE|PUNSUBSCRIBE $p",
+    "DISTDB.GET $k STALE|AT_LEAST,1:1|AT_LEAST,$v",
+    "DISTDB.LIST x $k $n STALE|AT_LEAST,1:1",
+    "LPUSH|HSET|SADD|ZADD|XADD|SETBIT|COPY|PUBLISH|FCALL|NONSENSE "
+    "$k $v"};
 
 constexpr absl::string_view kScripts[] = {
     "return 1",

@@ -79,7 +79,7 @@ constexpr Case kCases[] = {
     {"ordered_wiped_observer", "ordered_observer_asks_for_nothing",
      "violated:Recovery"},
     {"ordered_checkpoint_after_crash", "ordered_crash_skips_checkpoint",
-     "violated:ChangesEnd"},
+     "violated:Totality"},
     {"ordered_read_errors_are_retried", "ordered_read_errors_end_checkpoint",
      "violated:Totality"},
     {"ordered_old_request", "ordered_old_request_counts",
