@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -253,6 +254,11 @@ void Operator::BackUp() {
                 "a backup has succeeded, but cannot be read");
 }
 
+void Operator::InsistOnBackup(const Words& words) {
+  // It may be killed after it has given the complete file its name.
+  Insist(words, [&] { return std::filesystem::exists(words[1]); });
+}
+
 void Operator::Undo() {
   const std::string prefix = absl::StrCat("undo-", ++files_, "/");
   EtcdConnection etcd(cluster_.PickServer(dice_).access);
@@ -346,7 +352,7 @@ void Operator::BackUpSurvivor() {
                 "a node without a quorum keeps reporting ready");
   story_.Expect(Own().commands, Run({"status"}).status != 0,
                 "status succeeds without a quorum");
-  Insist({"backup", "survivor-backup"});
+  InsistOnBackup({"backup", "survivor-backup"});
   for (Node* const node : others) --node->holds;
 }
 

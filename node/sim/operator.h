@@ -40,6 +40,7 @@ class Operator {
   // Repeats the command until it succeeds, or `is_done`.
   void Insist(const Words& words,
               const std::function<bool()>& is_done = nullptr);
+  void InsistOnBackup(const Words& words);
   void SetDice(Dice dice) { dice_ = dice; }
 
  private:

@@ -189,9 +189,11 @@ void DrawActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
     const uint64_t answer = chooser.Choose(
         {.decision = Decision::kClusterAction, .occurrence = i}, kAnyAnswer);
     Dice dice(answer);
-    // One number more, since the guarantee is about Byzantine nodes.
-    const uint64_t kind = dice.Below(kActs + 1);
-    const Act act = kind == kActs ? Act::kByzantine : static_cast<Act>(kind);
+    // The guarantees are about Byzantine nodes and about access, so these have a second number.
+    const uint64_t kind = dice.Below(kActs + 2);
+    const Act act = kind < kActs    ? static_cast<Act>(kind)
+                    : kind == kActs ? Act::kByzantine
+                                    : Act::kRevocation;
     if (answer == 0 || (left_out >> kind & 1) != 0 || !Fits(act, plan))
       continue;
     const Time at(dice.Within(kActiveTime));

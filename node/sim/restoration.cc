@@ -51,7 +51,7 @@ void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
   at_source.SetDice(dice.For("backup"));
   Operator::Words backup{"backup", kBackupFile};
   if (dice.OneIn(2)) backup.push_back("--format=etcd");
-  at_source.Insist(backup);
+  at_source.InsistOnBackup(backup);
   const Access old_access = source.PickServer(dice).access;
   const bool brings_root = old_access.user == "root";
   source.ShutDown();

@@ -12,6 +12,7 @@
 #include <array>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -187,6 +188,7 @@ struct SharedResult {
   setitimer(ITIMER_VIRTUAL, &limit, nullptr);
   alarm(10 *
         sim::kSeedSecondsMax);  // A fiber that really blocks takes no CPU time.
+  const std::filesystem::path home = std::filesystem::current_path();
   const sim::RunResult result = RunHere(plan, dir, /*out=*/nullptr);
   shared = {true,          result.events,  result.end,
             result.faults, result.checked, result.gave_up};
@@ -195,7 +197,7 @@ struct SharedResult {
     shared.violated = result.violation->property;
     result.violation->what.copy(shared.what.data(), shared.what.size() - 1);
   }
-  if (__gcov_dump != nullptr) __gcov_dump();
+  if (__gcov_dump != nullptr && chdir(home.c_str()) == 0) __gcov_dump();
   _exit(0);
 }
 
