@@ -86,8 +86,12 @@ std::string Authorized::CheckUsage(const Replica& replica) {
         kPlainKeyBytes + std::ssize(key) + std::ssize(entry.value);
   }
   if (store.leases() != nullptr) {
-    for (const auto& [id, lease] : store.leases()->all())
-      now.bytes[lease.owner] += kPlainLeaseBytes;
+    for (const auto& [id, lease] : store.leases()->all()) {
+      // Until a grant renews a restored lease, the one that may restore pays for it.
+      const bool is_restored = lease.owner == Lease::kUnclaimed;
+      now.bytes[is_restored ? PlainPayerOf(grants, "") : lease.owner] +=
+          kPlainLeaseBytes;
+    }
   }
   Counted before = std::exchange(usage_[replica.config().self], now);
   for (const auto& [name, grant] : grants) {
