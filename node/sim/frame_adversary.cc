@@ -30,8 +30,10 @@ bool FrameAdversary::Write(SSL* ssl, absl::string_view bytes) {
   if (&host::Host::Current()->self().machine != machine_) return false;
   const auto [found, is_new] = links_.try_emplace(ssl);
   Link& link = found->second;
-  // Only peers prove who they are.
-  if (is_new) link.is_peer = SSL_get0_peer_certificate(ssl) != nullptr;
+  // Clients have no certificate, or one of another algorithm.
+  if (const X509* const other = SSL_get0_peer_certificate(ssl);
+      is_new && other != nullptr)
+    link.is_peer = EVP_PKEY_get_id(X509_get0_pubkey(other)) == EVP_PKEY_ED25519;
   if (!link.is_peer) return false;
   link.reader.Append(bytes);
   while (const auto frame = link.reader.Next().value())
