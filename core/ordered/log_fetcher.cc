@@ -60,8 +60,10 @@ void LogFetcher::Endorse(const Place& head, Wal& wal, Effects& effects) {
 // Otherwise the rest of such a draft could be appended to the committed log,
 // under digests that do not cover that log.
 void LogFetcher::DropConflictingDrafts() {
-  if (!has_draft_ && endorsed_.empty()) return;
+  if (!has_draft_ && endorsed_.empty() && interrupted_.items.empty()) return;
   const Place committed = node_.log.chain().PlaceAt(node_.log.commit_index());
+  interrupted_.SkipTo(committed.index);
+  if (interrupted_.fork != committed) interrupted_ = {};
   std::erase_if(endorsed_, [&](const Draft& draft) {
     return draft.Contradicts(committed);
   });
@@ -90,12 +92,20 @@ void LogFetcher::Cancel() {
   draft_.items.clear();
 }
 
+void LogFetcher::SetAside() {
+  if (is_active_ && fetch_.expected.IsProven() &&
+      draft_.last() > interrupted_.last())
+    interrupted_ = draft_;
+}
+
 void LogFetcher::NoteViewEntered() {
+  SetAside();
   Cancel();
   timeout_ = 0;
 }
 
 void LogFetcher::Clear() {
+  SetAside();
   Cancel();
   endorsed_.clear();
 }
@@ -112,6 +122,7 @@ NodeId LogFetcher::NextAfter(NodeId source) const {
 void LogFetcher::Fetch(const Target& target, NodeId source, Effects& effects) {
   DISTDB_CHECK(target.commit_index <= target.head.index,
                "the committed part lies within the log");
+  SetAside();
   is_active_ = true;
   fetch_ = {.target = target,
             .source = source == node_.self() ? NextAfter(source) : source};
@@ -121,10 +132,28 @@ void LogFetcher::Fetch(const Target& target, NodeId source, Effects& effects) {
   Request(effects);
 }
 
+// Only committed entries, which count against no limit. It is a guess, since the interrupted
+// fetch may have been of another log than the one that was committed.
+bool LogFetcher::Resume() {
+  interrupted_.SkipTo(draft_.fork.index);
+  const Index end = std::min(
+      {interrupted_.last(), KnownCommitIndex(), fetch_.target.head.index - 1});
+  if (interrupted_.items.empty() || interrupted_.fork != draft_.fork ||
+      end <= node_.log.last_index() || fetch_.target.head.index == 0)
+    return false;
+  fetch_.is_guessed = true;
+  while (draft_.last() < end) {
+    draft_.items.push_back(interrupted_.At(draft_.last() + 1));
+    draft_.items.back().entry.Take(draft_.sessions);
+  }
+  return true;
+}
+
 // The target usually extends the local log. Byzantine voters can keep a whole window
 // uncommitted, and a node that downloaded it again for each missing entry would never catch up.
 // The draft still forks at the commit index, so it does not depend on the local entries.
 void LogFetcher::GuessPrefix() {
+  if (Resume()) return;
   const sequence::Log& entries = node_.log.entries();
   const Index fork = draft_.fork.index;
   const Index head = fetch_.target.head.index;

@@ -12,6 +12,8 @@
 // A node that does not vote cannot depose a leader that withholds entries from it. So it fetches
 // from the other voters, and once that was necessary, as soon as f + 1 votes name new entries.
 //
+// A long fetch may outlast every view. So the next one starts with the committed entries that it got.
+//
 // Invariant: there is at most one fetch, and it has a draft.
 
 #ifndef DISTDB_CORE_ORDERED_LOG_FETCHER_H_
@@ -124,8 +126,9 @@ class LogFetcher {
   void Clear();
 
   void Fields(auto& archive) {
-    archive(is_active_, fetch_, has_draft_, draft_, endorsed_, request_number_,
-            timeout_, patience_, good_source_, bypasses_until_, is_due_);
+    archive(is_active_, fetch_, has_draft_, draft_, endorsed_, interrupted_,
+            request_number_, timeout_, patience_, good_source_, bypasses_until_,
+            is_due_);
   }
 
  private:
@@ -143,7 +146,8 @@ class LogFetcher {
     int short_answers = 0;
     bool has_skipped =
         false;  // This source has left out the first entries once.
-    bool is_guessed = false;  // The draft starts with entries of the local log.
+    bool is_guessed =
+        false;  // The draft starts with entries that were here before.
     std::map<Index, Entry> received;  // Not drafted yet.
 
     void Fields(auto& archive) {
@@ -159,6 +163,8 @@ class LogFetcher {
   Index ProvenIndex();
   void AskForCertificate(NodeId peer, Effects& effects) const;
   void StartDraft(Index fork);
+  void SetAside();
+  bool Resume();
   void GuessPrefix();
   void CountLocalEntries();
   void DropUnproven();
@@ -179,6 +185,7 @@ class LogFetcher {
   bool has_draft_ = false;
   Draft draft_;
   std::deque<Draft> endorsed_;
+  Draft interrupted_;  // A part of a log that a correct node has.
   uint32_t request_number_ = 0;
   Duration timeout_ = 0;
   // For how long a source is believed that says its answer is in transit.

@@ -58,7 +58,7 @@ std::string Authorized::CheckEntry(const Delivery& delivery) const {
       return "leaves the grant " + name + " to a node that is not a member";
   }
   PlainBatch batch;
-  ReadDelivery(delivery, batch);
+  ReadDelivery(delivery, population().first_entry_format, batch);
   if (!batch.mutations.empty())
     batch.transactions.push_back({0, WritingKeysOf(batch.mutations)});
   bool may =
@@ -86,12 +86,8 @@ std::string Authorized::CheckUsage(const Replica& replica) {
         kPlainKeyBytes + std::ssize(key) + std::ssize(entry.value);
   }
   if (store.leases() != nullptr) {
-    for (const auto& [id, lease] : store.leases()->all()) {
-      // Until a grant renews a restored lease, the one that may restore pays for it.
-      const bool is_restored = lease.owner == Lease::kUnclaimed;
-      now.bytes[is_restored ? PlainPayerOf(grants, "") : lease.owner] +=
-          kPlainLeaseBytes;
-    }
+    for (const auto& [id, lease] : store.leases()->all())
+      now.bytes[PlainPayerOfLease(grants, lease.owner)] += kPlainLeaseBytes;
   }
   Counted before = std::exchange(usage_[replica.config().self], now);
   for (const auto& [name, grant] : grants) {

@@ -40,6 +40,7 @@ struct Population {
   NodeSet first = {};
   // Their old machine restarts beside the new one, and is not observed.
   NodeSet with_old_machine = {};
+  uint32_t first_entry_format = 1;
 
   NodeSet FirstVoters() const {
     return first.empty() ? NodeSet::FirstN(nodes) : first;

@@ -129,6 +129,10 @@ bool PlainCovers(const Grant& grant, absl::string_view key) {
   });
 }
 
+std::string PlainPayerOfLease(const Grants& grants, const std::string& owner) {
+  return owner == kPlainUnclaimed ? PlainPayerOf(grants, "") : owner;
+}
+
 std::string PlainPayerOf(const Grants& grants, absl::string_view key) {
   std::pair<size_t, std::string> longest;
   for (const auto& [name, grant] : grants) {
@@ -202,7 +206,8 @@ bool PlainFits(const Members* configuration, NodeId origin,
     for (const auto& [key, is] : keys)
       bytes += PlainPayerOf(grants, key) == name ? cost(key) : 0;
     for (const auto& [id, lease] : revisions.leases())
-      bytes += lease.owner == name ? kPlainLeaseBytes : 0;
+      bytes +=
+          PlainPayerOfLease(grants, lease.owner) == name ? kPlainLeaseBytes : 0;
     if (static_cast<uint64_t>(bytes) > grants.at(name).quota) return false;
   }
   return true;

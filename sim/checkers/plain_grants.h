@@ -16,6 +16,10 @@ namespace distdb::sim {
 // The name of the node's grant. Empty if it has none, or `configuration` is null.
 std::string PlainGrantOf(const Members* configuration, NodeId node);
 bool PlainCovers(const Grant& grant, absl::string_view key);
+// The owner of a restored lease, until a grant renews it.
+inline constexpr char kPlainUnclaimed[] = "*";
+// The grant that is charged for a lease of this owner.
+std::string PlainPayerOfLease(const Grants& grants, const std::string& owner);
 // The grant that is charged for the key; empty if there is none.
 std::string PlainPayerOf(const Grants& grants, absl::string_view key);
 

@@ -329,6 +329,16 @@ class PlainRevisions::Etcd {
     return {ttl, time_ + 1'000 * ttl, Renewal(), Owner()};
   }
 
+  // Then a restore may attach the key for that owner.
+  bool OwnerCovers(int64_t lease, const std::string& key) const {
+    if (!revisions_.has_format4_ || Owner().empty() ||
+        !revisions_.leases_.contains(lease))
+      return false;
+    const Grants& grants = *revisions_.configuration_->grants;
+    const auto owner = grants.find(revisions_.leases_.at(lease).owner);
+    return owner != grants.end() && PlainCovers(owner->second, key);
+  }
+
   // Under grants a lease is for its owner, while that covers all its keys.
   bool CheckUse(int64_t lease) {
     const std::string own = Owner();
@@ -353,6 +363,8 @@ class PlainRevisions::Etcd {
     const bool lives = found != revisions_.leases_.end() &&
                        (Renewal() != 0 || found->second.ends_at > time_);
     if (!lives || !CheckUse(alive.id)) return etcd::LeaseAnswer{alive.id, 0};
+    if (!Owner().empty() && found->second.owner == kPlainUnclaimed)
+      found->second.owner = Owner();
     found->second.renewal = Renewal();
     found->second.votes = NodeSet();
     found->second.ends_at = time_ + 1'000 * found->second.ttl;
@@ -436,7 +448,8 @@ class PlainRevisions::Etcd {
         Refuse(5, "requested lease not found");
         return etcd::Answer::Done();
       }
-      if (!CheckUse(each.lease)) return etcd::Answer::Done();
+      if (!OwnerCovers(each.lease, each.key) && !CheckUse(each.lease))
+        return etcd::Answer::Done();
     }
     if (restore.revision > revisions_.now_) {
       revisions_.EndWrite(keys_);
@@ -445,7 +458,10 @@ class PlainRevisions::Etcd {
       revisions_.Keep(keys_);
     }
     for (const etcd::LeaseGrant& grant : restore.leases) {
-      revisions_.leases_.insert({grant.id, NewLease(grant.ttl)});
+      Lease restored = NewLease(grant.ttl);
+      if (revisions_.has_format4_ && !restored.owner.empty())
+        restored.owner = kPlainUnclaimed;
+      revisions_.leases_.insert({grant.id, restored});
     }
     for (const etcd::Restore::Key& each : restore.keys) {
       PlainKey& key = keys_[each.key];

@@ -85,7 +85,7 @@ void TrueHistory::OnRecovered(Time, NodeId, const Recovered& recovered) {
 
 void TrueHistory::Deliver(const Delivery& delivery) {
   if (delivery.position <= log_.position()) return;
-  ReadDelivery(delivery, batch_);
+  ReadDelivery(delivery, population().first_entry_format, batch_);
   log_.ApplyInOrder(delivery.position, batch_, existed_, outcomes_);
   if (log_.revisions().now() == 0) return;
   moments_[delivery.position] = MomentOf(log_.revisions());

@@ -58,6 +58,12 @@ echo "== no false alarm: an uncommitted window at rest, and a vote that a checkp
 "$sim" replay --mode=ordered --seed=939 | tail -1
 "$sim" replay --mode=ordered --etcd --seed=22003335 | tail -1
 
+echo "== a fetch that takes longer than a view completes"
+"$sim" replay --mode=ordered --etcd --seed=24005647 | tail -1
+
+echo "== the checkers know who owns a restored lease"
+"$sim" replay --mode=ordered --changes --tamper --seed=24011054 | tail -1
+
 echo "== tampering breaks nothing, unless a check inside a signed proof is missing"
 tamper=(fuzz --mode=ordered --first_seed=901 --seeds=50)
 "$sim" "${tamper[@]}" | tail -n 1

@@ -65,7 +65,8 @@ Population PopulationOf(const Plan& plan) {
       .nodes = plan.nodes(),
       .correct = plan.Correct(),
       .honest = plan.Honest(),
-      .first = HasChanges(plan) ? MembersOf(plan.config) : NodeSet()};
+      .first = HasChanges(plan) ? MembersOf(plan.config) : NodeSet(),
+      .first_entry_format = plan.config.entry_format};
   for (const Action& action : plan.actions) {
     const LoseDisk* const lost = std::get_if<LoseDisk>(&action.body);
     if (lost != nullptr && lost->old_machine_returns) {
