@@ -7,6 +7,7 @@ import json
 import os
 import random
 import select
+import signal
 import socket
 import subprocess
 import unittest
@@ -21,8 +22,9 @@ DISTDB = 'node/distdb'
 KEYS = 400
 VALUE = 'v' * 5_000
 KILLS = 20
+NOT_FOUND = 3
 REFUSAL = 'a restore has not finished'
-ROOT = {**os.environ, 'DISTDB_PASSWORD': 'secret'}
+ROOT = {**os.environ, 'DISTDB_PASSWORD': 'a secret that is long enough'}
 
 
 def encoded(text):
@@ -236,6 +238,61 @@ class RestoreTest(unittest.TestCase):
         call(servers, 0, 'auth/user/add', name='early', password='x')
         self.assertEqual(run(servers, 'restore', file).returncode, 0)
         self.assertNotIn('token', call(servers, 0, 'auth/authenticate', name='early', password='x'))
+
+    def test_a_forced_restore_warns_of_the_users_that_stay(self):
+        servers = self.enterContext(Distdb(DISTDB))
+        self.assertEqual(redis(servers, 0, 'SET other 1'), '+OK')
+        done = run(servers, 'restore', self.backup(has_users=True), '--force')
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn('keeps any users', done.stderr)
+
+    def test_only_the_restore_that_has_finished_is_confirmed_to_a_locked_out_client(self):
+        servers = self.enterContext(Distdb(DISTDB))
+        for step in 'BEGIN 5', 'BEGIN 6', 'FINISH 6':
+            self.assertEqual(redis(servers, 0, 'DISTDB.RESTORE ' + step), '+OK')
+        call(servers, 0, 'auth/user/add', name='root', password='x')
+        call(servers, 0, 'auth/user/grant', user='root', role='root')
+        call(servers, 0, 'auth/enable')
+        self.assertEqual(redis(servers, 0, 'DISTDB.RESTORE FINISH 6'), '+OK')
+        for step in 'FINISH 5', 'FINISH 0', 'BEGIN 6', 'CONTINUE 6', 'ABANDON':
+            self.assertIn('NOAUTH', redis(servers, 0, 'DISTDB.RESTORE ' + step))
+
+    def test_no_step_that_skips_writes_hides_in_a_transaction(self):
+        servers = self.enterContext(Distdb(DISTDB))
+        for step in 'BEGIN 1', 'FINISH 1', 'ABANDON':
+            with socket.create_connection(('127.0.0.1', servers.base), PATIENCE) as link:
+                link.sendall(f'MULTI\r\nDISTDB.RESTORE {step}\r\nSET k 1\r\nEXEC\r\n'.encode())
+                replies = link.makefile()
+                self.assertIn('EXECABORT', [replies.readline() for _ in range(4)][-1])
+
+    def test_a_restarted_survivor_backs_up_a_restore_that_was_its_last_write(self):
+        servers = self.enterContext(Distdb(DISTDB, 3))
+        self.assertEqual(run(servers, 'restore', self.backup()).returncode, 0)
+        for node in range(3):
+            servers.end(node, signal.SIGKILL)
+        servers.start(0)
+        file = str(servers.folder / 'survivor')
+        wait_for('a backup', lambda: run(servers, 'backup', file).returncode == 0)
+        target = self.enterContext(Distdb(DISTDB))
+        self.assertEqual(run(target, 'restore', file).returncode, 0)
+        self.assertEqual(redis(target, 0, 'DBSIZE'), f':{KEYS + 1}')
+
+    def test_a_user_that_lacks_one_key_writes_none(self):
+        file = self.backup(has_history=False)
+        servers = self.enterContext(Distdb(DISTDB))
+        servers.end(0, signal.SIGKILL)
+        user = subprocess.run([DISTDB, 'user', 'some', '--keys=data/*'], env=ROOT, check=True,
+                              capture_output=True, text=True)
+        with servers.config(0).open('a') as config:
+            config.write(user.stdout)
+        servers.start(0)
+        wait_for('the node', lambda: run(servers, 'get', 'data/0', '--user=some',
+                                         env=ROOT).returncode == NOT_FOUND)
+        for flags in ['--dry_run'], []:
+            self.assertIn('NOPERM', run(servers, 'restore', file, '--user=some', *flags,
+                                        env=ROOT).stderr)
+        self.assertEqual(run(servers, 'get', 'data/0', '--user=some', env=ROOT).returncode,
+                         NOT_FOUND)
 
     def test_a_lease_returns_to_the_grant_of_its_keys(self):
         file = self.backup()

@@ -108,7 +108,7 @@ class Restorer {
     if (id_ != 0) {
       std::vector<std::string> words{"FINISH", absl::StrCat(id_)};
       if (!users.last.empty()) words.push_back(users.last);
-      return WriteLast(words);
+      return WriteFinish(words);
     }
     status = Mark(Kind::kDelete);
     return status.ok() && !users.last.empty() ? WriteLast({"AUTH", users.last})
@@ -133,9 +133,16 @@ class Restorer {
     if (demands_.replaces_users) words.emplace_back("USERS");
     const absl::Status begun = Restore(words, 0);
     const absl::string_view why = begun.message();
-    if (absl::EndsWith(why, etcd::IsNotEmpty().why))
-      return overwrites ? absl::OkStatus()
-                        : absl::FailedPreconditionError(etcd::IsNotEmpty().why);
+    if (absl::EndsWith(why, etcd::IsNotEmpty().why)) {
+      if (!overwrites)
+        return absl::FailedPreconditionError(etcd::IsNotEmpty().why);
+      if (demands_.replaces_users)
+        report_(
+            "Warning: this cluster is open until the restore ends, and keeps "
+            "any users that its clients have added; afterwards check `etcdctl "
+            "user list`");
+      return absl::OkStatus();
+    }
     // NOPERM: a user with key patterns, or a grant of a prefix, restores a part of the cluster.
     if (!absl::StartsWith(why, "ERR ") && !absl::StartsWith(why, "NOPERM")) {
       id_ = id;
@@ -185,23 +192,35 @@ class Restorer {
                      "permissions read, write and backup"));
   }
 
-  // The request with UserRequests::last, which may end the session before its reply. Then it shows
-  // that the request was applied if the same credentials are refused.
+  // The request with UserRequests::last may end the session before its reply. Then it shows that
+  // the request was applied if the same credentials are refused.
   absl::Status WriteLast(const std::vector<std::string>& words) {
-    absl::Status status = WriteUsers(words, 0);
-    if (absl::IsUnavailable(status)) {
-      absl::StatusOr<DatabaseClient> again =
-          DatabaseClient::Connect(client_.access());
-      if (absl::StartsWith(again.status().message(), "WRONGPASS"))
-        return absl::OkStatus();
-      if (!again.ok()) return status;
-      client_ = *std::move(again);
-      status = WriteUsers(words, 0);
-    }
+    const absl::Status status = WriteUsers(words, 0);
+    if (!absl::IsUnavailable(status)) return status;
+    absl::StatusOr<DatabaseClient> again =
+        DatabaseClient::Connect(client_.access());
+    if (absl::StartsWith(again.status().message(), "WRONGPASS"))
+      return absl::OkStatus();
+    if (!again.ok()) return status;
+    client_ = *std::move(again);
+    return WriteUsers(words, 0);
+  }
+
+  // The same, but a node confirms this step to anybody who knows the id.
+  absl::Status WriteFinish(const std::vector<std::string>& words) {
+    const absl::Status status = WriteUsers(words, 0);
+    if (status.ok()) return status;
+    DatabaseClient::Access access = client_.access();
+    absl::StatusOr<DatabaseClient> again = DatabaseClient::Connect(access);
+    access.password.clear();
+    if (!again.ok()) again = DatabaseClient::Connect(std::move(access));
+    if (!again.ok()) return status;
+    client_ = *std::move(again);
+    const absl::Status repeated = WriteUsers(words, 0);
     // During a restore, nobody else can have enabled authentication.
-    const bool is_locked_out = id_ != 0 && demands_.users.is_enabled() &&
-                               absl::StartsWith(status.message(), "NOAUTH");
-    return is_locked_out ? absl::OkStatus() : status;
+    return absl::StartsWith(repeated.message(), "NOAUTH")
+               ? absl::AbortedError(etcd::IsSuperseded().why)
+               : repeated;
   }
 
   // Unless clients are kept out, a lease's time runs from its grant. So leases and their keys come
@@ -428,7 +447,7 @@ absl::StatusOr<Demands> ReadDemands(BackupSource& backup) {
     for (const BackupEntry& entry : **page) {
       demands.value_bytes = std::max(demands.value_bytes, entry.ValueBytes());
       if (PutsKey(entry)) {
-        if (++demands.keys == 1) demands.first_key = entry.key;
+        ++demands.keys;
         demands.bytes += entry.key.size() + entry.ValueBytes();
       }
       demands.has_mod_revisions |= entry.kind == BackupEntry::Kind::kExactPut;

@@ -29,7 +29,6 @@ struct Demands {
   Revision revision = 0;
   std::map<int64_t, int64_t> leases;  // For how many seconds each is granted.
   bool has_mod_revisions = false;     // As an etcd snapshot has.
-  std::string first_key;
   AuthTable users;
   // They take the place of the cluster's, which is open until they are enabled.
   bool replaces_users = false;

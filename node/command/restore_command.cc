@@ -19,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "core/store/restore_state.h"
 #include "node/backup/etcd_reader.h"
 #include "node/backup/file.h"
@@ -110,20 +111,58 @@ absl::StatusOr<VerifiedBackup> OpenAndVerify(const std::string& path,
   return backup;
 }
 
-// An open node accepts any password of the user `default`, so having signed in proves nothing.
-bool ServesAnonymousClients(DatabaseClient& client) {
-  DatabaseClient::Access access = client.access();
-  if (access.password.empty()) {
-    // A client certificate may have signed it in.
-    const absl::StatusOr<RespValue> user =
-        client.CallIdempotent({"ACL", "WHOAMI"});
-    return !user.ok() || user->text == "default";
+// Only an open node accepts any password of the user `default`, whatever certificate it is shown.
+absl::StatusOr<bool> IsOpen(const DatabaseClient& node) {
+  DatabaseClient::Access access = node.access();
+  access.user = "default";
+  access.password = "distdb restore asks whether this node is open";
+  const absl::Status status =
+      DatabaseClient::Connect(std::move(access)).status();
+  if (status.ok() || absl::StartsWith(status.message(), "WRONGPASS"))
+    return status.ok();
+  return status;
+}
+
+// Under grants each endpoint has its own users.
+absl::StatusOr<bool> IsAnyOpen(const DatabaseClient& client) {
+  absl::StatusOr<bool> is_open = IsOpen(client);
+  for (const Endpoint& address : client.OtherNodes()) {
+    if (is_open.value_or(true)) break;
+    const absl::StatusOr<DatabaseClient> other =
+        client.ConnectTo(address, kSecond);
+    is_open = other.ok() && IsOpen(*other).value_or(false);
   }
-  access.password.clear();
-  absl::StatusOr<DatabaseClient> anonymous =
-      DatabaseClient::Connect(std::move(access));
-  return !anonymous.ok() ||
-         !absl::StartsWith(anonymous->KeyCount().status().message(), "NOAUTH");
+  return is_open;
+}
+
+// Reads the backup, and rewinds it.
+absl::Status CheckPermissions(DatabaseClient& client, VerifiedBackup& backup,
+                              const std::string& status) {
+  const Demands& demands = backup.demands;
+  if (demands.revision > 0 && HasOrderedLog(status)) {
+    // That takes permission for all keys.
+    return client.CheckPermission(
+        {"DISTDB.RESTORE", demands.users.empty() ? "KEYS" : "AUTH", "?"});
+  }
+  constexpr size_t kKeysAtOnce = 100;
+  while (true) {
+    const auto page = backup.source->Next();
+    if (!page.ok()) return page.status();
+    if (!page->has_value()) return backup.source->Rewind();
+    for (size_t begin = 0; begin < (*page)->size(); begin += kKeysAtOnce) {
+      std::vector<std::string> words{"MSET"};
+      for (const BackupEntry& entry :
+           absl::MakeConstSpan(**page).subspan(begin, kKeysAtOnce)) {
+        if (PutsKey(entry) && entry.key != kRestoreMarkerKey)
+          words.insert(words.end(), {entry.key, ""});
+      }
+      if (words.size() == 1) continue;
+      words.push_back(words[1]);  // A key without a value is a syntax error.
+      if (absl::Status may = client.CheckPermission(std::move(words));
+          !may.ok())
+        return may;
+    }
+  }
 }
 
 // The other nodes that the command knows are asked too, as their limits may be lower.
@@ -169,19 +208,16 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   absl::Status holds = CheckDemands(demands, *status);
   if (holds.ok()) holds = CheckRoom(client, *status, backup);
   if (holds.ok() && !demands.users.empty()) {
-    const bool is_open = ServesAnonymousClients(client);
-    holds = AdmitUsers({*status, is_open, is_forced}, demands.users,
+    const absl::StatusOr<bool> is_open = IsAnyOpen(client);
+    if (!is_open.ok()) return Fail(kExitFailed, is_open.status());
+    holds = AdmitUsers({*status, *is_open, is_forced}, demands.users,
                        ReportToStderr);
-    demands.replaces_users = is_open && demands.users.is_enabled();
+    demands.replaces_users = *is_open && demands.users.is_enabled();
   }
   if (!holds.ok()) return Fail(kExitBadUsage, holds);
+  holds = CheckPermissions(client, backup, *status);
+  if (!holds.ok()) return Fail(kExitFailed, holds);
   if (absl::GetFlag(FLAGS_dry_run)) {
-    if (demands.keys > 0)
-      holds = client.CheckPermission({"SET", demands.first_key, "", "?"});
-    if (holds.ok() && demands.revision > 0 && HasOrderedLog(*status))
-      holds = client.CheckPermission(
-          {"DISTDB.RESTORE", demands.users.empty() ? "KEYS" : "AUTH", "?"});
-    if (!holds.ok()) return Fail(kExitFailed, holds);
     ReportToStderr("the cluster can take it; nothing was written");
     return kExitDone;
   }

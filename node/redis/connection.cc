@@ -20,6 +20,7 @@
 #include "node/redis/commands/answers.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/commands.h"
+#include "node/redis/commands/history_commands.h"
 #include "node/redis/commands/task.h"
 #include "node/redis/connection_commands.h"
 #include "node/redis/sign_in_commands.h"
@@ -100,8 +101,14 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
     client_.last_subcommand.assign(
         arguments.size() > 1 ? arguments[1] : std::string(), 0, kWordBytesMax);
   }
+  if (context.backend != nullptr && !client_.multi.open() &&
+      !context.backend->IsLoading() &&
+      RepeatsFinish(arguments, context.backend->store()))
+    return MakeSimple("OK");
   std::string denial =
       client_.HasUsers() ? Denial(client_.user, arguments) : std::string();
+  if (denial.empty() && client_.multi.open() && StandsAlone(arguments))
+    denial = "ERR Command not allowed inside a transaction";
   if (denial.empty() && context.backend != nullptr &&
       context.backend->IsLoading() && !WorksWhileLoading(arguments[0])) {
     denial = "LOADING distdb is loading the dataset in memory";

@@ -28,8 +28,14 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
     return absl::UnavailableError(
         "this node is still catching up; use another node");
   }
-  if (local_.replica().store().is_restoring()) return RestoreInProgress();
   const bool begins = session == 0;
+  // A survivor that has restarted may hold the end of a restore in entries that it has not applied.
+  const auto known = backups_.find(session);
+  const bool reads_copy =
+      begins ? UnconfirmedEntries() > 0
+             : known != backups_.end() && known->second.copy != nullptr;
+  if (!reads_copy && local_.replica().store().is_restoring())
+    return RestoreInProgress();
   if (begins) {
     // Nothing says that a client has abandoned its backup.
     constexpr size_t kBackupsMax = 4;

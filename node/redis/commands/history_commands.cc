@@ -157,7 +157,24 @@ TaskPtr ParseStep(const CommandArguments& arguments,
   return MakeStep(std::move(operations), TellRefusal);
 }
 
+bool IsStep(const CommandArguments& arguments, absl::string_view name) {
+  return arguments.size() > 1 &&
+         absl::EqualsIgnoreCase(arguments[0], "distdb.restore") &&
+         absl::EqualsIgnoreCase(arguments[1], name);
+}
+
 }  // namespace
+
+bool RepeatsFinish(const CommandArguments& arguments, const Store* store) {
+  return store != nullptr && arguments.size() > kFirst &&
+         IsStep(arguments, "finish") && !store->is_restoring() &&
+         ReadPositive(arguments[kFirst]) == store->restore_state().id;
+}
+
+bool StandsAlone(const CommandArguments& arguments) {
+  return IsStep(arguments, "begin") || IsStep(arguments, "finish") ||
+         IsStep(arguments, "abandon");
+}
 
 bool IsOfRestore(const Command& command, const Store& store, uint32_t format) {
   if (format >= kEntryFormat4) {

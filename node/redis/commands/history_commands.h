@@ -35,6 +35,12 @@ inline constexpr Duration kRestoreTimeout = 120 * kSecond;
 bool IsOfRestore(const Command& command, const Store& store, uint32_t format);
 bool IsHalfRestored(const Store& store, uint32_t format);
 
+// Whether the command repeats the FINISH of the store's last restore. That step may have locked its
+// client out, so the answer needs no authentication, only the secret id.
+bool RepeatsFinish(const CommandArguments& arguments, const Store* store);
+// Whether it is BEGIN, FINISH or ABANDON, which cannot be part of a transaction.
+bool StandsAlone(const CommandArguments& arguments);
+
 TaskPtr ParseRestore(CommandArguments& arguments,
                      const CommandContext& context);
 
