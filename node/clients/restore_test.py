@@ -22,7 +22,6 @@ DISTDB = 'node/distdb'
 KEYS = 400
 VALUE = 'v' * 5_000
 KILLS = 20
-NOT_FOUND = 3
 REFUSAL = 'a restore has not finished'
 ROOT = {**os.environ, 'DISTDB_PASSWORD': 'a secret that is long enough'}
 
@@ -286,13 +285,16 @@ class RestoreTest(unittest.TestCase):
         with servers.config(0).open('a') as config:
             config.write(user.stdout)
         servers.start(0)
-        wait_for('the node', lambda: run(servers, 'get', 'data/0', '--user=some',
-                                         env=ROOT).returncode == NOT_FOUND)
+
+        def is_missing():
+            done = run(servers, 'get', 'data/0', '--user=some', env=ROOT)
+            return '(nil)' in done.stdout + done.stderr
+
+        wait_for('the node', is_missing)
         for flags in ['--dry_run'], []:
             self.assertIn('NOPERM', run(servers, 'restore', file, '--user=some', *flags,
                                         env=ROOT).stderr)
-        self.assertEqual(run(servers, 'get', 'data/0', '--user=some', env=ROOT).returncode,
-                         NOT_FOUND)
+        self.assertTrue(is_missing())
 
     def test_a_lease_returns_to_the_grant_of_its_keys(self):
         file = self.backup()

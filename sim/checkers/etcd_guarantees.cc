@@ -92,7 +92,7 @@ void EtcdGuarantees::Deliver(Time at, const Delivery& delivery) {
   PlainBatch batch;
   std::vector<bool> existed;
   std::vector<PlainOutcome> outcomes;
-  ReadDelivery(delivery, population().first_entry_format, batch);
+  ReadDelivery(delivery, first_entry_format_, batch);
   log_.ApplyInOrder(delivery.position, batch, existed, outcomes);
   committed_at_.try_emplace(model.now(), at);
   for (auto each = model.events().upper_bound(before);

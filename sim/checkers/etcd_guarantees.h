@@ -56,8 +56,11 @@ class EtcdGuarantees {
 
   // `trusts_time`: whether EtcdLeases is checked. Today a Byzantine leader, or a
   // clock that steps, can shorten a lease.
-  EtcdGuarantees(Verdict* verdict, bool trusts_time)
-      : verdict_(*verdict), trusts_time_(trusts_time) {}
+  EtcdGuarantees(Verdict* verdict, bool trusts_time,
+                 uint32_t first_entry_format = 1)
+      : verdict_(*verdict),
+        trusts_time_(trusts_time),
+        first_entry_format_(first_entry_format) {}
 
   // Of any replica, before its service hears of it.
   void Deliver(Time at, const Delivery& delivery);
@@ -107,6 +110,7 @@ class EtcdGuarantees {
 
   Verdict& verdict_;
   const bool trusts_time_;
+  const uint32_t first_entry_format_;
   bool has_grants_ = false;  // At some node.
   ReferenceStore log_;
   Revision floor_ = 0;

@@ -28,7 +28,8 @@ bool HasTrueTime(const Plan& plan) {
 EtcdWorkload::EtcdWorkload(RunState* run, Nodes* nodes)
     : StateChecker({}, run->verdict),
       nodes_(*nodes),
-      cluster_{*run, EtcdGuarantees(run->verdict, HasTrueTime(run->plan))},
+      cluster_{*run, EtcdGuarantees(run->verdict, HasTrueTime(run->plan),
+                                    run->plan.config.entry_format)},
       clients_(MakeEtcdClients(&cluster_)) {}
 
 void EtcdWorkload::Handle(const Agenda::Entry& entry) {
