@@ -22,5 +22,7 @@ echo "== etcd clients, also while members change and the entry format switches"
 "$sim" fuzz --mode=raft --etcd --changes --seeds=100 --first_seed=1000
 echo "== a keep-alive for an overdue lease does not flood the log"
 "$sim" replay --mode=raft --etcd --seed=2330 --corners=false | tail -1
+echo "== no false alarm: a read waits behind seconds of other events"
+"$sim" replay --mode=raft --etcd --seed=24014484 | tail -1
 echo "== a leader does not become a candidate without stepping down"
 "$sim" replay --mode=raft --changes --seed=4363 | tail -1

@@ -125,7 +125,8 @@ class Requester : public Connected {
       is_done_ = call_.sent_at >= cluster_.run.plan.heal_at && IsEnding();
     } else if (stream_->error.ok()) {
       if (IsAsleep()) return;
-      if (cluster_.running_since[call_.node] <= call_.sent_at)
+      if (cluster_.running_since[call_.node] <= call_.sent_at &&
+          !endpoint().IsOverloaded())
         cluster_.guarantees.Abandon(now(), call_);
     } else if (!absl::IsCancelled(stream_->error)) {
       if (cluster_.endpoints.contains(call_.node) && endpoint().HasGrants())

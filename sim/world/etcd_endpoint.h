@@ -51,6 +51,8 @@ class EtcdEndpoint final : private service::Host {
   // The replica is gone already.
   void OnCrash();
 
+  // Whether its turn waits behind the node's other events.
+  bool IsOverloaded() const { return turn_at_ < Now(); }
   bool HasHistory() const { return store().history() != nullptr; }
   bool HasGrants() const override { return replica_.grants() != nullptr; }
   bool LeadsWithOverdueLease() const;
