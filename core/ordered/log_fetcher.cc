@@ -93,8 +93,9 @@ void LogFetcher::Cancel() {
 }
 
 void LogFetcher::SetAside() {
-  if (is_active_ && fetch_.expected.IsProven() &&
-      draft_.last() > interrupted_.last())
+  // False entries must not pile up from view to view. Protocol 1 has neither digests nor that bound.
+  const bool may_keep = fetch_.expected.IsProven() || !node_.HasProtocol2();
+  if (is_active_ && may_keep && draft_.last() > interrupted_.last())
     interrupted_ = draft_;
 }
 
@@ -132,8 +133,8 @@ void LogFetcher::Fetch(const Target& target, NodeId source, Effects& effects) {
   Request(effects);
 }
 
-// Only committed entries, which count against no limit. It is a guess, since the interrupted
-// fetch may have been of another log than the one that was committed.
+// Only up to the known commit index, so they count against no limit. They are a guess, since their
+// source may have been Byzantine.
 bool LogFetcher::Resume() {
   interrupted_.SkipTo(draft_.fork.index);
   const Index end = std::min(

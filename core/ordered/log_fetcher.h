@@ -185,7 +185,7 @@ class LogFetcher {
   bool has_draft_ = false;
   Draft draft_;
   std::deque<Draft> endorsed_;
-  Draft interrupted_;  // A part of a log that a correct node has.
+  Draft interrupted_;  // The longest draft that an earlier fetch has left.
   uint32_t request_number_ = 0;
   Duration timeout_ = 0;
   // For how long a source is believed that says its answer is in transit.
