@@ -93,7 +93,7 @@ void LogFetcher::Cancel() {
 }
 
 void LogFetcher::SetAside() {
-  // False entries must not pile up from view to view. Protocol 1 has neither digests nor that bound.
+  // False entries must not pile up from view to view. Protocol 1 has no such bound.
   const bool may_keep = fetch_.expected.IsProven() || !node_.HasProtocol2();
   if (is_active_ && may_keep && draft_.last() > interrupted_.last())
     interrupted_ = draft_;

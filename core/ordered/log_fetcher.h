@@ -12,7 +12,7 @@
 // A node that does not vote cannot depose a leader that withholds entries from it. So it fetches
 // from the other voters, and once that was necessary, as soon as f + 1 votes name new entries.
 //
-// A long fetch may outlast every view. So the next one starts with the committed entries that it got.
+// A long fetch may outlast every view. So the next one starts with its committed entries.
 //
 // Invariant: there is at most one fetch, and it has a draft.
 
