@@ -74,11 +74,15 @@ class Bystander {
       // Within the documented limit for the fewest open files.
       const size_t count =
           dice_.OneOf<size_t>({10, plan_.has_tls() ? 100U : 500U});
-      while (crowd_.size() < count &&
-             crowd_.emplace_back(node_.access, Transport::kJson)
-                 .Call("watch", WatchOf("crowd"))
-                 .ok())
-        continue;
+      while (crowd_.size() < count) {
+        EtcdConnection& next =
+            crowd_.emplace_back(node_.access, Transport::kJson);
+        story_.Expect(
+            Own().isolation,
+            Persist(plan_,
+                    [&] { return next.Call("watch", WatchOf("crowd")).ok(); }),
+            "a node refuses watchers below its limit");
+      }
       return absl::StrCat(count, " other watchers");
     }
     if (kind == 2) {
