@@ -34,13 +34,16 @@ class Revocation {
     std::vector<host::Process*> intruders;
     for (const Node* const node :
          cluster_.Nodes([](const Node& each) { return !each.is_byzantine; })) {
-      intruders.push_back(
-          &host_.Spawn(host_.self().machine, "intruder", [this, node] {
-            Intrude(*node);
-            return 0;
-          }));
+      for (const bool lurks : {false, true}) {
+        intruders.push_back(
+            &host_.Spawn(host_.self().machine, "intruder", [this, node, lurks] {
+              Intrude(*node, lurks);
+              return 0;
+            }));
+      }
     }
     host_.Sleep(dice_.Within(2 * kSecond));
+    if (dice_.OneIn(2)) MakeLag(*cluster_.Pick(dice_));
     if (plan_.has_tls()) {
       Change("auth/user/delete", R"({"name":"guest"})");
     } else {
@@ -93,16 +96,31 @@ class Revocation {
                   absl::StrCat("a change of users never succeeds: ", name));
   }
 
-  // It keeps its connections, and its token, for as long as it can.
-  void Intrude(const Node& node) {
+  void MakeLag(const Node& node) {
+    if (!node.is_up()) return;
+    const Duration length = dice_.Within(3 * kSecond);
+    story_.Tell("fault", absl::StrCat(node.name(), " is paused, until ",
+                                      TimeText(host_.now() + length)));
+    host_.Spawn(host_.self().machine, "fault",
+                [&host = host_, process = node.process, length] {
+                  host.Pause(*process, length);
+                  return 0;
+                });
+  }
+
+  // It keeps its connections, and its token, for as long as it can. One that `lurks` leaves them
+  // idle until the revocation.
+  void Intrude(const Node& node, bool lurks) {
     Access access = node.access;
     if (plan_.has_tls()) {
       access.user = "guest";
       access.password = kPassword;
     }
-    Dice dice = dice_.For(node.name());
+    Dice dice = dice_.For(node.name(), lurks ? 1 : 0);
     RedisConnection redis(access);
     EtcdConnection etcd(access);
+    if (lurks) redis.Call({"PING"});
+    while (lurks && host_.now() < revoked_at_) host_.Sleep(50 * kMillisecond);
     for (;; host_.Sleep(dice.Within(600 * kMillisecond))) {
       const bool is_revoked = host_.now() >= revoked_at_;
       const bool is_served =
