@@ -158,7 +158,7 @@ TEST(SlowDiskTest, ANodeThatReadsItsLogForLongIsSeenToLive) {
     EXPECT_THAT(HttpGet(http, "/status"),
                 AllOf(StartsWith("HTTP/1.1 200 "),
                       HasSubstr("{\"summary\":\"this node is starting"),
-                      HasSubstr("\"release\":\"0 ")));
+                      HasSubstr("\"release\":\"20")));
     EXPECT_THAT(HttpGet(http, "/metrics"),
                 HasSubstr("\ndistdb_loaded_ratio 0\n"));
     EXPECT_THAT(HttpPoster(http, "/v3/kv/range", "{}").Hear(),
