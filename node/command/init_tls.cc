@@ -43,7 +43,7 @@ absl::Status CheckCertFileFlag(const TlsFiles& files) {
   const absl::StatusOr<ClientTls> tls =
       ServeWithFile(files.certificate, files.key);
   if (!tls.ok()) return tls.status();
-  const absl::Status status = CheckCanServe(**tls, absl::Now());
+  absl::Status status = CheckCanServe(**tls, absl::Now());
   if (status.ok()) return status;
   return absl::InvalidArgumentError(
       absl::StrCat("--cert_file=", files.certificate, ": ", status.message()));

@@ -16,6 +16,7 @@ namespace {
 
 using google::protobuf::FieldDescriptor;
 
+// NOLINTBEGIN(bugprone-suspicious-missing-comma): long entries take several lines.
 // $k is a key, $v a value, $n a number, $t a time, $p a pattern and $s a script. A bar offers a
 // choice, and a comma joins words.
 constexpr absl::string_view kCommands[] = {
@@ -90,6 +91,7 @@ constexpr absl::string_view kScripts[] = {
     "loadstring(ARGV[1]), setmetatable({}, {}), collectgarbage('count') > 0}",
     "undeclared = ARGV[1]",
     "return ("};
+// NOLINTEND(bugprone-suspicious-missing-comma)
 
 template <typename T, size_t kSize>
 T AnyOf(Dice& dice, const T (&all)[kSize]) {

@@ -13,6 +13,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/strip.h"
 #include "node/sim/plan.h"
 #include "node/sim/story.h"
 #include "node/sim/world.h"

@@ -13,7 +13,7 @@
 #define DISTDB_REAL(name)                              \
   ([] {                                                \
     static void* const real = dlsym(RTLD_NEXT, #name); \
-    return reinterpret_cast<decltype(&name)>(real);    \
+    return reinterpret_cast<decltype(&(name))>(real);  \
   }())
 
 // Declares `host`. Unless a simulated process is calling, it returns what the library does.
