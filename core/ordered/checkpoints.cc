@@ -19,6 +19,13 @@
 #include "core/sequence/log.h"
 
 namespace distdb::ordered {
+namespace {
+
+// Those of observers' requests lie between.
+constexpr int kOptionalRank = -1;
+constexpr int kMandatoryRank = 64;
+
+}  // namespace
 
 bool Checkpoints::CanStart(bool soon) const {
   return (writer_.MayBegin() || (soon && writer_.IsSettling())) &&
@@ -35,21 +42,41 @@ void Checkpoints::NoteApplied(uint64_t bytes_before) {
   if (writer_.IsWorthwhile() || IsLatestUnstable() ||
       !attestations_.VotersAfter(latest_index()).empty()) {
     is_due_ = CanStart(/*soon=*/true);
+    if (is_due_) rank_ = kOptionalRank;
   }
 }
 
-void Checkpoints::TakeHere() {
+bool Checkpoints::IsMandatory(const Entry& entry) const {
+  const Configuration& configuration = node_.configuration;
+  const bool is_ranked =
+      configuration.HasFormat4() &&
+      configuration.members().observers.Contains(entry.instance.origin);
+  return entry.ListsMembers() || (entry.LetsInDisk() && !is_ranked);
+}
+
+void Checkpoints::NoteReadmission(const Entry& entry) {
+  if (IsMandatory(entry)) return TakeHere();
+  uint32_t generations = 0;  // Each readmission adds one.
+  for (const Session& session : log_.applied_sessions())
+    generations += session.disk;
+  const int rank = std::countr_zero(generations);
+  if (rank > rank_ || !writer_.is_under_way() || writer_.IsEnding()) Take(rank);
+}
+
+void Checkpoints::TakeHere() { Take(kMandatoryRank); }
+
+void Checkpoints::Take(int rank) {
   if (LastMandatory() != 0) return;  // That one would replace it.
   requested_since_ = node_.now;
   if (!writer_.IsMakingRoom() && !transfer_.IsWriting()) Abort();
   is_due_ = true;
+  rank_ = rank;
 }
 
 Index Checkpoints::LastMandatory() const {
   for (Index index = log_.commit_index(); index > log_.applied_index();
        --index) {
-    const Entry& entry = log_.entries().At(index);
-    if (entry.LetsInDisk() || entry.ListsMembers()) return index;
+    if (IsMandatory(log_.entries().At(index))) return index;
   }
   return 0;
 }
@@ -67,6 +94,7 @@ void Checkpoints::MaybeStart(Effects& effects) {
               .listed = configuration.first_view().place};
   if (configuration.number() > 0) state.members = configuration.members();
   if (configuration.HasProtocol2()) state.size = 0;
+  if (!is_due_) rank_ = kOptionalRank;
   Start(state, /*is_local=*/!is_due_, effects);
 }
 

@@ -6,6 +6,11 @@
 // optional whenever the applied log has grown by a power of two in bytes. A node also takes local
 // ones at any index, to free its disk or memory, on which nobody relies.
 //
+// Any number of observers may be Byzantine, and could replace each checkpoint before it is
+// complete. So in entry format 4 the k-th readmission, if it is an observer's, has a *rank*: the
+// trailing zeros of k. It replaces only a checkpoint of a lower rank, and its origin asks again.
+// However slow they are, all nodes then complete the same ones of a high rank.
+//
 // They broadcast the digest of the state (VOUCH). As in PBFT, a checkpoint is
 // *stable* once 2f + 1 nodes attest it. Then f + 1 correct nodes can send it, so
 // the entries before it may be compacted although some member still lacks them.
@@ -65,6 +70,8 @@ class Checkpoints {
 
   // Taking checkpoints. An entry was applied to a log of `bytes_before`.
   void NoteApplied(uint64_t bytes_before);
+  // The entry just applied is this readmission.
+  void NoteReadmission(const Entry& entry);
   // Takes a mandatory one at the applied index.
   void TakeHere();
   // The index of the last mandatory one among the committed entries that are not applied, or 0.
@@ -103,7 +110,7 @@ class Checkpoints {
   void Reset();
 
   void Fields(auto& archive) {
-    archive(compactor_, store_, is_due_, writing_, state_, sum_,
+    archive(compactor_, store_, is_due_, rank_, writing_, state_, sum_,
             pieces_written_, requested_since_, last_request_at_,
             taken_on_request_);
   }
@@ -111,6 +118,8 @@ class Checkpoints {
  private:
   // A node that asks for nothing for this long has stopped its transfer.
   Duration IdleTime() const { return 4 * node_.config.resend_interval_max; }
+  bool IsMandatory(const Entry& entry) const;
+  void Take(int rank);
   // With `soon`, the previous checkpoint may still be on its way to the disk.
   bool CanStart(bool soon = false) const;
   void Start(const State& state, bool is_local, Effects& effects);
@@ -133,6 +142,7 @@ class Checkpoints {
   sequence::Compactor compactor_;
   CheckpointStore store_;
   bool is_due_ = false;
+  int rank_ = 0;  // Of the checkpoint that is due or being written.
   // The checkpoint being written.
   Checkpoint writing_;
   State state_;

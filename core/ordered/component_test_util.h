@@ -46,7 +46,9 @@ namespace distdb::ordered {
 
 class ComponentTest : public ::testing::Test {
  protected:
-  ComponentTest() {
+  explicit ComponentTest(const Config& config = {})
+      : node_(Completed(config),
+              {[](absl::string_view, size_t) { return true; }}) {
     node_.now = Time(kSecond);
     node_.disk.Admit(/*generation=*/1, /*record=*/0);
     node_.proposals.Renew(1, node_.now);
@@ -55,6 +57,13 @@ class ComponentTest : public ::testing::Test {
     monitor_.Start();
   }
 
+  Config Completed(Config config) {
+    config.nodes = 4;
+    config.mode = Mode::kOrdered;
+    config.digester = &digester_;
+    config.signer = &signers_[0];
+    return config;
+  }
   Notary NotaryOf(int node) {
     return {signers_.emplace_back(&digester_, NodeId(node)), digester_,
             node_.config.epoch, node_.quorums()};
@@ -133,11 +142,7 @@ class ComponentTest : public ::testing::Test {
 
   testing::TestDigester digester_;
   std::deque<DigestSigner> signers_{DigestSigner(&digester_, NodeId(0))};
-  NodeState node_{{.nodes = 4,
-                   .mode = Mode::kOrdered,
-                   .digester = &digester_,
-                   .signer = &signers_[0]},
-                  {[](absl::string_view, size_t) { return true; }}};
+  NodeState node_;
   VotedLog& log_ = node_.log;
   ViewChangeMessages view_changes_{node_};
   LeaderMonitor monitor_{node_, view_changes_, &node_.views};

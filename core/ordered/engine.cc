@@ -427,7 +427,7 @@ void Engine::ApplyCommitted(Effects& effects) {
         node_.configuration.members().Serves(entry.instance.origin));
     if (entry.LetsInDisk()) {
       readmission_.NoteApplied(entry, effects);
-      checkpoints_.TakeHere();
+      checkpoints_.NoteReadmission(entry);
     } else {
       checkpoints_.NoteApplied(bytes_before);
     }

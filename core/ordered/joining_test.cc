@@ -350,6 +350,22 @@ TEST(JoiningTest, AnObserverOnAnOldCopyOfItsDiskGetsOneToo) {
   EXPECT_TRUE(group.CanWrite(kEndpoint));
 }
 
+// The silenced endpoint claims to have lost its disk once more.
+void ClaimLostDisk(ChangingCluster& group) {
+  Cluster& cluster = group.cluster();
+  const Session last = EngineOf(group, 0).log().SessionOf(NodeId(kEndpoint));
+  const uint32_t session = last.life + 1;
+  const Entry request =
+      SignedEntry(cluster, kEndpoint, session, 0,
+                  WriteOpening(1, session, true,
+                               DiskVersion(last.disk, /*has_session=*/true)));
+  for (int voter = 0; voter < 4; ++voter) {
+    cluster.Inject(kEndpoint, voter,
+                   Tell(sequence::Propose{EngineOf(group, 0).view(), session},
+                        request.instance, request.payload));
+  }
+}
+
 TEST(JoiningTest, AnObserverThatAsksForEverCausesFewCheckpoints) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
@@ -359,18 +375,9 @@ TEST(JoiningTest, AnObserverThatAsksForEverCausesFewCheckpoints) {
   CountCheckpoints(cluster, taken);
   cluster.Silence(kEndpoint);
   for (int second = 0; second < 300; ++second) {
-    const Session last = EngineOf(group, 0).log().SessionOf(NodeId(kEndpoint));
-    const uint32_t session = last.life + 1;
-    const Entry request =
-        SignedEntry(cluster, kEndpoint, session, 0,
-                    WriteOpening(1, session, true,
-                                 DiskVersion(last.disk, /*has_session=*/true)));
-    for (int voter = 0; voter < 4; ++voter) {
-      cluster.Inject(kEndpoint, voter,
-                     Tell(sequence::Propose{view, session}, request.instance,
-                          request.payload));
+    ClaimLostDisk(group);
+    for (int voter = 0; voter < 4; ++voter)
       cluster.Inject(kEndpoint, voter, Tell(Get(), cluster.Id(kEndpoint, 1)));
-    }
     // A voter that forgets the backoff must not hold it against the leader.
     if (second == 140 || second == 150) {
       const int voter = second == 140 ? 2 : 3;
@@ -381,6 +388,87 @@ TEST(JoiningTest, AnObserverThatAsksForEverCausesFewCheckpoints) {
   }
   EXPECT_EQ(taken, 9);  // After 0, 1, 3, 7, … 255 seconds.
   EXPECT_EQ(EngineOf(group, 0).view(), view);
+}
+
+// A checkpoint takes over 100 fsyncs, and each voter has 5 to 20 between two requests. Many
+// observers need less time for that than this one, whose backoff must pass.
+TEST(JoiningTest, ObserversThatAskFasterThanCheckpointsTakeStarveNone) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  Found(group, 4, kLatestEntryFormat, /*piece_bytes=*/1);
+  for (int i = 0; i < 100; ++i) cluster.Put(0, std::to_string(i), "v");
+  group.Observe(0, kEndpoint);
+  cluster.Run(kSecond);
+  group.Start(kEndpoint);
+  cluster.Run(30 * kSecond);
+  ASSERT_TRUE(group.CanWrite(kEndpoint));
+  cluster.Silence(kEndpoint);
+  const Index before = EngineOf(group, 0).applied();
+  std::map<Index, std::set<int>> attesters;
+  cluster.EditSent([&](InFlight& sent) {
+    if (sent.message.kind == MessageKind::kVouch &&
+        sent.message.payload.size() > 0)
+      attesters[ReadNumbers<Vouch>(sent.message.digest).index].insert(
+          sent.from);
+  });
+  constexpr int kRequests = 100;
+  for (int request = 0; request < kRequests; ++request) {
+    cluster.Pass(1'100 * kSecond);
+    ClaimLostDisk(group);
+    for (int round = 0; round < 5; ++round) {
+      for (int voter = 0; voter < 4; ++voter) {
+        while (cluster.DeliverOne()) {
+        }
+        cluster.Tick(voter);
+        for (int fsync = 0; fsync <= voter; ++fsync) cluster.Sync(voter);
+      }
+    }
+  }
+  EXPECT_GE(EngineOf(group, 0).log().SessionOf(NodeId(kEndpoint)).disk,
+            kRequests);
+  std::erase_if(attesters, [&](const auto& each) {
+    return each.first <= before || each.second.size() < 4;
+  });
+  EXPECT_GE(attesters.size(), 2u);
+}
+
+// Its request comes while the voters write a checkpoint that it cannot replace.
+TEST(JoiningTest, AWipedObserverWhoseRequestIsSkippedAsksAgain) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  Found(group, 4, kLatestEntryFormat, /*piece_bytes=*/1);
+  for (int i = 0; i < 200; ++i) cluster.Put(0, std::to_string(i), "v");
+  group.Observe(0, kEndpoint);
+  cluster.Run(kSecond);
+  group.Start(kEndpoint);
+  cluster.Run(30 * kSecond);
+  const auto step = [&](int rounds) {
+    for (int round = 0; round < rounds; ++round) {
+      while (cluster.DeliverOne()) {
+      }
+      for (int node = 0; node <= kEndpoint; ++node) {
+        cluster.Tick(node);
+        cluster.Sync(node);
+      }
+      cluster.Pass(kMillisecond);
+    }
+  };
+  group.SetGrant(0, "app",
+                 Grant{NodeSet::Of(NodeId(kEndpoint)), {""}, 1 << 20});
+  step(20);
+  cluster.Put(kEndpoint, "meanwhile", "v");
+  step(20);
+  ASSERT_EQ(cluster.Get(kEndpoint, "meanwhile"), "v");
+  const auto generation = [&] {
+    return EngineOf(group, 0).log().SessionOf(NodeId(kEndpoint)).disk;
+  };
+  const uint32_t first = generation();
+  Wipe(cluster, kEndpoint);
+  group.Start(kEndpoint);
+  step(20);
+  ASSERT_EQ(generation(), first + 1);
+  cluster.Run(10 * kSecond);
+  EXPECT_EQ(cluster.Get(kEndpoint, "meanwhile"), "v");
 }
 
 TEST(JoiningTest, ALeaderThatCensorsTheRequestOfAWipedEndpointIsDeposed) {

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+#include <vector>
+
+#include "core/config.h"
 #include "core/digest.h"
 #include "core/ordered/component_test_util.h"
 #include "core/ordered/messages.h"
@@ -60,6 +64,57 @@ TEST_F(LogFetcherTest,
   const uint32_t request = answer(2, /*after=*/0, /*session=*/2);
   fetcher_.HandleEntry(NodeId(2), OrderOf(Opening(3), 2, request), effects_);
   EXPECT_TRUE(log_.Has(head));
+}
+
+// In protocol 2, with one entry in each answer.
+class LongFetchTest : public ComponentTest {
+ protected:
+  LongFetchTest() : ComponentTest(Protocol2()) {
+    for (const Entry& entry : entries_) head_ = After(head_, entry);
+    for (const int peer : {1, 2}) node_.peers.NoteCommitIndex(NodeId(peer), 3);
+    fetcher_.FetchCommitted(head_, NodeId(1), effects_);
+    AnswerWithEntry(NodeId(1));
+  }
+  static Config Protocol2() {
+    Config config{.entry_format = kEntryFormat4};
+    config.ordered.fetch_bytes = 1;
+    return config;
+  }
+  // Returns the index of the entry that was asked for.
+  Index AnswerWithEntry(NodeId source) {
+    const Ask ask = TakeSent<Ask>().back();
+    fetcher_.HandleEntry(
+        source, OrderOf(entries_.at(ask.after), ask.after + 1, ask.number),
+        effects_);
+    return ask.after + 1;
+  }
+  void ChangeView() {
+    fetcher_.NoteViewEntered();
+    fetcher_.FetchCommitted(head_, NodeId(2), effects_);
+  }
+
+  const std::vector<Entry> entries_{Opening(1), Opening(2), Opening(3)};
+  Place head_ = Head();
+};
+
+TEST_F(LongFetchTest, GoesOnAfterAViewChangeWithTheProvenEntries) {
+  const Ask ask = TakeSent<Ask>().back();
+  std::string digests;
+  for (const Entry& entry : {entries_[1], entries_[2]})
+    AppendDigest(digests,
+                 digester_.Compute(entry.instance, entry.payload.bytes()));
+  fetcher_.HandleDigests(
+      NodeId(1), Tell(Digests{ask.number, ask.after}, {}, Payload(digests)),
+      effects_);
+  EXPECT_EQ(AnswerWithEntry(NodeId(1)), 2u);
+  ChangeView();
+  EXPECT_EQ(AnswerWithEntry(NodeId(2)), 3u);
+  EXPECT_TRUE(log_.Has(head_));
+}
+
+TEST_F(LongFetchTest, KeepsNoUnprovenEntry) {
+  ChangeView();
+  EXPECT_EQ(AnswerWithEntry(NodeId(2)), 1u);
 }
 
 TEST_F(LogFetcherTest, EndsWhenEveryNodeHasFailed) {

@@ -22,7 +22,7 @@ import guards
 
 OUTSIDE = "a hunk must stay within the body of one function"
 NEEDS = ("changes", "etcd", "grants", "protocol1", "protocol2")
-WORDS = ("bug", "breaks", "what", "mode", "needs", "elusive", "seed")
+WORDS = ("bug", "breaks", "what", "mode", "needs", "elusive", "test", "seed")
 
 
 class Refused(Exception):
@@ -113,8 +113,8 @@ def read_table(path: str) -> list[Bug]:
             bug.words[word] = text
         else:
             raise Refused(f"{path}:{number}: expected `bug: NAME`, a header line (what, breaks, "
-                          "mode, needs, elusive, seed), `@@ FILE`, or a patch line that starts "
-                          "with a space, - or +")
+                          "mode, needs, elusive, test, seed), `@@ FILE`, or a patch line that "
+                          "starts with a space, - or +")
     return bugs
 
 

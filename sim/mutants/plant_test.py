@@ -112,8 +112,8 @@ class PlantTest(unittest.TestCase):
             (["-void Sum::Add(int number) {\n+void Sum::Add(int) {\n"],
              "4: a hunk must stay within the body of one function"),
             (["- sum_ += number;\nsum_ -= number;\n"],
-             "6: expected `bug: NAME`, a header line (what, breaks, mode, needs, elusive, seed), "
-             "`@@ FILE`, or a patch line that starts with a space, - or +"),
+             "6: expected `bug: NAME`, a header line (what, breaks, mode, needs, elusive, test, "
+             "seed), `@@ FILE`, or a patch line that starts with a space, - or +"),
         ):
             with self.subTest(places=places):
                 _, refused = self.plant(table(*places))

@@ -1,6 +1,8 @@
 #include "sim/mutants/registry.h"
 
+#include <algorithm>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/check.h"
@@ -13,9 +15,6 @@ namespace distdb::sim {
 namespace {
 
 constexpr MutantInfo kMutants[] = {
-#include <algorithm>
-#include <vector>
-
 #include "sim/mutants/bugs.inc"
 };
 

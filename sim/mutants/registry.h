@@ -27,6 +27,8 @@ struct MutantInfo {
   absl::string_view needs;
   // What it takes to show it, if that is drawn too seldom; else empty.
   absl::string_view elusive;
+  // The GoogleTest of core that fails with it, if no scenario does; else empty.
+  absl::string_view test;
   // One that shows it, where it takes many to come to one; else 0.
   uint64_t seed = 0;
   GuardSite* guard =

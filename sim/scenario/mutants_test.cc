@@ -224,7 +224,7 @@ constexpr absl::string_view kWithoutScenario[] = {
     // Tests in core/ordered and core/replica have these.
     "ordered_stamp_before_reports", "ordered_endless_grace",
     "ordered_anchor_is_largest_commit", "ordered_initial_log_not_repeatable",
-    "ordered_leader_stamps", "ordered_stale_fetch_blocks_view",
+    "ordered_leader_stamps",
     // Nobody has shrunk a run of these yet.
     "chunk_without_longer_keys", "etcd_compaction_frees_too_many",
     "etcd_delete_tells_first_key", "etcd_keep_alive_in_vain",
@@ -267,7 +267,8 @@ constexpr absl::string_view kWithoutScenario[] = {
 TEST(PlantedBugTest, EachHasAScenarioThatShowsWhatItBreaks) {
   ASSERT_FALSE(AllMutants().empty()) << MutantNames();
   for (const MutantInfo& mutant : AllMutants()) {
-    if (std::count(std::begin(kWithoutScenario), std::end(kWithoutScenario),
+    if (!mutant.test.empty() ||
+        std::count(std::begin(kWithoutScenario), std::end(kWithoutScenario),
                    mutant.name) > 0) {
       continue;
     }
