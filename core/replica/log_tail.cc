@@ -2,10 +2,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <variant>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "core/apply/ordered_batch.h"
+#include "core/etcd/apply.h"
 #include "core/ordered/inspector.h"
 #include "core/raft/engine.h"
 #include "core/store/batch.h"
@@ -33,6 +36,30 @@ std::vector<Delivery> Unapplied(const Replica& replica) {
   return writes;
 }
 
+// `select` may remove parts of each batch.
+void ApplyUnapplied(const Replica& replica, Store& store, auto select) {
+  for (const Delivery& write : Unapplied(replica)) {
+    const Payload payload = write.payload.Borrow();
+    absl::StatusOr<BatchView> batch = DecodeOrderedBatch(payload.bytes());
+    if (!batch.ok()) continue;
+    select(*batch);
+    // The switch of the format may lie in the tail, too.
+    ApplyInOrder(write.instance, write.position, *batch,
+                 replica.config().value_bytes_max, store, /*is_awaited=*/false,
+                 kLatestEntryFormat, write.configuration.get());
+  }
+}
+
+bool MayChangeUsers(const OperationView& operation) {
+  etcd::Request request;
+  if (operation.kind != OperationKind::kEtcd ||
+      !etcd::Decode(operation.value, request))
+    return false;
+  const auto* const step = std::get_if<etcd::RestoreStep>(&request);
+  return step != nullptr ? step->kind != etcd::RestoreStep::Kind::kContinue
+                         : std::holds_alternative<etcd::ChangeAuth>(request);
+}
+
 }  // namespace
 
 size_t CountUnapplied(const Replica& replica) {
@@ -42,16 +69,24 @@ size_t CountUnapplied(const Replica& replica) {
 Store StoreWithUnapplied(const Replica& replica) {
   Store store = replica.store();
   store.set_arrivals(nullptr);
-  for (const Delivery& write : Unapplied(replica)) {
-    const Payload payload = write.payload.Borrow();
-    const absl::StatusOr<BatchView> batch = DecodeOrderedBatch(payload.bytes());
-    if (!batch.ok()) continue;
-    // The switch of the format may lie in the tail, too.
-    ApplyInOrder(write.instance, write.position, *batch,
-                 replica.config().value_bytes_max, store, /*is_awaited=*/false,
-                 kLatestEntryFormat, write.configuration.get());
-  }
+  ApplyUnapplied(replica, store, [](BatchView&) {});
   return store;
+}
+
+AuthTable UsersWithUnapplied(const Replica& replica) {
+  const Store& applied = replica.store();
+  Store store;
+  store.BeginHistory(/*revision=*/1);
+  store.MutableAuth() = applied.auth();
+  store.SetRestoreState(applied.restore_state(), Version());
+  ApplyUnapplied(replica, store, [](BatchView& batch) {
+    batch.mutations.clear();
+    std::erase_if(batch.transactions, [](const TransactionView& each) {
+      return absl::c_none_of(each.operations, MayChangeUsers);
+    });
+    for (BatchView::Transaction& each : batch.transactions) each.place = 0;
+  });
+  return store.auth();
 }
 
 }  // namespace distdb

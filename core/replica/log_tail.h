@@ -9,6 +9,7 @@
 #include <cstddef>
 
 #include "core/replica.h"
+#include "core/store/auth_table.h"
 #include "core/store/store.h"
 
 namespace distdb {
@@ -18,6 +19,10 @@ size_t CountUnapplied(const Replica& replica);
 
 // A copy of the store, with those writes applied.
 Store StoreWithUnapplied(const Replica& replica);
+
+// The users of that copy, without copying the data. They can differ from it only if the tail
+// begins a restore that the data prevents.
+AuthTable UsersWithUnapplied(const Replica& replica);
 
 }  // namespace distdb
 

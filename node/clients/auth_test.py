@@ -16,6 +16,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from endpoint_cluster import wait_for
 from etcd_servers import PATIENCE, Distdb
 
 DENIED = 'etcdserver: permission denied'
@@ -255,6 +256,34 @@ class AuthTest(unittest.TestCase):
         env = {'DISTDB_PASSWORD': 'root-pw'}
         self.assertIn('nodes_up: 1', self.distdb('status', *flags, env=env).stdout)
         self.assertIn('verified', self.distdb(*backup, env=env).stdout)
+
+    def test_a_restarted_survivor_obeys_the_users_at_the_end_of_its_log(self) -> None:
+        for last_write in 'enable', 'revoke':
+            self.start('raft', 3)
+            self.add_tenant('ann')
+            self.must('auth/user/grant', user='ann', role='root')
+            self.must('kv/put', key=encoded('ann/a'))
+            self.enable()
+            if last_write == 'revoke':
+                self.must('auth/user/revoke', name='ann', role='root')
+                self.must('kv/put', key=encoded('secret'))
+            for node in range(3):
+                self.cluster.end(node, signal.SIGKILL)
+            self.cluster.start(0)
+            flags = ['--user=root', f'--addr=127.0.0.1:{self.cluster.base}']
+            backup = ['backup', str(self.cluster.folder / 'backup'), *flags]
+            wait_for('a backup', lambda backup=backup: 'verified' in self.distdb(
+                *backup, env={'DISTDB_PASSWORD': 'root-pw'}).stdout)
+            self.assertEqual(self.redis(0, 'DISTDB.GET ann/a STALE'), ['-NOAUTH'])
+            self.assertEqual(self.call(0, 'kv/range', key=encoded('ann/a'),
+                                       serializable=True)['message'], ANONYMOUS)
+            if last_write == 'revoke':
+                self.assertEqual(self.redis(0, 'AUTH ann ann-pw', 'DISTDB.BACKUP 0'),
+                                 ['+OK', '-NOPERM'])
+            for node in 1, 2:
+                self.cluster.start(node)
+            wait_for('a stale read', lambda: self.redis(
+                0, 'AUTH root root-pw', 'DISTDB.GET ann/a STALE')[1][0] != '-')
 
     def test_users_of_the_configuration_work_beside_replicated_ones(self) -> None:
         self.start('raft', 1)

@@ -385,6 +385,26 @@ class OwnFilesTest(unittest.TestCase):
             with self.assertRaisesRegex(SystemExit, f'--cert_file=.*{why}'):
                 self.init()
 
+    def test_a_restore_takes_no_node_behind_certificates_for_open(self) -> None:
+        self.start()
+        flags = [f'--addr={self.host}:{self.port}', f'--tls_ca={self.pki}/ca.crt',
+                 f'--tls_cert={self.pki}/client.crt', f'--tls_key={self.pki}/client.key']
+
+        def post(method: str, body: str) -> None:
+            self.assertEqual(self.http('client', f'/v3/auth/{method}', body)[0], 200, method)
+
+        for name in 'root', 'client':
+            post('user/add', f'{{"name": "{name}", "password": "x"}}')
+            post('user/grant', f'{{"user": "{name}", "role": "root"}}')
+        post('enable', '{}')
+        file = str(self.cluster.folder / 'backup')
+        self.cluster.run('backup', file, *flags).check_returncode()
+        post('disable', '{}')
+        post('user/add', '{"name": "later", "password": "x"}')
+        self.redis('client', 'DEL', 'k')
+        self.cluster.run('restore', file, *flags).check_returncode()
+        self.assertIn('later', self.http('client', '/v3/auth/user/list', '{}')[1])
+
     def test_a_renewal_that_cannot_serve_is_refused_and_holds_up_no_user(self) -> None:
         self.start()
         unfit = self.unfit_certificates()
@@ -501,6 +521,17 @@ class ClusterCaTest(unittest.TestCase):
         self.cluster.run('reload', str(self.cluster.processes[1].pid)).check_returncode()
         for name in (moved, 'db.example', 'localhost'):
             handshake(moved, self.cluster.port, self.ca, name)
+
+    def test_a_reload_fails_for_a_name_that_the_certificate_lacks(self) -> None:
+        self.cluster.start(1)
+        wait_for('the node', lambda: handshake(self.cluster.host(1), self.cluster.port, self.ca))
+        self.config.write_text(self.config.read_text() + 'client_names: "db.example"\n')
+        reload = partial(self.cluster.run, 'reload', str(self.cluster.processes[1].pid))
+        done = reload()
+        self.assertEqual(done.returncode, 1)
+        self.assertIn('does not name db.example; run `distdb certificate --renew`', done.stderr)
+        self.certificate('--renew', self.config)
+        reload().check_returncode()
 
     def test_a_lost_ca_is_replaced_only_on_request(self) -> None:
         (self.cluster.folder / 'ca-key.pem').unlink()

@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import select
 import signal
 import socket
@@ -295,6 +296,20 @@ class RestoreTest(unittest.TestCase):
             self.assertIn('NOPERM', run(servers, 'restore', file, '--user=some', *flags,
                                         env=ROOT).stderr)
         self.assertTrue(is_missing())
+
+    def test_protected_data_goes_to_no_cluster_with_one_open_endpoint(self):
+        file = self.backup(has_users=True)
+        cluster = self.enterContext(EndpointCluster(DISTDB, endpoints=2))
+        cluster.init()
+        config = cluster.folder / 'node-6.textproto'
+        config.write_text(re.sub(r'(?ms)^users \{.*?\}$', '', config.read_text()))
+        for node in range(1, 7):
+            cluster.start(node)
+        for node in 5, 6:
+            wait_for('the endpoints', lambda node=node: cluster.redis(node)('DBSIZE'))
+        done = cluster.run('restore', file, f'--dir={cluster.folder}')
+        self.assertIn('would be open to every client', done.stderr)
+        self.assertEqual(cluster.redis(5)('DBSIZE'), '0')
 
     def test_a_lease_returns_to_the_grant_of_its_keys(self):
         file = self.backup()

@@ -39,6 +39,12 @@ class SizesTest(unittest.TestCase):
                       ['--kubernetes'], ['--hosts=db.example', '--memory_max=1000000GiB']):
             self.assertEqual(self.init(*flags) + self.check(), [], flags)
 
+    def test_check_names_a_data_directory_that_is_none(self) -> None:
+        self.init('--mode=raft')
+        (self.folder / 'file').touch()
+        self.assertIn('is no directory that this user can write', self.warnings(
+            'check', f'{self.folder}/node-1.textproto', f'--data_dir={self.folder}/file')[0])
+
     def test_a_pods_volume_holds_three_times_its_data(self) -> None:
         for flags, mebibytes in ((['--mode=raft'], 8 << 10),
                                  (['--memory_max=16GiB'], 48 << 10),

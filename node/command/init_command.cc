@@ -240,10 +240,6 @@ absl::Status WriteCa(const NodeGroup& group, const std::string& dir,
   return status;
 }
 
-std::string ManifestsPath(const std::string& dir) {
-  return dir + "/kubernetes.yaml";
-}
-
 absl::Status WriteFiles(const ClusterPlan& plan, const std::string& dir,
                         const std::vector<NodeGroup>& groups,
                         const std::optional<KubernetesPlan>& kubernetes) {

@@ -455,12 +455,15 @@ absl::Status AwaitFirstConfigurations(const DatabaseClient& client,
   const auto count = static_cast<uint32_t>(
       AnyConfigIn(dir).value_or(NodeConfig()).first_configurations_size());
   if (dir.empty() || first.number >= count) return absl::OkStatus();
+  absl::Status look;
   for (const absl::Time until = absl::Now() + kFirstConfigurationsWait;
        absl::Now() < until; absl::SleepFor(kLook)) {
     const absl::StatusOr<ClusterListing> seen =
         LookAtAll(client, first, /*is_first_look=*/false);
     if (seen.ok() && seen->number >= count) return absl::OkStatus();
+    look = seen.status();
   }
+  if (!look.ok()) return look;
   return absl::UnavailableError(absl::StrCat(
       "the cluster has not yet added the endpoints of `distdb init`; start its "
       "voters, and repeat the command. If they log that first_configurations "

@@ -193,13 +193,14 @@ class Restorer {
   }
 
   // The request with UserRequests::last may end the session before its reply. Then it shows that
-  // the request was applied if the same credentials are refused.
+  // the request was applied if the same credentials are refused, and it sets their password.
   absl::Status WriteLast(const std::vector<std::string>& words) {
     const absl::Status status = WriteUsers(words, 0);
     if (!absl::IsUnavailable(status)) return status;
     absl::StatusOr<DatabaseClient> again =
         DatabaseClient::Connect(client_.access());
-    if (absl::StartsWith(again.status().message(), "WRONGPASS"))
+    if (absl::StartsWith(again.status().message(), "WRONGPASS") &&
+        demands_.users.users().contains(client_.access().user))
       return absl::OkStatus();
     if (!again.ok()) return status;
     client_ = *std::move(again);

@@ -200,7 +200,7 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
         demands.has_mod_revisions ? ", which also compacts all history" : "");
     if (!absl::GetFlag(FLAGS_dry_run)) return Fail(kExitBadUsage, refusal);
     // Scripts verify a backup with the flags of the cluster that it came from.
-    Warn(refusal);
+    Warn(refusal + "; nothing else was checked there");
     return kExitDone;
   }
   const absl::StatusOr<std::string> status = client.Status();

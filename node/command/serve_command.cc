@@ -95,6 +95,10 @@ absl::StatusOr<Setup> LoadSetup(const std::string& path,
       LoadCredentials(path, *config, told_host);
   if (!credentials.ok()) return credentials.status();
   credentials->unapplied = *std::move(unapplied);
+  if (running != nullptr) {
+    if (absl::Status named = CheckNewNames(*running, *config); !named.ok())
+      credentials->client_tls_source.load = [named] { return named; };
+  }
   absl::StatusOr<ClientTls> client_tls =
       running == nullptr ? credentials->client_tls_source.load() : ClientTls();
   if (!client_tls.ok()) return client_tls.status();
@@ -159,6 +163,13 @@ int RunCheck(const std::vector<std::string>& arguments) {
   }
   for (const std::string& warning : SizeWarnings(config, MachineMemory()))
     Warn(warning);
+  const std::string& data_dir = config.data_dir();
+  if (access(data_dir.c_str(), F_OK) == 0 &&
+      access((data_dir + "/.").c_str(), W_OK | X_OK) != 0) {
+    Warn(data_dir +
+         " is no directory that this user can write; correct data_dir, or its "
+         "owner");
+  }
   std::printf("%s: node %u of %d would start\n", path.c_str(), config.node_id(),
               config.members_size());
   return kExitDone;

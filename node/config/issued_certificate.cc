@@ -1,13 +1,10 @@
 #include "node/config/issued_certificate.h"
 
-#include <cstdio>
-#include <filesystem>
 #include <fstream>
 #include <memory>
 #include <set>
 #include <sstream>
 #include <string>
-#include <system_error>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -65,23 +62,6 @@ std::string WithCertificates(const std::string& text,
   return absl::StrCat(result, "issued_certificate: \"",
                       config.issued_certificate(), "\"\nissuer_certificate: \"",
                       config.issuer_certificate(), "\"\n");
-}
-
-absl::Status ReplaceConfigFile(const std::string& path,
-                               const std::string& text) {
-  const std::string draft = path + ".new";
-  std::remove(draft.c_str());
-  absl::Status status = WriteOpenFile(draft, text);
-  if (!status.ok()) return status;
-  std::error_code error;
-  const std::filesystem::perms mode =
-      std::filesystem::status(path, error).permissions();
-  if (!error) std::filesystem::permissions(draft, mode, error);
-  if (!error) std::filesystem::rename(draft, path, error);
-  if (!error) return status;
-  std::remove(draft.c_str());
-  return absl::UnavailableError(
-      absl::StrCat("cannot replace ", path, ": ", error.message()));
 }
 
 }  // namespace
@@ -176,7 +156,7 @@ absl::Status IssueCertificateInFile(const ClusterCa& ca,
                      ": issued_certificate and issuer_certificate must each be "
                      "on a separate line; delete both, and retry"));
   }
-  return ReplaceConfigFile(path, text);
+  return ReplaceFileKeepingMode(path, text);
 }
 
 std::vector<std::string> UncertifiedHosts(const NodeConfig& config) {

@@ -5,9 +5,11 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <string>
+#include <system_error>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -123,6 +125,23 @@ absl::Status WriteSecretFile(const std::string& path, const std::string& text) {
 absl::Status WriteOpenFile(const std::string& path, const std::string& text) {
   return WriteNewFile(
       path, text, S_IRUSR | S_IWUSR | S_IRGRP | S_IWGRP | S_IROTH | S_IWOTH);
+}
+
+absl::Status ReplaceFileKeepingMode(const std::string& path,
+                                    const std::string& text) {
+  const std::string draft = path + ".new";
+  std::remove(draft.c_str());
+  absl::Status status = WriteSecretFile(draft, text);
+  if (!status.ok()) return status;
+  std::error_code error;
+  const std::filesystem::perms mode =
+      std::filesystem::status(path, error).permissions();
+  if (!error) std::filesystem::permissions(draft, mode, error);
+  if (!error) std::filesystem::rename(draft, path, error);
+  if (!error) return status;
+  std::remove(draft.c_str());
+  return absl::UnavailableError(
+      absl::StrCat("cannot replace ", path, ": ", error.message()));
 }
 
 }  // namespace distdb

@@ -31,6 +31,9 @@ absl::Status WriteKeyFile(const std::string& path, const PrivateKey& key);
 absl::Status WriteSecretFile(const std::string& path, const std::string& text);
 // The same with what is no secret: others may read it, if the umask lets them.
 absl::Status WriteOpenFile(const std::string& path, const std::string& text);
+// Replaces the contents of an existing file atomically.
+absl::Status ReplaceFileKeepingMode(const std::string& path,
+                                    const std::string& text);
 
 }  // namespace distdb
 

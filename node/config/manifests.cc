@@ -1,6 +1,7 @@
 #include "node/config/manifests.h"
 
 #include <cstdint>
+#include <filesystem>
 #include <fstream>
 #include <map>
 #include <sstream>
@@ -11,11 +12,13 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "core/modes.h"
 #include "node/config/cluster_files.h"
+#include "node/config/key_file.h"
 
 namespace distdb {
 namespace {
@@ -213,6 +216,30 @@ std::vector<std::string> KubernetesPlan::ServiceNames() const {
       NamesMachine(brief))
     names.push_back(brief);
   return names;
+}
+
+absl::Status PutMembersIntoManifests(const std::string& dir,
+                                     const std::string& members_path) {
+  const std::string path = ManifestsPath(dir);
+  std::error_code error;
+  if (!std::filesystem::exists(path, error)) return absl::OkStatus();
+  absl::Status status;
+  const std::string members = SecretDataOf(members_path, status);
+  const std::string old_yaml = ContentsOf(path, status);
+  if (!status.ok()) return status;
+  std::string yaml;
+  std::istringstream lines(old_yaml);
+  for (std::string line; std::getline(lines, line);) {
+    const absl::string_view field = absl::StripLeadingAsciiWhitespace(line);
+    if (absl::StartsWith(field, "members.current:")) continue;
+    if (absl::StartsWith(field, "node.textproto:")) {
+      absl::StrAppend(&yaml, line.substr(0, line.size() - field.size()),
+                      "members.current: ", members,
+                      line.back() == '\r' ? "\r\n" : "\n");
+    }
+    absl::StrAppend(&yaml, line, "\n");
+  }
+  return yaml == old_yaml ? status : ReplaceFileKeepingMode(path, yaml);
 }
 
 absl::StatusOr<std::string> Manifests(const KubernetesPlan& plan,

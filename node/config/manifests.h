@@ -40,6 +40,15 @@ struct KubernetesPlan {
   std::string storage_class{};  // Empty: the default one.
 };
 
+inline std::string ManifestsPath(const std::string& dir) {
+  return dir + "/kubernetes.yaml";
+}
+
+// Puts the text of members.current into each node's Secret in the manifests of `dir`, if it has
+// any. Their other lines stay, as the operator edits them too.
+absl::Status PutMembersIntoManifests(const std::string& dir,
+                                     const std::string& members_path);
+
 // YAML documents, with the files of `cluster` in `dir` as Secrets. `credentials` is the folder with
 // the applications' ca.pem and password. Requires a fixed HTTP port.
 absl::StatusOr<std::string> Manifests(const KubernetesPlan& plan,

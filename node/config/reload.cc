@@ -6,10 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "node/config/client_tls.h"
+#include "node/config/issued_certificate.h"
 
 namespace distdb {
 namespace {
@@ -59,6 +61,19 @@ absl::StatusOr<std::vector<std::string>> ReviewReload(NodeConfig running,
       names.push_back(field->name());
   }
   return names;
+}
+
+absl::Status CheckNewNames(const NodeConfig& running, const NodeConfig& now) {
+  for (const std::string& host : UncertifiedHosts(now)) {
+    if (absl::c_linear_search(now.client_names(), host) &&
+        !absl::c_linear_search(running.client_names(), host)) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the certificate does not name ", host,
+          "; run `distdb certificate --renew` on this node's file in the "
+          "cluster directory, and copy it again"));
+    }
+  }
+  return absl::OkStatus();
 }
 
 std::string DescribeUnapplied(const absl::Status& certificates,

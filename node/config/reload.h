@@ -17,6 +17,9 @@ namespace distdb {
 absl::StatusOr<std::vector<std::string>> ReviewReload(NodeConfig running,
                                                       NodeConfig now);
 
+// Fails if `now` adds a name that its issued certificate lacks.
+absl::Status CheckNewNames(const NodeConfig& running, const NodeConfig& now);
+
 // What a reload has left undone after it applied the keys and users, or an empty string.
 // `certificates` is the result of loading those, and `fields` that of ReviewReload.
 std::string DescribeUnapplied(const absl::Status& certificates,

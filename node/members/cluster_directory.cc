@@ -14,6 +14,7 @@
 #include "net/socket.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/config/manifests.h"
 #include "node/config/roster.h"
 #include "node/members/added_node.h"
 #include "node/members/members_file.h"
@@ -152,9 +153,10 @@ absl::Status RecordListing(const std::string& dir, uint64_t cluster_id,
   const std::string path = ConfirmedMembersIn(dir);
   const absl::StatusOr<SavedRoster> record = ReadRoster(path, cluster_id);
   if (!record.ok() || listing.number < record->number) return record.status();
-  return WriteRoster(
+  const absl::Status written = WriteRoster(
       path, cluster_id,
       {listing.number, RelocateListing(dir, listing).OthersThan(0)});
+  return written.ok() ? PutMembersIntoManifests(dir, path) : written;
 }
 
 }  // namespace distdb

@@ -1,7 +1,8 @@
 // What the cluster directory knows of the members, and how commands keep that current.
 //
 // The record is DIR/members.current (members_file.h). `init` writes none, so that the founders
-// found the cluster, and no command rewrites a node's configuration file.
+// found the cluster, and no command rewrites a node's configuration file. DIR/kubernetes.yaml gets
+// a copy of the record.
 //
 // A member's addresses are those in its own configuration file. If the directory lacks that, they
 // are those in the record, and else those in the log.

@@ -6,12 +6,16 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "net/tls/keys.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/config/key_file.h"
+#include "node/config/manifests.h"
 #include "node/config/roster.h"
 #include "node/members/added_node.h"
 #include "node/members/members_file.h"
@@ -132,6 +136,28 @@ TEST_F(ClusterDirectoryTest, TheRecordOnlyAdvancesAndChangesNoOtherFile) {
   EXPECT_EQ(Known().number, 5u);
   EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(3));
   EXPECT_EQ(ReadFile(ConfigPath(dir_.path(), 1)), config);
+}
+
+TEST_F(ClusterDirectoryTest, EachNodesSecretInTheManifestsFollowsTheRecord) {
+  Init(4);
+  const auto yaml = [](const std::string& members) {
+    const auto secret = [&](const std::string& indent, const char* end) {
+      return absl::StrCat(
+          "data:", end,
+          members.empty() ? "" : indent + "members.current: " + members + end,
+          indent, "node.textproto: AA==", end);
+    };
+    return secret("  ", "\n") + "# Added by hand.\n" + secret("    ", "\r\n");
+  };
+  const std::string path = ManifestsPath(dir_.path());
+  ASSERT_TRUE(WriteSecretFile(path, yaml("")).ok());
+  for (const uint32_t id : {5, 6}) {
+    Add(id, /*is_observer=*/false);
+    ASSERT_TRUE(Record().ok());
+    EXPECT_EQ(
+        ReadPrivateFile(path, "").value(),
+        yaml(absl::Base64Escape(ReadFile(ConfirmedMembersIn(dir_.path())))));
+  }
 }
 
 TEST_F(ClusterDirectoryTest, ACorruptedRecordIsNamedWithTheRemedy) {

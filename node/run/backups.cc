@@ -16,10 +16,12 @@
 
 namespace distdb {
 
-size_t Backups::UnconfirmedEntries() const {
-  const bool is_unsure =
-      has_recovered_tail_ || peers_.quorum().HopelessAt() != kNever;
-  return is_unsure ? CountUnapplied(local_.replica()) : 0;
+bool Backups::HasCheckedClientFor(const Store& copy) const {
+  const AuthTable& checked = tail_.users() != nullptr
+                                 ? *tail_.users()
+                                 : local_.replica().store().auth();
+  return copy.auth() == checked ||
+         (checked.is_enabled() && !copy.auth().is_enabled());
 }
 
 absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
@@ -32,7 +34,7 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
   // A survivor that has restarted may hold the end of a restore in entries that it has not applied.
   const auto known = backups_.find(session);
   const bool reads_copy =
-      begins ? UnconfirmedEntries() > 0
+      begins ? tail_.CountEntries() > 0
              : known != backups_.end() && known->second.copy != nullptr;
   if (!reads_copy && local_.replica().store().is_restoring())
     return RestoreInProgress();
@@ -47,19 +49,18 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
     }
     session = ++backup_number_;
     RunningBackup& added = backups_[session];
-    if (const size_t entries = UnconfirmedEntries(); entries > 0) {
+    if (const size_t entries = tail_.CountEntries(); entries > 0) {
       added.copy =
           std::make_unique<Store>(StoreWithUnapplied(local_.replica()));
       if (added.copy->is_restoring()) {
         backups_.erase(session);
         return RestoreInProgress();
       }
-      if (added.copy->auth().is_enabled() && users_.users().empty()) {
+      if (!HasCheckedClientFor(*added.copy)) {
         backups_.erase(session);
         return absl::UnavailableError(
-            "this node's log enables authentication, which the node cannot "
-            "confirm without a quorum; use another node, or add a user to this "
-            "node's configuration file");
+            "this node's log changes the users, which the node cannot confirm "
+            "without a quorum; retry, or use another node");
       }
       narrator_.Error(
           "backup",
@@ -129,12 +130,7 @@ std::string Backups::LocalUsers() const {
   return entries;
 }
 
-void Backups::NoteLogRead() {
-  has_recovered_tail_ = CountUnapplied(local_.replica()) > 0;
-}
-
 void Backups::NoteDelivered(const Delivery& delivery) {
-  has_recovered_tail_ = false;
   for (auto& [number, backup] : backups_) {
     if (backup.copy == nullptr) backup.session->OnDelivered(delivery);
   }

@@ -1,7 +1,6 @@
 // Backups: the backups that clients are reading from this node, page by page.
 //
-// Without a quorum, a backup also includes the entries at the end of the log that
-// are not known to be committed, since some may have been acknowledged.
+// Without a quorum, a backup also includes the UnconfirmedTail.
 
 #ifndef DISTDB_NODE_RUN_BACKUPS_H_
 #define DISTDB_NODE_RUN_BACKUPS_H_
@@ -24,7 +23,7 @@
 #include "node/config/config.h"
 #include "node/run/local_replica.h"
 #include "node/run/member_links.h"
-#include "node/run/peers.h"
+#include "node/run/unconfirmed_tail.h"
 #include "node/run/user_directory.h"
 #include "node/tell/narrator.h"
 
@@ -34,18 +33,16 @@ class Backups {
  public:
   // All arguments outlive this object.
   Backups(const NodeConfig& config, const LocalReplica& local,
-          const Peers& peers, const MemberLinks& members,
+          const UnconfirmedTail& tail, const MemberLinks& members,
           const UserDirectory& users, const EventLoop& loop, Narrator* narrator)
       : config_(config),
         local_(local),
-        peers_(peers),
+        tail_(tail),
         members_(members),
         users_(users),
         loop_(loop),
         narrator_(*narrator) {}
 
-  // The number of such entries, or 0 if there is a quorum.
-  size_t UnconfirmedEntries() const;
   // See Backend::Backup.
   absl::StatusOr<BackupPage> NextPage(uint64_t session, BackupDetail detail);
 
@@ -53,11 +50,12 @@ class Backups {
     return signatures_.contains(session) ? signatures_.at(session) : "";
   }
 
-  void NoteLogRead();
   void NoteDelivered(const Delivery& delivery);
   void NoteStateTransfer();
 
  private:
+  // Whether the client was checked against users that protect `copy` as well as its own.
+  bool HasCheckedClientFor(const Store& copy) const;
   // As entries of a page.
   std::string LocalUsers() const;
 
@@ -70,7 +68,7 @@ class Backups {
 
   const NodeConfig& config_;
   const LocalReplica& local_;
-  const Peers& peers_;
+  const UnconfirmedTail& tail_;
   const MemberLinks& members_;
   const UserDirectory& users_;
   const EventLoop& loop_;
@@ -78,9 +76,6 @@ class Backups {
   std::map<uint64_t, RunningBackup> backups_;
   std::map<uint64_t, std::string> signatures_;
   uint64_t backup_number_ = 0;
-  // The node started with unapplied entries, and nothing has committed since.
-  // Peers that are up need not be a quorum: they may have lost their disks.
-  bool has_recovered_tail_ = false;
 };
 
 }  // namespace distdb

@@ -33,7 +33,7 @@ void ClientBackend::Submit(Request asked) {
   const ClientId client = asked.client;
   const RequestId request = asked.request;
   Command& command = asked.command;
-  if (absl::Status open = admission_.CheckAny(); !open.ok())
+  if (absl::Status open = request_gate_.CheckAny(); !open.ok())
     return Refuse(client, request, std::move(open));
   ToLogTime(ExpiriesAhead(), command);
   if (IsWrite(command)) {
@@ -41,10 +41,15 @@ void ClientBackend::Submit(Request asked) {
                           IsOfRestore(command, *store(), EntryFormat());
     if (restores && !config_.has_request_timeout_ms())
       asked.timeout = kRestoreTimeout;
-    if (absl::Status room = admission_.CheckWrite(asked, restores); !room.ok())
+    if (absl::Status room = request_gate_.CheckWrite(asked, restores);
+        !room.ok())
       return Refuse(client, request, std::move(room));
     if (NeedsAuthBarrier(asked)) return auth_.Hold(std::move(asked), users_);
-    return gate_.Add(std::move(asked), loop_.now());
+    return write_gate_.Add(std::move(asked), loop_.now());
+  }
+  if (IsStaleRead(command)) {
+    if (absl::Status may = request_gate_.CheckStaleRead(); !may.ok())
+      return Refuse(client, request, std::move(may));
   }
   if (peers_.quorum().HopelessAt() != kNever && IsForALeader(asked.command)) {
     return peers_.quorum().Add(std::move(asked), loop_.now());
@@ -99,7 +104,7 @@ void ClientBackend::PassWrites() {
   const Time now = loop_.now();
   peers_.quorum().SetNeeded(NodesNeeded(local_.replica(), peers_.links().Up()),
                             local_.replica().Voters().size());
-  for (Request& request : gate_.Open(now, HasWritesUnderWay())) {
+  for (Request& request : write_gate_.Open(now, HasWritesUnderWay())) {
     peers_.quorum().Add(std::move(request), now);
   }
   for (Request& request : peers_.quorum().TakePassing()) {

@@ -51,7 +51,7 @@ class ClientBackend final : public Backend {
     const Peers& peers;
     MemberLinks& members;
     UserDirectory& users;
-    RequestGate& admission;
+    RequestGate& request_gate;
     Backups& backups;
     const Reporter& reporter;
     ClusterStats& stats;
@@ -63,7 +63,7 @@ class ClientBackend final : public Backend {
         peers_(uses.peers),
         members_(uses.members),
         users_(uses.users),
-        admission_(uses.admission),
+        request_gate_(uses.request_gate),
         backups_(uses.backups),
         reporter_(uses.reporter),
         stats_(uses.stats) {}
@@ -73,7 +73,7 @@ class ClientBackend final : public Backend {
   // Hands the replica the writes that have waited long enough for a batch.
   void PassWrites();
   Time NextDeadline() const {
-    return std::min(gate_.OpensAt(HasWritesUnderWay()),
+    return std::min(write_gate_.OpensAt(HasWritesUnderWay()),
                     peers_.quorum().RefusesAt());
   }
   std::vector<Reply> TakeRefused() { return std::exchange(refused_, {}); }
@@ -149,14 +149,14 @@ class ClientBackend final : public Backend {
   const Peers& peers_;
   MemberLinks& members_;
   UserDirectory& users_;
-  RequestGate& admission_;
+  RequestGate& request_gate_;
   Backups& backups_;
   const Reporter& reporter_;
   ClusterStats& stats_;
-  WriteGate gate_;
+  WriteGate write_gate_;
   std::vector<Reply> refused_;
   AuthBarrier auth_{
-      [this](Request write) { gate_.Add(std::move(write), loop_.now()); },
+      [this](Request write) { write_gate_.Add(std::move(write), loop_.now()); },
       [this](const Request& write, const absl::Status& why) {
         RefuseHeld(write, why);
       }};

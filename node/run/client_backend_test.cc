@@ -14,7 +14,7 @@ TEST_F(ClientBackendTest, WritesOnlyBetweenLoadingAndDraining) {
   EXPECT_TRUE(absl::IsUnavailable(Put("early")));
   Load();
   EXPECT_TRUE(Put("k").ok());
-  admission_.BeginDrain(loop_->now());
+  request_gate_.BeginDrain(loop_->now());
   EXPECT_TRUE(absl::IsUnavailable(Put("late")));
   EXPECT_EQ(backend_.KeyCount(), 1u);
 }

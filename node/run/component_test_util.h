@@ -23,6 +23,7 @@
 #include "node/run/ports.h"
 #include "node/run/reporter.h"
 #include "node/run/request_gate.h"
+#include "node/run/unconfirmed_tail.h"
 #include "node/run/user_directory.h"
 #include "node/testing/temp_dir.h"
 
@@ -80,13 +81,14 @@ class NodeComponentTest : public ::testing::Test,
   Peers peers_{config_, loop_.get(), &narrator_};
   MemberLinks members_{&config_, nullptr,     &local_,
                        &peers_,  loop_.get(), &narrator_};
-  RequestGate admission_{local_, peers_, members_, &stats_};
-  Backups backups_{config_, local_, peers_,    members_,
+  UnconfirmedTail tail_{local_, peers_};
+  RequestGate request_gate_{local_, peers_, members_, tail_, &stats_};
+  Backups backups_{config_, local_, tail_,     members_,
                    users_,  *loop_, &narrator_};
   Reporter reporter_{
-      {config_, own_, local_, peers_, members_, admission_, backups_, stats_}};
+      {config_, own_, local_, peers_, members_, request_gate_, tail_, stats_}};
   ClientBackend backend_{{config_, *loop_, local_, peers_, members_, users_,
-                          admission_, backups_, reporter_, stats_}};
+                          request_gate_, backups_, reporter_, stats_}};
   std::unique_ptr<RespServer> redis_;
 
  private:

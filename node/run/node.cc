@@ -94,8 +94,8 @@ absl::Status Node::Start() {
                         .host = this,
                         .meanwhile = [&] { TurnWhileLoading(tell_at); }});
   if (!status.ok()) return status;
-  backups_.NoteLogRead();
-  users_.Refresh();
+  tail_.NoteLogRead();
+  RefreshUsers();
   status = members_.Start();
   if (status.ok()) status = local_.BeginRecording();
   // Not earlier: others would wait at the port for an answer.
@@ -136,9 +136,9 @@ UserDirectory::Options Node::UserOptions() {
   users.table = [this]() -> const AuthTable* {
     static const AuthTable& none = *new AuthTable();
     if (local_.is_loading()) return nullptr;
-    return local_.replica().grants() != nullptr
-               ? &none
-               : &local_.replica().store().auth();
+    if (local_.replica().grants() != nullptr) return &none;
+    return tail_.users() != nullptr ? tail_.users()
+                                    : &local_.replica().store().auth();
   };
   // Whatever the entry format: the node may have missed the upgrade, too.
   users.may_lag = [this] {
@@ -158,6 +158,8 @@ UserDirectory::Options Node::UserOptions() {
   };
   return users;
 }
+
+void Node::RefreshUsers() { users_.Refresh(/*is_other_table=*/tail_.Update()); }
 
 absl::Status Node::OpenServer() {
   absl::StatusOr<UniqueFd> listener = OpenClientPort(config_, own_);
@@ -255,7 +257,7 @@ absl::Status Node::Run() {
     if (EventLoop::ReadClock() >= members_.tracker().relink_at())
       members_.Relink();
     if (signals_->TakeReload()) Reload();
-    if (signals_->stops() > 0 && !admission_.drains_since().has_value())
+    if (signals_->stops() > 0 && !request_gate_.drains_since().has_value())
       BeginDrain();
     if (etcd_ != nullptr) etcd_->Tick();
     backend_.PassWrites();
@@ -267,7 +269,7 @@ absl::Status Node::Run() {
     FollowMembers();
     AnswerRefused();
     peers_.Flush(EventLoop::ReadClock(),
-                 /*is_last=*/admission_.drains_since().has_value());
+                 /*is_last=*/request_gate_.drains_since().has_value());
     clients_->Flush();
     if (http_ != nullptr) http_->Flush();
     reporter_.NoteIteration(loop_->now(), EventLoop::ReadClock());
@@ -336,7 +338,7 @@ void Node::TellLeader() {
 }
 
 void Node::BeginDrain() {
-  admission_.BeginDrain(loop_->now());
+  request_gate_.BeginDrain(loop_->now());
   clients_->StopAccepting();
   if (http_ != nullptr)
     http_->SendClientsAway("this node is shutting down; use another node");
@@ -346,16 +348,16 @@ void Node::BeginDrain() {
 }
 
 Time Node::DrainedBy() const {
-  if (!admission_.drains_since().has_value()) return kNever;
+  if (!request_gate_.drains_since().has_value()) return kNever;
   // Where a whole cluster is told to stop, nobody is left to answer with.
   const Time hopeless =
       std::max(peers_.quorum().HopelessAt(),
-               *admission_.drains_since() + QuorumGate::kPatience);
-  return std::min(hopeless, *admission_.drains_since() + kDrainMax);
+               *request_gate_.drains_since() + QuorumGate::kPatience);
+  return std::min(hopeless, *request_gate_.drains_since() + kDrainMax);
 }
 
 bool Node::IsDrained() const {
-  if (!admission_.drains_since().has_value()) return false;
+  if (!request_gate_.drains_since().has_value()) return false;
   const bool is_idle =
       clients_->IsIdle() && (http_ == nullptr || http_->IsIdle());
   return is_idle || signals_->stops() > 1 ||
@@ -522,7 +524,8 @@ void Node::Send(const Envelope& envelope) {
 }
 
 void Node::OnDelivered(const Delivery& delivery) {
-  users_.Refresh();
+  tail_.NoteDelivered();
+  RefreshUsers();
   backups_.NoteDelivered(delivery);
   narrator_.Delivered(delivery);
   const bool has_subscribers = clients_ != nullptr &&
@@ -562,7 +565,8 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
 
 void Node::OnRestored() {
   loop_->Post([this] { clients_->DisconnectSubscribers(); });
-  users_.Refresh();
+  tail_.NoteDelivered();
+  RefreshUsers();
   backups_.NoteStateTransfer();
   if (etcd_ != nullptr) etcd_->service().OnStateTransfer();
   const uint64_t before =
@@ -609,7 +613,7 @@ void Node::Answer(Reply reply) {
 
 void Node::FollowMembers() {
   members_.Observe();
-  users_.Refresh();
+  RefreshUsers();
   if ((!backend_.ServesData() || backend_.IsRestoring()) &&
       clients_->HasSubscribers())
     clients_->DisconnectSubscribers();

@@ -58,6 +58,7 @@
 #include "node/run/reporter.h"
 #include "node/run/request_gate.h"
 #include "node/run/signal_watch.h"
+#include "node/run/unconfirmed_tail.h"
 #include "node/run/user_directory.h"
 #include "node/status/clock_watch.h"
 #include "node/status/cluster_stats.h"
@@ -85,6 +86,7 @@ class Node : private PeerObserver, private DriverHost {
   // A turn of the loop until it is done, on another thread.
   void TurnWhileLoading(Time& tell_at);
   UserDirectory::Options UserOptions();
+  void RefreshUsers();
   absl::Status OpenServer();
   absl::Status OpenHttp();
   std::string Greeting() const;
@@ -150,13 +152,14 @@ class Node : private PeerObserver, private DriverHost {
   MemberLinks members_{&options_.config, std::move(options_.keys),
                        &local_,          &peers_,
                        loop_.get(),      &narrator_};
-  RequestGate admission_{local_, peers_, members_, &stats_};
-  Backups backups_{config_, local_, peers_,    members_,
+  UnconfirmedTail tail_{local_, peers_};
+  RequestGate request_gate_{local_, peers_, members_, tail_, &stats_};
+  Backups backups_{config_, local_, tail_,     members_,
                    users_,  *loop_, &narrator_};
   Reporter reporter_{
-      {config_, own_, local_, peers_, members_, admission_, backups_, stats_}};
+      {config_, own_, local_, peers_, members_, request_gate_, tail_, stats_}};
   ClientBackend backend_{{config_, *loop_, local_, peers_, members_, users_,
-                          admission_, backups_, reporter_, stats_}};
+                          request_gate_, backups_, reporter_, stats_}};
   std::unique_ptr<ReadProbe> probe_;  // Null in modes without a leader.
   std::unique_ptr<SignalWatch> signals_;
   std::unique_ptr<RespServer> clients_;

@@ -78,14 +78,14 @@ NodeView Reporter::View() const {
   NodeView view;
   view.self = replica.config().self;
   view.mode = replica.config().mode;
-  view.unconfirmed_entries = backups_.UnconfirmedEntries();
+  view.unconfirmed_entries = tail_.CountEntries();
   view.is_half_restored =
       IsHalfRestored(replica.store(), replica.EntryFormat());
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
   view.now = now;
   view.uptime = now - started_;
-  view.is_draining = admission_.drains_since().has_value();
+  view.is_draining = request_gate_.drains_since().has_value();
   const Store::KeyCounts keys = replica.store().CountKeys();
   view.keys = keys.all;
   view.keys_expiring = keys.expiring;

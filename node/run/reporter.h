@@ -13,12 +13,12 @@
 #include "node/etcd/api.h"
 #include "node/members/own_addresses.h"
 #include "node/redis/server.h"
-#include "node/run/backups.h"
 #include "node/run/local_replica.h"
 #include "node/run/member_links.h"
 #include "node/run/peers.h"
 #include "node/run/read_probe.h"
 #include "node/run/request_gate.h"
+#include "node/run/unconfirmed_tail.h"
 #include "node/status/cluster_stats.h"
 #include "node/status/command_rate.h"
 #include "node/status/iteration_times.h"
@@ -35,8 +35,8 @@ class Reporter {
     const LocalReplica& local;
     const Peers& peers;
     const MemberLinks& members;
-    const RequestGate& admission;
-    const Backups& backups;
+    const RequestGate& request_gate;
+    const UnconfirmedTail& tail;
     const ClusterStats& stats;
   };
   explicit Reporter(const Uses& uses)
@@ -45,8 +45,8 @@ class Reporter {
         local_(uses.local),
         peers_(uses.peers),
         members_(uses.members),
-        admission_(uses.admission),
-        backups_(uses.backups),
+        request_gate_(uses.request_gate),
+        tail_(uses.tail),
         stats_(uses.stats) {}
 
   // The front ends are built later, since they serve the reports. The first one
@@ -68,8 +68,8 @@ class Reporter {
   const LocalReplica& local_;
   const Peers& peers_;
   const MemberLinks& members_;
-  const RequestGate& admission_;
-  const Backups& backups_;
+  const RequestGate& request_gate_;
+  const UnconfirmedTail& tail_;
   const ClusterStats& stats_;
   const Time started_ = EventLoop::ReadClock();
   IterationTimes iterations_;

@@ -18,7 +18,7 @@ TEST_F(ReporterTest, ReportsEachPhaseOfTheNode) {
   EXPECT_EQ(view.keys, 1u);
   ASSERT_EQ(view.members.size(), 1u);
   EXPECT_TRUE(view.members[0].up);
-  admission_.BeginDrain(loop_->now());
+  request_gate_.BeginDrain(loop_->now());
   EXPECT_TRUE(reporter_.View().is_draining);
 }
 

@@ -20,6 +20,13 @@ absl::Status RequestGate::CheckAny() const {
   return absl::OkStatus();
 }
 
+absl::Status RequestGate::CheckStaleRead() const {
+  if (tail_.users() == nullptr) return absl::OkStatus();
+  return absl::UnavailableError(
+      "this node's log changes the users, which the node cannot confirm "
+      "without a quorum; use another node");
+}
+
 absl::Status RequestGate::CheckWrite(const Request& write, bool restores) {
   if (peers_.links().StandsAside()) {
     return absl::UnavailableError(

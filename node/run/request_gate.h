@@ -14,6 +14,7 @@
 #include "node/run/local_replica.h"
 #include "node/run/member_links.h"
 #include "node/run/peers.h"
+#include "node/run/unconfirmed_tail.h"
 #include "node/status/cluster_stats.h"
 
 namespace distdb {
@@ -22,8 +23,13 @@ class RequestGate {
  public:
   // All arguments outlive this object.
   RequestGate(const LocalReplica& local, const Peers& peers,
-              const MemberLinks& members, ClusterStats* stats)
-      : local_(local), peers_(peers), members_(members), stats_(*stats) {}
+              const MemberLinks& members, const UnconfirmedTail& tail,
+              ClusterStats* stats)
+      : local_(local),
+        peers_(peers),
+        members_(members),
+        tail_(tail),
+        stats_(*stats) {}
 
   // From now on it refuses all.
   void BeginDrain(Time now) {
@@ -33,13 +39,16 @@ class RequestGate {
   const std::optional<Time>& drains_since() const { return drains_since_; }
 
   absl::Status CheckAny() const;
-  // Requires that CheckAny has passed. The steps of a restore may use more memory.
+  // These require that CheckAny has passed.
+  absl::Status CheckStaleRead() const;
+  // The steps of a restore may use more memory.
   absl::Status CheckWrite(const Request& write, bool restores);
 
  private:
   const LocalReplica& local_;
   const Peers& peers_;
   const MemberLinks& members_;
+  const UnconfirmedTail& tail_;
   ClusterStats& stats_;
   std::optional<Time> drains_since_;
 };

@@ -29,11 +29,11 @@ void UserDirectory::SetConfigured(Users users) {
   Rebuild();
 }
 
-void UserDirectory::Refresh() {
+void UserDirectory::Refresh(bool is_other_table) {
   const AuthTable* const table = options_.table();
   if (table == nullptr) return;
   const std::pair now(table->revision(), table->is_enabled());
-  if (std::exchange(seen_, now) != now) Rebuild();
+  if (std::exchange(seen_, now) != now || is_other_table) Rebuild();
 }
 
 void UserDirectory::Rebuild() {

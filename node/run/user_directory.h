@@ -59,7 +59,7 @@ class UserDirectory final : public UserSource {
   bool MayBeStale() const;
   void SetConfigured(Users users);
   // After the table may have changed, before any client hears of a later write.
-  void Refresh();
+  void Refresh(bool is_other_table);
   void OnReply(const Reply& reply);
 
   // UserSource.
