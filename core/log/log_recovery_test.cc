@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,7 +20,7 @@
 #include "core/log/segmented_log.h"
 #include "core/payload.h"
 #include "core/record.h"
-#include "core/testing/faulty_disk.h"
+#include "core/testing/folder.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -29,15 +30,27 @@ using ::testing::AllOf;
 using ::testing::Contains;
 using ::testing::HasSubstr;
 using ::testing::Not;
-using Keep = FaultyDisk::Keep;
 
 constexpr LogIdentity kIdentity{7, NodeId(1), Epoch(1)};
 constexpr uint64_t kSegmentBytes = 1000;
 
+enum class Keep : uint8_t {
+  kAll,     // Only the process died: what was not synced still is not.
+  kSynced,  // The power went, and nothing else got to the disk.
+  kSome,    // The power went in the middle.
+};
+
+void Restart(Folder& disk, Keep keep, uint64_t seed) {
+  if (keep == Keep::kAll) return disk.EndProcess();
+  std::mt19937_64 random(seed);
+  disk.CutPowerBySector(
+      [&](uint64_t n) { return keep == Keep::kSome ? random() % n : n - 1; });
+}
+
 // A writer of records numbered by seq, and what it may rely on.
 class Writer {
  public:
-  explicit Writer(FaultyDisk* disk) : disk_(disk) {}
+  explicit Writer(Folder* disk) : disk_(disk) {}
 
   // Opens the log and checks it: what was promised and not discarded is there,
   // in order, and nothing that was not written.
@@ -105,7 +118,7 @@ class Writer {
     return absl::StrCat(seq, std::string(20 + seq * 37 % 150, 'p'));
   }
 
-  FaultyDisk* disk_;
+  Folder* disk_;
   std::unique_ptr<SegmentedLog> log_;
   uint64_t base_ = 0;       // The seq of token 1, less 1.
   uint64_t written_ = 0;    // Records up to here may be there.
@@ -114,12 +127,12 @@ class Writer {
 };
 
 TEST(LogRecoveryTest, ALifeHasManySegmentsOfWhichSomeGo) {
-  FaultyDisk disk;
+  Folder disk;
   Writer writer(&disk);
   const absl::Status status = writer.Live();
   ASSERT_TRUE(status.ok()) << status;
-  EXPECT_THAT(disk.Names(), Not(Contains("log-0000000001")));
-  EXPECT_THAT(disk.Names(), Contains("log-0000000009"));
+  EXPECT_THAT(disk.List(), Not(Contains("log-0000000001")));
+  EXPECT_THAT(disk.List(), Contains("log-0000000009"));
   EXPECT_GT(disk.operations(), 60u);
 }
 
@@ -129,14 +142,14 @@ void CutEverywhere(Keep keep, uint64_t seeds) {
     bool cut_short = false;
     for (uint64_t seed = 0; seed < seeds; ++seed) {
       SCOPED_TRACE(absl::StrCat("after operation ", cut, ", seed ", seed));
-      FaultyDisk disk;
+      Folder disk;
       Writer writer(&disk);
-      disk.CutPowerAfter(cut);
+      disk.StopAfter(cut);
       cut_short = !writer.Live().ok();
-      disk.Restart(keep, seed);
-      disk.CutPowerAfter(disk.operations() + cut * 7 % 23);
+      Restart(disk, keep, seed);
+      disk.StopAfter(disk.operations() + cut * 7 % 23);
       (void)writer.Live();
-      disk.Restart(keep, seed + 1000);
+      Restart(disk, keep, seed + 1000);
       const absl::Status status = writer.Live();
       ASSERT_TRUE(status.ok()) << status;
     }
@@ -167,16 +180,16 @@ void FailEverySync(Keep keep, uint64_t seeds) {
       for (uint64_t seed = 0; seed < seeds; ++seed) {
         SCOPED_TRACE(absl::StrCat("sync ", sync, " failed, and power after ",
                                   cut, " operations, seed ", seed));
-        FaultyDisk disk;
+        Folder disk;
         Writer writer(&disk);
         disk.FailSyncAfter(sync);
         failed = !writer.Live().ok();
-        disk.Restart(Keep::kAll, seed);
-        disk.CutPowerAfter(disk.operations() + cut);
+        Restart(disk, Keep::kAll, seed);
+        disk.StopAfter(disk.operations() + cut);
         absl::Status status = writer.Open();
         if (status.ok()) status = writer.Commit(2);
         cut_short = !status.ok();
-        disk.Restart(keep, seed);
+        Restart(disk, keep, seed);
         status = writer.Live();
         ASSERT_TRUE(status.ok()) << status;
       }
@@ -205,22 +218,23 @@ struct Killed {
         .status();
   }
 
-  FaultyDisk disk;
+  Folder disk;
   uint64_t promised = 0;
 };
 
 TEST(LogRecoveryTest, EveryFlippedByteIsRefusedTheLastCommitIncluded) {
   const Killed whole;
-  const std::vector<std::string> names = whole.disk.Names();
+  const std::vector<std::string> names = whole.disk.List();
   int refused = 0;
   int harmless = 0;
   for (const std::string& name : names) {
-    const std::string before = Killed().disk.Bytes(name);
+    const std::string before = Killed().disk.Read(name);
     for (size_t at = 0; at < before.size(); ++at) {
       if (before[at] == 0 && at % 16 != 0) continue;  // Zeros are many.
       Killed killed;
-      std::string& bytes = killed.disk.Bytes(name);
+      std::string bytes = before;
       bytes[at] = static_cast<char>(bytes[at] ^ 0x10);
+      killed.disk.Overwrite(name, bytes);
       Writer writer(&killed.disk);
       const absl::Status status = killed.Open();
       if (status.ok()) {
@@ -234,7 +248,7 @@ TEST(LogRecoveryTest, EveryFlippedByteIsRefusedTheLastCommitIncluded) {
       }
       ++refused;
       EXPECT_THAT(std::string(status.message()),
-                  AllOf(HasSubstr("/disk/" + name + ": "), HasSubstr("byte"),
+                  AllOf(HasSubstr("disk/" + name + ": "), HasSubstr("byte"),
                         HasSubstr("move the files log* out of data_dir")))
           << at;
     }
@@ -245,26 +259,26 @@ TEST(LogRecoveryTest, EveryFlippedByteIsRefusedTheLastCommitIncluded) {
 
 TEST(LogRecoveryTest, AMissingFileIsRefusedByItsName) {
   const Killed whole;
-  ASSERT_GE(whole.disk.Names().size(), 4u);
-  for (const std::string& name : whole.disk.Names()) {
+  ASSERT_GE(whole.disk.List().size(), 4u);
+  for (const std::string& name : whole.disk.List()) {
     Killed killed;
     ASSERT_TRUE(killed.disk.NewDirectory()->Remove(name).ok());
     const absl::Status status = killed.Open();
     EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss) << name;
-    EXPECT_THAT(std::string(status.message()), HasSubstr("/disk/log")) << name;
-    if (name != killed.disk.Names().back()) continue;
+    EXPECT_THAT(std::string(status.message()), HasSubstr("disk/log")) << name;
+    if (name != killed.disk.List().back()) continue;
     EXPECT_THAT(std::string(status.message()),
-                HasSubstr("/disk/" + name + ": the file is missing; restore"));
+                HasSubstr("disk/" + name + ": the file is missing; restore"));
   }
 }
 
 TEST(LogRecoveryTest, AFileThatIsCutShortIsRefused) {
   const Killed whole;
-  const std::string last = whole.disk.Names()[whole.disk.Names().size() - 2];
-  const size_t used = Killed().disk.Bytes(last).find_last_not_of('\0') + 1;
+  const std::string last = whole.disk.List()[whole.disk.List().size() - 2];
+  const size_t used = Killed().disk.Read(last).find_last_not_of('\0') + 1;
   for (size_t size = 0; size < used; ++size) {
     Killed killed;
-    killed.disk.Bytes(last).resize(size);
+    killed.disk.Overwrite(last, killed.disk.Read(last).substr(0, size));
     EXPECT_EQ(killed.Open().code(), absl::StatusCode::kDataLoss) << size;
   }
 }
@@ -272,12 +286,12 @@ TEST(LogRecoveryTest, AFileThatIsCutShortIsRefused) {
 TEST(LogRecoveryTest, ALogOfTheFormerFormatIsRefused) {
   Killed killed;
   ASSERT_TRUE(killed.disk.NewDirectory()->Create("log").ok());
-  killed.disk.Bytes("log") = "distdblg\1";
+  killed.disk.Overwrite("log", "distdblg\1");
   const absl::Status status = killed.Open();
   EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_THAT(
       std::string(status.message()),
-      ::testing::EndsWith("/disk/log: unsupported log format 1: this release "
+      ::testing::EndsWith("disk/log: unsupported log format 1: this release "
                           "reads format 2; use the release that wrote it"));
 }
 
@@ -285,10 +299,10 @@ TEST(LogRecoveryTest, AnotherFileMayHaveTheNameOfTheFormerLog) {
   for (const char* text : {"", "info [node 1] serving clients"}) {
     Killed killed;
     ASSERT_TRUE(killed.disk.NewDirectory()->Create("log").ok());
-    killed.disk.Bytes("log") = text;
+    killed.disk.Overwrite("log", text);
     const absl::Status status = killed.Open();
     EXPECT_TRUE(status.ok()) << status;
-    EXPECT_EQ(killed.disk.Bytes("log"), text);
+    EXPECT_EQ(killed.disk.Read("log"), text);
   }
 }
 

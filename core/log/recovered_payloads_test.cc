@@ -12,7 +12,7 @@
 #include "core/log/segmented_log.h"
 #include "core/payload.h"
 #include "core/record.h"
-#include "core/testing/faulty_disk.h"
+#include "core/testing/folder.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -49,7 +49,7 @@ class RecoveredPayloadsTest : public testing::Test {
     payloads_.ReadFrom(log_.get());
   }
 
-  FaultyDisk disk_;
+  Folder disk_;
   RecoveredPayloads payloads_;
   std::unique_ptr<SegmentedLog> log_;
   std::vector<Record> records_;
@@ -68,7 +68,9 @@ TEST_F(RecoveredPayloadsTest, AreAsTheyWereWritten) {
 }
 
 TEST_F(RecoveredPayloadsTest, AnErrorOfAnyReadIsTold) {
-  disk_.Bytes("log-0000000002")[500] ^= 1;
+  std::string bytes = disk_.Read("log-0000000002");
+  bytes[500] ^= 1;
+  disk_.Overwrite("log-0000000002", bytes);
   int damaged = 0;
   for (const Record& record : records_) {
     damaged += record.payload.Borrow().size() == 0 ? 1 : 0;

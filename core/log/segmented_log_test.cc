@@ -17,7 +17,7 @@
 #include "core/log/log_format.h"
 #include "core/payload.h"
 #include "core/record.h"
-#include "core/testing/faulty_disk.h"
+#include "core/testing/folder.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -48,13 +48,23 @@ absl::Status Sync(SegmentedLog& log) {
   return status;
 }
 
+uint64_t LoseAll(uint64_t n) { return n - 1; }
+
 class SegmentedLogTest : public ::testing::Test {
  protected:
-  static constexpr char kFirstPath[] = "/disk/log-0000000001";
-  std::string& first() { return disk_.Bytes("log-0000000001"); }
+  static constexpr char kFirstPath[] = "disk/log-0000000001";
+  std::string first() const { return disk_.Read("log-0000000001"); }
+  void SetFirst(const std::string& bytes) {
+    disk_.Overwrite("log-0000000001", bytes);
+  }
+  void FlipInFirst(size_t at) {
+    std::string bytes = first();
+    bytes[at] ^= 1;
+    SetFirst(bytes);
+  }
 
   std::vector<std::string> Segments() const {
-    std::vector<std::string> names = disk_.Names();
+    std::vector<std::string> names = disk_.List();
     std::erase_if(names, [](const std::string& name) {
       return !absl::StartsWith(name, "log-");
     });
@@ -87,7 +97,7 @@ class SegmentedLogTest : public ::testing::Test {
     }
   }
 
-  FaultyDisk disk_;
+  Folder disk_;
 };
 
 TEST_F(SegmentedLogTest, ANewLogIsEmpty) {
@@ -131,7 +141,7 @@ TEST_F(SegmentedLogTest, LoadsRecordsOfThisLifeAndOfEarlierOnes) {
 TEST_F(SegmentedLogTest, LoadRefusesBytesThatHaveRotted) {
   WriteLog(2);
   const SegmentedLog::Opened opened = Open();
-  first()[first().find("payload 2")] ^= 1;
+  FlipInFirst(first().find("payload 2"));
   EXPECT_TRUE(opened.log->Load(Token(1)).ok());
   const absl::Status status = opened.log->Load(Token(2)).status();
   EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss);
@@ -160,9 +170,9 @@ TEST_F(SegmentedLogTest, SegmentsAreAsLargeAsToldFromTheBeginning) {
   Commit(*opened.log, 5, std::string(10'000, 'y'));
   const std::vector<std::string> names = Segments();
   ASSERT_EQ(names.size(), 3u);
-  EXPECT_EQ(disk_.Bytes(names[0]).size(), kSegmentBytes);
-  EXPECT_EQ(disk_.Bytes(names[1]).size(), kSegmentBytes);
-  EXPECT_GT(disk_.Bytes(names[2]).size(), 10'000u) << "a write is never in two";
+  EXPECT_EQ(disk_.Read(names[0]).size(), kSegmentBytes);
+  EXPECT_EQ(disk_.Read(names[1]).size(), kSegmentBytes);
+  EXPECT_GT(disk_.Read(names[2]).size(), 10'000u) << "a write is never in two";
 }
 
 TEST_F(SegmentedLogTest, RemovesWholeSegmentsThatAreNotNeeded) {
@@ -271,7 +281,7 @@ TEST_F(SegmentedLogTest, TheMarkAloneIsSyncedWhenNothingElseIs) {
 }
 
 TEST_F(SegmentedLogTest, SmallWritesFindTheFileFilledWithZeros) {
-  FaultyDisk disk;
+  Folder disk;
   absl::StatusOr<SegmentedLog::Opened> opened =
       SegmentedLog::Open(disk.NewDirectory(), kIdentity, 1024 * 1024);
   ASSERT_TRUE(opened.ok()) << opened.status();
@@ -292,7 +302,7 @@ TEST_F(SegmentedLogTest, SmallWritesFindTheFileFilledWithZeros) {
 
 TEST_F(SegmentedLogTest, CutsATornTailAndGoesOn) {
   WriteLog(2);
-  first().replace(first().find_last_not_of('\0') + 1, 4, "torn");
+  SetFirst(first().replace(first().find_last_not_of('\0') + 1, 4, "torn"));
   {
     const SegmentedLog::Opened opened = Open();
     EXPECT_EQ(opened.records.size(), 2u);
@@ -309,7 +319,7 @@ TEST_F(SegmentedLogTest, CutsATornTailAndGoesOn) {
 
 TEST_F(SegmentedLogTest, RefusesADamagedLogWithFileOffsetAndMend) {
   WriteLog(3);
-  first()[kSegmentHeaderBytes + kLogFrameHeaderBytes + 5] ^= 1;
+  FlipInFirst(kSegmentHeaderBytes + kLogFrameHeaderBytes + 5);
   const std::string bytes = first();
   const absl::Status status = TryOpen();
   EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss);
@@ -336,14 +346,14 @@ TEST_F(SegmentedLogTest, WhatWasAddedDuringASyncVouchesForIt) {
     EXPECT_EQ(*log.Load(Token(3)), RecordOf(3, "three"));
   }
   // The power goes before the mark is on disk.
-  disk_.Restart(FaultyDisk::Keep::kSynced, 0);
-  first()[first().find("one")] ^= 1;
+  disk_.CutPowerBySector(LoseAll);
+  FlipInFirst(first().find("one"));
   EXPECT_EQ(TryOpen().code(), absl::StatusCode::kDataLoss);
 }
 
 TEST_F(SegmentedLogTest, RefusesALogThatHasBeenEmptied) {
   WriteLog(3);
-  first().clear();
+  SetFirst("");
   const absl::Status status = TryOpen();
   EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss);
   EXPECT_THAT(
@@ -382,7 +392,7 @@ TEST_F(SegmentedLogTest, AnUnfinishedCreationIsForgotten) {
     ASSERT_TRUE(file.ok()) << file.status();
     ASSERT_TRUE((*file)->Write(0, "distd").ok());
     EXPECT_TRUE(Open().records.empty());
-    EXPECT_THAT(disk_.Names(), Not(Contains(name)));
+    EXPECT_THAT(disk_.List(), Not(Contains(name)));
   }
 }
 
@@ -397,7 +407,7 @@ TEST_F(SegmentedLogTest, AFullDiskTakesNoNewSegmentAndLaterWritesGoOn) {
     EXPECT_EQ(opened.log->Write().code(), absl::StatusCode::kResourceExhausted);
     EXPECT_EQ(opened.log->bytes(), before);
     EXPECT_EQ(Segments().size(), 1u);
-    EXPECT_THAT(disk_.Names(), Not(Contains("log.new")));
+    EXPECT_THAT(disk_.List(), Not(Contains("log.new")));
     EXPECT_FALSE(opened.log->has_pending());
     disk_.SetCapacity(1'000'000);
     // The replica issues it again, under its next token.
@@ -410,7 +420,7 @@ TEST_F(SegmentedLogTest, AFullDiskTakesNoNewSegmentAndLaterWritesGoOn) {
 
 TEST_F(SegmentedLogTest, ASegmentIsBegunOnlyWithRoomForASnapshotInReserve) {
   const std::string payload(3000, 'x');
-  FaultyDisk disk;
+  Folder disk;
   const auto open = [&] {
     absl::StatusOr<SegmentedLog::Opened> opened =
         SegmentedLog::Open(disk.NewDirectory(), kIdentity, kSegmentBytes);
@@ -431,7 +441,7 @@ TEST_F(SegmentedLogTest, ASegmentIsBegunOnlyWithRoomForASnapshotInReserve) {
     EXPECT_EQ(opened.log->reserve_bytes(), 0u) << "the first is there anyway";
     EXPECT_EQ(write(*opened.log, token++, false), absl::StatusCode::kOk);
     EXPECT_EQ(opened.log->reserve_bytes(), 4 * kSegmentBytes);
-    EXPECT_EQ(disk.Bytes("log.reserve").size(), 4 * kSegmentBytes);
+    EXPECT_EQ(disk.Read("log.reserve").size(), 4 * kSegmentBytes);
     disk.SetCapacity(disk.used());
     EXPECT_EQ(write(*opened.log, token++, false),
               absl::StatusCode::kResourceExhausted);
@@ -469,12 +479,12 @@ TEST_F(SegmentedLogTest, TheReserveHasRoomForTheNameOfASegment) {
     EXPECT_EQ(Segments().size(), 2u);
   }
   disk_.SetCapacity(1'000'000);
-  disk_.Restart(FaultyDisk::Keep::kSynced, 0);
+  disk_.CutPowerBySector(LoseAll);
   EXPECT_EQ(Open().records.size(), 2u);
 }
 
 TEST_F(SegmentedLogTest, OnAFullCopyOnWriteDiskTheMarkLagsBehind) {
-  FaultyDisk disk;
+  Folder disk;
   disk.CopyOnWrite();
   const auto open = [&] {
     absl::StatusOr<SegmentedLog::Opened> opened =
@@ -503,7 +513,7 @@ TEST_F(SegmentedLogTest, OnAFullCopyOnWriteDiskTheMarkLagsBehind) {
   ASSERT_TRUE(Sync(*opened.log).ok());
   EXPECT_EQ(opened.log->segments(), 1u);
   EXPECT_FALSE(opened.log->mark_lags());
-  disk.Restart(FaultyDisk::Keep::kSynced, 0);
+  disk.CutPowerBySector(LoseAll);
   EXPECT_EQ(open().records.size(), 1u);
 }
 
@@ -525,7 +535,7 @@ TEST_F(SegmentedLogTest, RemovalGoesOnWhileTheMarkLagsBehind) {
 }
 
 TEST_F(SegmentedLogTest, WithoutAnyRoomItIsOpenedIfAllOfItIsOnDisk) {
-  FaultyDisk disk;
+  Folder disk;
   disk.CopyOnWrite();
   const auto records = [&]() -> absl::StatusOr<size_t> {
     const absl::StatusOr<SegmentedLog::Opened> opened =
@@ -554,7 +564,7 @@ TEST_F(SegmentedLogTest, WithoutAnyRoomItIsOpenedIfAllOfItIsOnDisk) {
   EXPECT_EQ(records().status().code(), absl::StatusCode::kResourceExhausted);
   disk.SetCapacity(1'000'000);
   EXPECT_EQ(records().value_or(0), 3u);
-  disk.Restart(FaultyDisk::Keep::kSynced, 0);
+  disk.CutPowerBySector(LoseAll);
   EXPECT_EQ(records().value_or(0), 3u);
 }
 

@@ -12,7 +12,6 @@
 #include "core/ordered/test_util.h"
 #include "core/replica.h"
 #include "core/testing/changing_cluster.h"
-#include "core/testing/chaos.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -317,17 +316,6 @@ TEST(ListsTest, TheListIsThereAfterRestartsAndSnapshots) {
     EXPECT_EQ(group.ListOf(node).voters, NodeSet::FirstN(5)) << node;
   }
   EXPECT_TRUE(group.CanWrite(4));
-}
-
-TEST(ListsTest, ChangesInTheMiddleOfEverythingLoseNothing) {
-  const testing::Happened happened = testing::RunChaos(Mode::kOrdered, 300);
-  EXPECT_GT(happened.changes, 300u);
-  EXPECT_GT(happened.old_copies, 10);
-  EXPECT_GT(happened.reads, 300);
-}
-
-TEST(ListsTest, ASavedStateHasAllThatANodeGoesBy) {
-  testing::ExpectSameWhenResumed(Mode::kOrdered, 20);
 }
 
 // Under each list one member says falsely that the new machine has been there before.

@@ -10,7 +10,6 @@
 #include "core/event.h"
 #include "core/modes.h"
 #include "core/testing/changing_cluster.h"
-#include "core/testing/chaos.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
@@ -144,13 +143,6 @@ TEST(MembersTest, WhoComesBeforeItIsAddedBeginsNoClusterOfItsOwn) {
   cluster.Run();
   EXPECT_TRUE(group.CanWrite(3));
   EXPECT_EQ(group.ListOf(3).voters, NodeSet::FirstN(4));
-}
-
-TEST(MembersTest, ChangesInTheMiddleOfEverythingLoseNothing) {
-  const testing::Happened happened = testing::RunChaos(Mode::kRaft, 300);
-  EXPECT_GT(happened.changes, 300u);
-  EXPECT_GT(happened.old_copies, 10);
-  EXPECT_GT(happened.reads, 300);
 }
 
 TEST(MembersTest, WhoIsWantedLeadsThoughMessagesTakeLongerThanItsTimeOut) {

@@ -290,22 +290,6 @@ void Cluster::Restart(int node) {
   }
 }
 
-void Cluster::Resume(int node) {
-  const Replica& old = replica(node);
-  Store store;
-  std::optional<std::string> after;
-  for (bool last = false; !last;) {
-    const std::string run = EncodeEntries(old.store(), after, last);
-    ASSERT_TRUE(DecodeEntries(run, store).ok());
-  }
-  std::string state;
-  old.Save(state);
-  absl::StatusOr<std::unique_ptr<Replica>> resumed =
-      Replica::Resume(old.config(), std::move(store), state);
-  ASSERT_TRUE(resumed.ok()) << resumed.status();
-  nodes_[node].replica = *std::move(resumed);
-}
-
 Reply Cluster::Call(int node, Command command, Duration time) {
   const RequestId id(next_request_++);
   Step(node, Request{ClientId(1), id, std::move(command)});

@@ -136,8 +136,6 @@ class Cluster {
     nodes_[node].disk = std::move(disk);
   }
   void Restart(int node);
-  // Another replica goes on from what this one saves of itself, as a recording does.
-  void Resume(int node);
 
   // Runs for `time`. The status is Unknown if there is no reply by then.
   Reply Call(int node, Command command, Duration time = kSecond);

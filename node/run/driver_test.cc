@@ -24,7 +24,7 @@
 #include "core/node_set.h"
 #include "core/record.h"
 #include "core/replica.h"
-#include "core/testing/faulty_disk.h"
+#include "core/testing/folder.h"
 #include "core/types.h"
 #include "net/codec/sha256.h"
 #include "node/log/directory.h"
@@ -49,10 +49,10 @@ class DriverTest : public ::testing::Test, protected DriverHost {
  protected:
   void Open(int nodes) {
     absl::StatusOr<SegmentedLog::Opened> opened =
-        on_faulty_disk_ ? SegmentedLog::Open(faulty_disk_.NewDirectory(),
-                                             kIdentity, kSegmentBytes)
-                        : SegmentedLog::Open(*LockDirectory(dir_.path()),
-                                             kIdentity, kSegmentBytes);
+        on_folder_ ? SegmentedLog::Open(folder_.NewDirectory(), kIdentity,
+                                        kSegmentBytes)
+                   : SegmentedLog::Open(*LockDirectory(dir_.path()), kIdentity,
+                                        kSegmentBytes);
     ASSERT_TRUE(opened.ok()) << opened.status();
     Config config;
     config.raft.has_its_disk = true;  // It is new, and need not ask.
@@ -133,8 +133,8 @@ class DriverTest : public ::testing::Test, protected DriverHost {
   void WriteForLong();
 
   TempDir dir_;
-  FaultyDisk faulty_disk_;
-  bool on_faulty_disk_ = false;
+  Folder folder_;
+  bool on_folder_ = false;
   bracha::Early early_ = bracha::Early::kNever;
   Sha256Digester digester_;
   size_t snapshot_log_bytes_ = size_t{1} << 30;
@@ -416,7 +416,7 @@ TEST_F(DriverTest, TheMarkIsSyncedWhenForAWhileNothingElseIs) {
 
 // On a disk that something else keeps full.
 void DriverTest::WriteForLong() {
-  on_faulty_disk_ = true;
+  on_folder_ = true;
   snapshot_log_bytes_ = 1'000'000;  // None but on a full disk.
   Open(1);
   const std::string value(300, 'v');
@@ -428,7 +428,7 @@ void DriverTest::WriteForLong() {
   uint64_t i = 1;
   while (driver_->log().bytes() < 100'000) write(i++);
   // Something else has taken all the room that there was.
-  faulty_disk_.SetCapacity(faulty_disk_.used());
+  folder_.SetCapacity(folder_.used());
   for (const uint64_t end = i + 2000; i < end && !HasFailure(); ++i) write(i);
   EXPECT_GE(disk_.size(), 6u) << "it was full, and was not, several times";
   for (size_t told = 0; told < disk_.size(); ++told) {
@@ -445,7 +445,7 @@ TEST_F(DriverTest, OnAFullDiskASnapshotForWhichRoomWasKeptFreesTheLog) {
 }
 
 TEST_F(DriverTest, SoItDoesWhereWritingOverTheMarkNeedsRoom) {
-  faulty_disk_.CopyOnWrite();
+  folder_.CopyOnWrite();
   WriteForLong();
 }
 

@@ -140,6 +140,9 @@ struct Plan {
   // Every message goes through the encoding that real nodes speak. Nothing that
   // a run does depends on it.
   bool wire = false;
+  // Once in so many steps, a new replica takes over from the saved state of the old one, as
+  // in a recording. Nothing that a run does depends on it. 0: never. Not with etcd clients.
+  uint64_t resume_interval = 0;
   // Properties that the run is held to although its mode does not claim them
   // (see checkers/claims.h).
   std::vector<Property> also_claimed;

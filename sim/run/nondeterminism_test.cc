@@ -12,6 +12,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
+#include "core/modes.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "sim/observe/describe.h"
@@ -157,6 +158,24 @@ TEST(NondeterminismTest, WithoutOneTheRunsAreTheSame) {
   Observer* const second_watch[] = {&second};
   RunPlan(plan, &driver, second_watch);
   EXPECT_EQ(second.Difference(), std::nullopt);
+}
+
+// A field that a saved state lacks makes the run another one.
+TEST(ResumeTest, ASavedStateHasAllThatAReplicaGoesBy) {
+  for (const Mode mode : {Mode::kOrdered, Mode::kRaft, Mode::kBracha}) {
+    for (uint64_t seed = 1; seed <= 20; ++seed) {
+      Plan plan =
+          PlanOfSeed(seed, {.mode = mode, .changes = mode != Mode::kBracha});
+      plan.etcd_clients = 0;
+      const auto run = [&] {
+        SeedDriver driver(seed);
+        return RunPlan(plan, &driver);
+      };
+      const RunResult plain = run();
+      plan.resume_interval = 1 + plain.events / 1'000;
+      EXPECT_EQ(run().hash, plain.hash) << RowOf(mode).name << " " << seed;
+    }
+  }
 }
 
 }  // namespace

@@ -24,9 +24,9 @@
 #include "core/log/log_format.h"
 #include "core/log/segmented_log.h"
 #include "core/record.h"
+#include "core/testing/folder.h"
 #include "core/types.h"
 #include "sim/plan/action.h"
-#include "sim/world/folder.h"
 
 namespace distdb::sim {
 

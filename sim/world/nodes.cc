@@ -1,6 +1,8 @@
 #include "sim/world/nodes.h"
 
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -10,6 +12,7 @@
 #include "core/check.h"
 #include "core/config.h"
 #include "core/snapshot/snapshot.h"
+#include "core/store/entries_codec.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/settings.h"
 
@@ -298,6 +301,25 @@ void Nodes::Apply(const Pause& pause) {
   turns_.GoOn(node);
 }
 
+void Nodes::Resume(Host& host, Store store) {
+  std::string state;
+  host.replica->Save(state);
+  absl::StatusOr<std::unique_ptr<Replica>> replica =
+      Replica::Resume(host.replica->config(), std::move(store), state);
+  DISTDB_CHECK(replica.ok(), "a replica goes on from its own state");
+  host.replica = *std::move(replica);
+}
+
+void Nodes::ResumeAsRecorded(Host& host) {
+  Store store;
+  std::optional<std::string> after;
+  for (bool last = false; !last;) {
+    const std::string run = EncodeEntries(host.replica->store(), after, last);
+    DISTDB_CHECK(DecodeEntries(run, store).ok(), "a store reads its entries");
+  }
+  Resume(host, std::move(store));
+}
+
 void Nodes::FlipMemory(NodeSet nodes) {
   for (const NodeId node : nodes) {
     Host& host = HostOf(node);
@@ -315,12 +337,7 @@ void Nodes::FlipMemory(NodeSet nodes) {
       store.Restore(key, held);
     }
     if (!has_flipped) continue;
-    std::string state;
-    host.replica->Save(state);
-    absl::StatusOr<std::unique_ptr<Replica>> replica =
-        Replica::Resume(host.replica->config(), std::move(store), state);
-    DISTDB_CHECK(replica.ok(), "a replica goes on from its own state");
-    host.replica = *std::move(replica);
+    Resume(host, std::move(store));
     run_.Count(FaultName::kMemoryFlip);
     return TellIncident(node, Incident::kMemoryFlips);
   }

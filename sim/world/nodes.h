@@ -146,6 +146,10 @@ class Nodes {
   void Report(NodeId node, std::string what);
   void ReportDisk(NodeId node, absl::string_view problem);
 
+  // Replaces the replica by one that starts from its saved state.
+  static void Resume(Host& host, Store store);
+  static void ResumeAsRecorded(Host& host);
+
   // Steps (nodes_steps.cc).
   void Handle(NodeId node, Host& host, const Event& event);
   void CarryOut(NodeId node, Host& host);

@@ -1,4 +1,4 @@
-// Folder: the files of one simulated node, as its system keeps them: what is
+// Folder: the files of one node in a test or a simulation, as its system keeps them: what is
 // read and written is in memory, and a part of it on the disk.
 //
 //   Folder folder;
@@ -15,10 +15,11 @@
 //     for what is written where no sync has ever put anything.
 //   * A full disk takes no more. One that copies on write has to find room for
 //     every write, also to where there are bytes.
-// The lengths of files are on disk at once, and so is the folder itself.
+// For CutPower, the lengths of files are on disk at once, and so is the folder itself.
+// CutPowerBySector assumes neither.
 
-#ifndef DISTDB_SIM_WORLD_FOLDER_H_
-#define DISTDB_SIM_WORLD_FOLDER_H_
+#ifndef DISTDB_CORE_TESTING_FOLDER_H_
+#define DISTDB_CORE_TESTING_FOLDER_H_
 
 #include <cstdint>
 #include <limits>
@@ -32,7 +33,7 @@
 #include "absl/strings/string_view.h"
 #include "core/log/directory.h"
 
-namespace distdb::sim {
+namespace distdb {
 
 // A number below its argument, drawn.
 using DrawBelow = absl::FunctionRef<uint64_t(uint64_t)>;
@@ -57,6 +58,7 @@ class Content {
   void Sync(uint64_t round, bool works);
   // The fate of each write that is not synced is drawn.
   void CutPower(bool tears, DrawBelow draw);
+  void CutPowerBySector(DrawBelow draw);
   // These bytes get to the disk without a sync.
   void PutOnDisk(uint64_t begin, uint64_t end);
   // What was written behind `end` is neither in memory nor on the disk any more,
@@ -73,6 +75,9 @@ class Content {
   };
 
   std::vector<Extent> unsynced_;
+  uint64_t synced_size_ = 0;
+  std::string
+      cut_off_;  // `disk` before an unsynced truncation, if there is one.
   uint64_t synced_ = 0;       // Up to here syncs have written.
   uint64_t lost_ = kNowhere;  // From here on a failed sync has made it useless.
 };
@@ -99,17 +104,33 @@ class Folder {
   void FailSyncAfter(uint64_t syncs) { syncs_left_ = syncs; }
   // The power goes in the next sync: from now on none does anything.
   void StopSyncs() { is_stopped_ = true; }
+  // Counts the writes, syncs and changes of names and lengths.
+  uint64_t operations() const { return operations_; }
+  // Once there have been so many, all others fail, until the next process.
+  void StopAfter(uint64_t operations) { operations_max_ = operations; }
 
   // From now on nobody finds more room on the disk than there is.
   void Fill(bool copies_on_write);
   void MakeRoom() { capacity_ = kUnlimited; }
+  // What all files may take from now on, and what they take.
+  void SetCapacity(uint64_t bytes) { capacity_ = bytes; }
+  uint64_t used() const;
+  void CopyOnWrite() { copies_on_write_ = true; }
+  // From now on a new name for a file takes a sector, for a moment.
+  void NamesTakeRoom() { names_take_room_ = true; }
 
   // The process ends. What it has written stays in memory.
   void EndProcess();
   // The same, and the memory is lost. `tears`: writes may be there in part.
   void CutPower(bool tears, DrawBelow draw);
+  // The same, where each unsynced sector, length and name survives if `draw(2)` is 0.
+  void CutPowerBySector(DrawBelow draw);
 
   const Names& names() const { return names_; }
+  std::vector<std::string> List() const;
+  // For corrupting a file, which must exist.
+  std::string Read(const std::string& name) const;
+  void Overwrite(const std::string& name, const std::string& bytes);
   // Null if there is none.
   std::shared_ptr<Content> Find(const std::string& name) const;
 
@@ -128,7 +149,11 @@ class Folder {
   };
 
   static void Apply(const Change& change, Names& names);
-  void Make(Change change);
+  absl::Status Make(Change change);
+  // Counts an operation, unless it fails.
+  absl::Status Operate();
+  void CutNames(DrawBelow draw);
+  absl::Status SyncPath();
   absl::Status SyncNames();
   absl::Status Sync(Content& content);
   bool SyncWorks() { return syncs_left_ == kUnlimited || syncs_left_-- > 0; }
@@ -148,8 +173,12 @@ class Folder {
   bool is_stopped_ = false;
   uint64_t capacity_ = kUnlimited;
   bool copies_on_write_ = false;
+  bool names_take_room_ = false;
+  bool is_path_synced_ = false;
+  uint64_t operations_ = 0;
+  uint64_t operations_max_ = kUnlimited;
 };
 
-}  // namespace distdb::sim
+}  // namespace distdb
 
-#endif  // DISTDB_SIM_WORLD_FOLDER_H_
+#endif  // DISTDB_CORE_TESTING_FOLDER_H_

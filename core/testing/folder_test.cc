@@ -1,13 +1,15 @@
-#include "sim/world/folder.h"
+#include "core/testing/folder.h"
 
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "core/log/directory.h"
 #include "gtest/gtest.h"
 
-namespace distdb::sim {
+namespace distdb {
 namespace {
 
 uint64_t First(uint64_t) { return 0; }
@@ -46,6 +48,30 @@ TEST(FolderTest, AWriteMayBeTorn) {
   ASSERT_TRUE(file->Write(3, "two").ok());
   folder.CutPower(/*tears=*/true, First);
   EXPECT_EQ(Read(folder, "a"), "onetw");
+}
+
+TEST(FolderTest, AnySectorOrLengthThatIsNotSyncedMayBeLost) {
+  std::set<std::string> outcomes;
+  for (uint64_t bits = 0; bits < 8; ++bits) {
+    Folder folder;
+    const auto directory = folder.NewDirectory();
+    ASSERT_TRUE(directory->SyncPath().ok());
+    const auto file = Make(*directory, "a", std::string(1025, 'o'));
+    ASSERT_TRUE(file->Truncate(1024).ok());
+    ASSERT_TRUE(file->Write(511, "nn").ok());
+    uint64_t left = bits;
+    folder.CutPowerBySector(
+        [&](uint64_t) { return std::exchange(left, left / 2) % 2; });
+    outcomes.insert(folder.Read("a"));
+  }
+  EXPECT_EQ(outcomes.size(), 8u);
+}
+
+TEST(FolderTest, AFolderWhosePathIsNotSyncedMayBeLost) {
+  Folder folder;
+  Make(*folder.NewDirectory(), "a", "one");
+  folder.CutPowerBySector(Last);
+  EXPECT_TRUE(folder.List().empty());
 }
 
 TEST(FolderTest, ASyncCoversWhatWasWrittenBeforeItBegan) {
@@ -108,4 +134,4 @@ TEST(FolderTest, AFullDiskTakesNoMoreThanWasReserved) {
 }
 
 }  // namespace
-}  // namespace distdb::sim
+}  // namespace distdb

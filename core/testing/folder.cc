@@ -1,4 +1,4 @@
-#include "sim/world/folder.h"
+#include "core/testing/folder.h"
 
 #include <algorithm>
 #include <cstring>
@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace distdb::sim {
+namespace distdb {
 namespace {
 
 // A disk that copies on write does so by as much.
@@ -55,7 +55,10 @@ void Content::Write(uint64_t offset, absl::string_view bytes, uint64_t round) {
 void Content::SetSize(uint64_t new_size) {
   size = new_size;
   if (memory.size() > size) memory.resize(size);
-  if (disk.size() > size) disk.resize(size);
+  if (disk.size() > size) {
+    if (cut_off_.empty()) cut_off_ = disk;
+    disk.resize(size);
+  }
   synced_ = std::min(synced_, size);
   // What is cut off is given back, and is as good as new.
   if (size <= lost_) lost_ = kNowhere;
@@ -79,6 +82,10 @@ void Content::PutOnDisk(uint64_t begin, uint64_t end) {
 }
 
 void Content::Sync(uint64_t round, bool works) {
+  if (works) {
+    synced_size_ = size;
+    cut_off_.clear();
+  }
   std::erase_if(unsynced_, [&](const Extent& extent) {
     if (extent.round >= round) return false;
     if (works) {
@@ -113,6 +120,26 @@ void Content::CutPower(bool tears, DrawBelow draw) {
   lost_ = kNowhere;
 }
 
+void Content::CutPowerBySector(DrawBelow draw) {
+  if (draw(2) != 0) {
+    size = synced_size_;
+    if (cut_off_.size() > disk.size()) disk.append(cut_off_, disk.size());
+  }
+  for (const Extent& extent : unsynced_) {
+    for (uint64_t at = extent.begin; at < extent.end;) {
+      const uint64_t end =
+          std::min(extent.end, (at / kSectorBytes + 1) * kSectorBytes);
+      if (draw(2) == 0) PutOnDisk(at, end);
+      at = end;
+    }
+  }
+  unsynced_.clear();
+  cut_off_.clear();
+  memory = disk;
+  synced_size_ = size = std::max<uint64_t>(size, disk.size());
+  lost_ = kNowhere;
+}
+
 class FolderFile : public File {
  public:
   FolderFile(Folder* folder, std::shared_ptr<Content> content)
@@ -137,6 +164,7 @@ class FolderFile : public File {
   }
 
   absl::Status Write(uint64_t offset, absl::string_view bytes) override {
+    if (absl::Status power = folder_.Operate(); !power.ok()) return power;
     absl::Status room =
         folder_.TakeRoomToWrite(*content_, offset, offset + bytes.size());
     if (room.ok()) content_->Write(offset, bytes, folder_.round_);
@@ -148,6 +176,7 @@ class FolderFile : public File {
   }
 
   absl::Status Truncate(uint64_t size) override {
+    if (absl::Status power = folder_.Operate(); !power.ok()) return power;
     absl::Status room = folder_.TakeRoomForSize(*content_, size);
     if (room.ok()) content_->SetSize(size);
     return room;
@@ -172,9 +201,7 @@ class FolderDirectory : public Directory {
   }
 
   absl::StatusOr<std::vector<std::string>> List() const override {
-    std::vector<std::string> names;
-    for (const auto& [name, content] : folder_.names_) names.push_back(name);
-    return names;
+    return folder_.List();
   }
 
   absl::StatusOr<std::unique_ptr<File>> Open(
@@ -187,25 +214,26 @@ class FolderDirectory : public Directory {
   absl::StatusOr<std::unique_ptr<File>> Create(
       const std::string& name) override {
     auto content = std::make_shared<Content>();
-    folder_.Make({name, content, ""});
+    if (absl::Status made = folder_.Make({name, content, ""}); !made.ok())
+      return made;
     return std::make_unique<FolderFile>(&folder_, std::move(content));
   }
 
   absl::Status Rename(const std::string& from, const std::string& to) override {
     std::shared_ptr<Content> content = folder_.Find(from);
     if (content == nullptr) return absl::NotFoundError(from);
-    folder_.Make({to, std::move(content), from});
-    return absl::OkStatus();
+    const bool is_new = folder_.names_take_room_ && folder_.Find(to) == nullptr;
+    const absl::Status room = folder_.TakeRoom(is_new ? kSectorBytes : 0);
+    return room.ok() ? folder_.Make({to, std::move(content), from}) : room;
   }
 
   absl::Status Remove(const std::string& name) override {
     if (folder_.Find(name) == nullptr) return absl::NotFoundError(name);
-    folder_.Make({name, nullptr, ""});
-    return absl::OkStatus();
+    return folder_.Make({name, nullptr, ""});
   }
 
   absl::Status Sync() override { return folder_.SyncNames(); }
-  absl::Status SyncPath() override { return absl::OkStatus(); }
+  absl::Status SyncPath() override { return folder_.SyncPath(); }
 
  private:
   Folder& folder_;
@@ -229,15 +257,49 @@ void Folder::Apply(const Change& change, Names& names) {
   }
 }
 
-void Folder::Make(Change change) {
+std::vector<std::string> Folder::List() const {
+  std::vector<std::string> names;
+  names.reserve(names_.size());
+  for (const auto& [name, content] : names_) names.push_back(name);
+  return names;
+}
+
+std::string Folder::Read(const std::string& name) const {
+  std::string bytes = names_.at(name)->memory;
+  bytes.resize(names_.at(name)->size);
+  return bytes;
+}
+
+void Folder::Overwrite(const std::string& name, const std::string& bytes) {
+  Content& content = *names_.at(name);
+  content.SetSize(bytes.size());
+  content.memory = content.disk = bytes;
+}
+
+absl::Status Folder::Operate() {
+  if (operations_ >= operations_max_) return NoPower();
+  ++operations_;
+  return absl::OkStatus();
+}
+
+absl::Status Folder::Make(Change change) {
+  if (absl::Status power = Operate(); !power.ok()) return power;
   Apply(change, names_);
   unsynced_names_.push_back(std::move(change));
+  return absl::OkStatus();
 }
 
 // --- Syncs, crashes and room ---
 
+absl::Status Folder::SyncPath() {
+  if (is_stopped_ || !Operate().ok()) return NoPower();
+  if (!SyncWorks()) return Broken();
+  is_path_synced_ = true;
+  return absl::OkStatus();
+}
+
 absl::Status Folder::SyncNames() {
-  if (is_stopped_) return NoPower();
+  if (is_stopped_ || !Operate().ok()) return NoPower();
   const bool works = SyncWorks();
   for (const Change& change : unsynced_names_) {
     if (works) Apply(change, disk_names_);
@@ -247,7 +309,7 @@ absl::Status Folder::SyncNames() {
 }
 
 absl::Status Folder::Sync(Content& content) {
-  if (is_stopped_) return NoPower();
+  if (is_stopped_ || !Operate().ok()) return NoPower();
   const bool works = SyncWorks();
   content.Sync(is_syncing_ ? round_ : round_ + 1, works);
   return works ? absl::OkStatus() : Broken();
@@ -257,15 +319,30 @@ void Folder::EndProcess() {
   is_syncing_ = false;
   is_stopped_ = false;
   syncs_left_ = kUnlimited;
+  operations_max_ = kUnlimited;
 }
 
-void Folder::CutPower(bool tears, DrawBelow draw) {
+void Folder::CutNames(DrawBelow draw) {
   EndProcess();
   for (const Change& change : unsynced_names_) {
     if (draw(2) == 0) Apply(change, disk_names_);
   }
   unsynced_names_.clear();
   names_ = disk_names_;
+}
+
+void Folder::CutPowerBySector(DrawBelow draw) {
+  is_path_synced_ = is_path_synced_ || draw(2) == 0;
+  if (!is_path_synced_) {
+    disk_names_.clear();
+    unsynced_names_.clear();
+  }
+  CutNames(draw);
+  for (const auto& [name, content] : names_) content->CutPowerBySector(draw);
+}
+
+void Folder::CutPower(bool tears, DrawBelow draw) {
+  CutNames(draw);
   // What a disk copies on write is there or not.
   const bool may_tear = tears && !copies_on_write_;
   for (const auto& [name, content] : names_) content->CutPower(may_tear, draw);
@@ -273,14 +350,17 @@ void Folder::CutPower(bool tears, DrawBelow draw) {
 
 void Folder::Fill(bool copies_on_write) {
   copies_on_write_ = copies_on_write;
-  capacity_ = 0;
-  for (const auto& [name, content] : names_) capacity_ += content->size;
+  capacity_ = used();
+}
+
+uint64_t Folder::used() const {
+  uint64_t bytes = 0;
+  for (const auto& [name, content] : names_) bytes += content->size;
+  return bytes;
 }
 
 absl::Status Folder::TakeRoom(uint64_t bytes) const {
-  if (bytes == 0) return absl::OkStatus();
-  for (const auto& [name, content] : names_) bytes += content->size;
-  return bytes <= capacity_
+  return bytes == 0 || used() + bytes <= capacity_
              ? absl::OkStatus()
              : absl::ResourceExhaustedError("no space left on the disk");
 }
@@ -301,4 +381,4 @@ absl::Status Folder::TakeRoomForSize(const Content& content,
                                                                : 0);
 }
 
-}  // namespace distdb::sim
+}  // namespace distdb
