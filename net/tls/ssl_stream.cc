@@ -15,6 +15,14 @@
 #include "net/unique_fd.h"
 
 namespace distdb {
+namespace {
+
+// SSL_get_error needs an empty queue. Looking is much faster than clearing.
+void ClearErrors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
+}  // namespace
 
 absl::string_view ReasonOf(unsigned long error) {
   const char* reason = ERR_reason_error_string(error);
@@ -73,7 +81,7 @@ absl::StatusOr<bool> SslStream::Establish() {
 }
 
 absl::StatusOr<Transfer> SslStream::Read(char* to, size_t bytes_max) {
-  ERR_clear_error();
+  ClearErrors();
   Transfer read;
   const int result = SSL_read_ex(ssl_.get(), to, bytes_max, &read.bytes);
   if (result != 1) return Outcome(result);
@@ -87,7 +95,7 @@ absl::StatusOr<Transfer> SslStream::Write(absl::string_view bytes) {
   // One record per call, as keys are changed between two records.
   while (written.bytes < bytes.size()) {
     CareForKeys();
-    ERR_clear_error();
+    ClearErrors();
     const absl::string_view record =
         bytes.substr(written.bytes, SSL3_RT_MAX_PLAIN_LENGTH);
     size_t count = 0;

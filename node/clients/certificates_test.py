@@ -387,15 +387,18 @@ class OwnFilesTest(unittest.TestCase):
 
     def test_a_restore_takes_no_node_behind_certificates_for_open(self) -> None:
         self.start()
+        with (self.cluster.folder / 'node-1.textproto').open('a') as config:
+            config.write(f'users {{ name: "client" password: "sha256:{"0" * 32}:{"0" * 64}" '
+                         'rights: [READ, WRITE, BACKUP] }\n')
+        self.cluster.run('reload', str(self.cluster.processes[1].pid)).check_returncode()
         flags = [f'--addr={self.host}:{self.port}', f'--tls_ca={self.pki}/ca.crt',
                  f'--tls_cert={self.pki}/client.crt', f'--tls_key={self.pki}/client.key']
 
         def post(method: str, body: str) -> None:
             self.assertEqual(self.http('client', f'/v3/auth/{method}', body)[0], 200, method)
 
-        for name in 'root', 'client':
-            post('user/add', f'{{"name": "{name}", "password": "x"}}')
-            post('user/grant', f'{{"user": "{name}", "role": "root"}}')
+        post('user/add', '{"name": "root", "password": "x"}')
+        post('user/grant', '{"user": "root", "role": "root"}')
         post('enable', '{}')
         file = str(self.cluster.folder / 'backup')
         self.cluster.run('backup', file, *flags).check_returncode()

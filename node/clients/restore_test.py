@@ -306,7 +306,8 @@ class RestoreTest(unittest.TestCase):
         for node in range(1, 7):
             cluster.start(node)
         for node in 5, 6:
-            wait_for('the endpoints', lambda node=node: cluster.redis(node)('DBSIZE'))
+            wait_for('the endpoints', lambda node=node: cluster.run(
+                'list', *cluster.flags(node)).returncode == 0)
         done = cluster.run('restore', file, f'--dir={cluster.folder}')
         self.assertIn('would be open to every client', done.stderr)
         self.assertEqual(cluster.redis(5)('DBSIZE'), '0')

@@ -111,13 +111,12 @@ void Cluster::Create() {
   const std::string own = dir_ + "-tls";
   if (plan_.layout == Plan::Layout::kOwnCertificates) {
     own_ca_.emplace(Dice(plan_.seed).For(own), own + "/ca.crt");
-    RenewOwnCertificate();
+    own_ca_->IssueAnyForServers(own + "/server", Dice(plan_.seed).For(dir_));
     words.insert(words.end(), {"--cert_file=" + own + "/server.crt",
                                "--key_file=" + own + "/server.key",
                                "--trusted_ca_file=" + own + "/ca.crt"});
   }
-  const host::Process& init = StartLocalCommand(words);
-  host_.AwaitEnd(init);
+  const host::Process& init = RunInit(words);
   story_.Expect(Property::kCrash, init.status == 0,
                 "init failed: " + LastLineOf(init));
   for (int id = 1; init.status == 0 && id <= std::ssize(machines); ++id) {
@@ -130,6 +129,17 @@ void Cluster::Create() {
            /*votes=*/id <= plan_.voters);
   }
   host_.Sleep(kMicrosecond);  // A violation ends the run here.
+}
+
+const host::Process& Cluster::RunInit(const std::vector<std::string>& words) {
+  const host::Process& first = StartLocalCommand(words);
+  host_.AwaitEnd(first);
+  if (!own_ca_.has_value() || first.status == 0) return first;
+  story_.Tell("operator", "gets another certificate");
+  RenewOwnCertificate();
+  const host::Process& second = StartLocalCommand(words);
+  host_.AwaitEnd(second);
+  return second;
 }
 
 void Cluster::ShutDown() {

@@ -105,6 +105,8 @@ class Cluster {
   host::Process& StartLocalCommand(const std::vector<std::string>& words);
 
  private:
+  // Repeats it with a better certificate if it refuses the first.
+  const host::Process& RunInit(const std::vector<std::string>& words);
   void Supervise(Node& node);
   Access AccessTo(const NodeConfig& config);
   // `certificate` is the stem of the files of one, or "".

@@ -22,6 +22,13 @@ std::shared_ptr<BIO> Create(const std::string& path) {
   return {BIO_new_file(path.c_str(), "w"), &BIO_free};
 }
 
+std::string AllHosts() {
+  std::string hosts = "IP:127.0.0.1";
+  for (int i = 1; i <= kMachinesMax; ++i)
+    absl::StrAppend(&hosts, ",IP:10.0.0.", i);
+  return hosts;
+}
+
 }  // namespace
 
 OwnCa::OwnCa(host::Dice dice, const std::string& path)
@@ -39,13 +46,25 @@ OwnCa::OwnCa(host::Dice dice, const std::string& path)
 }
 
 void OwnCa::IssueForServers(const std::string& stem) {
-  std::string hosts = "IP:127.0.0.1";
-  for (int i = 1; i <= kMachinesMax; ++i)
-    absl::StrAppend(&hosts, ",IP:10.0.0.", i);
-  Save(
-      Issue(&own_, "server", kLongLife,
-            {{NID_subject_alt_name, hosts}, {NID_ext_key_usage, "serverAuth"}}),
-      stem);
+  Save(Issue(&own_, "server", kLongLife,
+             {{NID_subject_alt_name, AllHosts()},
+              {NID_ext_key_usage, "serverAuth"}}),
+       stem);
+}
+
+void OwnCa::IssueAnyForServers(const std::string& stem, host::Dice dice) {
+  Extensions extensions{{NID_subject_alt_name, AllHosts()}};
+  if (!dice.OneIn(4)) {
+    extensions[NID_ext_key_usage] = dice.OneOf(
+        {"serverAuth", "serverAuth,clientAuth", "clientAuth", "codeSigning"});
+  }
+  if (dice.OneIn(3)) {
+    extensions[NID_key_usage] = dice.OneOf(
+        {"digitalSignature", "digitalSignature,keyAgreement", "cRLSign"});
+  }
+  Save(Issue(&own_, "server", dice.OneIn(8) ? -3'600 * kSecond : kLongLife,
+             std::move(extensions)),
+       stem);
 }
 
 void OwnCa::IssueForClient(const std::string& stem, const std::string& name,

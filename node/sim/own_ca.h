@@ -25,6 +25,8 @@ class OwnCa {
 
   // Each writes STEM.crt and STEM.key.
   void IssueForServers(const std::string& stem);
+  // As an operator might get it: with any usage, or expired.
+  void IssueAnyForServers(const std::string& stem, host::Dice dice);
   void IssueForClient(const std::string& stem, const std::string& name,
                       Duration lifetime);
 

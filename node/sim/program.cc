@@ -2,14 +2,18 @@
 
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <crypt.h>
+#include <malloc.h>
 #include <openssl/rand.h>
 #include <openssl/ssl.h>
 #include <sodium.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <cstring>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string_view>
 #include <unordered_set>
@@ -17,6 +21,7 @@
 
 #include "absl/base/internal/raw_logging.h"
 #include "absl/flags/reflection.h"
+#include "absl/synchronization/mutex.h"
 #include "core/check.h"
 #include "sim/host/interpose.h"
 
@@ -70,7 +75,17 @@ std::string SignedText(const unsigned char* key, const unsigned char* signature,
 
 }  // namespace
 
-void PrepareLibraries() {
+void PrepareProcess() {
+  clearenv();  // The program takes flags from there.
+  // Killed processes leave their real files open.
+  if (rlimit files; getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = std::min<rlim_t>(files.rlim_max, host::Host::kFirstFd);
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
+  // A run is short, and memory that it gave back would soon be faulted in again.
+  mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  mallopt(M_TRIM_THRESHOLD, 1 << 30);
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   // The real machine's openssl.cnf would choose ciphers and curves, and so change each run.
   OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
   static constexpr RAND_METHOD kMethod{.bytes = &DrawBytes,
@@ -87,16 +102,18 @@ void PrepareLibraries() {
 
 host::Process& SpawnDistdb(host::Host& host, host::Machine& machine,
                            const std::string& name,
-                           std::vector<std::string> arguments) {
-  const auto flags =
-      std::make_shared<OwnFlags>(/*is_node=*/arguments[0] == "serve");
+                           std::vector<std::string> arguments,
+                           int (*main)(int, char**)) {
+  const auto flags = std::make_shared<OwnFlags>(
+      /*is_node=*/main == nullptr && arguments[0] == "serve");
+  if (main == nullptr) main = &DistdbMain;
   arguments.insert(arguments.begin(), "distdb");
-  host::Process& process =
-      host.Spawn(machine, name, [arguments = std::move(arguments)]() mutable {
+  host::Process& process = host.Spawn(
+      machine, name, [main, arguments = std::move(arguments)]() mutable {
         std::vector<char*> words;
         for (std::string& each : arguments) words.push_back(each.data());
         words.push_back(nullptr);
-        return DistdbMain(static_cast<int>(arguments.size()), words.data());
+        return main(static_cast<int>(arguments.size()), words.data());
       });
   process.on_switch = [flags](bool is_running) { flags->Switch(is_running); };
   return process;
@@ -126,6 +143,24 @@ int crypto_sign_ed25519_verify_detached(const unsigned char* signature,
     return 0;
   return DISTDB_REAL(crypto_sign_ed25519_verify_detached)(signature, text, size,
                                                           key);
+}
+
+// Parsing the peer's certificate is the largest part of a handshake, and a run has few of them.
+X509* d2i_X509(X509** into, const unsigned char** bytes, long size) {
+  static auto& parsed = *new std::map<std::string, X509*>();
+  const std::string whole(*bytes, *bytes + size);
+  const auto known = parsed.find(whole);
+  if (known == parsed.end()) {
+    const unsigned char* const end = *bytes + size;
+    X509* const made = DISTDB_REAL(d2i_X509)(into, bytes, size);
+    if (made != nullptr && *bytes == end && X509_up_ref(made) == 1)
+      parsed[whole] = made;
+    return made;
+  }
+  X509_up_ref(known->second);
+  *bytes += size;
+  if (into != nullptr) X509_free(std::exchange(*into, known->second));
+  return known->second;
 }
 
 // With a seeded salt, and bcrypt's least cost.

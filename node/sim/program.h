@@ -10,12 +10,14 @@
 
 namespace distdb::node_sim {
 
-// Makes OpenSSL draw from the simulated process. Once, before the first run.
-void PrepareLibraries();
+// Prepares the real process for one run: its environment, its limits, and OpenSSL.
+void PrepareProcess();
 
+// `main` may be that of a variant of the program.
 host::Process& SpawnDistdb(host::Host& host, host::Machine& machine,
                            const std::string& name,
-                           std::vector<std::string> arguments);
+                           std::vector<std::string> arguments,
+                           int (*main)(int, char**) = nullptr);
 
 }  // namespace distdb::node_sim
 

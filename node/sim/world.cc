@@ -3,7 +3,6 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -206,17 +205,11 @@ struct SharedResult {
 sim::RunResult RunHere(const Plan& plan, const std::string& dir,
                        std::FILE* out) {
   DISTDB_CHECK(chdir(dir.c_str()) == 0, "the directory exists");
-  clearenv();  // The program takes flags from there.
+  PrepareProcess();
   if (plan.has_service_manager) {
     setenv("NOTIFY_SOCKET", "@systemd", /*replace=*/1);
     setenv("WATCHDOG_USEC", "10000000", /*replace=*/1);
   }
-  // Killed processes leave their real files open.
-  if (rlimit files; getrlimit(RLIMIT_NOFILE, &files) == 0) {
-    files.rlim_cur = std::min<rlim_t>(files.rlim_max, host::Host::kFirstFd);
-    setrlimit(RLIMIT_NOFILE, &files);
-  }
-  PrepareLibraries();
   // It is never destroyed, like the processes that are still running in it.
   static World* const world = new World(plan, dir, out);
   return world->Run();

@@ -6,6 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -33,8 +34,11 @@ std::string DistdbPath() { return "node/distdb"; }
 bool Eventually(const std::function<bool()>& holds) {
   const Time deadline = EventLoop::ReadClock() + kTestPatience;
   while (!holds()) {
-    if (EventLoop::ReadClock() >= deadline) return false;
-    const timespec pause{0, 2 * kMillisecond};
+    const Duration left = deadline - EventLoop::ReadClock();
+    if (left <= 0) return false;
+    // What has taken long is asked less often.
+    const timespec pause{0, std::clamp((kTestPatience - left) / 20,
+                                       2 * kMillisecond, 50 * kMillisecond)};
     nanosleep(&pause, nullptr);
   }
   return true;

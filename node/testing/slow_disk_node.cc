@@ -1,13 +1,7 @@
 // `distdb serve` on a disk that a test has in its hands. For a node with
-// --config=DIR/node-1.textproto,
-//
-//   DIR/node-1.textproto.syncs_hang   no sync ends while this file is there
-//   DIR/node-1.textproto.reads_hang   nor does a read of a file
-//
-// as where the disk is reached over a network that is down.
+// --config=DIR/node-1.textproto, no sync ends while DIR/node-1.textproto.syncs_hang exists.
 
 #include <sys/syscall.h>
-#include <sys/types.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -36,13 +30,6 @@ void WaitWhile(const char* what) {
 extern "C" int fdatasync(int fd) {
   WaitWhile(".syncs_hang");
   return static_cast<int>(syscall(SYS_fdatasync, fd));
-}
-extern "C" ssize_t pread(int fd, void* bytes, size_t size, off_t at) {
-  WaitWhile(".reads_hang");
-  return syscall(SYS_pread64, fd, bytes, size, at);
-}
-extern "C" ssize_t pread64(int fd, void* bytes, size_t size, off64_t at) {
-  return pread(fd, bytes, size, at);
 }
 
 int main(int argc, char** argv) {

@@ -1,4 +1,4 @@
-// TestCluster: for tests, a cluster of real processes in a folder of its own,
+// TestCluster: for tests, a cluster of processes in a folder of its own,
 // with what a test does to it beyond what LocalCluster offers. Errors fail the
 // test.
 

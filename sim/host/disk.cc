@@ -66,7 +66,7 @@ bool Disk::EndSync(int fd, uint64_t round) {
 void Disk::CutPower(Dice& dice) {
   ForgetRemoved();
   for (File& file : files_) {
-    sim::Content& content = Find(file.fd)->content;
+    Content& content = Find(file.fd)->content;
     content.CutPower(/*tears=*/true,
                      [&](uint64_t bound) { return dice.Below(bound); });
     const std::string& left = content.memory;

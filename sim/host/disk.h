@@ -1,7 +1,7 @@
 // Disk: what becomes of one machine's files when its disk fails, or its power does.
 //
 // The files are real, and stand for the page cache. For each one that is written with pwrite, a
-// sim::Content knows what has reached the disk, and a power failure rewrites the file from that.
+// Content knows what has reached the disk, and a power failure rewrites the file from that.
 // Names, sizes, and files that are written in another way are durable at once.
 
 #ifndef DISTDB_SIM_HOST_DISK_H_
@@ -13,17 +13,18 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/testing/folder.h"
 #include "core/types.h"
 #include "sim/host/dice.h"
-#include "sim/world/folder.h"
 
 namespace distdb::host {
 
 class Disk {
  public:
   struct Faults {
-    int fills = 0;  // While there are any, no file grows.
-    Time hangs_until;
+    int fills = 0;     // While there are any, no file grows.
+    Time hangs_until;  // For syncs. It may be lowered again.
+    Time reads_hang_until;
     bool fails_next_sync = false;
     uint64_t failed_syncs = 0;
   };
@@ -45,7 +46,7 @@ class Disk {
   struct File {
     int fd = -1;  // Of its own, which keeps the inode from being used again.
     ino_t inode = 0;
-    sim::Content content;
+    Content content;
   };
 
   // With its current size. Null if it has never been written.

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <utility>
 
@@ -19,9 +20,15 @@ constexpr int kFirstPid =
 
 Host* running = nullptr;
 
-ssize_t WriteOutput(void* host, const char* bytes, size_t size) {
-  static_cast<Host*>(host)->Print({bytes, size});
-  return static_cast<ssize_t>(size);
+template <int kFd>
+std::FILE* OpenOutput(Host* host) {
+  const auto write = [](void* cookie, const char* bytes, size_t size) {
+    static_cast<Host*>(cookie)->Print(kFd, {bytes, size});
+    return static_cast<ssize_t>(size);
+  };
+  std::FILE* const output = fopencookie(host, "w", {.write = write});
+  std::setvbuf(output, nullptr, _IONBF, 0);
+  return output;
 }
 
 }  // namespace
@@ -44,10 +51,10 @@ bool Host::Run(std::function<void()> script) {
     script();
     return 0;
   });
-  std::FILE* const output = fopencookie(this, "w", {.write = &WriteOutput});
-  std::setvbuf(output, nullptr, _IONBF, 0);
-  std::FILE* const real_output = std::exchange(stdout, output);
-  std::FILE* const real_error = std::exchange(stderr, output);
+  std::FILE* const real_output =
+      std::exchange(stdout, OpenOutput<STDOUT_FILENO>(this));
+  std::FILE* const real_error =
+      std::exchange(stderr, OpenOutput<STDERR_FILENO>(this));
   // The cycle counter is a clock that libc does not guard. From here on, reading it crashes.
   prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
   running = this;
@@ -57,9 +64,8 @@ bool Host::Run(std::function<void()> script) {
   });
   running = nullptr;
   prctl(PR_SET_TSC, PR_TSC_ENABLE);
-  stdout = real_output;
-  stderr = real_error;
-  std::fclose(output);
+  std::fclose(std::exchange(stdout, real_output));
+  std::fclose(std::exchange(stderr, real_error));
   return !first.is_alive() || is_stopped_;
 }
 
@@ -118,11 +124,15 @@ void Host::End(Process& process, int status) {
 }
 
 void Host::Signal(Process& process, int signal) {
+  if (signal == SIGSTOP || signal == SIGCONT) {
+    process.pauses = signal == SIGSTOP ? 1 : 0;
+    return scheduler_.Resume(process);
+  }
   const bool is_caught =
       std::ranges::any_of(process.descriptors, [](const auto& each) {
         return dynamic_cast<SignalFd*>(each.get()) != nullptr;
       });
-  if (!is_caught) return Kill(process);
+  if (!is_caught || signal == SIGKILL) return Kill(process);
   process.signals.push_back({signal, self().id});
   scheduler_.Wake(&process);
 }
@@ -164,8 +174,9 @@ void Host::MayDie() {
   if (self().calls_left > 0 && --self().calls_left == 0) Kill(self());
 }
 
-void Host::Print(absl::string_view text) {
+void Host::Print(int fd, absl::string_view text) {
   Process& process = self();
+  if (process.on_output != nullptr) return process.on_output(fd, text);
   process.output.append(text.data(), text.size());
   for (size_t end = 0;
        (end = process.output.find('\n', process.reported_output)) !=

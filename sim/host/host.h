@@ -75,7 +75,8 @@ class Host {
   // It does not return if the process is the caller.
   void End(Process& process, int status);
   void Kill(Process& process) { End(process, kKilled); }
-  // The process reads it from its signalfd. Without one it is killed.
+  // The process reads it from its signalfd. Without one it is killed. SIGKILL, SIGSTOP and SIGCONT
+  // do as on Linux.
   void Signal(Process& process, int signal);
   // Returns when the pause is over.
   void Pause(Process& process, Duration length);
@@ -96,7 +97,7 @@ class Host {
   void Close(int fd) { Close(self(), fd); }
   // Counts Process::calls_left down.
   void MayDie();
-  void Print(absl::string_view text);
+  void Print(int fd, absl::string_view text);
 
  private:
   void Close(Process& process, int fd);

@@ -113,6 +113,20 @@ TEST_P(ContractTest, AClosedPortRefusesAndUnreadDataReset) {
   });
 }
 
+TEST_P(ContractTest, APortAcceptsFromListenUntilShutdown) {
+  Check([] {
+    Listener listener;
+    shutdown(listener.fd, SHUT_RDWR);
+    EXPECT_EQ(ErrorOf(listener.Connect()), ECONNREFUSED);
+    close(listener.fd);
+    const int bound = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+    ASSERT_EQ(bind(bound, listener.any(), sizeof(listener.address)), 0);
+    EXPECT_EQ(ErrorOf(listener.Connect()), ECONNREFUSED);
+    ASSERT_EQ(listen(bound, 1), 0);
+    EXPECT_EQ(ErrorOf(listener.Connect()), 0);
+  });
+}
+
 TEST_P(ContractTest, EpollReportsLevelsAndEdgesAlsoWhenItIsNested) {
   Check([] {
     int ends[2] = {};

@@ -67,7 +67,8 @@ extern "C" {
 int socket(int domain, int type, int protocol) noexcept {
   DISTDB_SIMULATED(socket, domain, type, protocol);
   type &= ~(SOCK_NONBLOCK | SOCK_CLOEXEC);
-  if (type == SOCK_DGRAM && (domain == AF_INET || domain == AF_UNIX))
+  // A local stream socket is only ever bound, to reserve its name.
+  if (domain == AF_UNIX || (domain == AF_INET && type == SOCK_DGRAM))
     return Open<DatagramSocket>(*host);
   return type == SOCK_STREAM && domain == AF_INET ? Open<Socket>(*host)
                                                   : Result(-EAFNOSUPPORT);
@@ -94,7 +95,7 @@ int bind(int fd, const sockaddr* address, socklen_t size) noexcept {
 
 int listen(int fd, int backlog) noexcept {
   DISTDB_SIMULATED_FD(listen, fd, backlog);
-  return 0;
+  return Result(host->network().Listen(host->Find<Socket>(fd)));
 }
 
 int connect(int fd, const sockaddr* address, socklen_t size) {

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -24,8 +25,23 @@ bool IsOfRealMachine(const char* path) {
          absl::StartsWith(path, "/sys/") || absl::StartsWith(path, "/dev/tty");
 }
 
-bool HasRoom(Host& host, int fd, off_t size) {
-  return host.self().machine.disk.HasRoom(fd, static_cast<uint64_t>(size));
+// 0 if the file may reach up to `end`, and else a negative errno.
+int CheckRoom(Host& host, int fd, off_t end) {
+  const auto bytes = static_cast<uint64_t>(end);
+  if (bytes > host.self().file_bytes_max) return -EFBIG;
+  return host.self().machine.disk.HasRoom(fd, bytes) ? 0 : -ENOSPC;
+}
+
+void DrawName(Host& host, char* pattern) {
+  char* const end = pattern + std::strlen(pattern);
+  std::generate(end - std::strlen("XXXXXX"), end, [&] {
+    return static_cast<char>('a' + host.self().entropy.Below(26));
+  });
+}
+
+void Hang(Host& host, const Time& until) {
+  while (host.now() < until)
+    host.Sleep(std::min(until - host.now(), 100 * kMillisecond));
 }
 
 }  // namespace
@@ -54,11 +70,14 @@ FILE* fopen64(const char* path, const char* mode) {
 
 int mkostemp(char* pattern, int flags) {
   DISTDB_SIMULATED(mkostemp, pattern, flags);
-  char* const end = pattern + std::strlen(pattern);
-  std::generate(end - std::strlen("XXXXXX"), end, [&] {
-    return static_cast<char>('a' + host->self().entropy.Below(26));
-  });
+  DrawName(*host, pattern);
   return open(pattern, flags | O_RDWR | O_CREAT | O_EXCL, 0600);
+}
+
+char* mkdtemp(char* pattern) noexcept {
+  DISTDB_SIMULATED(mkdtemp, pattern);
+  DrawName(*host, pattern);
+  return mkdir(pattern, 0700) == 0 ? pattern : nullptr;
 }
 
 int isatty(int fd) noexcept {
@@ -77,11 +96,17 @@ int flock(int fd, int operation) noexcept {
   return result;
 }
 
+ssize_t pread(int fd, void* to, size_t size, off_t offset) {
+  DISTDB_SIMULATED(pread, fd, to, size, offset);
+  Hang(*host, host->self().machine.disk.faults().reads_hang_until);
+  return DISTDB_REAL(pread)(fd, to, size, offset);
+}
+
 ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
   DISTDB_SIMULATED(pwrite, fd, bytes, size, offset);
   host->MayDie();
-  if (!HasRoom(*host, fd, offset + static_cast<off_t>(size)))
-    return Result(-ENOSPC);
+  if (const int error = CheckRoom(*host, fd, offset + static_cast<off_t>(size)))
+    return Result(error);
   host->self().machine.disk.NoteWrite(fd, static_cast<uint64_t>(offset),
                                       {static_cast<const char*>(bytes), size});
   return DISTDB_REAL(pwrite)(fd, bytes, size, offset);
@@ -89,7 +114,9 @@ ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
 
 int ftruncate(int fd, off_t size) noexcept {
   DISTDB_SIMULATED(ftruncate, fd, size);
-  if (!HasRoom(*host, fd, size)) return Result(-ENOSPC);
+  const bool grows = size > lseek(fd, 0, SEEK_END);
+  if (const int error = grows ? CheckRoom(*host, fd, size) : 0)
+    return Result(error);
   const int result = DISTDB_REAL(ftruncate)(fd, size);
   // It has to hear of a smaller size before the file grows again.
   if (result == 0) host->self().machine.disk.NoteSize(fd);
@@ -108,8 +135,7 @@ int fsync(int fd) {
   const uint64_t round = disk.BeginSync();
   host->Sleep(50 * kMicrosecond +
               host->self().noise.Within(host->options().sync_time_max));
-  while (host->now() < disk.faults().hangs_until)
-    host->Sleep(disk.faults().hangs_until - host->now());
+  Hang(*host, disk.faults().hangs_until);
   host->MayDie();
   return disk.EndSync(fd, round) ? 0 : Result(-EIO);
 }

@@ -99,6 +99,16 @@ int setrlimit(int resource, const rlimit* limit) noexcept {
   return Result(-EPERM);
 }
 
+int prlimit(pid_t process, __rlimit_resource resource, const rlimit* limit,
+            rlimit* before) noexcept {
+  DISTDB_SIMULATED(prlimit, process, resource, limit, before);
+  Process* const found = host->FindProcess(process);
+  if (found == nullptr) return Result(-ESRCH);
+  if (resource != RLIMIT_FSIZE || before != nullptr) return Result(-EPERM);
+  found->file_bytes_max = limit->rlim_cur;
+  return 0;
+}
+
 ssize_t getrandom(void* to, size_t size, unsigned flags) {
   DISTDB_SIMULATED(getrandom, to, size, flags);
   std::generate_n(static_cast<uint8_t*>(to), size, [&] {
@@ -166,6 +176,22 @@ int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
   const Duration length = ToDuration(*until) - ReadClock(*host, clock);
   return WaitForSignal(*host, condition, mutex,
                        host->self().machine.After(host->now(), length));
+}
+
+// Only one fiber runs at a time, and none waits while it holds such a lock. OpenSSL takes many.
+int pthread_rwlock_rdlock(pthread_rwlock_t* lock) noexcept {
+  DISTDB_SIMULATED(pthread_rwlock_rdlock, lock);
+  return 0;
+}
+
+int pthread_rwlock_wrlock(pthread_rwlock_t* lock) noexcept {
+  DISTDB_SIMULATED(pthread_rwlock_wrlock, lock);
+  return 0;
+}
+
+int pthread_rwlock_unlock(pthread_rwlock_t* lock) noexcept {
+  DISTDB_SIMULATED(pthread_rwlock_unlock, lock);
+  return 0;
 }
 
 pid_t getpid() noexcept {

@@ -16,6 +16,7 @@ namespace {
 constexpr Duration kRetransmitMin = 200 * kMillisecond;
 constexpr Duration kRetransmitMax = 3 * kSecond;
 constexpr Duration kConnectionTimeout = 120 * kSecond;
+constexpr size_t kBurstBytes = 16 << 10;  // On a slow network.
 constexpr uint16_t kFirstEphemeralPort = 32'768;
 constexpr uint16_t kEphemeralPorts = 28'000;
 
@@ -73,9 +74,19 @@ int Network::Bind(const SocketPtr& socket, Address address) {
     return -EADDRNOTAVAIL;
   if (address.port == 0)
     address.port = kFirstEphemeralPort + ++last_port_ % kEphemeralPorts;
-  if (!listeners_.emplace(address, socket).second) return -EADDRINUSE;
+  if (listeners_.contains(address)) return -EADDRINUSE;
   socket->local_ = address;
   return 0;
+}
+
+int Network::Listen(const SocketPtr& socket) {
+  return listeners_.emplace(socket->local_, socket).second ? 0 : -EADDRINUSE;
+}
+
+void Network::StopListening(const SocketPtr& socket) {
+  std::erase_if(listeners_,
+                [&](const auto& each) { return each.second == socket; });
+  while (const SocketPtr waiting = Accept(*socket)) Close(waiting);
 }
 
 int Network::Connect(const SocketPtr& socket, Address address) {
@@ -148,13 +159,21 @@ ssize_t Network::Send(const SocketPtr& socket, absl::string_view bytes) {
                            : 0;
   if (first > 0)
     Transmit(socket, {.bytes = std::string(bytes.substr(0, first))});
-  Transmit(socket, {.bytes = std::string(bytes.substr(first))});
+  const size_t step = byte_time_ == 0 ? bytes.size() : kBurstBytes;
+  for (size_t at = first; at < bytes.size(); at += step)
+    Transmit(socket, {.bytes = std::string(bytes.substr(at, step))});
+  bytes_sent_ += socket->is_paired() ? 0 : bytes.size();
   return static_cast<ssize_t>(bytes.size());
 }
 
 void Network::Transmit(const SocketPtr& from, Socket::Segment segment) {
   const bool is_pair = from->is_paired();
-  segment.arrives_at = scheduler_.now() + (is_pair ? 0 : Latency(*from));
+  segment.arrives_at = scheduler_.now();
+  if (!is_pair) {
+    busy_until_ = std::max(busy_until_, scheduler_.now()) +
+                  byte_time_ * std::ssize(segment.bytes);
+    segment.arrives_at = busy_until_ + Latency(*from);
+  }
   from->in_flight_bytes_ += segment.bytes.size();
   from->in_flight_.push_back(std::move(segment));
   if (from->in_flight_.size() > 1) return;
@@ -208,18 +227,15 @@ ssize_t Network::Receive(Socket& socket, char* to, size_t size, bool peeks) {
 }
 
 void Network::ShutDown(const SocketPtr& socket) {
-  if (!socket->is_connected() || std::exchange(socket->has_sent_fin_, true))
-    return;
+  if (!socket->is_connected()) return StopListening(socket);
+  if (std::exchange(socket->has_sent_fin_, true)) return;
   Transmit(socket, {.kind = Socket::Segment::Kind::kFin});
   Signal(*socket);
 }
 
 void Network::Close(const SocketPtr& socket) {
   socket->is_closed_ = true;
-  std::erase_if(listeners_,
-                [&](const auto& each) { return each.second == socket; });
-  while (const SocketPtr waiting = Accept(*socket)) Close(waiting);
-  if (!socket->is_connected()) return;
+  if (!socket->is_connected()) return StopListening(socket);
   if (!socket->owner().machine.has_power) {
     socket->in_flight_.clear();
     // Its keepalive finds that out.

@@ -100,8 +100,9 @@ class Network {
         scheduler_(*scheduler),
         machines_(*machines) {}
 
-  // It also listens.
+  // As with SO_REUSEADDR.
   int Bind(const SocketPtr& socket, Address address);
+  int Listen(const SocketPtr& socket);
   int Connect(const SocketPtr& socket, Address address);
   SocketPtr Accept(Socket& listener);  // Null: none waits.
   void Pair(const SocketPtr& a, const SocketPtr& b) const;
@@ -122,12 +123,17 @@ class Network {
   // Breaks all connections of the machine, at both ends.
   void Reset(const Machine& machine);
 
+  // From now on all connections share one link, on which each byte takes this long.
+  void SlowDown(Duration byte_time) { byte_time_ = byte_time; }
+
+  uint64_t bytes_sent() const { return bytes_sent_; }
   // Of all that was sent, and when.
   uint64_t hash() const { return hash_; }
 
  private:
   bool Reaches(const Machine& from, const Machine& to) const;
   Duration Latency(Socket& from) const;
+  void StopListening(const SocketPtr& socket);
   void Signal(Description& socket);
   void Fail(Socket& socket, int error);
   void TryConnect(const SocketPtr& socket, Duration backoff);
@@ -146,6 +152,9 @@ class Network {
   std::map<std::pair<uint32_t, Address>, uint64_t>
       connections_;  // So far, by their ends.
   uint16_t last_port_ = 0;
+  Duration byte_time_ = 0;
+  Time busy_until_{0};
+  uint64_t bytes_sent_ = 0;
   uint64_t hash_ = 0;
 };
 

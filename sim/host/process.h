@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "core/types.h"
 #include "sim/host/dice.h"
 #include "sim/host/disk.h"
@@ -90,6 +91,9 @@ struct Process {
   std::deque<PendingSignal> signals;
   std::string output;  // Standard output and error.
   size_t reported_output = 0;
+  // If set, it gets those instead, with their descriptor.
+  std::function<void(int fd, absl::string_view text)> on_output;
+  uint64_t file_bytes_max = UINT64_MAX;  // RLIMIT_FSIZE.
   // If set, it is called with true before any of its threads runs, and with false afterwards.
   std::function<void(bool is_running)> on_switch;
 };

@@ -1,6 +1,7 @@
 #include "sim/host/scheduler.h"
 
 #include <sys/mman.h>
+#include <ucontext.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -53,9 +54,6 @@ uint64_t Scheduler::Start(Process* process, std::function<void()> body) {
   fiber.body = std::move(body);
   fiber.stack = free_stacks_.back();
   free_stacks_.pop_back();
-  getcontext(&fiber.context);
-  fiber.context.uc_stack = {.ss_sp = fiber.stack, .ss_size = kStackBytes};
-  makecontext(&fiber.context, &Enter, 0);
   Schedule(fiber, now_);
   return fiber.number;
 }
@@ -85,13 +83,25 @@ void Scheduler::SwitchTo(Fiber& fiber) {
   entering = this;
   resumed_at_ = now_;
   current_ = &fiber;
-  swapcontext(&main_, &fiber.context);
+  JumpTo(fiber);
   current_ = nullptr;
   if (process.on_switch != nullptr) process.on_switch(false);
   if (fiber.is_over) Erase(fiber);
 }
 
-void Scheduler::Yield() { swapcontext(&current_->context, &main_); }
+void Scheduler::JumpTo(Fiber& fiber) {
+  if (_setjmp(main_) != 0) return;
+  if (std::exchange(fiber.has_started, true)) _longjmp(fiber.context, 1);
+  ucontext_t start = {};
+  getcontext(&start);
+  start.uc_stack = {.ss_sp = fiber.stack, .ss_size = kStackBytes};
+  makecontext(&start, &Enter, 0);
+  setcontext(&start);
+}
+
+void Scheduler::Yield() {
+  if (_setjmp(current_->context) == 0) _longjmp(main_, 1);
+}
 
 void Scheduler::Erase(Fiber& fiber) {
   agenda_.erase(fiber.runs_at);

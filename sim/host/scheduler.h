@@ -8,7 +8,7 @@
 #ifndef DISTDB_SIM_HOST_SCHEDULER_H_
 #define DISTDB_SIM_HOST_SCHEDULER_H_
 
-#include <ucontext.h>
+#include <setjmp.h>
 
 #include <cstdint>
 #include <functional>
@@ -69,7 +69,8 @@ class Scheduler {
     Process* process = nullptr;
     std::function<void()> body;
     void* stack = nullptr;
-    ucontext_t context = {};
+    bool has_started = false;
+    jmp_buf context = {};
     const void* channel = nullptr;
     Key runs_at;  // In the agenda, unless it waits for ever or is running.
     bool is_held = false;  // Its turn came during a pause.
@@ -79,6 +80,8 @@ class Scheduler {
   static void Enter();
   void Schedule(Fiber& fiber, Time when);
   void SwitchTo(Fiber& fiber);
+  // These switch stacks. swapcontext would make a system call each time.
+  void JumpTo(Fiber& fiber);
   void Yield();
   void Erase(Fiber& fiber);
 
@@ -90,7 +93,7 @@ class Scheduler {
   std::map<uint64_t, Fiber> fibers_;
   std::vector<void*> free_stacks_;
   Fiber* current_ = nullptr;
-  ucontext_t main_ = {};
+  jmp_buf main_ = {};
 };
 
 }  // namespace distdb::host

@@ -1,21 +1,18 @@
-// The wall clock of one node of a real cluster is an hour ahead for a while. Nobody who uses
+// The wall clock of one node of a cluster is an hour ahead for a while. Nobody who uses
 // the cluster can tell, but its operator is told.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <signal.h>
-#include <sys/stat.h>
 
 #include <cstdint>
 #include <ctime>
-#include <filesystem>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "node/config/config.pb.h"
-#include "node/testing/files.h"
+#include "node/sim/cases/machines.h"
 #include "node/testing/line_client.h"
 #include "node/testing/program.h"
 #include "node/testing/temp_dir.h"
@@ -28,23 +25,10 @@ using ::testing::HasSubstr;
 
 class ClocksTest : public ::testing::TestWithParam<ReplicationMode> {
  protected:
-  ClocksTest() : cluster_(/*nodes=*/4, /*settings=*/"", GetParam()) {
-    cluster_.EndAll(SIGKILL);
-    const std::string here = std::filesystem::current_path();
-    for (int id = 1; id <= 4; ++id) {
-      const std::string program = absl::StrCat(dir_.path(), "/distdb-", id);
-      WriteFile(program, absl::StrCat("#!/bin/sh\nWRONG_CLOCK='", Switch(id),
-                                      "' LD_PRELOAD='", here,
-                                      "/node/testing/libwrong_clock.so' exec '",
-                                      here, "/", DistdbPath(), "' \"$@\"\n"));
-      chmod(program.c_str(), 0700);
-      cluster_->UseProgram(id, program);
-    }
-    cluster_.StartAll();
-  }
+  ClocksTest() : cluster_(/*nodes=*/4, /*settings=*/"", GetParam()) {}
 
-  std::string Switch(int id) const {
-    return absl::StrCat(dir_.path(), "/wrong-", id);
+  void SetClockAhead(int id, Duration ahead) {
+    MachineOf(cluster_.ConfigFlag(id)).wall_offset = ahead;
   }
 
   // The first line of the answer; of one that has a size first, the second.
@@ -97,7 +81,7 @@ TEST_P(ClocksTest, OneThatIsAnHourAheadChangesNothing) {
   // Not all may know yet that keys can expire.
   EXPECT_TRUE(
       Eventually([&] { return Ask(wrong, "SET before v EX 1800") == "+OK"; }));
-  WriteFile(Switch(wrong), "");
+  SetClockAhead(wrong, 3'600 * kSecond);
   const std::string said =
       absl::StrCat("the clock of node ", wrong, " is 3600.0 s ahead");
   for (const int id : {wrong, other}) {
@@ -108,7 +92,7 @@ TEST_P(ClocksTest, OneThatIsAnHourAheadChangesNothing) {
     ExpectRight(id);
     EXPECT_NEAR(Number(id, "TTL before"), 1'800, 60);
   }
-  std::filesystem::remove(Switch(wrong));
+  SetClockAhead(wrong, 0);
   for (const int id : {wrong, other}) ExpectRight(id);
   EXPECT_TRUE(Eventually([&] {
     return absl::StrContains(
@@ -122,13 +106,13 @@ TEST_P(ClocksTest, OneThatIsAnHourAheadChangesNothing) {
 TEST_P(ClocksTest, ALogThatIsAheadChangesNothingEither) {
   if (GetParam() != RAFT) GTEST_SKIP() << "it has no log";
   constexpr char kAhead[] = "expiries_ahead_ms";
-  for (int id = 1; id <= 4; ++id) WriteFile(Switch(id), "");
+  for (int id = 1; id <= 4; ++id) SetClockAhead(id, 3'600 * kSecond);
   const int64_t hour_later = std::time(nullptr) + 3'600;
   EXPECT_TRUE(Eventually([&] {
     return Ask(1, "SET k v EX 9000") == "+OK" &&
            Number(1, "EXPIRETIME k") >= hour_later + 9'000;
   }));
-  for (int id = 1; id <= 4; ++id) std::filesystem::remove(Switch(id));
+  for (int id = 1; id <= 4; ++id) SetClockAhead(id, 0);
   for (const int id : {1, 2}) {
     EXPECT_TRUE(
         Eventually([&] { return cluster_.Counter(id, kAhead) > 3'590'000; }));

@@ -1,21 +1,16 @@
-// Real processes that are killed, stopped and restarted at random moments under
+// Nodes that are killed, stopped and restarted at random moments under
 // load: every write that was answered OK is there at the end, all replicas are
 // equal, and what they hold came from a client.
-//
-//   --test_env=DISTDB_CYCLES=200   kills so often; as a rule 50 times
-//   --test_env=DISTDB_SEED=7       with other draws of who dies, and when
 
 #include <gtest/gtest.h>
 #include <signal.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <memory>
 #include <random>
 #include <string>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "node/testing/program.h"
 #include "node/testing/test_cluster.h"
 #include "node/testing/workload.h"
@@ -23,15 +18,7 @@
 namespace distdb {
 namespace {
 
-int FromEnvironment(const char* name, int otherwise) {
-  const char* text = std::getenv(name);
-  int value = 0;
-  if (text == nullptr) return otherwise;
-  EXPECT_TRUE(absl::SimpleAtoi(text, &value)) << name << "=" << text;
-  return value;
-}
-
-int Cycles() { return FromEnvironment("DISTDB_CYCLES", 50); }
+constexpr int kCycles = 50;
 
 // Where snapshots and removals of segments happen all the time, too.
 constexpr char kSmallSegments[] =
@@ -77,19 +64,16 @@ class CrashTest : public ::testing::Test {
     ExpectAllHold(*cluster, load.answered());
     KillAll(cluster);
     ExpectAllHold(*cluster, load.answered());
-    RecordProperty("answered", static_cast<int>(load.answered().size()));
-    RecordProperty("failed", static_cast<int>(load.failed()));
   }
 
  private:
-  std::mt19937 random_{
-      static_cast<unsigned>(FromEnvironment("DISTDB_SEED", 1))};
+  std::mt19937 random_{std::random_device()()};  // From the seed.
 };
 
 TEST_F(CrashTest, KilledAtRandomFourNodesLoseNoAnsweredWrite) {
   TestCluster cluster(4, kSmallSegments);
   const std::unique_ptr<Workload> load = StartWorkload(*cluster, 6);
-  for (int cycle = 0; cycle < Cycles() && !HasFailure(); ++cycle) {
+  for (int cycle = 0; cycle < kCycles && !HasFailure(); ++cycle) {
     AwaitMoment(*load);
     // Two are more than may fail: until they are back, writes wait.
     switch (Draw(1, 10)) {
@@ -109,7 +93,7 @@ TEST_F(CrashTest, KilledAtRandomFourNodesLoseNoAnsweredWrite) {
 TEST_F(CrashTest, KilledAtRandomSevenNodesLoseNoAnsweredWrite) {
   TestCluster cluster(7, kSmallSegments);
   const std::unique_ptr<Workload> load = StartWorkload(*cluster, 7);
-  for (int cycle = 0; cycle < Cycles() / 10 && !HasFailure(); ++cycle) {
+  for (int cycle = 0; cycle < kCycles / 10 && !HasFailure(); ++cycle) {
     AwaitMoment(*load);
     KillSome(cluster, *load, Draw(1, 2));
   }

@@ -1,4 +1,4 @@
-// Real processes that find each other: their configurations say who is a member
+// Nodes that find each other: their configurations say who is a member
 // and not where.
 
 #include <gmock/gmock.h>
@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,8 +17,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
 #include "core/types.h"
-#include "net/discovery/multicast.h"
-#include "net/event_loop.h"
 #include "net/socket.h"
 #include "net/unique_fd.h"
 #include "node/command/child_process.h"
@@ -194,28 +191,9 @@ TEST_F(DiscoveryTest, ASeedWhereNobodyIsIsNamed) {
   }));
 }
 
-// Whether a datagram to `group` comes back on loopback.
-bool CanMulticast(const Endpoint& group) {
-  absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
-  if (!loop.ok()) return false;
-  bool heard = false;
-  absl::StatusOr<std::unique_ptr<Multicast>> multicast =
-      Multicast::Create(group, {"127.0.0.1"}, loop->get(),
-                        [&](absl::string_view) { heard = true; });
-  for (int i = 0; i < 100 && multicast.ok() && !heard; ++i) {
-    (*multicast)->Send("?");
-    (*loop)->RunOnce(20 * kMillisecond);
-  }
-  return heard;
-}
-
 TEST_F(DiscoveryTest, WithMulticastNobodyNeedsAnAddress) {
   const absl::StatusOr<UniqueFd> port = Listen({"127.0.0.1", 0});
   const Endpoint group{"239.255.71.1", *LocalPort(*port)};
-  if (!CanMulticast(group)) {
-    std::printf("SKIPPED: multicast is not delivered on loopback here\n");
-    GTEST_SKIP();
-  }
   const std::vector<std::string> flags = {
       "--discover=multicast", "--multicast_group=" + ToString(group)};
   for (int id = 1; id <= 3; ++id) Start(id, flags);

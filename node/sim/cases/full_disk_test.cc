@@ -1,4 +1,4 @@
-// Real processes on a full disk, and the size of what they keep: writes are
+// Nodes on a full disk, and the size of what they keep: writes are
 // turned away until there is room, and the log of years stays short.
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// One of four real nodes lies, and one loses its disk.
+// One of four nodes lies, and one loses its disk.
 
 #include <gtest/gtest.h>
 

@@ -12,7 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "net/socket.h"
-#include "node/e2e/members_test_util.h"
+#include "node/sim/cases/members_test_util.h"
 #include "node/testing/files.h"
 #include "node/testing/program.h"
 #include "node/testing/workload.h"

@@ -1,7 +1,7 @@
-// The fixture of the tests in which real nodes come and go.
+// The fixture of the tests in which nodes come and go.
 
-#ifndef DISTDB_NODE_E2E_MEMBERS_TEST_UTIL_H_
-#define DISTDB_NODE_E2E_MEMBERS_TEST_UTIL_H_
+#ifndef DISTDB_NODE_SIM_CASES_MEMBERS_TEST_UTIL_H_
+#define DISTDB_NODE_SIM_CASES_MEMBERS_TEST_UTIL_H_
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -225,4 +225,4 @@ class MembersTest : public ::testing::Test {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NODE_E2E_MEMBERS_TEST_UTIL_H_
+#endif  // DISTDB_NODE_SIM_CASES_MEMBERS_TEST_UTIL_H_

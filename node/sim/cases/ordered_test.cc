@@ -1,4 +1,4 @@
-// Mode ordered with four real processes, of which one fails: it is killed and comes back, or
+// Mode ordered with four nodes, of which one fails: it is killed and comes back, or
 // it lies, also while it leads. What clients see at the others is as if there were one node
 // that never fails.
 

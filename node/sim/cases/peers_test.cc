@@ -1,4 +1,4 @@
-// What a cluster of real processes does with peers that are not who they should
+// What a cluster of nodes does with peers that are not who they should
 // be, and with strangers at its door: it counts them and goes on. And with new
 // keys: nothing is dropped.
 

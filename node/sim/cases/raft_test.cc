@@ -1,4 +1,4 @@
-// Mode raft with real processes: their leaders are killed, stopped and given a
+// Mode raft with nodes: their leaders are killed, stopped and given a
 // full disk, while clients write and read at all nodes. What these see is as if
 // there were one node that never fails.
 

@@ -1,12 +1,10 @@
-// Real processes on disks that hang, or take long: what they tell, and that others go on.
+// Nodes on disks that hang, or take long: what they tell, and that others go on.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
 
 #include <cstdint>
-#include <filesystem>
-#include <fstream>
 #include <future>
 #include <string>
 
@@ -20,6 +18,7 @@
 #include "node/command/database_client.h"
 #include "node/demo/local_cluster.h"
 #include "node/run/disk_watch.h"
+#include "node/sim/cases/machines.h"
 #include "node/testing/http_client.h"
 #include "node/testing/program.h"
 #include "node/testing/test_cluster.h"
@@ -32,21 +31,21 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::StartsWith;
 
-constexpr char kSlowDiskNode[] = "node/testing/slow_disk_node";
 constexpr char kHttp[] = "http_address: \"127.0.0.1:0\"";
 
-// See slow_disk_node.cc.
+host::Disk::Faults& DiskOf(const TestCluster& cluster, int id) {
+  return MachineOf(cluster.ConfigFlag(id)).disk.faults();
+}
+
+// Sets one of those faults, for as long as it lives.
 class Hang {
  public:
-  Hang(const TestCluster& cluster, int id, const std::string& what)
-      : path_(cluster.ConfigFlag(id).substr(sizeof("--config=") - 1) + what) {
-    std::ofstream(path_) << "";
-  }
+  explicit Hang(Time& until) : until_(until) { until_ = kNever; }
   ~Hang() { End(); }
-  void End() { std::filesystem::remove(path_); }
+  void End() { until_ = Time(0); }
 
  private:
-  std::string path_;
+  Time& until_;
 };
 
 absl::Status Put(LocalCluster& cluster, int id) {
@@ -61,15 +60,12 @@ std::string Status(LocalCluster& cluster, int id) {
 
 TEST(SlowDiskTest, ALeaderWhoseDiskHangsGivesWayAndAllSayWhatIsWrong) {
   TestCluster cluster(3, kHttp, RAFT);
-  cluster.EndAll(SIGTERM);
-  for (int id = 1; id <= 3; ++id) cluster->UseProgram(id, kSlowDiskNode);
-  cluster.StartAll();
   ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1).ok(); }));
   const auto leader = static_cast<int>(cluster.Counter(1, "leader"));
   ASSERT_GT(leader, 0);
   const int other = leader % 3 + 1;
 
-  Hang hang(cluster, leader, ".syncs_hang");
+  Hang hang(DiskOf(cluster, leader).hangs_until);
   EXPECT_TRUE(Eventually([&] { return Put(*cluster, other).ok(); }));
   EXPECT_TRUE(Eventually([&] {
     const int64_t now = cluster.Counter(other, "leader");
@@ -108,11 +104,8 @@ TEST(SlowDiskTest, ALeaderWhoseDiskHangsGivesWayAndAllSayWhatIsWrong) {
 // As in a virtual machine that is moved, while the disk has something to sync.
 TEST(SlowDiskTest, ANodeThatStoodStillItselfDoesNotBlameItsDisk) {
   TestCluster cluster(1, "request_timeout_ms: 100", RAFT);
-  cluster.EndAll(SIGTERM);
-  cluster->UseProgram(1, kSlowDiskNode);
-  cluster.StartAll();
   ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1).ok(); }));
-  Hang hang(cluster, 1, ".syncs_hang");
+  Hang hang(DiskOf(cluster, 1).hangs_until);
   EXPECT_THAT(std::string(Put(*cluster, 1).message()), StartsWith("TIMEOUT"));
   cluster->Signal(1, SIGSTOP);
   hang.End();
@@ -125,10 +118,7 @@ TEST(SlowDiskTest, ANodeThatStoodStillItselfDoesNotBlameItsDisk) {
 
 TEST(SlowDiskTest, ANodeThatIsToldToEndDoesNotWaitForItsDisk) {
   TestCluster cluster(1, "", RAFT);
-  cluster.EndAll(SIGTERM);
-  cluster->UseProgram(1, kSlowDiskNode);
-  cluster.StartAll();
-  const Hang hang(cluster, 1, ".syncs_hang");
+  const Hang hang(DiskOf(cluster, 1).hangs_until);
   EXPECT_FALSE(Put(*cluster, 1).ok());
   EXPECT_TRUE(Eventually([&] {
     return absl::StrContains(cluster.Told(1), "has not responded for 2 s");
@@ -142,9 +132,9 @@ TEST(SlowDiskTest, ANodeThatReadsItsLogForLongIsSeenToLive) {
   ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1).ok(); }));
   const std::string address = "--addr=" + ToString(cluster->endpoint(1));
   cluster.EndAll(SIGTERM);
-  const std::vector<std::string> serve = {kSlowDiskNode, "serve",
+  const std::vector<std::string> serve = {DistdbPath(), "serve",
                                           cluster.ConfigFlag(1)};
-  Hang hang(cluster, 1, ".reads_hang");
+  Hang hang(DiskOf(cluster, 1).reads_hang_until);
   {
     Program node(serve);
     EXPECT_TRUE(Eventually([&] {
@@ -192,13 +182,10 @@ TEST(SlowDiskTest, ARestoreOutlastsTheRequestTimeout) {
   const std::string file = old.NodeDir(1) + ".backup";
   ASSERT_EQ(RunDistdb({"backup", file, addr(old)}).exit.code, 0);
   TestCluster next(1, "", RAFT);
-  next.EndAll(SIGTERM);
-  next->UseProgram(1, kSlowDiskNode);
-  next.StartAll();
   ASSERT_TRUE(
       Eventually([&] { return next->Connect(1)->Delete("name").ok(); }));
 
-  Hang hang(next, 1, ".syncs_hang");
+  Hang hang(DiskOf(next, 1).hangs_until);
   auto restore = std::async(std::launch::async, [&] {
     return RunDistdb({"restore", file, addr(next)});
   });

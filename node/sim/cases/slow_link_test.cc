@@ -1,17 +1,9 @@
-// Real processes whose links are slow: loopback in a network of this test's own, with a
-// limit. Where that cannot be made (it takes root and iproute2), the test says so and is
-// skipped. `./bazelw run //node/benchmark:slow_links` tries more.
+// Nodes whose links are slow. `./bazelw run //node/benchmark:slow_links` tries real ones.
 
 #include <gtest/gtest.h>
-#include <sched.h>
-#include <unistd.h>
 
-#include <csignal>
 #include <cstdint>
-#include <cstdio>
-#include <fstream>
 #include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -19,43 +11,19 @@
 #include "net/resp/reply_parser.h"
 #include "node/testing/program.h"
 #include "node/testing/test_cluster.h"
+#include "sim/host/host.h"
 
 namespace distdb {
 namespace {
 
 constexpr size_t kValueBytes = 1'000'000;
-// What nodes say beside the payloads, and frames and packets around these.
+// What nodes say beside the payloads, and the frames around these.
 constexpr double kMore = 1.2;
 
-bool MakeOwnNetwork() {
-  static const bool made =
-      access("/sbin/ip", X_OK) == 0 && access("/sbin/tc", X_OK) == 0 &&
-      unshare(CLONE_NEWNET) == 0 &&
-      RunProgram({"/sbin/ip", "link", "set", "lo", "up"}).exit ==
-          ChildExit{0, 0};
-  return made;
-}
+// From now on 40 Mbit/s.
+void SlowDown() { host::Host::Current()->network().SlowDown(200); }
 
-// From now on 40 Mbit/s, and a queue in which half a second has room.
-bool SlowDown() {
-  return RunProgram({"/sbin/tc", "qdisc", "add", "dev", "lo", "root", "tbf",
-                     "rate", "40mbit", "burst", "128kb", "latency", "500ms"})
-             .exit == ChildExit{0, 0};
-}
-void SpeedUp() {
-  RunProgram({"/sbin/tc", "qdisc", "del", "dev", "lo", "root"});
-}
-
-// Not from /sys: that shows the network of the machine, where other tests talk.
-uint64_t BytesSent() {
-  std::ifstream file("/proc/thread-self/net/dev");
-  std::string word;
-  while (file >> word && word != "lo:") continue;
-  uint64_t bytes = 0;
-  file >> bytes;  // Those that have arrived.
-  EXPECT_GT(bytes, 0u);
-  return bytes;
-}
+uint64_t BytesSent() { return host::Host::Current()->network().bytes_sent(); }
 
 bool Set(TestCluster& cluster, int id, const std::string& key, char c) {
   absl::StatusOr<RespClient> client =
@@ -68,13 +36,6 @@ bool Set(TestCluster& cluster, int id, const std::string& key, char c) {
 
 class SlowLinkTest : public ::testing::TestWithParam<ReplicationMode> {
  protected:
-  void SetUp() override {
-    if (MakeOwnNetwork() && SlowDown()) return SpeedUp();
-    std::printf("SKIPPED: no network with a limit can be made here\n");
-    GTEST_SKIP();
-  }
-  void TearDown() override { SpeedUp(); }
-
   static int Nodes() { return GetParam() == RAFT ? 3 : 4; }
   static bool HaveAll(TestCluster& cluster, int64_t keys) {
     for (int id = 1; id <= Nodes(); ++id) {
@@ -90,7 +51,7 @@ TEST_P(SlowLinkTest, ALargeValueIsSentOnceAndNobodyIsElected) {
   ASSERT_TRUE(Eventually([&] { return HaveAll(cluster, 1); }));
   const int follower = cluster.Counter(1, "leader") == 1 ? 2 : 1;
   const int64_t term = cluster.Counter(1, "term");
-  ASSERT_TRUE(SlowDown());
+  SlowDown();
   const uint64_t before = BytesSent();
   for (const char c : {'b', 'c', 'd'}) {
     EXPECT_TRUE(Set(cluster, follower, std::string("key-") + c, c));
@@ -112,7 +73,7 @@ TEST_P(SlowLinkTest, ANodeThatWasAwayIsSentOnceWhatItLacks) {
   for (int key = 0; key < kKeys; ++key) {
     ASSERT_TRUE(Set(cluster, 1, absl::StrCat("key-", key), 'b'));
   }
-  ASSERT_TRUE(SlowDown());
+  SlowDown();
   const uint64_t before = BytesSent();
   cluster.Start(Nodes());
   EXPECT_TRUE(Eventually([&] { return HaveAll(cluster, kKeys + 1); }));
