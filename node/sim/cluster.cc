@@ -91,7 +91,7 @@ void Cluster::Create() {
   std::vector<host::Machine*> machines;
   std::vector<std::string> voters;
   std::vector<std::string> endpoints;
-  for (int i = 0; i < plan_.voters + plan_.endpoints; ++i) {
+  for (int i = 0; i < plan_.founders() + plan_.endpoints; ++i) {
     machines.push_back(&NewMachine());
     (i < plan_.voters ? voters : endpoints).push_back(HostOf(*machines.back()));
   }
@@ -99,7 +99,7 @@ void Cluster::Create() {
   std::vector<std::string> words{
       "init", absl::StrCat("--mode=", RowOf(plan_.mode).name), "--dir=" + dir_,
       absl::StrCat("--memory_max=", kMemoryMax >> 20, "MiB"),
-      is_local ? absl::StrCat("--nodes=", plan_.voters)
+      is_local ? absl::StrCat("--nodes=", plan_.founders())
                : "--hosts=" + absl::StrJoin(voters, ",")};
   if (!endpoints.empty()) {
     words.push_back("--endpoints=" + (is_local

@@ -29,15 +29,18 @@ std::string Garbage(Dice& dice) {
 
 }  // namespace
 
+void Faults::ChooseByzantine() {
+  const auto action =
+      std::ranges::find(plan_.actions, Act::kByzantine, &Action::act);
+  if (action == plan_.actions.end()) return;
+  Dice dice = action->dice;
+  byzantine_ = cluster_.Pick(dice, [](const Node& each) { return each.votes; });
+  byzantine_->is_byzantine = true;
+  adversary_.emplace(dice).Follow(byzantine_->machine);
+}
+
 void Faults::Start() {
   for (const Action& action : plan_.actions) {
-    if (action.act == Act::kByzantine) {
-      Dice dice = action.dice;
-      Node& node =
-          *cluster_.Pick(dice, [](const Node& each) { return each.votes; });
-      node.is_byzantine = true;
-      adversary_.emplace(dice).Follow(node.machine);
-    }
     if (!action.is_fault()) continue;
     injectors_.push_back(
         &host_.Spawn(host_.self().machine, "fault", [this, &action] {
@@ -67,9 +70,8 @@ void Faults::Tell(const Action& action, const Node& node,
 }
 
 void Faults::Inject(Action action) {
-  Node& node = *cluster_.Pick(action.dice, [&](const Node& each) {
-    return action.act != Act::kByzantine || each.is_byzantine;
-  });
+  Node& node =
+      action.act == Act::kByzantine ? *byzantine_ : *cluster_.Pick(action.dice);
   host::Machine& machine = node.machine;
   switch (action.act) {
     case Act::kPause:

@@ -29,6 +29,7 @@ class Faults {
         story_(*story) {}
 
   // Before the nodes' first links. A Byzantine node stays so for ever.
+  void ChooseByzantine();
   void Start();
   // Returns when all other faults have ended.
   void AwaitHealing();
@@ -51,6 +52,7 @@ class Faults {
   Cluster& cluster_;
   host::Host& host_;
   Story& story_;
+  Node* byzantine_ = nullptr;
   std::optional<FrameAdversary> adversary_;
   std::vector<host::Process*> injectors_;
 };

@@ -70,7 +70,7 @@ void Operator::Carry(Act act) {
       Run({"lead", absl::StrCat(cluster_.Pick(dice_)->id)}, /*may_kill=*/true);
       return;
     case Act::kAdd:
-      return Add();
+      return Add(/*votes=*/!dice_.OneIn(3));
     case Act::kReplace:
       return Replace();
     case Act::kRemove:
@@ -178,9 +178,9 @@ void Operator::LookAround() {
     pages.Get(path);
 }
 
-void Operator::Add() {
+void Operator::Add(bool votes) {
   next_machine_ = &cluster_.NewMachine();
-  next_votes_ = !dice_.OneIn(3);
+  next_votes_ = votes;
   Words words{"members", "add", "--yes"};
   if (!next_votes_) words.push_back("--observer");
   if (const std::string host = cluster_.HostOf(*next_machine_); !host.empty())
@@ -203,8 +203,9 @@ void Operator::Add() {
 }
 
 void Operator::Replace() {
-  Node& old =
-      *cluster_.Pick(dice_, [](const Node& node) { return node.votes; });
+  Node& old = *cluster_.Pick(dice_, [this](const Node& node) {
+    return plan_.Has(Act::kByzantine) ? node.is_byzantine : node.votes;
+  });
   next_machine_ = &cluster_.NewMachine();
   next_votes_ = true;
   Words words{"members", "replace", absl::StrCat(old.id), "--yes"};

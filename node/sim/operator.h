@@ -42,6 +42,7 @@ class Operator {
               const std::function<bool()>& is_done = nullptr);
   void InsistOnBackup(const Words& words);
   void SetDice(Dice dice) { dice_ = dice; }
+  void Add(bool votes);
 
  private:
   void Carry(Act act);
@@ -50,7 +51,6 @@ class Operator {
   void ExpectPrinted(const Words& words, absl::string_view text);
 
   void LookAround();
-  void Add();
   void Replace();
   void Remove();
   void BackUp();

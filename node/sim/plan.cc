@@ -137,8 +137,14 @@ bool UsesTolerance(Act act) {
 }
 
 bool Fits(Act act, const Plan& plan) {
+  // It is the Byzantine voter that is replaced.
+  const auto conflicts = [act](Act other) {
+    return UsesTolerance(other) &&
+           !(act == Act::kReplace && other == Act::kByzantine) &&
+           !(act == Act::kByzantine && other == Act::kReplace);
+  };
   if (UsesTolerance(act) &&
-      std::ranges::any_of(plan.actions, UsesTolerance, &Action::act))
+      std::ranges::any_of(plan.actions, conflicts, &Action::act))
     return false;
   const bool has_first_format = plan.entry_format == kFirstEntryFormat;
   switch (act) {
@@ -242,6 +248,8 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
   DrawSurroundings(draw, plan);
   DrawClients(chooser, plan);
   DrawActions(chooser, draw, plan);
+  plan.is_grown = draw.Below(4) == 1 && plan.has_log() && plan.voters > 1 &&
+                  plan.endpoints == 0;
   return plan;
 }
 
@@ -255,7 +263,8 @@ std::string Describe(const Plan& plan) {
       "Redis explorer", "etcd explorer", "lockers"};
   std::string text =
       absl::StrCat("cluster: ", RowOf(plan.mode).name, ", ", plan.voters,
-                   " voters and ", plan.endpoints, " endpoints, ",
+                   plan.is_grown ? " voters (one added)" : " voters", " and ",
+                   plan.endpoints, " endpoints, ",
                    kLayouts[static_cast<size_t>(plan.layout)],
                    plan.entry_format == 0
                        ? ""

@@ -109,10 +109,12 @@ struct Plan {
 
   bool has_log() const { return mode == Mode::kRaft || mode == Mode::kOrdered; }
   bool has_tls() const { return layout >= Layout::kTlsHosts; }
+  int founders() const { return voters - (is_grown ? 1 : 0); }
   bool Has(Act act) const;
 
   Mode mode = Mode::kOrdered;
   int voters = 1;
+  bool is_grown = false;  // The last voter is added before the faults begin.
   int endpoints = 0;
   Layout layout = Layout::kLoopback;
   uint32_t entry_format = 0;  // 0: as `init` writes it.

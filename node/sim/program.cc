@@ -36,24 +36,23 @@ namespace raw_log = absl::raw_logging_internal;
 namespace raw_log = absl::raw_log_internal;
 #endif
 
-// Flags are global variables. So a process has its own only while it runs, and leaves the defaults.
+// Flags are global variables, so they hold the values of one process at a time.
 class OwnFlags {
  public:
-  // A node reads them only before it first waits. That saves their exchange at each switch.
-  explicit OwnFlags(bool is_node) : is_node_(is_node) {}
-
-  void Switch(bool is_running) {
-    if (is_node_ && has_run_) return;
-    has_run_ = !is_running;
-    // The new one saves the current flags, and then the end of the old one restores the others.
-    other_ =
-        is_node_ && has_run_ ? nullptr : std::make_unique<absl::FlagSaver>();
+  // An absl::FlagSaver saves the values when it is made, and restores them when it ends.
+  void Install() {
+    static OwnFlags* owner = nullptr;
+    static auto* defaults = new absl::FlagSaver();
+    if (owner == this) return;
+    if (owner != nullptr) owner->saved_ = new absl::FlagSaver();
+    owner = this;
+    if (saved_ != nullptr) return delete std::exchange(saved_, nullptr);
+    delete defaults;
+    defaults = new absl::FlagSaver();
   }
 
  private:
-  const bool is_node_;
-  bool has_run_ = false;
-  std::unique_ptr<absl::FlagSaver> other_;
+  absl::FlagSaver* saved_ = nullptr;  // It must not end with this object.
 };
 
 int DrawBytes(unsigned char* to, int size) {
@@ -64,6 +63,16 @@ int DrawBytes(unsigned char* to, int size) {
 std::unordered_set<std::string>& ValidSignatures() {
   static auto& valid = *new std::unordered_set<std::string>();
   return valid;
+}
+
+// By signature and text.
+std::map<std::string, EVP_PKEY*>& TlsSigners() {
+  static auto& signers = *new std::map<std::string, EVP_PKEY*>();
+  return signers;
+}
+
+EVP_PKEY* KeyOf(EVP_MD_CTX* context) {
+  return EVP_PKEY_CTX_get0_pkey(EVP_MD_CTX_get_pkey_ctx(context));
 }
 
 std::string SignedText(const unsigned char* key, const unsigned char* signature,
@@ -104,8 +113,8 @@ host::Process& SpawnDistdb(host::Host& host, host::Machine& machine,
                            const std::string& name,
                            std::vector<std::string> arguments,
                            int (*main)(int, char**)) {
-  const auto flags = std::make_shared<OwnFlags>(
-      /*is_node=*/main == nullptr && arguments[0] == "serve");
+  // A node reads its flags only when it starts, and for a reload.
+  const bool is_node = main == nullptr && arguments[0] == "serve";
   if (main == nullptr) main = &DistdbMain;
   arguments.insert(arguments.begin(), "distdb");
   host::Process& process = host.Spawn(
@@ -115,7 +124,11 @@ host::Process& SpawnDistdb(host::Host& host, host::Machine& machine,
         words.push_back(nullptr);
         return main(static_cast<int>(arguments.size()), words.data());
       });
-  process.on_switch = [flags](bool is_running) { flags->Switch(is_running); };
+  process.on_resume = [&process, is_node, flags = OwnFlags(),
+                       has_run = false]() mutable {
+    if (!std::exchange(has_run, true) || !is_node || !process.signals.empty())
+      flags.Install();
+  };
   return process;
 }
 
@@ -143,6 +156,30 @@ int crypto_sign_ed25519_verify_detached(const unsigned char* signature,
     return 0;
   return DISTDB_REAL(crypto_sign_ed25519_verify_detached)(signature, text, size,
                                                           key);
+}
+
+// The same for the signatures of TLS handshakes.
+int EVP_DigestSign(EVP_MD_CTX* context, unsigned char* signature, size_t* size,
+                   const unsigned char* text, size_t text_size) {
+  const int result =
+      DISTDB_REAL(EVP_DigestSign)(context, signature, size, text, text_size);
+  if (result == 1 && signature != nullptr) {
+    EVP_PKEY_up_ref(KeyOf(context));
+    TlsSigners()[std::string(signature, signature + *size)
+                     .append(text, text + text_size)] = KeyOf(context);
+  }
+  return result;
+}
+
+int EVP_DigestVerify(EVP_MD_CTX* context, const unsigned char* signature,
+                     size_t size, const unsigned char* text, size_t text_size) {
+  const auto signer = TlsSigners().find(
+      std::string(signature, signature + size).append(text, text + text_size));
+  if (signer != TlsSigners().end() &&
+      EVP_PKEY_eq(signer->second, KeyOf(context)) == 1)
+    return 1;
+  return DISTDB_REAL(EVP_DigestVerify)(context, signature, size, text,
+                                       text_size);
 }
 
 // Parsing the peer's certificate is the largest part of a handshake, and a run has few of them.

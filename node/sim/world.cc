@@ -41,9 +41,10 @@ constexpr uint64_t kEventsMax = 5'000'000;
 // So often in a row a node may report ready, and then fail a request.
 constexpr int kFalseReadyMax = 8;
 
-// A new cluster has the latest entry format.
+// A new cluster has the latest entry format, and all its voters.
 Plan ForNewCluster(Plan plan) {
   plan.entry_format = 0;
+  plan.is_grown = false;
   return plan;
 }
 
@@ -91,6 +92,8 @@ class World {
 
   void Play() {
     cluster_.Create();
+    faults_.ChooseByzantine();
+    if (plan_.is_grown) operator_.Add(/*votes=*/true);
     faults_.Start();
     workload_.Start();
     operator_.RunProcedures(/*has_healed=*/false);

@@ -94,8 +94,8 @@ struct Process {
   // If set, it gets those instead, with their descriptor.
   std::function<void(int fd, absl::string_view text)> on_output;
   uint64_t file_bytes_max = UINT64_MAX;  // RLIMIT_FSIZE.
-  // If set, it is called with true before any of its threads runs, and with false afterwards.
-  std::function<void(bool is_running)> on_switch;
+  // If set, it is called each time before one of its threads runs.
+  std::function<void()> on_resume;
 };
 
 }  // namespace distdb::host

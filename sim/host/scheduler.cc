@@ -79,13 +79,12 @@ void Scheduler::SwitchTo(Fiber& fiber) {
   fiber.channel = nullptr;
   fiber.is_held = process.pauses > 0;
   if (fiber.is_held) return;
-  if (process.on_switch != nullptr) process.on_switch(true);
+  if (process.on_resume != nullptr) process.on_resume();
   entering = this;
   resumed_at_ = now_;
   current_ = &fiber;
   JumpTo(fiber);
   current_ = nullptr;
-  if (process.on_switch != nullptr) process.on_switch(false);
   if (fiber.is_over) Erase(fiber);
 }
 
