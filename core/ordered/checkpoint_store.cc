@@ -39,11 +39,23 @@ void CheckpointStore::Clean(Index replicated, Time now, Duration idle_time) {
         std::find_if(all_.begin(), last, [this](const Checkpoint& each) {
           return each.is_local && each.index != stable_;
         });
-    if (dropped == last) dropped = all_.begin() + kMax / 2;
+    if (dropped == last) {
+      dropped = std::ranges::min_element(all_.begin() + kMax / 2, last, {},
+                                         &Checkpoint::rank);
+    }
     all_.erase(dropped->index == stable_ ? dropped + 1 : dropped);
   }
   const auto gone = all_.empty() ? unread_.end() : unread_.lower_bound(begin());
   unread_.erase(unread_.begin(), gone);
+}
+
+bool CheckpointStore::IsTransferring(Index from, Time now, Duration idle_time,
+                                     Duration piece_time) const {
+  return std::ranges::any_of(all_, [&](const Checkpoint& each) {
+    return from <= each.index && each.index <= stable_ &&
+           each.served_at.has_value() && now < *each.served_at + idle_time &&
+           now < each.first_served_at + piece_time * std::ssize(each.runs);
+  });
 }
 
 bool CheckpointStore::Serve(NodeId to, const Get& get, Time now,
@@ -52,6 +64,7 @@ bool CheckpointStore::Serve(NodeId to, const Get& get, Time now,
       all_.begin(), all_.end(),
       [&](const Checkpoint& each) { return each.index == get.index; });
   if (get.index == 0 || found == all_.end()) return false;
+  if (!found->served_at.has_value()) found->first_served_at = now;
   found->served_at = now;
   const uint64_t count = std::min<uint64_t>(get.count, kPiecesMax);
   for (uint64_t i = 0; i < count && get.piece + i < found->runs.size(); ++i) {

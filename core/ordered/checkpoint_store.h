@@ -6,7 +6,8 @@
 // piece.
 //
 // Beyond kMax it drops a local checkpoint, or else the middle one: a peer's stable checkpoint is
-// likely to be among the oldest, and the next common one among the latest.
+// likely to be among the oldest, and the next common one among the latest. Of those it keeps the
+// ones of the highest rank (checkpoints.h), which slower peers complete too.
 
 #ifndef DISTDB_CORE_ORDERED_CHECKPOINT_STORE_H_
 #define DISTDB_CORE_ORDERED_CHECKPOINT_STORE_H_
@@ -33,11 +34,14 @@ struct Checkpoint {
   std::vector<Token> runs;        // and those of the store's entries.
   Payload state;                  // As WriteState has it.
   bool is_local = false;          // The log did not determine its index.
-  std::optional<Time> served_at;  // When a peer has last asked for pieces.
+  int rank = 0;                   // If an observer has requested it.
+  std::optional<Time> served_at;  // When a peer has last asked for pieces,
+  Time first_served_at;           // and when first.
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(number, index, begin, runs, state, is_local, served_at);
+    archive(number, index, begin, runs, state, is_local, rank, served_at,
+            first_served_at);
   }
 };
 
@@ -59,6 +63,11 @@ class CheckpointStore {
   // Drops those that nobody needs. Every member has the log up to `replicated`, and a node that
   // has asked for nothing for `idle_time` has stopped its transfer. The latest one stays.
   void Clean(Index replicated, Time now, Duration idle_time);
+
+  // Whether a peer is downloading one between `from` and the stable one. For each checkpoint that
+  // holds at most `piece_time` per piece, since a Byzantine peer can ask for ever.
+  bool IsTransferring(Index from, Time now, Duration idle_time,
+                      Duration piece_time) const;
 
   // Has the pieces read back. False: there are none of that state.
   bool Serve(NodeId to, const Get& get, Time now, Effects& effects);

@@ -93,6 +93,30 @@ TEST(CheckpointStoreTest, LocalOnesDisplaceNoneThatAPeerMayRelyOn) {
                                              94, 95, 96, 97, 98, 99, 100}));
 }
 
+TEST(CheckpointStoreTest, OneOfAHighRankOutlastsAnyNumberOfLowerOnes) {
+  CheckpointStore store;
+  for (Index index = 1; index <= 100; ++index) {
+    Checkpoint checkpoint = SnapshotAt(index);
+    checkpoint.rank = index == 32 ? 5 : 0;
+    store.Add(checkpoint);
+    Kept(store);
+  }
+  EXPECT_EQ(Kept(store).at(8), 32u);
+}
+
+TEST(CheckpointStoreTest, ATransferCountsOnlyForAsLongAsItsPiecesMayTake) {
+  CheckpointStore store;
+  Effects effects;
+  store.Add(SnapshotAt(7));
+  store.SetStable(7);
+  for (const int second : {1, 2, 3}) {
+    const Time now(second * kSecond);
+    ASSERT_TRUE(store.Serve(kAsker, {7, 0, 1}, now, effects));
+    EXPECT_EQ(store.IsTransferring(7, now, kSecond, kSecond), second < 3);
+    EXPECT_FALSE(store.IsTransferring(8, now, kSecond, kSecond));
+  }
+}
+
 TEST(CheckpointStoreTest, AFullStoreKeepsTheOldestAndTheLatest) {
   CheckpointStore store;
   for (Index index = 1; index <= 30; ++index) store.Add(SnapshotAt(index));

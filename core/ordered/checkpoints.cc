@@ -56,6 +56,10 @@ bool Checkpoints::IsMandatory(const Entry& entry) const {
 
 void Checkpoints::NoteReadmission(const Entry& entry) {
   if (IsMandatory(entry)) return TakeHere();
+  // New checkpoints would displace that one, and its download would start again.
+  if (store_.IsTransferring(log_.entries().base(), node_.now, IdleTime(),
+                            node_.RetryInterval()))
+    return;
   uint32_t generations = 0;  // Each readmission adds one.
   for (const Session& session : log_.applied_sessions())
     generations += session.disk;
@@ -127,7 +131,8 @@ void Checkpoints::Start(const State& state, bool is_local, Effects& effects) {
   writer_.Begin(Payload(WriteCheckpointHeader(header)), effects);
   writing_ = {.number = writer_.number(),
               .index = state.place.index,
-              .is_local = is_local};
+              .is_local = is_local,
+              .rank = rank_ == kMandatoryRank ? 0 : std::max(rank_, 0)};
   state_ = state;
   sum_ = StateSum(node_.config.digester);
   pieces_written_ = 0;

@@ -9,7 +9,8 @@
 // Any number of observers may be Byzantine, and could replace each checkpoint before it is
 // complete. So in entry format 4 the k-th readmission, if it is an observer's, has a *rank*: the
 // trailing zeros of k. It replaces only a checkpoint of a lower rank, and its origin asks again.
-// However slow they are, all nodes then complete the same ones of a high rank.
+// However slow they are, all nodes then complete the same ones of a high rank. A node that is
+// sending a checkpoint skips requests for a while.
 //
 // They broadcast the digest of the state (VOUCH). As in PBFT, a checkpoint is
 // *stable* once 2f + 1 nodes attest it. Then f + 1 correct nodes can send it, so

@@ -432,6 +432,38 @@ TEST(JoiningTest, ObserversThatAskFasterThanCheckpointsTakeStarveNone) {
   EXPECT_GE(attesters.size(), 2u);
 }
 
+TEST(JoiningTest, NoRequestsOfAnObserverRestartAnothersDownload) {
+  constexpr int kNew = 5;
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  Found(group, 4, kLatestEntryFormat, /*piece_bytes=*/1);
+  for (int i = 0; i < 200; ++i) cluster.Put(0, std::to_string(i), "v");
+  group.Observe(0, kEndpoint);
+  cluster.Run(kSecond);
+  group.Start(kEndpoint);
+  cluster.Run(30 * kSecond);
+  ASSERT_TRUE(group.CanWrite(kEndpoint));
+  group.Observe(0, kNew);
+  cluster.Run(kSecond);
+  cluster.Silence(kEndpoint);
+  // The new machine downloads that checkpoint, at ten pieces a second.
+  const Index wanted = EngineOf(group, 0).begun().place.index;
+  uint64_t pieces = 0;
+  cluster.EditSent([&](InFlight& sent) {
+    pieces += sent.from == 0 && sent.message.kind == MessageKind::kPiece;
+  });
+  const uint32_t first =
+      EngineOf(group, 0).log().SessionOf(NodeId(kEndpoint)).disk;
+  for (uint64_t piece = 0; piece < 170; ++piece) {
+    cluster.Inject(kNew, 0, Tell(Get{wanted, piece, 1}, cluster.Id(kNew, 1)));
+    ClaimLostDisk(group);
+    cluster.Run(100 * kMillisecond);
+  }
+  EXPECT_EQ(EngineOf(group, 0).log().SessionOf(NodeId(kEndpoint)).disk,
+            first + 5);
+  EXPECT_EQ(pieces, 170u);
+}
+
 // Its request comes while the voters write a checkpoint that it cannot replace.
 TEST(JoiningTest, AWipedObserverWhoseRequestIsSkippedAsksAgain) {
   ChangingCluster group(Mode::kOrdered, 4);
