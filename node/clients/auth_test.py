@@ -285,6 +285,24 @@ class AuthTest(unittest.TestCase):
             wait_for('a stale read', lambda: self.redis(
                 0, 'AUTH root root-pw', 'DISTDB.GET ann/a STALE')[1][0] != '-')
 
+    def test_a_survivor_obeys_a_revocation_before_auth_disable(self) -> None:
+        self.start('raft', 3)
+        user = self.distdb('user', 'admin', '--rights=read,write,backup',
+                           env={'DISTDB_PASSWORD': 'admin-pw'}).stdout
+        self.add_tenant('ann')
+        self.must('auth/user/grant', user='ann', role='root')
+        self.enable()
+        self.must('auth/user/revoke', name='ann', role='root')
+        self.must('auth/disable')
+        for node in range(3):
+            self.cluster.end(node, signal.SIGKILL)
+        with self.cluster.config(0).open('a') as config:
+            config.write(user)
+        self.cluster.start(0)
+        wait_for('a backup', lambda: self.redis(
+            0, 'AUTH admin admin-pw', 'DISTDB.BACKUP 0')[1][0] != '-')
+        self.assertEqual(self.redis(0, 'AUTH ann ann-pw', 'DISTDB.BACKUP 0'), ['+OK', '-NOPERM'])
+
     def test_users_of_the_configuration_work_beside_replicated_ones(self) -> None:
         self.start('raft', 1)
         user = self.distdb('user', 'admin', '--rights=read,write,backup',

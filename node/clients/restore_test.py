@@ -311,6 +311,9 @@ class RestoreTest(unittest.TestCase):
         done = cluster.run('restore', file, f'--dir={cluster.folder}')
         self.assertIn('would be open to every client', done.stderr)
         self.assertEqual(cluster.redis(5)('DBSIZE'), '0')
+        cluster.kill(6)
+        self.assertIn('Warning: 1 of the nodes that serve clients were seen',
+                      cluster.run('restore', file, '--dry_run', f'--dir={cluster.folder}').stderr)
 
     def test_a_lease_returns_to_the_grant_of_its_keys(self):
         file = self.backup()

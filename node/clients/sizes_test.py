@@ -42,8 +42,9 @@ class SizesTest(unittest.TestCase):
     def test_check_names_a_data_directory_that_is_none(self) -> None:
         self.init('--mode=raft')
         (self.folder / 'file').touch()
-        self.assertIn('is no directory that this user can write', self.warnings(
-            'check', f'{self.folder}/node-1.textproto', f'--data_dir={self.folder}/file')[0])
+        for path in 'file', 'file/below':
+            self.assertIn('is no directory that this user can write', self.warnings(
+                'check', f'{self.folder}/node-1.textproto', f'--data_dir={self.folder}/{path}')[0])
 
     def test_a_pods_volume_holds_three_times_its_data(self) -> None:
         for flags, mebibytes in ((['--mode=raft'], 8 << 10),

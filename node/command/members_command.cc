@@ -422,8 +422,7 @@ class DirectoryKeeper {
     if (!is_active_) return;
     const absl::Status status =
         RecordListing(dir_, listing.cluster_id, listing);
-    if (status.ok()) return;
-    is_active_ = false;
+    if (status.ok() || std::exchange(has_warned_, true)) return;
     std::fprintf(stderr,
                  "Warning: the cluster directory is out of date: %s. Then run "
                  "`distdb members --dir=DIR` to update it.\n",
@@ -432,7 +431,8 @@ class DirectoryKeeper {
 
  private:
   const std::string dir_;
-  bool is_active_;
+  const bool is_active_;
+  bool has_warned_ = false;
 };
 
 // The listing that the nodes agree on. In mode ordered the directory's voters must confirm it.

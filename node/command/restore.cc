@@ -117,10 +117,12 @@ class Restorer {
 
   // What the operator can do after a failure.
   const char* Remedy() const {
-    return id_ != 0 ? "; the cluster refuses its clients until you repeat the "
-                      "restore, or run `distdb restore --abandon`"
-                    : "; the restore is incomplete, and what it wrote "
-                      "remains; repeat it with --force";
+    return id_ != 0
+               ? "; unless another restore has replaced this one, the cluster "
+                 "refuses its clients until you repeat it, or run `distdb "
+                 "restore --abandon`"
+               : "; the restore is incomplete, and what it wrote "
+                 "remains; repeat it with --force";
   }
 
  private:

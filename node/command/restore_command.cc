@@ -123,16 +123,20 @@ absl::StatusOr<bool> IsOpen(const DatabaseClient& node) {
   return status;
 }
 
-// Under grants each endpoint has its own users.
-absl::StatusOr<bool> IsAnyOpen(const DatabaseClient& client) {
+// Under grants each endpoint has its own users. Counts those that demand authentication.
+absl::StatusOr<bool> IsAnyOpen(const DatabaseClient& client, int& closed) {
   absl::StatusOr<bool> is_open = IsOpen(client);
+  if (is_open.value_or(true)) return is_open;
+  closed = 1;
   for (const Endpoint& address : client.OtherNodes()) {
-    if (is_open.value_or(true)) break;
     const absl::StatusOr<DatabaseClient> other =
         client.ConnectTo(address, kSecond);
-    is_open = other.ok() && IsOpen(*other).value_or(false);
+    if (!other.ok()) continue;
+    is_open = IsOpen(*other);
+    if (is_open.value_or(false)) return true;
+    if (is_open.ok()) ++closed;
   }
-  return is_open;
+  return false;
 }
 
 // Reads the backup, and rewinds it.
@@ -208,9 +212,10 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   absl::Status holds = CheckDemands(demands, *status);
   if (holds.ok()) holds = CheckRoom(client, *status, backup);
   if (holds.ok() && !demands.users.empty()) {
-    const absl::StatusOr<bool> is_open = IsAnyOpen(client);
+    int closed = 0;
+    const absl::StatusOr<bool> is_open = IsAnyOpen(client, closed);
     if (!is_open.ok()) return Fail(kExitFailed, is_open.status());
-    holds = AdmitUsers({*status, *is_open, is_forced}, demands.users,
+    holds = AdmitUsers({*status, *is_open, closed, is_forced}, demands.users,
                        ReportToStderr);
     demands.replaces_users = *is_open && demands.users.is_enabled();
   }

@@ -73,6 +73,13 @@ absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
   if (opens)
     report(
         "WARNING: the restored data is open to every client that can connect");
+  if (users.is_enabled() && !opens) {
+    report(absl::StrCat(
+        "Warning: ", target.closed_nodes,
+        " of the nodes that serve clients were seen to demand authentication; "
+        "any other one without users in its file serves this data to "
+        "everybody"));
+  }
   users = AuthTable();
   return absl::OkStatus();
 }

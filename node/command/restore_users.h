@@ -19,6 +19,7 @@ bool HasOrderedLog(absl::string_view status);
 struct RestoreTarget {
   std::string status;
   bool is_open = false;  // It serves clients that have not authenticated.
+  int closed_nodes = 0;  // Those that were seen not to.
   bool is_forced = false;
 };
 

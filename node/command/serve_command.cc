@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -164,8 +165,7 @@ int RunCheck(const std::vector<std::string>& arguments) {
   for (const std::string& warning : SizeWarnings(config, MachineMemory()))
     Warn(warning);
   const std::string& data_dir = config.data_dir();
-  if (access(data_dir.c_str(), F_OK) == 0 &&
-      access((data_dir + "/.").c_str(), W_OK | X_OK) != 0) {
+  if (access((data_dir + "/.").c_str(), W_OK | X_OK) != 0 && errno != ENOENT) {
     Warn(data_dir +
          " is no directory that this user can write; correct data_dir, or its "
          "owner");

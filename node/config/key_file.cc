@@ -129,17 +129,25 @@ absl::Status WriteOpenFile(const std::string& path, const std::string& text) {
 
 absl::Status ReplaceFileKeepingMode(const std::string& path,
                                     const std::string& text) {
-  const std::string draft = path + ".new";
-  std::remove(draft.c_str());
-  absl::Status status = WriteSecretFile(draft, text);
-  if (!status.ok()) return status;
   std::error_code error;
-  const std::filesystem::perms mode =
-      std::filesystem::status(path, error).permissions();
-  if (!error) std::filesystem::permissions(draft, mode, error);
-  if (!error) std::filesystem::rename(draft, path, error);
-  if (!error) return status;
-  std::remove(draft.c_str());
+  const std::string target = std::filesystem::canonical(path, error);
+  struct stat old = {};
+  if (!error && stat(target.c_str(), &old) != 0)
+    error.assign(errno, std::generic_category());
+  if (!error) {
+    const std::string draft = target + ".new";
+    std::remove(draft.c_str());
+    if (absl::Status written = WriteSecretFile(draft, text); !written.ok())
+      return written;
+    // Only root can give a file away.
+    const bool is_owned =
+        chown(draft.c_str(), old.st_uid, old.st_gid) == 0 || errno == EPERM;
+    if (is_owned && chmod(draft.c_str(), old.st_mode & ALLPERMS) == 0 &&
+        std::rename(draft.c_str(), target.c_str()) == 0)
+      return absl::OkStatus();
+    error.assign(errno, std::generic_category());
+    std::remove(draft.c_str());
+  }
   return absl::UnavailableError(
       absl::StrCat("cannot replace ", path, ": ", error.message()));
 }

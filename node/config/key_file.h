@@ -31,7 +31,8 @@ absl::Status WriteKeyFile(const std::string& path, const PrivateKey& key);
 absl::Status WriteSecretFile(const std::string& path, const std::string& text);
 // The same with what is no secret: others may read it, if the umask lets them.
 absl::Status WriteOpenFile(const std::string& path, const std::string& text);
-// Replaces the contents of an existing file atomically.
+// Replaces the contents of an existing file atomically, also through a link. It keeps its owner, if
+// the caller may set that.
 absl::Status ReplaceFileKeepingMode(const std::string& path,
                                     const std::string& text);
 

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "core/modes.h"
 #include "node/config/cluster_files.h"
 #include "node/config/key_file.h"
@@ -200,6 +202,38 @@ std::string SecretDataOf(const std::string& path, absl::Status& status) {
   return absl::Base64Escape(ContentsOf(path, status));
 }
 
+// It is no YAML parser, so it fails unless the two keys are laid out as `init` writes them.
+std::optional<std::string> WithMembers(const std::string& old_yaml,
+                                       const std::string& members) {
+  std::string yaml;
+  bool is_in_data = false;
+  std::istringstream lines(old_yaml);
+  for (std::string line; std::getline(lines, line);) {
+    const absl::string_view code = absl::StripTrailingAsciiWhitespace(
+        absl::string_view(line).substr(0, line.find('#')));
+    absl::string_view rest = absl::StripLeadingAsciiWhitespace(code);
+    const std::string indent = line.substr(0, code.size() - rest.size());
+    if (indent.empty() && !code.empty()) is_in_data = code == "data:";
+    const bool is_old = absl::ConsumePrefix(&rest, "members.current: ");
+    const bool is_config = absl::ConsumePrefix(&rest, "node.textproto: ");
+    std::string bytes;
+    if (is_old || is_config) {
+      if (!is_in_data || !absl::Base64Unescape(rest, &bytes))
+        return std::nullopt;
+    } else if (absl::StrContains(code, "members.current") ||
+               (absl::StrContains(code, "node.textproto") &&
+                !absl::StrContains(code, "/node.textproto"))) {
+      return std::nullopt;
+    }
+    if (is_config) {
+      absl::StrAppend(&yaml, indent, "members.current: ", members,
+                      line.back() == '\r' ? "\r\n" : "\n");
+    }
+    if (!is_old) absl::StrAppend(&yaml, line, "\n");
+  }
+  return yaml;
+}
+
 }  // namespace
 
 std::string KubernetesPlan::HostOf(uint32_t id) const {
@@ -227,19 +261,14 @@ absl::Status PutMembersIntoManifests(const std::string& dir,
   const std::string members = SecretDataOf(members_path, status);
   const std::string old_yaml = ContentsOf(path, status);
   if (!status.ok()) return status;
-  std::string yaml;
-  std::istringstream lines(old_yaml);
-  for (std::string line; std::getline(lines, line);) {
-    const absl::string_view field = absl::StripLeadingAsciiWhitespace(line);
-    if (absl::StartsWith(field, "members.current:")) continue;
-    if (absl::StartsWith(field, "node.textproto:")) {
-      absl::StrAppend(&yaml, line.substr(0, line.size() - field.size()),
-                      "members.current: ", members,
-                      line.back() == '\r' ? "\r\n" : "\n");
-    }
-    absl::StrAppend(&yaml, line, "\n");
+  const std::optional<std::string> yaml = WithMembers(old_yaml, members);
+  if (!yaml.has_value()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        path,
+        " was left as it is; in each Secret, put node.textproto and "
+        "members.current on one line each, in base64 under `data:`"));
   }
-  return yaml == old_yaml ? status : ReplaceFileKeepingMode(path, yaml);
+  return *yaml == old_yaml ? status : ReplaceFileKeepingMode(path, *yaml);
 }
 
 absl::StatusOr<std::string> Manifests(const KubernetesPlan& plan,

@@ -45,7 +45,8 @@ inline std::string ManifestsPath(const std::string& dir) {
 }
 
 // Puts the text of members.current into each node's Secret in the manifests of `dir`, if it has
-// any. Their other lines stay, as the operator edits them too.
+// any. Their other lines stay, as the operator edits them too. After an error nothing has
+// changed.
 absl::Status PutMembersIntoManifests(const std::string& dir,
                                      const std::string& members_path);
 

@@ -160,6 +160,33 @@ TEST_F(ClusterDirectoryTest, EachNodesSecretInTheManifestsFollowsTheRecord) {
   }
 }
 
+TEST_F(ClusterDirectoryTest, ManifestsInAnotherLayoutAreNamedAndLeftAlone) {
+  Init(4);
+  Add(5, /*is_observer=*/false);
+  const std::string path = ManifestsPath(dir_.path());
+  for (const std::string yaml :
+       {"stringData:\n  node.textproto: abcd\n",
+        "data:\n  \"node.textproto\": AA==\n",
+        "data: {\n  key.pem: AA==,\n  node.textproto: AA==\n}\n",
+        "data:\n  members.current: >-\n    AA==\n  node.textproto: AA==\n"}) {
+    WriteFile(path, yaml);
+    EXPECT_THAT(std::string(Record().message()),
+                ::testing::HasSubstr("kubernetes.yaml was left as it is"));
+    EXPECT_EQ(ReadFile(path), yaml);
+  }
+  EXPECT_EQ(Known().number, 1u);
+}
+
+TEST_F(ClusterDirectoryTest, ManifestsBehindALinkChangeThere) {
+  Init(4);
+  Add(5, /*is_observer=*/false);
+  const std::string target = dir_.path() + "/elsewhere.yaml";
+  WriteFile(target, "data:\n  node.textproto: AA==  # Node 1.\n");
+  std::filesystem::create_symlink(target, ManifestsPath(dir_.path()));
+  ASSERT_TRUE(Record().ok());
+  EXPECT_THAT(ReadFile(target), ::testing::HasSubstr("  members.current: "));
+}
+
 TEST_F(ClusterDirectoryTest, ACorruptedRecordIsNamedWithTheRemedy) {
   Init(4);
   WriteFile(ConfirmedMembersIn(dir_.path()), "");

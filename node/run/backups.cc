@@ -20,8 +20,7 @@ bool Backups::HasCheckedClientFor(const Store& copy) const {
   const AuthTable& checked = tail_.users() != nullptr
                                  ? *tail_.users()
                                  : local_.replica().store().auth();
-  return copy.auth() == checked ||
-         (checked.is_enabled() && !copy.auth().is_enabled());
+  return copy.auth() == checked;
 }
 
 absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,

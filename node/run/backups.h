@@ -54,7 +54,7 @@ class Backups {
   void NoteStateTransfer();
 
  private:
-  // Whether the client was checked against users that protect `copy` as well as its own.
+  // Whether the client was checked against the users of `copy`.
   bool HasCheckedClientFor(const Store& copy) const;
   // As entries of a page.
   std::string LocalUsers() const;

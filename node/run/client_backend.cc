@@ -112,8 +112,12 @@ void ClientBackend::PassWrites() {
   }
   for (const Request& request : peers_.quorum().TakeRefused(now)) {
     if (IsWrite(request.command)) ++stats_.writes_dropped;
+    // The usual refusal of a read advises a stale one.
+    const absl::Status stale = request_gate_.CheckStaleRead();
     Refuse(request.client, request.request,
-           peers_.quorum().Refusal(request.command));
+           stale.ok() || IsWrite(request.command)
+               ? peers_.quorum().Refusal(request.command)
+               : stale);
   }
 }
 

@@ -524,7 +524,7 @@ void Node::Send(const Envelope& envelope) {
 }
 
 void Node::OnDelivered(const Delivery& delivery) {
-  tail_.NoteDelivered();
+  tail_.NoteProgress();
   RefreshUsers();
   backups_.NoteDelivered(delivery);
   narrator_.Delivered(delivery);
@@ -565,7 +565,7 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
 
 void Node::OnRestored() {
   loop_->Post([this] { clients_->DisconnectSubscribers(); });
-  tail_.NoteDelivered();
+  tail_.NoteProgress();
   RefreshUsers();
   backups_.NoteStateTransfer();
   if (etcd_ != nullptr) etcd_->service().OnStateTransfer();
@@ -604,6 +604,11 @@ void Node::OnDisk(const std::string& why) {
 void Node::Answer(Reply reply) {
   static_assert(UserDirectory::kClient != MemoryCare::kClient);
   if (!local_.is_loading()) local_.memory().NoteAnswered(reply);
+  // Stale reads are refused meanwhile, so a quorum has confirmed this.
+  if (tail_.users() != nullptr && reply.status.ok()) {
+    tail_.NoteProgress();
+    RefreshUsers();
+  }
   ToWallTime(backend_.ExpiriesAhead(), reply);
   if (reply.client == UserDirectory::kClient) return users_.OnReply(reply);
   if (service::Service::Owns(reply.client))

@@ -19,16 +19,17 @@ void UnconfirmedTail::NoteLogRead() {
   is_recovered_ = CountUnapplied(local_.replica()) > 0;
 }
 
+void UnconfirmedTail::NoteProgress() {
+  is_recovered_ = false;
+  entries_.reset();
+}
+
 bool UnconfirmedTail::Update() {
   const size_t entries = CountEntries();
   if (std::exchange(entries_, entries) == entries) return false;
   std::optional<AuthTable> users;
-  if (entries > 0) {
-    const AuthTable& applied = local_.replica().store().auth();
-    users = UsersWithUnapplied(local_.replica());
-    if (*users == applied || (applied.is_enabled() && !users->is_enabled()))
-      users.reset();
-  }
+  if (entries > 0) users = UsersWithUnapplied(local_.replica());
+  if (users == local_.replica().store().auth()) users.reset();
   return std::exchange(users_, users) != users;
 }
 

@@ -24,21 +24,22 @@ class UnconfirmedTail {
 
   // The number of writes in it, or 0 if there is a quorum.
   size_t CountEntries() const;
-  // Null unless it changes them. It never disables authentication, as it may not commit.
+  // Null unless it changes them.
   const AuthTable* users() const { return users_ ? &*users_ : nullptr; }
 
   void NoteLogRead();
-  void NoteDelivered() { is_recovered_ = false; }
+  // An entry was applied, or a quorum has confirmed a request.
+  void NoteProgress();
   // Follows the log and the quorum. Returns whether users() has changed.
   bool Update();
 
  private:
   const LocalReplica& local_;
   const Peers& peers_;
-  // The node started with unapplied entries, and nothing has committed since.
+  // The node started with unapplied entries, and has made no progress since.
   // Peers that are up need not be a quorum: they may have lost their disks.
   bool is_recovered_ = false;
-  size_t entries_ = 0;  // As of users_.
+  std::optional<size_t> entries_;  // As of users_, unless that is out of date.
   std::optional<AuthTable> users_;
 };
 
