@@ -148,6 +148,13 @@ absl::Status CheckCanServe(const SSL_CTX& server, absl::Time now) {
         "the server certificate's extended key usage lacks serverAuth, so "
         "clients reject it; use a certificate that was issued for a server");
   }
+  // OpenSSL serves with an RSA key whatever its usage says.
+  if ((X509_get_key_usage(certificate) & KU_DIGITAL_SIGNATURE) == 0 &&
+      EVP_PKEY_is_a(X509_get0_pubkey(certificate), "RSA") != 1) {
+    return absl::InvalidArgumentError(
+        "the server certificate's key usage lacks digitalSignature, so "
+        "handshakes fail; use a certificate that was issued for a server");
+  }
   if (now >= NotAfter(certificate)) {
     return absl::InvalidArgumentError(
         absl::StrCat("the server certificate expired at ",

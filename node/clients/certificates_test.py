@@ -374,10 +374,11 @@ class OwnFilesTest(unittest.TestCase):
     def unfit_certificates(self) -> dict[str, str]:
         """Their names, and what distdb reports."""
         self.sign('for-clients', 'extendedKeyUsage=clientAuth')
+        self.sign('not-signing', 'keyUsage=keyAgreement')
         self.sign('expired', valid=(-60, -30))
         self.sign('early', valid=(3600, 7200))
-        return {'for-clients': 'lacks serverAuth', 'expired': 'expired at',
-                'early': 'not valid before'}
+        return {'for-clients': 'lacks serverAuth', 'not-signing': 'lacks digitalSignature',
+                'expired': 'expired at', 'early': 'not valid before'}
 
     def test_init_refuses_a_certificate_that_cannot_serve(self) -> None:
         for name, why in self.unfit_certificates().items():
