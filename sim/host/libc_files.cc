@@ -32,6 +32,11 @@ int CheckRoom(Host& host, int fd, off_t end) {
   return host.self().machine.disk.HasRoom(fd, bytes) ? 0 : -ENOSPC;
 }
 
+off_t SizeOfFile(int fd) {
+  struct stat found = {};
+  return fstat(fd, &found) == 0 ? found.st_size : 0;
+}
+
 void DrawName(Host& host, char* pattern) {
   char* const end = pattern + std::strlen(pattern);
   std::generate(end - std::strlen("XXXXXX"), end, [&] {
@@ -114,7 +119,7 @@ ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
 
 int ftruncate(int fd, off_t size) noexcept {
   DISTDB_SIMULATED(ftruncate, fd, size);
-  const bool grows = size > lseek(fd, 0, SEEK_END);
+  const bool grows = size > SizeOfFile(fd);
   if (const int error = grows ? CheckRoom(*host, fd, size) : 0)
     return Result(error);
   const int result = DISTDB_REAL(ftruncate)(fd, size);
@@ -126,7 +131,7 @@ int ftruncate(int fd, off_t size) noexcept {
 // The file stays sparse, which saves memory.
 int fallocate(int fd, int mode, off_t offset, off_t size) {
   DISTDB_SIMULATED(fallocate, fd, mode, offset, size);
-  return ftruncate(fd, std::max(offset + size, lseek(fd, 0, SEEK_END)));
+  return ftruncate(fd, std::max(offset + size, SizeOfFile(fd)));
 }
 
 int fsync(int fd) {

@@ -26,6 +26,11 @@ void* NewStack() {
   return stack;
 }
 
+// It must not share a function with __builtin_setjmp.
+[[noreturn, gnu::noinline]] void Jump(void** context) {
+  __builtin_longjmp(context, 1);
+}
+
 }  // namespace
 
 Scheduler::~Scheduler() {
@@ -89,8 +94,8 @@ void Scheduler::SwitchTo(Fiber& fiber) {
 }
 
 void Scheduler::JumpTo(Fiber& fiber) {
-  if (_setjmp(main_) != 0) return;
-  if (std::exchange(fiber.has_started, true)) _longjmp(fiber.context, 1);
+  if (__builtin_setjmp(main_.data()) != 0) return;
+  if (std::exchange(fiber.has_started, true)) Jump(fiber.context.data());
   ucontext_t start = {};
   getcontext(&start);
   start.uc_stack = {.ss_sp = fiber.stack, .ss_size = kStackBytes};
@@ -99,7 +104,7 @@ void Scheduler::JumpTo(Fiber& fiber) {
 }
 
 void Scheduler::Yield() {
-  if (_setjmp(current_->context) == 0) _longjmp(main_, 1);
+  if (__builtin_setjmp(current_->context.data()) == 0) Jump(main_.data());
 }
 
 void Scheduler::Erase(Fiber& fiber) {

@@ -8,8 +8,7 @@
 #ifndef DISTDB_SIM_HOST_SCHEDULER_H_
 #define DISTDB_SIM_HOST_SCHEDULER_H_
 
-#include <setjmp.h>
-
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -63,6 +62,7 @@ class Scheduler {
 
  private:
   using Key = std::pair<Time, uint64_t>;
+  using Context = std::array<void*, 5>;  // Of __builtin_setjmp.
 
   struct Fiber {
     uint64_t number = 0;
@@ -70,7 +70,7 @@ class Scheduler {
     std::function<void()> body;
     void* stack = nullptr;
     bool has_started = false;
-    jmp_buf context = {};
+    Context context = {};
     const void* channel = nullptr;
     Key runs_at;  // In the agenda, unless it waits for ever or is running.
     bool is_held = false;  // Its turn came during a pause.
@@ -80,7 +80,8 @@ class Scheduler {
   static void Enter();
   void Schedule(Fiber& fiber, Time when);
   void SwitchTo(Fiber& fiber);
-  // These switch stacks. swapcontext would make a system call each time.
+  // These switch stacks. swapcontext would make a system call each time, and libc's longjmp would
+  // reset a pthread_once that is running on the stack that it leaves.
   void JumpTo(Fiber& fiber);
   void Yield();
   void Erase(Fiber& fiber);
@@ -93,7 +94,7 @@ class Scheduler {
   std::map<uint64_t, Fiber> fibers_;
   std::vector<void*> free_stacks_;
   Fiber* current_ = nullptr;
-  jmp_buf main_ = {};
+  Context main_ = {};
 };
 
 }  // namespace distdb::host
