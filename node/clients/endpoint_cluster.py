@@ -3,18 +3,15 @@
 import contextlib
 import http.client
 import json
-import shutil
 import socket
 import ssl
-import subprocess
-import tempfile
 import time
 import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-PATIENCE = 60
+from launcher import PATIENCE as PATIENCE, Nodes
 
 
 def wait_for(what: str, holds: Callable[[], object]) -> None:
@@ -54,28 +51,15 @@ class Redis:
         return None if line == '$-1' else self.replies.read(int(line[1:]) + 2)[:-2].decode()
 
 
-class EndpointCluster:
-    """Nodes 1 to 4 vote. `programs` may name another program than distdb for a node."""
+class EndpointCluster(Nodes):
+    """Nodes 1 to 4 vote."""
 
     def __init__(self, distdb: str, endpoints: int) -> None:
-        self.distdb = distdb
-        self.programs: dict[int, str] = {}
-        self.processes: dict[int, subprocess.Popen[bytes]] = {}
-        self.folder = Path(tempfile.mkdtemp(prefix='distdb-endpoints-'))
+        super().__init__(distdb)
         self.endpoints = list(range(5, 5 + endpoints))
         # The port that it holds on 127.0.0.1 makes its loopback addresses its own.
-        self.claim = socket.create_server(('127.0.0.1', 0))
-        self.network = '127.{}.{}'.format(*divmod(self.claim.getsockname()[1], 256))
+        self.network = '127.{}.{}'.format(*divmod(self.reserved.take(), 256))
         self.port = 17001
-
-    def __enter__(self) -> 'EndpointCluster':
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        for node in list(self.processes):
-            self.kill(node)
-        self.claim.close()
-        shutil.rmtree(self.folder)
 
     def init(self) -> None:
         endpoints = ','.join(map(self.host, self.endpoints))
@@ -94,30 +78,6 @@ class EndpointCluster:
 
     def password(self, node: int) -> str:
         return (self.credentials(node) / 'password').read_text().strip()
-
-    def log(self, node: int) -> Path:
-        return self.folder / f'node-{node}.log'
-
-    def start(self, node: int) -> None:
-        command = [self.programs.get(node, self.distdb), 'serve',
-                   f'--config={self.folder}/node-{node}.textproto']
-        with self.log(node).open('ab') as log:
-            self.processes[node] = subprocess.Popen(command, stdout=log, stderr=log)
-
-    def kill(self, node: int) -> None:
-        process = self.processes.pop(node)
-        process.kill()
-        process.wait()
-
-    def run(self, *words: str) -> 'subprocess.CompletedProcess[str]':
-        return subprocess.run([self.distdb, *words], capture_output=True, text=True, check=False,
-                              timeout=PATIENCE)
-
-    def operate(self, *words: str) -> str:
-        done = self.run(*words, f'--dir={self.folder}')
-        if done.returncode != 0:
-            raise SystemExit(f'distdb {" ".join(words)}: {done.stderr}')
-        return done.stdout
 
     def flags(self, node: int) -> list[str]:
         folder = self.credentials(node)

@@ -12,7 +12,7 @@ import subprocess
 import textwrap
 from pathlib import Path
 
-from etcd_servers import PATIENCE
+from launcher import PATIENCE
 from kubernetes_api import TOKEN, Api
 
 NODE = 'machine'

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
-from etcd_servers import Ports
+from launcher import Ports
 
 PROGRAMS = ('kube-apiserver', 'kube-controller-manager', 'kube-scheduler')
 TOKEN = 'of-the-test'

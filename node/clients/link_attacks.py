@@ -26,7 +26,7 @@ def expect(holds: object, what: str) -> str:
 @contextlib.contextmanager
 def bringing(cluster: EndpointCluster, node: int, *words: str) -> Iterator[None]:
     """Runs `distdb members` with these words. Starts the new machine once the context ends."""
-    command = subprocess.Popen([cluster.distdb, 'members', *words, f'--dir={cluster.folder}'],
+    command = subprocess.Popen([cluster.program, 'members', *words, f'--dir={cluster.folder}'],
                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     try:
         yield

@@ -28,7 +28,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from endpoint_cluster import EndpointCluster
-from etcd_servers import PATIENCE, Ports
+from launcher import PATIENCE, Ports
 from kubeadm_machine import KUBECONFIG, KubeadmMachine, code_block, run
 from kubernetes_api import ControlPlane, Json, until
 from try_kubernetes import (DEFAULT, DEPLOYMENTS, MAPS, Steps, config_map, expect, find_programs,
@@ -65,7 +65,7 @@ class Stores:
                    f'--cert={client}.crt', f'--key={client}.key', *words)
 
     def distdb(self, *words: object) -> str:
-        return run(self.cluster.distdb, *words, f'--addr=127.0.0.1:{self.cluster.port}',
+        return run(self.cluster.program, *words, f'--addr=127.0.0.1:{self.cluster.port}',
                    f'--tls_ca={self.ca}', f'--tls_cert={self.operator}.crt',
                    f'--tls_key={self.operator}.key')
 
@@ -135,7 +135,7 @@ class Stores:
             self.cluster.start(voter)
         users = run('bash', '-ec', 'distdb() { "$0" "$@"; }; tee() { cat; }\n'
                     + code_block('MIGRATION.md', 'distdb user'),
-                    self.cluster.distdb) if self.options.auth else ''
+                    self.cluster.program) if self.options.auth else ''
         self.configure_endpoint(f'{users}http_address: "127.0.0.1:{self.import_port}"')
         self.start_endpoint()
 
@@ -213,7 +213,7 @@ class AfterMove:
         expect("renewed with the cluster's configuration", renewed(), [])
         endpoint = self.stores.cluster.processes[ENDPOINT]
         self.machine.shell(code_block('KUBERNETES.md', 'kubeadm certs renew'),
-                           [str(Path(self.stores.cluster.distdb).resolve()), 'reload',
+                           [str(Path(self.stores.cluster.program).resolve()), 'reload',
                             str(endpoint.pid)])
         expect('renewed', renewed(), list(RENEWED))
         expect('the served certificate', self.stores.served_certificate(),

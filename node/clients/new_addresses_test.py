@@ -42,7 +42,7 @@ class MovingCluster(EndpointCluster):
             self.start(node)
             adding.result()
 
-    def command(self, *words: str) -> 'subprocess.CompletedProcess[str]':
+    def attempt(self, *words: str) -> 'subprocess.CompletedProcess[str]':
         return self.run(*words, f'--dir={self.folder}')
 
     def are_all_up(self) -> bool:
@@ -67,8 +67,8 @@ class NewAddressesTest(unittest.TestCase):
 
     def expect_found(self, cluster: MovingCluster) -> None:
         wait_for('all links', cluster.are_all_up)
-        wait_for('a read', lambda: cluster.command('get', 'k').stdout == 'v\n')
-        listed = cluster.command('members')
+        wait_for('a read', lambda: cluster.attempt('get', 'k').stdout == 'v\n')
+        listed = cluster.attempt('members')
         self.assertEqual(listed.stderr, '')
         record = (cluster.folder / 'members.current').read_text()
         for node in cluster.processes:

@@ -13,20 +13,16 @@ missing, the library is skipped with a message. Exits with 1 if one is skipped o
 """
 
 import argparse
-import os
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
-from etcd_servers import Etcd
+from etcd_servers import Distdb, Etcd, Servers
 
 PROGRAMS = Path(__file__).resolve().parent / 'programs'
 OF_CLIENTS = ('connect', 'pipeline', 'transaction', 'scan', 'restart')
@@ -36,7 +32,6 @@ OF_ETCD = ('connect', 'transaction', 'watch', 'restart')
 OF_FULL_ETCD = ('connect', 'transaction', 'watch', 'history', 'lease', 'lock', 'restart')
 STEPS = ('connect', 'pipeline', 'transaction', 'scan', 'expiry', 'script', 'watch', 'history',
          'lease', 'lock', 'election', 'snapshot', 'restart')
-PATIENCE = 60.0  # Seconds, for anything of a node or a program to happen.
 INSTALL_PATIENCE = 600.0
 
 
@@ -207,87 +202,9 @@ LIBRARIES = (
 )
 
 
-# --- The cluster ---
-
-class Cluster:
-    """Four nodes. The clients use the first, which can be started again."""
-
-    def __init__(self, distdb: str, folder: Path, mode: str) -> None:
-        self.distdb = distdb
-        self.folder = folder
-        self.nodes: dict[int, subprocess.Popen[bytes]] = {}
-        for first in range(20000 + os.getpid() % 1000 * 10, 32000, 10):
-            ports = [first + i for i in range(4)] + [first + 100 + i for i in range(4)]
-            self.http_port = first + 200
-            if all(is_free(port) for port in (*ports, self.http_port)):
-                self.port = first
-                break
-        else:
-            raise SystemExit('no free ports between 20000 and 32000')
-        run([distdb, 'init', '--nodes=4', f'--dir={folder}', f'--base_port={self.port}',
-             f'--mode={mode}'], folder)
-        with (folder / 'node-1.textproto').open('a') as config:
-            config.write(f'http_address: "127.0.0.1:{self.http_port}"\n')
-
-    def start(self, node: int) -> None:
-        with (self.folder / f'node-{node}.log').open('ab') as log:
-            self.nodes[node] = subprocess.Popen(
-                [self.distdb, 'serve', f'--config={self.folder}/node-{node}.textproto'],
-                stderr=log)
-        deadline = time.monotonic() + PATIENCE
-        while is_free(self.port + node - 1):
-            if self.nodes[node].poll() is not None or time.monotonic() > deadline:
-                raise SystemExit((self.folder / f'node-{node}.log').read_text())
-            time.sleep(0.02)
-
-    def end(self, node: int) -> None:
-        self.nodes[node].terminate()
-        self.nodes.pop(node).wait(PATIENCE)
-
-
-class EtcdInstead:
-    """etcd in the place of the first node."""
-
-    def __init__(self, program: str) -> None:
-        self.server = Etcd(program)
-        self.port = self.http_port = self.server.ports[0]
-
-    def end(self, node: int) -> None:
-        self.server.end(node - 1)
-
-    def start(self, node: int) -> None:
-        self.server.start(node - 1)
-        self.server.wait_for(node - 1)
-
-
-def is_free(port: int) -> bool:
-    with socket.socket() as probe:
-        return probe.connect_ex(('127.0.0.1', port)) != 0
-
-
-@contextmanager
-def etcd_instead(program: str) -> Iterator[Cluster | EtcdInstead]:
-    nodes = EtcdInstead(program)
-    with nodes.server:
-        yield nodes
-
-
-@contextmanager
-def cluster(distdb: str, folder: Path, mode: str) -> Iterator[Cluster | EtcdInstead]:
-    folder.mkdir()
-    nodes = Cluster(distdb, folder, mode)
-    try:
-        for node in (1, 2, 3, 4):
-            nodes.start(node)
-        yield nodes
-    finally:
-        for node in list(nodes.nodes):
-            nodes.end(node)
-
-
 # --- A program's run ---
 
-def try_program(prepared: Prepared, nodes: Cluster | EtcdInstead, port: int,
+def try_program(prepared: Prepared, nodes: Servers, port: int,
                 folder: Path) -> tuple[list[str], str]:
     """The steps that it got through, and what it said on standard error."""
     passed: list[str] = []
@@ -298,8 +215,9 @@ def try_program(prepared: Prepared, nodes: Cluster | EtcdInstead, port: int,
         for line in program.stdout:
             word = line.strip()
             if word == 'restart':
-                nodes.end(1)
-                nodes.start(1)
+                nodes.end(0)
+                nodes.start(0)
+                nodes.wait_for(0)
                 program.stdin.write('\n')
                 program.stdin.flush()
             elif word == 'done':
@@ -317,7 +235,7 @@ def mark(step: str, passed: list[str], library: Library) -> str:
     return 'yes' if step in passed else 'NO'
 
 
-def try_library(library: Library, nodes: Cluster | EtcdInstead, folder: Path) -> bool:
+def try_library(library: Library, nodes: Servers, folder: Path) -> bool:
     """False if it fails; says how far it came."""
     if not shutil.which(library.tool):
         print(f'{library.name:24}skipped: {library.tool} is not installed')
@@ -329,7 +247,7 @@ def try_library(library: Library, nodes: Cluster | EtcdInstead, folder: Path) ->
     except (RuntimeError, subprocess.TimeoutExpired) as error:
         print(f'{library.name:24}cannot be installed: {error}')
         return False
-    port = nodes.http_port if library.speaks_http else nodes.port
+    port = nodes.base if isinstance(nodes, Distdb) and not library.speaks_http else nodes.ports[0]
     passed, said = try_program(prepared, nodes, port, place)
     marks = '  '.join(mark(step, passed, library).ljust(len(step)) for step in STEPS)
     print(f'{library.name:24}{prepared.version:16}{marks}'.rstrip(), flush=True)
@@ -356,11 +274,10 @@ def main() -> int:
     failed = 0
     with tempfile.TemporaryDirectory() as temporary:
         folder = Path(temporary)
-        distdb = str(Path(options.distdb).resolve())
         print(f'{"library":24}{"version":16}{"  ".join(STEPS)}', flush=True)
         for mode in dict.fromkeys(library.mode for library in LIBRARIES if library.name in wanted):
-            with (cluster(distdb, folder / f'cluster-{mode}', mode) if not options.etcd else
-                  etcd_instead(options.etcd)) as nodes:
+            with (Etcd(options.etcd) if options.etcd else
+                  Distdb(options.distdb, 4, mode=mode)) as nodes:
                 for library in LIBRARIES:
                     if library.name in wanted and library.mode == mode:
                         failed += 0 if try_library(library, nodes, folder) else 1

@@ -12,15 +12,15 @@ import os
 import ssl
 import subprocess
 import sys
-import tempfile
 import unittest
 import urllib.error
 import urllib.request
-from pathlib import Path
 
 sys.path.insert(0, os.path.abspath('sim/viewer'))
 sys.path.insert(0, os.path.abspath('node/monitoring'))
+sys.path.insert(0, os.path.abspath('node/clients'))
 import browser  # pylint: disable=wrong-import-position
+from launcher import Nodes  # pylint: disable=wrong-import-position
 from watched_cluster import DISTDB, await_that  # pylint: disable=wrong-import-position
 
 HOST = '10.71.0.1'
@@ -31,20 +31,15 @@ class HttpsTest(unittest.TestCase):
     """One node, its password, and who trusts its certificate."""
 
     def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        subprocess.run([DISTDB, 'init', f'--hosts={HOST}', '--http_base_port=7201',
-                        f'--dir={self.folder}'], check=True, capture_output=True)
-        self.password = (self.folder / 'password').read_text('utf-8').strip()
-        trusted = ssl.create_default_context(cafile=str(self.folder / 'ca.pem'))
+        self.nodes = self.enterContext(Nodes(DISTDB))
+        self.nodes.operate('init', f'--hosts={HOST}', '--http_base_port=7201')
+        self.password = (self.nodes.data / 'password').read_text('utf-8').strip()
+        trusted = ssl.create_default_context(cafile=str(self.nodes.data / 'ca.pem'))
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
                                                   urllib.request.HTTPSHandler(context=trusted))
 
     def start(self, *flags: str) -> None:
-        with (self.folder / 'log').open('w') as log:
-            node = subprocess.Popen(
-                [DISTDB, 'serve', f'--config={self.folder}/node-1.textproto', *flags], stderr=log)
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
+        self.nodes.start(1, *flags)
         await_that(lambda: self.get('http', '/readyz') == 200)
 
     def get(self, scheme: str, path: str) -> int:
@@ -92,7 +87,7 @@ class HttpsTest(unittest.TestCase):
         self.assertEqual(self.post('http', 'kv/put', key)[0], 401)
         token = self.post('http', 'auth/authenticate', who)[1]['token']
         self.assertEqual(self.post('http', 'kv/put', key, token)[0], 200)
-        self.assertIn('warning: allow_plain_http', (self.folder / 'log').read_text('utf-8'))
+        self.assertIn('warning: allow_plain_http', self.nodes.log(1).read_text('utf-8'))
 
     def test_a_browser_shows_the_keys_with_tls_alone(self) -> None:
         if browser.missing():

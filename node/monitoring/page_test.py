@@ -70,7 +70,7 @@ class PageTest(unittest.TestCase):
         # Nobody is behind for what is on its way; and of raft's nodes only the leader knows.
         self.await_that(lambda: 'behind' not in self.browser.text('#members'))
         self.assertEqual([self.lack(90, 1), self.lack(91, 1), self.lack(91, 3)], ['', '91', ''])
-        self.cluster.nodes[4].kill()
+        self.cluster.kill(4)
         self.await_that(lambda: self.browser.text('#summary').startswith('3 of 4 nodes up'))
         self.await_that(lambda: self.browser.run(
             "return document.querySelectorAll('#cluster .node.down').length") == 1)
@@ -87,7 +87,7 @@ class PageTest(unittest.TestCase):
         self.await_that(lambda: self.browser.run(
             "return document.querySelector('#charts path').getAttribute('d')?.length > 50"))
         self.assertEqual(self.browser.complaints(), [])
-        self.cluster.nodes[1].kill()
+        self.cluster.kill(1)
         self.await_that(
             lambda: self.browser.text('#summary') == 'This node is not responding.')
 

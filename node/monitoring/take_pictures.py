@@ -40,7 +40,7 @@ def page() -> bytes:
         try:
             window.prefer('light')
             window.open(nodes.url(1) + '/')
-            nodes.nodes[4].kill()
+            nodes.kill(4)
             seconds = 'return charts[0].values.length'
             watched_cluster.await_that(lambda: bool(window.run(seconds) >= SECONDS_SHOWN),
                                        lambda: window.text('body'), 3 * SECONDS_SHOWN)
