@@ -10,7 +10,6 @@ compared with those of the first node; no client writes meanwhile. Values have 1
 
 import argparse
 import os
-import signal
 import sys
 import threading
 import time
@@ -103,9 +102,8 @@ def come_back(cluster: Cluster, name: str, keys: int) -> bool:
 
 
 def lose_disk(cluster: Cluster) -> None:
-    cluster.signal(LAST, signal.SIGKILL)
-    for file in Path(cluster.folder.name, 'c', f'node-{LAST + 1}').glob('log*'):
-        file.unlink()
+    cluster.kill(LAST)
+    cluster.lose_disk(LAST)
 
 
 def main() -> int:
@@ -126,7 +124,7 @@ def main() -> int:
         wait_until(lambda: cluster.status(0).get('nodes_up') == str(NODES), 'all nodes are up')
         took = write_all(cluster, args.keys, b'first')
         print(f'{args.keys} keys written in {took:.0f} s', file=sys.stderr)
-        cluster.signal(LAST, signal.SIGKILL)
+        cluster.kill(LAST)
         rounds = max(1, round(args.gib * 2**30 / SIZE / args.keys))
         took = sum(write_all(cluster, args.keys, b'round %d ' % number) for number in range(rounds))
         print(f'{rounds * args.keys} writes while a node was down, in {took:.0f} s',
@@ -134,8 +132,9 @@ def main() -> int:
         is_right = come_back(cluster, 'after downtime', args.keys)
         lose_disk(cluster)
         is_right &= come_back(cluster, 'after disk loss', args.keys)
-        cluster.signal(LIAR, signal.SIGKILL)
-        cluster.start(LIAR, os.path.abspath(args.liar))
+        cluster.kill(LIAR)
+        cluster.programs[LIAR] = os.path.abspath(args.liar)
+        cluster.start(LIAR)
         lose_disk(cluster)
         is_right &= come_back(cluster, 'after disk loss, with a Byzantine peer', args.keys)
     return 0 if is_right else 1

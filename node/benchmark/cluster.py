@@ -1,23 +1,14 @@
 """Real nodes on this machine, for what is measured with them."""
 
-import os
-import signal
 import socket
 import ssl
-import subprocess
-import tempfile
-import time
-from collections.abc import Callable
+import sys
+from pathlib import Path
 
-PATIENCE = 60.0  # Seconds, for anything to happen.
+sys.path.append(str(Path(__file__).resolve().parents[1] / 'clients'))
+from launcher import PATIENCE, Nodes, wait_until  # noqa: E402
 
-
-def wait_until(holds: Callable[[], bool], what: str, patience: float = PATIENCE) -> None:
-    deadline = time.monotonic() + patience
-    while not holds():
-        if time.monotonic() > deadline:
-            raise SystemExit(f'timed out after {patience:.0f} s waiting until {what}')
-        time.sleep(0.01)
+__all__ = ['PATIENCE', 'Client', 'Cluster', 'Nodes', 'connect', 'wait_until']
 
 
 def connect(port: int, tls: ssl.SSLContext | None = None,
@@ -52,61 +43,44 @@ class Client:
         self.socket.close()
 
 
-class Cluster:
-    """Nodes that end with the block, in a folder that goes with them."""
+class Cluster(Nodes):
+    """`flags` are for `distdb serve`."""
+
+    first = 0
 
     def __init__(self, program: str, mode: str, nodes: int, flags: list[str],
                  with_tls: bool = False) -> None:
-        self.program = program
+        super().__init__(program)
         self.mode = mode
         self.nodes = nodes
         self.flags = flags
         self.with_tls = with_tls
         self.tls: ssl.SSLContext | None = None  # Of clients.
-        self.folder = tempfile.TemporaryDirectory(prefix='distdb-benchmark-')
         self.ports = [0] * nodes
-        self.processes: list[subprocess.Popen[bytes] | None] = [None] * nodes
-
-    def __enter__(self) -> 'Cluster':
-        return self
 
     def start_all(self) -> None:
-        base = free_ports(self.nodes)
+        base = self.reserved.take_blocks(self.nodes)
         self.ports = [base + node for node in range(self.nodes)]
-        subprocess.run([self.program, 'init', f'--mode={self.mode}', f'--nodes={self.nodes}',
-                        f'--dir={self.folder.name}/c', f'--base_port={base}',
-                        *(['--client_tls'] if self.with_tls else [])],
-                       check=True, capture_output=True)
+        self.operate('init', f'--mode={self.mode}', f'--nodes={self.nodes}', f'--base_port={base}',
+                     *(['--client_tls'] if self.with_tls else []))
         if self.with_tls:
-            self.tls = ssl.create_default_context(cafile=f'{self.folder.name}/c/ca.pem')
+            self.tls = ssl.create_default_context(cafile=self.data / 'ca.pem')
         for node in range(self.nodes):
             self.start(node)
 
-    def __exit__(self, *_: object) -> None:
-        for process in self.processes:
-            if process is not None:
-                process.kill()
-                process.wait()
-        self.folder.cleanup()
+    def command(self, node: int) -> list[str]:
+        return [*super().command(node), *self.flags]
 
-    def start(self, node: int, program: str = '') -> None:
-        config = f'{self.folder.name}/c/node-{node + 1}.textproto'
-        with open(f'{self.folder.name}/out-{node}', 'ab') as out:
-            self.processes[node] = subprocess.Popen(
-                [program or self.program, 'serve', f'--config={config}', *self.flags],
-                stdout=out, stderr=out, stdin=subprocess.DEVNULL)
+    def serves(self, node: int) -> bool:
+        return self.ask(node, 'PING') == '+PONG'
 
-    def signal(self, node: int, number: int) -> None:
-        process = self.processes[node]
-        assert process is not None
-        process.send_signal(number)
-        if number == signal.SIGKILL:
-            process.wait()
+    def client(self, node: int) -> Client:
+        return Client(self.ports[node], self.tls)
 
     def ask(self, node: int, command: str) -> str:
         """Empty while the node does not answer."""
         try:
-            client = Client(self.ports[node], self.tls)
+            client = self.client(node)
             text = client.ask(command)
             client.close()
         except OSError:
@@ -132,20 +106,3 @@ class Cluster:
             return None
         name = leaders.pop()
         return int(name) - 1 if name.isdigit() else None
-
-
-def free_ports(nodes: int) -> int:
-    """A port such that it, the next ones, and those of peers above are free now."""
-    for first in range(20000 + os.getpid() % 1000, 32000, 10):
-        try:
-            taken = []
-            for offset in [block + node for block in (0, 100) for node in range(nodes)]:
-                taken.append(socket.socket())
-                taken[-1].bind(('127.0.0.1', first + offset))
-            return first
-        except OSError:
-            continue
-        finally:
-            for one in taken:
-                one.close()
-    raise SystemExit('no free ports between 20000 and 32000')

@@ -15,16 +15,14 @@ writes at a node that the attack targets.
 
 import argparse
 import os
-import signal
 import statistics
-import subprocess
 import sys
 import threading
 import time
 from itertools import pairwise
 from pathlib import Path
 
-from cluster import PATIENCE, Client, Cluster, wait_until
+from cluster import Client, Cluster, wait_until
 
 NODES = {'raft': 3, 'ordered': 4}
 LIAR = 3
@@ -76,31 +74,29 @@ def one_gap(cluster: Cluster, number: int, kills: bool) -> tuple[float, list[str
     writer = Writer(cluster.ports[(leader - 1) % cluster.nodes], f'round-{number}')
     try:
         writer.await_answers(50)
-        cluster.signal(leader, signal.SIGKILL if kills else signal.SIGSTOP)
+        (cluster.kill if kills else cluster.pause)(leader)
         writer.await_answers(50)
     finally:
         writer.stop()
-        if kills:
-            cluster.start(leader)
+        if leader in cluster.processes:
+            cluster.go_on(leader)
         else:
-            cluster.signal(leader, signal.SIGCONT)
+            cluster.start(leader)
     return writer.gap(), writer.answered
 
 
 def gap_of_trick(cluster: Cluster, number: int, trick: str) -> tuple[float, list[str]]:
     """The liar leads, and begins to lie: the gap, and the keys that were answered."""
-    folder = Path(cluster.folder.name, 'c')
     writer = Writer(cluster.ports[LIED_TO], f'round-{number}')
     try:
         while cluster.leader() != LIAR:
-            subprocess.run([cluster.program, 'lead', str(LIAR + 1), f'--dir={folder}'],
-                           check=True, capture_output=True, timeout=PATIENCE)
+            cluster.operate('lead', str(LIAR + 1))
             writer.await_answers(50)
-        (folder / 'trick').write_text(trick)
+        (cluster.data / 'trick').write_text(trick)
         writer.await_answers(50)
     finally:
         writer.stop()
-        (folder / 'trick').unlink(missing_ok=True)
+        (cluster.data / 'trick').unlink(missing_ok=True)
     return writer.gap(), writer.answered
 
 
@@ -135,8 +131,9 @@ def main() -> int:
     with Cluster(os.path.abspath(args.distdb), args.mode, NODES[args.mode], flags) as cluster:
         cluster.start_all()
         if args.liar:
-            cluster.signal(LIAR, signal.SIGKILL)
-            cluster.start(LIAR, 'node/testing/lying_node')
+            cluster.kill(LIAR)
+            cluster.programs[LIAR] = 'node/testing/lying_node'
+            cluster.start(LIAR)
             wait_until(lambda: cluster.leader() is not None, 'all nodes are up with a leader')
         rounds = list(kinds) * args.times
         try:

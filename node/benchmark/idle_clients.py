@@ -28,7 +28,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from cluster import Client, Cluster, connect, wait_until
+from cluster import Cluster, connect, wait_until
 
 FIRST = 100  # Clients that are there before memory is measured.
 MOST = 10_000
@@ -62,14 +62,12 @@ def raise_limit(clients: int) -> None:
 def start(cluster: Cluster) -> int:
     """The one node's process, with a small and a large value."""
     cluster.start_all()
-    wait_until(lambda: cluster.ask(0, 'PING') == '+PONG', 'the node responds')
-    client = Client(cluster.ports[0], cluster.tls)
+    cluster.wait_for(0)
+    client = cluster.client(0)
     wait_until(lambda: client.ask('MSET', 'small', 'v', 'large', 'v' * LARGE) == '+OK',
                'the node accepts writes')
     client.close()
-    process = cluster.processes[0]
-    assert process is not None
-    return process.pid
+    return cluster.processes[0].pid
 
 
 def private_kib(process: int) -> int:

@@ -20,9 +20,7 @@ import json
 import os
 import shutil
 import signal
-import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -47,8 +45,8 @@ class Operator:
         self.mode = mode
         self.truth = Truth(site, mode)
         self.stalls = Stalls(site.folder / 'stalls')
-        site.cluster.mkdir()
-        self.files = Files(site.cluster)
+        site.data.mkdir()
+        self.files = Files(site.data)
         self.writers: dict[Machine, Writer] = {}
         self.watchers: dict[Machine, Watcher] = {}
         self.begun = time.monotonic()
@@ -62,13 +60,6 @@ class Operator:
     def say(self, what: str) -> None:
         self.doing = what
         print(f'{time.monotonic() - self.begun:5.0f} s  {what}', flush=True)
-
-    def run(self, *words: str) -> str:
-        done = subprocess.run([self.site.program, *words], capture_output=True, text=True,
-                              timeout=PATIENCE)
-        if done.returncode != 0:
-            raise SystemExit(f'distdb {" ".join(words)} failed:\n{done.stdout}{done.stderr}')
-        return done.stdout
 
     def healthy(self) -> list[Machine]:
         return [machine for machine in self.site.machines if machine.is_healthy]
@@ -93,8 +84,7 @@ class Operator:
         self.stalls.start()
         machine = self.new_machine(1, 0)
         self.say(f'init: {machine}')
-        machine.install(self.run('init', f'--hosts={machine.host}', f'--mode={self.mode}',
-                                 f'--dir={self.site.cluster}'))
+        machine.install(self.site.operate('init', f'--hosts={machine.host}', f'--mode={self.mode}'))
         machine.start()
         wait_until(lambda: bool(self.writers[machine].answered), f'{machine} accepts a write')
         client = machine.connect(PATIENCE)
@@ -111,8 +101,8 @@ class Operator:
 
         `hear` gets what a command has printed before it was killed.
         """
-        command = [self.site.program, 'members', *words, f'--dir={self.site.cluster}']
-        output = self.site.cluster / 'printed'
+        command = [self.site.program, 'members', *words, f'--dir={self.site.data}']
+        output = self.site.data / 'printed'
         deadline = time.monotonic() + 5 * PATIENCE
 
         @functools.cache
@@ -211,9 +201,9 @@ class Operator:
     def lead(self, machine: Machine) -> None:
         self.say(f'transfer leadership to {machine}')
         # Where members may lie, the operator signs it.
-        access = ([f'--dir={self.site.cluster}'] if self.mode == 'ordered'
+        access = ([f'--dir={self.site.data}'] if self.mode == 'ordered'
                   else self.site.access(self.leader()))
-        self.run('lead', str(machine.number), *access)
+        self.site.output('lead', str(machine.number), *access)
         wait_until(lambda: self.leader() is machine, f'{machine} is the leader')
         self.await_writes()
 
@@ -221,14 +211,14 @@ class Operator:
         """A machine that has gone says why it ends. Its exit code tells systemd to leave it."""
         wait_until(lambda: not machine.runs(), f'{machine} exits')
         assert machine.process is not None
-        said = machine.log.read_bytes()[log_from:].decode()
+        said = self.site.log(machine.index).read_bytes()[log_from:].decode()
         if machine.process.returncode != 2 or 'removed from the cluster' not in said:
             raise SystemExit(f'{machine} exited with {machine.process.returncode}:\n'
                              f'{said[-2000:]}')
 
     def start_again(self, machine: Machine) -> None:
         self.say(f'restart the removed {machine}')
-        log_from = machine.log.stat().st_size
+        log_from = self.site.log(machine.index).stat().st_size
         machine.start()
         self.await_end(machine, log_from)
         self.settle()
@@ -260,7 +250,7 @@ class Operator:
 
     def check_writes(self, machine: Machine) -> None:
         keys = self.answered()
-        lines = self.run('list', 'written/', *self.site.access(machine)).splitlines()
+        lines = self.site.output('list', 'written/', *self.site.access(machine)).splitlines()
         held = dict(line.split('\t') for line in lines)
         self.lost.update(key for key in keys if held.get(key) != value_of(key))
 
@@ -268,16 +258,14 @@ class Operator:
         """Does what this test is to find."""
         self.say(f'inject a fault: {fault}')
         machine = self.healthy()[-1]
-        assert machine.process is not None
         if fault == 'loss':
-            self.run('delete', self.answered()[0], *self.site.access(machine))
+            self.site.output('delete', self.answered()[0], *self.site.access(machine))
         elif fault == 'delay':
-            machine.process.send_signal(signal.SIGSTOP)
+            self.site.pause(machine.index)
             time.sleep(1.5 * DELAY_MAX)  # This is the fault.
-            machine.process.send_signal(signal.SIGCONT)
+            self.site.go_on(machine.index)
         else:
-            machine.process.kill()
-            machine.process.wait()
+            self.site.kill(machine.index)
             wait_until(lambda: bool(self.writers[machine].refusals), 'a write is refused')
             machine.start()
         self.settle()
@@ -372,8 +360,7 @@ def main() -> int:
     signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
     network = Network(MACHINES)
     network.join()
-    site = Site(os.path.abspath(options.distdb), network,
-                Path(tempfile.mkdtemp(prefix='distdb-members-')))
+    site = Site(os.path.abspath(options.distdb), network)
     operator = Operator(site, options.mode)
     is_kept = False
     try:
@@ -387,7 +374,7 @@ def main() -> int:
             machine.kill()
             shutil.rmtree(machine.disk, ignore_errors=True)
         if is_kept:
-            shutil.rmtree(site.folder)
+            site.close()
         else:
             print(f'The node logs are in {site.folder}.', flush=True)
     print('All checks passed.' if is_kept else 'A check failed.')

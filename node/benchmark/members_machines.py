@@ -6,9 +6,8 @@ import shutil
 import ssl
 import subprocess
 import time
-from pathlib import Path
 
-from cluster import Client
+from cluster import Client, Nodes
 from slow_network import PEERS, Network
 
 PORT = 7001
@@ -26,7 +25,6 @@ class Machine:
         self.observes = observes
         self.host = f'{PEERS}{index + 1}'
         self.disk = site.folder / self.host
-        self.log = site.folder / f'{self.host}.log'
         self.process: subprocess.Popen[bytes] | None = None
         # It is a member from the first of these lists on, and up to the one before the second.
         self.first_list = first_list
@@ -49,14 +47,9 @@ class Machine:
         return bool(files)
 
     def start(self) -> None:
-        """With the flags of distdb.service."""
         self.site.network.plug(self.index, True)
-        with self.log.open('ab') as log:
-            self.process = subprocess.Popen(
-                [*self.site.network.on(self.index), self.site.program, 'serve',
-                 f'--config={self.disk}/node.textproto', f'--data_dir={self.disk}/data',
-                 f'--key_file={self.disk}/key.pem'],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.site.start(self.index)
+        self.process = self.site.processes[self.index]
 
     def runs(self) -> bool:
         return self.process is not None and self.process.poll() is None
@@ -66,9 +59,8 @@ class Machine:
 
     def kill(self) -> None:
         self.is_healthy = False
-        if self.process is not None:
-            self.process.kill()
-            self.process.wait()
+        if self.runs():
+            self.site.kill(self.index)
 
     def lose_power(self) -> None:
         self.is_healthy = False
@@ -78,25 +70,33 @@ class Machine:
 
     def connect(self, patience: float) -> Client:
         """As a client that was just given ca.pem and the password."""
-        trusted = ssl.create_default_context(cafile=self.site.cluster / 'ca.pem')
+        trusted = ssl.create_default_context(cafile=self.site.data / 'ca.pem')
         client = Client(PORT, trusted, self.host)
         client.socket.settimeout(patience)
-        answer = client.ask('AUTH', (self.site.cluster / 'password').read_text().strip())
+        answer = client.ask('AUTH', (self.site.data / 'password').read_text().strip())
         if answer != '+OK':
             client.close()
             raise ConnectionError(answer)
         return client
 
 
-class Site:
+class Site(Nodes):
     """All machines that were ever used, and the operator's folder."""
 
-    def __init__(self, program: str, network: Network, folder: Path) -> None:
-        self.program = program
+    def __init__(self, program: str, network: Network) -> None:
+        super().__init__(program, 'members')
         self.network = network
-        self.folder = folder
-        self.cluster = folder / 'cluster'
+        self.data = self.folder / 'cluster'
         self.machines: list[Machine] = []
+
+    def stem(self, node: int) -> str:
+        return self.machines[node].host
+
+    def command(self, node: int) -> list[str]:
+        """With the flags of distdb.service."""
+        disk = self.machines[node].disk
+        return [*self.network.on(node), self.program, 'serve', f'--config={disk}/node.textproto',
+                f'--data_dir={disk}/data', f'--key_file={disk}/key.pem']
 
     def new_machine(self, number: int, first_list: int, observes: bool = False) -> Machine:
         self.machines.append(Machine(self, len(self.machines), number, first_list, observes))
@@ -108,5 +108,5 @@ class Site:
 
     def access(self, machine: Machine) -> list[str]:
         """The flags with which a command asks that machine."""
-        return [f'--addr={machine.host}:{PORT}', f'--tls_ca={self.cluster}/ca.pem',
-                f'--password_file={self.cluster}/password']
+        return [f'--addr={machine.host}:{PORT}', f'--tls_ca={self.data}/ca.pem',
+                f'--password_file={self.data}/password']

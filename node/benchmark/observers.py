@@ -26,13 +26,12 @@ VALUE = 'v' * 256
 
 def add_observer(cluster: Cluster) -> int:
     """Returns its port for clients."""
-    folder = f'--dir={cluster.folder.name}/c'
+    folder = f'--dir={cluster.data}'
     with subprocess.Popen([cluster.program, 'members', 'add', '--observer', folder],
                           stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as command:
         assert command.stdout is not None
         command.stdout.readline()  # Its files are written.
-        cluster.processes.append(None)
-        cluster.start(len(cluster.processes) - 1)
+        cluster.start(len(cluster.processes))
         if command.wait(PATIENCE) != 0:
             raise SystemExit('an observer could not be added')
     address = cluster.ask(0, 'DISTDB.MEMBERS').splitlines()[-1].split()[1]
@@ -41,7 +40,7 @@ def add_observer(cluster: Cluster) -> int:
 
 def processor_seconds(cluster: Cluster) -> float:
     """Of all threads of all voters."""
-    voters = [process for process in cluster.processes[:cluster.nodes] if process is not None]
+    voters = [cluster.processes[node] for node in range(cluster.nodes)]
     return sum(int(path.read_text().split()[0]) for process in voters
                for path in Path(f'/proc/{process.pid}/task').glob('*/schedstat')) / 1e9
 

@@ -35,21 +35,21 @@ import os
 import re
 import shutil
 import signal
-import socket
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
 import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / 'clients'))
+from launcher import PATIENCE, Nodes, wait_until  # noqa: E402
+
 CLIENTS = (1, 50, 256)
 PIPELINES = (1, 16)
 KEYS = 100_000
 VALUE_BYTES = 256
-PATIENCE = 60  # Seconds, for anything to start.
 
 # What the table says of it.
 MEASURED = {'writes': 'writes/s', 'reads': 'reads/s', 'ranges': 'ranges/s',
@@ -66,28 +66,6 @@ class Missing(Exception):
     """Something is not installed; says the mend."""
 
 
-def free_ports(offsets):
-    """A port such that those at `offsets` from it are free now."""
-    for first in range(20000 + os.getpid() % 1000, 32000, 10):
-        try:
-            with contextlib.ExitStack() as stack:
-                for offset in offsets:
-                    taken = stack.enter_context(socket.socket())
-                    taken.bind(('127.0.0.1', first + offset))
-            return first
-        except OSError:
-            continue
-    raise SystemExit('no free ports between 20000 and 32000')
-
-
-def wait_until(holds, what):
-    deadline = time.monotonic() + PATIENCE
-    while not holds():
-        if time.monotonic() > deadline:
-            raise SystemExit(f'timed out after {PATIENCE} s waiting for {what}')
-        time.sleep(0.05)
-
-
 def prints(words, pattern):
     """Whether the command ends well and prints that."""
     done = subprocess.run(words, capture_output=True, text=True)
@@ -101,34 +79,22 @@ def run(words):
     return done.stdout
 
 
-class Servers:
-    """Processes that end with the block, and a directory that goes with them."""
+class Servers(Nodes):
+    """Of any system."""
 
-    def __enter__(self):
-        self.dir = Path(tempfile.mkdtemp(prefix='distdb-peers-'))
-        self.running = []
-        return self
-
-    def start(self, words):
-        with open(self.dir / f'out-{len(self.running)}', 'wb') as out:
-            self.running.append(subprocess.Popen(
-                list(map(str, words)), stdout=out, stderr=out, stdin=subprocess.DEVNULL))
+    def add(self, words: list[object]) -> None:
+        self.spawn(len(self.processes) + 1, list(map(str, words)))
 
     def __exit__(self, failure, *_):
-        if failure not in (None, KeyboardInterrupt):
-            for number, process in enumerate(self.running):
-                said = (self.dir / f'out-{number}').read_text(errors='replace').splitlines()
-                print(f'{process.args[0]} (exit code {process.poll()}) logged:', *said[-5:],
-                      sep='\n  ', file=sys.stderr)
-        for process in self.running:
-            process.send_signal(signal.SIGTERM)
-        for process in self.running:
-            try:
+        for node, process in self.processes.items():
+            if failure not in (None, KeyboardInterrupt):
+                print(f'{process.args[0]} (exit code {process.poll()}) logged:',
+                      *self.last_words(node).splitlines()[-5:], sep='\n  ', file=sys.stderr)
+            process.terminate()  # Killed, Redis would leave the child that rewrites its log.
+        for process in self.processes.values():
+            with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(10)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.wait()
-        shutil.rmtree(self.dir)
+        self.close()
 
 
 def build(package, version, directory):
@@ -259,23 +225,22 @@ class Distdb:
         self.nodes = 3 if mode == 'raft' else 4
         name = 'distdb raft' if mode == 'raft' else 'distdb'
         self.name = f'{name} x{self.nodes}' + (', spread' if spread else '')
-        self.binary = args.distdb
         self.spread = spread
         if not shutil.which('redis-benchmark'):
             raise Missing('redis-benchmark: apt-get install redis-tools')
 
     def start(self, servers, endpoints=0):
         nodes = range(self.nodes + endpoints)
-        base = free_ports([block + node for block in (0, 100, 200) for node in nodes])
+        base, self.http_base = (servers.reserved.take_blocks(len(nodes)) for _ in range(2))
         self.ports = [base + node for node in nodes]
-        run([self.binary, 'init', f'--mode={self.mode}', f'--nodes={self.nodes}',
-             f'--dir={servers.dir}/c', f'--base_port={base}', f'--http_base_port={base + 200}',
-             *([f'--endpoints={endpoints}'] if endpoints else [])])
-        for node in range(1, len(nodes) + 1):
-            servers.start([self.binary, 'serve', f'--config={servers.dir}/c/node-{node}.textproto'])
+        servers.operate('init', f'--mode={self.mode}', f'--nodes={self.nodes}',
+                        f'--base_port={base}', f'--http_base_port={self.http_base}',
+                        *([f'--endpoints={endpoints}'] if endpoints else []))
+        for node in nodes:
+            servers.start(node + 1)
         for port in self.ports:
-            wait_until(lambda: prints([self.binary, 'status', f'--addr=127.0.0.1:{port}'],
-                                      f'nodes_up: ({self.nodes}|{len(nodes)})'), 'distdb')
+            wait_until(lambda: prints([servers.program, 'status', f'--addr=127.0.0.1:{port}'],
+                                      f'nodes_up: ({self.nodes}|{len(nodes)})'), 'distdb is up')
 
     def load(self, clients, pipeline, requests, what):
         ports = self.ports if self.spread else self.ports[:1]
@@ -326,9 +291,9 @@ class ByEtcd(OfEtcd, Distdb):
 
     def start(self, servers):
         Distdb.start(self, servers, self.endpoints)
-        self.dir = servers.dir
-        self.ports = [port + 200 for port in self.ports[-self.endpoints:]]
-        wait_until(self.is_up, 'distdb')
+        self.dir = servers.folder
+        self.ports = [self.http_base + node for node in range(len(self.ports))][-self.endpoints:]
+        wait_until(self.is_up, 'distdb is up')
 
 
 class Redis:
@@ -343,18 +308,19 @@ class Redis:
         self.name = f'redis x{1 + replicas}'
 
     def start(self, servers):
-        self.port = free_ports(range(1 + self.replicas))
+        self.port = servers.reserved.take_blocks(1 + self.replicas)
         for number in range(1 + self.replicas):
-            directory = servers.dir / f'redis-{number}'
+            directory = servers.folder / f'redis-{number}'
             directory.mkdir()
             follows = ['--replicaof', '127.0.0.1', self.port] if number > 0 else []
-            servers.start(['redis-server', '--port', self.port + number, '--dir', directory,
-                           '--save', '', '--appendonly', 'yes', '--appendfsync', 'always',
-                           *follows])
-        wait_until(lambda: prints(['redis-cli', '-p', str(self.port), 'ping'], 'PONG'), 'Redis')
+            servers.add(['redis-server', '--bind', '127.0.0.1', '--port', self.port + number,
+                         '--dir', directory, '--save', '', '--appendonly', 'yes',
+                         '--appendfsync', 'always', *follows])
+        ping = ['redis-cli', '-p', str(self.port), 'ping']
+        wait_until(lambda: prints(ping, 'PONG'), 'Redis is up')
         for number in range(1, 1 + self.replicas):
             words = ['redis-cli', '-p', str(self.port + number), 'info', 'replication']
-            wait_until(lambda: prints(words, 'master_link_status:up'), 'a replica of Redis')
+            wait_until(lambda: prints(words, 'master_link_status:up'), 'a replica of Redis is up')
 
     def load(self, clients, pipeline, requests, what):
         return redis_load([self.port], clients, pipeline, requests, what == 'reads')
@@ -368,19 +334,19 @@ class Etcd(OfEtcd):
         self.prepare(args)
 
     def start(self, servers):
-        self.dir = servers.dir
-        base = free_ports(range(6))
+        self.dir = servers.folder
+        base = servers.reserved.take_blocks(6)
         self.ports = [base, base + 1, base + 2]
         peer = [f'http://127.0.0.1:{base + 3 + i}' for i in range(3)]
         for i in range(3):
             client = f'http://127.0.0.1:{self.ports[i]}'
-            servers.start([
-                self.server, '--name', f'n{i}', '--data-dir', servers.dir / f'n{i}',
+            servers.add([
+                self.server, '--name', f'n{i}', '--data-dir', servers.folder / f'n{i}',
                 '--listen-client-urls', client, '--advertise-client-urls', client,
                 '--listen-peer-urls', peer[i], '--initial-advertise-peer-urls', peer[i],
                 '--initial-cluster', ','.join(f'n{j}={peer[j]}' for j in range(3)),
                 '--log-level', 'error'])
-        wait_until(self.is_up, 'etcd')
+        wait_until(self.is_up, 'etcd is up')
 
 
 # --- Measuring ---
@@ -391,7 +357,7 @@ def memory_of(servers):
     def bytes_of(process):
         status = Path(f'/proc/{process.pid}/status').read_text()
         return int(re.search(r'VmRSS:\s+(\d+) kB', status).group(1)) * 1024
-    return max(map(bytes_of, servers.running)) / 1e6
+    return max(map(bytes_of, servers.processes.values())) / 1e6
 
 
 def bytes_written(folder: Path) -> float:
@@ -406,15 +372,15 @@ def used_by(servers: Servers) -> list[float]:
     """So far: microseconds of CPU of all servers, bytes written to their disk, and bytes that have
     crossed the loopback interface, those of the clients included."""
     cpu = 0.0
-    for process in servers.running:
+    for process in servers.processes.values():
         stat = Path(f'/proc/{process.pid}/stat').read_text().rpartition(')')[2].split()
         cpu += (int(stat[11]) + int(stat[12])) * 1e6 / os.sysconf('SC_CLK_TCK')
-    return [cpu, bytes_written(servers.dir),
+    return [cpu, bytes_written(servers.folder),
             int(Path('/sys/class/net/lo/statistics/tx_bytes').read_text())]
 
 
 def count_syscalls(servers: Servers, load: Callable[[], object]) -> int:
-    pids = ','.join(str(process.pid) for process in servers.running)
+    pids = ','.join(str(process.pid) for process in servers.processes.values())
     with subprocess.Popen(['perf', 'stat', '-x,', '-e', 'raw_syscalls:sys_enter', '-p', pids],
                           stderr=subprocess.PIPE, text=True) as perf:
         time.sleep(0.5)  # It does not say when it has attached.
@@ -433,7 +399,7 @@ def measure(system, args, results):
     """One round of one system; adds tuples to `results`: requests per second and the 99th
     percentile, or what args.measure has in their place, and then the COSTS of a request."""
     what = args.measure
-    with Servers() as servers:
+    with Servers(args.distdb, 'peers') as servers:
         system.start(servers)
         if what == 'watchers':
             results.setdefault((system.name, 1000, 1), []).append(system.tell_watchers())

@@ -11,16 +11,15 @@ redis-tools; if the kernel has no netem, also vde-switch and vde-wirefilter for 
 """
 
 import argparse
+import contextlib
 import itertools
 import os
 import statistics
-import subprocess
 import sys
-import tempfile
 import time
 from pathlib import Path
 
-from cluster import Client, wait_until
+from cluster import Client, Cluster, wait_until
 from slow_network import CONTROL, PEERS, Line, Network, enter_own_network
 
 PORT = 7001
@@ -30,52 +29,26 @@ VALUES = 5
 VALUE_MAX = 8 * 2**20
 
 
-class Nodes:
+class SlowCluster(Cluster):
     """A cluster, one node on each machine."""
 
     def __init__(self, program: str, mode: str, network: Network) -> None:
-        self.program = program
+        super().__init__(program, mode, network.machines, ['--listen_host=0.0.0.0'])
         self.network = network
-        self.folder = tempfile.TemporaryDirectory(prefix='distdb-slow-')
-        self.processes: list[subprocess.Popen[bytes] | None] = [None] * network.machines
-        hosts = ','.join(f'{PEERS}{machine + 1}' for machine in range(network.machines))
-        subprocess.run([program, 'init', f'--hosts={hosts}', f'--mode={mode}', '--open_to_all',
-                        f'--value_max={VALUE_MAX // 2**20}MiB', f'--dir={self.folder.name}/c'],
-                       check=True, capture_output=True)
-        for config in Path(self.folder.name, 'c').glob('node-*.textproto'):
-            config.write_text(config.read_text() + 'request_timeout_ms: 30000\n')
 
-    def start(self, node: int) -> None:
-        with open(f'{self.folder.name}/log-{node}', 'ab') as log:
-            self.processes[node] = subprocess.Popen(
-                [*self.network.on(node), self.program, 'serve', '--listen_host=0.0.0.0',
-                 f'--config={self.folder.name}/c/node-{node + 1}.textproto'],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+    def start_all(self) -> None:
+        hosts = ','.join(f'{PEERS}{node + 1}' for node in range(self.nodes))
+        self.operate('init', f'--hosts={hosts}', f'--mode={self.mode}', '--open_to_all',
+                     f'--value_max={VALUE_MAX // 2**20}MiB')
+        for node in range(self.nodes):
+            self.configure(node, 'request_timeout_ms: 30000\n')
+            self.start(node)
 
-    def stop(self, node: int) -> None:
-        process = self.processes[node]
-        if process is not None:
-            process.kill()
-            process.wait()
-        self.processes[node] = None
-
-    def stop_all(self) -> None:
-        for node in range(self.network.machines):
-            self.stop(node)
-        self.folder.cleanup()
+    def command(self, node: int) -> list[str]:
+        return [*self.network.on(node), *super().command(node)]
 
     def client(self, node: int) -> Client:
         return Client(PORT, host=f'{CONTROL}{node + 1}')
-
-    def status(self, node: int) -> dict[str, str]:
-        try:
-            client = self.client(node)
-            text = client.ask('DISTDB.STATUS')
-            client.close()
-        except OSError:
-            return {}
-        lines = (line.partition(':') for line in text.splitlines())
-        return {name.strip(): value.strip() for name, _, value in lines}
 
     def are_up(self) -> bool:
         return all(self.status(node).get('nodes_up') == str(self.network.machines)
@@ -96,10 +69,10 @@ def random_text(size: int) -> str:
     return os.urandom(size // 2).hex()
 
 
-def write_without_last(nodes: Nodes, line: Line) -> int:
+def write_without_last(nodes: SlowCluster, line: Line) -> int:
     """Writes what takes the line SECONDS to a node that is away; then lines are slow."""
     count = line.megabits * 125_000 * SECONDS // SIZE
-    nodes.stop(nodes.network.machines - 1)
+    nodes.kill(nodes.network.machines - 1)
     client = nodes.client(0)
     for first in range(0, count, 500):
         keys = range(first, min(first + 500, count))
@@ -114,7 +87,7 @@ def write_without_last(nodes: Nodes, line: Line) -> int:
     return count
 
 
-def catch_up(nodes: Nodes, count: int, patience: float) -> tuple[str, str]:
+def catch_up(nodes: SlowCluster, count: int, patience: float) -> tuple[str, str]:
     """How long the last node takes to have all, and how often that has crossed."""
     last = nodes.network.machines - 1
     received = nodes.network.received(last)
@@ -129,7 +102,7 @@ def catch_up(nodes: Nodes, count: int, patience: float) -> tuple[str, str]:
             f'{ratio:.2f}')
 
 
-def write_large(nodes: Nodes, line: Line, copies: int) -> tuple[str, str]:
+def write_large(nodes: SlowCluster, line: Line, copies: int) -> tuple[str, str]:
     """How long large writes take, and how much of it crosses beside what must."""
     size = min(line.megabits * 125_000 // 2, VALUE_MAX)
     value = random_text(size)
@@ -151,10 +124,10 @@ def write_large(nodes: Nodes, line: Line, copies: int) -> tuple[str, str]:
 
 
 def measure(program: str, mode: str, line: Line, network: Network) -> str:
-    nodes = Nodes(program, mode, network)
-    try:
-        for node in range(network.machines):
-            nodes.start(node)
+    with contextlib.ExitStack() as stack:
+        stack.callback(network.free)
+        nodes = stack.enter_context(SlowCluster(program, mode, network))
+        nodes.start_all()
         wait_until(nodes.are_up, 'all nodes are up')
         client = nodes.client(0)
         wait_until(lambda: client.ask('SET', 'first', 'value') == '+OK', 'the nodes accept writes')
@@ -166,9 +139,6 @@ def measure(program: str, mode: str, line: Line, network: Network) -> str:
         copies = network.machines - (mode != 'raft')
         large, crossed_large = write_large(nodes, line, copies)
         elections = nodes.term() - before
-    finally:
-        nodes.stop_all()
-        network.free()
     return f'| {line} | {caught} | {crossed} | {large} | {crossed_large} | {elections} |'
 
 
