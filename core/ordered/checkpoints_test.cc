@@ -15,7 +15,7 @@ using CheckpointsTest = ComponentTest;
 
 TEST_F(CheckpointsTest, TwoNodesButNotOneProveTheLocalStateCorrupted) {
   AcceptEntries(1);
-  log_.Commit(1);
+  log_.Commit(1, CommitReason::kQuorum);
   log_.ApplyNext();
   checkpoints_.TakeHere();
   EXPECT_DEATH(checkpoints_.NoteApplied(0), "checkpoint is due");

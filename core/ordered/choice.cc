@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
+#include "core/check.h"
 #include "core/largest.h"
 
 namespace distdb::ordered {
@@ -28,6 +30,118 @@ Index FirstOutside(const Witness& witness, const Line& line) {
   return 0;
 }
 
+// The selection rule of README.md, applied to one log T.
+class Selection {
+ public:
+  // All arguments outlive it.
+  Selection(const Quorums& quorums, absl::Span<const Witness> witnesses,
+            const Line& line)
+      : quorums_(quorums),
+        witnesses_(witnesses),
+        line_(line),
+        view_(LastView(witnesses)) {
+    for (const Witness& witness : witnesses) {
+      if (witness.view == view_) latest_.push_back(&witness);
+    }
+  }
+
+  bool IsSafe() {
+    if (!ExtendsInitialLog()) return false;
+    has_equivocated_ = HasLeaderEquivocated();
+    return FitsWindow() && OmitsNoCommit();
+  }
+
+ private:
+  // Whether T extends an initial log of w. What this node has compacted is committed, and so does.
+  bool ExtendsInitialLog() const {
+    return std::ranges::any_of(latest_, [this](const Witness* each) {
+      return each->begun.index <= line_.forgotten || line_.Has(each->begun);
+    });
+  }
+
+  // Whether the messages, together with T, show that the leader of w signed conflicting logs.
+  bool HasLeaderEquivocated() const {
+    Index sealed = 0;  // So much of T has that leader signed.
+    for (const Witness* const witness : latest_) {
+      if (line_.Has(witness->ordered))
+        sealed = std::max(sealed, witness->ordered.index);
+    }
+    return FindTwoLogs(witnesses_).has_value() ||
+           std::ranges::any_of(latest_, [&](const Witness* each) {
+             const Index outside = FirstOutside(*each, line_);
+             return outside != 0 && outside <= sealed;
+           });
+  }
+
+  // Whether it is one of the m messages that are not discarded.
+  bool Counts(const Witness& witness) const {
+    const uint32_t disk = line_.disk == nullptr ? 1 : line_.disk(witness.node);
+    return !(has_equivocated_ && witness.node == quorums_.LeaderOf(view_)) &&
+           witness.disk == disk && witness.base.index >= line_.verifiable &&
+           line_.Has(witness.base);
+  }
+
+  bool FitsWindow() const {
+    if (line_.window == 0) return true;
+    std::vector<Index> commit_indexes;
+    for (const Witness& witness : witnesses_) {
+      if (Counts(witness)) commit_indexes.push_back(witness.base.index);
+    }
+    const Index anchor =
+        Largest(std::move(commit_indexes), quorums_.faults + 1);
+    const bool is_repeated = std::ranges::any_of(
+        latest_,
+        [this](const Witness* each) { return each->begun == line_.end; });
+    return is_repeated || line_.end.index <= anchor + line_.window;
+  }
+
+  // (n − m) + g: the votes for an entry that the m messages may not show.
+  int HiddenVotes() const {
+    const auto counted = static_cast<int>(std::ranges::count_if(
+        witnesses_, [this](const Witness& each) { return Counts(each); }));
+    const int missing = quorums_.nodes - counted;
+    return missing + quorums_.faults - (has_equivocated_ ? 1 : 0);
+  }
+
+  // The two inequalities, negated. Both numbers include the hidden votes.
+  bool MayCommit(int accepted, int locked) const {
+    DISTDB_CHECK(locked <= accepted, "a voter locks only what it has accepted");
+    const bool has_locks = quorums_.faults > 1;
+    return accepted >= quorums_.decides ||
+           (has_locks && locked >= quorums_.most);
+  }
+
+  // Whether no entry outside T can have committed, even one that no message names.
+  bool OmitsNoCommit() const {
+    const int hidden = HiddenVotes();
+    if (MayCommit(hidden, hidden)) return false;
+    // A vote is also for the entries before. So the first one outside T of each message suffices.
+    for (const Witness* const witness : latest_) {
+      const Index index = FirstOutside(*witness, line_);
+      if (index == 0) continue;
+      const Digest& outside = *Named(*witness, index);
+      int accepted = hidden;
+      int locked = hidden;
+      for (const Witness* const other : latest_) {
+        const Digest* const named = Named(*other, index);
+        if (!Counts(*other) || named == nullptr || *named != outside) continue;
+        ++accepted;
+        if (other->locked >= index) ++locked;
+      }
+      if (MayCommit(accepted, locked)) return false;
+    }
+    return true;
+  }
+
+  const Quorums& quorums_;
+  const absl::Span<const Witness> witnesses_;
+  const Line& line_;
+  const View view_;  // w,
+  std::vector<const Witness*>
+      latest_;  // and the messages that have installed it.
+  bool has_equivocated_ = false;
+};
+
 }  // namespace
 
 std::optional<TwoLogs> FindTwoLogs(absl::Span<const Witness> witnesses) {
@@ -48,71 +162,7 @@ std::optional<TwoLogs> FindTwoLogs(absl::Span<const Witness> witnesses) {
 
 bool IsSafe(const Quorums& quorums, absl::Span<const Witness> witnesses,
             const Line& line) {
-  const View last = LastView(witnesses);
-  std::vector<const Witness*> voters;
-  bool has_begun = false;
-  bool has_two_logs = FindTwoLogs(witnesses).has_value();
-  Index ordered = 0;  // So much of the log has the leader of that view signed.
-  for (const Witness& witness : witnesses) {
-    if (witness.view != last) continue;
-    // What is decided has it, as nothing was decided in a later view.
-    has_begun = has_begun || witness.begun.index <= line.forgotten ||
-                line.Has(witness.begun);
-    voters.push_back(&witness);
-    if (line.Has(witness.ordered)) {
-      ordered = std::max(ordered, witness.ordered.index);
-    }
-  }
-  if (!has_begun) return false;
-  for (const Witness* const witness : voters) {
-    const Index outside = FirstOutside(*witness, line);
-    has_two_logs = has_two_logs || (outside != 0 && outside <= ordered);
-  }
-  const NodeId leader = quorums.LeaderOf(last);
-  const auto counts = [&](const Witness& witness) {
-    const uint32_t disk = line.disk == nullptr ? 1 : line.disk(witness.node);
-    return !(has_two_logs && witness.node == leader) && witness.disk == disk &&
-           witness.base.index >= line.verifiable && line.Has(witness.base);
-  };
-  const auto counted = static_cast<int>(
-      std::count_if(witnesses.begin(), witnesses.end(), counts));
-  if (line.window > 0) {
-    std::vector<Index> commit_indexes;
-    for (const Witness& witness : witnesses) {
-      if (counts(witness)) commit_indexes.push_back(witness.base.index);
-    }
-    const Index anchor = Largest(std::move(commit_indexes), quorums.faults + 1);
-    const bool is_repeated = std::any_of(
-        voters.begin(), voters.end(),
-        [&](const Witness* each) { return each->begun == line.end; });
-    if (!is_repeated && line.end.index > anchor + line.window) return false;
-  }
-  const int doubt = quorums.nodes - counted +
-                    (has_two_logs ? quorums.faults - 1 : quorums.faults);
-  const bool has_locks = quorums.faults > 1;
-  if (doubt >= quorums.decides || (has_locks && doubt >= quorums.most)) {
-    return false;
-  }
-  // Who has accepted an entry has accepted those before it. So it is enough to look at the
-  // first one of each witness that is outside.
-  for (const Witness* const witness : voters) {
-    const Index index = FirstOutside(*witness, line);
-    if (index == 0) continue;
-    const Digest& outside = *Named(*witness, index);
-    int accepted = 0;
-    int locked = 0;
-    for (const Witness* const other : voters) {
-      const Digest* const named = Named(*other, index);
-      if (!counts(*other) || named == nullptr || *named != outside) continue;
-      ++accepted;
-      if (other->locked >= index) ++locked;
-    }
-    if (accepted + doubt >= quorums.decides ||
-        (has_locks && locked + doubt >= quorums.most)) {
-      return false;
-    }
-  }
-  return true;
+  return Selection(quorums, witnesses, line).IsSafe();
 }
 
 std::vector<Witness> FindEnough(const Quorums& quorums,

@@ -314,7 +314,7 @@ void Engine::HandleVouch(NodeId from, const Message& message,
   // A transfer needs the attestations of f more nodes.
   if (is_first)
     node_.Send(node_.others().Without(from), kWhichCheckpoints, effects);
-  node_.log.Commit(transfer_.MaybeStart(effects));
+  node_.log.Commit(transfer_.MaybeStart(effects), CommitReason::kCheckpoint);
 }
 
 void Engine::HandlePersisted(Token token, Effects& effects) {

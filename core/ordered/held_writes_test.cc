@@ -16,7 +16,7 @@ class HeldWritesTest : public ComponentTest {
   // Session 1 of node 3 is open.
   HeldWritesTest() {
     AcceptEntries(1);
-    log_.Commit(1);
+    log_.Commit(1, CommitReason::kQuorum);
     log_.ApplyNext();
   }
   void Hold(uint64_t seq, uint32_t session = 1, size_t bytes = 1) {

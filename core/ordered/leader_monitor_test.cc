@@ -20,7 +20,7 @@ TEST_F(LeaderMonitorTest, SuspectsOnlyWhileWorkIsPending) {
   monitor_.Tick(effects_);
   EXPECT_TRUE(monitor_.Suspects());
   EXPECT_EQ(monitor_.Timeout(), 2 * timeout);
-  log_.Commit(1);
+  log_.Commit(1, CommitReason::kQuorum);
   monitor_.MaybeWithdraw(effects_);
   EXPECT_FALSE(monitor_.Suspects());
 }

@@ -85,7 +85,7 @@ void NormalCase::Advance(Effects& effects) {
   if (log_.commit_index() >= log_.last_index()) return;
   const Index committed = votes_.CommitIndex(node_.installed_view());
   if (committed <= log_.commit_index()) return;
-  log_.Commit(committed);
+  log_.Commit(committed, CommitReason::kQuorum);
   monitor_.NoteCommit();
   if (node_.HasProtocol2() && node_.views.IsNormal()) MatchSeals(effects);
   MaybeAccept(effects);  // The window has moved.
@@ -180,7 +180,7 @@ void NormalCase::Merge(Draft draft, Index committed, Effects& effects) {
       log_.Truncate(index - 1);
       // A restart loses the vote for the truncated head, which also covered this
       // prefix. So the record that truncates must say that it is committed.
-      log_.Commit(std::min(committed, index - 1));
+      log_.Commit(std::min(committed, index - 1), CommitReason::kFetchedLog);
       votes_.UncountAfter(index - 1);
       std::erase_if(seals_, [index](const PendingSeal& seal) {
         return seal.record != 0 && seal.head.place.index >= index;
@@ -189,7 +189,7 @@ void NormalCase::Merge(Draft draft, Index committed, Effects& effects) {
     item.record = wal_.AppendEntry(item.entry, effects);
     log_.Append(std::move(item));
   }
-  log_.Commit(committed);
+  log_.Commit(committed, CommitReason::kFetchedLog);
 }
 
 // --- Seals ---

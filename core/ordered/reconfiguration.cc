@@ -220,7 +220,8 @@ void Reconfiguration::AdoptCertificate(const Beginning& certificate,
   configuration_.Certify(certificate);
   const Place& end = certificate.place;
   if (end.index <= log_.commit_index()) return;
-  if (log_.Has(end)) return log_.Commit(end.index);
+  if (log_.Has(end))
+    return log_.Commit(end.index, CommitReason::kReconfiguration);
   // That log supersedes every view of this configuration.
   views_.DropCertificate();
   log_.NoteForeign(end.index);

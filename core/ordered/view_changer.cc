@@ -368,8 +368,10 @@ void ViewChanger::Install(Beginning certificate, Effects& effects) {
     log_.Replace(*std::move(draft), wal_.durable_entries());
   }
   log_.StartView(head.index);
-  if (node_.HasProtocol2())
-    log_.Commit(head.index - std::min(head.index, node_.Window()));
+  if (node_.HasProtocol2()) {
+    const Index inferred = head.index - std::min(head.index, node_.Window());
+    log_.Commit(inferred, CommitReason::kInference);
+  }
   normal_case_.StartView(record);
   monitor_.NoteViewInstalled(effects);
 

@@ -79,7 +79,7 @@ void VotedLog::Lock(Index index) {
   locked_index_ = index;
 }
 
-void VotedLog::Commit(Index index) {
+void VotedLog::Commit(Index index, CommitReason /*reason*/) {
   DISTDB_CHECK(index <= last_index(), "committed entries are in the log");
   commit_index_ = std::max(commit_index_, index);
 }

@@ -15,7 +15,7 @@
 //   2. An entry is committed once, in one view, 3 of 4 (6 of 7) voters have
 //      accepted it, or 5 of 7 have locked it in a second round (vote_tally.h). Any
 //      two such quorums share a correct node, so a view commits at most one entry
-//      per index. A node also believes f + 1 voters that report a commit.
+//      per index. All other ways to commit repeat one of these (CommitReason).
 //   3. A node drops accepted entries only for a log that is committed instead
 //      (Truncate, Install), or for the initial log of a later view (StartView).
 //   4. A view starts only after f + 1 voters, so a correct one, have checked that
@@ -58,6 +58,20 @@ namespace distdb::ordered {
 
 using sequence::Entry;
 using sequence::Session;
+
+// Every way in which a node learns that entries are committed.
+enum class CommitReason : uint8_t {
+  // F votes or Q locks of one view, or the commit indexes of f + 1 voters (vote_tally.h).
+  kQuorum,
+  // The same or a certificate, for a log that the node had to fetch (log_fetcher.h).
+  kFetchedLog,
+  // They lie more than a window before the end of a view's initial log (choice.h).
+  kInference,
+  // f + 1 voters attest a checkpoint of them (attestations.h). Install commits for that reason too.
+  kCheckpoint,
+  // f + 1 voters have signed them as the end of the configuration (reconfiguration.h).
+  kReconfiguration,
+};
 
 class VotedLog {
  public:
@@ -119,7 +133,7 @@ class VotedLog {
   void Accept(const SignedPlace& head);
   void Lock(Index index);
   // An index below the commit index changes nothing.
-  void Commit(Index index);
+  void Commit(Index index, CommitReason reason);
   bool CanApply() const {
     return applied_index_ < std::min(commit_index_, entries_.durable());
   }

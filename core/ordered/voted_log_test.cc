@@ -12,8 +12,8 @@ using VotedLogTest = ComponentTest;
 
 TEST_F(VotedLogTest, CommittedEntriesCannotBeTruncated) {
   AcceptEntries(3);
-  log_.Commit(2);
-  log_.Commit(1);
+  log_.Commit(2, CommitReason::kQuorum);
+  log_.Commit(1, CommitReason::kQuorum);
   EXPECT_DEATH(log_.Truncate(1), "never truncated");
   log_.StartView(/*initial_index=*/0);
   EXPECT_EQ(log_.last_index(), 2u);
@@ -35,7 +35,7 @@ TEST_F(VotedLogTest, StepsOutOfOrderFailACheck) {
   log_.NoteDurable(1, Token(1));
   EXPECT_DEATH(log_.Accept({Head()}), "are verified");
   EXPECT_DEATH(log_.Lock(1), "are accepted");
-  EXPECT_DEATH(log_.Commit(2), "in the log");
+  EXPECT_DEATH(log_.Commit(2, CommitReason::kQuorum), "in the log");
   EXPECT_DEATH(log_.ApplyNext(), "are committed");
   EXPECT_DEATH(log_.Compact(1), "only applied");
 }
