@@ -12,8 +12,8 @@
 
 #include "core/rare_event.h"
 #include "gtest/gtest.h"
+#include "sim/adversary/bracha/flood.h"
 #include "sim/adversary/drawn_kinds.h"
-#include "sim/adversary/flood.h"
 #include "sim/run/run.h"
 #include "sim/world/check_handler.h"
 #include "sim/world/stand_in_digester.h"

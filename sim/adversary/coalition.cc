@@ -1,15 +1,15 @@
 #include "sim/adversary/coalition.h"
 
-#include "sim/adversary/false_answers.h"
-#include "sim/adversary/false_deliveries.h"
-#include "sim/adversary/false_watermarks.h"
-#include "sim/adversary/flood.h"
-#include "sim/adversary/forgery.h"
+#include "sim/adversary/bracha/false_answers.h"
+#include "sim/adversary/bracha/false_deliveries.h"
+#include "sim/adversary/bracha/false_watermarks.h"
+#include "sim/adversary/bracha/flood.h"
+#include "sim/adversary/bracha/forgery.h"
+#include "sim/adversary/bracha/other_story.h"
+#include "sim/adversary/bracha/storyteller.h"
 #include "sim/adversary/mutation.h"
-#include "sim/adversary/other_story.h"
+#include "sim/adversary/ordered/traitors.h"
 #include "sim/adversary/replay.h"
-#include "sim/adversary/storyteller.h"
-#include "sim/adversary/traitors.h"
 #include "sim/adversary/twins.h"
 
 namespace distdb::sim {

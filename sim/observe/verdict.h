@@ -37,7 +37,7 @@ enum class Property : uint8_t {
   kPayloadsKept = 18,
   kCatchUp = 19,
   kRecovery = 20,
-  // Of mode raft (checkers/raft_invariants.h).
+  // Of mode raft (checkers/raft/raft_invariants.h).
   kElectionSafety = 30,
   kLogMatching = 31,
   kCommittedIsDurable = 32,
@@ -47,7 +47,7 @@ enum class Property : uint8_t {
   kSnapshotOfOneIndex = 36,  // checkers/snapshot_of_one_index.h
   kLogTime = 37,             // checkers/log_time.h
   kTrueHistory = 38,         // checkers/true_history.h
-  // Of mode ordered (checkers/ordered_invariants.h).
+  // Of mode ordered (checkers/ordered/ordered_invariants.h).
   kOneLogPerView = 40,
   kDecidedFits = 41,
   kDecidedIsDurable = 42,
@@ -59,7 +59,7 @@ enum class Property : uint8_t {
   // Where members change (checkers/member_invariants.h).
   kOneListPerNumber = 50,
   kChangesEnd = 51,
-  kConfigurationIsInLog = 52,  // checkers/raft_invariants.h
+  kConfigurationIsInLog = 52,  // checkers/raft/raft_invariants.h
   // With etcd clients (checkers/etcd_guarantees.h).
   kEtcdLinearizable = 53,
   kEtcdWatches = 54,
@@ -67,14 +67,14 @@ enum class Property : uint8_t {
   kEtcdPermissions = 56,
   kEtcdProgress = 57,
   kNoEarlyExpiry = 58,  // checkers/no_early_expiry.h
-  // Of mode ordered (checkers/ordered_bounds.h).
+  // Of mode ordered (checkers/ordered/ordered_bounds.h).
   kFetchBound = 59,
   kInitialLogBound = 60,
   // Their checkers defer a violation (see Verdict).
   kFreshReads = 61,
   kQuorumEvidence = 62,
   kAuthenticProofs = 63,
-  // Of protocol 2 (checkers/authorized.h, not_censored.h).
+  // Of protocol 2 (checkers/ordered/authorized.h, not_censored.h).
   kAuthorized = 64,
   kWithinQuota = 65,
   kNotCensored = 66,

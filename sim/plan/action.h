@@ -138,7 +138,7 @@ struct LoseDisk {
   std::optional<uint64_t> keeps = {};
   // With kNewMachine: the old machine restarts from its disk, beside the new one.
   bool old_machine_returns = false;
-  // Unless 0, that machine is Byzantine (adversary/intruder.h).
+  // Unless 0, that machine is Byzantine (adversary/ordered/intruder.h).
   uint32_t tamper_seed = 0;
 };
 

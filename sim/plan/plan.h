@@ -166,7 +166,7 @@ struct Plan {
   NodeSet Honest() const {
     return NodeSet(Replicas().bits() & ~amnesiacs.bits());
   }
-  // Whether all liars run replicas, and lead (adversary/traitors.h).
+  // Whether all liars run replicas, and lead (adversary/ordered/traitors.h).
   bool HasTraitors() const {
     return liars_improvise && config.mode == Mode::kOrdered;
   }

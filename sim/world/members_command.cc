@@ -19,7 +19,7 @@
 #include "core/membership/planner.h"
 #include "core/membership/roster.h"
 #include "core/modes.h"
-#include "sim/adversary/forged_configuration.h"
+#include "sim/adversary/ordered/forged_configuration.h"
 #include "sim/observe/fault_counters.h"
 
 namespace distdb::sim {

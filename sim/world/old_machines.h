@@ -22,7 +22,7 @@
 #include "core/record.h"
 #include "core/replica.h"
 #include "core/types.h"
-#include "sim/adversary/intruder.h"
+#include "sim/adversary/ordered/intruder.h"
 #include "sim/world/channels.h"
 #include "sim/world/machines.h"
 #include "sim/world/node_clock.h"
