@@ -23,7 +23,8 @@ Only with the etcd API:
   versions  memory of the largest node, in MB, with 10,000 keys of ten versions each.
 
 etcd and its benchmark are built with Go, once, outside this tree (--cache). A system whose tools
-are missing is skipped, with a message that says how to install them.
+are missing is skipped, with a message that says how to install them. Exits with 3 if a system was
+skipped or the run was interrupted.
 """
 
 import argparse
@@ -477,6 +478,7 @@ def main():
               'ordered_by_etcd': [lambda a: ByEtcd(a, 'ordered')], 'etcd': [Etcd]}
     of_etcd = args.measure not in ('writes', 'reads')
     systems = []
+    is_complete = True
     for name in (args.only or ','.join(list(makers)[-2:] if of_etcd else makers)).split(','):
         if name not in makers:
             parser.error(f'--only={name}: choose from {", ".join(makers)}')
@@ -484,6 +486,7 @@ def main():
             systems += [make(args) for make in makers[name]]
         except Missing as missing:
             print(f'skipped: {missing}', file=sys.stderr)
+            is_complete = False
     results = {}
     try:
         for number in range(1, args.rounds + 1):
@@ -492,9 +495,11 @@ def main():
                 measure(system, args, results)
     except KeyboardInterrupt:
         print('interrupted: the results so far follow', file=sys.stderr)
+        is_complete = False
     for line in (*table(results, MEASURED[args.measure]), '', *ratios(results)):
         print(line)
+    return 0 if is_complete else 3
 
 
 if __name__ == '__main__':
-    main()
+    sys.exit(main())
