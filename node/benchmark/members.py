@@ -107,7 +107,9 @@ class Operator:
 
         @functools.cache
         def facts(files: frozenset[tuple[Path, int]], run: int) -> set[object]:
-            return {frozenset(file for file in files if file[0] != output),
+            # A temporary file is named for its process, which would make each run's step new.
+            return {frozenset((str(path).partition('.new-')[0], '.new-' in path.name, size)
+                              for path, size in files if path != output),
                     *output.read_text().splitlines()}
 
         def state() -> set[object]:
