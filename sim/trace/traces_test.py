@@ -128,8 +128,9 @@ def mutants():
                              capture_output=True, text=True)
     names = refused.stderr.split('must be one of ')[1].strip().split(', ')
     # raft_traces_test has the first ones. The second ones are of a store that only mode raft has,
-    # ordered_traces_test has the third ones, and membership and its commands have no traces.
-    others = ('raft_', 'etcd_', 'ordered_', 'service_', 'membership_', 'command_')
+    # ordered_traces_test has the third ones, and the rest have no traces.
+    others = ('raft_', 'etcd_', 'ordered_', 'service_', 'membership_', 'command_',
+              'memory_gate_')
     return [name for name in names if not name.startswith(others)]
 
 
