@@ -129,7 +129,6 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Resume(
                                             reader.offset(), " of ",
                                             state.size()));
   }
-  (*replica)->NoteMembers();
   return replica;
 }
 

@@ -178,8 +178,8 @@ class Replica {
   // fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(clock_, evidence_, list_, store_, marks_, time_, reads_, writes_,
-            expiry_, expiry_voter_, *recovery_);
+    archive(clock_, evidence_, members_, list_, store_, marks_, time_, reads_,
+            writes_, expiry_, expiry_voter_, *recovery_);
     if (calls_ != nullptr) archive(*calls_);
   }
 

@@ -75,9 +75,9 @@ class Clocks {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(now_, own_, told_);
+    archive(nodes_, now_, own_, told_);
     if constexpr (requires { archive.Fail(); }) {
-      if (!Order()) archive.Fail();
+      if (nodes_ < 1 || !Order()) archive.Fail();
     }
   }
 

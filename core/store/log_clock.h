@@ -48,7 +48,10 @@ class LogClock {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(time_, now_, waits_until_, is_set_);
+    archive(liars_, time_, now_, waits_until_, is_set_);
+    if constexpr (requires { archive.Fail(); }) {
+      if (liars_ < 0) archive.Fail();
+    }
   }
 
  private:

@@ -9,7 +9,7 @@
 // SO_REUSEADDR would also let a second reservation bind. So a reservation holds
 // a lock as well: the abstract Unix socket `distdb-port-N`. Like the port, it
 // belongs to the network namespace and is released when its process exits.
-// node/clients/etcd_servers.py takes the same lock.
+// node/clients/launcher.py takes the same lock.
 
 #ifndef DISTDB_NODE_DEMO_PORT_RESERVATION_H_
 #define DISTDB_NODE_DEMO_PORT_RESERVATION_H_

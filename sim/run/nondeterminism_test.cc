@@ -167,13 +167,16 @@ TEST(ResumeTest, ASavedStateHasAllThatAReplicaGoesBy) {
       Plan plan =
           PlanOfSeed(seed, {.mode = mode, .changes = mode != Mode::kBracha});
       plan.etcd_clients = 0;
-      const auto run = [&] {
+      const auto run = [&](HashTrail& trail) {
         SeedDriver driver(seed);
-        return RunPlan(plan, &driver);
+        return RunPlan(plan, &driver, {&trail});
       };
-      const RunResult plain = run();
-      plan.resume_interval = 1 + plain.events / 1'000;
-      EXPECT_EQ(run().hash, plain.hash) << RowOf(mode).name << " " << seed;
+      HashTrail plain;
+      plan.resume_interval = 1 + run(plain).events / 1'000;
+      HashTrail resumed(&plain);
+      run(resumed);
+      EXPECT_EQ(resumed.Difference().value_or(""), "")
+          << RowOf(mode).name << " " << seed;
     }
   }
 }
