@@ -22,6 +22,10 @@ void ClearErrors() {
   if (ERR_peek_error() != 0) ERR_clear_error();
 }
 
+absl::Status ClosedByPeer() {
+  return absl::UnavailableError("connection closed by the peer");
+}
+
 }  // namespace
 
 absl::string_view ReasonOf(unsigned long error) {
@@ -74,9 +78,7 @@ absl::StatusOr<bool> SslStream::Establish() {
   }
   const absl::StatusOr<Transfer> outcome = Outcome(result);
   if (!outcome.ok()) return outcome.status();
-  if (outcome->closed) {
-    return absl::UnavailableError("connection closed by the peer");
-  }
+  if (outcome->closed) return ClosedByPeer();
   return false;
 }
 
@@ -105,6 +107,8 @@ absl::StatusOr<Transfer> SslStream::Write(absl::string_view bytes) {
       if (SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_WRITE) break;
       absl::StatusOr<Transfer> outcome = Outcome(result);
       if (!outcome.ok()) return outcome;
+      // Zero bytes would mean a full socket, and the caller would try again at once.
+      if (outcome->closed) return ClosedByPeer();
       break;
     }
     written.bytes += count;

@@ -314,6 +314,18 @@ TEST_F(TlsStreamTest, TheEndOfTheConnectionIsNoError) {
   EXPECT_TRUE(read->closed);
 }
 
+TEST_F(TlsStreamTest, AWriteAfterTheEndFailsAndDoesNotSeemToBlock) {
+  EstablishBoth();
+  dialling_.reset();
+  char buffer[kBuffer];
+  ASSERT_TRUE(accepting_->Read(buffer, kBuffer)->closed);
+  absl::StatusOr<Transfer> written = accepting_->Write("more");
+  // The kernel may take some bytes before the reset arrives.
+  while (written.ok() && written->bytes > 0)
+    written = accepting_->Write("more");
+  EXPECT_TRUE(absl::IsUnavailable(written.status())) << written.status();
+}
+
 class KeyChangeTest : public TlsStreamTest {
  protected:
   // The key changes after `accepting` and `dialling` records at the two ends.
