@@ -57,6 +57,11 @@ std::string LastLineOf(const host::Process& process) {
   return lines.empty() ? "" : lines.back();
 }
 
+void Stall(const Node& node, Duration length, Dice& dice) {
+  node.process->calls_until_stall = static_cast<int>(1 + dice.Below(6));
+  node.process->stall = length;
+}
+
 Cluster::Cluster(const std::string& name, const Plan& plan, host::Host* host,
                  Story* story)
     : dir_(name),
@@ -298,6 +303,11 @@ void Cluster::Supervise(Node& node) {
                      " exited without a cause: ", LastLineOf(*node.process)));
     if (node.is_leaving && !node.may_fail) return;
   }
+}
+
+const Node* Cluster::Find(const host::Process& process) const {
+  const auto found = std::ranges::find(nodes_, &process, &Node::process);
+  return found == nodes_.end() ? nullptr : &*found;
 }
 
 std::vector<Node*> Cluster::Nodes(

@@ -58,6 +58,8 @@ struct Node {
 // The segments and snapshots, oldest first.
 std::vector<std::string> LogFilesOf(const Node& node);
 std::string LastLineOf(const host::Process& process);
+// Blocks a thread of the node at one of its next writes or syncs. The node is up.
+void Stall(const Node& node, Duration length, Dice& dice);
 
 class Cluster {
  public:
@@ -91,6 +93,10 @@ class Cluster {
   // From now on clients and commands sign in as root.
   void UseRoot(const std::string& password);
 
+  // Also those that have left.
+  const std::deque<Node>& all() const { return nodes_; }
+  // Null if the process is none of them.
+  const Node* Find(const host::Process& process) const;
   // The nodes that are not leaving, and for which `fits` holds.
   std::vector<Node*> Nodes(
       const std::function<bool(const Node&)>& fits = nullptr);

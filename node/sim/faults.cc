@@ -17,8 +17,12 @@ namespace {
 
 // What somebody without a key or password sends: a TLS alert, the start of some protocol, or noise.
 std::string Garbage(Dice& dice) {
-  if (dice.OneIn(2))
-    return {21, 3, 3, 0, 2, 2, static_cast<char>(dice.Below(128))};
+  if (!dice.OneIn(4)) {
+    // From 40 to 51 they are reasons to refuse a handshake.
+    const uint64_t alert =
+        dice.OneIn(4) ? dice.Below(128) : 40 + dice.Below(12);
+    return {21, 3, 3, 0, 2, 2, static_cast<char>(alert)};
+  }
   std::string bytes = dice.OneOf(
       {"", "\x16\x03\x01", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "*9\r\n$",
        "POST /v3/kv/range HTTP/1.1\r\nContent-Length: 9\r\n\r\n"});
@@ -34,7 +38,11 @@ void Faults::ChooseByzantine() {
       std::ranges::find(plan_.actions, Act::kByzantine, &Action::act);
   if (action == plan_.actions.end()) return;
   Dice dice = action->dice;
-  byzantine_ = cluster_.Pick(dice, [](const Node& each) { return each.votes; });
+  // The first voter has the most power, as it leads first.
+  const bool is_first = dice.OneIn(3);
+  byzantine_ = cluster_.Pick(dice, [&](const Node& each) {
+    return each.votes && (!is_first || each.id == 1);
+  });
   byzantine_->is_byzantine = true;
   adversary_.emplace(dice).Follow(byzantine_->machine);
 }
@@ -76,6 +84,10 @@ void Faults::Inject(Action action) {
   switch (action.act) {
     case Act::kPause:
       if (!node.is_up()) return;
+      if (action.dice.OneIn(2)) {
+        Tell(action, node, "stalls at one of its next writes");
+        return Stall(node, action.length, action.dice);
+      }
       Tell(action, node, "is paused");
       return host_.Pause(*node.process, action.length);
     case Act::kIsolation:
@@ -115,7 +127,9 @@ void Faults::Inject(Action action) {
       Tell(action, node, "turns Byzantine");
       if (plan_.layout != Plan::Layout::kLoopback && action.dice.OneIn(4))
         StartTwin(node);
-      return adversary_->Strike();
+      adversary_->Strike();
+      if (action.dice.OneIn(2)) Flap(node, action.dice);
+      return;
     default:
       return Stop(action, node);
   }
@@ -130,6 +144,13 @@ void Faults::StartTwin(const Node& node) {
     std::filesystem::copy(node.dir + file, "twin" + file);
   SpawnDistdb(host_, cluster_.NewMachine(), "twin",
               {"serve", "--config=twin/node.textproto"});
+}
+
+void Faults::Flap(const Node& node, Dice& dice) {
+  for (int left = 6; left > 0 && host_.now() < plan_.heals_at; --left) {
+    host_.network().Reset(node.machine);
+    host_.Sleep(dice.Within(kSecond));
+  }
 }
 
 void Faults::HoldDown(Node& node, absl::FunctionRef<void()> meanwhile) {
@@ -178,15 +199,22 @@ void Faults::CutLinks(Action& action, const Node& node) {
   const auto is_other = [&](const Node& each) { return &each != &node; };
   std::vector<Node*> others = cluster_.Nodes(is_other);
   if (others.empty()) return;
-  if (action.act == Act::kCutLink)
+  if (action.act == Act::kCutLink) {
     others = {cluster_.Pick(action.dice, is_other)};
+    if (action.dice.OneIn(2))
+      action.length = std::max(action.length, plan_.heals_at - host_.now());
+  }
+  // Without a reset, a short cut only delays the bytes.
+  const bool resets = action.dice.OneIn(2);
   const uint64_t ways = action.dice.OneOf<uint64_t>({3, 3, 1, 2});
   constexpr const char* kWays[] = {"", "cannot send to ",
                                    "cannot receive from ", "is cut off from "};
   Tell(action, node,
        kWays[ways] +
-           (others.size() == 1 ? others[0]->name() : "all other nodes"));
+           (others.size() == 1 ? others[0]->name() : "all other nodes") +
+           (resets ? ", with a reset" : ""));
   for (const Node* const other : others) {
+    if (resets) host_.network().Reset(node.machine, &other->machine);
     if ((ways & 1) != 0)
       host_.network().Cut(node.machine, other->machine,
                           host_.now() + action.length);

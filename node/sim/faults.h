@@ -38,6 +38,8 @@ class Faults {
   void Inject(Action action);
   void Tell(const Action& action, const Node& node, absl::string_view what);
   void StartTwin(const Node& node);
+  // It ends its links again and again, so each of them has many handshakes.
+  void Flap(const Node& node, Dice& dice);
   // Holds the node down while `meanwhile` runs.
   void HoldDown(Node& node, absl::FunctionRef<void()> meanwhile);
   void Stop(Action& action, Node& node);

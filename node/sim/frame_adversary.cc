@@ -19,7 +19,9 @@ FrameAdversary* adversary = nullptr;
 }  // namespace
 
 FrameAdversary::FrameAdversary(host::Dice dice)
-    : dice_(dice), one_in_(dice_.OneOf<uint64_t>({3, 10, 50})) {
+    : dice_(dice),
+      one_in_(dice_.OneOf<uint64_t>({3, 3, 10, 50})),
+      spared_kinds_(dice_.OneIn(2) ? 0 : dice_.Next()) {
   DISTDB_CHECK(std::exchange(adversary, this) == nullptr,
                "there is one at a time");
 }
@@ -57,7 +59,9 @@ void FrameAdversary::Pass(const std::string& frame, Link& link) {
        : earlier_frames_[dice_.Below(kEarlierFramesMax)]) = frame;
   // A link has only one handshake.
   const uint64_t one_in = std::exchange(link.has_begun, true) ? one_in_ : 3;
-  if (!is_striking_ || !dice_.OneIn(one_in)) return send(frame);
+  const int kind = static_cast<uint8_t>(frame.at(0)) >> 3;
+  if (!is_striking_ || (spared_kinds_ >> kind & 1) != 0 || !dice_.OneIn(one_in))
+    return send(frame);
   switch (dice_.Below(6)) {
     case 0:
       return;
@@ -96,8 +100,21 @@ std::string FrameAdversary::Tamper(const std::string& frame) {
 
 void FrameAdversary::ChangeAny(Proto& message) {
   const google::protobuf::Descriptor& type = *message.GetDescriptor();
+  // Some fields mean something only together.
+  if (dice_.OneIn(4)) return FillIn(message);
   Change(message, *type.field(static_cast<int>(
                       dice_.Below(static_cast<uint64_t>(type.field_count())))));
+}
+
+void FrameAdversary::FillIn(Proto& message) {
+  const google::protobuf::Descriptor& type = *message.GetDescriptor();
+  for (int i = 0; i < type.field_count(); ++i) {
+    const Field& field = *type.field(i);
+    if ((field.is_repeated() ||
+         !message.GetReflection()->HasField(message, &field)) &&
+        !dice_.OneIn(8))
+      Change(message, field);
+  }
 }
 
 void FrameAdversary::Change(Proto& message, const Field& field) {
@@ -112,13 +129,9 @@ void FrameAdversary::Change(Proto& message, const Field& field) {
             *fields.MutableRepeatedMessage(&message, &field, index));
       if (!field.is_repeated() && fields.HasField(message, &field))
         return ChangeAny(*fields.MutableMessage(&message, &field));
-      Proto& forged = field.is_repeated()
-                          ? *fields.AddMessage(&message, &field)
-                          : *fields.MutableMessage(&message, &field);
-      for (int i = 0; i < field.message_type()->field_count(); ++i) {
-        if (!dice_.OneIn(8)) Change(forged, *field.message_type()->field(i));
-      }
-      return;
+      return FillIn(field.is_repeated()
+                        ? *fields.AddMessage(&message, &field)
+                        : *fields.MutableMessage(&message, &field));
     }
     case Field::CPPTYPE_STRING:
       return field.is_repeated()

@@ -55,11 +55,15 @@ class FrameAdversary {
   std::string Tamper(const std::string& frame);
   void Change(Proto& message, const Field& field);
   void ChangeAny(Proto& message);
+  // Sets most of the fields that are absent.
+  void FillIn(Proto& message);
   uint64_t OtherNumber(uint64_t old);
   std::string OtherBytes(std::string old);
 
   host::Dice dice_;
   const uint64_t one_in_;
+  // Bits by field number. Frames of these kinds are left alone, so the links last longer.
+  const uint64_t spared_kinds_;
   const host::Machine* machine_ = nullptr;
   bool is_striking_ = false;
   std::map<SSL*, Link> links_;

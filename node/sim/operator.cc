@@ -38,6 +38,18 @@ int64_t Put(EtcdConnection& etcd, const std::string& key,
              : 0;
 }
 
+// What makes an operator replace a machine that is not dead.
+int Falter(const Node& node, Dice dice) {
+  host::Host& host = *host::Host::Current();
+  while (node.is_up()) {
+    const Duration length = dice.Within(3 * kSecond);
+    host.network().Reset(node.machine);
+    Stall(node, length, dice);
+    host.Sleep(length + 200 * kMillisecond);
+  }
+  return 0;
+}
+
 }  // namespace
 
 bool Persist(const Plan& plan, absl::FunctionRef<bool()> attempt) {
@@ -124,6 +136,7 @@ const host::Process& Operator::Run(const Words& words, bool may_kill) {
     const size_t start = command.output.find(kStartNode, looked_at);
     if (start == std::string::npos) continue;
     looked_at = start + sizeof(kStartNode) - 1;
+    if (dice_.OneIn(2)) host_.Sleep(dice_.Within(4 * kSecond));
     cluster_.Deploy(std::atoi(&command.output[looked_at]), *next_machine_,
                     next_votes_);
   } while (command.is_alive() && host_.now() < deadline);
@@ -212,13 +225,20 @@ void Operator::Replace() {
   const std::string host = cluster_.HostOf(*next_machine_);
   if (!host.empty()) words.push_back("--host=" + host);
   old.is_leaving = true;
+  host::Process* faltering = nullptr;
   // Elsewhere the old machine may run on, with its retired key.
-  if (host.empty() || dice_.OneIn(2)) {
+  if (host.empty() || dice_.OneIn(4)) {
     story_.Tell("operator", old.name() + " is dead");
     ++old.holds;
     if (old.is_up()) host_.Kill(*old.process);
+  } else if (!dice_.OneIn(4)) {
+    story_.Tell("fault", old.name() + " keeps stalling and losing its links");
+    faltering = &host_.Spawn(
+        host_.self().machine, "fault",
+        [&old, dice = dice_.For("falter")] { return Falter(old, dice); });
   }
   Insist(words);
+  if (faltering != nullptr) host_.Kill(*faltering);
   const Node* const next =
       cluster_.Pick(dice_, [&](const Node& node) { return node.id == old.id; });
   story_.Expect(Own().commands, next != nullptr,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,9 @@ namespace {
 using sim::Decision;
 
 constexpr uint64_t kActs = static_cast<uint64_t>(Act::kKilledCommand);
+// The guarantees are about Byzantine nodes, links and access, so these have a second number.
+constexpr Act kFavouredActs[] = {Act::kByzantine, Act::kRevocation,
+                                 Act::kCutLink};
 constexpr uint64_t kAnyAnswer = uint64_t{1} << 32;
 constexpr uint64_t kActionsMax = 40;
 constexpr uint64_t kClientsMax = 5;
@@ -189,20 +193,20 @@ bool Fits(Act act, const Plan& plan) {
 
 void DrawActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
   // Swarm testing: each seed does without half of the kinds, so the others meet more often.
-  const uint64_t left_out = draw.Below(uint64_t{1} << kActs);
+  const uint64_t left_out =
+      draw.Below(uint64_t{1} << (kActs + std::size(kFavouredActs)));
   const uint64_t count = kActionsMax - draw.Below(kActionsMax * 3 / 4);
   for (uint64_t i = 0; i < count; ++i) {
     const uint64_t answer = chooser.Choose(
         {.decision = Decision::kClusterAction, .occurrence = i}, kAnyAnswer);
     Dice dice(answer);
-    // The guarantees are about Byzantine nodes and about access, so these have a second number.
-    const uint64_t kind = dice.Below(kActs + 2);
-    const Act act = kind < kActs    ? static_cast<Act>(kind)
-                    : kind == kActs ? Act::kByzantine
-                                    : Act::kRevocation;
+    const uint64_t kind = dice.Below(kActs + std::size(kFavouredActs));
+    const Act act =
+        kind < kActs ? static_cast<Act>(kind) : kFavouredActs[kind - kActs];
     if (answer == 0 || (left_out >> kind & 1) != 0 || !Fits(act, plan))
       continue;
-    const Time at(dice.Within(kActiveTime));
+    // A Byzantine node begins early, so that it meets the other faults.
+    const Time at(dice.Within(kActiveTime / (act == Act::kByzantine ? 4 : 1)));
     const Duration length =
         dice.Within(dice.OneOf<Duration>({100, 2'000, 7'000}) * kMillisecond);
     plan.actions.push_back({act, at, length, dice});
@@ -248,7 +252,7 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
   DrawSurroundings(draw, plan);
   DrawClients(chooser, plan);
   DrawActions(chooser, draw, plan);
-  plan.is_grown = draw.Below(4) == 1 && plan.has_log() && plan.voters > 1 &&
+  plan.is_grown = draw.Below(3) == 1 && plan.has_log() && plan.voters > 1 &&
                   plan.endpoints == 0;
   return plan;
 }

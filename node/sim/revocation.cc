@@ -14,6 +14,7 @@ namespace distdb::node_sim {
 namespace {
 
 constexpr char kPassword[] = "secret";
+constexpr uint64_t kIntrudersPerNode = 4;
 
 class Revocation {
  public:
@@ -34,16 +35,16 @@ class Revocation {
     std::vector<host::Process*> intruders;
     for (const Node* const node :
          cluster_.Nodes([](const Node& each) { return !each.is_byzantine; })) {
-      for (const bool lurks : {false, true}) {
-        intruders.push_back(
-            &host_.Spawn(host_.self().machine, "intruder", [this, node, lurks] {
-              Intrude(*node, lurks);
-              return 0;
-            }));
+      for (uint64_t number = 0; number < kIntrudersPerNode; ++number) {
+        intruders.push_back(&host_.Spawn(host_.self().machine, "intruder",
+                                         [this, node, number] {
+                                           Intrude(*node, number);
+                                           return 0;
+                                         }));
       }
     }
     host_.Sleep(dice_.Within(2 * kSecond));
-    if (dice_.OneIn(2)) MakeLag(*cluster_.Pick(dice_));
+    if (!dice_.OneIn(4)) MakeLag(*cluster_.Pick(dice_));
     if (plan_.has_tls()) {
       Change("auth/user/delete", R"({"name":"guest"})");
     } else {
@@ -108,20 +109,22 @@ class Revocation {
                 });
   }
 
-  // It keeps its connections, and its token, for as long as it can. One that `lurks` leaves them
-  // idle until the revocation.
-  void Intrude(const Node& node, bool lurks) {
+  // It keeps its connections, and its token, for as long as it can. All but a node's first
+  // leave them idle until the revocation.
+  void Intrude(const Node& node, uint64_t number) {
+    const bool lurks = number > 0;
     Access access = node.access;
     if (plan_.has_tls()) {
       access.user = "guest";
       access.password = kPassword;
     }
-    Dice dice = dice_.For(node.name(), lurks ? 1 : 0);
+    Dice dice = dice_.For(node.name(), number);
     RedisConnection redis(access);
     EtcdConnection etcd(access);
     if (lurks) redis.Call({"PING"});
     while (lurks && host_.now() < revoked_at_) host_.Sleep(50 * kMillisecond);
-    for (;; host_.Sleep(dice.Within(600 * kMillisecond))) {
+    for (;;
+         host_.Sleep(dice.Within(lurks ? 6 * kSecond : 600 * kMillisecond))) {
       const bool is_revoked = host_.now() >= revoked_at_;
       const bool is_served =
           dice.OneIn(4) ? TryEtcd(etcd, dice) : TryRedis(redis, access, dice);

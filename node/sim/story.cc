@@ -13,7 +13,8 @@ const OwnProperties& Own() {
                                  sim::AddPropertyNamed("WholeRestore"),
                                  sim::AddPropertyNamed("MutualExclusion"),
                                  sim::AddPropertyNamed("Isolation"),
-                                 sim::AddPropertyNamed("OnlyGrantsWrite")};
+                                 sim::AddPropertyNamed("OnlyGrantsWrite"),
+                                 sim::AddPropertyNamed("Authenticity")};
   return own;
 }
 
@@ -23,7 +24,8 @@ std::vector<Property> AllChecked() {
       kLinearizability,    kTrueReplies,    kReadYourWrites, kEtcdWatches,
       kConvergence,        kLiveness,       kCrash,          kHang,
       kNondeterminism,     Own().readiness, Own().commands,  Own().revocation,
-      Own().whole_restore, Own().locks,     Own().isolation, Own().grants};
+      Own().whole_restore, Own().locks,     Own().isolation, Own().grants,
+      Own().authenticity};
 }
 
 void Story::Tell(absl::string_view who, absl::string_view what) {

@@ -27,6 +27,7 @@ struct OwnProperties {
   Property locks;
   Property isolation;  // Others do not disturb a client.
   Property grants;
+  Property authenticity;
 };
 const OwnProperties& Own();
 std::vector<Property> AllChecked();

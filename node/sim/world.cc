@@ -20,6 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/check.h"
+#include "node/sim/authenticity.h"
 #include "node/sim/cluster.h"
 #include "node/sim/connections.h"
 #include "node/sim/faults.h"
@@ -82,6 +83,13 @@ class World {
     story_.Tell(
         process.name,
         absl::StrReplaceAll(line, {{dir_ + "/", ""}}).substr(0, kLineBytesMax));
+    // A restart would hide that it has stopped serving for good.
+    if (!absl::StrContains(line, "has withdrawn from the cluster, and")) return;
+    const Node* const node = cluster_.Find(process);
+    story_.Expect(
+        Property::kCrash,
+        node == nullptr || node->is_byzantine || node->is_leaving,
+        process.name + " has withdrawn, though nobody else has its key");
   }
 
   void NoteAbort(const host::Process& process) {
@@ -91,6 +99,8 @@ class World {
   }
 
   void Play() {
+    if (plan_.Has(Act::kByzantine) || plan_.Has(Act::kReplace))
+      authenticity_.emplace(cluster_, &story_);
     cluster_.Create();
     faults_.ChooseByzantine();
     if (plan_.is_grown) operator_.Add(/*votes=*/true);
@@ -168,6 +178,7 @@ class World {
   Operator operator_{plan_, &cluster_, &host_, &story_};
   Workload workload_{plan_, &cluster_, &host_, &story_};
   Faults faults_{plan_, workload_, &cluster_, &host_, &story_};
+  std::optional<Authenticity> authenticity_;
 };
 
 // A RunResult in memory that the child shares with its parent.

@@ -170,8 +170,11 @@ void Host::Close(Process& process, int fd) {
     network_.Close(socket);
 }
 
-void Host::MayDie() {
-  if (self().calls_left > 0 && --self().calls_left == 0) Kill(self());
+void Host::CountCall() {
+  Process& process = self();
+  if (process.calls_left > 0 && --process.calls_left == 0) Kill(process);
+  if (process.calls_until_stall > 0 && --process.calls_until_stall == 0)
+    Sleep(process.stall);
 }
 
 void Host::Print(int fd, absl::string_view text) {

@@ -95,8 +95,8 @@ class Host {
                : nullptr;
   }
   void Close(int fd) { Close(self(), fd); }
-  // Counts Process::calls_left down.
-  void MayDie();
+  // Before a write or sync: the process may die or stall here.
+  void CountCall();
   void Print(int fd, absl::string_view text);
 
  private:

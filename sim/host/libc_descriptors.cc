@@ -151,7 +151,7 @@ int shutdown(int fd, int how) noexcept {
 
 ssize_t send(int fd, const void* bytes, size_t size, int flags) {
   DISTDB_SIMULATED_FD(send, fd, bytes, size, flags);
-  host->MayDie();
+  host->CountCall();
   return Result(host->network().Send(host->Find<Socket>(fd),
                                      {static_cast<const char*>(bytes), size}));
 }

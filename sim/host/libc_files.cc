@@ -109,7 +109,7 @@ ssize_t pread(int fd, void* to, size_t size, off_t offset) {
 
 ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
   DISTDB_SIMULATED(pwrite, fd, bytes, size, offset);
-  host->MayDie();
+  host->CountCall();
   if (const int error = CheckRoom(*host, fd, offset + static_cast<off_t>(size)))
     return Result(error);
   host->self().machine.disk.NoteWrite(fd, static_cast<uint64_t>(offset),
@@ -141,7 +141,7 @@ int fsync(int fd) {
   host->Sleep(50 * kMicrosecond +
               host->self().noise.Within(host->options().sync_time_max));
   Hang(*host, disk.faults().hangs_until);
-  host->MayDie();
+  host->CountCall();
   return disk.EndSync(fd, round) ? 0 : Result(-EIO);
 }
 

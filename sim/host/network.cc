@@ -276,11 +276,15 @@ void Network::Cut(const Machine& from, const Machine& to, Time until) {
   end = std::max(end, until);
 }
 
-void Network::Reset(const Machine& machine) {
+void Network::Reset(const Machine& machine, const Machine* other) {
+  const auto is_from_machine = [&](const Socket& from, const Socket& to) {
+    return &from.owner().machine == &machine &&
+           (other == nullptr || &to.owner().machine == other);
+  };
   for (const std::weak_ptr<Socket>& each : connected_) {
     const SocketPtr socket = each.lock();
-    if (socket == nullptr || (&socket->owner().machine != &machine &&
-                              &socket->peer_->owner().machine != &machine))
+    if (socket == nullptr || (!is_from_machine(*socket, *socket->peer_) &&
+                              !is_from_machine(*socket->peer_, *socket)))
       continue;
     Fail(*socket, ECONNRESET);
     Fail(*socket->peer_, ECONNRESET);

@@ -120,8 +120,8 @@ class Network {
 
   // Nothing passes in this direction until then.
   void Cut(const Machine& from, const Machine& to, Time until);
-  // Breaks all connections of the machine, at both ends.
-  void Reset(const Machine& machine);
+  // Breaks the machine's connections with `other`, or all of them, at both ends.
+  void Reset(const Machine& machine, const Machine* other = nullptr);
 
   // From now on all connections share one link, on which each byte takes this long.
   void SlowDown(Duration byte_time) { byte_time_ = byte_time; }

@@ -84,8 +84,11 @@ struct Process {
   Dice noise;
   std::optional<int> status;
   int pauses = 0;
-  int calls_left =
-      0;  // It is killed at so many more writes or syncs. 0: never.
+  // It is killed at so many more writes or syncs. 0: never.
+  int calls_left = 0;
+  // The same for a stall, in which the calling thread sleeps.
+  int calls_until_stall = 0;
+  Duration stall = 0;
   std::vector<std::shared_ptr<Description>> descriptors;
   std::set<int> locked_files;  // Real descriptors.
   std::deque<PendingSignal> signals;
