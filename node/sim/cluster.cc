@@ -292,9 +292,10 @@ void Cluster::Supervise(Node& node) {
       node.is_corrupted = false;
       node.may_fail = true;
     }
+    const std::string& output = node.process->output;
     node.may_fail |= disk.failed_syncs > failed_syncs ||
-                     (disk.fills > 0 && !absl::StrContains(node.process->output,
-                                                           "serving clients"));
+                     (absl::StrContains(output, "No space left on device") &&
+                      !absl::StrContains(output, "serving clients"));
     story_.Expect(
         Property::kCrash,
         node.is_byzantine ||

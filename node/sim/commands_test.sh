@@ -4,10 +4,14 @@ set -uo pipefail
 sim=$1
 fail() { echo "FAILED: $*"; exit 1; }
 
+elsewhere=$TEST_TMPDIR/a/deeper/directory
+mkdir -p "$elsewhere" && cp "$sim" "$elsewhere/copy"
+
 for mode in ordered raft; do
   first=$("$sim" replay --seed=3 --mode=$mode) || fail "$first"
   [[ $first == *'$ distdb init'*'leads in term'*result=held ]] || fail "the story lacks its parts"
-  [[ $("$sim" replay --seed=3 --mode=$mode) == "$first" ]] || fail "$mode does not repeat"
+  again=$(TMPDIR=$elsewhere "$elsewhere/copy" replay --seed=3 --mode=$mode)
+  [[ $again == "$first" ]] || fail "$mode does not repeat in another directory"
 done
 
 # What a tape leaves out is a cluster without clients or faults.

@@ -80,9 +80,9 @@ class World {
         absl::StartsWith(line, "20") && end != line.npos)
       line.remove_prefix(end + 2);
     if (process.name == "init" && absl::StartsWith(line, "ssh ")) return;
-    story_.Tell(
-        process.name,
-        absl::StrReplaceAll(line, {{dir_ + "/", ""}}).substr(0, kLineBytesMax));
+    story_.Tell(process.name, absl::StrReplaceAll(line, {{dir_ + "/", ""},
+                                                         {program_, "distdb"}})
+                                  .substr(0, kLineBytesMax));
     // A restart would hide that it has stopped serving for good.
     if (!absl::StrContains(line, "has withdrawn from the cluster, and")) return;
     const Node* const node = cluster_.Find(process);
@@ -171,6 +171,7 @@ class World {
   const Plan& plan_;
   const Plan next_plan_ = ForNewCluster(plan_);
   const std::string dir_;
+  const std::string program_ = std::filesystem::read_symlink("/proc/self/exe");
   host::Host host_;
   Story story_;
   Cluster cluster_{"old", plan_, &host_, &story_};

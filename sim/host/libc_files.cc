@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 
 #include "absl/strings/match.h"
 #include "sim/host/interpose.h"
@@ -35,6 +36,20 @@ int CheckRoom(Host& host, int fd, off_t end) {
 off_t SizeOfFile(int fd) {
   struct stat found = {};
   return fstat(fd, &found) == 0 ? found.st_size : 0;
+}
+
+// The number of such directories depends on where the simulator runs.
+bool IsAboveWorkingDirectory(int fd) {
+  struct stat own = {};
+  if (fstat(fd, &own) != 0 || !S_ISDIR(own.st_mode)) return false;
+  for (auto path = std::filesystem::current_path(); path != path.root_path();) {
+    path = path.parent_path();
+    struct stat above = {};
+    if (stat(path.c_str(), &above) == 0 && above.st_dev == own.st_dev &&
+        above.st_ino == own.st_ino)
+      return true;
+  }
+  return false;
 }
 
 void DrawName(Host& host, char* pattern) {
@@ -136,6 +151,7 @@ int fallocate(int fd, int mode, off_t offset, off_t size) {
 
 int fsync(int fd) {
   DISTDB_SIMULATED(fsync, fd);
+  if (IsAboveWorkingDirectory(fd)) return 0;
   Disk& disk = host->self().machine.disk;
   const uint64_t round = disk.BeginSync();
   host->Sleep(50 * kMicrosecond +
