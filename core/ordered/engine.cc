@@ -28,6 +28,23 @@
 #include "core/value_fields.h"
 
 namespace distdb::ordered {
+namespace {
+
+// A voter may enter a view that the others never reach, since they have withdrawn their suspicion.
+// It then serves its clients through the installed view, for as long as a quorum stays there.
+std::optional<NodeId> FollowedLeader(const NodeState& node,
+                                     const ViewChangeMessages& view_changes) {
+  const NodeSet staying = node.OtherVoters().Where([&](NodeId other) {
+    return node.peers.IsUp(other) &&
+           view_changes.ViewOf(other) <= node.installed_view();
+  });
+  if (node.views.is_abandoned() || staying.size() < node.quorums().most ||
+      !staying.Contains(node.InstalledLeader()))
+    return std::nullopt;
+  return node.InstalledLeader();
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
     const Config& config, WellFormed well_formed,
@@ -684,9 +701,10 @@ absl::Status Engine::Admission() const {
 }
 
 std::optional<Leadership> Engine::Leads() const {
+  if (!node_.views.IsNormal())
+    return Leadership{FollowedLeader(node_, view_changes_), node_.view()};
   // A restarted node does not lead the view in which it finds itself.
-  const bool has_led = node_.leader() == node_.self() && !node_.views.MayLead();
-  if (!node_.views.IsNormal() || has_led)
+  if (node_.leader() == node_.self() && !node_.views.MayLead())
     return Leadership{std::nullopt, node_.view()};
   return Leadership{node_.leader(), node_.view()};
 }

@@ -195,6 +195,31 @@ TEST(ViewsTest, ALogThatALiarAloneHasStopsNoView) {
   }
 }
 
+// Readiness, and etcd's clients that require a leader, go by what Leads() says.
+TEST(ViewsTest, AVoterAloneInALaterViewKnowsTheLeaderThatServesIt) {
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  cluster.Run(kSecond);
+  const auto leader_at_3 = [&] {
+    return cluster.replica(3).replicator().Leads()->leader;
+  };
+  for (const int node : {0, 2}) Liar(cluster, node).GiveUp(3, 1);
+  cluster.Run(kSecond);
+  ASSERT_EQ(EngineAt(cluster, 3).view(), 2u);
+  ASSERT_EQ(EngineAt(cluster, 0).view(), 1u);
+  cluster.Put(3, "key", "value");
+  cluster.Run(kSecond);
+  ASSERT_EQ(cluster.replies(3).size(), 1u);
+  EXPECT_TRUE(cluster.replies(3)[0].status.ok());
+  EXPECT_EQ(leader_at_3(), NodeId(1));
+
+  for (const NodeId lost : {NodeId(0), NodeId(1)}) {
+    cluster.Step(3, PeerDown{lost});
+    EXPECT_EQ(leader_at_3(), std::nullopt) << "the view has no quorum";
+    cluster.Step(3, PeerUp{lost});
+    EXPECT_EQ(leader_at_3(), NodeId(1));
+  }
+}
+
 // Of seven nodes 1 and 2 lie. Nodes 0, 3 and 4 accept an entry in view 1, and are about to lock it
 // when node 4 leaves the view.
 TEST(ViewsTest, NobodyLocksInAViewThatItHasLeft) {

@@ -315,11 +315,13 @@ absl::Status EtcdConnection::NextOfGrpc(EtcdMessage* response, Time deadline) {
                   : absl::DataLossError("the response is malformed");
 }
 
-int EtcdConnection::Get(absl::string_view path) {
-  const bool has_page = Connect().ok() &&
-                        SendHttp(absl::StrCat("GET ", path), "").ok() &&
-                        ReadHttp(Now() + kCallTimeout).ok();
-  return has_page ? http_status_ : 0;
+int EtcdConnection::Get(absl::string_view path, std::string* body) {
+  if (!Connect().ok() || !SendHttp(absl::StrCat("GET ", path), "").ok())
+    return 0;
+  absl::StatusOr<std::string> page = ReadHttp(Now() + kCallTimeout);
+  if (!page.ok()) return 0;
+  if (body != nullptr) *body = *std::move(page);
+  return http_status_;
 }
 
 }  // namespace distdb::node_sim

@@ -63,7 +63,7 @@ class EtcdConnection {
   absl::Status Next(EtcdMessage* response, Duration patience);
   void Close() { Break().IgnoreError(); }
   // The HTTP status of a page, or 0. Requires HTTP/1.
-  int Get(absl::string_view path);
+  int Get(absl::string_view path, std::string* body = nullptr);
 
   // The rest requires HTTP/2. Opens a call of any service.
   absl::Status OpenGrpc(const std::string& path, absl::string_view message,

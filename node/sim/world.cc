@@ -129,11 +129,13 @@ class World {
     int false_readies = 0;
     std::string why;
     const bool serves = Persist(plan_, [&] {
-      const bool is_ready = pages.Get("/readyz") == 200;
+      std::string page;
+      const bool is_ready = pages.Get("/readyz", &page) == 200;
       std::vector<RespValue> values;
       const absl::Status probe =
           node.serves ? workload_.Probe(node, values) : absl::OkStatus();
-      why = probe.ok() ? "/readyz fails" : std::string(probe.message());
+      why =
+          probe.ok() ? "/readyz fails: " + page : std::string(probe.message());
       false_readies = is_ready && !probe.ok() ? false_readies + 1 : 0;
       story_.Expect(Own().readiness, false_readies < kFalseReadyMax,
                     absl::StrCat(node.name(),
