@@ -31,17 +31,15 @@ namespace distdb::ordered {
 namespace {
 
 // A voter may enter a view that the others never reach, since they have withdrawn their suspicion.
-// It then serves its clients through the installed view, for as long as a quorum stays there.
-std::optional<NodeId> FollowedLeader(const NodeState& node,
-                                     const ViewChangeMessages& view_changes) {
-  const NodeSet staying = node.OtherVoters().Where([&](NodeId other) {
-    return node.peers.IsUp(other) &&
-           view_changes.ViewOf(other) <= node.installed_view();
+// It then serves its clients through the installed view, until f + 1 others have left that too.
+bool FollowsInstalledView(const NodeState& node,
+                          const ViewChangeMessages& view_changes) {
+  const NodeSet gone = node.OtherVoters().Where([&](NodeId other) {
+    return view_changes.ViewOf(other) > node.installed_view();
   });
-  if (node.views.is_abandoned() || staying.size() < node.quorums().most ||
-      !staying.Contains(node.InstalledLeader()))
-    return std::nullopt;
-  return node.InstalledLeader();
+  const NodeId leader = node.InstalledLeader();
+  return gone.size() <= node.quorums().faults && leader != node.self() &&
+         node.peers.IsUp(leader) && !node.views.is_abandoned();
 }
 
 }  // namespace
@@ -701,10 +699,11 @@ absl::Status Engine::Admission() const {
 }
 
 std::optional<Leadership> Engine::Leads() const {
-  if (!node_.views.IsNormal())
-    return Leadership{FollowedLeader(node_, view_changes_), node_.view()};
+  if (!node_.views.IsNormal() && FollowsInstalledView(node_, view_changes_))
+    return Leadership{node_.InstalledLeader(), node_.installed_view()};
   // A restarted node does not lead the view in which it finds itself.
-  if (node_.leader() == node_.self() && !node_.views.MayLead())
+  const bool has_led = node_.leader() == node_.self() && !node_.views.MayLead();
+  if (!node_.views.IsNormal() || has_led)
     return Leadership{std::nullopt, node_.view()};
   return Leadership{node_.leader(), node_.view()};
 }

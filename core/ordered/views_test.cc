@@ -199,8 +199,12 @@ TEST(ViewsTest, ALogThatALiarAloneHasStopsNoView) {
 TEST(ViewsTest, AVoterAloneInALaterViewKnowsTheLeaderThatServesIt) {
   Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
   cluster.Run(kSecond);
-  const auto leader_at_3 = [&] {
-    return cluster.replica(3).replicator().Leads()->leader;
+  const auto known_at = [&](int node) {
+    return *cluster.replica(node).replicator().Leads();
+  };
+  const auto claims_to_leave = [&](int node) {
+    cluster.Inject(node, 3, Tell(Left{2}, cluster.Id(node, 2), Payload("x")));
+    cluster.Settle();
   };
   for (const int node : {0, 2}) Liar(cluster, node).GiveUp(3, 1);
   cluster.Run(kSecond);
@@ -210,14 +214,15 @@ TEST(ViewsTest, AVoterAloneInALaterViewKnowsTheLeaderThatServesIt) {
   cluster.Run(kSecond);
   ASSERT_EQ(cluster.replies(3).size(), 1u);
   EXPECT_TRUE(cluster.replies(3)[0].status.ok());
-  EXPECT_EQ(leader_at_3(), NodeId(1));
+  EXPECT_EQ(known_at(3), known_at(0));
 
-  for (const NodeId lost : {NodeId(0), NodeId(1)}) {
-    cluster.Step(3, PeerDown{lost});
-    EXPECT_EQ(leader_at_3(), std::nullopt) << "the view has no quorum";
-    cluster.Step(3, PeerUp{lost});
-    EXPECT_EQ(leader_at_3(), NodeId(1));
-  }
+  cluster.Step(3, PeerDown{NodeId(1)});
+  EXPECT_EQ(known_at(3).leader, std::nullopt);
+  cluster.Step(3, PeerUp{NodeId(1)});
+  claims_to_leave(0);
+  EXPECT_EQ(known_at(3), known_at(0)) << "that one may be Byzantine";
+  claims_to_leave(2);
+  EXPECT_EQ(known_at(3).leader, std::nullopt);
 }
 
 // Of seven nodes 1 and 2 lie. Nodes 0, 3 and 4 accept an entry in view 1, and are about to lock it
