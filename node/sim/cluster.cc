@@ -276,7 +276,7 @@ void Cluster::Supervise(Node& node) {
     if (node.holds > 0 || !node.machine.has_power) continue;
     const host::Disk::Faults& disk = node.machine.disk.faults();
     const uint64_t failed_syncs = disk.failed_syncs;
-    node.may_fail = false;
+    node.may_fail = node.is_told_to_stop = false;
     node.process =
         &SpawnDistdb(host_, node.machine, node.name(),
                      {"serve", "--config=" + node.dir + "/node.textproto"});
@@ -285,7 +285,7 @@ void Cluster::Supervise(Node& node) {
     if (status == host::kKilled) continue;
     story_.Tell(node.name(), absl::StrCat("(exits with ", status, ")"));
     if (node.is_corrupted &&
-        absl::StrContains(node.process->output, "corrupt")) {
+        absl::StrContains(LastLineOf(*node.process), "corrupt")) {
       story_.Tell("operator", "removes the log of " + node.name());
       for (const std::string& file : LogFilesOf(node))
         std::filesystem::remove(file);
@@ -293,6 +293,10 @@ void Cluster::Supervise(Node& node) {
       node.may_fail = true;
     }
     const std::string& output = node.process->output;
+    // It cannot close its log on a disk that is full or hangs.
+    node.may_fail |=
+        node.is_told_to_stop &&
+        (status == 0 || plan_.Has(Act::kFullDisk) || plan_.Has(Act::kHungDisk));
     node.may_fail |= disk.failed_syncs > failed_syncs ||
                      (absl::StrContains(output, "No space left on device") &&
                       !absl::StrContains(output, "serving clients"));

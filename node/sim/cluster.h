@@ -48,9 +48,10 @@ struct Node {
   bool votes = false;
   bool serves = false;  // Under grants, only endpoints do.
   bool is_byzantine = false;
-  bool is_leaving = false;    // A command may have removed or replaced it.
-  int holds = 0;              // It is not started while there are any.
-  bool may_fail = false;      // A fault gives its process a cause to exit.
+  bool is_leaving = false;  // A command may have removed or replaced it.
+  int holds = 0;            // It is not started while there are any.
+  bool may_fail = false;    // A fault gives its process a cause to exit.
+  bool is_told_to_stop = false;
   bool is_corrupted = false;  // If it refuses its log, that is removed.
   host::Process* process = nullptr;
 };

@@ -14,6 +14,10 @@ for mode in ordered raft; do
   [[ $again == "$first" ]] || fail "$mode does not repeat in another directory"
 done
 
+# A replay that is cut short leaves no files.
+TMPDIR=$elsewhere "$sim" replay --seed=3 | head -n 1 >/dev/null
+while compgen -G "$elsewhere/distdb-sim-*" >/dev/null; do sleep 0.1; done
+
 # What a tape leaves out is a cluster without clients or faults.
 echo 'cluster_client answer=5' >"$TEST_TMPDIR/tape"
 told=$("$sim" replay --tape="$TEST_TMPDIR/tape" --check) || fail "$told"
@@ -27,4 +31,5 @@ refuses() { # TEXT ARGUMENTS...
 refuses 'pass --seeds=N' fuzz
 refuses 'no such flag' fuzz --seeds=1 --tamper
 refuses 'no such command' hashes --seeds=1
+refuses 'pass --seed=N or --tape=FILE' replay
 refuses 'violates nothing' shrink --tape="$TEST_TMPDIR/tape"

@@ -40,8 +40,10 @@ void Faults::ChooseByzantine() {
   Dice dice = action->dice;
   // The first voter has the most power, as it leads first.
   const bool is_first = dice.OneIn(3);
+  // Clients need a correct endpoint, and `members replace` is tried on voters.
+  const bool may_be_endpoint = plan_.endpoints > 1 && !plan_.Has(Act::kReplace);
   byzantine_ = cluster_.Pick(dice, [&](const Node& each) {
-    return each.votes && (!is_first || each.id == 1);
+    return is_first ? each.id == 1 : each.votes || may_be_endpoint;
   });
   byzantine_->is_byzantine = true;
   adversary_.emplace(dice).Follow(byzantine_->machine);
@@ -120,6 +122,8 @@ void Faults::Inject(Action action) {
       return BreakDisk(action, node);
     case Act::kCorruption:
       return Corrupt(action, node);
+    case Act::kPowerFailure:
+      return action.dice.OneIn(3) ? Blackout(action) : Stop(action, node);
     case Act::kStranger:
       return SendGarbage(action, node);
     case Act::kByzantine:
@@ -168,7 +172,7 @@ void Faults::Stop(Action& action, Node& node) {
   HoldDown(node, [&] {
     if (action.act == Act::kRestart) {
       Tell(action, node, "is stopped by SIGTERM");
-      node.may_fail = true;
+      node.is_told_to_stop = true;
       host_.Signal(process, SIGTERM);
       host_.AwaitEnd(process, host_.now() + 90 * kSecond);
       story_.Expect(Property::kLiveness, !process.is_alive(),
@@ -193,6 +197,16 @@ void Faults::Stop(Action& action, Node& node) {
     host_.Sleep(action.length);
     if (action.act == Act::kPowerFailure) node.machine.has_power = true;
   });
+}
+
+void Faults::Blackout(const Action& action) {
+  const std::vector<Node*> nodes = cluster_.Nodes();
+  for (Node* const node : nodes) {
+    Tell(action, *node, "has no power, like all others");
+    host_.CutPower(node->machine);
+  }
+  host_.Sleep(action.length);
+  for (Node* const node : nodes) node->machine.has_power = true;
 }
 
 void Faults::CutLinks(Action& action, const Node& node) {

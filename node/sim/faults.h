@@ -43,6 +43,7 @@ class Faults {
   // Holds the node down while `meanwhile` runs.
   void HoldDown(Node& node, absl::FunctionRef<void()> meanwhile);
   void Stop(Action& action, Node& node);
+  void Blackout(const Action& action);
   void CutLinks(Action& action, const Node& node);
   void BreakDisk(Action& action, Node& node);
   void Corrupt(Action& action, Node& node);

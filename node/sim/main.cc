@@ -3,9 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <initializer_list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -81,9 +83,28 @@ class Scratch {
   std::string path_;
 };
 
+// Removes `path` once this process and its children have ended, also by a signal or a crash.
+void RemoveAfterExit(const std::string& path) {
+  int ends[2];
+  if (pipe(ends) != 0) return;
+  std::fflush(nullptr);
+  if (fork() == 0) {
+    setsid();
+    for (const int fd : {STDOUT_FILENO, STDERR_FILENO, ends[1]}) close(fd);
+    for (char byte = 0; read(ends[0], &byte, 1) < 0 && errno == EINTR;)
+      continue;
+    std::error_code ignored;
+    fs::remove_all(path, ignored);
+    _exit(0);
+  }
+  close(ends[0]);
+}
+
 class Commands {
  public:
-  explicit Commands(const sim::Flags& flags) : flags_(flags) {}
+  explicit Commands(const sim::Flags& flags) : flags_(flags) {
+    RemoveAfterExit(root_.path());
+  }
 
   int Fuzz() const {
     return sim::Fuzz(
@@ -165,9 +186,8 @@ class Commands {
  private:
   static fs::path TemporaryDirectory() {
     const char* const given = std::getenv("TMPDIR");
-    return given != nullptr                ? given
-           : access("/dev/shm", W_OK) == 0 ? "/dev/shm"
-                                           : "/tmp";
+    if (given != nullptr && *given != '\0') return given;
+    return access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
   }
 
   static void CheckRepeats(sim::RunResult& result,
@@ -200,6 +220,20 @@ int Main(const std::vector<std::string>& arguments) {
       return Refuse(absl::StrCat(
           "--", word, ": this simulator has no such flag; see `help`"));
   }
+  const auto has_word = [&](std::initializer_list<absl::string_view> starts) {
+    return std::ranges::any_of(arguments, [&](const std::string& word) {
+      return std::ranges::any_of(starts, [&](absl::string_view start) {
+        return absl::StartsWith(word, start);
+      });
+    });
+  };
+  // The parser's own errors would offer what only //sim has.
+  if (!has_word({"fuzz", "replay", "shrink", "merge", "help", "--help"}))
+    return Refuse(
+        "no such command: expected fuzz, replay, shrink, merge or help");
+  if (has_word({"replay", "shrink"}) &&
+      !has_word({"--seed", "--tape", "--help"}))
+    return Refuse("pass --seed=N or --tape=FILE");
   absl::StatusOr<sim::Flags> flags = sim::ParseFlags(arguments);
   if (!flags.ok()) return Refuse(flags.status().message());
   flags->all_modes = false;  // That is what a seed does anyway.

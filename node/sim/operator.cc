@@ -79,8 +79,7 @@ void Operator::RunProcedures(bool has_healed) {
 void Operator::Carry(Act act) {
   switch (act) {
     case Act::kLead:
-      Run({"lead", absl::StrCat(cluster_.Pick(dice_)->id)}, /*may_kill=*/true);
-      return;
+      return Lead();
     case Act::kAdd:
       return Add(/*votes=*/!dice_.OneIn(3));
     case Act::kReplace:
@@ -172,7 +171,29 @@ void Operator::ExpectPrinted(const Words& words, absl::string_view text) {
                              " does not show its effect: ", text));
 }
 
+void Operator::PutAndDelete() {
+  const std::string key = absl::StrCat("note-", ++files_);
+  if (Run({"put", key, "written"}).status != 0) return;
+  ExpectPrinted({"get", key}, "written");
+  if (Run({"delete", key}).status != 0) return;
+  story_.Expect(Own().commands, !Prints({"get", key}, "written"),
+                "a delete has succeeded, but the key is there");
+}
+
+void Operator::Lead() {
+  const Node& node = *cluster_.Pick(dice_);
+  const host::Process* const process = node.process;
+  if (Run({"lead", absl::StrCat(node.id)}, /*may_kill=*/true).status != 0 ||
+      node.process != process || plan_.Has(Act::kByzantine))
+    return;
+  // It may have lost the lead again.
+  story_.Expect(Own().commands,
+                absl::StrContains(process->output, node.name() + " leads"),
+                "lead has succeeded, but the node has never led");
+}
+
 void Operator::LookAround() {
+  if (plan_.has_log() && dice_.OneIn(3)) PutAndDelete();
   Run(dice_.OneOf<Words>({{"status"},
                           {"status", "--json"},
                           {"nodes"},
@@ -293,12 +314,16 @@ void Operator::Undo() {
   // It may be refused, since full memory compacts the history.
   for (int tries = 0; tries < 4; ++tries) {
     if (Run(words, /*may_kill=*/true).status != 0) continue;
-    const RespValue found = RedisConnection(cluster_.PickServer(dice_).access)
-                                .Call({"MGET", prefix + "a", prefix + "b"});
+    RespValue found;
+    const bool has_answer = Persist(plan_, [&] {
+      found = RedisConnection(cluster_.PickServer(dice_).access)
+                  .Call({"MGET", prefix + "a", prefix + "b"});
+      return StatusOf(found).ok();
+    });
     return story_.Expect(
         Own().commands,
-        !StatusOf(found).ok() || (found.elements[0].text == "good" &&
-                                  found.elements[1].type == RespType::kNil),
+        has_answer && found.elements[0].text == "good" &&
+            found.elements[1].type == RespType::kNil,
         "an undo has succeeded, but the keys are not as they were");
   }
 }
@@ -371,6 +396,11 @@ void Operator::BackUpSurvivor() {
   story_.Expect(Own().readiness,
                 Persist(plan_, [&] { return pages.Get("/readyz") == 503; }),
                 "a node without a quorum keeps reporting ready");
+  story_.Expect(
+      Own().durability,
+      !StatusOf(RedisConnection(survivor.access).Call({"SET", "note", "alone"}))
+           .ok(),
+      "a node without a quorum acknowledges a write");
   story_.Expect(Own().commands, Run({"status"}).status != 0,
                 "status succeeds without a quorum");
   InsistOnBackup({"backup", "survivor-backup"});
@@ -383,8 +413,13 @@ void Operator::RenewCertificate(const Node& node) {
     cluster_.RenewOwnCertificate();
     return cluster_.CopyConfig(node);
   }
-  const host::Process& renewal = cluster_.StartLocalCommand(
-      {"certificate", "--renew", cluster_.ConfigPath(node.id)});
+  const Words words{"certificate", "--renew", cluster_.ConfigPath(node.id)};
+  if (dice_.OneIn(3)) {
+    host::Process& killed = cluster_.StartLocalCommand(words);
+    killed.calls_left = static_cast<int>(1 + dice_.Below(4));
+    host_.AwaitEnd(killed);
+  }
+  const host::Process& renewal = cluster_.StartLocalCommand(words);
   host_.AwaitEnd(renewal);
   story_.Expect(Property::kLiveness, renewal.status == 0,
                 "a certificate cannot be renewed");

@@ -50,6 +50,8 @@ class Operator {
   bool Prints(const Words& words, absl::string_view text);
   void ExpectPrinted(const Words& words, absl::string_view text);
 
+  void PutAndDelete();
+  void Lead();
   void LookAround();
   void Replace();
   void Remove();

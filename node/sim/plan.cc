@@ -53,6 +53,8 @@ void DrawCluster(Settings& draw, const sim::RunOptions& options, Plan& plan) {
   const int usual = plan.mode == kRaft ? 3 : 4;
   plan.voters = options.nodes.value_or(
       draw.OneOf({usual, usual, usual, usual, usual, usual, 1, 2, 3, 5}));
+  // Seven tolerate two faults, and take three times as long.
+  if (draw.Below(25) == 1 && !options.nodes.has_value()) plan.voters = 7;
   const int endpoints = draw.OneOf({0, 0, 1, 2});
   plan.endpoints = plan.mode == kOrdered ? endpoints : 0;
   plan.layout = draw.OneOf(

@@ -1,6 +1,9 @@
 #include "node/sim/restoration.h"
 
+#include <map>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/etcd/rpc.pb.h"
@@ -20,6 +23,25 @@ std::string Look(RedisConnection& redis) {
        redis.Call({"MGET", "plain", "expiring", "leased"}).elements)
     found += each.type == RespType::kNil ? '0' : '1';
   return found;
+}
+
+// The workload's keys and their values, or nothing if the read fails. Those of explorers and
+// locks may expire.
+std::optional<std::map<std::string, std::string>> ReadLastingKeys(
+    const Access& access) {
+  std::map<std::string, std::string> values;
+  EtcdConnection etcd(access);
+  for (const auto& [begin, end] :
+       {std::pair("k", "l"), std::pair("own-", "own."),
+        std::pair("plain", "plaio")}) {
+    etcdserverpb::RangeRequest request;
+    request.set_key(begin);
+    request.set_range_end(end);
+    etcdserverpb::RangeResponse response;
+    if (!etcd.Call("kv/range", request, &response).ok()) return std::nullopt;
+    for (const auto& each : response.kvs()) values[each.key()] = each.value();
+  }
+  return values;
 }
 
 bool WriteKeys(const Access& access) {
@@ -51,8 +73,12 @@ void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
   at_source.SetDice(dice.For("backup"));
   Operator::Words backup{"backup", kBackupFile};
   if (dice.OneIn(2)) backup.push_back("--format=etcd");
-  at_source.InsistOnBackup(backup);
   const Access old_access = source.PickServer(dice).access;
+  const auto before = ReadLastingKeys(old_access);
+  at_source.InsistOnBackup(backup);
+  // A write that has timed out may still have taken effect.
+  const bool is_known =
+      before.has_value() && ReadLastingKeys(old_access) == before;
   const bool brings_root = old_access.user == "root";
   source.ShutDown();
 
@@ -76,13 +102,16 @@ void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
           }
         }));
   }
-  const auto is_whole = [&] {
+  const auto new_access = [&] {
     Access access = target.PickServer(dice).access;
     if (brings_root) {
       access.user = old_access.user;
       access.password = old_access.password;
     }
-    RedisConnection redis(access);
+    return access;
+  };
+  const auto is_whole = [&] {
+    RedisConnection redis(new_access());
     return Look(redis) == "111";
   };
   Operator at_target(plan, &target, &host, &story);
@@ -104,6 +133,11 @@ void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
   story.Expect(Own().commands, Persist(plan, is_whole),
                "a restore has succeeded, but keys are missing");
   for (host::Process* const observer : observers) host.Kill(*observer);
+  if (!is_known) return;
+  story.Expect(
+      Own().commands,
+      Persist(plan, [&] { return ReadLastingKeys(new_access()) == before; }),
+      "a restore has succeeded, but the values differ from the old cluster's");
 }
 
 }  // namespace distdb::node_sim

@@ -14,7 +14,8 @@ const OwnProperties& Own() {
                                  sim::AddPropertyNamed("MutualExclusion"),
                                  sim::AddPropertyNamed("Isolation"),
                                  sim::AddPropertyNamed("OnlyGrantsWrite"),
-                                 sim::AddPropertyNamed("Authenticity")};
+                                 sim::AddPropertyNamed("Authenticity"),
+                                 sim::AddPropertyNamed("Durability")};
   return own;
 }
 
@@ -25,7 +26,7 @@ std::vector<Property> AllChecked() {
       kConvergence,        kLiveness,       kCrash,          kHang,
       kNondeterminism,     Own().readiness, Own().commands,  Own().revocation,
       Own().whole_restore, Own().locks,     Own().isolation, Own().grants,
-      Own().authenticity};
+      Own().authenticity,  Own().durability};
 }
 
 void Story::Tell(absl::string_view who, absl::string_view what) {

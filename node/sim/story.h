@@ -28,6 +28,7 @@ struct OwnProperties {
   Property isolation;  // Others do not disturb a client.
   Property grants;
   Property authenticity;
+  Property durability;
 };
 const OwnProperties& Own();
 std::vector<Property> AllChecked();

@@ -140,6 +140,7 @@ absl::Status Workload::UseRedis(Client& client, RedisConnection& redis) {
     kDelete,
     kReadAll,
     kPipeline,
+    kKeep,
     kSwap,
     kWatch,
     kScript
@@ -149,6 +150,7 @@ absl::Status Workload::UseRedis(Client& client, RedisConnection& redis) {
   std::vector<RespValue> values;
   if (kind == kReadAll) return ReadAll(client, redis, values);
   if (kind == kPipeline) return SendPipeline(client, redis);
+  if (kind == kKeep) return WriteToKeep(client, redis);
   if (kind == kWatch) return WatchAndSet(client, redis);
   if (kind == kScript) return RunScript(client, redis);
   constexpr const char* kNames[] = {"GET", "SET", "MSET", "DEL"};
@@ -233,6 +235,29 @@ absl::Status Workload::SendPipeline(Client& client, RedisConnection& redis) {
                 absl::StrCat("a pipeline did not see its own writes in order: ",
                              client.who, " got ", seen));
   return absl::OkStatus();
+}
+
+absl::Status Workload::WriteToKeep(Client& client, RedisConnection& redis) {
+  const std::string key = "own-" + history_.NewValue(0);
+  Words words{"SET", key, "1"};
+  if (client.dice.OneIn(2)) words.insert(words.end(), {"EX", "100000"});
+  const absl::Status status = StatusOf(redis.Call(std::move(words)));
+  if (status.ok()) kept_.push_back(key);
+  return status;
+}
+
+std::optional<std::string> Workload::FindLostWrite(const Node& node) const {
+  if (kept_.empty() || plan_.mode == Mode::kBroadcast ||
+      MayReadForgedValues(plan_))
+    return std::nullopt;
+  Words words{"MGET"};
+  words.insert(words.end(), kept_.begin(), kept_.end());
+  const RespValue found = RedisConnection(node.access).Call(std::move(words));
+  if (!StatusOf(found).ok()) return found.text;
+  for (size_t i = 0; i < kept_.size(); ++i) {
+    if (found.elements.at(i).text != "1") return kept_[i];
+  }
+  return std::nullopt;
 }
 
 absl::Status Workload::UseEtcd(Client& client, EtcdConnection& etcd) {

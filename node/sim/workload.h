@@ -4,6 +4,7 @@
 #define DISTDB_NODE_SIM_WORKLOAD_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,8 @@ class Workload {
 
   // Writes a key at the node, reads all shared keys there into `values`, and tries the etcd API.
   absl::Status Probe(const Node& node, std::vector<RespValue>& values);
+  // An acknowledged key that the node lacks, or why it does not answer.
+  std::optional<std::string> FindLostWrite(const Node& node) const;
   void Check();
 
  private:
@@ -66,6 +69,7 @@ class Workload {
   absl::Status WatchAndSet(Client& client, RedisConnection& redis);
   absl::Status RunScript(Client& client, RedisConnection& redis);
   absl::Status SendPipeline(Client& client, RedisConnection& redis);
+  absl::Status WriteToKeep(Client& client, RedisConnection& redis);
   absl::Status UseEtcd(Client& client, EtcdConnection& etcd);
   absl::Status CompareAndPut(Client& client, EtcdConnection& etcd);
 
@@ -78,6 +82,8 @@ class Workload {
   LockLog locks_;
   std::vector<host::Process*> writers_;
   std::vector<host::Process*> listeners_;
+  std::vector<std::string>
+      kept_;  // Keys that are written once, and acknowledged.
   bool is_stopped_ = false;
   bool has_written_ = false;
 };

@@ -147,12 +147,21 @@ class World {
         absl::StrCat(
             node.name(),
             " does not serve long after the faults have ended: ", why));
-    if (node.serves) return;
-    story_.Expect(
-        Own().grants,
-        !StatusOf(RedisConnection(node.access).Call({"SET", "probe", "2"}))
-             .ok(),
-        node.name() + " writes without a grant");
+    if (node.serves) return AwaitWrites(node);
+    const absl::Status written =
+        StatusOf(RedisConnection(node.access).Call({"SET", "probe", "2"}));
+    story_.Expect(Own().grants, !written.ok() && !MayTakeEffect(written),
+                  node.name() + " does not refuse a write without a grant");
+  }
+
+  void AwaitWrites(const Node& node) {
+    std::optional<std::string> lost;
+    Persist(plan_, [&] {
+      return !(lost = workload_.FindLostWrite(node)).has_value();
+    });
+    story_.Expect(Own().durability, !lost.has_value(),
+                  absl::StrCat(node.name(), " lacks an acknowledged write: ",
+                               lost.value_or("")));
   }
 
   void AwaitConvergence() {

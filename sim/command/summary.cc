@@ -64,10 +64,11 @@ void PrintCoverage(const Results& results, std::FILE* out) {
   for (const auto& [why, seeds] : results.untraced) {
     tell("no trace", seeds, why);
   }
-  tell("excused", results.excused,
-       "Liveness was waived for a write rejected with RESOURCE_EXHAUSTED, "
-       "because a faulty member's watermark lagged, which blocks garbage "
-       "collection of retained payloads");
+  if (results.excused > 0)
+    tell("excused", results.excused,
+         "Liveness was waived for a write rejected with RESOURCE_EXHAUSTED, "
+         "because a faulty member's watermark lagged, which blocks garbage "
+         "collection of retained payloads");
   if (results.gave_up == 0) return;
   tell("given up", results.gave_up,
        "the search for a linearization took too long, so a violation of "
