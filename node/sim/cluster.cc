@@ -277,6 +277,7 @@ void Cluster::Supervise(Node& node) {
     const host::Disk::Faults& disk = node.machine.disk.faults();
     const uint64_t failed_syncs = disk.failed_syncs;
     node.may_fail = node.is_told_to_stop = false;
+    if (node.process != nullptr) node.earlier_output += node.process->output;
     node.process =
         &SpawnDistdb(host_, node.machine, node.name(),
                      {"serve", "--config=" + node.dir + "/node.textproto"});

@@ -54,6 +54,7 @@ struct Node {
   bool is_told_to_stop = false;
   bool is_corrupted = false;  // If it refuses its log, that is removed.
   host::Process* process = nullptr;
+  std::string earlier_output;  // Of its processes before that.
 };
 
 // The segments and snapshots, oldest first.

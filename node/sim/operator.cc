@@ -182,13 +182,13 @@ void Operator::PutAndDelete() {
 
 void Operator::Lead() {
   const Node& node = *cluster_.Pick(dice_);
-  const host::Process* const process = node.process;
   if (Run({"lead", absl::StrCat(node.id)}, /*may_kill=*/true).status != 0 ||
-      node.process != process || plan_.Has(Act::kByzantine))
+      plan_.Has(Act::kByzantine))
     return;
-  // It may have lost the lead again.
+  // It may have lost the lead again. Also, a leader that restarts keeps it until the view ends.
   story_.Expect(Own().commands,
-                absl::StrContains(process->output, node.name() + " leads"),
+                absl::StrContains(node.earlier_output + node.process->output,
+                                  node.name() + " leads"),
                 "lead has succeeded, but the node has never led");
 }
 
