@@ -241,7 +241,7 @@ absl::Status Workload::WriteToKeep(Client& client, RedisConnection& redis) {
   const std::string key = "own-" + history_.NewValue(0);
   Words words{"SET", key, "1"};
   if (client.dice.OneIn(2)) words.insert(words.end(), {"EX", "100000"});
-  const absl::Status status = StatusOf(redis.Call(std::move(words)));
+  absl::Status status = StatusOf(redis.Call(std::move(words)));
   if (status.ok()) kept_.push_back(key);
   return status;
 }
