@@ -132,8 +132,14 @@ void Faults::Inject(Action action) {
       if (plan_.layout != Plan::Layout::kLoopback && action.dice.OneIn(4))
         StartTwin(node);
       adversary_->Strike();
-      if (action.dice.OneIn(2)) Flap(node, action.dice);
-      return;
+      if (action.dice.OneIn(2)) return Flap(node, action.dice);
+      // The adversary also controls the network between correct nodes.
+      action.act = Act::kCutLink;
+      action.length = plan_.heals_at - host_.now();
+      return CutLinks(action,
+                      *cluster_.Pick(action.dice, [&](const Node& each) {
+                        return &each != &node;
+                      }));
     default:
       return Stop(action, node);
   }

@@ -252,6 +252,7 @@ void Operator::Replace() {
     story_.Tell("operator", old.name() + " is dead");
     ++old.holds;
     if (old.is_up()) host_.Kill(*old.process);
+    AwaitFaultsOf(old);
   } else if (!dice_.OneIn(4)) {
     story_.Tell("fault", old.name() + " keeps stalling and losing its links");
     faltering = &host_.Spawn(
@@ -282,6 +283,12 @@ void Operator::Remove() {
   ++node.holds;
   if (node.is_up() && !host_.AwaitEnd(*node.process, host_.now() + 5 * kSecond))
     host_.Kill(*node.process);
+  AwaitFaultsOf(node);
+}
+
+// A stranger may still listen at its address.
+void Operator::AwaitFaultsOf(const Node& held) {
+  while (held.holds > 1) host_.Sleep(100 * kMillisecond);
 }
 
 void Operator::BackUp() {

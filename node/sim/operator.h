@@ -55,6 +55,7 @@ class Operator {
   void LookAround();
   void Replace();
   void Remove();
+  void AwaitFaultsOf(const Node& held);
   void BackUp();
   void Undo();
   void Compact();
