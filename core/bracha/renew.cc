@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/bracha/engine.h"
+#include "core/knob.h"
 #include "core/snapshot/snapshot.h"
 
 namespace distdb::bracha {
@@ -27,11 +28,12 @@ void Engine::RenewOld(Effects& effects) {
       journal_.full() || snapshots_.IsMakingRoom()) {
     return;
   }
-  const size_t records_max = std::min(
-      Renewal::kRoundRecords, Loads::PerPeerMax(config_.nodes, config_.window));
+  const size_t records_max =
+      std::min(Lowered(Knob::kRenewalRecords, Renewal::kRoundRecords),
+               Loads::PerPeerMax(config_.nodes, config_.window));
   Dot& at = renewal_.at;
   while (IsRenewing() && renewal_.under_way < records_max &&
-         renewal_.bytes < Renewal::kRoundBytes) {
+         renewal_.bytes < Lowered(Knob::kRenewalBytes, Renewal::kRoundBytes)) {
     const Stream& stream = StreamOf(at.origin);
     at.seq = stream.NextBefore(renewal_.before, at.seq);
     if (at.seq == stream.low()) {

@@ -8,6 +8,7 @@
 #include "core/check.h"
 #include "core/fields.h"
 #include "core/foreign_record.h"
+#include "core/knob.h"
 #include "core/value_fields.h"
 
 namespace distdb::broadcast {
@@ -199,8 +200,9 @@ void Broadcast::HandlePull(NodeId from, const InstanceId& id,
   int payloads = 0;
   size_t bytes = 0;
   for (auto it = stream.payloads.lower_bound(id.seq);
-       it != stream.payloads.end() && payloads < kChunkPayloadsMax &&
-       bytes < kChunkBytesMax;
+       it != stream.payloads.end() &&
+       payloads < Lowered(Knob::kBroadcastChunkPayloads, kChunkPayloadsMax) &&
+       bytes < Lowered(Knob::kBroadcastChunkBytes, kChunkBytesMax);
        ++it) {
     const bool is_applied =
         it->first <= last || stream.durable_beyond.contains(it->first);

@@ -13,6 +13,7 @@
 #include "core/etcd/read.h"
 #include "core/etcd/refusals.h"
 #include "core/fields.h"
+#include "core/knob.h"
 #include "core/store/glob.h"
 #include "core/store/history.h"
 #include "core/store/leases.h"
@@ -119,8 +120,9 @@ class Applier {
   }
   Outcome operator()(const EndLeases&) {
     Leases& leases = *store_.leases();
-    for (int i = 0;
-         i < Store::kExpiredMax && leases.next_end() <= store_.time(); ++i) {
+    for (int i = 0; i < Lowered(Knob::kExpiredLeases, Store::kExpiredMax) &&
+                    leases.next_end() <= store_.time();
+         ++i) {
       store_.BeginWrite();
       End(leases.NextToEnd());
     }

@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "core/check.h"
+#include "core/knob.h"
 #include "core/little_endian.h"
 
 namespace distdb {
@@ -58,7 +59,9 @@ absl::StatusOr<Record> DecodeRecord(absl::string_view bytes, Token token,
   const absl::string_view payload = reader.ReadBytes(reader.remaining());
   if ((first & kPayloadBit) != 0) {
     record.payload =
-        source != nullptr && payload.size() >= kLeftOnDiskBytes
+        source != nullptr &&
+                payload.size() >=
+                    Lowered(Knob::kLoadedPayloadBytes, kLeftOnDiskBytes)
             ? Payload::OnDisk(source, token.value(), payload.size())
             : Payload(std::string(payload));
   } else if (!payload.empty()) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/check.h"
+#include "core/knob.h"
 #include "core/log/log_recovery.h"
 
 namespace distdb {
@@ -229,7 +230,9 @@ absl::Status SegmentedLog::Sync() const {
 
 size_t SegmentedLog::Removals() const {
   const size_t removable = mark_synced_ ? unneeded_.size() : removable_;
-  return work_.removes_all ? removable : std::min(removable, kRemovalsPerSync);
+  return work_.removes_all ? removable
+                           : std::min(removable, Lowered(Knob::kRemovedSegments,
+                                                         kRemovalsPerSync));
 }
 
 absl::Status SegmentedLog::EndSync() {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/knob.h"
+
 namespace distdb::ordered {
 namespace {
 
@@ -66,7 +68,8 @@ bool CheckpointStore::Serve(NodeId to, const Get& get, Time now,
   if (get.index == 0 || found == all_.end()) return false;
   if (!found->served_at.has_value()) found->first_served_at = now;
   found->served_at = now;
-  const uint64_t count = std::min<uint64_t>(get.count, kPiecesMax);
+  const uint64_t count = std::min<uint64_t>(
+      get.count, Lowered(Knob::kCheckpointPieces, kPiecesMax));
   for (uint64_t i = 0; i < count && get.piece + i < found->runs.size(); ++i) {
     const Token token = found->runs[get.piece + i];
     NodeSet& wanting = wanted_[token];
@@ -93,7 +96,7 @@ std::optional<CheckpointStore::Served> CheckpointStore::Take(Token record) {
 
 bool CheckpointStore::NoteUnread(Token record) {
   wanted_.erase(record);  // It is asked for again.
-  return ++unread_[record] == kUnreadMax;
+  return ++unread_[record] == Lowered(Knob::kCheckpointReadErrors, kUnreadMax);
 }
 
 }  // namespace distdb::ordered

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/check.h"
+#include "core/knob.h"
 #include "core/ordered/disk_status.h"
 
 namespace distdb::ordered {
@@ -128,7 +129,8 @@ void Configuration::Adopt(const Members& members, const Place& place) {
   if (certificate_.has_value() && certificate_->view == first_view_.view) {
     first_view_ = history_[members.number] = *certificate_;
   }
-  if (history_.size() > kHistoryMax) history_.erase(history_.begin());
+  if (history_.size() > Lowered(Knob::kKeptCertificates, kHistoryMax))
+    history_.erase(history_.begin());
   certificate_.reset();
   pending_.reset();
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <string>
 #include <vector>
@@ -28,6 +29,10 @@ class StarvedEndpointTest : public ::testing::Test {
 
   void SetUp() override {
     ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group_));
+    group_.SetGrant(0, "load",
+                    Grant{NodeSet::Of(NodeId(0)), {"load"}, 1 << 20});
+    cluster_.Run(5 * kSecond);
+    ASSERT_EQ(group_.Leader(), kFirstLeader);
     view_ = EngineOf(group_, 0).view();
     cluster_.DropWhere([](const InFlight& sent) {
       return sent.from == kFirstLeader && sent.to == kEndpoint;
@@ -60,6 +65,25 @@ class StarvedEndpointTest : public ::testing::Test {
                       [](const Reply& reply) { return reply.status.ok(); }));
   }
 
+  // The leader orders 200 entries a second, for five seconds. Returns the most of them that `node`
+  // has lacked. `meanwhile` runs every 50 ms.
+  Index LagUnderLoad(int node, const std::function<void()>& meanwhile) {
+    const Write write{{{.kind = MutationKind::kPut, .key = "load"}}};
+    const Index first = EngineOf(group_, 0).applied();
+    Index lag = 0;
+    for (uint64_t step = 1; step <= 1'000; ++step) {
+      cluster_.Step(0,
+                    Request{ClientId(1), RequestId(step + 1'000'000), write});
+      if (step % 10 == 0) meanwhile();
+      cluster_.Run(5 * kMillisecond);
+      const Index applied = EngineOf(group_, 0).applied();
+      lag = std::max(
+          lag, applied - std::min(applied, EngineOf(group_, node).applied()));
+    }
+    EXPECT_GE(EngineOf(group_, 0).applied(), first + 900);
+    return lag;
+  }
+
   ChangingCluster group_{Mode::kOrdered, 4};
   Cluster& cluster_ = group_.cluster();
   View view_ = 0;
@@ -67,6 +91,48 @@ class StarvedEndpointTest : public ::testing::Test {
 
 TEST_F(StarvedEndpointTest, ASilentLeaderCostsNoAnswer) {
   EXPECT_EQ(CountAnswers([] {}), 2 * kSeconds);
+}
+
+// The leader keeps two voters from confirming its commits: one gets no seal and cannot vote,
+// and one lacks the leader's vote.
+TEST_F(StarvedEndpointTest, AVoterWithoutSealsCostsNoAnswer) {
+  cluster_.DropWhere([](const InFlight& sent) {
+    const MessageKind kind = sent.message.kind;
+    return sent.from == kFirstLeader &&
+           (sent.to == 3 ? kind == MessageKind::kSeal
+                         : sent.to != 2 && kind == MessageKind::kAccept);
+  });
+  EXPECT_EQ(CountAnswers([] {}), 2 * kSeconds);
+  EXPECT_EQ(EngineOf(group_, 0).applied(), EngineOf(group_, 2).applied());
+}
+
+// As if the leader sealed other indexes for each voter.
+TEST_F(StarvedEndpointTest, VotesThatAllDifferCostLittleTime) {
+  cluster_.DropWhere([this](const InFlight& sent) {
+    if (sent.to != kEndpoint) return false;
+    if (sent.from == kFirstLeader) return true;
+    if (sent.message.kind != MessageKind::kAccept) return false;
+    const Index index = ReadNumbers<Accept>(sent.message.digest).index;
+    return index >= EngineOf(group_, sent.from).applied() &&
+           index % 4 != static_cast<Index>(sent.from);
+  });
+  EXPECT_LT(LagUnderLoad(kEndpoint, [] {}), 200u);
+}
+
+TEST_F(StarvedEndpointTest, AVoterDoesNotWaitForEntriesThatTrickleIn) {
+  std::deque<Message> withheld;
+  cluster_.DropWhere([&](const InFlight& sent) {
+    if (sent.from != kFirstLeader || sent.to != 3) return false;
+    if (sent.message.kind == MessageKind::kOrder)
+      withheld.push_back(sent.message);
+    return true;
+  });
+  const auto trickle = [&] {
+    if (withheld.empty()) return;
+    cluster_.Inject(kFirstLeader, 3, withheld.front());
+    withheld.pop_front();
+  };
+  EXPECT_LT(LagUnderLoad(3, trickle), 200u);
 }
 
 TEST_F(StarvedEndpointTest, EntriesThatNeverCommitCostNoAnswer) {

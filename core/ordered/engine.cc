@@ -192,7 +192,12 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       } else if (normal_case_.HandleOrder(from, message, effects) &&
                  node_.configuration.IsVoter()) {
         // Only a voter may wait for the leader, because only a voter can depose it.
-        behind_since_ = node_.now;
+        // It stops waiting once a correct voter is far ahead.
+        const NodeSet ahead = node_.OtherVoters().Where([this](NodeId voter) {
+          return node_.peers.CommitIndexOf(voter) >
+                 node_.log.last_index() + kReorderMax;
+        });
+        if (ahead.size() <= node_.quorums().faults) behind_since_ = node_.now;
       }
       break;
     case MessageKind::kDigests:

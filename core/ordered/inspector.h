@@ -20,6 +20,7 @@ class Inspector {
   View view() const { return engine_.node_.view(); }
   const Beginning& begun() const { return engine_.node_.views.installed(); }
   Index window() const { return engine_.node_.Window(); }
+  Duration timeout() const { return engine_.monitor_.Timeout(); }
   Notary notary() const { return engine_.node_.notary(); }
   const NormalCase& normal_case() const { return engine_.normal_case_; }
   const LogFetcher& fetcher() const { return engine_.fetcher_; }

@@ -10,6 +10,7 @@
 
 #include "core/check.h"
 #include "core/digest.h"
+#include "core/knob.h"
 #include "core/largest.h"
 #include "core/node_set.h"
 #include "core/numbers.h"
@@ -158,11 +159,12 @@ void LogFetcher::GuessPrefix() {
   const sequence::Log& entries = node_.log.entries();
   const Index fork = draft_.fork.index;
   const Index head = fetch_.target.head.index;
-  if (!node_.HasProtocol2() || head <= fork + kGuessedMin ||
+  if (!node_.HasProtocol2() ||
+      head <= fork + Lowered(Knob::kFetchGuessedEntries, kGuessedMin) ||
       fork < entries.base() || !node_.log.Has(draft_.fork))
     return;
   const Index end = std::min(entries.last(), head - 1);
-  if (end < fork + kGuessedMin ||
+  if (end < fork + Lowered(Knob::kFetchGuessedEntries, kGuessedMin) ||
       entries.BytesBetween(fork, end) <= node_.config.ordered.fetch_bytes)
     return;
   fetch_.is_guessed = true;
@@ -296,7 +298,8 @@ LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
   timeout_ =
       std::clamp(2 * timeout_, interval, node_.config.resend_interval_max);
   if (draft_.last() > fetch_.asked_after &&
-      fetch_.short_answers++ < kShortAnswersMax) {
+      fetch_.short_answers++ <
+          Lowered(Knob::kFetchShortAnswers, kShortAnswersMax)) {
     Request(effects);
     return Failure::kNone;
   }
@@ -435,7 +438,8 @@ void LogFetcher::HandleDigests(NodeId from, const Message& message,
   expected.Add(*node_.config.digester, message.payload.bytes());
   // After a short or a false answer, the next retry changes the source.
   const bool is_full =
-      message.payload.size() >= kDigestsPerAnswer * sizeof(Digest::bytes);
+      message.payload.size() >=
+      Lowered(Knob::kFetchedDigests, kDigestsPerAnswer) * sizeof(Digest::bytes);
   if (expected.IsProven() || (expected.IsCollecting() && is_full))
     Request(effects);
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/knob.h"
 #include "core/little_endian.h"
 #include "core/node_set.h"
 #include "core/numbers.h"
@@ -34,7 +35,8 @@ const Beginning* CertificateAfter(const NodeState& node, View view) {
 void SendDigests(const NodeState& node, const Draft* draft, const Ask& ask,
                  NodeSet to, Effects& effects) {
   if (ask.after < node.log.chain().base() || ask.after >= ask.index) return;
-  const Index last = std::min(ask.index, ask.after + kDigestsPerAnswer);
+  const Index last = std::min(
+      ask.index, ask.after + Lowered(Knob::kFetchedDigests, kDigestsPerAnswer));
   std::string digests;
   for (Index index = ask.after + 1; index <= last; ++index) {
     const bool is_drafted = draft != nullptr && index > draft->fork.index;

@@ -51,7 +51,8 @@ struct Seal {
 };
 
 // "I vote for this log, and have it on disk." With the digest. `locked`: and I know that
-// most nodes have accepted it up to there.
+// most nodes have accepted it up to there. A node that has committed more than it has voted
+// for names its committed log instead.
 struct Accept {
   static constexpr MessageKind kKind = MessageKind::kAccept;
   View view = 0;

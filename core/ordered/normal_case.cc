@@ -1,6 +1,7 @@
 #include "core/ordered/normal_case.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -8,6 +9,7 @@
 
 #include "core/check.h"
 #include "core/digest.h"
+#include "core/knob.h"
 #include "core/little_endian.h"
 #include "core/numbers.h"
 #include "core/ordered/limits.h"
@@ -21,6 +23,12 @@ namespace {
 
 // In a vote, this stands for any greater distance.
 constexpr uint32_t kUnrecordedMax = std::numeric_limits<uint32_t>::max();
+
+// Peers take a report for a vote in the installed view. So that view must be on disk, and the log
+// its leader's: a checkpoint may be of a later view.
+bool MayReportCommits(const VotedLog& log, const Wal& wal) {
+  return wal.IsViewDurable() && log.applied_index() > log.foreign_index();
+}
 
 }  // namespace
 
@@ -92,6 +100,22 @@ void NormalCase::Advance(Effects& effects) {
 }
 
 void NormalCase::Retransmit(NodeSet to, Effects& effects) {
+  // A node fetches a log that f + 1 voters name, and a leader can keep all their votes different.
+  // So a node that lags also gets the roundest committed index that it lacks.
+  const Index applied = log_.applied_index();
+  for (const NodeId peer : to) {
+    const Index known = peers_.CommitIndexOf(peer);
+    if (applied <= known + kReorderMax || !node_.configuration.IsVoter() ||
+        !MayReportCommits(log_, wal_))
+      continue;
+    const Index index = applied & ~(std::bit_floor(applied ^ known) - 1);
+    const Digest* const digest = log_.chain().At(index);
+    if (index == applied || digest == nullptr) continue;
+    node_.Send(NodeSet::Of(peer),
+               Accept{node_.installed_view(), index, index, /*locked=*/0,
+                      kUnrecordedMax},
+               effects, WriteDigest(*digest));
+  }
   SendVote(to, effects);
   if (node_.IsLeading() &&
       sealed_index_ != node_.views.installed().place.index) {
@@ -131,7 +155,8 @@ bool NormalCase::HandleOrder(NodeId from, const Message& message,
   }
   const Index last = log_.last_index();
   if (order.index != last + 1) {
-    if (order.index > last && order.index <= last + kReorderMax) {
+    if (order.index > last &&
+        order.index <= last + Lowered(Knob::kReorderedEntries, kReorderMax)) {
       // A fetch may have moved the log past those that wait.
       out_of_order_.erase(out_of_order_.begin(),
                           out_of_order_.upper_bound(last));
@@ -401,8 +426,12 @@ void NormalCase::SendVote(NodeSet to, Effects& effects) {
   }
   // A vote for a log that was replaced must not be reported as committed.
   const Place& head = log_.accepted_head().place;
-  const Place vote =
+  Place vote =
       log_.Has(head) ? Place{log_.accepted_index(), head.digest} : Place();
+  // A commit counts only with its digest. Else a leader that withholds its seals from one voter,
+  // and its votes from another node, would leave that node without f + 1 reports.
+  if (vote.index < reported_index_ && MayReportCommits(log_, wal_))
+    vote = log_.chain().PlaceAt(reported_index_);
   node_.Send(to,
              Accept{node_.installed_view(), vote.index, reported_index_,
                     log_.locked_index(), unrecorded},

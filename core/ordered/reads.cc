@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/knob.h"
 
 namespace distdb::ordered {
 namespace {
@@ -19,7 +20,8 @@ Look Reads::Ask(Time now, std::optional<Index> own) {
   asked_at_ = now;
   // Where nothing is applied for long, the last one gives way to a later one, which is
   // enough for its reads, too.
-  if (rounds_.size() == kRoundsMax) rounds_.pop_back();
+  if (rounds_.size() == Lowered(Knob::kReadRounds, kRoundsMax))
+    rounds_.pop_back();
   Round round{.ticket = ticket_,
               .asked_at = now,
               .answers = std::vector<std::optional<Index>>(

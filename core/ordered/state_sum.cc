@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/knob.h"
 #include "core/ordered/proofs.h"
 #include "core/store/entries_codec.h"
 #include "core/types.h"
@@ -43,7 +44,9 @@ absl::Status StateSum::Add(absl::string_view run) {
 
 void StateSum::Fold(const Digest& digest) {
   AppendDigest(open_, digest);
-  if (open_.size() < kFoldedAtOnce * sizeof(Digest::bytes)) return;
+  if (open_.size() <
+      Lowered(Knob::kFoldedDigests, kFoldedAtOnce) * sizeof(Digest::bytes))
+    return;
   folded_ = digester_->Compute(InstanceId{.seq = Seq(1)}, open_);
   open_.clear();
   AppendDigest(open_, folded_);

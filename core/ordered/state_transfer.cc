@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/knob.h"
 #include "core/largest.h"
 #include "core/numbers.h"
 #include "core/ordered/checkpoint_store.h"
@@ -88,7 +89,9 @@ void StateTransfer::TryNextSource(Effects& effects) {
 void StateTransfer::Request(Effects& effects) {
   const uint64_t first = download_.pieces.size();
   DISTDB_CHECK(first < total_, "only missing pieces are requested");
-  const uint64_t count = std::min(CheckpointStore::kPiecesMax, total_ - first);
+  const uint64_t count =
+      std::min(Lowered(Knob::kCheckpointPieces, CheckpointStore::kPiecesMax),
+               total_ - first);
   progress_at_ = node_.now;
   requested_ = first + count;
   node_.Send(

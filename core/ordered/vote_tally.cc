@@ -57,9 +57,17 @@ void VoteTally::Add(NodeId from, const Accept& accept, const Digest& digest) {
   if (!votes.empty() && votes.back().place == place) {
     votes.back().commit_index = std::max(votes.back().commit_index, committed);
   } else if (votes.empty() || votes.back().place.index < place.index) {
-    if (votes.size() >= configuration_.limits().queued_votes) votes.pop_front();
     votes.push_back({place, committed});
+  } else if (committed > 0 && committed == place.index &&
+             place.index < votes.back().place.index) {
+    // The report for a node that lags (NormalCase::Retransmit) replaces the votes that it covers.
+    while (votes.front().place.index <= place.index) votes.pop_front();
+    votes.push_front({place, committed});
   }
+  if (votes.size() <= configuration_.limits().queued_votes) return;
+  const bool keeps_first = votes.size() > 2 && votes.front().commit_index ==
+                                                   votes.front().place.index;
+  votes.erase(votes.begin() + (keeps_first ? 1 : 0));
 }
 
 void VoteTally::Count(View view) {

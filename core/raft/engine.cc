@@ -19,6 +19,7 @@
 #include "core/event.h"
 #include "core/fault.h"
 #include "core/foreign_record.h"
+#include "core/knob.h"
 #include "core/node_set.h"
 #include "core/numbers.h"
 #include "core/raft/recovery.h"
@@ -402,7 +403,8 @@ void Engine::ApplyCommitted(Effects& effects) {
   // Without followers no acknowledgement compacts the log, and a burst of writes cannot wait for
   // the next heartbeat.
   const bool is_urgent = node_.IsLeader() && node_.others().empty() &&
-                         node_.log.entries().bytes() >= kSoleLogBytesMax;
+                         node_.log.entries().bytes() >=
+                             Lowered(Knob::kRaftSoleLogBytes, kSoleLogBytesMax);
   Compact(is_urgent ? replication_.ReplicatedIndex()
                     : node_.compactor.replicated_index());
 }

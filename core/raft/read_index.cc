@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/knob.h"
 #include "core/node_set.h"
 
 namespace distdb::raft {
@@ -26,7 +27,8 @@ void ReadIndex::HandleGrant(uint64_t ticket, Index index) {
   if (ticket <= readable_ || ticket > requested_) return;
   // With a full disk, nothing is applied for long. A later grant covers the
   // reads of the one that it replaces.
-  if (grants_.size() == kGrantsMax) grants_.pop_back();
+  if (grants_.size() == Lowered(Knob::kRaftReadGrants, kGrantsMax))
+    grants_.pop_back();
   grants_.push_back({ticket, index});
   Release();
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/knob.h"
 
 namespace distdb::raft {
 namespace {
@@ -271,7 +272,8 @@ Replication::Match Replication::HandleAppended(NodeId from,
   if (index < progress.match || index > log_.last_index()) return Match::kStale;
   if (index == progress.match) return Match::kSame;
   progress.in_flight_max =
-      std::min(progress.in_flight_max + (index - progress.match), kInFlightMax);
+      std::min(progress.in_flight_max + (index - progress.match),
+               Lowered(Knob::kRaftInFlight, kInFlightMax));
   progress.match = index;
   progress.match_round = round_;
   progress.rejected = 0;
@@ -290,8 +292,11 @@ void Replication::HandleDiffers(NodeId from, const Differs& differs,
   // The hint skips a whole term, which may include entries that are known to match.
   const Index next = std::max(differs.next, progress.match + 1);
   if (is_stale || next >= rejected) return;
-  if (progress.is_pipelining && progress.next - next > kInFlightAfterGap) {
-    progress.in_flight_max = kInFlightAfterGap;
+  if (progress.is_pipelining &&
+      progress.next - next >
+          Lowered(Knob::kRaftInFlightAfterGap, kInFlightAfterGap)) {
+    progress.in_flight_max =
+        Lowered(Knob::kRaftInFlightAfterGap, kInFlightAfterGap);
   }
   progress.is_pipelining = false;
   progress.next = next;

@@ -6,6 +6,7 @@
 
 #include "core/check.h"
 #include "core/fault.h"
+#include "core/knob.h"
 #include "core/node_set.h"
 #include "core/numbers.h"
 #include "core/raft/messages.h"
@@ -40,7 +41,8 @@ bool SnapshotReceiver::HandlePart(NodeId from, const Message& message,
     }
     if (!Start(from, message, effects)) return false;
   } else if (part.part < received_.parts && part.part > entries.size() &&
-             part.part <= entries.size() + kPartsInFlightMax) {
+             part.part <= entries.size() + Lowered(Knob::kRaftSnapshotParts,
+                                                   kPartsInFlightMax)) {
     out_of_order_.emplace(part.part, message.payload);
     while (auto next = out_of_order_.extract(entries.size() + 1)) {
       entries.push_back(std::move(next.mapped()));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/check.h"
+#include "core/knob.h"
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/raft/messages.h"
@@ -46,7 +47,9 @@ void SnapshotSender::LoadParts(Effects& effects) {
   const size_t end =
       acknowledged_ == 0
           ? 1
-          : std::min(records.size(), acknowledged_ + kPartsInFlightMax);
+          : std::min(records.size(),
+                     acknowledged_ +
+                         Lowered(Knob::kRaftSnapshotParts, kPartsInFlightMax));
   while (next_part_ < end) effects.load.push_back(records[next_part_++]);
 }
 

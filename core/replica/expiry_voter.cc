@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/check.h"
+#include "core/knob.h"
 
 namespace distdb {
 
@@ -107,7 +108,8 @@ void ExpiryVoter::Poll(int faults, Effects& effects) {
     return;
   }
   clock_ = time_.LogTime();
-  tick_.leases = timers_.TakeDue(now, kTickLeasesMax);
+  tick_.leases =
+      timers_.TakeDue(now, Lowered(Knob::kTickLeases, kTickLeasesMax));
   not_before_ = now + kInterval;
   Enter(Phase::kBarrier);
   replicator_.BeginBarrier();

@@ -14,6 +14,7 @@
 #include "core/apply/operations.h"
 #include "core/apply/permits.h"
 #include "core/check.h"
+#include "core/knob.h"
 #include "core/out_of_memory.h"
 #include "core/rare_event.h"
 #include "core/replica/protocol.h"
@@ -160,7 +161,8 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
   if (open_.empty() ||
       open_.back().builder.bytes() + bytes > config_.payload_bytes_max ||
       open_.back().builder.count() + items > kBatchMutationsMax ||
-      open_.back().range_compares + range_compares > kRangeComparesMax ||
+      open_.back().range_compares + range_compares >
+          Lowered(Knob::kBatchRangeCompares, kRangeComparesMax) ||
       Rarely(config_.rare_events, RareEvent::kBatchOfOne,
              {config_.epoch, config_.self, Seq(0)})) {
     open_.emplace_back();

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/knob.h"
+
 namespace distdb::service {
 namespace {
 
@@ -104,7 +106,8 @@ bool Scans::HasRoomToSort(const Scan& scan) const {
     if (&other != &scan && other.sorted.has_value())
       others += other.sorted->memory_bytes();
   }
-  return others <= kSortedSlicesMax * slice_bytes_;
+  return others <=
+         Lowered(Knob::kSortedSlices, kSortedSlicesMax) * slice_bytes_;
 }
 
 void Scans::FailOvertaken() {
@@ -115,7 +118,8 @@ void Scans::FailOvertaken() {
     auto& [stream, scan] = *at++;
     if (history != nullptr && scan.cursor.revision() >= history->compacted())
       continue;
-    scan.fails_at = std::min(scan.fails_at, now + kPinTime);
+    scan.fails_at = std::min(
+        scan.fails_at, now + Lowered(Knob::kScanPinNanoseconds, kPinTime));
     if (now >= scan.fails_at) Fail(stream);
   }
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/knob.h"
 #include "core/service/command_bytes.h"
 
 namespace distdb::service {
@@ -32,14 +33,16 @@ void Steps::Execute(const Context& context, Command command, OnReply then) {
                           .request = RequestId(id),
                           .command = std::move(command),
                           .timeout = context.timeout};
-  if (bytes <= kSmallWriteBytes) return commands_.push_back(std::move(request));
+  if (bytes <= Lowered(Knob::kSmallWriteBytes, kSmallWriteBytes))
+    return commands_.push_back(std::move(request));
   queued_.push_back(std::move(request));
   queued_bytes_ += bytes;
   SubmitWrites();
 }
 
 void Steps::SubmitWrites() {
-  while (!queued_.empty() && (submitted_bytes_ < kSubmittedBytesMax ||
+  while (!queued_.empty() && (submitted_bytes_ < Lowered(Knob::kSubmittedBytes,
+                                                         kSubmittedBytesMax) ||
                               queued_bytes_ > queued_bytes_max_)) {
     distdb::Request& next = queued_.front();
     const size_t bytes = BytesWritten(next.command);

@@ -16,6 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "core/check.h"
 #include "core/etcd/read.h"
+#include "core/knob.h"
 #include "core/service/plain_reader.h"
 #include "core/store/entry.h"
 
@@ -246,7 +247,8 @@ void Watches::Publish() {
     });
   }
   // A state transfer may bring any number of revisions at once.
-  const bool is_backlog = published_ >= first + kRevisionsMax;
+  const bool is_backlog =
+      published_ >= first + Lowered(Knob::kWatchRevisions, kRevisionsMax);
   for (const auto& [handle, changes] : news) {
     Watch& watch = watches_.at(handle);
     if (is_backlog || IsSlow(watch)) {
@@ -317,7 +319,8 @@ void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
     WatchEvent event = EventOf(
         change, watch.request.prev_kv && change.revision > compacted, store);
     if (watch.request.fragment && !events.empty() &&
-        bytes + WireBytes(event) > kFragmentBytes) {
+        bytes + WireBytes(event) >
+            Lowered(Knob::kWatchFragmentBytes, kFragmentBytes)) {
       Send(watch.stream, {.id = watch.request.id,
                           .fragment = true,
                           .events = std::exchange(events, {})});
@@ -334,7 +337,8 @@ void Watches::Tick() {
   if (now < NextDeadline()) return;
   Publish();
   if (now >= grace_ends_at_) EndGracePeriods();
-  lagging_.Serve(kSliceBytes, std::bind_front(&Watches::ServeBacklog, this));
+  lagging_.Serve(Lowered(Knob::kWatchSliceBytes, kSliceBytes),
+                 std::bind_front(&Watches::ServeBacklog, this));
   if (now >= notify_at_) NotifyIdle();
 }
 
@@ -366,7 +370,10 @@ size_t Watches::CatchUp(Handle handle) {
   }
   const uint64_t first = history.FirstOf(watch.next);
   const size_t steps_max =
-      watch.is_wide ? 0 : std::min(history.end() - first, kLookupStepsMax);
+      watch.is_wide
+          ? 0
+          : std::min(history.end() - first,
+                     Lowered(Knob::kWatchLookupSteps, kLookupStepsMax));
   size_t steps = steps_max;
   // Without these, it passes all changes of the store.
   const auto own = LookUpChanges(watch.request.keys, first, history, steps);
@@ -381,7 +388,8 @@ size_t Watches::CatchUp(Handle handle) {
     const uint64_t number = own.has_value() ? (*own)[i] : first + i;
     const KeyHistory::Change& change = history.At(number);
     if (std::exchange(watch.next, change.revision) != change.revision &&
-        (bytes >= kSliceBytes || revisions == kRevisionsMax))
+        (bytes >= Lowered(Knob::kWatchSliceBytes, kSliceBytes) ||
+         revisions == Lowered(Knob::kWatchRevisions, kRevisionsMax)))
       break;
     if (!watch.request.keys.Contains(change.key) ||
         !Passes(watch.request, change))

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/knob.h"
 #include "core/little_endian.h"
 #include "core/store/entry_codec.h"
 #include "core/store/entry_record.h"
@@ -85,7 +86,8 @@ std::string EncodeSnapshot(Store& store, bool& last, size_t bytes) {
   auto it = after.has_value() ? entries.upper_bound(*after) : entries.begin();
   size_t passed = 0;
   std::optional<Store::Map::const_iterator> end;
-  for (; it != entries.end() && out.size() < bytes && passed < kPassedMax;
+  for (; it != entries.end() && out.size() < bytes &&
+         passed < Lowered(Knob::kSnapshotSkippedKeys, kPassedMax);
        ++it) {
     end = it;
     const auto& [key, entry] = *it;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/knob.h"
 #include "core/log/crc32c.h"
 #include "core/store/entry_codec.h"
 #include "core/store/entry_record.h"
@@ -171,7 +172,8 @@ void KeyHistory::GoOnFrom(Revision revision) {
 }
 
 void KeyHistory::FreeCompacted(uint64_t before) {
-  for (size_t i = 0; i < kFreedMax && HasCompacted(); ++i) {
+  for (size_t i = 0;
+       i < Lowered(Knob::kFreedChanges, kFreedMax) && HasCompacted(); ++i) {
     if (first_ >= before) break;
     const auto last = last_.find(At(first_).key);
     DISTDB_CHECK(last != last_.end(), kMemoryHolds);
@@ -193,7 +195,8 @@ void KeyHistory::FreeLongValues(uint64_t first) {
        ++next_long_) {
     Change& change = changes_[next_long_ - first_];
     if (change.before.has_value() &&
-        change.before->value.size() >= kLongBytes) {
+        change.before->value.size() >=
+            Lowered(Knob::kLongValueBytes, kLongBytes)) {
       intact_ = std::max(intact_, change.revision + 1);
       std::string().swap(change.before->value);
       change.value_checksum = ValueChecksumOf(change);

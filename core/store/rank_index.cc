@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/knob.h"
 
 namespace distdb {
 
@@ -22,7 +23,8 @@ std::optional<RankIndex::Node> RankIndex::Node::Add(absl::string_view key,
   ++count;
   Node upper;
   if (children.empty()) {
-    if (count <= kBucketMax) return std::nullopt;
+    if (count <= Lowered(Knob::kRankBucketKeys, kBucketMax))
+      return std::nullopt;
     upper.count = count / 2;
     upper.start = std::string(seek(from, count - upper.count));
   } else {
@@ -32,10 +34,11 @@ std::optional<RankIndex::Node> RankIndex::Node::Add(absl::string_view key,
     if (half.has_value())
       children.insert(children.begin() + static_cast<ptrdiff_t>(at) + 1,
                       *std::move(half));
-    if (std::ssize(children) <= kChildrenMax) return std::nullopt;
-    std::move(children.begin() + kChildrenMax / 2, children.end(),
+    const ptrdiff_t most = Lowered(Knob::kRankChildren, kChildrenMax);
+    if (std::ssize(children) <= most) return std::nullopt;
+    std::move(children.begin() + most / 2, children.end(),
               std::back_inserter(upper.children));
-    children.resize(kChildrenMax / 2);
+    children.resize(most / 2);
     upper.start = upper.children.front().start;
     for (const Node& child : upper.children) upper.count += child.count;
   }

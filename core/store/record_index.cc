@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/knob.h"
 
 namespace distdb {
 namespace {
@@ -20,7 +21,7 @@ void RecordIndex::Split() {
 }
 
 void RecordIndex::Insert(EntryRecord* record) {
-  if (small_.size() >= kSplitAt) Split();
+  if (small_.size() >= Lowered(Knob::kUnsplitIndexKeys, kSplitAt)) Split();
   const Hashed hashed(record->key());
   bool is_new = false;
   TableOf(hashed).lazy_emplace(hashed, [&](const auto& construct) {
@@ -40,7 +41,8 @@ void RecordIndex::Erase(absl::string_view key) {
 }
 
 void RecordIndex::Reserve(size_t keys) {
-  if (tables_.empty() && keys <= kSplitAt) return small_.reserve(keys);
+  if (tables_.empty() && keys <= Lowered(Knob::kUnsplitIndexKeys, kSplitAt))
+    return small_.reserve(keys);
   if (tables_.empty()) Split();
   for (Table& table : tables_) table.reserve(keys / kTables);
 }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "core/check.h"
+#include "core/knob.h"
 #include "core/store/entry_codec.h"
 
 namespace distdb {
@@ -97,7 +98,8 @@ void Store::DropTombstones() {
 
 std::vector<std::string> Store::Bury() {
   std::vector<std::string> buried;
-  for (int i = 0; i < kExpiredMax && next_expiry() <= time_ - kBuriedAfter;
+  for (int i = 0; i < Lowered(Knob::kExpiredKeys, kExpiredMax) &&
+                  next_expiry() <= time_ - kBuriedAfter;
        ++i) {
     const std::string& key = buried.emplace_back(expiries_.begin()->second);
     const EntryMap::Place place = entries_.Look(key);
@@ -165,7 +167,8 @@ std::vector<KeyValue> Store::Page(const List& list, bool& more) const {
     const auto& [key, entry] = *it;
     if (!absl::StartsWith(key, list.prefix)) break;
     if (!IsLive(entry)) continue;
-    if (page.size() >= list.limit || bytes >= kListBytesMax) {
+    if (page.size() >= list.limit ||
+        bytes >= Lowered(Knob::kListBytes, kListBytesMax)) {
       more = true;
       break;
     }
@@ -352,7 +355,7 @@ bool Store::FreeCleared() {
   if (MayFreeHistory())
     annals_->history.FreeCompacted(past_.FirstNeededChange());
   if (cleared_.empty()) return false;
-  cleared_.Free(kFreedMax);
+  cleared_.Free(Lowered(Knob::kFreedKeys, kFreedMax));
   return !cleared_.empty();
 }
 
@@ -374,7 +377,9 @@ std::vector<std::string> Store::RemoveExpired(const Version& version) {
 
 std::vector<std::string> Store::TakeExpired(const Version& version) {
   std::vector<std::string> expired;
-  for (int i = 0; i < kExpiredMax && next_expiry() <= time_; ++i) {
+  for (int i = 0;
+       i < Lowered(Knob::kExpiredKeys, kExpiredMax) && next_expiry() <= time_;
+       ++i) {
     // A copy: the key goes with its entry.
     const std::string& key = expired.emplace_back(expiries_.begin()->second);
     Remove(key, version);

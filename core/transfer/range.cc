@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/fields.h"
+#include "core/knob.h"
 #include "core/store/entries_codec.h"
 #include "core/store/entry_codec.h"
 
@@ -42,7 +43,9 @@ Run ReadRun(const Store& store, const Floor& floor, const Range& range,
         is_doubtful ? absl::string_view(doubt->first) : it.key();
     const bool is_full = std::max({run.within.size(), run.newer.size(),
                                    run.doubtful.size()}) >= bytes;
-    if (last.has_value() && (is_full || run.left_out == kLeftOutMax)) {
+    if (last.has_value() &&
+        (is_full ||
+         run.left_out == Lowered(Knob::kTransferSkippedKeys, kLeftOutMax))) {
       run.last = *std::move(last);
       return run;
     }

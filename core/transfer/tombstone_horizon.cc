@@ -5,6 +5,7 @@
 
 #include "core/bracha/quorum.h"
 #include "core/fields.h"
+#include "core/knob.h"
 #include "core/largest.h"
 #include "core/transfer/inquiry.h"
 #include "core/transfer/topic.h"
@@ -78,7 +79,8 @@ void TombstoneHorizon::HandleTick(Time now, Timestamp applied, bool is_whole,
   const bool is_too_soon =
       streams.IsWritingSnapshot() && streams.SnapshotOf().number == snapshot_;
   if (!is_whole || is_too_soon) return;
-  next_ = store.DropTombstones(*next_, end_, kEntries);
+  next_ = store.DropTombstones(*next_, end_,
+                               Lowered(Knob::kDroppedTombstones, kEntries));
   if (next_.has_value()) deadline_ = now + config_.bracha.forget_interval / 500;
 }
 

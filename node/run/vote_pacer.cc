@@ -39,8 +39,11 @@ void VotePacer::Send(NodeSet to, const Message& message, Time now) {
     SendHeld(to);  // It costs no further system call.
     return links_(to, message);
   }
-  const ordered::Accept last =
-      std::exchange(numbers_, ReadNumbers<ordered::Accept>(message.digest));
+  const auto vote = ReadNumbers<ordered::Accept>(message.digest);
+  // A report for one node that lags is not this node's latest vote.
+  if (vote.view == numbers_.view && vote.decided < numbers_.decided)
+    return links_(to, message);
+  const ordered::Accept last = std::exchange(numbers_, vote);
   latest_ = message;
   held_for_ = held_for_ | to;
   if (now >= quiet_until_ || numbers_.view != last.view ||

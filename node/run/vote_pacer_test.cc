@@ -63,6 +63,16 @@ TEST_F(VotePacerTest, OriginsAndEndpointsGetEachVoteAndOthersTheLatest) {
   EXPECT_EQ(pacer_.ReleasesAt(), kNever);
 }
 
+TEST_F(VotePacerTest, AReportForOneNodeReplacesNoHeldVote) {
+  Vote({.index = 20, .decided = 19});
+  Vote({.index = 21, .decided = 20});
+  pacer_.Send(NodeSet::Of(kEndpoint),
+              Tell(ordered::Accept{.index = 16, .decided = 16}), now_);
+  pacer_.Release(pacer_.ReleasesAt());
+  EXPECT_THAT(votes_[kEndpoint], ElementsAre(20, 21, 16));
+  EXPECT_THAT(votes_[kIdle], ElementsAre(20, 21));
+}
+
 TEST_F(VotePacerTest, AVoteAfterAPauseIsHeldForNobody) {
   Write(1);
   now_ = now_ + VotePacer::kInterval;

@@ -57,6 +57,14 @@ size_t TokenLength(absl::string_view text) {
   return std::min(text.find(' ', from), text.size());
 }
 
+// Among those that have run. A results file may be of a program with other modes.
+bool HoldsForAMode(const auto& modes, const auto& holds) {
+  return std::any_of(modes.begin(), modes.end(), [&](const auto& each) {
+    const ModeRow* const row = FindMode(each.first);
+    return row == nullptr || holds(*row);
+  });
+}
+
 }  // namespace
 
 std::string CauseOf(const Violation& violation) {
@@ -221,7 +229,24 @@ std::vector<std::string> Results::UncheckedProperties() const {
   std::vector<std::string> names;
   for (const Property property : CurrentTier().properties) {
     std::string name(PropertyName(property));
-    if (!properties.contains(name)) names.push_back(std::move(name));
+    const auto concerns = [&](const ModeRow& row) {
+      return CurrentTier().has_property(row, property);
+    };
+    if (!properties.contains(name) && HoldsForAMode(modes, concerns))
+      names.push_back(std::move(name));
+  }
+  return names;
+}
+
+std::vector<absl::string_view> Results::RelevantFaults() const {
+  const Tier& tier = CurrentTier();
+  std::vector<absl::string_view> names;
+  for (size_t i = 0; i < tier.faults.size(); ++i) {
+    const auto concerns = [&](const ModeRow& row) {
+      return tier.has_fault(row, i);
+    };
+    if (StrikesOf(tier.faults[i]).count > 0 || HoldsForAMode(modes, concerns))
+      names.push_back(tier.faults[i]);
   }
   return names;
 }

@@ -143,6 +143,8 @@ struct Results {
   // and, with `needs_all_shards`, none is absent.
   std::string Missing(bool needs_all_shards) const;
   std::vector<std::string> UncheckedProperties() const;
+  // Those that the modes which have run can have.
+  std::vector<absl::string_view> RelevantFaults() const;
   std::vector<std::pair<std::string, Cause>> CausesByFrequency() const;
   Strikes StrikesOf(absl::string_view fault) const;
   double Seconds() const;  // Of the slowest shard.

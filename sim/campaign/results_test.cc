@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -55,6 +56,22 @@ TEST(ResultsTest, CountsByModeSizePropertyAndFault) {
   EXPECT_EQ(results.properties["Crash"].failed, 1u);
   EXPECT_EQ(results.faults["loss"].count, 4u);
   EXPECT_EQ(results.faults["loss"].seeds, 2u);
+}
+
+TEST(ResultsTest, ASummaryNamesOnlyWhatConcernsItsModes) {
+  const auto has = [](const auto& names, const char* name) {
+    return std::find(names.begin(), names.end(), name) != names.end();
+  };
+  Results results;
+  results.Add({.seed = 1, .mode = Mode::kRaft, .nodes = 3}, "");
+  EXPECT_TRUE(has(results.RelevantFaults(), "hung disk"));
+  EXPECT_FALSE(has(results.RelevantFaults(), "equivocation"));
+  EXPECT_FALSE(has(results.RelevantFaults(), "ignore_pull"));
+  EXPECT_TRUE(has(results.UncheckedProperties(), "LogMatching"));
+  EXPECT_FALSE(has(results.UncheckedProperties(), "LockStands"));
+  results.Add({.seed = 2, .mode = Mode::kOrdered, .nodes = 4}, "");
+  EXPECT_TRUE(has(results.RelevantFaults(), "equivocation"));
+  EXPECT_TRUE(has(results.UncheckedProperties(), "LockStands"));
 }
 
 TEST(ResultsTest, ShardsAddUpToTheWholeThroughTheirFiles) {

@@ -1,18 +1,42 @@
 #include "sim/campaign/tier.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <initializer_list>
 #include <utility>
 
 #include "core/check.h"
+#include "sim/checkers/claims.h"
 #include "sim/observe/fault_counters.h"
 
 namespace distdb::sim {
 namespace {
 
+bool HasFault(const ModeRow& row, size_t index) {
+  using enum FaultName;
+  const auto fault = static_cast<FaultName>(index);
+  const auto is_among = [fault](std::initializer_list<FaultName> faults) {
+    return std::find(faults.begin(), faults.end(), fault) != faults.end();
+  };
+  const bool has_leader = row.mode == Mode::kRaft || row.mode == Mode::kOrdered;
+  if (fault >= FaultOf(RareEvent::kStandAtOnce)) return row.mode == Mode::kRaft;
+  if (fault == FaultOf(RareEvent::kBatchOfOne)) return true;
+  if (index >= kWorldFaults ||
+      is_among({kMemoryFlip, kFalseWatermark, kFalseDelivery, kOtherStory}))
+    return row.mode == Mode::kBracha;
+  if (is_among({kIntruder, kCommandLie})) return row.mode == Mode::kOrdered;
+  if (is_among({kHungDisk, kBridge, kMembersChange, kOldMachine,
+                kInterruptedCommand, kOutlivedRestart, kHours}))
+    return has_leader;
+  return row.survives_liars || fault < kLie || fault > kScheduler;
+}
+
 Tier& TierOfProgram() {
   static Tier& tier = *[] {
-    auto* const fast =
-        new Tier{.target = "//sim", .properties = AllProperties()};
+    auto* const fast = new Tier{.target = "//sim",
+                                .properties = AllProperties(),
+                                .has_fault = &HasFault,
+                                .has_property = &MayClaim};
     for (size_t i = 0; i < kFaultNames; ++i)
       fast->faults.push_back(FaultNameText(static_cast<FaultName>(i)));
     return fast;

@@ -41,6 +41,7 @@ struct Population {
   // Their old machine restarts beside the new one, and is not observed.
   NodeSet with_old_machine = {};
   uint32_t first_entry_format = 1;
+  bool has_one_log = false;
 
   NodeSet FirstVoters() const {
     return first.empty() ? NodeSet::FirstN(nodes) : first;

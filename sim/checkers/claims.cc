@@ -135,6 +135,11 @@ PropertySet CheckedProperties(const Plan& plan) {
   return checked;
 }
 
+bool MayClaim(const ModeRow& mode, Property property) {
+  return FindClaim(mode, property) != nullptr ||
+         property == Property::kNondeterminism;
+}
+
 absl::Status CheckClaim(Mode mode, Property property) {
   const ModeRow& row = RowOf(mode);
   absl::string_view lacks;

@@ -21,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "core/config.h"
+#include "core/modes.h"
 #include "sim/observe/verdict.h"
 #include "sim/plan/plan.h"
 
@@ -38,6 +39,9 @@ using PropertySet = std::bitset<256>;  // Indexed by Property.
 
 // The claimed properties that a single run of this plan can violate.
 PropertySet CheckedProperties(const Plan& plan);
+
+// Whether some runs of the mode are held to it without being asked to.
+bool MayClaim(const ModeRow& mode, Property property);
 
 // InvalidArgument where runs of `mode` cannot be held to `property`, as the mode
 // lacks what its checker would look at.

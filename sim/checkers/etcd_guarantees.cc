@@ -6,6 +6,7 @@
 #include <iterator>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -45,8 +46,6 @@ std::string KeysOf(const service::Request& request) {
     keys.key = put->key;
   } else if (const auto* range = std::get_if<etcd::DeleteRange>(&request)) {
     keys = range->keys;
-  } else if (const auto* swap = std::get_if<service::Transact>(&request)) {
-    keys = swap->txn.compares.at(0).keys;
   } else if (const auto* lock = std::get_if<service::Acquire>(&request)) {
     keys.key = lock->name;
   } else {
@@ -59,6 +58,60 @@ std::string LineOf(const EtcdGuarantees::Call& call, Time at,
                    absl::string_view result) {
   return OperationLine(call.node, call.sent_at, at,
                        absl::StrCat(EtcdPhrase(call.request), " -> ", result));
+}
+
+// An answer, as a list of what it says about which key.
+using Facts = std::vector<std::pair<std::string, std::string>>;
+
+struct FactLister {
+  void Add(const etcd::KeyValue& kv) {
+    facts.emplace_back(kv.key, Text(kv) + kv.value);
+  }
+  void operator()(const etcd::RangeAnswer& answer) {
+    for (const etcd::KeyValue& kv : answer.kvs) Add(kv);
+    facts.emplace_back(
+        "", absl::StrCat("count=", answer.count, answer.more ? " more" : ""));
+  }
+  void operator()(const etcd::PutAnswer& answer) {
+    if (answer.previous.has_value()) Add(*answer.previous);
+    facts.emplace_back("", "OK");
+  }
+  void operator()(const etcd::DeleteAnswer& answer) {
+    for (const etcd::KeyValue& kv : answer.previous) Add(kv);
+    facts.emplace_back("", absl::StrCat("deleted=", answer.deleted));
+  }
+  void operator()(const etcd::TxnAnswer& answer) {
+    facts.emplace_back("", answer.succeeded ? "succeeded" : "failed");
+    for (const etcd::OperationAnswer& each : answer.responses)
+      std::visit(*this, each.is);
+  }
+  void operator()(const etcd::Refusal& refusal) {
+    facts.emplace_back("", refusal.why);
+  }
+  void operator()(const auto& /*other*/) {}
+
+  Facts facts;
+};
+
+Facts FactsOf(const auto& answer) {
+  FactLister lister;
+  std::visit(lister, answer);
+  return std::move(lister.facts);
+}
+
+Facts FactsOfKeys(const PlainKeys& keys) {
+  FactLister lister;
+  for (const auto& [key, is] : keys) lister.Add({key, is.value, is.lineage});
+  return std::move(lister.facts);
+}
+
+// The key of the first fact in which they differ; nothing if they do not.
+std::optional<std::string> FirstDifference(const Facts& a, const Facts& b) {
+  const auto [in_a, in_b] = absl::c_mismatch(a, b);
+  if (in_a == a.end() && in_b == b.end()) return std::nullopt;
+  const std::string of_a = in_a == a.end() ? "" : in_a->first;
+  const std::string of_b = in_b == b.end() ? "" : in_b->first;
+  return of_a.empty() || of_b.empty() ? of_a + of_b : std::min(of_a, of_b);
 }
 
 std::string Difference(const std::string& got, const std::string& expected) {
@@ -132,17 +185,19 @@ bool EtcdGuarantees::IsSerializable(const service::Request& request) {
   const auto* read = std::get_if<service::Read>(&request);
   const auto* txn = std::get_if<service::Transact>(&request);
   return (read != nullptr && read->serializable) ||
-         (txn != nullptr && txn->serializable);
+         (txn != nullptr && txn->serializable) ||
+         std::holds_alternative<service::HashKv>(request);
 }
 
 void EtcdGuarantees::Abandon(Time at, const Call& call) {
   if (call.is_local)
     Report(Property::kEtcdProgress, at, call.node,
-           "blocks a serializable read");
+           "blocks a serializable read" + LineOf(call, at, "no response"));
 }
 
 void EtcdGuarantees::Begin(Call& call) {
   call.floor = floor_;
+  call.compacted = compacted_;
   call.witness = witness_;
   const auto* revoke = std::get_if<etcd::LeaseRevoke>(&call.request);
   if (revoke != nullptr) leases_[revoke->id].may_be_revoked = true;
@@ -173,12 +228,17 @@ void EtcdGuarantees::Complete(Time at, const Call& call,
     const bool reuses_revision =
         std::holds_alternative<etcd::Put>(call.request) &&
         revision == call.floor;
-    Report(Property::kEtcdLinearizable, at, call.node,
-           absl::StrCat("at revision ", revision, " ", wrong.what, ": key ",
-                        absl::CEscape(wrong.key),
-                        LastWrite(wrong.key, wrong.revision),
-                        reuses_revision ? call.witness : "", line()));
+    Report(
+        Property::kEtcdLinearizable, at, call.node,
+        absl::StrCat("at revision ", revision, " ", wrong.what,
+                     wrong.key.empty()
+                         ? ""
+                         : absl::StrCat(": key ", absl::CEscape(wrong.key),
+                                        LastWrite(wrong.key, wrong.revision)),
+                     reuses_revision ? call.witness : "", line()));
   }
+  if (const auto* compact = std::get_if<etcd::Compact>(&call.request))
+    compacted_ = std::max(compacted_, static_cast<Revision>(compact->revision));
   const auto* renewal = std::get_if<etcd::LeaseAnswer>(&response.is);
   if (renewal == nullptr || renewal->ttl == 0) return;
   // The log counts whole milliseconds, on a clock that a node reads once per turn.
@@ -206,14 +266,6 @@ void EtcdGuarantees::CheckIntruder(Time at, const Call& call,
   }
 }
 
-bool EtcdGuarantees::Wrote(const etcd::Put& put, Revision revision) {
-  return absl::c_any_of(EventsAt(revision), [&](const auto& event) {
-    return event.key == put.key && event.after.has_value() &&
-           event.after->value == put.value &&
-           event.after->lineage.lease == put.lease;
-  });
-}
-
 std::string EtcdGuarantees::LastWrite(const std::string& key,
                                       Revision revision) {
   const auto& events = log_.revisions().events();
@@ -232,21 +284,42 @@ std::string EtcdGuarantees::LastWrite(const std::string& key,
                       revision);
 }
 
-EtcdGuarantees::Mismatch EtcdGuarantees::CompareRange(
-    const std::vector<etcd::KeyValue>& got, const etcd::KeyRange& range,
-    Revision revision) {
-  auto next = got.begin();
-  for (const auto& [key, is] : log_.revisions().KeysAt(revision)) {
-    if (!range.Contains(key)) continue;
-    if (next == got.end() || next->key > key) {
-      return {"omits a key", key, revision};
+// The request has either made the response's revision, or changed nothing there.
+EtcdGuarantees::Mismatch EtcdGuarantees::CompareKv(
+    const etcd::Request& request, const service::Response& response,
+    Revision floor) {
+  const PlainRevisions& model = log_.revisions();
+  const Revision revision = response.revision;
+  const Facts got = FactsOf(response.is);
+  const bool is_range = std::holds_alternative<etcd::RangeAnswer>(response.is);
+  Mismatch mismatch{"acknowledges a write that the log does not have there", "",
+                    revision};
+  for (const Revision before : {revision, revision - 1}) {
+    if (before == 0 || (before < revision && before < floor)) continue;
+    PlainKeys keys;
+    const etcd::Answer answer = model.DoAt(before, request, keys);
+    if (answer.revision != revision) continue;
+    Facts expected = FactsOf(answer.is);
+    if (is_range && expected.size() > 1)
+      expected.erase(expected.begin());  // Of its transaction.
+    if (const auto key = FirstDifference(FactsOfKeys(keys),
+                                         FactsOfKeys(model.KeysAt(revision)))) {
+      mismatch.key = *key;
+    } else if (const auto wrong = FirstDifference(got, expected)) {
+      mismatch = {"answers what the log contradicts", *wrong, revision};
+    } else {
+      return {};
     }
-    if (Text(*next) != Text(key, is.value, is.lineage)) break;
-    ++next;
   }
-  if (next == got.end()) return {};
-  return {"returns a version that the log does not have there", next->key,
-          revision};
+  return mismatch;
+}
+
+EtcdGuarantees::Mismatch EtcdGuarantees::CompareHash(
+    const service::KvHash& hash) {
+  const auto known =
+      hashes_.try_emplace({hash.compacted, hash.revision}, hash.hash).first;
+  return {known->second == hash.hash ? ""
+                                     : "hashes the same revisions differently"};
 }
 
 EtcdGuarantees::Mismatch EtcdGuarantees::Compare(
@@ -254,52 +327,31 @@ EtcdGuarantees::Mismatch EtcdGuarantees::Compare(
   const PlainRevisions& model = log_.revisions();
   const Revision revision = response.revision;
   if (const auto* read = std::get_if<service::Read>(&call.request)) {
-    const auto at = static_cast<Revision>(read->range.revision);
-    const auto& answer = std::get<etcd::RangeAnswer>(response.is);
+    const int64_t at = read->range.revision;
+    if (!read->serializable && at > 0 &&
+        static_cast<Revision>(at) < call.compacted)
+      return {"reads a revision whose compaction was acknowledged"};
     Mismatch mismatch =
-        CompareRange(answer.kvs, read->range.keys, at > 0 ? at : revision);
-    if (mismatch.what.empty() && answer.count != std::ssize(answer.kvs))
-      return {"miscounts the keys", read->range.keys.key, revision};
+        CompareKv(etcd::Txn{.success = {{read->range}}}, response, call.floor);
+    if (at > 0) mismatch.revision = static_cast<Revision>(at);
     return mismatch;
   }
-  if (const auto* put = std::get_if<etcd::Put>(&call.request)) {
-    if (revision > call.floor && Wrote(*put, revision)) return {};
-    return {"acknowledges a put that the log does not have there", put->key,
-            revision};
-  }
-  if (const auto* range = std::get_if<etcd::DeleteRange>(&call.request)) {
-    const auto& answer = std::get<etcd::DeleteAnswer>(response.is);
-    const Mismatch left = CompareRange({}, range->keys, revision);
-    if (!left.what.empty())
-      return {"acknowledges a delete of keys that remain", left.key, revision};
-    if (answer.deleted == 0) return {};
-    return CompareRange(answer.previous, range->keys, revision - 1);
-  }
-  if (const auto* swap = std::get_if<service::Transact>(&call.request)) {
-    // Clients compare one mod_revision, and then put, or else read.
-    const auto& [compares, success, failure] = swap->txn;
-    const auto& answer = std::get<etcd::TxnAnswer>(response.is);
-    const Revision compared =
-        answer.succeeded && !success.empty() ? revision - 1 : revision;
-    const PlainKeys keys = model.KeysAt(compared);
-    const auto found = keys.find(compares[0].keys.key);
-    const Revision modified =
-        found == keys.end() ? 0 : found->second.lineage.mod_revision;
-    if (answer.succeeded !=
-        (static_cast<int64_t>(modified) == compares[0].number))
-      return {"takes the wrong branch of a transaction", compares[0].keys.key,
-              compared};
-    if (!answer.succeeded) {
-      return CompareRange(
-          std::get<etcd::RangeAnswer>(answer.responses.at(0).is).kvs,
-          std::get<etcd::Range>(failure[0].is).keys, revision);
+  if (const auto* put = std::get_if<etcd::Put>(&call.request))
+    return CompareKv(*put, response, call.floor);
+  if (const auto* range = std::get_if<etcd::DeleteRange>(&call.request))
+    return CompareKv(*range, response, call.floor);
+  if (const auto* txn = std::get_if<service::Transact>(&call.request))
+    return CompareKv(txn->txn, response, call.floor);
+  if (const auto* hash = std::get_if<service::KvHash>(&response.is))
+    return CompareHash(*hash);
+  if (const auto* lease = std::get_if<service::LeaseStatus>(&response.is)) {
+    std::vector<std::string> attached;
+    for (const auto& [key, is] : model.KeysAt(revision)) {
+      if (is.lineage.lease == lease->id) attached.push_back(key);
     }
-    for (const etcd::Operation& each : success) {
-      const auto& put = std::get<etcd::Put>(each.is);
-      if (!Wrote(put, revision))
-        return {"applies a transaction partially", put.key, revision};
-    }
-    return {};
+    return {attached == lease->keys
+                ? ""
+                : "lists other keys of a lease than the log has"};
   }
   if (const auto* owner = std::get_if<service::Owner>(&response.is)) {
     const PlainKeys keys = model.KeysAt(revision);
@@ -308,13 +360,40 @@ EtcdGuarantees::Mismatch EtcdGuarantees::Compare(
           is.lineage.create_revision < owner->kv.lineage.create_revision)
         return {"grants a lock that another client holds", key, revision};
     }
-    return CompareRange({owner->kv}, {owner->kv.key, ""}, revision);
+    const auto own = keys.find(owner->kv.key);
+    if (own == keys.end() ||
+        Text(owner->kv) !=
+            Text(own->first, own->second.value, own->second.lineage))
+      return {"grants a lock whose key the log does not have", owner->kv.key,
+              revision};
   }
   return {};
 }
 
+void EtcdGuarantees::CheckRefusedRead(Time at, const Call& call,
+                                      const absl::Status& status) {
+  const auto* read = std::get_if<service::Read>(&call.request);
+  if (read == nullptr || !absl::IsOutOfRange(status)) return;
+  const int64_t asked = read->range.revision;
+  const bool is_right =
+      asked > 0 &&
+      (absl::StrContains(status.message(), "compacted")
+           ? static_cast<Revision>(asked) < log_.revisions().compacted()
+           : read->serializable || static_cast<Revision>(asked) > call.floor);
+  if (!is_right)
+    Report(Property::kEtcdLinearizable, at, call.node,
+           absl::StrCat("refuses to read a revision that the log has",
+                        LineOf(call, at, status.ToString())));
+}
+
 void EtcdGuarantees::Fail(Time at, const Call& call,
                           const absl::Status& status) {
+  CheckRefusedRead(at, call, status);
+  if (call.is_permitted && !has_grants_ &&
+      status == service::PermissionDenied())
+    Report(Property::kEtcdPermissions, at, call.node,
+           absl::StrCat("denies a user what is permitted",
+                        LineOf(call, at, status.ToString())));
   // The first grant deletes replicated users.
   if (!call.account.name.empty() &&
       (!call.is_intruder || call.account.password != 0) && !has_grants_ &&
@@ -339,7 +418,8 @@ void EtcdGuarantees::Fail(Time at, const Call& call,
                           " ms, although the client's timeout is ",
                           call.timeout / kMillisecond, " ms"));
     }
-  } else if (const auto* put = std::get_if<etcd::Put>(&call.request)) {
+  } else if (const auto* put = std::get_if<etcd::Put>(&call.request);
+             put != nullptr && !put->ignore_value) {
     refused_values_[put->value] = LineOf(call, at, status.ToString());
     if (written_values_.contains(put->value))
       Report(
@@ -348,6 +428,42 @@ void EtcdGuarantees::Fail(Time at, const Call& call,
                        LastWrite(put->key, written_values_[put->value]),
                        refused_values_[put->value]));
   }
+}
+
+std::string EtcdGuarantees::Got(const Watch& watch) {
+  std::string text;
+  for (const service::WatchEvent& event : watch.fragments) {
+    absl::StrAppend(&text, event.deletes ? "DELETE " : "", Text(event.kv));
+    // A compaction may have taken the previous value.
+    if (event.previous.has_value() &&
+        event.kv.lineage.mod_revision > log_.revisions().compacted())
+      absl::StrAppend(&text, "after ", Text(*event.previous));
+  }
+  return text;
+}
+
+std::string EtcdGuarantees::Expected(const Watch& watch, Revision last) {
+  const PlainRevisions& model = log_.revisions();
+  const service::CreateWatch& request = watch.request;
+  std::string text;
+  for (auto each = model.events().lower_bound(watch.next);
+       each != model.events().end() && each->first <= last; ++each) {
+    for (const auto& [key, before, after] : each->second) {
+      // A key that one write has created and deleted has no event.
+      const bool is_wanted = after.has_value()
+                                 ? request.puts
+                                 : request.deletes && before.has_value();
+      if (!is_wanted || !request.keys.Contains(key)) continue;
+      text += after.has_value()
+                  ? Text(key, after->value, after->lineage)
+                  : "DELETE " + Text(key, "", {.mod_revision = each->first});
+      if (request.prev_kv && before.has_value() &&
+          each->first > model.compacted())
+        absl::StrAppend(&text, "after ",
+                        Text(key, before->value, before->lineage));
+    }
+  }
+  return text;
 }
 
 void EtcdGuarantees::Receive(Time at, Watch& watch,
@@ -372,30 +488,24 @@ void EtcdGuarantees::Receive(Time at, Watch& watch,
     watch.next = update.compact_revision;
     return;
   }
-  const Revision last = update.events.empty()
+  absl::c_copy(update.events, std::back_inserter(watch.fragments));
+  if (update.fragment) return;
+  const Revision last = watch.fragments.empty()
                             ? response.revision
-                            : update.events.back().kv.lineage.mod_revision;
+                            : watch.fragments.back().kv.lineage.mod_revision;
   if (last + 1 < watch.next || last > model.now())
     return report(absl::StrCat("sends revision ", last));
-  std::string got;
-  for (const service::WatchEvent& event : update.events) got += Text(event.kv);
-  std::string expected;
-  for (auto each = model.events().lower_bound(watch.next);
-       each != model.events().end() && each->first <= last; ++each) {
-    for (const auto& [key, before, after] : each->second) {
-      if (!watch.keys.Contains(key)) continue;
-      expected += after.has_value()
-                      ? Text(key, after->value, after->lineage)
-                      : Text(key, "", {.mod_revision = each->first});
-    }
-  }
+  const std::string got = Got(watch);
+  const std::string expected = Expected(watch, last);
+  watch.fragments.clear();
   if (got != expected) report(Difference(got, expected));
   watch.next = last + 1;
   if (last <= floor_) return;
   floor_ = last;
-  witness_ = OperationLine(watch.node, at, at,
-                           absl::StrCat("Watch(", EtcdPhrase(watch.keys),
-                                        ") -> ", EtcdPhrase(response)));
+  witness_ =
+      OperationLine(watch.node, at, at,
+                    absl::StrCat("Watch(", EtcdPhrase(watch.request.keys),
+                                 ") -> ", EtcdPhrase(response)));
 }
 
 void EtcdGuarantees::CheckStall(Time at, NodeId node, Time since,

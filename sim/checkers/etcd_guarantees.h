@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -35,23 +36,29 @@ class EtcdGuarantees {
   struct Call {
     NodeId node;
     service::Request request;
-    bool is_intruder = false;    // Its user has no right to any key in the run.
+    bool is_intruder = false;    // Its user lacks a right that it needs.
     bool needs_history = false;  // The cluster cannot have an earlier release.
     bool is_local = false;       // Serializable, at a node that has a history.
+    bool is_permitted =
+        false;  // Its user has just the rights that it needs, or more.
     // Of a replicated user whose permission has been acknowledged. An intruder has then lost the
     // permission, or if it has a token, the password.
     etcd::Account account;
     Time sent_at;
     Duration timeout = 0;
-    Revision floor = 0;   // The latest that any client had seen by then.
+    Revision floor = 0;  // The latest that any client had seen by then.
+    Revision compacted =
+        0;  // The latest compaction that was acknowledged by then.
     std::string witness;  // The operation that saw it, as a line of a verdict.
   };
   static bool IsSerializable(const service::Request& request);
   // A watch, across its connections.
   struct Watch {
     NodeId node;
-    etcd::KeyRange keys;
+    service::CreateWatch request;
     Revision next = 0;  // Where it would resume. 0: it is not created yet.
+    std::vector<service::WatchEvent>
+        fragments;  // Of the connection's next response.
   };
 
   // `trusts_time`: whether EtcdLeases is checked. Today a Byzantine leader, or a
@@ -97,13 +104,16 @@ class EtcdGuarantees {
     Revision revision = 0;  // At which the log contradicts the response.
   };
 
-  // The first key of `range` in which `got` differs from the log at `revision`.
-  Mismatch CompareRange(const std::vector<etcd::KeyValue>& got,
-                        const etcd::KeyRange& range, Revision revision);
   // The last write of `key` up to `revision`, as a line of a verdict.
   std::string LastWrite(const std::string& key, Revision revision);
   Mismatch Compare(const Call& call, const service::Response& response);
-  bool Wrote(const etcd::Put& put, Revision revision);
+  Mismatch CompareKv(const etcd::Request& request,
+                     const service::Response& response, Revision floor);
+  Mismatch CompareHash(const service::KvHash& hash);
+  void CheckRefusedRead(Time at, const Call& call, const absl::Status& status);
+  // What the watch should get up to `last`, and what it has got, as texts.
+  std::string Expected(const Watch& watch, Revision last);
+  std::string Got(const Watch& watch);
   void CheckIntruder(Time at, const Call& call, Revision revision);
   void CheckLease(Time at, int64_t id);
   const std::vector<PlainRevisions::Event>& EventsAt(Revision revision);
@@ -114,7 +124,10 @@ class EtcdGuarantees {
   bool has_grants_ = false;  // At some node.
   ReferenceStore log_;
   Revision floor_ = 0;
+  Revision compacted_ = 0;
   std::string witness_;
+  std::map<std::pair<Revision, Revision>, uint32_t>
+      hashes_;  // By compaction and revision.
   std::map<Revision, Time> committed_at_;
   std::map<int64_t, Lease> leases_;
   std::map<std::string, std::string> refused_values_;  // With their lines.

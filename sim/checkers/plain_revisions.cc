@@ -6,7 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "core/etcd/permissions.h"
 #include "core/etcd/refusals.h"
+#include "core/knob.h"
 #include "core/store/auth_table.h"
 #include "core/store/glob.h"
 #include "sim/checkers/plain_grants.h"
@@ -392,6 +394,8 @@ class PlainRevisions::Etcd {
       if (lease.ends_at <= time_) over.emplace_back(lease.ends_at, id);
     }
     std::sort(over.begin(), over.end());
+    over.resize(
+        std::min(over.size(), Lowered<size_t>(Knob::kExpiredLeases, 1'000)));
     for (const auto& [ends_at, id] : over) {
       revisions_.EndWrite(keys_);
       revisions_.BeginWrite();
@@ -507,6 +511,18 @@ etcd::Answer PlainRevisions::Do(const etcd::Request& request, uint64_t position,
   std::visit([&](const auto& is) { answer.is = etcd.Try(is); }, request);
   answer.revision = now_;
   return answer;
+}
+
+etcd::Answer PlainRevisions::DoAt(uint64_t revision,
+                                  const etcd::Request& request,
+                                  PlainKeys& keys) const {
+  PlainRevisions earlier;
+  earlier.now_ = earlier.kept_ = revision;
+  earlier.versions_ = versions_;
+  for (const int64_t lease : etcd::LeasesOf(request))
+    earlier.leases_.try_emplace(lease);
+  keys = KeysAt(revision);
+  return earlier.Do(request, /*position=*/0, /*time=*/0, keys);
 }
 
 bool PlainRevisions::Succeeds(const etcd::Txn& txn, PlainKeys& keys) {

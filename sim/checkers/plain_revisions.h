@@ -34,6 +34,11 @@ struct PlainKey {
   std::optional<int64_t> expires_at;  // In milliseconds.
   Lineage lineage = {};               // Where there are revisions.
 
+  // A write removes only so many expired keys. Until then etcd's API alone shows the others.
+  bool IsLive(int64_t log_time) const {
+    return !expires_at.has_value() || *expires_at > log_time;
+  }
+
   friend bool operator==(const PlainKey&, const PlainKey&) = default;
 };
 using PlainKeys = std::map<std::string, PlainKey, std::less<>>;
@@ -77,6 +82,10 @@ class PlainRevisions {
   // `time` that of the log.
   etcd::Answer Do(const etcd::Request& request, uint64_t position, int64_t time,
                   PlainKeys& keys);
+  // What the request would have answered just after `revision`, had nothing been compacted and
+  // had its leases existed. `keys` become those that it leaves.
+  etcd::Answer DoAt(uint64_t revision, const etcd::Request& request,
+                    PlainKeys& keys) const;
   bool Succeeds(const etcd::Txn& txn, PlainKeys& keys);
   // Runs have one replicated user, who puts single keys, and never enable authentication.
   std::optional<etcd::Refusal> Authorize(const etcd::Account& account,

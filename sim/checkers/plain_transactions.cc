@@ -38,10 +38,17 @@ std::optional<long double> NumberOf(const std::string& text) {
 constexpr char kTooLarge[] =
     "ERR string exceeds maximum allowed size (1048576 bytes)";
 
+PlainKey* FindLive(PlainKeys& keys, const std::string& name, int64_t log_time) {
+  const auto found = keys.find(name);
+  return found != keys.end() && found->second.IsLive(log_time) ? &found->second
+                                                               : nullptr;
+}
+
 struct Step {
   const Operation& operation;
   const uint64_t version;
   const int64_t now;
+  const int64_t log_time;
   PlainKeys& keys;
   PlainRevisions& revisions;
   // Null where the key is not there.
@@ -50,13 +57,17 @@ struct Step {
   // What the key has keeps its expiry and its lease.
   void Write(std::string value) const {
     PlainKey& written = keys[operation.key];
+    if (key == nullptr) {
+      written.expires_at.reset();
+      written.lineage.lease = 0;
+    }
     written.value = std::move(value);
     written.version = version;
     revisions.HasPut(operation.key, written);
   }
   bool Erase(const std::string& name) const {
-    const bool is_there = keys.erase(name) > 0;
-    if (is_there) revisions.HasDeleted(name);
+    const bool is_there = FindLive(keys, name, log_time) != nullptr;
+    if (keys.erase(name) > 0) revisions.HasDeleted(name);
     return is_there;
   }
   std::optional<int64_t> Deadline() const {
@@ -190,7 +201,8 @@ struct Step {
   Result Rename() const {
     if (key == nullptr) return Error("ERR no such key");
     const bool asks = operation.condition == OperationCondition::kIfAbsent;
-    if (asks && keys.count(operation.value) > 0) return Integer(0);
+    if (asks && FindLive(keys, operation.value, log_time) != nullptr)
+      return Integer(0);
     if (operation.key != operation.value) {
       const PlainKey moved = *key;
       Erase(operation.key);
@@ -262,11 +274,12 @@ struct Step {
 }  // namespace
 
 PlainOutcome Transact(const Transaction& transaction, uint64_t version,
-                      int64_t now, PlainKeys& keys, PlainRevisions& revisions) {
+                      int64_t now, PlainKeys& keys, PlainRevisions& revisions,
+                      int64_t log_time) {
   PlainOutcome outcome;
   for (const Guard& guard : transaction.guards) {
-    const auto found = keys.find(guard.key);
-    const uint64_t is = found == keys.end() ? 0 : found->second.version;
+    const PlainKey* const found = FindLive(keys, guard.key, log_time);
+    const uint64_t is = found == nullptr ? 0 : found->version;
     if (is != guard.version) return outcome;
   }
   outcome.executed = true;
@@ -277,10 +290,13 @@ PlainOutcome Transact(const Transaction& transaction, uint64_t version,
       outcome.results.emplace_back();
       continue;
     }
-    const auto found = keys.find(operation.key);
-    const Step step{operation, version,
-                    now,       keys,
-                    revisions, found == keys.end() ? nullptr : &found->second};
+    const Step step{operation,
+                    version,
+                    now,
+                    log_time,
+                    keys,
+                    revisions,
+                    FindLive(keys, operation.key, log_time)};
     outcome.results.push_back(step.Do());
     const bool begins = operation.kind == OperationKind::kSkipIfThere &&
                         outcome.results.back().integer == 1;

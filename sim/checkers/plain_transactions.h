@@ -23,8 +23,10 @@ struct PlainOutcome {
 
 // `version` is that of what it writes, `now` the time, in milliseconds. No key
 // has expired by then. `revisions`: hears of each change, and answers requests of etcd's API.
+// Keys that have expired by `log_time` count as gone (PlainKey::IsLive).
 PlainOutcome Transact(const Transaction& transaction, uint64_t version,
-                      int64_t now, PlainKeys& keys, PlainRevisions& revisions);
+                      int64_t now, PlainKeys& keys, PlainRevisions& revisions,
+                      int64_t log_time = 0);
 
 }  // namespace distdb::sim
 

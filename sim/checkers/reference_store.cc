@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "core/knob.h"
 #include "core/store/hybrid_clock.h"
 #include "sim/checkers/plain_grants.h"
 
@@ -46,8 +47,11 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
   revisions_.SetOrigin(batch.origin, batch.configuration,
                        batch.first_entry_format);
   if (batch.configuration == nullptr) time_ = std::max(time_, stamp);
-  if (batch.configuration != nullptr && batch.quorum > 0) Tick(batch, stamp);
-  TakeExpired();
+  if (batch.configuration != nullptr && batch.quorum > 0) {
+    Tick(batch, stamp);
+  } else {
+    TakeExpired();
+  }
   const auto fits = [&](const Transaction& transaction) {
     return PlainFits(batch.configuration, batch.origin, transaction, keys_,
                      revisions_);
@@ -58,7 +62,7 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
       outcomes.push_back(fits(next->transaction)
                              ? Transact(next->transaction, position,
                                         std::max(time_, stamp), keys_,
-                                        revisions_)
+                                        revisions_, time_)
                              : PlainOutcome());
       for (const Operation& each : next->transaction.operations) {
         may_expire_.insert(each.key);
@@ -69,7 +73,7 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
     const PlainMutation& mutation = batch.mutations[i];
     const std::string key(mutation.key);
     revisions_.BeginWrite();
-    existed.push_back(keys_.count(key) > 0);
+    existed.push_back(FindKey(key) != nullptr);
     if (mutation.deletes) {
       if (keys_.erase(key) > 0) revisions_.HasDeleted(key);
     } else if (batch.configuration == nullptr ||
@@ -117,6 +121,8 @@ void ReferenceStore::TakeExpired() {
     if (at <= time_) expired.emplace_back(at, key);
   }
   std::sort(expired.begin(), expired.end());
+  expired.resize(
+      std::min(expired.size(), Lowered<size_t>(Knob::kExpiredKeys, 1'000)));
   revisions_.BeginWrite();
   for (const auto& [at, key] : expired) {
     keys_.erase(key);
@@ -144,7 +150,8 @@ bool ReferenceStore::IsUnsure() const {
 
 const PlainKey* ReferenceStore::FindKey(absl::string_view key) const {
   const auto found = keys_.find(key);
-  return found == keys_.end() ? nullptr : &found->second;
+  return found == keys_.end() || !found->second.IsLive(time_) ? nullptr
+                                                              : &found->second;
 }
 
 std::optional<int64_t> ReferenceStore::ExpiryOf(absl::string_view key) const {
@@ -179,7 +186,8 @@ std::vector<KeyValue> ReferenceStore::Page(const List& list, bool& more) const {
   // False: the page has ended.
   const auto add = [&](const std::string& key, const std::string& value) {
     if (key.compare(0, list.prefix.size(), list.prefix) != 0) return false;
-    more = page.size() == list.limit || bytes >= kListBytesMax;
+    more = page.size() == list.limit ||
+           bytes >= Lowered(Knob::kListBytes, kListBytesMax);
     if (more) return false;
     page.push_back({key, value});
     bytes += key.size() + value.size();
@@ -193,7 +201,8 @@ std::vector<KeyValue> ReferenceStore::Page(const List& list, bool& more) const {
   }
   // Only one of the two has any.
   for (auto each = keys_.lower_bound(first); each != keys_.end(); ++each) {
-    if (!add(each->first, each->second.value)) break;
+    if (each->second.IsLive(time_) && !add(each->first, each->second.value))
+      break;
   }
   return page;
 }

@@ -73,12 +73,17 @@ void Totality::Judge(Time at, NodeSet nodes, const std::vector<Seq>& seqs,
         population().honest.bits() &
         ~delivered_.Behind(population().honest, origin, first).bits());
     const InstanceId id{Epoch(1), origin, first};
+    const std::string done =
+        population().has_one_log
+            ? absl::StrCat(" applied proposal ", first.value(), " of ",
+                           Describe(origin))
+            : absl::StrCat(" delivered ", Describe(id));
     Report({.property = Property::kTotality,
             .at = at,
             .nodes = lacking,
             .instance = id,
-            .what = absl::StrCat(Describe(having), " delivered ", Describe(id),
-                                 ", ", Describe(lacking), " never did", why)});
+            .what = absl::StrCat(Describe(having), done, ", ",
+                                 Describe(lacking), " never did", why)});
     return;
   }
 }

@@ -21,12 +21,15 @@ constexpr Duration kPatience = 3 * kSecond;
 constexpr int64_t kShortSeconds = 10;
 
 // Whether it is what a leader writes when leases are over, and nothing else.
-bool EndsLeases(const PlainBatch& batch) {
-  static const std::string& request =
-      *new std::string(etcd::Encode(etcd::Request(etcd::EndLeases())));
+bool HasOnly(const PlainBatch& batch, const etcd::Request& request) {
   return batch.transactions.size() == 1 && batch.mutations.empty() &&
          batch.transactions[0].transaction.operations.size() == 1 &&
-         batch.transactions[0].transaction.operations[0].value == request;
+         batch.transactions[0].transaction.operations[0].value ==
+             etcd::Encode(request);
+}
+
+bool EndsLeases(const PlainBatch& batch) {
+  return HasOnly(batch, etcd::EndLeases());
 }
 
 // The batches for which the leader of `term` answers. In mode ordered it has to take what others
@@ -155,6 +158,12 @@ void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
     return Say(at, id,
                "expires leases, although no entry was committed since they "
                "became due");
+  }
+  // After a stall of the log, clients get the same time as after an election.
+  for (const Proposal& own : effects.proposed) {
+    ReadBatch(own.payload.bytes(), batch_);
+    if (HasOnly(batch_, etcd::ExtendLeases{etcd::kRenewalMs}))
+      node.leads->second = at;
   }
   // Clocks run up to 5% fast.
   const Duration led_for = at - node.leads->second;

@@ -73,6 +73,7 @@ class SeedDriver final : public Driver {
   size_t AnswerNamed(const About& about,
                      absl::Span<const Option> options) override;
   const SeedDriver* AsSeedDriver() const override { return this; }
+  uint64_t seed() const { return seed_; }
 
   // The same for `decision` in place of about.decision.
   DISTDB_ALWAYS_INLINE uint64_t AnswerTo(Decision decision, const About& about,

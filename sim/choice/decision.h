@@ -363,6 +363,10 @@ enum class Decision : uint16_t {
   kProtocol = 430,
   kGrant = 431,
   kIllicitWrite = 432,
+  kHasKnobs = 433,
+  kKnob = 434,
+  kRealLinks = 435,
+  kTamperers = 436,
 
   // Of the simulator of whole nodes (node/sim/plan.cc).
   kClusterSetting = 500,

@@ -44,7 +44,7 @@ class CampaignTest(unittest.TestCase):
         self.assertIn(why, ran.stderr)
 
     def test_a_report_says_what_was_not_checked(self) -> None:
-        for flags, unchecked in ((['--jobs=1'], 'ElectionSafety'),
+        for flags, unchecked in ((['--jobs=1'], 'Nondeterminism'),
                                  (['--mode=raft'], 'ChangesEnd'),
                                  (['--mode=ordered', '--changes'], 'EtcdWatches')):
             ran = sim('fuzz', '--seeds=3', '--json=r', '--junit=x', *flags)

@@ -63,7 +63,7 @@ echo "== what holds needs no explanation"
 if grep -q 'says that\|The violation \(requires\|depends\)' "$out/text"; then exit 1; fi
 
 echo "== a seed has too many events for that, and says what to do"
-"$sim" replay --seed=8 --mutant=not_fifo >"$out/text" || [[ $? == 1 ]]
+"$sim" replay --seed=12 --mutant=not_fifo >"$out/text" || [[ $? == 1 ]]
 says '^Integrity says that '
 says '^To find the Byzantine messages and faults that cause it:$'
-says '^  ./bazelw run //sim -- shrink --seed=8 --mutant=not_fifo$'
+says '^  ./bazelw run //sim -- shrink --seed=12 --mutant=not_fifo$'

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
+#include <iterator>
 #include <map>
 #include <string>
 #include <thread>
@@ -38,22 +39,61 @@ constexpr rlim_t kMemoryMax = rlim_t{4} << 30;
 
 Duration CpuTime() { return std::clock() * (kSecond / CLOCKS_PER_SEC); }
 
-enum class Subject : uint8_t { kOrdered, kRaft, kMembership };
+// Which runs reach a guard.
+enum class Subject : uint8_t {
+  kOrdered,
+  kRaft,
+  kMembership,
+  kBracha,
+  kStore,
+  kService
+};
+constexpr Subject kSubjects[] = {Subject::kOrdered,    Subject::kRaft,
+                                 Subject::kMembership, Subject::kBracha,
+                                 Subject::kStore,      Subject::kService};
 
 Subject SubjectOf(const MutantInfo& guard) {
-  if (absl::StartsWith(guard.name, "core/ordered/")) return Subject::kOrdered;
-  return absl::StartsWith(guard.name, "core/raft/") ? Subject::kRaft
-                                                    : Subject::kMembership;
+  static constexpr std::pair<absl::string_view, Subject> kFolders[] = {
+      {"core/ordered/", Subject::kOrdered},
+      {"core/raft/", Subject::kRaft},
+      {"core/bracha/", Subject::kBracha},
+      {"core/transfer/", Subject::kBracha},
+      {"core/apply/", Subject::kStore},
+      {"core/store/", Subject::kStore},
+      {"core/service/", Subject::kService}};
+  for (const auto& [folder, subject] : kFolders) {
+    if (absl::StartsWith(guard.name, folder)) return subject;
+  }
+  return Subject::kMembership;
 }
 
-// Every other seed of a mode changes members. For membership all do, in both modes.
+// Code that several modes share runs in each by turns.
 RunOptions OptionsOf(Subject subject, uint64_t seed, RunOptions options) {
+  static constexpr Mode kOfStore[] = {Mode::kRaft, Mode::kOrdered, Mode::kRaft,
+                                      Mode::kBracha};
   const bool is_odd = seed % 2 == 1;
-  const bool of_both = subject == Subject::kMembership;
-  options.mode = (of_both ? is_odd : subject == Subject::kRaft)
-                     ? Mode::kRaft
-                     : Mode::kOrdered;
-  options.changes = of_both || is_odd;
+  switch (subject) {
+    case Subject::kOrdered:
+    case Subject::kRaft:
+      options.mode = subject == Subject::kRaft ? Mode::kRaft : Mode::kOrdered;
+      options.changes = is_odd;
+      break;
+    case Subject::kMembership:
+      options.mode = is_odd ? Mode::kRaft : Mode::kOrdered;
+      options.changes = true;
+      break;
+    case Subject::kBracha:
+      options.mode = Mode::kBracha;
+      break;
+    case Subject::kStore:
+      options.mode = kOfStore[seed % std::size(kOfStore)];
+      options.grants = options.mode == Mode::kOrdered;
+      break;
+    case Subject::kService:
+      options.mode = seed % 4 == 3 ? Mode::kOrdered : Mode::kRaft;
+      options.etcd = true;
+      break;
+  }
   return options;
 }
 
@@ -204,10 +244,8 @@ int HuntGuards(const Flags& flags) {
   PlantMutant("");
   GuardHunt hunt(flags, guards);
   bool is_expected = true;
-  for (const Subject subject :
-       {Subject::kOrdered, Subject::kRaft, Subject::kMembership}) {
+  for (const Subject subject : kSubjects)
     is_expected &= hunt.RunBaseline(subject);
-  }
   const int jobs = flags.jobs.value_or(
       static_cast<int>(std::max(std::thread::hardware_concurrency(), 1u)));
   Workers workers(0, guards.size(), jobs,

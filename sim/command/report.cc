@@ -212,7 +212,7 @@ class Page {
         "<table class=\"sheet\" id=\"faults\">\n"
         "<tr><th>fault</th><th class=\"number\">injected</th>"
         "<th class=\"number\">in % of seeds</th><th></th></tr>\n");
-    for (const absl::string_view name : CurrentTier().faults) {
+    for (const absl::string_view name : report_.RelevantFaults()) {
       const Results::Strikes strikes = report_.StrikesOf(name);
       const double share = report_.PercentOfSeeds(strikes.seeds);
       Raw("<tr>");

@@ -76,7 +76,7 @@ int LoadDrawn(const Flags& flags, Source& source) {
     return Refuse(loaded.message());
   }
   std::optional<Failure> failure =
-      WriteDown(answers.NewDriver(flags.run).get(), flags.run);
+      FindFailure(answers.NewDriver(flags.run).get(), flags.run);
   PlantMutant("");
   if (!failure.has_value()) {
     std::fprintf(
@@ -114,7 +114,7 @@ int LoadSource(const Flags& flags, Source& source) {
     source.scenario.mutant = flags.run.mutant;
     source.scenario.intent.clear();
   }
-  source.run = RunCalmly(source.scenario);
+  source.run = Simulate(source.scenario);
   source.flags = absl::StrCat(
       flags.files[0], flags.run.mutant.empty()
                           ? ""
@@ -135,7 +135,7 @@ Property PropertyOf(const Source& source) {
   const Property drawn = source.run.violation->property;
   // Once a scenario diverges, the signed messages that Byzantine nodes replay are forgeries.
   if (source.scenario.plan.config.mode == Mode::kOrdered) return drawn;
-  const RunResult run = RunCalmly(source.scenario);
+  const RunResult run = Simulate(source.scenario);
   if (!run.violation.has_value() || run.violation->property == drawn) {
     return drawn;
   }
@@ -172,7 +172,7 @@ std::string DrawLanes(const Scenario& scenario) {
                .mark = LocateViolation(scenario)},
               ValueNames(scenario.values));
   Observer* const observers[] = {&lanes};
-  RunCalmly(scenario, observers);
+  Simulate(scenario, observers);
   return lanes.Text();
 }
 
@@ -274,7 +274,7 @@ int ShrinkCommand(const Flags& flags) {
       "%s\n%s\n%s\nproperty=%s events=%" PRIu64 " decisive=%" PRIu64
       " runs=%" PRIu64 " core_seconds=%.2f replay: %s\n",
       shrunk->text.c_str(), DrawLanes(shrunk->scenario).c_str(),
-      RunCalmly(shrunk->scenario).violation->what.c_str(),
+      Simulate(shrunk->scenario).violation->what.c_str(),
       std::string(PropertyName(property)).c_str(), source.run.events,
       shrunk->decisive, shrunk->runs, CoreSecondsSince(start),
       flags.out.empty() || !written.ok()

@@ -44,7 +44,7 @@ std::optional<Found> ShrinkSeed(const MutantInfo& mutant, uint64_t seed,
                                 const RunOptions& options, Property property) {
   PlantMutant(mutant.name);
   std::optional<Failure> failure =
-      WriteDown(DriverOfSeed(seed, options).get(), options);
+      FindFailure(DriverOfSeed(seed, options).get(), options);
   PlantMutant("");
   if (!failure.has_value()) return std::nullopt;
   const std::clock_t start = std::clock();

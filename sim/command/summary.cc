@@ -23,7 +23,7 @@ namespace {
 
 void PrintFaults(const Results& results, std::FILE* out) {
   absl::FPrintF(out, "%-20s %14s %16s\n", "fault", "injected", "in % of seeds");
-  for (const absl::string_view name : CurrentTier().faults) {
+  for (const absl::string_view name : results.RelevantFaults()) {
     const Results::Strikes strikes = results.StrikesOf(name);
     absl::FPrintF(out, "%-20s %14d %16.1f\n", name, strikes.count,
                   results.PercentOfSeeds(strikes.seeds));

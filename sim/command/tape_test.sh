@@ -14,7 +14,7 @@ hash=${seed#* hash=}
 [[ $tape == "tape=$out/tape events="*" hash=${hash%% *} not_applied=0 result=held" ]]
 
 echo "== a failure is on the tape, too, with the flags that shape it"
-"$sim" replay --seed=8 --mutant=not_fifo --write_tape="$out/fails" >/dev/null ||
+"$sim" replay --seed=12 --mutant=not_fifo --write_tape="$out/fails" >/dev/null ||
   [[ $? == 1 ]]
 grep -q -- '--mutant=not_fifo$' "$out/fails"
 "$sim" replay --tape="$out/fails" --mutant=not_fifo >"$out/stdout" ||

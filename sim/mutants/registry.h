@@ -55,6 +55,20 @@ void PlantMutant(absl::string_view name);
 // The name of the one that is planted, or "".
 absl::string_view PlantedMutant();
 
+// Plants a mutant unless the name is empty, and in the end what was planted before.
+class PlantedScope {
+ public:
+  explicit PlantedScope(const std::string& mutant) : before_(PlantedMutant()) {
+    if (!mutant.empty()) PlantMutant(mutant);
+  }
+  ~PlantedScope() { PlantMutant(before_); }
+  PlantedScope(const PlantedScope&) = delete;
+  PlantedScope& operator=(const PlantedScope&) = delete;
+
+ private:
+  const std::string before_;
+};
+
 }  // namespace distdb::sim
 
 #endif  // DISTDB_SIM_MUTANTS_REGISTRY_H_

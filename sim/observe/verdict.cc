@@ -155,6 +155,15 @@ absl::string_view PropertyName(Property property) {
   return own < OwnNames().size() ? absl::string_view(OwnNames()[own]) : "?";
 }
 
+bool IsLiveness(Property property) {
+  using enum Property;
+  static constexpr Property kAll[] = {kValidity, kTotality,   kConvergence,
+                                      kLiveness, kHang,       kCatchUp,
+                                      kRecovery, kChangesEnd, kEtcdProgress};
+  return std::find(std::begin(kAll), std::end(kAll), property) !=
+         std::end(kAll);
+}
+
 void Verdict::Report(Violation violation) {
   static constexpr Property kOfProgress[] = {
       Property::kLiveness, Property::kTotality,   Property::kConvergence,

@@ -148,6 +148,9 @@ constexpr bool IsOwn(Property property) {
 // All of the above, and then those that were added.
 std::vector<Property> AllProperties();
 
+// Whether it says that something happens in the end.
+bool IsLiveness(Property property);
+
 struct Violation {
   Property property = Property::kCrash;
   Time at;

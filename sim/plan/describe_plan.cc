@@ -195,6 +195,15 @@ std::string DescribeCorners(const Plan& plan) {
                     " bytes per fetch, ", limits.kept_digests,
                     " kept digests, ", limits.queued_votes, " queued votes\n");
   }
+  std::string knobs;
+  for (size_t i = 0; i < plan.knobs.size(); ++i) {
+    if (plan.knobs[i] != 0)
+      absl::StrAppend(&knobs, knobs.empty() ? "knobs: " : ", ", kKnobs[i].name,
+                      " ", plan.knobs[i]);
+  }
+  if (!knobs.empty()) text += knobs + "\n";
+  if (plan.network.tells_transit)
+    text += "links report round trips and payloads in transit\n";
   if (plan.tampers && !plan.liars.empty())
     text += "Byzantine nodes tamper with their messages\n";
   if (plan.messages_outlive_restarts) text += "messages outlive restarts\n";

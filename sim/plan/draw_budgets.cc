@@ -4,10 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "absl/strings/string_view.h"
 #include "core/command.h"
+#include "core/knob.h"
 #include "core/memory_use.h"
+#include "core/mix.h"
 #include "core/store/batch.h"
 #include "sim/plan/draw_faults.h"
+#include "sim/plan/latency.h"
 
 namespace distdb::sim {
 
@@ -38,26 +42,30 @@ void DrawBudgets(Drawer& draw) {
                   kUsual, kUsual, kUsual, kUsual, kUsual, 150, 150, 150, 1}));
 }
 
+// Off in half of the seeds. In the others two of three knobs are lowered.
+void DrawKnobs(Drawer& draw) {
+  static constexpr uint32_t kFactors[] = {0, 0, 1, 1, 2, 5};
+  if (draw.Choose(Decision::kHasKnobs, 2) == 0) return;
+  for (size_t i = 0; i < std::size(kKnobs); ++i) {
+    // By its name, so that a new knob does not shift the others.
+    uint64_t name = 0;
+    for (const char letter : absl::string_view(kKnobs[i].name))
+      name = Mix64(name + static_cast<uint8_t>(letter));
+    draw.plan.knobs[i] =
+        kKnobs[i].least *
+        kFactors[draw.Choose(Decision::kKnob, std::size(kFactors), name >> 32)];
+  }
+}
+
 // In a quarter of the seeds requests run out of time after a few rounds of
 // messages: some do while faults last, and none forever after.
 void DrawTimeOut(Drawer& draw) {
   if (draw.Choose(Decision::kTimeOut, 4) < 3) return;
   // Who asks as a leader is elected may wait for longer.
   if (draw.plan.config.mode == Mode::kRaft) return;
-  const NetworkPlan& network = draw.plan.network;
-  const DiskPlan& disk = draw.plan.disk;
-  // The longest tail, and what a liar may add to a delay.
-  const Duration jitter =
-      (network.delay_shape.empty() ? 1 : 8) * network.jitter;
-  const Duration liars = draw.plan.liars.empty() ? 0 : 25 * kMillisecond;
-  const Duration message =
-      *std::max_element(network.link_delay.begin(), network.link_delay.end()) +
-      jitter + liars;
-  const Duration sync = disk.write_wait + disk.fsync_wait +
-                        2 * (disk.fsync_time + disk.fsync_jitter);
   // A client asks again after 100 ms, and must find more time than that.
   draw.plan.config.request_timeout =
-      150 * kMillisecond + 2 * (3 * message + 4 * sync);
+      150 * kMillisecond + 2 * WriteLatency(draw.plan);
 }
 
 // In one seed of eight nodes are configured anew before they start again: what the

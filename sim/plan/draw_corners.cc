@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "sim/plan/draw_faults.h"
+#include "sim/plan/latency.h"
 
 namespace distdb::sim {
 namespace {
@@ -96,19 +97,6 @@ void DrawCrashLoop(Drawer& draw) {
   crash.down_jitter = std::min(crash.down_jitter, 10 * kMillisecond);
 }
 
-Duration ProgressBound(const Plan& plan) {
-  // A client's timeout and its pause before a retry, and ten seconds for which each
-  // Byzantine leader may stop the log's clock.
-  const Duration attacks = 20 * kSecond + plan.liars.size() * (15 * kSecond);
-  // The view-change timeout has doubled while the faults lasted.
-  // It goes on doubling where many nodes compete for each place in the window.
-  const bool starves = 4 * plan.config.ordered.uncommitted_entries <
-                       static_cast<uint32_t>(plan.nodes());
-  const Duration timeout =
-      starves ? 60 * kSecond : std::min(60 * kSecond, 2 * plan.heal_at.value());
-  return attacks + (FaultBudget(plan.config) + 1) * timeout;
-}
-
 }  // namespace
 
 void DrawCorners(Drawer& draw) {
@@ -119,6 +107,7 @@ void DrawCorners(Drawer& draw) {
   DrawLostKinds(draw);
   DrawCrashLoop(draw);
   DrawByzantineLeaders(draw);
+  plan.network.tells_transit = draw.Choose(Decision::kRealLinks, 4) == 3;
   plan.messages_outlive_restarts =
       draw.Choose(Decision::kMessagesOutliveRestarts, 3) == 2;
   if (!plan.liars.empty() || draw.Choose(Decision::kHasProbes, 4) == 3)

@@ -98,11 +98,14 @@ void DrawJoins(Drawer& draw);
 void DrawLeaders(Drawer& draw);
 // Returns the node that they strike, if there are any.
 std::optional<NodeId> DrawPhaseFaults(Drawer& draw);
+// Returns the node that falls behind again and again, if there is one.
+std::optional<NodeId> DrawLaggard(Drawer& draw);
 void DrawPauses(Drawer& draw);
 // Of modes with a leader: the smallest limits, and faults that aim at their protocols.
 void DrawCorners(Drawer& draw);
 // When requests run out of time; needs to know how slow all else is.
 void DrawTimeOut(Drawer& draw);
+void DrawKnobs(Drawer& draw);
 void DrawRequests(Drawer& draw, const RunOptions& options);
 // What changes in the configuration as a node starts again; after all that draws a
 // part of it.

@@ -1,6 +1,9 @@
 // Faults in the middle of a short phase of the protocol, such as a read or a state
 // transfer. Faults at random times seldom hit one, so these wait for its first message.
+// And a node that needs one state transfer after the other.
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <iterator>
 #include <optional>
@@ -85,6 +88,46 @@ std::optional<NodeId> DrawPhaseFaults(Drawer& draw) {
         strike(Crash{.node = node}, Restart{node});
     }
   }
+  return victim;
+}
+
+std::optional<NodeId> DrawLaggard(Drawer& draw) {
+  constexpr Duration kRounds = 4;
+  Plan& plan = draw.plan;
+  Config& config = plan.config;
+  uint64_t occurrence = 1'000;  // Above those of DrawPhaseFaults.
+  const auto choose = [&](int64_t n) {
+    return draw.TimeBelow(Decision::kPhaseFault, occurrence++, n);
+  };
+  const bool may_transfer = draw.HasLeader() ? draw.is_quiet
+                                             : config.mode == Mode::kBracha &&
+                                                   config.bracha.transfers;
+  if (!plan.corners || !may_transfer || plan.nodes() < 3 || plan.nodes() > 5 ||
+      choose(4) < 3)
+    return std::nullopt;
+  const NodeId victim = draw.AnyNode(Decision::kPhaseFault, occurrence++);
+  if (!plan.Correct().Contains(victim)) return std::nullopt;
+  config.snapshot_log_bytes = 100;
+  config.retained_memory_bytes_max = 0;
+  config.snapshot_chunk_bytes =
+      std::min<size_t>(config.snapshot_chunk_bytes, 2'000 >> (4 * choose(3)));
+  if (!draw.HasLeader()) {
+    config.window = 1;
+    config.retained_bytes_max = 1'600 * static_cast<size_t>(plan.nodes());
+  }
+  const Duration round = draw.active / kRounds;
+  for (Duration from = 0; from + round <= draw.active; from += round) {
+    const Duration back = from + round / 4 + choose(round / 2);
+    draw.Act(from + choose(round / 8), Partition{.side = NodeSet::Of(victim)});
+    draw.Act(back, Partition{.side = NodeSet::Of(victim), .begins = false});
+    // Its peer may fail in the middle of the transfer, or the node itself after it.
+    const NodeId node = draw.AnyNode(Decision::kPhaseFault, occurrence++);
+    const Duration at = back + choose(round / 8);
+    if (plan.liars.Contains(node) || choose(2) == 0) continue;
+    draw.Act(at, Crash{.node = node, .kind = Crash::Kind::kProcess});
+    draw.Act(at + round / 16, Restart{node});
+  }
+  draw.Act(draw.active - 2, Crash{.node = victim});
   return victim;
 }
 

@@ -55,6 +55,7 @@ class PlanDrawer : private Drawer {
     DrawLeaders(*this);
     if (options_.changes) DrawAroundChanges(*this);
     if (options_.rare_events) DrawRareEvents();
+    if (options_.rare_events && plan.corners) DrawKnobs(*this);
     if (!lasts_hours_) DrawTimeOut(*this);
     if (options_.etcd) DrawEtcdFaults();
     DrawRequests(*this, options_);
@@ -142,15 +143,18 @@ class PlanDrawer : private Drawer {
     const int budget = FaultBudget(plan.config);
     const auto choices = static_cast<uint64_t>(budget + 1);
     auto liars = static_cast<int>(Choose(Decision::kLiarCount, choices));
-    if (plan.tampers) liars = budget;
+    // With f = 2 or more, they may leave room for other faults.
+    if (plan.tampers && budget > 0)
+      liars =
+          budget - static_cast<int>(Choose(Decision::kTamperers, choices - 1));
     // Or the Byzantine nodes are those that will be added.
     if (plan.tampers && options_.changes &&
         Choose(Decision::kTampers, 3, 1) == 2)
       liars = 0;
     if (!mode.survives_liars) liars = 0;
     liars = LiarsOf(options_, budget).value_or(liars);
-    int rest =
-        plan.tampers && options_.changes ? 0 : std::max(budget - liars, 0);
+    const bool adds_liars = plan.tampers && options_.changes && liars == 0;
+    int rest = adds_liars ? 0 : std::max(budget - liars, 0);
     const auto amnesiacs = static_cast<int>(
         Choose(Decision::kAmnesiacCount, static_cast<uint64_t>(rest + 1)));
     if (mode.survives_lost_disks) rest -= amnesiacs;

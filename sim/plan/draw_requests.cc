@@ -68,8 +68,12 @@ class RequestDrawer {
       DrawEtcd();
     }
     DrawWritesAfterLoss();
-    if (const std::optional<NodeId> victim = DrawPhaseFaults(draw_))
-      AskSteadily(*victim);
+    if (const std::optional<NodeId> victim = DrawPhaseFaults(draw_)) {
+      AskSteadily(*victim, /*requests=*/16);
+    } else if (const std::optional<NodeId> laggard =
+                   is_bulky_ ? std::nullopt : DrawLaggard(draw_)) {
+      AskSteadily(*laggard, /*requests=*/64);
+    }
   }
 
  private:
@@ -91,11 +95,10 @@ class RequestDrawer {
   }
 
   // Writes go round the nodes, so that `reader` has something to miss.
-  void AskSteadily(NodeId reader) {
-    constexpr Duration kRequests = 16;
-    const Duration step = draw_.active / kRequests;
-    for (Duration i = 0; i < kRequests; ++i) {
-      const std::string key = absl::StrCat("steady", i % 4);
+  void AskSteadily(NodeId reader, Duration requests) {
+    const Duration step = draw_.active / requests;
+    for (Duration i = 0; i < requests; ++i) {
+      const std::string key = absl::StrCat("steady", i % (requests / 4));
       AskMore(i * step, replicas_[i % std::ssize(replicas_)],
               Write{{{.key = key, .value = absl::StrCat("s", i)}}});
       AskMore(i * step + step / 2, reader, Get{.key = key, .at_least = {}});

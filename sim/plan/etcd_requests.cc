@@ -11,16 +11,23 @@ namespace distdb::sim {
 using etcd::KeyRange;
 using etcd::Operation;
 
+namespace {
+
+constexpr int kDepthMax = 3;  // Of transactions in transactions.
+
+}  // namespace
+
 std::string EtcdRequests::Key() {
   // One is the next string after another one.
-  static const std::string kKeys[] = {"c", std::string("c\0", 2), "c0", "c1",
-                                      "c2"};
-  return kKeys[below_(std::size(kKeys))];
+  static const std::string kEnds[] = {"", std::string(1, '\0'), "0", "1", "2"};
+  return prefix_ + kEnds[below_(std::size(kEnds))];
 }
 
 KeyRange EtcdRequests::OwnKeys() {
   if (IsOneIn(2)) return {Key(), ""};
-  return {Key(), IsOneIn(4) ? "d" : Key()};
+  std::string end = prefix_;
+  ++end.back();
+  return {Key(), IsOneIn(4) ? end : Key()};
 }
 
 KeyRange EtcdRequests::AnyKeys() {
@@ -51,7 +58,9 @@ etcd::Put EtcdRequests::Put() {
   put.ignore_value = IsOneIn(8);
   put.ignore_lease = IsOneIn(8);
   if (!put.ignore_value) put.value = absl::StrCat(below_(100));
-  if (!put.ignore_lease && IsOneIn(3)) put.lease = Lease();
+  if (!put.ignore_value && !tag_.empty())
+    absl::StrAppend(&put.value, tag_, ++puts_);
+  if (!put.ignore_lease && IsOneIn(tag_.empty() ? 3 : 16)) put.lease = Lease();
   return put;
 }
 
@@ -78,10 +87,10 @@ etcd::Compare EtcdRequests::Compare() {
 std::vector<Operation> EtcdRequests::Operations(int depth, Touched& touched) {
   std::vector<Operation> operations;
   for (uint64_t count = below_(4); count > 0; --count) {
-    const uint64_t kind = below_(8);
-    if (kind < 2) {
+    const uint64_t kind = below_(only_reads_ ? 3 : 8);
+    if (kind < 2 || (only_reads_ && depth == kDepthMax)) {
       operations.push_back({Range()});
-    } else if (kind == 2 && depth < 3) {
+    } else if (kind == 2 && depth < kDepthMax) {
       operations.push_back({Txn(depth + 1, touched)});
     } else if (kind < 5) {
       etcd::DeleteRange range = DeleteRange();
@@ -153,6 +162,25 @@ etcd::Request EtcdRequests::Next() {
   return etcd::EndLeases();
 }
 
+service::Request EtcdRequests::NextCall() {
+  const uint64_t kind = below_(24);
+  if (kind < 7) return Put();
+  if (kind < 9) return DeleteRange();
+  if (kind < 15) return service::Read{Range(), /*serializable=*/IsOneIn(4)};
+  if (kind < 21) {
+    only_reads_ = kind >= 19;
+    Touched touched;
+    // As in etcd, one with a nested transaction is not serializable.
+    const bool is_serializable = only_reads_ && IsOneIn(2);
+    service::Transact call{Txn(is_serializable ? kDepthMax : 1, touched),
+                           is_serializable};
+    only_reads_ = false;
+    return call;
+  }
+  if (kind == 21) return service::HashKv{IsOneIn(2) ? 0 : NearNow()};
+  return etcd::Compact{NearNow()};
+}
+
 namespace {
 
 class Settler {
@@ -172,6 +200,9 @@ class Settler {
     Settle(range.min_create_revision);
     Settle(range.max_create_revision);
   }
+  void operator()(service::Read& read) const { (*this)(read.range); }
+  void operator()(service::Transact& call) const { (*this)(call.txn); }
+  void operator()(service::HashKv& call) const { Settle(call.revision); }
   void operator()(etcd::Compact& compact) const { Settle(compact.revision); }
   void operator()(etcd::Restore& restore) const {
     Settle(restore.revision);
@@ -193,6 +224,10 @@ class Settler {
 }  // namespace
 
 void SettleRevisions(Revision now, etcd::Request& request) {
+  std::visit(Settler(now), request);
+}
+
+void SettleRevisions(Revision now, service::Request& request) {
   std::visit(Settler(now), request);
 }
 

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "core/etcd/request.h"
+#include "core/service/messages.h"
 #include "core/store/lineage.h"
 
 namespace distdb::sim {
@@ -26,15 +27,22 @@ namespace distdb::sim {
 class EtcdRequests {
  public:
   static constexpr int64_t kNow = int64_t{1} << 40;
-  // All keys that are written begin with it.
-  static constexpr char kPrefix = 'c';
 
-  // `below(n)`: a number from 0 to n - 1.
-  explicit EtcdRequests(std::function<uint64_t(uint64_t)> below)
-      : below_(std::move(below)) {}
+  // `below(n)`: a number from 0 to n - 1. All keys that are written begin with `prefix`.
+  // With a `tag`, no two puts have the same value, and few name a lease.
+  explicit EtcdRequests(std::function<uint64_t(uint64_t)> below,
+                        std::string prefix = "c", std::string tag = "")
+      : below_(std::move(below)),
+        prefix_(std::move(prefix)),
+        tag_(std::move(tag)) {}
 
+  // What the store applies.
   etcd::Request Next();
+  // What a client of the KV service sends.
+  service::Request NextCall();
   std::string Key();
+  // It may reach beyond the prefix.
+  etcd::KeyRange AnyKeys();
 
  private:
   // What a transaction has written so far: it may write no key twice.
@@ -50,8 +58,6 @@ class EtcdRequests {
   int64_t Lease() { return 1 + Below(2); }
   // Of the keys with the prefix.
   etcd::KeyRange OwnKeys();
-  // Of any keys.
-  etcd::KeyRange AnyKeys();
   etcd::Range Range();
   etcd::Put Put();
   etcd::DeleteRange DeleteRange();
@@ -61,10 +67,15 @@ class EtcdRequests {
   std::vector<etcd::Operation> Operations(int depth, Touched& touched);
 
   const std::function<uint64_t(uint64_t)> below_;
+  const std::string prefix_;
+  const std::string tag_;
+  uint64_t puts_ = 0;
+  bool only_reads_ = false;  // The transaction that is being drawn.
 };
 
 // In place of those near kNow: as far from `now`, the latest that a client has been told.
 void SettleRevisions(Revision now, etcd::Request& request);
+void SettleRevisions(Revision now, service::Request& request);
 
 }  // namespace distdb::sim
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "core/config.h"
+#include "core/knob.h"
 #include "core/node_set.h"
 #include "core/rare_event.h"
 #include "core/types.h"
@@ -118,6 +119,8 @@ struct Plan {
   // How often each rare-event point of core strikes, in the simulator's own
   // build of core.
   std::array<uint32_t, kRareEvents> rare_per_mille = {};
+  // The sizes of core that are lowered, in the same build.
+  KnobValues knobs = {};
 
   // The liveness phase: at this moment partitions end, disks have room again,
   // nodes that are not dead restart or go on, at full speed, and from then on

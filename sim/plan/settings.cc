@@ -1,6 +1,9 @@
 #include "sim/plan/settings.h"
 
+#include <cstddef>
 #include <type_traits>
+#include <utility>
+#include <vector>
 
 namespace distdb::sim {
 namespace {
@@ -106,6 +109,7 @@ constexpr OfConfig kConfig[] = {
                                                Reset::kUnlessRaft),
     Interval<&Config::bracha, &Bracha::scrub_interval>("scrub_interval"),
     Interval<&Config::bracha, &Bracha::forget_interval>("forget_interval"),
+    Interval<&Config::bracha, &Bracha::recall_time>("recall_time"),
 };
 
 constexpr OfPlan kEnding[] = {
@@ -128,7 +132,96 @@ constexpr OfPlan kEnding[] = {
                               Reset::kUnlessHang),
 };
 
+template <auto... kPath>
+constexpr OfPlan Chance(const char* name,
+                        OfPlan::Kind kind = OfPlan::Kind::kNumber) {
+  return Row<Plan, kPath...>(name, kind, Reset::kAlways, false);
+}
+
+constexpr OfPlan::Kind kTime = OfPlan::Kind::kTime;
+constexpr OfPlan::Kind kSwitch = OfPlan::Kind::kSwitch;
+
+constexpr OfPlan kChance[] = {
+    Chance<&Plan::network, &NetworkPlan::jitter>("jitter", kTime),
+    Chance<&Plan::network, &NetworkPlan::in_order>("in_order", kSwitch),
+    Chance<&Plan::network, &NetworkPlan::tells_transit>("real_links", kSwitch),
+    Chance<&Plan::network, &NetworkPlan::connect_time>("connect_time", kTime),
+    Chance<&Plan::network, &NetworkPlan::loss_per_mille>("losses"),
+    Chance<&Plan::network, &NetworkPlan::duplicate_per_mille>("duplicates"),
+    Chance<&Plan::network, &NetworkPlan::corrupt_per_mille>("corruptions"),
+    Chance<&Plan::wire>("encodes_messages", kSwitch),
+    Chance<&Plan::disk, &DiskPlan::write_wait>("write_wait", kTime),
+    Chance<&Plan::disk, &DiskPlan::fsync_wait>("fsync_wait", kTime),
+    Chance<&Plan::disk, &DiskPlan::fsync_jitter>("fsync_jitter", kTime),
+    Chance<&Plan::disk, &DiskPlan::fsync_fails_per_mille>("failed_fsyncs"),
+    Chance<&Plan::disk, &DiskPlan::read_fails_per_mille>("failed_reads"),
+    Chance<&Plan::disk, &DiskPlan::bytes>("encodes_records", kSwitch),
+    Chance<&Plan::disk, &DiskPlan::damages_tail>("damages_tail", kSwitch),
+    Chance<&Plan::crash, &CrashPlan::count_max>("crashes_max"),
+    Chance<&Plan::crash, &CrashPlan::while_sending_per_mille>(
+        "crashes_while_sending"),
+    Chance<&Plan::crash, &CrashPlan::at_fsync_per_mille>("crashes_at_fsync"),
+    Chance<&Plan::crash, &CrashPlan::at_write_per_mille>("crashes_at_write"),
+    Chance<&Plan::crash, &CrashPlan::process_per_mille>("process_crashes"),
+    Chance<&Plan::crash, &CrashPlan::down_time>("down_time", kTime),
+    Chance<&Plan::crash, &CrashPlan::down_jitter>("down_jitter", kTime),
+    Chance<&Plan::load, &Load::interval>("load_interval", kTime),
+    Chance<&Plan::load, &Load::at_least>("load_time", kTime),
+    Chance<&Plan::tampers>("tampers", kSwitch),
+    Chance<&Plan::corners>("corners", kSwitch),
+};
+
+// A row for each element of the array `kArray`.
+template <auto kArray, size_t... kIndex>
+std::vector<OfPlan> RowsOf(auto name_of, std::index_sequence<kIndex...>) {
+  return {OfPlan{
+      .name = name_of(kIndex),
+      .kind = OfPlan::Kind::kNumber,
+      .get = [](const Plan& from) { return int64_t{(from.*kArray)[kIndex]}; },
+      .set =
+          [](Plan& to, int64_t value) {
+            (to.*kArray)[kIndex] = static_cast<uint32_t>(value);
+          }}...};
+}
+
+template <uint8_t... kIndex>
+std::vector<OfPlan> AdversaryRows(std::integer_sequence<uint8_t, kIndex...>) {
+  return {OfPlan{.name = AdversaryText(AdversaryName{kIndex}).data(),
+                 .kind = OfPlan::Kind::kNumber,
+                 .get =
+                     [](const Plan& from) {
+                       return int64_t{from.adversaries[AdversaryName{kIndex}]};
+                     },
+                 .set =
+                     [](Plan& to, int64_t value) {
+                       to.adversaries.Set(AdversaryName{kIndex},
+                                          static_cast<uint32_t>(value));
+                     }}...};
+}
+
 }  // namespace
+
+absl::Span<const Setting<Plan>> ChanceSettings() { return kChance; }
+
+absl::Span<const Setting<Plan>> KnobSettings() {
+  static const auto& rows = *new auto(
+      RowsOf<&Plan::knobs>([](size_t i) { return kKnobs[i].name; },
+                           std::make_index_sequence<std::size(kKnobs)>()));
+  return rows;
+}
+
+absl::Span<const Setting<Plan>> RareEventSettings() {
+  static const auto& rows = *new auto(
+      RowsOf<&Plan::rare_per_mille>([](size_t i) { return kRareEventNames[i]; },
+                                    std::make_index_sequence<kRareEvents>()));
+  return rows;
+}
+
+absl::Span<const Setting<Plan>> AdversarySettings() {
+  static const auto& rows = *new auto(
+      AdversaryRows(std::make_integer_sequence<uint8_t, kAdversaries>()));
+  return rows;
+}
 
 absl::Span<const Setting<Config>> ConfigSettings() { return kConfig; }
 absl::Span<const Setting<Plan>> EndingSettings() { return kEnding; }
@@ -141,6 +234,9 @@ Plan PlanOfEmptyFile() {
   plan.settle_time = 10 * kSecond;
   plan.linger = 300 * kMillisecond;
   plan.final_writes = false;
+  // A bug may be in the files of a log.
+  plan.disk.bytes = true;
+  plan.disk.damages_tail = true;
   return plan;
 }
 

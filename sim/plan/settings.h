@@ -43,6 +43,12 @@ struct Setting {
 absl::Span<const Setting<Config>> ConfigSettings();
 // When a run ends, and what happens then.
 absl::Span<const Setting<Plan>> EndingSettings();
+// How hard the random faults are: what `chance` has.
+absl::Span<const Setting<Plan>> ChanceSettings();
+// Files name these rows in strings, and leave out those that are 0.
+absl::Span<const Setting<Plan>> KnobSettings();
+absl::Span<const Setting<Plan>> RareEventSettings();
+absl::Span<const Setting<Plan>> AdversarySettings();
 
 Plan PlanOfEmptyFile();
 

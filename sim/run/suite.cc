@@ -23,10 +23,12 @@
 #include "sim/checkers/ordered/authentic_proofs.h"
 #include "sim/checkers/ordered/authorized.h"
 #include "sim/checkers/ordered/not_censored.h"
+#include "sim/checkers/ordered/not_slow.h"
 #include "sim/checkers/ordered/ordered_bounds.h"
 #include "sim/checkers/ordered/ordered_evidence.h"
 #include "sim/checkers/ordered/ordered_invariants.h"
 #include "sim/checkers/ordered/ordered_window.h"
+#include "sim/checkers/ordered/recovery_evidence.h"
 #include "sim/checkers/own_property.h"
 #include "sim/checkers/payloads_kept.h"
 #include "sim/checkers/raft/raft_evidence.h"
@@ -41,6 +43,7 @@
 #include "sim/checkers/window_respected.h"
 #include "sim/plan/answers_pulls.h"
 #include "sim/plan/changes.h"
+#include "sim/plan/latency.h"
 
 namespace distdb::sim {
 namespace {
@@ -66,7 +69,9 @@ Population PopulationOf(const Plan& plan) {
       .correct = plan.Correct(),
       .honest = plan.Honest(),
       .first = HasChanges(plan) ? MembersOf(plan.config) : NodeSet(),
-      .first_entry_format = plan.config.entry_format};
+      .first_entry_format = plan.config.entry_format,
+      .has_one_log = plan.config.mode == Mode::kRaft ||
+                     plan.config.mode == Mode::kOrdered};
   for (const Action& action : plan.actions) {
     const LoseDisk* const lost = std::get_if<LoseDisk>(&action.body);
     if (lost != nullptr && lost->old_machine_returns) {
@@ -243,7 +248,17 @@ void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
   };
   if (std::none_of(plan.actions.begin(), plan.actions.end(), is_scripted)) {
     add_state(Property::kAuthenticProofs, [&] {
+      return std::make_unique<RecoveryEvidence>(population, verdict);
+    });
+    add_state(Property::kAuthenticProofs, [&] {
       return std::make_unique<AuthenticProofs>(population, verdict);
+    });
+  }
+  if (plan.config.mode == Mode::kOrdered && plan.progress_bound > 0 &&
+      !plan.liars.empty()) {
+    add_state(Property::kLiveness, [&] {
+      return std::make_unique<NotSlow>(population, verdict, plan.liars,
+                                       UsualLatency(plan));
     });
   }
   if (LastRoster(plan).is_upgraded) {

@@ -81,19 +81,6 @@ Payload BuildValue(const Place& place, const scenario::Value& text,
   return Payload(batch.Build(Timestamp(text.timestamp())));
 }
 
-// Those that the file says.
-template <typename T>
-void ReadSettings(const Place& place, absl::Span<const Setting<T>> settings,
-                  Reader& reader, T& to) {
-  for (const Setting<T>& setting : settings) {
-    const std::string name = setting.name;
-    if (!place.Knows(name) || !place.Has(name)) continue;
-    setting.set(to, setting.kind == Setting<T>::Kind::kTime
-                        ? reader.Length(place, name)
-                        : place.Number(name));
-  }
-}
-
 // Whether a replica can be configured so.
 void CheckConfig(Config config, const Place& place, const char* field,
                  Reader& reader) {
@@ -290,6 +277,7 @@ absl::StatusOr<Scenario> ParseScenario(const std::string& file,
   }
   ReadCluster(place, parsed, reader);
   ReadTempers(place, parsed, reader);
+  ReadChance(place, parsed, reader);
   ReadValues(place, parsed, reader);
   ReadRules(place, parsed, reader);
   ReadSingleFaults(place, parsed, reader);

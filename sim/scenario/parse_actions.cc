@@ -80,14 +80,37 @@ void ReadPartition(const Place& here, const Text::Partition& text,
 Crash ReadCrash(const Place& here, const Text::Crash& text, Reader& reader) {
   const NodeId node = reader.Honest(here, "node");
   if (text.for_good()) reader.plan().dead.Insert(node);
+  const bool is_drawn = !text.has_keeps() && reader.scenario.seed.has_value();
   return Crash{.node = node,
-               .keeps = text.keeps(),
+               .keeps = is_drawn ? std::nullopt : std::optional(text.keeps()),
                .for_good = text.for_good(),
                .kind = Crash::Kind{static_cast<uint8_t>(text.kind())}};
 }
 
+LoseDisk ReadLoseDisk(const Place& here, const Text::LoseDisk& text,
+                      Reader& reader) {
+  LoseDisk lost{.node = reader.Honest(here, "node"),
+                .how = text.new_machine() ? LoseDisk::How::kNewMachine
+                                          : LoseDisk::How::kAll,
+                .keeps = text.keeps(),
+                .old_machine_returns = text.old_machine_returns(),
+                .tamper_seed = text.tamper_seed()};
+  reader.plan().amnesiacs.Insert(lost.node);
+  if (text.damage() == Text::LoseDisk::NO_DAMAGE) return lost;
+  if (text.has_keeps() || text.new_machine())
+    reader.Fail(
+        here.Error("damage", "set `damage` without `keeps` and `new_machine`"));
+  lost.how = static_cast<LoseDisk::How>(text.damage());
+  lost.keeps.reset();
+  if (lost.how != LoseDisk::How::kLiedFsync && !reader.plan().disk.bytes)
+    reader.Fail(here.Error(
+        "damage",
+        "this `damage` needs files; remove `encodes_records: false`"));
+  return lost;
+}
+
 ClockJump ReadJump(const Place& here, Reader& reader) {
-  constexpr Duration kYears = 20 * 366 * 24 * kHour;
+  constexpr Duration kYears = 20 * 366 * kDay;
   const NodeId node = reader.Honest(here, "node");
   if (reader.ok() && here.Has("ahead") == here.Has("behind")) {
     reader.Fail(here.Error(
@@ -129,17 +152,8 @@ ActionBody ReadFault(const Place& place, const Text& text, Reader& reader) {
       return FullDisk{.node = honest("make_room"), .begins = false};
     case Text::kClockJump:
       return ReadJump(place.Child("clock_jump"), reader);
-    case Text::kLoseDisk: {
-      const NodeId node = honest("lose_disk");
-      reader.plan().amnesiacs.Insert(node);
-      return LoseDisk{
-          .node = node,
-          .how = text.lose_disk().new_machine() ? LoseDisk::How::kNewMachine
-                                                : LoseDisk::How::kAll,
-          .keeps = text.lose_disk().keeps(),
-          .old_machine_returns = text.lose_disk().old_machine_returns(),
-          .tamper_seed = text.lose_disk().tamper_seed()};
-    }
+    case Text::kLoseDisk:
+      return ReadLoseDisk(place.Child("lose_disk"), text.lose_disk(), reader);
     case Text::kJoin: {
       const NodeId node = honest("join");
       reader.plan().joiners.Insert(node);

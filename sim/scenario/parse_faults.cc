@@ -97,6 +97,13 @@ void ReadSingleFaults(const Place& place, const scenario::Scenario& text,
   for (int i = 0; reader.ok() && i < text.slow_fsync_size(); ++i) {
     ReadSlowFsync(place.Child("slow_fsync", i), text.slow_fsync(i), reader);
   }
+  for (int i = 0; reader.ok() && i < text.hung_disk_size(); ++i) {
+    const Place here = place.Child("hung_disk", i);
+    reader.plan().disk.hung.push_back(
+        {.node = reader.Node(here, "node"),
+         .from = Time(reader.Length(here, "begin")),
+         .until = Time(reader.Length(here, "end"))});
+  }
   for (int i = 0; reader.ok() && i < text.read_failure_size(); ++i) {
     ReadFailure failure;
     const Place here = place.Child("read_failure", i);

@@ -22,7 +22,7 @@ void ReadNetwork(const Place& place, const scenario::Network& text,
     const Place link = place.Child("link", i);
     const NodeId from = reader.Node(link, "from");
     const NodeId to = reader.Node(link, "to");
-    if (!link.Has("slow_by") && !link.Has("byte_time")) {
+    if (!link.Has("slow_by") && !link.Has("byte_time") && !link.Has("shape")) {
       reader.Require(link, "delay", "set a duration, like \"5ms\"");
     }
     const size_t index = from.value() * n + to.value();
@@ -34,6 +34,10 @@ void ReadNetwork(const Place& place, const scenario::Network& text,
     set("delay", plan.network.link_delay);
     set("slow_by", plan.network.slow_by);
     set("byte_time", plan.network.byte_time);
+    if (!link.Has("shape") || !reader.ok()) continue;
+    plan.network.delay_shape.resize(n * n);
+    plan.network.delay_shape[index] =
+        static_cast<DelayShape>(text.link(i).shape());
   }
   plan.network.backlog_max = reader.Length(place, "backlog_max");
 }
@@ -42,7 +46,8 @@ void ReadClocks(const Place& place, const scenario::Scenario& text,
                 Reader& reader) {
   for (int i = 0; reader.ok() && i < text.clock_size(); ++i) {
     const Place clock = place.Child("clock", i);
-    const NodeId node = reader.Honest(clock, "node");
+    const NodeId node = text.has_chance() ? reader.Node(clock, "node")
+                                          : reader.Honest(clock, "node");
     const scenario::Clock& from = text.clock(i);
     const bool is_both = from.has_ahead() && from.has_behind();
     const bool is_none =
@@ -105,9 +110,6 @@ void ReadTempers(const Place& place, const scenario::Scenario& text,
   ReadNetwork(place.Child("network"), text.network(), reader);
   plan.disk.fsync_time = reader.Length(place.Child("disk"), "fsync_time");
   plan.disk.discards = !text.disk().keeps_all();
-  // A bug may be in the files of a log.
-  plan.disk.bytes = true;
-  plan.disk.damages_tail = true;
   plan.false_clocks = reader.Nodes(place, "false_clocks", "", NodeSet());
   if (reader.ok() && !(plan.false_clocks & plan.liars).empty()) {
     reader.Fail(place.Error("false_clocks", 0,

@@ -1,6 +1,7 @@
 #include "sim/scenario/parse.h"
 
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -49,6 +50,24 @@ TEST(ParseScenarioTest, ReadsAClusterAndKeepsCalm) {
   EXPECT_EQ(plan.network.loss_per_mille, 0u);
   EXPECT_FALSE(plan.final_writes);
   EXPECT_FALSE(scenario.expect.violated.has_value());
+}
+
+TEST(ParseScenarioTest, RefusesWrongKnobsAndRates) {
+  const std::pair<std::string, std::string> cases[] = {
+      {R"(knob { name: "list_byte" value: 8 })", "list_bytes"},
+      {R"(knob { name: "list_bytes" value: 1 })", "from 8 to"},
+      {R"(chance { losses: 5 })", "set a `seed`"},
+      {R"(chance { seed: 1 losses: 1001 })", "at most 1000"},
+      {R"(chance { seed: 1 adversary { name: "flood" value: 4 } })",
+       "from 0 to 3"},
+      {R"(chance { seed: 1 rare_event { name: "x" } })", "unknown rare_event"},
+      {R"(action { when: "1ms" lose_disk { node: "p1" keeps: 1 damage: BIT_FLIP } })",
+       "without `keeps`"}};
+  for (const auto& [text, words] : cases) {
+    const std::string error(
+        ParseScenario("file", kHead + text + " expect {}").status().message());
+    EXPECT_NE(error.find(words), std::string::npos) << text << ": " << error;
+  }
 }
 
 TEST(ParseScenarioTest, TakesAFileAsPeopleSaveAndTypeIt) {

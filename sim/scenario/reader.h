@@ -14,9 +14,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "core/node_set.h"
 #include "core/types.h"
 #include "sim/plan/plan.h"
+#include "sim/plan/settings.h"
 #include "sim/scenario/place.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/scenario.pb.h"
@@ -58,7 +60,7 @@ class Reader {
   InstanceId AnyInstance(const Place& place);
   InstanceId ClaimedInstance(const Place& place);
   Duration Length(const Place& place, const std::string& field,
-                  Duration most = kHour);
+                  Duration most = kDay);
   When Moment(const Place& place, const std::string& field);
 
   Plan& plan() { return scenario.plan; }
@@ -68,11 +70,26 @@ class Reader {
   absl::Status status_;
 };
 
+// Sets those that the file has.
+template <typename T>
+void ReadSettings(const Place& place, absl::Span<const Setting<T>> settings,
+                  Reader& reader, T& to) {
+  for (const Setting<T>& setting : settings) {
+    const std::string name = setting.name;
+    if (!place.Knows(name) || !place.Has(name)) continue;
+    setting.set(to, setting.kind == Setting<T>::Kind::kTime
+                        ? reader.Length(place, name)
+                        : place.Number(name));
+  }
+}
+
 // The parts, each in a file of its own, in this order.
 void ReadCluster(const Place& place, const scenario::Scenario& text,
                  Reader& reader);
 void ReadTempers(const Place& place, const scenario::Scenario& text,
                  Reader& reader);
+void ReadChance(const Place& place, const scenario::Scenario& text,
+                Reader& reader);
 void ReadValues(const Place& place, const scenario::Scenario& text,
                 Reader& reader);
 void ReadRules(const Place& place, const scenario::Scenario& text,

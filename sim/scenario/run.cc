@@ -30,25 +30,15 @@ std::string Cluster(const Scenario& scenario) {
   return text;
 }
 
-// Plants the scenario's bug, and then again what was planted before.
-class Planted {
- public:
-  explicit Planted(const std::string& mutant) : before_(PlantedMutant()) {
-    if (!mutant.empty()) PlantMutant(mutant);
-  }
-  ~Planted() { PlantMutant(before_); }
-  Planted(const Planted&) = delete;
-  Planted& operator=(const Planted&) = delete;
-
- private:
-  const std::string before_;
-};
-
 }  // namespace
 
-RunResult RunCalmly(const Scenario& scenario,
-                    absl::Span<Observer* const> observers) {
-  const Planted planted(scenario.mutant);
+RunResult Simulate(const Scenario& scenario,
+                   absl::Span<Observer* const> observers) {
+  const PlantedScope planted(scenario.mutant);
+  if (scenario.seed.has_value()) {
+    SeedDriver driver(*scenario.seed);
+    return RunPlan(scenario.plan, &driver, observers);
+  }
   // A tape without an answer is calm.
   const Tape calm;
   TapeDriver driver(&calm);
@@ -61,7 +51,7 @@ ScenarioResult RunScenario(const Scenario& scenario,
   std::vector<Observer*> all = {&outcome};
   all.insert(all.end(), observers.begin(), observers.end());
   ScenarioResult result;
-  result.run = RunCalmly(scenario, all);
+  result.run = Simulate(scenario, all);
   result.missed = outcome.Missed(scenario, result.run.violation);
   return result;
 }
@@ -69,7 +59,7 @@ ScenarioResult RunScenario(const Scenario& scenario,
 std::optional<ViolationMark> LocateViolation(const Scenario& scenario) {
   ViolationLocator locator;
   Observer* const observers[] = {&locator};
-  return locator.Locate(RunCalmly(scenario, observers).violation);
+  return locator.Locate(Simulate(scenario, observers).violation);
 }
 
 std::string TellScenario(const Scenario& scenario, const Focus& focus) {

@@ -26,8 +26,8 @@ struct ScenarioResult {
 
 // The run alone. What the scenario leaves open is decided calmly, so that equal
 // scenarios have equal runs. `observers` see the run; none is owned.
-RunResult RunCalmly(const Scenario& scenario,
-                    absl::Span<Observer* const> observers = {});
+RunResult Simulate(const Scenario& scenario,
+                   absl::Span<Observer* const> observers = {});
 
 // The run, and what became of what is expected of it.
 ScenarioResult RunScenario(const Scenario& scenario,

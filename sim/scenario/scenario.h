@@ -74,6 +74,8 @@ struct Scenario {
   // The bug that is planted in core while it runs, or "".
   std::string mutant;
   Plan plan;
+  // Decides what the plan leaves to chance. Not set: nothing happens by chance.
+  std::optional<uint64_t> seed;
   // What liars say, by the names of the file.
   std::map<std::string, Payload> values;
   // The operations that have an id.

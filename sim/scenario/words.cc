@@ -291,7 +291,7 @@ absl::StatusOr<Duration> ReadDuration(absl::string_view word, Duration most) {
   }
   if (!absl::SimpleAtoi(digits, &number) || number > most / factor) {
     return Wrong("\"", word, "\" is too long; the maximum is ",
-                 most == kHour ? "an hour" : WriteDuration(most));
+                 most == kDay ? "a day" : WriteDuration(most));
   }
   return number * factor;
 }

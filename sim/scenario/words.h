@@ -48,11 +48,11 @@ inline constexpr uint64_t kSeqMax = 1'000'000;
 // From here on they are the numbers of questions about the store (COMPARE).
 inline constexpr uint64_t kQuestionsBegin = 1'000'000'000'000;
 
-inline constexpr Duration kHour = 3600 * kSecond;
+inline constexpr Duration kDay = 24 * 3600 * kSecond;
 
 // "5ms", "250us", "0"; at most `most`.
 absl::StatusOr<Duration> ReadDuration(absl::string_view word,
-                                      Duration most = kHour);
+                                      Duration most = kDay);
 // In the largest unit in which it is a whole number. Not negative.
 std::string WriteDuration(Duration duration);
 

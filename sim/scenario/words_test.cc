@@ -14,7 +14,7 @@ TEST(WordsTest, DurationsAreWholeNumbersWithAUnit) {
   EXPECT_EQ(*ReadDuration("7ms"), 7 * kMillisecond);
   EXPECT_EQ(*ReadDuration("3600s"), 3600 * kSecond);
   for (const char* wrong : {"", "5", "ms", "-5ms", "5.5ms", "5 ms", "5MS",
-                            "3601s", "99999999999999999999s"}) {
+                            "86401s", "99999999999999999999s"}) {
     EXPECT_FALSE(ReadDuration(wrong).ok()) << wrong;
   }
 }

@@ -58,8 +58,12 @@ Fields NetworkOf(const Plan& plan) {
     const Duration delay = network.link_delay[i];
     const Duration slow_by = of(network.slow_by, i);
     const Duration byte_time = of(network.byte_time, i);
+    const DelayShape shape = network.delay_shape.empty()
+                                 ? DelayShape::kUniform
+                                 : network.delay_shape[i];
     // (No message goes from a node to itself.)
-    const bool differs = delay != common || slow_by > 0 || byte_time > 0;
+    const bool differs = delay != common || slow_by > 0 || byte_time > 0 ||
+                         shape != DelayShape::kUniform;
     if (i / n == i % n || !differs) continue;
     Fields link;
     link.Node("from", NodeId(static_cast<uint32_t>(i / n)));
@@ -67,6 +71,8 @@ Fields NetworkOf(const Plan& plan) {
     if (delay != common) link.Time("delay", delay);
     if (slow_by > 0) link.Time("slow_by", slow_by);
     if (byte_time > 0) link.Time("byte_time", byte_time);
+    if (shape != DelayShape::kUniform)
+      link.Symbol("shape", scenario::Link::Shape_Name(static_cast<int>(shape)));
     text.Message("link", link);
   }
   if (network.backlog_max != NetworkPlan().backlog_max) {
@@ -75,10 +81,36 @@ Fields NetworkOf(const Plan& plan) {
   return text;
 }
 
-void AddClocks(const Plan& plan, Fields& fields) {
+void AddNamed(absl::string_view field, absl::Span<const Setting<Plan>> rows,
+              const Plan& plan, Fields& fields) {
+  for (const Setting<Plan>& row : rows) {
+    if (row.get(plan) == 0) continue;
+    Fields named;
+    named.Word("name", row.name);
+    named.Number("value", static_cast<uint64_t>(row.get(plan)));
+    fields.Message(field, named);
+  }
+}
+
+void AddChance(const Scenario& scenario, Fields& fields) {
+  if (!scenario.seed.has_value()) return;
+  const Plan& plan = scenario.plan;
+  Fields chance;
+  chance.Number("seed", *scenario.seed);
+  AddSettings(scenario::Chance::descriptor(), ChanceSettings(), plan,
+              PlanOfEmptyFile(), chance);
+  if (plan.liars_improvise)
+    AddNamed("adversary", AdversarySettings(), plan, chance);
+  AddNamed("rare_event", RareEventSettings(), plan, chance);
+  fields.Message("chance", chance);
+}
+
+void AddClocks(const Scenario& scenario, Fields& fields) {
+  const Plan& plan = scenario.plan;
   for (const NodeId node : NodeSet::FirstN(plan.nodes())) {
-    // A scenario lists what a Byzantine node says, and when.
-    if (plan.liars.Contains(node)) continue;
+    // Without chance, a scenario lists what a Byzantine node says, and when.
+    const bool is_byzantine = plan.liars.Contains(node);
+    if (is_byzantine && !scenario.seed.has_value()) continue;
     const size_t i = node.value();
     Fields clock;
     clock.Node("node", node);
@@ -90,6 +122,7 @@ void AddClocks(const Plan& plan, Fields& fields) {
     if (plan.wall_offset[i] != 0 || plan.drift_ppm[i] != 0) {
       fields.Message("clock", clock);
     }
+    if (is_byzantine) continue;
     Fields loop;
     loop.Node("node", node);
     if (plan.turn_time[i] > 0) loop.Time("turn_time", plan.turn_time[i]);
@@ -100,13 +133,15 @@ void AddClocks(const Plan& plan, Fields& fields) {
   }
 }
 
-void AddImprovisation(const Plan& plan, Fields& fields) {
+void AddImprovisation(const Scenario& scenario, Fields& fields) {
+  const Plan& plan = scenario.plan;
   fields.Flag("liars_improvise", plan.liars_improvise);
   if (!plan.liars_improvise) return;
   if (plan.attack != Attack::kNone) {
     fields.Symbol("attack", scenario::Scenario::Attack_Name(
                                 static_cast<int>(plan.attack)));
   }
+  if (scenario.seed.has_value()) return;  // `chance` has the adversaries.
   bool is_default = true;
   const AdversarySet schemers = AdversarySet::Schemers();
   for (size_t i = 0; i < kAdversaries; ++i) {
@@ -220,7 +255,7 @@ void WriteCluster(Writer& writer) {
   const Plan empty = PlanOfEmptyFile();
   AddSettings(file, ConfigSettings(), plan.config, empty.config, head);
   if (!plan.liars.empty()) head.Nodes("liars", plan.liars);
-  AddImprovisation(plan, head);
+  AddImprovisation(scenario, head);
   const Fields network = NetworkOf(plan);
   if (!network.empty()) head.Message("network", network);
   Fields disk;
@@ -233,6 +268,8 @@ void WriteCluster(Writer& writer) {
   AddSettings(scenario::Limits::descriptor(), ConfigSettings(), plan.config,
               empty.config, limits);
   if (!limits.empty()) head.Message("limits", limits);
+  AddNamed("knob", KnobSettings(), plan, head);
+  AddChance(scenario, head);
   if (plan.later.has_value()) {
     Fields later;
     AddSettings(scenario::Later::descriptor(), ConfigSettings(), *plan.later,
@@ -242,7 +279,7 @@ void WriteCluster(Writer& writer) {
   if (!plan.false_clocks.empty()) {
     head.Nodes("false_clocks", plan.false_clocks);
   }
-  AddClocks(plan, head);
+  AddClocks(scenario, head);
   AddSettings(file, EndingSettings(), plan, empty, head);
   AddLeftOut(plan, head);
   Fields transcript;

@@ -120,7 +120,10 @@ struct ActionWriter {
   void operator()(const Crash& crash) {
     Fields fields;
     fields.Node("node", crash.node);
-    if (crash.keeps.value_or(0) > 0) fields.Number("keeps", *crash.keeps);
+    const bool is_default = writer.scenario().seed.has_value()
+                                ? !crash.keeps.has_value()
+                                : crash.keeps.value_or(0) == 0;
+    if (!is_default) fields.Number("keeps", *crash.keeps);
     fields.Flag("for_good", crash.for_good);
     if (crash.kind == Crash::Kind::kProcess) fields.Symbol("kind", "PROCESS");
     if (crash.kind == Crash::Kind::kFailedFsync) {
@@ -133,6 +136,11 @@ struct ActionWriter {
     Fields fields;
     fields.Node("node", lost.node);
     if (lost.keeps.value_or(0) > 0) fields.Number("keeps", *lost.keeps);
+    static constexpr absl::string_view kDamages[] = {
+        "", "FALSE_FSYNC", "BIT_FLIP", "MISDIRECTED_WRITE", ""};
+    const absl::string_view damage = kDamages[static_cast<size_t>(lost.how)];
+    if (!damage.empty() && !lost.keeps.has_value())
+      fields.Symbol("damage", damage);
     fields.Flag("new_machine", lost.how == LoseDisk::How::kNewMachine);
     fields.Flag("old_machine_returns", lost.old_machine_returns);
     if (lost.tamper_seed != 0) fields.Number("tamper_seed", lost.tamper_seed);

@@ -88,6 +88,13 @@ void WriteFaults(Writer& writer) {
     }
     writer.Line("slow_fsync", fields);
   }
+  for (const HungDisk& hung : plan.disk.hung) {
+    Fields fields;
+    fields.Node("node", hung.node);
+    fields.Time("begin", hung.from.value());
+    fields.Time("end", hung.until.value());
+    writer.Line("hung_disk", fields);
+  }
   if (!plan.read_failures.empty()) writer.Blank();
   for (const ReadFailure& failure : plan.read_failures) {
     Fields fields;

@@ -12,6 +12,7 @@
 #include "core/payload.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/settings.h"
+#include "sim/shrink/departures.h"
 #include "sim/world/stand_in_digester.h"
 
 namespace distdb::sim {
@@ -83,6 +84,29 @@ void DropVoid(Plan& plan) {
     kept.push_back(plan.actions[i]);
   }
   plan.actions.swap(kept);
+  std::erase_if(plan.rules, [](const Rule& rule) {
+    return rule.to_time <= rule.from_time;
+  });
+}
+
+// A file has no word for these, or reads them otherwise.
+void DropUnsayable(Plan& plan) {
+  NetworkPlan& network = plan.network;
+  const auto n = static_cast<size_t>(plan.nodes());
+  const auto clear_if_unused = [n](auto& by_link) {
+    for (size_t i = 0; i < by_link.size(); ++i) {
+      if (i / n != i % n && static_cast<int64_t>(by_link[i]) != 0) return;
+    }
+    by_link.clear();
+  };
+  clear_if_unused(network.delay_shape);
+  clear_if_unused(network.slow_by);
+  clear_if_unused(network.byte_time);
+  // No message goes from a node to itself.
+  for (size_t i = 0; n > 1 && i < n; ++i)
+    network.link_delay[i * n + i] = network.link_delay[1];
+  plan.disk.damages_tail = plan.disk.damages_tail && plan.disk.bytes;
+  if (plan.liars.empty()) plan.liars_improvise = false;
 }
 
 void NumberOperations(Scenario& scenario) {
@@ -166,6 +190,7 @@ class Renaming {
     std::erase_if(things, [&](T& thing) { return !Apply(thing); });
   }
 
+  bool Apply(HungDisk& hung) const { return (*this)(hung.node); }
   bool Apply(LeftOut& out) const { return (*this)(out.node); }
   bool Apply(Rule& rule) const {
     return (*this)(rule.from) && (*this)(rule.to) && (*this)(rule.instance);
@@ -197,6 +222,10 @@ class Renaming {
   bool Apply(Equivocate& body) const { return (*this)(body.liar); }
   bool Apply(HandOver& body) const {
     return (*this)(body.node) && (*this)(body.asked);
+  }
+  bool Apply(Change& body) const {
+    if (body.grant.has_value()) body.grant->nodes = (*this)(body.grant->nodes);
+    return (*this)(body.node);
   }
   bool Apply(Partition& body) const {
     body.side = (*this)(body.side);
@@ -255,6 +284,7 @@ class KeptValues {
 
 void Tidy(Scenario& scenario) {
   DropVoid(scenario.plan);
+  if (scenario.seed.has_value()) DropUnsayable(scenario.plan);
   FindRoles(scenario.plan);
   NumberOperations(scenario);
   NameValues(scenario);
@@ -273,6 +303,7 @@ Scenario WithoutNode(const Scenario& scenario, NodeId node) {
   rename.Only(plan.rare_strikes);
   rename.Only(plan.channel_delays);
   rename.Only(plan.left_out);
+  rename.Only(plan.disk.hung);
   plan.config.members = rename(plan.config.members);
   plan.liars = rename(plan.liars);
   plan.false_clocks = rename(plan.false_clocks);
@@ -282,6 +313,7 @@ Scenario WithoutNode(const Scenario& scenario, NodeId node) {
     delays.push_back(plan.network.link_delay[i]);
   }
   plan.network.link_delay.swap(delays);
+  plan.network.delay_shape.clear();
   plan.network.slow_by.clear();
   plan.network.byte_time.clear();
   for (const NodeSetting& setting : kNodeSettings) {
@@ -372,8 +404,10 @@ std::vector<std::vector<size_t>> GroupActions(const Plan& plan) {
   return groups;
 }
 
-size_t CountDecisive(const Plan& plan) {
-  size_t count = plan.actions.size() + plan.rules.size() +
+size_t CountDecisive(const Scenario& scenario) {
+  const Plan& plan = scenario.plan;
+  size_t count = DeparturesOf(plan, scenario.seed.has_value()).size() +
+                 plan.actions.size() + plan.rules.size() +
                  plan.slow_fsyncs.size() + plan.read_failures.size() +
                  plan.rare_strikes.size() + plan.channel_delays.size() +
                  plan.left_out.size();

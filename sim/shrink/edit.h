@@ -37,7 +37,7 @@ std::vector<std::vector<size_t>> GroupActions(const Plan& plan);
 // How many things happen or are out of the ordinary in it: actions (a lie
 // counts once for each who hears it), rules and the like, nodes that are
 // unlike others.
-size_t CountDecisive(const Plan& plan);
+size_t CountDecisive(const Scenario& scenario);
 
 // Whether as many nodes are faulty as the cluster promises to survive, or
 // fewer.

@@ -10,6 +10,7 @@
 #include "sim/plan/settings.h"
 #include "sim/scenario/run.h"
 #include "sim/shrink/action_phrases.h"
+#include "sim/shrink/departures.h"
 #include "sim/shrink/edit.h"
 
 namespace distdb::sim {
@@ -40,6 +41,12 @@ class Search {
       }
     }
     for (const NodeSetting& setting : kNodeSettings) LookAtNodes(setting);
+    for (const Departure& departure :
+         DeparturesOf(plan, scenario_.seed.has_value())) {
+      Scenario without = scenario_;
+      departure.undo(without.plan);
+      if (!Breaks(without)) needed_.push_back(departure.phrase);
+    }
     LookAtAttack();
     LookAtMemory();
     std::string text = blame_;
@@ -61,7 +68,7 @@ class Search {
 
  private:
   bool Breaks(const Scenario& scenario) const {
-    const RunResult run = RunCalmly(scenario);
+    const RunResult run = Simulate(scenario);
     return run.violation.has_value() && run.violation->property == property_;
   }
 
@@ -72,7 +79,7 @@ class Search {
     const bool is_unsafe = scenario_.plan.config.bracha.quorum_policy !=
                            bracha::QuorumPolicy::kSafe;
     if (scenario_.mutant.empty() && !is_unsafe) return;
-    if (RunCalmly(without).violation.has_value()) return;
+    if (Simulate(without).violation.has_value()) return;
     const MutantInfo* mutant = FindMutant(scenario_.mutant);
     blame_ = absl::StrCat(
         "All properties hold ",
@@ -154,7 +161,7 @@ class Search {
 
 std::string TellNeeded(const Scenario& scenario, Property property,
                        const std::string& shrink_command) {
-  if (CountDecisive(scenario.plan) > kDecisiveMax) {
+  if (CountDecisive(scenario) > kDecisiveMax) {
     return absl::StrCat(
         "To find the Byzantine messages and faults that cause it:\n  ",
         shrink_command, "\n");

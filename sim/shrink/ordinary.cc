@@ -4,8 +4,11 @@
 #include <variant>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "sim/plan/settings.h"
+#include "sim/shrink/departures.h"
 #include "sim/shrink/edit.h"
+#include "sim/shrink/minimize.h"
 #include "sim/shrink/simplify.h"
 #include "sim/world/stand_in_digester.h"
 
@@ -26,6 +29,7 @@ class Ordinary {
     for (const Setting<Plan>& setting : EndingSettings()) {
       ResetOne(setting, [](Plan& plan) -> Plan& { return plan; });
     }
+    UndoDepartures();
     MakeHonest();
     for (const NodeSetting& setting : kNodeSettings) EachNode(setting.values);
     LeaveNobodyOut();
@@ -71,6 +75,22 @@ class Ordinary {
     Try([&](Plan& plan) { setting.set(part(plan), value); });
   }
 
+  void UndoDepartures() {
+    const Plan before = best_.plan;
+    const std::vector<Departure> all =
+        DeparturesOf(before, best_.seed.has_value());
+    std::vector<size_t> kept(all.size());
+    absl::c_iota(kept, 0);
+    Minimize(kept, [&](const std::vector<size_t>& rest) {
+      return Try([&](Plan& plan) {
+        plan = before;
+        for (size_t i = 0; i < all.size(); ++i) {
+          if (!absl::c_binary_search(rest, i)) all[i].undo(plan);
+        }
+      });
+    });
+  }
+
   // All of them, or else each.
   void EachNode(std::vector<int64_t> Plan::*field) {
     const std::vector<int64_t>& now = best_.plan.*field;
@@ -90,15 +110,18 @@ class Ordinary {
   // Liars that say nothing may as well follow the protocol.
   void MakeHonest() {
     for (const NodeId liar : best_.plan.liars) {
-      const bool speaks = std::any_of(
-          best_.plan.actions.begin(), best_.plan.actions.end(),
-          [&](const Action& action) {
-            const Say* say = std::get_if<Say>(&action.body);
-            const Equivocate* lie = std::get_if<Equivocate>(&action.body);
-            return (say != nullptr && say->liar == liar) ||
-                   (lie != nullptr && lie->liar == liar);
-          });
-      if (!speaks) Try([&](Plan& plan) { plan.liars.Erase(liar); });
+      const auto is_its = [liar](const Action& action) {
+        const Say* say = std::get_if<Say>(&action.body);
+        const Equivocate* lie = std::get_if<Equivocate>(&action.body);
+        return (say != nullptr && say->liar == liar) ||
+               (lie != nullptr && lie->liar == liar);
+      };
+      if (!best_.seed.has_value() && absl::c_any_of(best_.plan.actions, is_its))
+        continue;
+      Try([&](Plan& plan) {
+        plan.liars.Erase(liar);
+        std::erase_if(plan.actions, is_its);
+      });
     }
   }
 

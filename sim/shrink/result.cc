@@ -1,5 +1,11 @@
 #include "sim/shrink/result.h"
 
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "sim/mutants/registry.h"
@@ -19,6 +25,33 @@ std::string IntentOf(const Scenario& scenario, const Violation& violation) {
   if (mutant == nullptr) return violation.Summary();
   return absl::StrCat("Bug: ", mutant->what, ". Then ", violation.Summary(),
                       ".");
+}
+
+// Replaces the seed's random faults by a list of those that matter, if that is short.
+bool SpellOut(Scenario& scenario, Trial& trial, const ShrinkLimits& limits) {
+  constexpr size_t kReadableMax = 25;
+  trial.LimitEvents(limits.events / 5);
+  std::optional<Failure> listed = WriteDown(scenario);
+  if (!listed.has_value() || !trial.Shows(listed->scenario)) return false;
+  Shrink(listed->scenario, trial, limits.tell);
+  if (CountDecisive(listed->scenario) >
+      std::max(kReadableMax, CountDecisive(scenario)))
+    return false;
+  listed->scenario.name = scenario.name;
+  scenario = std::move(listed->scenario);
+  return true;
+}
+
+void ShrinkWithSeed(Scenario& scenario, Trial& trial,
+                    const ShrinkLimits& limits) {
+  for (const uint64_t other_seeds : {0, 3}) {
+    trial.LimitEvents(limits.events * 3 / 10);
+    trial.TryOtherSeeds(other_seeds);
+    // The last run that showed it may have been another one.
+    if (!trial.Begin(scenario)) return;
+    Shrink(scenario, trial, limits.tell);
+    if (SpellOut(scenario, trial, limits)) return;
+  }
 }
 
 }  // namespace
@@ -46,20 +79,24 @@ absl::StatusOr<Shrunk> ShrinkFailure(const Scenario& scenario,
         " is no longer violated when the run is converted to a scenario; try "
         "another seed, or inspect the run with `replay --html=FILE`"));
   }
-  Shrink(best, trial, limits.tell);
+  if (best.seed.has_value()) {
+    ShrinkWithSeed(best, trial, limits);
+  } else {
+    Shrink(best, trial, limits.tell);
+  }
   if (IsTooLong(best)) {
     return absl::ResourceExhaustedError(
         "stopped too early: the remaining run is too long for a scenario file, "
         "so nothing was written; allow more time");
   }
-  const RunResult run = RunCalmly(best);
+  const RunResult run = Simulate(best);
   if (scenario.intent.empty()) best.intent = IntentOf(best, *run.violation);
   shrunk.text = absl::StrCat(comment, WriteScenario(best));
-  shrunk.decisive = CountDecisive(best.plan);
+  shrunk.decisive = CountDecisive(best);
   shrunk.runs = trial.runs();
   const absl::StatusOr<Scenario> again = ParseScenario("shrunk", shrunk.text);
   if (!again.ok()) return again.status();
-  if (RunCalmly(*again).hash != run.hash) {
+  if (Simulate(*again).hash != run.hash) {
     return absl::InternalError(
         "the scenario file does not reproduce the shrunk run");
   }

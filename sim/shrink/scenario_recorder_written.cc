@@ -221,6 +221,7 @@ Scenario ScenarioRecorder::Written(const Tape& tape, Time end) {
   plan.ask_again_after = 0;
   plan.load = Load();
   plan.wire = false;
+  plan.tampers = false;
   TellFailedFsyncs(tape);
   CopyActions(plan);
   AddLies(calm_delay, scenario);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/choice/choice.h"
+#include "sim/mutants/registry.h"
 #include "sim/shrink/edit.h"
 #include "sim/shrink/minimize.h"
 #include "sim/shrink/scenario_recorder.h"
@@ -36,14 +37,14 @@ class Rounds {
 
  private:
   size_t Count() const {
-    return CountDecisive(best_.plan) + static_cast<size_t>(best_.plan.nodes());
+    return CountDecisive(best_) + static_cast<size_t>(best_.plan.nodes());
   }
 
   template <typename Do>
   void Part(const char* what, Do part) {
     if (trial_.is_exhausted()) return;
     part();
-    tell_(what, CountDecisive(best_.plan));
+    tell_(what, CountDecisive(best_));
   }
 
   bool Try(Scenario candidate) {
@@ -72,7 +73,7 @@ class Rounds {
     Part("channels", [&] { Remove(&Plan::channel_delays); });
     Part("rare events", [&] { Remove(&Plan::rare_strikes); });
     Part("nodes", [&] { RemoveNodes(); });
-    Part("instances", [&] { RemoveInstances(); });
+    if (!best_.seed.has_value()) Part("instances", [&] { RemoveInstances(); });
     Part("single actions", [&] { RemoveActions(&IsAny, false); });
   }
 
@@ -256,10 +257,8 @@ class Rounds {
   const std::function<void(const std::string&, size_t)>& tell_;
 };
 
-}  // namespace
-
-std::optional<Failure> WriteDown(Driver* driver, const RunOptions& options) {
-  const Plan plan = PlanOfDriver(driver, options);
+std::optional<Failure> Record(const Plan& plan, Driver* driver,
+                              const std::string& mutant) {
   ScenarioRecorder scenario_recorder(&plan);
   Observer* const observers[] = {&scenario_recorder};
   Tape tape;
@@ -267,9 +266,38 @@ std::optional<Failure> WriteDown(Driver* driver, const RunOptions& options) {
   failure.run = RunPlan(plan, driver, observers, &tape);
   if (!failure.run.violation.has_value()) return std::nullopt;
   failure.scenario = scenario_recorder.Written(tape, failure.run.end);
-  failure.scenario.mutant = options.mutant;
+  failure.scenario.mutant = mutant;
   failure.scenario.expect.violated = failure.run.violation->property;
   Tidy(failure.scenario);
+  return failure;
+}
+
+}  // namespace
+
+std::optional<Failure> WriteDown(Driver* driver, const RunOptions& options) {
+  return Record(PlanOfDriver(driver, options), driver, options.mutant);
+}
+
+std::optional<Failure> WriteDown(const Scenario& scenario) {
+  const PlantedScope planted(scenario.mutant);
+  SeedDriver driver(scenario.seed.value_or(0));
+  return Record(scenario.plan, &driver, scenario.mutant);
+}
+
+Scenario ScenarioOfSeed(uint64_t seed, const RunOptions& options) {
+  Scenario scenario{.mutant = options.mutant,
+                    .plan = PlanOfSeed(seed, options),
+                    .seed = seed};
+  Tidy(scenario);
+  return scenario;
+}
+
+std::optional<Failure> FindFailure(Driver* driver, const RunOptions& options) {
+  if (driver->AsSeedDriver() == nullptr) return WriteDown(driver, options);
+  Failure failure{ScenarioOfSeed(driver->AsSeedDriver()->seed(), options),
+                  RunDriver(driver, options)};
+  if (!failure.run.violation.has_value()) return std::nullopt;
+  failure.scenario.expect.violated = failure.run.violation->property;
   return failure;
 }
 

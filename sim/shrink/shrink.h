@@ -25,13 +25,22 @@ namespace distdb::sim {
 
 // What is known of a run that failed.
 struct Failure {
-  Scenario scenario;  // All that happened in it, said outright.
+  Scenario scenario;
   RunResult run;
 };
 
-// Runs what `driver` draws and writes it down. The mutant of `options` must be
-// planted. Nothing if it holds.
+// The scenario that takes the same steps as this seed's run. It leaves the fates of
+// messages, fsyncs and the like to the same seed. Requires the default schedule.
+Scenario ScenarioOfSeed(uint64_t seed, const RunOptions& options);
+
+// Runs what `driver` draws, and lists all that happened in a scenario without chance
+// (scenario_recorder.h). The mutant of `options` must be planted. Nothing if it holds.
 std::optional<Failure> WriteDown(Driver* driver, const RunOptions& options);
+// The same for a scenario with a seed.
+std::optional<Failure> WriteDown(const Scenario& scenario);
+
+// As the first of these, but for a seed it gives ScenarioOfSeed.
+std::optional<Failure> FindFailure(Driver* driver, const RunOptions& options);
 
 // Makes `scenario` as small as it gets with what `trial` has been begun with.
 // `tell`: called after each part of a round with what that was and how many

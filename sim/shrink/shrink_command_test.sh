@@ -10,15 +10,26 @@ trap 'rm -rf "$out"' EXIT
 echo "== a seed that fuzz found becomes a scenario, and the last line replays it"
 line=$("$sim" fuzz --seeds=10 --mutant=not_fifo | grep -m1 '^FAIL') || true
 flags=${line##*replay }
-# The words of the command that fuzz printed.
-# shellcheck disable=SC2086
-last=$("$sim" shrink $flags --out="$out/found.textproto" 2>"$out/progress" |
+read -ra failing <<<"$flags"
+last=$("$sim" shrink "${failing[@]}" --out="$out/found.textproto" 2>"$out/progress" |
   tail -1)
 [[ $last == "property=Integrity events="*" decisive="*"replay: "*"replay $out/found.textproto" ]]
 grep -q 'decisive events' "$out/progress"
 grep -q '^name: "found"' "$out/found.textproto"
 "$sim" replay "$out/found.textproto" | tail -1 |
   grep 'scenario=found .* result=violated:Integrity expected=met$'
+
+echo "== a run with etcd clients becomes a scenario, too"
+line=$("$sim" fuzz --seeds=20 --mode=raft --changes --etcd --mutant=service_fixed_timeout |
+  grep -m1 '^FAIL') || true
+read -ra with_etcd <<<"${line##*replay }"
+"$sim" shrink "${with_etcd[@]}" --out="$out/etcd.textproto" >/dev/null 2>&1
+"$sim" replay "$out/etcd.textproto" | grep -q 'expected=met$'
+
+echo "== a liveness verdict says what each node waits for, and names no instance"
+"$sim" replay "$scenarios/mutants/ordered_follows_nobody.textproto" >"$out/verdict"
+grep -q '^    it waits for .*: it repeats .* to p' "$out/verdict"
+if grep instance "$out/verdict"; then exit 1; fi
 
 echo "== what is small already stays as it is"
 before=$(grep -c '^action' "$out/found.textproto")
@@ -54,13 +65,13 @@ echo "== it refuses what there is nothing to shrink of"
 refuses 1 'violates no property' --seed=1
 refuses 2 'pass exactly one of --seed=N, a scenario file' --out=x
 refuses 2 'no such file\|No such file' "$out/none.textproto"
-refuses 2 'cannot be written' --seed=8 --mutant=not_fifo --out="$out/no/x"
+refuses 2 'cannot be written' "${failing[@]}" --out="$out/no/x"
 # Before it shrinks anything.
 [[ $(wc -l <"$out/stderr") == 1 ]]
 mkdir "$out/locked"
 chmod a-w "$out/locked"
 if [[ ! -w $out/locked ]]; then # root may write everywhere.
-  refuses 2 'cannot be written' --seed=8 --mutant=not_fifo --out="$out/locked/x"
+  refuses 2 'cannot be written' "${failing[@]}" --out="$out/locked/x"
   [[ $(wc -l <"$out/stderr") == 1 ]]
 fi
 

@@ -44,7 +44,7 @@ std::optional<Failure> WriteDown(const std::string& mutant, uint64_t seed) {
 }
 
 bool Breaks(const Scenario& scenario, Property property) {
-  const RunResult run = RunCalmly(scenario);
+  const RunResult run = Simulate(scenario);
   return run.violation.has_value() && run.violation->property == property;
 }
 
@@ -98,10 +98,10 @@ TEST(ShrinkTest, LeavesAFewEventsEachOfWhichIsNeeded) {
     const absl::StatusOr<Scenario> read = ParseScenario("f", shrunk->text);
     ASSERT_TRUE(read.ok()) << read.status();
     EXPECT_TRUE(RunScenario(*read).met()) << shrunk->text;
-    EXPECT_FALSE(RunCalmly(WithoutMutant(*read)).violation.has_value());
+    EXPECT_FALSE(Simulate(WithoutMutant(*read)).violation.has_value());
     for (const Scenario& smaller : SmallerOnes(*read)) {
       EXPECT_FALSE(Breaks(smaller, property) && IsWithinBudget(smaller.plan) &&
-                   !RunCalmly(WithoutMutant(smaller)).violation.has_value())
+                   !Simulate(WithoutMutant(smaller)).violation.has_value())
           << shrunk->text;
     }
   }
@@ -152,7 +152,7 @@ TEST(ShrinkTest, InterruptedItHasTheBestSoFar) {
   Scenario start = failure->scenario;
   start.name = "cut";
   const Property property = failure->run.violation->property;
-  const uint64_t before = CountDecisive(start.plan);
+  const uint64_t before = CountDecisive(start);
   ShrinkLimits limits;
   limits.runs = 30;
   const absl::StatusOr<Shrunk> shrunk =

@@ -31,6 +31,7 @@ class Simpler {
   Simpler(Scenario& scenario, Trial& trial) : best_(scenario), trial_(trial) {}
 
   void Run() {
+    Try([](Scenario& s) { SortActions(s.plan); });
     GeneralRules();
     GeneralFaults(&Plan::slow_fsyncs);
     GeneralFaults(&Plan::read_failures);
@@ -50,7 +51,10 @@ class Simpler {
   bool Try(Edit edit) {
     Scenario candidate = best_;
     edit(candidate);
-    SortActions(candidate.plan);
+    // Else an action that is being edited would change its place.
+    if (std::is_sorted(best_.plan.actions.begin(), best_.plan.actions.end(),
+                       &IsEarlier))
+      SortActions(candidate.plan);
     Tidy(candidate);
     if (!trial_.Shows(candidate)) return false;
     best_ = std::move(candidate);
@@ -65,17 +69,21 @@ class Simpler {
         [](const Action& action) { return action.when.after.has_value(); });
   }
 
+  static bool IsEarlier(const Action& a, const Action& b) {
+    return a.when.at < b.when.at;
+  }
   static void SortActions(Plan& plan) {
     if (!AllTimed(plan)) return;
-    std::stable_sort(
-        plan.actions.begin(), plan.actions.end(),
-        [](const Action& a, const Action& b) { return a.when.at < b.when.at; });
+    std::stable_sort(plan.actions.begin(), plan.actions.end(), &IsEarlier);
   }
 
   // A rule for all messages like the one it is for; a loss, not a delay.
   void GeneralRules() {
     for (size_t i = 0; i < best_.plan.rules.size(); ++i) {
       const Rule& rule = best_.plan.rules[i];
+      // No protocol is live on a network that never heals.
+      if (rule.to_time > best_.plan.heal_at && IsLiveness(trial_.property()))
+        continue;
       if (rule.skip == 0 && rule.count != kAll) {
         Try([&](Scenario& s) { s.plan.rules[i].count = kAll; });
       }

@@ -1,5 +1,7 @@
 #include "sim/shrink/trial.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "sim/plan/changes.h"
@@ -8,6 +10,8 @@
 
 namespace distdb::sim {
 namespace {
+
+constexpr uint64_t kUnlimited = UINT64_MAX;
 
 bool HasBlame(const Scenario& scenario) {
   return !scenario.mutant.empty() ||
@@ -23,40 +27,77 @@ Trial::Trial(Property property, uint64_t runs_max,
       runs_max_(runs_max),
       may_go_on_(std::move(may_go_on)) {}
 
-bool Trial::Run(const Scenario& scenario, RunResult& result) {
-  exhausted_ = exhausted_ || runs_ >= runs_max_ || !may_go_on_();
+void Trial::LimitEvents(uint64_t events) {
+  events_left_ = events;
+  exhausted_ = false;
+}
+
+bool Trial::Run(const Scenario& scenario, uint64_t events_max,
+                RunResult& result) {
+  constexpr uint64_t kEventsOfStart = 100;  // What it costs to set a run up.
+  exhausted_ =
+      exhausted_ || runs_ >= runs_max_ || events_left_ == 0 || !may_go_on_();
   if (exhausted_) return false;
   ++runs_;
-  result = RunCalmly(scenario);
+  if (events_max < scenario.plan.events_max) {
+    Scenario shorter = scenario;
+    shorter.plan.events_max = events_max;
+    result = Simulate(shorter);
+  } else {
+    result = Simulate(scenario);
+  }
+  events_left_ -= std::min(events_left_, result.events + kEventsOfStart);
   return true;
 }
 
-bool Trial::Breaks(const Scenario& scenario) {
-  RunResult result;
-  return Run(scenario, result) && result.violation.has_value() &&
+bool Trial::Breaks(const Scenario& scenario, uint64_t events_max,
+                   RunResult& result) {
+  return Run(scenario, events_max, result) && result.violation.has_value() &&
          result.violation->property == property_;
 }
 
-bool Trial::HoldsWithoutBlame(const Scenario& scenario) {
-  Scenario control = scenario;
-  control.mutant.clear();
-  control.plan.config.bracha.quorum_policy = bracha::QuorumPolicy::kSafe;
+bool Trial::HoldsWithoutBlame(Scenario scenario, uint64_t events_max) {
+  scenario.mutant.clear();
+  scenario.plan.config.bracha.quorum_policy = bracha::QuorumPolicy::kSafe;
   RunResult result;
-  return Run(control, result) && !result.violation.has_value();
+  return Run(scenario, events_max, result) &&
+         (!result.violation.has_value() || result.events > events_max);
 }
 
 bool Trial::Begin(const Scenario& scenario) {
   keeps_budget_ = IsWithinBudget(scenario.plan);
-  if (!Breaks(scenario)) return false;
-  has_control_ = HasBlame(scenario) && HoldsWithoutBlame(scenario);
+  RunResult run;
+  if (!Breaks(scenario, kUnlimited, run)) return false;
+  shown_events_ = run.events;
+  has_control_ = HasBlame(scenario) && HoldsWithoutBlame(scenario, kUnlimited);
   return true;
 }
 
-bool Trial::Shows(const Scenario& scenario) {
+bool Trial::ShowsWithItsSeed(const Scenario& scenario) {
+  const uint64_t events_max =
+      scenario.seed.has_value() && property_ != Property::kHang
+          ? shown_events_ + shown_events_ / 4 + 500
+          : kUnlimited;
+  RunResult run;
+  if (!Breaks(scenario, events_max, run)) return false;
+  // Only the end of a run shows whether it is live.
+  if (has_control_ &&
+      !HoldsWithoutBlame(scenario,
+                         IsLiveness(property_) ? kUnlimited : events_max))
+    return false;
+  shown_events_ = run.events;
+  return true;
+}
+
+bool Trial::Shows(Scenario& scenario) {
   if (FindWrongChange(scenario.plan).has_value()) return false;
   if (keeps_budget_ && !IsWithinBudget(scenario.plan)) return false;
-  if (!Breaks(scenario)) return false;
-  return !has_control_ || HoldsWithoutBlame(scenario);
+  if (ShowsWithItsSeed(scenario)) return true;
+  for (uint64_t i = 0; scenario.seed.has_value() && i < other_seeds_; ++i) {
+    scenario.seed = ++last_seed_;
+    if (ShowsWithItsSeed(scenario)) return true;
+  }
+  return false;
 }
 
 }  // namespace distdb::sim

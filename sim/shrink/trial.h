@@ -3,6 +3,9 @@
 // It does if its run breaks the property first of all; and, where the failure
 // at hand is the fault of a planted bug or of unsafe quorums, if the same run
 // without that holds everything.
+//
+// Any change to a scenario with random faults shifts all of them. So a trial may
+// also try other seeds for it, and accepts no run that is much longer.
 
 #ifndef DISTDB_SIM_SHRINK_TRIAL_H_
 #define DISTDB_SIM_SHRINK_TRIAL_H_
@@ -28,8 +31,14 @@ class Trial {
   // survives, unless more of them do here.
   bool Begin(const Scenario& scenario);
 
-  // Whether this one shows the same. After Begin.
-  bool Shows(const Scenario& scenario);
+  // Whether this one shows the same, if need be with another seed, which it then
+  // has. After Begin.
+  bool Shows(Scenario& scenario);
+
+  // From now on each scenario with a seed is also tried with so many others.
+  void TryOtherSeeds(uint64_t count) { other_seeds_ = count; }
+  // The trial is exhausted after so many more simulated events.
+  void LimitEvents(uint64_t events);
 
   bool is_exhausted() const { return exhausted_; }
   uint64_t runs() const { return runs_; }
@@ -38,14 +47,20 @@ class Trial {
   bool has_control() const { return has_control_; }
 
  private:
-  bool Breaks(const Scenario& scenario);
-  bool HoldsWithoutBlame(const Scenario& scenario);
-  bool Run(const Scenario& scenario, RunResult& result);
+  bool ShowsWithItsSeed(const Scenario& scenario);
+  // These end the run after `events_max`.
+  bool Breaks(const Scenario& scenario, uint64_t events_max, RunResult& result);
+  bool HoldsWithoutBlame(Scenario scenario, uint64_t events_max);
+  bool Run(const Scenario& scenario, uint64_t events_max, RunResult& result);
 
   const Property property_;
   const uint64_t runs_max_;
   const std::function<bool()> may_go_on_;
   uint64_t runs_ = 0;
+  uint64_t events_left_ = UINT64_MAX;
+  uint64_t shown_events_ = 0;  // Of the last run that showed it.
+  uint64_t other_seeds_ = 0;
+  uint64_t last_seed_ = 0;
   bool exhausted_ = false;
   bool has_control_ = false;
   bool keeps_budget_ = false;

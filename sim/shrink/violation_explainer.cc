@@ -186,10 +186,12 @@ std::string PropertyPhrase(Property property) {
 ViolationExplainer::ViolationExplainer(const Plan* plan, ValueNames names)
     : plan_(*plan),
       names_(std::move(names)),
+      waits_(plan),
       seen_(static_cast<size_t>(plan->nodes())) {}
 
 void ViolationExplainer::OnStep(Time at, NodeId node, const Event& event,
                                 const Effects& effects) {
+  waits_.OnStep(at, node, event, effects);
   if (const Receive* receive = std::get_if<Receive>(&event)) {
     const Message& message = receive->message;
     if (CarriesDigest(message.kind) || CarriesPayload(message.kind)) {
@@ -282,7 +284,11 @@ std::string ViolationExplainer::Explain(const Violation& violation) {
                         ".\n");
   }
   if (!violation.where.empty()) absl::StrAppend(&text, violation.where, "\n");
-  if (violation.instance.has_value()) {
+  const Mode mode = plan_.config.mode;
+  const bool has_log = mode == Mode::kRaft || mode == Mode::kOrdered;
+  const bool has_instance = violation.instance.has_value() && !has_log;
+  if (IsLiveness(violation.property) && !has_instance) text += waits_.Text();
+  if (has_instance) {
     const InstanceId& id = *violation.instance;
     absl::StrAppend(&text, "In ", InstanceName(id), ", instance ",
                     id.seq.value(), " of origin ",

@@ -18,6 +18,7 @@
 #include "sim/observe/observer.h"
 #include "sim/observe/verdict.h"
 #include "sim/plan/plan.h"
+#include "sim/shrink/waits.h"
 
 namespace distdb::sim {
 
@@ -26,6 +27,8 @@ class ViolationExplainer : public Observer {
   // `plan`: of the run, outlives this. `names`: of values that have one.
   ViolationExplainer(const Plan* plan, ValueNames names);
 
+  void OnBegin(const Replicas& replicas) override { waits_.OnBegin(replicas); }
+  void OnEnd() override { waits_.OnEnd(); }
   // Other views name values as these are first sent, and so does this one.
   void OnTransmission(Time, const Transmission&,
                       const Message& message) override {
@@ -37,7 +40,8 @@ class ViolationExplainer : public Observer {
 
   // Plain sentences, each with a full stop, and a newline after every line:
   // what the property says; then, of the nodes between which it broke, what
-  // each delivered in the instance and which votes it had seen; who lies.
+  // each delivered in the instance and which votes it had seen, or what each
+  // node waits for; who lies.
   std::string Explain(const Violation& violation);
 
  private:
@@ -63,6 +67,7 @@ class ViolationExplainer : public Observer {
 
   const Plan& plan_;
   ValueNames names_;
+  Waits waits_;
   std::vector<std::map<InstanceId, Seen>> seen_;  // By node.
 };
 

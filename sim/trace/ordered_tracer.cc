@@ -87,8 +87,10 @@ void OrderedTracer::WriteVotes(NodeId node, View view, Place accepted,
 void OrderedTracer::WriteMessage(NodeId node, const Message& message) {
   if (message.kind == MessageKind::kAccept) {
     const auto [view, log] = SubjectOf<ordered::Accept>(message);
-    WriteVotes(node, view, log,
-               ReadNumbers<ordered::Accept>(message.digest).locked);
+    const auto vote = ReadNumbers<ordered::Accept>(message.digest);
+    // It may name a committed log in place of its vote.
+    if (vote.index > vote.decided || log == EngineOf(node).accepted())
+      WriteVotes(node, view, log, vote.locked);
   } else if (message.kind == MessageKind::kSeal) {
     // Followers only relay the leader's signature.
     const auto [view, log] = SubjectOf<ordered::Seal>(message);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,7 +12,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/store/user.h"
+#include "sim/checkers/plain_permission.h"
 #include "sim/choice/mix.h"
+#include "sim/plan/etcd_requests.h"
 
 namespace distdb::sim {
 namespace {
@@ -25,7 +27,9 @@ class Connected : public EtcdClient {
   Connected(EtcdCluster* cluster, uint32_t number)
       : cluster_(*cluster),
         number_(number),
-        random_(cluster->run.plan.etcd_clients) {
+        random_(cluster->run.plan.etcd_clients),
+        requests_([this](uint64_t n) { return Draw(n); }, "etcd/k",
+                  absl::StrCat("-", number, ".")) {
     Sleep(UpTo(kSecond));
   }
   bool IsDone() const override { return is_done_; }
@@ -37,6 +41,7 @@ class Connected : public EtcdClient {
     random_.Add(number_);
     return Below(random_.Low(), n);
   }
+  EtcdRequests& requests() { return requests_; }
   Duration UpTo(Duration time) { return static_cast<Duration>(Draw(time)); }
   std::string NewValue() {
     return absl::StrCat("etcd", number_, ".", ++values_);
@@ -74,6 +79,7 @@ class Connected : public EtcdClient {
  private:
   const uint32_t number_;
   Mixer random_;
+  EtcdRequests requests_;
   uint64_t values_ = 0;
   Time wakes_at_;
 };
@@ -93,18 +99,17 @@ class Requester : public Connected {
              .timeout = IsEnding()     ? 20 * kSecond
                         : Draw(4) == 0 ? 5 * kSecond
                                        : kSecond};
+    user_ = nullptr;
     call_.request = IsEnding() ? etcd::Put{"etcd/last", NewValue()} : Next();
     const Config& config = cluster_.run.plan.config;
     call_.needs_history = config.mode == Mode::kOrdered ||
                           config.entry_format > kFirstEntryFormat;
     call_.is_local = EtcdGuarantees::IsSerializable(call_.request) &&
-                     endpoint().HasHistory();
+                     endpoint().HasHistory() &&
+                     stream_->part_time <= kMillisecond;
     cluster_.guarantees.Begin(call_);
-    endpoint().Send(
-        *stream_,
-        {call_.is_intruder && call_.account.name.empty() ? &intruder_ : nullptr,
-         call_.timeout, call_.account},
-        call_.request);
+    endpoint().Send(*stream_, {user_, call_.timeout, call_.account},
+                    call_.request);
     Sleep(call_.timeout);
   }
 
@@ -114,6 +119,7 @@ class Requester : public Connected {
   virtual Duration Learn(const service::Response* response) = 0;
 
   EtcdGuarantees::Call call_;
+  const User* user_ = nullptr;  // Of the call, unless it has an account.
 
  private:
   void Collect() {
@@ -136,8 +142,6 @@ class Requester : public Connected {
     Sleep(Learn(response) + (response == nullptr ? 50 * kMillisecond : 0));
     Disconnect();
   }
-
-  const User intruder_{.name = "intruder", .keys = {"etcd/own*"}};
 };
 
 class KeyWriter final : public Requester {
@@ -146,54 +150,72 @@ class KeyWriter final : public Requester {
 
  private:
   service::Request Next() override {
-    const std::string key = absl::StrCat("etcd/k", Draw(3));
-    const auto past =
-        static_cast<int64_t>(revision_ - std::min(revision_, Draw(8)));
-    const etcd::Compare unchanged{.keys = {key, ""},
-                                  .target = etcd::Compare::Target::kMod,
-                                  .number = modified_[key]};
-    etcd::Txn txn{.compares = {unchanged},
-                  .failure = {{etcd::Range{AllEtcdKeys()}}}};
-    call_.is_intruder = Draw(20) == 0;
-    switch (Draw(12)) {
-      case 0:
-        return service::Read{{AllEtcdKeys()}, /*serializable=*/true};
-      case 1:
-        return service::Read{{.keys = AllEtcdKeys(), .revision = past}};
-      case 2:
-      case 3:
-        return service::Read{{AllEtcdKeys()}};
-      case 4:
-        return service::Transact{txn, /*serializable=*/Draw(2) == 0};
-      case 5:
-      case 6:
-        txn.success = {{etcd::Put{key, NewValue()}},
-                       {etcd::Put{key + "+", NewValue()}}};
-        return service::Transact{txn};
-      case 7:
-        return etcd::DeleteRange{{key, key + "~"}, /*prev_kv=*/true};
-      case 8:
-        if (Draw(4) == 0) return etcd::Compact{past};
-        [[fallthrough]];
-      default:
-        return etcd::Put{key, NewValue()};
+    service::Request request = requests().NextCall();
+    SettleRevisions(cluster_.guarantees.floor(), request);
+    if (Draw(4) == 0) {
+      const std::optional<bool> permits = DrawUser().Permits(request);
+      call_.is_permitted = permits == true;
+      call_.is_intruder = permits == false;
     }
+    return request;
   }
 
-  Duration Learn(const service::Response* response) override {
-    if (response == nullptr) return 0;
-    revision_ = response->revision;
-    if (const auto* range = std::get_if<etcd::RangeAnswer>(&response->is)) {
-      modified_.clear();
-      for (const etcd::KeyValue& kv : range->kvs)
-        modified_[kv.key] = static_cast<int64_t>(kv.lineage.mod_revision);
-    }
-    // Without a pause, the next node may not have the write yet.
-    return Draw(2) == 0 ? 0 : UpTo(3 * kSecond);
+  // Without a pause, the next node may not have the write yet.
+  Duration Learn(const service::Response* /*response*/) override {
+    return Draw(6) == 0 ? UpTo(2 * kSecond) : 0;
   }
 
-  Revision revision_ = 0;
-  std::map<std::string, int64_t> modified_;
+  // A user of a configuration file has a prefix, and a replicated one has ranges.
+  PlainPermission DrawUser() {
+    User& user = users_.emplace_back(User{.name = "user"});
+    user_ = &user;
+    PlainPermission permission;
+    if (Draw(2) == 0) {
+      user.ranges = {DrawRanges(permission.readable),
+                     DrawRanges(permission.writable)};
+      return permission;
+    }
+    user.rights = static_cast<uint8_t>(1 + Draw(3));
+    const std::string prefix = requests().Key();
+    user.keys = {prefix + "*"};
+    etcd::KeyRange keys{prefix, prefix};
+    ++keys.end.back();
+    if ((user.rights & kRightToRead) != 0) permission.readable = {keys};
+    if ((user.rights & kRightToWrite) != 0) permission.writable = {keys};
+    return permission;
+  }
+  KeyRanges DrawRanges(std::vector<etcd::KeyRange>& ranges) {
+    std::vector<std::pair<std::string, std::string>> pairs;
+    for (uint64_t count = Draw(6); count > 0; --count) {
+      const etcd::KeyRange keys = requests().AnyKeys();
+      if (keys.IsEmpty()) continue;
+      ranges.push_back(keys);
+      pairs.emplace_back(keys.key, keys.end);
+    }
+    return KeyRanges(std::move(pairs));
+  }
+
+  std::deque<User> users_;  // A paused node may hear of any of them later.
+};
+
+class Scanner final : public Requester {
+ public:
+  using Requester::Requester;
+
+ private:
+  service::Request Next() override {
+    call_.timeout = 5 * kSecond;
+    stream_->part_time = 10 * kMillisecond + UpTo(300 * kMillisecond);
+    service::Request request = requests().NextCall();
+    while (!std::holds_alternative<service::Read>(request))
+      request = requests().NextCall();
+    std::get<service::Read>(request).range.keys = AllEtcdKeys();
+    SettleRevisions(cluster_.guarantees.floor(), request);
+    return request;
+  }
+  Duration Learn(const service::Response* /*response*/) override {
+    return UpTo(kSecond);
+  }
 };
 
 class LeaseSession final : public Requester {
@@ -206,10 +228,12 @@ class LeaseSession final : public Requester {
       return etcd::LeaseGrant{0, 2 + static_cast<int64_t>(Draw(5))};
     if (std::holds_alternative<etcd::Put>(last_) && Draw(2) == 0) {
       call_.is_intruder = true;
+      user_ = &intruder_;
       return etcd::LeaseRevoke{lease_};
     }
     if (std::holds_alternative<etcd::LeaseGrant>(last_))
       return etcd::Put{"etcd/" + NewValue(), NewValue(), lease_};
+    if (Draw(8) == 0) return service::TimeToLive{lease_, /*keys=*/true};
     if (Draw(3) != 0) return etcd::LeaseKeepAlive{lease_};
     if (lock_.empty()) return service::Acquire{"etcd/lock", lease_};
     return etcd::DeleteRange{{std::exchange(lock_, ""), ""}, /*prev_kv=*/true};
@@ -229,6 +253,7 @@ class LeaseSession final : public Requester {
                : lease->ttl * kSecond / 3;
   }
 
+  const User intruder_{.name = "intruder", .keys = {"etcd/own*"}};
   int64_t lease_ = 0;
   std::string lock_;
   service::Request last_;  // If it has succeeded.
@@ -289,7 +314,16 @@ class Watcher final : public Connected {
  public:
   // One that `roams` also reconnects without cause.
   Watcher(EtcdCluster* cluster, uint32_t number, bool roams)
-      : Connected(cluster, number), roams_(roams) {}
+      : Connected(cluster, number), roams_(roams) {
+    const etcd::KeyRange keys = requests().AnyKeys();
+    watch_.request = {
+        .keys = keys.IsEmpty() || Draw(2) == 0 ? AllEtcdKeys() : keys,
+        .puts = Draw(8) != 0,
+        .deletes = Draw(8) != 0,
+        .prev_kv = Draw(4) != 0,
+        .progress_notify = true,
+        .fragment = Draw(2) == 0};
+  }
 
   void Wake() override {
     if (stream_ != nullptr && now() >= reads_at_) Read();
@@ -322,12 +356,9 @@ class Watcher final : public Connected {
     watch_.node = stream_->node;
     since_ = now();
     is_created_ = false;
-    endpoint().Send(*stream_, {},
-                    service::CreateWatch{
-                        .keys = watch_.keys,
-                        .start_revision = static_cast<int64_t>(watch_.next),
-                        .prev_kv = true,
-                        .progress_notify = true});
+    watch_.fragments.clear();
+    watch_.request.start_revision = static_cast<int64_t>(watch_.next);
+    endpoint().Send(*stream_, {}, watch_.request);
   }
 
   void Read() {
@@ -342,7 +373,7 @@ class Watcher final : public Connected {
   }
 
   const bool roams_;
-  EtcdGuarantees::Watch watch_{.keys = AllEtcdKeys()};
+  EtcdGuarantees::Watch watch_;
   bool is_created_ = false;
   Time since_;
   Time reads_at_;
@@ -360,6 +391,7 @@ std::vector<std::unique_ptr<EtcdClient>> MakeEtcdClients(EtcdCluster* cluster) {
         std::make_unique<Watcher>(cluster, clients.size(), roams));
   }
   clients.push_back(std::make_unique<Tenant>(cluster, clients.size()));
+  clients.push_back(std::make_unique<Scanner>(cluster, clients.size()));
   return clients;
 }
 

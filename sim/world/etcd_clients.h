@@ -1,11 +1,12 @@
 // Simulated clients that behave like etcd's clientv3. Each knows all endpoints, and
 // moves to another one after an error.
 //
-// * Writers put, read, compare and swap, delete and compact.
+// * Writers send what plan/etcd_requests.h draws, at times as users with some permissions.
+// * A scanner reads its responses slowly, so that compactions overtake its ranges.
 // * Sessions keep a lease alive and take a lock under it. An intruder tries to
 //   revoke the lease.
 // * A tenant gets and loses the permission for a key, or its token, through the Auth API.
-// * Watchers resume where they were, request progress, and at times stop reading.
+// * Watchers of any range resume where they were, request progress, and at times stop reading.
 //
 // Their choices follow from Plan::etcd_clients, so a scenario replays them.
 

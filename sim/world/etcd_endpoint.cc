@@ -14,13 +14,24 @@
 #include "sim/choice/mix.h"
 
 namespace distdb::sim {
+namespace {
+
+// One key, a few, or as in a real node.
+size_t SliceBytes(const Plan& plan) {
+  const size_t sizes[] = {1, 1, 400, service::Options().slice_bytes};
+  return sizes[plan.etcd_clients % std::size(sizes)];
+}
+
+}  // namespace
 
 EtcdEndpoint::EtcdEndpoint(RunState* run, const Replica* replica,
                            Time peers_known_at)
     : run_(*run),
       replica_(*replica),
       peers_known_at_(peers_known_at),
-      service_({.progress_interval = 2 * kSecond, .slice_bytes = 1}, this) {
+      service_({.progress_interval = 2 * kSecond,
+                .slice_bytes = SliceBytes(run->plan)},
+               this) {
   Schedule();
 }
 
@@ -117,7 +128,7 @@ void EtcdEndpoint::Respond(service::StreamId id, service::Response response) {
   if (auto* const part = std::get_if<service::RangePart>(&response.is)) {
     std::move(part->answer.kvs.begin(), part->answer.kvs.end(),
               std::back_inserter(stream->parts));
-    stream->busy_until = Now() + kMillisecond;
+    stream->busy_until = Now() + stream->part_time;
     if (!part->IsLast()) return;
     response.is = etcd::RangeAnswer{std::move(stream->parts), part->answer.more,
                                     part->answer.count};

@@ -28,8 +28,9 @@ struct EtcdStream {
   // The parts of a range so far, and when the last one will have left the node.
   std::vector<etcd::KeyValue> parts;
   Time busy_until;
-  bool has_history = false;  // At the node, as of the last response.
-  absl::Status error;        // Cancelled: the node has crashed.
+  Duration part_time = kMillisecond;  // What the client takes to read one.
+  bool has_history = false;           // At the node, as of the last response.
+  absl::Status error;                 // Cancelled: the node has crashed.
 };
 
 class EtcdEndpoint final : private service::Host {

@@ -31,17 +31,22 @@ void Probes::Ask(Time at, NodeId node, Command command) {
 }
 
 void Probes::BeginNextStage() {
-  stage_ = Stage{static_cast<uint8_t>(static_cast<int>(stage_) + 1)};
+  constexpr int kRoundsMax = 12;
+  if (stage_ != Stage::kSteady)
+    stage_ = Stage{static_cast<uint8_t>(static_cast<int>(stage_) + 1)};
+  if (stage_ == Stage::kSteady &&
+      (!has_byzantine_leader_ || ++rounds_ > kRoundsMax))
+    stage_ = Stage::kDone;
   if (stage_ == Stage::kDone) return;
   since_ = run_.now() + (stage_ == Stage::kExpiry ? Ttl() : 0);
   for (const NodeId node : run_.plan.Returning()) {
-    if (stage_ != Stage::kWrite) {
+    if (stage_ == Stage::kRead || stage_ == Stage::kExpiry) {
       Ask(since_, node, Get{.key = kProbedKey});
       continue;
     }
     Operation set{
         .kind = OperationKind::kSet, .key = "probe", .value = Describe(node)};
-    if (waiting_.empty()) {
+    if (waiting_.empty() && stage_ == Stage::kWrite) {
       set.key = kProbedKey;
       set.expiry = {Expiry::Kind::kIn, Ttl() / kMillisecond};
     }
@@ -49,7 +54,8 @@ void Probes::BeginNextStage() {
   }
 }
 
-void Probes::Look(Time last_ask) {
+void Probes::Look(Time last_ask, bool has_byzantine_leader) {
+  has_byzantine_leader_ = has_byzantine_leader;
   if (stage_ == Stage::kIdle && run_.now() >= last_ask && clients_.AreDone() &&
       run_.audience.IsSettled())
     BeginNextStage();
@@ -60,9 +66,9 @@ void Probes::CheckBound() {
   const Duration bound = run_.plan.progress_bound;
   if (waiting_.empty() || run_.now() <= since_ + bound) return;
   const NodeId node = waiting_.begin()->first;
-  const char* const what = stage_ == Stage::kRead    ? "a linearizable read"
-                           : stage_ == Stage::kWrite ? "a write"
-                                                     : "the expiry of a key";
+  const char* const what = stage_ == Stage::kRead     ? "a linearizable read"
+                           : stage_ == Stage::kExpiry ? "the expiry of a key"
+                                                      : "a write";
   Report({.property = Property::kLiveness,
           .at = run_.now(),
           .nodes = NodeSet::Of(node),

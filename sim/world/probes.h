@@ -7,6 +7,7 @@
 //   a read    that is linearizable, while nobody else writes
 //   a write   after that; the first one sets a key with a TTL
 //   expiry    reads find that key gone, counted from the end of its TTL
+//   writes    one after the other, while a Byzantine node leads (checkers/ordered/not_slow.h)
 
 #ifndef DISTDB_SIM_WORLD_PROBES_H_
 #define DISTDB_SIM_WORLD_PROBES_H_
@@ -30,7 +31,7 @@ class Probes final : public Checker {
         clients_(*clients) {}
 
   // To be called regularly after the healing. The plan asks nothing after `last_ask`.
-  void Look(Time last_ask);
+  void Look(Time last_ask, bool has_byzantine_leader);
 
   void OnReply(Time at, NodeId node, const Reply& reply) override;
   void OnStep(Time at, NodeId node, const Event& event,
@@ -38,7 +39,7 @@ class Probes final : public Checker {
   bool IsSettled() const override { return waiting_.empty(); }
 
  private:
-  enum class Stage : uint8_t { kIdle, kRead, kWrite, kExpiry, kDone };
+  enum class Stage : uint8_t { kIdle, kRead, kWrite, kExpiry, kSteady, kDone };
 
   void BeginNextStage();
   void CheckBound();
@@ -48,6 +49,8 @@ class Probes final : public Checker {
   RunState& run_;
   Clients& clients_;
   Stage stage_ = Stage::kIdle;
+  bool has_byzantine_leader_ = false;
+  int rounds_ = 0;  // Of steady writes.
   Time since_;
   std::map<NodeId, RequestId> waiting_;
   std::set<uint64_t> byzantine_entries_;   // Their log indexes.

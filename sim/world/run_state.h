@@ -14,6 +14,7 @@
 #include "sim/adversary/signatures.h"
 #include "sim/choice/choice.h"
 #include "sim/choice/fingerprint_table.h"
+#include "sim/mutants/knobs.h"
 #include "sim/observe/digest_names.h"
 #include "sim/observe/fault_counters.h"
 #include "sim/observe/verdict.h"
@@ -49,6 +50,7 @@ struct RunState {
   }
 
   const Plan plan;
+  const ScopedKnobs knobs{plan.knobs};
   Chooser* const chooser;
   Verdict* const verdict;
   const StandInDigester stand_in;

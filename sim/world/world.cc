@@ -184,7 +184,8 @@ void World::Handle(const Entry& entry) {
       return clients_.GoOn();
     case Kind::kLook:
       TellClocks();
-      if (HasProbes(run_.plan)) probes_.Look(script_.last_ask());
+      if (HasProbes(run_.plan))
+        probes_.Look(script_.last_ask(), HasByzantineLeader());
       is_over_ = ending_.Look();
       return;
     case Kind::kTurn:
@@ -395,6 +396,18 @@ void World::LeaveOut(const LeftOut& out) {
           {.side = alone,
            .bridges = NodeSet::Of(*run_.plan.Correct().begin())});
   }
+}
+
+bool World::HasByzantineLeader() const {
+  for (const NodeId node : run_.plan.Correct()) {
+    const Replica* const replica = nodes_.replica(node);
+    if (replica == nullptr) continue;
+    const std::optional<Leadership> known = replica->replicator().Leads();
+    if (known.has_value() && known->leader.has_value() &&
+        run_.plan.liars.Contains(*known->leader))
+      return true;
+  }
+  return false;
 }
 
 // Clocks come with messages. But an idle cluster sends none, and real nodes still ping.

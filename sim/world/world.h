@@ -128,6 +128,7 @@ class World {
   void Connect(NodeId a, NodeId b);
   void TellPeerUp(NodeId node, NodeId peer);
   void TellClocks();
+  bool HasByzantineLeader() const;  // At any correct node.
   void TellTransit(NodeId node, NodeId peer);
   void Disconnect(NodeId node, NodeId peer, uint64_t channel);
   // A node starts and calls its peers.

@@ -111,7 +111,13 @@ void OrderedInvariants::NoteMessage(const Step& step, const Message& message) {
   const Digest& numbers = message.digest;
   if (message.kind == MessageKind::kAccept) {
     const auto accept = ReadNumbers<ordered::Accept>(numbers);
-    NoteAccepted(step, accept.view, {accept.index, DigestIn(message)});
+    const Place place{accept.index, DigestIn(message)};
+    // A node also names a committed log for which it has not voted.
+    const auto chosen = chosen_.find(place.index);
+    const bool is_report = accept.index <= accept.decided &&
+                           chosen != chosen_.end() &&
+                           chosen->second.digest == place.digest;
+    if (!is_report) NoteAccepted(step, accept.view, place);
   } else if (message.kind == MessageKind::kSeal) {
     // Others only pass on what the leader has signed.
     const auto seal = ReadNumbers<ordered::Seal>(numbers);
@@ -204,7 +210,9 @@ void OrderedInvariants::Count(const Step& step, View view, const Place& end,
     if (tally == nullptr) tally = &tallies.emplace_back(Tally{*digest});
     if ((tally->*as).Contains(step.node)) return;
     (tally->*as).Insert(step.node);
-    if (as == &Tally::lockers &&
+    const bool is_chosen =
+        chosen != chosen_.end() && chosen->second.digest == *digest;
+    if (as == &Tally::lockers && !is_chosen &&
         tally->accepters.size() + faulty < quorums->most) {
       Say(Property::kLockStands, step,
           absl::StrCat("locks entry ", index, " in view ", view,

@@ -1,0 +1,60 @@
+#include "sim/plan/latency.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <variant>
+
+#include "absl/algorithm/container.h"
+#include "core/modes.h"
+
+namespace distdb::sim {
+
+Duration WriteLatency(const Plan& plan) {
+  const NetworkPlan& network = plan.network;
+  const DiskPlan& disk = plan.disk;
+  // The longest tail, and what a Byzantine scheduler may add to a delay.
+  const Duration jitter =
+      (network.delay_shape.empty() ? 1 : 8) * network.jitter;
+  const Duration scheduler = plan.liars.empty() ? 0 : 25 * kMillisecond;
+  const Duration message =
+      *absl::c_max_element(network.link_delay) + jitter + scheduler;
+  const Duration sync = disk.write_wait + disk.fsync_wait +
+                        2 * (disk.fsync_time + disk.fsync_jitter);
+  return 3 * message + 4 * sync;
+}
+
+Duration UsualLatency(const Plan& plan) {
+  const DiskPlan& disk = plan.disk;
+  const Duration round_trip = 2 * *absl::c_max_element(plan.network.link_delay);
+  Duration sync = disk.write_wait + disk.fsync_wait +
+                  2 * (disk.fsync_time + disk.fsync_jitter);
+  for (const HungDisk& hung : disk.hung) sync += hung.until - hung.from;
+  for (const Action& action : plan.actions) {
+    // These hold an fsync up for as long as they last.
+    if (std::holds_alternative<Pause>(action.body) ||
+        std::holds_alternative<FullDisk>(action.body))
+      return round_trip + plan.heal_at.value();
+  }
+  return round_trip + sync + 4 * *absl::c_max_element(plan.step_time);
+}
+
+Duration ProgressBound(const Plan& plan) {
+  const Config& config = plan.config;
+  const Duration latency = WriteLatency(plan);
+  // The timeout has doubled while the faults lasted, and until a view change fitted into it.
+  // It goes on doubling where many nodes compete for each place in the window.
+  const bool starves = 4 * config.ordered.uncommitted_entries <
+                       static_cast<uint32_t>(plan.nodes());
+  const Duration doubled = 2 * std::max(plan.heal_at.value(), 4 * latency);
+  const Duration timeout =
+      starves ? 60 * kSecond : std::min(60 * kSecond, doubled);
+  // Each faulty leader costs a timeout and a view change, and so may the next one.
+  const Duration leader = timeout + 4 * latency + config.resend_interval_max;
+  // In protocol 1 a Byzantine leader may also stop the log's clock.
+  const Duration stopped = config.entry_format < kEntryFormat3
+                               ? plan.liars.size() * (15 * kSecond)
+                               : 0;
+  return (FaultBudget(config) + 1) * leader + stopped;
+}
+
+}  // namespace distdb::sim
