@@ -3,11 +3,35 @@
 #include <algorithm>
 #include <cstdint>
 #include <variant>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "core/modes.h"
+#include "core/store/clocks.h"
+#include "core/store/log_clock.h"
 
 namespace distdb::sim {
+namespace {
+
+// Whether a majority of the nodes are correct and have clocks that agree after all jumps.
+bool MostClocksAgree(const Plan& plan) {
+  std::vector<Duration> offsets = plan.wall_offset;
+  for (const Action& action : plan.actions) {
+    if (const auto* const jump = std::get_if<ClockJump>(&action.body))
+      offsets[jump->node.value()] += jump->by;
+  }
+  const NodeSet correct = plan.Returning();
+  for (const Duration earliest : offsets) {
+    const NodeSet close = correct.Where([&](NodeId node) {
+      const Duration ahead = offsets[node.value()] - earliest;
+      return ahead >= 0 && ahead <= kClocksApartMax;
+    });
+    if (2 * close.size() > plan.nodes()) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 Duration WriteLatency(const Plan& plan) {
   const NetworkPlan& network = plan.network;
@@ -54,7 +78,10 @@ Duration ProgressBound(const Plan& plan) {
   const Duration stopped = config.entry_format < kEntryFormat3
                                ? plan.liars.size() * (15 * kSecond)
                                : 0;
-  return (FaultBudget(config) + 1) * leader + stopped;
+  // A new log waits for clocks that agree. Nodes report theirs once a second.
+  const Duration first_time =
+      MostClocksAgree(plan) ? 0 : LogClock::kPatience + kSecond;
+  return (FaultBudget(config) + 1) * leader + stopped + first_time;
 }
 
 }  // namespace distdb::sim
