@@ -13,6 +13,11 @@
 namespace distdb::sim {
 namespace {
 
+Duration SyncLatency(const DiskPlan& disk) {
+  return disk.write_wait + disk.fsync_wait +
+         2 * (disk.fsync_time + disk.fsync_jitter);
+}
+
 // Whether a majority of the nodes are correct and have clocks that agree after all jumps.
 bool MostClocksAgree(const Plan& plan) {
   std::vector<Duration> offsets = plan.wall_offset;
@@ -35,23 +40,19 @@ bool MostClocksAgree(const Plan& plan) {
 
 Duration WriteLatency(const Plan& plan) {
   const NetworkPlan& network = plan.network;
-  const DiskPlan& disk = plan.disk;
   // The longest tail, and what a Byzantine scheduler may add to a delay.
   const Duration jitter =
       (network.delay_shape.empty() ? 1 : 8) * network.jitter;
   const Duration scheduler = plan.liars.empty() ? 0 : 25 * kMillisecond;
   const Duration message =
       *absl::c_max_element(network.link_delay) + jitter + scheduler;
-  const Duration sync = disk.write_wait + disk.fsync_wait +
-                        2 * (disk.fsync_time + disk.fsync_jitter);
-  return 3 * message + 4 * sync;
+  return 3 * message + 4 * SyncLatency(plan.disk);
 }
 
 Duration UsualLatency(const Plan& plan) {
   const DiskPlan& disk = plan.disk;
   const Duration round_trip = 2 * *absl::c_max_element(plan.network.link_delay);
-  Duration sync = disk.write_wait + disk.fsync_wait +
-                  2 * (disk.fsync_time + disk.fsync_jitter);
+  Duration sync = SyncLatency(disk);
   for (const HungDisk& hung : disk.hung) sync += hung.until - hung.from;
   for (const Action& action : plan.actions) {
     // These hold an fsync up for as long as they last.
