@@ -103,7 +103,7 @@ void Cluster::Create() {
   const bool is_local = plan_.layout == Plan::Layout::kLoopback;
   std::vector<std::string> words{
       "init", absl::StrCat("--mode=", RowOf(plan_.mode).name), "--dir=" + dir_,
-      absl::StrCat("--memory_max=", kMemoryMax >> 20, "MiB"),
+      absl::StrCat("--memory_max=", plan_.memory_max >> 20, "MiB"),
       is_local ? absl::StrCat("--nodes=", plan_.founders())
                : "--hosts=" + absl::StrJoin(voters, ",")};
   if (!endpoints.empty()) {
@@ -113,6 +113,9 @@ void Cluster::Create() {
   }
   if (plan_.layout == Plan::Layout::kOpenHosts)
     words.insert(words.end(), {"--open_to_all", "--allow_plain_http"});
+  if (plan_.adds_tls) words.push_back("--client_tls");
+  if (plan_.value_max != 0)
+    words.push_back(absl::StrCat("--value_max=", plan_.value_max));
   const std::string own = dir_ + "-tls";
   if (plan_.layout == Plan::Layout::kOwnCertificates) {
     own_ca_.emplace(Dice(plan_.seed).For(own), own + "/ca.crt");
@@ -169,11 +172,7 @@ Access Cluster::IssueAccess(const std::string& name, Duration lifetime) {
 }
 
 Access Cluster::AccessTo(const NodeConfig& config) {
-  if (!plan_.has_tls()) {
-    return root_password_.empty()
-               ? Access()
-               : Access{.user = "root", .password = root_password_};
-  }
+  if (!plan_.has_tls()) return Access();
   const std::string folder =
       config.application().empty()
           ? dir_
@@ -216,6 +215,7 @@ void Cluster::Deploy(int id, host::Machine& machine, bool votes) {
   node.access.redis = node.access.http =
       ParseEndpoint(own.client_address()).value();
   node.access.http.port += kHttpPortOffset;
+  if (!root_password_.empty()) UseRoot(root_password_);
   const std::string data = absl::StrCat("/node-", id);
   std::filesystem::create_directories(node.dir + data);
   std::filesystem::copy(dir_ + data, node.dir + data);
@@ -246,9 +246,9 @@ void Cluster::CopyMembersFile() const {
   }
 }
 
-void Cluster::ChangeAddresses() {
+void Cluster::ChangeAddresses(const std::vector<Node*>& moved) {
   std::vector<std::pair<std::string, std::string>> edits;
-  for (Node* const node : Nodes()) {
+  for (Node* const node : moved) {
     const std::string before = HostOf(node->machine);
     host_.ChangeAddress(node->machine);
     node->peer.host = node->access.redis.host = node->access.http.host =

@@ -65,8 +65,6 @@ void Stall(const Node& node, Duration length, Dice& dice);
 
 class Cluster {
  public:
-  static constexpr uint64_t kMemoryMax = 1 << 30;
-
   // All arguments outlive it. `name` is also that of the operator's directory.
   Cluster(const std::string& name, const Plan& plan, host::Host* host,
           Story* story);
@@ -86,9 +84,8 @@ class Cluster {
   // With `more` appended.
   void CopyConfig(const Node& node, const std::string& more = "") const;
   void CopyMembersFile() const;
-  // Gives the machine of each node another address, and edits the operator's files. The nodes are
-  // down.
-  void ChangeAddresses();
+  // Gives the machines of these nodes, which are down, other addresses. Edits the operator's files.
+  void ChangeAddresses(const std::vector<Node*>& moved);
   // With the operator's own certificates: a client's whose validity ends after `lifetime`.
   Access IssueAccess(const std::string& name, Duration lifetime);
   void RenewOwnCertificate() { own_ca_->IssueForServers(dir_ + "-tls/server"); }

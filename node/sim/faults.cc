@@ -112,9 +112,9 @@ void Faults::Inject(Action action) {
     }
     case Act::kFullMemory:
       Tell(action, node, "has no memory left");
-      machine.heap_bytes += Cluster::kMemoryMax;
+      machine.heap_bytes += plan_.memory_max;
       host_.Sleep(action.length);
-      machine.heap_bytes -= Cluster::kMemoryMax;
+      machine.heap_bytes -= plan_.memory_max;
       return;
     case Act::kFullDisk:
     case Act::kHungDisk:

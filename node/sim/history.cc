@@ -25,24 +25,6 @@ std::string TextOf(const History::Value& value) {
                            : "nothing";
 }
 
-std::string TextOf(const Operation& operation) {
-  std::string text =
-      absl::StrCat(TimeText(operation.called), " to ",
-                   TimeText(operation.answered), ": ", operation.who);
-  if (operation.expected.has_value())
-    absl::StrAppend(&text, " expects ", TextOf(*operation.expected), ",");
-  for (const History::Access& access : operation.accesses) {
-    const std::string key = History::KeyName(access.key);
-    if (access.seen.has_value())
-      absl::StrAppend(&text, " reads ", key, " = ", TextOf(*access.seen));
-    if (access.written.has_value())
-      absl::StrAppend(&text, " writes ", key, " = ", TextOf(*access.written));
-  }
-  return operation.status.ok()
-             ? text
-             : absl::StrCat(text, " (", operation.status.message(), ")");
-}
-
 bool SharesKey(const Operation& a, const Operation& b) {
   return std::ranges::find_first_of(a.accesses, b.accesses, {},
                                     &History::Access::key,
@@ -50,6 +32,21 @@ bool SharesKey(const Operation& a, const Operation& b) {
 }
 
 }  // namespace
+
+std::string History::Operation::Text() const {
+  std::string text =
+      absl::StrCat(TimeText(called), " to ", TimeText(answered), ": ", who);
+  if (expected.has_value())
+    absl::StrAppend(&text, " expects ", TextOf(*expected), ",");
+  for (const History::Access& access : accesses) {
+    const std::string key = History::KeyName(access.key);
+    if (access.seen.has_value())
+      absl::StrAppend(&text, " reads ", key, " = ", TextOf(*access.seen));
+    if (access.written.has_value())
+      absl::StrAppend(&text, " writes ", key, " = ", TextOf(*access.written));
+  }
+  return status.ok() ? text : absl::StrCat(text, " (", status.message(), ")");
+}
 
 std::string History::NewValue(size_t padding) {
   return absl::StrCat("v", ++values_, std::string(padding, '.'));
@@ -68,12 +65,11 @@ std::optional<std::string> History::FindFalseValue() const {
       if (!access.seen.value_or(Value()).has_value()) continue;
       const auto writer = writers.find({access.key, *access.seen});
       if (writer == writers.end())
-        return "a client read a value that nobody wrote\n  " +
-               TextOf(operation);
+        return "a client read a value that nobody wrote\n  " + operation.Text();
       if (const absl::Status& status = writer->second->status;
           !status.ok() && !MayTakeEffect(status)) {
         return absl::StrCat("a write that was refused has taken effect\n  ",
-                            TextOf(*writer->second), "\n  ", TextOf(operation));
+                            writer->second->Text(), "\n  ", operation.Text());
       }
     }
   }
@@ -153,7 +149,7 @@ std::optional<std::string> History::FindUnexplained(bool* gives_up) const {
   for (size_t i = around.size() - std::min(around.size(), kShownMax);
        i < around.size(); ++i)
     absl::StrAppend(&text, around[i] == &culprit ? "\n> " : "\n  ",
-                    TextOf(*around[i]));
+                    around[i]->Text());
   return text;
 }
 

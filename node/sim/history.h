@@ -29,6 +29,8 @@ class History {
     std::optional<Value> written;
   };
   struct Operation {
+    std::string Text() const;
+
     std::string who;  // "client 2 at node 1"
     std::vector<Access> accesses;
     // It writes only if its first key has this.

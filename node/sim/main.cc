@@ -42,7 +42,7 @@ fuzz --seeds=N|--time=60s [--first_seed=K] [--jobs=J] [--shard=I/N] [--json=FILE
      [--junit=FILE] [--report=FILE.html]
                        runs many seeds and reports the failures
 replay --seed=N|--tape=FILE [--check]
-                       tells what happens in one run; --check also runs it twice and compares
+                       tells what happens in one run; --check fails unless two runs are equal
 shrink --seed=N|--tape=FILE [--out=FILE.tape]
                        reduces a failing run to the faults that the violation needs
 merge FILE.json… [--json=FILE] [--junit=FILE] [--report=FILE.html]
@@ -122,10 +122,11 @@ class Commands {
   int Replay(const sim::Answers& answers) const {
     const Plan plan = PlanOf(answers.NewDriver(flags_.run).get());
     absl::PrintF("%s", Describe(plan));
-    const sim::RunResult other = flags_.check
-                                     ? RunApart(plan, /*shifts_addresses=*/true)
-                                     : sim::RunResult();
-    sim::RunResult result = RunHere(plan, Scratch(root_.path()).path(), stdout);
+    // This run shows which operations matter.
+    const sim::RunResult other = RunApart(plan, /*shifts_addresses=*/true);
+    sim::RunResult result =
+        RunHere(plan, Scratch(root_.path()).path(),
+                {stdout, other.violation.value_or(sim::Violation()).what});
     if (flags_.check) CheckRepeats(result, other);
     if (result.violation.has_value()) {
       absl::PrintF("violated: %s at %s\n%s\n",

@@ -345,15 +345,27 @@ void Operator::Compact() {
 }
 
 void Operator::Move() {
-  story_.Tell("operator", "stops all nodes, and moves them to new addresses");
-  for (Node* const node : cluster_.Nodes()) {
+  const std::vector<Node*> moved =
+      dice_.OneIn(2) ? cluster_.Nodes() : std::vector{cluster_.Pick(dice_)};
+  for (Node* const node : moved) {
+    story_.Tell("operator", "stops " + node->name() + ", to move it");
     ++node->holds;
     if (node->is_up()) host_.Kill(*node->process);
   }
-  cluster_.ChangeAddresses();
-  for (Node* const node : cluster_.Nodes()) {
+  cluster_.ChangeAddresses(moved);
+  const Duration pause_max = dice_.OneOf({kMillisecond, 2 * kSecond});
+  for (Node* const node : moved) {
+    host_.Sleep(dice_.Within(pause_max));
     plan_.has_tls() ? RenewCertificate(*node) : cluster_.CopyConfig(*node);
     --node->holds;
+  }
+  // The procedure may be cut short here. Those that have not moved then keep the old addresses.
+  for (Node* const node : cluster_.Nodes()) {
+    if (std::ranges::count(moved, node) > 0 || dice_.OneIn(2)) continue;
+    story_.Tell("operator", "restarts " + node->name() + " with the addresses");
+    cluster_.CopyConfig(*node);
+    if (node->is_up()) host_.Kill(*node->process);
+    host_.Sleep(dice_.Within(pause_max));
   }
 }
 

@@ -59,6 +59,9 @@ void DrawCluster(Settings& draw, const sim::RunOptions& options, Plan& plan) {
   plan.endpoints = plan.mode == kOrdered ? endpoints : 0;
   plan.layout = draw.OneOf(
       {kLoopback, kOpenHosts, kTlsHosts, kTlsNames, kOwnCertificates});
+  plan.adds_tls = draw.Below(4) == 1 && !plan.has_tls();
+  plan.memory_max = draw.OneOf<uint64_t>({1 << 30, 1 << 30, 128 << 20});
+  plan.value_max = draw.OneOf<uint64_t>({0, 0, 0, 1 << 20, 16 << 20});
   const uint32_t earlier =
       plan.mode == kOrdered ? kEntryFormat3 : kEntryFormat2;
   const auto format =
@@ -267,17 +270,19 @@ std::string Describe(const Plan& plan) {
   constexpr const char* kClients[] = {
       "Redis",          "etcd",          "watcher", "subscriber",
       "Redis explorer", "etcd explorer", "lockers"};
-  std::string text =
-      absl::StrCat("cluster: ", RowOf(plan.mode).name, ", ", plan.voters,
-                   plan.is_grown ? " voters (one added)" : " voters", " and ",
-                   plan.endpoints, " endpoints, ",
-                   kLayouts[static_cast<size_t>(plan.layout)],
-                   plan.entry_format == 0
-                       ? ""
-                       : absl::StrCat(", entry format ", plan.entry_format),
-                   "\nsettings: ",
-                   absl::StrJoin(plan.settings, ", ", absl::PairFormatter("=")),
-                   "\nclients:");
+  std::string text = absl::StrCat(
+      "cluster: ", RowOf(plan.mode).name, ", ", plan.voters,
+      plan.is_grown ? " voters (one added)" : " voters", " and ",
+      plan.endpoints, " endpoints, ",
+      kLayouts[static_cast<size_t>(plan.layout)],
+      plan.adds_tls ? ", with TLS" : "",
+      plan.entry_format == 0
+          ? ""
+          : absl::StrCat(", entry format ", plan.entry_format),
+      "\nsettings: memory_max=", plan.memory_max,
+      ", value_max=", plan.value_max, plan.settings.empty() ? "" : ", ",
+      absl::StrJoin(plan.settings, ", ", absl::PairFormatter("=")),
+      "\nclients:");
   for (const ClientPlan& client : plan.clients)
     absl::StrAppend(&text, " ", kClients[static_cast<size_t>(client.kind)],
                     ";");

@@ -108,7 +108,10 @@ struct Plan {
   };
 
   bool has_log() const { return mode == Mode::kRaft || mode == Mode::kOrdered; }
-  bool has_tls() const { return layout >= Layout::kTlsHosts; }
+  bool has_passwords() const {
+    return layout == Layout::kTlsHosts || layout == Layout::kTlsNames;
+  }
+  bool has_tls() const { return layout >= Layout::kTlsHosts || adds_tls; }
   int founders() const { return voters - (is_grown ? 1 : 0); }
   bool Has(Act act) const;
 
@@ -117,7 +120,10 @@ struct Plan {
   bool is_grown = false;  // The last voter is added before the faults begin.
   int endpoints = 0;
   Layout layout = Layout::kLoopback;
+  bool adds_tls = false;      // To a layout that has none.
   uint32_t entry_format = 0;  // 0: as `init` writes it.
+  uint64_t memory_max = 0;
+  uint64_t value_max = 0;  // 0: the default.
   // Further fields of each node's configuration.
   std::map<std::string, std::string> settings;
   bool has_service_manager = false;

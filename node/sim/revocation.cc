@@ -24,14 +24,14 @@ class Revocation {
   void Run() {
     if (plan_.layout == Plan::Layout::kOwnCertificates)
       return LetCertificateExpire();
-    const std::string name = plan_.has_tls() ? "guest" : "root";
+    const std::string name = plan_.has_passwords() ? "guest" : "root";
     Change("auth/user/add",
            absl::StrCat(R"({"name":")", name, R"(","password":")", kPassword,
                         "\"}"));
     Change("auth/user/grant",
            absl::StrCat(R"({"user":")", name, R"(","role":"root"})"));
     // A request that has timed out may still bring the user back.
-    if (plan_.has_tls() && may_repeat_) return;
+    if (plan_.has_passwords() && may_repeat_) return;
     std::vector<host::Process*> intruders;
     for (const Node* const node :
          cluster_.Nodes([](const Node& each) { return !each.is_byzantine; })) {
@@ -45,7 +45,7 @@ class Revocation {
     }
     host_.Sleep(dice_.Within(2 * kSecond));
     if (!dice_.OneIn(4)) MakeLag(*cluster_.Pick(dice_));
-    if (plan_.has_tls()) {
+    if (plan_.has_passwords()) {
       Change("auth/user/delete", R"({"name":"guest"})");
     } else {
       Change("auth/enable", "{}");
@@ -114,7 +114,7 @@ class Revocation {
   void Intrude(const Node& node, uint64_t number) {
     const bool lurks = number > 0;
     Access access = node.access;
-    if (plan_.has_tls()) {
+    if (plan_.has_passwords()) {
       access.user = "guest";
       access.password = kPassword;
     }

@@ -2,6 +2,8 @@
 
 #include <functional>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
 namespace distdb::node_sim {
@@ -30,12 +32,21 @@ std::vector<Property> AllChecked() {
 }
 
 void Story::Tell(absl::string_view who, absl::string_view what) {
-  const std::string line =
-      absl::StrFormat("%10s  %-12s %s\n", TimeText(host_.now()), who, what);
-  hash_ = Dice(hash_).Next() ^ std::hash<std::string>()(line);
-  if (out_ == nullptr) return;
-  std::fputs(line.c_str(), out_);
-  std::fflush(out_);  // The real process may crash next.
+  hash_ = Dice(hash_).Next() ^ std::hash<std::string>()(absl::StrCat(
+                                   host_.now().value(), who, what));
+  Print(who, what);
+}
+
+void Story::TellOperation(absl::string_view operation, bool has_failed) {
+  if (has_failed || absl::StrContains(narration_.violation, operation))
+    Print("client", operation);
+}
+
+void Story::Print(absl::string_view who, absl::string_view what) const {
+  if (narration_.out == nullptr) return;
+  absl::FPrintF(narration_.out, "%10s  %-12s %s\n", TimeText(host_.now()), who,
+                what);
+  std::fflush(narration_.out);  // The real process may crash next.
 }
 
 void Story::Expect(Property property, bool holds, absl::string_view otherwise) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -33,12 +34,20 @@ struct OwnProperties {
 const OwnProperties& Own();
 std::vector<Property> AllChecked();
 
+struct Narration {
+  std::FILE* out = nullptr;  // Null: nothing is printed.
+  std::string violation;     // As an earlier run of the same plan has told it.
+};
+
 class Story {
  public:
-  // Lines go to `out`, unless that is null. `host` outlives it.
-  Story(host::Host* host, std::FILE* out) : host_(*host), out_(out) {}
+  // `host` outlives it.
+  Story(host::Host* host, Narration narration)
+      : host_(*host), narration_(std::move(narration)) {}
 
   void Tell(absl::string_view who, absl::string_view what);
+  // Prints a client's operation only if it has failed, or the violation names it.
+  void TellOperation(absl::string_view operation, bool has_failed);
   void Count(Act act) {
     result_.faults.Count(static_cast<sim::FaultName>(act));
   }
@@ -49,8 +58,10 @@ class Story {
   sim::RunResult Result() const;
 
  private:
+  void Print(absl::string_view who, absl::string_view what) const;
+
   host::Host& host_;
-  std::FILE* const out_;
+  const Narration narration_;
   sim::RunResult result_;
   uint64_t hash_ = 0;
 };

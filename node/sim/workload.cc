@@ -128,6 +128,7 @@ absl::Status Workload::Finish(Client& client, Operation operation,
     Value& last = client.last_seen[access.key];
     if (status.ok()) last = access.seen.value_or(access.written.value_or(last));
   }
+  story_.TellOperation(operation.Text(), /*has_failed=*/!status.ok());
   history_.Add(std::move(operation));
   return status;
 }

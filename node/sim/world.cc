@@ -51,7 +51,7 @@ Plan ForNewCluster(Plan plan) {
 
 class World {
  public:
-  World(const Plan& plan, const std::string& dir, std::FILE* out)
+  World(const Plan& plan, const std::string& dir, const Narration& narration)
       : plan_(plan),
         dir_(dir),
         host_({.seed = plan.seed,
@@ -60,7 +60,7 @@ class World {
                .events_max = kEventsMax,
                .on_line = std::bind_front(&World::TellLine, this),
                .on_abort = std::bind_front(&World::NoteAbort, this)}),
-        story_(&host_, out) {}
+        story_(&host_, narration) {}
 
   sim::RunResult Run() {
     const bool has_ended = host_.Run([this] { Play(); });
@@ -214,7 +214,7 @@ struct SharedResult {
   alarm(10 *
         sim::kSeedSecondsMax);  // A fiber that really blocks takes no CPU time.
   const std::filesystem::path home = std::filesystem::current_path();
-  const sim::RunResult result = RunHere(plan, dir, /*out=*/nullptr);
+  const sim::RunResult result = RunHere(plan, dir, Narration());
   shared = {true,          result.events,  result.end,
             result.faults, result.checked, result.gave_up};
   result.hash.copy(shared.hash.data(), shared.hash.size() - 1);
@@ -229,7 +229,7 @@ struct SharedResult {
 }  // namespace
 
 sim::RunResult RunHere(const Plan& plan, const std::string& dir,
-                       std::FILE* out) {
+                       const Narration& narration) {
   DISTDB_CHECK(chdir(dir.c_str()) == 0, "the directory exists");
   PrepareProcess();
   if (plan.has_service_manager) {
@@ -237,7 +237,7 @@ sim::RunResult RunHere(const Plan& plan, const std::string& dir,
     setenv("WATCHDOG_USEC", "10000000", /*replace=*/1);
   }
   // It is never destroyed, like the processes that are still running in it.
-  static World* const world = new World(plan, dir, out);
+  static World* const world = new World(plan, dir, narration);
   return world->Run();
 }
 

@@ -18,6 +18,7 @@
 #include "net/codec/json.h"
 #include "net/codec/text_file.h"
 #include "sim/campaign/shard.h"
+#include "sim/campaign/tier.h"
 #include "sim/run/write_file.h"
 
 namespace distdb::sim {
@@ -134,6 +135,7 @@ bool AddsUp(const Results& results) {
 std::string ResultsJson(Results results, bool is_complete) {
   FieldWriter field;
   field("format", kResultsFormat);
+  field("simulator", CurrentTier().target);
   field("verdict", results.total.failed > 0 ? "failed"
                    : is_complete            ? "passed"
                                             : "incomplete");
@@ -157,6 +159,13 @@ absl::StatusOr<Results> ParseResults(absl::string_view json) {
   uint64_t format = 0;
   field("format", format);
   if (format != kResultsFormat) return refuse("its format is unknown");
+  // Earlier releases had one simulator, and did not name it.
+  std::string simulator = "//sim";
+  FieldReader{document}("simulator", simulator);
+  if (simulator != CurrentTier().target) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "it holds results of ", simulator, "; pass it to that simulator"));
+  }
   Results results;
   results.Fields(field);
   if (field.bad_field() != nullptr) {
