@@ -81,6 +81,14 @@ const ordered::Quorums* OrderedInvariants::QuorumsOf(const Step& step,
   return votes ? &found->second : nullptr;
 }
 
+std::optional<ordered::View> OrderedInvariants::ViewThatChose(
+    const Place& place) const {
+  const auto chosen = chosen_.find(place.index);
+  if (chosen == chosen_.end() || chosen->second.digest != place.digest)
+    return std::nullopt;
+  return chosen->second.view;
+}
+
 void OrderedInvariants::NoteDisk(Node& node, const Event& event,
                                  const Effects& effects) {
   if (const auto* persisted = std::get_if<Persisted>(&event)) {
@@ -113,10 +121,8 @@ void OrderedInvariants::NoteMessage(const Step& step, const Message& message) {
     const auto accept = ReadNumbers<ordered::Accept>(numbers);
     const Place place{accept.index, DigestIn(message)};
     // A node also names a committed log for which it has not voted.
-    const auto chosen = chosen_.find(place.index);
-    const bool is_report = accept.index <= accept.decided &&
-                           chosen != chosen_.end() &&
-                           chosen->second.digest == place.digest;
+    const bool is_report =
+        accept.index <= accept.decided && ViewThatChose(place).has_value();
     if (!is_report) NoteAccepted(step, accept.view, place);
   } else if (message.kind == MessageKind::kSeal) {
     // Others only pass on what the leader has signed.
@@ -191,11 +197,8 @@ void OrderedInvariants::Count(const Step& step, View view, const Place& end,
     }
     if (digest == nullptr) return;
     // More votes change nothing there. And who was lied to may go over to that log.
-    const auto chosen = chosen_.find(index);
-    if (chosen != chosen_.end() && chosen->second.digest == *digest &&
-        chosen->second.view <= view) {
-      return;
-    }
+    const std::optional<View> chosen_in = ViewThatChose({index, *digest});
+    if (chosen_in.has_value() && *chosen_in <= view) return;
     std::vector<Tally>& tallies = tallies_[{view, index}];
     Tally* tally = nullptr;
     for (Tally& each : tallies) {
@@ -210,9 +213,7 @@ void OrderedInvariants::Count(const Step& step, View view, const Place& end,
     if (tally == nullptr) tally = &tallies.emplace_back(Tally{*digest});
     if ((tally->*as).Contains(step.node)) return;
     (tally->*as).Insert(step.node);
-    const bool is_chosen =
-        chosen != chosen_.end() && chosen->second.digest == *digest;
-    if (as == &Tally::lockers && !is_chosen &&
+    if (as == &Tally::lockers && !chosen_in.has_value() &&
         tally->accepters.size() + faulty < quorums->most) {
       Say(Property::kLockStands, step,
           absl::StrCat("locks entry ", index, " in view ", view,

@@ -24,6 +24,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -96,6 +97,8 @@ class OrderedInvariants final : public StateChecker {
 
   // Null where the node has no vote in that view.
   const ordered::Quorums* QuorumsOf(const Step& step, View view) const;
+  // The earliest view in which this log had a quorum.
+  std::optional<View> ViewThatChose(const Place& place) const;
   void NoteDisk(Node& node, const Event& event, const Effects& effects);
   void NoteMessage(const Step& step, const Message& message);
   void NoteAccepted(const Step& step, View view, const Place& place);

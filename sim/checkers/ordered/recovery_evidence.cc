@@ -22,15 +22,15 @@ void RecoveryEvidence::OnStart(Time /*at*/, NodeId id,
 
 const char* RecoveryEvidence::JudgeSent(NodeId id, const Effects& effects) {
   Promises& promises = promises_[id.value()];
-  for (const auto& [to, message] : effects.send_after_persist) {
-    if (message.kind == MessageKind::kSafe)
-      endorsers_[ReadNumbers<ordered::Safe>(message.digest).view].Insert(id);
+  for (const auto* sent : {&effects.send, &effects.send_after_persist}) {
+    for (const auto& [to, message] : *sent) {
+      if (message.kind == MessageKind::kSafe)
+        endorsers_[ReadNumbers<ordered::Safe>(message.digest).view].Insert(id);
+    }
   }
   // What is held back may never leave.
   for (const auto& [to, message] : effects.send) {
-    if (message.kind == MessageKind::kSafe) {
-      endorsers_[ReadNumbers<ordered::Safe>(message.digest).view].Insert(id);
-    } else if (message.kind == MessageKind::kLeft) {
+    if (message.kind == MessageKind::kLeft) {
       promises.left_for = std::max(
           promises.left_for, ReadNumbers<ordered::Left>(message.digest).view);
     } else if (message.kind == MessageKind::kAccept) {
