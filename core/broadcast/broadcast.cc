@@ -139,11 +139,12 @@ void Broadcast::HandleSend(NodeId from, const Message& message,
   // The first one wins; whether another node had a different first one is not
   // this mode's question.
   const Stream& stream = StreamOf(id.origin);
-  if (stream.Has(id.seq)) return;
-  if (id.seq - stream.received > kSeqsAheadMax) {
-    return HandleTooFar(from, id, effects);
+  if (!stream.Has(id.seq)) {
+    if (id.seq - stream.received > kSeqsAheadMax)
+      return HandleTooFar(from, id, effects);
+    Accept(id, message.payload, effects);
   }
-  Accept(id, message.payload, effects);
+  // Also if another peer's copy came first: that peer may have no more.
   const Sync& sync = syncs_[from.value()][id.origin.value()];
   if (sync.overtaken && stream.received >= sync.pulled &&
       stream.received < sync.end) {

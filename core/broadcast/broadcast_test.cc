@@ -179,6 +179,31 @@ TEST(BroadcastTest, ANodeSynchronizesAlsoWhereWatermarksOvertakeAllPayloads) {
   EXPECT_EQ(cluster.replica(1).Watermark(NodeId(0)), Seq(kWrites));
 }
 
+TEST(BroadcastTest, ANodeGoesOnSynchronizingAfterAChunkThatItHasAlready) {
+  constexpr int kWrites = 70;  // More than one chunk.
+  Cluster cluster(3, InBroadcastMode);
+  cluster.Settle();
+  cluster.Crash(2);
+  for (int i = 0; i < kWrites; ++i) {
+    if (i == 64) cluster.Silence(0);  // Node 1 gets exactly one chunk.
+    cluster.Put(0, "k" + std::to_string(i), "v");
+    cluster.Settle();
+  }
+  std::vector<InFlight> late;
+  cluster.DropWhere([&late](const InFlight& sent) {
+    if (sent.from != 0 || sent.message.kind != MessageKind::kSend) return false;
+    late.push_back(sent);
+    return true;
+  });
+  cluster.Restart(2);
+  cluster.Settle();
+  ASSERT_EQ(cluster.replica(2).Watermark(NodeId(0)), Seq(64));
+  cluster.DropWhere(nullptr);
+  cluster.network().assign(late.begin(), late.end());
+  cluster.Settle();
+  EXPECT_EQ(cluster.replica(2).Watermark(NodeId(0)), Seq(kWrites));
+}
+
 TEST(BroadcastTest, WhatWasAnsweredSurvivesACrash) {
   Cluster cluster(2, InBroadcastMode);
   cluster.Put(0, "k", "v");
