@@ -159,6 +159,42 @@ TEST(ListsTest, AViewThatBeginsLateTakesNothingAwayAtTheNextStart) {
   EXPECT_EQ(EngineOf(group, 3).accepted(), accepted);
 }
 
+TEST(ListsTest, NoVoteIsForgottenAfterACrashAnywhereInAStateTransfer) {
+  bool has_followed_transfer = false;
+  for (size_t lost = 0, written = 1; lost < written; ++lost) {
+    ChangingCluster group(Mode::kOrdered, 5);
+    Cluster& cluster = group.cluster();
+    ASSERT_TRUE(group.CanWrite(0, "before"));
+    cluster.Crash(3);
+    group.Remove(0, 4);
+    cluster.Run();
+    const uint64_t before = cluster.disk(3).back().token.value();
+    // It can only take a checkpoint, and nobody hears a vote that the crash takes back.
+    cluster.DropWhere([](const testing::InFlight& sent) {
+      return (sent.to == 3 && sent.message.kind == MessageKind::kOrder) ||
+             (sent.from == 3 && sent.message.kind == MessageKind::kAccept);
+    });
+    cluster.Restart(3);
+    cluster.Run();
+    ASSERT_EQ(group.ListOf(3).number, 1u);
+    cluster.Crash(3);
+    std::vector<Record> disk = cluster.disk(3);
+    written = disk.back().token.value() - before;
+    disk.resize(disk.size() - lost);
+    has_followed_transfer |= disk.back().kind == RecordKind::kSnapshotEnd;
+    cluster.ReplaceDisk(3, disk);
+    cluster.DropWhere(nullptr);
+    cluster.Restart(3);
+    ASSERT_TRUE(group.CanWrite(0, "after"));
+    cluster.Run();
+    const Place accepted = EngineOf(group, 3).accepted();
+    cluster.Crash(3);
+    cluster.Restart(3);
+    EXPECT_EQ(EngineOf(group, 3).accepted(), accepted) << lost;
+  }
+  EXPECT_TRUE(has_followed_transfer);
+}
+
 // They are of large states, and take long.
 TEST(ListsTest, ANewMachineCountsForNobodyBeforeItHasTheList) {
   ChangingCluster group(Mode::kOrdered, 4);

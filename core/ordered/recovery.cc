@@ -64,6 +64,7 @@ class Replayer {
   void ReplayView(const ViewRecord& record);
   void ReplayBegin(const Record& record);
   void Install(const Beginning& installed);
+  void InstallFirstView();
   void SetDisk(uint32_t disk);
   void TruncateAfter(Index index);
   void AttachDrafts();
@@ -99,6 +100,8 @@ void Replayer::StartFrom(const CheckpointHeader& header) {
     configuration_.Adopt(*state.members, state.listed);
   log_.Begin(header.base.index, 0);
   chain_.Begin(header.base);
+  // A crash right after a state transfer leaves no record of this view, but votes in it may follow.
+  InstallFirstView();
 }
 
 bool Replayer::Replay(const Record& record) {
@@ -300,6 +303,10 @@ void Replayer::AdoptConfigurations() {
                               log_.SessionsAt(index));
     state_.configurations[index] = configuration_.shared();
   }
+  InstallFirstView();
+}
+
+void Replayer::InstallFirstView() {
   const Beginning& first = configuration_.first_view();
   if (state_.installed.view >= first.view) return;
   Install(first);
