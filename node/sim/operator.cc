@@ -388,8 +388,12 @@ void Operator::Reload() {
   const host::Process& reload =
       cluster_.StartLocalCommand({"reload", absl::StrCat(node.process->id)});
   host_.AwaitEnd(reload);
+  // A move that was cut short may have left it running with old addresses.
+  const bool must_restart =
+      !adds_user || (plan_.Has(Act::kMove) &&
+                     absl::StrContains(reload.output, "the change of members"));
   story_.Expect(
-      Own().commands, (reload.status == 0) == adds_user,
+      Own().commands, (reload.status != 0) == must_restart,
       "reload does not report what it has applied: " + LastLineOf(reload));
   story_.Expect(
       Own().commands,
