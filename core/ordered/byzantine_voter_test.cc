@@ -277,6 +277,7 @@ TEST(ByzantineVoterTest, NoSourceBloatsAFetch) {
         sent.message.kind != MessageKind::kAsk)
       return false;
     const auto ask = ReadNumbers<ordered::Ask>(sent.message.digest);
+    if (ask.after == ask.index) return true;  // That is no part of a fetch.
     taken = std::max(taken, ask.after - first);
     liar.Order(3, ask.view,
                {.life = 1,

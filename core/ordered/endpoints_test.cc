@@ -65,25 +65,45 @@ class StarvedEndpointTest : public ::testing::Test {
                       [](const Reply& reply) { return reply.status.ok(); }));
   }
 
-  // The leader orders 200 entries a second, for five seconds. Returns the most of them that `node`
-  // has lacked. `meanwhile` runs every 50 ms.
-  Index LagUnderLoad(int node, const std::function<void()>& meanwhile) {
+  // The leader orders an entry every `interval`, for ten seconds. Returns for how long `node` has
+  // lagged at most. `meanwhile` runs every 50 ms.
+  Duration LagUnderLoad(int node, Duration interval,
+                        const std::function<void()>& meanwhile) {
+    constexpr Duration kStep = 10 * kMillisecond;
     const Write write{{{.kind = MutationKind::kPut, .key = "load"}}};
     const Index first = EngineOf(group_, 0).applied();
-    Index lag = 0;
-    for (uint64_t step = 1; step <= 1'000; ++step) {
-      cluster_.Step(0,
-                    Request{ClientId(1), RequestId(step + 1'000'000), write});
-      if (step % 10 == 0) meanwhile();
-      cluster_.Run(5 * kMillisecond);
-      const Index applied = EngineOf(group_, 0).applied();
-      lag = std::max(
-          lag, applied - std::min(applied, EngineOf(group_, node).applied()));
+    std::deque<Index> lacked;  // What node 0 had applied, at each step.
+    size_t lag = 0;
+    for (Duration at = 0; at < 10 * kSecond; at += kStep) {
+      if (at % interval == 0)
+        cluster_.Step(0, Request{ClientId(1), RequestId(++request_), write});
+      if (at % (50 * kMillisecond) == 0) meanwhile();
+      cluster_.Run(kStep);
+      lacked.push_back(EngineOf(group_, 0).applied());
+      std::erase_if(lacked, [&](Index index) {
+        return index <= EngineOf(group_, node).applied();
+      });
+      lag = std::max(lag, lacked.size());
     }
-    EXPECT_GE(EngineOf(group_, 0).applied(), first + 900);
-    return lag;
+    EXPECT_GE(EngineOf(group_, 0).applied(), first + 9 * kSecond / interval);
+    return static_cast<Duration>(lag) * kStep;
   }
 
+  // The leader sends `node` an entry that nobody else gets.
+  void OrderNoOp(int node) {
+    const sequence::Log& log = EngineOf(group_, node).log();
+    const Session& own = log.SessionOf(NodeId(kFirstLeader));
+    const Index next = log.last() + 1;
+    const Entry no_op =
+        SignedEntry(cluster_, kFirstLeader, own.life, own.seq.value() + 1,
+                    EmptyBatch(Timestamp(0)));
+    cluster_.Step(
+        node, Receive{NodeId(kFirstLeader), OrderMessage(view_, no_op, next)});
+    EXPECT_EQ(log.last(), next) << "the entry was to fit";
+  }
+
+  static constexpr Duration kLoads[] = {10 * kMillisecond, 400 * kMillisecond};
+  uint64_t request_ = 1'000'000;
   ChangingCluster group_{Mode::kOrdered, 4};
   Cluster& cluster_ = group_.cluster();
   View view_ = 0;
@@ -112,11 +132,13 @@ TEST_F(StarvedEndpointTest, VotesThatAllDifferCostLittleTime) {
     if (sent.to != kEndpoint) return false;
     if (sent.from == kFirstLeader) return true;
     if (sent.message.kind != MessageKind::kAccept) return false;
-    const Index index = ReadNumbers<Accept>(sent.message.digest).index;
-    return index >= EngineOf(group_, sent.from).applied() &&
-           index % 4 != static_cast<Index>(sent.from);
+    const auto vote = ReadNumbers<Accept>(sent.message.digest);
+    return vote.unrecorded != Accept::kUnrecordedMax &&
+           vote.index % 4 != static_cast<Index>(sent.from);
   });
-  EXPECT_LT(LagUnderLoad(kEndpoint, [] {}), 200u);
+  EXPECT_LT(LagUnderLoad(kEndpoint, kLoads[0], [] {}), kSecond);
+  // It hears only every fourth vote of each voter.
+  EXPECT_LT(LagUnderLoad(kEndpoint, kLoads[1], [] {}), 2 * kSecond);
 }
 
 TEST_F(StarvedEndpointTest, AVoterDoesNotWaitForEntriesThatTrickleIn) {
@@ -132,22 +154,29 @@ TEST_F(StarvedEndpointTest, AVoterDoesNotWaitForEntriesThatTrickleIn) {
     cluster_.Inject(kFirstLeader, 3, withheld.front());
     withheld.pop_front();
   };
-  EXPECT_LT(LagUnderLoad(3, trickle), 200u);
+  EXPECT_LT(LagUnderLoad(3, kLoads[0], trickle), kSecond);
+}
+
+TEST_F(StarvedEndpointTest, AVoterDoesNotWaitForAForkThatTricklesIn) {
+  cluster_.DropWhere([](const InFlight& sent) {
+    return sent.from == kFirstLeader && sent.to == 3;
+  });
+  for (const Duration interval : kLoads)
+    EXPECT_LT(LagUnderLoad(3, interval, [&] { OrderNoOp(3); }), kSecond);
+}
+
+TEST_F(StarvedEndpointTest, AVoterDoesNotWaitForALeaderThatSeemsFarAway) {
+  cluster_.DropWhere([](const InFlight& sent) {
+    return sent.from == kFirstLeader && sent.to == 3;
+  });
+  const auto answer_late = [&] {
+    cluster_.Step(3, RoundTrip{NodeId(kFirstLeader), 1'700 * kMillisecond});
+  };
+  EXPECT_LT(LagUnderLoad(3, kLoads[1], answer_late), kSecond);
 }
 
 TEST_F(StarvedEndpointTest, EntriesThatNeverCommitCostNoAnswer) {
-  const auto order_no_op = [&] {
-    const sequence::Log& log = EngineOf(group_, kEndpoint).log();
-    const Session& own = log.SessionOf(NodeId(kFirstLeader));
-    const Index next = log.last() + 1;
-    const Entry no_op =
-        SignedEntry(cluster_, kFirstLeader, own.life, own.seq.value() + 1,
-                    EmptyBatch(Timestamp(0)));
-    cluster_.Step(kEndpoint, Receive{NodeId(kFirstLeader),
-                                     OrderMessage(view_, no_op, next)});
-    EXPECT_EQ(log.last(), next) << "the entry was to fit";
-  };
-  EXPECT_EQ(CountAnswers(order_no_op), 2 * kSeconds);
+  EXPECT_EQ(CountAnswers([&] { OrderNoOp(kEndpoint); }), 2 * kSeconds);
 }
 
 TEST_F(StarvedEndpointTest, LatePongsCostNoAnswer) {

@@ -190,14 +190,10 @@ void Engine::HandleMessage(NodeId from, const Message& message,
         // Part of a log changes nothing, and Advance is slow in a view change.
         if (fetcher_.target() != nullptr) return;
       } else if (normal_case_.HandleOrder(from, message, effects) &&
-                 node_.configuration.IsVoter()) {
+                 node_.configuration.IsVoter() &&
+                 node_.log.commit_index() >= awaited_commit_) {
         // Only a voter may wait for the leader, because only a voter can depose it.
-        // It stops waiting once a correct voter is far ahead.
-        const NodeSet ahead = node_.OtherVoters().Where([this](NodeId voter) {
-          return node_.peers.CommitIndexOf(voter) >
-                 node_.log.last_index() + kReorderMax;
-        });
-        if (ahead.size() <= node_.quorums().faults) behind_since_ = node_.now;
+        RestartCatchUpTimer();
       }
       break;
     case MessageKind::kDigests:
@@ -571,8 +567,13 @@ bool Engine::LacksState() const {
   return node_.AwaitsCheckpoint() || attestations_.AreNeededEntriesCompacted();
 }
 
-void Engine::CatchUp(Effects& effects) {
+void Engine::RestartCatchUpTimer() {
   behind_since_ = node_.now;
+  awaited_commit_ = node_.KnownCommitIndex();
+}
+
+void Engine::CatchUp(Effects& effects) {
+  RestartCatchUpTimer();
   if (transfer_.IsActive()) return transfer_.Retry(effects);
   if (LacksState()) {
     node_.Send(node_.others(), Get(), effects);
@@ -582,6 +583,7 @@ void Engine::CatchUp(Effects& effects) {
     node_.Send(node_.others(), kWhichCheckpoints, effects);
   }
   fetcher_.AskForCertificates(effects);
+  fetcher_.AskForCommittedHeads(effects);
   if (fetcher_.target() == nullptr) return fetcher_.FetchMissing(effects);
   HandleFetchFailure(fetcher_.Retry(effects), effects);
 }
@@ -664,8 +666,12 @@ void Engine::UpdateTimers() {
 }
 
 Time Engine::CatchUpAt() const {
-  if (certificates_.is_refounded()) return kNever;
-  return is_behind_ ? behind_since_ + node_.RetryInterval() : kNever;
+  if (certificates_.is_refounded() || !is_behind_) return kNever;
+  // Others have what is missing then, so the leader's round trip does not matter.
+  const bool is_committed = node_.KnownCommitIndex() > node_.log.commit_index();
+  return behind_since_ + (is_committed
+                              ? node_.RetryIntervalFor(node_.TypicalVoter())
+                              : node_.RetryInterval());
 }
 
 Time Engine::ReadRoundAt() const {

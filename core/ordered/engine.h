@@ -140,7 +140,7 @@ class Engine final : public Replicator {
             proposer_, read_fallback_, certificates_, readmission_,
             attestations_, transfer_, fetcher_, checkpoints_, view_changer_,
             reconfiguration_, has_ticked_, retransmit_at_, retransmit_interval_,
-            is_behind_, behind_since_, barrier_read_);
+            is_behind_, behind_since_, awaited_commit_, barrier_read_);
   }
 
  private:
@@ -174,6 +174,7 @@ class Engine final : public Replicator {
   void DiscardState(Effects& effects);
   // Whether no entries can bring this node further.
   bool LacksState() const;
+  void RestartCatchUpTimer();
   void CatchUp(Effects& effects);
   void HandleFetchFailure(LogFetcher::Failure failure, Effects& effects);
   std::optional<Index> OwnReadIndex() const;
@@ -217,6 +218,8 @@ class Engine final : public Replicator {
   // Missing entries get one retry interval to arrive before they are fetched.
   bool is_behind_ = false;
   Time behind_since_;
+  // Known to be committed by then. Until it is here, the leader's entries gain it no more time.
+  Index awaited_commit_ = 0;
   uint64_t barrier_read_ = 0;  // The ticket of the read in a tick's barrier.
 };
 

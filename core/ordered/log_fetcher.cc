@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -138,8 +139,8 @@ void LogFetcher::Fetch(const Target& target, NodeId source, Effects& effects) {
 // source may have been Byzantine.
 bool LogFetcher::Resume() {
   interrupted_.SkipTo(draft_.fork.index);
-  const Index end = std::min(
-      {interrupted_.last(), KnownCommitIndex(), fetch_.target.head.index - 1});
+  const Index end = std::min({interrupted_.last(), node_.KnownCommitIndex(),
+                              fetch_.target.head.index - 1});
   if (interrupted_.items.empty() || interrupted_.fork != draft_.fork ||
       end <= node_.log.last_index() || fetch_.target.head.index == 0)
     return false;
@@ -179,7 +180,7 @@ void LogFetcher::CountLocalEntries() {
   if (!IsFetching(node_.installed_view())) return;
   const Index last = draft_.last();
   fetch_.unproven_bytes = node_.log.entries().BytesBetween(
-      std::min(KnownCommitIndex(), last), last);
+      std::min(node_.KnownCommitIndex(), last), last);
 }
 
 void LogFetcher::DropUnproven() {
@@ -252,6 +253,25 @@ void LogFetcher::FetchMissing(Effects& effects) {
     Fetch({view, *sealed}, node_.InstalledLeader(), effects);
   } else if (accepted.has_value()) {
     Fetch({view, accepted->first}, accepted->second, effects);
+  }
+}
+
+// A fetch needs f + 1 equal heads, and a leader can keep all votes different. So this node chooses
+// the indexes. It cannot tell which of them f + 1 correct voters have reached.
+void LogFetcher::AskForCommittedHeads(Effects& effects) const {
+  const Index known = node_.KnownCommitIndex();
+  // A report replaces the votes below it (VoteTally::Add), so the highest comes first.
+  std::set<Index, std::greater<>> indexes;
+  for (const NodeId voter : node_.OtherVoters()) {
+    const Index index = node_.peers.CommitIndexOf(voter);
+    if (index > node_.log.commit_index() && index <= known)
+      indexes.insert(index);
+  }
+  for (const Index index : indexes) {
+    node_.Send(
+        node_.OtherVoters(),
+        Ask{.view = node_.installed_view(), .after = index, .index = index},
+        effects, WriteDigest(Digest()));
   }
 }
 
@@ -366,19 +386,9 @@ LogFetcher::Failure LogFetcher::HandleEntry(NodeId from, const Message& message,
   return Drain(effects);
 }
 
-// The highest commit index that some correct node is known to have reached.
-Index LogFetcher::KnownCommitIndex() const {
-  std::vector<Index> reported;
-  for (const NodeId voter : node_.OtherVoters()) {
-    reported.push_back(node_.peers.CommitIndexOf(voter));
-  }
-  return std::max(node_.log.commit_index(),
-                  Largest(std::move(reported), node_.quorums().faults + 1));
-}
-
 // Some correct node is known to have a log of this length.
 Index LogFetcher::ProvenIndex() {
-  Index proven = KnownCommitIndex();
+  Index proven = node_.KnownCommitIndex();
   if (IsFetching(node_.installed_view())) return proven;
   // A view-change message proves the initial log of an earlier view.
   for (const NodeId voter : node_.OtherVoters()) {

@@ -100,6 +100,8 @@ class LogFetcher {
   void NoteVote() { is_due_ = node_.now < bypasses_until_; }
   Time NextDeadline() const { return is_due_ ? node_.now : kNever; }
   void Tick(Effects& effects);
+  // Asks the voters to name their committed logs at equal indexes, if they are ahead.
+  void AskForCommittedHeads(Effects& effects) const;
   // Asks the nodes that vote in later views for their progress certificates.
   void AskForCertificates(Effects& effects) const;
   Failure HandleEntry(NodeId from, const Message& message, Effects& effects);
@@ -159,7 +161,6 @@ class LogFetcher {
 
   NodeId NextAfter(NodeId source) const;
   NodeId SourceAmong(NodeSet voters) const;
-  Index KnownCommitIndex() const;
   Index ProvenIndex();
   void AskForCertificate(NodeId peer, Effects& effects) const;
   void StartDraft(Index fork);

@@ -32,6 +32,18 @@ const Beginning* CertificateAfter(const NodeState& node, View view) {
   return next == history.end() ? nullptr : &next->second;
 }
 
+void ReportCommit(const NodeState& node, Index index, NodeSet to,
+                  Effects& effects) {
+  const Digest* const digest = node.log.chain().At(index);
+  if (index > node.log.applied_index() || digest == nullptr ||
+      !node.CanVote() || !node.MayReportCommits())
+    return;
+  node.Send(to,
+            Accept{node.installed_view(), index, index, /*locked=*/0,
+                   Accept::kUnrecordedMax},
+            effects, WriteDigest(*digest));
+}
+
 void SendDigests(const NodeState& node, const Draft* draft, const Ask& ask,
                  NodeSet to, Effects& effects) {
   if (ask.after < node.log.chain().base() || ask.after >= ask.index) return;
@@ -87,9 +99,11 @@ void AnswerFetch(const NodeState& node, const LogFetcher& drafts,
     return node.Send(to, Begun{certificate->view, certificate->place.index},
                      effects, std::move(payload));
   }
-  if (ask.after < node.log.entries().base()) checkpoints.Offer(from, effects);
   ByteReader reader(message.payload.bytes());
   const Place head{ask.index, ReadDigest(reader)};
+  if (ask.after < node.log.entries().base()) checkpoints.Offer(from, effects);
+  if (head.digest == Digest())
+    return ReportCommit(node, ask.index, to, effects);
   if (reader.ok() && drafts.Holds(head)) {
     if (ask.digests != 0 && node.HasProtocol2())
       return SendDigests(node, drafts.DraftOf(head), ask, to, effects);

@@ -55,6 +55,8 @@ struct Seal {
 // for names its committed log instead.
 struct Accept {
   static constexpr MessageKind kKind = MessageKind::kAccept;
+  // In `unrecorded`, this stands for any greater distance, or an unknown one.
+  static constexpr uint32_t kUnrecordedMax = UINT32_MAX;
   View view = 0;
   Index index = 0;
   Index decided = 0;  // I know that all up to there is, and have it on disk.
@@ -73,7 +75,8 @@ struct Accept {
 };
 
 // "Send me what stands behind `after`." With the digest of the log that is wanted, up to
-// `index`; without one, how your view began.
+// `index`; without an index, how your view began. With the digest 0: "which log have you committed
+// up to `index`?" The answer to that is an Accept; earlier releases give none.
 struct Ask {
   static constexpr MessageKind kKind = MessageKind::kAsk;
   View view = 0;

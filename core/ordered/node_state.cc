@@ -35,6 +35,16 @@ NodeId NodeState::TypicalVoter() const {
   return typical->second;
 }
 
+Index NodeState::KnownCommitIndex() const {
+  std::array<Index, kNodesMax> reported;
+  auto end = reported.begin();
+  for (const NodeId voter : OtherVoters()) *end++ = peers.CommitIndexOf(voter);
+  const auto known = reported.begin() + quorums().faults;
+  if (known >= end) return log.commit_index();
+  std::nth_element(reported.begin(), known, end, std::greater<>());
+  return std::max(log.commit_index(), *known);
+}
+
 Index NodeState::StableIndex() const {
   std::array<Index, kNodesMax> recorded;
   auto end = recorded.begin();

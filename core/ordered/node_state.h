@@ -55,6 +55,8 @@ struct NodeState {
   }
   // How many writes of `origin` may be pending, beside a tick.
   Index WindowOf(NodeId origin) const;
+  // The highest commit index that some correct node is known to have reached.
+  Index KnownCommitIndex() const;
   // The commit index that 2f + 1 voters report as durable. The view-change messages of f + 1
   // correct ones will show at least this much.
   Index StableIndex() const;
@@ -84,14 +86,22 @@ struct NodeState {
   bool HasSession(NodeId node) const {
     return configuration.IsSessionOf(node, log.AppliedSession(node).life);
   }
+  // Peers take a report for a vote in the installed view. So that view must be on disk, and the log
+  // its leader's: a checkpoint may be of a later view.
+  bool MayReportCommits() const {
+    return wal.IsViewDurable() && log.applied_index() > log.foreign_index();
+  }
   bool IsLeading() const { return views.Leads() && CanVote(); }
   // Whether the entry at `index` is a reconfiguration that is not in force yet.
   // No entry may follow it until then.
   bool ConfigurationEndsAt(Index index) const;
   // How long to wait for an answer before a request is repeated.
   Duration RetryInterval() const {
-    return peers.WayTo(configuration.IsVoter() ? leader() : TypicalVoter())
-        .ResendInterval(config, proposals.bytes());
+    return RetryIntervalFor(configuration.IsVoter() ? leader()
+                                                    : TypicalVoter());
+  }
+  Duration RetryIntervalFor(NodeId peer) const {
+    return peers.WayTo(peer).ResendInterval(config, proposals.bytes());
   }
   // The voter with the (f+1)-th longest round trip, which Byzantine voters cannot inflate. A node
   // that does not vote could not depose a leader that answers its pings late.

@@ -1,7 +1,6 @@
 #include "core/ordered/normal_case.h"
 
 #include <algorithm>
-#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -18,19 +17,6 @@
 #include "core/ordered/recovery.h"
 
 namespace distdb::ordered {
-
-namespace {
-
-// In a vote, this stands for any greater distance.
-constexpr uint32_t kUnrecordedMax = std::numeric_limits<uint32_t>::max();
-
-// Peers take a report for a vote in the installed view. So that view must be on disk, and the log
-// its leader's: a checkpoint may be of a later view.
-bool MayReportCommits(const VotedLog& log, const Wal& wal) {
-  return wal.IsViewDurable() && log.applied_index() > log.foreign_index();
-}
-
-}  // namespace
 
 void NormalCase::Abstain(Effects& effects) {
   if (!node_.views.IsNormal() || !node_.configuration.IsVoter()) return;
@@ -100,22 +86,6 @@ void NormalCase::Advance(Effects& effects) {
 }
 
 void NormalCase::Retransmit(NodeSet to, Effects& effects) {
-  // A node fetches a log that f + 1 voters name, and a leader can keep all their votes different.
-  // So a node that lags also gets the roundest committed index that it lacks.
-  const Index applied = log_.applied_index();
-  for (const NodeId peer : to) {
-    const Index known = peers_.CommitIndexOf(peer);
-    if (applied <= known + kReorderMax || !node_.configuration.IsVoter() ||
-        !MayReportCommits(log_, wal_))
-      continue;
-    const Index index = applied & ~(std::bit_floor(applied ^ known) - 1);
-    const Digest* const digest = log_.chain().At(index);
-    if (index == applied || digest == nullptr) continue;
-    node_.Send(NodeSet::Of(peer),
-               Accept{node_.installed_view(), index, index, /*locked=*/0,
-                      kUnrecordedMax},
-               effects, WriteDigest(*digest));
-  }
   SendVote(to, effects);
   if (node_.IsLeading() &&
       sealed_index_ != node_.views.installed().place.index) {
@@ -420,8 +390,8 @@ void NormalCase::SendVote(NodeSet to, Effects& effects) {
   reported_index_ = log_.applied_index();
   uint32_t unrecorded = 0;
   if (node_.HasProtocol2()) {
-    unrecorded = static_cast<uint32_t>(
-        std::min<Index>(reported_index_ - RecordedIndex(), kUnrecordedMax));
+    unrecorded = static_cast<uint32_t>(std::min<Index>(
+        reported_index_ - RecordedIndex(), Accept::kUnrecordedMax));
     if (to == node_.others()) reported_record_ = RecordedIndex();
   }
   // A vote for a log that was replaced must not be reported as committed.
@@ -430,7 +400,7 @@ void NormalCase::SendVote(NodeSet to, Effects& effects) {
       log_.Has(head) ? Place{log_.accepted_index(), head.digest} : Place();
   // A commit counts only with its digest. Else a leader that withholds its seals from one voter,
   // and its votes from another node, would leave that node without f + 1 reports.
-  if (vote.index < reported_index_ && MayReportCommits(log_, wal_))
+  if (vote.index < reported_index_ && node_.MayReportCommits())
     vote = log_.chain().PlaceAt(reported_index_);
   node_.Send(to,
              Accept{node_.installed_view(), vote.index, reported_index_,
@@ -455,7 +425,8 @@ bool NormalCase::HandleAccept(NodeId from, const Message& message,
     reported_index_ = 0;
   }
   peers_.NoteCommitIndex(from, accept.decided);
-  if (accept.unrecorded < kUnrecordedMax && accept.unrecorded <= accept.decided)
+  if (accept.unrecorded < Accept::kUnrecordedMax &&
+      accept.unrecorded <= accept.decided)
     peers_.NoteRecordedIndex(from, accept.decided - accept.unrecorded);
   votes_.Add(from, accept, digest);
   return true;

@@ -60,7 +60,7 @@ void VoteTally::Add(NodeId from, const Accept& accept, const Digest& digest) {
     votes.push_back({place, committed});
   } else if (committed > 0 && committed == place.index &&
              place.index < votes.back().place.index) {
-    // The report for a node that lags (NormalCase::Retransmit) replaces the votes that it covers.
+    // A report that this node has asked for replaces the votes that it covers.
     while (votes.front().place.index <= place.index) votes.pop_front();
     votes.push_front({place, committed});
   }

@@ -40,8 +40,8 @@ void VotePacer::Send(NodeSet to, const Message& message, Time now) {
     return links_(to, message);
   }
   const auto vote = ReadNumbers<ordered::Accept>(message.digest);
-  // A report for one node that lags is not this node's latest vote.
-  if (vote.view == numbers_.view && vote.decided < numbers_.decided)
+  // A report that one node has asked for is not this node's latest vote.
+  if (vote.unrecorded == ordered::Accept::kUnrecordedMax)
     return links_(to, message);
   const ordered::Accept last = std::exchange(numbers_, vote);
   latest_ = message;

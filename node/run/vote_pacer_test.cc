@@ -66,10 +66,14 @@ TEST_F(VotePacerTest, OriginsAndEndpointsGetEachVoteAndOthersTheLatest) {
 TEST_F(VotePacerTest, AReportForOneNodeReplacesNoHeldVote) {
   Vote({.index = 20, .decided = 19});
   Vote({.index = 21, .decided = 20});
-  pacer_.Send(NodeSet::Of(kEndpoint),
-              Tell(ordered::Accept{.index = 16, .decided = 16}), now_);
+  pacer_.Send(
+      NodeSet::Of(kEndpoint),
+      Tell(ordered::Accept{.index = 20,
+                           .decided = 20,
+                           .unrecorded = ordered::Accept::kUnrecordedMax}),
+      now_);
   pacer_.Release(pacer_.ReleasesAt());
-  EXPECT_THAT(votes_[kEndpoint], ElementsAre(20, 21, 16));
+  EXPECT_THAT(votes_[kEndpoint], ElementsAre(20, 21, 20));
   EXPECT_THAT(votes_[kIdle], ElementsAre(20, 21));
 }
 

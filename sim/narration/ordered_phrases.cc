@@ -4,7 +4,9 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
+#include "core/little_endian.h"
 #include "core/ordered/messages.h"
+#include "core/ordered/proofs.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {
@@ -52,6 +54,9 @@ std::string Rest(const Message& message, ValueNames& names) {
     case MessageKind::kAsk: {
       const auto ask = ReadNumbers<ordered::Ask>(numbers);
       if (ask.index == 0) return " for the start of the view";
+      if (ByteReader reader(message.payload.bytes());
+          ordered::ReadDigest(reader) == Digest())
+        return absl::StrCat(" which log is committed up to ", ask.index);
       if (ask.after == ask.index) {
         return absl::StrCat(" for all after ", ask.after);
       }
