@@ -116,10 +116,11 @@ absl::StatusOr<Survivors> ReadSurvivors(const std::string& path) {
     };
     if (absl::StartsWith(line, "harmless: ") ||
         absl::StartsWith(line, "unsimulated: ") ||
+        absl::StartsWith(line, "tested: ") ||
         absl::StartsWith(line, "missed: ")) {
       is_left_out = line[0] != 'm';
     } else if (absl::c_any_of(GuardMutants(), is_it)) {
-      survivors[std::string(line)] = is_left_out;
+      survivors[std::string(line)] |= is_left_out;
     } else if (!line.empty() && line[0] != '#') {
       return absl::InvalidArgumentError(
           absl::StrCat(path, ":", number,
