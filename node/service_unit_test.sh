@@ -4,8 +4,8 @@ set -euo pipefail
 unit=$1
 
 if ! command -v systemd-analyze >/dev/null; then
-  echo "SKIPPED: there is no systemd-analyze"
-  exit 0
+  echo "there is no systemd-analyze; install systemd"
+  exit 1
 fi
 
 # What systemd says of the unit, edited by the given sed script. The program need

@@ -14,12 +14,8 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
+import grpc
 from endpoint_cluster import PATIENCE, EndpointCluster, wait_for
-
-try:
-    import grpc
-except ImportError:
-    grpc = None
 
 RANGE = '{"key": "aw=="}'
 RSA = ['genrsa', '-traditional']  # PKCS #1, as kubeadm writes it.
@@ -197,7 +193,6 @@ class OwnFilesTest(unittest.TestCase):
     def has_refused(self, times: int) -> bool:
         return self.cluster.log(1).read_text().count('old certificates stay in use') == times
 
-    @unittest.skipIf(grpc is None, 'it needs the package python3-grpcio')
     def test_only_a_certificate_of_the_ca_gets_data(self) -> None:
         self.issue('nameless', subject='/O=no common name')
         self.issue('other-ca', ca='')
@@ -219,7 +214,6 @@ class OwnFilesTest(unittest.TestCase):
             for path in ('/livez', '/readyz', '/health', '/metrics', '/version'):
                 self.assertEqual(self.http(anonymous, path)[0], 200, path)
 
-    @unittest.skipIf(shutil.which('curl') is None, 'it needs the package curl')
     def test_http2_serves_pages_and_json_with_the_same_checks(self) -> None:
         def ask(path: str, *words: object) -> str:
             return run('curl', '--silent', '--noproxy', '*', '--cacert', self.pki / 'ca.crt',

@@ -150,8 +150,6 @@ class EarlierNode(socketserver.BaseRequestHandler):
                                  if b'HISTORY' in request else b'-ERR syntax error\r\n')
 
 
-@unittest.skipUnless(Path(ETCD).exists() and Path(ETCDCTL).exists(),
-                     'it needs the packages etcd-server and etcd-client')
 class MigrationTest(unittest.TestCase):
     folder: Path
     snapshot: Path
@@ -358,7 +356,6 @@ class MigrationTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    if os.path.exists(ETCD) and os.path.exists(ETCDCTL):
-        unittest.main()
-    else:
-        print('SKIPPED: install etcd-server and etcd-client')
+    if not (os.path.exists(ETCD) and os.path.exists(ETCDCTL)):
+        raise SystemExit('install etcd-server and etcd-client')
+    unittest.main()

@@ -1,6 +1,5 @@
 // A cluster in mode raft beside a server of Redis: both are sent the same
-// commands, drawn from a seed, and must give the same answers. Where Redis is
-// not installed, the tests are skipped.
+// commands, drawn from a seed, and must give the same answers.
 //
 //   --test_env=DISTDB_ROUNDS=2000   so many pipelines; as a rule 150
 //   --test_env=DISTDB_SEED=7        with other draws
@@ -222,9 +221,7 @@ bool Agree(const RespValue& a, const RespValue& b, bool of_time) {
 class AsRedisTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    if (access(kRedis, X_OK) != 0) {
-      GTEST_SKIP() << "redis-server is not installed";
-    }
+    ASSERT_EQ(access(kRedis, X_OK), 0) << "install redis-server";
     LocalClusterOptions options;
     options.nodes = 3;
     options.mode = RAFT;

@@ -1,6 +1,5 @@
 // Real processes on two machines, as far as they can tell: two network
-// namespaces with a cable between them. Where this process may not make such
-// (it takes root and iproute2), the test says so and is skipped.
+// namespaces with a cable between them. That takes root and iproute2.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -116,10 +115,7 @@ class TwoMachinesTest : public ::testing::Test {
 };
 
 TEST_F(TwoMachinesTest, NodesFindEachOtherByMulticastOverTheNetwork) {
-  if (!MakeMachines()) {
-    std::printf("SKIPPED: no network namespaces can be made here\n");
-    GTEST_SKIP();
-  }
+  ASSERT_TRUE(MakeMachines()) << "network namespaces need root and iproute2";
   const Finished init =
       RunDistdb({"init", "--dir=" + dir_.path(), "--base_port=0",
                  absl::StrCat("--nodes=", kNodes)});

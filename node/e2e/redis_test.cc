@@ -1,5 +1,4 @@
-// The clients of Redis, unmodified, against a cluster of real processes. Where
-// they are not installed, the tests are skipped.
+// The clients of Redis, unmodified, against a cluster of real processes.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -32,9 +31,7 @@ constexpr char kBenchmark[] = "/usr/bin/redis-benchmark";
 class RedisTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    if (access(kCli, X_OK) != 0 || access(kBenchmark, X_OK) != 0) {
-      GTEST_SKIP() << "redis-tools is not installed";
-    }
+    ASSERT_EQ(access(kCli, X_OK), 0) << "install redis-tools";
     LocalClusterOptions options;
     options.dir = dir_.path();
     options.program = DistdbPath();

@@ -248,6 +248,5 @@ class EtcdAlertsTest(unittest.TestCase):
 
 if __name__ == '__main__':
     if grpc is None or not (shutil.which('prometheus') and shutil.which('promtool')):
-        print('SKIPPED: it needs prometheus and python3-grpcio')
-        sys.exit()
+        sys.exit('install prometheus and python3-grpcio')
     unittest.main()

@@ -90,8 +90,7 @@ class HttpsTest(unittest.TestCase):
         self.assertIn('warning: allow_plain_http', self.nodes.log(1).read_text('utf-8'))
 
     def test_a_browser_shows_the_keys_with_tls_alone(self) -> None:
-        if browser.missing():
-            self.skipTest(f'there is no {browser.missing()}')
+        self.assertIsNone(browser.missing(), 'install chromium and chromium-driver')
         self.start()
         with browser.Browser(400, 900, trusts=True) as page:
             page.open(f'http://{HOST}:7201/')
@@ -109,8 +108,7 @@ if __name__ == '__main__':
         tried = subprocess.run(['unshare', '--net', 'ip', 'link', 'set', 'lo', 'up'],
                                capture_output=True, text=True)
         if tried.returncode != 0:
-            print(f'SKIPPED: no network of its own: {tried.stderr}')
-            sys.exit()
+            sys.exit(f'a network namespace needs root and iproute2: {tried.stderr}')
         os.environ[INSIDE] = '1'
         os.execvp('unshare', ['unshare', '--net', sys.executable, *sys.argv])
     subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)

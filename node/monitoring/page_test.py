@@ -203,6 +203,5 @@ class KeysTest(unittest.TestCase):
 
 if __name__ == '__main__':
     if browser.missing():
-        print(f'SKIPPED: there is no {browser.missing()}')
-        sys.exit()
+        sys.exit(f'there is no {browser.missing()}; install chromium and chromium-driver')
     unittest.main()

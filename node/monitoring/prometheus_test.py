@@ -73,6 +73,5 @@ class PrometheusTest(unittest.TestCase):
 
 if __name__ == '__main__':
     if shutil.which('promtool') is None:
-        print('SKIPPED: there is no promtool')
-        sys.exit()
+        sys.exit('there is no promtool; install prometheus')
     unittest.main()

@@ -3,8 +3,7 @@
 
 Each pod gets a network namespace, a root directory without the cluster's files, its Secret as a
 read-only projected volume, and the manifest's user and arguments. /etc/hosts stands in for DNS. All
-of it is inside the test's own namespaces. That takes root and iproute2; without these the test of
-the running cluster is skipped.
+of it is inside the test's own namespaces. That takes root and iproute2.
 """
 
 import base64
@@ -232,7 +231,6 @@ class StatefulSetTest(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(distdb(addresses[:3], 'upgrade').stderr.count('were not checked'), 1)
 
-    @unittest.skipUnless(INSIDE in os.environ, 'it has no namespaces of its own')
     def test_the_pods_form_a_cluster_and_keep_their_data(self) -> None:
         objects = self.manifests('--mode=ordered')
         run('mount', '-t', 'tmpfs', 'tmpfs', '/run')
@@ -272,8 +270,9 @@ class StatefulSetTest(unittest.TestCase):
 if __name__ == '__main__':
     os.environ['PATH'] += ':/usr/sbin'  # For chroot.
     UNSHARE = ['unshare', '--net', '--mount']
-    if INSIDE not in os.environ and shutil.which('ip') and subprocess.run(
-            [*UNSHARE, 'ip', 'link', 'add', 'type', 'veth'], check=False).returncode == 0:
+    if INSIDE not in os.environ:
+        if subprocess.run([*UNSHARE, 'ip', 'link', 'add', 'type', 'veth'], check=False).returncode:
+            sys.exit('a network namespace needs root and iproute2')
         os.environ[INSIDE] = '1'
         os.execvp('unshare', [*UNSHARE, sys.executable, *sys.argv])
     os.umask(0o022)

@@ -78,8 +78,9 @@ std::string Waits::StateOf(NodeId node) const {
       : *known->leader == node
           ? "leads"
           : "follows " + NodeNames(NodeSet::Of(*known->leader));
-  absl::StrAppend(&text, ", ", role, term, known->term, ", and has applied ",
-                  applied_[node.value()], " entries");
+  absl::StrAppend(&text, ", ", role, term, known->term,
+                  ", and has applied the writes up to entry ",
+                  applied_[node.value()]);
   if (!replica->Voters().Contains(node)) return text + "; it is no voter";
   return replicator.Counts(node) ? text : text + "; its vote does not count";
 }

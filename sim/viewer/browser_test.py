@@ -408,6 +408,5 @@ class ViewerTest(unittest.TestCase):
 
 if __name__ == '__main__':
     if browser.missing() is not None:
-        print(f'skipped: there is no {browser.missing()}; apt-get install chromium chromium-driver')
-        sys.exit(0)
+        sys.exit(f'there is no {browser.missing()}; install chromium and chromium-driver')
     unittest.main(verbosity=2)
