@@ -137,7 +137,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   } else if (!is_due) {
     return;
   }
-  readmission_.Tick(effects);
+  readmission_.Tick(view_changes_, effects);
   reconfiguration_.Tick(effects);
   node_.wal.Tick(now, effects);
   normal_case_.Tick(effects);

@@ -168,6 +168,26 @@ TEST(LostDisksTest, ARequestThatLosesTheRaceIsRenewedAndFramesNoLeader) {
   }
 }
 
+TEST(LostDisksTest, NoViewChangeIsTooSlowForAReadmission) {
+  for (const uint32_t format : {kEntryFormat3, kEntryFormat4}) {
+    Cluster cluster(4, WithFormat(format));
+    cluster.Run(5 * kSecond);
+    cluster.DropWhere([](const InFlight& sent) {
+      return sent.message.kind == MessageKind::kChoice;
+    });
+    Wipe(cluster, 3);
+    cluster.Restart(3);
+    cluster.Run(40 * kSecond);
+    ASSERT_FALSE(EngineAt(cluster, 3).CanVote());
+    // It would get no further if it had given up its first request.
+    cluster.DropWhere([](const InFlight& sent) {
+      return sent.from == 3 && sent.message.kind == MessageKind::kPropose;
+    });
+    cluster.Run(120 * kSecond);
+    EXPECT_TRUE(EngineAt(cluster, 3).CanVote()) << format;
+  }
+}
+
 void ExpectNoSecondCluster(Cluster& cluster, int wiped) {
   for (int node = 0; node < wiped; ++node) {
     EXPECT_FALSE(HasItsData(cluster.replica(node))) << node;

@@ -48,6 +48,7 @@
 #include "core/ordered/proposer.h"
 #include "core/ordered/quorums.h"
 #include "core/ordered/recovery.h"
+#include "core/ordered/view_change_messages.h"
 #include "core/ordered/view_state.h"
 #include "core/ordered/wal.h"
 #include "core/sequence/log.h"
@@ -84,7 +85,7 @@ class Readmission {
 
   // This node's own disk.
   void Start(Effects& effects);
-  void Tick(Effects& effects);
+  void Tick(const ViewChangeMessages& view_changes, Effects& effects);
   void NoteLinkUp(NodeId peer, Effects& effects) {
     if (IsAsking()) Ask(NodeSet::Of(peer), effects);
   }
