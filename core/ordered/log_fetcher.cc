@@ -33,6 +33,50 @@ constexpr Index kGuessedMin = 32;
 // The leader is bypassed for this long after the last entry that it has not sent.
 constexpr Duration kBypassTime = 10 * kSecond;
 
+// A log that f + 1 voters name, and that this node lacks.
+struct NamedLog {
+  Place head;
+  Index commit_index = 0;
+  NodeSet voters;
+};
+
+// The longest comes first.
+std::vector<NamedLog> NamedLogs(const NodeState& node) {
+  const Quorums& quorums = node.quorums();
+  struct Support {
+    NodeSet voters;
+    std::vector<Index> commit_indexes;
+  };
+  std::map<std::pair<Index, Digest>, Support, std::greater<>> heads;
+  for (const NodeId voter : node.OtherVoters()) {
+    if (node.votes.ViewOf(voter) != node.installed_view()) continue;
+    for (const auto& [place, commit_index] : node.votes.Unmatched(voter)) {
+      Support& support = heads[{place.index, place.digest}];
+      support.voters.Insert(voter);
+      support.commit_indexes.push_back(commit_index);
+    }
+  }
+  std::vector<NamedLog> logs;
+  for (const auto& [key, support] : heads) {
+    if (support.voters.size() <= quorums.faults) continue;
+    const Place head{key.first, key.second};
+    const Index committed =
+        support.voters.size() >= quorums.decides
+            ? head.index
+            : Largest(support.commit_indexes, quorums.faults + 1);
+    logs.push_back({head, committed, support.voters});
+  }
+  return logs;
+}
+
+// Only such a log is sure to exist: a correct voter may have replaced one that it has voted for.
+const NamedLog* FindCommitted(const std::vector<NamedLog>& logs, Index after) {
+  const auto found = std::ranges::find_if(logs, [after](const NamedLog& log) {
+    return log.commit_index == log.head.index && log.head.index > after;
+  });
+  return found == logs.end() ? nullptr : &*found;
+}
+
 }  // namespace
 
 // --- Drafts ---
@@ -218,31 +262,15 @@ void LogFetcher::Tick(Effects& effects) {
 
 void LogFetcher::FetchMissing(Effects& effects) {
   const View view = node_.installed_view();
-  const Quorums& quorums = node_.quorums();
-  struct Support {
-    NodeSet voters;
-    std::vector<Index> commit_indexes;
-  };
-  std::map<std::pair<Index, Digest>, Support, std::greater<>> heads;
-  for (const NodeId voter : node_.OtherVoters()) {
-    if (node_.votes.ViewOf(voter) != view) continue;
-    for (const auto& [place, commit_index] : node_.votes.Unmatched(voter)) {
-      Support& support = heads[{place.index, place.digest}];
-      support.voters.Insert(voter);
-      support.commit_indexes.push_back(commit_index);
-    }
-  }
+  const Index commit = node_.log.commit_index();
+  const std::vector<NamedLog> logs = NamedLogs(node_);
+  if (const NamedLog* const log = FindCommitted(logs, commit))
+    return FetchCommitted(log->head, SourceAmong(log->voters), effects);
   std::optional<std::pair<Place, NodeId>> accepted;  // By a correct node.
-  for (const auto& [key, support] : heads) {
-    if (support.voters.size() <= quorums.faults) continue;
-    const Place head{key.first, key.second};
-    const NodeId source = SourceAmong(support.voters);
+  for (const auto& [head, committed, voters] : logs) {
+    const NodeId source = SourceAmong(voters);
     // Under steady load, no vote is for a log that is committed to its end.
-    const Index committed =
-        support.voters.size() >= quorums.decides
-            ? head.index
-            : Largest(support.commit_indexes, quorums.faults + 1);
-    if (committed > node_.log.commit_index()) {
+    if (committed > commit) {
       return Fetch({view, head, committed}, source, effects);
     }
     if (!accepted.has_value() && head.index > node_.log.accepted_index()) {
@@ -303,6 +331,12 @@ void LogFetcher::Request(Effects& effects) {
 
 LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
   DISTDB_CHECK(is_active_ && has_draft_, "only a running fetch is retried");
+  if (IsFetching(node_.installed_view()) &&
+      fetch_.target.commit_index < fetch_.target.head.index &&
+      FindCommitted(NamedLogs(node_), node_.log.commit_index()) != nullptr) {
+    FetchMissing(effects);
+    return Failure::kNone;
+  }
   const Duration interval = node_.RetryInterval();
   if (node_.now < fetch_.asked_at + std::max(timeout_, interval))
     return Failure::kNone;
