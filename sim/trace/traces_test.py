@@ -101,6 +101,7 @@ INVISIBLE = {
     'discard_in_memory': 'what is never said is not in a trace',
     'absent_peer_forgotten': 'mode broadcast has no traces',
     'sync_without_last': 'mode broadcast has no traces',
+    'sync_stops_at_known_chunk': 'mode broadcast has no traces',
     'proofs_unbounded': 'how much a node holds is not in a trace',
     'resend_put_off': 'when something is said is not in a trace',
     'timeout_put_off': 'replies are not in a trace',
