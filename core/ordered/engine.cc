@@ -34,12 +34,10 @@ namespace {
 // It then serves its clients through the installed view, until f + 1 others have left that too.
 bool FollowsInstalledView(const NodeState& node,
                           const ViewChangeMessages& view_changes) {
-  const NodeSet gone = node.OtherVoters().Where([&](NodeId other) {
-    return view_changes.ViewOf(other) > node.installed_view();
-  });
   const NodeId leader = node.InstalledLeader();
-  return gone.size() <= node.quorums().faults && leader != node.self() &&
-         node.peers.IsUp(leader) && !node.views.is_abandoned();
+  return view_changes.VotersInLaterViews().size() <= node.quorums().faults &&
+         leader != node.self() && node.peers.IsUp(leader) &&
+         !node.views.is_abandoned();
 }
 
 }  // namespace
@@ -667,11 +665,7 @@ void Engine::UpdateTimers() {
 
 Time Engine::CatchUpAt() const {
   if (certificates_.is_refounded() || !is_behind_) return kNever;
-  // Others have what is missing then, so the leader's round trip does not matter.
-  const bool is_committed = node_.KnownCommitIndex() > node_.log.commit_index();
-  return behind_since_ + (is_committed
-                              ? node_.RetryIntervalFor(node_.TypicalVoter())
-                              : node_.RetryInterval());
+  return behind_since_ + node_.CatchUpInterval();
 }
 
 Time Engine::ReadRoundAt() const {

@@ -251,9 +251,16 @@ NodeId LogFetcher::SourceAmong(NodeSet voters) const {
   if (!node_.configuration.IsVoter() && voters.size() > 1)
     voters.Erase(node_.InstalledLeader());
   // Or a Byzantine voter with a low number would delay every fetch.
-  return node_.HasProtocol2() && voters.Contains(good_source_)
-             ? good_source_
-             : *voters.begin();
+  const auto rank = [this](NodeId voter) {
+    const auto late = late_at_.find(voter);
+    return std::pair(late == late_at_.end() ? Time() : late->second,
+                     !node_.HasProtocol2() || voter != good_source_);
+  };
+  NodeId best = *voters.begin();
+  for (const NodeId voter : voters) {
+    if (rank(voter) < rank(best)) best = voter;
+  }
+  return best;
 }
 
 void LogFetcher::Tick(Effects& effects) {
@@ -331,15 +338,20 @@ void LogFetcher::Request(Effects& effects) {
 
 LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
   DISTDB_CHECK(is_active_ && has_draft_, "only a running fetch is retried");
-  if (IsFetching(node_.installed_view()) &&
-      fetch_.target.commit_index < fetch_.target.head.index &&
-      FindCommitted(NamedLogs(node_), node_.log.commit_index()) != nullptr) {
-    FetchMissing(effects);
-    return Failure::kNone;
+  const bool is_committed =
+      fetch_.target.commit_index == fetch_.target.head.index;
+  if (IsFetching(node_.installed_view()) && !is_committed) {
+    const std::vector<NamedLog> logs = NamedLogs(node_);
+    const NamedLog* const log = FindCommitted(logs, node_.log.commit_index());
+    if (log != nullptr) {
+      FetchCommitted(log->head, SourceAmong(log->voters), effects);
+      return Failure::kNone;
+    }
   }
-  const Duration interval = node_.RetryInterval();
-  if (node_.now < fetch_.asked_at + std::max(timeout_, interval))
-    return Failure::kNone;
+  const Duration interval = node_.CatchUpInterval();
+  if (node_.now < fetch_.asked_at + interval) return Failure::kNone;
+  if (is_committed) late_at_[fetch_.source] = node_.now;
+  if (node_.now < fetch_.asked_at + timeout_) return Failure::kNone;
   const bool is_stalling =
       node_.peers.IsAnswering(fetch_.source, fetch_.asked_at, node_.now);
   if (is_stalling) {

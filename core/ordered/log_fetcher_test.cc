@@ -117,6 +117,70 @@ TEST_F(LongFetchTest, KeepsNoUnprovenEntry) {
   EXPECT_EQ(AnswerWithEntry(NodeId(2)), 1u);
 }
 
+// Nodes 1 and 2 name each log first, and node 1 is Byzantine.
+class SourceChoiceTest : public ComponentTest {
+ protected:
+  SourceChoiceTest() : ComponentTest({.entry_format = kEntryFormat4}) {}
+
+  // Returns the node that is asked for the next committed entry.
+  NodeId FetchNext() {
+    const Place head = After(Head(), Next());
+    for (const int voter : {1, 2}) Vote(voter, head, head.index);
+    fetcher_.FetchMissing(effects_);
+    return fetcher_.source();
+  }
+  void Answer() {
+    const Index index = log_.last_index() + 1;
+    fetcher_.HandleEntry(fetcher_.source(),
+                         OrderOf(Next(), index, TakeSent<Ask>().back().number),
+                         effects_);
+    ASSERT_EQ(log_.commit_index(), index);
+  }
+  // The source says that its answer is in transit, and so keeps its turn.
+  void Stall() {
+    const NodeId source = fetcher_.source();
+    node_.peers.NoteTransit({.peer = source, .from_peer = true});
+    Pass(2 * node_.RetryInterval());
+    fetcher_.Retry(effects_);
+    ASSERT_EQ(fetcher_.source(), source);
+  }
+  Entry Next() { return Opening(static_cast<uint32_t>(log_.last_index()) + 1); }
+};
+
+TEST_F(SourceChoiceTest, ALateSourceIsNotAskedUntilTheOthersHaveBeenLate) {
+  ASSERT_EQ(FetchNext(), NodeId(1));
+  Stall();
+  Answer();
+  for (int fetch = 0; fetch < 3; ++fetch) {
+    EXPECT_EQ(FetchNext(), NodeId(2));
+    Answer();
+  }
+  FetchNext();
+  Stall();
+  Answer();
+  EXPECT_EQ(FetchNext(), NodeId(1));
+}
+
+TEST_F(SourceChoiceTest, ALogThatNobodyHoldsDiscreditsNoSource) {
+  ASSERT_EQ(FetchNext(), NodeId(1));
+  Stall();
+  Answer();
+  fetcher_.Fetch({1, {5, Digest{{1}}}}, NodeId(2), effects_);
+  Stall();
+  fetcher_.Cancel();
+  EXPECT_EQ(FetchNext(), NodeId(2));
+}
+
+TEST_F(SourceChoiceTest, ALeaderThatSeemsFarAwayGainsASourceNoTime) {
+  const Duration interval = node_.RetryInterval();
+  node_.peers.NoteRoundTrip(NodeId(1), 10 * interval);
+  for (const int peer : {1, 2}) node_.peers.NoteCommitIndex(NodeId(peer), 1);
+  ASSERT_EQ(FetchNext(), NodeId(1));
+  Pass(interval);
+  fetcher_.Retry(effects_);
+  EXPECT_EQ(fetcher_.source(), NodeId(2));
+}
+
 TEST_F(LogFetcherTest, EndsWhenEveryNodeHasFailed) {
   fetcher_.Fetch({1, {5, Digest()}}, NodeId(1), effects_);
   for (int attempt = 1; attempt <= 4; ++attempt) {

@@ -24,6 +24,11 @@ Index NodeState::WindowOf(NodeId origin) const {
   return std::max<Index>(Window() / (2 * nodes), 1);
 }
 
+Duration NodeState::CatchUpInterval() const {
+  const bool is_committed = KnownCommitIndex() > log.commit_index();
+  return is_committed ? RetryIntervalFor(TypicalVoter()) : RetryInterval();
+}
+
 NodeId NodeState::TypicalVoter() const {
   std::array<std::pair<Duration, NodeId>, kNodesMax> trips;
   auto end = trips.begin();

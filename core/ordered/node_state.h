@@ -100,6 +100,8 @@ struct NodeState {
     return RetryIntervalFor(configuration.IsVoter() ? leader()
                                                     : TypicalVoter());
   }
+  // The same for missing entries. If they are committed, the leader's round trip does not matter.
+  Duration CatchUpInterval() const;
   Duration RetryIntervalFor(NodeId peer) const {
     return peers.WayTo(peer).ResendInterval(config, proposals.bytes());
   }

@@ -58,10 +58,8 @@ void Readmission::Tick(const ViewChangeMessages& view_changes,
   if (node_.now < ask_at_) return;
   ask_at_ = kNever;
   // The next view is sure to come then. A new request would undo this one, however slow it is.
-  const NodeSet gone = node_.OtherVoters().Where([&](NodeId voter) {
-    return view_changes.ViewOf(voter) > node_.installed_view();
-  });
-  const bool has_view_ended = gone.size() >= node_.quorums().most;
+  const bool has_view_ended =
+      view_changes.VotersInLaterViews().size() >= node_.quorums().most;
   if (disk_.is_lost() && disk_.readmitted_at() != 0 && !has_view_ended) {
     // The others may have restarted, and forgotten that the view must end. Another entry ends it
     // at all of them, which no message could.

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/fields.h"
+#include "core/node_set.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/proofs.h"
@@ -28,6 +29,12 @@ class ViewChangeMessages {
 
   // The highest view that `sender` claims to have entered.
   View ViewOf(NodeId sender) const { return latest_[sender.value()].view; }
+  // The other voters that claim to have left the installed view.
+  NodeSet VotersInLaterViews() const {
+    return node_.OtherVoters().Where([this](NodeId voter) {
+      return ViewOf(voter) > node_.installed_view();
+    });
+  }
   const Payload& StatementOf(NodeId sender) const {
     return latest_[sender.value()].statement;
   }
