@@ -1,6 +1,7 @@
 #include "sim/plan/latency.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <variant>
 #include <vector>
@@ -36,17 +37,28 @@ bool MostClocksAgree(const Plan& plan) {
   return false;
 }
 
-}  // namespace
-
-Duration WriteLatency(const Plan& plan) {
+Duration MessageLatency(const Plan& plan) {
   const NetworkPlan& network = plan.network;
   // The longest tail, and what a Byzantine scheduler may add to a delay.
   const Duration jitter =
       (network.delay_shape.empty() ? 1 : 8) * network.jitter;
   const Duration scheduler = plan.liars.empty() ? 0 : 25 * kMillisecond;
-  const Duration message =
-      *absl::c_max_element(network.link_delay) + jitter + scheduler;
-  return 3 * message + 4 * SyncLatency(plan.disk);
+  return *absl::c_max_element(network.link_delay) + jitter + scheduler;
+}
+
+// What a small limit on answers adds to a fetch of a write, a tick and a clock update of each node.
+Duration FurtherFetchRounds(const Plan& plan) {
+  constexpr size_t kEntryBytes = 100;
+  if (plan.config.mode != Mode::kOrdered) return 0;
+  const auto per_answer =
+      static_cast<int64_t>(plan.config.ordered.fetch_bytes / kEntryBytes + 1);
+  return (3 * plan.nodes() - 1) / per_answer * 2 * MessageLatency(plan);
+}
+
+}  // namespace
+
+Duration WriteLatency(const Plan& plan) {
+  return 3 * MessageLatency(plan) + 4 * SyncLatency(plan.disk);
 }
 
 Duration UsualLatency(const Plan& plan) {
@@ -74,7 +86,8 @@ Duration ProgressBound(const Plan& plan) {
   const Duration timeout =
       starves ? 60 * kSecond : std::min(60 * kSecond, doubled);
   // Each faulty leader costs a timeout and a view change, and so may the next one.
-  const Duration leader = timeout + 4 * latency + config.resend_interval_max;
+  const Duration leader = timeout + 4 * latency + config.resend_interval_max +
+                          FurtherFetchRounds(plan);
   // In protocol 1 a Byzantine leader may also stop the log's clock.
   const Duration stopped = config.entry_format < kEntryFormat3
                                ? plan.liars.size() * (15 * kSecond)
