@@ -146,6 +146,22 @@ TEST(ShrinkTest, WhatHoldsIsNotShrunk) {
       absl::StatusCode::kFailedPrecondition);
 }
 
+TEST(ShrinkTest, AnFsyncMayNotGrowIntoTheCauseOfALivenessViolation) {
+  absl::StatusOr<Scenario> scenario = ParseScenario("f", R"(
+      name: "slow" nodes: 7 mode: ORDERED liars: ["p0", "p2"] heal_at: "640ms"
+      limits { request_timeout: "800ms" }
+      action { when: "770ms" put { node: "p1" key: "x" value: "1" } }
+      slow_fsync { node: "p5" record: HELD_RECORD instance: "1:1" until: "6s" }
+      expect { violated: "Liveness" })");
+  ASSERT_TRUE(scenario.ok()) << scenario.status();
+  Trial trial(Property::kLiveness, /*runs_max=*/10, [] { return true; });
+  ASSERT_TRUE(trial.Begin(*scenario));
+  EXPECT_TRUE(trial.Shows(*scenario));
+  scenario->plan.slow_fsyncs[0].until = Time(7 * kSecond);
+  ASSERT_TRUE(Breaks(*scenario, Property::kLiveness));
+  EXPECT_FALSE(trial.Shows(*scenario));
+}
+
 TEST(ShrinkTest, InterruptedItHasTheBestSoFar) {
   const std::optional<Failure> failure = WriteDown("not_fifo", 12);
   ASSERT_TRUE(failure.has_value());

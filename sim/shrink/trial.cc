@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <utility>
+#include <variant>
 
+#include "sim/observe/observer.h"
 #include "sim/plan/changes.h"
+#include "sim/plan/latency.h"
 #include "sim/scenario/run.h"
 #include "sim/shrink/edit.h"
 
@@ -18,6 +22,38 @@ bool HasBlame(const Scenario& scenario) {
          scenario.plan.config.bracha.quorum_policy !=
              bracha::QuorumPolicy::kSafe;
 }
+
+// Measures the longest fsync, from the healing on.
+class LateFsyncs final : public Observer {
+ public:
+  explicit LateFsyncs(Time heal_at) : heal_at_(heal_at) {}
+
+  bool WatchesTransmissions() const override { return false; }
+  void OnFsync(Time at, NodeId node, Token /*token*/) override {
+    running_since_.emplace(node, std::max(at, heal_at_));
+  }
+  void OnStep(Time at, NodeId node, const Event& event,
+              const Effects& /*effects*/) override {
+    if (std::holds_alternative<Persisted>(event)) End(at, node);
+  }
+  void OnCrash(Time at, NodeId node, Token /*lost_from*/) override {
+    End(at, node);
+  }
+  Duration LongestUntil(Time end) {
+    while (!running_since_.empty()) End(end, running_since_.begin()->first);
+    return longest_;
+  }
+
+ private:
+  void End(Time at, NodeId node) {
+    if (const auto since = running_since_.extract(node))
+      longest_ = std::max(longest_, at - since.mapped());
+  }
+
+  const Time heal_at_;
+  std::map<NodeId, Time> running_since_;
+  Duration longest_ = 0;
+};
 
 }  // namespace
 
@@ -39,13 +75,16 @@ bool Trial::Run(const Scenario& scenario, uint64_t events_max,
       exhausted_ || runs_ >= runs_max_ || events_left_ == 0 || !may_go_on_();
   if (exhausted_) return false;
   ++runs_;
+  LateFsyncs fsyncs(scenario.plan.heal_at);
+  Observer* const observers[] = {&fsyncs};
   if (events_max < scenario.plan.events_max) {
     Scenario shorter = scenario;
     shorter.plan.events_max = events_max;
-    result = Simulate(shorter);
+    result = Simulate(shorter, observers);
   } else {
-    result = Simulate(scenario);
+    result = Simulate(scenario, observers);
   }
+  late_fsync_ = fsyncs.LongestUntil(result.end);
   events_left_ -= std::min(events_left_, result.events + kEventsOfStart);
   return true;
 }
@@ -69,6 +108,8 @@ bool Trial::Begin(const Scenario& scenario) {
   RunResult run;
   if (!Breaks(scenario, kUnlimited, run)) return false;
   shown_events_ = run.events;
+  if (!late_fsync_max_.has_value())
+    late_fsync_max_ = std::max(late_fsync_, WriteLatency(scenario.plan));
   has_control_ = HasBlame(scenario) && HoldsWithoutBlame(scenario, kUnlimited);
   return true;
 }
@@ -80,6 +121,7 @@ bool Trial::ShowsWithItsSeed(const Scenario& scenario) {
           : kUnlimited;
   RunResult run;
   if (!Breaks(scenario, events_max, run)) return false;
+  if (IsLiveness(property_) && late_fsync_ > late_fsync_max_) return false;
   // Only the end of a run shows whether it is live.
   if (has_control_ &&
       !HoldsWithoutBlame(scenario,

@@ -4,6 +4,9 @@
 // at hand is the fault of a planted bug or of unsafe quorums, if the same run
 // without that holds everything.
 //
+// A liveness violation does not count if an fsync after the healing takes longer than any did at
+// first. One that was recorded to end at a fixed time would otherwise become the cause.
+//
 // Any change to a scenario with random faults shifts all of them. So a trial may
 // also try other seeds for it, and accepts no run that is much longer.
 
@@ -12,7 +15,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 
+#include "core/types.h"
 #include "sim/observe/verdict.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
@@ -59,6 +64,8 @@ class Trial {
   uint64_t runs_ = 0;
   uint64_t events_left_ = UINT64_MAX;
   uint64_t shown_events_ = 0;  // Of the last run that showed it.
+  Duration late_fsync_ = 0;  // The longest after the healing, in the last run.
+  std::optional<Duration> late_fsync_max_;
   uint64_t other_seeds_ = 0;
   uint64_t last_seed_ = 0;
   bool exhausted_ = false;
