@@ -145,19 +145,16 @@ constexpr absl::string_view kPatterns[] = {
     "FLUSHALL",
     "FLUSHDB ASYNC",
     "EVAL return{redis.call('get',KEYS[1]),redis.pcall('incr',KEYS[1])} 1 key",
-    "EVAL "
-    "return{redis.call('set',KEYS[1],ARGV[1],'NX'),redis.call('get',KEYS[1])}"
-    " 1 key value",
-    "EVAL redis.call('append',KEYS[1],'1')return{redis.call('incr',KEYS[1])} 1 "
-    "key",
-    "EVAL "
-    "return{redis.call('rename',KEYS[1],KEYS[2]),redis.call('del',KEYS[1])} "
-    "2 key key",
+    ("EVAL return{redis.call('set',KEYS[1],ARGV[1],'NX'),"
+     "redis.call('get',KEYS[1])} 1 key value"),
+    ("EVAL redis.call('append',KEYS[1],'1')"
+     "return{redis.call('incr',KEYS[1])} 1 key"),
+    ("EVAL return{redis.call('rename',KEYS[1],KEYS[2]),"
+     "redis.call('del',KEYS[1])} 2 key key"),
     "EVAL return{redis.call('mget',KEYS[1],KEYS[2],KEYS[1])} 2 key key",
     "EVAL return{redis.call('setrange',KEYS[1],ARGV[1],'x')} 1 key offset",
-    "EVAL "
-    "return{redis.call('getset',KEYS[1],ARGV[1]),redis.call('persist',KEYS[1])"
-    "} 1 key value",
+    ("EVAL return{redis.call('getset',KEYS[1],ARGV[1]),"
+     "redis.call('persist',KEYS[1])} 1 key value"),
     "EVAL return{redis.call('nosuch')} 0",
     "EVAL return{redis.call('get')} 0",
     "EVAL return(redis.call('get',KEYS[1])or('none')) 1 key",

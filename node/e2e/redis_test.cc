@@ -31,7 +31,8 @@ constexpr char kBenchmark[] = "/usr/bin/redis-benchmark";
 class RedisTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_EQ(access(kCli, X_OK), 0) << "install redis-tools";
+    for (const char* tool : {kCli, kBenchmark})
+      ASSERT_EQ(access(tool, X_OK), 0) << "install redis-tools";
     LocalClusterOptions options;
     options.dir = dir_.path();
     options.program = DistdbPath();
