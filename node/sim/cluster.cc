@@ -215,7 +215,10 @@ void Cluster::Deploy(int id, host::Machine& machine, bool votes) {
   node.access.redis = node.access.http =
       ParseEndpoint(own.client_address()).value();
   node.access.http.port += kHttpPortOffset;
-  if (!root_password_.empty()) UseRoot(root_password_);
+  if (!root_password_.empty()) {
+    node.access.user = "root";
+    node.access.password = root_password_;
+  }
   const std::string data = absl::StrCat("/node-", id);
   std::filesystem::create_directories(node.dir + data);
   std::filesystem::copy(dir_ + data, node.dir + data);

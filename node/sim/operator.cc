@@ -361,7 +361,11 @@ void Operator::Move() {
   }
   // The procedure may be cut short here. Those that have not moved then keep the old addresses.
   for (Node* const node : cluster_.Nodes()) {
-    if (std::ranges::count(moved, node) > 0 || dice_.OneIn(2)) continue;
+    if (std::ranges::count(moved, node) > 0) continue;
+    if (dice_.OneIn(2)) {
+      left_out_.push_back(node);
+      continue;
+    }
     story_.Tell("operator", "restarts " + node->name() + " with the addresses");
     cluster_.CopyConfig(*node);
     if (node->is_up()) host_.Kill(*node->process);
@@ -390,7 +394,7 @@ void Operator::Reload() {
   host_.AwaitEnd(reload);
   // A move that was cut short may have left it running with old addresses.
   const bool must_restart =
-      !adds_user || (plan_.Has(Act::kMove) &&
+      !adds_user || (std::ranges::count(left_out_, &node) > 0 &&
                      absl::StrContains(reload.output, "the change of members"));
   story_.Expect(
       Own().commands, (reload.status != 0) == must_restart,

@@ -73,6 +73,8 @@ class Operator {
   // Where a node is started for which a command has written the files, and whether it is to vote.
   host::Machine* next_machine_ = nullptr;
   bool next_votes_ = false;
+  std::vector<const Node*>
+      left_out_;  // A move has not told them the addresses.
 };
 
 }  // namespace distdb::node_sim

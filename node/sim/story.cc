@@ -24,11 +24,11 @@ const OwnProperties& Own() {
 std::vector<Property> AllChecked() {
   using enum Property;
   return {
-      kLinearizability,    kTrueReplies,    kReadYourWrites, kEtcdWatches,
-      kConvergence,        kLiveness,       kCrash,          kHang,
-      kNondeterminism,     Own().readiness, Own().commands,  Own().revocation,
-      Own().whole_restore, Own().locks,     Own().isolation, Own().grants,
-      Own().authenticity,  Own().durability};
+      kLinearizability,    kTrueReplies,     kReadYourWrites, kEtcdWatches,
+      kConvergence,        kLiveness,        kCrash,          kHang,
+      kNondeterminism,     Own().readiness,  Own().commands,  Own().revocation,
+      Own().whole_restore, Own().locks,      Own().isolation, Own().grants,
+      Own().authenticity,  Own().durability, kNoEarlyExpiry};
 }
 
 void Story::Tell(absl::string_view who, absl::string_view what) {

@@ -45,6 +45,7 @@ class Story {
   Story(host::Host* host, Narration narration)
       : host_(*host), narration_(std::move(narration)) {}
 
+  bool is_printed() const { return narration_.out != nullptr; }
   void Tell(absl::string_view who, absl::string_view what);
   // Prints a client's operation only if it has failed, or the violation names it.
   void TellOperation(absl::string_view operation, bool has_failed);

@@ -128,7 +128,8 @@ absl::Status Workload::Finish(Client& client, Operation operation,
     Value& last = client.last_seen[access.key];
     if (status.ok()) last = access.seen.value_or(access.written.value_or(last));
   }
-  story_.TellOperation(operation.Text(), /*has_failed=*/!status.ok());
+  if (story_.is_printed())
+    story_.TellOperation(operation.Text(), /*has_failed=*/!status.ok());
   history_.Add(std::move(operation));
   return status;
 }
@@ -144,6 +145,7 @@ absl::Status Workload::UseRedis(Client& client, RedisConnection& redis) {
     kKeep,
     kSwap,
     kWatch,
+    kExpire,
     kScript
   };
   const auto kind = static_cast<Kind>(
@@ -152,6 +154,7 @@ absl::Status Workload::UseRedis(Client& client, RedisConnection& redis) {
   if (kind == kReadAll) return ReadAll(client, redis, values);
   if (kind == kPipeline) return SendPipeline(client, redis);
   if (kind == kKeep) return WriteToKeep(client, redis);
+  if (kind == kExpire) return WriteToExpire(client, redis);
   if (kind == kWatch) return WatchAndSet(client, redis);
   if (kind == kScript) return RunScript(client, redis);
   constexpr const char* kNames[] = {"GET", "SET", "MSET", "DEL"};
@@ -245,6 +248,38 @@ absl::Status Workload::WriteToKeep(Client& client, RedisConnection& redis) {
   absl::Status status = StatusOf(redis.Call(std::move(words)));
   if (status.ok()) kept_.push_back(key);
   return status;
+}
+
+absl::Status Workload::WriteToExpire(Client& client, RedisConnection& redis) {
+  constexpr Duration kTtl = 5 * kSecond;
+  // A TTL is only as good as the clocks, and even correct ones may differ by a second.
+  if (plan_.Has(Act::kClockJump)) return WriteToKeep(client, redis);
+  if (host_.now() < client.expires_after) {
+    const RespValue found = redis.Call({"GET", client.expiring});
+    story_.Expect(
+        Property::kNoEarlyExpiry,
+        found.type != RespType::kNil || host_.now() > client.expires_after,
+        absl::StrCat(client.who, " misses ", client.expiring,
+                     ", which was to live until ",
+                     TimeText(client.expires_after)));
+    return StatusOf(found);
+  }
+  const Time called = host_.now();
+  const std::string key = "own-" + history_.NewValue(0);
+  absl::Status status = StatusOf(
+      redis.Call({"SET", key, "1", "EX", absl::StrCat(kTtl / kSecond)}));
+  if (!status.ok()) return status;
+  client.expiring = expiring_.emplace_back(key);
+  client.expires_after = called + (kTtl - kSecond);
+  return status;
+}
+
+bool Workload::HaveKeysExpired(const Node& node) const {
+  if (expiring_.empty()) return true;
+  Words words{"EXISTS"};
+  words.insert(words.end(), expiring_.begin(), expiring_.end());
+  const RespValue found = RedisConnection(node.access).Call(std::move(words));
+  return StatusOf(found).ok() && found.integer == 0;
 }
 
 std::optional<std::string> Workload::FindLostWrite(const Node& node) const {

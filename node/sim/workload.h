@@ -41,6 +41,8 @@ class Workload {
   absl::Status Probe(const Node& node, std::vector<RespValue>& values);
   // An acknowledged key that the node lacks, or why it does not answer.
   std::optional<std::string> FindLostWrite(const Node& node) const;
+  // Whether the node answers that each key with a short TTL is gone.
+  bool HaveKeysExpired(const Node& node) const;
   void Check();
 
  private:
@@ -52,6 +54,8 @@ class Workload {
     Dice dice;
     std::vector<Value> last_seen;  // By key.
     int64_t next_revision = 0;     // Of its watch.
+    std::string expiring;  // Its last acknowledged key with a short TTL.
+    Time expires_after;
   };
 
   void Run(const ClientPlan& plan, Dice dice, const std::string& name);
@@ -70,6 +74,7 @@ class Workload {
   absl::Status RunScript(Client& client, RedisConnection& redis);
   absl::Status SendPipeline(Client& client, RedisConnection& redis);
   absl::Status WriteToKeep(Client& client, RedisConnection& redis);
+  absl::Status WriteToExpire(Client& client, RedisConnection& redis);
   absl::Status UseEtcd(Client& client, EtcdConnection& etcd);
   absl::Status CompareAndPut(Client& client, EtcdConnection& etcd);
 
@@ -84,6 +89,7 @@ class Workload {
   std::vector<host::Process*> listeners_;
   std::vector<std::string>
       kept_;  // Keys that are written once, and acknowledged.
+  std::vector<std::string> expiring_;  // The same, with a short TTL.
   bool is_stopped_ = false;
   bool has_written_ = false;
 };

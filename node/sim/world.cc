@@ -162,6 +162,10 @@ class World {
     story_.Expect(Own().durability, !lost.has_value(),
                   absl::StrCat(node.name(), " lacks an acknowledged write: ",
                                lost.value_or("")));
+    story_.Expect(
+        Property::kLiveness,
+        Persist(plan_, [&] { return workload_.HaveKeysExpired(node); }),
+        node.name() + " keeps a key long after its TTL");
   }
 
   void AwaitConvergence() {

@@ -67,7 +67,7 @@ def guards_of(text: str) -> list[Guard]:
         has_braces = code[end + 1:].lstrip().startswith("{")
         body = code[end + 1:find(code, end + 1, "}" if has_braces else ";")[0] + 1]
         begin = max([found.end() - 1, *find(code, found.end(), ";")]) + 1
-        declares = find(code[:end], begin, " = ")
+        declares = find(code[:end], begin, " = ") or find(code[:end], begin, " =\n")
         if REFUSAL.search(body) and not declares:
             guards += operands(code, begin, end, "||")
     for found in re.finditer(r"\breturn ", code):

@@ -20,7 +20,8 @@ class GuardsTest(unittest.TestCase):
 
     def test_other_conditions_are_none(self) -> None:
         for body in ("if (a) F();", "if (a) return Handle(b);", "return a && b || c;",
-                     "return a && b ? 1 : 2;", "if (auto p = F()) return;"):
+                     "return a && b ? 1 : 2;", "if (auto p = F()) return;",
+                     "if (auto p =\n F()) return;"):
             self.assertEqual(conditions(body), [], body)
 
     def test_a_disabled_guard_lets_the_function_go_on(self) -> None:
