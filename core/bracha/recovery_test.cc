@@ -75,14 +75,14 @@ void CrashEverywhere(const Cluster::Tweak& tweak, int victim) {
   }
 }
 
-TEST(RecoveryTest, ACrashAtAnyPointWithAnyRecordsLostContradictsNothing) {
+TEST(BrachaRecoveryTest, ACrashAtAnyPointWithAnyRecordsLostContradictsNothing) {
   for (const int victim : {0, 1, 3}) {
     CrashEverywhere([](Config& config) { config.window = 2; }, victim);
   }
 }
 
 // Each delivery is collected, and a snapshot is always under way.
-TEST(RecoveryTest, NorDoesOneAmidSnapshotsAndWhatIsCollected) {
+TEST(BrachaRecoveryTest, NorDoesOneAmidSnapshotsAndWhatIsCollected) {
   for (const int victim : {0, 3}) {
     CrashEverywhere(
         [](Config& config) {
@@ -94,7 +94,7 @@ TEST(RecoveryTest, NorDoesOneAmidSnapshotsAndWhatIsCollected) {
   }
 }
 
-TEST(RecoveryTest, RecordsThatNoCrashExplainsAreRefused) {
+TEST(BrachaRecoveryTest, RecordsThatNoCrashExplainsAreRefused) {
   Cluster cluster(1);
   cluster.Put(0, "k", "v");
   cluster.Run();
@@ -123,7 +123,7 @@ TEST(RecoveryTest, RecordsThatNoCrashExplainsAreRefused) {
   EXPECT_EQ(status(records), absl::StatusCode::kDataLoss);
 }
 
-TEST(RecoveryTest, TheWindowMayBecomeSmallerOnceWhatWasOpenIsDelivered) {
+TEST(BrachaRecoveryTest, TheWindowMayBecomeSmallerOnceWhatWasOpenIsDelivered) {
   constexpr int kWrites = 5;
   Cluster cluster(1);
   for (int i = 0; i < kWrites; ++i) {

@@ -46,7 +46,7 @@ Request GetOf(const std::string& key, uint64_t request) {
           .command = Get{.key = key}};
 }
 
-TEST(EngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
+TEST(RaftEngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
   Cluster cluster(3, [](Config& config) {
     config.mode = Mode::kRaft;
     config.snapshot_log_bytes = config.retained_memory_bytes_max = 100'000;
@@ -69,7 +69,7 @@ TEST(EngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
   }
 }
 
-TEST(EngineTest, OneNodeIsElected) {
+TEST(RaftEngineTest, OneNodeIsElected) {
   for (int nodes = 1; nodes <= 7; ++nodes) {
     Cluster cluster = MakeCluster(nodes);
     cluster.Run(5 * kSecond);
@@ -77,7 +77,7 @@ TEST(EngineTest, OneNodeIsElected) {
   }
 }
 
-TEST(EngineTest, WhatAnyNodeWritesIsEverywhere) {
+TEST(RaftEngineTest, WhatAnyNodeWritesIsEverywhere) {
   Cluster cluster = MakeCluster(3);
   for (int node = 0; node < 3; ++node) {
     cluster.Put(node, absl::StrCat("k", node), absl::StrCat("v", node));
@@ -91,7 +91,7 @@ TEST(EngineTest, WhatAnyNodeWritesIsEverywhere) {
   }
 }
 
-TEST(EngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
+TEST(RaftEngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -116,7 +116,7 @@ TEST(EngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
 }
 
 // Of the entries for one node that is far behind, each seventh is lost.
-TEST(EngineTest, AGapDoesNotCostAllThatANodeLacks) {
+TEST(RaftEngineTest, AGapDoesNotCostAllThatANodeLacks) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -140,7 +140,7 @@ TEST(EngineTest, AGapDoesNotCostAllThatANodeLacks) {
 }
 
 // As long as an entry stays, so does the file of the log that has it.
-TEST(EngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
+TEST(RaftEngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
   for (const int nodes : {1, 3}) {
     Cluster cluster = MakeCluster(nodes);
     cluster.Run();
@@ -165,7 +165,7 @@ TEST(EngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
 }
 
 // Until then a burst of large writes would take twice its memory.
-TEST(EngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
+TEST(RaftEngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
   Cluster cluster = MakeCluster(1);
   cluster.Run();
   cluster.Put(0, "name", std::string(1 << 20, 'v'));
@@ -174,7 +174,7 @@ TEST(EngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
   EXPECT_EQ(cluster.replica(0).Memory().retained_payloads, 0u);
 }
 
-TEST(EngineTest, WritesGoOnWithoutTheLeader) {
+TEST(RaftEngineTest, WritesGoOnWithoutTheLeader) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -190,7 +190,7 @@ TEST(EngineTest, WritesGoOnWithoutTheLeader) {
   EXPECT_EQ(cluster.Get(leader, "name"), "bob");
 }
 
-TEST(EngineTest, NothingIsWrittenWithoutAMajority) {
+TEST(RaftEngineTest, NothingIsWrittenWithoutAMajority) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   cluster.Crash(1);
@@ -204,7 +204,7 @@ TEST(EngineTest, NothingIsWrittenWithoutAMajority) {
   EXPECT_EQ(cluster.Get(0, "name"), "alice");
 }
 
-TEST(EngineTest, AReadAtAnyNodeWaitsForTheWordOfAMajority) {
+TEST(RaftEngineTest, AReadAtAnyNodeWaitsForTheWordOfAMajority) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -221,7 +221,7 @@ TEST(EngineTest, AReadAtAnyNodeWaitsForTheWordOfAMajority) {
 }
 
 // The leader is far away, and then there is none: that is asked again sooner.
-TEST(EngineTest, AWaitThatBecomesShorterEndsAtOnce) {
+TEST(RaftEngineTest, AWaitThatBecomesShorterEndsAtOnce) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -243,7 +243,7 @@ TEST(EngineTest, AWaitThatBecomesShorterEndsAtOnce) {
   EXPECT_EQ(cluster.replies(asked).back().entries.size(), 1u);
 }
 
-TEST(EngineTest, AStaleReadAsksNobody) {
+TEST(RaftEngineTest, AStaleReadAsksNobody) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -266,7 +266,7 @@ void LetLeadInVain(Cluster& cluster, int leader, int full, int between) {
   });
 }
 
-TEST(EngineTest, ALeaderThatCanCommitNothingIsReplaced) {
+TEST(RaftEngineTest, ALeaderThatCanCommitNothingIsReplaced) {
   Cluster cluster = MakeCluster(5);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -284,7 +284,7 @@ TEST(EngineTest, ALeaderThatCanCommitNothingIsReplaced) {
 
 // Clients try again. So now and then the leader speaks while a disk is busy with what it has
 // sent last.
-TEST(EngineTest, NewWritesKeepNoLeaderThatCanCommitNothing) {
+TEST(RaftEngineTest, NewWritesKeepNoLeaderThatCanCommitNothing) {
   Cluster cluster = MakeCluster(5);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -305,7 +305,7 @@ TEST(EngineTest, NewWritesKeepNoLeaderThatCanCommitNothing) {
   EXPECT_EQ(cluster.Get((leader + 3) % 5, "name"), "alice");
 }
 
-TEST(EngineTest, WhereNobodyCouldCommitTheLeaderStays) {
+TEST(RaftEngineTest, WhereNobodyCouldCommitTheLeaderStays) {
   Cluster cluster = MakeCluster(5);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -324,7 +324,7 @@ TEST(EngineTest, WhereNobodyCouldCommitTheLeaderStays) {
 }
 
 // Its link stays open, as where a process stands still.
-TEST(EngineTest, WhoLedInVainIsNoLeaderOnceItIsSilent) {
+TEST(RaftEngineTest, WhoLedInVainIsNoLeaderOnceItIsSilent) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -341,7 +341,7 @@ TEST(EngineTest, WhoLedInVainIsNoLeaderOnceItIsSilent) {
   EXPECT_FALSE(EngineOf(cluster, other).leader().has_value());
 }
 
-TEST(EngineTest, ALeaderThatMakesRoomTakesNothingNew) {
+TEST(RaftEngineTest, ALeaderThatMakesRoomTakesNothingNew) {
   Cluster cluster(3, [](Config& config) {
     config.mode = Mode::kRaft;
     config.snapshot_log_bytes = 2'000;
@@ -368,7 +368,7 @@ TEST(EngineTest, ALeaderThatMakesRoomTakesNothingNew) {
 }
 
 // That had another number in mind, as its log ended with what is void now.
-TEST(EngineTest, WhatAnEarlierProcessAsksLateShutsNobodyOut) {
+TEST(RaftEngineTest, WhatAnEarlierProcessAsksLateShutsNobodyOut) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run(5 * kSecond);
@@ -398,7 +398,7 @@ void PretendFull(Cluster& cluster, int leader) {
   });
 }
 
-TEST(EngineTest, WhereOthersHaveRoomOneOfThemLeads) {
+TEST(RaftEngineTest, WhereOthersHaveRoomOneOfThemLeads) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -413,7 +413,7 @@ TEST(EngineTest, WhereOthersHaveRoomOneOfThemLeads) {
   EXPECT_LE(EngineOf(cluster, leader).term(), term + 2) << "and stays";
 }
 
-TEST(EngineTest, WhereNobodyHasRoomTheLeaderStays) {
+TEST(RaftEngineTest, WhereNobodyHasRoomTheLeaderStays) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -429,7 +429,7 @@ TEST(EngineTest, WhereNobodyHasRoomTheLeaderStays) {
 
 // Equal disks with the same data fill up at the same time. Nobody else could be
 // elected then: a vote has to be on disk.
-TEST(EngineTest, ReadsGoOnWhileAllDisksAreFull) {
+TEST(RaftEngineTest, ReadsGoOnWhileAllDisksAreFull) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -449,7 +449,7 @@ TEST(EngineTest, ReadsGoOnWhileAllDisksAreFull) {
 }
 
 // Its disk is full: it hears what is committed, and can apply none of it.
-TEST(EngineTest, AReadThatWaitsForLongTakesNoMoreMemory) {
+TEST(RaftEngineTest, AReadThatWaitsForLongTakesNoMoreMemory) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -475,7 +475,7 @@ TEST(EngineTest, AReadThatWaitsForLongTakesNoMoreMemory) {
 }
 
 // As on a machine that has too much to do.
-TEST(EngineTest, WhoIsLateAtEachTickIsElectedAndGivesUp) {
+TEST(RaftEngineTest, WhoIsLateAtEachTickIsElectedAndGivesUp) {
   Cluster cluster = MakeCluster(3);
   Time now = cluster.now();
   const auto tick_late = [&](int node) {
@@ -491,7 +491,7 @@ TEST(EngineTest, WhoIsLateAtEachTickIsElectedAndGivesUp) {
   EXPECT_NE(EngineOf(cluster, leader).role(), Role::kLeader);
 }
 
-TEST(EngineTest, WhoGivesUpItsLeaderTooEarlyWaitsLonger) {
+TEST(RaftEngineTest, WhoGivesUpItsLeaderTooEarlyWaitsLonger) {
   Cluster cluster(3, [](Config& config) {
     config.mode = Mode::kRaft;
     config.raft = {.election_timeout = 10 * kMillisecond,

@@ -9,9 +9,9 @@
 namespace distdb::raft {
 namespace {
 
-using ProposerTest = ComponentTest;
+using RaftProposerTest = ComponentTest;
 
-TEST_F(ProposerTest, RetriesUnlessTheProposalIsStillInTransit) {
+TEST_F(RaftProposerTest, RetriesUnlessTheProposalIsStillInTransit) {
   election_.HearLeader(NodeId(1), 1, effects_);
   proposer_.Propose(Payload(std::string("write")), effects_);
   node_.now = proposer_.NextDeadline();
@@ -21,7 +21,7 @@ TEST_F(ProposerTest, RetriesUnlessTheProposalIsStillInTransit) {
   EXPECT_EQ(proposer_.NextDeadline(), kNever);
 }
 
-TEST_F(ProposerTest, TheLeaderAppendsARepeatedProposalOnce) {
+TEST_F(RaftProposerTest, TheLeaderAppendsARepeatedProposalOnce) {
   Lead();
   const Message opening =
       Tell(Propose{2, 1}, {node_.config.epoch, NodeId(1), Seq(0)});

@@ -10,9 +10,9 @@
 namespace distdb::raft {
 namespace {
 
-using ReconfigurationTest = ComponentTest;
+using RaftReconfigurationTest = ComponentTest;
 
-TEST_F(ReconfigurationTest, ATransferWaitsForTheLogAndTimesOut) {
+TEST_F(RaftReconfigurationTest, ATransferWaitsForTheLogAndTimesOut) {
   Lead();
   reconfiguration_.RequestTransfer(NodeId(2), effects_);
   EXPECT_TRUE(TakeSent<Campaign>().empty());
@@ -24,7 +24,7 @@ TEST_F(ReconfigurationTest, ATransferWaitsForTheLogAndTimesOut) {
   EXPECT_FALSE(reconfiguration_.IsTransferring());
 }
 
-TEST_F(ReconfigurationTest, LeadersThatRetireInTurnReachEveryVoter) {
+TEST_F(RaftReconfigurationTest, LeadersThatRetireInTurnReachEveryVoter) {
   testing::ChangingCluster group(Mode::kRaft, 5);
   group.cluster().Run(3 * kSecond);
   NodeSet leaders;

@@ -8,9 +8,9 @@
 namespace distdb::raft {
 namespace {
 
-using RecoveryTest = ComponentTest;
+using RaftRecoveryTest = ComponentTest;
 
-TEST_F(RecoveryTest, FindsTheVoteAndNoTruncatedEntry) {
+TEST_F(RaftRecoveryTest, FindsTheVoteAndNoTruncatedEntry) {
   AppendEntries({1, 1, 1});
   node_.hard.AdvanceTerm(2, effects_);
   node_.hard.VoteFor(NodeId(2), effects_);

@@ -20,9 +20,9 @@ bool IsOfTransfer(const Message& message) {
 
 // Three nodes that keep next to nothing for one that is away: node 2. Another
 // one, which is not the leader, is up.
-class TransferTest : public ::testing::Test {
+class RaftTransferTest : public ::testing::Test {
  protected:
-  TransferTest()
+  RaftTransferTest()
       : cluster_(3, [](Config& config) {
           config.mode = Mode::kRaft;
           config.snapshot_log_bytes = 2'000;
@@ -61,7 +61,7 @@ class TransferTest : public ::testing::Test {
   std::vector<InFlight> sent_;
 };
 
-TEST_F(TransferTest, ANodeFarBehindGetsASnapshotAndWhatFollows) {
+TEST_F(RaftTransferTest, ANodeFarBehindGetsASnapshotAndWhatFollows) {
   Write(100, "second");
   EXPECT_GT(EngineOf(0).log().base(), 20u);
   cluster_.Restart(2);
@@ -72,7 +72,7 @@ TEST_F(TransferTest, ANodeFarBehindGetsASnapshotAndWhatFollows) {
   ExpectAllAlike();
 }
 
-TEST_F(TransferTest, WritesGoOnHoweverLongANodeIsAway) {
+TEST_F(RaftTransferTest, WritesGoOnHoweverLongANodeIsAway) {
   for (int i = 0; i < 30; ++i) Write(10, std::string(100, 'v'));
   for (const Reply& reply : cluster_.replies(0)) {
     EXPECT_TRUE(reply.status.ok()) << reply.status;
@@ -80,7 +80,7 @@ TEST_F(TransferTest, WritesGoOnHoweverLongANodeIsAway) {
   EXPECT_LT(EngineOf(0).log().bytes(), 10'000u);
 }
 
-TEST_F(TransferTest, WhatWasInstalledIsThereAfterARestart) {
+TEST_F(RaftTransferTest, WhatWasInstalledIsThereAfterARestart) {
   Write(100, "second");
   cluster_.Restart(2);
   cluster_.Run();
@@ -93,7 +93,7 @@ TEST_F(TransferTest, WhatWasInstalledIsThereAfterARestart) {
 
 // The store is larger than all that is kept of the log. So the next snapshot is far away,
 // and nothing could be forgotten if this one were sent in vain.
-TEST_F(TransferTest, ASnapshotArrivesWhileWritesGoOn) {
+TEST_F(RaftTransferTest, ASnapshotArrivesWhileWritesGoOn) {
   Write(100, std::string(300, 'v'));
   while (EngineOf(0).log().bytes() < 10'000) Write(1, std::string(300, 'v'));
   cluster_.Restart(2);
@@ -105,7 +105,7 @@ TEST_F(TransferTest, ASnapshotArrivesWhileWritesGoOn) {
   EXPECT_GT(EngineOf(2).applied() + 5, EngineOf(0).applied());
 }
 
-TEST_F(TransferTest, AtWhateverPartANodeCrashesItBeginsAnew) {
+TEST_F(RaftTransferTest, AtWhateverPartANodeCrashesItBeginsAnew) {
   Write(60, "second");
   cluster_.Restart(2);
   for (size_t parts = 1; parts < 40; ++parts) {
@@ -122,7 +122,7 @@ TEST_F(TransferTest, AtWhateverPartANodeCrashesItBeginsAnew) {
   ExpectAllAlike();
 }
 
-TEST_F(TransferTest, AnotherLeaderGoesOn) {
+TEST_F(RaftTransferTest, AnotherLeaderGoesOn) {
   Write(100, "second");
   cluster_.Restart(2);
   while (sent_.size() < 3 && cluster_.DeliverOne()) {
@@ -136,7 +136,7 @@ TEST_F(TransferTest, AnotherLeaderGoesOn) {
 }
 
 // It is sent again in time, and no other before it has come.
-TEST_F(TransferTest, ALostFirstPartMakesNoStorm) {
+TEST_F(RaftTransferTest, ALostFirstPartMakesNoStorm) {
   Write(100, "second");
   bool is_lossy = true;
   cluster_.DropWhere([&](const InFlight& sent) {
@@ -154,7 +154,7 @@ TEST_F(TransferTest, ALostFirstPartMakesNoStorm) {
   ExpectAllAlike();
 }
 
-TEST_F(TransferTest, PartsThatOvertakeEachOtherCostNoTime) {
+TEST_F(RaftTransferTest, PartsThatOvertakeEachOtherCostNoTime) {
   Write(100, "second");
   // All parts that fly at one time arrive in the reverse order.
   std::vector<InFlight> held;
@@ -247,7 +247,7 @@ TEST_F(TransferToSeveralTest, ANodeWhoseDiskIsFullHoldsNobodyUp) {
 }
 
 // The room that is left is for an own one, which lets the log be cut.
-TEST_F(TransferTest, AFullDiskIsFreedBeforeItTakesASnapshot) {
+TEST_F(RaftTransferTest, AFullDiskIsFreedBeforeItTakesASnapshot) {
   Write(100, "second");
   cluster_.FillDisk(2);
   cluster_.Restart(2);
@@ -266,7 +266,7 @@ TEST_F(TransferTest, AFullDiskIsFreedBeforeItTakesASnapshot) {
   ExpectAllAlike();
 }
 
-TEST_F(TransferTest, AnOlderSnapshotChangesNothing) {
+TEST_F(RaftTransferTest, AnOlderSnapshotChangesNothing) {
   Write(100, "second");
   cluster_.Restart(2);
   cluster_.Run();
@@ -281,7 +281,7 @@ TEST_F(TransferTest, AnOlderSnapshotChangesNothing) {
   EXPECT_EQ(cluster_.Get(2, "key4"), "third");
 }
 
-TEST_F(TransferTest, APartThatIsNoneIsRefused) {
+TEST_F(RaftTransferTest, APartThatIsNoneIsRefused) {
   Write(100, "second");
   cluster_.DropWhere([this](const InFlight& sent) {
     if (sent.message.kind == MessageKind::kPart && sent_.empty()) {

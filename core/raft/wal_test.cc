@@ -7,9 +7,9 @@
 namespace distdb::raft {
 namespace {
 
-using WalTest = ComponentTest;
+using RaftWalTest = ComponentTest;
 
-TEST_F(WalTest, AHungSyncDoesNotCountAsASlowOne) {
+TEST_F(RaftWalTest, AHungSyncDoesNotCountAsASlowOne) {
   for (const Duration took : {kMillisecond, kSecond, 60 * kSecond}) {
     Pass(took);
     node_.wal.NoteSync(node_.now);

@@ -1,6 +1,7 @@
 // Disables each guard of core in turn, and looks for a unit test of core that then fails.
 //
-// Usage: guard_tests [PREFIX...], where a prefix selects guards by their place: core/raft/.
+// Usage: guard_tests [PREFIX...] [FILE_test.cc...]. A prefix selects guards by their place, such as
+// core/raft/. If files are named, only their tests run.
 // The output has the format of survivors.txt. Guards that no test kills are comments there.
 
 #include <fcntl.h>
@@ -74,7 +75,8 @@ bool Passes(UnitTest& test, const MutantInfo* disabled, bool* refused) {
 }
 
 // Those that pass with all guards enabled, the quickest first.
-std::vector<UnitTest> RunBaseline(bool* refused) {
+std::vector<UnitTest> RunBaseline(absl::Span<const std::string> files,
+                                  bool* refused) {
   std::vector<UnitTest> tests;
   const testing::UnitTest& all = *testing::UnitTest::GetInstance();
   for (int i = 0; i < all.total_test_suite_count(); ++i) {
@@ -82,6 +84,9 @@ std::vector<UnitTest> RunBaseline(bool* refused) {
     absl::FPrintF(stderr, "suite %d of %d, with all guards enabled\r", i + 1,
                   all.total_test_suite_count());
     for (int j = 0; j < suite.total_test_count(); ++j) {
+      if (!files.empty() &&
+          std::ranges::count(files, suite.GetTestInfo(j)->file()) == 0)
+        continue;
       UnitTest test{
           absl::StrCat(suite.name(), ".", suite.GetTestInfo(j)->name())};
       if (Passes(test, /*disabled=*/nullptr, refused)) {
@@ -95,18 +100,29 @@ std::vector<UnitTest> RunBaseline(bool* refused) {
   return tests;
 }
 
-int Hunt(absl::Span<char* const> prefixes) {
+int Hunt(absl::Span<char* const> arguments) {
+  std::vector<std::string> prefixes;
+  std::vector<std::string> files;
+  for (const char* const argument : arguments)
+    (absl::EndsWith(argument, "_test.cc") ? files : prefixes)
+        .emplace_back(argument);
   const absl::Span<const MutantInfo> guards = GuardMutants();
   void* const memory = mmap(nullptr, guards.size(), PROT_READ | PROT_WRITE,
                             MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   DISTDB_CHECK(memory != MAP_FAILED, "there is memory for a test's result");
   bool* const refused = static_cast<bool*>(memory);
-  std::vector<UnitTest> tests = RunBaseline(refused);
+  std::vector<UnitTest> tests = RunBaseline(files, refused);
+  if (tests.empty()) {
+    absl::FPrintF(
+        stderr,
+        "guard_tests: those files have no test; name them from core/ on\n");
+    return 2;
+  }
   int selected = 0;
   int killed = 0;
   for (size_t i = 0; i < guards.size(); ++i) {
     const MutantInfo& guard = guards[i];
-    const auto selects = [&](const char* prefix) {
+    const auto selects = [&](const std::string& prefix) {
       return absl::StartsWith(guard.name, prefix);
     };
     if (!prefixes.empty() && std::ranges::none_of(prefixes, selects)) continue;
