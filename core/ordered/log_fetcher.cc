@@ -27,6 +27,8 @@ constexpr size_t kReceivedMax = 1 << 16;
 constexpr size_t kEndorsedMax = 4;
 // A source that sends less than it should this many times has failed.
 constexpr int kShortAnswersMax = 8;
+// After so many bytes, the rest of an answer may be on a slow link.
+constexpr size_t kSlowAnswerBytes = 64 << 10;
 constexpr int kPatienceIntervals = 8;
 // Fewer local entries are not worth the delay of a wrong guess.
 constexpr Index kGuessedMin = 32;
@@ -252,8 +254,8 @@ NodeId LogFetcher::SourceAmong(NodeSet voters) const {
     voters.Erase(node_.InstalledLeader());
   // Or a Byzantine voter with a low number would delay every fetch.
   const auto rank = [this](NodeId voter) {
-    const auto late = late_at_.find(voter);
-    return std::pair(late == late_at_.end() ? Time() : late->second,
+    const auto delay = delays_.find(voter);
+    return std::pair(delay == delays_.end() ? 0 : delay->second,
                      !node_.HasProtocol2() || voter != good_source_);
   };
   NodeId best = *voters.begin();
@@ -350,7 +352,7 @@ LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
   }
   const Duration interval = node_.CatchUpInterval();
   if (node_.now < fetch_.asked_at + interval) return Failure::kNone;
-  if (is_committed) late_at_[fetch_.source] = node_.now;
+  if (is_committed) delays_[fetch_.source] += interval;
   if (node_.now < fetch_.asked_at + timeout_) return Failure::kNone;
   const bool is_stalling =
       node_.peers.IsAnswering(fetch_.source, fetch_.asked_at, node_.now);
@@ -361,11 +363,16 @@ LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
     patience_ *= 2;
     fetch_.short_answers = kShortAnswersMax;
   }
-  timeout_ =
-      std::clamp(2 * timeout_, interval, node_.config.resend_interval_max);
-  if (draft_.last() > fetch_.asked_after &&
+  const bool may_go_on =
+      draft_.last() > fetch_.asked_after &&
       fetch_.short_answers++ <
-          Lowered(Knob::kFetchShortAnswers, kShortAnswersMax)) {
+          Lowered(Knob::kFetchShortAnswers, kShortAnswersMax);
+  // A source that trickles small entries gains no time.
+  if (!may_go_on || fetch_.answer_bytes >= kSlowAnswerBytes) {
+    timeout_ =
+        std::clamp(2 * timeout_, interval, node_.config.resend_interval_max);
+  }
+  if (may_go_on) {
     Request(effects);
     return Failure::kNone;
   }

@@ -12,7 +12,8 @@
 // A node that does not vote cannot depose a leader that withholds entries from it. So it fetches
 // from the other voters, and once that was necessary, as soon as f + 1 votes name new entries.
 //
-// Of the f + 1 voters that name a log, it asks the one that has been punctual for the longest time.
+// Of the f + 1 voters that name a log, it asks the one that has delayed it least. So a Byzantine
+// one causes no more delay than a correct one has, and one fetch.
 //
 // A long fetch may outlast every view. So the next one starts with its committed entries.
 //
@@ -131,7 +132,7 @@ class LogFetcher {
 
   void Fields(auto& archive) {
     archive(is_active_, fetch_, has_draft_, draft_, endorsed_, interrupted_,
-            request_number_, timeout_, patience_, good_source_, late_at_,
+            request_number_, timeout_, patience_, good_source_, delays_,
             bypasses_until_, is_due_);
   }
 
@@ -194,9 +195,9 @@ class LogFetcher {
   // For how long a source is believed that says its answer is in transit.
   Duration patience_ = 0;
   NodeId good_source_;  // It has completed the last fetch.
-  // When each source has last been late with a committed log. Other logs do not count, since a
+  // For how long each source has been late with committed logs. Other logs do not count, since a
   // Byzantine voter can name one that no correct node holds.
-  std::map<NodeId, Time> late_at_;
+  std::map<NodeId, Duration> delays_;
   Time bypasses_until_;
   bool is_due_ = false;
 };

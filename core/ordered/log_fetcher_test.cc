@@ -147,18 +147,34 @@ class SourceChoiceTest : public ComponentTest {
   Entry Next() { return Opening(static_cast<uint32_t>(log_.last_index()) + 1); }
 };
 
-TEST_F(SourceChoiceTest, ALateSourceIsNotAskedUntilTheOthersHaveBeenLate) {
+TEST_F(SourceChoiceTest, ASourceIsNotAskedUntilTheOthersHaveBeenAsLate) {
   ASSERT_EQ(FetchNext(), NodeId(1));
   Stall();
-  Answer();
-  for (int fetch = 0; fetch < 3; ++fetch) {
-    EXPECT_EQ(FetchNext(), NodeId(2));
-    Answer();
-  }
-  FetchNext();
   Stall();
   Answer();
+  for (const bool is_late : {false, false, true, false, true, true}) {
+    EXPECT_EQ(FetchNext(), NodeId(2));
+    if (is_late) Stall();
+    Answer();
+  }
   EXPECT_EQ(FetchNext(), NodeId(1));
+}
+
+TEST_F(SourceChoiceTest, ASourceThatTricklesGainsNoTime) {
+  fetcher_.FetchCommitted({100, Digest{{1}}}, NodeId(1), effects_);
+  const Time start = node_.now;
+  uint32_t sent = 0;
+  while (fetcher_.source() == NodeId(1)) {
+    for (const Ask& ask : TakeSent<Ask>()) {
+      ++sent;
+      fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(sent), sent, ask.number),
+                           effects_);
+    }
+    Pass(node_.RetryInterval());
+    fetcher_.Retry(effects_);
+  }
+  EXPECT_GT(sent, 1u);
+  EXPECT_LE(node_.now - start, 10 * node_.RetryInterval());
 }
 
 TEST_F(SourceChoiceTest, ALogThatNobodyHoldsDiscreditsNoSource) {
