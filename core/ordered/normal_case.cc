@@ -68,6 +68,9 @@ void NormalCase::Tick(Effects& effects) {
   // Learners get no seal: after a crash, a sole voter may sign a different log.
   node_.Send(node_.OtherVoters(), Seal{node_.view(), sealed_index_}, effects,
              WriteSigned(head));
+  // While its disk hangs, the others commit without this node. The new head covers the last one.
+  if (seals_.size() > node_.config.ordered.queued_votes + node_.Window())
+    seals_.pop_back();
   seals_.push_back({.head = head, .is_verified = true});
 }
 

@@ -74,6 +74,11 @@ void OrderedBounds::OnState(Time at, NodeId node, const Event& event,
   };
   // A fetch may add a window to entries that the node has, or that a view was certified with.
   const size_t entries_max = kWindowsMax * window_;
+  // A leader also queues its own.
+  const bool leads =
+      engine.notary().quorums.LeaderOf(engine.begun().view) == node;
+  expect("signed log heads", engine.normal_case().queued_seals(),
+         config.ordered.queued_votes + (leads ? entries_max : 0));
   switch (received->message.kind) {
     case MessageKind::kAccept:
       return expect("votes of one peer",
@@ -82,14 +87,6 @@ void OrderedBounds::OnState(Time at, NodeId node, const Event& event,
     case MessageKind::kPiece:
       return expect("bytes of a checkpoint", engine.transfer().received_bytes(),
                     engine.transfer().attested_bytes());
-    case MessageKind::kSeal:
-      // A leader also queues its own.
-      return expect(
-          "signed log heads", engine.normal_case().queued_seals(),
-          config.ordered.queued_votes +
-              (engine.notary().quorums.LeaderOf(engine.begun().view) == node
-                   ? entries_max
-                   : 0));
     case MessageKind::kOrder:
       largest_sent_ = std::max(largest_sent_, received->message.payload.size());
       expect("out-of-order entries", engine.normal_case().queued_entries(),
