@@ -152,12 +152,12 @@ void EtcdGuarantees::Deliver(Time at, const Delivery& delivery) {
        each != model.events().end(); ++each) {
     for (const PlainRevisions::Event& event : each->second) {
       if (!event.after.has_value()) continue;
-      written_values_.emplace(event.after->value, each->first);
-      if (refused_values_.contains(event.after->value))
+      const OwnValue value(delivery.instance.origin, event.after->value);
+      written_values_.emplace(value, each->first);
+      if (refused_values_.contains(value))
         Report(Property::kEtcdLinearizable, at, delivery.instance.origin,
                absl::StrCat("commits a put that it has refused: key ",
-                            absl::CEscape(event.key),
-                            refused_values_[event.after->value],
+                            absl::CEscape(event.key), refused_values_[value],
                             LastWrite(event.key, each->first)));
     }
   }
@@ -420,13 +420,14 @@ void EtcdGuarantees::Fail(Time at, const Call& call,
     }
   } else if (const auto* put = std::get_if<etcd::Put>(&call.request);
              put != nullptr && !put->ignore_value) {
-    refused_values_[put->value] = LineOf(call, at, status.ToString());
-    if (written_values_.contains(put->value))
+    const OwnValue value(call.node, put->value);
+    refused_values_[value] = LineOf(call, at, status.ToString());
+    if (written_values_.contains(value))
       Report(
           Property::kEtcdLinearizable, at, call.node,
           absl::StrCat("refuses a put that has committed", KeysOf(call.request),
-                       LastWrite(put->key, written_values_[put->value]),
-                       refused_values_[put->value]));
+                       LastWrite(put->key, written_values_[value]),
+                       refused_values_[value]));
   }
 }
 

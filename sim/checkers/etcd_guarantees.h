@@ -130,8 +130,10 @@ class EtcdGuarantees {
       hashes_;  // By compaction and revision.
   std::map<Revision, Time> committed_at_;
   std::map<int64_t, Lease> leases_;
-  std::map<std::string, std::string> refused_values_;  // With their lines.
-  std::map<std::string, Revision> written_values_;
+  // With the node that was asked, since a Byzantine one may copy a put and propose it as its own.
+  using OwnValue = std::pair<NodeId, std::string>;
+  std::map<OwnValue, std::string> refused_values_;  // With their lines.
+  std::map<OwnValue, Revision> written_values_;
 };
 
 }  // namespace distdb::sim
