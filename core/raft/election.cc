@@ -44,7 +44,7 @@ void Election::StepDown() {
   RestartTimer();
 }
 
-void Election::NoteLinkUp() {
+void Election::HurryIfStarting() {
   // A leader would speak at once, so probably the whole cluster is starting.
   const Duration wait = node_.config.raft.first_wait;
   if (wait > 0 && heard_at_ == Time() && !node_.IsLeader() &&
@@ -237,7 +237,7 @@ void Election::HandleBlank(NodeId from, Effects& effects) {
   if ((votes_ & voters) != voters) return;
   hard_.Admit(/*generation=*/1, effects);
   StepDown();
-  NoteLinkUp();
+  HurryIfStarting();
 }
 
 void Election::HandleCampaign(NodeId from, const Campaign& request,

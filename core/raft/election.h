@@ -69,7 +69,7 @@ class Election {
   // Any role. A higher term makes this node a follower.
   void NoteTerm(Term term, Effects& effects);
   void RestartTimer();
-  void NoteLinkUp();
+  void HurryIfStarting();
   void NoteLinkDown(NodeId peer);
   void NoteBallotDurable();
   void NotePause(Time now);

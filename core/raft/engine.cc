@@ -96,6 +96,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   if (!std::exchange(has_ticked_, true)) {
     node_.proposals.SetRetryInterval(node_.RetryInterval());
     election_.RestartTimer();
+    election_.HurryIfStarting();  // A sole voter needs no link.
   }
   node_.wal.Tick(now, /*retry_is_progress=*/election_.IsDiskNeeded(), effects);
   if (node_.IsLeader() && now >= replication_.heartbeat_at() &&
@@ -319,7 +320,14 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   node_.links.SetLink(peer, true);
   sender_.CancelTo(peer);
   replication_.NoteLinkUp(peer, effects);
-  election_.NoteLinkUp();
+  election_.HurryIfStarting();
+}
+
+bool Engine::Counts(NodeId node) const {
+  // After a restart, only the log tells that an observer has yet to join.
+  const bool is_joining = node_.members().last().observers.Contains(node) &&
+                          node_.log.entries().SessionOf(node).life == 0;
+  return replication_.Counts(node) && !is_joining;
 }
 
 void Engine::HandlePeerDown(NodeId peer) {

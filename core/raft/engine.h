@@ -60,7 +60,7 @@ class Engine final : public Replicator {
 
   absl::Status Admission() const override;
   bool HasRoom() const override;
-  bool Counts(NodeId node) const override { return replication_.Counts(node); }
+  bool Counts(NodeId node) const override;
   InstanceId Propose(Payload payload, Effects& effects) override;
   uint64_t BeginRead() override { return reads_.Begin(); }
   uint64_t ReadableUpTo() const override { return reads_.readable(); }
