@@ -115,7 +115,10 @@ absl::Status CheckQuotas(BackupSource& backup, const Demands& demands,
   Usage usage(grants);
   if (grants.empty()) {
     return absl::StartsWith(ValueInStatus(status, "writers"), "nobody")
-               ? LacksGrant()
+               ? absl::UnavailableError(
+                     "the cluster has no grant yet; if `init` has made "
+                     "endpoints, start the voters and repeat the command, and "
+                     "else see `distdb grant`")
                : absl::OkStatus();
   }
   const auto* const own =

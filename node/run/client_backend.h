@@ -110,7 +110,8 @@ class ClientBackend final : public Backend {
     return backups_.SignatureOf(session);
   }
   bool ServesData() const override {
-    return IsLoading() || local_.replica().ServesData();
+    return IsLoading() || local_.replica().ServesData() ||
+           members_.AwaitsFirstGrant();
   }
   bool MayKeepHistory() const override;
   bool PinHistory(Revision revision) override {

@@ -108,6 +108,15 @@ absl::Status MemberLinks::Start() {
   return status();
 }
 
+bool MemberLinks::AwaitsFirstGrant() const {
+  if (config_.first_configurations().empty() || local_.is_loading())
+    return false;
+  const Members& applied = *local_.replica().replicator().AppliedMembers();
+  return static_cast<int>(applied.number) <
+             config_.first_configurations_size() &&
+         !applied.voters.Contains(self()) && !local_.replica().ServesData();
+}
+
 void MemberLinks::Bootstrap() {
   const Members& applied = *local_.replica().replicator().AppliedMembers();
   const auto next = static_cast<int>(applied.number);

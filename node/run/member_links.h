@@ -41,6 +41,8 @@ class MemberLinks {
 
   const Peers::Keys& keys() const { return keys_; }
   const membership::Tracker& tracker() const { return *tracker_; }
+  // Whether this is an endpoint of `distdb init`, whose grant the voters have yet to commit.
+  bool AwaitsFirstGrant() const;
   // Requires a cluster whose members may change.
   membership::MembersView View() const;
 

@@ -488,11 +488,12 @@ void Node::OnRecords(NodeId from, std::vector<std::string> records) {
 }
 
 void Node::OnLinkReport(const LinkReport& report) {
-  const std::string what =
-      report.left_out == 0
-          ? report.what
-          : absl::StrCat(report.what, " (and ", report.left_out,
-                         " more like this suppressed)");
+  std::string what = report.what;
+  if (report.problem == LinkProblem::kRefused && members_.AwaitsFirstGrant())
+    what += " (expected until the voters have added this endpoint)";
+  if (report.left_out > 0)
+    absl::StrAppend(&what, " (and ", report.left_out,
+                    " more like this suppressed)");
   const absl::string_view problem = LinkProblemName(report.problem);
   if (report.problem == LinkProblem::kHasGone && report.peer.has_value()) {
     members_.HandleRejection(*report.peer);
