@@ -41,7 +41,11 @@ class Bystander {
       access.password = "secret";
     }
     own_.emplace(access);
-    if (!own_->Call("watch", WatchOf("w")).ok()) return;
+    const bool is_watching =
+        Persist(plan_, [&] { return own_->Call("watch", WatchOf("w")).ok(); });
+    story_.Expect(Own().isolation, is_watching,
+                  "a healed node refuses a watch");
+    if (!is_watching) return;
     watch_ = own_->call();
     for (int left = 3; left > 0; --left) Check(Disturb(has_user));
   }

@@ -24,6 +24,8 @@ namespace {
 constexpr Duration kRestartDelay = 50 * kMillisecond;
 constexpr uint16_t kHttpPortOffset = 200;
 
+}  // namespace
+
 std::string TextOf(const std::string& path) {
   std::ifstream file(path);
   return {std::istreambuf_iterator<char>(file), {}};
@@ -37,8 +39,6 @@ std::string WithField(const std::string& config, const std::string& name,
   });
   return absl::StrCat(absl::StrJoin(lines, "\n"), name, ": ", value, "\n");
 }
-
-}  // namespace
 
 std::vector<std::string> LogFilesOf(const Node& node) {
   std::vector<std::string> files;
@@ -113,6 +113,8 @@ void Cluster::Create() {
   }
   if (plan_.layout == Plan::Layout::kOpenHosts)
     words.insert(words.end(), {"--open_to_all", "--allow_plain_http"});
+  if (plan_.has_small_quota) words.push_back("--quota=32MiB");
+  words.push_back(absl::StrCat("--base_port=", plan_.base_port));
   if (plan_.adds_tls) words.push_back("--client_tls");
   if (plan_.value_max != 0)
     words.push_back(absl::StrCat("--value_max=", plan_.value_max));
@@ -299,8 +301,7 @@ void Cluster::Supervise(Node& node) {
     const std::string& output = node.process->output;
     // It cannot close its log on a disk that is full or hangs.
     node.may_fail |=
-        node.is_told_to_stop &&
-        (status == 0 || plan_.Has(Act::kFullDisk) || plan_.Has(Act::kHungDisk));
+        node.is_told_to_stop && (status == 0 || node.has_had_stuck_disk);
     node.may_fail |= disk.failed_syncs > failed_syncs ||
                      (absl::StrContains(output, "No space left on device") &&
                       !absl::StrContains(output, "serving clients"));

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "core/types.h"
 #include "net/socket.h"
 #include "net/tls/client_port.h"
@@ -52,11 +53,16 @@ struct Node {
   int holds = 0;            // It is not started while there are any.
   bool may_fail = false;    // A fault gives its process a cause to exit.
   bool is_told_to_stop = false;
-  bool is_corrupted = false;  // If it refuses its log, that is removed.
+  bool has_had_stuck_disk = false;  // A full or a hung one.
+  bool is_corrupted = false;        // If it refuses its log, that is removed.
   host::Process* process = nullptr;
   std::string earlier_output;  // Of its processes before that.
 };
 
+std::string TextOf(const std::string& path);
+// The text of a configuration, with that field set.
+std::string WithField(const std::string& config, const std::string& name,
+                      const absl::AlphaNum& value);
 // The segments and snapshots, oldest first.
 std::vector<std::string> LogFilesOf(const Node& node);
 std::string LastLineOf(const host::Process& process);

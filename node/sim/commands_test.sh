@@ -37,3 +37,5 @@ refuses 'pass --seed=N or --tape=FILE' replay
 sed 's|//node/sim|//sim|' "$TEST_TMPDIR/own.json" >"$TEST_TMPDIR/other.json"
 refuses 'holds results of //sim' merge "$TEST_TMPDIR/other.json"
 refuses 'violates nothing' shrink --tape="$TEST_TMPDIR/tape"
+echo 'tampers answer=1' >"$TEST_TMPDIR/other.tape"
+refuses 'decisions of //sim' replay --tape="$TEST_TMPDIR/other.tape"

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "net/socket.h"
 #include "node/sim/connections.h"
@@ -38,12 +39,12 @@ void Faults::ChooseByzantine() {
       std::ranges::find(plan_.actions, Act::kByzantine, &Action::act);
   if (action == plan_.actions.end()) return;
   Dice dice = action->dice;
-  // The first voter has the most power, as it leads first.
+  // The second voter has the most power, as it leads first.
   const bool is_first = dice.OneIn(3);
   // Clients need a correct endpoint, and `members replace` is tried on voters.
   const bool may_be_endpoint = plan_.endpoints > 1 && !plan_.Has(Act::kReplace);
   byzantine_ = cluster_.Pick(dice, [&](const Node& each) {
-    return is_first ? each.id == 1 : each.votes || may_be_endpoint;
+    return is_first ? each.id == 2 : each.votes || may_be_endpoint;
   });
   byzantine_->is_byzantine = true;
   adversary_.emplace(dice).Follow(byzantine_->machine);
@@ -149,11 +150,17 @@ void Faults::StartTwin(const Node& node) {
   story_.Tell("fault", "another machine starts with a copy of its key");
   const std::string data = absl::StrCat("/node-", node.id);
   std::filesystem::create_directories("twin" + data);
-  for (const std::string& file :
-       {data + "/key.pem", std::string("/node.textproto")})
-    std::filesystem::copy(node.dir + file, "twin" + file);
-  SpawnDistdb(host_, cluster_.NewMachine(), "twin",
-              {"serve", "--config=twin/node.textproto"});
+  std::filesystem::copy(node.dir + data + "/key.pem", "twin" + data);
+  std::ofstream("twin/node.textproto") << WithField(
+      TextOf(node.dir + "/node.textproto"), "listen_host", "\"0.0.0.0\"");
+  const host::Process& twin =
+      SpawnDistdb(host_, cluster_.NewMachine(), "twin",
+                  {"serve", "--config=twin/node.textproto"});
+  host_.AwaitEnd(twin, host_.now() + 500 * kMillisecond);
+  story_.Expect(
+      Property::kCrash,
+      twin.is_alive() || absl::StrContains(twin.output, "serving clients"),
+      "the second machine does not start: " + LastLineOf(twin));
 }
 
 void Faults::Flap(const Node& node, Dice& dice) {
@@ -186,13 +193,14 @@ void Faults::Stop(Action& action, Node& node) {
     } else if (action.act == Act::kCrashAtCall ||
                action.act == Act::kPowerFailure) {
       process.calls_left = static_cast<int>(1 + action.dice.Below(12));
+      process.loses_power = action.act == Act::kPowerFailure;
       host_.AwaitEnd(process, host_.now() + kSecond);
     }
-    host_.Kill(process);
+    action.act == Act::kPowerFailure ? host_.CutPower(node.machine)
+                                     : host_.Kill(process);
     if (action.act == Act::kImpostor) return Impersonate(action, node);
     if (action.act == Act::kPowerFailure) {
       Tell(action, node, "has no power");
-      host_.CutPower(node.machine);
     } else if (action.act == Act::kLostDisk) {
       Tell(action, node, "loses its log, and is down");
       for (const std::string& file : LogFilesOf(node))
@@ -247,6 +255,7 @@ void Faults::CutLinks(Action& action, const Node& node) {
 
 void Faults::BreakDisk(Action& action, Node& node) {
   host::Disk::Faults& faults = node.machine.disk.faults();
+  node.has_had_stuck_disk |= action.act != Act::kFailedSync;
   if (action.act == Act::kHungDisk) {
     Tell(action, node, "has a disk that hangs");
     faults.hangs_until =

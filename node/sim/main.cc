@@ -248,6 +248,13 @@ int Main(const std::vector<std::string>& arguments) {
   sim::Answers answers;
   if (const absl::Status loaded = answers.Load(*flags); !loaded.ok())
     return Refuse(loaded.message());
+  for (const auto& [about, answer] : answers.tape()) {
+    using enum sim::Decision;
+    if (about.decision != kClusterSetting && about.decision != kClusterClient &&
+        about.decision != kClusterAction)
+      return Refuse(answers.name() +
+                    " holds decisions of //sim; run it with that simulator");
+  }
   return flags->command == "replay" ? Commands(*flags).Replay(answers)
                                     : Commands(*flags).Shrink(answers);
 }

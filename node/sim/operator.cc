@@ -123,7 +123,7 @@ const host::Process& Operator::Run(const Words& words, bool may_kill) {
   Time deadline = host_.now() + kCommandTimeMax;
   if (may_kill && dice_.OneIn(4)) {
     command.calls_left =
-        static_cast<int>(1 + dice_.Below(dice_.OneOf<uint64_t>({10, 60})));
+        static_cast<int>(1 + dice_.Below(dice_.OneOf<uint64_t>({10, 60, 200})));
   } else if (may_kill && dice_.OneIn(4)) {
     deadline =
         host_.now() + dice_.Within(dice_.OneOf({30 * kMillisecond, kSecond}));
@@ -228,12 +228,20 @@ void Operator::Add(bool votes) {
     if (added.empty()) return false;
     const host::Process& listing = Run({"members"});
     return absl::StrContains(listing.output, added[0]->key) &&
-           !absl::StrContains(listing.output, "change:");
+           absl::StrContains(listing.output, "change: none");
   });
   const std::vector<Node*> added = cluster_.Nodes(is_new);
   story_.Expect(Own().commands, !added.empty(),
                 "members add has succeeded without a new node");
-  if (!added.empty()) ExpectPrinted({"members"}, added[0]->key);
+  if (added.empty()) return;
+  const Node& node = *added[0];
+  story_.Expect(
+      Own().commands,
+      node.process != nullptr &&
+          absl::StrContains(node.earlier_output + node.process->output,
+                            "membership configuration"),
+      "members add has succeeded before the node has caught up");
+  ExpectPrinted({"members"}, node.key);
 }
 
 void Operator::Replace() {
@@ -318,21 +326,27 @@ void Operator::Undo() {
     return;
   const Words words{"undo", "--prefix=" + prefix,
                     absl::StrCat("--to_revision=", good), "--yes"};
-  // It may be refused, since full memory compacts the history.
-  for (int tries = 0; tries < 4; ++tries) {
-    if (Run(words, /*may_kill=*/true).status != 0) continue;
-    RespValue found;
-    const bool has_answer = Persist(plan_, [&] {
-      found = RedisConnection(cluster_.PickServer(dice_).access)
-                  .Call({"MGET", prefix + "a", prefix + "b"});
-      return StatusOf(found).ok();
-    });
-    return story_.Expect(
-        Own().commands,
-        has_answer && found.elements[0].text == "good" &&
-            found.elements[1].type == RespType::kNil,
-        "an undo has succeeded, but the keys are not as they were");
-  }
+  const host::Process* undo = nullptr;
+  int tries = 0;
+  // Full memory compacts the history.
+  const bool has_ended = Persist(plan_, [&] {
+    undo = &Run(words, /*may_kill=*/++tries <= 3);
+    return undo->status == 0 ||
+           absl::StrContains(LastLineOf(*undo), "compacted");
+  });
+  story_.Expect(Property::kLiveness, has_ended,
+                "the command undo never succeeds: " + LastLineOf(*undo));
+  if (undo->status != 0) return;
+  RespValue found;
+  const bool has_answer = Persist(plan_, [&] {
+    found = RedisConnection(cluster_.PickServer(dice_).access)
+                .Call({"MGET", prefix + "a", prefix + "b"});
+    return StatusOf(found).ok();
+  });
+  story_.Expect(Own().commands,
+                has_answer && found.elements[0].text == "good" &&
+                    found.elements[1].type == RespType::kNil,
+                "an undo has succeeded, but the keys are not as they were");
 }
 
 void Operator::Compact() {

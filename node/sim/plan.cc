@@ -62,6 +62,8 @@ void DrawCluster(Settings& draw, const sim::RunOptions& options, Plan& plan) {
   plan.adds_tls = draw.Below(4) == 1 && !plan.has_tls();
   plan.memory_max = draw.OneOf<uint64_t>({1 << 30, 1 << 30, 128 << 20});
   plan.value_max = draw.OneOf<uint64_t>({0, 0, 0, 1 << 20, 16 << 20});
+  plan.has_small_quota = draw.Below(3) == 1 && plan.endpoints > 0;
+  plan.base_port = draw.OneOf({7001, 7001, 2379});
   const uint32_t earlier =
       plan.mode == kOrdered ? kEntryFormat3 : kEntryFormat2;
   const auto format =
@@ -90,7 +92,8 @@ void DrawCluster(Settings& draw, const sim::RunOptions& options, Plan& plan) {
   if (draw.Below(4) == 1) plan.settings["discover"] = "MULTICAST";
   if (draw.Below(4) == 1)
     plan.settings["seed_addresses"] =
-        plan.layout == kLoopback ? R"("127.0.0.1:7101")" : R"("10.0.0.3:7101")";
+        absl::StrCat(plan.layout == kLoopback ? "\"127.0.0.1:" : "\"10.0.0.3:",
+                     plan.base_port + 100, "\"");
   if (plan.has_log() && draw.Below(4) == 1)
     plan.settings["etcd_format_snapshots"] = "true";
 }

@@ -123,7 +123,9 @@ struct Plan {
   bool adds_tls = false;      // To a layout that has none.
   uint32_t entry_format = 0;  // 0: as `init` writes it.
   uint64_t memory_max = 0;
-  uint64_t value_max = 0;  // 0: the default.
+  uint64_t value_max = 0;        // 0: the default.
+  bool has_small_quota = false;  // Of the endpoints' grant.
+  int base_port = 7001;
   // Further fields of each node's configuration.
   std::map<std::string, std::string> settings;
   bool has_service_manager = false;

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "node/etcd/rpc.pb.h"
 #include "node/sim/explorers.h"
@@ -122,6 +123,9 @@ absl::Status Workload::Finish(Client& client, Operation operation,
                               const absl::Status& status) {
   operation.answered = host_.now();
   operation.status = status;
+  if (absl::StrContains(status.message(), "holds no grant"))
+    story_.Expect(Own().grants, false,
+                  client.who + " is refused despite the endpoint's grant");
   for (History::Access& access : operation.accesses) {
     if (!status.ok()) access.seen.reset();
     has_written_ |= status.ok() && access.written.has_value();
@@ -282,10 +286,12 @@ bool Workload::HaveKeysExpired(const Node& node) const {
   return StatusOf(found).ok() && found.integer == 0;
 }
 
+bool Workload::HasKeysToKeep() const {
+  return !kept_.empty() && plan_.mode != Mode::kBroadcast &&
+         !MayReadForgedValues(plan_);
+}
+
 std::optional<std::string> Workload::FindLostWrite(const Node& node) const {
-  if (kept_.empty() || plan_.mode == Mode::kBroadcast ||
-      MayReadForgedValues(plan_))
-    return std::nullopt;
   Words words{"MGET"};
   words.insert(words.end(), kept_.begin(), kept_.end());
   const RespValue found = RedisConnection(node.access).Call(std::move(words));

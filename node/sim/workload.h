@@ -39,7 +39,8 @@ class Workload {
 
   // Writes a key at the node, reads all shared keys there into `values`, and tries the etcd API.
   absl::Status Probe(const Node& node, std::vector<RespValue>& values);
-  // An acknowledged key that the node lacks, or why it does not answer.
+  bool HasKeysToKeep() const;
+  // One of those that the node lacks, or why it does not answer.
   std::optional<std::string> FindLostWrite(const Node& node) const;
   // Whether the node answers that each key with a short TTL is gone.
   bool HaveKeysExpired(const Node& node) const;

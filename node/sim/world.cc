@@ -148,13 +148,28 @@ class World {
             node.name(),
             " does not serve long after the faults have ended: ", why));
     if (node.serves) return AwaitWrites(node);
-    const absl::Status written =
-        StatusOf(RedisConnection(node.access).Call({"SET", "probe", "2"}));
-    story_.Expect(Own().grants, !written.ok() && !MayTakeEffect(written),
-                  node.name() + " does not refuse a write without a grant");
+    RespValue reply;
+    const bool is_refused =
+        Persist(
+            plan_,
+            [&] {
+              reply = RedisConnection(node.access).Call({"SET", "probe", "2"});
+              return StatusOf(reply).ok() ||
+                     absl::StartsWith(reply.text, "NOPERM");
+            }) &&
+        !StatusOf(reply).ok();
+    story_.Expect(
+        Own().grants, is_refused,
+        absl::StrCat(node.name(),
+                     " does not refuse a write without a grant: ", reply.text));
   }
 
   void AwaitWrites(const Node& node) {
+    story_.Expect(
+        Property::kLiveness,
+        Persist(plan_, [&] { return workload_.HaveKeysExpired(node); }),
+        node.name() + " keeps a key long after its TTL");
+    if (!workload_.HasKeysToKeep()) return;
     std::optional<std::string> lost;
     Persist(plan_, [&] {
       return !(lost = workload_.FindLostWrite(node)).has_value();
@@ -162,10 +177,6 @@ class World {
     story_.Expect(Own().durability, !lost.has_value(),
                   absl::StrCat(node.name(), " lacks an acknowledged write: ",
                                lost.value_or("")));
-    story_.Expect(
-        Property::kLiveness,
-        Persist(plan_, [&] { return workload_.HaveKeysExpired(node); }),
-        node.name() + " keeps a key long after its TTL");
   }
 
   void AwaitConvergence() {

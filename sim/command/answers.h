@@ -28,6 +28,8 @@ class Answers {
   // "seed=3", "tape=FILE" or "bytes=FILE".
   const std::string& name() const { return name_; }
 
+  const Tape& tape() const { return tape_; }  // Empty without --tape.
+
   // For one run. Must not outlive this.
   std::unique_ptr<Driver> NewDriver(const RunOptions& options) const;
 

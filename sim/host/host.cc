@@ -172,7 +172,10 @@ void Host::Close(Process& process, int fd) {
 
 void Host::CountCall() {
   Process& process = self();
-  if (process.calls_left > 0 && --process.calls_left == 0) Kill(process);
+  if (process.calls_left > 0 && --process.calls_left == 0) {
+    if (process.loses_power) process.machine.has_power = false;
+    Kill(process);
+  }
   if (process.calls_until_stall > 0 && --process.calls_until_stall == 0)
     Sleep(process.stall);
 }

@@ -37,6 +37,9 @@ T Result(T result) {
   return -1;
 }
 
+// write(2) for a descriptor of a real file.
+ssize_t WriteToFile(Host& host, int fd, const void* bytes, size_t size);
+
 }  // namespace distdb::host
 
 #endif  // DISTDB_SIM_HOST_INTERPOSE_H_

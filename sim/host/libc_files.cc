@@ -64,7 +64,20 @@ void Hang(Host& host, const Time& until) {
     host.Sleep(std::min(until - host.now(), 100 * kMillisecond));
 }
 
+void CountCall() {
+  if (Host::Current() != nullptr) Host::Current()->CountCall();
+}
+
 }  // namespace
+
+ssize_t WriteToFile(Host& host, int fd, const void* bytes, size_t size) {
+  host.CountCall();
+  const off_t offset = lseek(fd, 0, SEEK_CUR);  // It fails for a pipe.
+  const off_t end = offset + static_cast<off_t>(size);
+  if (const int error = offset < 0 ? 0 : CheckRoom(host, fd, end))
+    return Result(error);
+  return DISTDB_REAL(write)(fd, bytes, size);
+}
 
 extern "C" {
 
@@ -98,6 +111,49 @@ char* mkdtemp(char* pattern) noexcept {
   DISTDB_SIMULATED(mkdtemp, pattern);
   DrawName(*host, pattern);
   return mkdir(pattern, 0700) == 0 ? pattern : nullptr;
+}
+
+// A process may die before each change of a name.
+int mkdir(const char* path, mode_t mode) noexcept {
+  CountCall();
+  return DISTDB_REAL(mkdir)(path, mode);
+}
+
+int link(const char* from, const char* to) noexcept {
+  CountCall();
+  return DISTDB_REAL(link)(from, to);
+}
+
+int rename(const char* from, const char* to) noexcept {
+  CountCall();
+  return DISTDB_REAL(rename)(from, to);
+}
+
+int renameat(int from_dir, const char* from, int to_dir,
+             const char* to) noexcept {
+  CountCall();
+  return DISTDB_REAL(renameat)(from_dir, from, to_dir, to);
+}
+
+int renameat2(int from_dir, const char* from, int to_dir, const char* to,
+              unsigned flags) noexcept {
+  CountCall();
+  return DISTDB_REAL(renameat2)(from_dir, from, to_dir, to, flags);
+}
+
+int remove(const char* path) noexcept {
+  CountCall();
+  return DISTDB_REAL(remove)(path);
+}
+
+int unlink(const char* path) noexcept {
+  CountCall();
+  return DISTDB_REAL(unlink)(path);
+}
+
+int unlinkat(int dir, const char* path, int flags) noexcept {
+  CountCall();
+  return DISTDB_REAL(unlinkat)(dir, path, flags);
 }
 
 int isatty(int fd) noexcept {

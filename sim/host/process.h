@@ -84,8 +84,9 @@ struct Process {
   Dice noise;
   std::optional<int> status;
   int pauses = 0;
-  // It is killed at so many more writes or syncs. 0: never.
+  // It is killed at so many more writes, syncs or changes of file names. 0: never.
   int calls_left = 0;
+  bool loses_power = false;  // Then its machine goes silent first.
   // The same for a stall, in which the calling thread sleeps.
   int calls_until_stall = 0;
   Duration stall = 0;
