@@ -35,13 +35,6 @@ void ClientBackend::Submit(Request asked) {
   Command& command = asked.command;
   if (absl::Status open = request_gate_.CheckAny(); !open.ok())
     return Refuse(client, request, std::move(open));
-  if (members_.AwaitsFirstGrant()) {
-    return Refuse(
-        client, request,
-        absl::UnavailableError(
-            "the voters have not yet committed this endpoint's grant, so the "
-            "request was not applied; start them, and try again"));
-  }
   ToLogTime(ExpiriesAhead(), command);
   if (IsWrite(command)) {
     const bool restores = !service::Service::Owns(client) &&

@@ -109,12 +109,12 @@ absl::Status MemberLinks::Start() {
 }
 
 bool MemberLinks::AwaitsFirstGrant() const {
-  if (config_.first_configurations().empty() || local_.is_loading())
-    return false;
+  if (!may_change_ || local_.is_loading()) return false;
   const Members& applied = *local_.replica().replicator().AppliedMembers();
-  return static_cast<int>(applied.number) <
-             config_.first_configurations_size() &&
-         !applied.voters.Contains(self()) && !local_.replica().ServesData();
+  // So far, each configuration has added an endpoint.
+  return applied.grants.has_value() && applied.grants->empty() &&
+         applied.observers.Contains(self()) &&
+         static_cast<int>(applied.number) == applied.observers.size();
 }
 
 void MemberLinks::Bootstrap() {

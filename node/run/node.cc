@@ -489,8 +489,9 @@ void Node::OnRecords(NodeId from, std::vector<std::string> records) {
 
 void Node::OnLinkReport(const LinkReport& report) {
   std::string what = report.what;
-  if (report.problem == LinkProblem::kRefused && members_.AwaitsFirstGrant())
-    what += " (expected until the voters have added this endpoint)";
+  if (report.problem == LinkProblem::kRefused && !local_.is_loading() &&
+      MayMembersChange(config_) && members_.tracker().IsJoining())
+    what += " (expected until the voters have added this node)";
   if (report.left_out > 0)
     absl::StrAppend(&what, " (and ", report.left_out,
                     " more like this suppressed)");
@@ -609,6 +610,11 @@ void Node::Answer(Reply reply) {
   if (tail_.users() != nullptr && reply.status.ok()) {
     tail_.NoteProgress();
     RefreshUsers();
+  }
+  if (absl::IsPermissionDenied(reply.status) && members_.AwaitsFirstGrant()) {
+    reply.status = absl::UnavailableError(
+        "this endpoint's grant is not committed yet, so the request was not "
+        "applied; try again");
   }
   ToWallTime(backend_.ExpiriesAhead(), reply);
   if (reply.client == UserDirectory::kClient) return users_.OnReply(reply);
