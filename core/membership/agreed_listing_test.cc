@@ -23,6 +23,7 @@ TEST(AgreedListingTest, NoFieldOfOneNodeIsBelieved) {
                           [](Listing& it) { it.entry_format = 3; },
                           [](Listing& it) { it.grants.emplace(); },
                           [](Listing& it) { it.lacks_views = true; },
+                          [](Listing& it) { it.is_joining = true; },
                           [](Listing& it) { it.members.erase(2); },
                           [](Listing& it) { it.members[2].key = "own"; },
                           [](Listing& it) { it.members[2].is_learner = true; },
@@ -40,6 +41,10 @@ TEST(AgreedListingTest, NoFieldOfOneNodeIsBelieved) {
 TEST(AgreedListingTest, TheLatestThatIsConfirmedWins) {
   EXPECT_EQ(FindAgreedListing({{1}, {1}, {2}, {2}}), 2u);
   EXPECT_EQ(FindAgreedListing({{1}, {2}, {3}}), std::nullopt);
+}
+
+TEST(AgreedListingTest, TheOnlyNodeThatIsAskedIsBelieved) {
+  EXPECT_EQ(FindAgreedListing(std::vector<Listing>(1)), 0u);
 }
 
 Listing ListingOfVoters(uint32_t number, uint32_t voters) {

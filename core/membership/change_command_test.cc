@@ -76,5 +76,23 @@ TEST(ChangeCommandTest, AWipedNodeConfirmsNoRemovalWhileItReplaysTheLog) {
   }
 }
 
+TEST(ChangeCommandTest, RemovingAnUnknownGrantFails) {
+  ChangeCommand command({.verb = Verb::kGrant, .name = "app"}, "", {}, kSecond);
+  command.HandleListing(ListingWith(1, {"a"}), Time());
+  EXPECT_TRUE(absl::IsNotFound(command.result()));
+}
+
+TEST(ChangeCommandTest, AnUpgradeIsRequestedAgainOnlyIfViewsRunOut) {
+  for (const bool lacks_views : {false, true}) {
+    Listing listing = ListingWith(1, {"a"});
+    listing.entry_format = 3;
+    listing.lacks_views = lacks_views;
+    ChangeCommand command({Verb::kUpgrade, 3}, "", {}, kSecond);
+    while (command.step() == Step::kLook)
+      command.HandleListing(listing, Time());
+    EXPECT_EQ(command.step(), lacks_views ? Step::kRequest : Step::kDone);
+  }
+}
+
 }  // namespace
 }  // namespace distdb::membership

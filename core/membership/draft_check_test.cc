@@ -3,7 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
@@ -94,6 +97,74 @@ TEST_F(DraftCheckTest, AnUpgradeThatShutsAMemberOutNeedsYes) {
   EXPECT_NE(Refusal(request, draft), "");
   EXPECT_EQ(Refusal(request, ListAgain(members_, NodeId(0))), "")
       << "resetting the view counter shuts nobody out";
+}
+
+TEST_F(DraftCheckTest, TheFirstConfigurationChangesNoOtherMachine) {
+  HaveVoters(5);
+  members_.number = agreed_.number = 0;
+  for (void (*const forge)(Members&) : std::vector<void (*)(Members&)>{
+           [](Members& it) { it.listeners.Insert(NodeId(0)); },
+           [](Members& it) { it.machines[NodeId(0)].place = "own:1"; },
+           [](Members& it) { it.machines[NodeId(0)].place = " own:1"; },
+           [](Members& it) { it.gone = {"key 0"}; }}) {
+    Members draft = ListWithout(members_, NodeId(2));
+    forge(draft);
+    EXPECT_TRUE(
+        absl::IsUnavailable(CheckDraft({Verb::kRemove, 3}, draft, agreed_)));
+  }
+}
+
+TEST_F(DraftCheckTest, ADraftIsSignedOnlyForItsOwnRequest) {
+  HaveVoters(5);
+  const Machine machine{"new"};
+  const Grant grant{.prefixes = {"a/"}};
+  const NodeId first(0), sixth(5);
+  const std::vector<std::pair<ChangeRequest, Members>> changes = {
+      {{Verb::kRemove, 3}, ListWithout(members_, NodeId(2))},
+      {{Verb::kAdd, 6, machine},
+       ListWith(members_, sixth, machine, Arrival::kListens)},
+      {{Verb::kObserve, 6, machine},
+       ListWith(members_, sixth, machine, Arrival::kObserves)},
+      {{Verb::kUpgrade, kEntryFormat4},
+       ListWithFormat(members_, first, kEntryFormat4)},
+      {{Verb::kGrant, 0, {}, false, "a", grant},
+       ListWithGrant(members_, first, "a", grant)},
+      {{.verb = Verb::kGrant, .name = "a"},
+       ListWithGrant(members_, first, "a", std::nullopt)}};
+  for (const auto& [request, own] : changes) {
+    for (const auto& [other, draft] : changes)
+      EXPECT_EQ(CheckDraft(request, draft, agreed_).ok(), draft == own);
+    Members later = own;
+    ++later.number;
+    EXPECT_TRUE(absl::IsUnavailable(CheckDraft(request, later, agreed_)));
+  }
+  const auto differs = [&](const ChangeRequest& request, const Members& draft) {
+    return CheckDraft(request, draft, agreed_) == DraftsSomethingElse();
+  };
+  Members removal = changes[0].second;
+  EXPECT_TRUE(differs({Verb::kRemove, 6}, removal));
+  EXPECT_TRUE(differs({Verb::kGrant}, removal));
+  removal.formats[kEntryFormat4] = 9;
+  EXPECT_TRUE(differs({Verb::kUpgrade, kEntryFormat4}, removal));
+  const auto& [add, addition] = changes[1];
+  EXPECT_TRUE(differs({Verb::kReplace, 6, machine}, addition));
+  Members forged = addition;
+  forged.is_new_machine = false;
+  EXPECT_TRUE(differs(add, forged));
+  forged = addition;
+  forged.machines.erase(sixth);
+  EXPECT_TRUE(differs(add, forged));
+  agreed_.lacks_views = true;
+  EXPECT_TRUE(
+      differs({Verb::kUpgrade, kEntryFormat3}, ListAgain(members_, sixth)));
+}
+
+TEST_F(DraftCheckTest, RemovingOneGrantDoesNotChangeAnother) {
+  HaveVoters(4);
+  const Members draft =
+      ListWithGrant(members_, NodeId(0), "own", Grant{.prefixes = {""}});
+  EXPECT_EQ(CheckDraft({.verb = Verb::kGrant, .name = "a"}, draft, agreed_),
+            DraftsSomethingElse());
 }
 
 }  // namespace

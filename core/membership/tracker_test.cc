@@ -232,5 +232,19 @@ TEST(TrackerTest, ALaggingPeerRelaysForNoReplacedMachine) {
       << "it may have lost its disk";
 }
 
+TEST(TrackerTest, AReplacementReplaysItsPredecessorsConfigurationsAsAJoiner) {
+  const Members earlier = ListAgain(Founders(), NodeId(0));
+  const Members joined =
+      With(ListWithout(earlier, NodeId(2)), 3, Arrival::kReplaces);
+  for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
+    Tracker tracker(mode, NodeId(3), RosterToJoin(joined, NodeId(3)), kSecond);
+    tracker.Observe(earlier, earlier, Time());
+    EXPECT_TRUE(tracker.IsJoining());
+    EXPECT_TRUE(tracker.Relink().to_save.empty());
+    EXPECT_EQ(tracker.Accepts(NodeId(2), "key 2"), mode == Mode::kRaft)
+        << "only in raft does it trust the log beyond its files";
+  }
+}
+
 }  // namespace
 }  // namespace distdb::membership

@@ -70,8 +70,13 @@ TEST(AuthTableTest, AFullTableRefusesOnlyWhatWouldGrowIt) {
     table.Apply(grant).IgnoreError();
   }
   EXPECT_TRUE(absl::IsInvalidArgument(table.Apply(grant)));
+  AuthChange add{.kind = kAddUser, .user = "u"};
+  while (add.user.size() < 1'000 && table.Apply(add).ok()) add.user += 'u';
+  EXPECT_EQ(table.Find(add.user), nullptr);
   EXPECT_LE(table.bytes(), AuthTable::kBytesMax);
   EXPECT_TRUE(table.Apply({.kind = kDeleteRole, .role = "r"}).ok());
+  for (add.user.pop_back(); !add.user.empty(); add.user.pop_back())
+    EXPECT_TRUE(table.Apply({.kind = kDeleteUser, .user = add.user}).ok());
   EXPECT_EQ(table.bytes(), 0u);
 }
 
@@ -105,6 +110,63 @@ TEST(KeyRangesTest, CoversARangeExactlyIfItCoversEachKeyInIt) {
     }
     ASSERT_EQ(KeyRanges(granted).Covers(asked.first, asked.second), is_covered)
         << i;
+  }
+}
+
+TEST(AuthTableTest, RefusesInvalidNamesAndPermissions) {
+  using enum AuthChange::Kind;
+  AuthTable table;
+  ASSERT_TRUE(table.Apply({.kind = kAddRole, .role = "r"}).ok());
+  const auto grant = [](std::string key, std::string end, uint8_t rights) {
+    return AuthChange{kGrantPermission, "", "r", "", false, key, end, rights};
+  };
+  const std::string long_name(AuthTable::kNameBytesMax + 1, 'n');
+  for (const AuthChange& change :
+       {grant("", "b", kRightToRead), grant("b", "a", kRightToRead),
+        grant("a", "b", 0), grant("a", "b", kRightToBackUp),
+        grant(std::string(kKeyBytesMax + 1, 'k'), "", kRightToRead),
+        AuthChange{.kind = kAddUser, .user = long_name},
+        AuthChange{.kind = kAddRole}}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(table.Apply(change)));
+  }
+  EXPECT_TRUE(table.Apply(grant("a", "b", kRightToRead)).ok());
+}
+
+TEST(AuthTableTest, ClearingAnEmptyTableIsNoChange) {
+  AuthTable table;
+  table.Clear();
+  EXPECT_EQ(table, AuthTable());
+}
+
+// May read the keys from "a" to before `read_end`, and write those before `write_end`.
+User UserUpTo(const std::string& read_end, const std::string& write_end) {
+  using Spans = std::vector<std::pair<std::string, std::string>>;
+  return {.ranges = User::Ranges{KeyRanges(Spans{{"a", read_end}}),
+                                 KeyRanges(Spans{{"a", write_end}})}};
+}
+
+TEST(UserRightsTest, AccessNeedsTheRightAndEveryKeyOfTheRange) {
+  const User reader{.rights = kRightToRead, .keys = {"a*", "b*z"}};
+  EXPECT_TRUE(MayAccess(&reader, kRightToRead, "a", "b"));
+  EXPECT_FALSE(MayAccess(&reader, kRightToWrite, "a"));
+  EXPECT_TRUE(MayAccess(&reader, kRightToRead, "bz"));
+  EXPECT_FALSE(MayAccess(&reader, kRightToRead, "b", "c"));
+  const User writer = UserUpTo("b", "c");
+  EXPECT_TRUE(MayAccess(&writer, kRightToWrite, "b"));
+  EXPECT_FALSE(MayAccess(&writer, kRightToRead, "b"));
+}
+
+TEST(UserRightsTest, EveryKindOfRestrictionIsALossOfRights) {
+  const std::vector<std::pair<User, User>> wider_and_narrower = {
+      {{}, {.rights = kRightToRead}},
+      {{}, {.may_run_scripts = false}},
+      {{}, {.keys = {"a*"}}},
+      {{}, UserUpTo("c", "c")},
+      {UserUpTo("c", "c"), UserUpTo("b", "c")},
+      {UserUpTo("c", "c"), UserUpTo("c", "b")}};
+  for (const auto& [wider, narrower] : wider_and_narrower) {
+    EXPECT_FALSE(KeepsRights(wider, narrower));
+    EXPECT_TRUE(KeepsRights(narrower, wider));
   }
 }
 

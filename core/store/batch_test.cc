@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "core/little_endian.h"
+#include "core/store/hybrid_clock.h"
 #include "gtest/gtest.h"
 
 namespace distdb {
@@ -238,6 +240,20 @@ TEST(BatchBuilderTest, ChecksThatMutationsAreWithinTheirLimits) {
   EXPECT_DEATH(builder.Add(Put(std::string(kKeyBytesMax + 1, 'k'), "")),
                "within its limits");
   EXPECT_DEATH(builder.Build(Timestamp(1)), "a batch has mutations");
+}
+
+TEST(BatchTest, ATickIsWellFormedOnlyWithinItsLimitsAndAtItsExactSize) {
+  const std::string tick = TickBatch(Timestamp(1), {{{7, 8}}});
+  for (size_t size = 0; size <= tick.size() + 1; ++size)
+    EXPECT_EQ(IsWellFormedTick((tick + "x").substr(0, size)),
+              size == tick.size());
+  EXPECT_FALSE(IsWellFormedTick(TickBatch(kTimestampsEnd, {})));
+  for (const uint32_t leases : {kTickLeasesMax, kTickLeasesMax + 1}) {
+    std::string payload = tick.substr(0, 1 + 8);
+    AppendU32(payload, leases);
+    payload.append(leases * (8 + 8) + 1, '\1');
+    EXPECT_EQ(IsWellFormedTick(payload), leases == kTickLeasesMax);
+  }
 }
 
 }  // namespace

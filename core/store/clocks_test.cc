@@ -1,8 +1,11 @@
 #include "core/store/clocks.h"
 
 #include <cstdint>
+#include <map>
+#include <string>
 #include <vector>
 
+#include "core/fields.h"
 #include "core/store/hybrid_clock.h"
 #include "gtest/gtest.h"
 
@@ -74,6 +77,21 @@ TEST(ClocksTest, WhatNoClockShowsIsNotFollowed) {
   clocks.Hear(NodeId(1), WallTime(-1));
   clocks.Hear(NodeId(2), WallTime(static_cast<int64_t>(kClocksEnd.value())));
   EXPECT_FALSE(clocks.HasMiddle());
+}
+
+TEST(ClocksTest, ASavedStateWithAnImpossibleOffsetIsRefused) {
+  const auto is_read = [](Duration own, Duration peer) {
+    std::string bytes;
+    FieldWriter writer(&bytes);
+    writer(3, kNow, own, std::map<NodeId, Duration>{{NodeId(1), peer}});
+    Clocks clocks(3);
+    return ReadAll(bytes, clocks);
+  };
+  EXPECT_TRUE(is_read(kSecond, -kSecond));
+  for (const Duration offset : {INT64_MIN + 1, INT64_MAX}) {
+    EXPECT_FALSE(is_read(offset, 0));
+    EXPECT_FALSE(is_read(0, offset));
+  }
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "core/store/entry_map.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/store/rank_index.h"
 #include "gtest/gtest.h"
 
 namespace distdb {
@@ -244,6 +246,21 @@ TEST(EntryMapTest, EqualsOneThatWasFilledInAnotherOrder) {
   EXPECT_EQ(MapOf({"a", "b", "c"}), MapOf({"c", "a", "b"}));
   EXPECT_NE(MapOf({"a", "b"}), MapOf({"a", "b", "c"}));
   EXPECT_NE(MapOf({"a", "b"}), MapOf({"a", "c"}));
+}
+
+// Otherwise a queue, whose keys ascend, would leak them.
+TEST(RankIndexTest, DropsBucketsThatBecomeEmpty) {
+  std::vector<std::string> keys;
+  const auto seek = [&](absl::string_view start, size_t steps) {
+    return absl::string_view(std::lower_bound(
+        keys.begin(), keys.end(), start)[static_cast<ptrdiff_t>(steps)]);
+  };
+  RankIndex index;
+  for (int i = 1'000; i < 3'000; ++i)
+    index.Add(keys.emplace_back(std::to_string(i)), seek);
+  ASSERT_NE(index.BucketOf(keys.back()).start, "");
+  for (size_t i = 1; i < keys.size(); ++i) index.Remove(keys[i]);
+  EXPECT_EQ(index.BucketOf(keys.back()).start, "");
 }
 
 }  // namespace

@@ -162,5 +162,16 @@ TEST(ByzantineClockTest, DoesNotMoveTheTimeOfARestartedNode) {
   }
 }
 
+TEST_F(LogClockTest, ReportsNoOffsetUntilItsTimeAndAMajorityAreKnown) {
+  seen_ = At(kHour);
+  hears_ = false;
+  After(0);
+  EXPECT_EQ(clock_.Offset(clocks_), 0);
+  hears_ = true;
+  After(0);
+  EXPECT_EQ(clock_.Offset(clocks_), (kHour - 1'000) * kSecond);
+  EXPECT_EQ(LogClock().Offset(clocks_), 0);
+}
+
 }  // namespace
 }  // namespace distdb

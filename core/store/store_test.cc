@@ -9,6 +9,7 @@
 
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"
+#include "core/store/entry_record.h"
 #include "gtest/gtest.h"
 
 namespace distdb {
@@ -416,6 +417,41 @@ TEST(StoreTest, APageEndsEarlyWhenItHoldsManyBytes) {
   EXPECT_TRUE(more);
   EXPECT_EQ(store.Page(List{.start = "k4"}, more).size(), 2u);
   EXPECT_FALSE(more);
+}
+
+TEST(StoreTest, ARestoredEntryDoesNotReplaceANewerOne) {
+  Store store;
+  Apply(store, Batch(2, 0, 2, {Put("k", "new")}));
+  store.Restore("k", {{Timestamp(1), NodeId(0), Seq(1)}, false, "old"});
+  EXPECT_EQ(Value(store, "k"), "new");
+}
+
+TEST(StoreTest, CountsAKeyUntilItExpires) {
+  Store store;
+  Apply(store,
+        Batch(1, 0, 1, {Put("a", ""), Expiring("b", 5), Expiring("c", 6)}));
+  store.TellTime(5);
+  EXPECT_EQ(store.CountKeys().all, 2u);
+  EXPECT_EQ(store.CountKeys().expiring, 1u);
+}
+
+TEST(StoreTest, AnUnknownLeaseTakesNoVotesAndIsNotRemoved) {
+  Store store;
+  store.RestoreLeaseVotes(7, 1, NodeSet::FirstN(1), "app");
+  EXPECT_EQ(store.leases()->Vote(7, 0, NodeId(0)), 0);
+  store.leases()->Remove(7);
+  EXPECT_TRUE(store.leases()->all().empty());
+}
+
+TEST(StoreDeathTest, AChangeInPlaceDoesNotHideDamageElsewhereInALongValue) {
+  Store store;
+  const Version version{Timestamp(1), NodeId(0), Seq(1), 0};
+  constexpr size_t kSize = 100'000;
+  store.Put("k", version, std::string(kSize, 'v'));
+  const_cast<char&>(store.Peek("k")->value[0]) = 'x';
+  store.Change(
+      "k", version, [](std::string& value) { value += 'v'; }, kSize);
+  EXPECT_DEATH(store.Find("k"), kMemoryHolds);
 }
 
 }  // namespace
