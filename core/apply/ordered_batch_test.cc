@@ -104,6 +104,12 @@ TEST_F(OrderedBatchTest, ALeaseExpiresByTwoVotesOnItsLastRenewal) {
   EXPECT_FALSE(Has("a/lock"));
 }
 
+TEST_F(OrderedBatchTest, AStaleVoteEndsNoLeaseEvenWithAQuorumOfZero) {
+  const uint64_t stale = LeaseKey() - 1;
+  Apply(0, TickBatch(Timestamp(900 * kSecond), {{{1, stale}}, /*quorum=*/0}));
+  EXPECT_TRUE(Has("a/lock"));
+}
+
 TEST_F(OrderedBatchTest, TicksOfAnEarlierConfigurationDoNotCount) {
   const uint64_t renewal = LeaseKey();
   TickAt(0, 900, renewal);

@@ -84,5 +84,19 @@ TEST(PermitsTest, NestedRangeComparesCountTogether) {
       "");
 }
 
+TEST(PermitsTest, TheVerdictBlamesNoGrantThatCoversAllKeys) {
+  const Members roles = Roles();
+  const auto verdict = [&](const etcd::Request& request) {
+    WriteReview review(roles, NodeId(2), kEntryFormat4);
+    review.Add(Transaction{.operations = {etcd::AsOperation(request)}});
+    return std::string(review.Verdict().message());
+  };
+  etcd::Txn txn;
+  txn.compares.assign(kRangeComparesMax + 1, {.keys = {"a", "z"}});
+  EXPECT_EQ(verdict(txn), "etcdserver: too many operations in txn request");
+  EXPECT_EQ(verdict(etcd::EndLeases()),
+            "no member is permitted to propose this request");
+}
+
 }  // namespace
 }  // namespace distdb

@@ -238,5 +238,20 @@ TEST_F(RestoreStepTest, TheRestorerPaysForALeaseUntilAGrantRenewsIt) {
             etcd::IsDenied().why);
 }
 
+TEST_F(RestoreStepTest, OnlyAWellFormedFirstOperationBeginsIt) {
+  const auto malformed = [](Operation operation) {
+    operation.value += "?";
+    return operation;
+  };
+  const Operation begin = Step(Kind::kBegin);
+  EXPECT_EQ(Do({}), "");
+  EXPECT_NE(Do({{OperationKind::kGet, "k"}, begin}), "");
+  EXPECT_NE(Do({malformed(begin)}), "");
+  EXPECT_NE(Do({malformed(etcd::AsOperation(etcd::Put{"other"}))}), "");
+  EXPECT_EQ(Do({{OperationKind::kSet, "k", begin.value}}), "");
+  EXPECT_FALSE(store_.is_restoring());
+  EXPECT_EQ(store_.live_keys(), 1);
+}
+
 }  // namespace
 }  // namespace distdb

@@ -99,5 +99,31 @@ TEST_F(LocksTest, ALatePutDoesNotReleaseTheLockOfARetry) {
   EXPECT_THAT(Owners(Ask(Acquire{"l", 11})), IsEmpty());
 }
 
+TEST_F(LocksTest, AWaiterWhoseKeyWasRecreatedDoesNotPassTheQueue) {
+  Ask(Acquire{"l", 10});
+  const StreamId recreated = Ask(Acquire{"l", 11});
+  const StreamId next = Ask(Acquire{"l", 12});
+  Ask(etcd::DeleteRange{{"l/b", ""}});
+  Ask(etcd::Put{"l/b", "", 11});
+  Ask(etcd::LeaseRevoke{10});
+  EXPECT_EQ(errors_[recreated].message(), "mutex: session is expired");
+  EXPECT_THAT(Owners(next), ElementsAre("l/c"));
+}
+
+TEST_F(LocksTest, TheLastWaiterOwnsItOnceThoughOneStepHasSeveralChanges) {
+  Ask(Acquire{"l", 10});
+  const StreamId waiter = Ask(Acquire{"l", 11});
+  Do(etcd::LeaseRevoke{10});
+  Ask(etcd::Put{"l/c", "", 12});
+  EXPECT_THAT(Owners(waiter), ElementsAre("l/b"));
+}
+
+TEST_F(LocksTest, AWaiterIsPermittedWhileItsUserMayWriteTheQueue) {
+  Ask(Acquire{"l", 10});
+  const StreamId waiter = Ask(Acquire{"l", 11});
+  EXPECT_TRUE(service_.IsStillPermitted(waiter, {.keys = {"l*"}}));
+  EXPECT_FALSE(service_.IsStillPermitted(waiter, {.rights = kRightToRead}));
+}
+
 }  // namespace
 }  // namespace distdb::service

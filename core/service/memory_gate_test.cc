@@ -247,5 +247,32 @@ TEST_F(FullStoreTest, TheDefaultRetentionFollowsTheLeastMemoryThatCounts) {
   EXPECT_EQ(store_.history()->BytesMax(), 32 * kMiB);
 }
 
+TEST_F(FullStoreTest, AnOperatorsRetentionStays) {
+  constexpr uint64_t kMiB = HistoryRetention::kBytesMin;
+  Apply(etcd::Retain{.bytes = kMiB});
+  Apply(etcd::Put{"k", std::string(kMiB / 2, 'v')});
+  gate_.SetMax(64 * kMiB);
+  EXPECT_FALSE(gate_.DefaultRetention(UINT64_MAX).has_value());
+}
+
+TEST_F(FullStoreTest, WithoutAHistoryThereIsNothingToPropose) {
+  EXPECT_FALSE(gate_.Relief(kLarge).has_value());
+  EXPECT_FALSE(gate_.DefaultRetention(UINT64_MAX).has_value());
+}
+
+TEST_F(FullStoreTest, OnlyTheNumberOfASetRangeReservesMemory) {
+  gate_.NoteTaken(ClientId(1), RequestId(1), Put(1));
+  gate_.NoteTaken(
+      ClientId(1), RequestId(2),
+      Do({.kind = OperationKind::kIncrement, .key = "k", .number = kLarge}));
+  EXPECT_TRUE(gate_.Admits(Put(kLarge / 2), 0));
+}
+
+TEST(MemoryGateTest, AMalformedRequestAddsNothing) {
+  Operation put = etcd::AsOperation(etcd::Put{"k", "v"});
+  put.value += "?";
+  EXPECT_EQ(BytesAdded(Do(put)), 0u);
+}
+
 }  // namespace
 }  // namespace distdb

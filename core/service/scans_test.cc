@@ -144,5 +144,44 @@ TEST_F(ScansTest, AStalledListHoldsUpNoOther) {
   EXPECT_TRUE(service_.IsIdle());
 }
 
+TEST_F(ScansTest, AListPausesWhileTheNodeHasNoRoom) {
+  BeginList();
+  has_room_ = false;
+  slow_.clear();
+  Pass(kSecond);
+  EXPECT_EQ(responses_[kStream].size(), 1u);
+  has_room_ = true;
+  EXPECT_TRUE(Resume().IsLast());
+}
+
+TEST_F(ScansTest, ASliceWithoutMatchesSendsNoPart) {
+  for (int i = 0; i < 10; ++i)
+    Do(etcd::Put{absl::StrCat(std::string(60'000, 'x'), i)});
+  const auto last = static_cast<int64_t>(Do(etcd::Put{"y"}).revision);
+  const Read read{{.keys = {"x", "z"}, .min_mod_revision = last}};
+  EXPECT_EQ(responses_[Ask(read)].size(), 1u);
+}
+
+TEST_F(ScansTest, AHashCoversTheLastSlice) {
+  const auto hash = [this] {
+    return std::get<KvHash>(responses_[Ask(HashKv())].at(0).is).hash;
+  };
+  const uint32_t before = hash();
+  Do(etcd::Put{"z"});
+  EXPECT_NE(hash(), before);
+}
+
+TEST_F(ScansTest, AHashFailsIfTheStoreIsReplacedByOneWithoutItsRevision) {
+  for (const bool has_history : {true, false}) {
+    Do(etcd::Put{"z"});
+    service_.Handle(++last_stream_, {}, HashKv());
+    for (const auto& command : service_.TakeCommands()) Commit(command);
+    store_ = Store();
+    if (has_history) Do(etcd::BeginAtOne());
+    Pass();
+    EXPECT_TRUE(absl::IsUnavailable(errors_[last_stream_]));
+  }
+}
+
 }  // namespace
 }  // namespace distdb::service

@@ -4,8 +4,10 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "core/service/permissions.h"
 #include "core/service/test_util.h"
 
 namespace distdb::service {
@@ -197,6 +199,21 @@ TEST_F(ServiceTest, ASerializableReadNeedsNoLeaderBeforeTheHistoryBegins) {
   EXPECT_EQ(store_.history(), nullptr);
 }
 
+TEST_F(ServiceTest, AllOtherReadsNeedTheHistory) {
+  enum { kLinearizable, kBegun, kLeader, kNoData, kEmpty, kFiltered, kCases };
+  for (int is = 0; is < kCases; ++is) {
+    store_ = Store();
+    if (is != kEmpty) store_.Put("a", NextVersion(), "by Redis");
+    if (is == kBegun) Do(etcd::Begin());
+    has_leader_ = is == kLeader;
+    has_data_ = is != kNoData;
+    const Read read{{.keys = {"a"}, .min_mod_revision = is == kFiltered},
+                    is != kLinearizable};
+    EXPECT_EQ(responses_[Ask(read)].size(), 1u) << is;
+    EXPECT_NE(store_.history(), nullptr) << is;
+  }
+}
+
 TEST_F(ServiceTest, TheOperatorMayRepeatOnlyACompactionForMemory) {
   Do(etcd::Put{"a"});
   const auto deleted =
@@ -207,6 +224,112 @@ TEST_F(ServiceTest, TheOperatorMayRepeatOnlyACompactionForMemory) {
   EXPECT_EQ(responses_[Ask(etcd::Compact{deleted})].size(), 1u);
   EXPECT_EQ(responses_[Ask(etcd::Compact{deleted + 1})].size(), 1u);
   EXPECT_FALSE(errors_[Ask(etcd::Compact{deleted - 1})].ok());
+}
+
+TEST_F(ServiceTest, ProbesOneAtATimeWhileAClientWaitsAndALeaderIsKnown) {
+  const auto probes = [this] {
+    Stall(2);
+    return service_.TakeCommands().size();
+  };
+  EXPECT_EQ(probes(), 0u);
+  service_.KeepProbing();
+  has_log_ = false;
+  EXPECT_EQ(probes(), 0u);
+  has_leader_ = false;
+  EXPECT_FALSE(service_.LacksLeader()) << "a mode without a log needs none";
+  has_log_ = true;
+  EXPECT_EQ(probes(), 0u);
+  has_leader_ = true;
+  EXPECT_EQ(probes(), 1u);
+}
+
+TEST_F(ServiceTest, RefusesTransactionsThatWriteAKeyTwiceOrAreTooLong) {
+  using Branch = std::vector<etcd::Operation>;
+  const auto nest = [](const Branch& success, const Branch& failure = {}) {
+    return etcd::Operation{etcd::Txn{{}, success, failure}};
+  };
+  const etcd::Operation put{etcd::Put{"a"}};
+  const etcd::Operation remove{etcd::DeleteRange{{"a", "b"}}};
+  const Branch most(127, {etcd::Range{{"a"}}});
+  const Branch all(128, most[0]);
+  const std::pair<Branch, bool> table[] = {
+      {{nest({put}, {put})}, true},
+      {{nest({put, put})}, false},
+      {{nest({}, {put, put})}, false},
+      {{nest({put}), nest({put})}, false},
+      {{remove, nest({put})}, false},
+      {{remove, nest({}, {put})}, false},
+      {{nest({put}), nest({remove})}, false},
+      {all, true},
+      {{nest(most, most)}, true},
+      {{nest(all)}, false},
+      {{nest({}, {nest(most)})}, false},
+  };
+  for (const auto& row : table) {
+    EXPECT_EQ(
+        errors_[Ask(Transact{{.success = row.first}})].code(),
+        row.second ? absl::StatusCode::kOk : absl::StatusCode::kInvalidArgument)
+        << "row " << &row - table;
+  }
+}
+
+TEST_F(ServiceTest, RefusesARequestThatIsTooLarge) {
+  const etcd::Put put{"a", std::string(Options().request_bytes_max, 'x')};
+  EXPECT_EQ(errors_[Ask(put)].message(), "etcdserver: request is too large");
+}
+
+TEST_F(ServiceTest, AMalformedResultIsAnInternalError) {
+  for (const size_t results : {0, 1}) {
+    service_.Handle(++last_stream_, {}, etcd::Put{"a"});
+    service_.OnReply({.request = service_.TakeCommands().at(0).request,
+                      .results = std::vector<Result>(results)});
+    EXPECT_TRUE(absl::IsInternal(errors_[last_stream_]));
+  }
+}
+
+TEST_F(ServiceTest, TimeToLiveHidesAKeyThatIsAttachedDuringItsBarrier) {
+  const User user{.keys = {"a*"}};
+  Do(etcd::LeaseGrant{7, 60});
+  service_.Handle(1, {&user}, TimeToLive{7, /*keys=*/true});
+  Do(etcd::Put{"secret", "", 7});
+  Pass();
+  EXPECT_EQ(errors_[1], PermissionDenied());
+}
+
+TEST_F(ServiceTest, AUserMayReadOnlyItsOwnAccountAndRoles) {
+  using enum AuthChange::Kind;
+  using enum ReadAuth::What;
+  Do(etcd::ChangeAuth{{{kAddUser, "root"},
+                       {kGrantRole, "root", "root"},
+                       {kAddUser, "ann"},
+                       {kAddRole, "", "own"},
+                       {kGrantRole, "ann", "own"}}});
+  EXPECT_EQ(errors_[Ask(ReadAuth{kUser, "bob"})], NoSuchUser());
+  Do(etcd::ChangeAuth{{{kEnable}}});
+  const User namesake{.name = "ann", .rights = kRightToRead};
+  // Ann, a user of a configuration file with her name, and a client without credentials.
+  const std::pair<Request, std::string> table[] = {
+      {ReadAuth{kStatus}, "AFN"},    {CancelWatch(), "AFN"},
+      {RequestProgress(), "AFN"},    {ReadAuth{kUser, "ann"}, "A"},
+      {ReadAuth{kUser, "root"}, ""}, {ReadAuth{kRole, "own"}, "A"},
+      {ReadAuth{kRole, "root"}, ""}, {ReadAuth{kRoles, "own"}, ""},
+  };
+  for (const auto& row : table) {
+    std::string permitted;
+    if (Authorize({"ann"}, row.first, store_).ok()) permitted += "A";
+    if (Permits(&namesake, row.first, store_)) permitted += "F";
+    if (Authorize({}, row.first, store_).ok()) permitted += "N";
+    EXPECT_EQ(permitted, row.second) << "row " << &row - table;
+  }
+}
+
+TEST_F(ServiceTest, UsersAreNotReplicatedUnderGrantsOrWithoutALog) {
+  for (const bool has_grants : {true, false}) {
+    has_log_ = has_grants_ = has_grants;
+    EXPECT_TRUE(absl::IsUnimplemented(errors_[Ask(ReadAuth())]));
+    service_.Handle(++last_stream_, {.account = {"root"}}, etcd::Put{"a"});
+    EXPECT_EQ(errors_[last_stream_], PermissionDenied());
+  }
 }
 
 }  // namespace

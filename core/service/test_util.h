@@ -26,11 +26,12 @@ class TestNode : public Host {
   uint64_t Random() override { return 2 * ++drawn_; }
   const Store& store() const override { return store_; }
   int64_t LogTime() const override { return 0; }
-  bool HasLog() const override { return true; }
+  bool HasLog() const override { return has_log_; }
   bool MayKeepHistory() const override { return may_keep_history_; }
   uint32_t FirstFormat() const override { return format_; }
   uint32_t Format() const override { return format_; }
-  bool HasData() const override { return true; }
+  bool HasData() const override { return has_data_; }
+  bool HasGrants() const override { return has_grants_; }
   bool HasLeader() const override { return has_leader_; }
   void Respond(StreamId stream, Response response) override {
     responses_[stream].push_back(std::move(response));
@@ -41,7 +42,7 @@ class TestNode : public Host {
   size_t Unread(StreamId stream) const override {
     return slow_.contains(stream) ? SIZE_MAX : 0;
   }
-  bool HasRoom() const override { return true; }
+  bool HasRoom() const override { return has_room_; }
 
  protected:
   Version NextVersion() {
@@ -85,7 +86,11 @@ class TestNode : public Host {
   Store store_;
   bool may_keep_history_ = true;
   uint32_t format_ = kLatestEntryFormat;
+  bool has_log_ = true;
+  bool has_data_ = true;
+  bool has_grants_ = false;
   bool has_leader_ = true;
+  bool has_room_ = true;
   std::set<StreamId> slow_;
   std::map<StreamId, std::vector<Response>> responses_;
   std::map<StreamId, absl::Status> errors_;

@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/service/test_util.h"
+#include "core/store/batch.h"
 #include "core/store/entry_record.h"
 
 namespace distdb::service {
@@ -388,6 +389,80 @@ TEST_F(WatchesTest,
   EXPECT_LT(responses_[1].size(), 2 * kWatches);
   for (int i = 0; i < 5; ++i) service_.Tick();
   EXPECT_EQ(responses_[1].size(), 2 * kWatches);
+}
+
+TEST_F(WatchesTest, ResumingAWideWatchDoesNotVisitItsUnchangedKeys) {
+  for (int i = 0; i < 10'000; ++i) Put(absl::StrCat("k", i), "v");
+  for (int i = 0; i < 10; ++i) Watch(1, "k", "l", now());
+  service_.Tick();
+  EXPECT_EQ(responses_[1].size(), 20u);
+}
+
+TEST_F(WatchesTest, ABacklogComesInBoundedResponses) {
+  const int64_t start = now() + 1;
+  for (Revision i = 0; i <= Watches::kRevisionsMax; ++i) Put("a", "");
+  Watch(1, "a", "", start);
+  Run();
+  EXPECT_EQ(At(1, 1).events.size(), Watches::kRevisionsMax);
+  EXPECT_EQ(At(1, 2).events.size(), 1u);
+}
+
+TEST_F(WatchesTest, ABacklogIsCancelledWhenTheNodeDropsItsState) {
+  Put("a", "1");
+  const int64_t start = now();
+  Watch(1, "a", "", start);
+  store_ = Store();
+  Pass();
+  EXPECT_TRUE(At(1, 1).canceled);
+  EXPECT_EQ(At(1, 1).compact_revision, static_cast<Revision>(start + 1));
+}
+
+TEST_F(WatchesTest, PeriodicProgressGoesOnlyToIdleSyncedWatchesThatAsk) {
+  // The backlog of stream 1 fills the first tick, so that of stream 2 waits.
+  Put("b", std::string(Watches::kSliceBytes, 'x'));
+  for (const StreamId stream : {1, 2})
+    Create(stream,
+           {.keys = {"b"}, .start_revision = now(), .progress_notify = true});
+  for (const StreamId stream : {3, 4, 5})
+    Create(stream, {.keys = {"a"}, .progress_notify = stream != 3});
+  slow_.insert(4);
+  Pass(kSecond);
+  std::vector<StreamId> notified;
+  for (StreamId stream = 1; stream <= 5; ++stream) {
+    for (const std::string& said : Said(stream))
+      if (said == "progress") notified.push_back(stream);
+  }
+  EXPECT_THAT(notified, ElementsAre(5));
+}
+
+TEST_F(WatchesTest, AnIdIsUniqueAndKnownOnlyWithinItsStream) {
+  for (int i = 0; i < 2; ++i) Create(1, {.keys = {"a"}, .id = 7});
+  EXPECT_THAT(At(1, 1).reason.message(), HasSubstr("duplicate watch ID"));
+  service_.Handle(2, {}, CancelWatch{7});
+  EXPECT_THAT(Said(2), IsEmpty());
+  EXPECT_EQ(responses_[1].size(), 2u);
+}
+
+TEST_F(WatchesTest, TheirNumberIsBounded) {
+  Watches watches(this, kSecond);
+  for (size_t i = 0; i <= Watches::kWatchesMax; ++i) {
+    responses_[1].clear();
+    watches.Create(1, {.keys = {std::to_string(i)}});
+  }
+  EXPECT_THAT(At(1, 0).reason.message(), HasSubstr("too many watches"));
+}
+
+TEST_F(PlainWatchesTest, OnlyFlushAllCancelsThem) {
+  Watch(1, "a");
+  for (const auto kind : {OperationKind::kGet, OperationKind::kFlush}) {
+    BatchBuilder batch;
+    batch.Add(Transaction{.operations = {{kind}}});
+    service_.OnDelivered({.payload = Payload(batch.Build(Timestamp(0))),
+                          .position = ++position_},
+                         {});
+    EXPECT_EQ(At(1, responses_[1].size() - 1).canceled,
+              kind == OperationKind::kFlush);
+  }
 }
 
 }  // namespace

@@ -1,0 +1,101 @@
+#include "core/service/plain_calls.h"
+
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/service/plain_reader.h"
+#include "core/service/test_util.h"
+
+namespace distdb::service {
+namespace {
+
+class PlainCallsTest : public ::testing::Test, public TestNode {
+ protected:
+  PlainCallsTest() { may_keep_history_ = false; }
+
+  // The replica answers each command with `status`, and executes no transaction.
+  absl::Status ErrorOf(Request request, const absl::Status& status = {}) {
+    service_.Handle(++last_stream_, {}, std::move(request));
+    for (int i = 0; i < PlainCalls::kAttemptsMax; ++i) {
+      for (const auto& command : service_.TakeCommands())
+        service_.OnReply({.request = command.request, .status = status});
+    }
+    return errors_[last_stream_];
+  }
+  void Fill(size_t keys) {
+    for (size_t i = 0; i < keys; ++i)
+      store_.Put(std::to_string(1'000'000 + i), NextVersion(), "");
+  }
+
+  const etcd::KeyRange all_{"0", "z"};
+  PlainReader reader_{&store_, /*has_log=*/true};
+};
+
+TEST_F(PlainCallsTest, AWriteFailsWithTheReplicaOrAfterTooManyConflicts) {
+  EXPECT_EQ(ErrorOf(etcd::Put{"a"}, NoSpace()), NoSpace());
+  EXPECT_TRUE(absl::IsAborted(ErrorOf(etcd::Put{.key = "a", .prev_kv = true})));
+}
+
+TEST_F(PlainCallsTest, RefusesAResponseThatIsTooLarge) {
+  for (const char* key : {"a", "b"})
+    store_.Put(key, NextVersion(),
+               std::string(PlainReader::kBytesMax / 2, 'x'));
+  EXPECT_TRUE(absl::IsInvalidArgument(ErrorOf(Read{{all_}})));
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      ErrorOf(Transact{{.success = {{etcd::Range{all_}}}}})));
+  EXPECT_TRUE(absl::IsInvalidArgument(ErrorOf(etcd::DeleteRange{all_, true})));
+}
+
+TEST_F(PlainCallsTest, NamesTheFirstFieldThatItDoesNotSupport) {
+  const Read read{{.keys = all_, .revision = 1, .min_mod_revision = 1}};
+  EXPECT_EQ(ErrorOf(read).message().find("`revision`"), 0u);
+}
+
+TEST_F(PlainCallsTest, ANodeWithoutItsDataServesNothing) {
+  has_data_ = false;
+  EXPECT_TRUE(
+      absl::IsUnavailable(ErrorOf(Read{{all_}, /*serializable=*/true})));
+}
+
+TEST_F(PlainCallsTest, AModeWithoutALogHasNoRevision) {
+  has_log_ = false;
+  service_.OnDelivered({.position = 5}, {});
+  EXPECT_EQ(service_.revision(), 0u);
+}
+
+TEST_F(PlainCallsTest, SkipsExpiredKeysAndSortsBeforeItLimits) {
+  store_.Put("a", NextVersion(), "0", /*expires_at=*/1);
+  store_.Put("b", NextVersion(), "2");
+  store_.Put("c", NextVersion(), "1");
+  store_.TellTime(2);
+  const etcd::Range least{
+      .keys = all_, .limit = 1, .target = etcd::SortTarget::kValue};
+  EXPECT_EQ(reader_.Range(least)->kvs.at(0).key, "c");
+  EXPECT_EQ(*reader_.Keys(all_), (std::vector<std::string>{"b", "c"}));
+}
+
+TEST_F(PlainCallsTest, KeysBeyondAPageDoNotCountTowardsTheLimit) {
+  Fill(PlainReader::kKeysMax / 100);
+  for (int i = 0; i <= 100; ++i)
+    ASSERT_TRUE(reader_.Range({.keys = all_, .limit = 1}).ok());
+}
+
+TEST_F(PlainCallsTest, AHugeRangeIsCountedInSlicesAndNotDeleted) {
+  Fill(PlainReader::kKeysMax + 1);
+  etcd::KeyRange rest = all_;
+  int64_t count = 0;
+  EXPECT_FALSE(reader_.Count(rest, count));
+  EXPECT_TRUE(reader_.Count(rest, count));
+  EXPECT_EQ(static_cast<size_t>(count), store_.live_keys());
+  EXPECT_TRUE(absl::IsInvalidArgument(ErrorOf(etcd::DeleteRange{all_})));
+}
+
+}  // namespace
+}  // namespace distdb::service
