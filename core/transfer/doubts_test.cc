@@ -173,5 +173,15 @@ TEST(DoubtsTest, AfterACrashAllKeysAre) {
   EXPECT_TRUE(doubts.empty());
 }
 
+TEST(DoubtsTest, WhatThisNodeHasAnsweredStandsForNoPeer) {
+  Doubts doubts(kProof, 10'000);
+  doubts.Add(AboutKey("k", 9));
+  doubts.Add({"k", {{kAnswered, VersionOf(7)}, {NodeId(1), VersionOf(7)}}});
+  Store store;
+  store.Restore("k", {.version = VersionOf(7), .value = "v"});
+  doubts.ReviewAll(store);
+  EXPECT_TRUE(doubts.IsAbout("k"));
+}
+
 }  // namespace
 }  // namespace distdb::transfer

@@ -219,5 +219,22 @@ TEST(VerdictTest, KeysOutsideOfTheRangeMeanNothing) {
   EXPECT_EQ(Taken(verdict, "d"), "");
 }
 
+TEST(VerdictTest, AnAnswerSaysNothingOfKeysBehindItsEnd) {
+  Case test;
+  test.Add().last = "a";
+  test.Add().entries.Restore("b", Written(2, "v"));
+  EXPECT_EQ(test.Decide().last, "a");
+  EXPECT_TRUE(test.Decide().is_settled);
+  test.Add();
+  EXPECT_FALSE(test.Decide().is_settled);
+}
+
+TEST(VerdictTest, PeersInDoubtProveNoEntryWrong) {
+  Case test;
+  test.own.Restore("k", Written(3, "v"));
+  for (int i = 0; i < 2; ++i) test.Add().doubtful.Restore("k", Written(7, ""));
+  EXPECT_TRUE(FindWrong(test.own, kFloor, {}, test.claims, kProof).empty());
+}
+
 }  // namespace
 }  // namespace distdb::transfer
