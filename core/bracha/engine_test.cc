@@ -75,16 +75,18 @@ TEST(EngineTest, NodesLearnOfEachOthersReleaseThoughTheirFirstWordsAreLost) {
 }
 
 TEST(EngineTest, ComesToRestWhenAllHaveAll) {
-  Cluster cluster(4);
-  cluster.Put(1, "k", "v");
-  cluster.Run(60 * kSecond);
-  int sent = 0;
-  cluster.DropWhere([&sent](const InFlight&) {
-    ++sent;
-    return false;
-  });
-  cluster.Run(600 * kSecond);
-  EXPECT_EQ(sent, 0);
+  for (const int n : {4, 7}) {
+    Cluster cluster(n);
+    cluster.Put(1, "k", "v");
+    cluster.Run(60 * kSecond);
+    int sent = 0;
+    cluster.DropWhere([&sent](const InFlight&) {
+      ++sent;
+      return false;
+    });
+    cluster.Run(600 * kSecond);
+    EXPECT_EQ(sent, 0) << n << " nodes";
+  }
 }
 
 TEST(EngineTest, WritesOfOneTurnShareAnInstance) {

@@ -111,6 +111,23 @@ TEST_F(OldPayloadTest, StaysWhereItIsIfItCannotBeRead) {
   EXPECT_EQ(engine->Kept(kIdle).token, Token(1));
 }
 
+TEST_F(OldPayloadTest, WaitsForAFullDiskAndForTheRecordsOfASnapshot) {
+  Effects effects;
+  std::unique_ptr<Engine> engine = Start(records_);
+  engine->WriteNote(Payload(), effects);
+  engine->HandlePersistFailed(Token(6), effects);
+  engine->HandlePersisted(Token(5), effects);
+  EXPECT_TRUE(effects.load.empty()) << "the disk is full";
+  engine = Start(records_);
+  engine->HandleLoadFailed(Token(0), effects);
+  engine->HandlePersisted(Token(5), effects);
+  EXPECT_TRUE(effects.load.empty()) << "a header is on its way";
+  engine->HandlePersistFailed(Token(6), effects);
+  engine->HandleTick(Time(kSecond), effects);
+  engine->HandlePersisted(Token(7), effects);
+  EXPECT_TRUE(effects.load.empty()) << "the snapshot makes room";
+}
+
 TEST_F(OldPayloadTest, IsFoundWhereItWasWrittenLast) {
   EXPECT_EQ(FoundIn(records_), Token(1));
   Add(RecordKind::kSnapshotEcho, kIdle, records_[0].payload);

@@ -1,6 +1,7 @@
 #include "core/bracha/stream.h"
 
 #include <string>
+#include <tuple>
 
 #include "core/config.h"
 #include "core/fields.h"
@@ -65,6 +66,26 @@ TEST(StreamTest, WhatIsReadBackHasItsOpenSlotsWhereTheyWere) {
     ASSERT_TRUE(reader.ok());
     EXPECT_EQ(read.low(), stream.low());
     ExpectMarked(read);
+  }
+}
+
+TEST(StreamTest, FieldsThatDoNotFitTogetherAreUnsound) {
+  for (int damage = 0; damage <= 5; ++damage) {
+    StreamTotals totals;
+    Stream stream(kWindow, &totals);
+    Deliver(stream);
+    auto vote = [](auto&, auto& echoed, auto&...) { echoed = 0; };
+    // By their places in Stream::Fields.
+    auto edit = [&](auto&&... all) {
+      const auto fields = std::tie(all...);
+      if (damage == 1) std::get<9>(fields).emplace_back();  // archive_
+      if (damage == 2) std::get<12>(fields) = Seq(100);     // next_
+      if (damage == 3) ++std::get<15>(fields);              // memory_bytes_
+      if (damage == 4) ++std::get<18>(fields);              // kept_
+    };
+    stream.Fields(edit);
+    if (damage == 5) stream.At(stream.low()).instance.Fields(vote);
+    EXPECT_EQ(stream.IsSound(), damage == 0) << damage;
   }
 }
 

@@ -160,5 +160,15 @@ TEST(FloorsTest, WhereNoneIsGoodItTriesOneAfterTheOther) {
   EXPECT_EQ(tried.size(), 5u) << "all of it, and each stream by itself";
 }
 
+TEST(FloorsTest, WherePeersForgetDeletedKeysWholeFloorsComeFirst) {
+  const Config config = ConfigOf(kSecond);
+  const Floor all = Of({9, 9, 9, 9});
+  const Told told({all, all, all});
+  Floors floors(config, kProof);
+  floors.Begin(/*checks=*/false, told);
+  floors.Change(told);
+  EXPECT_EQ(floors.Get(told), all);
+}
+
 }  // namespace
 }  // namespace distdb::transfer

@@ -23,6 +23,7 @@ struct Case {
   Store own;
   std::vector<PeerClaim> claims;
   Patience patience = Patience::kAsksOn;
+  int proof = kProof;
 
   PeerClaim& Add() {
     PeerClaim& claim = claims.emplace_back();
@@ -32,7 +33,7 @@ struct Case {
   RangeVerdict Decide(const Range& range = {}) const {
     std::vector<const PeerClaim*> all;
     for (const PeerClaim& claim : claims) all.push_back(&claim);
-    return Judge(own, kFloor, range, all, kProof, patience);
+    return Judge(own, kFloor, range, all, proof, patience);
   }
 };
 
@@ -227,6 +228,19 @@ TEST(VerdictTest, AnAnswerSaysNothingOfKeysBehindItsEnd) {
   EXPECT_TRUE(test.Decide().is_settled);
   test.Add();
   EXPECT_FALSE(test.Decide().is_settled);
+}
+
+TEST(VerdictTest, AKeyThatIsGoneGetsTheTombstoneThatMostHave) {
+  Case test{.proof = 3};
+  test.own.Restore("k", Written(3, "old"));
+  const Entry live = Written(9, "invented");
+  const Entry most = TombstoneOf(Written(5, ""));
+  for (const Entry& entry : {live, live, most, most, TombstoneOf(live)}) {
+    test.Add().entries.Restore("k", entry);
+  }
+  Store lacking;
+  ASSERT_TRUE(DecodeEntries(test.Decide().lacking, lacking).ok());
+  EXPECT_TRUE(*lacking.entries().Find("k") == most);
 }
 
 TEST(VerdictTest, PeersInDoubtProveNoEntryWrong) {

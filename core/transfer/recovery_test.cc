@@ -171,6 +171,15 @@ TEST_F(RecoveryPartsTest, APeerThatHasUsedUpItsShareWaitsForAnswers) {
   EXPECT_TRUE(IsServed(With(Question{.floor = Floor(4)}, Seq(2))));
 }
 
+TEST_F(RecoveryPartsTest, OnlyBrachaWithPeersAndTransfersHasAHorizon) {
+  std::vector<Config> configs(3, config_);
+  configs[0].mode = Mode::kBroadcast;
+  configs[1].nodes = 1;
+  configs[2].bracha.transfers = false;
+  for (const Config& config : configs)
+    EXPECT_EQ(TombstoneHorizon(config).NextDeadline(), kNever);
+}
+
 TEST_F(RecoveryPartsTest,
        ANodeThatLacksDataNeitherPromisesNorForgetsNorScrubs) {
   for (const uint64_t seq : {1, 2, 3})
@@ -198,6 +207,21 @@ TEST_F(RecoveryPartsTest,
   EXPECT_EQ(store_.entries().size(), 1u);
 }
 
+TEST_F(RecoveryPartsTest, ATransferBeginsOnlyOnceAStreamStandsStill) {
+  transfer_.HandlePeerUp(NodeId(1), effects_);
+  told_[1] = Seq(1'000);
+  for (int i = 0; i < 5; ++i) {
+    ++own_[1];
+    transfer_.NoteLag(now_, *this);
+    EXPECT_FALSE(transfer_.HasYetToBegin());
+    TickTransfer(1);
+  }
+  EXPECT_TRUE(effects_.send.empty());
+  TickTransfer(3);
+  EXPECT_TRUE(transfer_.IsTakingOver());
+  for (const Envelope& sent : effects_.send) EXPECT_FALSE(sent.to.empty());
+}
+
 TEST_F(RecoveryPartsTest, ATransferKeepsWhatIsProvenForASlowSnapshot) {
   told_[1] = Seq(9);
   transfer_.NoteLag(now_, *this);
@@ -213,6 +237,14 @@ TEST_F(RecoveryPartsTest, ATransferKeepsWhatIsProvenForASlowSnapshot) {
   EXPECT_EQ(transfer_.named(), Timestamp(50)) << "the clock follows no other";
   TickTransfer(6);
   EXPECT_TRUE(transfer_.NextRun().has_value());
+}
+
+TEST_F(RecoveryPartsTest, AKeyInDoubtIsAskedAboutWithoutASkip) {
+  transfer_.DoubtUntil("k", At(Timestamp(1), 1).version, store_);
+  TickTransfer(3);
+  ASSERT_FALSE(effects_.send.empty());
+  Answer({}, {});
+  EXPECT_FALSE(skips_);
 }
 
 TEST_F(RecoveryPartsTest, MalformedAndStaleRecollectionsAreNoAnswers) {
