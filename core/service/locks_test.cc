@@ -67,6 +67,23 @@ TEST_F(LocksTest, ALateWithdrawalDoesNotReleaseTheLockOfARetry) {
   EXPECT_THAT(Owners(Ask(Acquire{"l", 12})), IsEmpty());
 }
 
+TEST_F(LocksTest, ANodeThatDiscardsItsStateEndsEachCallAndServesAgain) {
+  Ask(Acquire{"l", 10});
+  const StreamId waiter = Ask(Acquire{"l", 11});
+  const StreamId watch = Ask(CreateWatch{.keys = {"k", ""}});
+  constexpr StreamId kRead = 1'000;
+  service_.Handle(kRead, {}, Read{.range = {.keys = {"k", ""}}});
+  const std::vector<distdb::Request> barrier = service_.TakeCommands();
+  store_ = Store();
+  service_.OnStateTransfer();
+  Commit(barrier.at(0));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(errors_[waiter]));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(errors_[kRead]));
+  EXPECT_TRUE(std::get<WatchUpdate>(responses_[watch].back().is).canceled);
+  Ask(etcd::LeaseGrant{12, 60});
+  EXPECT_THAT(Owners(Ask(Acquire{"l", 12})), ElementsAre("l/c"));
+}
+
 TEST_F(LocksTest, AnObserverSeesEachLeaderAndEachValue) {
   EXPECT_EQ(errors_[Ask(FindOwner{"e"})].message(), "election: no leader");
   const StreamId observer = Ask(FindOwner{"e", /*observes=*/true});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -272,6 +273,18 @@ void Service::OnStateTransfer() {
     watches_.CancelAll(
         "this node fell behind and caught up by state transfer: read the "
         "current state, and watch again");
+  }
+  // A node that has found its state corrupted has none until a transfer ends.
+  if (watches_.NoteLostHistory()) {
+    std::set<StreamId> calls = steps_.WaitingSince(kNever);
+    for (const auto& [stream, request] : waiting_) calls.insert(stream);
+    for (const StreamId stream : calls) {
+      host_.Fail(stream,
+                 absl::DeadlineExceededError(
+                     "this node has discarded its corrupted state, and a write "
+                     "may still take effect; use another node"));
+      End(stream);
+    }
   }
   OnDelivered(Delivery(), {});
 }

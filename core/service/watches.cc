@@ -221,6 +221,15 @@ void Watches::End(StreamId stream) {
   streams_.erase(own);
 }
 
+bool Watches::NoteLostHistory() {
+  if (!has_history_ || host_.store().history() != nullptr) return false;
+  DISTDB_CHECK(empty(), "no watch outlives its history");
+  has_history_ = false;
+  published_ = 0;
+  PinUnpublished();
+  return true;
+}
+
 void Watches::Publish() {
   const KeyHistory* const history = host_.store().history();
   if (history == nullptr) return;
@@ -356,11 +365,6 @@ void Watches::ServeBacklog(StreamId stream, size_t& budget) {
 }
 
 size_t Watches::CatchUp(Handle handle) {
-  // A node that has found its state corrupted has none until the transfer ends.
-  if (host_.store().history() == nullptr) {
-    CancelWith(handle, {.compact_revision = published_ + 1});
-    return 0;
-  }
   const KeyHistory& history = *host_.store().history();
   Watch& watch = watches_.at(handle);
   const bool has_grace = graces_.contains(handle);

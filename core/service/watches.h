@@ -70,6 +70,9 @@ class Watches {
 
   // Sends synced watches what the history has gained.
   void Publish();
+  // Starts over if the store has lost its history, and returns whether it has. Requires that no
+  // watch is left then.
+  bool NoteLostHistory();
   // In place of that, without a history: the write at this log index has changed
   // `keys`, and made `expired` expire.
   void PublishKeys(uint64_t index, const std::vector<std::string>& expired,

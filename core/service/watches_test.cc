@@ -412,9 +412,9 @@ TEST_F(WatchesTest, ABacklogIsCancelledWhenTheNodeDropsItsState) {
   const int64_t start = now();
   Watch(1, "a", "", start);
   store_ = Store();
+  service_.OnStateTransfer();
   Pass();
   EXPECT_TRUE(At(1, 1).canceled);
-  EXPECT_EQ(At(1, 1).compact_revision, static_cast<Revision>(start + 1));
 }
 
 TEST_F(WatchesTest, PeriodicProgressGoesOnlyToIdleSyncedWatchesThatAsk) {

@@ -149,6 +149,7 @@ bool ParseOther(EntryKind kind, const Version& head, absl::string_view key,
   }
   if (kind == EntryKind::kAuth) {
     AuthChange change;
+    // Whether it fits the earlier ones shows only in a store.
     return key.empty() && ReadAll(value, change) &&
            (store == nullptr || store->MutableAuth().Restore(first, change));
   }
