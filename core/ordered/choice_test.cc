@@ -166,5 +166,12 @@ TEST(ChoiceTest, TheLastInitialLogMayBeRepeatedButNotExtended) {
   EXPECT_FALSE(IsWithinAWindowOfOne("abcd", shown));
 }
 
+TEST(ChoiceTest, TheMessageOfALostDiskDoesNotCount) {
+  Line line = LineOf("");
+  line.disk = [](NodeId node) { return node == NodeId(2) ? 2u : 1u; };
+  EXPECT_FALSE(
+      IsSafe(Quorums(4), {{Shows(0, ""), Shows(1, ""), Shows(2, "")}}, line));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

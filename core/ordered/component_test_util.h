@@ -117,6 +117,17 @@ class ComponentTest : public ::testing::Test {
     for (uint32_t i = 1; i <= count; ++i) Receive(Opening(i));
     Sync();
   }
+  void Apply(const Entry& entry) {
+    log_.Append(entry, /*record=*/0);
+    log_.Commit(log_.last_index(), CommitReason::kQuorum);
+    log_.ApplyNext();
+  }
+
+  void UseFormat4() {
+    node_.configuration.Adopt(
+        {.voters = NodeSet::FirstN(4), .formats = {{kEntryFormat4, 0}}}, {});
+  }
+
   void Vote(int from, const Place& place, Index committed = 0, View view = 1) {
     node_.votes.Add(NodeId(from), {view, place.index, committed}, place.digest);
     node_.votes.Count(node_.installed_view());
@@ -166,6 +177,14 @@ class ComponentTest : public ::testing::Test {
       node_,      readmission_, &node_.configuration, &node_.views,
       &node_.log, &monitor_,    &normal_case_,        &fetcher_};
   Effects effects_;
+};
+
+// The same with a window of two entries, and one entry in each answer.
+class SmallWindowTest : public ComponentTest {
+ protected:
+  SmallWindowTest()
+      : ComponentTest(
+            {.ordered = {.uncommitted_entries = 2, .fetch_bytes = 1}}) {}
 };
 
 }  // namespace distdb::ordered

@@ -25,5 +25,10 @@ TEST_F(ConfigurationTest, AReplacementExpectsAByzantineNodeAmongTheOtherThree) {
   EXPECT_EQ(Configuration(config).Attesters().faults, 1);
 }
 
+TEST_F(ConfigurationTest, NoMachineJoinsUnderTheKeyOfAnother) {
+  EXPECT_FALSE(node_.configuration.MayJoin(
+      {.number = 1, .machines = {{NodeId(0), {.key = "another"}}}}));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -1,10 +1,13 @@
 #include "core/ordered/engine.h"
 
+#include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/message.h"
+#include "core/ordered/component_test_util.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
@@ -259,6 +262,76 @@ TEST(OrderedTest, AllMayStartAgain) {
   cluster.Put(1, "name", "bob");
   cluster.Run(10 * kSecond);
   ExpectAll(cluster, "name", "bob");
+}
+
+// An admitted engine whose session is open. The test speaks for the others.
+class LoneEngineTest : public ComponentTest {
+ protected:
+  LoneEngineTest() {
+    certificates_.NoteAdmitted(/*generation=*/1, /*is_new=*/true, effects_);
+    node_.wal.AppendView(/*disk=*/1, effects_);
+    std::vector<Delivery> recovered;
+    engine_ = *Engine::Create(node_.config, {}, effects_.persist, recovered);
+    engine_->HandleTick(node_.now, effects_);
+    const Entry opening{0, 1, {Epoch(1)}, proposer_.Opening()};
+    engine_->HandleMessage(NodeId(1), OrderOf(opening, 1), effects_);
+    for (const int peer : {1, 2})
+      Hear(peer, Accept{1, 1, 1}, WriteDigest(After({}, opening).digest));
+    engine_->HandlePersisted(effects_.persist.back().token, effects_);
+  }
+
+  void Hear(int from, const auto& numbers, std::string payload = {}) {
+    engine_->HandleMessage(
+        NodeId(from), Tell(numbers, {Epoch(1)}, Payload(payload)), effects_);
+  }
+  void ShowDisk(int from, const DiskCertificate& disk) {
+    Hear(from, Safe{0, disk.generation},
+         Signed(disk.node.value(), Purpose::kDisk, 0, disk.AsPlace()));
+  }
+
+  std::unique_ptr<Engine> engine_;
+};
+
+TEST_F(LoneEngineTest, ATickNeedsTheReadOfItsBarrierAndAnAdmittedDisk) {
+  engine_->BeginBarrier();
+  engine_->HandleTick(node_.now, effects_);
+  EXPECT_FALSE(engine_->MayTick());
+  const uint64_t ticket = TakeSent<Look>().at(0).ticket;
+  for (const int peer : {1, 2}) Hear(peer, Looked{ticket, 1});
+  EXPECT_TRUE(engine_->MayTick());
+  ShowDisk(1, {NodeId(0), /*generation=*/2});
+  EXPECT_FALSE(engine_->MayTick());
+}
+
+TEST_F(LoneEngineTest, NoTickIsProposedOnAFullDisk) {
+  ASSERT_TRUE(engine_->MayTick());
+  engine_->HandleMessage(NodeId(1), OrderOf(Opening(1), 2), effects_);
+  engine_->HandlePersistFailed(effects_.persist.back().token, effects_);
+  EXPECT_FALSE(engine_->MayTick());
+}
+
+TEST_F(LoneEngineTest, ASecondFounderNeitherServesNorAsksNorAnswers) {
+  ShowDisk(1, {NodeId(0), 1, /*id=*/7});
+  EXPECT_FALSE(engine_->Admission().ok());
+  ShowDisk(2, {NodeId(2), /*generation=*/0});
+  EXPECT_TRUE(TakeSent<Know>().empty());
+}
+
+TEST_F(LoneEngineTest, AStrayAnswerDoesNotRevokeTheDisk) {
+  for (const int peer : {1, 2}) Hear(peer, Vouch{.index = 9});
+  Hear(3, Order{.view = 1, .life = 1, .index = 2, .asked = 1});
+  EXPECT_TRUE(engine_->Counts(NodeId(0)));
+}
+
+TEST(ReadRoundTest, OnlyVotersAnswer) {
+  Reads reads(Quorums(4), /*numbers=*/5, NodeId(0), /*process=*/1);
+  const uint64_t read = reads.Begin();
+  const Look look = reads.Ask(Time(), /*own=*/0);
+  for (const int peer : {1, 4, 2}) {
+    reads.Hear(NodeId(peer), {look.ticket});
+    reads.Find(/*applied=*/0);
+    EXPECT_EQ(reads.readable() == read, peer == 2);
+  }
 }
 
 }  // namespace

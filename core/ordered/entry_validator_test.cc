@@ -23,5 +23,44 @@ TEST_F(EntryValidatorTest, RefusesForgedRepeatedAndRelabelledEntries) {
   EXPECT_FALSE(validator.CanFollow(relabelled, sessions));
 }
 
+TEST_F(EntryValidatorTest, RefusesMalformedAndOversizedBatches) {
+  UseFormat4();
+  Apply(Opening(1));
+  const EntryValidator validator(
+      node_.config,
+      {[](absl::string_view body, size_t) { return body[0] == 'y'; }},
+      node_.configuration, node_.times, node_.proposals);
+  const auto can_follow = [&](size_t size, char byte) {
+    const Payload payload(std::string(size + sizeof(Signature::bytes), byte));
+    return validator.CanFollow({0, 1, {Epoch(1), NodeId(3), Seq(1)}, payload},
+                               log_.applied_sessions());
+  };
+  EXPECT_TRUE(can_follow(node_.config.payload_bytes_max, 'y'));
+  EXPECT_FALSE(can_follow(node_.config.payload_bytes_max + 1, 'y'));
+  EXPECT_FALSE(can_follow(1, 'n'));
+  EXPECT_FALSE(validator.ReviewBatch(NodeId(3), "n").is_permitted);
+}
+
+TEST_F(EntryValidatorTest, AGrantNeedsProtocol2AndTheOriginThatItNames) {
+  Members next{.number = 1, .voters = NodeSet::FirstN(4)};
+  for (const NodeId node : next.voters)
+    next.machines[node] = {std::to_string(node.value()), "place"};
+  next.grants = {{"app", {NodeSet::Of(NodeId(1)), {"a"}, 1 << 20}}};
+  next.changed_grant = "app";
+  std::string bytes = WriteMembers(next);
+  AppendSignature(
+      bytes,
+      DigestSigner(&digester_, kOperator).Sign(OperatorsText(Epoch(1), bytes)));
+  Entry entry{.instance = {Epoch(1)}, .payload = Payload(bytes)};
+  EXPECT_FALSE(node_.validator.IsSigned(entry));
+  Config config = node_.config;
+  config.entry_format = kEntryFormat3;
+  const NodeState upgraded(config, {});
+  EXPECT_TRUE(upgraded.validator.IsSigned(entry));
+  EXPECT_TRUE(upgraded.configuration.IsNext(entry));
+  entry.instance.origin = NodeId(1);
+  EXPECT_FALSE(upgraded.configuration.IsNext(entry));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

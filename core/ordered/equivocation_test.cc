@@ -30,6 +30,9 @@ TEST_F(EquivocationTest, OnlyTwoSignedLogsOfOneViewThatConflictAreAProof) {
   EXPECT_TRUE(proof(2, 1, 1).IsProven(notary));
   EXPECT_FALSE(proof(2, 5, 1).IsProven(notary));
   EXPECT_FALSE(proof(2, 1, 2).IsProven(notary));
+  Equivocation forged = proof(2, 1, 1);
+  forged.shorter.signature = {};
+  EXPECT_FALSE(forged.IsProven(notary));
   Equivocation extension = proof(1, 1, 1);
   EXPECT_FALSE(extension.IsProven(notary));
   extension.rival = After(extension.shorter.place, Opening(9)).digest;

@@ -19,6 +19,10 @@ class HeldWritesTest : public ComponentTest {
     log_.Commit(1, CommitReason::kQuorum);
     log_.ApplyNext();
   }
+  bool Wants(uint64_t seq, uint32_t session, int origin = 3) const {
+    return held_.Wants({0, session, {Epoch(1), NodeId(origin), Seq(seq)}});
+  }
+
   void Hold(uint64_t seq, uint32_t session = 1, size_t bytes = 1) {
     held_.Add({.life = session,
                .instance = {node_.config.epoch, NodeId(3), Seq(seq)},
@@ -50,6 +54,26 @@ TEST_F(HeldWritesTest, AnOriginFillsOneWindow) {
   EXPECT_LE(held_.CountOf(NodeId(3)) << 20, 2 * node_.config.window_bytes_max);
   for (uint64_t seq = 100; seq < 3 * node_.Window(); ++seq) Hold(seq);
   EXPECT_LE(held_.CountOf(NodeId(3)), node_.Window());
+}
+
+TEST_F(HeldWritesTest, NoAppliedOrSupersededWriteIsWanted) {
+  Apply({0, 1, {Epoch(1), NodeId(3), Seq(1)}});
+  EXPECT_FALSE(Wants(1, /*session=*/1));
+  EXPECT_TRUE(Wants(2, /*session=*/1));
+  Apply(Opening(2));
+  EXPECT_FALSE(Wants(2, /*session=*/1));
+}
+
+TEST_F(HeldWritesTest, OnlyTheLeaderWantsTheNextWriteOfADisplacedSession) {
+  Hold(9, /*session=*/2);
+  EXPECT_FALSE(Wants(1, /*session=*/1));
+  node_.views.Install({.view = 4});
+  node_.views.Lead();
+  EXPECT_TRUE(Wants(1, /*session=*/1));
+  EXPECT_FALSE(Wants(2, /*session=*/1));
+  EXPECT_FALSE(Wants(1, /*session=*/0, /*origin=*/2));
+  Hold(1);
+  EXPECT_FALSE(Wants(1, /*session=*/1));
 }
 
 }  // namespace

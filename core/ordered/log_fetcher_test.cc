@@ -8,6 +8,7 @@
 #include "core/config.h"
 #include "core/digest.h"
 #include "core/ordered/component_test_util.h"
+#include "core/ordered/log_server.h"
 #include "core/ordered/messages.h"
 
 namespace distdb::ordered {
@@ -204,6 +205,71 @@ TEST_F(LogFetcherTest, EndsWhenEveryNodeHasFailed) {
     EXPECT_EQ(fetcher_.Retry(effects_) == LogFetcher::Failure::kUnavailable,
               attempt == 4);
   }
+}
+
+TEST_F(LongFetchTest, TakesOnlyTheRequestedDigestsAndTheEntriesThatTheyName) {
+  const Ask ask = TakeSent<Ask>().back();
+  std::string digests;
+  for (const Entry& entry : {entries_[1], entries_[2]})
+    AppendDigest(digests,
+                 digester_.Compute(entry.instance, entry.payload.bytes()));
+  const auto goes_on = [&](int from, const Digests& numbers) {
+    fetcher_.HandleDigests(NodeId(from), Tell(numbers, {}, Payload(digests)),
+                           effects_);
+    return !TakeSent<Ask>().empty();
+  };
+  EXPECT_FALSE(goes_on(2, {ask.number, 1}));
+  EXPECT_FALSE(goes_on(1, {ask.number + 1, 1}));
+  EXPECT_FALSE(goes_on(1, {ask.number, 2}));
+  EXPECT_TRUE(goes_on(1, {ask.number, 1}));
+  EXPECT_FALSE(goes_on(1, {ask.number, 3}));
+  fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(9), 2, ask.number), effects_);
+  EXPECT_EQ(fetcher_.draft().last(), 1u);
+}
+
+TEST_F(LogFetcherTest, TakesABoundedAnswerAndOnlyFromItsSource) {
+  const auto drafts_after = [&](int from, Index early, size_t bytes) {
+    fetcher_.Fetch({1, {1 << 20, Digest()}}, NodeId(1), effects_);
+    const uint32_t asked = TakeSent<Ask>().back().number;
+    const Entry filler{.payload = Payload(std::string(bytes, 'x'))};
+    for (Index i = 0; i < early; ++i)
+      fetcher_.HandleEntry(NodeId(1), OrderOf(filler, 9 + i, asked), effects_);
+    fetcher_.HandleEntry(NodeId(from), OrderOf(Opening(1), 1, asked), effects_);
+    return fetcher_.draft().last() == 1;
+  };
+  EXPECT_TRUE(drafts_after(1, /*early=*/1, /*bytes=*/1));
+  EXPECT_FALSE(drafts_after(2, /*early=*/0, /*bytes=*/0));
+  EXPECT_FALSE(drafts_after(1, /*early=*/4, /*bytes=*/1 << 20));
+  EXPECT_FALSE(drafts_after(1, /*early=*/1 << 16, /*bytes=*/0));
+}
+
+using FetchLimitsTest = SmallWindowTest;
+
+TEST_F(FetchLimitsTest, AProposedLogEndsWithinTheWindow) {
+  fetcher_.Fetch({2, {9, Digest()}}, NodeId(2), effects_);
+  const uint32_t asked = TakeSent<Ask>().back().number;
+  for (const uint32_t i : {1, 2, 3}) {
+    const auto failure = fetcher_.HandleEntry(
+        NodeId(2), OrderOf(Opening(i), i, asked), effects_);
+    EXPECT_EQ(failure == LogFetcher::Failure::kTooLong, i == 3);
+  }
+}
+
+TEST_F(LogFetcherTest, APeerAnswersOnlyWhatItKnowsAndMayVouchFor) {
+  UseFormat4();
+  log_.Install(
+      {.place = {5, Digest{{1}}}, .sessions = log_.applied_sessions()});
+  const auto answer = [&](const Ask& ask, const Digest& digest) {
+    AnswerFetch(node_, fetcher_, checkpoints_, NodeId(2),
+                Tell(ask, {}, Payload(WriteDigest(digest))), effects_);
+    return TakeSent<Accept>().size() + TakeSent<Digests>().size();
+  };
+  EXPECT_EQ(answer({.index = 5, .digests = 1}, Head().digest), 0u);
+  EXPECT_EQ(answer({.index = 5}, {}), 0u);  // It may be of a later view.
+  Apply(Opening(1));
+  EXPECT_EQ(answer({.index = 6}, {}), 1u);
+  node_.disk.Revoke();
+  EXPECT_EQ(answer({.index = 6}, {}), 0u);
 }
 
 }  // namespace

@@ -30,5 +30,24 @@ TEST_F(LogSelectorTest, KeepsAnEntryThatMayBeCommitted) {
   EXPECT_FALSE(selector.Select({witnesses[0]}, true, effects_).has_value());
 }
 
+TEST_F(LogSelectorTest, RefusesALogWithAForgedEntry) {
+  const std::vector<Witness> witnesses = {
+      {NodeId(0), 1, 1}, {NodeId(2), 1, 1}, {NodeId(3), 1, 1}};
+  LogSelector selector(node_, &log_, &fetcher_);
+  const auto may_follow = [&](const Entry& entry) {
+    const Place head = After(Head(), entry);
+    fetcher_.Fetch({2, head}, NodeId(2), effects_);
+    fetcher_.HandleEntry(
+        NodeId(2), OrderOf(entry, head.index, TakeSent<Ask>().back().number),
+        effects_);
+    return selector.IsValid(head, witnesses);
+  };
+  EXPECT_TRUE(may_follow(Opening(1)));
+  EXPECT_FALSE(may_follow(Opening(1, /*signer=*/1)));
+  log_.Append(Opening(1, /*signer=*/1), /*record=*/0);
+  log_.Commit(1, CommitReason::kFetchedLog);
+  EXPECT_FALSE(may_follow(Opening(2)));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -52,5 +52,49 @@ TEST_F(NormalCaseTest, ForgetsWaitingEntriesThatAFetchHasPassed) {
   }
 }
 
+TEST_F(NormalCaseTest, AForgedSealGetsNoVoteAndAccusesNobody) {
+  log_.Append(Opening(1), /*record=*/0);
+  log_.MarkAllVerified();
+  for (const Place& place : {After({}, Opening(2)), Head()}) {
+    const Payload forged(Signed(2, Purpose::kOrder, 1, place));
+    normal_case_.HandleSeal(NodeId(1), Tell(Seal{1, 1}, {}, forged), effects_);
+    normal_case_.Advance(effects_);
+    Sync();
+  }
+  EXPECT_EQ(log_.accepted_index(), 0u);
+  EXPECT_TRUE(effects_.faults.empty());
+}
+
+TEST_F(NormalCaseTest, AnAbstentionOutlastsARestart) {
+  normal_case_.Resume(/*abstains_in=*/1);
+  AcceptEntries(1);
+  EXPECT_EQ(log_.accepted_index(), 0u);
+}
+
+TEST_F(NormalCaseTest, VotesOnlyForExtensionsOfTheInitialLog) {
+  node_.views.Install({.view = 1, .place = After({}, Opening(9))});
+  AcceptEntries(2);
+  EXPECT_EQ(log_.accepted_index(), 0u);
+}
+
+TEST_F(NormalCaseTest, MergesNoDraftThatForksFromAnotherLog) {
+  Apply(Opening(1));
+  const Place fork = After({}, Opening(2));
+  normal_case_.Merge({fork, {{Opening(3), {}, After(fork, Opening(3)).digest}}},
+                     /*committed=*/2, effects_);
+  EXPECT_EQ(log_.last_index(), 1u);
+}
+
+using StableWindowTest = SmallWindowTest;
+
+TEST_F(StableWindowTest, NoVoteIsAWindowPastWhatTheOthersHaveRecorded) {
+  UseFormat4();
+  AcceptEntries(2);
+  log_.Commit(2, CommitReason::kQuorum);
+  Receive(Opening(3));
+  Sync();
+  EXPECT_EQ(log_.accepted_index(), 2u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

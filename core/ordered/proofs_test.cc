@@ -134,5 +134,33 @@ TEST_F(ProofsTest, AViewBeginsOnceTwoOfFourVouchForItsLog) {
   EXPECT_FALSE(begun.IsProven(NotaryOf(3)));
 }
 
+TEST_F(ProofsTest, AStatementExtendsTheInitialLogOfAnEarlierView) {
+  const auto is_valid = [&](View begun, const Place& initial) {
+    Statement statement = TwoEntries();
+    statement.begun = {.view = begun, .place = initial};
+    for (const int node : {0, 2}) {
+      statement.begun.safes.emplace_back(
+          NodeId(node), NotaryOf(node).Sign(Purpose::kSafe, begun, initial));
+    }
+    statement.order.signature =
+        NotaryOf(begun % 4).Sign(Purpose::kOrder, begun, statement.order.place);
+    const std::string bytes = WriteStatement(NotaryOf(0), 3, statement);
+    return std::pair(
+        statement.begun.IsProven(NotaryOf(3)),
+        ReadStatement(NotaryOf(3), NodeId(0), 3, bytes).has_value());
+  };
+  EXPECT_EQ(is_valid(2, {}), std::pair(true, true));
+  EXPECT_EQ(is_valid(2, {1, Named("another")}), std::pair(true, false));
+  EXPECT_EQ(is_valid(3, {}), std::pair(true, false));
+  EXPECT_EQ(is_valid(0, {}), std::pair(false, false));
+  EXPECT_EQ(is_valid(FirstViewOf(1), {}), std::pair(false, false));
+}
+
+TEST_F(ProofsTest, AnOpeningHasAnExactSize) {
+  const std::string body = WriteOpening(1, 7, /*has_new_disk=*/true) + "x";
+  for (size_t size = 0; size <= body.size(); ++size)
+    EXPECT_EQ(IsOpeningOf(7, 0, body.substr(0, size)), size == 8 || size == 9);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -37,5 +37,21 @@ TEST_F(ProposerTest, NoSessionNumberThatAPeerNamesLowersItsOwn) {
   }
 }
 
+TEST_F(ProposerTest, NoOtherSessionRestartsTheTimerOfAWatchedProposal) {
+  for (const uint32_t session : {2, 1, 3}) {
+    if (session == 3) UseFormat4();  // Protocol 1 lets a later one do so.
+    proposer_.HandleProposal(NodeId(3), 1, Opening(session), effects_);
+    EXPECT_EQ(monitor_.forwarded().at(NodeId(3)).session, 2u);
+  }
+}
+
+TEST_F(ProposerTest, TheOpeningOfAnotherProcessOpensNoSession) {
+  node_.proposals.Renew(1, node_.now);
+  const Entry other{0, 1, {Epoch(1)}, Opening(1).payload};
+  Apply(other);
+  proposer_.NoteApplied(&other);
+  EXPECT_EQ(node_.proposals.session(), 2u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

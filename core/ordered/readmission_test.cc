@@ -28,5 +28,17 @@ TEST_F(ReadmissionTest, ALostDiskSkipsTheSessionsThatACorrectNodeKnows) {
   EXPECT_EQ(node_.proposals.session(), 8u);
 }
 
+TEST_F(ReadmissionTest, OnlyVotersOfThisConfigurationAnswerAndOnlyIfAsked) {
+  node_.configuration.Adopt(
+      {.voters = NodeSet::FirstN(3), .observers = NodeSet::Of(NodeId(3))}, {});
+  node_.disk.Revoke();
+  readmission_.HandleKnow(NodeId(1), {Know::kIsKnown, 7}, effects_);
+  readmission_.Start(effects_);
+  readmission_.HandleKnow(NodeId(3), {Know::kIsKnown, 7}, effects_);
+  for (const int peer : {1, 2})
+    readmission_.HandleKnow(NodeId(peer), {Know::kIsNew, 5}, effects_);
+  EXPECT_FALSE(node_.disk.is_lost() || node_.disk.is_admitted());
+}
+
 }  // namespace
 }  // namespace distdb::ordered

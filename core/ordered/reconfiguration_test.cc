@@ -27,5 +27,30 @@ TEST_F(ReconfigurationTest, TwoVotersProveWhereTheConfigurationEnds) {
       reconfiguration_.MaybeSwitch());  // The entry is not applied yet.
 }
 
+TEST_F(ReconfigurationTest, SilentVotersDoNotEndorseTheEmptyLog) {
+  reconfiguration_.HandleEndorsement(
+      NodeId(1), {{}, NotaryOf(1).Sign(Purpose::kSafe, FirstViewOf(1), {})},
+      effects_);
+  EXPECT_FALSE(node_.configuration.certificate().has_value());
+}
+
+TEST_F(ReconfigurationTest, AVoterThatLeavesSwitchesAfterTheConnectedOnes) {
+  const Entry entry{
+      .payload = Payload(WriteMembers({.number = 1, .voters = node_.others()}) +
+                         std::string(sizeof(Signature::bytes), 0))};
+  Apply(entry);
+  reconfiguration_.NoteApplied(entry, effects_);
+  node_.configuration.Certify({FirstViewOf(1), Head()});
+  for (const NodeId peer : node_.others()) node_.peers.SetLink(peer, false);
+  Vote(1, {9, Digest()});
+  Vote(2, {}, 0, FirstViewOf(1));
+  EXPECT_FALSE(reconfiguration_.MaybeSwitch());
+  node_.peers.SetLink(NodeId(3), true);
+  Vote(1, Head(), 0, FirstViewOf(1));
+  EXPECT_FALSE(reconfiguration_.MaybeSwitch());
+  Vote(3, Head(), 0, FirstViewOf(1));
+  EXPECT_TRUE(reconfiguration_.MaybeSwitch());
+}
+
 }  // namespace
 }  // namespace distdb::ordered

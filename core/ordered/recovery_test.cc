@@ -65,5 +65,44 @@ TEST_F(RecoveryTest,
   }
 }
 
+TEST_F(RecoveryTest, OnlyTheLeadersSealInTheActiveViewIsAVote) {
+  Receive(Opening(1));
+  const auto accepted = [&](View entered, View sealed, int signer) {
+    const InstanceId id{Epoch(1)};
+    const std::vector<Record> records = {
+        effects_.persist[0],
+        {.kind = RecordKind::kView,
+         .instance = id,
+         .digest = WriteNumbers(ViewRecord{entered})},
+        {.kind = RecordKind::kSealed,
+         .instance = id,
+         .digest = WriteNumbers(SealRecord{sealed, 1}),
+         .payload = Payload(Signed(signer, Purpose::kOrder, 1, Head()))}};
+    return RecoverState(node_.config, records, node_.validator,
+                        node_.configuration)
+        ->accepted_head.place.index;
+  };
+  EXPECT_EQ(accepted(1, 1, /*signer=*/1), 1u);
+  EXPECT_EQ(accepted(1, 1, /*signer=*/2), 0u);
+  EXPECT_EQ(accepted(2, 1, /*signer=*/1), 0u);
+  EXPECT_EQ(accepted(2, 2, /*signer=*/1), 0u);
+}
+
+TEST_F(RecoveryTest, NoGapIsClosedAndNoDraftReplacesCommittedEntries) {
+  AcceptEntries(2);
+  const auto last_of = [&](absl::Span<const Record> records) {
+    return RecoverState(node_.config, records, node_.validator,
+                        node_.configuration)
+        ->entries.last();
+  };
+  EXPECT_EQ(last_of(absl::MakeSpan(effects_.persist).subspan(1)), 0u);
+  Draft draft{.items = {{Opening(1)}}};
+  node_.wal.AppendDraft(draft, /*view=*/2, effects_);
+  log_.Commit(2, CommitReason::kQuorum);
+  node_.views.Install({2, log_.chain().PlaceAt(1)});
+  node_.wal.AppendInstalledView(effects_);
+  EXPECT_EQ(last_of(effects_.persist), 2u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -34,6 +34,9 @@ TEST_F(StateTransferTest, NeedsTwoAttestersAndTheRightDigest) {
   EXPECT_DEATH(transfer_.StartWriting(), "verified");
   EXPECT_TRUE(transfer_.HandlePiece(
       NodeId(2), Tell(Piece{5, 0}, {}, Payload(piece)), effects_));
+  checkpoints_.TakeHere();  // It would be of an older state.
+  checkpoints_.MaybeStart(effects_);
+  EXPECT_TRUE(effects_.persist.empty());
 }
 
 TEST_F(StateTransferTest, DropsASourceAsSoonAsItExceedsTheAttestedSize) {
@@ -43,6 +46,12 @@ TEST_F(StateTransferTest, DropsASourceAsSoonAsItExceedsTheAttestedSize) {
     attestations_.Add(NodeId(attester), {5, 1000, Payload(WriteState(state))});
   transfer_.MaybeStart(effects_);
   ASSERT_EQ(TakeSent<Get>().size(), 1u);
+  for (const auto& [from, piece] :
+       {std::pair(2, 0u), {1, 999}}) {  // Not requested.
+    transfer_.HandlePiece(NodeId(from), Tell(Piece{5, piece}, {}, Payload("x")),
+                          effects_);
+    EXPECT_EQ(transfer_.received_bytes(), 0u);
+  }
   for (const uint64_t piece : {0, 1}) {
     transfer_.HandlePiece(
         NodeId(1), Tell(Piece{5, piece}, {}, Payload(std::string(100, 'x'))),

@@ -41,6 +41,8 @@ TEST_F(ViewChangerTest, TwoValidEndorsementsInstallTheView) {
                                           log_.chain().PlaceAt(1)))));
     return view_changer_.Advance(effects_);
   };
+  // One for a later configuration does not displace it.
+  view_changer_.HandleEndorsement(NodeId(3), Tell(Safe{FirstViewOf(2), 1}, {}));
   EXPECT_FALSE(endorse(1, 2));
   EXPECT_FALSE(endorse(2, 2));
   EXPECT_TRUE(endorse(3, 3));

@@ -1,6 +1,7 @@
 #include "core/raft/engine.h"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "core/message.h"
 #include "core/payload.h"
 #include "core/raft/messages.h"
+#include "core/raft/snapshot_header.h"
 #include "core/sequence/log.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
@@ -518,6 +520,49 @@ TEST(RaftEngineTest, WhoGivesUpItsLeaderTooEarlyWaitsLonger) {
   }
   EXPECT_GT(asked_first, 0);
   EXPECT_EQ(asked, 0);
+}
+
+// A follower of node 1, for which the test speaks.
+class RaftLoneEngineTest : public ::testing::Test {
+ protected:
+  void Hear(const auto& numbers, Payload payload = {}, MessageKind kind = {}) {
+    Message message = Tell(numbers, {Epoch(1)}, payload);
+    if (kind != MessageKind()) message.kind = kind;
+    engine_->HandleMessage(NodeId(1), message, effects_);
+  }
+  void Sync() {
+    engine_->HandlePersisted(effects_.persist.back().token, effects_);
+  }
+
+  const Config config_{.nodes = 3, .mode = Mode::kRaft};
+  std::vector<Delivery> recovered_;
+  std::unique_ptr<Engine> engine_ =
+      *Engine::Create(config_, {}, {}, recovered_);
+  Effects effects_;
+};
+
+TEST_F(RaftLoneEngineTest, TheGrantForAnotherProcessServesNoRead) {
+  Hear(Heartbeat{.term = 1});  // The node proposes to open session 1.
+  Hear(Append{1, 1, 0, 1, 1, 1}, effects_.send.back().message.payload);
+  Sync();
+  const uint64_t ticket = engine_->BeginRead();
+  engine_->HandleTick(Time(), effects_);
+  for (const uint32_t session : {7, 1}) {
+    Hear(ReadAt{1, session, ticket});
+    EXPECT_EQ(engine_->ReadableUpTo() == ticket, session == 1);
+  }
+}
+
+TEST_F(RaftLoneEngineTest, NoEntryOfTheOldLogFollowsTheEndOfASnapshot) {
+  Hear(Heartbeat{.term = 1});
+  Sync();
+  const std::string header =
+      WriteSnapshotHeader({{5, 1, {{}, {}, {}}}}, config_);
+  Hear(Part{1, 1, 0, 5, 2}, Payload(header), MessageKind::kSnapshot);
+  Sync();
+  Hear(Part{1, 1, 1, 5, 2});
+  Hear(Append{1, 1, 0, 0, 1});
+  EXPECT_EQ(effects_.persist.back().kind, RecordKind::kSnapshotEnd);
 }
 
 }  // namespace

@@ -30,5 +30,14 @@ TEST_F(RaftProposerTest, TheLeaderAppendsARepeatedProposalOnce) {
   EXPECT_EQ(log_.last_index(), 2u);
 }
 
+TEST_F(RaftProposerTest, TheOpeningOfAnotherProcessOpensNoSession) {
+  node_.proposals.Renew(1, node_.now);
+  log_.Append({1, 1, node_.Instance(Seq(0)), Payload("another.")}, 1, effects_);
+  Lead();
+  Acknowledge(1, 2);
+  proposer_.NoteApplied(&log_.ApplyNext(), effects_);
+  EXPECT_EQ(node_.proposals.session(), 2u);
+}
+
 }  // namespace
 }  // namespace distdb::raft

@@ -27,5 +27,15 @@ TEST_F(ReplicationTest, AFollowerWithLessThanItAcknowledgedStopsCounting) {
   EXPECT_EQ(TakeSent<Denied>().at(0).lost_disk, 1u);
 }
 
+TEST_F(ReplicationTest, AReplacedDiskNeitherCommitsNorKeepsTheLeaderInOffice) {
+  const Payload readmission(std::string(sequence::kOpeningBytes + 1, 1));
+  log_.Append({1, 1, {Epoch(1), NodeId(1)}, readmission}, 1, effects_);
+  Lead();
+  Pass(kSecond);
+  EXPECT_FALSE(Acknowledge(1, 2, /*disk=*/1));
+  EXPECT_FALSE(replication_.HasQuorum(kSecond));
+  EXPECT_TRUE(Acknowledge(1, 2, /*disk=*/2));
+}
+
 }  // namespace
 }  // namespace distdb::raft

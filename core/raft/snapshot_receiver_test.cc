@@ -25,10 +25,18 @@ TEST_F(SnapshotReceiverTest, PartsAreWrittenInOrderWhateverOrderTheyArriveIn) {
                                            node_.config)),
             1u);
   EXPECT_EQ(receive(2, "two"), 1u);
+  for (const auto& [from, number] : {std::pair(2, 0u), {1, 7}}) {
+    EXPECT_FALSE(receiver_.HandlePart(
+        NodeId(from),
+        Tell(Part{1, 1, 1, 5, 3}, {.seq = Seq(number)}, Payload("other")),
+        effects_));
+    EXPECT_EQ(TakeSent<Taken>().at(0).parts, 0u);
+  }
   EXPECT_DEATH(receiver_.Finish(), "whole snapshot");
   EXPECT_EQ(receive(1, "one"), 3u);
   for (int part = 0; part < 3; ++part) {
     snapshotter_.WriteReceived(effects_);
+    if (part == 2) receiver_.Abort();  // Too late: the last record is written.
     Sync();
   }
   EXPECT_EQ(snapshotter_.latest().index, 5u);

@@ -22,5 +22,14 @@ TEST_F(SnapshotSenderTest, ServesOneFollowerAtATimeStartingWithTheHeader) {
   EXPECT_TRUE(snapshotter_.latest().records.empty());
 }
 
+TEST_F(SnapshotSenderTest, SendsNoRecordOfAnotherSnapshot) {
+  snapshotter_.Restore({Seq(1), 5, 1, {Token(2), Token(4)}});
+  sender_.Send(NodeId(1), effects_);
+  for (const uint64_t token : {3, 5, 4}) {
+    sender_.HandleLoaded({.token = Token(token)}, effects_);
+    EXPECT_EQ(TakeSent<Part>().size(), token == 4 ? 1u : 0u);
+  }
+}
+
 }  // namespace
 }  // namespace distdb::raft
