@@ -124,5 +124,16 @@ TEST(CheckpointStoreTest, AFullStoreKeepsTheOldestAndTheLatest) {
                                              26, 27, 28, 29, 30}));
 }
 
+TEST(CheckpointStoreTest, OnlyARunningTransferUpToTheStableOneCounts) {
+  CheckpointStore store;
+  Effects effects;
+  for (const Index index : {7, 8}) store.Add(SnapshotAt(index));
+  ASSERT_TRUE(store.Serve(kAsker, {7, 0, 1}, Time(), effects));
+  EXPECT_FALSE(store.IsTransferring(7, Time(), kSecond, kSecond));
+  store.SetStable(8);
+  EXPECT_FALSE(store.IsTransferring(7, Time(kSecond), kSecond, kSecond));
+  EXPECT_EQ(Kept(store), std::vector<Index>{8});
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -334,5 +334,17 @@ TEST(ReadRoundTest, OnlyVotersAnswer) {
   }
 }
 
+TEST_F(LoneEngineTest, ASecondFounderCanStillAskForItsReadmission) {
+  for (const uint64_t id : {7, 8}) ShowDisk(3, {NodeId(3), 1, id});
+  effects_ = {};
+  Hear(3, Know{});
+  EXPECT_EQ(TakeSent<Know>().size(), 1u);
+  engine_->HandleMessage(
+      NodeId(3),
+      Tell(sequence::Propose{1, 1}, Opening(1).instance, Opening(1).payload),
+      effects_);
+  EXPECT_EQ(TakeSent<sequence::Propose>().size(), 1u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

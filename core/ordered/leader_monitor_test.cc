@@ -44,5 +44,16 @@ TEST_F(LeaderMonitorTest, OneByzantineNodeCannotForceAViewChange) {
   EXPECT_EQ(monitor_.ViewOfPeers(), 5u);
 }
 
+TEST_F(LeaderMonitorTest, JoinsOnlyATransferThatTwoRequestInThisView) {
+  monitor_.NoteRequest(NodeId(1), 1);
+  for (const auto& [view, transferee] : {std::pair(9u, 3u), {1, 999}, {1, 3}}) {
+    EXPECT_FALSE(monitor_.MustViewEnd());
+    monitor_.NoteRequest(NodeId(2), 1, transferee);
+    monitor_.NoteRequest(NodeId(3), view, transferee);
+    monitor_.CountRequests(effects_);
+  }
+  EXPECT_EQ(monitor_.Request().transferee, 3u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

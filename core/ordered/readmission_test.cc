@@ -40,5 +40,32 @@ TEST_F(ReadmissionTest, OnlyVotersOfThisConfigurationAnswerAndOnlyIfAsked) {
   EXPECT_FALSE(node_.disk.is_lost() || node_.disk.is_admitted());
 }
 
+TEST_F(ReadmissionTest, RemindersBackOffAndEndNoViewInFormat4) {
+  Entry entry = Opening(1);
+  entry.payload = Payload(WriteOpening(1, 1, /*has_new_disk=*/true));
+  Apply(entry);
+  const auto ends_next_view = [&](Duration later) {
+    Pass(later);
+    node_.views.Install({.view = node_.view() + 1});
+    readmission_.HandleKnow(NodeId(3), {Know::kWaits, 2}, effects_);
+    return monitor_.MustViewEnd();
+  };
+  EXPECT_TRUE(ends_next_view(kSecond));
+  EXPECT_FALSE(ends_next_view(kSecond));
+  UseFormat4();
+  EXPECT_FALSE(ends_next_view(kSecond));
+}
+
+TEST_F(ReadmissionTest, AReadmittedDiskNeitherAsksNorHeedsAnswers) {
+  node_.disk.Revoke();
+  node_.disk.MarkLost(/*replaces=*/0);
+  node_.disk.NoteReadmission(/*generation=*/2, /*index=*/1);
+  readmission_.Start(effects_);
+  EXPECT_TRUE(TakeSent<Know>().empty());
+  for (const int peer : {1, 2})
+    readmission_.HandleKnow(NodeId(peer), {Know::kIsKnown, 7}, effects_);
+  EXPECT_EQ(node_.proposals.session(), 1u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered
