@@ -125,6 +125,7 @@ void RaftInvariants::CheckCommitted(Time at, const raft::Engine& engine,
   const Index commit = engine.commit();
   if (commit <= looked_at) return;
   const bool leads = engine.role() == raft::Role::kLeader;
+  if (leads && log.base() > looked_at) unseen_ = std::max(unseen_, log.base());
   if (leads && commit > log.base() && commit > committed_.size() &&
       log.TermAt(commit) != engine.term()) {
     Say(Property::kCommitsOwnTermOnly, at, NodeSet::Of(node),
@@ -150,11 +151,12 @@ void RaftInvariants::CheckCommitted(Time at, const raft::Engine& engine,
     };
     // The step may have added a list, before it has committed or after.
     const NodeSet voters = VotersOf(engine);
-    // The steps of an old machine are not observed. As the leader, it may count by a
-    // configuration that this node lacks, with one voter less.
-    const bool may_be_fewer = !leads &&
-                              population().with_old_machine.Contains(
-                                  engine.leader().value_or(node)) &&
+    // A leader may count by a configuration that this node lacks, with one voter less. That was
+    // checked at the leader, unless it is an old machine or has compacted the entry at once.
+    const bool is_unchecked =
+        index <= unseen_ ||
+        population().with_old_machine.Contains(engine.leader().value_or(node));
+    const bool may_be_fewer = !leads && is_unchecked &&
                               (disks & voters).size() > (voters.size() - 1) / 2;
     if (!may_be_fewer && !is_most_of(voters) &&
         !is_most_of(voters_[node.value()])) {
