@@ -225,7 +225,10 @@ void Operator::Add(bool votes) {
   // Once it is complete, the same command would add another node.
   Insist(words, [&] {
     const std::vector<Node*> added = cluster_.Nodes(is_new);
-    if (added.empty()) return false;
+    if (added.empty() ||
+        std::filesystem::exists(
+            absl::StrCat(cluster_.dir(), "/node-", added[0]->id, "/awaited")))
+      return false;
     const host::Process& listing = Run({"members"});
     return absl::StrContains(listing.output, added[0]->key) &&
            absl::StrContains(listing.output, "change: none");
