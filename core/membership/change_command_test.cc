@@ -94,5 +94,56 @@ TEST(ChangeCommandTest, AnUpgradeIsRequestedAgainOnlyIfViewsRunOut) {
   }
 }
 
+TEST(ChangeCommandTest, OnlyATransientErrorBeforeAnyRefusalIsWaitedOut) {
+  const absl::Status denied = absl::PermissionDeniedError("no");
+  for (const bool is_refused : {false, true}) {
+    ChangeCommand command({Verb::kRemove, 2}, "", {}, kSecond);
+    command.HandleListing(absl::UnavailableError(""), Time());
+    ASSERT_TRUE(command.is_polling());
+    if (is_refused) {
+      while (command.step() == Step::kLook)
+        command.HandleListing(ListingWith(0, {"a", "b"}), Time());
+      command.HandleResult(denied);
+    }
+    command.HandleListing(is_refused ? absl::UnavailableError("") : denied,
+                          Time());
+    EXPECT_EQ(command.step(), Step::kDone);
+    EXPECT_EQ(command.result(), denied);
+  }
+}
+
+TEST(ChangeCommandTest, ATransferIsRequestedUnlessTheNodeLeads) {
+  Listing listing = ListingWith(0, {"a", "b"});
+  listing.members[1].leads = true;
+  for (const uint32_t id : {1, 2, 3}) {
+    ChangeCommand command({Verb::kLead, id}, "", {}, kSecond);
+    while (command.step() == Step::kLook)
+      command.HandleListing(listing, Time());
+    EXPECT_EQ(command.step(), id == 1 ? Step::kDone : Step::kRequest);
+  }
+}
+
+TEST(ChangeCommandTest, AnAddNeedsAFreeNumberAndADraft) {
+  ChangeCommand full({}, "", {}, kSecond);
+  full.HandleListing(ListingWith(0, std::vector<std::string>(kNodesMax)),
+                     Time());
+  EXPECT_TRUE(absl::IsResourceExhausted(full.result()));
+  ChangeCommand command({}, "", {}, kSecond);
+  command.HandleListing(ListingWith(0, {"a"}), Time());
+  command.HandleDraft(absl::PermissionDeniedError("no"));
+  EXPECT_TRUE(absl::IsPermissionDenied(command.result()));
+}
+
+TEST(ChangeCommandTest, AResumedAddFailsInAnotherRoleOrOnceTheNodeIsRemoved) {
+  ChangeCommand observe({Verb::kObserve, 2}, "", {{2, {"b"}}}, kSecond);
+  observe.HandleListing(ListingWith(1, {"a", "b"}), Time());
+  EXPECT_TRUE(absl::IsFailedPrecondition(observe.result()));
+  ChangeCommand add({Verb::kAdd, 2}, "", {{2, {"b"}}}, kSecond);
+  add.HandleListing(ListingWith(1, {"a", "b"}), Time());
+  add.HandleResult(absl::OkStatus());
+  add.HandleListing(ListingWith(2, {"a"}), Time());
+  EXPECT_TRUE(absl::IsAborted(add.result()));
+}
+
 }  // namespace
 }  // namespace distdb::membership

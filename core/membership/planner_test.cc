@@ -2,9 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "core/signer.h"
+#include "core/testing/changing_cluster.h"
 
 namespace distdb::membership {
 namespace {
@@ -22,7 +27,14 @@ class PlannerTest : public ::testing::Test {
     return PlanChange(view_, request).status();
   }
 
-  const Members members_ = PlannedVoters(4);
+  ::testing::AssertionResult Refuses(const ChangeRequest& request,
+                                     absl::string_view why) const {
+    const absl::Status status = Plan(request);
+    return ::testing::AssertionResult(absl::StrContains(status.message(), why))
+           << status;
+  }
+
+  Members members_ = PlannedVoters(4);
   const Tracker tracker_{Mode::kOrdered, NodeId(0),
                          RosterToJoin(members_, kOperator), kSecond};
   MembersView view_{.mode = Mode::kOrdered,
@@ -62,6 +74,66 @@ TEST_F(PlannerTest, AnUpgradeWaitsForEveryMembersRelease) {
 TEST_F(PlannerTest, NoTwoMembersShareAKey) {
   EXPECT_EQ(Plan({Verb::kAdd, 5, {"new"}}), absl::OkStatus());
   EXPECT_TRUE(absl::IsAlreadyExists(Plan({Verb::kAdd, 5, {"key 1"}})));
+}
+
+TEST_F(PlannerTest, ARemovedKeyNeverReturnsAndTheLastVoterStays) {
+  members_.gone = {"old"};
+  EXPECT_TRUE(Refuses({Verb::kAdd, 5, {"old"}}, "belongs to a removed"));
+  members_ = PlannedVoters(1);
+  EXPECT_TRUE(Refuses({Verb::kRemove, 1}, "is the only voter"));
+}
+
+TEST_F(PlannerTest, AChangeNeedsAQuorumOfThePresentVotersToo) {
+  view_.mode = Mode::kRaft;
+  view_.up = NodeSet::FirstN(2);
+  EXPECT_TRUE(Refuses({Verb::kRemove, 4}, "3 of 4 voters must be up"));
+}
+
+TEST_F(PlannerTest, TheFirstChangeInRaftNeedsEveryMembersRelease) {
+  members_.number = 0;
+  view_.mode = Mode::kRaft;
+  view_.entry_format = kFirstEntryFormat;
+  view_.can_reconfigure = members_.voters;
+  EXPECT_EQ(Plan({Verb::kAdd, 5, {"new"}}), absl::OkStatus());
+  view_.up = NodeSet::FirstN(3);
+  EXPECT_TRUE(Refuses({Verb::kAdd, 5, {"new"}}, "may run an older release"));
+}
+
+TEST_F(PlannerTest, OnlyAnUpToDateVoterThatCanBeElectedIsToldToLead) {
+  members_.observers = NodeSet::Of(NodeId(4));
+  members_.listeners = NodeSet::Of(NodeId(5));
+  view_.can_reconfigure = view_.up = members_.All().Without(NodeId(3));
+  view_.lacking = NodeSet::Of(NodeId(2));
+  EXPECT_EQ(Plan({Verb::kLead, 2}), absl::OkStatus());
+  EXPECT_TRUE(Refuses({Verb::kLead, 5}, "is an observer"));
+  for (const uint32_t number : {3, 4, 6})
+    EXPECT_TRUE(Refuses({Verb::kLead, number}, "down or still catching up"));
+  view_.up = NodeSet::FirstN(2);
+  EXPECT_TRUE(Refuses({Verb::kLead, 2}, "too few voters are up"));
+}
+
+TEST_F(PlannerTest, AnUpgradeGoesForwardToAKnownFormatAndNeedsALeader) {
+  for (const NodeId node : members_.voters)
+    view_.supported_formats[node] = kLatestEntryFormat + 1;
+  for (const uint32_t format : {kEntryFormat3, kLatestEntryFormat + 1})
+    EXPECT_TRUE(Refuses({Verb::kUpgrade, format}, "has entry format 3"));
+  view_.entry_format = kFirstEntryFormat;
+  EXPECT_TRUE(Refuses({Verb::kUpgrade, kEntryFormat2}, "has entry format 1"));
+  view_.lacks_views = true;
+  EXPECT_EQ(Plan({Verb::kUpgrade, kFirstEntryFormat}), absl::OkStatus());
+  view_.leader.reset();
+  EXPECT_TRUE(Refuses({Verb::kUpgrade, kFirstEntryFormat}, "has no leader"));
+}
+
+TEST_F(PlannerTest, NeitherAFounderThatIsDownNorANodeThatIsUpIsExpected) {
+  testing::ChangingCluster group(Mode::kOrdered, 4);
+  group.cluster().Crash(0);
+  group.cluster().LoseDisk(0);
+  group.cluster().Restart(0);
+  ASSERT_FALSE(group.ReplicatorOf(0).Counts(NodeId(0)));
+  EXPECT_EQ(
+      ViewOf(group.cluster().replica(0), tracker_, NodeSet(), Time()).expected,
+      NodeSet());
 }
 
 }  // namespace

@@ -246,5 +246,41 @@ TEST(TrackerTest, AReplacementReplaysItsPredecessorsConfigurationsAsAJoiner) {
   }
 }
 
+TEST(TrackerTest, JoiningEndsOnceTheLogNamesTheMachine) {
+  const Members joined = With(Founders(), 4, Arrival::kListens);
+  Tracker tracker(Mode::kRaft, NodeId(4), RosterToJoin(joined, NodeId(4)),
+                  kSecond);
+  EXPECT_TRUE(tracker.IsJoining());
+  EXPECT_FALSE(tracker.MayRelay(NodeId(1), NodeId(2)));
+  tracker.Observe(Unnamed(), joined, Time());
+  EXPECT_FALSE(tracker.IsJoining());
+}
+
+TEST(TrackerTest, AfterAnAnnouncementARelayMustNameThePeer) {
+  const Members without = ListWithout(Founders(), NodeId(3));
+  Tracker tracker = FounderZero(Mode::kRaft);
+  tracker.HandleAnnouncement(NodeId(1), {without.number, without.machines},
+                             Time());
+  EXPECT_TRUE(tracker.MayRelay(NodeId(1), NodeId(2)));
+  EXPECT_FALSE(tracker.MayRelay(NodeId(1), NodeId(3)));
+  EXPECT_FALSE(tracker.MayRelay(NodeId(2), NodeId(1)));
+}
+
+TEST(TrackerTest, ANodeOutsideTheRosterIsNeitherAcceptedNorBelieved) {
+  Tracker tracker = FounderZero(Mode::kRaft);
+  EXPECT_FALSE(tracker.Accepts(NodeId(9), ""));
+  EXPECT_FALSE(
+      tracker.HandleAnnouncement(NodeId(9), {1, Founders().machines}, Time()));
+}
+
+TEST(TrackerTest, KeysAreReloadedOnlyInRaftAndBeforeTheFirstChange) {
+  EXPECT_FALSE(FounderZero(Mode::kOrdered).ReloadKeys({{NodeId(0), "a"}}).ok());
+  Tracker tracker = FounderZero(Mode::kRaft);
+  EXPECT_TRUE(tracker.ReloadKeys({{NodeId(0), "a"}}).ok());
+  Apply(tracker, ListAgain(Founders(), NodeId(0)));
+  EXPECT_TRUE(tracker.ReloadKeys({{NodeId(0), "a"}}).ok());
+  EXPECT_FALSE(tracker.ReloadKeys({{NodeId(0), "b"}}).ok());
+}
+
 }  // namespace
 }  // namespace distdb::membership

@@ -135,5 +135,18 @@ TEST(CheckpointStoreTest, OnlyARunningTransferUpToTheStableOneCounts) {
   EXPECT_EQ(Kept(store), std::vector<Index>{8});
 }
 
+TEST(CheckpointStoreTest, ALocalOneGoesFirstUnlessItIsStable) {
+  CheckpointStore store;
+  for (Index index = 1; index <= CheckpointStore::kMax + 1; ++index) {
+    Checkpoint checkpoint = SnapshotAt(index);
+    checkpoint.is_local = index == 1 || index == 4;
+    store.Add(checkpoint);
+  }
+  store.SetStable(1);
+  std::vector<Index> first = Kept(store);
+  first.resize(4);
+  EXPECT_EQ(first, (std::vector<Index>{1, 2, 3, 5}));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

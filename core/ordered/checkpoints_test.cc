@@ -33,5 +33,17 @@ TEST_F(CheckpointsTest, TwoNodesButNotOneProveTheLocalStateCorrupted) {
   }
 }
 
+TEST_F(CheckpointsTest, NoneIsTakenThatACommittedReadmissionWouldReplace) {
+  Entry entry = Opening(1);
+  entry.payload = Payload(WriteOpening(1, 1, /*has_new_disk=*/true));
+  log_.Append(entry, /*record=*/0);
+  log_.Commit(1, CommitReason::kQuorum);
+  checkpoints_.TakeHere();
+  EXPECT_FALSE(checkpoints_.IsDue());
+  log_.ApplyNext();
+  checkpoints_.TakeHere();
+  EXPECT_TRUE(checkpoints_.IsDue());
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+#include <string>
+
 #include "core/ordered/component_test_util.h"
 
 namespace distdb::ordered {
@@ -28,6 +31,32 @@ TEST_F(ConfigurationTest, AReplacementExpectsAByzantineNodeAmongTheOtherThree) {
 TEST_F(ConfigurationTest, NoMachineJoinsUnderTheKeyOfAnother) {
   EXPECT_FALSE(node_.configuration.MayJoin(
       {.number = 1, .machines = {{NodeId(0), {.key = "another"}}}}));
+}
+
+TEST_F(ConfigurationTest, NoConfigurationFollowsTheLastThatAViewCanName) {
+  for (const uint32_t number : {kListsMax, kListsMax + 1}) {
+    node_.configuration.Adopt(
+        {.number = number - 1, .voters = NodeSet::FirstN(4)}, {});
+    const Entry next{.payload =
+                         Payload(WriteMembers({.number = number}) +
+                                 std::string(sizeof(Signature::bytes), 0))};
+    EXPECT_EQ(node_.configuration.IsNext(next), number == kListsMax);
+  }
+}
+
+class JoiningMachineTest : public ComponentTest {
+ protected:
+  JoiningMachineTest()
+      : ComponentTest({.members = NodeSet::FirstN(4).Without(NodeId(0))}) {}
+};
+
+TEST_F(JoiningMachineTest, NeitherCheckpointsNorAbstainsNorVouchesForADisk) {
+  checkpoints_.TakeHere();
+  checkpoints_.MaybeStart(effects_);
+  normal_case_.Abstain(effects_);
+  readmission_.HandleKnow(NodeId(1), {Know::kAsks}, effects_);
+  EXPECT_TRUE(effects_.persist.empty());
+  EXPECT_TRUE(effects_.send.empty());
 }
 
 }  // namespace

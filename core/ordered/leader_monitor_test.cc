@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+
 #include "core/ordered/component_test_util.h"
 
 namespace distdb::ordered {
@@ -53,6 +55,27 @@ TEST_F(LeaderMonitorTest, JoinsOnlyATransferThatTwoRequestInThisView) {
     monitor_.CountRequests(effects_);
   }
   EXPECT_EQ(monitor_.Request().transferee, 3u);
+}
+
+TEST_F(LeaderMonitorTest, ASlowLeaderStaysSuspectedWhileNoWorkIsPending) {
+  for (uint64_t seq = 1; seq <= 3; ++seq) {
+    const Entry write{0, 1, {Epoch(1), NodeId(0), Seq(seq)}};
+    monitor_.pace().NoteSent(node_.now, write.instance, write.life);
+    Pass(kSecond);
+    monitor_.pace().NoteApplied(node_.now, write, kMillisecond, kSecond);
+  }
+  monitor_.SuspectIfSlow(effects_);
+  monitor_.MaybeWithdraw(effects_);
+  EXPECT_TRUE(monitor_.Suspects());
+  Pass(60 * kSecond);
+  monitor_.MaybeWithdraw(effects_);
+  EXPECT_FALSE(monitor_.Suspects());
+}
+
+TEST_F(LeaderMonitorTest, AViewThatIsNotInstalledIsNotRestarted) {
+  node_.views.Enter(2);
+  monitor_.RestartView();
+  EXPECT_FALSE(monitor_.MustViewEnd());
 }
 
 }  // namespace

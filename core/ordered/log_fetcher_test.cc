@@ -287,5 +287,54 @@ TEST_F(FetchLimitsTest, ASourceKeepsItsTurnIfItsAnswerDoesNotFitTheGuess) {
   EXPECT_EQ(TakeSent<Ask>().back().after, 0u);
 }
 
+TEST_F(LogFetcherTest, VotesOfAnotherViewStartNoFetch) {
+  for (const int voter : {1, 2})
+    Vote(voter, After({}, Opening(1)), 1, /*view=*/2);
+  fetcher_.FetchMissing(effects_);
+  EXPECT_EQ(fetcher_.target(), nullptr);
+}
+
+TEST_F(LogFetcherTest, UncountedVotesForACommittedLogStartNoFetch) {
+  AcceptEntries(1);
+  log_.Commit(1, CommitReason::kQuorum);
+  for (const int voter : {1, 2})
+    node_.votes.Add(NodeId(voter), {1, 1, 1}, Head().digest);
+  fetcher_.FetchMissing(effects_);
+  EXPECT_EQ(fetcher_.target(), nullptr);
+}
+
+// A view change has interrupted a fetch after two entries.
+class InterruptedFetchTest : public ComponentTest {
+ protected:
+  InterruptedFetchTest() {
+    for (const int peer : {1, 2}) node_.peers.NoteCommitIndex(NodeId(peer), 9);
+    const uint32_t asked = Fetch().number;
+    for (const uint32_t i : {1, 2})
+      fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(i + 1), i, asked),
+                           effects_);
+    fetcher_.NoteViewEntered();
+  }
+  Ask Fetch() {
+    fetcher_.FetchCommitted({9, Digest()}, NodeId(1), effects_);
+    return TakeSent<Ask>().back();
+  }
+};
+
+TEST_F(InterruptedFetchTest, IsNotResumedOnAnotherCommittedLog) {
+  Apply(Opening(1));
+  EXPECT_EQ(Fetch().after, 1u);
+}
+
+TEST_F(InterruptedFetchTest, IsNotResumedOnceTheLocalLogIsAsLong) {
+  for (const uint32_t i : {1, 2}) log_.Append(Opening(i), /*record=*/0);
+  EXPECT_EQ(Fetch().after, 0u);
+}
+
+TEST_F(FetchLimitsTest, Protocol1GuessesNoPrefix) {
+  for (uint32_t i = 1; i <= 40; ++i) log_.Append(Opening(i), /*record=*/0);
+  fetcher_.FetchCommitted({50, Digest()}, NodeId(1), effects_);
+  EXPECT_EQ(TakeSent<Ask>().back().after, 0u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

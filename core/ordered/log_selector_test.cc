@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <vector>
 
 #include "core/ordered/component_test_util.h"
@@ -47,6 +48,22 @@ TEST_F(LogSelectorTest, RefusesALogWithAForgedEntry) {
   log_.Append(Opening(1, /*signer=*/1), /*record=*/0);
   log_.Commit(1, CommitReason::kFetchedLog);
   EXPECT_FALSE(may_follow(Opening(2)));
+}
+
+using LongSelectionTest = SmallWindowTest;
+
+TEST_F(LongSelectionTest, ALogBeyondTheWindowIsSelectedIfItIsHeld) {
+  for (uint32_t i = 1; i <= node_.Window() + 1; ++i)
+    log_.Append(Opening(i), /*record=*/0);
+  log_.MarkAllVerified();
+  node_.views.Install({2, Head()});
+  std::vector<Witness> witnesses;
+  for (const int node : {0, 2, 3})
+    witnesses.push_back({.node = NodeId(node), .view = 2, .begun = Head()});
+  const auto selection =
+      LogSelector(node_, &log_, &fetcher_).Select(witnesses, true, effects_);
+  ASSERT_TRUE(selection.has_value());
+  EXPECT_EQ(selection->head, Head());
 }
 
 }  // namespace

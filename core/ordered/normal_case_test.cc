@@ -96,5 +96,22 @@ TEST_F(StableWindowTest, NoVoteIsAWindowPastWhatTheOthersHaveRecorded) {
   EXPECT_EQ(log_.accepted_index(), 2u);
 }
 
+TEST_F(NormalCaseTest, DoesNotAbstainInAViewThatIsNotInstalled) {
+  node_.views.Enter(2);
+  normal_case_.Abstain(effects_);
+  EXPECT_FALSE(normal_case_.abstains());
+}
+
+TEST_F(NormalCaseTest, QueuesNoSealThatACheckpointHasPassed) {
+  log_.Install(
+      {.place = {5, Digest{{1}}}, .sessions = log_.applied_sessions()});
+  for (const Index index : {4, 6}) {
+    const Payload head(Signed(1, Purpose::kOrder, 1, {index, Digest()}));
+    normal_case_.HandleSeal(NodeId(1), Tell(Seal{1, index}, {}, head),
+                            effects_);
+    EXPECT_EQ(normal_case_.queued_seals(), index == 6 ? 1u : 0u);
+  }
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+
 #include "core/node_set.h"
 #include "core/ordered/component_test_util.h"
 #include "core/testing/cluster.h"
@@ -51,6 +53,85 @@ TEST_F(ProposerTest, TheOpeningOfAnotherProcessOpensNoSession) {
   Apply(other);
   proposer_.NoteApplied(&other);
   EXPECT_EQ(node_.proposals.session(), 2u);
+}
+
+// Session 1 of nodes 0 and 3 is open.
+class OpenSessionsTest : public ComponentTest {
+ protected:
+  OpenSessionsTest() {
+    Apply({0, 1, {Epoch(1)}});
+    Apply(Opening(1));
+    node_.times.NoteTime(WallTime(kSecond));
+  }
+  void Propose() {
+    proposer_.Propose(Payload(testing::PutPayload("k", "v")), effects_);
+  }
+  Entry OwnWrite() {
+    Propose();
+    const Message sent = effects_.send.back().message;
+    effects_.send.clear();
+    return {0, 1, sent.instance, sent.payload};
+  }
+  static Entry OfNode3(Entry write, uint64_t seq) {
+    write.instance = {Epoch(1), NodeId(3), Seq(seq)};
+    return write;
+  }
+  void Lead() {
+    node_.views.Install({.view = 4});
+    node_.views.Lead();
+  }
+  void FillDiskDuringCheckpoint() {
+    node_.wal.snapshots().Begin({}, effects_);
+    node_.wal.snapshots().Refuse(effects_.persist.back().token, node_.now);
+  }
+};
+
+TEST_F(OpenSessionsTest, ALeaderLeavesTheLastSpaceToTheCheckpoint) {
+  Lead();
+  Propose();
+  FillDiskDuringCheckpoint();
+  Propose();
+  EXPECT_EQ(log_.last_index(), 3u);
+}
+
+TEST_F(OpenSessionsTest, AFollowerLeavesTheLastSpaceToTheCheckpoint) {
+  EXPECT_TRUE(
+      normal_case_.HandleOrder(NodeId(1), OrderOf(OwnWrite(), 3), effects_));
+  FillDiskDuringCheckpoint();
+  EXPECT_FALSE(
+      normal_case_.HandleOrder(NodeId(1), OrderOf(OwnWrite(), 4), effects_));
+}
+
+TEST_F(OpenSessionsTest, ANewConfigurationDropsOnlyTheInvalidHeldWrites) {
+  UseFormat4();
+  const Entry write = OwnWrite();
+  held_.Add(write);
+  held_.Add(OfNode3(write, 1));
+  proposer_.NoteConfigurationStarted();
+  EXPECT_EQ(held_.origins(), NodeSet::Of(NodeId(0)));
+}
+
+TEST_F(OpenSessionsTest, AnOrderedWriteIsForwardedOnlyDuringAViewChange) {
+  UseFormat4();
+  const Entry write{0, 1, {Epoch(1), NodeId(3), Seq(1)}, Opening(1).payload};
+  held_.Add(write);
+  log_.Append(write, /*record=*/0);
+  proposer_.AdvanceHeld(effects_);
+  EXPECT_TRUE(TakeSent<sequence::Propose>().empty());
+  node_.views.Enter(2);
+  proposer_.Retry(/*broadcast=*/false, effects_);
+  EXPECT_EQ(TakeSent<sequence::Propose>().size(), 1u);
+}
+
+TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
+  UseFormat4();
+  const Entry write = OwnWrite();
+  Lead();
+  const Index share = node_.WindowOf(NodeId(3));
+  for (uint64_t seq = 1; seq <= share + 1; ++seq)
+    held_.Add(OfNode3(write, seq));
+  proposer_.AdvanceHeld(effects_);
+  EXPECT_EQ(log_.last_index() - log_.applied_index(), share);
 }
 
 }  // namespace

@@ -67,5 +67,36 @@ TEST_F(ReadmissionTest, AReadmittedDiskNeitherAsksNorHeedsAnswers) {
   EXPECT_EQ(node_.proposals.session(), 1u);
 }
 
+TEST_F(ReadmissionTest, AnObserverAsksOnlyForStateAndKeepsAnAdmittedDisk) {
+  node_.configuration.Adopt(
+      {.voters = node_.others(), .observers = NodeSet::Of(NodeId(0))}, {});
+  node_.disk.Revoke();
+  readmission_.Start(effects_);
+  EXPECT_FALSE(readmission_.IsAsking());
+  node_.disk.Admit(/*generation=*/1, /*record=*/0);
+  readmission_.NoteLacksState(effects_);
+  EXPECT_TRUE(readmission_.IsAsking());
+  readmission_.HandleKnow(NodeId(1), {Know::kIsKnown, 7}, effects_);
+  EXPECT_FALSE(node_.disk.is_lost());
+}
+
+TEST_F(ReadmissionTest, OnlyAReadmissionAfterTheInitialLogEndsTheView) {
+  node_.views.Install({1, After({}, Opening(1))});
+  for (const uint32_t session : {1, 2}) {
+    Apply(Opening(session));
+    readmission_.NoteApplied(Opening(session), effects_);
+    EXPECT_EQ(monitor_.MustViewEnd(), session == 2);
+  }
+}
+
+TEST_F(ReadmissionTest, AVoteOfAnEarlierConfigurationShowsNoAdmission) {
+  node_.configuration.Adopt({.number = 1, .voters = NodeSet::FirstN(4)}, {});
+  readmission_.HandleKnow(NodeId(1), {Know::kAsks}, effects_);
+  for (const uint32_t number : {0, 1}) {
+    readmission_.NoteVote(NodeId(1), FirstViewOf(number));
+    EXPECT_EQ(readmission_.IsAwaited(NodeId(1)), number == 0);
+  }
+}
+
 }  // namespace
 }  // namespace distdb::ordered

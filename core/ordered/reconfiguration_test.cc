@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+
 #include "core/digest.h"
+#include "core/next_members.h"
 #include "core/ordered/component_test_util.h"
 #include "core/ordered/quorums.h"
 
@@ -50,6 +53,25 @@ TEST_F(ReconfigurationTest, AVoterThatLeavesSwitchesAfterTheConnectedOnes) {
   EXPECT_FALSE(reconfiguration_.MaybeSwitch());
   Vote(3, Head(), 0, FirstViewOf(1));
   EXPECT_TRUE(reconfiguration_.MaybeSwitch());
+}
+
+TEST_F(ReconfigurationTest, TheLeaderOrdersAChangeOnlyIfAQuorumIsLive) {
+  node_.views.Install({.view = 4});
+  node_.views.Lead();
+  Members first{.voters = NodeSet::FirstN(4)};
+  for (const NodeId node : first.voters)
+    first.machines[node].key = std::to_string(node.value());
+  std::string bytes = WriteMembers(ListAgain(first, NodeId(0)));
+  AppendSignature(
+      bytes,
+      DigestSigner(&digester_, kOperator).Sign(OperatorsText(Epoch(1), bytes)));
+  node_.peers.SetLink(NodeId(3), false);
+  for (const bool is_up : {false, true}) {
+    node_.peers.SetLink(NodeId(2), is_up);
+    reconfiguration_.HandleRequest(
+        {.instance = {Epoch(1)}, .payload = Payload(bytes)}, effects_);
+    EXPECT_EQ(log_.last_index(), is_up ? 1u : 0u);
+  }
 }
 
 }  // namespace

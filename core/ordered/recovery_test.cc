@@ -4,10 +4,18 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/types/span.h"
 #include "core/event.h"
+#include "core/little_endian.h"
+#include "core/ordered/checkpoint_header.h"
 #include "core/ordered/component_test_util.h"
+#include "core/ordered/engine.h"
 
 namespace distdb::ordered {
 namespace {
@@ -102,6 +110,140 @@ TEST_F(RecoveryTest, NoGapIsClosedAndNoDraftReplacesCommittedEntries) {
   node_.views.Install({2, log_.chain().PlaceAt(1)});
   node_.wal.AppendInstalledView(effects_);
   EXPECT_EQ(last_of(effects_.persist), 2u);
+}
+
+class EngineRecoveryTest : public ComponentTest {
+ protected:
+  absl::Status Recover(std::vector<Record> records, uint64_t token_step = 1) {
+    for (size_t i = 0; i < records.size(); ++i)
+      records[i].token = Token(1 + i * token_step);
+    std::vector<Delivery> recovered;
+    auto engine = Engine::Create(
+        config_, {[](absl::string_view, size_t) { return true; }}, records,
+        recovered);
+    if (engine.ok()) engine_ = *std::move(engine);
+    return engine.status();
+  }
+  Record ViewEntered(View view) const {
+    ViewRecord numbers{view};
+    numbers.disk = 1;
+    return {{}, RecordKind::kView, id_, WriteNumbers(numbers)};
+  }
+  Record ConfigurationAt(Index index, const std::string& members) const {
+    HeldRecord held;
+    held.index = index;
+    return {{},
+            RecordKind::kHeld,
+            id_,
+            WriteNumbers(held),
+            Payload(members + std::string(sizeof(Signature::bytes), 0))};
+  }
+
+  Config config_ = node_.config;
+  const InstanceId id_{config_.epoch};
+  std::unique_ptr<Engine> engine_;
+};
+
+TEST_F(EngineRecoveryTest, RefusesALogThatIsDamagedOrOfAnotherCluster) {
+  const auto checkpoint = [&](Index applied, Index base, const char* rest) {
+    const CheckpointHeader header{
+        .state = {.place = {applied}, .sessions = log_.applied_sessions()},
+        .base = {base}};
+    return std::vector<Record>{{{},
+                                RecordKind::kSnapshotBegin,
+                                id_,
+                                {},
+                                Payload(WriteCheckpointHeader(header) + rest)},
+                               {{}, RecordKind::kSnapshotEnd, id_}};
+  };
+  EXPECT_EQ(Recover({ViewEntered(2), ViewEntered(3)}), absl::OkStatus());
+  EXPECT_TRUE(absl::IsDataLoss(
+      Recover({ViewEntered(2), ViewEntered(3)}, /*token_step=*/0)));
+  const std::vector<std::vector<Record>> logs = {
+      {{{}, RecordKind::kView, {id_.epoch + 1}}},
+      {{{}, RecordKind::kView, {id_.epoch, NodeId(4)}}},
+      {{{}, RecordKind::kBallot, id_}},
+      checkpoint(1, 2, ""),
+      checkpoint(2, 1, ""),
+      checkpoint(1, 1, "x")};
+  for (size_t i = 0; i < logs.size(); ++i)
+    EXPECT_TRUE(absl::IsDataLoss(Recover(logs[i]))) << i;
+  config_.signer = nullptr;
+  EXPECT_TRUE(absl::IsInvalidArgument(Recover({})));
+}
+
+TEST_F(EngineRecoveryTest, AMalformedViewOrConfigurationCommitsNothing) {
+  BeginRecord begin;
+  begin.decided = 1;
+  const std::vector<Record> records = {
+      ViewEntered(FirstViewOf(1)),
+      ConfigurationAt(1, "no members"),
+      ConfigurationAt(
+          2, WriteMembers({.number = 1, .voters = NodeSet::FirstN(4)})),
+      {{}, RecordKind::kBegin, id_, WriteNumbers(begin)}};
+  const auto state =
+      RecoverState(config_, records, node_.validator, node_.configuration);
+  ASSERT_TRUE(state.ok());
+  EXPECT_EQ(state->commit_index, 0u);
+  EXPECT_EQ(node_.configuration.number(), 0u);
+}
+
+TEST_F(EngineRecoveryTest, ANodeCountsOnlyAsAMemberThatHasItsConfiguration) {
+  config_.members = NodeSet::FirstN(3);
+  ASSERT_EQ(Recover({}), absl::OkStatus());
+  EXPECT_TRUE(engine_->Counts(NodeId(2)));
+  EXPECT_FALSE(engine_->Counts(NodeId(3)));
+  const Members next{.number = 1,
+                     .voters = NodeSet::FirstN(3),
+                     .observers = NodeSet::Of(NodeId(3))};
+  ASSERT_EQ(Recover({ViewEntered(FirstViewOf(1)),
+                     ConfigurationAt(1, WriteMembers(next))}),
+            absl::OkStatus());
+  ASSERT_EQ(engine_->AppliedMembers()->number, 1u);
+  EXPECT_FALSE(engine_->Counts(NodeId(3)));
+}
+
+TEST_F(EngineRecoveryTest, ANodeAloneInAViewNamesTheOldLeaderUntilThatCheats) {
+  ASSERT_EQ(Recover({ViewEntered(2)}), absl::OkStatus());
+  engine_->HandleTick(node_.now, effects_);
+  engine_->HandlePeerUp(NodeId(1), effects_);
+  for (const Index index : {1, 2}) {
+    EXPECT_EQ(engine_->Leads()->leader, NodeId(1));
+    engine_->HandleMessage(NodeId(1), OrderOf(Opening(1), index), effects_);
+  }
+  EXPECT_FALSE(engine_->Leads()->leader.has_value());
+}
+
+TEST_F(RecoveryTest, AHeaderIsCompleteAndNamesOnlyNodesOfTheCluster) {
+  CheckpointHeader header{.state = {.sessions = log_.applied_sessions()}};
+  const std::string bytes = WriteCheckpointHeader(header);
+  for (size_t size = 0; size + 4 * sequence::kSessionBytes < bytes.size();
+       ++size)
+    EXPECT_FALSE(ReadCheckpointHeader(bytes.substr(0, size), 4).has_value());
+  header.state.members = Members{.number = 1, .voters = NodeSet::FirstN(4)};
+  for (Beginning* const begun :
+       {&header.installed, &header.configurations[1]}) {
+    for (const int signer : {8, 7}) {
+      begun->safes = {{NodeId(signer), Signature()}};
+      EXPECT_EQ(
+          ReadCheckpointHeader(WriteCheckpointHeader(header), 8).has_value(),
+          signer == 7);
+    }
+  }
+}
+
+TEST_F(RecoveryTest, KeepsOnlyTheDiskCertificatesOfNodesOfTheCluster) {
+  for (const int node : {3, 4}) {
+    const DiskCertificate held{NodeId(node), /*generation=*/1, /*id=*/7};
+    std::string record;
+    AppendNumbers(record, uint32_t{1}, uint64_t{0}, static_cast<uint8_t>(node),
+                  held.generation, held.id);
+    AppendSignature(record,
+                    NotaryOf(node).Sign(Purpose::kDisk, 0, held.AsPlace()));
+    certificates_.Restore(Payload(record));
+    certificates_.SendProof(NodeId(node), effects_);
+    EXPECT_EQ(TakeSent<Safe>().empty(), node == 4);
+  }
 }
 
 }  // namespace

@@ -76,5 +76,19 @@ TEST_F(StateTransferTest, DropsASourceThatTrickles) {
   EXPECT_EQ(effects_.send.back().to, NodeSet::Of(NodeId(2)));
 }
 
+TEST_F(StateTransferTest, KeepsASlowSourceIfNoSizeIsAttested) {
+  const State state{.place = {.index = 5}, .sessions = log_.applied_sessions()};
+  for (const int attester : {1, 2})
+    attestations_.Add(NodeId(attester), {5, 1000, Payload(WriteState(state))});
+  transfer_.MaybeStart(effects_);
+  for (uint64_t piece = 0; piece < 10; ++piece) {
+    Pass(node_.RetryInterval());
+    transfer_.HandlePiece(NodeId(1), Tell(Piece{5, piece}, {}, Payload("x")),
+                          effects_);
+    transfer_.Retry(effects_);
+  }
+  EXPECT_EQ(effects_.send.back().to, NodeSet::Of(NodeId(1)));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

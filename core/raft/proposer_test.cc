@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "core/little_endian.h"
 #include "core/raft/component_test_util.h"
 
 namespace distdb::raft {
@@ -37,6 +38,21 @@ TEST_F(RaftProposerTest, TheOpeningOfAnotherProcessOpensNoSession) {
   Acknowledge(1, 2);
   proposer_.NoteApplied(&log_.ApplyNext(), effects_);
   EXPECT_EQ(node_.proposals.session(), 2u);
+}
+
+TEST_F(RaftProposerTest, AnOldCopyOfADiskStopsVotingAtItsOwnOpening) {
+  node_.proposals.Renew(2, node_.now);
+  std::string opening;
+  AppendU64(opening, node_.config.raft.process);
+  // The longer opening has admitted a later disk.
+  log_.Append({1, 1, node_.Instance(Seq(0)), Payload(opening + '\1')}, 1,
+              effects_);
+  log_.Append({1, 2, node_.Instance(Seq(0)), Payload(opening)}, 1, effects_);
+  Sync();
+  log_.Commit(2);
+  while (log_.CanApply()) proposer_.NoteApplied(&log_.ApplyNext(), effects_);
+  EXPECT_FALSE(node_.proposals.is_open());
+  EXPECT_EQ(node_.hard.disk(), 0u);
 }
 
 }  // namespace

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+#include <vector>
+
+#include "core/fields.h"
 #include "core/raft/component_test_util.h"
 
 namespace distdb::raft {
@@ -25,6 +29,25 @@ TEST_F(RaftLogTest, ALaterTermBeatsALongerLog) {
   EXPECT_TRUE(log_.IsUpToDate(3, 1));
   EXPECT_TRUE(log_.IsUpToDate(2, 2));
   EXPECT_FALSE(log_.IsUpToDate(1, 9));
+}
+
+TEST_F(RaftLogTest, LoadsNoStateWhoseIndexesOrSessionsDisagree) {
+  const auto loads = [&](Index applied, Index commit, int nodes) {
+    sequence::Log entries(nodes);
+    entries.Begin(5, 1);
+    std::vector<sequence::Session> sessions(3);
+    std::string bytes;
+    FieldWriter{&bytes}(entries, log_.members(), commit, applied, commit,
+                        InPlace{sessions});
+    FieldReader reader(bytes);
+    reader(log_);
+    return reader.ok();
+  };
+  EXPECT_TRUE(loads(5, 5, 3));
+  EXPECT_FALSE(loads(4, 5, 3));
+  EXPECT_FALSE(loads(5, 4, 3));
+  EXPECT_FALSE(loads(5, 6, 3));
+  EXPECT_FALSE(loads(5, 5, 2));
 }
 
 }  // namespace

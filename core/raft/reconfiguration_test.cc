@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/config.h"
+#include "core/next_members.h"
 #include "core/raft/component_test_util.h"
 #include "core/raft/messages.h"
 #include "core/testing/changing_cluster.h"
@@ -35,6 +36,43 @@ TEST_F(RaftReconfigurationTest, LeadersThatRetireInTurnReachEveryVoter) {
     group.cluster().Run(kSecond);
   }
   EXPECT_EQ(leaders, NodeSet::FirstN(5));
+}
+
+class RaftRemovalTest : public ComponentTest {
+ protected:
+  RaftRemovalTest() {
+    Lead();
+    Acknowledge(1, 1);
+  }
+  // Returns whether the leader appends the change.
+  bool Removes(int node) {
+    const Members first{
+        .voters = NodeSet::FirstN(3),
+        .machines = {
+            {NodeId(0), {"a"}}, {NodeId(1), {"b"}}, {NodeId(2), {"c"}}}};
+    reconfiguration_.RequestChange(ListWithout(first, NodeId(node)), effects_);
+    return log_.last_index() > 1;
+  }
+};
+
+TEST_F(RaftRemovalTest, NeedsALiveMajorityOfTheRest) {
+  EXPECT_FALSE(Removes(1));
+  EXPECT_TRUE(Removes(2));
+}
+
+TEST_F(RaftRemovalTest, WaitsWhileASnapshotFreesAFullDisk) {
+  node_.wal.snapshots().Begin({}, effects_);
+  node_.wal.snapshots().Refuse(effects_.persist.back().token, node_.now);
+  EXPECT_FALSE(Removes(2));
+}
+
+TEST_F(RaftReconfigurationTest, ALeaderWithARevokedDiskCompletesNoTransfer) {
+  Lead();
+  reconfiguration_.RequestTransfer(NodeId(2), effects_);
+  Acknowledge(2, 1);
+  node_.hard.Revoke(effects_);
+  reconfiguration_.Tick(effects_);
+  EXPECT_TRUE(TakeSent<Campaign>().empty());
 }
 
 }  // namespace
