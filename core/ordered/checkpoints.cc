@@ -286,12 +286,17 @@ void Checkpoints::HandleLoadFailed(Token token, Effects& effects) {
 // --- Stability and compaction ---
 
 bool Checkpoints::CompareWithPeers() {
+  // With f = 0, voters that needed nobody else's word would take turns at taking checkpoints, and
+  // share none. A machine whose files name more voters needs two equal ones.
+  const Quorums& quorums = node_.quorums();
+  const int needed =
+      std::max(2 * quorums.faults + 1, std::min(quorums.voters.size(), 2));
   for (const Checkpoint& own : store_.all()) {
     if (attestations_.Contradict(own.index, own.state)) return false;
     const int attesters =
         attestations_.AttestersOf(own.index, own.state).size() +
         (node_.configuration.IsVoter() ? 1 : 0);
-    if (attesters > 2 * node_.quorums().faults) store_.SetStable(own.index);
+    if (attesters >= needed) store_.SetStable(own.index);
   }
   Clean();
   return true;

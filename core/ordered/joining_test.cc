@@ -243,7 +243,7 @@ TEST(JoiningTest, NoEchoedAttestationKeepsANodeFromACheckpoint) {
   }
 }
 
-// With three voters each checkpoint is stable at once, but the files of four demand two equal ones.
+// With three voters f is 0, but the files of four demand two equal checkpoints.
 TEST(JoiningTest, ANewMachineJoinsAlthoughFHasShrunkSinceItsFiles) {
   for (const bool observes : {false, true}) {
     ChangingCluster group(Mode::kOrdered, 4);
@@ -264,9 +264,38 @@ TEST(JoiningTest, ANewMachineJoinsAlthoughFHasShrunkSinceItsFiles) {
     }
     ASSERT_TRUE(group.CanWrite(0, "last"));
     cluster.DropWhere(nullptr);
-    cluster.Run(60 * kSecond);
+    cluster.Run(5 * kSecond);
     EXPECT_EQ(cluster.Get(4, "last"), "v") << observes;
   }
+}
+
+TEST(JoiningTest, ANewMachineJoinsAlthoughItsVotersShareNoCheckpoint) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  Found(group, 4);
+  cluster.DropWhere([](const InFlight& sent) { return sent.to == 4; });
+  group.Observe(0, 4);
+  cluster.Run(kSecond);
+  group.Start(4);
+  for (const int voter : {3, 2}) {
+    group.Remove(0, voter);
+    cluster.Run(10 * kSecond);
+    group.Stop(voter);
+  }
+  group.Add(0, 5);
+  cluster.Run(kSecond);
+  group.Start(5);
+  cluster.Run(10 * kSecond);
+  ASSERT_EQ(group.ListOf(0).voters.size(), 3);
+  ASSERT_TRUE(group.CanWrite(0));
+  cluster.Run(kSecond);
+  for (const int voter : {0, 5})
+    cluster.Step(voter, LoadFailed{Token(0), "it takes a local checkpoint"});
+  cluster.Run(kSecond);
+  ASSERT_TRUE(group.CanWrite(0, "last"));
+  cluster.DropWhere(nullptr);
+  cluster.Run(60 * kSecond);
+  EXPECT_EQ(cluster.Get(4, "last"), "v");
 }
 
 // Counts the checkpoints that voter 0 completes.
