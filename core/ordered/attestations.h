@@ -46,6 +46,9 @@ class Attestations {
   const Attestation* FindBest() const;
   // Whether f + 1 voters agree on a different state at that index.
   bool Contradict(Index index, const Payload& state) const;
+  Index CompactedBy(NodeId peer) const {
+    return peers_[peer.value()].compacted;
+  }
   // Whether f + 1 voters have compacted entries that this node lacks.
   bool AreNeededEntriesCompacted() const;
 

@@ -149,6 +149,12 @@ bool StateTransfer::IsSourceSlow() const {
 }
 
 void StateTransfer::Retry(Effects& effects) {
+  // A source that has dropped the checkpoint says so in place of a piece. What it has in transit
+  // then is no answer.
+  const bool is_dropped =
+      attestations_.CompactedBy(source_) > download_.attestation.index;
+  if (phase_ == Phase::kDownloading && is_dropped)
+    return TryNextSource(effects);
   if (phase_ == Phase::kDownloading && IsSourceSlow()) {
     ++slow_sources_;
     return TryNextSource(effects);

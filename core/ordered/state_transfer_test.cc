@@ -61,6 +61,21 @@ TEST_F(StateTransferTest, DropsASourceAsSoonAsItExceedsTheAttestedSize) {
   EXPECT_EQ(effects_.send[0].to, NodeSet::Of(NodeId(2)));
 }
 
+TEST_F(StateTransferTest, DoesNotWaitForACheckpointThatTheSourceHasDropped) {
+  const State state{.place = {.index = 5}, .sessions = log_.applied_sessions()};
+  for (const int attester : {1, 2})
+    attestations_.Add(NodeId(attester), {5, 1, Payload(WriteState(state))});
+  transfer_.MaybeStart(effects_);
+  for (const Index compacted : {5, 6}) {
+    attestations_.NoteCompacted(NodeId(1), compacted);
+    node_.peers.NoteTransit({.peer = NodeId(1), .from_peer = true});
+    Pass(2 * node_.RetryInterval());
+    transfer_.Retry(effects_);
+    EXPECT_EQ(effects_.send.back().to,
+              NodeSet::Of(NodeId(compacted == 5 ? 1 : 2)));
+  }
+}
+
 TEST_F(StateTransferTest, DropsASourceThatTrickles) {
   State state{.place = {.index = 5}, .sessions = log_.applied_sessions()};
   state.size = 1'000'000;
