@@ -125,7 +125,8 @@ void RaftInvariants::CheckCommitted(Time at, const raft::Engine& engine,
   const Index commit = engine.commit();
   if (commit <= looked_at) return;
   const bool leads = engine.role() == raft::Role::kLeader;
-  if (leads && log.base() > looked_at) unseen_ = std::max(unseen_, log.base());
+  if (leads && log.base() > looked_at && VotersOf(engine) == NodeSet::Of(node))
+    unseen_ = std::max(unseen_, log.base());
   if (leads && commit > log.base() && commit > committed_.size() &&
       log.TermAt(commit) != engine.term()) {
     Say(Property::kCommitsOwnTermOnly, at, NodeSet::Of(node),

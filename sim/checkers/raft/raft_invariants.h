@@ -96,7 +96,7 @@ class RaftInvariants final : public StateChecker {
   std::vector<Disk> disks_;       // By node.
   std::vector<Index> looked_at_;  // Up to where each node's were compared.
   Index unseen_ =
-      0;  // A leader has committed and compacted up to here in one step.
+      0;  // A sole voter has committed and compacted up to here in one step.
   std::vector<NodeSet> voters_;  // By which each node counted before its step.
 };
 
