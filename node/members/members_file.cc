@@ -83,8 +83,10 @@ absl::Status ReplaceMembersFile(const std::string& path,
     if (!error && (!is_durable || SyncPath(folder.empty() ? "." : folder)))
       return absl::OkStatus();
   }
+  const std::string cause = error ? error.message() : std::strerror(errno);
   std::filesystem::remove(draft, error);
-  return absl::UnavailableError(absl::StrCat("cannot write ", path));
+  return absl::UnavailableError(
+      absl::StrCat("cannot write ", path, ": ", cause));
 }
 
 // Unlike protobuf's own parser, it logs no errors.

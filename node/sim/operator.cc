@@ -248,6 +248,14 @@ void Operator::Add(bool votes) {
 }
 
 void Operator::Replace() {
+  // It takes all founders to start a cluster in mode raft.
+  if (plan_.mode == Mode::kRaft) {
+    Persist(plan_, [&] {
+      const std::string& listing = Run({"members"}).output;
+      return absl::StrContains(listing, " leads") &&
+             absl::StrContains(listing, "change: none");
+    });
+  }
   Node& old = *cluster_.Pick(dice_, [this](const Node& node) {
     return plan_.Has(Act::kByzantine) ? node.is_byzantine : node.votes;
   });
