@@ -151,6 +151,15 @@ void Transfer::Begin(Phase phase, const Store& store, const Streams& streams,
 void Transfer::AskOtherwise(const Store& store, const Streams& streams,
                             Effects& effects) {
   if (is_best_effort_) begun_.clear();  // Who has that does not answer.
+  // Peers that are ahead may have forgotten tombstones since this floor, and then answer no check.
+  if (phase_ == Phase::kChecking && !inquiry_.HaveAllAnswered()) {
+    const Floor told = floors_.Told(streams);
+    for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+      const Seq own = streams.Watermark(origin);
+      if (own <= floor_[origin.value()] && own < told[origin.value()])
+        return Begin(Phase::kComparing, store, streams, effects);
+    }
+  }
   floors_.Change(streams);
   const bool has_all =
       phase_ == Phase::kComparing
