@@ -113,6 +113,8 @@ void DrawCorners(Drawer& draw) {
   if (!plan.liars.empty() || draw.Choose(Decision::kHasProbes, 4) == 3)
     plan.progress_bound = ProgressBound(plan);
   plan.settle_time = std::max(plan.settle_time, plan.progress_bound + kSecond);
+  // A snapshot in tiny chunks takes an fsync for each key, where it is made and where it is sent.
+  plan.settle_time += 4 * std::ssize(plan.actions) * plan.disk.fsync_time;
 }
 
 }  // namespace distdb::sim
