@@ -46,13 +46,16 @@ Duration MessageLatency(const Plan& plan) {
   return *absl::c_max_element(network.link_delay) + jitter + scheduler;
 }
 
-// What a small limit on answers adds to a fetch of a write, a tick and a clock update of each node.
+// What a small limit on answers adds to a fetch of the uncommitted entries. These may be of all
+// requests, and a write, a tick and a clock update of each node.
 Duration FurtherFetchRounds(const Plan& plan) {
   constexpr size_t kEntryBytes = 100;
   if (plan.config.mode != Mode::kOrdered) return 0;
   const auto per_answer =
       static_cast<int64_t>(plan.config.ordered.fetch_bytes / kEntryBytes + 1);
-  return (3 * plan.nodes() - 1) / per_answer * 2 * MessageLatency(plan);
+  const int64_t requests = std::min<int64_t>(
+      std::ssize(plan.actions), plan.config.ordered.uncommitted_entries);
+  return (requests + 3 * plan.nodes()) / per_answer * 2 * MessageLatency(plan);
 }
 
 }  // namespace
