@@ -26,6 +26,7 @@ INVISIBLE = {
     'reads_expired': 'what clients hear is not in a trace',
     'forgets_decided': 'what clients hear is not in a trace',
     'transfer_first_range_only': 'the store is not in a trace',
+    'check_blocks_catching_up': 'it only keeps a node from catching up',
     'transfer_of_unreached_floor': 'the store is not in a trace',
     'transfer_without_deletes': 'the store is not in a trace',
     'transfer_forgets_clock': 'the store is not in a trace',
