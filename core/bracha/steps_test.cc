@@ -71,7 +71,7 @@ class BrachaStepsTest : public ::testing::Test {
     return std::ranges::count(effects_.persist, kind, &Record::kind);
   }
 
-  const testing::TestDigester digester_;
+  testing::TestDigester digester_;
   Config config_{
       .nodes = 4, .payload_bytes_max = kBytes, .digester = &digester_};
   std::unique_ptr<Engine> engine_;

@@ -264,7 +264,8 @@ TEST(JoiningTest, ANewMachineJoinsAlthoughFHasShrunkSinceItsFiles) {
     }
     ASSERT_TRUE(group.CanWrite(0, "last"));
     cluster.DropWhere(nullptr);
-    cluster.Run(5 * kSecond);
+    // The last resort would take longer.
+    cluster.Run(cluster.config(4).resend_interval_max * 3 / 2);
     EXPECT_EQ(cluster.Get(4, "last"), "v") << observes;
   }
 }
@@ -274,25 +275,19 @@ TEST(JoiningTest, ANewMachineJoinsAlthoughItsVotersShareNoCheckpoint) {
   Cluster& cluster = group.cluster();
   Found(group, 4);
   cluster.DropWhere([](const InFlight& sent) { return sent.to == 4; });
-  group.Observe(0, 4);
+  group.Add(0, 4);
   cluster.Run(kSecond);
   group.Start(4);
-  for (const int voter : {3, 2}) {
-    group.Remove(0, voter);
-    cluster.Run(10 * kSecond);
-    group.Stop(voter);
-  }
-  group.Add(0, 5);
-  cluster.Run(kSecond);
-  group.Start(5);
+  group.Remove(0, 3);
   cluster.Run(10 * kSecond);
-  ASSERT_EQ(group.ListOf(0).voters.size(), 3);
+  group.Stop(3);
   ASSERT_TRUE(group.CanWrite(0));
   cluster.Run(kSecond);
-  for (const int voter : {0, 5})
+  for (const int voter : {1, 2})
     cluster.Step(voter, LoadFailed{Token(0), "it takes a local checkpoint"});
   cluster.Run(kSecond);
   ASSERT_TRUE(group.CanWrite(0, "last"));
+  group.Stop(2);
   cluster.DropWhere(nullptr);
   cluster.Run(60 * kSecond);
   EXPECT_EQ(cluster.Get(4, "last"), "v");
