@@ -143,7 +143,8 @@ TEST_F(ProofsTest, AStatementExtendsTheInitialLogOfAnEarlierView) {
           NodeId(node), NotaryOf(node).Sign(Purpose::kSafe, begun, initial));
     }
     statement.order.signature =
-        NotaryOf(begun % 4).Sign(Purpose::kOrder, begun, statement.order.place);
+        NotaryOf(static_cast<int>(begun % 4))
+            .Sign(Purpose::kOrder, begun, statement.order.place);
     const std::string bytes = WriteStatement(NotaryOf(0), 3, statement);
     return std::pair(
         statement.begun.IsProven(NotaryOf(3)),

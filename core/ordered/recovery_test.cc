@@ -121,8 +121,9 @@ class EngineRecoveryTest : public ComponentTest {
     auto engine = Engine::Create(
         config_, {[](absl::string_view, size_t) { return true; }}, records,
         recovered);
-    if (engine.ok()) engine_ = *std::move(engine);
-    return engine.status();
+    if (!engine.ok()) return engine.status();
+    engine_ = *std::move(engine);
+    return absl::OkStatus();
   }
   Record ViewEntered(View view) const {
     ViewRecord numbers{view};

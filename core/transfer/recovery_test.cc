@@ -98,7 +98,7 @@ class RecoveryPartsTest : public ::testing::Test, public Streams {
                        effects_);
   }
 
-  const testing::TestDigester digester_;
+  testing::TestDigester digester_;
   Config config_{
       .nodes = 4,
       .bracha = {.scrub_interval = kSecond, .forget_interval = kSecond},
