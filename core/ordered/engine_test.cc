@@ -286,7 +286,8 @@ class LoneEngineTest : public ComponentTest {
   }
   void ShowDisk(int from, const DiskCertificate& disk) {
     Hear(from, Safe{0, disk.generation},
-         Signed(disk.node.value(), Purpose::kDisk, 0, disk.AsPlace()));
+         Signed(static_cast<int>(disk.node.value()), Purpose::kDisk, 0,
+                disk.AsPlace()));
   }
 
   std::unique_ptr<Engine> engine_;

@@ -249,7 +249,8 @@ TEST(JoiningTest, ANewMachineJoinsAlthoughFHasShrunkSinceItsFiles) {
     ChangingCluster group(Mode::kOrdered, 4);
     Cluster& cluster = group.cluster();
     Found(group, 4);
-    cluster.DropWhere([](const InFlight& sent) { return sent.to == 4; });
+    cluster.DropWhere(
+        [](const InFlight& sent) { return sent.to == 4 || sent.from == 4; });
     observes ? group.Observe(0, 4) : group.Add(0, 4);
     cluster.Run(kSecond);
     group.Start(4);
