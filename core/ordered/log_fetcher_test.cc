@@ -89,6 +89,13 @@ class LongFetchTest : public ComponentTest {
         effects_);
     return ask.after + 1;
   }
+  std::string DigestsOfTheRest() const {
+    std::string digests;
+    for (const Entry& entry : {entries_[1], entries_[2]})
+      AppendDigest(digests,
+                   digester_.Compute(entry.instance, entry.payload.bytes()));
+    return digests;
+  }
   void ChangeView() {
     fetcher_.NoteViewEntered();
     fetcher_.FetchCommitted(head_, NodeId(2), effects_);
@@ -100,10 +107,7 @@ class LongFetchTest : public ComponentTest {
 
 TEST_F(LongFetchTest, GoesOnAfterAViewChangeWithTheProvenEntries) {
   const Ask ask = TakeSent<Ask>().back();
-  std::string digests;
-  for (const Entry& entry : {entries_[1], entries_[2]})
-    AppendDigest(digests,
-                 digester_.Compute(entry.instance, entry.payload.bytes()));
+  const std::string digests = DigestsOfTheRest();
   fetcher_.HandleDigests(
       NodeId(1), Tell(Digests{ask.number, ask.after}, {}, Payload(digests)),
       effects_);
@@ -209,10 +213,7 @@ TEST_F(LogFetcherTest, EndsWhenEveryNodeHasFailed) {
 
 TEST_F(LongFetchTest, TakesOnlyTheRequestedDigestsAndTheEntriesThatTheyName) {
   const Ask ask = TakeSent<Ask>().back();
-  std::string digests;
-  for (const Entry& entry : {entries_[1], entries_[2]})
-    AppendDigest(digests,
-                 digester_.Compute(entry.instance, entry.payload.bytes()));
+  const std::string digests = DigestsOfTheRest();
   const auto goes_on = [&](int from, const Digests& numbers) {
     fetcher_.HandleDigests(NodeId(from), Tell(numbers, {}, Payload(digests)),
                            effects_);

@@ -76,33 +76,33 @@ TEST_F(StateTransferTest, DoesNotWaitForACheckpointThatTheSourceHasDropped) {
   }
 }
 
-TEST_F(StateTransferTest, DropsASourceThatTrickles) {
-  State state{.place = {.index = 5}, .sessions = log_.applied_sessions()};
-  state.size = 1'000'000;
-  for (const int attester : {1, 2})
-    attestations_.Add(NodeId(attester), {5, 1000, Payload(WriteState(state))});
-  transfer_.MaybeStart(effects_);
-  for (uint64_t piece = 0; piece < 10; ++piece) {
-    Pass(node_.RetryInterval());
-    transfer_.HandlePiece(NodeId(1), Tell(Piece{5, piece}, {}, Payload("x")),
-                          effects_);
-    transfer_.Retry(effects_);
+class TricklingSourceTest : public ComponentTest {
+ protected:
+  // Node 1 sends a byte in each retry interval. Returns who is asked in the end.
+  NodeSet AskedAfterTrickle() {
+    for (const int attester : {1, 2})
+      attestations_.Add(NodeId(attester),
+                        {5, 1000, Payload(WriteState(state_))});
+    transfer_.MaybeStart(effects_);
+    for (uint64_t piece = 0; piece < 10; ++piece) {
+      Pass(node_.RetryInterval());
+      transfer_.HandlePiece(NodeId(1), Tell(Piece{5, piece}, {}, Payload("x")),
+                            effects_);
+      transfer_.Retry(effects_);
+    }
+    return effects_.send.back().to;
   }
-  EXPECT_EQ(effects_.send.back().to, NodeSet::Of(NodeId(2)));
+
+  State state_{.place = {.index = 5}, .sessions = log_.applied_sessions()};
+};
+
+TEST_F(TricklingSourceTest, IsDropped) {
+  state_.size = 1'000'000;
+  EXPECT_EQ(AskedAfterTrickle(), NodeSet::Of(NodeId(2)));
 }
 
-TEST_F(StateTransferTest, KeepsASlowSourceIfNoSizeIsAttested) {
-  const State state{.place = {.index = 5}, .sessions = log_.applied_sessions()};
-  for (const int attester : {1, 2})
-    attestations_.Add(NodeId(attester), {5, 1000, Payload(WriteState(state))});
-  transfer_.MaybeStart(effects_);
-  for (uint64_t piece = 0; piece < 10; ++piece) {
-    Pass(node_.RetryInterval());
-    transfer_.HandlePiece(NodeId(1), Tell(Piece{5, piece}, {}, Payload("x")),
-                          effects_);
-    transfer_.Retry(effects_);
-  }
-  EXPECT_EQ(effects_.send.back().to, NodeSet::Of(NodeId(1)));
+TEST_F(TricklingSourceTest, IsKeptIfNoSizeIsAttested) {
+  EXPECT_EQ(AskedAfterTrickle(), NodeSet::Of(NodeId(1)));
 }
 
 }  // namespace
