@@ -77,7 +77,7 @@ std::string EncodeSnapshot(Store& store, bool& last,
 // it may be restored then.
 absl::Status DecodeEntries(absl::string_view bytes, Store& store);
 
-// What DecodeEntries would say, without a store.
+// Checks the syntax alone. DecodeEntries also refuses users and roles that contradict each other.
 absl::Status CheckEntries(absl::string_view bytes);
 
 // One of a run.

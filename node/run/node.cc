@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
+#include "core/apply/permits.h"
 #include "core/config.h"
 #include "core/event.h"
 #include "core/modes.h"
@@ -611,7 +612,8 @@ void Node::Answer(Reply reply) {
     tail_.NoteProgress();
     RefreshUsers();
   }
-  if (absl::IsPermissionDenied(reply.status) && members_.AwaitsFirstGrant()) {
+  if (!reply.status.ok() && reply.status == HoldsNoGrant() &&
+      members_.AwaitsFirstGrant()) {
     reply.status = absl::UnavailableError(
         "this endpoint's grant is not committed yet, so the request was not "
         "applied; try again");
