@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -17,6 +16,7 @@
 #include "node/config/config.h"
 #include "node/sim/program.h"
 #include "node/sim/tls_clients.h"
+#include "sim/run/write_file.h"
 
 namespace distdb::node_sim {
 namespace {
@@ -27,8 +27,7 @@ constexpr uint16_t kHttpPortOffset = 200;
 }  // namespace
 
 std::string TextOf(const std::string& path) {
-  std::ifstream file(path);
-  return {std::istreambuf_iterator<char>(file), {}};
+  return sim::ReadWholeFile(path).value_or("");
 }
 
 std::string WithField(const std::string& config, const std::string& name,

@@ -59,6 +59,7 @@ struct Node {
   std::string earlier_output;  // Of its processes before that.
 };
 
+// Empty if the file cannot be read.
 std::string TextOf(const std::string& path);
 // The text of a configuration, with that field set.
 std::string WithField(const std::string& config, const std::string& name,

@@ -31,7 +31,8 @@ refuses() { # TEXT ARGUMENTS...
 refuses 'pass --seeds=N' fuzz
 refuses 'no such flag' fuzz --seeds=1 --tamper
 refuses 'no such command' hashes --seeds=1
-refuses 'pass --seed=N or --tape=FILE' replay
+refuses 'pass either --seed=N or --tape=FILE' replay
+refuses 'pass either --seed=N or --tape=FILE' shrink --seed=1 --tape=x
 "$sim" fuzz --seeds=1 --first_seed=3 --json="$TEST_TMPDIR/own.json" >/dev/null || fail "seed 3"
 "$sim" merge "$TEST_TMPDIR/own.json" >/dev/null || fail "merge refuses this simulator's results"
 sed 's|//node/sim|//sim|' "$TEST_TMPDIR/own.json" >"$TEST_TMPDIR/other.json"

@@ -67,6 +67,12 @@ void Faults::AwaitHealing() {
     host_.AwaitEnd(*injector);
   host_.Sleep(std::max<Duration>(plan_.heals_at - host_.now(), 0));
   story_.Tell("fault", "the faults have ended");
+  for (const host::Process* const twin : twins_) {
+    story_.Expect(
+        Property::kCrash,
+        twin->is_alive() || absl::StrContains(twin->output, "serving clients"),
+        "the second machine does not start: " + LastLineOf(*twin));
+  }
 }
 
 void Faults::Tell(const Action& action, const Node& node,
@@ -153,14 +159,8 @@ void Faults::StartTwin(const Node& node) {
   std::filesystem::copy(node.dir + data + "/key.pem", "twin" + data);
   std::ofstream("twin/node.textproto") << WithField(
       TextOf(node.dir + "/node.textproto"), "listen_host", "\"0.0.0.0\"");
-  const host::Process& twin =
-      SpawnDistdb(host_, cluster_.NewMachine(), "twin",
-                  {"serve", "--config=twin/node.textproto"});
-  host_.AwaitEnd(twin, host_.now() + 500 * kMillisecond);
-  story_.Expect(
-      Property::kCrash,
-      twin.is_alive() || absl::StrContains(twin.output, "serving clients"),
-      "the second machine does not start: " + LastLineOf(twin));
+  twins_.push_back(&SpawnDistdb(host_, cluster_.NewMachine(), "twin",
+                                {"serve", "--config=twin/node.textproto"}));
 }
 
 void Faults::Flap(const Node& node, Dice& dice) {

@@ -58,6 +58,7 @@ class Faults {
   Node* byzantine_ = nullptr;
   std::optional<FrameAdversary> adversary_;
   std::vector<host::Process*> injectors_;
+  std::vector<const host::Process*> twins_;
 };
 
 }  // namespace distdb::node_sim

@@ -232,9 +232,12 @@ int Main(const std::vector<std::string>& arguments) {
   if (!has_word({"fuzz", "replay", "shrink", "merge", "help", "--help"}))
     return Refuse(
         "no such command: expected fuzz, replay, shrink, merge or help");
-  if (has_word({"replay", "shrink"}) &&
-      !has_word({"--seed", "--tape", "--help"}))
-    return Refuse("pass --seed=N or --tape=FILE");
+  const bool names_file = std::ranges::any_of(arguments, [](const auto& word) {
+    return absl::EndsWith(word, ".textproto") && word[0] != '-';
+  });
+  if (has_word({"replay", "shrink"}) && !has_word({"--help"}) &&
+      (names_file || has_word({"--seed"}) == has_word({"--tape"})))
+    return Refuse("pass either --seed=N or --tape=FILE");
   absl::StatusOr<sim::Flags> flags = sim::ParseFlags(arguments);
   if (!flags.ok()) return Refuse(flags.status().message());
   flags->all_modes = false;  // That is what a seed does anyway.
