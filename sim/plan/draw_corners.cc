@@ -114,7 +114,8 @@ void DrawCorners(Drawer& draw) {
     plan.progress_bound = ProgressBound(plan);
   plan.settle_time = std::max(plan.settle_time, plan.progress_bound + kSecond);
   // A snapshot in tiny chunks takes an fsync for each key, where it is made and where it is sent.
-  plan.settle_time += 4 * std::ssize(plan.actions) * plan.disk.fsync_time;
+  if (plan.config.snapshot_chunk_bytes < Config().snapshot_chunk_bytes)
+    plan.settle_time += 4 * std::ssize(plan.actions) * plan.disk.fsync_time;
 }
 
 }  // namespace distdb::sim

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "sim/observe/observer.h"
 #include "sim/plan/changes.h"
@@ -34,7 +35,9 @@ class LateFsyncs final : public Observer {
   }
   void OnStep(Time at, NodeId node, const Event& event,
               const Effects& /*effects*/) override {
-    if (std::holds_alternative<Persisted>(event)) End(at, node);
+    if (std::holds_alternative<Persisted>(event) ||
+        std::holds_alternative<PersistFailed>(event))
+      End(at, node);
   }
   void OnCrash(Time at, NodeId node, Token /*lost_from*/) override {
     End(at, node);
@@ -76,7 +79,8 @@ bool Trial::Run(const Scenario& scenario, uint64_t events_max,
   if (exhausted_) return false;
   ++runs_;
   LateFsyncs fsyncs(scenario.plan.heal_at);
-  Observer* const observers[] = {&fsyncs};
+  std::vector<Observer*> observers;
+  if (IsLiveness(property_)) observers.push_back(&fsyncs);
   if (events_max < scenario.plan.events_max) {
     Scenario shorter = scenario;
     shorter.plan.events_max = events_max;
