@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -29,6 +30,8 @@ constexpr size_t kRelayOverheadMax = 64;
 // What one link may read or write in one turn, so that others have theirs.
 constexpr size_t kReadBytesPerTurn = 256 * 1024;
 constexpr size_t kWriteBytesPerTurn = 256 * 1024;
+// A few bytes may cost a signature check, so the time for its messages is limited too.
+constexpr Duration kHandlingPerTurn = 10 * kMillisecond;
 constexpr size_t kReadBytes = 64 * 1024;
 constexpr size_t kFillBytes = 64 * 1024;
 // So long payloads may be on their way without a word.
@@ -206,8 +209,12 @@ std::optional<Link::Failure> Link::Secure() {
 }
 
 std::optional<Link::Failure> Link::ReadFrames() {
+  loop_->Cancel(read_again_);
+  const Time until = EventLoop::ReadClock() + kHandlingPerTurn;
+  std::optional<Failure> failure = DrainReader(until);
   char buffer[kReadBytes];
-  for (size_t total = 0; total < kReadBytesPerTurn;) {
+  for (size_t total = 0;
+       !failure.has_value() && !HasUnhandled() && total < kReadBytesPerTurn;) {
     const absl::StatusOr<Transfer> read = stream_->Read(buffer, kReadBytes);
     if (!read.ok()) return FailureOf(read.status());
     if (read->closed) return Closed("connection closed by the peer");
@@ -217,21 +224,25 @@ std::optional<Link::Failure> Link::ReadFrames() {
     last_heard_ = loop_->now();
     stats_->last_heard = last_heard_;
     reader_.Append(absl::string_view(buffer, read->bytes));
-    std::optional<Failure> failure = DrainReader();
-    if (failure.has_value()) return failure;
-    if (read->bytes < kReadBytes && !stream_->has_buffered()) {
-      return std::nullopt;
-    }
+    failure = DrainReader(until);
+    if (read->bytes < kReadBytes && !stream_->has_buffered()) break;
   }
-  if (stream_->has_buffered()) {
-    loop_->Cancel(read_again_);
-    read_again_ = loop_->AddTimer(Time(0), [this] { OnReady({.read = true}); });
+  if (!failure.has_value() && (HasUnhandled() || stream_->has_buffered())) {
+    // A timer that is due already would fire in this turn.
+    read_again_ =
+        loop_->AddTimer(loop_->now() + 1, [this] { OnReady({.read = true}); });
   }
-  return std::nullopt;
+  return failure;
 }
 
-std::optional<Link::Failure> Link::DrainReader() {
+std::optional<Link::Failure> Link::DrainReader(Time until) {
   while (true) {
+    while (HasUnhandled()) {
+      if (EventLoop::ReadClock() >= until) return std::nullopt;
+      owner_->OnMessage(this, std::move(batch_[handled_++]));
+    }
+    batch_ = std::vector<Message>();
+    handled_ = 0;
     const absl::StatusOr<std::optional<absl::string_view>> bytes =
         reader_.Next();
     if (!bytes.ok()) return Malformed(bytes.status().message());
@@ -268,7 +279,7 @@ std::optional<Link::Failure> Link::HandleFrame(Frame frame) {
   }
   if (auto* batch = std::get_if<MessageBatch>(&frame)) {
     stats_->messages_in += batch->messages.size();
-    owner_->OnMessages(this, std::move(*batch));
+    batch_ = std::move(batch->messages);
   } else if (auto* ping = std::get_if<Ping>(&frame)) {
     stats_->vitals = std::move(ping->vitals);
     owner_->OnVitals(this);

@@ -27,10 +27,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/message.h"
 #include "core/types.h"
 #include "net/codec/frame.h"
 #include "net/codec/frame_reader.h"
@@ -67,7 +69,7 @@ class Link : public FdHandler {
     // OK lets the link come up. Otherwise it breaks: as kSecondProcess for
     // AlreadyExists, as kClosed for Unavailable, else as kRefused.
     virtual absl::Status OnHandshake(Link* link, const Handshake& theirs) = 0;
-    virtual void OnMessages(Link* link, MessageBatch batch) = 0;
+    virtual void OnMessage(Link* link, Message message) = 0;
     // A ping and its answer took so long.
     virtual void OnRoundTrip(Link* link, Duration time) = 0;
     // Whether payloads are on their way, to the other side and, as it says, from it.
@@ -147,11 +149,14 @@ class Link : public FdHandler {
   std::optional<Failure> HandleReady(Interest ready);
   std::optional<Failure> Secure();
   std::optional<Failure> ReadFrames();
-  std::optional<Failure> DrainReader();
+  // Stops at `until`, and may then leave messages unhandled.
+  std::optional<Failure> DrainReader(Time until);
   std::optional<Failure> HandleFrame(Frame frame);
   std::optional<Failure> HandlePart(Part part);
   std::optional<Failure> HandleHandshake(const Handshake& theirs);
   std::optional<Failure> HandleTimer();
+
+  bool HasUnhandled() const { return handled_ < batch_.size(); }
 
   // Looks how far the payloads are, and goes on with those that wait.
   void Look();
@@ -176,6 +181,9 @@ class Link : public FdHandler {
   State state_;
   bool started_ = false;
   FrameReader reader_;
+  // The last frame's messages. Nothing more is read until all are handled.
+  std::vector<Message> batch_;
+  size_t handled_ = 0;
   bool takes_parts_ = false;  // The other side.
   std::string parts_;         // Of a frame that has come in part.
   Outbox outbox_;

@@ -151,7 +151,7 @@ class Mesh : public PeerLinks, public Link::Owner {
   bool HasHistory() const;
   bool HaveChanged() const;
   absl::Status OnHandshake(Link* link, const Handshake& theirs) override;
-  void OnMessages(Link* link, MessageBatch batch) override;
+  void OnMessage(Link* link, Message message) override;
   Vitals OwnVitals() const override { return observer_->OwnVitals(); }
   void OnVitals(Link* link) override;
   void OnRoundTrip(Link* link, Duration time) override;
@@ -524,12 +524,10 @@ absl::Status Mesh::OnHandshake(Link* link, const Handshake& theirs) {
   return absl::OkStatus();
 }
 
-void Mesh::OnMessages(Link* link, MessageBatch batch) {
+void Mesh::OnMessage(Link* link, Message message) {
   const std::optional<NodeId> node = FindPeer(link);
   DISTDB_CHECK(node.has_value(), "only a peer that is up sends messages");
-  for (Message& message : batch.messages) {
-    observer_->OnMessage(*node, std::move(message));
-  }
+  observer_->OnMessage(*node, std::move(message));
 }
 
 void Mesh::OnRoundTrip(Link* link, Duration time) {

@@ -414,6 +414,28 @@ TEST_F(PeerLinksTest, WhatNobodysQueueTakesIsNotEncoded) {
   EXPECT_EQ(testing::AllocationCount(), full) << "its queue is full";
 }
 
+TEST_F(PeerLinksTest, CostlyMessagesOfOnePeerTakeOnlyAShareOfEachTurn) {
+  StartAll(2);
+  TestObserver& receiver = nodes_[1].observer;
+  receiver.message_cost = 2 * kMillisecond;
+  for (const bool has_frame_for_each : {false, true}) {
+    receiver.messages.clear();
+    std::vector<Message> sent;
+    for (uint64_t seq = 1; seq <= 40; ++seq) {
+      nodes_[0].links->Send(NodeSet::Of(NodeId(1)),
+                            sent.emplace_back(Vote(seq)));
+      if (has_frame_for_each) nodes_[0].links->Flush();
+    }
+    size_t before = 0;
+    ASSERT_TRUE(RunUntil([&] {
+      const size_t handled = receiver.messages.size();
+      EXPECT_LE(handled - std::exchange(before, handled), 5u);
+      return handled == sent.size();
+    }));
+    EXPECT_EQ(receiver.Received(), sent);
+  }
+}
+
 TEST_F(PeerLinksTest, OptionsOutOfRangeAreNamed) {
   MakeNodes(2);
   const std::vector<

@@ -7,10 +7,12 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -66,6 +68,7 @@ struct TestObserver : PeerObserver {
   void OnMessage(NodeId from, Message message) override {
     EXPECT_TRUE(up.Contains(from));
     messages.emplace_back(from, std::move(message));
+    std::this_thread::sleep_for(std::chrono::nanoseconds(message_cost));
   }
   Vitals OwnVitals() const override { return own_vitals; }
   void OnVitals(NodeId peer, const Vitals& told) override {
@@ -109,6 +112,7 @@ struct TestObserver : PeerObserver {
   int ups = 0;
   NodeSet key_in_use_at;
   bool trusts_relays = true;
+  Duration message_cost = 0;
   std::vector<std::pair<NodeId, Message>> messages;
   std::vector<std::pair<NodeId, std::string>> records;
   std::vector<LinkReport> reports;
