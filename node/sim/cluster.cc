@@ -290,7 +290,7 @@ void Cluster::Supervise(Node& node) {
     if (status == host::kKilled) continue;
     story_.Tell(node.name(), absl::StrCat("(exits with ", status, ")"));
     if (node.is_corrupted &&
-        absl::StrContains(LastLineOf(*node.process), "corrupt")) {
+        absl::StrContains(LastLineOf(*node.process), "move the files log*")) {
       story_.Tell("operator", "removes the log of " + node.name());
       for (const std::string& file : LogFilesOf(node))
         std::filesystem::remove(file);
