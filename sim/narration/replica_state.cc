@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/state_listener.h"
+#include "core/transfer/transfer.h"
 #include "sim/narration/phrases.h"
 #include "sim/observe/describe.h"
 
@@ -57,6 +58,7 @@ StateLines DescribeAllButStore(const Replica& replica, ValueNames& names) {
   const Config& config = replica.config();
   Listener listener(&names, &lines);
   replica.replicator().Describe(listener);
+  replica.transfer().Describe(listener);
   for (const NodeId node : NodeSet::FirstN(config.nodes)) {
     const std::string name = Describe(node);
     lines[absl::StrCat("delivered|", name)] =
