@@ -13,17 +13,16 @@ namespace {
 
 // Whether the node keeps its key, its addresses and its role.
 bool IsAsListed(NodeId node, const Members& draft, const Listing& agreed) {
-  const auto machine = draft.machines.find(node);
-  if (machine == draft.machines.end()) return false;
-  const Listed* const listed =
-      agreed.Find(node.value() + 1, machine->second.key);
-  const Location at = LocationOf(machine->second);
+  if (!draft.machines.contains(node)) return false;
+  const Machine& machine = draft.machines.at(node);
+  const Listed* const listed = agreed.Find(node.value() + 1, machine.key);
+  const Location at = LocationOf(machine);
   // Every later configuration, and every attestation, would repeat any padding.
   constexpr size_t kSinceBytesMax = 22;
   return listed != nullptr &&
-         machine->second.place.size() <= at.peer_address.size() +
-                                             at.client_address.size() +
-                                             kSinceBytesMax &&
+         machine.place.size() <= at.peer_address.size() +
+                                     at.client_address.size() +
+                                     kSinceBytesMax &&
          listed->is_learner == draft.listeners.Contains(node) &&
          at.peer_address == listed->location.peer_address &&
          at.client_address == listed->location.client_address;

@@ -99,6 +99,15 @@ TEST_F(DraftCheckTest, AnUpgradeThatShutsAMemberOutNeedsYes) {
       << "resetting the view counter shuts nobody out";
 }
 
+TEST_F(DraftCheckTest, AResetOfTheViewsMustNameAMachineOfTheDraft) {
+  HaveVoters(4);
+  agreed_.lacks_views = true;
+  Members draft = ListAgain(members_, NodeId(0));
+  draft.machines.erase(NodeId(0));
+  EXPECT_EQ(CheckDraft({Verb::kUpgrade, kEntryFormat4}, draft, agreed_),
+            DraftsSomethingElse());
+}
+
 TEST_F(DraftCheckTest, TheFirstConfigurationChangesNoOtherMachine) {
   HaveVoters(5);
   members_.number = agreed_.number = 0;

@@ -28,8 +28,7 @@ bool Tracker::Accepts(NodeId node, const std::string& key) const {
 }
 
 bool Tracker::IsListedIn(const std::map<NodeId, Machine>& machines) const {
-  const auto own = machines.find(self_);
-  return own != machines.end() && own->second.key == key();
+  return machines.contains(self_) && machines.at(self_).key == key();
 }
 
 bool Tracker::IsJoining() const {
@@ -59,9 +58,8 @@ bool Tracker::Observe(const Members& applied, const Members& last, Time now) {
   for (const auto& [peer, each] : announcements_) MaybeBelieve(each);
   UpdateLeaving();
   replaced_ = NodesOf(roster_).Where([&](NodeId node) {
-    const auto machine = last.machines.find(node);
-    return !TrustsOnlyFiles() && machine != last.machines.end() &&
-           !Accepts(node, machine->second.key);
+    return !TrustsOnlyFiles() && last.machines.contains(node) &&
+           !Accepts(node, last.machines.at(node).key);
   });
   relink_at_ = Departing().empty() ? now : now + farewell_;
   return true;

@@ -16,8 +16,7 @@ WeakQuorum::WeakQuorum(KeysByNode voters, int faults)
 
 bool WeakQuorum::Counts(NodeId node, const std::string& key) const {
   if (!voters_.has_value()) return true;
-  const auto voter = voters_->find(node);
-  return voter != voters_->end() && voter->second == key;
+  return voters_->contains(node) && voters_->at(node) == key;
 }
 
 bool WeakQuorum::IsMetBy(const KeysByNode& senders) const {

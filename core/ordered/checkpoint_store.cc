@@ -85,8 +85,9 @@ std::optional<CheckpointStore::Served> CheckpointStore::Take(Token record) {
   if (wanted.empty()) return std::nullopt;
   for (const Checkpoint& checkpoint : all_) {
     const std::vector<Token>& runs = checkpoint.runs;
-    const auto found = std::lower_bound(runs.begin(), runs.end(), record);
-    if (found == runs.end() || *found != record) continue;
+    const auto [found, end] =
+        std::equal_range(runs.begin(), runs.end(), record);
+    if (found == end) continue;
     return Served{wanted.mapped(),
                   {.index = checkpoint.index,
                    .piece = static_cast<uint64_t>(found - runs.begin())}};

@@ -35,6 +35,21 @@ TEST(CheckpointStoreTest, PiecesAreReadBackForWhoAsks) {
   EXPECT_EQ(served->piece.piece, 1u);
 }
 
+TEST(CheckpointStoreTest, APieceIsServedOnlyAsPartOfItsOwnCheckpoint) {
+  CheckpointStore store;
+  Effects effects;
+  for (const Index index : {7, 8, 9}) {
+    store.Add(SnapshotAt(index));
+    ASSERT_TRUE(store.Serve(kAsker, {index, 0, 1}, Time(), effects));
+  }
+  store.SetStable(8);
+  store.Clean(/*replicated=*/0, Time(kSecond), /*idle_time=*/1);
+  EXPECT_FALSE(store.Take(Token(71)).has_value());
+  const std::optional<CheckpointStore::Served> served = store.Take(Token(91));
+  ASSERT_TRUE(served.has_value());
+  EXPECT_EQ(served->piece.index, 9u);
+}
+
 TEST(CheckpointStoreTest, ReadErrorsAskForANewCheckpointButAreRetried) {
   CheckpointStore store;
   store.Add(SnapshotAt(7));

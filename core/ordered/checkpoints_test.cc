@@ -45,5 +45,10 @@ TEST_F(CheckpointsTest, NoneIsTakenThatACommittedReadmissionWouldReplace) {
   EXPECT_TRUE(checkpoints_.IsDue());
 }
 
+TEST_F(CheckpointsTest, NoRecordIsDiscardedWithoutACheckpoint) {
+  checkpoints_.DiscardRecords(effects_);
+  EXPECT_EQ(effects_.discard_before, Token(0));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -1,6 +1,7 @@
 #include "core/ordered/choice.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -22,12 +23,13 @@ View LastView(absl::Span<const Witness> witnesses) {
   return last;
 }
 
-// The first entry that it names and the log lacks; 0: there is none.
-Index FirstOutside(const Witness& witness, const Line& line) {
+// The first entry that it names and the log lacks.
+std::optional<Place> FirstOutside(const Witness& witness, const Line& line) {
   for (Index i = witness.base.index + 1; i <= witness.last(); ++i) {
-    if (!line.Has({i, *Named(witness, i)})) return i;
+    const Place place{i, *Named(witness, i)};
+    if (!line.Has(place)) return place;
   }
-  return 0;
+  return std::nullopt;
 }
 
 // The selection rule of README.md, applied to one log T.
@@ -68,8 +70,8 @@ class Selection {
     }
     return FindTwoLogs(witnesses_).has_value() ||
            std::ranges::any_of(latest_, [&](const Witness* each) {
-             const Index outside = FirstOutside(*each, line_);
-             return outside != 0 && outside <= sealed;
+             const std::optional<Place> outside = FirstOutside(*each, line_);
+             return outside.has_value() && outside->index <= sealed;
            });
   }
 
@@ -117,9 +119,9 @@ class Selection {
     if (MayCommit(hidden, hidden)) return false;
     // A vote is also for the entries before. So the first one outside T of each message suffices.
     for (const Witness* const witness : latest_) {
-      const Index index = FirstOutside(*witness, line_);
-      if (index == 0) continue;
-      const Digest& outside = *Named(*witness, index);
+      const std::optional<Place> first = FirstOutside(*witness, line_);
+      if (!first.has_value()) continue;
+      const auto& [index, outside] = *first;
       int accepted = hidden;
       int locked = hidden;
       for (const Witness* const other : latest_) {

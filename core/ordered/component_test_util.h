@@ -1,11 +1,12 @@
-// The components of node 0 of four, without an engine. Node 1 leads view 1, and
-// the test speaks for all other nodes.
+// The components of node 0 of four or more, without an engine. Node 1 leads view 1,
+// and the test speaks for all other nodes.
 
 #ifndef DISTDB_CORE_ORDERED_COMPONENT_TEST_UTIL_H_
 #define DISTDB_CORE_ORDERED_COMPONENT_TEST_UTIL_H_
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -58,7 +59,7 @@ class ComponentTest : public ::testing::Test {
   }
 
   Config Completed(Config config) {
-    config.nodes = 4;
+    config.nodes = std::max(config.nodes, 4);
     config.mode = Mode::kOrdered;
     config.digester = &digester_;
     config.signer = &signers_[0];

@@ -324,6 +324,19 @@ TEST_F(LoneEngineTest, AStrayAnswerDoesNotRevokeTheDisk) {
   EXPECT_TRUE(engine_->Counts(NodeId(0)));
 }
 
+TEST_F(LoneEngineTest,
+       AWipedFounderAsksOnlyForACheckpointOfALaterConfiguration) {
+  std::vector<Delivery> recovered;
+  engine_ = *Engine::Create(node_.config, {}, {}, recovered);
+  engine_->HandleTick(node_.now, effects_);
+  for (const int peer : {1, 2})
+    Hear(peer, Accept{FirstViewOf(1), 9, 9}, WriteDigest(Digest{{1}}));
+  effects_ = {};
+  engine_->HandleTick(node_.now + kSecond, effects_);
+  EXPECT_FALSE(TakeSent<Get>().empty());
+  EXPECT_TRUE(TakeSent<Ask>().empty());
+}
+
 TEST(ReadRoundTest, OnlyVotersAnswer) {
   Reads reads(Quorums(4), /*numbers=*/5, NodeId(0), /*process=*/1);
   const uint64_t read = reads.Begin();

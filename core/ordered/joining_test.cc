@@ -583,5 +583,18 @@ TEST(JoiningTest,
   }
 }
 
+TEST(JoiningTest, AnObserverDoesNotCountOnceTwoVotersHaveCompactedWhatItLacks) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
+  Cluster& cluster = group.cluster();
+  const Vouch compacted{.index = LastPlaceAt(cluster, kEndpoint).index + 1};
+  for (const int voter : {0, 2}) {
+    cluster.Step(kEndpoint,
+                 Receive{NodeId(voter), Tell(compacted, cluster.Id(voter, 0))});
+    EXPECT_EQ(group.ReplicatorOf(kEndpoint).Counts(NodeId(kEndpoint)),
+              voter == 0);
+  }
+}
+
 }  // namespace
 }  // namespace distdb::ordered

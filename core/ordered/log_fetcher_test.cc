@@ -337,5 +337,58 @@ TEST_F(FetchLimitsTest, Protocol1GuessesNoPrefix) {
   EXPECT_EQ(TakeSent<Ask>().back().after, 0u);
 }
 
+TEST_F(FetchLimitsTest, AResumedFetchGuessesNoLocalEntriesOnTop) {
+  UseFormat4();
+  Place head;
+  std::string digests;  // Of all but the first entry.
+  for (uint32_t i = 1; i <= 50; ++i) {
+    const Entry entry = Opening(i);
+    head = After(head, entry);
+    if (i > 1)
+      AppendDigest(digests,
+                   digester_.Compute(entry.instance, entry.payload.bytes()));
+  }
+  for (const int peer : {1, 2}) node_.peers.NoteCommitIndex(NodeId(peer), 50);
+  fetcher_.FetchCommitted(head, NodeId(1), effects_);
+  const uint32_t asked = TakeSent<Ask>().back().number;
+  fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(1), 1, asked), effects_);
+  fetcher_.HandleDigests(
+      NodeId(1), Tell(Digests{asked, 1}, {}, Payload(digests)), effects_);
+  for (uint32_t i = 2; i <= 45; ++i)
+    fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(i), i, asked), effects_);
+  fetcher_.NoteViewEntered();
+  for (uint32_t i = 1; i <= 40; ++i)
+    log_.Append(Opening(100 + i), /*record=*/0);
+  fetcher_.FetchCommitted(head, NodeId(2), effects_);
+  EXPECT_EQ(TakeSent<Ask>().back().after, 45u);
+}
+
+// The local log has more uncommitted bytes than a fetch may add.
+class LargeGuessTest : public ComponentTest {
+ protected:
+  LargeGuessTest() : ComponentTest(FewBytes()) {
+    for (uint32_t i = 1; i <= 40; ++i) log_.Append(Opening(i), /*record=*/0);
+  }
+  static Config FewBytes() {
+    Config config{.entry_format = kEntryFormat4};
+    config.ordered.fetch_bytes = 1;
+    config.window_bytes_max = config.payload_bytes_max = 200;
+    return config;
+  }
+  bool GoesOnAfterOneEntry(View view) {
+    fetcher_.Fetch({view, {50, Digest()}}, NodeId(2), effects_);
+    const Ask ask = TakeSent<Ask>().back();
+    EXPECT_EQ(ask.after, 40u);
+    fetcher_.HandleEntry(NodeId(2), OrderOf(Opening(41), 41, ask.number),
+                         effects_);
+    return fetcher_.target() != nullptr;
+  }
+};
+
+TEST_F(LargeGuessTest, CountsAgainstTheLimitOnlyInTheInstalledView) {
+  EXPECT_TRUE(GoesOnAfterOneEntry(/*view=*/2));
+  EXPECT_FALSE(GoesOnAfterOneEntry(/*view=*/1));
+}
+
 }  // namespace
 }  // namespace distdb::ordered

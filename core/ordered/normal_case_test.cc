@@ -113,5 +113,26 @@ TEST_F(NormalCaseTest, QueuesNoSealThatACheckpointHasPassed) {
   }
 }
 
+// Five votes of seven allow a lock, and six commit.
+class SevenVotersTest : public ComponentTest {
+ protected:
+  SevenVotersTest() : ComponentTest({.nodes = 7}) {}
+};
+
+TEST_F(SevenVotersTest, ALockIsNotReportedWhileTheDiskIsRevoked) {
+  AcceptEntries(1);
+  for (const int peer : {1, 2, 3, 4}) Vote(peer, Head());
+  normal_case_.Advance(effects_);
+  Pass(kSecond);
+  normal_case_.Advance(effects_);
+  effects_.send.clear();
+  node_.disk.Revoke();
+  Sync();
+  EXPECT_TRUE(TakeSent<Accept>().empty());
+  node_.disk.Admit(/*generation=*/1, /*record=*/0);
+  Sync();
+  EXPECT_EQ(TakeSent<Accept>().at(0).locked, 1u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

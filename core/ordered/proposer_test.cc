@@ -6,6 +6,7 @@
 
 #include "core/node_set.h"
 #include "core/ordered/component_test_util.h"
+#include "core/store/batch.h"
 #include "core/testing/cluster.h"
 
 namespace distdb::ordered {
@@ -132,6 +133,39 @@ TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
     held_.Add(OfNode3(write, seq));
   proposer_.AdvanceHeld(effects_);
   EXPECT_EQ(log_.last_index() - log_.applied_index(), share);
+}
+
+class RenewalTest : public OpenSessionsTest {
+ protected:
+  void ProposeRenewal() {
+    BatchBuilder builder;
+    builder.Add(Transaction{
+        .operations = {{.kind = OperationKind::kPersist, .key = "k"}}});
+    proposer_.Propose(Payload(builder.Build(Timestamp(0))), effects_);
+    effects_.send.clear();
+  }
+  void TickAfterHalfATimeout() {
+    Pass(node_.config.raft.election_timeout / 2);
+    proposer_.Tick(effects_);
+    ASSERT_FALSE(effects_.send.empty());
+  }
+};
+
+TEST_F(RenewalTest, IsNotBroadcastBeforeANewSessionIsOpen) {
+  UseFormat4();
+  ProposeRenewal();
+  proposer_.RenewSession(2);
+  TickAfterHalfATimeout();
+  for (const Envelope& sent : effects_.send)
+    EXPECT_EQ(sent.message.instance.seq, Seq(0));
+}
+
+TEST_F(RenewalTest, IsNotBroadcastIfOnlyTheLeaderCouldHearIt) {
+  node_.configuration.Adopt(
+      {.voters = NodeSet::FirstN(2), .formats = {{kEntryFormat4, 0}}}, {});
+  ProposeRenewal();
+  TickAfterHalfATimeout();
+  for (const Envelope& sent : effects_.send) EXPECT_FALSE(sent.to.empty());
 }
 
 }  // namespace

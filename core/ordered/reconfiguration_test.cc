@@ -37,14 +37,22 @@ TEST_F(ReconfigurationTest, SilentVotersDoNotEndorseTheEmptyLog) {
   EXPECT_FALSE(node_.configuration.certificate().has_value());
 }
 
-TEST_F(ReconfigurationTest, AVoterThatLeavesSwitchesAfterTheConnectedOnes) {
-  const Entry entry{
-      .payload = Payload(WriteMembers({.number = 1, .voters = node_.others()}) +
-                         std::string(sizeof(Signature::bytes), 0))};
-  Apply(entry);
-  reconfiguration_.NoteApplied(entry, effects_);
-  node_.configuration.Certify({FirstViewOf(1), Head()});
-  for (const NodeId peer : node_.others()) node_.peers.SetLink(peer, false);
+// The removal of this node is applied and certified, and all its links are down.
+class LeavingVoterTest : public ComponentTest {
+ protected:
+  LeavingVoterTest() {
+    const Entry entry{
+        .payload =
+            Payload(WriteMembers({.number = 1, .voters = node_.others()}) +
+                    std::string(sizeof(Signature::bytes), 0))};
+    Apply(entry);
+    reconfiguration_.NoteApplied(entry, effects_);
+    node_.configuration.Certify({FirstViewOf(1), Head()});
+    for (const NodeId peer : node_.others()) node_.peers.SetLink(peer, false);
+  }
+};
+
+TEST_F(LeavingVoterTest, SwitchesAfterTheConnectedOnes) {
   Vote(1, {9, Digest()});
   Vote(2, {}, 0, FirstViewOf(1));
   EXPECT_FALSE(reconfiguration_.MaybeSwitch());
@@ -53,6 +61,13 @@ TEST_F(ReconfigurationTest, AVoterThatLeavesSwitchesAfterTheConnectedOnes) {
   EXPECT_FALSE(reconfiguration_.MaybeSwitch());
   Vote(3, Head(), 0, FirstViewOf(1));
   EXPECT_TRUE(reconfiguration_.MaybeSwitch());
+}
+
+TEST_F(LeavingVoterTest, TakesAViewWithoutAQueuedVoteForNoSwitch) {
+  Vote(1, Head(), 0, FirstViewOf(1));
+  node_.votes.Count(FirstViewOf(1));
+  ASSERT_TRUE(node_.votes.Unmatched(NodeId(1)).empty());
+  EXPECT_FALSE(reconfiguration_.MaybeSwitch());
 }
 
 TEST_F(ReconfigurationTest, TheLeaderOrdersAChangeOnlyIfAQuorumIsLive) {

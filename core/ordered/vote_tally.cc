@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <span>
 
 #include "core/check.h"
 #include "core/node_set.h"
@@ -126,10 +127,10 @@ Index VoteTally::ReachedBy(int quorum, View view, Index own,
   }
   // The only voter may be an earlier machine with this node's number.
   if (count < static_cast<size_t>(quorum)) return 0;
-  const auto nth = indexes.begin() + quorum - 1;
-  std::nth_element(indexes.begin(), nth, indexes.begin() + count,
+  const std::span<Index> counted(indexes.data(), count);
+  std::nth_element(counted.begin(), counted.begin() + quorum - 1, counted.end(),
                    std::greater<>());
-  return *nth;
+  return counted[quorum - 1];
 }
 
 }  // namespace distdb::ordered

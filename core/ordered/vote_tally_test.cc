@@ -33,5 +33,14 @@ TEST_F(VoteTallyTest, TwoReportsCommitWithoutThisNodesVote) {
   EXPECT_EQ(node_.votes.CommitIndex(1), 1u);
 }
 
+TEST_F(VoteTallyTest, NothingCommitsIfTheOnlyVoterIsAnEarlierMachine) {
+  AcceptEntries(1);
+  node_.configuration.Adopt({.voters = NodeSet::Of(NodeId(0)),
+                             .machines = {{NodeId(0), {"an earlier key"}}}},
+                            {});
+  ASSERT_FALSE(node_.configuration.IsVoter());
+  EXPECT_EQ(node_.votes.CommitIndex(1), 0u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -71,6 +71,26 @@ TEST(RaftEngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
   }
 }
 
+TEST(RaftEngineTest, AnUnreadableEntryIsCompactedOnlyOnceASnapshotCoversIt) {
+  Cluster cluster = MakeCluster(3);
+  cluster.Run(5 * kSecond);
+  cluster.Crash(2);
+  cluster.Run(5 * kSecond);
+  cluster.Put(0, "k", "which node 2 lacks");
+  cluster.Run(kSecond);
+  cluster.Crash(0);
+  cluster.Restart(0);
+  cluster.Run(5 * kSecond);
+  const sequence::Log& log = EngineOf(cluster, 0).log();
+  const sequence::Index base = log.base();
+  const LoadFailed unreadable{LoadFailed::kRecoveredEntry, "damaged"};
+  cluster.Step(0, unreadable);
+  EXPECT_EQ(log.base(), base);
+  cluster.Run(kSecond);
+  cluster.Step(0, unreadable);
+  EXPECT_GT(log.base(), base);
+}
+
 TEST(RaftEngineTest, OneNodeIsElected) {
   for (int nodes = 1; nodes <= 7; ++nodes) {
     Cluster cluster = MakeCluster(nodes);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/config.h"
+#include "core/event.h"
 #include "core/next_members.h"
 #include "core/raft/component_test_util.h"
 #include "core/raft/messages.h"
@@ -36,6 +37,17 @@ TEST_F(RaftReconfigurationTest, LeadersThatRetireInTurnReachEveryVoter) {
     group.cluster().Run(kSecond);
   }
   EXPECT_EQ(leaders, NodeSet::FirstN(5));
+}
+
+TEST_F(RaftReconfigurationTest, TheOnlyVoterHasNobodyToHandOverTo) {
+  testing::ChangingCluster group(Mode::kRaft, 1);
+  group.cluster().Run(3 * kSecond);
+  const Members first{.voters = NodeSet::FirstN(1),
+                      .machines = {{NodeId(0), {"a"}}}};
+  group.cluster().Step(
+      0, ChangeMembers{ListWith(first, NodeId(0), {"b"}, Arrival::kReplaces)});
+  EXPECT_TRUE(group.CanWrite(0));
+  EXPECT_EQ(group.ListOf(0).number, 0u);
 }
 
 class RaftRemovalTest : public ComponentTest {

@@ -70,8 +70,9 @@ bool SnapshotSender::HandleTaken(NodeId from, Seq number, uint64_t parts,
 
 std::optional<uint32_t> SnapshotSender::PartOf(Token token) const {
   const std::vector<Token>& records = snapshot_.records;
-  const auto found = std::lower_bound(records.begin(), records.end(), token);
-  if (found == records.end() || *found != token) return std::nullopt;
+  const auto [found, end] =
+      std::equal_range(records.begin(), records.end(), token);
+  if (found == end) return std::nullopt;
   return static_cast<uint32_t>(found - records.begin());
 }
 

@@ -195,10 +195,10 @@ void Watches::CancelWith(Handle handle, WatchUpdate update) {
 }
 
 void Watches::Cancel(StreamId stream, int64_t id) {
-  const auto own = streams_.find(stream);
-  if (own == streams_.end()) return;
-  const auto watch = own->second.watches.find(id);
-  if (watch != own->second.watches.end()) CancelWith(watch->second, {});
+  if (!streams_.contains(stream)) return;
+  const Stream& own = streams_.at(stream);
+  const auto watch = own.watches.find(id);
+  if (watch != own.watches.end()) CancelWith(watch->second, {});
 }
 
 void Watches::CancelAll(absl::string_view reason) {

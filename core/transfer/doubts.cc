@@ -117,12 +117,13 @@ void Doubts::KeepOwn(const Doubts& earlier) {
 void Doubts::NoteOwn(Seq delivered) {
   NoteOwnOfRest(delivered);
   for (auto it = keys_.begin(); it != keys_.end();) {
-    const auto answered = it->second.find(kAnswered);
-    if (answered == it->second.end() || answered->second.seq > delivered) {
+    const Holdings& holdings = it->second;
+    if (!holdings.contains(kAnswered) ||
+        holdings.at(kAnswered).seq > delivered) {
       ++it;
       continue;
     }
-    Doubt rest{it->first, it->second, {}};
+    Doubt rest{it->first, holdings, {}};
     rest.holdings.erase(kAnswered);
     it = Erase(it);
     if (!rest.holdings.empty()) Add(std::move(rest));

@@ -59,6 +59,13 @@ TEST(DoubtsTest, WhatThisNodeHasAnsweredIsInDoubtUntilItIsDeliveredAgain) {
   EXPECT_TRUE(doubts.empty());
 }
 
+TEST(DoubtsTest, AnOwnDeliveryLeavesWhatOnlyPeersHaveTold) {
+  Doubts doubts(kProof, 10'000);
+  doubts.Add(AboutKey("k"));
+  doubts.NoteOwn(Seq(9));
+  EXPECT_TRUE(doubts.IsAbout("k"));
+}
+
 TEST(DoubtsTest, AListWaitsForTheKeysThatItCouldShow) {
   Doubts doubts(kProof, 10'000);
   doubts.Add(AboutKey("b1"));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/store/entry_codec.h"
+#include "core/store/hybrid_clock.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 
@@ -25,6 +26,7 @@ class RecoveryPartsTest : public ::testing::Test, public Streams {
   }
   Known KnownOf(NodeId) const override { return {.votes = told_}; }
   KeptPayload Kept(const InstanceId&) const override { return {kept_}; }
+  std::vector<Proposal> MaybeDecided() const override { return undecided_; }
   Seq NextOwn() const override { return Seq(1); }
   void WriteNote(Payload note, Effects&) override { note_ = note; }
   Payload Note() const override { return note_; }
@@ -108,6 +110,7 @@ class RecoveryPartsTest : public ::testing::Test, public Streams {
   NodeSet down_;
   Payload kept_;
   Payload note_;
+  std::vector<Proposal> undecided_;
   bool skips_ = false;
   Time now_;
   Store store_;
@@ -205,6 +208,24 @@ TEST_F(RecoveryPartsTest,
   EXPECT_TRUE(effects_.send.empty());
   TickHorizon(3);
   EXPECT_EQ(store_.entries().size(), 1u);
+}
+
+TEST_F(RecoveryPartsTest, AHorizonThatStandsStillStartsNoSweepOfTheStore) {
+  // More than one step of a sweep looks at.
+  for (uint64_t seq = 1; seq <= 3'000; ++seq)
+    store_.Restore(std::to_string(seq), At(Timestamp(seq), seq));
+  TickHorizon(3'000);
+  EXPECT_EQ(horizon_.NextDeadline(), now_ + config_.bracha.forget_interval);
+}
+
+TEST_F(RecoveryPartsTest, AMalformedOwnProposalHidesNoLaterOneFromDoubt) {
+  undecided_ = {{{config_.epoch, NodeId(0), Seq(1)}, Payload("no batch")},
+                {{config_.epoch, NodeId(0), Seq(2)}, Said("v")}};
+  HybridClock clock;
+  Recovery recovery(config_, {.proof = 2, .scrub_proof = 2}, *this, store_,
+                    clock);
+  recovery.Start(/*has_records=*/true);
+  EXPECT_TRUE(recovery.transfer().doubts().IsAbout("k"));
 }
 
 TEST_F(RecoveryPartsTest, ATransferBeginsOnlyOnceAStreamStandsStill) {
