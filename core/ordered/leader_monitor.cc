@@ -160,10 +160,10 @@ void LeaderMonitor::RestartView() {
   EndView(node_.view());
 }
 
+// Requires that at most f requests name no transferee.
 void LeaderMonitor::JoinTransfer() {
   const NodeSet asking = node_.OtherVoters().Where([this](NodeId other) {
-    const PeerRequest& request = requests_[other.value()];
-    return request.view == node_.view() && request.transferee != 0;
+    return requests_[other.value()].view == node_.view();
   });
   for (const NodeId first : asking) {
     const uint32_t named = requests_[first.value()].transferee;

@@ -187,8 +187,8 @@ bool LogFetcher::Resume() {
   interrupted_.SkipTo(draft_.fork.index);
   const Index end = std::min({interrupted_.last(), node_.KnownCommitIndex(),
                               fetch_.target.head.index - 1});
-  if (interrupted_.items.empty() || interrupted_.fork != draft_.fork ||
-      end <= node_.log.last_index() || fetch_.target.head.index == 0)
+  if (interrupted_.fork != draft_.fork || end <= node_.log.last_index() ||
+      fetch_.target.head.index == 0)
     return false;
   fetch_.is_guessed = true;
   while (draft_.last() < end) {

@@ -76,7 +76,7 @@ Time Scans::NextDeadline() const {
 }
 
 void Scans::Tick() {
-  if (empty() || host_.Now() < NextDeadline()) return;
+  if (host_.Now() < NextDeadline()) return;
   if (host_.Now() >= check_at_) FailOvertaken();
   if (AwaitsRoom()) return;
   turns_.Serve(slice_bytes_, [this](StreamId stream, size_t& budget) {
