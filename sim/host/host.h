@@ -106,7 +106,7 @@ class Host {
   const Dice dice_;
   Scheduler scheduler_;
   std::deque<Machine> machines_;
-  Machine own_machine_{.name = "script"};
+  Machine own_machine_{.name = "script", .address = 0x0aff0001};  // 10.255.0.1
   Network network_;
   std::deque<Process> processes_;
   std::map<std::string, uint64_t> starts_;  // By the name of the process.
