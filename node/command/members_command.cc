@@ -471,6 +471,20 @@ absl::Status AwaitFirstConfigurations(const DatabaseClient& client,
       dir));
 }
 
+// A leader that has restarted presumes an observer to be current until it hears from it. So the
+// observer has the last word, if it can be reached.
+void AskObserver(const DatabaseClient& client, uint32_t id,
+                 ClusterListing& listing) {
+  const auto is_it = [id](uint32_t each, const Listed& member) {
+    return each == id && member.is_observer && member.IsUp();
+  };
+  const auto list = [](DatabaseClient& node) { return node.Members({}); };
+  for (const auto& [each, answer] : AskEach(client, listing, is_it, list)) {
+    if (answer.ok() && ReadListing(*answer).is_joining)
+      listing.members.at(each).state = Listed::State::kFilling;
+  }
+}
+
 // Does the I/O for the steps of a ChangeCommand.
 absl::Status Run(DatabaseClient& client, const ClusterListing& first,
                  membership::ChangeRequest request) {
@@ -498,10 +512,12 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
     switch (command.step()) {
       case Step::kLook: {
         if (command.is_polling()) absl::SleepFor(kLook);
-        const absl::StatusOr<ClusterListing> seen =
+        absl::StatusOr<ClusterListing> seen =
             trusts_none ? LookAtAll(client, first, listing.members.empty())
                         : Look(client, first.cluster_id);
         if (seen.ok()) keeper.Record(*seen);
+        if (seen.ok() && !trusts_none && BringsMachine(verb))
+          AskObserver(client, id, *seen);
         command.HandleListing(seen, EventLoop::ReadClock());
         break;
       }
