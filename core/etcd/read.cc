@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string>
 #include <utility>
+#include <variant>
 
 #include "core/etcd/refusals.h"
 #include "core/store/entry.h"
@@ -272,19 +273,6 @@ bool IsReadOnly(const Txn& txn) {
   };
   return std::all_of(txn.success.begin(), txn.success.end(), is_range) &&
          std::all_of(txn.failure.begin(), txn.failure.end(), is_range);
-}
-
-std::variant<TxnAnswer, Refusal> Query(const Txn& txn, const Store& store) {
-  TxnAnswer answer{.succeeded = Succeeds(txn, store)};
-  for (const Operation& operation :
-       answer.succeeded ? txn.success : txn.failure) {
-    const auto& range = std::get<Range>(operation.is);
-    if (const auto refusal = CheckRevision(range.revision, store))
-      return *refusal;
-    answer.responses.push_back(
-        {store.history()->now(), CopyRange(range, store)});
-  }
-  return answer;
 }
 
 }  // namespace distdb::etcd

@@ -11,7 +11,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <variant>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -99,8 +98,6 @@ bool Succeeds(const Txn& txn, const Store& store);
 
 // Whether both branches hold only ranges. As in etcd, a nested transaction counts as a write.
 bool IsReadOnly(const Txn& txn);
-// Answers a read-only transaction as applying it would, without a log entry.
-std::variant<TxnAnswer, Refusal> Query(const Txn& txn, const Store& store);
 
 }  // namespace distdb::etcd
 

@@ -7,6 +7,7 @@
 #define DISTDB_CORE_SERVICE_MESSAGES_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -84,13 +85,31 @@ using Request =
                  RequestProgress, Acquire, Proclaim, FindOwner,
                  etcd::ChangeAuth, ReadAuth>;
 
-// A large range comes in parts. Each has the next keys, and `more` and `count` of the whole.
+struct RangeTotals {
+  bool more = false;
+  int64_t count = 0;
+  size_t bytes = 0;  // Host::WireBytes of its keys.
+};
+// All of the response to a read-only transaction but its keys.
+struct TxnOutline {
+  bool succeeded = false;
+  std::vector<RangeTotals> ranges;
+};
+
+// A large range comes in parts. Each has the next keys, and `more` and `count` of the whole. So do
+// the ranges of a large read-only transaction, one after the other.
 struct RangePart {
-  bool IsLast() const { return bytes_after == 0; }
+  bool IsLast() const {
+    return bytes_after == 0 &&
+           (txn == nullptr || range + 1 == txn->ranges.size());
+  }
 
   etcd::RangeAnswer answer;
-  bool is_first = true;
-  size_t bytes_after = 0;  // Host::WireBytes of the keys in later parts.
+  bool is_first = true;  // Of its range.
+  size_t bytes_after =
+      0;  // Host::WireBytes of the keys in that range's later parts.
+  std::shared_ptr<const TxnOutline> txn;
+  size_t range = 0;  // Its index in `txn`.
 };
 
 struct LeaseStatus {
@@ -147,6 +166,12 @@ struct Response {
                AuthInfo>
       is;
 };
+
+inline absl::Status ReadsTooMuch() {
+  return absl::InvalidArgumentError(
+      "this transaction would return more than the whole store; do not repeat "
+      "its ranges");
+}
 
 // Clients compare these errors with etcd's, to the letter.
 inline absl::Status PermissionDenied() {

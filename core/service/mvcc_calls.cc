@@ -103,12 +103,6 @@ bool HasSeveralRanges(const std::vector<etcd::Operation>& branch) {
   return ranges > 1;
 }
 
-absl::Status ReadsTooMuch() {
-  return absl::InvalidArgumentError(
-      "this transaction would return more than the whole store; do not repeat "
-      "its ranges");
-}
-
 absl::StatusOr<AuthInfo> Describe(const AuthTable& table,
                                   const ReadAuth& call) {
   AuthInfo info{table.is_enabled(), table.revision()};
@@ -244,16 +238,35 @@ void MvccCalls::Handle(const Context& context, Transact call) {
 }
 
 void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
-  const size_t max = ResponseBytesMax(host_.store());
-  const size_t bytes = ResponseBytes(txn, host_.store(), max);
-  if (bytes > max) return host_.Fail(stream, ReadsTooMuch());
+  const Store& store = host_.store();
+  etcd::TxnAnswer answer{.succeeded = etcd::Succeeds(txn, store)};
+  std::vector<etcd::Range> ranges;
+  for (const etcd::Operation& each :
+       answer.succeeded ? txn.success : txn.failure) {
+    const auto& range = ranges.emplace_back(std::get<etcd::Range>(each.is));
+    if (const auto refusal = etcd::CheckRevision(range.revision, store))
+      return host_.Fail(stream, ToStatus(*refusal));
+  }
+  std::vector<etcd::Found> found;
+  size_t bytes = 0;
+  for (const etcd::Range& range : ranges) {
+    std::optional<etcd::Found> one =
+        etcd::ReadWithin(scans_.slice_bytes() / ranges.size(), range, store);
+    if (one.has_value()) bytes += ResponseBytes(*one, range.keys_only);
+    // One value may be larger than a slice.
+    if (!one.has_value() || (!found.empty() && bytes > scans_.slice_bytes())) {
+      return scans_.StartTxn(stream, answer.succeeded, std::move(ranges),
+                             ResponseBytesMax(store));
+    }
+    found.push_back(*std::move(one));
+  }
   if (!steps_.HasRoomFor(bytes))
     return steps_.AwaitRoom(stream, [=, this] { ServeTxn(stream, txn); });
-  auto answer = etcd::Query(txn, host_.store());
-  if (const auto* refusal = std::get_if<etcd::Refusal>(&answer))
-    return host_.Fail(stream, ToStatus(*refusal));
-  host_.Respond(stream,
-                {revision(), std::get<etcd::TxnAnswer>(std::move(answer))});
+  for (size_t i = 0; i < ranges.size(); ++i) {
+    answer.responses.push_back(
+        {revision(), etcd::Copy(found[i], ranges[i].keys_only)});
+  }
+  host_.Respond(stream, {revision(), std::move(answer)});
 }
 
 void MvccCalls::Handle(const Context& context, etcd::Compact call) {

@@ -1,10 +1,12 @@
 #include "core/service/scans.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/check.h"
 #include "core/knob.h"
 
 namespace distdb::service {
@@ -29,33 +31,47 @@ void AddToHash(const etcd::KeyValueView& kv, uint32_t& hash) {
 }  // namespace
 
 void Scans::StartRange(StreamId stream, const etcd::Range& range) {
-  Start(stream, Phase::kMeasuring, range);
+  Start(stream, Phase::kMeasuring, {range});
+}
+
+void Scans::StartTxn(StreamId stream, bool succeeded,
+                     std::vector<etcd::Range> ranges, size_t bytes_max) {
+  Scan& scan = Start(stream, Phase::kMeasuring, std::move(ranges));
+  scan.succeeded = succeeded;
+  scan.bytes_max = bytes_max;
 }
 
 void Scans::StartHash(StreamId stream, int64_t revision) {
   const std::string all(1, '\0');
-  Start(stream, Phase::kHashing, {.keys = {all, all}, .revision = revision});
+  Start(stream, Phase::kHashing, {{.keys = {all, all}, .revision = revision}});
 }
 
-void Scans::Start(StreamId stream, Phase phase, etcd::Range range) {
+Scans::Scan& Scans::Start(StreamId stream, Phase phase,
+                          std::vector<etcd::Range> ranges) {
+  DISTDB_CHECK(!ranges.empty(), "a scan reads something");
   const KeyHistory& history = *host_.store().history();
-  etcd::Range first_pass = range;
-  first_pass.keys_only = phase == Phase::kMeasuring;
-  std::optional<SortedKeys> sorted;
-  if (!etcd::IsInKeyOrder(range)) {
-    sorted.emplace(range);
-    first_pass = etcd::BeforeSorting(std::move(first_pass));
+  Scan scan{.phase = phase,
+            .oldest = history.now(),
+            .revision = history.now(),
+            .compacted = history.compacted()};
+  for (etcd::Range& range : ranges) {
+    etcd::Range first_pass = range;
+    first_pass.keys_only = phase == Phase::kMeasuring;
+    std::optional<SortedKeys> sorted;
+    if (!etcd::IsInKeyOrder(range)) {
+      sorted.emplace(range);
+      first_pass = etcd::BeforeSorting(std::move(first_pass));
+    }
+    const etcd::RangeCursor cursor(std::move(first_pass), host_.store());
+    range.revision = static_cast<int64_t>(cursor.revision());
+    scan.oldest = std::min(scan.oldest, cursor.revision());
+    scan.ranges.push_back({.range = std::move(range),
+                           .cursor = cursor,
+                           .sorted = std::move(sorted)});
   }
-  const etcd::RangeCursor cursor(std::move(first_pass), host_.store());
-  range.revision = static_cast<int64_t>(cursor.revision());
-  scans_.emplace(stream, Scan{.phase = phase,
-                              .range = std::move(range),
-                              .cursor = cursor,
-                              .pin = history.Pin(cursor.revision()),
-                              .revision = history.now(),
-                              .compacted = history.compacted(),
-                              .sorted = std::move(sorted)});
+  scan.pin = history.Pin(scan.oldest);
   turns_.Add(stream);
+  return scans_.emplace(stream, std::move(scan)).first->second;
 }
 
 void Scans::End(StreamId stream) {
@@ -82,29 +98,34 @@ void Scans::Tick() {
   turns_.Serve(slice_bytes_, [this](StreamId stream, size_t& budget) {
     Scan& scan = scans_.at(stream);
     const KeyHistory* const history = host_.store().history();
-    if (history == nullptr || scan.cursor.revision() < history->intact() ||
-        scan.cursor.revision() > history->now())
+    if (history == nullptr || scan.oldest < history->intact() ||
+        scan.revision > history->now())
       return Fail(stream);
-    if (scan.phase == Phase::kMeasuring && !HasRoomToSort(scan)) {
-      host_.Fail(stream,
-                 absl::UnavailableError(
-                     "too many large ranges are being sorted; try again"));
+    if (scan.phase == Phase::kMeasuring) {
+      const absl::Status status = Measure(scan, budget);
+      if (status.ok()) return;
+      host_.Fail(stream, status);
       return End(stream);
     }
-    if (scan.phase == Phase::kMeasuring) return Measure(scan, budget);
     if (scan.phase == Phase::kHashing ? Hash(stream, scan, budget)
                                       : Send(stream, scan, budget))
       End(stream);
   });
 }
 
+size_t Scans::SortedBytes(const Scan& scan) {
+  size_t bytes = 0;
+  for (const RangeScan& each : scan.ranges) {
+    if (each.sorted.has_value()) bytes += each.sorted->memory_bytes();
+  }
+  return bytes;
+}
+
 bool Scans::HasRoomToSort(const Scan& scan) const {
-  if (!scan.sorted.has_value() || scan.sorted->memory_bytes() <= slice_bytes_)
-    return true;
+  if (SortedBytes(scan) <= slice_bytes_) return true;
   size_t others = 0;
   for (const auto& [stream, other] : scans_) {
-    if (&other != &scan && other.sorted.has_value())
-      others += other.sorted->memory_bytes();
+    if (&other != &scan) others += SortedBytes(other);
   }
   return others <=
          Lowered(Knob::kSortedSlices, kSortedSlicesMax) * slice_bytes_;
@@ -116,40 +137,61 @@ void Scans::FailOvertaken() {
   const KeyHistory* const history = host_.store().history();
   for (auto at = scans_.begin(); at != scans_.end();) {
     auto& [stream, scan] = *at++;
-    if (history != nullptr && scan.cursor.revision() >= history->compacted())
-      continue;
+    if (history != nullptr && scan.oldest >= history->compacted()) continue;
     scan.fails_at = std::min(
         scan.fails_at, now + Lowered(Knob::kScanPinNanoseconds, kPinTime));
     if (now >= scan.fails_at) Fail(stream);
   }
 }
 
-size_t Scans::WireBytes(const Scan& scan, etcd::KeyValueView kv) const {
+size_t Scans::WireBytes(const RangeScan& scan, etcd::KeyValueView kv) const {
   if (scan.range.keys_only) kv.value = {};
   return host_.WireBytes(kv);
 }
 
-void Scans::Measure(Scan& scan, size_t& budget) {
+absl::Status Scans::Measure(Scan& scan, size_t& budget) {
+  if (!HasRoomToSort(scan))
+    return absl::UnavailableError(
+        "too many large ranges are being sorted; try again");
   const Store& store = host_.store();
-  RangePart& next = scan.next;
-  for (const etcd::KeyValueView& kv : scan.cursor.Next(store, budget)) {
-    if (scan.sorted.has_value()) {
-      scan.sorted->Add(kv, WireBytes(scan, kv));
-      next.bytes_after = scan.sorted->bytes();
+  RangeScan& current = scan.current();
+  auto& [range, cursor, sorted, totals] = current;
+  for (const etcd::KeyValueView& kv : cursor.Next(store, budget)) {
+    if (sorted.has_value()) {
+      sorted->Add(kv, WireBytes(current, kv));
+      totals.bytes = sorted->bytes();
     } else {
-      next.bytes_after += WireBytes(scan, kv);
+      totals.bytes += WireBytes(current, kv);
     }
   }
-  if (!scan.cursor.is_done()) return;
-  next.answer = {
-      .more = scan.sorted.has_value() ? scan.sorted->has_dropped()
-                                      : scan.cursor.has_more(),
-      .count = etcd::Count(scan.range.keys, scan.cursor.revision(), store)};
-  scan.cursor = etcd::RangeCursor(scan.range, store);
-  scan.phase = Phase::kSending;
+  if (totals.bytes > scan.bytes_max) return ReadsTooMuch();
+  if (!cursor.is_done()) return absl::OkStatus();
+  scan.bytes_max -= totals.bytes;
+  totals.more = sorted.has_value() ? sorted->has_dropped() : cursor.has_more();
+  totals.count = etcd::Count(range.keys, cursor.revision(), store);
+  cursor = etcd::RangeCursor(range, store);
+  if (++scan.next.range < scan.ranges.size()) return absl::OkStatus();
+  if (scan.succeeded.has_value()) {
+    TxnOutline outline{.succeeded = *scan.succeeded};
+    for (const RangeScan& each : scan.ranges)
+      outline.ranges.push_back(each.totals);
+    scan.next.txn = std::make_shared<TxnOutline>(std::move(outline));
+  }
+  BeginSending(scan, 0);
+  return absl::OkStatus();
 }
 
-std::vector<etcd::KeyValueView> Scans::NextSorted(Scan& scan, size_t& budget) {
+void Scans::BeginSending(Scan& scan, size_t range) {
+  const RangeTotals& totals = scan.ranges[range].totals;
+  scan.phase = Phase::kSending;
+  scan.next = {.answer = {.more = totals.more, .count = totals.count},
+               .bytes_after = totals.bytes,
+               .txn = scan.next.txn,
+               .range = range};
+}
+
+std::vector<etcd::KeyValueView> Scans::NextSorted(RangeScan& scan,
+                                                  size_t& budget) {
   std::vector<etcd::KeyValueView> kvs;
   while (budget > 0 && !scan.sorted->empty()) {
     etcd::RangeCursor one({.keys = {scan.sorted->TakeFirst(), ""},
@@ -163,13 +205,16 @@ std::vector<etcd::KeyValueView> Scans::NextSorted(Scan& scan, size_t& budget) {
 }
 
 bool Scans::Send(StreamId stream, Scan& scan, size_t& budget) {
-  const bool is_sorted = scan.sorted.has_value();
-  const etcd::Found found{.kvs = is_sorted
-                                     ? NextSorted(scan, budget)
-                                     : scan.cursor.Next(host_.store(), budget)};
-  const bool is_done = is_sorted ? scan.sorted->empty() : scan.cursor.is_done();
+  RangeScan& current = scan.current();
+  const bool is_sorted = current.sorted.has_value();
+  const etcd::Found found{
+      .kvs = is_sorted ? NextSorted(current, budget)
+                       : current.cursor.Next(host_.store(), budget)};
+  const bool is_done =
+      is_sorted ? current.sorted->empty() : current.cursor.is_done();
   size_t bytes = 0;
-  for (const etcd::KeyValueView& kv : found.kvs) bytes += WireBytes(scan, kv);
+  for (const etcd::KeyValueView& kv : found.kvs)
+    bytes += WireBytes(current, kv);
   RangePart& next = scan.next;
   // Only a state transfer that has replaced a corrupted store makes the passes differ.
   if (bytes > next.bytes_after || (is_done && bytes < next.bytes_after)) {
@@ -177,20 +222,23 @@ bool Scans::Send(StreamId stream, Scan& scan, size_t& budget) {
     return true;
   }
   next.bytes_after -= bytes;
-  if (found.kvs.empty() && !next.IsLast()) return false;
+  if (found.kvs.empty() && next.bytes_after > 0) return false;
   RangePart part = next;
-  part.answer.kvs = etcd::Copy(found, scan.range.keys_only).kvs;
+  part.answer.kvs = etcd::Copy(found, current.range.keys_only).kvs;
   host_.Respond(stream, {scan.revision, std::move(part)});
+  if (next.IsLast()) return true;
   next.is_first = false;
-  return next.IsLast();
+  if (next.bytes_after == 0) BeginSending(scan, next.range + 1);
+  return false;
 }
 
 bool Scans::Hash(StreamId stream, Scan& scan, size_t& budget) {
-  for (const etcd::KeyValueView& kv : scan.cursor.Next(host_.store(), budget))
+  etcd::RangeCursor& cursor = scan.current().cursor;
+  for (const etcd::KeyValueView& kv : cursor.Next(host_.store(), budget))
     AddToHash(kv, scan.hash);
-  if (!scan.cursor.is_done()) return false;
-  host_.Respond(stream, {scan.revision, KvHash{scan.hash, scan.compacted,
-                                               scan.cursor.revision()}});
+  if (!cursor.is_done()) return false;
+  host_.Respond(stream, {scan.revision,
+                         KvHash{scan.hash, scan.compacted, cursor.revision()}});
   return true;
 }
 

@@ -3,7 +3,7 @@
 //
 // A range takes two passes. The first adds up the size, which gRPC sends ahead of a message, and
 // sorts the keys if the range asks for another order. The second sends RangeParts as the client
-// takes them.
+// takes them. A read-only transaction measures all of its ranges, and then sends them in turn.
 //
 // A scan outlives the compaction of its revision by kPinTime. It fails with Unavailable after that,
 // or when FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC
@@ -19,6 +19,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "core/etcd/read.h"
 #include "core/service/host.h"
 #include "core/service/round_robin.h"
@@ -39,8 +40,11 @@ class Scans {
 
   size_t slice_bytes() const { return slice_bytes_; }
 
-  // The revision can be read.
+  // The revisions can be read.
   void StartRange(StreamId stream, const etcd::Range& range);
+  // `ranges` is the branch that it takes. It is refused if their keys exceed `bytes_max`.
+  void StartTxn(StreamId stream, bool succeeded,
+                std::vector<etcd::Range> ranges, size_t bytes_max);
   void StartHash(StreamId stream, int64_t revision);
   void End(StreamId stream);
 
@@ -51,10 +55,20 @@ class Scans {
 
  private:
   enum class Phase : uint8_t { kMeasuring, kSending, kHashing };
-  struct Scan {
-    Phase phase;
+  struct RangeScan {
     etcd::Range range;
     etcd::RangeCursor cursor;
+    std::optional<SortedKeys> sorted;  // Unless the range is in key order.
+    RangeTotals totals;
+  };
+  struct Scan {
+    RangeScan& current() { return ranges[next.range]; }
+
+    Phase phase;
+    std::vector<RangeScan> ranges;
+    std::optional<bool> succeeded;  // Set for a transaction.
+    size_t bytes_max = SIZE_MAX;
+    Revision oldest = 0;  // That it reads.
     std::shared_ptr<const void> pin;
     // Of the store when it started.
     Revision revision = 0;
@@ -62,16 +76,17 @@ class Scans {
     Time fails_at = kNever;
     RangePart next;  // Without its keys.
     uint32_t hash = 2166136261U;
-    std::optional<SortedKeys> sorted;  // Unless the range is in key order.
   };
 
-  void Start(StreamId stream, Phase phase, etcd::Range range);
+  Scan& Start(StreamId stream, Phase phase, std::vector<etcd::Range> ranges);
   // These take one slice. The last two return whether the scan is complete.
-  void Measure(Scan& scan, size_t& budget);
+  absl::Status Measure(Scan& scan, size_t& budget);
   bool Send(StreamId stream, Scan& scan, size_t& budget);
   bool Hash(StreamId stream, Scan& scan, size_t& budget);
-  std::vector<etcd::KeyValueView> NextSorted(Scan& scan, size_t& budget);
-  size_t WireBytes(const Scan& scan, etcd::KeyValueView kv) const;
+  static void BeginSending(Scan& scan, size_t range);
+  std::vector<etcd::KeyValueView> NextSorted(RangeScan& scan, size_t& budget);
+  size_t WireBytes(const RangeScan& scan, etcd::KeyValueView kv) const;
+  static size_t SortedBytes(const Scan& scan);
   bool HasRoomToSort(const Scan& scan) const;
   void FailOvertaken();
   void Fail(StreamId stream);

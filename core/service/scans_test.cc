@@ -101,6 +101,48 @@ TEST_F(ScansTest, ARangeInAnyOrderComesInPartsAndEqualsTheOneSortedAtOnce) {
   }
 }
 
+TEST_F(ScansTest, ALargeReadOnlyTxnComesInPartsOfTheRevisionsThatItNames) {
+  const auto earlier = static_cast<int64_t>(service_.revision());
+  PutAll('b');
+  const std::vector<etcd::Range> ranges = {
+      {.keys = {"none", ""}},
+      {.keys = {"k", "l"}, .limit = 200},
+      {.keys = {"k", "l"}, .count_only = true},
+      {.keys = {"k1", "k3"},
+       .revision = earlier,
+       .order = etcd::SortOrder::kDescend},
+      {.keys = {"k", "l"}, .keys_only = true},
+      {.keys = {"x", "y"}}};
+  // Its compare fails.
+  etcd::Txn txn{.compares = {{.keys = {"none", ""}, .number = 1}}};
+  std::string at_once;
+  for (const etcd::Range& range : ranges) {
+    txn.failure.push_back({range});
+    FieldWriter{&at_once}(etcd::CopyRange(range, store_));
+  }
+  service_.Handle(kStream, {}, Transact{txn});
+  for (const auto& command : service_.TakeCommands()) Commit(command);
+  PutAll('c');
+  CompactAll();
+  EXPECT_TRUE(Resume().IsLast());
+
+  std::vector<etcd::RangeAnswer> answers;
+  for (const Response& response : responses_[kStream]) {
+    const auto& part = std::get<RangePart>(response.is);
+    EXPECT_FALSE(part.txn->succeeded);
+    EXPECT_LT(part.answer.kvs.size() * (part.range == 1 ? 8'000 : 1),
+              size_t{512} * 1024);
+    if (part.is_first)
+      answers.push_back({.more = part.answer.more, .count = part.answer.count});
+    ASSERT_EQ(part.range + 1, answers.size());
+    std::vector<etcd::KeyValue>& kvs = answers.back().kvs;
+    kvs.insert(kvs.end(), part.answer.kvs.begin(), part.answer.kvs.end());
+  }
+  std::string sliced;
+  for (const etcd::RangeAnswer& answer : answers) FieldWriter{&sliced}(answer);
+  EXPECT_TRUE(sliced == at_once);
+}
+
 TEST_F(ScansTest, StalledSortedRangesHoldBoundedMemory) {
   const Read by_value{{.keys = {"k", "l"}, .target = etcd::SortTarget::kValue}};
   size_t held = 0;

@@ -318,12 +318,12 @@ void EtcdApi::FillHeader(Revision revision, pb::ResponseHeader& header) const {
 
 void EtcdApi::SendPart(StreamId id, Revision revision,
                        service::RangePart part) {
-  pb::RangeResponse message;
-  FillHeader(revision, *message.mutable_header());
-  ToMessage({.is = std::move(part.answer)}, message);
+  pb::ResponseHeader header;
+  FillHeader(revision, header);
+  const bool is_last = part.IsLast();
   const absl::Status status =
-      Find(id)->reply->SendPart(message, part.is_first, part.bytes_after);
-  if (!status.ok() || part.IsLast()) Finish(id, status);
+      Find(id)->reply->SendPart(std::move(part), header);
+  if (!status.ok() || is_last) Finish(id, status);
 }
 
 void EtcdApi::Send(StreamId id, const EtcdMessage& response) {

@@ -59,9 +59,9 @@ class EtcdReply {
  public:
   virtual ~EtcdReply() = default;
   virtual void Send(const EtcdMessage& response) = 0;
-  // In place of that for a large range: see service::RangePart. It may change `part`.
-  virtual absl::Status SendPart(etcdserverpb::RangeResponse& part,
-                                bool is_first, size_t bytes_after) = 0;
+  // In place of that for a large read.
+  virtual absl::Status SendPart(service::RangePart part,
+                                const etcdserverpb::ResponseHeader& header) = 0;
   // Nothing follows it.
   virtual void Finish(const absl::Status& status) = 0;
   virtual size_t Unread() const = 0;

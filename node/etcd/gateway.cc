@@ -17,6 +17,7 @@
 #include "net/http/http2_headers.h"
 #include "node/etcd/guard.h"
 #include "node/etcd/json.h"
+#include "node/etcd/parts.h"
 
 namespace distdb {
 namespace {
@@ -84,18 +85,16 @@ class JsonReply final : public EtcdReply {
     is_streaming_ = true;
     http_.Say(id_, line += "\n");
   }
-  absl::Status SendPart(etcdserverpb::RangeResponse& part, bool is_first,
-                        size_t bytes_after) override {
-    if (is_first && bytes_after == 0) {
-      Send(part);
+  absl::Status SendPart(service::RangePart part,
+                        const etcdserverpb::ResponseHeader& header) override {
+    const bool is_last = part.IsLast();
+    std::string json = PartToJson(std::move(part), header);
+    if (is_last && !is_streaming_) {
+      http_.Answer(id_, JsonAnswer(200, std::move(json)));
       return absl::OkStatus();
     }
-    // Neither the header nor base64 has a bracket, so these are the ones of `kvs`.
-    std::string json = ToJson(part) + "\n";
-    if (bytes_after > 0) json.erase(json.rfind(']'));
-    if (!is_first) json.replace(0, json.find('[') + 1, ",");
     is_streaming_ = true;
-    http_.Say(id_, json);
+    http_.Say(id_, is_last ? json + "\n" : json);
     return absl::OkStatus();
   }
 

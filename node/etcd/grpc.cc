@@ -14,6 +14,7 @@
 #include "net/http/http_server.h"
 #include "node/etcd/grpc_stats.h"
 #include "node/etcd/methods.h"
+#include "node/etcd/parts.h"
 #include "node/etcd/reflection.h"
 
 namespace distdb {
@@ -61,22 +62,14 @@ class EtcdGrpc::Responder final : public EtcdReply {
   void Send(const EtcdMessage& response) override {
     grpc_.Send(id_, response.SerializeAsString());
   }
-  absl::Status SendPart(etcdserverpb::RangeResponse& part, bool is_first,
-                        size_t bytes_after) override {
-    const bool streams = grpc_.calls_.at(id_).method->rpc->server_streaming();
-    if (streams ? bytes_after > 0 : !is_first) {
-      part.clear_header();
-      part.clear_more();
-      part.clear_count();
-    }
-    if (streams) {
-      etcdserverpb::RangeStreamResponse chunk;
-      chunk.mutable_range_response()->Swap(&part);
-      grpc_.SendPart(id_, chunk.SerializeAsString(), 0);
+  absl::Status SendPart(service::RangePart part,
+                        const etcdserverpb::ResponseHeader& header) override {
+    if (grpc_.calls_.at(id_).method->rpc->server_streaming()) {
+      grpc_.SendPart(
+          id_, PartToChunk(std::move(part), header).SerializeAsString(), 0);
       return absl::OkStatus();
     }
-    // Protobuf reads concatenated messages as one.
-    const std::string bytes = part.SerializeAsString();
+    const auto [bytes, bytes_after] = SerializePart(std::move(part), header);
     if (bytes.size() + bytes_after > INT32_MAX)
       return absl::InvalidArgumentError(
           "the response would exceed gRPC's 2 GiB; set a limit, or use "

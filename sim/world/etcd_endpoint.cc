@@ -126,12 +126,20 @@ void EtcdEndpoint::Respond(service::StreamId id, service::Response response) {
   EtcdStream* const stream = Notify(id);
   if (stream == nullptr) return;
   if (auto* const part = std::get_if<service::RangePart>(&response.is)) {
-    std::move(part->answer.kvs.begin(), part->answer.kvs.end(),
-              std::back_inserter(stream->parts));
+    std::vector<etcd::RangeAnswer>& ranges = stream->ranges;
+    if (part->is_first)
+      ranges.push_back({{}, part->answer.more, part->answer.count});
+    std::ranges::move(part->answer.kvs, std::back_inserter(ranges.back().kvs));
     stream->busy_until = Now() + stream->part_time;
     if (!part->IsLast()) return;
-    response.is = etcd::RangeAnswer{std::move(stream->parts), part->answer.more,
-                                    part->answer.count};
+    if (part->txn == nullptr) {
+      response.is = std::move(ranges.back());
+    } else {
+      etcd::TxnAnswer answer{.succeeded = part->txn->succeeded};
+      for (etcd::RangeAnswer& range : ranges)
+        answer.responses.push_back({response.revision, std::move(range)});
+      response.is = std::move(answer);
+    }
   }
   stream->unread.push_back(std::move(response));
   stream->has_history = HasHistory();

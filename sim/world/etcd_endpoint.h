@@ -25,8 +25,8 @@ struct EtcdStream {
   NodeId node;
   service::StreamId id = 0;
   std::deque<service::Response> unread;
-  // The parts of a range so far, and when the last one will have left the node.
-  std::vector<etcd::KeyValue> parts;
+  // What has come in parts so far, and when the last one will have left the node.
+  std::vector<etcd::RangeAnswer> ranges;
   Time busy_until;
   Duration part_time = kMillisecond;  // What the client takes to read one.
   bool has_history = false;           // At the node, as of the last response.
