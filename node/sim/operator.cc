@@ -238,12 +238,13 @@ void Operator::Add(bool votes) {
                 "members add has succeeded without a new node");
   if (added.empty()) return;
   const Node& node = *added[0];
-  story_.Expect(
-      Own().commands,
-      node.process != nullptr &&
-          absl::StrContains(node.earlier_output + node.process->output,
-                            "membership configuration"),
-      "members add has succeeded before the node has caught up");
+  const std::string log =
+      node.process == nullptr ? "" : node.earlier_output + node.process->output;
+  // A power failure may come between these two lines.
+  story_.Expect(Own().commands,
+                absl::StrContains(log, "caught up by state transfer") ||
+                    absl::StrContains(log, "membership configuration"),
+                "members add has succeeded before the node has caught up");
   ExpectPrinted({"members"}, node.key);
 }
 
