@@ -60,7 +60,10 @@ namespace distdb {
   X(kWatchLookupSteps, "watch_lookup_steps", 1)            \
   X(kWatchRevisions, "watch_revisions", 1)                 \
   X(kWatchSliceBytes, "watch_slice_bytes", 32)             \
-  X(kWatchFragmentBytes, "watch_fragment_bytes", 32)
+  X(kWatchFragmentBytes, "watch_fragment_bytes", 32)       \
+  X(kPolledStreams, "polled_streams", 1)                   \
+  X(kFetchReceivedEntries, "fetch_received_entries", 64)   \
+  X(kBroadcastSeqsAhead, "broadcast_seqs_ahead", 2)
 // clang-format on
 
 enum class Knob : uint8_t {

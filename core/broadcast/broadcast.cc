@@ -140,7 +140,8 @@ void Broadcast::HandleSend(NodeId from, const Message& message,
   // this mode's question.
   const Stream& stream = StreamOf(id.origin);
   if (!stream.Has(id.seq)) {
-    if (id.seq - stream.received > kSeqsAheadMax)
+    if (id.seq - stream.received >
+        Lowered(Knob::kBroadcastSeqsAhead, kSeqsAheadMax))
       return HandleTooFar(from, id, effects);
     Accept(id, message.payload, effects);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -426,7 +427,6 @@ LogFetcher::Failure LogFetcher::HandleEntry(NodeId from, const Message& message,
   const auto order = ReadNumbers<Order>(message.digest);
   if (!is_active_ || order.asked != request_number_ || from != fetch_.source ||
       order.index > fetch_.target.head.index ||
-      fetch_.received.size() >= kReceivedMax ||
       (fetch_.expected.HasStarted() && !fetch_.expected.IsProven()) ||
       fetch_.answer_bytes >
           node_.config.ordered.fetch_bytes + node_.config.payload_bytes_max) {
@@ -435,6 +435,10 @@ LogFetcher::Failure LogFetcher::HandleEntry(NodeId from, const Message& message,
   fetch_.received.emplace(order.index, Entry{.life = order.life,
                                              .instance = message.instance,
                                              .payload = message.payload});
+  // The last one goes, because this one may close the gap before the others.
+  if (fetch_.received.size() >
+      Lowered(Knob::kFetchReceivedEntries, kReceivedMax))
+    fetch_.received.erase(std::prev(fetch_.received.end()));
   fetch_.answer_bytes += message.payload.size();
   return Drain(effects);
 }

@@ -31,6 +31,18 @@ TEST_F(LogFetcherTest, AFalseAnswerChangesTheSourceAndNotTheLog) {
   EXPECT_TRUE(log_.Has(head));
 }
 
+TEST_F(LogFetcherTest, AFullBufferStillTakesTheEntryThatComesNext) {
+  constexpr Index kMany = 70'000;
+  fetcher_.Fetch({1, {kMany, Digest()}}, NodeId(1), effects_);
+  const uint32_t request = TakeSent<Ask>().at(0).number;
+  Entry tiny = Opening(2);
+  tiny.payload = Payload(std::string("x"));
+  for (Index index = 3; index <= kMany; ++index)
+    fetcher_.HandleEntry(NodeId(1), OrderOf(tiny, index, request), effects_);
+  fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(1), 1, request), effects_);
+  EXPECT_EQ(fetcher_.draft().last(), 1u);
+}
+
 TEST_F(LogFetcherTest, OnlyACommittedLogReplacesAnAcceptedOne) {
   const Place other = After(Head(), Opening(9));
   AcceptEntries(1);

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "absl/functional/function_ref.h"
+#include "core/knob.h"
 #include "core/service/host.h"
 
 namespace distdb::service {
@@ -43,7 +44,8 @@ class RoundRobin {
     if (streams_.empty()) return kNever;
     // The event loop asks in each iteration, and thousands of clients may have stalled.
     StreamId stream = last_;
-    for (size_t i = 0; i < std::min(streams_.size(), kCheckedMax); ++i) {
+    const size_t checked = Lowered(Knob::kPolledStreams, kCheckedMax);
+    for (size_t i = 0; i < std::min(streams_.size(), checked); ++i) {
       stream = After(stream);
       if (!IsSlow(stream)) return Time(0);
     }
