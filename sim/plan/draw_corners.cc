@@ -62,6 +62,21 @@ void DrawLostKinds(Drawer& draw) {
   }
 }
 
+// As in a deployment, the timeout is far above the latency. That leaves room for a leader whose
+// only fault is that it is slow.
+void DrawSlowLeader(Drawer& draw) {
+  Plan& plan = draw.plan;
+  const Duration timeout =
+      std::max(plan.config.raft.election_timeout, 64 * UsualLatency(plan));
+  if (plan.tampers || timeout > 2 * kSecond ||
+      draw.Choose(Decision::kByzantineLeader, 2, 1) == 0)
+    return;
+  plan.config.raft.election_timeout = timeout;
+  plan.config.raft.heartbeat_interval = timeout / 5;
+  plan.adversaries = AdversarySet();
+  plan.adversaries.Set(AdversaryName::kScheduler, AdversarySet::kHardest);
+}
+
 // The operator hands the leadership to a Byzantine node again and again, lastly as the
 // faults have healed.
 void DrawByzantineLeaders(Drawer& draw) {
@@ -70,6 +85,7 @@ void DrawByzantineLeaders(Drawer& draw) {
   if (plan.liars.empty() || plan.config.mode != Mode::kOrdered) return;
   const int64_t count = draw.OneOf(Decision::kByzantineLeader,
                                    {0, 0, 0, 0, 0, 1, 1, 1, 2, kMany});
+  if (count == 1) DrawSlowLeader(draw);
   if (count == kMany && draw.is_quiet) {
     // No view commits anything, so that each inherits the window of the last.
     plan.rules.push_back({.message = MessageKind::kAccept,

@@ -61,8 +61,8 @@ class PlanDrawer : private Drawer {
     DrawRequests(*this, options_);
     DrawLaterLimits(*this);
     DrawLies();
-    if (plan.corners) DrawCorners(*this);
     DrawAdversaries(*this);
+    if (plan.corners) DrawCorners(*this);
     return std::move(plan);
   }
 

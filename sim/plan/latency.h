@@ -14,7 +14,11 @@ Duration WriteLatency(const Plan& plan);
 // What nodes measure as a round trip and an fsync, also before the healing.
 Duration UsualLatency(const Plan& plan);
 
-// A probe (world/probes.h), although faulty nodes may lead and timeouts have backed off.
+// A probe (world/probes.h), although faulty nodes may lead. `timeout_now` is the longest timeout to
+// which a correct node has backed off as it begins.
+Duration ProbeBound(const Plan& plan, Duration timeout_now, bool is_expiry);
+
+// The most that this can be.
 Duration ProgressBound(const Plan& plan);
 
 }  // namespace distdb::sim

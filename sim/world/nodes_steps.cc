@@ -11,6 +11,16 @@
 #include "sim/world/nodes.h"
 
 namespace distdb::sim {
+namespace {
+
+// Scenarios without Plan::corners keep their steps, so these kinds lack the trait kPromise.
+bool BindsOrderedNode(MessageKind kind) {
+  using enum MessageKind;
+  return kind == kSeal || kind == kAccept || kind == kLeft || kind == kChoice ||
+         kind == kSafe;
+}
+
+}  // namespace
 
 void Nodes::Handle(NodeId node, Host& host, const Event& event) {
   if (++steps_ > run_.plan.events_max) {
@@ -161,7 +171,9 @@ bool Nodes::Send(NodeId from, NodeSet to, Traffic::Slot slot) {
 
 bool Nodes::CrashesWhileSending(NodeId from, NodeSet to, Traffic::Slot slot) {
   const MessageKind kind = traffic_.messages()[slot].kind;
-  if (!Has(kind, message_traits::kPromise) || !MayCrash(from)) return false;
+  const bool matters = Has(kind, message_traits::kPromise) ||
+                       (run_.plan.corners && BindsOrderedNode(kind));
+  if (!matters || !MayCrash(from)) return false;
   const NodeId receiver = to.size() == 1 ? *to.begin() : kNobody;
   const About about = run_.Again(
       traffic_.Identify(Decision::kCrashWhileSending, from, receiver, slot));

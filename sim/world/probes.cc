@@ -5,8 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/ordered/inspector.h"
+#include "core/raft/election_timer.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/describe_plan.h"
+#include "sim/plan/latency.h"
 #include "sim/plan/must_succeed.h"
 
 namespace distdb::sim {
@@ -20,6 +23,26 @@ constexpr char kProbedKey[] = "lock";
 // only cost heartbeats.
 Duration Probes::Ttl() const {
   return run_.plan.liars.empty() ? 20 * kMillisecond : 600 * kMillisecond;
+}
+
+Duration Probes::LongestTimeout() const {
+  if (run_.plan.config.mode != Mode::kOrdered)
+    return raft::ElectionTimer::kTimeoutMax;
+  Duration longest = run_.plan.config.raft.election_timeout;
+  for (const NodeId node : run_.plan.Returning()) {
+    if (const Replica* const replica = nodes_.replica(node))
+      longest = std::max(longest,
+                         ordered::Inspector(replica->replicator()).timeout());
+  }
+  return longest;
+}
+
+std::optional<std::string> Probes::PrefixOf(NodeId node) const {
+  const Replica* const replica = nodes_.replica(node);
+  if (replica == nullptr || replica->grants() == nullptr) return "";
+  const auto* const own = GrantOf(*replica->grants(), node);
+  if (own == nullptr || own->second.prefixes.empty()) return std::nullopt;
+  return own->second.prefixes.front();
 }
 
 void Probes::Ask(Time at, NodeId node, Command command) {
@@ -39,14 +62,20 @@ void Probes::BeginNextStage() {
     stage_ = Stage::kDone;
   if (stage_ == Stage::kDone) return;
   since_ = run_.now() + (stage_ == Stage::kExpiry ? Ttl() : 0);
+  bound_ = std::min(
+      run_.plan.progress_bound,
+      ProbeBound(run_.plan, LongestTimeout(), stage_ == Stage::kExpiry));
+  bool wants_ttl = stage_ == Stage::kWrite;
   for (const NodeId node : run_.plan.Returning()) {
     if (stage_ == Stage::kRead || stage_ == Stage::kExpiry) {
       Ask(since_, node, Get{.key = kProbedKey});
       continue;
     }
-    Operation set{
-        .kind = OperationKind::kSet, .key = "probe", .value = Describe(node)};
-    if (waiting_.empty() && stage_ == Stage::kWrite) {
+    const std::optional<std::string> prefix = PrefixOf(node);
+    Operation set{.kind = OperationKind::kSet,
+                  .key = prefix.value_or("") + "probe",
+                  .value = Describe(node)};
+    if (prefix == "" && std::exchange(wants_ttl, false)) {
       set.key = kProbedKey;
       set.expiry = {Expiry::Kind::kIn, Ttl() / kMillisecond};
     }
@@ -63,8 +92,7 @@ void Probes::Look(Time last_ask, bool has_byzantine_leader) {
 }
 
 void Probes::CheckBound() {
-  const Duration bound = run_.plan.progress_bound;
-  if (waiting_.empty() || run_.now() <= since_ + bound) return;
+  if (waiting_.empty() || run_.now() <= since_ + bound_) return;
   const NodeId node = waiting_.begin()->first;
   const char* const what = stage_ == Stage::kRead     ? "a linearizable read"
                            : stage_ == Stage::kExpiry ? "the expiry of a key"
@@ -73,7 +101,7 @@ void Probes::CheckBound() {
           .at = run_.now(),
           .nodes = NodeSet::Of(node),
           .what = absl::StrCat(what, " at ", Describe(node),
-                               " takes more than ", DescribeTime(bound),
+                               " takes more than ", DescribeTime(bound_),
                                ", although the faults have healed")});
   waiting_.clear();
 }

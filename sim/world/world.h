@@ -168,7 +168,7 @@ class World {
   Turns turns_;
   Script script_;
   Clients clients_;
-  Probes probes_{&run_, &clients_};
+  Probes probes_{&run_, &clients_, &nodes_};
   Ending ending_;
   Machines machines_;
   OldMachines old_machines_;
