@@ -24,6 +24,10 @@ bool HasFault(const ModeRow& row, size_t index) {
   if (index >= kWorldFaults ||
       is_among({kMemoryFlip, kFalseWatermark, kFalseDelivery, kOtherStory}))
     return row.mode == Mode::kBracha;
+  if (fault == kEquivocation || fault == kFullShare)
+    return row.mode == Mode::kBracha;
+  if (is_among({kAmnesia, kRefusedLog, kLiedFsync, kFailedRead}))
+    return row.survives_lost_disks;
   if (is_among({kIntruder, kCommandLie})) return row.mode == Mode::kOrdered;
   if (is_among({kHungDisk, kBridge, kMembersChange, kOldMachine,
                 kInterruptedCommand, kOutlivedRestart, kHours}))

@@ -13,9 +13,11 @@ std::optional<std::string> Recovery::Lacks(NodeId node,
   for (const NodeId origin : NodeSet::FirstN(population().nodes)) {
     const Seq has = replica->Watermark(origin);
     if (has >= whole.Watermark(origin)) continue;
-    return absl::StrCat(
-        "it has delivered ", Describe(origin), "'s stream up to ", has.value(),
-        ", and other nodes up to ", whole.Watermark(origin).value());
+    const bool has_log = replica->replicator().Leads().has_value();
+    return absl::StrCat(has_log ? "it has applied " : "it has delivered ",
+                        Describe(origin), has_log ? "'s writes" : "'s stream",
+                        " up to ", has.value(), ", and other nodes up to ",
+                        whole.Watermark(origin).value());
   }
   const Seq own = replica->Watermark(node) + 1;
   if (population().correct.size() + 1 == population().nodes &&

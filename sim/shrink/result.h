@@ -23,7 +23,7 @@ struct Shrunk {
 struct ShrinkLimits {
   uint64_t runs = 50'000;
   // Of all runs together, for a scenario with a seed.
-  uint64_t events = 5'000'000;
+  uint64_t events = 10'000'000;
   // Asked before each run.
   std::function<bool()> may_go_on = [] { return true; };
   // Told after each part of a round how many decisive events are left.

@@ -287,7 +287,6 @@ std::string ViolationExplainer::Explain(const Violation& violation) {
   const Mode mode = plan_.config.mode;
   const bool has_log = mode == Mode::kRaft || mode == Mode::kOrdered;
   const bool has_instance = violation.instance.has_value() && !has_log;
-  if (IsLiveness(violation.property) && !has_instance) text += waits_.Text();
   if (has_instance) {
     const InstanceId& id = *violation.instance;
     absl::StrAppend(&text, "In ", InstanceName(id), ", instance ",
@@ -297,6 +296,7 @@ std::string ViolationExplainer::Explain(const Violation& violation) {
       absl::StrAppend(&text, TellOf(node, id));
     }
   }
+  if (IsLiveness(violation.property)) text += waits_.Text();
   if (!plan_.liars.empty()) {
     absl::StrAppend(
         &text, NodeNames(plan_.liars),

@@ -38,8 +38,6 @@ constexpr Awaited kAwaited[] = {
     {MessageKind::kChoice, MessageKind::kSafe, "endorsements"},
     {MessageKind::kSafe, MessageKind::kSafe, "endorsements"},
     {MessageKind::kGet, MessageKind::kPiece, "a checkpoint"},
-    {MessageKind::kKnow, MessageKind::kKnow,
-     "word on whether it has lost a disk"},
 };
 
 }  // namespace
@@ -51,6 +49,8 @@ void Waits::OnStep(Time at, NodeId node, const Event& event,
     applied_[node.value()] = effects.restored->position;
   if (!effects.delivered.empty())
     applied_[node.value()] = effects.delivered.back().position;
+  if (const auto* tick = std::get_if<Tick>(&event))
+    wall_clocks_[node] = tick->wall_now;
   if (const auto* received = std::get_if<Receive>(&event))
     received_[{node, received->message.kind, received->from}] = at;
   for (const auto* envelopes : {&effects.send, &effects.send_after_persist}) {
@@ -104,11 +104,33 @@ std::string Waits::RequestsOf(NodeId node, Time since) const {
                     answering.empty() ? "nobody" : NodeNames(answering), "\n");
   };
   for (const Awaited& awaited : kAwaited) tell(awaited);
+  // Other nodes repeat KNOW as an answer.
+  if (!replicas_->replica(node)->replicator().Counts(node))
+    tell({MessageKind::kKnow, MessageKind::kKnow,
+          "word on whether it has lost a disk"});
   tell({MessageKind::kPropose,
         plan_.config.mode == Mode::kOrdered ? MessageKind::kOrder
                                             : MessageKind::kAppend,
         "its proposal to commit"});
-  return text;
+  return text + OverdueExpiryOf(node);
+}
+
+std::string Waits::OverdueExpiryOf(NodeId node) const {
+  const Replica& replica = *replicas_->replica(node);
+  const Store& store = replica.store();
+  const int64_t due = store.next_expiry();
+  const auto clock = wall_clocks_.find(node);
+  if (!replica.replicator().Leads().has_value() ||
+      clock == wall_clocks_.end() || due > clock->second.value() / kMillisecond)
+    return "";
+  const std::string text =
+      absl::StrCat("    it waits for a key to expire: the log's time is ",
+                   due - store.time(), " ms short of that, and ");
+  if (!replica.HasProtocol2()) return text + "only the leader advances it\n";
+  const VoterClocks& ticks = store.voter_clocks();
+  const NodeSet late = replica.Voters().Where(
+      [&](NodeId voter) { return ticks.Of(voter, ticks.configuration) < due; });
+  return absl::StrCat(text, "it lacks the ticks of ", NodeNames(late), "\n");
 }
 
 void Waits::OnEnd() {

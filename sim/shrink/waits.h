@@ -42,6 +42,7 @@ class Waits final : public Observer {
 
   std::string StateOf(NodeId node) const;
   std::string RequestsOf(NodeId node, Time since) const;
+  std::string OverdueExpiryOf(NodeId node) const;
 
   const Plan& plan_;
   const Replicas* replicas_ = nullptr;
@@ -49,6 +50,7 @@ class Waits final : public Observer {
   // The last two moments of each, the later one first.
   std::map<Exchange, std::pair<Time, Time>> sent_;
   std::map<Exchange, Time> received_;
+  std::map<NodeId, WallTime> wall_clocks_;
   std::vector<uint64_t> applied_;  // By node: its last log index.
   std::string text_;
 };

@@ -117,7 +117,7 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
       if (const char* const wrong = CheckEntries(replica)) fail(wrong);
       if (has_grown && ReplaysReconfiguration(engine))
         fail(
-            "has lost its disk, and replays the end of the first "
+            "has started without data, and replays the end of the first "
             "configuration");
     } else if (message.kind == MessageKind::kAccept) {
       const auto vote = ReadNumbers<ordered::Accept>(message.digest);
