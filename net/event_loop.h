@@ -27,7 +27,8 @@
 //     this turn had already been fetched, and also when the number is used
 //     again for a new descriptor within the turn; it may be destroyed;
 //   - after Cancel the timer does not fire;
-//   - what is added in a turn is first called in the next.
+//   - what is added in a turn is first called in the next, except a timer that
+//     a descriptor's handler adds for `now` or earlier.
 //
 // Not thread-safe, except Post.
 
