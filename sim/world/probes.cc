@@ -75,7 +75,9 @@ void Probes::BeginNextStage() {
     Operation set{.kind = OperationKind::kSet,
                   .key = prefix.value_or("") + "probe",
                   .value = Describe(node)};
-    if (prefix == "" && std::exchange(wants_ttl, false)) {
+    // In protocol 2 a TTL counts from the clock of its origin.
+    if (prefix == "" && !run_.plan.false_clocks.Contains(node) &&
+        std::exchange(wants_ttl, false)) {
       set.key = kProbedKey;
       set.expiry = {Expiry::Kind::kIn, Ttl() / kMillisecond};
     }
