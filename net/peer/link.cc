@@ -210,6 +210,7 @@ std::optional<Link::Failure> Link::Secure() {
 
 std::optional<Link::Failure> Link::ReadFrames() {
   loop_->Cancel(read_again_);
+  if (HasUnhandled()) last_heard_ = loop_->now();
   const Time until = EventLoop::ReadClock() + kHandlingPerTurn;
   std::optional<Failure> failure = DrainReader(until);
   char buffer[kReadBytes];
