@@ -1,6 +1,7 @@
 #include "core/service/scans.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -26,6 +27,13 @@ void AddToHash(const etcd::KeyValueView& kv, uint32_t& hash) {
   add_number(kv.lineage.mod_revision);
   add_number(kv.lineage.version);
   add_number(static_cast<uint64_t>(kv.lineage.lease));
+}
+
+// What is read to measure a range, and to sort it.
+etcd::Range FirstPassOf(etcd::Range range) {
+  range.keys_only = true;
+  return etcd::IsInKeyOrder(range) ? range
+                                   : etcd::BeforeSorting(std::move(range));
 }
 
 }  // namespace
@@ -55,14 +63,10 @@ Scans::Scan& Scans::Start(StreamId stream, Phase phase,
             .revision = history.now(),
             .compacted = history.compacted()};
   for (etcd::Range& range : ranges) {
-    etcd::Range first_pass = range;
-    first_pass.keys_only = phase == Phase::kMeasuring;
     std::optional<SortedKeys> sorted;
-    if (!etcd::IsInKeyOrder(range)) {
-      sorted.emplace(range);
-      first_pass = etcd::BeforeSorting(std::move(first_pass));
-    }
-    const etcd::RangeCursor cursor(std::move(first_pass), host_.store());
+    if (!etcd::IsInKeyOrder(range)) sorted.emplace(range);
+    const etcd::RangeCursor cursor(
+        phase == Phase::kMeasuring ? FirstPassOf(range) : range, host_.store());
     range.revision = static_cast<int64_t>(cursor.revision());
     scan.oldest = std::min(scan.oldest, cursor.revision());
     scan.ranges.push_back({.range = std::move(range),
@@ -170,7 +174,17 @@ absl::Status Scans::Measure(Scan& scan, size_t& budget) {
   totals.more = sorted.has_value() ? sorted->has_dropped() : cursor.has_more();
   totals.count = etcd::Count(range.keys, cursor.revision(), store);
   cursor = etcd::RangeCursor(range, store);
+  if (scan.next.txn != nullptr) {
+    scan.phase = Phase::kSending;
+    return absl::OkStatus();
+  }
+  // Only one range at a time holds its keys, so it is sorted again when its turn comes.
+  if (sorted.has_value() && scan.ranges.size() > 1) {
+    sorted.emplace(range);
+    cursor = etcd::RangeCursor(FirstPassOf(range), store);
+  }
   if (++scan.next.range < scan.ranges.size()) return absl::OkStatus();
+  scan.bytes_max = SIZE_MAX;
   if (scan.succeeded.has_value()) {
     TxnOutline outline{.succeeded = *scan.succeeded};
     for (const RangeScan& each : scan.ranges)
@@ -183,7 +197,9 @@ absl::Status Scans::Measure(Scan& scan, size_t& budget) {
 
 void Scans::BeginSending(Scan& scan, size_t range) {
   const RangeTotals& totals = scan.ranges[range].totals;
-  scan.phase = Phase::kSending;
+  const bool sorts_again =
+      scan.ranges[range].sorted.has_value() && scan.ranges.size() > 1;
+  scan.phase = sorts_again ? Phase::kMeasuring : Phase::kSending;
   scan.next = {.answer = {.more = totals.more, .count = totals.count},
                .bytes_after = totals.bytes,
                .txn = scan.next.txn,

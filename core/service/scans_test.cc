@@ -143,6 +143,23 @@ TEST_F(ScansTest, ALargeReadOnlyTxnComesInPartsOfTheRevisionsThatItNames) {
   EXPECT_TRUE(sliced == at_once);
 }
 
+TEST_F(ScansTest, ATxnHoldsTheSortedKeysOfOneRangeAtATime) {
+  const etcd::Range by_value{.keys = {"k", "l"},
+                             .target = etcd::SortTarget::kValue,
+                             .keys_only = true};
+  // Sorted all at once, these would take more than all scans together may.
+  etcd::Txn txn{.success = {{etcd::Range{.keys = {"k", "l"}}}}};
+  txn.success.resize(64, {by_value});
+  service_.Handle(kStream, {}, Transact{txn});
+  for (const auto& command : service_.TakeCommands()) Commit(command);
+  while (responses_[kStream].empty()) service_.Tick();
+  slow_.insert(kStream);
+  EXPECT_FALSE(responses_[Ask(Read{by_value})].empty());
+  slow_.clear();
+  while (!std::get<RangePart>(responses_[kStream].back().is).IsLast())
+    service_.Tick();
+}
+
 TEST_F(ScansTest, StalledSortedRangesHoldBoundedMemory) {
   const Read by_value{{.keys = {"k", "l"}, .target = etcd::SortTarget::kValue}};
   size_t held = 0;
