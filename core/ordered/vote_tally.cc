@@ -55,6 +55,7 @@ void VoteTally::Add(NodeId from, const Accept& accept, const Digest& digest) {
   // A commit index past the vote may be that of another log than the vote names.
   const Index committed = accept.decided <= accept.index ? accept.decided : 0;
   const Place place{accept.index, digest};
+  bool is_report = false;
   if (!votes.empty() && votes.back().place == place) {
     votes.back().commit_index = std::max(votes.back().commit_index, committed);
   } else if (votes.empty() || votes.back().place.index < place.index) {
@@ -64,10 +65,12 @@ void VoteTally::Add(NodeId from, const Accept& accept, const Digest& digest) {
     // A report that this node has asked for replaces the votes that it covers.
     while (votes.front().place.index <= place.index) votes.pop_front();
     votes.push_front({place, committed});
+    is_report = true;
   }
   if (votes.size() <= configuration_.limits().queued_votes) return;
-  const bool keeps_first = votes.size() > 2 && votes.front().commit_index ==
-                                                   votes.front().place.index;
+  const bool keeps_first =
+      is_report || (votes.size() > 2 &&
+                    votes.front().commit_index == votes.front().place.index);
   votes.erase(votes.begin() + (keeps_first ? 1 : 0));
 }
 

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+
+#include "core/config.h"
 #include "core/event.h"
 #include "core/ordered/component_test_util.h"
 
@@ -32,6 +35,28 @@ TEST_F(VoteTallyTest, TwoReportsCommitWithoutThisNodesVote) {
   Vote(2, Head(), /*committed=*/1);
   EXPECT_EQ(node_.votes.CommitIndex(1), 1u);
 }
+
+class FullVoteQueueTest : public ComponentTest,
+                          public ::testing::WithParamInterface<uint32_t> {
+ protected:
+  FullVoteQueueTest() : ComponentTest(Limited()) {}
+  static Config Limited() {
+    Config config;
+    config.ordered.queued_votes = GetParam();
+    return config;
+  }
+};
+
+TEST_P(FullVoteQueueTest, StillTakesAReportOfACommit) {
+  Receive(Opening(1));
+  for (const int voter : {1, 2}) {
+    for (Index later = 2; later < 10; ++later) Vote(voter, {later, Digest()});
+    Vote(voter, Head(), /*committed=*/1);
+  }
+  EXPECT_EQ(node_.votes.CommitIndex(1), 1u);
+}
+INSTANTIATE_TEST_SUITE_P(Sizes, FullVoteQueueTest,
+                         ::testing::Values(1u, 2u, 4u));
 
 TEST_F(VoteTallyTest, NothingCommitsIfTheOnlyVoterIsAnEarlierMachine) {
   AcceptEntries(1);
