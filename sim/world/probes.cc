@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/ordered/inspector.h"
 #include "core/raft/election_timer.h"
+#include "sim/checkers/ordered/leader_timeout.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/describe_plan.h"
 #include "sim/plan/latency.h"
@@ -31,8 +31,7 @@ Duration Probes::LongestTimeout() const {
   Duration longest = run_.plan.config.raft.election_timeout;
   for (const NodeId node : run_.plan.Returning()) {
     if (const Replica* const replica = nodes_.replica(node))
-      longest = std::max(longest,
-                         ordered::Inspector(replica->replicator()).timeout());
+      longest = std::max(longest, LeaderTimeoutOf(*replica));
   }
   return longest;
 }
