@@ -58,6 +58,30 @@ Duration FurtherFetchRounds(const Plan& plan) {
   return (requests + 3 * plan.nodes()) / per_answer * 2 * MessageLatency(plan);
 }
 
+// Of a probe, where the timeout has reached so much.
+Duration Bound(const Plan& plan, Duration reached, bool is_expiry) {
+  const Config& config = plan.config;
+  const Duration latency = WriteLatency(plan);
+  // The timeout doubles once more, and until a view change fits into it.
+  // It goes on doubling where many nodes compete for each place in the window.
+  const bool starves = 4 * config.ordered.uncommitted_entries <
+                       static_cast<uint32_t>(plan.nodes());
+  const Duration doubled = 2 * std::max(reached, 4 * latency);
+  const Duration timeout =
+      starves ? 60 * kSecond : std::min(60 * kSecond, doubled);
+  // Each faulty leader costs a timeout and a view change, and so may the next one.
+  const Duration leader = timeout + 4 * latency + config.resend_interval_max +
+                          FurtherFetchRounds(plan);
+  // In protocol 1 a Byzantine leader may also stop the log's clock.
+  const Duration stopped = is_expiry && config.entry_format < kEntryFormat3
+                               ? plan.liars.size() * (15 * kSecond)
+                               : 0;
+  // A new log waits for clocks that agree. Nodes report theirs once a second.
+  const Duration first_time =
+      MostClocksAgree(plan) ? 0 : LogClock::kPatience + kSecond;
+  return (FaultBudget(config) + 1) * leader + stopped + first_time;
+}
+
 }  // namespace
 
 Duration WriteLatency(const Plan& plan) {
@@ -78,35 +102,17 @@ Duration UsualLatency(const Plan& plan) {
   return round_trip + sync + 4 * *absl::c_max_element(plan.step_time);
 }
 
-Duration ProgressBound(const Plan& plan) {
-  return ProbeBound(plan, /*timeout_now=*/60 * kSecond, /*is_expiry=*/true);
+Duration ProbeBound(const Plan& plan, Duration timeout_now, bool is_expiry) {
+  // It doubles with each faulty leader.
+  return Bound(plan, timeout_now << std::min(FaultBudget(plan.config), 8),
+               is_expiry);
 }
 
-Duration ProbeBound(const Plan& plan, Duration timeout_now, bool is_expiry) {
-  const Config& config = plan.config;
-  const Duration latency = WriteLatency(plan);
-  // The timeout has doubled while the faults lasted, doubles with each faulty leader, and until a
-  // view change fits into it.
-  // It goes on doubling where many nodes compete for each place in the window.
-  const bool starves = 4 * config.ordered.uncommitted_entries <
-                       static_cast<uint32_t>(plan.nodes());
-  const Duration reached =
-      std::min(std::max(plan.heal_at.value(), config.raft.election_timeout),
-               timeout_now << std::min(FaultBudget(config), 8));
-  const Duration doubled = 2 * std::max(reached, 4 * latency);
-  const Duration timeout =
-      starves ? 60 * kSecond : std::min(60 * kSecond, doubled);
-  // Each faulty leader costs a timeout and a view change, and so may the next one.
-  const Duration leader = timeout + 4 * latency + config.resend_interval_max +
-                          FurtherFetchRounds(plan);
-  // In protocol 1 a Byzantine leader may also stop the log's clock.
-  const Duration stopped = is_expiry && config.entry_format < kEntryFormat3
-                               ? plan.liars.size() * (15 * kSecond)
-                               : 0;
-  // A new log waits for clocks that agree. Nodes report theirs once a second.
-  const Duration first_time =
-      MostClocksAgree(plan) ? 0 : LogClock::kPatience + kSecond;
-  return (FaultBudget(config) + 1) * leader + stopped + first_time;
+Duration ProgressBound(const Plan& plan) {
+  // The timeout has doubled while the faults lasted.
+  return Bound(
+      plan, std::max(plan.heal_at.value(), plan.config.raft.election_timeout),
+      /*is_expiry=*/true);
 }
 
 }  // namespace distdb::sim

@@ -18,7 +18,7 @@ Duration UsualLatency(const Plan& plan);
 // which a correct node has backed off as it begins.
 Duration ProbeBound(const Plan& plan, Duration timeout_now, bool is_expiry);
 
-// The most that this can be.
+// The most that any probe may take, whatever the timeouts.
 Duration ProgressBound(const Plan& plan);
 
 }  // namespace distdb::sim
