@@ -7,6 +7,7 @@
 
 #include "core/config.h"
 #include "core/digest.h"
+#include "core/fields.h"
 #include "core/ordered/component_test_util.h"
 #include "core/ordered/log_server.h"
 #include "core/ordered/messages.h"
@@ -29,18 +30,6 @@ TEST_F(LogFetcherTest, AFalseAnswerChangesTheSourceAndNotTheLog) {
                        OrderOf(Opening(1), 1, TakeSent<Ask>().at(0).number),
                        effects_);
   EXPECT_TRUE(log_.Has(head));
-}
-
-TEST_F(LogFetcherTest, AFullBufferStillTakesTheEntryThatComesNext) {
-  constexpr Index kMany = 70'000;
-  fetcher_.Fetch({1, {kMany, Digest()}}, NodeId(1), effects_);
-  const uint32_t request = TakeSent<Ask>().at(0).number;
-  Entry tiny = Opening(2);
-  tiny.payload = Payload(std::string("x"));
-  for (Index index = 3; index <= kMany; ++index)
-    fetcher_.HandleEntry(NodeId(1), OrderOf(tiny, index, request), effects_);
-  fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(1), 1, request), effects_);
-  EXPECT_EQ(fetcher_.draft().last(), 1u);
 }
 
 TEST_F(LogFetcherTest, OnlyACommittedLogReplacesAnAcceptedOne) {
@@ -253,7 +242,13 @@ TEST_F(LogFetcherTest, TakesABoundedAnswerAndOnlyFromItsSource) {
   EXPECT_TRUE(drafts_after(1, /*early=*/1, /*bytes=*/1));
   EXPECT_FALSE(drafts_after(2, /*early=*/0, /*bytes=*/0));
   EXPECT_FALSE(drafts_after(1, /*early=*/4, /*bytes=*/1 << 20));
-  EXPECT_FALSE(drafts_after(1, /*early=*/1 << 16, /*bytes=*/0));
+  // A full buffer grows no more, but still takes the entry that comes next.
+  std::string states[2];
+  for (const int more : {0, 1}) {
+    EXPECT_TRUE(drafts_after(1, (Index{1} << 16) + Index{100} * more, 0));
+    FieldWriter{&states[more]}(fetcher_);
+  }
+  EXPECT_EQ(states[0].size(), states[1].size());
 }
 
 using FetchLimitsTest = SmallWindowTest;

@@ -65,12 +65,13 @@ TEST(ResultsTest, ASummaryNamesOnlyWhatConcernsItsModes) {
   Results results;
   results.Add({.seed = 1, .mode = Mode::kRaft, .nodes = 3}, "");
   EXPECT_TRUE(has(results.RelevantFaults(), "hung disk"));
-  EXPECT_FALSE(has(results.RelevantFaults(), "equivocation"));
+  EXPECT_FALSE(has(results.RelevantFaults(), "forgery"));
   EXPECT_FALSE(has(results.RelevantFaults(), "ignore_pull"));
   EXPECT_TRUE(has(results.UncheckedProperties(), "LogMatching"));
   EXPECT_FALSE(has(results.UncheckedProperties(), "LockStands"));
   results.Add({.seed = 2, .mode = Mode::kOrdered, .nodes = 4}, "");
-  EXPECT_TRUE(has(results.RelevantFaults(), "equivocation"));
+  EXPECT_TRUE(has(results.RelevantFaults(), "forgery"));
+  EXPECT_FALSE(has(results.RelevantFaults(), "equivocation"));
   EXPECT_TRUE(has(results.UncheckedProperties(), "LockStands"));
 }
 
