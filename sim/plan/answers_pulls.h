@@ -20,12 +20,16 @@ inline bool AnswersPulls(const Plan& plan) {
 }
 
 // Nor where Raft's leader sends a new machine one entry for each round trip. A sole voter commits
-// as fast as that, and later changes wait for that machine.
+// as fast as that, and later changes wait for that machine. Nor where each fetch of mode ordered
+// is as slow.
 inline bool CatchesUpSoon(const Plan& plan) {
   constexpr size_t kOneEntry = 100;
-  const bool crawls = plan.config.mode == Mode::kRaft &&
-                      plan.config.window_bytes_max <= kOneEntry &&
-                      HasChanges(plan);
+  const Config& config = plan.config;
+  const bool crawls = config.mode == Mode::kOrdered
+                          ? config.ordered.fetch_bytes <= kOneEntry
+                          : config.mode == Mode::kRaft &&
+                                config.window_bytes_max <= kOneEntry &&
+                                HasChanges(plan);
   return AnswersPulls(plan) && !crawls;
 }
 
