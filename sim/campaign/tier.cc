@@ -22,9 +22,8 @@ bool HasFault(const ModeRow& row, size_t index) {
   if (fault >= FaultOf(RareEvent::kStandAtOnce)) return row.mode == Mode::kRaft;
   if (fault == FaultOf(RareEvent::kBatchOfOne)) return true;
   if (index >= kWorldFaults ||
-      is_among({kMemoryFlip, kFalseWatermark, kFalseDelivery, kOtherStory}))
-    return row.mode == Mode::kBracha;
-  if (fault == kEquivocation || fault == kFullShare)
+      is_among({kMemoryFlip, kFalseWatermark, kFalseDelivery, kOtherStory,
+                kEquivocation, kFullShare}))
     return row.mode == Mode::kBracha;
   if (is_among({kAmnesia, kRefusedLog, kLiedFsync, kFailedRead}))
     return row.survives_lost_disks;
