@@ -18,17 +18,12 @@ constexpr char kFormerLogName[] = "log";  // Of format 1.
 constexpr absl::string_view kFormerLogMagic = "distdblg";
 constexpr char kSegmentPrefix[] = "log-";
 
-constexpr char kMend[] =
-    "to recover from the other nodes, move the files log* out of data_dir, "
-    "keep the rest, and start the node: it counts as faulty until it has "
-    "caught up. Do not restore an older copy of the log";
-
 // `status` with the file's name before it and the mend after it.
 absl::Status Unusable(const Directory& directory, const std::string& name,
                       const absl::Status& status) {
-  return absl::Status(status.code(),
-                      absl::StrCat(directory.path(), "/", name, ": ",
-                                   status.message(), "; ", kMend));
+  return absl::Status(
+      status.code(), absl::StrCat(directory.path(), "/", name, ": ",
+                                  status.message(), "; ", kCorruptedLogRemedy));
 }
 
 absl::Status Missing(const Directory& directory, const std::string& name) {

@@ -34,6 +34,11 @@ namespace distdb {
 inline constexpr char kSegmentDraftName[] = "log.new";
 inline constexpr char kSyncMarkName[] = "log.synced";
 
+inline constexpr char kCorruptedLogRemedy[] =
+    "to recover from the other nodes, move the files log* out of data_dir, "
+    "keep the rest, and start the node: it counts as faulty until it has "
+    "caught up. Do not restore an older copy of the log";
+
 std::string SegmentName(uint64_t number);
 
 // So large is the file of a segment whose header and frames take `used` bytes.

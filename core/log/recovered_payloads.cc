@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "core/check.h"
+#include "core/log/log_recovery.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -12,9 +14,13 @@ namespace distdb {
 Payload RecoveredPayloads::Read(uint64_t token) {
   absl::StatusOr<Record> record = log_->Load(Token(token));
   if (record.ok()) return std::move(record->payload);
-  DISTDB_CHECK(!is_kept_,
-               "the disk still has the log that it had at the start");
-  status_.Update(record.status());
+  absl::Status why = record.status();
+  if (absl::IsDataLoss(why) || absl::IsNotFound(why))
+    why = absl::DataLossError(
+        absl::StrCat(why.message(), "; ", kCorruptedLogRemedy));
+  if (exit_ != nullptr) exit_(why);
+  DISTDB_CHECK(exit_ == nullptr, "a node does not go on without a payload");
+  status_.Update(why);
   return Payload(std::string());
 }
 
@@ -27,9 +33,9 @@ absl::Status RecoveredPayloads::Settle(std::vector<Record> records) {
 }
 
 absl::StatusOr<Payload> RecoveredPayloads::TryBorrow(const Payload& payload) {
-  const bool was_kept = std::exchange(is_kept_, false);
+  Exit exit = std::exchange(exit_, nullptr);
   Payload read = payload.Borrow();
-  is_kept_ = was_kept;
+  exit_ = std::move(exit);
   if (!status_.ok()) return std::exchange(status_, absl::OkStatus());
   return read;
 }

@@ -12,6 +12,8 @@
 #define DISTDB_CORE_LOG_RECOVERED_PAYLOADS_H_
 
 #include <cstdint>
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -33,9 +35,10 @@ class RecoveredPayloads : public PayloadSource {
   // The first error of any read: then what was built of them is void.
   absl::Status Settle(std::vector<Record> records);
   // In place of that, where the log keeps each record as long as its payload is held. Then this
-  // must outlive the holders, and a read that fails from now on ends the process.
-  absl::Status KeepOnDisk() {
-    is_kept_ = true;
+  // must outlive the holders. A read that fails from now on calls `exit`, which does not return.
+  using Exit = std::function<void(const absl::Status& why)>;
+  absl::Status KeepOnDisk(Exit exit) {
+    exit_ = std::move(exit);
     return status_;
   }
 
@@ -45,7 +48,7 @@ class RecoveredPayloads : public PayloadSource {
  private:
   SegmentedLog* log_ = nullptr;
   absl::Status status_;
-  bool is_kept_ = false;
+  Exit exit_;
 };
 
 }  // namespace distdb

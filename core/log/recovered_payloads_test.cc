@@ -2,13 +2,17 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <iostream>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "core/log/log_format.h"
+#include "core/log/log_recovery.h"
 #include "core/log/segmented_log.h"
 #include "core/payload.h"
 #include "core/record.h"
@@ -78,17 +82,22 @@ TEST_F(RecoveredPayloadsTest, AnErrorOfAnyReadIsTold) {
   EXPECT_EQ(damaged, 1);
   const absl::Status status = payloads_.Settle(std::move(records_));
   EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss) << status;
+  EXPECT_TRUE(absl::EndsWith(status.message(), kCorruptedLogRemedy)) << status;
 }
 
 TEST_F(RecoveredPayloadsTest, WhatStaysOnDiskIsReadForAPeerOrFailsSoftly) {
-  ASSERT_TRUE(payloads_.KeepOnDisk().ok());
+  const auto exit = [](const absl::Status& why) {
+    std::cerr << why;
+    std::_Exit(1);
+  };
+  ASSERT_TRUE(payloads_.KeepOnDisk(exit).ok());
   const Payload lost = Payload::OnDisk(&payloads_, 99, 1000);
   EXPECT_FALSE(payloads_.TryBorrow(lost).ok());
   const Payload body = records_[3].payload.Prefix(900);
   EXPECT_EQ(payloads_.TryBorrow(body).value().bytes(),
             PayloadOf(4).substr(0, 900));
   EXPECT_TRUE(body.is_on_disk());
-  EXPECT_DEATH(lost.bytes(), "the disk still has the log");
+  EXPECT_EXIT(lost.bytes(), testing::ExitedWithCode(1), "move the files log");
 }
 
 }  // namespace

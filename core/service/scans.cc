@@ -96,7 +96,7 @@ Time Scans::NextDeadline() const {
 }
 
 void Scans::Tick() {
-  if (host_.Now() < NextDeadline()) return;
+  if (empty() || host_.Now() < NextDeadline()) return;
   if (host_.Now() >= check_at_) FailOvertaken();
   if (AwaitsRoom()) return;
   turns_.Serve(slice_bytes_, [this](StreamId stream, size_t& budget) {
@@ -111,6 +111,7 @@ void Scans::Tick() {
       host_.Fail(stream, status);
       return End(stream);
     }
+    if (scan.phase == Phase::kSorting) return Sort(scan, budget);
     if (scan.phase == Phase::kHashing ? Hash(stream, scan, budget)
                                       : Send(stream, scan, budget))
       End(stream);
@@ -174,17 +175,12 @@ absl::Status Scans::Measure(Scan& scan, size_t& budget) {
   totals.more = sorted.has_value() ? sorted->has_dropped() : cursor.has_more();
   totals.count = etcd::Count(range.keys, cursor.revision(), store);
   cursor = etcd::RangeCursor(range, store);
-  if (scan.next.txn != nullptr) {
-    scan.phase = Phase::kSending;
-    return absl::OkStatus();
-  }
   // Only one range at a time holds its keys, so it is sorted again when its turn comes.
   if (sorted.has_value() && scan.ranges.size() > 1) {
     sorted.emplace(range);
     cursor = etcd::RangeCursor(FirstPassOf(range), store);
   }
   if (++scan.next.range < scan.ranges.size()) return absl::OkStatus();
-  scan.bytes_max = SIZE_MAX;
   if (scan.succeeded.has_value()) {
     TxnOutline outline{.succeeded = *scan.succeeded};
     for (const RangeScan& each : scan.ranges)
@@ -195,11 +191,20 @@ absl::Status Scans::Measure(Scan& scan, size_t& budget) {
   return absl::OkStatus();
 }
 
+// A response that has begun is not refused. The keys fitted when they were measured.
+void Scans::Sort(Scan& scan, size_t& budget) {
+  RangeScan& current = scan.current();
+  for (const etcd::KeyValueView& kv :
+       current.cursor.Next(host_.store(), budget))
+    current.sorted->Add(kv, WireBytes(current, kv));
+  if (current.cursor.is_done()) scan.phase = Phase::kSending;
+}
+
 void Scans::BeginSending(Scan& scan, size_t range) {
   const RangeTotals& totals = scan.ranges[range].totals;
   const bool sorts_again =
       scan.ranges[range].sorted.has_value() && scan.ranges.size() > 1;
-  scan.phase = sorts_again ? Phase::kMeasuring : Phase::kSending;
+  scan.phase = sorts_again ? Phase::kSorting : Phase::kSending;
   scan.next = {.answer = {.more = totals.more, .count = totals.count},
                .bytes_after = totals.bytes,
                .txn = scan.next.txn,

@@ -54,7 +54,7 @@ class Scans {
   bool AwaitsRoom() const { return !empty() && !host_.HasRoom(); }
 
  private:
-  enum class Phase : uint8_t { kMeasuring, kSending, kHashing };
+  enum class Phase : uint8_t { kMeasuring, kSorting, kSending, kHashing };
   struct RangeScan {
     etcd::Range range;
     etcd::RangeCursor cursor;
@@ -81,6 +81,7 @@ class Scans {
   Scan& Start(StreamId stream, Phase phase, std::vector<etcd::Range> ranges);
   // These take one slice. The last two return whether the scan is complete.
   absl::Status Measure(Scan& scan, size_t& budget);
+  void Sort(Scan& scan, size_t& budget);
   bool Send(StreamId stream, Scan& scan, size_t& budget);
   bool Hash(StreamId stream, Scan& scan, size_t& budget);
   static void BeginSending(Scan& scan, size_t range);

@@ -160,6 +160,27 @@ TEST_F(ScansTest, ATxnHoldsTheSortedKeysOfOneRangeAtATime) {
     service_.Tick();
 }
 
+TEST_F(ScansTest, ATxnThatHasBegunToAnswerIsNotRefusedForOtherSorts) {
+  const etcd::Range by_value{.keys = {"k", "l"},
+                             .target = etcd::SortTarget::kValue};
+  constexpr StreamId kTxn = 100;
+  service_.Handle(kTxn, {}, Transact{{.success = {{by_value}, {by_value}}}});
+  for (const auto& command : service_.TakeCommands()) Commit(command);
+  while (responses_[kTxn].empty()) service_.Tick();
+  slow_.insert(kTxn);
+  for (StreamId stream = 1; stream == 1 || errors_[stream - 1].ok(); ++stream) {
+    service_.Handle(stream, {}, Read{by_value});
+    for (const auto& command : service_.TakeCommands()) Commit(command);
+    while (responses_[stream].empty() && errors_[stream].ok()) service_.Tick();
+    slow_.insert(stream);
+  }
+  slow_.erase(kTxn);
+  while (errors_[kTxn].ok() &&
+         !std::get<RangePart>(responses_[kTxn].back().is).IsLast())
+    service_.Tick();
+  EXPECT_TRUE(errors_[kTxn].ok()) << errors_[kTxn];
+}
+
 TEST_F(ScansTest, StalledSortedRangesHoldBoundedMemory) {
   const Read by_value{{.keys = {"k", "l"}, .target = etcd::SortTarget::kValue}};
   size_t held = 0;

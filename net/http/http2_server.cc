@@ -116,6 +116,7 @@ class Http2Server::Connection final : private Http2Session::Handler {
   }
   void Finish(int32_t stream, const absl::Status& status);
   void Answer(int32_t stream, const HttpAnswer& answer);
+  void Abort(int32_t stream) { session_.Abort(stream); }
   void ReleaseGrpc();
   void ResetStalled(Duration timeout);
   void OnBudget(int32_t stream, bool admitted);
@@ -656,6 +657,11 @@ size_t Http2Server::Unread(GrpcId id) const {
 void Http2Server::Finish(GrpcId id, const absl::Status& status) {
   Connection* const connection = ConnectionOf(id);
   if (connection != nullptr) connection->Finish(StreamOf(id), status);
+}
+
+void Http2Server::Abort(HttpId id) {
+  Connection* const connection = ConnectionOf(id);
+  if (connection != nullptr) connection->Abort(StreamOf(id));
 }
 
 void Http2Server::ResetStalled(Duration timeout) {

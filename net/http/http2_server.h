@@ -98,6 +98,7 @@ class Http2Server final : public HttpReplies {
   // For a POST.
   void Answer(HttpId id, HttpAnswer answer) override;
   void End(HttpId id) override { Finish(id, absl::OkStatus()); }
+  void Abort(HttpId id) override;
 
   // Sends a gRPC message, or a line in the answer to a POST.
   void Say(GrpcId id, absl::string_view message) override;

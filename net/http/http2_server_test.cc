@@ -438,6 +438,16 @@ TEST_P(Http2ServerTest, AStreamOfLinesGoesOnUntilEitherSideEndsIt) {
   }
 }
 
+TEST_P(Http2ServerTest, AnAbortedStreamIsReset) {
+  const auto client = Connect();
+  const int32_t range = client->Request("POST", "/watch", "{}");
+  ASSERT_TRUE(Turn([&] { return !client->Go() || posts_.size() == 1; }));
+  grpc_->Say(last_, "{");
+  grpc_->Abort(last_);
+  EXPECT_TRUE(Turn([&] { return client->Go() && client->At(range).is_over; }));
+  EXPECT_TRUE(Turn([&] { return client->Go() && ended_.size() == 1; }));
+}
+
 TEST_P(Http2ServerTest, WhatGoawayTellsTheClientToRepeatIsNotExecuted) {
   const auto client = Connect();
   EXPECT_EQ(CodeOfACall(*client), 0);

@@ -249,6 +249,12 @@ void Http2Session::Reset(int32_t stream) {
   WriteSoon();
 }
 
+void Http2Session::Abort(int32_t stream) {
+  nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream,
+                            NGHTTP2_INTERNAL_ERROR);
+  WriteSoon();
+}
+
 void Http2Session::SendGoaway() {
   if (last_stream_.has_value()) return;
   last_stream_ = nghttp2_session_get_last_proc_stream_id(session_);

@@ -93,6 +93,8 @@ class Http2Session final : private FdHandler {
   void WidenWindow(int32_t stream);
   // With ENHANCE_YOUR_CALM.
   void Reset(int32_t stream);
+  // The same, for a failure of the server.
+  void Abort(int32_t stream);
   void SendGoaway();
   void Unmute() {
     if (std::exchange(is_muted_, false)) WriteSoon();

@@ -114,6 +114,7 @@ class Server final : public HttpServer, private FdHandler {
   void Answer(HttpId id, HttpAnswer answer) override;
   void Say(HttpId id, absl::string_view line) override;
   void End(HttpId id) override;
+  void Abort(HttpId id) override;
   size_t Unread(HttpId id) const override;
   size_t UnsentBytes() const override;
   void Flush() override {
@@ -534,6 +535,13 @@ void Server::End(HttpId id) {
   if (found == exchanges_.end() || found->second->stream == nullptr) return;
   found->second->stream_ends = true;
   found->second->stream->End();
+}
+
+void Server::Abort(HttpId id) {
+  const auto found = exchanges_.find(id);
+  if (found == exchanges_.end() || found->second->stream == nullptr) return;
+  found->second->stream_ends = true;
+  found->second->stream->Abort();
 }
 
 size_t Server::Unread(HttpId id) const {

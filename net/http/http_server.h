@@ -122,6 +122,8 @@ class HttpReplies {
   virtual void Say(HttpId id, absl::string_view line) = 0;
   // Ends a stream behind what has been said.
   virtual void End(HttpId id) = 0;
+  // Breaks a stream off, so that the client does not take what it has for the whole answer.
+  virtual void Abort(HttpId id) = 0;
   // The bytes of a stream that have not been sent yet.
   virtual size_t Unread(HttpId id) const = 0;
 };

@@ -199,6 +199,16 @@ TEST_P(HttpServerTest, AStreamHasAChunkForEachLineUntilItEnds) {
   EXPECT_TRUE(Turn([&] { return ended_.size() == 1; }));
 }
 
+TEST_P(HttpServerTest, AnAbortedStreamLacksItsLastChunk) {
+  const std::unique_ptr<Stream> client = Say(Post("/a", ""));
+  ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
+  server_->Say(posts_[0].first, "{");
+  Hear(client, "{\r\n");
+  server_->Abort(posts_[0].first);
+  EXPECT_EQ(Hear(client), "");
+  EXPECT_TRUE(Turn([&] { return ended_.size() == 1; }));
+}
+
 TEST_P(HttpServerTest, AStreamToAnOldProxyHasNoChunks) {
   const std::unique_ptr<Stream> client =
       Say("POST /a HTTP/1.0\r\nHost: a\r\nContent-Length: 0\r\n\r\n");

@@ -30,6 +30,7 @@ class StreamWriter final : private FdHandler {
   void Open(UniqueFd socket);
   void Say(absl::string_view line);
   void End();
+  void Abort() { Finish(false); }
   // From now on it gives up on a client that takes nothing for so long.
   void SetPatience(Duration patience);
   size_t unread_bytes() const { return output_.size(); }

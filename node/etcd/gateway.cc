@@ -94,12 +94,15 @@ class JsonReply final : public EtcdReply {
       return absl::OkStatus();
     }
     is_streaming_ = true;
+    is_partial_ = !is_last;
     http_.Say(id_, is_last ? json + "\n" : json);
     return absl::OkStatus();
   }
 
   void Finish(const absl::Status& status) override {
-    if (is_streaming_) {
+    if (is_partial_) {
+      http_.Abort(id_);
+    } else if (is_streaming_) {
       if (!status.ok())
         http_.Say(id_,
                   JsonObject("error", RawJson{ToJson(status)}).Finish() + "\n");
@@ -115,6 +118,7 @@ class JsonReply final : public EtcdReply {
   const HttpId id_;
   const EtcdMethod& method_;
   bool is_streaming_ = false;
+  bool is_partial_ = false;  // In the middle of a JSON object.
 };
 
 }  // namespace

@@ -478,6 +478,22 @@ TEST_F(EtcdGatewayTest, LargeReadsWaitInOrderUntilEarlierAnswersAreSent) {
   EXPECT_TRUE(api_->service().IsIdle());
 }
 
+TEST_F(EtcdGatewayTest, ARangeThatFailsHalfwayDoesNotEndLikeAWholeOne) {
+  keeps_history_ = true;
+  store_.BeginHistory(1);
+  for (const char* key : {"a", "b", "c", "d", "e", "f", "g", "h"})
+    store_.Put(key, {.timestamp = Timestamp(2)}, std::string(500'000, 'x'));
+  const HttpId id =
+      Post("/v3/kv/range", R"({"key":"YQ==","range_end":"eg=="})");
+  Reply(absl::OkStatus());
+  while (http_.said.empty()) api_->Tick();
+  store_ = Store();
+  http_.said.clear();
+  while (!api_->service().IsIdle()) api_->Tick();
+  EXPECT_THAT(http_.aborted, ElementsAre(id));
+  EXPECT_TRUE(http_.ended.empty());
+}
+
 TEST_F(EtcdGatewayTest, AChangeOfMembersThatTimesOutMayStillTakeEffect) {
   status_.members = {{.id = 2}, {.id = 3, .is_learner = true}};
   EXPECT_EQ(CodeOf(Post("/v3/cluster/member/remove", R"({"ID":3})")), 504);

@@ -31,11 +31,13 @@ struct FakeHttp : HttpReplies {
     absl::StrAppend(&said, line);
   }
   void End(HttpId id) override { ended.push_back(id); }
+  void Abort(HttpId id) override { aborted.push_back(id); }
   size_t Unread(HttpId /*id*/) const override { return said.size(); }
 
   std::map<HttpId, HttpAnswer> answers;
   std::string said;
   std::vector<HttpId> ended;
+  std::vector<HttpId> aborted;
 };
 
 class EtcdTestNode : private Backend {

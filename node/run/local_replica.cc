@@ -1,6 +1,7 @@
 #include "node/run/local_replica.h"
 
 #include <chrono>
+#include <cstdlib>
 #include <filesystem>
 #include <string>
 #include <system_error>
@@ -10,10 +11,12 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "core/config.h"
 #include "core/event.h"
 #include "core/log/log_format.h"
+#include "core/log/log_recovery.h"
 #include "core/log/segmented_log.h"
 #include "core/modes.h"
 #include "core/version.h"
@@ -81,9 +84,13 @@ absl::Status LocalReplica::Load(const Start& start) {
   absl::Status settled;
   if (replica.ok()) {
     (*replica)->TellArrivals(&arrivals_);
+    const auto exit = [this](const absl::Status& why) {
+      narrator_.Error("log_failed", why.message());
+      std::_Exit(1);  // In the middle of a step, whose effects are void.
+    };
     // The log since the last snapshot may be larger than the store, and peers seldom need it.
     settled = (RowOf(core.mode).commands & kMayTransact) != 0
-                  ? payloads_.KeepOnDisk()
+                  ? payloads_.KeepOnDisk(exit)
                   : payloads_.Settle(std::move(opened->records));
   }
   meanwhile.reset();
@@ -145,7 +152,8 @@ void LocalReplica::StartSync() {
 std::optional<Payload> LocalReplica::Read(const Payload& on_disk) {
   absl::StatusOr<Payload> read = payloads_.TryBorrow(on_disk);
   if (read.ok()) return *std::move(read);
-  const std::string why(read.status().message());
+  const std::string why(absl::StripSuffix(
+      read.status().message(), absl::StrCat("; ", kCorruptedLogRemedy)));
   if (!std::exchange(has_logged_read_error_, true))
     narrator_.Error("log_damaged",
                     why + "; the peer gets a snapshot, or asks another node");

@@ -55,6 +55,11 @@ void Waits::OnStep(Time at, NodeId node, const Event& event,
     received_[{node, received->message.kind, received->from}] = at;
   for (const auto* envelopes : {&effects.send, &effects.send_after_persist}) {
     for (const Envelope& envelope : *envelopes) {
+      // A node also compares keys when it lacks none.
+      const Replica* const replica = replicas_->replica(node);
+      if (envelope.message.kind == MessageKind::kCompare &&
+          replica != nullptr && replica->transfer().SeeksNothing())
+        continue;
       for (const NodeId to : envelope.to) {
         auto& [last, before] = sent_[{node, envelope.message.kind, to}];
         if (last != at) before = std::exchange(last, at);
