@@ -240,11 +240,15 @@ void Operator::Add(bool votes) {
   const Node& node = *added[0];
   const std::string log =
       node.process == nullptr ? "" : node.earlier_output + node.process->output;
-  // A power failure may come between these two lines.
-  story_.Expect(Own().commands,
-                absl::StrContains(log, "caught up by state transfer") ||
-                    absl::StrContains(log, "membership configuration"),
-                "members add has succeeded before the node has caught up");
+  // A power failure may come between the first two lines. A node that finds the configuration in
+  // its log at a start logs neither, but no longer says that it has no data.
+  story_.Expect(
+      Own().commands,
+      absl::StrContains(log, "caught up by state transfer") ||
+          absl::StrContains(log, "membership configuration") ||
+          (!node.earlier_output.empty() &&
+           absl::StrContains(node.process->output, "no leader is known\n")),
+      "members add has succeeded before the node has caught up");
   ExpectPrinted({"members"}, node.key);
 }
 
