@@ -29,6 +29,7 @@ var (
 	size      = flag.Int("size", 4096, "size of each object in bytes")
 	pids      = flag.String("pids", "", "comma-separated server process IDs")
 	until     = flag.String("until", "", "stop after this phase")
+	skip      = flag.String("skip", "", "comma-separated phases to leave out")
 
 	ctx             = context.Background()
 	client, updater *etcd.Client
@@ -74,6 +75,9 @@ func usage() (cpu, written, resident, peak float64) {
 
 // phase measures `work`, and the updates that another client makes beside it.
 func phase(name string, work func()) {
+	if slices.Contains(strings.Split(*skip, ","), name) {
+		return
+	}
 	var waits []float64
 	var over atomic.Bool
 	var beside sync.WaitGroup

@@ -5,7 +5,8 @@
 
 64 clients create the objects and later update them all. During each phase, another client writes
 every 10 ms. Requests go round-robin to all nodes: three, or four in mode ordered. At the end one
-node is killed, and timed until it is healthy again. Memory and disk are those of the largest node.
+node is killed, and timed until it is healthy again; then five more times, each after a tenth of the
+objects was written again. Memory and disk are those of the largest node.
 
 Needs Go, about 12 GB of memory and as much disk. The load generator (scale.go) and etcd are built
 once.
@@ -17,6 +18,7 @@ import os
 import re
 import shutil
 import signal
+import statistics
 import subprocess
 import sys
 import time
@@ -33,6 +35,7 @@ ROWS = (
     ('create', 's', 'create', 'seconds'),
     ('create: CPU time of all servers', 's', 'create', 'cpu'),
     ('create: page cache dirtied', 'MiB', 'create', 'written'),
+    ('memory after the creation', 'MiB', 'create', 'resident'),
     ('list in pages of 500', 's', 'pages', 'seconds'),
     ('median write beside that list', 'ms', 'pages', 'median'),
     ('unpaged list', 's', 'unpaged', 'seconds'),
@@ -41,6 +44,7 @@ ROWS = (
     ('RangeStream', 's', 'stream', 'seconds'),
     ('100 counts', 's', 'count', 'seconds'),
     ('update all', 's', 'update', 'seconds'),
+    ('memory after the update', 'MiB', 'update', 'resident'),
     ('list from before the update', 's', 'past list', 'seconds'),
     ('watch from before the update', 's', 'past watch', 'seconds'),
     ('5,000 watches resume', 's', 'resume', 'seconds'),
@@ -48,6 +52,8 @@ ROWS = (
     ('memory 5 s after a compaction', 'MiB', 'rest', 'resident'),
     ('disk at the end', 'MiB', 'end', 'disk'),
     ('restart after kill -9', 's', 'end', 'restart'),
+    ('the same after more writes, median', 's', 'end', 'median restart'),
+    ('the longest of those five', 's', 'end', 'longest restart'),
     ('longest iteration of the event loop, CPU', 'ms', 'end', 'iteration'),
 )
 Results = dict[str, dict[str, float]]  # By phase and figure. A phase that failed has none.
@@ -57,6 +63,21 @@ class LargeEtcd(Etcd):
 
     def command(self, node: int) -> list[str]:
         return [*super().command(node), f'--quota-backend-bytes={8 << 30}', '--log-level=error']
+
+
+class CappedDistdb(Distdb):
+    """Runs in a cgroup, and keeps the MVCC history whatever its size, as etcd does."""
+
+    cgroup = Path()
+
+    def command(self, node: int) -> list[str]:
+        return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', str(self.cgroup / 'cgroup.procs'),
+                *super().command(node)]
+
+    def set_up(self) -> None:
+        super().set_up()
+        urllib.request.urlopen(self.urls[0] + '/v3/kv/put', b'{"key": "AA=="}').close()
+        self.operate('retention', '--max_size=1024GiB')
 
 
 def build(cache: Path) -> None:
@@ -83,25 +104,39 @@ def longest_iteration(servers: Servers) -> dict[str, float]:
     return figures
 
 
-def measure_end(servers: Servers) -> dict[str, float]:
-    # du tolerates files that go while it counts.
-    sizes = subprocess.run(['du', '-sm', *servers.data.iterdir()], capture_output=True, text=True)
-    figures = {'disk': max(float(line.split()[0]) for line in sizes.stdout.splitlines()),
-               **longest_iteration(servers)}
+def time_restart(servers: Servers) -> float:
     node = len(servers.ports) - 1
     servers.end(node, signal.SIGKILL)
     begun = time.monotonic()
     servers.start(node)
     servers.wait_for(node, patience=600)
-    return {**figures, 'restart': time.monotonic() - begun}
+    return time.monotonic() - begun
+
+
+def load_command(servers: Servers, args: argparse.Namespace, objects: int, until: str) -> list[str]:
+    pids = ','.join(str(process.pid) for process in servers.processes.values())
+    return [args.cache / 'load', f'-objects={objects}', f'-size={args.size}', f'-pids={pids}',
+            f'-endpoints={",".join(servers.urls)}', f'-until={until}', f'-skip={args.skip}']
+
+
+def measure_end(servers: Servers, args: argparse.Namespace) -> dict[str, float]:
+    # du tolerates files that go while it counts.
+    sizes = subprocess.run(['du', '-sm', *servers.data.iterdir()], capture_output=True, text=True)
+    figures = {'disk': max(float(line.split()[0]) for line in sizes.stdout.splitlines()),
+               **longest_iteration(servers), 'restart': time_restart(servers)}
+    later = []
+    for _ in range(5):
+        subprocess.run(load_command(servers, args, args.objects // 10 + 1, 'create'),
+                       stdout=subprocess.DEVNULL, check=True)
+        later.append(time_restart(servers))
+        print(f'{servers.name} restart    seconds={number(later[-1])}', file=sys.stderr)
+    return {**figures, 'median restart': statistics.median(later), 'longest restart': max(later)}
 
 
 def measure(servers: Servers, args: argparse.Namespace) -> Results:
     results: Results = {}
-    pids = ','.join(str(process.pid) for process in servers.processes.values())
-    with subprocess.Popen([args.cache / 'load', f'-objects={args.objects}', f'-size={args.size}',
-                           f'-endpoints={",".join(servers.urls)}', f'-pids={pids}',
-                           f'-until={args.until}'], stdout=subprocess.PIPE) as load:
+    with subprocess.Popen(load_command(servers, args, args.objects, args.until),
+                          stdout=subprocess.PIPE) as load:
         for line in load.stdout or ():
             figures = json.loads(line)
             phase, error = figures.pop('phase'), figures.pop('error')
@@ -111,7 +146,7 @@ def measure(servers: Servers, args: argparse.Namespace) -> Results:
                   error, file=sys.stderr)
     if load.returncode != 0:
         raise SystemExit(f'the load generator failed against {servers.name}')
-    return {**results, 'end': measure_end(servers)}
+    return {**results, 'end': measure_end(servers, args)}
 
 
 def number(value: float) -> str:
@@ -125,6 +160,8 @@ def main() -> None:
     parser.add_argument('--only', default='etcd,raft,ordered')
     parser.add_argument('--nodes', type=int, help='number of nodes (default: 3; ordered: 4)')
     parser.add_argument('--until', default='', help='stop after this phase')
+    parser.add_argument('--skip', default='', help='comma-separated phases to leave out')
+    parser.add_argument('--cgroup', type=Path, help='run distdb in this existing memory cgroup')
     parser.add_argument('--chart', type=Path, help='write a chart of the ratios to this SVG file')
     parser.add_argument('--distdb', default='node/distdb', help='path of the distdb binary')
     parser.add_argument('--disk', type=Path, default='/var/tmp', help='directory for server data')
@@ -135,12 +172,14 @@ def main() -> None:
         parser.error('--only must be a subset of etcd,raft,ordered, and include etcd for --chart')
     build(args.cache)
     Servers.parent = args.disk
+    CappedDistdb.cgroup = args.cgroup
+    distdb = CappedDistdb if args.cgroup else Distdb
     results: dict[str, Results] = {}
     for name in names:
         nodes = args.nodes or (4 if name == 'ordered' else 3)
         os.sync()
         with (LargeEtcd(str(args.cache / 'etcd'), nodes) if name == 'etcd' else
-              Distdb(args.distdb, nodes, name, mode=name)) as servers:
+              distdb(args.distdb, nodes, name, mode=name)) as servers:
             results[name] = measure(servers, args)
 
     print('| |', ' | '.join(names), '|\n|---|' + '---|' * len(names))
