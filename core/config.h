@@ -21,6 +21,7 @@
 #include "core/rare_event.h"
 #include "core/signer.h"
 #include "core/types.h"
+#include "core/value.h"
 
 namespace distdb {
 
@@ -131,6 +132,8 @@ struct Config {
   // In mode ordered: how long a voter with an empty disk waits for the answers of all others,
   // before it founds the cluster with a quorum of them. At most a day.
   Duration founding_wait = 0;
+  // Not owned; outlives the replica. Null: stored values are kept in memory.
+  ValueLog* value_log = nullptr;
 };
 
 constexpr uint32_t LatestEntryFormat(Mode mode) {

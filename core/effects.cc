@@ -6,7 +6,7 @@ void Effects::Clear() {
   forgotten = 0;
   patient = 0;
   differs = false;
-  discard_before = Token(0);
+  discard_before = snapshots_before = Token(0);
   next_deadline = kNever;
   if (empty()) return;
   persist.clear();

@@ -36,6 +36,7 @@
 //   differs                 most others hold something else: what this node has is worth
 //                           nothing. It answers nobody, and starts again without its log
 //   discard_before          records with lower tokens are not needed any more
+//   snapshots_before        with that: nor are the values that runs with lower tokens name
 //   next_deadline           when to Tick next at the latest; always set
 //
 // Nothing else is allowed to wait or to hurry.
@@ -87,6 +88,8 @@ struct Delivery {
   bool is_applied = false;
   // In protocol 2 of mode ordered, the configuration that has committed it. Else null.
   std::shared_ptr<const Members> configuration = nullptr;
+  // In modes with one order, the durable record whose payload begins with `payload`.
+  Token record = {};
 };
 
 // The state of another member, to a node that lacks writes which are gone.
@@ -117,6 +120,7 @@ struct Effects {
   std::vector<std::pair<NodeId, Payload>> proofs;
   bool differs = false;
   Token discard_before;
+  Token snapshots_before;
   Time next_deadline = kNever;
 
   // Calls `take` with each write that is new to the store in this step. Of a stream,

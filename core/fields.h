@@ -18,6 +18,8 @@
 //   Digest                its 32 bytes
 //   string, Payload       size as 4 bytes, then the bytes; an absent Payload is
 //                         the size 2^32 − 1
+//   Value                 0, or 1, its digest, its checksum and its bytes. A Payload with
+//                         values is the size 2^32 − 2, its bytes, and these
 //   vector, deque, map …  count as 4 bytes, then the elements
 //   optional              0, or 1 and the value
 //   variant               index as 1 byte, then the value
@@ -74,6 +76,7 @@ struct Hearsay {
 };
 
 inline constexpr uint32_t kAbsentPayload = std::numeric_limits<uint32_t>::max();
+inline constexpr uint32_t kPayloadWithValues = kAbsentPayload - 1;
 
 class FieldWriter {
  public:
@@ -124,10 +127,8 @@ class FieldWriter {
                 value.bytes.size());
   }
   void Put(const std::string& value) { PutBytes(value); }
-  void Put(const Payload& value) {
-    if (!value.has_value()) return Put(kAbsentPayload);
-    PutBytes(value.bytes());
-  }
+  void Put(const Payload& value);
+  void Put(const Value& value);
   template <typename T>
   void Put(const std::optional<T>& value) {
     Put(value.has_value());
@@ -203,6 +204,13 @@ class FieldReader {
   // A view into what is read.
   absl::string_view GetBytes() { return reader_.ReadBytes(reader_.ReadU32()); }
 
+  // The same, copied. Returns where the bytes are in what is read.
+  const char* GetCopy(std::string& to) {
+    const absl::string_view bytes = GetBytes();
+    to = std::string(bytes);
+    return bytes.data();
+  }
+
   bool ok() const { return ok_ && reader_.ok(); }
   // What was read makes no sense.
   void Fail() { ok_ = false; }
@@ -266,15 +274,8 @@ class FieldReader {
     std::copy(bytes.begin(), bytes.end(), value.bytes.begin());
   }
   void Get(std::string& value) { value = std::string(GetBytes()); }
-  void Get(Payload& value) {
-    const uint32_t size = reader_.ReadU32();
-    if (size == kAbsentPayload) {
-      value = Payload();
-      return;
-    }
-    const absl::string_view bytes = reader_.ReadBytes(size);
-    if (ok()) value = Payload(std::string(bytes));
-  }
+  void Get(Payload& value);
+  void Get(Value& value);
   template <typename T>
   void Get(std::optional<T>& value) {
     bool has_value = false;
@@ -360,6 +361,15 @@ class FieldReader {
   uint64_t nodes_ = std::numeric_limits<uint64_t>::max();
   bool ok_ = true;
 };
+
+// As archive(text). A reader also notes where it has found the bytes.
+inline void FieldWithOrigin(FieldReader& reader, std::string& text,
+                            const char*& origin) {
+  origin = reader.GetCopy(text);
+}
+void FieldWithOrigin(auto& archive, std::string& text, const char*&) {
+  archive(text);
+}
 
 template <typename T>
 Payload ToPayload(const T& value) {

@@ -63,7 +63,12 @@ namespace distdb {
   X(kWatchFragmentBytes, "watch_fragment_bytes", 32)       \
   X(kPolledStreams, "polled_streams", 1)                   \
   X(kFetchReceivedEntries, "fetch_received_entries", 64)   \
-  X(kBroadcastSeqsAhead, "broadcast_seqs_ahead", 2)
+  X(kBroadcastSeqsAhead, "broadcast_seqs_ahead", 2)        \
+  X(kStoredValueBytes, "stored_value_bytes", 1)            \
+  X(kWalkedValues, "walked_values", 1)                     \
+  X(kWantedValues, "wanted_values", 1)                     \
+  X(kSentValues, "sent_values", 1)                         \
+  X(kCleanedValues, "cleaned_values", 1)
 // clang-format on
 
 enum class Knob : uint8_t {

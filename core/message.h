@@ -108,7 +108,9 @@ inline constexpr uint8_t kNumbers = 1 << 7;
   X(kPiece,    41, "PIECE",     'e', kNumbers | kMayBeZero | kPayload)         \
   X(kKnow,     42, "KNOW",      'n', kNumbers | kMayBeZero)                    \
   X(kCampaign, 43, "CAMPAIGN",  'm', kNumbers | kMayBeZero)                    \
-  X(kDigests,  44, "DIGESTS",   'G', kNumbers | kMayBeZero | kPayload)
+  X(kDigests,  44, "DIGESTS",   'G', kNumbers | kMayBeZero | kPayload)         \
+  X(kWant,     45, "WANT",      'U', kNumbers | kMayBeZero | kPayload)         \
+  X(kValues,   46, "VALUES",    'L', kNumbers | kMayBeZero | kPayload)
 // clang-format on
 
 enum class MessageKind : uint8_t {

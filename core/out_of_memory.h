@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/types.h"
 
 namespace distdb {
 
@@ -22,6 +23,13 @@ inline absl::Status QuotaExceeded() {
   return absl::ResourceExhaustedError(std::string(kOutOfMemory) +
                                       " The quota of a grant is exhausted: "
                                       "delete keys, or see `distdb grant`.");
+}
+
+inline absl::Status OutOfDisk(NodeId node) {
+  return absl::ResourceExhaustedError(
+      std::string(kOutOfMemory) + " The disk of node " +
+      std::to_string(node.value() + 1) +
+      " is nearly full: delete keys, or enlarge it.");
 }
 
 inline bool IsOutOfMemory(const absl::Status& status) {

@@ -7,6 +7,9 @@
 // After a start it may stand for bytes that only the log has. Whoever looks at them
 // has them read back.
 //
+// A run of a snapshot also carries the stored values that it names (value.h). They are
+// local: no message has them.
+//
 // Not thread-safe: the count of holders is a plain integer, because a replica
 // and its driver live on one thread. A driver that hands bytes to another
 // thread hands it a copy of the bytes.
@@ -16,11 +19,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "core/value.h"
 
 namespace distdb {
 
@@ -42,6 +49,11 @@ class Payload {
   Payload() = default;
   explicit Payload(std::string bytes)
       : buffer_(new Buffer{1, std::move(bytes)}) {}
+  Payload(std::string bytes, std::vector<Value> values)
+      : Payload(std::move(bytes)) {
+    if (values.empty()) return;
+    buffer_->values = std::make_unique<std::vector<Value>>(std::move(values));
+  }
 
   // Of a record that `source` has. Nobody looks at it once that is gone.
   static Payload OnDisk(PayloadSource* source, uint64_t token, size_t size) {
@@ -77,6 +89,15 @@ class Payload {
     const auto* bytes = std::get_if<std::string>(&buffer_->content);
     return bytes != nullptr ? bytes->size()
                             : std::get<Place>(buffer_->content).size;
+  }
+
+  // What is on disk has them only through Borrow.
+  absl::Span<const Value> values() const {
+    if (buffer_ == nullptr || buffer_->values == nullptr) return {};
+    return *buffer_->values;
+  }
+  Payload WithoutValues() const {
+    return values().empty() ? *this : Payload(std::string(bytes()));
   }
 
   // For a single look: what is on disk does not stay in memory for the other holders.
@@ -116,6 +137,7 @@ class Payload {
   struct Buffer {
     uint64_t holders;
     std::variant<std::string, Place> content;
+    std::unique_ptr<std::vector<Value>> values = nullptr;
   };
 
   absl::string_view Fetch() const {

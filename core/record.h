@@ -18,6 +18,8 @@
 //   HELD, SEALED, VIEW, BEGIN   mode ordered: see ordered/messages.h
 //   MEMBERS     promises nothing: the next ENTRY lists members. So no earlier release opens
 //               such a log
+//   VALUES      promises nothing: values fetched from a peer, which a snapshot may name
+//   INDEX, COPIES   the log's own: no replica sees them (log/index_record.h)
 
 #ifndef DISTDB_CORE_RECORD_H_
 #define DISTDB_CORE_RECORD_H_
@@ -69,7 +71,10 @@ inline constexpr uint8_t kNumbers = 1 << 3;
   X(kSealed,          15, "SEALED",           kNumbers)                        \
   X(kView,            16, "VIEW",             kNumbers)                        \
   X(kBegin,           17, "BEGIN",            kNumbers)                        \
-  X(kMembers,         18, "MEMBERS",          0)
+  X(kMembers,         18, "MEMBERS",          0)                               \
+  X(kValues,          19, "VALUES",           0)                               \
+  X(kIndex,           20, "INDEX",            0)                               \
+  X(kCopies,          21, "COPIES",           0)
 // clang-format on
 
 enum class RecordKind : uint8_t {

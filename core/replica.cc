@@ -12,7 +12,10 @@
 #include "core/hello.h"
 #include "core/replica/calls.h"
 #include "core/snapshot/snapshot.h"
+#include "core/snapshot/value_fetcher.h"
+#include "core/snapshot/value_messages.h"
 #include "core/store/entries_codec.h"
+#include "core/store/value_factory.h"
 #include "core/transfer/recovery.h"
 #include "core/value_fields.h"
 
@@ -55,6 +58,14 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Create(
       new Replica(config, *mode, *std::move(replicator)));
   if (absl::Status status = replica->RestoreStore(records); !status.ok()) {
     return status;
+  }
+  if (replica->value_fetcher_ != nullptr) {
+    const std::optional<SnapshotPlace> place = FindSnapshot(records);
+    for (const Record& record :
+         records.subspan(place.has_value() ? place->end : 0)) {
+      if (record.kind == RecordKind::kValues)
+        replica->value_fetcher_->Recover(record);
+    }
   }
   // Earlier versions kept what was deleted also where a node is alone.
   if (config.nodes == 1) replica->store_.DropTombstones();
@@ -148,7 +159,7 @@ absl::Status Replica::RestoreStore(absl::Span<const Record> records) {
   for (size_t index = place->begin; index <= place->end; ++index) {
     if (records[index].kind != RecordKind::kSnapshotEntries) continue;
     const Payload run = records[index].payload.Borrow();
-    absl::Status status = DecodeEntries(run.bytes(), store_);
+    absl::Status status = DecodeEntries(run.bytes(), store_, run.values());
     if (!status.ok()) return status;
   }
   store_.EndRestore();
@@ -168,7 +179,7 @@ void Replica::KeepForSnapshot() {
 size_t Replica::StateBytes() const {
   constexpr size_t kLeaseBytes = 160;
   if (store_.history() == nullptr) return 0;
-  return store_.bytes() +
+  return store_.snapshot_bytes() +
          store_.entries().size() * (kLineageBytes + kExpiryBytes) +
          store_.history()->SnapshotBytes() + store_.auth().bytes() +
          store_.leases()->all().size() * kLeaseBytes;
@@ -186,11 +197,14 @@ void Replica::SupplyEntries(Effects& effects) {
   bool last = false;
   // Each chunk waits for an fsync, and history that is compacted meanwhile waits for its chunk.
   constexpr size_t kLargeStateBytes = 256 * 1024 * 1024;
-  const size_t chunk =
-      config_.snapshot_chunk_bytes * (StateBytes() > kLargeStateBytes ? 8 : 1);
-  std::string entries = EncodeSnapshot(store_, last, chunk);
+  const size_t omitted = store_.bytes() - store_.snapshot_bytes();
+  const size_t chunk = config_.snapshot_chunk_bytes *
+                       (StateBytes() + omitted > kLargeStateBytes ? 8 : 1);
+  std::vector<Value> values;
+  std::string entries = EncodeSnapshot(store_, last, chunk, &values);
   const std::optional<std::string> passed = store_.past().after();
-  replicator_->AppendEntries(Payload(std::move(entries)), last, effects);
+  replicator_->AppendEntries(Payload(std::move(entries), std::move(values)),
+                             last, effects);
   if (passed.has_value() && !last) replicator_->NotePassed(*passed);
 }
 
@@ -212,6 +226,9 @@ void Replica::Step(const Event& event, Effects& effects) {
       CompareStates(*clock, effects);
     }
     KeepTime();
+    // A client's read may have found damage since the last step.
+    next_deadline_ =
+        std::min(next_deadline_, value_repair_.NextDeadline(time_.now()));
     effects.next_deadline = next_deadline_;
     return;
   }
@@ -221,7 +238,9 @@ void Replica::Step(const Event& event, Effects& effects) {
       Overloaded{
           [&](const Tick&) { HandleTick(*tick, effects); },
           [&](const Receive& receive) {
-            if (!MayHandle(receive, effects)) return;
+            if (HandleValueMessage(receive, effects) ||
+                !MayHandle(receive, effects))
+              return;
             has_mended = HandleMessage(receive, effects);
           },
           [&](const Request& request) { HandleRequest(request, effects); },
@@ -232,9 +251,12 @@ void Replica::Step(const Event& event, Effects& effects) {
             replicator.HandlePersistFailed(failed.token, effects);
           },
           [&](const Loaded& loaded) {
-            replicator.HandleLoaded(loaded.record, effects);
+            const Record& record = loaded.record;
+            if (!value_server_.HandleLoaded(record.token, &record.payload))
+              replicator.HandleLoaded(record, effects);
           },
           [&](const LoadFailed& failed) {
+            value_server_.HandleLoaded(failed.token, nullptr);
             replicator.HandleLoadFailed(failed.token, effects);
           },
           [&](const PeerUp& up) {
@@ -243,6 +265,9 @@ void Replica::Step(const Event& event, Effects& effects) {
           },
           [&](const PeerDown& down) {
             recovery_->HandlePeerDown(down.peer);
+            value_server_.Forget(down.peer);
+            if (value_fetcher_ != nullptr)
+              value_fetcher_->NoteTransit({down.peer});
             replicator.HandlePeerDown(down.peer);
           },
           [&](const RoundTrip& trip) {
@@ -251,6 +276,7 @@ void Replica::Step(const Event& event, Effects& effects) {
           [&](const Transit& transit) {
             replicator.HandleTransit(transit);
             recovery_->HandleTransit(transit);
+            if (value_fetcher_ != nullptr) value_fetcher_->NoteTransit(transit);
           },
           [](const PeerClock&) {},  // It only told something.
           [&](const ChangeMembers& change) {
@@ -346,11 +372,34 @@ bool Replica::HandleMessage(const Receive& receive, Effects& effects) {
   return false;
 }
 
+bool Replica::HandleValueMessage(const Receive& receive, Effects& effects) {
+  const auto& [from, message] = receive;
+  if (value_fetcher_ == nullptr || (message.kind != MessageKind::kWant &&
+                                    message.kind != MessageKind::kValues))
+    return false;
+  if (message.instance.epoch != config_.epoch) return true;
+  if (message.kind == MessageKind::kWant) {
+    // Who may download a snapshot is for the replicator to say.
+    if (ReadNumbers<WantValues>(message.digest).index != 0 ||
+        Members().Contains(from))
+      value_server_.HandleWant(from, message, effects);
+  } else if (ReadNumbers<SomeValues>(message.digest).index == 0) {
+    value_repair_.HandleValues(time_.now(), message);
+  } else {
+    value_fetcher_->HandleValues(from, message, effects);
+  }
+  return true;
+}
+
 bool Replica::MayHandle(const Receive& receive, Effects& effects) const {
   const Message& message = receive.message;
   const InstanceId& id = message.instance;
   if (message.kind == MessageKind::kPart) {
-    if (CheckEntries(message.payload.bytes()).ok()) return true;
+    const absl::string_view run = message.payload.bytes();
+    if ((MayTransact() ? VisitEntries(run, [](const EntryItem&) {})
+                       : CheckEntries(run))
+            .ok())
+      return true;
     effects.faults.push_back({.node = receive.from,
                               .kind = FaultKind::kMalformedPayload,
                               .instance = id});
@@ -414,6 +463,7 @@ void Replica::TellTime(const Tick& tick, Effects& effects) {
   store_.FreeCleared();
   if (!MayTransact()) expiry_.NoteWallTime();
   KeepTime();
+  if (value_fetcher_ != nullptr) value_fetcher_->NoteTime(time_.now());
   replicator_->HandleTick(time_.now(), effects);
   recovery_->HandleTick(time_.now(), time_.wall_now(), effects);
 }
@@ -423,6 +473,11 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
                                     : tick.now >= expiry_.deadline();
   TellTime(tick, effects);
   recovery_->ForgetDeleted(effects);
+  if (value_fetcher_ != nullptr) {
+    value_fetcher_->Tick(store_, effects);
+    value_server_.Tick(time_.now(), effects);
+    value_repair_.Tick(time_.now(), Members().Without(config_.self), effects);
+  }
   writes_.Flush(effects);
   if (is_due && !HasProtocol2()) expiry_.Expire(effects);
   if (time_.now() >= std::min(writes_.timeout_at(), reads_.timeout_at())) {
@@ -484,7 +539,8 @@ void Replica::Restore(Restoration& restored, Effects& effects) {
   expiry_voter_.NoteRestored();
   for (Payload& next : restored.entries) {
     const Payload run = std::exchange(next, Payload());
-    const absl::Status status = DecodeEntries(run.bytes(), store_);
+    const absl::Status status =
+        DecodeEntries(run.bytes(), store_, run.values());
     DISTDB_CHECK(status.ok(), "a run was looked at when it came");
   }
   store_.set_arrivals(arrivals);
@@ -531,10 +587,13 @@ Applied Replica::Apply(const Delivery& delivery) {
   marks_.BeforeEntry(delivery.position, store_.entries().checksum());
   const bool is_awaited =
       delivery.instance.origin == config_.self && writes_.HasProposed();
+  const uint32_t format = EntryFormat(delivery.position);
+  const ValueFactory values(config_.digester, config_.value_log,
+                            delivery.record, payload);
   return ApplyInOrder(delivery.instance, delivery.position, *batch,
-                      config_.value_bytes_max, store_, is_awaited,
-                      EntryFormat(delivery.position),
-                      delivery.configuration.get());
+                      config_.value_bytes_max, store_, is_awaited, format,
+                      delivery.configuration.get(),
+                      format >= kEntryFormat4 ? &values : nullptr);
 }
 
 uint32_t Replica::EntryFormat(uint64_t index) const {
@@ -564,7 +623,8 @@ size_t Replica::SnapshotBytesMax() const {
   if (bytes == 0) return 0;
   // An entry may take more than the write that made it, by far: a SETRANGE says
   // only where the zeros end.
-  return std::max(bytes, store_.bytes() + replicator_->Memory().open_payloads);
+  return std::max(
+      bytes, store_.snapshot_bytes() + replicator_->Memory().open_payloads);
 }
 
 Time Replica::NextDeadline() const {
@@ -573,6 +633,9 @@ Time Replica::NextDeadline() const {
       replicator_->NextDeadline(), reads_.timeout_at(), writes_.NextDeadline(),
       HasProtocol2() ? expiry_voter_.deadline() : expiry_.deadline(),
       recovery_->NextDeadline(),
+      value_fetcher_ == nullptr ? kNever : value_fetcher_->NextDeadline(),
+      value_server_.NextDeadline(time_.now()),
+      value_repair_.NextDeadline(time_.now()),
       calls_ == nullptr ? kNever : calls_->NextDeadline());
 }
 

@@ -60,6 +60,8 @@
 #include "core/replica/timekeeper.h"
 #include "core/replica/write_queue.h"
 #include "core/replicator.h"
+#include "core/snapshot/value_repair.h"
+#include "core/snapshot/value_server.h"
 #include "core/state_marks.h"
 #include "core/store/arrivals.h"
 #include "core/store/batch.h"
@@ -143,7 +145,7 @@ class Replica {
   }
   // See Replicator.
   bool IsMakingRoom() const { return replicator_->IsMakingRoom(); }
-  // The same, and at least what the store takes now.
+  // The same, and at least what the store takes there now.
   size_t SnapshotBytesMax() const;
   // How it gets what it lacks from its peers.
   const transfer::Transfer& transfer() const;
@@ -179,7 +181,7 @@ class Replica {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(clock_, evidence_, members_, list_, store_, marks_, time_, reads_,
-            writes_, expiry_, expiry_voter_, *recovery_);
+            writes_, expiry_, expiry_voter_, *recovery_, value_server_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -204,6 +206,8 @@ class Replica {
 
   // Returns whether the store has taken something that a peer has sent.
   bool HandleMessage(const Receive& receive, Effects& effects);
+  // Returns whether the message is about stored values.
+  bool HandleValueMessage(const Receive& receive, Effects& effects);
   // All that a Tick does that is not due (owed_tick.h).
   void TellTime(const Tick& tick, Effects& effects);
   void HandleTick(const Tick& tick, Effects& effects);
@@ -252,6 +256,10 @@ class Replica {
   ExpiryScheduler expiry_{config_,      MayTransact(), time_,
                           *replicator_, &store_,       &writes_};
   ExpiryVoter expiry_voter_{config_, time_, store_, replicator_.get()};
+  ValueFetcher* const value_fetcher_ =
+      replicator_->value_fetcher();  // May be null.
+  ValueServer value_server_{config_, store_, replicator_.get()};
+  ValueRepair value_repair_{config_};
 };
 
 }  // namespace distdb

@@ -39,6 +39,8 @@
 
 namespace distdb {
 
+class ValueFetcher;
+
 // Of a mode in which one node leads.
 struct Leadership {
   std::optional<NodeId> leader;  // Not set: none is known.
@@ -117,6 +119,14 @@ class Replicator : public Streams {
   virtual void AppendEntries(Payload, bool /*last*/, Effects&) {}
   // The snapshot has all entries up to this key by now.
   virtual void NotePassed(absl::string_view /*key*/) {}
+
+  // In modes with stored values (snapshot/value_fetcher.h). Not owned.
+  virtual ValueFetcher* value_fetcher() { return nullptr; }
+  // The record of a run of the snapshot at `index`, which `peer` is downloading; 0: there is none.
+  virtual Token RecordOfRun(NodeId /*peer*/, uint64_t /*index*/,
+                            uint64_t /*run*/) {
+    return Token(0);
+  }
 
   // In modes with one order of all writes: which time a write gets in its batch
   // (store/batch.h) that this node gives its place from now on. Said on each

@@ -30,14 +30,15 @@ Result Ok() { return {.kind = Result::Kind::kOk, .bytes = {}}; }
 Result Nothing() { return Result(); }
 
 // As Redis has it: no sign but a minus, no spaces, no zeros in front.
-std::optional<int64_t> ParseInteger(absl::string_view text) {
-  int64_t number = 0;
+std::optional<int64_t> ParseInteger(const ValueView& value) {
   // The longest is that of the smallest.
   constexpr size_t kDigitsMax = 20;
-  if (text.size() > kDigitsMax || !absl::SimpleAtoi(text, &number) ||
-      absl::AlphaNum(number).Piece() != text) {
+  if (value.size() > kDigitsMax) return std::nullopt;
+  const std::string text(value);
+  int64_t number = 0;
+  if (!absl::SimpleAtoi(text, &number) ||
+      absl::AlphaNum(number).Piece() != text)
     return std::nullopt;
-  }
   return number;
 }
 
@@ -115,7 +116,11 @@ class Transactor {
   }
   Result ValueOf(const EntryPtr& entry) const {
     if (entry == nullptr || !is_awaited_) return Nothing();
-    return Bytes(std::string(entry->value));
+    ValueReader reader;
+    std::string value = reader.Read(entry->value);
+    if (reader.ok()) return Bytes(std::move(value));
+    return Error(absl::StrCat("ERR the command was executed, but ",
+                              reader.status().message()));
   }
 
   void TellExpiry(const EntryPtr& entry, Result& result) const {
@@ -169,7 +174,8 @@ class Transactor {
       if (entry == nullptr) store_.NoteArrival(operation.key);
       store_.Remove(operation.key, version_);
     } else {
-      store_.Put(operation.key, version_, operation.value, expires_at);
+      rules_.Put(store_, operation.key, version_, operation.value,
+                 operation.value.data(), expires_at);
     }
     return result;
   }
@@ -251,7 +257,7 @@ class Transactor {
   Result IncrementFloat(const OperationView& operation) {
     const EntryPtr entry = store_.Find(operation.key);
     std::optional<Decimal> sum =
-        Decimal::Parse(entry == nullptr ? "0" : entry->value);
+        Decimal::Parse(entry == nullptr ? "0" : std::string(entry->value));
     const std::optional<Decimal> increment = Decimal::Parse(operation.value);
     if (!sum.has_value() || !increment.has_value()) {
       return Error("ERR value is not a valid float");
@@ -311,9 +317,7 @@ class Transactor {
     if (asks && store_.Find(operation.value) != nullptr) return Integer(0);
     if (operation.key != operation.value) {
       const int64_t expires_at = entry->expires_at;
-      std::string value;
-      store_.Change(operation.key, version_,
-                    [&](std::string& bytes) { value.swap(bytes); });
+      const HeldValue value = entry->value;
       store_.Remove(operation.key, version_);
       store_.Put(operation.value, version_, value, expires_at);
     }

@@ -54,7 +54,7 @@ Applied ApplyTick(const ExpiryTick& tick, int64_t clock, uint32_t configuration,
 Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
                      Store& store, bool is_awaited, uint32_t format,
-                     const Members* configuration) {
+                     const Members* configuration, const ValueFactory* values) {
   Applied applied;
   Version version{Timestamp(position), instance.origin, instance.seq, 0};
   store.BeginBatch(version);
@@ -83,6 +83,7 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
         LimitRetention(*rules.grants, *store.history());
     }
   }
+  rules.values = values;
   const std::vector<MutationView>& mutations = batch.mutations;
   applied.existed.reserve(mutations.size());
   auto transaction = batch.transactions.begin();
@@ -107,9 +108,10 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
     }
     const auto& [kind, key, value, expires_at] = mutations[i];
     store.BeginWrite();
-    applied.existed.push_back(kind == MutationKind::kPut
-                                  ? store.Put(key, version, value, expires_at)
-                                  : store.Remove(key, version));
+    applied.existed.push_back(
+        kind == MutationKind::kPut
+            ? rules.Put(store, key, version, value, value.data(), expires_at)
+            : store.Remove(key, version));
     ++version.index;
   }
   return applied;

@@ -12,6 +12,7 @@
 #include "core/members.h"
 #include "core/store/batch.h"
 #include "core/store/store.h"
+#include "core/store/value_factory.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -38,12 +39,14 @@ struct Applied {
 // A few bytes can ask for many large values. So transactions have results only at the node where a
 // client waits for them.
 //
-// With a `configuration` the rules of protocol 2 hold: only ticks move the time.
+// With a `configuration` the rules of protocol 2 hold: only ticks move the time. With `values`,
+// long ones are stored.
 Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
                      Store& store, bool is_awaited = true,
                      uint32_t format = kLatestEntryFormat,
-                     const Members* configuration = nullptr);
+                     const Members* configuration = nullptr,
+                     const ValueFactory* values = nullptr);
 
 }  // namespace distdb
 

@@ -56,6 +56,9 @@ class Applier {
 
   using Outcome = decltype(Answer::is);
 
+  // Of the values in the answer.
+  const absl::Status& read_status() const { return reader_.status(); }
+
   Outcome operator()(const Txn& txn) {
     // Which branches are taken is known before the first write.
     if (const std::optional<Refusal> refusal = Choose(txn)) return *refusal;
@@ -297,7 +300,8 @@ class Applier {
       const Lineage was{.create_revision = each.create_revision,
                         .mod_revision = modified.empty() ? 0 : modified[i],
                         .version = each.version};
-      store_.Put(each.key, version_, each.value, kNoExpiry, each.lease, &was);
+      rules_.Put(store_, each.key, version_, each.value, each.origin, kNoExpiry,
+                 each.lease, &was);
     }
     return Answer::Done();
   }
@@ -384,25 +388,29 @@ class Applier {
     return answer;
   }
 
-  RangeAnswer Do(const Range& range) const {
-    return is_awaited_ ? CopyRange(range, store_) : RangeAnswer();
+  RangeAnswer Do(const Range& range) {
+    if (!is_awaited_) return {};
+    return Copy(Read(range, store_, &reader_), range.keys_only, &reader_);
   }
 
   PutAnswer Do(const Put& put) {
     PutAnswer answer;
     const EntryPtr entry = store_.entries().Find(put.key);
     int64_t lease = put.lease;
-    std::string value;
     if (entry != nullptr) {
       const Lineage lineage = LineageOf(*entry);
-      if (put.prev_kv && is_awaited_) {
-        answer.previous = KeyValue{put.key, std::string(entry->value), lineage};
-      }
+      if (put.prev_kv && is_awaited_)
+        answer.previous = Copy({put.key, entry->value, lineage}, &reader_);
       if (put.ignore_lease) lease = lineage.lease;
-      if (put.ignore_value) value = std::string(entry->value);
     }
-    store_.Put(put.key, version_, put.ignore_value ? value : put.value,
-               kNoExpiry, lease);
+    if (put.ignore_value) {
+      // An earlier operation of a Byzantine member's transaction may have deleted it.
+      const HeldValue value = entry == nullptr ? ValueView() : entry->value;
+      store_.Put(put.key, version_, value, kNoExpiry, lease);
+    } else {
+      rules_.Put(store_, put.key, version_, put.value, put.origin, kNoExpiry,
+                 lease);
+    }
     return answer;
   }
 
@@ -414,7 +422,8 @@ class Applier {
     std::vector<std::string> keys;
     for (const KeyValueView& kv : found.kvs) {
       keys.emplace_back(kv.key);
-      if (range.prev_kv && is_awaited_) answer.previous.push_back(Copy(kv));
+      if (range.prev_kv && is_awaited_)
+        answer.previous.push_back(Copy(kv, &reader_));
     }
     for (const std::string& key : keys) store_.Remove(key, version_);
     return answer;
@@ -424,6 +433,7 @@ class Applier {
   const bool is_awaited_;
   const WriteRules& rules_;
   Store& store_;
+  ValueReader reader_;
   std::vector<bool> chosen_;
   size_t next_chosen_ = 0;
 };
@@ -575,7 +585,10 @@ Answer Apply(const Request& request, const Version& version, Store& store,
                        std::holds_alternative<BeginAtOne>(request));
   }
   Answer answer;
-  answer.is = std::visit(Applier(version, is_awaited, rules, &store), request);
+  Applier applier(version, is_awaited, rules, &store);
+  answer.is = std::visit(applier, request);
+  if (!applier.read_status().ok())
+    answer.is = LacksResponse(applier.read_status());
   if (store.history() != nullptr) answer.revision = store.history()->now();
   return answer;
 }

@@ -106,8 +106,12 @@ TEST_F(ApplyDeathTest, AnOlderVersionThatHasRottedIsNeitherReadNorSaved) {
     for (bool last = false; !last;) EncodeSnapshot(store_, last, 65'536);
   };
   const void* const places[] = {
-      change.before->value.data(),   change.key.data(), &change.revision,
-      &change.before->lineage.lease, &change.deletes,   &change.next};
+      change.before->value.view().inline_bytes().data(),
+      change.key.data(),
+      &change.revision,
+      &change.before->lineage.lease,
+      &change.deletes,
+      &change.next};
   for (const void* const place : places) {
     char& byte = *static_cast<char*>(const_cast<void*>(place));
     byte ^= 1;
@@ -463,7 +467,7 @@ TEST_F(HistoryTest, OneBatchCannotMakeItHoldMoreThanItsLimit) {
   size_t held = 0;
   for (uint64_t number = history.first(); number != history.end(); ++number) {
     const auto& was = history.At(number).before;
-    if (was.has_value()) held += was->value.capacity();
+    if (was.has_value()) held += was->value.size();
   }
   EXPECT_LT(held, KeyHistory::kBytesMax);
   const auto compacted = static_cast<int64_t>(history.compacted());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <deque>
 #include <string>
 #include <utility>
 #include <variant>
@@ -71,6 +72,25 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
   }
 }
 
+std::string BytesOf(const ValueView& value, ValueReader* reader) {
+  return reader == nullptr ? std::string(value) : reader->Read(value);
+}
+
+void SortByValue(bool descends, std::vector<KeyValueView>& kvs,
+                 ValueReader* reader) {
+  std::deque<std::string> stored;
+  std::vector<std::pair<absl::string_view, KeyValueView>> sorted;
+  for (const KeyValueView& kv : kvs) {
+    sorted.emplace_back(kv.value.inline_bytes(), kv);
+    if (kv.value.is_stored())
+      sorted.back().first = stored.emplace_back(BytesOf(kv.value, reader));
+  }
+  std::ranges::stable_sort(sorted, [descends](const auto& a, const auto& b) {
+    return descends ? b.first < a.first : a.first < b.first;
+  });
+  for (size_t i = 0; i < kvs.size(); ++i) kvs[i] = sorted[i].second;
+}
+
 bool HasFilters(const Range& range) {
   return (range.min_mod_revision | range.max_mod_revision |
           range.min_create_revision | range.max_create_revision) != 0;
@@ -101,7 +121,19 @@ bool Holds(Compare::Result result, const T& is, const T& than) {
   }
   return false;
 }
-bool Holds(const Compare& compare, const KeyValueView& kv) {
+bool HoldsOfValue(const Compare& compare, const ValueView& value,
+                  ValueReader* reader) {
+  const absl::string_view than = compare.value;
+  if (!value.is_stored())
+    return Holds(compare.result, value.inline_bytes(), than);
+  const bool is_order = compare.result == Compare::Result::kGreater ||
+                        compare.result == Compare::Result::kLess;
+  if (!is_order && value.size() != than.size())
+    return Holds(compare.result, value.size(), than.size());
+  return Holds(compare.result, BytesOf(value, reader), compare.value);
+}
+bool Holds(const Compare& compare, const KeyValueView& kv,
+           ValueReader* reader) {
   const auto holds = [&](auto number) {
     return Holds(compare.result, static_cast<int64_t>(number), compare.number);
   };
@@ -115,11 +147,11 @@ bool Holds(const Compare& compare, const KeyValueView& kv) {
     case Compare::Target::kLease:
       return holds(kv.lineage.lease);
     case Compare::Target::kValue:
-      return Holds(compare.result, kv.value, absl::string_view(compare.value));
+      return HoldsOfValue(compare, kv.value, reader);
   }
   return false;
 }
-bool Holds(const Compare& compare, const Store& store) {
+bool Holds(const Compare& compare, const Store& store, ValueReader* reader) {
   const Found found =
       Read({.keys = compare.keys,
             .keys_only = compare.target != Compare::Target::kValue},
@@ -127,7 +159,7 @@ bool Holds(const Compare& compare, const Store& store) {
   if (found.kvs.empty()) return Satisfies(nullptr, compare);
   return std::all_of(
       found.kvs.begin(), found.kvs.end(),
-      [&](const KeyValueView& kv) { return Holds(compare, kv); });
+      [&](const KeyValueView& kv) { return Holds(compare, kv, reader); });
 }
 
 }  // namespace
@@ -142,7 +174,8 @@ std::optional<Refusal> CheckRevision(int64_t revision, const Store& store) {
   return std::nullopt;
 }
 
-void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs) {
+void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs,
+          ValueReader* reader) {
   const auto by = [&](auto field) {
     std::stable_sort(kvs.begin(), kvs.end(),
                      [&](const KeyValueView& a, const KeyValueView& b) {
@@ -162,7 +195,7 @@ void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs) {
     case SortTarget::kMod:
       return by([](const KeyValueView& kv) { return kv.lineage.mod_revision; });
     case SortTarget::kValue:
-      return by([](const KeyValueView& kv) { return kv.value; });
+      return SortByValue(descends, kvs, reader);
   }
 }
 
@@ -217,7 +250,7 @@ std::vector<KeyValueView> RangeCursor::Next(const Store& store,
 }
 
 std::optional<Found> ReadWithin(size_t budget, const Range& range,
-                                const Store& store) {
+                                const Store& store, ValueReader* reader) {
   const bool sorts = !IsInKeyOrder(range);
   RangeCursor cursor(sorts ? BeforeSorting(range) : range, store);
   Found found{.kvs = cursor.Next(store, budget), .more = cursor.has_more()};
@@ -226,26 +259,26 @@ std::optional<Found> ReadWithin(size_t budget, const Range& range,
   found.count = has_all ? std::ssize(found.kvs)
                         : Count(range.keys, cursor.revision(), store);
   if (!sorts) return found;
-  Sort(range.target, range.order == SortOrder::kDescend, found.kvs);
+  Sort(range.target, range.order == SortOrder::kDescend, found.kvs, reader);
   found.more = range.limit > 0 && std::ssize(found.kvs) > range.limit;
   if (found.more) found.kvs.resize(static_cast<size_t>(range.limit));
   return found;
 }
 
-Found Read(const Range& range, const Store& store) {
-  return *ReadWithin(SIZE_MAX, range, store);
+Found Read(const Range& range, const Store& store, ValueReader* reader) {
+  return *ReadWithin(SIZE_MAX, range, store, reader);
 }
 
-KeyValue Copy(const KeyValueView& view) {
-  return {std::string(view.key), std::string(view.value), view.lineage};
+KeyValue Copy(const KeyValueView& view, ValueReader* reader) {
+  return {std::string(view.key), BytesOf(view.value, reader), view.lineage};
 }
 
-RangeAnswer Copy(const Found& found, bool keys_only) {
+RangeAnswer Copy(const Found& found, bool keys_only, ValueReader* reader) {
   RangeAnswer answer{.more = found.more, .count = found.count};
   answer.kvs.reserve(found.kvs.size());
   for (KeyValueView kv : found.kvs) {
     if (keys_only) kv.value = {};
-    answer.kvs.push_back(Copy(kv));
+    answer.kvs.push_back(Copy(kv, reader));
   }
   return answer;
 }
@@ -254,17 +287,18 @@ RangeAnswer CopyRange(const Range& range, const Store& store) {
   return Copy(Read(range, store), range.keys_only);
 }
 
-bool Satisfies(const KeyValueView* kv, const Compare& compare) {
-  if (kv != nullptr) return Holds(compare, *kv);
+bool Satisfies(const KeyValueView* kv, const Compare& compare,
+               ValueReader* reader) {
+  if (kv != nullptr) return Holds(compare, *kv, reader);
   // All its numbers are 0, and it has no value that could be compared.
   return compare.target != Compare::Target::kValue &&
-         Holds(compare, KeyValueView());
+         Holds(compare, KeyValueView(), reader);
 }
 
-bool Succeeds(const Txn& txn, const Store& store) {
+bool Succeeds(const Txn& txn, const Store& store, ValueReader* reader) {
   return std::all_of(
       txn.compares.begin(), txn.compares.end(),
-      [&](const Compare& compare) { return Holds(compare, store); });
+      [&](const Compare& compare) { return Holds(compare, store, reader); });
 }
 
 bool IsReadOnly(const Txn& txn) {

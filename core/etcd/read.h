@@ -5,6 +5,9 @@
 //
 // Requires a store with a history. Keys that have expired by the time of the log are there
 // until the write that takes them away: so whoever watches hears of all that readers see.
+//
+// Stored values are read through a ValueReader, whose status the caller checks. Without one,
+// a damaged value ends the process.
 
 #ifndef DISTDB_CORE_ETCD_READ_H_
 #define DISTDB_CORE_ETCD_READ_H_
@@ -22,7 +25,7 @@ namespace distdb::etcd {
 // Valid until the store's next write.
 struct KeyValueView {
   absl::string_view key;
-  absl::string_view value;
+  ValueView value;
   Lineage lineage;
 };
 
@@ -37,7 +40,8 @@ struct Found {
 std::optional<Refusal> CheckRevision(int64_t revision, const Store& store);
 
 // Requires that it can.
-Found Read(const Range& range, const Store& store);
+Found Read(const Range& range, const Store& store,
+           ValueReader* reader = nullptr);
 
 // How many keys the range had at that revision. See RankIndex and KeyGrowth for the cost.
 int64_t Count(const KeyRange& keys, Revision revision, const Store& store);
@@ -81,20 +85,25 @@ class RangeCursor {
 
 // As Read, unless that takes more work than `budget`.
 std::optional<Found> ReadWithin(size_t budget, const Range& range,
-                                const Store& store);
+                                const Store& store,
+                                ValueReader* reader = nullptr);
 
 // Equal ones stay in the order of their keys.
-void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs);
+void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs,
+          ValueReader* reader = nullptr);
 
-KeyValue Copy(const KeyValueView& view);
-RangeAnswer Copy(const Found& found, bool keys_only);
+KeyValue Copy(const KeyValueView& view, ValueReader* reader = nullptr);
+RangeAnswer Copy(const Found& found, bool keys_only,
+                 ValueReader* reader = nullptr);
 // As Read, in an answer that outlives the store's next write.
 RangeAnswer CopyRange(const Range& range, const Store& store);
 
 // Null: the key does not exist.
-bool Satisfies(const KeyValueView* kv, const Compare& compare);
+bool Satisfies(const KeyValueView* kv, const Compare& compare,
+               ValueReader* reader = nullptr);
 // Whether all compares of the transaction hold.
-bool Succeeds(const Txn& txn, const Store& store);
+bool Succeeds(const Txn& txn, const Store& store,
+              ValueReader* reader = nullptr);
 
 // Whether both branches hold only ranges. As in etcd, a nested transaction counts as a write.
 bool IsReadOnly(const Txn& txn);

@@ -47,6 +47,12 @@ inline Refusal IsSuperseded() {
   return {kFailedPrecondition,
           "this restore was abandoned, or another one has taken its place"};
 }
+// Unlike the others, it comes after the writes. So it has the code that leaves the outcome open.
+inline Refusal LacksResponse(const absl::Status& why) {
+  return RefusalOf(absl::DeadlineExceededError(
+      "the request was applied, but has no response: " +
+      std::string(why.message())));
+}
 inline Refusal NoRestore() {
   return {kFailedPrecondition, "no restore is in progress"};
 }

@@ -19,6 +19,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/etcd/answer.h"
+#include "core/fields.h"
 #include "core/store/auth_table.h"
 #include "core/store/lineage.h"
 
@@ -80,10 +81,13 @@ struct Put {
   bool prev_kv = false;
   bool ignore_value = false;
   bool ignore_lease = false;
+  const char* origin = nullptr;  // Of `value`, in the bytes that were decoded.
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(key, value, lease, prev_kv, ignore_value, ignore_lease);
+    archive(key);
+    FieldWithOrigin(archive, value, origin);
+    archive(lease, prev_kv, ignore_value, ignore_lease);
   }
 };
 
@@ -204,10 +208,13 @@ struct Restore {
     int64_t lease = 0;
     Revision create_revision = 0;  // 0: it is created now.
     uint64_t version = 1;
+    const char* origin = nullptr;  // As in Put.
 
     template <typename Archive>
     void Fields(Archive& archive) {
-      archive(key, value, lease, create_revision, version);
+      archive(key);
+      FieldWithOrigin(archive, value, origin);
+      archive(lease, create_revision, version);
     }
   };
   // The store is at this one or a later one from now on. 0: it stays where it is.

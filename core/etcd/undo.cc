@@ -25,7 +25,7 @@ constexpr size_t kUndoKeyCost = 256;
 constexpr size_t kUndoVisitCost = 16;
 
 // What an undo restores of a key. Not set: the key does not exist.
-using KeyContent = std::optional<std::pair<absl::string_view, int64_t>>;
+using KeyContent = std::optional<std::pair<ValueView, int64_t>>;
 
 KeyContent ContentBefore(const KeyHistory::Change& change) {
   if (!change.before.has_value()) return std::nullopt;
@@ -42,9 +42,18 @@ size_t ValueBytes(const KeyContent& content) {
   return content.has_value() ? content->first.size() : 0;
 }
 
+// A value that cannot be read counts as different.
+bool AreSame(const KeyContent& a, const KeyContent& b, ValueReader& reader) {
+  if (!a.has_value() || !b.has_value() ||
+      a->first.is_stored() == b->first.is_stored())
+    return a == b;
+  return a->second == b->second && ValueBytes(a) == ValueBytes(b) &&
+         reader.Read(a->first) == reader.Read(b->first);
+}
+
 // An absent key has mod_revision 0.
 Txn CompareAndSwap(const std::string& key, const EntryPtr& current,
-                   const KeyContent& wanted) {
+                   const KeyContent& wanted, ValueReader& reader) {
   const Revision modified =
       current == nullptr ? 0 : LineageOf(*current).mod_revision;
   Txn txn{.compares = {{.keys = {key},
@@ -52,7 +61,7 @@ Txn CompareAndSwap(const std::string& key, const EntryPtr& current,
                         .number = static_cast<int64_t>(modified)}}};
   if (wanted.has_value()) {
     txn.success.push_back({Put{.key = key,
-                               .value = std::string(wanted->first),
+                               .value = reader.Read(wanted->first),
                                .lease = wanted->second}});
   } else {
     txn.success.push_back({DeleteRange{.keys = {key}}});
@@ -66,6 +75,7 @@ class UndoPlanner {
   UndoPlanner(const Undo& undo, const User* user, const Store& store)
       : undo_(undo), user_(user), store_(store) {}
 
+  const absl::Status& read_status() const { return reader_.status(); }
   size_t work() const { return work_; }
   const UndoBytes& added() const { return added_; }
 
@@ -82,22 +92,23 @@ class UndoPlanner {
         after_from == nullptr ? current : ContentBefore(*after_from);
     work_ +=
         std::max({ValueBytes(wanted), ValueBytes(current), ValueBytes(base)});
-    if (base == wanted) return std::nullopt;
+    if (AreSame(base, wanted, reader_)) return std::nullopt;
 
     UndoStep step{.key = key,
                   .action = !wanted.has_value() ? UndoStep::Action::kDelete
                             : base.has_value()  ? UndoStep::Action::kRestore
                                                 : UndoStep::Action::kRecreate};
     if (after_from != nullptr) {
-      step.state = current == wanted ? UndoStep::State::kAlreadyDone
-                                     : UndoStep::State::kConflict;
+      step.state = AreSame(current, wanted, reader_)
+                       ? UndoStep::State::kAlreadyDone
+                       : UndoStep::State::kConflict;
     } else if (wanted.has_value()) {
       const bool expires = entry != nullptr && entry->expires_at != kNoExpiry;
       step.state =
           expires ? UndoStep::State::kHasExpiry : CheckLease(wanted->second);
     }
     if (step.state == UndoStep::State::kPending) {
-      step.txn = CompareAndSwap(key, entry, wanted);
+      step.txn = CompareAndSwap(key, entry, wanted, reader_);
       added_ += BytesAdded(key, current, wanted);
     }
     return step;
@@ -118,7 +129,11 @@ class UndoPlanner {
     const std::string* const of_prefix = store_.usage().PayerOf(undo_.prefix);
     const bool is_charged =
         payer != nullptr && of_prefix != nullptr && *payer == *of_prefix;
-    return {.memory = change + cost(wanted),
+    constexpr size_t kHandleBytes = sizeof(Value::Shared);
+    const size_t on_disk = wanted.has_value() && wanted->first.is_stored()
+                               ? ValueBytes(wanted) - kHandleBytes
+                               : 0;
+    return {.memory = change + cost(wanted) - static_cast<int64_t>(on_disk),
             .history = change + static_cast<int64_t>(ValueBytes(current)),
             .quota = is_charged ? cost(wanted) - cost(current) : 0};
   }
@@ -156,6 +171,7 @@ class UndoPlanner {
   const Undo& undo_;
   const User* const user_;
   const Store& store_;
+  ValueReader reader_;
   size_t work_ = 0;
   UndoBytes added_;
 };
@@ -181,6 +197,8 @@ UndoPage PlanUndo(const Undo& undo, const std::string& start, const User* user,
       page.steps.push_back(*std::move(step));
   }
   page.added = planner.added();
+  page.status = planner.read_status();
+  if (!page.status.ok()) page.steps.clear();
   return page;
 }
 
@@ -195,8 +213,10 @@ UndoStep::State StateAfter(const Answer& answer, const std::string& key,
   const KeyHistory& history = *store.history();
   const KeyHistory::Change* const first =
       undo.to < history.intact() ? nullptr : history.FirstAfter(key, undo.to);
+  ValueReader reader;
   return first != nullptr &&
-                 ContentBefore(*first) == ContentOf(store.entries().Find(key))
+                 AreSame(ContentBefore(*first),
+                         ContentOf(store.entries().Find(key)), reader)
              ? UndoStep::State::kAlreadyDone
              : UndoStep::State::kConflict;
 }

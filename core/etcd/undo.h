@@ -67,6 +67,7 @@ struct UndoPage {
   std::vector<UndoStep> steps;      // In key order. There may be none.
   std::optional<std::string> next;  // Where the next page starts, if any.
   UndoBytes added;                  // By the pending steps.
+  absl::Status status;              // Not OK: a value cannot be read.
 };
 
 // With one more value of the largest size, the writes of a page still fit into a log entry.

@@ -1,11 +1,13 @@
 #include "core/log/log_reader.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/log/crc32c.h"
+#include "core/log/index_record.h"
 #include "core/log/record_codec.h"
 
 namespace distdb {
@@ -102,6 +104,32 @@ size_t SizeWithoutZeros(absl::string_view bytes) {
   return last == absl::string_view::npos ? 0 : last + 1;
 }
 
+// Appends the record of a frame that holds, unless it is only copies of values.
+absl::Status AddRecord(absl::string_view body, uint64_t position,
+                       LogContents& log) {
+  const Token token(log.records.size() + 1);
+  absl::StatusOr<Record> record = DecodeRecord(body, token, log.source);
+  if (!record.ok() || record->kind == RecordKind::kCopies)
+    return record.status();
+  if (record->kind == RecordKind::kIndex) {
+    const size_t size = record->payload.size();
+    const auto index = IndexPayload::Parse(body.substr(body.size() - size));
+    if (!index.has_value())
+      return absl::DataLossError("malformed INDEX record");
+    for (size_t i = 0; i < index->count(); ++i) {
+      const auto after = log.named_by.upper_bound(index->PositionOf(i));
+      if (after != log.named_by.begin()) std::prev(after)->second = token;
+    }
+    record->kind = RecordKind::kSnapshotEntries;
+    record->payload = record->payload.Prefix(size - index->trailing_bytes());
+    log.indexes.push_back(token);
+  }
+  log.records.push_back(*std::move(record));
+  log.positions.push_back(position);
+  log.sizes.push_back(static_cast<uint32_t>(kFrameHeaderBytes + body.size()));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status ReadSegment(absl::string_view bytes, const SegmentHeader* next,
@@ -131,13 +159,8 @@ absl::Status ReadSegment(absl::string_view bytes, const SegmentHeader* next,
       if (at < used) problem = frame.problem;
       break;
     }
-    absl::StatusOr<Record> record =
-        DecodeRecord(frame.body, Token(log.records.size() + 1), log.source);
-    if (!record.ok()) {
-      return Damage(kSegmentHeaderBytes + at, record.status().message());
-    }
-    log.records.push_back(*std::move(record));
-    log.positions.push_back(header->begin + at);
+    const absl::Status added = AddRecord(frame.body, header->begin + at, log);
+    if (!added.ok()) return Damage(kSegmentHeaderBytes + at, added.message());
     log.chain = frame.header.seal;
     at = frame.next;
   }
@@ -191,10 +214,8 @@ absl::Status SegmentCheck::Take(absl::string_view bytes) {
     offset_ = kSegmentHeaderBytes;
   }
   frame_bytes_ = 0;
-  while (!bytes.empty()) {
-    const uint64_t position =
-        segment_.header.begin + (offset_ - kSegmentHeaderBytes);
-    const Frame frame = ReadFrame(log_crc_, chain_, position, 0, bytes);
+  while (!bytes.empty() && !is_done()) {
+    const Frame frame = ReadFrame(log_crc_, chain_, position(), 0, bytes);
     const bool is_whole =
         bytes.size() >= kFrameHeaderBytes && frame.next <= bytes.size();
     if (!is_whole && !is_end) {

@@ -30,6 +30,7 @@
 #define DISTDB_CORE_LOG_LOG_READER_H_
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -51,6 +52,12 @@ struct LogContents {
   std::vector<Record> records;
   // Of each record's frame.
   std::vector<uint64_t> positions;
+  std::vector<uint32_t> sizes;
+  // The records that were INDEX records. They lack their values, which SegmentedLog::Load gives.
+  std::vector<Token> indexes;
+  // By where segments begin, as far as the caller lists them: the last of those records that
+  // names a value there.
+  std::map<uint64_t, Token> named_by;
   // Behind the last frame that holds, and that frame's seal.
   uint64_t end = 0;
   uint32_t chain = 0;
@@ -76,6 +83,8 @@ absl::Status ReadSegment(absl::string_view bytes, const SegmentHeader* next,
 struct SyncedSegment {
   SegmentHeader header;
   uint64_t end = 0;  // The position behind its last frame.
+  // Frames from this position on are of no use, and `end` may lie beyond the last one.
+  uint64_t needed = UINT64_MAX;
 
   // So much of its file that is.
   uint64_t FileBytes() const {
@@ -96,7 +105,10 @@ class SegmentCheck {
  public:
   explicit SegmentCheck(const SyncedSegment& segment);
 
-  bool is_done() const { return offset_ == segment_.FileBytes(); }
+  bool is_done() const {
+    return offset_ == segment_.FileBytes() ||
+           (offset_ > 0 && position() >= segment_.needed);
+  }
   uint64_t offset() const { return offset_; }
   // Never more than is left.
   uint64_t wanted() const;
@@ -106,6 +118,10 @@ class SegmentCheck {
   absl::Status Take(absl::string_view bytes);
 
  private:
+  uint64_t position() const {
+    return segment_.header.begin + (offset_ - kSegmentHeaderBytes);
+  }
+
   SyncedSegment segment_;
   uint32_t log_crc_;
   uint32_t chain_;

@@ -173,19 +173,40 @@ absl::Status OpenMark(Directory& directory, const LogIdentity& identity,
   return ours.ok() ? RenewMark(directory, *bytes, log) : ours;
 }
 
+// A retired segment whose header is corrupted is left alone, and its values count as missing.
+absl::Status AddRetired(const Directory& directory, uint64_t number,
+                        RecoveredLog& log) {
+  const absl::StatusOr<std::unique_ptr<File>> file =
+      directory.Open(SegmentName(number));
+  if (!file.ok()) return file.status();
+  const absl::StatusOr<uint64_t> size = (*file)->Size();
+  if (!size.ok()) return size.status();
+  const absl::StatusOr<std::string> bytes =
+      (*file)->Read(0, kSegmentHeaderBytes);
+  if (!bytes.ok()) return bytes.status();
+  const absl::StatusOr<SegmentHeader> header = DecodeSegmentHeader(*bytes);
+  if (header.ok() && header->number == number &&
+      header->identity == log.mark.identity)
+    log.retired.push_back(
+        {*header, header->begin + *size - kSegmentHeaderBytes});
+  return absl::OkStatus();
+}
+
 // Leaves the segments that the mark counts in: one after the other, and at
 // least one.
 absl::Status SettleSegments(Directory& directory, const LogIdentity& identity,
-                            uint64_t segment_bytes, const RecoveredLog& log,
+                            uint64_t segment_bytes, RecoveredLog& log,
                             std::vector<uint64_t>& segments) {
   const SyncMark& mark = log.mark;
   while (!segments.empty() && segments.front() < mark.first) {
-    // The mark on disk may be an earlier one, which counts them in.
-    if (!log.mark_lags) {
-      absl::Status removed =
-          RemoveUnneeded(directory, SegmentName(segments.front()));
-      if (!removed.ok()) return removed;
+    absl::Status status;
+    if (mark.has_values) {
+      status = AddRetired(directory, segments.front(), log);
+    } else if (!log.mark_lags) {
+      // Else the mark on disk may be an earlier one, which counts them in.
+      status = RemoveUnneeded(directory, SegmentName(segments.front()));
     }
+    if (!status.ok()) return status;
     segments.erase(segments.begin());
   }
   if (segments.empty() && mark.first == 1 && mark.synced == 0) {
@@ -232,6 +253,10 @@ absl::Status ReadHeader(const Directory& directory, const LogIdentity& identity,
 absl::Status ReadFrames(const Directory& directory, PayloadSource* source,
                         RecoveredLog& log, std::string& end) {
   log.contents.source = source;
+  for (const SyncedSegment& each : log.retired)
+    log.contents.named_by[each.header.begin];
+  for (const SegmentHeader& each : log.segments)
+    log.contents.named_by[each.begin];
   for (size_t i = 0; i < log.segments.size(); ++i) {
     const std::string name = SegmentName(log.segments[i].number);
     absl::StatusOr<std::unique_ptr<File>> file = directory.Open(name);
@@ -323,6 +348,12 @@ absl::Status SyncAll(Directory& directory, uint64_t segment_bytes,
 }
 
 }  // namespace
+
+absl::Status WithRemedy(const absl::Status& status) {
+  if (!absl::IsDataLoss(status) && !absl::IsNotFound(status)) return status;
+  return absl::DataLossError(
+      absl::StrCat(status.message(), "; ", kCorruptedLogRemedy));
+}
 
 std::string SegmentName(uint64_t number) {
   return absl::StrFormat("%s%010d", kSegmentPrefix, number);

@@ -39,6 +39,9 @@ inline constexpr char kCorruptedLogRemedy[] =
     "keep the rest, and start the node: it counts as faulty until it has "
     "caught up. Do not restore an older copy of the log";
 
+// Adds that to the error of a read, if it shows corruption.
+absl::Status WithRemedy(const absl::Status& status);
+
 std::string SegmentName(uint64_t number);
 
 // So large is the file of a segment whose header and frames take `used` bytes.
@@ -46,7 +49,9 @@ uint64_t SegmentFileBytes(uint64_t segment_bytes, uint64_t used);
 
 struct RecoveredLog {
   LogContents contents;
-  // Of all segments, in order; at least one.
+  // Those that are kept only for their values, in order. `end` is an upper bound.
+  std::vector<SyncedSegment> retired;
+  // Of all other segments, in order; at least one.
   std::vector<SegmentHeader> segments;
   // Of the last one.
   std::unique_ptr<File> file;

@@ -19,7 +19,7 @@ Record Make(RecordKind kind, Payload payload) {
       kind == RecordKind::kSnapshotBegin ||
       kind == RecordKind::kSnapshotEntries ||
       kind == RecordKind::kSnapshotEnd || kind == RecordKind::kCollected ||
-      kind == RecordKind::kNote || kind == RecordKind::kMembers;
+      kind == RecordKind::kNote || kind >= RecordKind::kMembers;
   if (kind != RecordKind::kApplied && !is_mark) {
     for (size_t i = 0; i < record.digest.bytes.size(); ++i) {
       record.digest.bytes[i] = static_cast<uint8_t>(0xE0 + i);

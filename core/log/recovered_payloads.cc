@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "core/check.h"
 #include "core/log/log_recovery.h"
 #include "core/types.h"
@@ -14,10 +13,7 @@ namespace distdb {
 Payload RecoveredPayloads::Read(uint64_t token) {
   absl::StatusOr<Record> record = log_->Load(Token(token));
   if (record.ok()) return std::move(record->payload);
-  absl::Status why = record.status();
-  if (absl::IsDataLoss(why) || absl::IsNotFound(why))
-    why = absl::DataLossError(
-        absl::StrCat(why.message(), "; ", kCorruptedLogRemedy));
+  const absl::Status why = WithRemedy(record.status());
   if (exit_ != nullptr) exit_(why);
   DISTDB_CHECK(exit_ == nullptr, "a node does not go on without a payload");
   status_.Update(why);

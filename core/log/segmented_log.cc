@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/check.h"
 #include "core/knob.h"
+#include "core/little_endian.h"
+#include "core/log/index_record.h"
 #include "core/log/log_recovery.h"
 
 namespace distdb {
@@ -20,6 +22,9 @@ constexpr uint64_t kBlockBytes = 4096;
 // Writes wait for the sync, and removing gigabytes can take seconds. A sync
 // begins at most one segment, so this keeps up.
 constexpr size_t kRemovalsPerSync = 4;
+// Cleaning copies this much with each write, and as much as the write brings, up to a limit.
+constexpr size_t kCopiedBytesMin = 512 * 1024;
+constexpr size_t kCopiedBytesMax = 8 * 1024 * 1024;
 
 }  // namespace
 
@@ -30,19 +35,26 @@ absl::StatusOr<SegmentedLog::Opened> SegmentedLog::Open(
       RecoverLog(*directory, identity, segment_bytes, source);
   if (!recovered.ok()) return recovered.status();
   Opened opened;
-  opened.records = std::move(recovered->contents.records);
   opened.torn_bytes = recovered->contents.torn_bytes;
   opened.torn_file = absl::StrCat(
       directory->path(), "/", SegmentName(recovered->contents.segment.number));
-  opened.log.reset(new SegmentedLog(std::move(directory), *std::move(recovered),
-                                    segment_bytes));
+  opened.log.reset(
+      new SegmentedLog(std::move(directory), *recovered, segment_bytes));
+  opened.records = std::move(recovered->contents.records);
+  for (const Token token : recovered->contents.indexes) {
+    Record& run = opened.records[token.value() - 1];
+    if (run.payload.is_on_disk()) continue;
+    absl::StatusOr<Record> loaded = opened.log->Load(token);
+    if (!loaded.ok()) return loaded.status();
+    run = *std::move(loaded);
+  }
   absl::Status status = opened.log->reserve_.Open();
   if (!status.ok()) return status;
   return opened;
 }
 
 SegmentedLog::SegmentedLog(std::unique_ptr<Directory> directory,
-                           RecoveredLog recovered, uint64_t segment_bytes)
+                           RecoveredLog& recovered, uint64_t segment_bytes)
     : directory_(std::move(directory)),
       identity_(recovered.contents.segment.identity),
       segment_bytes_(segment_bytes),
@@ -56,18 +68,142 @@ SegmentedLog::SegmentedLog(std::unique_ptr<Directory> directory,
       first_needed_(recovered.mark.first),
       written_frames_(recovered.contents.positions.size()),
       written_(identity_, recovered.contents.end, recovered.contents.chain),
-      synced_(recovered.contents.end) {
+      synced_(recovered.contents.end),
+      has_values_(recovered.mark.has_values ||
+                  !recovered.contents.indexes.empty()) {
+  const LogContents& contents = recovered.contents;
   segments_.assign(recovered.segments.begin(), recovered.segments.end());
-  for (const uint64_t position : recovered.contents.positions) {
-    frames_.push_back({Token(frames_.size() + 1), position});
+  for (size_t i = 0; i < contents.records.size(); ++i) {
+    frames_.push_back(
+        {Token(i + 1), contents.positions[i], contents.sizes[i],
+         static_cast<uint32_t>(contents.records[i].payload.size())});
+  }
+  files_.SetLast(segments_.back().number, file_.get());
+  const std::vector<SyncedSegment>& retired = recovered.retired;
+  for (const SyncedSegment& each : retired)
+    values_.Add(each.header, contents.named_by.at(each.header.begin));
+  for (const SegmentHeader& each : segments_)
+    values_.Add(each, contents.named_by.at(each.begin));
+  for (size_t i = 0; i < retired.size(); ++i) {
+    const uint64_t number = retired[i].header.number;
+    const SegmentHeader& next =
+        i + 1 < retired.size() ? retired[i + 1].header : segments_.front();
+    if (values_.Retire(number, std::min(retired[i].end, next.begin)))
+      emptied_.push_back(SegmentName(number));
   }
 }
 
 void SegmentedLog::Add(const Record& record) {
   DISTDB_CHECK(record.token > last(), "records come in order of their tokens");
-  frames_.push_back({record.token, end()});
-  LogWriter::AppendUnsealed(record, pending_);
+  if (record.payload.values().empty()) return AddFrame(record);
+  AddFrame(AsIndex(record));
 }
+
+void SegmentedLog::AddFrame(const Record& record) {
+  const uint64_t position = end();
+  LogWriter::AppendUnsealed(record, pending_);
+  frames_.push_back({record.token, position,
+                     static_cast<uint32_t>(end() - position),
+                     static_cast<uint32_t>(record.payload.size())});
+}
+
+// --- Stored values ---
+
+uint64_t SegmentedLog::AddCopies(std::string bytes) {
+  const size_t size = bytes.size();
+  LogWriter::AppendUnsealed(
+      {.kind = RecordKind::kCopies, .payload = Payload(std::move(bytes))},
+      pending_);
+  return end() - size;
+}
+
+Record SegmentedLog::AsIndex(const Record& run) {
+  DISTDB_CHECK(run.kind == RecordKind::kSnapshotEntries,
+               "only runs name values");
+  has_values_ = true;
+  std::string payload(run.payload.bytes());
+  for (const Value& value : run.payload.values()) {
+    const uint64_t position = values_.Holds(value)
+                                  ? value.shared()->position
+                                  : AddCopies(std::string(ValueView(value)));
+    // The segment of a copy may be yet to begin.
+    if (values_.Holds(value))
+      values_.NoteNamed(position, run.token);
+    else
+      names_pending_ = run.token;
+    AppendLocation(position, value, payload);
+  }
+  AppendU32(payload, static_cast<uint32_t>(run.payload.values().size()));
+  return {run.token, RecordKind::kIndex, run.instance, run.digest,
+          Payload(std::move(payload))};
+}
+
+Record SegmentedLog::AsRun(Record index) {
+  const absl::string_view bytes = index.payload.bytes();
+  const std::optional<IndexPayload> parsed = IndexPayload::Parse(bytes);
+  DISTDB_CHECK(parsed.has_value(),
+               "it was written here, or has been recovered");
+  std::vector<Value> values;
+  values.reserve(parsed->count());
+  for (size_t i = 0; i < parsed->count(); ++i)
+    values_.Place(values.emplace_back(parsed->Unplaced(i)),
+                  parsed->PositionOf(i));
+  index.kind = RecordKind::kSnapshotEntries;
+  index.payload = Payload(
+      std::string(bytes.substr(0, bytes.size() - parsed->trailing_bytes())),
+      std::move(values));
+  return index;
+}
+
+bool SegmentedLog::Place(const Value& value, Token record, size_t offset) {
+  const Frame* const frame = FindFrame(record);
+  if (frame == nullptr) return false;
+  const uint64_t end = frame->position + frame->size;
+  DISTDB_CHECK(end <= synced_ && offset + value.size() <= frame->payload_size,
+               "a value lies in a durable record");
+  has_values_ = true;
+  values_.Place(value, end - frame->payload_size + offset);
+  return true;
+}
+
+void SegmentedLog::Repair(const Value& value, absl::string_view bytes) {
+  // While the disk is full or hangs, these would pile up. The value is asked for again.
+  size_t waiting = 0;
+  for (const auto& [other, copy] : repairs_) waiting += copy.size();
+  if (waiting < kCopiedBytesMax) repairs_.emplace_back(value, bytes);
+}
+
+void SegmentedLog::Review(const ValueSegments::Policy& policy) {
+  policy_ = policy;
+  if (!has_values_) return;
+  for (const uint64_t number : values_.Review(policy))
+    emptied_.push_back(SegmentName(number));
+}
+
+void SegmentedLog::Clean() {
+  if (!WantsCleaning()) return;
+  std::string copies;
+  const auto add = [&](const Value& value, absl::string_view bytes) {
+    moves_.push_back({value, copies.size()});
+    copies.append(bytes.data(), bytes.size());
+  };
+  if (repairs_.empty()) {
+    const std::vector<Value> next = values_.NextToMove(
+        std::min(kCopiedBytesMin + pending_.size(), kCopiedBytesMax));
+    if (next.empty()) return Review(policy_);
+    std::string bytes;
+    for (const Value& value : next) {
+      if (value.Read(bytes)) add(value, bytes);
+    }
+  }
+  for (const auto& [value, bytes] : std::exchange(repairs_, {}))
+    add(value, bytes);
+  if (moves_.empty()) return;
+  const uint64_t position = AddCopies(std::move(copies));
+  for (Move& move : moves_) move.position += position;
+}
+
+// --- Writing ---
 
 uint64_t SegmentedLog::FileBytes() const {
   return kSegmentHeaderBytes + written_.position() - segments_.back().begin;
@@ -82,6 +218,9 @@ absl::Status SegmentedLog::Write(const Room& room) {
       room.give_up ? reserve_.MakeRoomFor(segment_bytes_, write) : write();
   is_short_of_room_ |= room.give_up || absl::IsResourceExhausted(status);
   if (status.ok()) {
+    if (names_pending_ != Token(0))
+      values_.NoteNamed(written_.position(),
+                        std::exchange(names_pending_, Token(0)));
     written_ = writer;
     written_frames_ = frames_.size();
     pending_.clear();
@@ -156,10 +295,14 @@ absl::Status SegmentedLog::WriteToNew(const Room& room) {
   draft_ = true;
   is_left_ = false;
   segments_.push_back(header);
+  files_.SetLast(header.number, file_.get());
+  values_.Add(header);
   return absl::OkStatus();
 }
 
-void SegmentedLog::Discard(Token before) {
+void SegmentedLog::Discard(Token before, Token snapshots_before) {
+  values_.DropRunsBefore(snapshots_before);
+  Review(policy_);
   const auto needed = std::lower_bound(
       frames_.begin(), frames_.end(), before,
       [](const Frame& frame, Token token) { return frame.token < token; });
@@ -172,11 +315,13 @@ void SegmentedLog::Discard(Token before) {
 
 void SegmentedLog::TakeDiscarded() {
   while (segments_.front().number < mark_.mark().first) {
-    unneeded_.push_back(SegmentName(segments_.front().number));
+    const uint64_t number = segments_.front().number;
     segments_.pop_front();
+    if (values_.Retire(number, segments_.front().begin))
+      unneeded_.push_back(SegmentName(number));
   }
-  // While it is open, its room stays taken.
-  if (loaded_ < segments_.front().number) loaded_file_.reset();
+  for (std::string& name : std::exchange(emptied_, {}))
+    unneeded_.push_back(std::move(name));
   while (!frames_.empty() &&
          frames_.front().position < segments_.front().begin) {
     frames_.pop_front();
@@ -193,8 +338,11 @@ absl::Status SegmentedLog::BeginSync(bool mark) {
   // A segment without a name is not there yet.
   const uint64_t first =
       std::min(first_needed_, segments_.back().number - (draft_ ? 1 : 0));
-  if (first > mark_.mark().first || (mark && mark_lags_)) {
-    absl::Status status = SetMark(std::max(first, mark_.mark().first), synced_);
+  // An emptied segment also waits for a mark: that vouches for the snapshot which does without it.
+  const bool makes_room = first > mark_.mark().first || !emptied_.empty();
+  if (makes_room || (mark && mark_lags_)) {
+    absl::Status status =
+        SetMark(std::max(first, mark_.mark().first), synced_, makes_room);
     if (!status.ok()) return status;
     TakeDiscarded();
   }
@@ -243,6 +391,10 @@ absl::Status SegmentedLog::EndSync() {
   }
   synced_ = work_.position;
   written_.MarkSynced(synced_);
+  if (!moves_.empty() && moves_.back().position < synced_) {
+    for (const Move& move : std::exchange(moves_, {}))
+      values_.Place(move.value, move.position);
+  }
   if (!work_.name.empty()) draft_ = false;
   if (mark_synced_) {
     mark_.MarkSynced();
@@ -258,15 +410,16 @@ absl::Status SegmentedLog::EndSync() {
   return SetMark(mark_.mark().first, synced_);
 }
 
-absl::Status SegmentedLog::SetMark(uint64_t first, uint64_t synced) {
+absl::Status SegmentedLog::SetMark(uint64_t first, uint64_t synced,
+                                   bool makes_room) {
   const auto write = [&] {
     SyncMarkWriter next = mark_;
-    const SyncMarkWriter::Update update = next.Write(first, synced);
+    const SyncMarkWriter::Update update =
+        next.Write(first, synced, has_values_);
     absl::Status status = mark_file_->Write(update.offset, update.bytes);
     if (status.ok()) mark_ = next;
     return status;
   };
-  const bool makes_room = first > mark_.mark().first;
   const absl::Status status =
       makes_room ? reserve_.MakeRoomFor(segment_bytes_, write) : write();
   mark_lags_ = absl::IsResourceExhausted(status);
@@ -275,7 +428,7 @@ absl::Status SegmentedLog::SetMark(uint64_t first, uint64_t synced) {
 
 bool SegmentedLog::HasUnsyncedMark() const {
   return mark_.HasUnsynced() || mark_lags_ || !unneeded_.empty() ||
-         first_needed_ > mark_.mark().first;
+         !emptied_.empty() || first_needed_ > mark_.mark().first;
 }
 
 absl::Status SegmentedLog::Close() {
@@ -287,48 +440,49 @@ absl::Status SegmentedLog::Close() {
   return absl::IsResourceExhausted(status) ? absl::OkStatus() : status;
 }
 
-absl::StatusOr<Record> SegmentedLog::Load(Token token) {
+const SegmentedLog::Frame* SegmentedLog::FindFrame(Token token) const {
   const auto end = frames_.begin() + static_cast<ptrdiff_t>(written_frames_);
   const auto found = std::lower_bound(
       frames_.begin(), end, token,
       [](const Frame& frame, Token wanted) { return frame.token < wanted; });
-  if (found == end || found->token != token) {
+  return found == end || found->token != token ? nullptr : &*found;
+}
+
+absl::StatusOr<Record> SegmentedLog::Load(Token token) {
+  const Frame* const found = FindFrame(token);
+  if (found == nullptr) {
     return absl::NotFoundError(
         absl::StrCat(path(), " has no record ", token.value()));
   }
   const uint64_t begin = found->position;
-  const uint64_t after =
-      found + 1 == end ? written_.position() : (found + 1)->position;
   const auto behind =
       std::upper_bound(segments_.begin(), segments_.end(), begin,
                        [](uint64_t position, const SegmentHeader& header) {
                          return position < header.begin;
                        });
   const SegmentHeader& segment = *(behind - 1);
-  const File* file = file_.get();
-  if (behind != segments_.end()) {
-    if (loaded_ != segment.number) {
-      absl::StatusOr<std::unique_ptr<File>> opened =
-          directory_->Open(SegmentName(segment.number));
-      if (!opened.ok()) return opened.status();
-      loaded_file_ = *std::move(opened);
-      loaded_ = segment.number;
-    }
-    file = loaded_file_.get();
-  }
   const uint64_t at = kSegmentHeaderBytes + begin - segment.begin;
-  const absl::StatusOr<std::string> frame = file->Read(at, after - begin);
+  const absl::StatusOr<std::string> frame =
+      files_.Read(segment.number, at, found->size);
   if (!frame.ok()) return frame.status();
-  const absl::StatusOr<Record> record =
-      DecodeFrame(identity_, *frame, begin, token);
-  if (record.ok()) return record;
-  return absl::Status(
-      record.status().code(),
-      absl::StrCat(path(), "/", SegmentName(segment.number), ", byte ", at,
-                   ": ", record.status().message()));
+  absl::StatusOr<Record> record = DecodeFrame(identity_, *frame, begin, token);
+  if (!record.ok()) {
+    return absl::Status(record.status().code(),
+                        absl::StrCat(files_.PathOf(segment.number), ", byte ",
+                                     at, ": ", record.status().message()));
+  }
+  if (record->kind == RecordKind::kIndex) return AsRun(*std::move(record));
+  return record;
+}
+
+bool SegmentedLog::HasFile(uint64_t number) const {
+  const std::string name = SegmentName(number);
+  return values_.Has(number) || std::ranges::count(unneeded_, name) > 0 ||
+         std::ranges::count(emptied_, name) > 0;
 }
 
 std::optional<SyncedSegment> SegmentedLog::FindSynced(uint64_t number) const {
+  if (const auto retired = values_.FindRetired(number)) return retired;
   const uint64_t first = segments_.front().number;
   const size_t index = number > first ? number - first : 0;
   const size_t named = segments_.size() - (draft_ ? 1 : 0);
@@ -341,6 +495,10 @@ std::optional<SyncedSegment> SegmentedLog::FindSynced(uint64_t number) const {
 void SegmentedLog::DropPending() {
   while (frames_.size() > written_frames_) frames_.pop_back();
   pending_.clear();
+  names_pending_ = Token(0);
+  if (moves_.empty() || moves_.back().position < written_.position()) return;
+  moves_.clear();
+  values_.StopCleaning();
 }
 
 }  // namespace distdb

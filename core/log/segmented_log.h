@@ -17,6 +17,9 @@
 // reserve (log_reserve.h); that is given up for a snapshot which is to make
 // room on a full disk, and some of it where the folder has no room for a name.
 //
+// It also holds the store's long values, which stay in the records that brought them. Their
+// segments outlive Discard, until Clean has copied what is left in them (value_segments.h).
+//
 // One sync at a time. After an error of any of these, but for a Write that is
 // ResourceExhausted, the process must end: the kernel may have dropped what it
 // was given, and a second call would lie.
@@ -38,6 +41,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -47,7 +51,9 @@
 #include "core/log/log_reader.h"
 #include "core/log/log_reserve.h"
 #include "core/log/log_writer.h"
+#include "core/log/segment_files.h"
 #include "core/log/sync_mark.h"
+#include "core/log/value_segments.h"
 #include "core/payload.h"
 #include "core/record.h"
 #include "core/types.h"
@@ -56,7 +62,7 @@ namespace distdb {
 
 struct RecoveredLog;
 
-class SegmentedLog {
+class SegmentedLog final : public ValueLog {
  public:
   // A log, opened, and what it held.
   struct Opened;
@@ -87,7 +93,28 @@ class SegmentedLog {
 
   // Records with lower tokens are not needed any more. Whole segments of them
   // go with the next syncs: a few with each, or all at once if the disk is full.
-  void Discard(Token before);
+  // Nor are the values needed that runs before `snapshots_before` name.
+  void Discard(Token before, Token snapshots_before = Token(0));
+
+  // Looks for segments to remove, or to clean. To be called about once a second.
+  void Review(const ValueSegments::Policy& policy);
+  // Whether Clean may add something.
+  bool WantsCleaning() const {
+    return moves_.empty() && (values_.IsCleaning() || !repairs_.empty());
+  }
+  // Adds copies of some values to the next Write. Their handles move once that is synced.
+  void Clean();
+  const ValueSegments& values() const { return values_; }
+  ValueSegments& values() { return values_; }
+  void SetOpenFilesMax(size_t count) { files_.SetOpenMax(count); }
+
+  // See core/value.h.
+  bool Place(const Value& value, Token record, size_t offset) override;
+  bool HasDamaged() const override { return values_.damaged() > 0; }
+  std::vector<Value> Damaged(size_t count_max) override {
+    return values_.Damaged(count_max);
+  }
+  void Repair(const Value& value, absl::string_view bytes) override;
 
   // What the sync covers; with `mark` the mark, too. Requires that none is
   // under way.
@@ -116,26 +143,30 @@ class SegmentedLog {
   void Leave(uint64_t number) {
     if (number == segments_.back().number) is_left_ = true;
   }
-  // Whether something in that segment is needed, as far as Discard was told.
+  // Whether a record in that segment is needed, as far as Discard was told.
   bool IsNeeded(uint64_t number) const { return number >= first_needed_; }
-  // Whether its file may still be there, and a start may have to read it.
-  bool HasFile(uint64_t number) const {
-    return number + unneeded_.size() >= segments_.front().number;
-  }
+  // Whether its file may still be there.
+  bool HasFile(uint64_t number) const;
 
   // Whether there is something to write.
   bool has_pending() const { return !pending_.empty(); }
-  // The first record that was added since the last Write.
-  // Requires has_pending().
-  Token first_pending() const { return frames_[written_frames_].token; }
+  // The first record that was added since the last Write; 0: there is none.
+  Token first_pending() const {
+    return written_frames_ < frames_.size() ? frames_[written_frames_].token
+                                            : Token(0);
+  }
   // The last record in the log or added; 0: none.
   Token last() const {
     return frames_.empty() ? Token(0) : frames_.back().token;
   }
   // Of the frames in the files.
   uint64_t bytes() const {
-    return written_.position() - segments_.front().begin;
+    return written_.position() - segments_.front().begin +
+           values_.usage().retired_bytes;
   }
+  // All that was ever written.
+  uint64_t position() const { return written_.position(); }
+  uint64_t segment_bytes() const { return segment_bytes_; }
   size_t segments() const { return segments_.size(); }
   uint64_t reserve_bytes() const { return reserve_.bytes(); }
   const std::string& path() const { return directory_->path(); }
@@ -144,6 +175,12 @@ class SegmentedLog {
   // Where a record's frame begins.
   struct Frame {
     Token token;
+    uint64_t position;
+    uint32_t size;
+    uint32_t payload_size;  // The payload ends the frame.
+  };
+  struct Move {
+    Value value;
     uint64_t position;
   };
   // Behind the pending frames.
@@ -156,8 +193,16 @@ class SegmentedLog {
     bool removes_all = false;
   };
 
-  SegmentedLog(std::unique_ptr<Directory> directory, RecoveredLog recovered,
+  SegmentedLog(std::unique_ptr<Directory> directory, RecoveredLog& recovered,
                uint64_t segment_bytes);
+
+  // Of a record that is written; else null.
+  const Frame* FindFrame(Token token) const;
+  void AddFrame(const Record& record);
+  // Returns the position of `bytes`.
+  uint64_t AddCopies(std::string bytes);
+  Record AsIndex(const Record& run);
+  Record AsRun(Record index);
 
   // Of the last segment's file, what is written.
   uint64_t FileBytes() const;
@@ -173,7 +218,8 @@ class SegmentedLog {
   // Of the reserve, when a snapshot of that size may come.
   uint64_t ReserveFor(uint64_t snapshot_bytes) const;
   // OK, too, where there is no room for it: then it lags.
-  absl::Status SetMark(uint64_t first, uint64_t synced);
+  absl::Status SetMark(uint64_t first, uint64_t synced,
+                       bool makes_room = false);
   // Forgets what was added and not written.
   void DropPending();
   // Moves what the mark no longer counts in from the lists to unneeded_.
@@ -211,9 +257,17 @@ class SegmentedLog {
   uint64_t synced_;
   SyncWork work_;
 
-  // The older segment that was read from last.
-  uint64_t loaded_ = 0;
-  std::unique_ptr<File> loaded_file_;
+  SegmentFiles files_{directory_.get()};
+  ValueSegments values_{&files_, segment_bytes_};
+  bool has_values_;
+  Token
+      names_pending_;  // The last run that names a copy which is not written yet.
+  ValueSegments::Policy policy_;
+  // Files that join unneeded_ when no sync is running.
+  std::vector<std::string> emptied_;
+  std::vector<std::pair<Value, std::string>> repairs_;
+  std::vector<Move>
+      moves_;  // Their copies are one frame, which is not durable yet.
 };
 
 struct SegmentedLog::Opened {

@@ -13,12 +13,15 @@ namespace {
 
 constexpr absl::string_view kMagic = "distdbmk";
 constexpr size_t kSlotBytes = kLogPreambleBytes + 3 * 8 + 4;
+constexpr uint32_t kFormatWithValues = 3;
 constexpr size_t kSlots = 2;
 constexpr size_t kSlotDistance = 4096;
 
 std::string EncodeSlot(const SyncMark& mark) {
   std::string bytes;
   AppendPreamble(kMagic, mark.identity, bytes);
+  if (mark.has_values)
+    StoreLittleEndian(kFormatWithValues, &bytes[kMagic.size()]);
   AppendU64(bytes, mark.version);
   AppendU64(bytes, mark.first);
   AppendU64(bytes, mark.synced);
@@ -53,11 +56,16 @@ absl::StatusOr<SyncMark> DecodeSyncMark(absl::string_view bytes) {
     const absl::string_view slot_bytes =
         bytes.substr(slot * kSlotDistance, kSlotBytes);
     if (!Holds(slot_bytes)) continue;
+    std::string preamble(slot_bytes.substr(0, kLogPreambleBytes));
+    char* const format = &preamble[kMagic.size()];
+    const bool has_values =
+        LoadLittleEndian<uint32_t>(format) == kFormatWithValues;
+    if (has_values) StoreLittleEndian(kLogFormat, format);
     const absl::StatusOr<LogIdentity> identity =
-        DecodePreamble(kMagic, slot_bytes);
+        DecodePreamble(kMagic, preamble);
     if (!identity.ok()) return identity.status();
     ByteReader reader(slot_bytes.substr(kLogPreambleBytes));
-    SyncMark mark{.identity = *identity};
+    SyncMark mark{.identity = *identity, .has_values = has_values};
     mark.version = reader.ReadU64();
     mark.first = reader.ReadU64();
     mark.synced = reader.ReadU64();
@@ -70,12 +78,14 @@ absl::StatusOr<SyncMark> DecodeSyncMark(absl::string_view bytes) {
       "slots");
 }
 
-SyncMarkWriter::Update SyncMarkWriter::Write(uint64_t first, uint64_t synced) {
+SyncMarkWriter::Update SyncMarkWriter::Write(uint64_t first, uint64_t synced,
+                                             bool has_values) {
   DISTDB_CHECK(first >= mark_.first && synced >= mark_.synced,
                "what a mark says stays true");
   ++mark_.version;
   mark_.first = first;
   mark_.synced = synced;
+  mark_.has_values |= has_values;
   mark_.slot = 1 - durable_.slot;
   return {mark_.slot * kSlotDistance, EncodeSlot(mark_)};
 }

@@ -7,9 +7,9 @@
 //   slot    = magic format cluster node epoch version first synced crc
 //                                                                   56 bytes
 //   magic   = "distdbmk"                                             8 bytes
-//   format … epoch       as in log_format.h
+//   format … epoch       as in log_format.h, but for format 3: see has_values
 //   version = 8 bytes    the slot with the larger one counts
-//   first   = 8 bytes    segments of lower numbers are no part of the log
+//   first   = 8 bytes    recovery reads no segment of a lower number
 //   synced  = 8 bytes    up to which position the log was on disk
 //   crc     = 4 bytes    of the 52 bytes before
 //
@@ -37,6 +37,9 @@ struct SyncMark {
   uint64_t version = 0;
   uint64_t first = 1;
   uint64_t synced = 0;
+  // Segments before the first may hold stored values. An earlier release would remove them, so
+  // the mark then has a format that it refuses.
+  bool has_values = false;
   size_t slot = 0;  // Which of the two it stands in.
 };
 
@@ -59,7 +62,7 @@ class SyncMarkWriter {
     std::string bytes;
   };
   // Requires that neither number is less than before.
-  Update Write(uint64_t first, uint64_t synced);
+  Update Write(uint64_t first, uint64_t synced, bool has_values = false);
 
   // What was written last, whether or not it is on disk.
   const SyncMark& mark() const { return mark_; }

@@ -79,6 +79,13 @@ bool CheckpointStore::Serve(NodeId to, const Get& get, Time now,
   return true;
 }
 
+Token CheckpointStore::RecordOfRun(Index index, uint64_t run, Time now) {
+  const auto found = std::ranges::find(all_, index, &Checkpoint::index);
+  if (found == all_.end() || run >= found->runs.size()) return Token(0);
+  if (found->served_at.has_value()) found->served_at = now;
+  return found->runs[run];
+}
+
 std::optional<CheckpointStore::Served> CheckpointStore::Take(Token record) {
   unread_.erase(record);
   const auto wanted = wanted_.extract(record);

@@ -71,6 +71,8 @@ class CheckpointStore {
 
   // Has the pieces read back. False: there are none of that state.
   bool Serve(NodeId to, const Get& get, Time now, Effects& effects);
+  // For a peer that fetches the values of that piece. 0: there is none.
+  Token RecordOfRun(Index index, uint64_t run, Time now);
   // For whom this record was read, and what it is; not set: for nobody.
   struct Served {
     NodeSet to;

@@ -157,6 +157,7 @@ void Checkpoints::AppendEntries(Payload entries, bool last, Effects& effects) {
 
 void Checkpoints::WriteDownload(Effects& effects) {
   transfer_.CancelIfObsolete();
+  transfer_.PollValues(effects);
   if (!transfer_.IsVerified()) return;
   const StateTransfer::Download& download = transfer_.download();
   if (!transfer_.IsWriting()) {
@@ -273,7 +274,8 @@ void Checkpoints::HandleGet(NodeId from, const Get& get, Effects& effects) {
 void Checkpoints::HandleLoaded(const Record& record, Effects& effects) {
   if (const auto served = store_.Take(record.token)) {
     effects.send.push_back(
-        {served->to, node_.MessageOf(served->piece, record.payload)});
+        {served->to,
+         node_.MessageOf(served->piece, record.payload.WithoutValues())});
   }
 }
 
@@ -331,8 +333,9 @@ void Checkpoints::CompactLog() {
 
 void Checkpoints::DiscardRecords(Effects& effects) const {
   if (empty()) return;
+  effects.snapshots_before = std::min(writer_.begin(), store_.begin());
   effects.discard_before =
-      std::min({writer_.begin(), compactor_.pinned(), store_.begin()});
+      std::min(effects.snapshots_before, compactor_.pinned());
 }
 
 void Checkpoints::Reset() {

@@ -97,6 +97,11 @@ class Checkpoints {
   // Attests all checkpoints to `peer`, which cannot go on without one.
   void Offer(NodeId peer, Effects& effects);
   void HandleGet(NodeId from, const Get& get, Effects& effects);
+  Token RecordOfRun(NodeId peer, Index index, uint64_t run) {
+    return node_.others().Contains(peer)
+               ? store_.RecordOfRun(index, run, node_.now)
+               : Token(0);
+  }
   void HandleLoaded(const Record& record, Effects& effects);
   void HandleLoadFailed(Token token, Effects& effects);
 

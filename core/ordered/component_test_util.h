@@ -167,7 +167,7 @@ class ComponentTest : public ::testing::Test {
                            &node_.wal, &node_.proposals, &proposer_,
                            &monitor_,  &certificates_};
   Attestations attestations_{node_};
-  StateTransfer transfer_{node_, &attestations_};
+  StateTransfer transfer_{node_, &attestations_, &node_.wal.values()};
   LogFetcher fetcher_{node_, &view_changes_, &normal_case_, &monitor_};
   Checkpoints checkpoints_{node_,      attestations_,          fetcher_,
                            &node_.log, &node_.wal.snapshots(), &transfer_};

@@ -675,7 +675,7 @@ Time Engine::ReadRoundAt() const {
 
 Time Engine::NextDeadline() const {
   if ((node_.log.CanApply() && !checkpoints_.IsDue()) ||
-      checkpoints_.IsOverdue()) {
+      checkpoints_.IsOverdue() || node_.wal.values().HasOutcome()) {
     return node_.now;
   }
   return std::max(

@@ -113,6 +113,10 @@ class Engine final : public Replicator {
   void AppendEntries(Payload entries, bool last, Effects& effects) override {
     checkpoints_.AppendEntries(std::move(entries), last, effects);
   }
+  ValueFetcher* value_fetcher() override { return &node_.wal.values(); }
+  Token RecordOfRun(NodeId peer, uint64_t index, uint64_t run) override {
+    return checkpoints_.RecordOfRun(peer, index, run);
+  }
 
   Time NextDeadline() const override;
   Seq Watermark(NodeId origin) const override;
@@ -201,7 +205,7 @@ class Engine final : public Replicator {
                            &node_.wal, &node_.proposals, &proposer_,
                            &monitor_,  &certificates_};
   Attestations attestations_{node_};
-  StateTransfer transfer_{node_, &attestations_};
+  StateTransfer transfer_{node_, &attestations_, &node_.wal.values()};
   LogFetcher fetcher_{node_, &view_changes_, &normal_case_, &monitor_};
   Checkpoints checkpoints_{node_,      attestations_,          fetcher_,
                            &node_.log, &node_.wal.snapshots(), &transfer_};

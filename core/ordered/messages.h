@@ -14,6 +14,7 @@
 #include "core/ordered/layouts.h"
 #include "core/record.h"
 #include "core/sequence/messages.h"
+#include "core/snapshot/value_messages.h"
 
 namespace distdb::ordered {
 
@@ -292,6 +293,8 @@ inline constexpr MessageRow kMessages[] = {
     WithLayout(RowOfMessage<Piece>("PIECE", 'e'), &PieceLayout),
     RowOfMessage<Know>("KNOW", 'n'),
     WithLayout(RowOfMessage<sequence::Propose>("PROPOSE", 'p'), &EntryLayout),
+    RowOfMessage<WantValues>("WANT", 'U'),
+    RowOfMessage<SomeValues>("VALUES", 'L'),
 };
 
 // --- Records ---

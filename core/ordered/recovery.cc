@@ -119,7 +119,7 @@ bool Replayer::Replay(const Record& record) {
       ReplayBegin(record);
       return true;
     default:
-      return false;
+      return record.kind == RecordKind::kValues;
   }
 }
 

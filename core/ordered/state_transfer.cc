@@ -133,10 +133,36 @@ bool StateTransfer::HandlePiece(NodeId from, const Message& message,
     TryNextSource(effects);
     return false;
   }
+  if (std::ranges::any_of(pieces, NamesValues)) {
+    // Without an attested size, a source can add items that the digest does not cover.
+    if (!download_.state.size.has_value()) {
+      TryNextSource(effects);
+      return false;
+    }
+    phase_ = Phase::kFetchingValues;
+    values_.Start(source_, piece.index, std::exchange(pieces, {}),
+                  node_.RetryInterval());
+    return false;
+  }
+  Complete();
+  return true;
+}
+
+void StateTransfer::Complete() {
   phase_ = Phase::kVerified;
   first_source_ = NodeSet();
   slow_sources_ = 0;
-  return true;
+}
+
+void StateTransfer::PollValues(Effects& effects) {
+  if (values_.IsDone()) {
+    download_.pieces = values_.Finish();
+    Complete();
+  } else if (values_.HasFailed()) {
+    values_.Cancel();
+    phase_ = Phase::kDownloading;
+    TryNextSource(effects);
+  }
 }
 
 // A Byzantine source could send a piece a minute. On a slow link, the next one gets more time.
@@ -178,6 +204,7 @@ void StateTransfer::CancelIfObsolete() {
 }
 
 void StateTransfer::Cancel() {
+  values_.Cancel();
   phase_ = Phase::kIdle;
   download_ = {};
   out_of_order_.clear();

@@ -1,7 +1,7 @@
 // StateTransfer: downloads a checkpoint when the entries that this node lacks
 // are compacted.
 //
-//   f + 1 equal VOUCH ─► GET from one attester ─► PIECE … ─► verify the digest
+//   f + 1 equal VOUCH ─► GET from one attester ─► PIECE … ─► verify the digest ─► fetch the values
 //
 // One of the f + 1 attesters is correct, so it does not matter who sends the
 // pieces. If their digest is wrong, the next attester is tried. Checkpoints then
@@ -25,6 +25,7 @@
 #include "core/ordered/proofs.h"
 #include "core/payload.h"
 #include "core/sequence/index.h"
+#include "core/snapshot/value_fetcher.h"
 #include "core/types.h"
 
 namespace distdb::ordered {
@@ -39,8 +40,9 @@ class StateTransfer {
     void Fields(auto& archive) { archive(attestation, state, pieces); }
   };
 
-  StateTransfer(const NodeState& node, Attestations* attestations)
-      : node_(node), attestations_(*attestations) {}
+  StateTransfer(const NodeState& node, Attestations* attestations,
+                ValueFetcher* values)
+      : node_(node), attestations_(*attestations), values_(*values) {}
 
   bool IsActive() const { return phase_ != Phase::kIdle; }
   bool IsVerified() const { return phase_ >= Phase::kVerified; }
@@ -60,6 +62,8 @@ class StateTransfer {
   Index MaybeStart(Effects& effects);
   // Returns whether the piece has completed a valid checkpoint.
   bool HandlePiece(NodeId from, const Message& message, Effects& effects);
+  // Takes the outcome of fetching the stored values that the pieces name, if there is one.
+  void PollValues(Effects& effects);
   // Repeats an unanswered request, or turns to another attester.
   void Retry(Effects& effects);
   // Cancels the transfer if the log has caught up before any of it is written.
@@ -75,14 +79,22 @@ class StateTransfer {
   }
 
  private:
-  enum class Phase : uint8_t { kIdle, kDownloading, kVerified, kWriting };
+  enum class Phase : uint8_t {
+    kIdle,
+    kDownloading,
+    kFetchingValues,
+    kVerified,
+    kWriting
+  };
 
   void TryNextSource(Effects& effects);
   void Request(Effects& effects);
+  void Complete();
   bool IsSourceSlow() const;
 
   const NodeState& node_;
   Attestations& attestations_;
+  ValueFetcher& values_;
   Phase phase_ = Phase::kIdle;
   Download download_;
   NodeId source_;

@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "core/ordered/component_test_util.h"
 #include "core/ordered/messages.h"
@@ -37,6 +39,27 @@ TEST_F(StateTransferTest, NeedsTwoAttestersAndTheRightDigest) {
   checkpoints_.TakeHere();  // It would be of an older state.
   checkpoints_.MaybeStart(effects_);
   EXPECT_TRUE(effects_.persist.empty());
+}
+
+TEST_F(StateTransferTest, FetchesNoValuesForACheckpointWithoutAnAttestedSize) {
+  Store store;
+  store.Put("k", {.timestamp = Timestamp(1), .seq = Seq(1)},
+            Value::InMemory({}, 0, std::string(200, 'v')));
+  bool last = false;
+  std::vector<Value> values;
+  std::optional<std::string> after;
+  const std::string piece = EncodeEntries(store, after, last, 1024, &values);
+  StateSum sum(&digester_);
+  ASSERT_TRUE(sum.Add(piece).ok());
+  const Payload state(WriteState({.place = {.index = 5},
+                                  .sum = sum.Finish(),
+                                  .sessions = log_.applied_sessions()}));
+  for (const int attester : {1, 2})
+    attestations_.Add(NodeId(attester), {5, 1, state});
+  transfer_.MaybeStart(effects_);
+  EXPECT_FALSE(transfer_.HandlePiece(
+      NodeId(1), Tell(Piece{5, 0}, {}, Payload(piece)), effects_));
+  EXPECT_EQ(effects_.send.back().to, NodeSet::Of(NodeId(2)));
 }
 
 TEST_F(StateTransferTest, DropsASourceAsSoonAsItExceedsTheAttestedSize) {

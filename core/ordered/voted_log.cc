@@ -41,7 +41,8 @@ Delivery VotedLog::DeliveryOf(
           .payload = entry.payload.Prefix(entry.payload.size() -
                                           sizeof(Signature::bytes)),
           .position = index,
-          .configuration = std::move(configuration)};
+          .configuration = std::move(configuration),
+          .record = entries_.RecordOf(index)};
 }
 
 void VotedLog::Append(Entry entry, uint64_t record) {

@@ -100,6 +100,9 @@ void Wal::AppendDraft(Draft& draft, View view, Effects& effects) {
 
 std::optional<Record> Wal::PopDurable(Token token) {
   std::optional<Record> record = journal_.PopDurable(token);
+  for (; record.has_value() && record->kind == RecordKind::kValues;
+       record = journal_.PopDurable(token))
+    values_.NoteDurable(*record);
   if (record.has_value() && !IsOfSnapshot(record->kind)) {
     Count& count = record->kind == RecordKind::kHeld   ? entries_
                    : record->kind == RecordKind::kView ? view_records_

@@ -26,6 +26,7 @@
 #include "core/sequence/index.h"
 #include "core/sequence/log.h"
 #include "core/snapshot/snapshot_writer.h"
+#include "core/snapshot/value_fetcher.h"
 #include "core/types.h"
 
 namespace distdb::ordered {
@@ -78,9 +79,13 @@ class Wal {
   // Checkpoints are written into the same log.
   SnapshotWriter& snapshots() { return snapshots_; }
   const SnapshotWriter& snapshots() const { return snapshots_; }
+  // And so are the values that a downloaded one names.
+  ValueFetcher& values() { return values_; }
+  const ValueFetcher& values() const { return values_; }
 
   void Fields(auto& archive) {
-    archive(journal_, snapshots_, entries_, seals_, view_records_, commit_);
+    archive(journal_, snapshots_, values_, entries_, seals_, view_records_,
+            commit_);
   }
 
  private:
@@ -100,6 +105,7 @@ class Wal {
   const VotedLog& log_;
   Journal journal_;
   SnapshotWriter snapshots_;
+  ValueFetcher values_{config_, snapshots_, &journal_};
   Count entries_;
   Count seals_;
   Count view_records_;

@@ -85,7 +85,8 @@ class ComponentTest : public ::testing::Test {
   NodeState node_{{.nodes = 3, .mode = Mode::kRaft}};
   RaftLog& log_ = node_.log;
   Follower follower_{node_, &node_.log};
-  SnapshotReceiver receiver_{node_, &node_.wal.snapshots()};
+  SnapshotReceiver receiver_{node_, &node_.wal.snapshots(),
+                             &node_.wal.values()};
   Snapshotter snapshotter_{node_, &node_.wal.snapshots(), &node_.compactor,
                            &receiver_};
   SnapshotSender sender_{node_, &snapshotter_};

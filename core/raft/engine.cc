@@ -109,6 +109,10 @@ void Engine::HandleTick(Time now, Effects& effects) {
     receiver_.Abort();
     snapshotter_.MaybeStart(effects);
   }
+  if (receiver_.PollValues()) {
+    snapshotter_.WriteReceived(effects);
+    snapshotter_.MaybeStart(effects);
+  }
   if (node_.IsLeader()) {
     replication_.RetryStalled(effects);
   } else if (now >= timer_.deadline()) {
@@ -444,9 +448,11 @@ void Engine::CompleteSnapshot(Effects& effects) {
   if (receiver_.IsActive()) InstallSnapshot(effects);
   Compact(node_.compactor.replicated_index());
   effects.discard_before = snapshotter_.FirstNeededRecord();
+  effects.snapshots_before = snapshotter_.FirstNeededRun();
   if (const StoredSnapshot* const sent = sender_.snapshot()) {
     effects.discard_before =
         std::min(effects.discard_before, sent->records.front());
+    effects.snapshots_before = sent->records.front();
   }
 }
 
@@ -467,6 +473,7 @@ void Engine::InstallSnapshot(Effects& effects) {
 // --- Queries ---
 
 Time Engine::NextDeadline() const {
+  if (node_.wal.values().HasOutcome()) return node_.now;
   Time next =
       std::min({node_.wal.journal().NextDeadline(), proposer_.NextDeadline(),
                 receiver_.AbortAt(), reads_.NextDeadline()});

@@ -90,6 +90,10 @@ class Engine final : public Replicator {
   void AppendEntries(Payload entries, bool last, Effects& effects) override {
     node_.wal.snapshots().AppendEntries(std::move(entries), last, effects);
   }
+  ValueFetcher* value_fetcher() override { return &node_.wal.values(); }
+  Token RecordOfRun(NodeId peer, uint64_t index, uint64_t run) override {
+    return sender_.RecordOfRun(peer, index, run);
+  }
 
   Time NextDeadline() const override;
   Seq Watermark(NodeId origin) const override {
@@ -162,7 +166,8 @@ class Engine final : public Replicator {
 
   NodeState node_;
   Follower follower_{node_, &node_.log};
-  SnapshotReceiver receiver_{node_, &node_.wal.snapshots()};
+  SnapshotReceiver receiver_{node_, &node_.wal.snapshots(),
+                             &node_.wal.values()};
   Snapshotter snapshotter_{node_, &node_.wal.snapshots(), &node_.compactor,
                            &receiver_};
   SnapshotSender sender_{node_, &snapshotter_};

@@ -27,7 +27,8 @@ Delivery RaftLog::DeliveryOf(Index index) const {
   return {.instance = entry.instance,
           .digest = Digest(),
           .payload = entry.payload,
-          .position = index};
+          .position = index,
+          .record = entries_.RecordOf(index)};
 }
 
 void RaftLog::Append(Entry entry, Term term, Effects& effects) {

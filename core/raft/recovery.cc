@@ -103,7 +103,9 @@ absl::StatusOr<RecoveredState> RecoverState(const Config& config,
       if (!status.ok()) return status;
       if (!place.has_value()) may_skip = false;
     } else if (!IsOfSnapshot(record.kind)) {
-      if (record.kind != RecordKind::kMembers) return OfAnotherMode(record);
+      if (record.kind != RecordKind::kMembers &&
+          record.kind != RecordKind::kValues)
+        return OfAnotherMode(record);
     } else if (place.has_value() && i >= place->begin && i < place->end) {
       state.snapshot.records.push_back(record.token);
     } else if (place.has_value() && i == place->end) {

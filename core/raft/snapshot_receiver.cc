@@ -14,7 +14,8 @@
 namespace distdb::raft {
 
 Time SnapshotReceiver::AbortAt() const {
-  if (!is_active_ || IsInstalling() || node_.links.WayTo(sender_).brings()) {
+  if (!is_active_ || IsInstalling() || values_.IsActive() ||
+      node_.links.WayTo(sender_).brings()) {
     return kNever;
   }
   return progress_at_ + node_.TransferTimeout();
@@ -45,11 +46,34 @@ bool SnapshotReceiver::HandlePart(NodeId from, const Message& message,
                                                    kPartsInFlightMax)) {
     out_of_order_.emplace(part.part, message.payload);
     while (auto next = out_of_order_.extract(entries.size() + 1)) {
-      entries.push_back(std::move(next.mapped()));
+      Add(std::move(next.mapped()));
     }
   }
   progress_at_ = node_.now;
   acknowledge(entries.size() + 1);
+  return true;
+}
+
+void SnapshotReceiver::Add(Payload run) {
+  lacks_values_ = lacks_values_ || NamesValues(run);
+  received_.entries.push_back(std::move(run));
+  if (!lacks_values_) return;
+  // The values go before the snapshot's first record, so that a restart does not read them.
+  if (std::exchange(is_writing_, false)) writer_.GiveUp();
+  if (received_.entries.size() + 1 < received_.parts) return;
+  values_.Start(sender_, received_.metadata.index, received_.entries,
+                node_.RetryInterval());
+}
+
+bool SnapshotReceiver::PollValues() {
+  if (!values_.HasOutcome()) return false;
+  if (values_.HasFailed()) {
+    Abort();
+    return true;
+  }
+  received_.entries = values_.Finish();
+  lacks_values_ = false;
+  progress_at_ = node_.now;
   return true;
 }
 
@@ -90,7 +114,8 @@ SnapshotReceiver::Received SnapshotReceiver::Finish() {
 }
 
 void SnapshotReceiver::Clear() {
-  is_active_ = is_writing_ = false;
+  is_active_ = is_writing_ = lacks_values_ = false;
+  values_.Cancel();
   received_ = {};
   out_of_order_.clear();
 }

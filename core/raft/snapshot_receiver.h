@@ -4,6 +4,8 @@
 // not change until the last record is durable, so a transfer can be aborted at
 // any time before that record is written.
 //
+// Parts that name stored values wait until all parts are here, and these values too.
+//
 // Invariant: the parts are handed on in order, without gaps.
 
 #ifndef DISTDB_CORE_RAFT_SNAPSHOT_RECEIVER_H_
@@ -19,6 +21,7 @@
 #include "core/raft/node_state.h"
 #include "core/raft/snapshot_header.h"
 #include "core/snapshot/snapshot_writer.h"
+#include "core/snapshot/value_fetcher.h"
 #include "core/types.h"
 
 namespace distdb::raft {
@@ -33,11 +36,13 @@ class SnapshotReceiver {
     void Fields(auto& archive) { archive(metadata, parts, entries); }
   };
 
-  SnapshotReceiver(const NodeState& node, SnapshotWriter* writer)
-      : node_(node), writer_(*writer) {}
+  SnapshotReceiver(const NodeState& node, SnapshotWriter* writer,
+                   ValueFetcher* values)
+      : node_(node), writer_(*writer), values_(*values) {}
 
   bool IsActive() const { return is_active_; }
   bool IsWriting() const { return is_writing_; }
+  bool LacksValues() const { return lacks_values_; }
   // The snapshot is about to replace the log, and cannot be aborted any more.
   bool IsInstalling() const { return is_active_ && writer_.IsEnding(); }
   const Received& received() const { return received_; }
@@ -50,23 +55,28 @@ class SnapshotReceiver {
   void NoteTransit(NodeId peer) {
     if (peer == sender_) progress_at_ = node_.now;
   }
+  // Takes the outcome of fetching the values. Returns whether there was one.
+  bool PollValues();
   void StartWriting() { is_writing_ = true; }
   void Abort();
   Received Finish();
 
   void Fields(auto& archive) {
-    archive(is_active_, is_writing_, sender_, number_, received_, out_of_order_,
-            progress_at_);
+    archive(is_active_, is_writing_, lacks_values_, sender_, number_, received_,
+            out_of_order_, progress_at_);
   }
 
  private:
   bool Start(NodeId from, const Message& message, Effects& effects);
+  void Add(Payload run);
   void Clear();
 
   const NodeState& node_;
   SnapshotWriter& writer_;
+  ValueFetcher& values_;
   bool is_active_ = false;
   bool is_writing_ = false;
+  bool lacks_values_ = false;
   NodeId sender_;
   Seq number_;  // The sender's number of the snapshot.
   Received received_;

@@ -76,16 +76,25 @@ std::optional<uint32_t> SnapshotSender::PartOf(Token token) const {
   return static_cast<uint32_t>(found - records.begin());
 }
 
+Token SnapshotSender::RecordOfRun(NodeId peer, Index index, uint64_t run) {
+  if (follower_ != peer || index != snapshot_.index ||
+      run >= snapshot_.records.size() - 1)
+    return Token(0);
+  progress_at_ = node_.now;
+  return snapshot_.records[run + 1];
+}
+
 void SnapshotSender::HandleLoaded(const Record& record,
                                   Effects& effects) const {
   const std::optional<uint32_t> part = PartOf(record.token);
   if (!follower_.has_value() || !part.has_value()) return;
-  Message message = Tell(Part{.term = node_.term(),
-                              .entry_term = snapshot_.term,
-                              .part = *part,
-                              .index = snapshot_.index,
-                              .parts = snapshot_.records.size()},
-                         node_.Instance(snapshot_.number), record.payload);
+  Message message =
+      Tell(Part{.term = node_.term(),
+                .entry_term = snapshot_.term,
+                .part = *part,
+                .index = snapshot_.index,
+                .parts = snapshot_.records.size()},
+           node_.Instance(snapshot_.number), record.payload.WithoutValues());
   if (*part == 0) message.kind = MessageKind::kSnapshot;
   effects.send.push_back({NodeSet::Of(*follower_), std::move(message)});
 }

@@ -43,6 +43,8 @@ class SnapshotSender {
   void HandleLoaded(const Record& record, Effects& effects) const;
   // If the record is a part, ends the transfer and returns its follower.
   std::optional<NodeId> HandleLoadFailed(Token token);
+  // See Replicator.
+  Token RecordOfRun(NodeId peer, Index index, uint64_t run);
   void NoteProgress(NodeId peer) {
     if (follower_ == peer) progress_at_ = node_.now;
   }

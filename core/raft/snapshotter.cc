@@ -61,9 +61,12 @@ void Snapshotter::Start(SnapshotMetadata metadata, Effects& effects) {
 }
 
 void Snapshotter::WriteReceived(Effects& effects) {
-  if (!receiver_.IsActive()) return;
+  if (!receiver_.IsActive() || receiver_.LacksValues()) return;
   const SnapshotReceiver::Received& received = receiver_.received();
   if (!receiver_.IsWriting()) {
+    // The log has passed it meanwhile. It would replace entries that it does not cover.
+    if (received.metadata.index < node_.log.applied_index())
+      return receiver_.Abort();
     if (!writer_.MayBegin()) return;
     receiver_.StartWriting();
     return Start(received.metadata, effects);

@@ -37,6 +37,7 @@ class Snapshotter {
   const StoredSnapshot& latest() const { return latest_; }
   // Neither recovery nor the entries in memory need an earlier record.
   Token FirstNeededRecord() const;
+  Token FirstNeededRun() const { return writer_.begin(); }
   // Replica supplies the store's entries by these; see replicator.h.
   bool WantsEntries() const {
     return !receiver_.IsActive() && writer_.WantsEntries();

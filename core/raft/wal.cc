@@ -58,6 +58,9 @@ void Wal::NoteSync(Time now) {
 
 std::optional<Record> Wal::PopDurable(Token token) {
   std::optional<Record> record = journal_.PopDurable(token);
+  for (; record.has_value() && record->kind == RecordKind::kValues;
+       record = journal_.PopDurable(token))
+    values_.NoteDurable(*record);
   if (!record.has_value()) return record;
   if (record->kind == RecordKind::kBallot) ++durable_ballots_;
   if (record->kind == RecordKind::kEntry) ++durable_entries_;

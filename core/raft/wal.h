@@ -20,6 +20,7 @@
 #include "core/record.h"
 #include "core/sequence/log.h"
 #include "core/snapshot/snapshot_writer.h"
+#include "core/snapshot/value_fetcher.h"
 #include "core/types.h"
 
 namespace distdb::raft {
@@ -63,9 +64,12 @@ class Wal {
   // Snapshots are written into the same log.
   SnapshotWriter& snapshots() { return snapshots_; }
   const SnapshotWriter& snapshots() const { return snapshots_; }
+  // And so are the values that a downloaded one names.
+  ValueFetcher& values() { return values_; }
+  const ValueFetcher& values() const { return values_; }
 
   void Fields(auto& archive) {
-    archive(journal_, snapshots_, ballots_, durable_ballots_, entries_,
+    archive(journal_, snapshots_, values_, ballots_, durable_ballots_, entries_,
             durable_entries_, stalled_since_, slow_sync_);
   }
 
@@ -73,6 +77,7 @@ class Wal {
   const Config& config_;
   Journal journal_;
   SnapshotWriter snapshots_;
+  ValueFetcher values_{config_, snapshots_, &journal_};
   uint64_t ballots_ = 0;
   uint64_t durable_ballots_ = 0;
   uint64_t entries_ = 0;

@@ -63,8 +63,10 @@ bool Recorder::AddRun(const Store& store) {
   auto it = entries_after_.has_value() ? entries.upper_bound(*entries_after_)
                                        : entries.begin();
   bool last = false;
-  next_->AddEntries(
-      EncodeEntries(store, entries_after_, last, options_.run_bytes));
+  std::vector<Value> values;
+  const std::string run =
+      EncodeEntries(store, entries_after_, last, options_.run_bytes, &values);
+  next_->AddEntries(run, std::move(values));
   for (; it != entries.end() && it.key() <= *entries_after_; ++it) {
     if (it->entry.deleted) deleted_.emplace(it.key());
   }
@@ -73,6 +75,7 @@ bool Recorder::AddRun(const Store& store) {
 
 void Recorder::AddChanged(const Store& store) {
   std::string run;
+  std::vector<Value> values;
   for (const std::string& key : changed_) {
     const EntryPtr entry = store.entries().Find(key);
     // With one order of all writes, or where a node is alone, nothing is left of a delete.
@@ -80,11 +83,11 @@ void Recorder::AddChanged(const Store& store) {
       next_->AddGone(key);
       continue;
     }
-    AppendEntry(run, key, *entry);
+    AppendEntry(run, key, *entry, &values);
     if (entry->deleted) deleted_.insert(key);
   }
   changed_.clear();
-  if (!run.empty()) next_->AddEntries(run);
+  if (!run.empty()) next_->AddEntries(run, std::move(values));
 }
 
 void Recorder::AddForgotten(const Store& store) {

@@ -116,7 +116,9 @@ absl::StatusOr<std::unique_ptr<Replica>> RecordingReader::Start(
     }
     absl::Status status;
     if (*kind == RecordingEntry::kEntries) {
-      status = DecodeEntries(body_.GetBytes(), store);
+      Payload run;
+      body_(run);
+      status = DecodeEntries(run.bytes(), store, run.values());
     } else if (*kind == RecordingEntry::kState) {
       absl::StrAppend(&state, body_.GetBytes());
     } else if (*kind == RecordingEntry::kClear) {

@@ -276,7 +276,7 @@ Replayed Replay(absl::string_view bytes, const Digester& digester) {
   }
   replayed.torn_bytes = reader->torn_bytes();
   for (const auto& [key, entry] : (*replica)->store().entries()) {
-    absl::StrAppend(&replayed.keys, key, "=", entry.value, " ");
+    absl::StrAppend(&replayed.keys, key, "=", std::string(entry.value), " ");
   }
   return replayed;
 }
@@ -446,7 +446,7 @@ TEST(Recorder, EachRecordingBeginsAnewAndIsReplayedAlone) {
   EXPECT_EQ(events, recorded.steps());
   std::string expected;
   for (const auto& [key, entry] : recorded.replica().store().entries()) {
-    absl::StrAppend(&expected, key, "=", entry.value, " ");
+    absl::StrAppend(&expected, key, "=", std::string(entry.value), " ");
   }
   EXPECT_EQ(keys, expected);
   EXPECT_THAT(keys, HasSubstr("key9="));

@@ -23,9 +23,10 @@ RecordingWriter::RecordingWriter(const RecordingInfo& info)
   CloseFrame();
 }
 
-void RecordingWriter::AddEntries(absl::string_view run) {
+void RecordingWriter::AddEntries(absl::string_view run,
+                                 std::vector<Value> values) {
   Begin(RecordingEntry::kEntries);
-  FieldWriter(&bytes_).PutBytes(run);
+  FieldWriter{&bytes_}(Payload(std::string(run), std::move(values)));
   End();
 }
 

@@ -31,7 +31,7 @@ class RecordingWriter {
  public:
   explicit RecordingWriter(const RecordingInfo& info);
 
-  void AddEntries(absl::string_view run);
+  void AddEntries(absl::string_view run, std::vector<Value> values = {});
   // The entries that were added are no more.
   void AddClear();
   // That of `key` is no more, if one was added.

@@ -106,12 +106,14 @@ bool ReadQueue::IsReady(const Command& read, Dot at_least,
 void ReadQueue::Serve(const Request& request, Effects& effects) const {
   Reply reply = Answer(request.client, request.request, absl::OkStatus());
   const Get* const get = std::get_if<Get>(&request.command);
+  ValueReader reader;
   if (store_.is_restoring()) {
     reply.status = RestoreInProgress();
   } else if (get == nullptr) {
-    reply.entries = store_.Page(std::get<List>(request.command), reply.more);
+    reply.entries =
+        store_.Page(std::get<List>(request.command), reply.more, reader);
   } else if (const EntryPtr entry = store_.Find(get->key); entry != nullptr) {
-    reply.entries.push_back({get->key, std::string(entry->value)});
+    reply.entries.push_back({get->key, reader.Read(entry->value)});
     if (has_one_log_) reply.version = entry->version.timestamp.value();
     if (entry->expires_at != kNoExpiry) {
       const int64_t time = has_one_log_ ? time_.LogTime() : store_.time();
@@ -119,6 +121,8 @@ void ReadQueue::Serve(const Request& request, Effects& effects) const {
       reply.left = std::max<int64_t>(entry->expires_at - time, 0);
     }
   }
+  if (!reader.ok())
+    reply = Answer(request.client, request.request, reader.status());
   effects.replies.push_back(std::move(reply));
 }
 

@@ -17,6 +17,9 @@ namespace distdb {
 absl::Status CheckWrite(const Write& write, const Config& config);
 absl::Status CheckTransaction(const Transaction& transaction,
                               const Config& config);
+// Fails if applying it would read a stored value that is damaged here: the node would have to stop.
+absl::Status CheckValuesRead(const Transaction& transaction,
+                             const Store& store);
 // For modes without one log: turns every expiry into an absolute time, so that
 // all replicas apply the same. Fails while a member may not support expiry.
 absl::Status ResolveExpiries(std::vector<Mutation>& mutations,

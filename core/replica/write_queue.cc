@@ -108,9 +108,15 @@ void WriteQueue::Add(const Request& request, const Transaction& transaction,
 void WriteQueue::AddTransaction(const Request& request,
                                 const Transaction& transaction, Kind kind,
                                 Effects& effects) {
+  absl::Status status = CheckTransaction(transaction, config_);
+  // A node that is alone has nobody to recover from, so it also looks for unknown damage.
+  if (const Members* const members = replicator_.AppliedMembers();
+      status.ok() && members != nullptr && config_.value_log != nullptr &&
+      (config_.value_log->HasDamaged() || members->All().size() == 1))
+    status = CheckValuesRead(transaction, store_);
   BatchBuilder* const builder =
-      Admit(request, CheckTransaction(transaction, config_), kind,
-            1 + EncodedBytes(transaction), /*mutations=*/0, effects);
+      Admit(request, std::move(status), kind, 1 + EncodedBytes(transaction),
+            /*mutations=*/0, effects);
   if (builder != nullptr) builder->Add(transaction);
 }
 

@@ -8,8 +8,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/types/span.h"
 #include "core/etcd/read.h"
 #include "core/service/messages.h"
 #include "core/store/store.h"
@@ -57,9 +59,27 @@ class Host {
   virtual size_t WireBytes(const etcd::KeyValueView& kv) const {
     return 1 + kv.key.size() + kv.value.size();
   }
+  // Whether reading these would wait for the disk. If so, the host fetches them, and the stream
+  // IsPrefetching until it has tried. A caller asks once, and then reads in any case.
+  virtual bool Prefetch(StreamId /*stream*/,
+                        absl::Span<const Value> /*values*/) {
+    return false;
+  }
+  virtual bool IsPrefetching(StreamId /*stream*/) const { return false; }
   // Whether there is memory for another large response.
   virtual bool HasRoom() const = 0;
 };
+
+// Those that have to be read for this range.
+inline std::vector<Value> StoredValuesOf(
+    const etcd::Range& range, absl::Span<const etcd::KeyValueView> kvs) {
+  std::vector<Value> values;
+  for (const etcd::KeyValueView& kv : kvs) {
+    if (!range.keys_only && kv.value.is_stored())
+      values.push_back(kv.value.stored());
+  }
+  return values;
+}
 
 }  // namespace distdb::service
 

@@ -30,8 +30,9 @@ etcd::Compare CreatedAt(const std::string& key, int64_t revision) {
           .number = revision};
 }
 
-std::optional<etcd::KeyValue> OwnerAt(const std::string& name,
-                                      Revision revision, const Store& store) {
+std::optional<etcd::KeyValueView> OwnerAt(const std::string& name,
+                                          Revision revision,
+                                          const Store& store) {
   const etcd::Found found =
       etcd::Read({.keys = QueueOf(name),
                   .limit = 1,
@@ -39,7 +40,15 @@ std::optional<etcd::KeyValue> OwnerAt(const std::string& name,
                   .target = etcd::SortTarget::kCreate},
                  store);
   if (found.kvs.empty()) return std::nullopt;
-  return etcd::Copy(found.kvs[0]);
+  return found.kvs[0];
+}
+
+void TellOwner(Host& host, StreamId stream, Revision revision,
+               const std::string& name, const etcd::KeyValueView& owner) {
+  ValueReader reader;
+  etcd::KeyValue copy = etcd::Copy(owner, &reader);
+  if (!reader.ok()) return host.Fail(stream, reader.status());
+  host.Respond(stream, {revision, Owner{name, std::move(copy)}});
 }
 
 }  // namespace
@@ -97,12 +106,12 @@ void Locks::Handle(const Context& context, const FindOwner& call) {
     if (call.observes)
       return Listen(clients_[context.stream] = {context, call.name});
     const Revision now = host_.store().history()->now();
-    std::optional<etcd::KeyValue> owner =
+    std::optional<etcd::KeyValueView> owner =
         OwnerAt(call.name, now, host_.store());
     if (!owner.has_value())
       return host_.Fail(context.stream,
                         absl::UnknownError("election: no leader"));
-    host_.Respond(context.stream, {now, Owner{call.name, *std::move(owner)}});
+    TellOwner(host_, context.stream, now, call.name, *owner);
   });
 }
 
@@ -148,7 +157,7 @@ void Locks::Publish() {
 void Locks::Serve(const std::string& name, Revision revision) {
   const auto queue = queues_.find(name);
   if (queue == queues_.end()) return;
-  const std::optional<etcd::KeyValue> owner =
+  const std::optional<etcd::KeyValueView> owner =
       OwnerAt(name, revision, host_.store());
   for (const StreamId stream :
        std::vector(queue->second.begin(), queue->second.end())) {
@@ -164,7 +173,7 @@ void Locks::Serve(const std::string& name, Revision revision) {
     } else if (owner.has_value() &&
                owner->lineage.mod_revision != client.mod_revision) {
       client.mod_revision = owner->lineage.mod_revision;
-      host_.Respond(stream, {revision, Owner{name, *owner}});
+      TellOwner(host_, stream, revision, name, *owner);
     }
   }
 }
@@ -179,11 +188,8 @@ void Locks::Grant(const Client& waiter) {
         LineageOf(*entry).create_revision != waiter.create_revision)
       return host_.Fail(stream,
                         absl::UnknownError("mutex: session is expired"));
-    host_.Respond(
-        stream,
-        {host_.store().history()->now(),
-         Owner{waiter.name,
-               {waiter.key, std::string(entry->value), LineageOf(*entry)}}});
+    TellOwner(host_, stream, host_.store().history()->now(), waiter.name,
+              {waiter.key, entry->value, LineageOf(*entry)});
   });
 }
 

@@ -86,6 +86,7 @@ bool MemoryGate::Admits(const Command& command, uint64_t used,
   const size_t added = BytesAdded(command);
   const size_t all = added + copies_.BytesOf(command);
   if (all == 0) return true;
+  if (added > 0 && ShortOfDisk().has_value()) return false;
   MemoryOf tightest = Tightest(used);
   if (restores || added == 0) tightest.max += tightest.max / 4;
   return all + zero_bytes_ + copies_.bytes() <= tightest.room();
@@ -97,7 +98,26 @@ void MemoryGate::NoteRefused(const Command& command) {
   if (bytes <= max_ / 2) refused_bytes_ = bytes;
 }
 
+std::optional<NodeId> MemoryGate::ShortOfDisk() const {
+  if (!holds_values_) return std::nullopt;
+  if (is_disk_nearly_full_) return self_;
+  std::optional<NodeId> peer;
+  int count = 0;
+  for (const auto& [node, report] : reports_) {
+    if (!report.memory.is_disk_nearly_full ||
+        !quorum_->Counts(node, report.key))
+      continue;
+    peer = node;
+    ++count;
+  }
+  // Unlike memory, one full disk is a fault that the others tolerate.
+  const auto needed =
+      quorum_->size() > 1 ? quorum_->size() : std::ssize(reports_) / 2 + 1;
+  return count >= needed ? peer : std::nullopt;
+}
+
 std::optional<NodeId> MemoryGate::Alarm(uint64_t used) const {
+  if (const std::optional<NodeId> node = ShortOfDisk()) return node;
   const MemoryOf tightest = Tightest(used);
   // Buffers come and go, so the room that the refused write saw is not exact.
   const bool refuses =
@@ -109,7 +129,11 @@ std::optional<NodeId> MemoryGate::Alarm(uint64_t used) const {
 
 std::optional<uint64_t> MemoryGate::ReliefPercent(size_t history_bytes,
                                                   uint64_t max) const {
-  if (history_bytes <= max / 32) return std::nullopt;
+  // Less would free no segment of the log.
+  constexpr size_t kWorthDiskBytes = 16 << 20;
+  if (history_bytes <= max / 32 &&
+      (history_bytes <= kWorthDiskBytes || !ShortOfDisk().has_value()))
+    return std::nullopt;
   const bool is_large =
       store_->history()->retention().follows_memory && history_bytes > max / 2;
   return is_large ? kMemoryHighPercent : kMemoryScarcePercent;

@@ -15,6 +15,9 @@
 // does not: a few bytes stand for a long value. So these count until they are answered, or have
 // timed out. So do the values that an MVCC history duplicates (pending_copies.h).
 //
+// Where values stay in the write-ahead log, a nearly full disk is a shortage too. Deletes and
+// compactions still fit, and free it.
+//
 // What all nodes accept until they hear of each other goes beyond the limit, and so
 // do deletes, snapshots and the like: memory_limit.h says what is left for them.
 
@@ -43,6 +46,7 @@ struct MemoryOf {
   NodeId node;
   uint64_t used = 0;
   uint64_t max = 0;
+  bool is_disk_nearly_full = false;
 
   uint64_t room() const { return max - (used < max ? used : max); }
   uint64_t percent() const { return max == 0 ? 100 : 100 * used / max; }
@@ -79,6 +83,13 @@ class MemoryGate {
 
   // The member with the least room of those that count. `used`: by this node.
   MemoryOf Tightest(uint64_t used) const;
+
+  void NoteDisk(bool holds_values, bool is_nearly_full) {
+    holds_values_ = holds_values;
+    is_disk_nearly_full_ = is_nearly_full;
+  }
+  // A member whose disk has no room for more data.
+  std::optional<NodeId> ShortOfDisk() const;
 
   // A restore, and a command that adds only history, may exceed the limit by a quarter.
   bool Admits(const Command& command, uint64_t used,
@@ -130,6 +141,8 @@ class MemoryGate {
   uint64_t max_;
   const membership::WeakQuorum* quorum_;
   const Store* store_;
+  bool holds_values_ = false;
+  bool is_disk_nearly_full_ = false;
   size_t refused_bytes_ = 0;
   PendingCopies copies_;
   std::map<NodeId, Report> reports_;

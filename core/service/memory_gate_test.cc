@@ -156,11 +156,38 @@ TEST_F(FullStoreTest, AnAppendCountsTheValueThatTheHistoryKeeps) {
   EXPECT_TRUE(gate_.Admits(append, 0));
 }
 
+TEST_F(FullStoreTest, AnAppendCountsOnceTheStoredValueThatItLoads) {
+  Transaction to_one;
+  Transaction to_all;
+  for (int i = 0; i < 11; ++i) {
+    const std::string key = std::to_string(i);
+    store_.BeginWrite();
+    store_.Put(key, {.timestamp = Timestamp(++position_)},
+               Value::InMemory({}, 0, std::string(kLarge / 10, 'x')));
+    to_one.operations.push_back({.kind = OperationKind::kAppend, .key = "0"});
+    to_all.operations.push_back({.kind = OperationKind::kSetRange, .key = key});
+  }
+  ASSERT_EQ(store_.history(), nullptr);
+  EXPECT_TRUE(gate_.Admits(to_one, 0));
+  EXPECT_FALSE(gate_.Admits(to_all, 0));
+}
+
 TEST_F(FullStoreTest, HistoryGivesWayToDataAndKeepsItsNewerPart) {
   for (int i = 0; i < 5; ++i) PutTenth("k");
   EXPECT_FALSE(gate_.Relief(kLarge / 2).has_value());
   Apply(gate_.Relief(kLarge).value());
   EXPECT_EQ(store_.history()->bytes() / (kLarge / 10), 2u);
+}
+
+TEST_F(FullStoreTest, HistoryGivesWayOnAFullDiskHoweverLargeMemoryIs) {
+  MemoryGate gate(kSelf, uint64_t{1} << 40, &kAnyPeer, &store_);
+  for (int key = 0; key < 20; ++key)
+    Apply(etcd::Put{std::to_string(key), std::string(1 << 20, 'x')});
+  Apply(etcd::DeleteRange{{"0", "a"}});
+  EXPECT_FALSE(gate.Relief(0).has_value());
+  gate.NoteDisk(/*holds_values=*/true, /*is_nearly_full=*/true);
+  Apply(gate.Relief(0).value());
+  EXPECT_EQ(store_.history()->bytes(), 0u);
 }
 
 TEST_F(FullStoreTest, WhatTheLastRevisionHasDeletedIsFreedToo) {

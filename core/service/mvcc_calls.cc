@@ -85,7 +85,9 @@ size_t ResponseBytes(const etcd::Txn& txn, const Store& store, size_t max) {
         bytes += ResponseBytes(*nested, store, max - bytes);
       } else if (range != nullptr &&
                  !etcd::CheckRevision(range->revision, store)) {
-        bytes += ResponseBytes(etcd::Read(*range, store), range->keys_only);
+        ValueReader reader;  // Its failure shows again when the range is read.
+        bytes +=
+            ResponseBytes(etcd::Read(*range, store, &reader), range->keys_only);
       }
       if (bytes > max) return bytes;
     }
@@ -207,12 +209,17 @@ void MvccCalls::Handle(const Context& context, Read read) {
 void MvccCalls::ServeRange(StreamId stream, const etcd::Range& range) {
   if (const auto refusal = etcd::CheckRevision(range.revision, host_.store()))
     return host_.Fail(stream, ToStatus(*refusal));
+  ValueReader reader;
   const std::optional<etcd::Found> found =
-      etcd::ReadWithin(scans_.slice_bytes(), range, host_.store());
-  if (!found.has_value()) return scans_.StartRange(stream, range);
+      etcd::ReadWithin(scans_.slice_bytes(), range, host_.store(), &reader);
+  if (!found.has_value() ||
+      host_.Prefetch(stream, StoredValuesOf(range, found->kvs)))
+    return scans_.StartRange(stream, range);
   if (!steps_.HasRoomFor(ResponseBytes(*found, range.keys_only)))
     return steps_.AwaitRoom(stream, [=, this] { ServeRange(stream, range); });
-  host_.Respond(stream, {revision(), etcd::Copy(*found, range.keys_only)});
+  etcd::RangeAnswer answer = etcd::Copy(*found, range.keys_only, &reader);
+  if (!reader.ok()) return host_.Fail(stream, reader.status());
+  host_.Respond(stream, {revision(), std::move(answer)});
 }
 
 void MvccCalls::Handle(const Context& context, Transact call) {
@@ -239,7 +246,9 @@ void MvccCalls::Handle(const Context& context, Transact call) {
 
 void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
   const Store& store = host_.store();
-  etcd::TxnAnswer answer{.succeeded = etcd::Succeeds(txn, store)};
+  ValueReader reader;
+  etcd::TxnAnswer answer{.succeeded = etcd::Succeeds(txn, store, &reader)};
+  if (!reader.ok()) return host_.Fail(stream, reader.status());
   std::vector<etcd::Range> ranges;
   for (const etcd::Operation& each :
        answer.succeeded ? txn.success : txn.failure) {
@@ -250,11 +259,12 @@ void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
   std::vector<etcd::Found> found;
   size_t bytes = 0;
   for (const etcd::Range& range : ranges) {
-    std::optional<etcd::Found> one =
-        etcd::ReadWithin(scans_.slice_bytes() / ranges.size(), range, store);
+    std::optional<etcd::Found> one = etcd::ReadWithin(
+        scans_.slice_bytes() / ranges.size(), range, store, &reader);
     if (one.has_value()) bytes += ResponseBytes(*one, range.keys_only);
     // One value may be larger than a slice.
-    if (!one.has_value() || (!found.empty() && bytes > scans_.slice_bytes())) {
+    if (!one.has_value() || (!found.empty() && bytes > scans_.slice_bytes()) ||
+        host_.Prefetch(stream, StoredValuesOf(range, one->kvs))) {
       return scans_.StartTxn(stream, answer.succeeded, std::move(ranges),
                              ResponseBytesMax(store));
     }
@@ -264,8 +274,9 @@ void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
     return steps_.AwaitRoom(stream, [=, this] { ServeTxn(stream, txn); });
   for (size_t i = 0; i < ranges.size(); ++i) {
     answer.responses.push_back(
-        {revision(), etcd::Copy(found[i], ranges[i].keys_only)});
+        {revision(), etcd::Copy(found[i], ranges[i].keys_only, &reader)});
   }
+  if (!reader.ok()) return host_.Fail(stream, reader.status());
   host_.Respond(stream, {revision(), std::move(answer)});
 }
 

@@ -89,10 +89,27 @@ class PendingCopies::Estimator {
   Cost& cost_;
 };
 
+// Only the first write to a key loads its value. After a RENAME, one to another key may.
+void PendingCopies::AddLoaded(const Operation& operation, Cost& cost) const {
+  using enum OperationKind;
+  if (operation.kind != kAppend && operation.kind != kSetRange &&
+      operation.kind != kRename)
+    return;
+  const EntryPtr entry = store_->Peek(operation.key);
+  if (entry != nullptr && entry->value.is_stored() &&
+      !sizes_.contains(operation.key) &&
+      cost.sizes.emplace(operation.key, entry->value.size()).second)
+    cost.bytes += entry->value.size();
+}
+
 PendingCopies::Cost PendingCopies::Estimate(const Command& command) const {
   Cost cost;
-  if (store_ != nullptr && store_->history() != nullptr)
+  if (store_ == nullptr) return cost;
+  if (store_->history() != nullptr) {
     std::visit(Estimator(this, &cost), command);
+  } else if (const auto* transaction = std::get_if<Transaction>(&command)) {
+    for (const Operation& each : transaction->operations) AddLoaded(each, cost);
+  }
   return cost;
 }
 

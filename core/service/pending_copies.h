@@ -1,7 +1,8 @@
 // PendingCopies: the memory that writes in flight will take beyond their own bytes.
 //
 // An MVCC history keeps each version whole. So APPEND, SETRANGE, RENAME, EXPIRE, PERSIST and
-// a put with ignore_value duplicate a value, which may itself still be in flight.
+// a put with ignore_value duplicate a value, which may itself still be in flight. Without a
+// history, APPEND and SETRANGE still move a stored value (core/value.h) into memory.
 
 #ifndef DISTDB_CORE_SERVICE_PENDING_COPIES_H_
 #define DISTDB_CORE_SERVICE_PENDING_COPIES_H_
@@ -42,6 +43,7 @@ class PendingCopies {
   class Estimator;
 
   Cost Estimate(const Command& command) const;
+  void AddLoaded(const Operation& operation, Cost& cost) const;
 
   const Store* store_;
   std::multimap<Id, Cost> in_flight_;

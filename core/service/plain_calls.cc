@@ -48,13 +48,15 @@ class Attempt {
 
   absl::StatusOr<etcd::TxnAnswer> Run(const etcd::Txn& txn) {
     etcd::TxnAnswer answer{.succeeded = true};
+    ValueReader values;
     for (const etcd::Compare& compare : txn.compares) {
       std::optional<etcd::KeyValueView> kv = Guarded(compare.keys.key);
       // These two are only compared with 0.
       if (kv.has_value()) kv->lineage.create_revision = kv->lineage.version = 1;
       answer.succeeded &=
-          etcd::Satisfies(kv.has_value() ? &*kv : nullptr, compare);
+          etcd::Satisfies(kv.has_value() ? &*kv : nullptr, compare, &values);
     }
+    if (!values.ok()) return values.status();
     for (const etcd::Operation& each :
          answer.succeeded ? txn.success : txn.failure) {
       absl::Status status = Add(each, answer.responses.emplace_back());

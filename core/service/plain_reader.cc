@@ -86,7 +86,8 @@ absl::StatusOr<etcd::RangeAnswer> PlainReader::Range(const etcd::Range& range) {
     if (!range.keys_only) at.CheckLong();
     found.kvs.push_back(ViewOf(item.key, item.entry));
   }
-  if (!is_by_key) etcd::Sort(range.target, descends, found.kvs);
+  ValueReader reader;
+  if (!is_by_key) etcd::Sort(range.target, descends, found.kvs, &reader);
   if (found.kvs.size() > limit) found.kvs.resize(limit);
   for (const etcd::KeyValueView& kv : found.kvs) {
     if (!Charge(kv.key.size() + (range.keys_only ? 0 : kv.value.size())))
@@ -94,12 +95,19 @@ absl::StatusOr<etcd::RangeAnswer> PlainReader::Range(const etcd::Range& range) {
   }
   found.more = count > found.kvs.size();
   found.count = is_counted ? static_cast<int64_t>(count) : 0;
-  return etcd::Copy(found, range.keys_only);
+  etcd::RangeAnswer answer = etcd::Copy(found, range.keys_only, &reader);
+  if (!reader.ok()) return reader.status();
+  return answer;
 }
 
 absl::StatusOr<etcd::KeyValue> PlainReader::Previous(
     const etcd::KeyValueView& kv) {
-  if (Charge(kv.key.size() + kv.value.size())) return etcd::Copy(kv);
+  if (Charge(kv.key.size() + kv.value.size())) {
+    ValueReader reader;
+    etcd::KeyValue copy = etcd::Copy(kv, &reader);
+    if (!reader.ok()) return reader.status();
+    return copy;
+  }
   return absl::InvalidArgumentError(
       absl::StrCat("`prev_kv` exceeds the limit of ", kBytesMax,
                    " bytes per response; the request was not applied: omit "

@@ -16,7 +16,8 @@ namespace distdb::service {
 
 class RoundRobin {
  public:
-  // `host` outlives it. A client with more than `unread_max` unread bytes is passed over.
+  // `host` outlives it. A client with more than `unread_max` unread bytes is passed over, and
+  // so is one that waits for the disk.
   RoundRobin(const Host* host, size_t unread_max)
       : host_(*host), unread_max_(unread_max) {}
 
@@ -26,7 +27,7 @@ class RoundRobin {
   }
   void Remove(StreamId stream) { streams_.erase(stream); }
   bool IsSlow(StreamId stream) const {
-    return host_.Unread(stream) > unread_max_;
+    return host_.Unread(stream) > unread_max_ || host_.IsPrefetching(stream);
   }
 
   // `serve` must lower the budget, and may remove its stream.

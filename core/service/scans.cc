@@ -14,12 +14,13 @@ namespace distdb::service {
 namespace {
 
 // FNV-1a: whoever compares two members needs no more.
-void AddToHash(const etcd::KeyValueView& kv, uint32_t& hash) {
+void AddToHash(const etcd::KeyValueView& kv, absl::string_view value,
+               uint32_t& hash) {
   const auto add_byte = [&](uint8_t byte) { hash = (hash ^ byte) * 16777619U; };
   const auto add_number = [&](uint64_t number) {
     for (int i = 0; i < 8; ++i) add_byte(static_cast<uint8_t>(number >> 8 * i));
   };
-  for (const absl::string_view text : {kv.key, kv.value}) {
+  for (const absl::string_view text : {kv.key, value}) {
     add_number(text.size());
     for (const char c : text) add_byte(static_cast<uint8_t>(c));
   }
@@ -105,13 +106,14 @@ void Scans::Tick() {
     if (history == nullptr || scan.oldest < history->intact() ||
         scan.revision > history->now())
       return Fail(stream);
-    if (scan.phase == Phase::kMeasuring) {
-      const absl::Status status = Measure(scan, budget);
+    if (scan.phase == Phase::kMeasuring || scan.phase == Phase::kSorting) {
+      const absl::Status status = scan.phase == Phase::kMeasuring
+                                      ? Measure(stream, scan, budget)
+                                      : Sort(stream, scan, budget);
       if (status.ok()) return;
       host_.Fail(stream, status);
       return End(stream);
     }
-    if (scan.phase == Phase::kSorting) return Sort(scan, budget);
     if (scan.phase == Phase::kHashing ? Hash(stream, scan, budget)
                                       : Send(stream, scan, budget))
       End(stream);
@@ -154,16 +156,47 @@ size_t Scans::WireBytes(const RangeScan& scan, etcd::KeyValueView kv) const {
   return host_.WireBytes(kv);
 }
 
-absl::Status Scans::Measure(Scan& scan, size_t& budget) {
+std::optional<std::vector<etcd::KeyValueView>> Scans::NextSlice(
+    StreamId stream, Scan& scan, size_t& budget) {
+  std::vector<etcd::KeyValueView> kvs;
+  if (std::exchange(scan.is_holding, false)) {
+    for (const auto& [key, value, lineage] : scan.held) {
+      kvs.push_back({key, value, lineage});
+      budget -= std::min(budget, key.size() + value.size());
+    }
+    return kvs;
+  }
+  scan.held.clear();
+  RangeScan& current = scan.current();
+  kvs = scan.phase == Phase::kSending && current.sorted.has_value()
+            ? NextSorted(current, budget)
+            : current.cursor.Next(host_.store(), budget);
+  const bool is_first_pass =
+      scan.phase == Phase::kMeasuring || scan.phase == Phase::kSorting;
+  if (!host_.Prefetch(
+          stream,
+          StoredValuesOf(
+              is_first_pass ? FirstPassOf(current.range) : current.range, kvs)))
+    return kvs;
+  for (const etcd::KeyValueView& kv : kvs)
+    scan.held.push_back({std::string(kv.key), kv.value, kv.lineage});
+  scan.is_holding = true;
+  return std::nullopt;
+}
+
+absl::Status Scans::Measure(StreamId stream, Scan& scan, size_t& budget) {
   if (!HasRoomToSort(scan))
     return absl::UnavailableError(
         "too many large ranges are being sorted; try again");
   const Store& store = host_.store();
   RangeScan& current = scan.current();
   auto& [range, cursor, sorted, totals] = current;
-  for (const etcd::KeyValueView& kv : cursor.Next(store, budget)) {
+  const auto kvs = NextSlice(stream, scan, budget);
+  if (!kvs.has_value()) return absl::OkStatus();
+  for (const etcd::KeyValueView& kv : *kvs) {
     if (sorted.has_value()) {
-      sorted->Add(kv, WireBytes(current, kv));
+      if (absl::Status status = AddSorted(current, kv); !status.ok())
+        return status;
       totals.bytes = sorted->bytes();
     } else {
       totals.bytes += WireBytes(current, kv);
@@ -192,12 +225,31 @@ absl::Status Scans::Measure(Scan& scan, size_t& budget) {
 }
 
 // A response that has begun is not refused. The keys fitted when they were measured.
-void Scans::Sort(Scan& scan, size_t& budget) {
+absl::Status Scans::Sort(StreamId stream, Scan& scan, size_t& budget) {
   RangeScan& current = scan.current();
-  for (const etcd::KeyValueView& kv :
-       current.cursor.Next(host_.store(), budget))
-    current.sorted->Add(kv, WireBytes(current, kv));
+  const auto kvs = NextSlice(stream, scan, budget);
+  if (!kvs.has_value()) return absl::OkStatus();
+  for (const etcd::KeyValueView& kv : *kvs) {
+    if (absl::Status status = AddSorted(current, kv); !status.ok())
+      return status;
+  }
   if (current.cursor.is_done()) scan.phase = Phase::kSending;
+  return absl::OkStatus();
+}
+
+absl::Status Scans::AddSorted(RangeScan& scan, etcd::KeyValueView kv) const {
+  const size_t bytes = WireBytes(scan, kv);
+  std::string value;
+  if (scan.range.target == etcd::SortTarget::kValue && kv.value.is_stored()) {
+    if (scan.sorted->memory_bytes() > ValueReader::kBytesMax)
+      return absl::ResourceExhaustedError(
+          "this range is too large to sort by value; set a limit");
+    ValueReader reader;
+    kv.value = value = reader.Read(kv.value);
+    if (!reader.ok()) return reader.status();
+  }
+  scan.sorted->Add(kv, bytes);
+  return absl::OkStatus();
 }
 
 void Scans::BeginSending(Scan& scan, size_t range) {
@@ -228,9 +280,9 @@ std::vector<etcd::KeyValueView> Scans::NextSorted(RangeScan& scan,
 bool Scans::Send(StreamId stream, Scan& scan, size_t& budget) {
   RangeScan& current = scan.current();
   const bool is_sorted = current.sorted.has_value();
-  const etcd::Found found{
-      .kvs = is_sorted ? NextSorted(current, budget)
-                       : current.cursor.Next(host_.store(), budget)};
+  auto kvs = NextSlice(stream, scan, budget);
+  if (!kvs.has_value()) return false;
+  const etcd::Found found{.kvs = *std::move(kvs)};
   const bool is_done =
       is_sorted ? current.sorted->empty() : current.cursor.is_done();
   size_t bytes = 0;
@@ -245,7 +297,12 @@ bool Scans::Send(StreamId stream, Scan& scan, size_t& budget) {
   next.bytes_after -= bytes;
   if (found.kvs.empty() && next.bytes_after > 0) return false;
   RangePart part = next;
-  part.answer.kvs = etcd::Copy(found, current.range.keys_only).kvs;
+  ValueReader reader;
+  part.answer.kvs = etcd::Copy(found, current.range.keys_only, &reader).kvs;
+  if (!reader.ok()) {
+    host_.Fail(stream, reader.status());
+    return true;
+  }
   host_.Respond(stream, {scan.revision, std::move(part)});
   if (next.IsLast()) return true;
   next.is_first = false;
@@ -255,8 +312,15 @@ bool Scans::Send(StreamId stream, Scan& scan, size_t& budget) {
 
 bool Scans::Hash(StreamId stream, Scan& scan, size_t& budget) {
   etcd::RangeCursor& cursor = scan.current().cursor;
-  for (const etcd::KeyValueView& kv : cursor.Next(host_.store(), budget))
-    AddToHash(kv, scan.hash);
+  ValueReader reader;
+  const auto kvs = NextSlice(stream, scan, budget);
+  if (!kvs.has_value()) return false;
+  for (const etcd::KeyValueView& kv : *kvs)
+    AddToHash(kv, reader.Read(kv.value), scan.hash);
+  if (!reader.ok()) {
+    host_.Fail(stream, reader.status());
+    return true;
+  }
   if (!cursor.is_done()) return false;
   host_.Respond(stream, {scan.revision,
                          KvHash{scan.hash, scan.compacted, cursor.revision()}});

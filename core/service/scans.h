@@ -5,6 +5,8 @@
 // sorts the keys if the range asks for another order. The second sends RangeParts as the client
 // takes them. A read-only transaction measures all of its ranges, and then sends them in turn.
 //
+// A slice whose values are not cached waits until the host has fetched them.
+//
 // A scan outlives the compaction of its revision by kPinTime. It fails with Unavailable after that,
 // or when FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC
 // message by then sees that message cut off.
@@ -61,6 +63,11 @@ class Scans {
     std::optional<SortedKeys> sorted;  // Unless the range is in key order.
     RangeTotals totals;
   };
+  struct HeldKey {
+    std::string key;
+    HeldValue value;
+    Lineage lineage;
+  };
   struct Scan {
     RangeScan& current() { return ranges[next.range]; }
 
@@ -75,15 +82,23 @@ class Scans {
     Revision compacted = 0;
     Time fails_at = kNever;
     RangePart next;  // Without its keys.
+    // The last slice that had to wait for the disk, and whether it still does.
+    std::vector<HeldKey> held;
+    bool is_holding = false;
     uint32_t hash = 2166136261U;
   };
 
   Scan& Start(StreamId stream, Phase phase, std::vector<etcd::Range> ranges);
   // These take one slice. The last two return whether the scan is complete.
-  absl::Status Measure(Scan& scan, size_t& budget);
-  void Sort(Scan& scan, size_t& budget);
+  absl::Status Measure(StreamId stream, Scan& scan, size_t& budget);
+  absl::Status Sort(StreamId stream, Scan& scan, size_t& budget);
   bool Send(StreamId stream, Scan& scan, size_t& budget);
   bool Hash(StreamId stream, Scan& scan, size_t& budget);
+  // The keys for the scan's phase. Not set: they wait for the disk.
+  std::optional<std::vector<etcd::KeyValueView>> NextSlice(StreamId stream,
+                                                           Scan& scan,
+                                                           size_t& budget);
+  absl::Status AddSorted(RangeScan& scan, etcd::KeyValueView kv) const;
   static void BeginSending(Scan& scan, size_t range);
   std::vector<etcd::KeyValueView> NextSorted(RangeScan& scan, size_t& budget);
   size_t WireBytes(const RangeScan& scan, etcd::KeyValueView kv) const;

@@ -67,15 +67,16 @@ etcd::KeyValueView After(const KeyHistory::Change& put, const Store& store) {
 }
 
 WatchEvent EventOf(const KeyHistory::Change& change, bool prev_kv,
-                   const Store& store) {
+                   const Store& store, ValueReader& reader) {
   WatchEvent event{.deletes = change.deletes};
   event.kv =
       change.deletes
           ? etcd::KeyValue{change.key, "", {.mod_revision = change.revision}}
-          : etcd::Copy(After(change, store));
+          : etcd::Copy(After(change, store), &reader);
   if (prev_kv && change.before.has_value()) {
     change.CheckValue();
-    event.previous = {change.key, change.before->value, change.before->lineage};
+    event.previous = etcd::Copy(
+        {change.key, change.before->value, change.before->lineage}, &reader);
   }
   return event;
 }
@@ -86,6 +87,20 @@ size_t WireBytes(const WatchEvent& event) {
   };
   return kFramingBytes + of(event.kv) +
          (event.previous.has_value() ? of(*event.previous) : 0);
+}
+
+// The rest of a response's limit is for the new values.
+bool HasTooManyOldValues(const CreateWatch& request,
+                         const std::vector<uint64_t>& changes,
+                         const KeyHistory& history) {
+  if (!request.prev_kv) return false;
+  size_t bytes = 0;
+  for (const uint64_t number : changes) {
+    const auto& before = history.At(number).before;
+    if (before.has_value() && ValueView(before->value).is_stored())
+      bytes += before->value.size();
+  }
+  return bytes > ValueReader::kBytesMax / 4 * 3;
 }
 
 }  // namespace
@@ -260,7 +275,9 @@ void Watches::Publish() {
       published_ >= first + Lowered(Knob::kWatchRevisions, kRevisionsMax);
   for (const auto& [handle, changes] : news) {
     Watch& watch = watches_.at(handle);
-    if (is_backlog || IsSlow(watch)) {
+    if (is_backlog || IsSlow(watch) ||
+        HasTooManyOldValues(watch.request, changes, *history) ||
+        Prefetch(watch, changes, /*is_old=*/false)) {
       Unsync(handle, first);
       const Time until = host_.Now() + kGracePeriod;
       graces_[handle] = {history->Pin(first), until};
@@ -288,7 +305,9 @@ void Watches::PublishKeys(uint64_t index,
     }
     const std::optional<etcd::KeyValueView> kv = reader.Find(key);
     if (kv.has_value() && !has_expired && watch.request.puts) {
-      news[handle].push_back({.kv = etcd::Copy(*kv)});
+      ValueReader values;
+      news[handle].push_back({.kv = etcd::Copy(*kv, &values)});
+      if (!values.ok()) host_.Fail(watch.stream, values.status());
     } else if (!kv.has_value() && watch.request.deletes) {
       news[handle].push_back(
           {true, {key, "", {.mod_revision = has_expired ? 0 : index}}});
@@ -317,16 +336,36 @@ void Watches::PublishKeys(uint64_t index,
   }
 }
 
+bool Watches::Prefetch(const Watch& watch, const std::vector<uint64_t>& changes,
+                       bool is_old) {
+  if (!is_old && !watch.request.prev_kv) return false;
+  std::vector<Value> values;
+  const auto add = [&](const ValueView& value) {
+    if (value.is_stored()) values.push_back(value.stored());
+  };
+  for (const uint64_t number : changes) {
+    const KeyHistory::Change& change = host_.store().history()->At(number);
+    if (watch.request.prev_kv && change.before.has_value())
+      add(change.before->value);
+    if (is_old && !change.deletes) add(After(change, host_.store()).value);
+  }
+  return host_.Prefetch(watch.stream, values);
+}
+
 void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
                          Revision compacted) {
   const Store& store = host_.store();
   watch.sent_at = host_.Now();
   std::vector<WatchEvent> events;
   size_t bytes = kFramingBytes;
+  ValueReader reader;
   for (const uint64_t number : changes) {
     const KeyHistory::Change& change = store.history()->At(number);
-    WatchEvent event = EventOf(
-        change, watch.request.prev_kv && change.revision > compacted, store);
+    WatchEvent event =
+        EventOf(change, watch.request.prev_kv && change.revision > compacted,
+                store, reader);
+    // Clients resume a failed stream at another node.
+    if (!reader.ok()) return host_.Fail(watch.stream, reader.status());
     if (watch.request.fragment && !events.empty() &&
         bytes + WireBytes(event) >
             Lowered(Knob::kWatchFragmentBytes, kFragmentBytes)) {
@@ -384,6 +423,7 @@ size_t Watches::CatchUp(Handle handle) {
   watch.is_wide = !own.has_value();
   const size_t count = own.has_value() ? own->size() : history.end() - first;
 
+  const Revision start = watch.next;
   std::vector<uint64_t> changes;
   size_t bytes = 0;
   Revision revisions = 0;
@@ -406,6 +446,18 @@ size_t Watches::CatchUp(Handle handle) {
     if (watch.request.prev_kv && change.before.has_value())
       bytes += change.before->value.size();
     if (!change.deletes) bytes += After(change, host_.store()).value.size();
+  }
+  // Only one revision can be so large, which cannot be split. The client reads the state anew.
+  if (HasTooManyOldValues(watch.request, changes, history)) {
+    CancelWith(handle,
+               {.compact_revision = history.At(changes.back()).revision + 1});
+    return bytes;
+  }
+  watch.has_prefetched =
+      !watch.has_prefetched && Prefetch(watch, changes, /*is_old=*/true);
+  if (watch.has_prefetched) {
+    watch.next = start;
+    return bytes;
   }
   if (!changes.empty())
     SendEvents(watch, changes, has_grace ? 0 : history.compacted());

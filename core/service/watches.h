@@ -102,6 +102,7 @@ class Watches {
     std::set<std::string> expired;
     bool is_wide =
         false;  // Its range has too many changes to look them up by key.
+    bool has_prefetched = false;  // The values of its next slice.
   };
   struct Stream {
     std::map<int64_t, Handle> watches;
@@ -119,6 +120,9 @@ class Watches {
   // `changes`: their numbers in the history. Up to `compacted` they get no prev_kv.
   void SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
                   Revision compacted);
+  // See Host::Prefetch. What a change has just written is cached, unless `is_old`.
+  bool Prefetch(const Watch& watch, const std::vector<uint64_t>& changes,
+                bool is_old);
   void Unsync(Handle handle, Revision next);
   // Keeps what the next step writes, even if that step also compacts it.
   void PinUnpublished();

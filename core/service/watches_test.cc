@@ -100,7 +100,9 @@ TEST_F(WatchesDeathTest, NobodyHearsOfAnOlderValueThatHasRotted) {
   Put("a", "1");
   Put("a", "2");
   const KeyHistory& history = *store_.history();
-  const_cast<char&>(history.At(history.end() - 1).before->value[0]) ^= 1;
+  const_cast<char&>(
+      history.At(history.end() - 1).before->value.view().inline_bytes()[0]) ^=
+      1;
   // As the value before the second put.
   EXPECT_DEATH((Watch(1, "a", "", now()), Run()), kMemoryHolds);
   // As that of the first one.

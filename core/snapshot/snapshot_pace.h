@@ -31,6 +31,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "core/log/index_record.h"
 #include "core/record.h"
 
 namespace distdb {
@@ -40,11 +41,13 @@ class SnapshotPace {
   explicit SnapshotPace(size_t log_bytes) : log_bytes_max_(log_bytes) {}
 
   void Count(const Record& record) {
-    const size_t bytes = kRecordBytes + record.payload.size();
+    const size_t bytes = kRecordBytes + record.payload.size() +
+                         kValueLocationBytes * record.payload.values().size();
     (IsOfSnapshot(record.kind) ? bytes_ : log_bytes_) += bytes;
   }
   // The same for a record that has survived, in order.
   void Recover(const Record& record) {
+    if (record.kind == RecordKind::kValues) return;
     if (record.kind == RecordKind::kSnapshotBegin) LeaveBehind();
     Count(record);
     if (record.kind == RecordKind::kSnapshotEnd) Complete();

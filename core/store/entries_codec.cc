@@ -17,7 +17,8 @@ namespace {
 constexpr size_t kPassedMax = 10'000;
 
 // The changes up to where the snapshot is of. Whether these are all.
-bool AppendChanges(Store& store, size_t bytes, std::string& out) {
+bool AppendChanges(Store& store, size_t bytes, std::string& out,
+                   std::vector<Value>* values) {
   if (store.history() == nullptr) return true;
   const KeyHistory& history = *store.history();
   Past& past = store.past();
@@ -27,7 +28,7 @@ bool AppendChanges(Store& store, size_t bytes, std::string& out) {
   next = std::max(next, history.first());
   if (!past.head().has_value()) past.SkipCompacted(history);
   for (; next < end && out.size() < bytes; ++next) {
-    AppendChange(out, history.At(next));
+    AppendChange(out, history.At(next), values);
   }
   return next >= end;
 }
@@ -56,7 +57,8 @@ bool AppendLeases(Store& store, std::string& out) {
 }  // namespace
 
 std::string EncodeEntries(const Store& store, std::optional<std::string>& after,
-                          bool& last, size_t bytes) {
+                          bool& last, size_t bytes,
+                          std::vector<Value>* values) {
   const Store::Map& entries = store.entries();
   std::string out;
   if (!after.has_value() && store.keeps_time() && store.time() != 0) {
@@ -64,21 +66,25 @@ std::string EncodeEntries(const Store& store, std::optional<std::string>& after,
   }
   auto it = after.has_value() ? entries.upper_bound(*after) : entries.begin();
   const size_t end = out.size() + bytes;
-  for (; it != entries.end() && out.size() < end; ++it) {
+  for (size_t stored = 0; it != entries.end() && out.size() + stored < end;
+       ++it) {
     it.CheckLong();
     const auto& [key, entry] = *it;
-    AppendEntry(out, key, entry);
+    AppendEntry(out, key, entry, values);
+    if (entry.value.is_stored()) stored += entry.value.size();
     after.emplace(key);
   }
   last = it == entries.end();
   return out;
 }
 
-std::string EncodeSnapshot(Store& store, bool& last, size_t bytes) {
+std::string EncodeSnapshot(Store& store, bool& last, size_t bytes,
+                           std::vector<Value>* values) {
   Past& past = store.past();
   std::string out;
   while (!past.kept().empty() && out.size() < bytes) {
-    out.append(past.kept().front());
+    const auto& [key, entry] = past.kept().front();
+    AppendEntry(out, key, entry.get(), values);
     past.kept().pop_front();
   }
   const Store::Map& entries = store.entries();
@@ -95,12 +101,12 @@ std::string EncodeSnapshot(Store& store, bool& last, size_t bytes) {
       ++passed;
     } else {
       it.CheckLong();
-      AppendEntry(out, key, entry);
+      AppendEntry(out, key, entry, values);
     }
   }
   if (end.has_value()) after.emplace(end->key());
   last = it == entries.end() && past.kept().empty() &&
-         AppendChanges(store, bytes, out) && AppendLeases(store, out);
+         AppendChanges(store, bytes, out, values) && AppendLeases(store, out);
   if (last) {
     const int64_t time = past.time().value_or(store.time());
     if (store.keeps_time() && time != 0) AppendTime(out, time);
@@ -125,14 +131,12 @@ Lineage ReadLineage(ByteReader& reader) {
 
 // What is no entry, and has been read up to its value. False: it is malformed.
 bool ParseOther(EntryKind kind, const Version& head, absl::string_view key,
-                absl::string_view value, ByteReader& reader, Store* store) {
+                const ValueView& value, ByteReader& reader, Store* store) {
   const uint64_t first = head.timestamp.value();
   const uint64_t second = head.seq.value();
   if (kind == EntryKind::kChange || kind == EntryKind::kCreation) {
     std::optional<KeyHistory::Version> before;
-    if (kind == EntryKind::kChange) {
-      before = {std::string(value), ReadLineage(reader)};
-    }
+    if (kind == EntryKind::kChange) before = {value, ReadLineage(reader)};
     if (!reader.ok() || head.index > 1) return false;
     if (store != nullptr) {
       store->RestoreChange(first, key, head.index == 1, std::move(before));
@@ -150,7 +154,7 @@ bool ParseOther(EntryKind kind, const Version& head, absl::string_view key,
   if (kind == EntryKind::kAuth) {
     AuthChange change;
     // Whether it fits the earlier ones shows only in a store.
-    return key.empty() && ReadAll(value, change) &&
+    return key.empty() && ReadAll(value.inline_bytes(), change) &&
            (store == nullptr || store->MutableAuth().Restore(first, change));
   }
   if (!key.empty() || !value.empty()) return false;
@@ -197,9 +201,38 @@ bool ParseOther(EntryKind kind, const Version& head, absl::string_view key,
   return true;
 }
 
+// Reads the name of a stored value into `item`. False: it is malformed.
+bool ReadName(absl::string_view name, EntryItem& item) {
+  FieldReader reader(name);
+  reader(item.stored_size, item.stored_digest);
+  const bool has_value = item.is_entry ? item.kind != EntryKind::kTombstone
+                                       : item.kind == EntryKind::kChange;
+  return reader.ok() && reader.remaining() == 0 && has_value &&
+         item.stored_size > 0 && item.stored_size <= kValueBytesCeiling;
+}
+
+// Takes the first of `values` in place of its name. False: it is another one.
+bool TakeNamed(const EntryItem& item, absl::Span<const Value>& values,
+               ValueView& value) {
+  if (values.empty() || values.front().digest() != item.stored_digest ||
+      values.front().size() != item.stored_size)
+    return false;
+  value = values.front();
+  values.remove_prefix(1);
+  return true;
+}
+
+absl::Status Malformed(size_t at, absl::string_view run) {
+  return absl::DataLossError(absl::StrCat(
+      "the snapshot entry at byte ", at, " of ", run.size(),
+      " is malformed; to recover from the other nodes, move the files log* "
+      "out of data_dir, and start the node"));
+}
+
 // The one parser. Restores what it finds, unless `store` is null.
 template <typename Visit>
-absl::Status Parse(absl::string_view bytes, Store* store, Visit visit) {
+absl::Status Parse(absl::string_view bytes, Store* store,
+                   absl::Span<const Value> values, Visit visit) {
   ByteReader reader(bytes);
   while (reader.remaining() > 0) {
     const size_t start = reader.offset();
@@ -208,55 +241,59 @@ absl::Status Parse(absl::string_view bytes, Store* store, Visit visit) {
     entry.version.origin = NodeId(reader.ReadU32());
     entry.version.seq = Seq(reader.ReadU64());
     entry.version.index = reader.ReadU32();
-    const auto kind = static_cast<EntryKind>(reader.ReadU8());
+    const uint8_t kind_byte = reader.ReadU8();
+    const auto kind = static_cast<EntryKind>(kind_byte & ~kNamesValue);
     entry.deleted = kind == EntryKind::kTombstone;
     const absl::string_view key = reader.ReadBytes(reader.ReadU32());
-    const absl::string_view value = reader.ReadBytes(reader.ReadU32());
+    entry.value = reader.ReadBytes(reader.ReadU32());
     const bool is_entry =
         kind <= EntryKind::kExpires || kind == EntryKind::kOfHistory;
     if (is_entry && kind >= EntryKind::kExpires) {
       entry.expires_at = static_cast<int64_t>(reader.ReadU64());
     }
     if (kind == EntryKind::kOfHistory) entry.lineage = ReadLineage(reader);
-    const bool is_whole =
-        reader.ok() &&
-        (is_entry ? entry.version.seq != Seq(0) &&
-                        EntryRecord::HasRoomFor(entry.version)
-                  : ParseOther(kind, entry.version, key, value, reader, store));
-    if (!is_whole) {
-      return absl::DataLossError(absl::StrCat(
-          "the snapshot entry at byte ", start, " of ", bytes.size(),
-          " is malformed; to recover from the other nodes, move the files log* "
-          "out of data_dir, and start the node"));
-    }
-    visit(EntryItem{.kind = kind,
-                    .is_entry = is_entry,
-                    .first = entry.version.timestamp.value(),
-                    .second = entry.version.seq.value(),
-                    .key = key,
-                    .bytes = bytes.substr(start, reader.offset() - start)});
-    if (store == nullptr || !is_entry) continue;
-    entry.value = value;
-    store->Restore(key, entry);
+    EntryItem item{.kind = kind,
+                   .is_entry = is_entry,
+                   .first = entry.version.timestamp.value(),
+                   .second = entry.version.seq.value(),
+                   .key = key};
+    const bool has_its_value =
+        (kind_byte & kNamesValue) == 0 ||
+        (ReadName(entry.value.inline_bytes(), item) &&
+         (store == nullptr || TakeNamed(item, values, entry.value)));
+    const bool is_whole = reader.ok() && has_its_value &&
+                          (is_entry ? entry.version.seq != Seq(0) &&
+                                          EntryRecord::HasRoomFor(entry.version)
+                                    : ParseOther(kind, entry.version, key,
+                                                 entry.value, reader, store));
+    if (!is_whole) return Malformed(start, bytes);
+    item.bytes = bytes.substr(start, reader.offset() - start);
+    visit(item);
+    if (store != nullptr && is_entry) store->Restore(key, entry);
   }
   return absl::OkStatus();
 }
 
-void Ignore(const EntryItem&) {}
-
 }  // namespace
 
 absl::Status CheckEntries(absl::string_view bytes) {
-  return Parse(bytes, nullptr, Ignore);
+  absl::Status status;
+  status.Update(Parse(bytes, nullptr, {}, [&](const EntryItem& item) {
+    if (item.stored_size > 0 && status.ok())
+      status = Malformed(static_cast<size_t>(item.bytes.data() - bytes.data()),
+                         bytes);
+  }));
+  return status;
 }
 
-absl::Status DecodeEntries(absl::string_view bytes, Store& store) {
-  return Parse(bytes, &store, Ignore);
+absl::Status DecodeEntries(absl::string_view bytes, Store& store,
+                           absl::Span<const Value> values) {
+  return Parse(bytes, &store, values, [](const EntryItem&) {});
 }
 
 absl::Status VisitEntries(absl::string_view bytes,
                           absl::FunctionRef<void(const EntryItem&)> visit) {
-  return Parse(bytes, nullptr, visit);
+  return Parse(bytes, nullptr, {}, visit);
 }
 
 void EntriesLayout(PayloadLayout& layout) {
@@ -267,7 +304,7 @@ void EntriesLayout(PayloadLayout& layout) {
     layout.Number("origin", 4);
     layout.Number("seq", 8);
     layout.Number("position", 4);
-    const uint64_t kind = layout.Number("kind", 1);
+    const uint64_t kind = layout.Number("kind", 1) & ~uint64_t{kNamesValue};
     layout.Bytes("key", 4);
     layout.Bytes("value", 4);
     for (int i = 0; kind < std::size(kTrailing) && i < kTrailing[kind]; ++i) {

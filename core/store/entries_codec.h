@@ -34,6 +34,9 @@
 // From entry format 4 on:
 //
 //   14  a restore        ID 0 is_running had_users 14 0 0
+//
+// There, kinds 0, 2, 4 and 5 may also have bit 7 set. Then `value` names a stored value by its
+// size, in 4 bytes, and its digest. The handles go beside the run, in the order of their names.
 
 #ifndef DISTDB_CORE_STORE_ENTRIES_CODEC_H_
 #define DISTDB_CORE_STORE_ENTRIES_CODEC_H_
@@ -42,10 +45,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "core/command.h"
 #include "core/payload_layout.h"
 #include "core/store/entry_codec.h"
@@ -64,20 +69,25 @@ constexpr size_t EntryBytesMax(size_t value_bytes_max) {
 
 // The entries behind `*after`, or from the first one on where that is not set.
 // Moves `after` to the last one encoded. `last`: whether none follow. The run
-// ends with the entry that takes it to `bytes`.
+// ends with the entry that takes it, with its stored values, to `bytes`. For `values`, see
+// AppendEntry.
 std::string EncodeEntries(const Store& store, std::optional<std::string>& after,
-                          bool& last, size_t bytes = kEntriesBytes);
+                          bool& last, size_t bytes = kEntriesBytes,
+                          std::vector<Value>* values = nullptr);
 
 // The next run of the snapshot that store.past() is of, as the store stood at
 // its position. `last`: none follows.
 std::string EncodeSnapshot(Store& store, bool& last,
-                           size_t bytes = kEntriesBytes);
+                           size_t bytes = kEntriesBytes,
+                           std::vector<Value>* values = nullptr);
 
 // Restores a run in `store`. DataLoss naming what is wrong; what came before
 // it may be restored then.
-absl::Status DecodeEntries(absl::string_view bytes, Store& store);
+absl::Status DecodeEntries(absl::string_view bytes, Store& store,
+                           absl::Span<const Value> values = {});
 
-// Checks the syntax alone. DecodeEntries also refuses users and roles that contradict each other.
+// Checks the syntax of a run that names no stored value. DecodeEntries also refuses users and
+// roles that contradict each other.
 absl::Status CheckEntries(absl::string_view bytes);
 
 // One of a run.
@@ -89,8 +99,11 @@ struct EntryItem {
   uint64_t second = 0;
   absl::string_view key;
   absl::string_view bytes;  // All of it.
+  // If it names a stored value; otherwise the size is 0.
+  uint32_t stored_size = 0;
+  Digest stored_digest;
 };
-// The same, and calls `visit` with each.
+// Checks the syntax of any run, and calls `visit` with each item.
 absl::Status VisitEntries(absl::string_view bytes,
                           absl::FunctionRef<void(const EntryItem&)> visit);
 

@@ -17,6 +17,7 @@
 #include "core/store/hybrid_clock.h"
 #include "core/store/lineage.h"
 #include "core/types.h"
+#include "core/value.h"
 
 namespace distdb {
 
@@ -54,7 +55,7 @@ inline constexpr int64_t kExpiryMax = kNoExpiry / 2;
 struct Entry {
   Version version;
   bool deleted = false;
-  absl::string_view value;  // Empty when deleted.
+  ValueView value;  // Empty when deleted.
   // In milliseconds since the Unix epoch, by the time of the log, or by each node's own
   // clock where there is no such time. From then on the key is not there.
   int64_t expires_at = kNoExpiry;
@@ -87,6 +88,7 @@ class EntryPtr {
 // An entry that holds its value itself.
 class KeptEntry {
  public:
+  KeptEntry() = default;
   // NOLINTNEXTLINE(google-explicit-constructor): it stands for the entry.
   KeptEntry(const Entry& entry) : entry_(entry), value_(entry.value) {
     entry_.value = {};
@@ -97,9 +99,14 @@ class KeptEntry {
     return entry;
   }
 
+  void Fields(auto& archive) {
+    archive(entry_.version, entry_.deleted, entry_.expires_at, entry_.lineage,
+            value_);
+  }
+
  private:
   Entry entry_;
-  std::string value_;
+  HeldValue value_;
 };
 
 // A key from before the history has its place in the log as its revision.

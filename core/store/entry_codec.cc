@@ -33,6 +33,21 @@ void AppendHead(std::string& out, uint64_t first, uint64_t second,
   out.append(key.data(), key.size());
 }
 
+EntryKind KindFor(const ValueView& value, const std::vector<Value>* values,
+                  EntryKind kind) {
+  if (!value.is_stored() || values == nullptr) return kind;
+  return static_cast<EntryKind>(static_cast<uint8_t>(kind) | kNamesValue);
+}
+
+void AppendValue(std::string& out, const ValueView& value,
+                 std::vector<Value>* values) {
+  if (!value.is_stored()) return AppendSized(out, value.inline_bytes());
+  if (values == nullptr) return AppendSized(out, std::string(value));
+  const Value& stored = values->emplace_back(value.stored());
+  FieldWriter{&out}(static_cast<uint32_t>(kValueNameBytes),
+                    static_cast<uint32_t>(stored.size()), stored.digest());
+}
+
 void AppendAuth(std::string& out, const AuthTable& auth) {
   std::vector<AuthChange> changes = auth.AsChanges();
   // Something has to carry the revision.
@@ -45,17 +60,18 @@ void AppendAuth(std::string& out, const AuthTable& auth) {
 
 }  // namespace
 
-void AppendEntry(std::string& out, absl::string_view key, const Entry& entry) {
+void AppendEntry(std::string& out, absl::string_view key, const Entry& entry,
+                 std::vector<Value>* values) {
   const bool has_lineage = entry.lineage.has_value();
   const bool expires = entry.expires_at != kNoExpiry || has_lineage;
-  AppendHead(out, entry.version,
-             entry.deleted ? EntryKind::kTombstone
-             : has_lineage ? EntryKind::kOfHistory
-             : expires     ? EntryKind::kExpires
-                           : EntryKind::kValue,
+  const EntryKind kind = entry.deleted ? EntryKind::kTombstone
+                         : has_lineage ? EntryKind::kOfHistory
+                         : expires     ? EntryKind::kExpires
+                                       : EntryKind::kValue;
+  AppendHead(out, entry.version, KindFor(entry.value, values, kind),
              key.size());
   out.append(key.data(), key.size());
-  AppendSized(out, entry.value);
+  AppendValue(out, entry.value, values);
   if (expires) AppendU64(out, static_cast<uint64_t>(entry.expires_at));
   if (has_lineage) AppendLineage(out, *entry.lineage);
 }
@@ -81,12 +97,15 @@ void AppendRestoreState(std::string& out, const RestoreState& state) {
   AppendU32(out, 0);
 }
 
-void AppendChange(std::string& out, const KeyHistory::Change& change) {
+void AppendChange(std::string& out, const KeyHistory::Change& change,
+                  std::vector<Value>* values) {
   change.CheckValue();
   const bool was_there = change.before.has_value();
+  const ValueView value = was_there ? change.before->value.view() : ValueView();
+  const EntryKind kind = was_there ? EntryKind::kChange : EntryKind::kCreation;
   AppendHead(out, change.revision, 0, change.deletes ? 1 : 0,
-             was_there ? EntryKind::kChange : EntryKind::kCreation, change.key);
-  AppendSized(out, was_there ? change.before->value : "");
+             KindFor(value, values, kind), change.key);
+  AppendValue(out, value, values);
   if (was_there) AppendLineage(out, change.before->lineage);
 }
 

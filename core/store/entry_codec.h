@@ -7,8 +7,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/log/index_record.h"
 #include "core/store/auth_table.h"
 #include "core/store/entry.h"
 #include "core/store/history.h"
@@ -41,18 +43,31 @@ enum class EntryKind : uint8_t {
   kRestoreState = 14,  // From entry format 4 on.
 };
 
+// Set in the kind of an item that names a stored value by its size and digest.
+inline constexpr uint8_t kNamesValue = 0x80;
+inline constexpr size_t kValueNameBytes = 4 + sizeof(Digest::bytes);
+
+// With its place in the log, if it is stored.
+inline size_t BytesInSnapshot(const ValueView& value) {
+  return value.is_stored() ? kValueNameBytes + kValueLocationBytes
+                           : value.size();
+}
+
 // What an entry takes beside its key and its value,
 inline constexpr size_t kEntryBytesMin = 8 + 4 + 8 + 4 + 1 + 4 + 4;
 // and more if it expires.
 inline constexpr size_t kExpiryBytes = 8;
 inline constexpr size_t kLineageBytes = 4 * 8;
 
-void AppendEntry(std::string& out, absl::string_view key, const Entry& entry);
+// A stored value is named, and appended to `values`. Without these it is read, and written out.
+void AppendEntry(std::string& out, absl::string_view key, const Entry& entry,
+                 std::vector<Value>* values = nullptr);
 void AppendTime(std::string& out, int64_t time);
 void AppendVoterClocks(std::string& out, const VoterClocks& clocks);
 // Nothing, for a store that has never been restored.
 void AppendRestoreState(std::string& out, const RestoreState& state);
-void AppendChange(std::string& out, const KeyHistory::Change& change);
+void AppendChange(std::string& out, const KeyHistory::Change& change,
+                  std::vector<Value>* values = nullptr);
 // The revisions the leases without their keys, and the users.
 void AppendRevisions(std::string& out, const KeyHistory& history,
                      const Leases& leases, const AuthTable& auth);

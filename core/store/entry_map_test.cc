@@ -129,7 +129,7 @@ TEST(EntryMapDeathTest, NobodyReadsWhatHasRotted) {
     EntryMap map;
     map.Set("k", {.value = std::string(size, 'v')});
     map.Set("l", {.value = "v"});
-    FlipABit(map.Find("k")->value);
+    FlipABit(map.Find("k")->value.inline_bytes());
     EXPECT_DEATH(map.Find("k"), kMemoryHolds);
     EXPECT_DEATH(map.FindItem("k"), kMemoryHolds);
     EXPECT_EQ(map.Find("l")->value, "v");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <memory>
@@ -80,12 +81,19 @@ class PackedLineage {
 
 }  // namespace
 
+uint32_t ExtendByHandle(uint32_t crc, const Value& value) {
+  return ExtendCrc32c(crc, {reinterpret_cast<const char*>(value.shared()),
+                            offsetof(Value::Shared, holders)});
+}
+
 size_t EntryRecord::Room(size_t key_size, size_t lineage_size,
                          const Entry& entry) {
   return RoundUp(sizeof(EntryRecord) +
                  (entry.expires_at == kNoExpiry ? 0 : sizeof(int64_t)) +
                  lineage_size + key_size +
-                 (IsLong(entry) ? sizeof(std::string) : entry.value.size()));
+                 (entry.value.is_stored() ? sizeof(Value)
+                  : IsLong(entry)         ? sizeof(std::string)
+                                          : entry.value.size()));
 }
 
 size_t EntryRecord::Room() const {
@@ -100,9 +108,11 @@ EntryRecord* EntryRecord::New(absl::string_view key, const Entry& entry) {
   auto* const record = new (room) EntryRecord();
   record->key_size_ = static_cast<uint32_t>(key.size());
   record->is_long_ = IsLong(entry);
+  record->is_stored_ = entry.value.is_stored();
   record->expires_ = entry.expires_at != kNoExpiry;
   record->has_lineage_ = entry.lineage.has_value();
   if (record->is_long_) new (record->LongAt()) std::string();
+  if (record->is_stored_) new (record->StoredAt()) Value();
   lineage.CopyTo(const_cast<char*>(record->LineageAt()));
   std::memcpy(const_cast<char*>(record->KeyAt()), key.data(), key.size());
   record->Fill(entry);
@@ -112,6 +122,7 @@ EntryRecord* EntryRecord::New(absl::string_view key, const Entry& entry) {
 
 void EntryRecord::Delete(EntryRecord* record) {
   if (record->is_long_) std::destroy_at(record->LongAt());
+  if (record->is_stored_) std::destroy_at(record->StoredAt());
   ::operator delete(record);
 }
 
@@ -124,24 +135,29 @@ void EntryRecord::Fill(const Entry& entry) {
   if (expires_) {
     std::memcpy(ExpiryAt(), &entry.expires_at, sizeof(entry.expires_at));
   }
+  if (is_stored_) {
+    *StoredAt() = entry.value.stored();
+    return;
+  }
+  const absl::string_view bytes = entry.value.inline_bytes();
   if (is_long_) {
     std::string& value = *LongAt();
     // It has changed in its place.
-    if (value.data() == entry.value.data()) return;
+    if (value.data() == bytes.data()) return;
     // A string that is assigned less keeps the room of what it had, and one that is
     // assigned more may take twice as much.
     const size_t room = value.capacity();
-    if (room < entry.value.size() || room > entry.value.size() + kRoomLeft) {
-      std::string(entry.value).swap(value);
+    if (room < bytes.size() || room > bytes.size() + kRoomLeft) {
+      std::string(bytes).swap(value);
     } else {
-      value.assign(entry.value.data(), entry.value.size());
+      value.assign(bytes.data(), bytes.size());
     }
     value_word_ = SumOfLong(value, 0, value.size());
     return;
   }
-  std::memmove(const_cast<char*>(KeyAt()) + key_size_, entry.value.data(),
-               entry.value.size());
-  value_word_ = static_cast<uint32_t>(entry.value.size());
+  std::memmove(const_cast<char*>(KeyAt()) + key_size_, bytes.data(),
+               bytes.size());
+  value_word_ = static_cast<uint32_t>(bytes.size());
 }
 
 uint32_t EntryRecord::SumOfLong(absl::string_view value, size_t from,
@@ -161,13 +177,15 @@ uint32_t EntryRecord::ComputeChecksum() const {
     const char* const from = static_cast<const char*>(begin);
     return absl::string_view(from, static_cast<size_t>(end - from));
   };
-  if (!is_long_) {
+  if (!is_long_ && !is_stored_) {
     return Crc32c(between(&value_word_, KeyAt() + key_size_ + value_word_));
   }
   // Where the string lies is its own matter.
   const uint32_t head =
       Crc32c(between(&value_word_, reinterpret_cast<const char*>(LongAt())));
-  return ExtendCrc32c(head, between(LineageAt(), KeyAt() + key_size_));
+  const uint32_t crc =
+      ExtendCrc32c(head, between(LineageAt(), KeyAt() + key_size_));
+  return is_stored_ ? ExtendByHandle(crc, *StoredAt()) : crc;
 }
 
 Entry EntryRecord::entry() const {
@@ -195,7 +213,8 @@ bool EntryRecord::Assign(const Entry& next) {
   const PackedLineage lineage(next.lineage);
   const auto lineage_size = static_cast<size_t>(KeyAt() - LineageAt());
   // The key stays where it is.
-  if (IsLong(next) != is_long_ || (next.expires_at != kNoExpiry) != expires_ ||
+  if (IsLong(next) != is_long_ || next.value.is_stored() != is_stored_ ||
+      (next.expires_at != kNoExpiry) != expires_ ||
       lineage.size() != lineage_size ||
       Room(key_size_, lineage_size, next) != Room()) {
     return false;

@@ -1,10 +1,10 @@
 // EntryRecord: a key and its entry in one allocation, of just the size that they need.
 //
-//   checksum  version  sizes and flags  [expires_at]  [std::string]  [lineage]  key  value
+//   checksum  version  sizes and flags  [expires_at]  [std::string | Value]  [lineage]  key  value
 //
 // Most keys take 32 bytes beside their texts. Only a key that expires, or is part of a
 // history, takes room for that: 8 bytes, and some 12. A value of kLongBytes or more has a
-// string of its own, so that it can grow in its place.
+// string of its own, so that it can grow in its place. Of a stored value there is only the handle.
 //
 // Memory may rot, and data stay in it for months. So who reads an entry has it compared with
 // its checksum first, and DISTDB_CHECK fails with kMemoryHolds where it is something else:
@@ -25,6 +25,9 @@ namespace distdb {
 inline constexpr char kMemoryHolds[] =
     "the memory of this machine holds what was written there";
 
+// Goes on from `crc` over what names the value, which is the same at each node.
+uint32_t ExtendByHandle(uint32_t crc, const Value& value);
+
 class EntryRecord {
  public:
   static constexpr size_t kLongBytes = 1024;
@@ -43,9 +46,10 @@ class EntryRecord {
   EntryRecord& operator=(const EntryRecord&) = delete;
 
   absl::string_view key() const { return {KeyAt(), key_size_}; }
-  absl::string_view value() const {
+  ValueView value() const {
+    if (is_stored_) return *StoredAt();
     if (is_long_) return *LongAt();
-    return {KeyAt() + key_size_, value_word_};
+    return absl::string_view(KeyAt() + key_size_, value_word_);
   }
   // Valid until the record changes.
   Entry entry() const;
@@ -77,7 +81,7 @@ class EntryRecord {
   EntryRecord() = default;
 
   static bool IsLong(const Entry& entry) {
-    return entry.value.size() >= kLongBytes;
+    return entry.value.inline_bytes().size() >= kLongBytes;
   }
   // What the allocator gives for such an entry.
   static size_t Room(size_t key_size, size_t lineage_size, const Entry& entry);
@@ -99,18 +103,21 @@ class EntryRecord {
     return reinterpret_cast<std::string*>(
         const_cast<char*>(ExpiryAt() + (expires_ ? sizeof(int64_t) : 0)));
   }
+  Value* StoredAt() const { return reinterpret_cast<Value*>(LongAt()); }
   // Its first byte says how long it is.
   const char* LineageAt() const {
     return reinterpret_cast<const char*>(LongAt()) +
-           (is_long_ ? sizeof(std::string) : 0);
+           (is_long_ ? sizeof(std::string) : 0) +
+           (is_stored_ ? sizeof(Value) : 0);
   }
   const char* KeyAt() const {
     return LineageAt() +
            (has_lineage_ ? static_cast<uint8_t>(*LineageAt()) : 0);
   }
 
-  uint32_t checksum_ = 0;    // Of all that follows.
-  uint32_t value_word_ = 0;  // The size of the value; of a long one, its sum.
+  uint32_t checksum_ = 0;  // Of all that follows.
+  uint32_t value_word_ =
+      0;  // The size of an inline value; of a long one, its sum.
   // The version, without its gaps.
   Timestamp timestamp_;
   Seq seq_;
@@ -121,7 +128,8 @@ class EntryRecord {
   uint32_t expires_ : 1 = 0;
   uint32_t has_lineage_ : 1 = 0;
   uint32_t is_long_ : 1 = 0;
-  uint32_t rest_ : 4 =
+  uint32_t is_stored_ : 1 = 0;
+  uint32_t rest_ : 3 =
       0;  // So that the checksum is of no bit that nobody sets.
 };
 

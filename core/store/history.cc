@@ -27,7 +27,10 @@ uint32_t ChecksumOf(const KeyHistory::Change& change) {
 }
 
 uint32_t ValueChecksumOf(const KeyHistory::Change& change) {
-  return change.before.has_value() ? Crc32c(change.before->value) : 0;
+  if (!change.before.has_value()) return 0;
+  const ValueView value = change.before->value;
+  return value.is_stored() ? ExtendByHandle(0, value.stored())
+                           : Crc32c(value.inline_bytes());
 }
 
 void SetChecksums(KeyHistory::Change& change) {
@@ -62,6 +65,10 @@ void KeyHistory::Count(uint64_t number) {
   change.offset = end_offset_;
   end_offset_ += kChangeBytes + 2 * change.key.size() +
                  (was_there ? change.before->value.size() : 0);
+  change.snapshot_offset = end_snapshot_offset_;
+  end_snapshot_offset_ +=
+      kEntryBytesMin + kLineageBytes + 2 * change.key.size() +
+      (was_there ? BytesInSnapshot(change.before->value) : 0);
   if (was_there == change.deletes) NoteGrowth(number, was_there ? -1 : 1);
 }
 
@@ -195,10 +202,10 @@ void KeyHistory::FreeLongValues(uint64_t first) {
        ++next_long_) {
     Change& change = changes_[next_long_ - first_];
     if (change.before.has_value() &&
-        change.before->value.size() >=
+        change.before->value.view().inline_bytes().size() >=
             Lowered(Knob::kLongValueBytes, kLongBytes)) {
       intact_ = std::max(intact_, change.revision + 1);
-      std::string().swap(change.before->value);
+      change.before->value.Clear();
       change.value_checksum = ValueChecksumOf(change);
     }
   }
@@ -253,8 +260,8 @@ void KeyHistory::CountAll() {
 }
 
 size_t KeyHistory::SnapshotBytes() const {
-  return bytes() - (end() - FirstOf(compacted_)) *
-                       (kChangeBytes - kEntryBytesMin - kLineageBytes);
+  const uint64_t first = FirstOf(compacted_);
+  return first == end() ? 0 : end_snapshot_offset_ - At(first).snapshot_offset;
 }
 
 Revision KeyHistory::FirstNeeded() const {

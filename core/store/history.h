@@ -39,6 +39,7 @@
 #include "core/store/history_retention.h"
 #include "core/store/key_growth.h"
 #include "core/store/lineage.h"
+#include "core/value.h"
 
 namespace distdb {
 
@@ -46,7 +47,7 @@ class KeyHistory {
  public:
   // What a key was.
   struct Version {
-    std::string value;
+    HeldValue value;
     Lineage lineage;
 
     template <typename Archive>
@@ -69,6 +70,7 @@ class KeyHistory {
     uint32_t value_checksum = 0;
     uint64_t offset =
         0;  // The bytes of all earlier changes, freed ones included.
+    uint64_t snapshot_offset = 0;  // The most that those take in a snapshot.
 
     void CheckValue() const;
     // A key that came and went in one write: nobody has seen it.
@@ -245,6 +247,7 @@ class KeyHistory {
   absl::btree_map<std::string, uint64_t> last_;
   KeyGrowth growth_;
   uint64_t end_offset_ = 0;
+  uint64_t end_snapshot_offset_ = 0;
   uint64_t compacted_offset_ = 0;
   uint64_t paced_offset_ = 0;  // end_offset_ at the last FreeLongValues.
   HistoryRetention retention_;

@@ -34,6 +34,13 @@ namespace distdb {
 
 class Past {
  public:
+  struct Kept {
+    std::string key;
+    KeptEntry entry;
+
+    void Fields(auto& archive) { archive(key, entry); }
+  };
+
   // Of the snapshot with this number. Does nothing if that has begun.
   void Begin(Seq number, std::optional<uint64_t> position) {
     if (number == number_) return;
@@ -56,7 +63,9 @@ class Past {
   }
   void BeforeChange(absl::string_view key, const Entry& entry,
                     const Version& next) {
-    if (Keeps(key, entry, next)) AppendEntry(kept_.emplace_back(), key, entry);
+    if (!Keeps(key, entry, next)) return;
+    kept_.emplace_back().key = std::string(key);
+    kept_.back().entry = KeptEntry(entry);
   }
 
   // The same of the store's time, which is `time` until then.
@@ -104,7 +113,7 @@ class Past {
   bool IsNeeded() const { return position_.has_value(); }
 
   // What was kept, an entry each, for who writes the snapshot.
-  std::deque<std::string>& kept() { return kept_; }
+  std::deque<Kept>& kept() { return kept_; }
   // The last key that it has passed; not set before the first.
   std::optional<std::string>& after() { return after_; }
   // It has all of it.
@@ -131,7 +140,7 @@ class Past {
   VoterClocks voter_clocks_;
   std::optional<RestoreState> restore_;
   std::optional<std::string> after_;
-  std::deque<std::string> kept_;
+  std::deque<Kept> kept_;
   std::optional<std::string> head_;
   uint64_t end_ = 0;
   uint64_t next_change_ = 0;

@@ -67,14 +67,24 @@ void Store::Set(absl::string_view key, EntryMap::Place place, const Entry& held,
     MoveExpiry(key, kNoExpiry, next.expires_at);
   } else {
     live_keys_ -= static_cast<size_t>(!held.deleted);
-    text_bytes_ -= held.value.size();
-    usage_.Remove(key, held.value.size());
+    UncountValue(key, held.value);
     MoveExpiry(key, held.expires_at, next.expires_at);
   }
   live_keys_ += static_cast<size_t>(!next.deleted);
-  text_bytes_ += next.value.size();
-  usage_.Add(key, next.value.size());
+  CountValue(key, next.value);
   entries_.Set(place, key, next);
+}
+
+void Store::CountValue(absl::string_view key, const ValueView& value) {
+  text_bytes_ += value.size();
+  omitted_bytes_ += value.size() - BytesInSnapshot(value);
+  usage_.Add(key, value.size());
+}
+
+void Store::UncountValue(absl::string_view key, const ValueView& value) {
+  text_bytes_ -= value.size();
+  omitted_bytes_ -= value.size() - BytesInSnapshot(value);
+  usage_.Remove(key, value.size());
 }
 
 void Store::DropTombstone(absl::string_view key) {
@@ -157,6 +167,14 @@ Store::KeyCounts Store::CountKeys() const {
 }
 
 std::vector<KeyValue> Store::Page(const List& list, bool& more) const {
+  ValueReader reader;
+  std::vector<KeyValue> page = Page(list, more, reader);
+  DISTDB_CHECK(reader.ok(), "the values can be read");
+  return page;
+}
+
+std::vector<KeyValue> Store::Page(const List& list, bool& more,
+                                  ValueReader& reader) const {
   std::vector<KeyValue> page;
   more = false;
   size_t bytes = 0;
@@ -174,7 +192,7 @@ std::vector<KeyValue> Store::Page(const List& list, bool& more) const {
     }
     bytes += key.size() + entry.value.size();
     it.CheckLong();
-    page.push_back({std::string(key), std::string(entry.value)});
+    page.push_back({std::string(key), reader.Read(entry.value)});
   }
   return page;
 }
@@ -188,7 +206,7 @@ void Store::MoveExpiry(absl::string_view key, int64_t from, int64_t to) {
 }
 
 bool Store::Put(absl::string_view key, const Version& version,
-                absl::string_view value, int64_t expires_at, int64_t lease,
+                const ValueView& value, int64_t expires_at, int64_t lease,
                 const Lineage* was) {
   const EntryMap::Place place = entries_.Look(key);
   const Entry held = place.is_empty() ? Entry() : place.entry();
@@ -198,7 +216,7 @@ bool Store::Put(absl::string_view key, const Version& version,
   if (annals_.has_value()) {
     std::optional<KeyHistory::Version> before;
     if (!place.is_empty()) {
-      before = {std::string(held.value), LineageOf(held)};
+      before = {held.value, LineageOf(held)};
     }
     annals_->leases.Move(key, place.is_empty() ? 0 : before->lineage.lease,
                          lease);
@@ -223,13 +241,13 @@ bool Store::Remove(absl::string_view key, const Version& version) {
   past_.BeforeChange(key, *entry, version);
   const bool was_there = IsLive(*entry);
   live_keys_ -= static_cast<size_t>(!entry->deleted);
-  text_bytes_ -= key.size() + entry->value.size();
-  usage_.Remove(key, entry->value.size());
+  text_bytes_ -= key.size();
+  UncountValue(key, entry->value);
   MoveExpiry(key, entry->expires_at, kNoExpiry);
   if (annals_.has_value()) {
     const Lineage lineage = LineageOf(*entry);
     annals_->leases.Move(key, lineage.lease, 0);
-    annals_->history.Delete(key, {std::string(entry->value), lineage});
+    annals_->history.Delete(key, {entry->value, lineage});
   }
   entries_.Erase(key);
   return was_there;
@@ -254,8 +272,7 @@ Entry Store::Touched(absl::string_view key, const EntryMap::Place& place,
 void Store::NoteChange(absl::string_view key, Entry& entry) {
   const Lineage lineage = LineageOf(entry);
   entry.lineage = annals_->history.Put(
-      key, KeyHistory::Version{std::string(entry.value), lineage},
-      lineage.lease);
+      key, KeyHistory::Version{entry.value, lineage}, lineage.lease);
 }
 
 void Store::SetExpiry(absl::string_view key, const Version& version,
@@ -347,7 +364,7 @@ void Store::Clear(const Version& version) {
   if (annals_.has_value()) entries_.KeepRanks();
   expiries_.clear();
   live_keys_ = 0;
-  text_bytes_ = 0;
+  text_bytes_ = omitted_bytes_ = 0;
   usage_.RemoveAll();
 }
 

@@ -85,6 +85,8 @@ class Store {
   EntryPtr Peek(absl::string_view key) const;
 
   // See command.h; `limit` >= 1. `more` says whether live keys follow.
+  std::vector<KeyValue> Page(const List& list, bool& more,
+                             ValueReader& reader) const;
   std::vector<KeyValue> Page(const List& list, bool& more) const;
 
   size_t live_keys() const { return live_keys_; }
@@ -99,11 +101,13 @@ class Store {
 
   // All entries in key order, tombstones included.
   const Map& entries() const { return entries_; }
-  // What they take in a snapshot.
+  // What they take with all their values,
   size_t bytes() const {
     return entries_.size() * kEntryBytesMin + expiries_.size() * kExpiryBytes +
            text_bytes_;
   }
+  // and in a snapshot, which only names the stored ones.
+  size_t snapshot_bytes() const { return bytes() - omitted_bytes_; }
 
   // What a snapshot under way still needs. Whatever changes an entry says so
   // here first.
@@ -125,7 +129,7 @@ class Store {
   // Whether the key was there. `was`: it was created and written before, as a backup says;
   // only where there is a history.
   bool Put(absl::string_view key, const Version& version,
-           absl::string_view value, int64_t expires_at = kNoExpiry,
+           const ValueView& value, int64_t expires_at = kNoExpiry,
            int64_t lease = 0, const Lineage* was = nullptr);
   bool Remove(absl::string_view key, const Version& version);
   // Calls `change` with the value of a key that is there, to change it in its
@@ -139,8 +143,7 @@ class Store {
     if (!IsLive(held)) return false;
     Entry entry = Touched(key, place, held, version);
     if (annals_.has_value()) NoteChange(key, entry);
-    text_bytes_ -= entry.value.size();
-    usage_.Remove(key, entry.value.size());
+    UncountValue(key, entry.value);
     std::string copy;
     if (place.long_value() != nullptr) {
       place.ChangeLong(from, to, change);
@@ -151,8 +154,7 @@ class Store {
       change(copy);
       entry.value = copy;
     }
-    text_bytes_ += entry.value.size();
-    usage_.Add(key, entry.value.size());
+    CountValue(key, entry.value);
     entries_.Set(place, key, entry);
     return true;
   }
@@ -310,12 +312,16 @@ class Store {
   // `key` gets `next`, in place of what it has: `held`, if there is anything.
   void Set(absl::string_view key, EntryMap::Place place, const Entry& held,
            const Entry& next);
+  void CountValue(absl::string_view key, const ValueView& value);
+  void UncountValue(absl::string_view key, const ValueView& value);
   void MoveExpiry(absl::string_view key, int64_t from, int64_t to);
 
   Map entries_;
   Map cleared_;  // What is to be freed, of the last Clear alone.
   size_t live_keys_ = 0;
   size_t text_bytes_ = 0;  // Of all keys and values.
+  // What snapshots save by naming values, modulo 2^64: a short one takes more so.
+  size_t omitted_bytes_ = 0;
   Past past_;
   int64_t time_ = 0;
   bool keeps_time_ = false;

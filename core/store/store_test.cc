@@ -448,7 +448,7 @@ TEST(StoreDeathTest, AChangeInPlaceDoesNotHideDamageElsewhereInALongValue) {
   const Version version{Timestamp(1), NodeId(0), Seq(1), 0};
   constexpr size_t kSize = 100'000;
   store.Put("k", version, std::string(kSize, 'v'));
-  const_cast<char&>(store.Peek("k")->value[0]) = 'x';
+  const_cast<char&>(store.Peek("k")->value.inline_bytes()[0]) = 'x';
   store.Change(
       "k", version, [](std::string& value) { value += 'v'; }, kSize);
   EXPECT_DEATH(store.Find("k"), kMemoryHolds);

@@ -104,6 +104,7 @@ void Cluster::CarryOut(int node, Effects& effects) {
     if (!refused) state.unsynced.push_back(record);
   }
   if (effects.discard_before != Token(0)) {
+    state.snapshots_before = effects.snapshots_before;
     std::erase_if(state.disk, [&](const Record& record) {
       return record.token < effects.discard_before;
     });
@@ -126,7 +127,11 @@ void Cluster::CarryOut(int node, Effects& effects) {
   for (const Token token : effects.load) {
     state.loads.push_back(token);
     for (const Record& record : state.disk) {
-      if (record.token == token) Step(node, Loaded{record});
+      if (record.token != token) continue;
+      EXPECT_TRUE(record.payload.values().empty() ||
+                  token >= state.snapshots_before)
+          << "the values of this run may be gone";
+      Step(node, Loaded{record});
     }
   }
   if (!refused) return;
@@ -281,6 +286,7 @@ void Cluster::Restart(int node) {
   ASSERT_TRUE(replica.ok()) << replica.status();
   state.replica = *std::move(replica);
   state.owed = OwedTick();
+  state.snapshots_before = Token(0);
   if (!state.disk.empty()) state.last_token = state.disk.back().token;
   Tick(node);
   for (int peer = 0; peer < nodes(); ++peer) {

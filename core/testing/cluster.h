@@ -156,6 +156,7 @@ class Cluster {
     std::vector<Token> loads;
     OwedTick owed;
     Token last_token;
+    Token snapshots_before;
     bool disk_full = false;
     bool differs = false;
     Duration clock = 0;

@@ -19,13 +19,14 @@ constexpr size_t kChangedKeyBytes = 64;
 
 void BackupSession::AppendLive(absl::string_view key, const Entry& entry,
                                std::string& page) {
+  const std::string value = reader_.Read(entry.value);
   const bool expires = entry.expires_at != kNoExpiry;
   if (SendsHistory() && detail_ == BackupDetail::kExport) {
-    AppendExactPut(key, entry.value, LineageOf(entry), page);
+    AppendExactPut(key, value, LineageOf(entry), page);
   } else if (SendsHistory() && !expires) {
-    AppendPut(key, entry.value, LineageOf(entry), page);
+    AppendPut(key, value, LineageOf(entry), page);
   } else {
-    AppendPut(key, entry.value, page);
+    AppendPut(key, value, page);
   }
   if (expires)
     AppendExpiry(key, std::max<int64_t>(entry.expires_at - ahead_, 0), page);
@@ -73,7 +74,9 @@ absl::StatusOr<BackupSession::Page> BackupSession::NextPage(
     return absl::AbortedError(
         "the MVCC history started during the export; retry");
   }
+  if (reader_.ok()) reader_ = ValueReader();
   Page page = read_through_ ? NextOfChanged() : NextOfStore();
+  if (!reader_.ok()) return reader_.status();
   if (!page.last || !SendsHistory()) return page;
   for (const auto& [id, lease] : store_->leases()->all()) {
     // A member that lies may have granted one without any time.

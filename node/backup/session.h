@@ -83,7 +83,8 @@ class BackupSession {
   BackupDetail detail_;
   bool began_with_history_;
   ChangeCursor changes_;
-  int64_t ahead_ = 0;  // Of this page.
+  int64_t ahead_ = 0;   // Of this page.
+  ValueReader reader_;  // Of this page. Once it has failed, so do all pages.
   bool started_ = false;
   bool read_through_ = false;
   std::string read_to_;  // The last key that was read, once started.

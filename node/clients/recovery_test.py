@@ -3,6 +3,7 @@
 
 import base64
 import functools
+import re
 import signal
 import subprocess
 import unittest
@@ -103,11 +104,12 @@ class RecoveryTest(unittest.TestCase):
         self.assertEqual(cluster.redis(5)('DBSIZE'), '0')
         self.assertEqual(restore().returncode, 0)
 
-    def test_a_follower_catches_up_although_no_node_can_read_an_entry(self) -> None:
+    def return_to_damaged_peers(self, key: str, value: str) -> Distdb:
+        """Node 2 misses a write, and then MARKED is corrupted on both other disks."""
         servers = self.enterContext(Distdb(DISTDB, 3))
         self.assertEqual(run(servers, 2, 'put', 'a', '1').returncode, 0)
         servers.end(2, signal.SIGKILL)
-        wait_for('a leader', lambda: run(servers, 0, 'put', 'b', 'MARKED' * 200).returncode == 0)
+        wait_for('a leader', lambda: run(servers, 0, 'put', key, value).returncode == 0)
         for node in 0, 1:
             self.assertEqual(run(servers, node, 'put', 'c', '1').returncode, 0)
         for node in 0, 1:
@@ -118,13 +120,25 @@ class RecoveryTest(unittest.TestCase):
             servers.wait_for(node)
             for path in (servers.data / f'node-{node + 1}').glob('log*'):
                 with path.open('r+b') as log:
-                    if (offset := log.read().find(b'MARKED')) >= 0:
-                        log.seek(offset)
+                    for found in re.finditer(b'MARKED', log.read()):
+                        log.seek(found.start())
                         log.write(b'X')
         servers.start(2)
+        return servers
+
+    def test_a_follower_catches_up_although_no_node_can_read_an_entry(self) -> None:
+        servers = self.return_to_damaged_peers('MARKED', 'value' * 200)
         servers.wait_for(2)
         # It is ready only once it serves.
-        self.assertEqual(run(servers, 2, 'get', 'b', '--stale').stdout, 'MARKED' * 200 + '\n')
+        self.assertEqual(run(servers, 2, 'get', 'MARKED', '--stale').stdout, 'value' * 200 + '\n')
+
+    def test_a_follower_catches_up_once_a_value_that_no_node_has_is_overwritten(self) -> None:
+        servers = self.return_to_damaged_peers('b', 'MARKED' * 200)
+        wait_for('a failed read', lambda: 'is damaged' in run(servers, 0, 'get', 'b').stderr)
+        wait_for('a write', lambda: run(servers, 0, 'put', 'b', 'new' * 200).returncode == 0)
+        servers.wait_for(2)
+        wait_for('the new value',
+                 lambda: run(servers, 2, 'get', 'b', '--stale').stdout == 'new' * 200 + '\n')
 
 
 if __name__ == '__main__':

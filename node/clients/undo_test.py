@@ -31,11 +31,21 @@ def prefix_range(prefix: str) -> dict[str, Any]:
     return {'key': encoded(prefix), 'range_end': encoded(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
 
 
+class WithValuesInMemory(Distdb):
+
+    def prepare(self) -> None:
+        super().prepare()
+        entry_format = 2 if self.mode == 'raft' else 3
+        self.config(0).write_text(re.sub('first_entry_format: .*',
+                                         f'first_entry_format: {entry_format}',
+                                         self.config(0).read_text()))
+
+
 class UndoTest(unittest.TestCase):
     servers: Distdb
 
-    def start(self, mode: str = 'raft', nodes: int = 1) -> None:
-        self.servers = Distdb(DISTDB, nodes, mode=mode)
+    def start(self, mode: str = 'raft', nodes: int = 1, kind: type[Distdb] = Distdb) -> None:
+        self.servers = kind(DISTDB, nodes, mode=mode)
         self.enterContext(self.servers)
         self.asked = 0
 
@@ -212,7 +222,7 @@ class UndoTest(unittest.TestCase):
 
     def test_what_does_not_fit_is_refused_and_kept_until_it_does(self) -> None:
         for mode in 'raft', 'ordered':
-            self.start(mode)
+            self.start(mode, kind=WithValuesInMemory)
             self.set_memory_max(64)
             revision = max(self.put(f'a/{number}', 'v' * 100_000) for number in range(360))
             self.delete('a/')
@@ -223,6 +233,17 @@ class UndoTest(unittest.TestCase):
             self.set_memory_max(256)
             self.undo(0, *flags, '--yes')
             self.assertEqual(len(self.read('a/')), 360)
+
+    def test_values_on_disk_need_no_memory(self) -> None:
+        self.start()
+        self.set_memory_max(64)
+        self.put('other', 'v')
+        subprocess.run([DISTDB, 'retention', '--max_size=1GiB',
+                        f'--addr=127.0.0.1:{self.servers.base}'], check=True, capture_output=True)
+        revision = max(self.put(f'a/{number}', 'v' * 100_000) for number in range(800))
+        self.delete('a/')
+        self.undo(0, '--prefix=a/', f'--to_revision={revision}', '--yes')
+        self.assertEqual(self.read('a/799'), {'a/799': 'v' * 100_000})
 
     def test_older_history_leaves_room_for_it(self) -> None:
         self.start()

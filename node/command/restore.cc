@@ -20,6 +20,7 @@
 #include "core/command.h"
 #include "core/entry_format.h"
 #include "core/etcd/refusals.h"
+#include "core/store/value_factory.h"
 #include "core/types.h"
 #include "node/backup/page.h"
 #include "node/command/restore_users.h"
@@ -452,6 +453,8 @@ absl::StatusOr<Demands> ReadDemands(BackupSource& backup) {
       if (PutsKey(entry)) {
         ++demands.keys;
         demands.bytes += entry.key.size() + entry.ValueBytes();
+        if (entry.ValueBytes() >= kStoredBytesMin)
+          demands.stored_bytes += entry.ValueBytes() - sizeof(Value::Shared);
       }
       demands.has_mod_revisions |= entry.kind == BackupEntry::Kind::kExactPut;
       if (entry.key == kRestoreMarkerKey)

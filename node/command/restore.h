@@ -25,6 +25,7 @@ struct Demands {
   // A key that changed during the backup counts more than once.
   uint64_t keys = 0;
   uint64_t bytes = 0;  // Of those keys and their values.
+  uint64_t stored_bytes = 0;  // Of those, what entry format 4 keeps on disk.
   // 0: the backup has none, nor leases.
   Revision revision = 0;
   std::map<int64_t, int64_t> leases;  // For how many seconds each is granted.

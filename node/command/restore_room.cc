@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/entry_format.h"
 #include "core/grants.h"
 #include "core/store/usage.h"
 #include "node/command/database_client.h"
@@ -76,7 +77,11 @@ absl::Status CheckMemoryAndDisk(const Demands& demands,
                                 absl::string_view status, bool is_forced,
                                 const ReportLine& warn) {
   const std::string node = absl::StrCat("node ", ValueInStatus(status, "node"));
-  const uint64_t memory = demands.bytes + demands.keys * kKeyMemoryBytes;
+  const bool stores_values =
+      CountInStatus(status, "entry_format").value_or(0) >= kEntryFormat4;
+  const uint64_t bytes =
+      demands.bytes - (stores_values ? demands.stored_bytes : 0);
+  const uint64_t memory = bytes + demands.keys * kKeyMemoryBytes;
   const uint64_t memory_max = CountInStatus(status, "memory_max").value_or(0);
   const std::string lacks_memory =
       absl::StrCat("the data need about ", SizeText(memory), " of memory, but ",
@@ -85,7 +90,7 @@ absl::Status CheckMemoryAndDisk(const Demands& demands,
   const bool is_empty = ValueInStatus(status, "keys") == "0";
   const uint64_t used = CountInStatus(status, "memory_used").value_or(0);
   // A restore may exceed the limit by a quarter.
-  const bool cannot_fit = demands.bytes + demands.keys * kKeyMemoryBytesMin >
+  const bool cannot_fit = bytes + demands.keys * kKeyMemoryBytesMin >
                           memory_max + memory_max / 4;
   if (memory_max > 0 &&
       (cannot_fit ||

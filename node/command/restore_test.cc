@@ -21,6 +21,17 @@ TEST(RestoreTest, ANodeOfAnEarlierReleaseTakesTheValuesThatItAlwaysTook) {
       CheckDemands({.value_bytes = 1024 * 1024 + 1}, kStatus)));
 }
 
+TEST(RestoreTest, ValuesThatStayOnDiskNeedNoMemory) {
+  for (const int format : {3, 4}) {
+    const std::string status =
+        "up\nmemory_max: 1000\nentry_format: " + std::to_string(format) + "\n";
+    EXPECT_EQ(CheckMemoryAndDisk({.bytes = 9'000, .stored_bytes = 8'500},
+                                 status, false, [](const auto& /*line*/) {})
+                  .ok(),
+              format == 4);
+  }
+}
+
 TEST(RestoreTest, WhatCannotFitIsRefusedAndWhatMayNotGetsAWarning) {
   const auto verdict = [](uint64_t bytes, const std::string& status,
                           bool is_forced = true) {

@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "net/resp/client.h"
 #include "node/command/database_client.h"
 #include "node/config/config.pb.h"
 #include "node/demo/local_cluster.h"
@@ -46,6 +47,19 @@ absl::Status Put(LocalCluster& cluster, int id, const std::string& key,
   return client->Put(key, std::string(bytes, 'v')).status();
 }
 
+// Makes a value that stays in memory. In mode raft only a computed one does.
+absl::Status Occupy(LocalCluster& cluster, ReplicationMode mode, int id,
+                    const std::string& key) {
+  if (mode != RAFT) return Put(cluster, id, key, kMiB / 2);
+  absl::StatusOr<RespClient> redis =
+      RespClient::Connect(cluster.endpoint(id), kTestPatience);
+  if (!redis.ok()) return redis.status();
+  const absl::StatusOr<RespValue> reply = redis->Call(
+      {"SETRANGE", key, absl::StrCat(kMiB / 2 - 1), "v"}, kTestPatience);
+  if (!reply.ok() || reply->text.empty()) return reply.status();
+  return absl::ResourceExhaustedError(reply->text);
+}
+
 absl::Status Delete(LocalCluster& cluster, int id, const std::string& key) {
   absl::StatusOr<DatabaseClient> client = cluster.Connect(id);
   if (!client.ok()) return client.status();
@@ -54,13 +68,13 @@ absl::Status Delete(LocalCluster& cluster, int id, const std::string& key) {
 
 // Several clients write large values until each is refused. Returns how many keys
 // there are.
-size_t Fill(LocalCluster& cluster) {
+size_t Fill(LocalCluster& cluster, ReplicationMode mode) {
   std::vector<std::thread> clients;
   for (int id = 1; id <= cluster.nodes(); ++id) {
-    clients.emplace_back([&cluster, id] {
+    clients.emplace_back([&cluster, mode, id] {
       for (int i = 0; i < 1000; ++i) {
         const absl::Status put =
-            Put(cluster, id, absl::StrCat("key", id, ":", i), kMiB / 2);
+            Occupy(cluster, mode, id, absl::StrCat("key", id, ":", i));
         if (put.message() == kOutOfMemory) return;
       }
       ADD_FAILURE() << "node " << id << " takes all that there is";
@@ -79,7 +93,7 @@ INSTANTIATE_TEST_SUITE_P(, MemoryTest, testing::Values(BRACHA, RAFT),
 
 TEST_P(MemoryTest, AFullClusterTakesDeletesAndStartsAgain) {
   TestCluster cluster(GetParam() == RAFT ? 3 : 4, Settings(kLimit), GetParam());
-  const size_t keys = Fill(*cluster);
+  const size_t keys = Fill(*cluster, GetParam());
   EXPECT_GT(keys, kLimit / kMiB / 2);
   EXPECT_LT(keys, 3 * kLimit / kMiB);
   EXPECT_EQ(cluster.Counter(1, "nodes_up"), cluster->nodes());
@@ -103,7 +117,7 @@ TEST_P(MemoryTest, AFullClusterTakesDeletesAndStartsAgain) {
 TEST_P(MemoryTest, ANodeWithLessThanItsDataStartsAndTakesDeletes) {
   TestCluster cluster(1, "", GetParam());
   for (int i = 0; i < 10; ++i) {
-    ASSERT_TRUE(Put(*cluster, 1, absl::StrCat("key", i), kMiB / 2).ok());
+    ASSERT_TRUE(Occupy(*cluster, GetParam(), 1, absl::StrCat("key", i)).ok());
   }
   cluster.EndAll(SIGTERM);
   std::ofstream(cluster.ConfigFlag(1).substr(sizeof("--config=") - 1),

@@ -293,6 +293,23 @@ void EtcdApi::Close(StreamId id) {
   finished_.push_back(id);
 }
 
+bool EtcdApi::Prefetch(StreamId id, absl::Span<const Value> values) {
+  Stream* const stream = Find(id);
+  const auto done = [this, id] {
+    if (Stream* const still = Find(id)) --still->prefetches;
+  };
+  if (stream == nullptr || values.empty() || options_.prefetch == nullptr ||
+      !options_.prefetch(values, done))
+    return false;
+  ++stream->prefetches;
+  return true;
+}
+
+bool EtcdApi::IsPrefetching(StreamId id) const {
+  const auto found = streams_.find(id);
+  return found != streams_.end() && found->second.prefetches > 0;
+}
+
 void EtcdApi::Finish(StreamId id, const absl::Status& status) {
   const Stream* const stream = Find(id);
   if (stream == nullptr) return;

@@ -97,6 +97,9 @@ class EtcdApi : private service::Host {
     std::function<bool()> has_leader;
     std::function<bool()> has_data;
     std::function<bool()> has_room;
+    // False if all are cached. Otherwise it calls `done` once they are. May be null.
+    std::function<bool(absl::Span<const Value>, std::function<void()> done)>
+        prefetch;
     std::function<bool()> has_grants = [] { return false; };
     std::function<void(absl::string_view)> log = [](absl::string_view) {};
   };
@@ -146,6 +149,7 @@ class EtcdApi : private service::Host {
     std::unique_ptr<EtcdReply> reply;
     uint64_t requests = 0;
     uint64_t responses = 0;
+    int prefetches = 0;  // That are under way.
     bool is_half_closed = false;
     bool is_dispatched = false;
     std::unique_ptr<const User> user;  // Who has made a long call.
@@ -202,6 +206,8 @@ class EtcdApi : private service::Host {
   size_t WireBytes(const etcd::KeyValueView& kv) const override {
     return BytesInRange(kv);
   }
+  bool Prefetch(StreamId id, absl::Span<const Value> values) override;
+  bool IsPrefetching(StreamId id) const override;
   bool HasRoom() const override { return options_.has_room(); }
 
   const Options options_;

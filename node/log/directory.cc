@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -15,6 +16,7 @@
 #include <memory>
 #include <string>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -149,6 +151,14 @@ class PosixFile : public File {
     }
     bytes.resize(filled);
     return bytes;
+  }
+
+  bool IsCached(uint64_t offset) const override {
+    char byte = 0;
+    const iovec to{&byte, 1};
+    return preadv2(fd_.get(), &to, 1, static_cast<off_t>(offset), RWF_NOWAIT) >=
+               0 ||
+           errno != EAGAIN;
   }
 
   bool IsOnDisk(uint64_t offset, absl::string_view bytes) const override {
@@ -324,6 +334,29 @@ absl::StatusOr<DiskBytes> ReadFromDisk(const std::string& path, uint64_t offset,
   forget();  // Others have more use for the memory.
   if (bytes.ok()) return DiskBytes{*std::move(bytes)};
   return absl::DataLossError(bytes.status().message());
+}
+
+void ReadIntoCache(std::vector<FileRange>& ranges) {
+  std::ranges::sort(ranges, {}, [](const FileRange& range) {
+    return std::tie(range.path, range.offset);
+  });
+  // The first pass starts all reads, so that the disk serves them side by side.
+  for (const bool waits : {false, true}) {
+    UniqueFd fd;
+    for (size_t i = 0; i < ranges.size(); ++i) {
+      const auto& [path, offset, size] = ranges[i];
+      if (i == 0 || path != ranges[i - 1].path)
+        fd = UniqueFd(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+      if (waits) {
+        std::string bytes(size, '\0');
+        std::ignore =
+            pread(fd.get(), bytes.data(), size, static_cast<off_t>(offset));
+      } else {
+        posix_fadvise(fd.get(), static_cast<off_t>(offset),
+                      static_cast<off_t>(size), POSIX_FADV_WILLNEED);
+      }
+    }
+  }
 }
 
 absl::StatusOr<std::unique_ptr<Directory>> LockDirectory(

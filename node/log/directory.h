@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -29,6 +30,14 @@ struct DiskBytes {
 // cannot be read.
 absl::StatusOr<DiskBytes> ReadFromDisk(const std::string& path, uint64_t offset,
                                        uint64_t size);
+
+struct FileRange {
+  std::string path;
+  uint64_t offset = 0;
+  uint64_t size = 0;
+};
+// Returns when these are in the page cache, or cannot be read. It may reorder them.
+void ReadIntoCache(std::vector<FileRange>& ranges);
 
 // The folder at `path`, created if it is missing, and locked against other
 // processes as long as the result lives: Aborted where one has it, with the

@@ -40,7 +40,7 @@ class LogCheck {
   };
 
   // `log` outlives it. The first pass begins an `interval` after `now`: a start
-  // has read all of the log.
+  // has read all of the log but for the segments that only hold values.
   LogCheck(const SegmentedLog* log, Duration interval, Time now);
 
   // When to Begin; kNever until End.

@@ -23,7 +23,10 @@ constexpr size_t kReserved = kNodesMax + kStrangersMax + 32;
 constexpr size_t kReservedForHttp = size_t{2} * HttpServer::kClientsMax;
 // Under a low limit the HTTP port may use so many more, of those that Redis clients leave unused.
 constexpr size_t kLentToHttp = 1024;
-constexpr rlim_t kUseful = 90'000;
+constexpr size_t kSharedMax = 90'000;
+// What the limit allows beyond that goes to the segments of the log.
+constexpr size_t kSegmentFilesMax = 4'096;
+constexpr rlim_t kUseful = kSharedMax + kSegmentFilesMax;
 
 }  // namespace
 
@@ -44,13 +47,18 @@ size_t ClientsMax(size_t open_files, bool has_http) {
   return std::min(open_files - reserved, kClientsMax);
 }
 
+size_t SegmentFilesMax(size_t open_files) {
+  constexpr size_t kOfReserved = 8;
+  return std::max(kOfReserved, open_files - std::min(open_files, kSharedMax));
+}
+
 size_t HttpPlacesMax(size_t open_files) {
   if (open_files <= kReserved + kReservedForHttp)
     return HttpServer::kClientsMax;
   const size_t for_clients = open_files - kReserved;
   const size_t own = for_clients - ClientsMax(open_files, /*has_http=*/true);
   return std::min({own + kLentToHttp, for_clients,
-                   size_t{kUseful} - kReserved - kClientsMax}) /
+                   kSharedMax - kReserved - kClientsMax}) /
          2;
 }
 

@@ -18,6 +18,9 @@ size_t RaiseOpenFilesLimit();
 // ever need, but at least 1, at most 10,000.
 size_t ClientsMax(size_t open_files, bool has_http);
 
+// How many segments of its log it keeps open, to read values.
+size_t SegmentFilesMax(size_t open_files);
+
 // The one budget of gRPC, JSON and pages, in places of two descriptors (net/http/http_server.h):
 // what the others leave, and at least 256.
 size_t HttpPlacesMax(size_t open_files);

@@ -18,7 +18,7 @@ TEST(OpenFilesTest, RaisesTheLimitAsFarAsItMay) {
   rlimit after{};
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &after), 0);
   EXPECT_EQ(limit, after.rlim_cur);
-  EXPECT_EQ(limit, std::min<rlim_t>(before.rlim_max, 90'000));
+  EXPECT_EQ(limit, std::min<rlim_t>(before.rlim_max, 94'096));
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 

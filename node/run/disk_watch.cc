@@ -47,7 +47,17 @@ void DiskWatch::Turn() {
                              " has not responded for ", kPatience / kSecond,
                              " s: this node may refuse writes until it does"));
   }
-  if (now >= look_at_) Look();
+  // A fast writer could fill the disk within kInterval.
+  const SegmentedLog& log = driver_.log();
+  const bool has_grown =
+      look_at_ != kNever && holds_values() &&
+      log.position() - looked_at_position_ > log.segment_bytes();
+  if (now >= look_at_ || has_grown) Look();
+}
+
+bool DiskWatch::holds_values() const {
+  const SegmentedLog& log = driver_.log();
+  return log.values().usage().retired_bytes > 4 * log.segment_bytes();
 }
 
 Time DiskWatch::NextDeadline() const {
@@ -63,6 +73,7 @@ Time DiskWatch::AskedSince() const {
 
 void DiskWatch::Look() {
   look_at_ = kNever;
+  looked_at_position_ = driver_.log().position();
   looks_since_ = EventLoop::ReadClock();
   const auto first = driver_.log().FindSynced(0);
   const std::string file =
@@ -80,7 +91,11 @@ void DiskWatch::Look() {
 void DiskWatch::OnLooked() {
   look_at_ = std::exchange(looks_since_, kNever) + kInterval;
   free_bytes_ = found_;
-  const uint64_t needed = driver_.replica().SnapshotBytesMax() +
+  constexpr uint64_t kSpareSegments = 16;
+  const SegmentedLog& log = driver_.log();
+  const uint64_t spare = std::min(kSpareSegments * log.segment_bytes(),
+                                  log.values().usage().retired_bytes);
+  const uint64_t needed = spare + driver_.replica().SnapshotBytesMax() +
                           driver_.replica().config().snapshot_log_bytes;
   const bool is_nearly_full = free_bytes_.has_value() && *free_bytes_ < needed;
   if (is_nearly_full == is_nearly_full_) return;
@@ -94,7 +109,10 @@ void DiskWatch::OnLooked() {
           "the disk of ", driver_.log().path(),
           " is nearly full: ", Megabytes(*free_bytes_),
           " are free, and the write-ahead log and its next snapshot may need ",
-          Megabytes(needed), "; free up space, or writes will block"));
+          Megabytes(needed),
+          holds_values() ? "; writes that add data are refused until you "
+                           "delete keys or free up space"
+                         : "; free up space, or writes will block"));
 }
 
 }  // namespace distdb

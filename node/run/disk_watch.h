@@ -8,7 +8,8 @@
 // sync has taken kPatience, or a small read, which is tried every kInterval.
 //
 // It counts as nearly full when it has less room than the next snapshot may take, and the
-// log until then. Only a snapshot lets old log go.
+// log until then. Only a snapshot lets old log go. Where the log holds the store's values, it
+// also needs room for deletes and for cleaning.
 //
 // The node's log tells when each of these begins and ends.
 //
@@ -49,6 +50,8 @@ class DiskWatch {
     return hangs_ && loop_.now() >= late_since_ + 5 * kSecond;
   }
   bool is_nearly_full() const { return is_nearly_full_; }
+  // Whether the data is limited by this disk, and not by memory alone.
+  bool holds_values() const;
   // Not set: not known yet, or the system does not say.
   std::optional<uint64_t> free_bytes() const { return free_bytes_; }
 
@@ -67,8 +70,9 @@ class DiskWatch {
   std::optional<uint64_t> free_bytes_;
   Time look_at_;  // When to look next; kNever while it looks.
   Time looks_since_ = kNever;
-  std::optional<uint64_t> found_;  // Of the thread, until it is done.
-  SyncThread thread_;              // After what it uses.
+  uint64_t looked_at_position_ = 0;  // Of the log.
+  std::optional<uint64_t> found_;    // Of the thread, until it is done.
+  SyncThread thread_;                // After what it uses.
 };
 
 }  // namespace distdb

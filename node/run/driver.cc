@@ -49,8 +49,8 @@ bool IsFailedProposal(const absl::Status& status) {
 
 Driver::Driver(std::unique_ptr<Replica> replica,
                std::unique_ptr<SegmentedLog> log, Clock clock, DriverHost* host)
-    : replica_(std::move(replica)),
-      log_(std::move(log)),
+    : log_(std::move(log)),
+      replica_(std::move(replica)),
       clock_(std::move(clock)),
       host_(host) {}
 
@@ -62,6 +62,7 @@ void Driver::Handle(const Event& event) {
 
 void Driver::Mend(uint64_t segment, const std::string& why) {
   log_->Leave(segment);
+  log_->values().NoteCorrupted(segment);
   mend_after_ = log_->last();
   Handle(LoadFailed{Token(0), why});
 }
@@ -83,7 +84,7 @@ absl::Status Driver::FinishTurn() {
 Time Driver::NextDeadline() const {
   if (!loads_.empty() || replica_->store().IsFreeing()) return Time(0);
   if (syncing_) return owed_.deadline();
-  if (is_urgent_) return Time(0);
+  if (IsWriteDue()) return Time(0);
   return std::min({owed_.deadline(), mark_due_, patient_until_});
 }
 
@@ -168,7 +169,7 @@ void Driver::CarryOut() {
     host_->OnProof(accused, proof);
   NoteSnapshot();
   if (effects_.discard_before > Token(0)) {
-    log_->Discard(effects_.discard_before);
+    log_->Discard(effects_.discard_before, effects_.snapshots_before);
   }
   owed_.Ask(effects_.next_deadline);
 }
@@ -179,6 +180,7 @@ void Driver::NoteSnapshot() {
       snapshot_begin_ = record.token;
       has_end_ = false;
     }
+    if (IsOfSnapshot(record.kind)) snapshot_at_ = turn_began_->monotonic;
     has_end_ |= record.kind == RecordKind::kSnapshotEnd;
   }
   // It is on disk when the replica says what can go.
@@ -206,15 +208,17 @@ void Driver::ServeLoads() {
 
 void Driver::Persist() {
   if (syncing_ || !disk_status_.ok()) return;
-  if (!is_urgent_ && clock_().monotonic < patient_until_) return;
+  if (!IsWriteDue() && clock_().monotonic < patient_until_) return;
   is_urgent_ = false;
   patient_until_ = kNever;
+  if (MayClean()) log_->Clean();
   if (!log_->has_pending()) return;
   const Token first = log_->first_pending();
   const Time began = clock_().monotonic;
   const absl::Status status = log_->Write(RoomForSnapshots());
   if (absl::IsResourceExhausted(status)) {
-    return Refuse(first, std::string(status.message()));
+    if (first != Token(0)) Refuse(first, std::string(status.message()));
+    return;
   }
   if (!status.ok()) {
     disk_status_ = status;
@@ -260,7 +264,7 @@ void Driver::OnSynced(const absl::Status& status) {
   stats_.commit_latency.End(now);
   disk_status_ = log_->EndSync();
   if (!disk_status_.ok()) return;
-  if (sync_token_ == held_.durable()) return;  // It was of the mark alone.
+  if (sync_token_ == held_.durable()) return;  // It covered no record.
   held_.Persist(sync_token_);
   Release();
   Handle(Persisted{sync_token_});

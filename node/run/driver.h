@@ -114,6 +114,9 @@ class Driver {
   // it is another node that lacks it.
   bool is_mending() const { return mend_after_.has_value(); }
 
+  // When a record of a snapshot was last appended.
+  Time snapshot_at() const { return snapshot_at_; }
+
   // The sync that was begun last has ended.
   void OnSynced(const absl::Status& status);
 
@@ -132,6 +135,7 @@ class Driver {
 
   const Replica& replica() const { return *replica_; }
   const SegmentedLog& log() const { return *log_; }
+  SegmentedLog& log() { return *log_; }
   const DriverStats& stats() const { return stats_; }
   size_t writes_pending() const { return writes_.size(); }
   // When the sync under way began; kNever: there is none.
@@ -155,6 +159,10 @@ class Driver {
   // Whether a snapshot that was begun since Mend is complete.
   void NoteSnapshot();
   void ServeLoads();
+  bool MayClean() const { return !disk_full_ && !replica_->IsMakingRoom(); }
+  bool IsWriteDue() const {
+    return is_urgent_ || (MayClean() && log_->WantsCleaning());
+  }
   void Persist();
   // What the log keeps for them.
   SegmentedLog::Room RoomForSnapshots() const;
@@ -169,8 +177,8 @@ class Driver {
   void NoteWrite(const Request& request);
   void NoteAnswer(const Reply& reply, Time now);
 
+  std::unique_ptr<SegmentedLog> log_;  // It holds the replica's values.
   std::unique_ptr<Replica> replica_;
-  std::unique_ptr<SegmentedLog> log_;
   Clock clock_;
   DriverHost* host_;
   StepObserver* observer_ = nullptr;
@@ -193,6 +201,7 @@ class Driver {
   std::optional<Token> mend_after_;
   Token snapshot_begin_;  // Of the last snapshot begun since the start;
   bool has_end_ = false;  // and whether it is written to its end.
+  Time snapshot_at_;
   HeldBack<Envelope> held_;
   std::deque<Reply> replies_;
   std::deque<Token> loads_;

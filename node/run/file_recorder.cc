@@ -72,12 +72,38 @@ bool IsNameOfLog(const std::string& path) {
          std::filesystem::exists(file.parent_path() / kSyncMarkName, error);
 }
 
+// A recording has the bytes of stored values, and one step reads those of an event or of the
+// history into memory.
+constexpr char kHistoryTooLarge[] =
+    "the MVCC history is too large to record; compact it, and restart the node";
+
+bool HasTooLargeHistory(const Replica& replica) {
+  const KeyHistory* const history = replica.store().history();
+  return history != nullptr &&
+         history->bytes() -
+                 std::min(history->bytes(), history->SnapshotBytes()) >
+             2 * ValueReader::kBytesMax;
+}
+
+bool NamesTooManyValues(const Event& event) {
+  const Loaded* const loaded = std::get_if<Loaded>(&event);
+  if (loaded == nullptr) return false;
+  size_t bytes = 0;
+  for (const Value& value : loaded->record.payload.values())
+    bytes += value.size();
+  return bytes > ValueReader::kBytesMax / 4;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<FileRecorder>> FileRecorder::Create(
     FileRecorderOptions options, const Replica& replica, Narrator* narrator) {
   std::unique_ptr<FileRecorder> recorder(
       new FileRecorder(std::move(options), replica, narrator));
+  if (HasTooLargeHistory(replica)) {
+    recorder->End(kHistoryTooLarge);
+    return recorder;
+  }
   absl::Status status = recorder->CheckFree();
   if (status.ok()) status = recorder->OpenNext();
   while (status.ok() && recorder->recorder_->current() == nullptr) {
@@ -196,7 +222,7 @@ absl::Status FileRecorder::Shift() {
 void FileRecorder::OnStep(const Event& event, const Effects& effects) {
   if (recorder_ == nullptr) return;
   is_due_ = is_due_ || !effects.persist.empty();
-  if (!recorder_->OnStep(event, effects))
+  if (NamesTooManyValues(event) || !recorder_->OnStep(event, effects))
     End("an event is too large to record");
 }
 
@@ -209,6 +235,8 @@ void FileRecorder::OnTurnEnd(const Replica& replica) {
   if (recorder_ == nullptr) return;
   const Time now = EventLoop::ReadClock();
   if (MayWait(now)) return;
+  if (recorder_->next() != nullptr && HasTooLargeHistory(replica))
+    return End(kHistoryTooLarge);
   is_due_ = false;
   due_at_ = now + kWaitMax;
   absl::Status status = Append(file_, *recorder_->current());

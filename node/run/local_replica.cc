@@ -22,6 +22,7 @@
 #include "core/version.h"
 #include "net/tls/keys.h"
 #include "node/log/directory.h"
+#include "node/log/open_files.h"
 
 namespace distdb {
 namespace {
@@ -79,15 +80,23 @@ absl::Status LocalReplica::Load(const Start& start) {
       config_.segment_bytes(), &payloads_);
   if (!opened.ok()) return opened.status();
   payloads_.ReadFrom(opened->log.get());
+  const auto exit = [this](const absl::Status& why) {
+    narrator_.Error("log_failed", why.message());
+    std::_Exit(1);  // In the middle of a step, whose effects are void.
+  };
+  core.value_log = opened->log.get();
+  opened->log->SetOpenFilesMax(SegmentFilesMax(RaiseOpenFilesLimit()));
+  opened->log->values().SetExit(
+      [exit](const absl::Status& why) {
+        exit(absl::Status(
+            why.code(), absl::StrCat(WithRemedy(why).message(),
+                                     ". A lone node needs a backup instead")));
+      });
   absl::StatusOr<std::unique_ptr<Replica>> replica =
       Replica::Create(core, opened->records);
   absl::Status settled;
   if (replica.ok()) {
     (*replica)->TellArrivals(&arrivals_);
-    const auto exit = [this](const absl::Status& why) {
-      narrator_.Error("log_failed", why.message());
-      std::_Exit(1);  // In the middle of a step, whose effects are void.
-    };
     // The log since the last snapshot may be larger than the store, and peers seldom need it.
     settled = (RowOf(core.mode).commands & kMayTransact) != 0
                   ? payloads_.KeepOnDisk(exit)
@@ -116,6 +125,7 @@ absl::Status LocalReplica::Load(const Start& start) {
       std::make_unique<MemoryCare>(config_.memory_max(), start.weak_quorum,
                                    &loop_, driver_.get(), &narrator_);
   disk_ = std::make_unique<DiskWatch>(&loop_, driver_.get(), &narrator_);
+  prefetcher_ = std::make_unique<ValuePrefetcher>(&loop_, &driver_->log());
   return absl::OkStatus();
 }
 
@@ -138,8 +148,9 @@ absl::Status LocalReplica::BeginRecording() {
 }
 
 void LocalReplica::Turn() {
-  log_care().Turn();
+  log_care().Turn(disk().is_nearly_full());
   disk().Turn();
+  memory().NoteDisk(disk().holds_values(), disk().is_nearly_full());
   memory().Turn();
 }
 

@@ -36,6 +36,7 @@
 #include "node/run/log_care.h"
 #include "node/run/long_start.h"
 #include "node/run/memory_care.h"
+#include "node/run/value_prefetcher.h"
 #include "node/tell/narrator.h"
 
 namespace distdb {
@@ -74,6 +75,7 @@ class LocalReplica {
   LogCare& log_care() const { return Loaded(log_care_); }
   DiskWatch& disk() const { return Loaded(disk_); }
   MemoryCare& memory() const { return Loaded(memory_); }
+  ValuePrefetcher& prefetcher() const { return Loaded(prefetcher_); }
   // It also requires keys.
   const KeySigner& signer() const { return Loaded(signer_); }
 
@@ -115,6 +117,7 @@ class LocalReplica {
   std::unique_ptr<LogCare> log_care_;
   std::unique_ptr<DiskWatch> disk_;
   std::unique_ptr<MemoryCare> memory_;
+  std::unique_ptr<ValuePrefetcher> prefetcher_;
   bool has_logged_read_error_ = false;
 };
 

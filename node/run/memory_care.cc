@@ -9,6 +9,7 @@
 #include "core/config.h"
 #include "core/etcd/apply.h"
 #include "core/event.h"
+#include "core/out_of_memory.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -41,10 +42,11 @@ MemoryCare::MemoryCare(uint64_t memory_max,
   });
 }
 
-bool MemoryCare::Admits(const Command& command, bool restores) {
-  if (gate_.Admits(command, used(), restores)) return true;
+absl::Status MemoryCare::Admit(const Command& command, bool restores) {
+  if (gate_.Admits(command, used(), restores)) return absl::OkStatus();
+  if (const auto node = gate_.ShortOfDisk()) return OutOfDisk(*node);
   gate_.NoteRefused(command);
-  return false;
+  return OutOfMemory();
 }
 
 bool MemoryCare::Pin(Revision revision) {
@@ -96,7 +98,9 @@ void MemoryCare::Turn() {
     narrator_->Info(
         "memory",
         absl::StrCat("compacting the MVCC history of ", MiB(history->bytes()),
-                     " to make room; raise memory_max to keep more"));
+                     gate_.ShortOfDisk().has_value()
+                         ? " to make room on disk"
+                         : " to make room; raise memory_max to keep more"));
   } else if (may_compact && replica.EntryFormat() >= kEntryFormat2) {
     request = gate_.DefaultRetention(etcd::RetentionCeiling(grant));
   }

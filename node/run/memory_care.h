@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/status.h"
 #include "core/command.h"
 #include "core/event.h"
 #include "core/membership/weak_quorum.h"
@@ -44,10 +45,16 @@ class MemoryCare {
   MemoryCare& operator=(const MemoryCare&) = delete;
 
   void Hear(NodeId peer, const std::string& key, const Vitals& vitals) {
-    gate_.Hear({peer, vitals.memory_used, vitals.memory_max}, key);
+    gate_.Hear({peer, vitals.memory_used, vitals.memory_max,
+                vitals.disk_is_nearly_full},
+               key);
   }
   void Forget(NodeId peer) { gate_.Forget(peer); }
-  bool Admits(const Command& command, bool restores);
+  void NoteDisk(bool holds_values, bool is_nearly_full) {
+    gate_.NoteDisk(holds_values, is_nearly_full);
+  }
+  // OK, or why there is no room for the command.
+  absl::Status Admit(const Command& command, bool restores);
   std::optional<NodeId> Alarm() const { return gate_.Alarm(used()); }
   void Disarm() { gate_.Disarm(); }
   // See Backend. A pin lasts for kPinTime, or until memory is scarce.

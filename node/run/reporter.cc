@@ -103,7 +103,8 @@ NodeView Reporter::View() const {
   view.log_bytes = local_.driver().log().bytes();
   view.log_segments = local_.driver().log().segments();
   view.log_reserve_bytes = local_.driver().log().reserve_bytes();
-  view.log_damaged = local_.log_care().damaged();
+  view.log_damaged = std::max<size_t>(local_.log_care().damaged(),
+                                      local_.driver().log().HasDamaged());
   view.disk_free_bytes = local_.disk().free_bytes();
   view.driver = local_.driver().stats();
   view.cluster = stats_;

@@ -1,7 +1,5 @@
 #include "node/run/request_gate.h"
 
-#include "core/out_of_memory.h"
-
 namespace distdb {
 
 absl::Status RequestGate::CheckAny() const {
@@ -33,7 +31,9 @@ absl::Status RequestGate::CheckWrite(const Request& write, bool restores) {
         "another process is running as this node, so the request was not "
         "applied; see this node's log output");
   }
-  if (!local_.memory().Admits(write.command, restores)) return OutOfMemory();
+  if (absl::Status room = local_.memory().Admit(write.command, restores);
+      !room.ok())
+    return room;
   if (write.timeout > 0 ? local_.disk().is_lost() : local_.disk().hangs()) {
     ++stats_.writes_dropped;
     return absl::UnavailableError(

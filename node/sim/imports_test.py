@@ -8,7 +8,7 @@ import unittest
 # The network, clocks, waits, randomness, threads, processes, and writes that must be durable.
 OUTSIDE = re.compile(
     r'(socket|socketpair|bind|listen|connect|accept4?|shutdown|[gs]etsockopt|get(sock|peer)name'
-    r'|send(to|m?msg|file)?|recv(from|m?msg)?|p?(read|write)v|p?poll|p?select|epoll_\w+'
+    r'|send(to|m?msg|file)?|recv(from|m?msg)?|p?(read|write)v2?|p?poll|p?select|epoll_\w+'
     r'|(event|signal)fd|timerfd_\w+|getaddrinfo|gethostbyname\w*|getifaddrs'
     r'|time|times|clock|clock_\w+|gettimeofday|timespec_get|(nano|u)?sleep|alarm|setitimer'
     r'|timer_\w+|getrandom|getentropy|arc4random\w*|mko?stemps?'

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/entry_format.h"
 #include "core/grants.h"
 #include "core/modes.h"
 #include "core/types.h"
@@ -38,6 +39,10 @@ std::vector<SpaceLimit> SpaceLimits(const NodeView& view) {
   } else if (view.disk_free_bytes.has_value()) {
     limits.push_back({view.log_bytes, view.log_bytes + *view.disk_free_bytes});
   }
+  // Data that is larger than memory is limited by the disk.
+  if (view.entry_format >= kEntryFormat4 &&
+      limits.back().used > limits[0].quota)
+    std::swap(limits.front(), limits.back());
   if (!view.grants.has_value()) return limits;
   const auto* const own = GrantOf(*view.grants, view.self);
   for (const auto& [name, grant] : *view.grants) {

@@ -28,10 +28,10 @@ Known Plain(const std::optional<PlainKey>& key) {
 std::string Tell(const Known& known) {
   if (!known.has_value()) return "nothing";
   const Lineage& is = known->lineage;
-  return absl::StrCat("\"", absl::CHexEscape(known->value), "\" (created at ",
-                      is.create_revision, ", version ", is.version,
-                      ", modified at ", is.mod_revision, ", lease ", is.lease,
-                      ")");
+  return absl::StrCat("\"", absl::CHexEscape(std::string(known->value.view())),
+                      "\" (created at ", is.create_revision, ", version ",
+                      is.version, ", modified at ", is.mod_revision, ", lease ",
+                      is.lease, ")");
 }
 
 // What the change has left, as who watches is told it.

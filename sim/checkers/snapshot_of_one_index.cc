@@ -48,7 +48,9 @@ void SnapshotOfOneIndex::OnState(Time at, NodeId node, const Event& event,
                   .written = {}};
     } else if (record.kind == RecordKind::kSnapshotEntries) {
       Store run;
-      if (!DecodeEntries(record.payload.bytes(), run).ok()) continue;
+      if (!DecodeEntries(record.payload.bytes(), run, record.payload.values())
+               .ok())
+        continue;
       snapshot.written[record.token] = HashOf(run);
     } else if (record.kind == RecordKind::kSnapshotEnd &&
                snapshot.position.has_value()) {

@@ -10,6 +10,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -22,7 +23,9 @@ namespace distdb::host {
 class Disk {
  public:
   struct Faults {
-    int fills = 0;     // While there are any, no file grows.
+    int fills = 0;  // While there are any, no file grows.
+    // What statvfs reports as free, whatever fits. By default half of the disk.
+    std::optional<uint64_t> free_bytes;
     Time hangs_until;  // For syncs. It may be lowered again.
     Time reads_hang_until;
     bool fails_next_sync = false;

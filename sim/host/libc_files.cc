@@ -4,6 +4,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -178,6 +179,17 @@ ssize_t pread(int fd, void* to, size_t size, off_t offset) {
   return DISTDB_REAL(pread)(fd, to, size, offset);
 }
 
+// Nothing is cached while the disk hangs, and otherwise one byte in four is not.
+ssize_t preadv2(int fd, const iovec* to, int count, off_t offset, int flags) {
+  DISTDB_SIMULATED(preadv2, fd, to, count, offset, flags);
+  const Time hangs_until = host->self().machine.disk.faults().reads_hang_until;
+  if ((flags & RWF_NOWAIT) != 0 &&
+      (host->now() < hangs_until || offset % 4 == 0))
+    return Result(-EAGAIN);
+  Hang(*host, hangs_until);
+  return DISTDB_REAL(preadv2)(fd, to, count, offset, flags & ~RWF_NOWAIT);
+}
+
 ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
   DISTDB_SIMULATED(pwrite, fd, bytes, size, offset);
   host->CountCall();
@@ -230,8 +242,10 @@ int syncfs(int fd) noexcept {
 int statvfs(const char* path, struct statvfs* found) noexcept {
   DISTDB_SIMULATED(statvfs, path, found);
   constexpr fsblkcnt_t kBlocks = 1 << 24;
+  const Disk::Faults& faults = host->self().machine.disk.faults();
   const fsblkcnt_t free =
-      host->self().machine.disk.faults().fills > 0 ? 0 : kBlocks / 2;
+      faults.fills > 0 ? 0
+                       : faults.free_bytes.value_or(kBlocks / 2 * 4096) / 4096;
   *found = {.f_bsize = 4096,
             .f_frsize = 4096,
             .f_blocks = kBlocks,

@@ -91,8 +91,8 @@ void DescribeStore(const Store& store, StateLines& lines) {
     }
     // In full: others may begin alike, and would have the same line.
     lines[absl::StrCat("store|", absl::CEscape(key))] = absl::StrCat(
-        entry.deleted ? "(deleted)" : Excerpt(entry.value), "   from ",
-        InstanceName(Dot{entry.version.origin, entry.version.seq}));
+        entry.deleted ? "(deleted)" : Excerpt(std::string(entry.value)),
+        "   from ", InstanceName(Dot{entry.version.origin, entry.version.seq}));
   }
 }
 

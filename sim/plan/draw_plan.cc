@@ -56,6 +56,7 @@ class PlanDrawer : private Drawer {
     if (options_.changes) DrawAroundChanges(*this);
     if (options_.rare_events) DrawRareEvents();
     if (options_.rare_events && plan.corners) DrawKnobs(*this);
+    if (options_.rare_events && plan.corners) DrawStoredValues();
     if (!lasts_hours_) DrawTimeOut(*this);
     if (options_.etcd) DrawEtcdFaults();
     DrawRequests(*this, options_);
@@ -292,6 +293,22 @@ class PlanDrawer : private Drawer {
         (Choose(Decision::kEtcdWorkload, 4, 2) == 3 ? 40 : 10) * kSecond);
     plan.heal_at = Time(active);
     plan.events_max *= 4;
+  }
+
+  // In some seeds even short values stay in the log, which is cut and cleaned often.
+  void DrawStoredValues() {
+    Config& config = plan.config;
+    const bool may_switch = config.mode == Mode::kRaft && !options_.changes;
+    if ((!may_switch && !options_.changes &&
+         config.entry_format != kEntryFormat4) ||
+        Choose(Decision::kProtocol, 5, 6) < 4)
+      return;
+    if (may_switch) config.entry_format = kEntryFormat4;
+    plan.knobs[static_cast<size_t>(Knob::kStoredValueBytes)] =
+        Choose(Decision::kProtocol, 2, 7) == 0 ? 1 : 5;
+    plan.disk.discards = true;
+    config.snapshot_log_bytes =
+        std::min<size_t>(config.snapshot_log_bytes, 1'000);
   }
 
   // Returns whether the run has grants.

@@ -18,7 +18,8 @@ constexpr absl::string_view kRecords[] = {
     "SNAPSHOT_END",     "COLLECTED_RECORD", "BALLOT_RECORD",
     "ENTRY_RECORD",     "NOTE_RECORD",      "HELD_RECORD",
     "SEALED_RECORD",    "VIEW_RECORD",      "BEGIN_RECORD",
-    "MEMBERS_RECORD"};
+    "MEMBERS_RECORD",   "VALUES_RECORD",    "INDEX_RECORD",
+    "COPIES_RECORD"};
 static_assert(std::size(kRecords) == std::size(kAllRecordKinds) + 1);
 
 void AddKind(MessageKind kind, Fields& fields) {

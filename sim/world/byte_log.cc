@@ -20,13 +20,18 @@ constexpr uint64_t kCluster = 0xd15c0;
 // Of a slot of the mark.
 constexpr uint64_t kSlotBytes = kLogPreambleBytes + 3 * 8 + 4;
 
-// Where the frames in a segment's file begin, and where the last one ends.
+// Where the frames in a segment's file begin, and where the last one ends. Copies of values count
+// as a part of the record after them.
 std::vector<uint64_t> FramesIn(absl::string_view file) {
   std::vector<uint64_t> frames = {kSegmentHeaderBytes};
-  while (frames.back() + kLogFrameHeaderBytes <= file.size()) {
-    const auto size = LoadLittleEndian<uint32_t>(file.data() + frames.back());
+  for (uint64_t at = frames.back(); at + kLogFrameHeaderBytes <= file.size();) {
+    const auto size = LoadLittleEndian<uint32_t>(file.data() + at);
     if (size == 0) break;
-    frames.push_back(frames.back() + kLogFrameHeaderBytes + size);
+    const absl::string_view kind = file.substr(at + kLogFrameHeaderBytes, 1);
+    at += kLogFrameHeaderBytes + size;
+    if (kind.empty() ||
+        (kind[0] & 0x7f) != static_cast<int>(RecordKind::kCopies))
+      frames.push_back(at);
   }
   return frames;
 }
@@ -63,6 +68,15 @@ void LeaveParts(Damage damage, uint64_t at, std::string record,
 
 }  // namespace
 
+bool HasSameValues(const Record& found, const Record& expected) {
+  const auto is_same = [](const Value& a, const Value& b) {
+    std::string bytes;
+    return a.Read(bytes) && bytes == std::string(ValueView(b));
+  };
+  return std::ranges::equal(found.payload.values(), expected.payload.values(),
+                            is_same);
+}
+
 ByteLog::ByteLog(NodeId node, const Options& options)
     : identity_{.cluster = kCluster, .node = node, .epoch = Epoch(1)},
       options_(options) {}
@@ -74,8 +88,9 @@ absl::StatusOr<SegmentedLog::Opened> ByteLog::Open() const {
                             options_.segment_bytes);
 }
 
-absl::Status ByteLog::Start(absl::Span<const Record> records,
-                            size_t discarded) {
+absl::Status ByteLog::Start(absl::Span<const Record> records, size_t discarded,
+                            size_t dropped) {
+  recovered_.clear();
   log_ = nullptr;
   absl::StatusOr<SegmentedLog::Opened> opened = Open();
   if (absl::IsResourceExhausted(opened.status())) {
@@ -95,6 +110,12 @@ absl::Status ByteLog::Start(absl::Span<const Record> records,
   gone_ = records.size() - std::min(found.size(), records.size());
   for (Record& record : found) record.token = record.token + gone_;
   if (gone_ <= discarded && records.subspan(gone_) == found) {
+    for (size_t i = std::max(discarded, dropped); i < records.size(); ++i) {
+      if (!HasSameValues(found[i - gone_], records[i]))
+        return absl::InternalError(
+            "a value that a kept snapshot names is lost");
+    }
+    recovered_ = std::move(found);
     return absl::OkStatus();
   }
   return absl::InternalError(
@@ -104,8 +125,23 @@ absl::Status ByteLog::Start(absl::Span<const Record> records,
                    gone_ <= discarded ? ", and some of them differ" : ""));
 }
 
+std::vector<Record> ByteLog::TakeRecovered(size_t first) {
+  recovered_.erase(recovered_.begin(),
+                   recovered_.begin() + static_cast<ptrdiff_t>(first - gone_));
+  return std::exchange(recovered_, {});
+}
+
+bool ByteLog::Place(const Value& value, Token record, size_t offset) {
+  return record.value() > gone_ &&
+         log_->Place(value, Token(record.value() - gone_), offset);
+}
+
 absl::Status ByteLog::Write(absl::Span<const Record> records,
                             const SegmentedLog::Room& room) {
+  recovered_.clear();
+  // As on a nearly full disk, so that short runs clean.
+  log_->Review({.is_short_of_room = true});
+  if (!room.give_up) log_->Clean();
   for (const Record& record : records) {
     if (gone_ == 0) {
       log_->Add(record);
@@ -156,8 +192,11 @@ void ByteLog::Rest() {
   DISTDB_CHECK(status.ok(), "a disk that works syncs the mark");
 }
 
-void ByteLog::Discard(Token before) {
-  if (before.value() > gone_) log_->Discard(Token(before.value() - gone_));
+void ByteLog::Discard(Token before, Token snapshots_before) {
+  const auto own = [this](Token token) {
+    return Token(token.value() - std::min(token.value(), gone_));
+  };
+  log_->Discard(own(before), own(snapshots_before));
 }
 
 absl::StatusOr<Record> ByteLog::Load(Token token) const {
@@ -243,8 +282,11 @@ bool ByteLog::Strike(Damage damage, DrawBelow draw) {
   std::vector<Content*> segments;
   std::vector<uint64_t> used;
   uint64_t total = 0;
+  // A start does not read the earlier ones.
+  const std::string first =
+      SegmentName(DecodeSyncMark(folder_->Find(kSyncMarkName)->memory)->first);
   for (const auto& [name, content] : folder_->names()) {
-    if (!absl::StartsWith(name, "log-")) continue;
+    if (!absl::StartsWith(name, "log-") || name < first) continue;
     segments.push_back(content.get());
     used.push_back(FramesIn(content->memory).back());
     total += used.back();

@@ -17,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -48,7 +49,10 @@ struct ProcessEnd {
   Damage tail = Damage::kNone;
 };
 
-class ByteLog {
+// Whether the runs have the same values, and those of `found` can be read.
+bool HasSameValues(const Record& found, const Record& expected);
+
+class ByteLog final : public ValueLog {
  public:
   struct Options {
     uint64_t segment_bytes = 4096;
@@ -63,7 +67,11 @@ class ByteLog {
   // A node starts. `records` are those of its log, numbered from 1; of the first
   // `discarded` ones some may be gone, and all others must be there. DataLoss
   // where the node refuses its log, Internal where it finds something else.
-  absl::Status Start(absl::Span<const Record> records, size_t discarded);
+  // So must the values that runs name, but for the first `dropped` records.
+  absl::Status Start(absl::Span<const Record> records, size_t discarded,
+                     size_t dropped = 0);
+  // After Start: the records from that index on, whose runs have handles into this log.
+  std::vector<Record> TakeRecovered(size_t first);
 
   // Up to Load: of a node that is up.
 
@@ -75,9 +83,15 @@ class ByteLog {
   void EndSync();
   // Nothing has happened for a while: the node syncs its mark.
   void Rest();
-  void Discard(Token before);
+  void Discard(Token before, Token snapshots_before = Token(0));
   // Reads one record back. DataLoss where its bytes are damaged.
   absl::StatusOr<Record> Load(Token token) const;
+
+  bool Place(const Value& value, Token record, size_t offset) override;
+  // Nothing damages a value here.
+  bool HasDamaged() const override { return false; }
+  std::vector<Value> Damaged(size_t) override { return {}; }
+  void Repair(const Value&, absl::string_view) override {}
 
   // The disk takes no more, or has room again.
   void Fill() { folder_->Fill(options_.copies_on_write); }
@@ -109,6 +123,7 @@ class ByteLog {
   const Options options_;
   std::unique_ptr<Folder> folder_ = std::make_unique<Folder>();
   std::unique_ptr<SegmentedLog> log_;  // Null between processes.
+  std::vector<Record> recovered_;
   bool is_syncing_ = false;
   // So many records were gone when this process began: the log's own numbers are
   // less by that.

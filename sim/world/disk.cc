@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/check.h"
+#include "core/fields.h"
 
 namespace distdb::sim {
 
@@ -12,15 +13,21 @@ void Disk::Append(absl::Span<const Record> records) {
     used_ = record.token;
     last_ = record.token;
     records_.push_back(record);
+    if (bytes_ == nullptr) continue;
+    unwritten_.push_back(record);
+    if (!record.payload.values().empty())
+      DISTDB_CHECK(
+          ReadAll(ToPayload(record.payload).bytes(), records_.back().payload),
+          "a payload can be copied");
   }
 }
 
 absl::Status Disk::Write(const SegmentedLog::Room& room) {
   DISTDB_CHECK(HasAppended(), "something is there to be written");
   if (bytes_ != nullptr) {
-    absl::Status status =
-        bytes_->Write(records().subspan(FirstAfter(written_)), room);
+    absl::Status status = bytes_->Write(unwritten_, room);
     if (!status.ok()) return status;
+    unwritten_.clear();
   }
   written_ = last_;
   return absl::OkStatus();
@@ -40,6 +47,7 @@ Token Disk::Refuse() {
   const size_t first = FirstAfter(written_);
   const Token refused = records_[first].token;
   records_.resize(first);
+  unwritten_.clear();
   last_ = written_;
   return refused;
 }
@@ -84,13 +92,15 @@ Token Disk::EndProcess(Crash::Kind kind, size_t survivors, Damage tail,
   return first_lost;
 }
 
-bool Disk::Discard(Token before) {
+bool Disk::Discard(Token before, Token snapshots_before) {
   DISTDB_CHECK(before <= durable_, "a snapshot is durable before the cut");
   if (before == Token(0)) return false;
   const size_t discarded = FirstAfter(before - 1);
+  if (snapshots_before != Token(0))
+    dropped_ = std::max(dropped_, FirstAfter(snapshots_before - 1));
+  if (bytes_ != nullptr) bytes_->Discard(before, snapshots_before);
   if (discarded <= discarded_) return false;
   discarded_ = discarded;
-  if (bytes_ != nullptr) bytes_->Discard(before);
   return true;
 }
 
@@ -103,7 +113,9 @@ void Disk::Forget(size_t count) {
 void Disk::Truncate(size_t count) {
   DISTDB_CHECK(count <= records_.size(), "a disk does not invent records");
   records_.resize(count);
+  unwritten_.clear();
   discarded_ = std::min(discarded_, count);
+  dropped_ = std::min(dropped_, count);
   Token token;
   for (Record& record : records_) {
     token = token + 1;
@@ -139,13 +151,22 @@ absl::StatusOr<bool> Disk::Strike(Damage damage, DrawBelow draw) {
 
 absl::Status Disk::Recover() {
   return bytes_ == nullptr ? absl::OkStatus()
-                           : bytes_->Start(records(), discarded_);
+                           : bytes_->Start(records(), discarded_, dropped_);
 }
 
-bool Disk::ReadsBack(const Record* found) const {
-  if (bytes_ == nullptr) return true;
+std::vector<Record> Disk::TakeRecovered() {
+  if (bytes_ != nullptr) return bytes_->TakeRecovered(discarded_);
+  return {kept().begin(), kept().end()};
+}
+
+std::optional<Record> Disk::ReadBack(const Record* found) const {
+  if (bytes_ == nullptr) return *found;
   const absl::StatusOr<Record> read = bytes_->Load(found->token);
-  return read.ok() && *read == *found;
+  const bool is_dropped = found < records_.data() + dropped_;
+  if (!read.ok() || *read != *found ||
+      !(is_dropped || HasSameValues(*read, *found)))
+    return std::nullopt;
+  return *read;
 }
 
 size_t Disk::FirstAfter(Token token) const {

@@ -27,6 +27,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -85,7 +86,7 @@ class Disk {
   // on Find does not find these records, and a start does not read them. Returns
   // whether some of them had not been discarded before. Requires
   // before <= durable().
-  bool Discard(Token before);
+  bool Discard(Token before, Token snapshots_before = Token(0));
   // The first `count` records are left: for disks that forget. None is left
   // where some had been discarded, because a replica needs the snapshot that
   // took their place. Between processes.
@@ -108,9 +109,15 @@ class Disk {
   Token durable() const { return durable_; }
   // Null if there is none, or it is not durable.
   const Record* Find(Token token) const;
-  // Whether the bytes of the record at `found` say the same. True without
-  // bytes.
-  bool ReadsBack(const Record* found) const;
+  // The record at `found` as the node reads it. Not set: its bytes say something else.
+  std::optional<Record> ReadBack(const Record* found) const;
+  bool ReadsBack(const Record* found) const {
+    return ReadBack(found).has_value();
+  }
+  // Null without bytes.
+  ValueLog* value_log() const { return bytes_.get(); }
+  // After Recover: kept(), as the node reads it.
+  std::vector<Record> TakeRecovered();
   // All records, also those discarded: what observers go by.
   absl::Span<const Record> records() const { return records_; }
   // What a replica starts from.
@@ -124,8 +131,12 @@ class Disk {
   void Truncate(size_t count);
 
   std::unique_ptr<ByteLog> bytes_;
+  // Their values are copies in memory. Handles would keep the files from being removed.
   std::vector<Record> records_;
+  std::vector<Record>
+      unwritten_;         // With bytes: the last of them, as they came.
   size_t discarded_ = 0;  // So many of them.
+  size_t dropped_ = 0;    // So many need their values no more.
   Token durable_;
   Token covered_;
   Token written_;

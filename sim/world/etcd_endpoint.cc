@@ -149,6 +149,22 @@ void EtcdEndpoint::Fail(service::StreamId id, absl::Status status) {
   if (EtcdStream* const stream = Notify(id)) stream->error = std::move(status);
 }
 
+// One value in four is never cached.
+bool EtcdEndpoint::Prefetch(service::StreamId id,
+                            absl::Span<const Value> values) {
+  const auto found = streams_.find(id);
+  const auto is_cold = [](const Value& value) { return value.crc() % 4 == 0; };
+  if (found == streams_.end() || std::ranges::none_of(values, is_cold))
+    return false;
+  found->second->prefetches_until = Now() + kMillisecond;
+  return true;
+}
+
+bool EtcdEndpoint::IsPrefetching(service::StreamId id) const {
+  const auto found = streams_.find(id);
+  return found != streams_.end() && Now() < found->second->prefetches_until;
+}
+
 size_t EtcdEndpoint::Unread(service::StreamId id) const {
   // Values are small here, so two unread responses make a client slow.
   const auto found = streams_.find(id);

@@ -28,6 +28,7 @@ struct EtcdStream {
   // What has come in parts so far, and when the last one will have left the node.
   std::vector<etcd::RangeAnswer> ranges;
   Time busy_until;
+  Time prefetches_until;
   Duration part_time = kMillisecond;  // What the client takes to read one.
   bool has_history = false;           // At the node, as of the last response.
   absl::Status error;                 // Cancelled: the node has crashed.
@@ -81,6 +82,8 @@ class EtcdEndpoint final : private service::Host {
   void Respond(service::StreamId id, service::Response response) override;
   void Fail(service::StreamId id, absl::Status status) override;
   size_t Unread(service::StreamId id) const override;
+  bool Prefetch(service::StreamId id, absl::Span<const Value> values) override;
+  bool IsPrefetching(service::StreamId id) const override;
   bool HasRoom() const override { return true; }
 
   RunState& run_;

@@ -149,16 +149,18 @@ void Nodes::Start(NodeId node) {
   if (machines_.may_change()) {
     machines_.Configure({node}, !host.disk.kept().empty(), config);
   }
+  config.value_log = host.disk.value_log();
+  const std::vector<Record> kept = host.disk.TakeRecovered();
   stepping_ = node;
   Recovered found;
   absl::StatusOr<std::unique_ptr<Replica>> replica =
-      Replica::Create(config, host.disk.kept(), &found.delivered);
+      Replica::Create(config, kept, &found.delivered);
   if (!replica.ok() && is_changed &&
       absl::StrContains(replica.status().message(), "the former window")) {
     // Somebody does as it says.
     config.window = run_.plan.config.window;
     found.delivered.clear();
-    replica = Replica::Create(config, host.disk.kept(), &found.delivered);
+    replica = Replica::Create(config, kept, &found.delivered);
   }
   stepping_ = kNobody;
   if (!replica.ok()) {
@@ -314,8 +316,11 @@ void Nodes::ResumeAsRecorded(Host& host) {
   Store store;
   std::optional<std::string> after;
   for (bool last = false; !last;) {
-    const std::string run = EncodeEntries(host.replica->store(), after, last);
-    DISTDB_CHECK(DecodeEntries(run, store).ok(), "a store reads its entries");
+    std::vector<Value> values;
+    const std::string run = EncodeEntries(host.replica->store(), after, last,
+                                          kEntriesBytes, &values);
+    DISTDB_CHECK(DecodeEntries(run, store, values).ok(),
+                 "a store reads its entries");
   }
   Resume(host, std::move(store));
 }

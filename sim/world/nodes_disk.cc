@@ -128,13 +128,14 @@ void Nodes::Load(NodeId node, Token token) {
   if (record == nullptr) {
     return Step(node, LoadFailed{token, "there is no such record"});
   }
-  if (!disk.ReadsBack(record)) {
+  std::optional<Record> read = disk.ReadBack(record);
+  if (!read.has_value()) {
     return ReportDisk(node, "a record is corrupted when read back");
   }
   if (disk_faults_.ReadFails(node, *record)) {
     return Step(node, LoadFailed{record->token, "it cannot be read"});
   }
-  Step(node, Loaded{*record});
+  Step(node, Loaded{*std::move(read)});
 }
 
 }  // namespace distdb::sim

@@ -96,7 +96,7 @@ void Nodes::TellClock(NodeId node, NodeId peer) {
 
 void Nodes::CarryOut(NodeId node, Host& host) {
   if (effects_.discard_before != Token(0) && run_.plan.disk.discards &&
-      host.disk.Discard(effects_.discard_before)) {
+      host.disk.Discard(effects_.discard_before, effects_.snapshots_before)) {
     run_.Count(FaultName::kLogCut);
   }
   host.owed.Ask(effects_.next_deadline);

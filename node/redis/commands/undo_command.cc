@@ -124,6 +124,8 @@ class UndoTask : public Task {
     if (undo_.from == 0) undo_.from = planned_at_;
     page_ = etcd::PlanUndo(undo_, start_, user_.has_value() ? &*user_ : nullptr,
                            store);
+    if (!page_.status.ok())
+      return Refuse(absl::StrCat("ERR ", page_.status.message()));
     if (mode_ == UndoMode::kPlan) return Render();
     etcd::UndoBytes room = backend_.RoomForUndo(undo_, page_.added.history);
     if (mode_ == UndoMode::kSize) return RenderSize(room);

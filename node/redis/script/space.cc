@@ -84,7 +84,7 @@ void ScriptSpace::Load(absl::string_view key) {
   // Only a store with a history tracks which operations keep a lease.
   const int64_t lease = LineageOf(*entry).lease;
   if (lease != 0) copies_.BeginHistory(kLoaded.timestamp.value());
-  copies_.Put(key, kLoaded, entry->value, expires_at, lease);
+  copies_.Put(key, kLoaded, reader_.Read(entry->value), expires_at, lease);
 }
 
 absl::StatusOr<std::vector<Result>> ScriptSpace::Do(
@@ -110,6 +110,7 @@ absl::StatusOr<std::vector<Result>> ScriptSpace::Do(
                                       .expiry = each.expiry,
                                       .returns_old = each.returns_old});
   }
+  if (!reader_.ok()) return reader_.status();
   if (bytes_ > kSpaceBytesMax) {
     return absl::InvalidArgumentError(
         absl::StrCat("the script accesses more than ", kSpaceBytesMax,

@@ -71,6 +71,7 @@ class ScriptSpace {
   std::map<std::string, uint64_t, std::less<>> versions_;
   Arrivals came_;            // Expects those that are not there.
   bool is_flushed_ = false;  // `copies_` has all that is left.
+  ValueReader reader_;
   size_t bytes_ = 0;
 };
 

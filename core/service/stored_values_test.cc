@@ -1,0 +1,140 @@
+// What clients get while a stored value is not cached, or is damaged.
+
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/service/test_util.h"
+
+namespace distdb::service {
+namespace {
+
+class ColdValuesTest : public ::testing::Test, public TestNode {
+ protected:
+  struct Disk : Value::Source {
+    bool Read(Value::Shared& value, std::string& to) override {
+      ++reads;
+      to.assign(value.size, 'v');
+      return !is_damaged;
+    }
+    void Release(Value::Shared&) override {}
+    void Exit() override { ADD_FAILURE() << "a client has ended the node"; }
+    virtual ~Disk() = default;
+
+    int reads = 0;
+    bool is_damaged = false;
+  };
+
+  ColdValuesTest() {
+    Do(etcd::Begin());
+    first_ = static_cast<int64_t>(store_.history()->now()) + 1;
+    for (const char* key : {"k/1", "k/2", "k/1"}) Put(key);
+  }
+  ~ColdValuesTest() override { store_ = Store(); }
+
+  void Put(const std::string& key, size_t size = 200) {
+    const Value value = Value::Unplaced({}, 0, size);
+    value.shared()->source = &disk_;
+    store_.Put(key, NextVersion(), value);
+  }
+
+  bool Prefetch(StreamId stream, absl::Span<const Value> values) override {
+    if (is_cold_ && !values.empty()) prefetching_.insert(stream);
+    return is_cold_ && !values.empty();
+  }
+  bool IsPrefetching(StreamId stream) const override {
+    return prefetching_.contains(stream);
+  }
+
+  std::vector<Request> Reads() const {
+    const etcd::Range all{.keys = {"k", "l"}};
+    return {Read{{.keys = {"k/1"}}},
+            Read{all},
+            Read{{.keys = all.keys, .target = etcd::SortTarget::kMod}},
+            Transact{{.success = {{all}, {all}}}},
+            HashKv{},
+            CreateWatch{
+                .keys = all.keys, .start_revision = first_, .prev_kv = true}};
+  }
+
+  Disk disk_;
+  int64_t first_ = 0;
+  bool is_cold_ = false;
+  std::set<StreamId> prefetching_;
+};
+
+TEST_F(ColdValuesTest, AReadWaitsForTheDiskAndEndsEvenIfNothingStaysCached) {
+  is_cold_ = true;
+  for (const Request& read : Reads()) {
+    disk_.reads = 0;
+    const StreamId stream = Ask(read);
+    EXPECT_EQ(disk_.reads, 0) << stream;
+    const size_t responses = responses_[stream].size();
+    for (int i = 0; i < 5; ++i) {
+      prefetching_.clear();
+      Pass(10 * kMillisecond);
+    }
+    EXPECT_GT(disk_.reads, 0) << stream;
+    EXPECT_GT(responses_[stream].size(), responses) << stream;
+    EXPECT_TRUE(errors_[stream].ok()) << errors_[stream];
+  }
+}
+
+TEST_F(ColdValuesTest, ADamagedValueFailsEachKindOfRead) {
+  disk_.is_damaged = true;
+  std::vector<Request> reads = Reads();
+  reads.push_back(Read{{.keys = {"k", "l"},
+                        .target = etcd::SortTarget::kValue,
+                        .keys_only = true}});
+  reads.push_back(
+      Transact{{.compares = {{.keys = {"k/1"},
+                              .target = etcd::Compare::Target::kValue,
+                              .value = std::string(200, 'v')}}}});
+  reads.push_back(FindOwner{.name = "k"});
+  for (const Request& read : reads) {
+    const StreamId stream = Ask(read);
+    EXPECT_TRUE(absl::IsUnavailable(errors_[stream])) << stream;
+  }
+}
+
+TEST_F(ColdValuesTest, AWriteIsAppliedThoughItsResponseCannotBeRead) {
+  disk_.is_damaged = true;
+  const etcd::Answer answer =
+      Do(etcd::Put{.key = "k/1", .value = "new", .prev_kv = true});
+  EXPECT_TRUE(
+      absl::IsDeadlineExceeded(ToStatus(std::get<etcd::Refusal>(answer.is))));
+  EXPECT_EQ(store_.Find("k/1")->value, "new");
+}
+
+TEST_F(ColdValuesTest, WritesAndKeysNeedNoValue) {
+  Ask(Read{{.keys = {"k", "l"}, .keys_only = true}});
+  Do(etcd::Put{.key = "k/1", .ignore_value = true});
+  Do(etcd::Put{.key = "k/2", .value = "new"});
+  Do(etcd::DeleteRange{.keys = {"k", "l"}});
+  EXPECT_EQ(disk_.reads, 0);
+}
+
+TEST_F(ColdValuesTest, AWatchEndsAsCompactedAtARevisionThatIsTooLarge) {
+  Put("k/3", ValueReader::kBytesMax);
+  const StreamId stream = Ask(CreateWatch{.keys = {"k", "l"}, .prev_kv = true});
+  Ask(Transact{{.success = {{etcd::DeleteRange{.keys = {"k", "l"}}}}}});
+  EXPECT_TRUE(errors_[stream].ok());
+  const auto& last = std::get<WatchUpdate>(responses_[stream].back().is);
+  EXPECT_TRUE(last.canceled);
+  EXPECT_EQ(last.compact_revision, store_.history()->now() + 1);
+}
+
+TEST_F(ColdValuesTest, NoResponseHoldsMoreOfTheLogThanItsLimit) {
+  Put("k/3", ValueReader::kBytesMax + 1);
+  const etcd::Answer answer =
+      Do(etcd::DeleteRange{.keys = {"k", "l"}, .prev_kv = true});
+  EXPECT_TRUE(std::holds_alternative<etcd::Refusal>(answer.is));
+  EXPECT_EQ(disk_.reads, 2);
+  EXPECT_EQ(store_.live_keys(), 0u);
+}
+
+}  // namespace
+}  // namespace distdb::service

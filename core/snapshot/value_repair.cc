@@ -1,0 +1,55 @@
+#include "core/snapshot/value_repair.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "core/snapshot/value_messages.h"
+#include "core/store/value_factory.h"
+
+namespace distdb {
+
+Time ValueRepair::NextDeadline(Time now) const {
+  const bool has_work = config_.value_log != nullptr &&
+                        (config_.value_log->HasDamaged() || !wanted_.empty());
+  return has_work ? std::max(now, ask_at_) : kNever;
+}
+
+void ValueRepair::Tick(Time now, NodeSet peers, Effects& effects) {
+  if (now < NextDeadline(now)) return;
+  wanted_.clear();
+  std::set<Digest> digests;
+  for (const Value& value : config_.value_log->Damaged(kWantedValuesMax)) {
+    // The failure may have passed. One read at a time, since a failing disk is slow.
+    if (std::string bytes; digests.empty() && value.Read(bytes)) continue;
+    digests.insert(value.digest());
+    wanted_.emplace(value.digest(), value);
+  }
+  pause_ = digests.empty() ? 0
+                           : std::clamp(2 * pause_, config_.resend_interval,
+                                        std::max(config_.resend_interval,
+                                                 config_.resend_interval_max));
+  ask_at_ = now + pause_;
+  if (digests.empty() || peers.empty()) return;
+  const NodeSet later =
+      peers.Where([this](NodeId peer) { return peer > asked_; });
+  asked_ = *(later.empty() ? peers : later).begin();
+  effects.send.push_back(
+      {NodeSet::Of(asked_), WantMessage(config_, {}, digests)});
+}
+
+void ValueRepair::HandleValues(Time now, const Message& message) {
+  if (wanted_.empty()) return;
+  for (const absl::string_view bytes : ReadValues(message.payload.bytes())) {
+    const auto [begin, end] =
+        wanted_.equal_range(DigestOfValue(*config_.digester, bytes));
+    if (begin == end) continue;
+    for (auto it = begin; it != end; ++it)
+      config_.value_log->Repair(it->second, bytes);
+    wanted_.erase(begin, end);
+    pause_ = 0;
+    ask_at_ = now + config_.resend_interval;
+  }
+}
+
+}  // namespace distdb

@@ -1,0 +1,131 @@
+#include "core/snapshot/value_server.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/fields.h"
+#include "core/knob.h"
+#include "core/snapshot/value_messages.h"
+
+namespace distdb {
+namespace {
+
+// Of one message, unless a single value is larger. Each value may be a read from the disk.
+constexpr size_t kSentBytesMax = 512 * 1024;
+constexpr size_t kSentValuesMax = 128;
+// Between two slices of a search, since a Byzantine member can ask for ever.
+constexpr Duration kSearchPause = 10 * kMillisecond;
+constexpr Duration kReportPause = kSecond;
+
+}  // namespace
+
+void ValueServer::Job::Consider(Value value) {
+  if (found_bytes >= kWantedBytesMax || wanted.erase(value.digest()) == 0)
+    return;
+  found_bytes += value.size();
+  found.push_back(std::move(value));
+}
+
+void ValueServer::HandleWant(NodeId from, const Message& message,
+                             Effects& effects) {
+  const auto [index, run] = ReadNumbers<WantValues>(message.digest);
+  if (const auto old = jobs_.find(from); old != jobs_.end()) {
+    // A search of a large store may outlast the peer's patience.
+    if (old->second.is_loading ||
+        (old->second.index == 0 && index == 0))
+      return;
+    jobs_.erase(old);
+  }
+  Job job{.index = index, .wanted = ReadWanted(message.payload.bytes())};
+  if (index == 0) {
+    job.search.emplace();
+  } else {
+    job.run = replicator_.RecordOfRun(from, index, run);
+    if (job.run == Token(0)) return Send(from, index, "", effects);
+    job.is_loading = true;
+    effects.load.push_back(job.run);
+  }
+  jobs_.emplace(from, std::move(job));
+}
+
+bool ValueServer::HandleLoaded(Token token, const Payload* run) {
+  const auto asked = std::ranges::find_if(jobs_, [&](const auto& each) {
+    return each.second.is_loading && each.second.run == token;
+  });
+  if (asked == jobs_.end()) return false;
+  Job& job = asked->second;
+  job.is_loading = false;
+  if (run != nullptr) {
+    for (const Value& value : run->values()) job.Consider(value);
+  }
+  if (job.found.empty()) jobs_.erase(asked);
+  return true;
+}
+
+Time ValueServer::DeadlineOf(const Job& job, Time now) const {
+  if (!job.found.empty()) return now;
+  return job.search.has_value() ? std::max(now, search_at_) : kNever;
+}
+
+Time ValueServer::NextDeadline(Time now) const {
+  Time next = kNever;
+  for (const auto& [peer, job] : jobs_)
+    next = std::min(next, DeadlineOf(job, now));
+  return next;
+}
+
+void ValueServer::Tick(Time now, Effects& effects) {
+  if (now < NextDeadline(now)) return;
+  const auto is_due = [&](const auto& each) {
+    return DeadlineOf(each.second, now) <= now;
+  };
+  auto next =
+      std::find_if(jobs_.upper_bound(last_served_), jobs_.end(), is_due);
+  if (next == jobs_.end()) next = std::ranges::find_if(jobs_, is_due);
+  auto& [peer, job] = *next;
+  last_served_ = peer;
+  if (job.found.empty()) {
+    search_at_ = now + kSearchPause;
+    Job& searched = job;
+    const bool is_complete = job.search->Next(
+        store_, [&](Value value) { searched.Consider(std::move(value)); });
+    if (is_complete || job.wanted.empty() || job.found_bytes >= kWantedBytesMax)
+      job.search.reset();
+  } else if (!SendSome(peer, job, effects) && job.run != Token(0) &&
+             now >= report_at_) {
+    report_at_ = now + kReportPause;
+    replicator_.HandleLoadFailed(job.run, effects);
+  }
+  if (job.found.empty() && !job.search.has_value()) jobs_.erase(next);
+}
+
+bool ValueServer::SendSome(NodeId to, Job& job, Effects& effects) const {
+  std::string values;
+  std::string bytes;
+  bool has_all = true;
+  for (size_t count = 0;
+       count < Lowered(Knob::kSentValues, kSentValuesMax) && !job.found.empty();
+       ++count) {
+    const Value& value = job.found.front();
+    if (count > 0 && values.size() + value.size() > kSentBytesMax) break;
+    if (value.Read(bytes)) {
+      FieldWriter(&values).PutBytes(bytes);
+    } else {
+      has_all = false;
+    }
+    job.found.pop_front();
+  }
+  if (!values.empty()) Send(to, job.index, std::move(values), effects);
+  return has_all;
+}
+
+void ValueServer::Send(NodeId to, uint64_t index, std::string values,
+                       Effects& effects) const {
+  effects.send.push_back(
+      {NodeSet::Of(to),
+       Tell(SomeValues{index}, {config_.epoch, config_.self, Seq(0)},
+            Payload(std::move(values)))});
+}
+
+}  // namespace distdb

@@ -1,0 +1,77 @@
+// ValueServer: answers the requests of peers for stored values (value_messages.h).
+//
+// Each peer has at most one request in progress, and each step sends one message or searches one
+// slice of the store. A value that cannot be read is left out. Its run then counts as unreadable,
+// since a repair does not change the position that the run names.
+
+#ifndef DISTDB_CORE_SNAPSHOT_VALUE_SERVER_H_
+#define DISTDB_CORE_SNAPSHOT_VALUE_SERVER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "core/config.h"
+#include "core/effects.h"
+#include "core/message.h"
+#include "core/record.h"
+#include "core/replicator.h"
+#include "core/store/store.h"
+#include "core/store/value_walk.h"
+#include "core/types.h"
+#include "core/value.h"
+
+namespace distdb {
+
+class ValueServer {
+ public:
+  // All arguments outlive it.
+  ValueServer(const Config& config, const Store& store, Replicator* replicator)
+      : config_(config), store_(store), replicator_(*replicator) {}
+
+  void HandleWant(NodeId from, const Message& message, Effects& effects);
+  // Returns whether it has asked for this record. `run` is null if that could not be read.
+  bool HandleLoaded(Token token, const Payload* run);
+  void Forget(NodeId peer) { jobs_.erase(peer); }
+  void Tick(Time now, Effects& effects);
+  Time NextDeadline(Time now) const;
+
+  void Fields(auto& archive) { archive(jobs_, last_served_, search_at_, report_at_); }
+
+ private:
+  struct Job {
+    uint64_t index = 0;
+    std::set<Digest> wanted;
+    Token run;  // 0 in a search.
+    bool is_loading = false;
+    std::optional<ValueWalk> search;
+    std::deque<Value> found;
+    size_t found_bytes = 0;
+
+    void Consider(Value value);
+    void Fields(auto& archive) {
+      archive(index, wanted, run, is_loading, search, found, found_bytes);
+    }
+  };
+
+  Time DeadlineOf(const Job& job, Time now) const;
+  void Send(NodeId to, uint64_t index, std::string values,
+            Effects& effects) const;
+  // Returns whether all values could be read.
+  bool SendSome(NodeId to, Job& job, Effects& effects) const;
+
+  const Config& config_;
+  const Store& store_;
+  Replicator& replicator_;
+  std::map<NodeId, Job> jobs_;
+  NodeId last_served_;
+  Time search_at_;
+  Time report_at_;  // Each report of an unreadable run may cost a snapshot.
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_SNAPSHOT_VALUE_SERVER_H_

@@ -1,0 +1,38 @@
+#include "core/store/value_factory.h"
+
+#include <cstdint>
+
+#include "core/check.h"
+#include "core/knob.h"
+#include "core/log/crc32c.h"
+
+namespace distdb {
+
+Digest DigestOfValue(const Digester& digester, absl::string_view bytes) {
+  // Nothing else is hashed under this instance.
+  return digester.Compute({Epoch(0), NodeId(1), Seq(0)}, bytes);
+}
+
+Value ValueFactory::MakeIfLong(absl::string_view bytes,
+                               const char* origin) const {
+  if (bytes.size() < Lowered(Knob::kStoredValueBytes, kStoredBytesMin))
+    return {};
+  return Make(DigestOfValue(digester_, bytes), bytes, origin);
+}
+
+Value ValueFactory::Make(const Digest& digest, absl::string_view bytes,
+                         const char* origin) const {
+  const uint32_t crc = Crc32c(bytes);
+  if (log_ != nullptr) {
+    const size_t offset = reinterpret_cast<uintptr_t>(origin) -
+                          reinterpret_cast<uintptr_t>(payload_.data());
+    DISTDB_CHECK(
+        offset <= payload_.size() && bytes.size() <= payload_.size() - offset,
+        "a value lies in the payload");
+    Value value = Value::Unplaced(digest, crc, bytes.size());
+    if (log_->Place(value, record_, offset)) return value;
+  }
+  return Value::InMemory(digest, crc, bytes);
+}
+
+}  // namespace distdb

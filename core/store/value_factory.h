@@ -1,0 +1,45 @@
+// ValueFactory: makes stored values (core/value.h) of the bytes in one durable record.
+//
+// From entry format 4 on, a value of kStoredBytesMin or more is stored if a client has written it
+// whole. One that APPEND or SETRANGE has computed is in no record, and stays plain bytes. So the
+// form of a value follows from the log, and all replicas hash the same snapshot items.
+
+#ifndef DISTDB_CORE_STORE_VALUE_FACTORY_H_
+#define DISTDB_CORE_STORE_VALUE_FACTORY_H_
+
+#include <cstddef>
+
+#include "absl/strings/string_view.h"
+#include "core/digest.h"
+#include "core/types.h"
+#include "core/value.h"
+
+namespace distdb {
+
+// Part of entry format 4.
+inline constexpr size_t kStoredBytesMin = 128;
+
+Digest DigestOfValue(const Digester& digester, absl::string_view bytes);
+
+class ValueFactory {
+ public:
+  // `payload` is that of `record`, or begins it. Without a log, values are kept in memory.
+  ValueFactory(const Digester* digester, ValueLog* log, Token record,
+               absl::string_view payload)
+      : digester_(*digester), log_(log), record_(record), payload_(payload) {}
+
+  // Without a value if `bytes` are too few. They are a copy of those at `origin` in the payload.
+  Value MakeIfLong(absl::string_view bytes, const char* origin) const;
+  Value Make(const Digest& digest, absl::string_view bytes,
+             const char* origin) const;
+
+ private:
+  const Digester& digester_;
+  ValueLog* const log_;
+  const Token record_;
+  const absl::string_view payload_;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_STORE_VALUE_FACTORY_H_

@@ -1,0 +1,31 @@
+// ValueWalk: visits the stored values of a store and of its history, in slices between which the
+// store may change. It misses none that is there all the time.
+
+#ifndef DISTDB_CORE_STORE_VALUE_WALK_H_
+#define DISTDB_CORE_STORE_VALUE_WALK_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "core/store/store.h"
+#include "core/value.h"
+
+namespace distdb {
+
+class ValueWalk {
+ public:
+  // Takes one slice. Returns whether the walk is complete.
+  bool Next(const Store& store, absl::FunctionRef<void(Value)> visit);
+
+  void Fields(auto& archive) { archive(next_key_, next_change_); }
+
+ private:
+  std::optional<std::string> next_key_ = "";  // Not set: the keys are done.
+  uint64_t next_change_ = 0;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_CORE_STORE_VALUE_WALK_H_

@@ -1,0 +1,117 @@
+// State transfer in entry format 4, where snapshots only name the long values.
+
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/snapshot/value_messages.h"
+#include "core/testing/cluster.h"
+
+namespace distdb {
+namespace {
+
+class StoredValuesTest : public ::testing::TestWithParam<Mode> {
+ protected:
+  static constexpr int kAway = 3;
+  static constexpr int kKeys = 40;
+
+  StoredValuesTest() {
+    cluster_.Run(5 * kSecond);
+    for (int key = 0; key < kKeys; ++key) Write(key, 0);
+    cluster_.Crash(kAway);
+    cluster_.Run(5 * kSecond);
+    // Enough for the others to compact what it lacks.
+    for (int round = 1; round <= 30; ++round) Write(round % 2, round);
+    cluster_.EditSent([this](testing::InFlight& sent) { OnSent(sent); });
+  }
+
+  static std::string ValueOf(int key, int round) {
+    return absl::StrCat(key, "/", round, std::string(1'000, 'v'));
+  }
+  void Write(int key, int round) {
+    const distdb::Write write{
+        {{MutationKind::kPut, absl::StrCat("k", key), ValueOf(key, round)}}};
+    ASSERT_TRUE(cluster_.Call(0, write).status.ok());
+  }
+  void OnSent(testing::InFlight& sent) {
+    if (sent.message.kind != MessageKind::kValues) return;
+    if (first_source_ < 0) first_source_ = sent.from;
+    sent_ += ReadValues(sent.message.payload.bytes()).size();
+    if (sent.from == first_source_ && spoil_ != nullptr) spoil_(sent.message);
+  }
+  void ExpectCaughtUp() {
+    cluster_.Restart(kAway);
+    cluster_.Run(60 * kSecond);
+    EXPECT_GT(sent_, 0u);
+    for (int key = 0; key < kKeys; ++key) {
+      EXPECT_EQ(cluster_.Get(kAway, absl::StrCat("k", key)),
+                ValueOf(key, key < 2 ? 30 - key : 0));
+    }
+    EXPECT_EQ(cluster_.replica(kAway).store().entries().checksum(),
+              cluster_.replica(0).store().entries().checksum());
+  }
+
+  testing::Cluster cluster_{4, [](Config& config) {
+                              config.mode = GetParam();
+                              config.entry_format = kEntryFormat4;
+                              config.snapshot_log_bytes = 2'000;
+                              config.snapshot_chunk_bytes = 1'000;
+                              config.retained_memory_bytes_max = 0;
+                            }};
+  int first_source_ = -1;
+  size_t sent_ = 0;
+  std::function<void(Message&)> spoil_;
+};
+
+TEST_P(StoredValuesTest, ANodeThatWasAwayFetchesOnlyWhatHasChanged) {
+  ExpectCaughtUp();
+  EXPECT_LT(sent_, size_t{kKeys} / 10);
+}
+
+TEST_P(StoredValuesTest, ANodeWithoutItsDiskFetchesEachValueOnce) {
+  cluster_.LoseDisk(kAway);
+  ExpectCaughtUp();
+  EXPECT_LE(sent_, size_t{kKeys} + 2);
+}
+
+TEST_P(StoredValuesTest, AWrongValueIsNotTaken) {
+  // In mode raft nobody lies for ever, and there is only one source.
+  int lies = GetParam() == Mode::kRaft ? 10 : 1'000'000;
+  spoil_ = [&](Message& message) {
+    std::string bytes(message.payload.bytes());
+    if (!bytes.empty() && lies-- > 0) bytes.back() ^= 1;
+    message.payload = Payload(std::move(bytes));
+  };
+  ExpectCaughtUp();
+}
+
+TEST_P(StoredValuesTest, ASnapshotKeepsItsValuesWhileItIsSent) {
+  cluster_.DropWhere([](const testing::InFlight& sent) {
+    return sent.message.kind == MessageKind::kValues;
+  });
+  cluster_.Restart(kAway);
+  for (int round = 1; round <= 30; ++round) Write(round % 2, round);
+  cluster_.DropWhere(nullptr);
+  cluster_.Run(60 * kSecond);
+  EXPECT_EQ(cluster_.Get(kAway, "k0"), ValueOf(0, 30));
+}
+
+TEST_P(StoredValuesTest, ASnapshotDoesNotRewriteTheValues) {
+  size_t bytes = 0;
+  size_t named = 0;
+  for (const Record& record : cluster_.disk(0)) {
+    if (record.kind != RecordKind::kSnapshotEntries) continue;
+    bytes += record.payload.size();
+    named += record.payload.values().size();
+  }
+  EXPECT_GE(named, size_t{kKeys});
+  EXPECT_LT(bytes, 150 * named);
+}
+
+INSTANTIATE_TEST_SUITE_P(Modes, StoredValuesTest,
+                         ::testing::Values(Mode::kRaft, Mode::kOrdered));
+
+}  // namespace
+}  // namespace distdb

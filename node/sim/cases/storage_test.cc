@@ -1,0 +1,213 @@
+// Long values stay in the write-ahead log: its cleaning, its damage, and a disk that runs short.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <signal.h>
+
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "net/resp/client.h"
+#include "node/command/database_client.h"
+#include "node/sim/cases/machines.h"
+#include "node/testing/files.h"
+#include "node/testing/program.h"
+#include "node/testing/test_cluster.h"
+
+namespace distdb {
+namespace {
+
+class StorageFixture {
+ protected:
+  static constexpr int kKeys = 300;
+  static constexpr size_t kValueBytes = 10'000;
+
+  StorageFixture(int nodes, ReplicationMode mode)
+      : cluster_(nodes, "segment_bytes: 65536 snapshot_log_bytes: 131072",
+                 mode) {
+    for (int key = 0; key < kKeys; ++key) EXPECT_TRUE(Put(1, key).ok());
+  }
+
+  static std::string KeyOf(int key) { return absl::StrCat("key", key); }
+  static std::string ValueOf(int key) {
+    std::string value = absl::StrCat("<value ", key, ">");
+    value.resize(kValueBytes, 'v');
+    return value;
+  }
+  DatabaseClient Client(int id) { return *cluster_->Connect(id); }
+  absl::Status Put(int id, int key) {
+    return Client(id).Put(KeyOf(key), ValueOf(key)).status();
+  }
+  // A read may fail, but never returns anything else.
+  bool Serves(int id, int key) {
+    const auto value = Client(id).Get(KeyOf(key), {});
+    if (value.ok()) {
+      EXPECT_TRUE(*value == ValueOf(key)) << id << " " << key;
+    }
+    return value.ok();
+  }
+  void ExpectServes(int id, int step = 1) {
+    for (int key = 0; key < kKeys; key += step)
+      ASSERT_TRUE(Eventually([&] { return Serves(id, key); }))
+          << key << cluster_.Told(id);
+  }
+
+  std::string FileOf(int id, int key) const {
+    for (const auto& file :
+         std::filesystem::directory_iterator(cluster_.NodeDir(id))) {
+      if (absl::StartsWith(file.path().filename().string(), "log-") &&
+          absl::StrContains(ReadFile(file.path()), ValueOf(key)))
+        return file.path();
+    }
+    ADD_FAILURE() << "no file has " << key;
+    return "";
+  }
+  std::string Corrupt(int id, int key) {
+    const std::string path = FileOf(id, key);
+    const size_t at = ReadFile(path).find(ValueOf(key)) + kValueBytes / 2;
+    std::fstream(path, std::ios::in | std::ios::out | std::ios::binary)
+        .seekp(static_cast<std::streamoff>(at))
+        .put('w');
+    return path;
+  }
+
+  TestCluster cluster_;
+};
+
+class StorageTest : public ::testing::TestWithParam<ReplicationMode>,
+                    protected StorageFixture {
+ protected:
+  StorageTest() : StorageFixture(4, GetParam()) {}
+
+  void DeleteAllButEveryTenth() {
+    for (int key = 0; key < kKeys; ++key) {
+      if (key % 10 == 0) continue;
+      ASSERT_TRUE(Client(1).Delete(KeyOf(key)).ok());
+    }
+  }
+};
+
+TEST_P(StorageTest, AnIdleClusterFreesWhatWasDeleted) {
+  ASSERT_GT(cluster_.LogBytes(2), kKeys * kValueBytes);
+  DeleteAllButEveryTenth();
+  for (int id = 1; id <= 4; ++id) {
+    EXPECT_TRUE(Eventually([&] {
+      return cluster_.LogBytes(id) < kKeys * kValueBytes / 3;
+    })) << cluster_.LogBytes(id);
+  }
+  cluster_.EndAll(SIGKILL);
+  cluster_.StartAll();
+  for (int id = 1; id <= 4; ++id) ExpectServes(id, 10);
+}
+
+TEST_P(StorageTest, EachNodeRepairsAnotherCorruptedValueFromItsPeers) {
+  std::vector<std::string> files;
+  for (int id = 1; id <= 4; ++id) files.push_back(Corrupt(id, 20 * id));
+  for (int id = 1; id <= 4; ++id) {
+    EXPECT_FALSE(Serves(id, 20 * id));
+    ExpectServes(id, 20);
+  }
+  for (const std::string& file : files)
+    EXPECT_TRUE(Eventually([&] { return !std::filesystem::exists(file); }))
+        << file;
+  cluster_.EndAll(SIGKILL);
+  cluster_.StartAll();
+  for (int id = 1; id <= 4; ++id) {
+    ExpectServes(id, 20);
+    EXPECT_LE(cluster_.Counter(id, "log_damaged"), 0);
+  }
+}
+
+TEST_P(StorageTest, ANodeStartsWithoutAFileOfValuesAndFetchesThem) {
+  cluster_.Kill(2);
+  for (const int key : {0, 100}) std::filesystem::remove(FileOf(2, key));
+  cluster_.Start(2);
+  ExpectServes(2);
+}
+
+TEST_P(StorageTest, ANodeWithoutItsLogGetsAllValues) {
+  cluster_.Kill(2);
+  ASSERT_TRUE(cluster_->LoseDisk(2).ok());
+  cluster_.Start(2);
+  ExpectServes(2);
+  cluster_.Kill(2);
+  cluster_.Start(2);
+  ExpectServes(2);
+}
+
+TEST_P(StorageTest, AStateTransferOutlastsTheRepairsOfItsSources) {
+  for (const int id : {1, 3, 4}) Corrupt(id, 20 * id);
+  cluster_.Kill(2);
+  ASSERT_TRUE(cluster_->LoseDisk(2).ok());
+  cluster_.Start(2);
+  ExpectServes(2, 20);
+}
+
+TEST_P(StorageTest, AReadOfManyKeysIsAtomicThoughSomeAreNotCached) {
+  const auto connect = [&] {
+    return *RespClient::Connect(cluster_->endpoint(1), kTestPatience);
+  };
+  const std::jthread writer([&](const std::stop_token& stop) {
+    RespClient redis = connect();
+    for (int round = 0; !stop.stop_requested(); ++round) {
+      const std::string value = ValueOf(round);
+      EXPECT_TRUE(
+          redis.Call({"MSET", "a", value, "b", value}, kTestPatience).ok());
+    }
+  });
+  RespClient redis = connect();
+  for (int read = 0; read < 300; ++read) {
+    const auto reply = redis.Call({"MGET", "a", "b"}, kTestPatience);
+    ASSERT_TRUE(reply.ok() && reply->elements.size() == 2);
+    ASSERT_TRUE(reply->elements[0].text == reply->elements[1].text) << read;
+  }
+}
+
+TEST_P(StorageTest, NearlyFullDisksRefuseNewDataButTakeDeletes) {
+  const auto set_free = [&](int id, uint64_t bytes) {
+    MachineOf(cluster_.ConfigFlag(id)).disk.faults().free_bytes = bytes;
+  };
+  const auto refuses = [&](int id) {
+    return absl::StrContains(Put(id, 0).message(), "is nearly full");
+  };
+  set_free(4, 900'000);
+  EXPECT_TRUE(Eventually([&] { return refuses(4); }));
+  EXPECT_TRUE(Put(1, 0).ok()) << "one such disk is tolerated";
+  for (const int id : {2, 3}) set_free(id, 900'000);
+  EXPECT_TRUE(Eventually([&] { return refuses(1); }));
+  DeleteAllButEveryTenth();
+  EXPECT_TRUE(Eventually([&] { return Put(1, 0).ok() && Put(4, 0).ok(); }));
+}
+
+INSTANTIATE_TEST_SUITE_P(Modes, StorageTest, ::testing::Values(RAFT, ORDERED));
+
+class LoneStorageTest : public ::testing::Test, protected StorageFixture {
+ protected:
+  LoneStorageTest() : StorageFixture(1, RAFT) {}
+};
+
+TEST_F(LoneStorageTest, ACorruptedValueFailsOnlyItsKeyUntilThatIsOverwritten) {
+  const std::string file = Corrupt(1, 7);
+  absl::StatusOr<RespClient> redis =
+      RespClient::Connect(cluster_->endpoint(1), kTestPatience);
+  ASSERT_TRUE(redis.ok());
+  EXPECT_THAT(redis->Call({"APPEND", KeyOf(7), "x"}, kTestPatience)->text,
+              ::testing::HasSubstr("is damaged"));
+  EXPECT_THAT(redis->Call({"RENAME", KeyOf(7), "other"}, kTestPatience)->text,
+              ::testing::HasSubstr("is damaged"));
+  cluster_.Kill(1);
+  cluster_.Start(1);
+  for (int key = 0; key < 20; ++key) EXPECT_EQ(Serves(1, key), key != 7);
+  ASSERT_TRUE(Put(1, 7).ok());
+  EXPECT_TRUE(Eventually([&] { return !std::filesystem::exists(file); }));
+  ExpectServes(1);
+}
+
+}  // namespace
+}  // namespace distdb
