@@ -301,7 +301,9 @@ bool EtcdConnection::AwaitHttp2(
 
 absl::Status EtcdConnection::NextOfGrpc(EtcdMessage* response, Time deadline) {
   if (!AwaitHttp2(deadline, [](const auto& answer) {
-        return !answer.messages.empty() || answer.code.value_or(0) != 0;
+        // The text of an error may come in a later segment than its code.
+        return !answer.messages.empty() ||
+               (answer.code.value_or(0) != 0 && !answer.why.empty());
       }))
     return Break();
   GrpcTestClient::Answer& answer = grpc_->At(call_);
