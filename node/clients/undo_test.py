@@ -115,8 +115,8 @@ class UndoTest(unittest.TestCase):
         for key in ('app/back', 'app/created', 'app/updated', 'other'):
             self.put(key, 'new')
         last = self.put('app/back', 'old')
-        new = self.read('app/')
         self.asked = 2
+        new = self.read('app/')  # Else that node may lag, and the watch start too early.
         events = self.watch('app/')
         flags = ('--prefix=app/', f'--to_revision={revision}')
 
