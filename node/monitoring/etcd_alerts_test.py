@@ -84,10 +84,10 @@ class Node:
     def put(self, key: str, size: int = 10, timeout: float = PATIENCE) -> str:
         return self.call(PUT, field(1, key.encode()) + field(2, b'v' * size), timeout)
 
-    def fill(self, size: int) -> None:
+    def fill(self, size: int, key_size: int = 0) -> None:
         """Until the store refuses a put for lack of space."""
         count = 0
-        while (code := self.put(f'filler{count}', size)) == 'OK':
+        while (code := self.put(f'filler{count}'.ljust(key_size), size)) == 'OK':
             count += 1
         if code != 'RESOURCE_EXHAUSTED':
             raise AssertionError(code)
@@ -227,7 +227,7 @@ class EtcdAlertsTest(unittest.TestCase):
             f'etcd_network_peer_round_trip_time_seconds_count{{To="{leader.number}"}}'))
         subprocess.run(['promtool', 'check', 'metrics'], input=node.metrics().encode(), check=True)
 
-        node.fill(256 << 10)
+        node.fill(10, key_size=60_000)  # Long values would stay on disk.
         self.assertGreater(node.sample('etcd_mvcc_db_total_size_in_bytes'),
                            0.9 * node.sample('etcd_server_quota_backend_bytes'))
         self.assertEqual(node.sample('etcd_server_proposals_failed_total'), 0)
