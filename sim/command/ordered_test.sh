@@ -65,7 +65,7 @@ echo "== the checkers know who owns a restored lease"
 "$sim" replay --mode=ordered --changes --tamper --seed=24011054 | tail -1
 
 echo "== tampering breaks nothing, unless a check inside a signed proof is missing"
-tamper=(fuzz --mode=ordered --first_seed=901 --seeds=50)
+tamper=(fuzz --mode=ordered --first_seed=1001 --seeds=50)
 "$sim" "${tamper[@]}" | tail -n 1
 found=$("$sim" "${tamper[@]}" --mutant=ordered_statement_unbound) || true
 [[ $found == *property=NoFalseConviction* ]]
