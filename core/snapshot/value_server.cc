@@ -32,8 +32,7 @@ void ValueServer::HandleWant(NodeId from, const Message& message,
   const auto [index, run] = ReadNumbers<WantValues>(message.digest);
   if (const auto old = jobs_.find(from); old != jobs_.end()) {
     // A search of a large store may outlast the peer's patience.
-    if (old->second.is_loading ||
-        (old->second.index == 0 && index == 0))
+    if (old->second.is_loading || (old->second.index == 0 && index == 0))
       return;
     jobs_.erase(old);
   }

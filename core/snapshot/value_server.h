@@ -39,7 +39,9 @@ class ValueServer {
   void Tick(Time now, Effects& effects);
   Time NextDeadline(Time now) const;
 
-  void Fields(auto& archive) { archive(jobs_, last_served_, search_at_, report_at_); }
+  void Fields(auto& archive) {
+    archive(jobs_, last_served_, search_at_, report_at_);
+  }
 
  private:
   struct Job {

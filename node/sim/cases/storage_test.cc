@@ -69,7 +69,7 @@ class StorageFixture {
     return "";
   }
   std::string Corrupt(int id, int key) {
-    const std::string path = FileOf(id, key);
+    std::string path = FileOf(id, key);
     const size_t at = ReadFile(path).find(ValueOf(key)) + kValueBytes / 2;
     std::fstream(path, std::ios::in | std::ios::out | std::ios::binary)
         .seekp(static_cast<std::streamoff>(at))
