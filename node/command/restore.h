@@ -24,7 +24,7 @@ struct Demands {
   size_t value_bytes = 0;  // The largest value.
   // A key that changed during the backup counts more than once.
   uint64_t keys = 0;
-  uint64_t bytes = 0;  // Of those keys and their values.
+  uint64_t bytes = 0;         // Of those keys and their values.
   uint64_t stored_bytes = 0;  // Of those, what entry format 4 keeps on disk.
   // 0: the backup has none, nor leases.
   Revision revision = 0;

@@ -90,8 +90,8 @@ absl::Status CheckMemoryAndDisk(const Demands& demands,
   const bool is_empty = ValueInStatus(status, "keys") == "0";
   const uint64_t used = CountInStatus(status, "memory_used").value_or(0);
   // A restore may exceed the limit by a quarter.
-  const bool cannot_fit = bytes + demands.keys * kKeyMemoryBytesMin >
-                          memory_max + memory_max / 4;
+  const bool cannot_fit =
+      bytes + demands.keys * kKeyMemoryBytesMin > memory_max + memory_max / 4;
   if (memory_max > 0 &&
       (cannot_fit ||
        (!is_forced && memory + (is_empty ? used : 0) > memory_max))) {

@@ -86,12 +86,11 @@ absl::Status LocalReplica::Load(const Start& start) {
   };
   core.value_log = opened->log.get();
   opened->log->SetOpenFilesMax(SegmentFilesMax(RaiseOpenFilesLimit()));
-  opened->log->values().SetExit(
-      [exit](const absl::Status& why) {
-        exit(absl::Status(
-            why.code(), absl::StrCat(WithRemedy(why).message(),
-                                     ". A lone node needs a backup instead")));
-      });
+  opened->log->values().SetExit([exit](const absl::Status& why) {
+    exit(absl::Status(why.code(),
+                      absl::StrCat(WithRemedy(why).message(),
+                                   ". A lone node needs a backup instead")));
+  });
   absl::StatusOr<std::unique_ptr<Replica>> replica =
       Replica::Create(core, opened->records);
   absl::Status settled;

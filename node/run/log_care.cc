@@ -27,10 +27,10 @@ void LogCare::Turn(bool is_disk_nearly_full) {
   const Time now = loop_.now();
   while (const auto failure = driver_.log().values().TakeFailure()) {
     if (damaged_.contains(failure->segment)) continue;
-    OnDamaged({failure->segment,
-               absl::StrCat(driver_.log().path(), "/",
-                            SegmentName(failure->segment)),
-               failure->status});
+    OnDamaged(
+        {failure->segment,
+         absl::StrCat(driver_.log().path(), "/", SegmentName(failure->segment)),
+         failure->status});
   }
   if (now >= clean_at_) {
     clean_at_ = now + kSecond;
