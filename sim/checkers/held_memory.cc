@@ -14,14 +14,22 @@
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {
+namespace {
+
+// What a record counts as in an interval, beside its payload (snapshot_pace.h).
+constexpr size_t kRecordBytes = 64;
+
+}  // namespace
 
 void HeldMemory::NoteSnapshots(Node& node, const Event& event,
                                const Effects& effects) {
   const uint64_t before = std::exchange(node.applied, AppliedAt(*node.replica));
-  node.applied_bytes +=
-      (std::max(node.applied, before) - before) * kRetainedInstanceBytes;
+  const uint64_t entries = std::max(node.applied, before) - before;
+  node.applied_bytes += entries * kRecordBytes;
+  entries_ += entries;
   for (const Delivery& delivery : effects.delivered) {
     node.applied_bytes += delivery.payload.size();
+    payload_bytes_ += delivery.payload.size();
   }
   const auto* const persisted = std::get_if<Persisted>(&event);
   if (persisted != nullptr && node.snapshot_end != Token() &&
@@ -83,11 +91,15 @@ void HeldMemory::Finish(Time at) {
     if (replica == nullptr || !absl::c_all_of(delivered_, is_complete))
       continue;
     const Config& config = replica->config();
+    const size_t payload = payload_bytes_ / std::max<size_t>(entries_, 1);
+    const size_t interval = std::bit_ceil(interval_) *
+                            (kRetainedInstanceBytes + payload) /
+                            (kRecordBytes + payload);
     Expect(
         at, id, "retained_payloads",
         replica->Memory().retained_payloads - UncommittedBytesAt(*replica),
         std::max(config.retained_bytes_max, config.retained_memory_bytes_max) +
-            kIntervals * (std::bit_ceil(interval_) + largest_payload_));
+            kIntervals * (interval + largest_payload_));
   }
 }
 

@@ -4,6 +4,7 @@
 //   always    waiting requests, own proposals and evidence stay within the configuration
 //   at rest   the committed log in memory is within retained_bytes_max, plus the entries of
 //             kIntervals snapshot intervals. An interval lasts until its snapshot is durable.
+//             It is measured in bytes of the log, and small entries take more in memory.
 //
 // As in memory_bound.h, a payload counts as the largest one that has been seen.
 // ordered_bounds.h covers what Byzantine peers can make a node hold.
@@ -23,7 +24,7 @@ namespace distdb::sim {
 
 class HeldMemory final : public StateChecker {
  public:
-  static constexpr size_t kIntervals = 4;
+  static constexpr size_t kIntervals = 3;
 
   HeldMemory(const Population& population, Verdict* verdict)
       : StateChecker(population, verdict),
@@ -49,6 +50,9 @@ class HeldMemory final : public StateChecker {
 
   std::vector<Node> nodes_;
   size_t largest_payload_ = 0;
+  // Of all nodes, for the mean size of an entry.
+  size_t entries_ = 0;
+  size_t payload_bytes_ = 0;
   size_t interval_ = 0;              // The longest of any node.
   std::map<NodeId, Seq> delivered_;  // The highest of each origin.
 };
