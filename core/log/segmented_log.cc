@@ -289,6 +289,9 @@ absl::Status SegmentedLog::WriteToNew(const Room& room) {
     const absl::Status removed = directory_->Remove(kSegmentDraftName);
     return removed.ok() ? status : removed;
   }
+  // The segment may stay for long, and a large write may have left much of it unused.
+  if (has_values_ && !is_left_ && FileBytes() < file_size_ / 16 * 15)
+    file_->Truncate(FileBytes()).IgnoreError();
   file_ = *std::move(file);
   file_size_ = size;
   filled_ = 0;

@@ -105,6 +105,8 @@ class SegmentedLog final : public ValueLog {
   // Adds copies of some values to the next Write. Their handles move once that is synced.
   void Clean();
   const ValueSegments& values() const { return values_; }
+  // Whether it has ever held a stored value.
+  bool has_values() const { return has_values_; }
   ValueSegments& values() { return values_; }
   void SetOpenFilesMax(size_t count) { files_.SetOpenMax(count); }
 
