@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Compares the throughput and latency of durable writes in distdb, Redis and etcd.
 
-  ./bazelw run //node/benchmark:peers -- [--rounds=5] [--seconds=2] [--syscalls]
+  ./bazelw run //node/benchmark:peers -- [--rounds=5] [--seconds=2] [--syscalls] [--round_trip_ms=1]
                                          [--measure=writes|reads|ranges|watchers|versions]
                                          [--only=distdb,raft,redis,replicated,raft_by_etcd,
                                                  ordered_by_etcd,endpoint,etcd]
@@ -14,6 +14,9 @@ etcd API. Both are written in C and leave most of the CPU to the servers. distdb
 with all clients at one node, and spread over its nodes. In each round each system is started with
 an empty directory, measured, and stopped. A round takes three minutes; Ctrl-C prints the results so
 far. Read README.md before comparing the figures.
+
+--round_trip_ms puts a proxy with that delay between the nodes of distdb and of etcd. Its CPU time
+is not counted.
 
 --measure selects another workload than writes:
   reads     linearizable in etcd and in modes raft and ordered; otherwise served locally.
@@ -83,6 +86,22 @@ def run(words):
 class Servers(Nodes):
     """Of any system."""
 
+    round_trip_ms = 0.0
+
+    def __init__(self, program: str, name: str) -> None:
+        super().__init__(program, name)
+        self.proxies: list[subprocess.Popen[bytes]] = []
+
+    def delayed(self, ports: list[int]) -> list[int]:
+        """Where the other nodes reach these ports."""
+        if self.round_trip_ms == 0:
+            return ports
+        fronts = [self.reserved.take() for _ in ports]
+        pairs = [str(port) for pair in zip(fronts, ports, strict=True) for port in pair]
+        self.proxies.append(subprocess.Popen(
+            ['node/benchmark/delay_line', str(round(self.round_trip_ms * 500)), *pairs]))
+        return fronts
+
     def add(self, words: list[object]) -> None:
         self.spawn(len(self.processes) + 1, list(map(str, words)))
 
@@ -95,6 +114,9 @@ class Servers(Nodes):
         for process in self.processes.values():
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(10)
+        for proxy in self.proxies:
+            proxy.kill()
+            proxy.wait()
         self.close()
 
 
@@ -237,7 +259,13 @@ class Distdb:
         servers.operate('init', f'--mode={self.mode}', f'--nodes={self.nodes}',
                         f'--base_port={base}', f'--http_base_port={self.http_base}',
                         *([f'--endpoints={endpoints}'] if endpoints else []))
+        peers = [port + 100 for port in self.ports]
+        fronts = servers.delayed(peers)
         for node in nodes:
+            config = servers.config(node + 1)
+            for other in set(nodes) - {node}:
+                config.write_text(config.read_text().replace(f':{peers[other]}"',
+                                                             f':{fronts[other]}"'))
             servers.start(node + 1)
         for port in self.ports:
             wait_until(lambda: prints([servers.program, 'status', f'--addr=127.0.0.1:{port}'],
@@ -338,13 +366,15 @@ class Etcd(OfEtcd):
         self.dir = servers.folder
         base = servers.reserved.take_blocks(6)
         self.ports = [base, base + 1, base + 2]
-        peer = [f'http://127.0.0.1:{base + 3 + i}' for i in range(3)]
+        own = [base + 3 + i for i in range(3)]
+        peer = [f'http://127.0.0.1:{port}' for port in servers.delayed(own)]
         for i in range(3):
             client = f'http://127.0.0.1:{self.ports[i]}'
             servers.add([
                 self.server, '--name', f'n{i}', '--data-dir', servers.folder / f'n{i}',
                 '--listen-client-urls', client, '--advertise-client-urls', client,
-                '--listen-peer-urls', peer[i], '--initial-advertise-peer-urls', peer[i],
+                '--listen-peer-urls', f'http://127.0.0.1:{own[i]}',
+                '--initial-advertise-peer-urls', peer[i],
                 '--initial-cluster', ','.join(f'n{j}={peer[j]}' for j in range(3)),
                 '--log-level', 'error'])
         wait_until(self.is_up, 'etcd is up')
@@ -464,12 +494,14 @@ def main():
     parser.add_argument('--measure', default='writes', choices=list(MEASURED))
     parser.add_argument('--reads', dest='measure', action='store_const', const='reads')
     parser.add_argument('--syscalls', action='store_true', help='count system calls, with perf')
+    parser.add_argument('--round_trip_ms', type=float, default=0, help='delay between the nodes')
     parser.add_argument('--distdb', default='node/distdb', help='path of the distdb binary')
     parser.add_argument('--cache', default=os.path.expanduser('~/.cache/distdb-peers'))
     args = parser.parse_args()
     if args.syscalls and not shutil.which('perf'):
         parser.error('--syscalls needs perf: apt-get install linux-perf')
     args.distdb = os.path.abspath(args.distdb)
+    Servers.round_trip_ms = args.round_trip_ms
     makers = {'distdb': [lambda a: Distdb(a, 'bracha', False), lambda a: Distdb(a, 'bracha', True)],
               'raft': [lambda a: Distdb(a, 'raft', False), lambda a: Distdb(a, 'raft', True)],
               'redis': [Redis], 'replicated': [lambda a: Redis(a, replicas=3)],
