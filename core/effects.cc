@@ -16,6 +16,7 @@ void Effects::Clear() {
   replies.clear();
   proposed.clear();
   restored.reset();
+  installed.reset();
   skipped.clear();
   expired.clear();
   decided.clear();

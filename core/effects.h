@@ -21,10 +21,13 @@
 //   decided                 what is final, though its record is not durable yet:
 //                           the store has it, and it is delivered later
 //   delivered               what became final here in this step, in order; its
-//                           record is durable already
+//                           record is durable already. A long write comes in the
+//                           step that has applied its last slice
 //   restored                the store holds this instead of what it held; what
 //                           was delivered comes after it. Replica does it; for
 //                           who watches
+//   installed               the protocol has jumped to the snapshot of this position.
+//                           `restored` comes in the same step, or after more slices
 //   skipped                 up to these points of their streams, the store has
 //                           what peers have sent of it; what was delivered comes
 //                           after it. A point 0: only the store has changed
@@ -112,6 +115,7 @@ struct Effects {
   size_t forgotten = 0;
   size_t patient = 0;
   std::optional<Restoration> restored;
+  std::optional<uint64_t> installed;
   std::vector<Dot> skipped;
   std::vector<std::string> expired;
   std::vector<Delivery> decided;
@@ -141,9 +145,9 @@ struct Effects {
   // votes that complete no quorum.
   bool empty() const {
     return !HasRequests() && proposed.empty() && forgotten == 0 &&
-           !restored.has_value() && skipped.empty() && expired.empty() &&
-           delivered.empty() && decided.empty() && faults.empty() &&
-           proofs.empty();
+           !restored.has_value() && !installed.has_value() && skipped.empty() &&
+           expired.empty() && delivered.empty() && decided.empty() &&
+           faults.empty() && proofs.empty();
   }
   // Whether the driver is asked for anything but the next Tick and a discard.
   bool HasRequests() const {

@@ -39,6 +39,9 @@ namespace distdb {
 struct Tick {
   Time now;
   WallTime wall_now;
+  // Only such a Tick goes on with a long write (Replica::IsApplying). A driver that passes false
+  // before a turn's other events has one whole turn for its clients between two such writes.
+  bool ends_turn = true;
 };
 
 struct Receive {

@@ -68,7 +68,9 @@ namespace distdb {
   X(kWalkedValues, "walked_values", 1)                     \
   X(kWantedValues, "wanted_values", 1)                     \
   X(kSentValues, "sent_values", 1)                         \
-  X(kCleanedValues, "cleaned_values", 1)
+  X(kCleanedValues, "cleaned_values", 1)                   \
+  X(kApplyBytes, "apply_bytes", 32)                        \
+  X(kVerifiedItems, "verified_items", 1)
 // clang-format on
 
 enum class Knob : uint8_t {

@@ -12,10 +12,7 @@
 #include "core/hello.h"
 #include "core/replica/calls.h"
 #include "core/snapshot/snapshot.h"
-#include "core/snapshot/value_fetcher.h"
-#include "core/snapshot/value_messages.h"
 #include "core/store/entries_codec.h"
-#include "core/store/value_factory.h"
 #include "core/transfer/recovery.h"
 #include "core/value_fields.h"
 
@@ -59,23 +56,15 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Create(
   if (absl::Status status = replica->RestoreStore(records); !status.ok()) {
     return status;
   }
-  if (replica->value_fetcher_ != nullptr) {
-    const std::optional<SnapshotPlace> place = FindSnapshot(records);
-    for (const Record& record :
-         records.subspan(place.has_value() ? place->end : 0)) {
-      if (record.kind == RecordKind::kValues)
-        replica->value_fetcher_->Recover(record);
-    }
-  }
+  replica->values_.Recover(records);
   // Earlier versions kept what was deleted also where a node is alone.
   if (config.nodes == 1) replica->store_.DropTombstones();
   replica->NoteMembers();
-  for (const Delivery& delivery : delivered) {
-    Delivery read = delivery;
-    read.payload = delivery.payload.Borrow();
-    replica->Apply(read);
-    while (replica->store_.IsFreeing()) replica->store_.FreeCleared();
+  if (recovered != nullptr) {
+    recovered->insert(recovered->end(), delivered.begin(), delivered.end());
   }
+  replica->apply_.Replay(std::move(delivered));
+  replica->values_.Keep(replica->apply_.TakeConsumed());
   // What this node has proposed and not delivered is in no store, but its next
   // write comes after it.
   for (const Proposal& own : replica->replicator_->Undelivered()) {
@@ -83,9 +72,6 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Create(
   }
   replica->replicator_->NoteStateBytes(replica->StateBytes());
   replica->recovery_->Start(/*has_records=*/!records.empty());
-  if (recovered != nullptr) {
-    recovered->insert(recovered->end(), delivered.begin(), delivered.end());
-  }
   return replica;
 }
 
@@ -144,6 +130,7 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Resume(
 }
 
 void Replica::Save(std::string& state) const {
+  DISTDB_CHECK(!IsApplying(), "a coroutine cannot be saved");
   FieldWriter writer(&state);
   replicator_->Save(writer);
   // The list is the reader's, too; a writer changes nothing.
@@ -171,22 +158,17 @@ absl::Status Replica::RestoreStore(absl::Span<const Record> records) {
   return absl::OkStatus();
 }
 
-void Replica::KeepForSnapshot() {
-  const SnapshotPoint point = replicator_->SnapshotOf();
-  store_.past().Begin(point.number, point.position);
-}
-
 size_t Replica::StateBytes() const {
   constexpr size_t kLeaseBytes = 160;
   if (store_.history() == nullptr) return 0;
   return store_.snapshot_bytes() +
-         store_.entries().size() * (kLineageBytes + kExpiryBytes) +
+         store_.unsettled_entries().size() * (kLineageBytes + kExpiryBytes) +
          store_.history()->SnapshotBytes() + store_.auth().bytes() +
          store_.leases()->all().size() * kLeaseBytes;
 }
 
 void Replica::SupplyEntries(Effects& effects) {
-  KeepForSnapshot();
+  apply_.KeepForSnapshot();
   if (replicator_->SnapshotSkips()) {
     Payload run = recovery_->NextRun();
     if (run.has_value()) {
@@ -226,9 +208,7 @@ void Replica::Step(const Event& event, Effects& effects) {
       CompareStates(*clock, effects);
     }
     KeepTime();
-    // A client's read may have found damage since the last step.
-    next_deadline_ =
-        std::min(next_deadline_, value_repair_.NextDeadline(time_.now()));
+    next_deadline_ = std::min(next_deadline_, values_.RepairAt());
     effects.next_deadline = next_deadline_;
     return;
   }
@@ -238,7 +218,7 @@ void Replica::Step(const Event& event, Effects& effects) {
       Overloaded{
           [&](const Tick&) { HandleTick(*tick, effects); },
           [&](const Receive& receive) {
-            if (HandleValueMessage(receive, effects) ||
+            if (values_.HandleMessage(receive, effects) ||
                 !MayHandle(receive, effects))
               return;
             has_mended = HandleMessage(receive, effects);
@@ -252,11 +232,11 @@ void Replica::Step(const Event& event, Effects& effects) {
           },
           [&](const Loaded& loaded) {
             const Record& record = loaded.record;
-            if (!value_server_.HandleLoaded(record.token, &record.payload))
+            if (!values_.HandleLoaded(record.token, &record.payload))
               replicator.HandleLoaded(record, effects);
           },
           [&](const LoadFailed& failed) {
-            value_server_.HandleLoaded(failed.token, nullptr);
+            values_.HandleLoaded(failed.token, nullptr);
             replicator.HandleLoadFailed(failed.token, effects);
           },
           [&](const PeerUp& up) {
@@ -265,9 +245,7 @@ void Replica::Step(const Event& event, Effects& effects) {
           },
           [&](const PeerDown& down) {
             recovery_->HandlePeerDown(down.peer);
-            value_server_.Forget(down.peer);
-            if (value_fetcher_ != nullptr)
-              value_fetcher_->NoteTransit({down.peer});
+            values_.HandlePeerDown(down.peer);
             replicator.HandlePeerDown(down.peer);
           },
           [&](const RoundTrip& trip) {
@@ -276,7 +254,7 @@ void Replica::Step(const Event& event, Effects& effects) {
           [&](const Transit& transit) {
             replicator.HandleTransit(transit);
             recovery_->HandleTransit(transit);
-            if (value_fetcher_ != nullptr) value_fetcher_->NoteTransit(transit);
+            values_.HandleTransit(transit);
           },
           [](const PeerClock&) {},  // It only told something.
           [&](const ChangeMembers& change) {
@@ -292,24 +270,31 @@ void Replica::Step(const Event& event, Effects& effects) {
     calls_->Expire(time_.now(), effects.replies);
   }
   if (!effects.faults.empty()) evidence_.Sift(effects.faults);
-  if (effects.restored.has_value()) Restore(*effects.restored, effects);
+  if (effects.restored.has_value()) {
+    effects.installed = effects.restored->position;
+    writes_.CompleteUnseen(Watermark(config_.self), effects);
+  }
   if (!effects.skipped.empty()) TakeSkipped(effects);
   // Who watches the store must know that it has changed.
   if (has_mended) effects.skipped.push_back({config_.self, Seq(0)});
   if (!effects.delivered.empty()) recovery_->HandleDelivered();
-  if (HasNews(effects)) ApplyNews(effects);
-  reads_.Poll(effects);
-  if (store_.history() != nullptr && (HasNews(effects) || tick != nullptr))
-    replicator_->NoteStateBytes(StateBytes());
-  // With what was delivered in this step.
-  if (replicator_->WantsEntries()) SupplyEntries(effects);
+  const bool has_applied =
+      apply_.Advance(time_.now(), tick != nullptr && tick->ends_turn, effects);
+  if (has_applied) CompleteApplied(effects);
+  if (!IsApplying()) {
+    reads_.Poll(effects);
+    if (store_.history() != nullptr && (HasNews(effects) || tick != nullptr))
+      replicator_->NoteStateBytes(StateBytes());
+    // With what was delivered in this step.
+    if (replicator_->WantsEntries()) SupplyEntries(effects);
+  }
   writes_.Poll(effects);
-  PollExpiry(tick != nullptr, effects);
+  if (!IsApplying()) PollExpiry(tick == nullptr || has_applied, effects);
   next_deadline_ = effects.next_deadline = NextDeadline();
   if (reads_.bytes() > 0) effects.patient = 0;
 }
 
-void Replica::PollExpiry(bool is_tick, Effects& effects) {
+void Replica::PollExpiry(bool may_be_stale, Effects& effects) {
   if (HasProtocol2()) {
     // An operator sees the usage of a new grant before its first write.
     if (grants() != nullptr)
@@ -321,7 +306,7 @@ void Replica::PollExpiry(bool is_tick, Effects& effects) {
     // A Byzantine leader may refuse to let anything expire.
     replicator_->NoteFirstExpiry(expiry_.FirstExpiry());
   }
-  if (!is_tick) expiry_.Reschedule();
+  if (may_be_stale) expiry_.Reschedule();
 }
 
 const Grants* Replica::grants() const {
@@ -370,25 +355,6 @@ bool Replica::HandleMessage(const Receive& receive, Effects& effects) {
   }
   replicator_->HandleMessage(from, message, effects);
   return false;
-}
-
-bool Replica::HandleValueMessage(const Receive& receive, Effects& effects) {
-  const auto& [from, message] = receive;
-  if (value_fetcher_ == nullptr || (message.kind != MessageKind::kWant &&
-                                    message.kind != MessageKind::kValues))
-    return false;
-  if (message.instance.epoch != config_.epoch) return true;
-  if (message.kind == MessageKind::kWant) {
-    // Who may download a snapshot is for the replicator to say.
-    if (ReadNumbers<WantValues>(message.digest).index != 0 ||
-        Members().Contains(from))
-      value_server_.HandleWant(from, message, effects);
-  } else if (ReadNumbers<SomeValues>(message.digest).index == 0) {
-    value_repair_.HandleValues(time_.now(), message);
-  } else {
-    value_fetcher_->HandleValues(from, message, effects);
-  }
-  return true;
 }
 
 bool Replica::MayHandle(const Receive& receive, Effects& effects) const {
@@ -454,6 +420,7 @@ void Replica::CompareStates(const PeerClock& told, Effects& effects) {
   if (told.states.empty())
     return;  // It is of another mode, or an earlier release.
   marks_.Hear(told.peer, told.states);
+  if (IsApplying()) return;
   effects.differs = marks_.Differs(Voters(), store_.entries().checksum());
 }
 
@@ -463,7 +430,7 @@ void Replica::TellTime(const Tick& tick, Effects& effects) {
   store_.FreeCleared();
   if (!MayTransact()) expiry_.NoteWallTime();
   KeepTime();
-  if (value_fetcher_ != nullptr) value_fetcher_->NoteTime(time_.now());
+  values_.NoteTime(time_.now());
   replicator_->HandleTick(time_.now(), effects);
   recovery_->HandleTick(time_.now(), time_.wall_now(), effects);
 }
@@ -473,13 +440,10 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
                                     : tick.now >= expiry_.deadline();
   TellTime(tick, effects);
   recovery_->ForgetDeleted(effects);
-  if (value_fetcher_ != nullptr) {
-    value_fetcher_->Tick(store_, effects);
-    value_server_.Tick(time_.now(), effects);
-    value_repair_.Tick(time_.now(), Members().Without(config_.self), effects);
-  }
+  values_.Tick(effects);
   writes_.Flush(effects);
-  if (is_due && !HasProtocol2()) expiry_.Expire(effects);
+  if (is_due && !HasProtocol2() && !IsApplying()) expiry_.Expire(effects);
+  if (tick.ends_turn) apply_.ResumeDelivery(effects);
   if (time_.now() >= std::min(writes_.timeout_at(), reads_.timeout_at())) {
     writes_.TimeOut(effects);
     reads_.TimeOut(effects);
@@ -532,26 +496,8 @@ void Replica::HandleCall(const Request& request, const Call& call,
   replicator_->HandleCall(id, call.words, effects);
 }
 
-void Replica::Restore(Restoration& restored, Effects& effects) {
-  Arrivals* const arrivals = store_.arrivals();
-  marks_.Forget();
-  store_ = Store();
-  expiry_voter_.NoteRestored();
-  for (Payload& next : restored.entries) {
-    const Payload run = std::exchange(next, Payload());
-    const absl::Status status =
-        DecodeEntries(run.bytes(), store_, run.values());
-    DISTDB_CHECK(status.ok(), "a run was looked at when it came");
-  }
-  store_.set_arrivals(arrivals);
-  if (arrivals != nullptr) arrivals->NoteAll();
-  writes_.CompleteUnseen(Watermark(config_.self), effects);
-  // A read sees all that this step brings.
-  if (!HasNews(effects)) reads_.ServeReady(effects);
-}
-
 void Replica::TakeSkipped(Effects& effects) {
-  KeepForSnapshot();
+  apply_.KeepForSnapshot();
   const bool has_skipped =
       std::any_of(effects.skipped.begin(), effects.skipped.end(),
                   [](const Dot& last) { return last.seq != Seq(0); });
@@ -561,10 +507,12 @@ void Replica::TakeSkipped(Effects& effects) {
   if (!HasNews(effects)) reads_.ServeReady(effects);
 }
 
-void Replica::ApplyNews(Effects& effects) {
-  KeepForSnapshot();
+void Replica::CompleteApplied(Effects& effects) {
+  if (effects.restored.has_value()) expiry_voter_.NoteRestored();
+  values_.Keep(apply_.TakeConsumed());
+  auto next = apply_.applied().begin();
   effects.ForEachNew([&](const Delivery& delivery) {
-    Applied applied = Apply(delivery);
+    Applied applied = std::move(*next++);
     expiry_voter_.NoteChanged(applied.changed_leases);
     std::move(applied.expired.begin(), applied.expired.end(),
               std::back_inserter(effects.expired));
@@ -573,49 +521,6 @@ void Replica::ApplyNews(Effects& effects) {
     }
   });
   reads_.ServeReady(effects);
-}
-
-Applied Replica::Apply(const Delivery& delivery) {
-  const absl::string_view payload = delivery.payload.bytes();
-  absl::StatusOr<BatchView> batch =
-      MayTransact() ? DecodeOrderedBatch(payload) : DecodeBatch(payload);
-  // Correct nodes echo no malformed payload, so only more than f liars get one
-  // delivered; it means nothing, everywhere alike.
-  if (!batch.ok()) return {};
-  clock_.Observe(batch->timestamp);
-  if (delivery.position == 0) return Apply(delivery.instance, *batch);
-  marks_.BeforeEntry(delivery.position, store_.entries().checksum());
-  const bool is_awaited =
-      delivery.instance.origin == config_.self && writes_.HasProposed();
-  const uint32_t format = EntryFormat(delivery.position);
-  const ValueFactory values(config_.digester, config_.value_log,
-                            delivery.record, payload);
-  return ApplyInOrder(delivery.instance, delivery.position, *batch,
-                      config_.value_bytes_max, store_, is_awaited, format,
-                      delivery.configuration.get(),
-                      format >= kEntryFormat4 ? &values : nullptr);
-}
-
-uint32_t Replica::EntryFormat(uint64_t index) const {
-  const distdb::Members* const members = replicator_->AppliedMembers();
-  return members == nullptr
-             ? config_.entry_format
-             : std::max(config_.entry_format, members->FormatAt(index));
-}
-
-Applied Replica::Apply(const InstanceId& instance, const BatchView& batch) {
-  const transfer::Doubts& doubts = transfer().doubts();
-  if (doubts.empty()) {
-    return {.existed = config_.nodes == 1 ? store_.ApplyAlone(instance, batch)
-                                          : store_.Apply(instance, batch)};
-  }
-  Applied applied;
-  for (const MutationView& mutation : batch.mutations) {
-    applied.guessed.push_back(doubts.IsAbout(mutation.key));
-  }
-  applied.existed = store_.Apply(instance, batch);
-  recovery_->Review(batch);
-  return applied;
 }
 
 size_t Replica::SnapshotBytesMax() const {
@@ -629,14 +534,13 @@ size_t Replica::SnapshotBytesMax() const {
 
 Time Replica::NextDeadline() const {
   if (writes_.is_flush_due()) return time_.now();
-  return Earliest(
-      replicator_->NextDeadline(), reads_.timeout_at(), writes_.NextDeadline(),
-      HasProtocol2() ? expiry_voter_.deadline() : expiry_.deadline(),
-      recovery_->NextDeadline(),
-      value_fetcher_ == nullptr ? kNever : value_fetcher_->NextDeadline(),
-      value_server_.NextDeadline(time_.now()),
-      value_repair_.NextDeadline(time_.now()),
-      calls_ == nullptr ? kNever : calls_->NextDeadline());
+  const Time expiry =
+      HasProtocol2() ? expiry_voter_.deadline() : expiry_.deadline();
+  const Time requests = std::min(reads_.timeout_at(), writes_.NextDeadline());
+  return Earliest(replicator_->NextDeadline(), requests,
+                  IsApplying() ? kNever : expiry, recovery_->NextDeadline(),
+                  values_.NextDeadline(), apply_.NextDeadline(time_.now()),
+                  calls_ == nullptr ? kNever : calls_->NextDeadline());
 }
 
 void Replica::KeepTime() {

@@ -53,6 +53,7 @@
 #include "core/memory_use.h"
 #include "core/modes.h"
 #include "core/record.h"
+#include "core/replica/apply_loop.h"
 #include "core/replica/expiry_scheduler.h"
 #include "core/replica/expiry_voter.h"
 #include "core/replica/protocol.h"
@@ -60,8 +61,7 @@
 #include "core/replica/timekeeper.h"
 #include "core/replica/write_queue.h"
 #include "core/replicator.h"
-#include "core/snapshot/value_repair.h"
-#include "core/snapshot/value_server.h"
+#include "core/snapshot/value_exchange.h"
 #include "core/state_marks.h"
 #include "core/store/arrivals.h"
 #include "core/store/batch.h"
@@ -94,7 +94,7 @@ class Replica {
 
   ~Replica();
 
-  // Appends all of the state but the store's to `state`.
+  // Appends all of the state but the store's to `state`. Requires !IsApplying().
   void Save(std::string& state) const;
 
   // Handles one event. Appends to `effects`, which the driver has cleared, and
@@ -104,8 +104,14 @@ class Replica {
   // For an operator and for checkers; never needed to drive the replica.
   const Config& config() const { return config_; }
   // Of the applied entry at this index; by default, of new entries.
-  uint32_t EntryFormat(uint64_t index = UINT64_MAX) const;
+  uint32_t EntryFormat(uint64_t index = UINT64_MAX) const {
+    return EntryFormatAt(config_, *replicator_, index);
+  }
   const Store& store() const { return store_; }
+  // Whether a long write or a snapshot is half applied (replica/apply_loop.h). Then the keys of the
+  // store must not be read. Only modes raft and ordered come to that.
+  bool IsApplying() const { return apply_.is_busy(); }
+  bool AwaitsRepair() const { return apply_.awaits_repair(); }
   // Is told of the keys that come from now on, in a mode with one order of all writes.
   // Not owned.
   void TellArrivals(Arrivals* arrivals) { store_.set_arrivals(arrivals); }
@@ -159,6 +165,7 @@ class Replica {
   const transfer::Scrub& scrub() const;
   // What to tell the others of its state, for PeerClock::states.
   std::vector<StateMark> Marks() const {
+    if (IsApplying()) return {};
     return marks_.Tell(store_.entries().checksum());
   }
   // Who has been proven to lie since this replica was built.
@@ -181,7 +188,7 @@ class Replica {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(clock_, evidence_, members_, list_, store_, marks_, time_, reads_,
-            writes_, expiry_, expiry_voter_, *recovery_, value_server_);
+            writes_, expiry_, expiry_voter_, *recovery_, values_, apply_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -190,9 +197,6 @@ class Replica {
   void NoteMembers();
   // From the last complete snapshot, if there is one.
   absl::Status RestoreStore(absl::Span<const Record> records);
-  // A snapshot under way is of the entries as they are now, whatever changes
-  // them before it comes to them.
-  void KeepForSnapshot();
   // 0 unless the store has an MVCC history.
   size_t StateBytes() const;
   // The next entries for it.
@@ -206,25 +210,16 @@ class Replica {
 
   // Returns whether the store has taken something that a peer has sent.
   bool HandleMessage(const Receive& receive, Effects& effects);
-  // Returns whether the message is about stored values.
-  bool HandleValueMessage(const Receive& receive, Effects& effects);
   // All that a Tick does that is not due (owed_tick.h).
   void TellTime(const Tick& tick, Effects& effects);
   void HandleTick(const Tick& tick, Effects& effects);
   void HandleRequest(const Request& request, Effects& effects);
   void HandleCall(const Request& request, const Call& call, Effects& effects);
 
-  // Takes the state of another member in place of its own. The runs go as they are
-  // read, as there may be no room for both.
-  void Restore(Restoration& restored, Effects& effects);
   // Takes what peers have sent of streams that have skipped it.
   void TakeSkipped(Effects& effects);
-  // Applies what this step brought, and answers who waited.
-  void ApplyNews(Effects& effects);
-  // What it has done; nothing where the payload is no batch.
-  Applied Apply(const Delivery& delivery);
-  // In modes without one order of all writes.
-  Applied Apply(const InstanceId& instance, const BatchView& batch);
+  // Answers those who have waited for what has just been applied.
+  void CompleteApplied(Effects& effects);
   Time NextDeadline() const;
 
   // --- Modes with one order of all writes ---
@@ -233,7 +228,8 @@ class Replica {
   bool IsLeader() const;
   // Tells the replicator which time the writes get that it puts in order.
   void KeepTime();
-  void PollExpiry(bool is_tick, Effects& effects);
+  // `may_be_stale`: the scheduler has not seen all of this step.
+  void PollExpiry(bool may_be_stale, Effects& effects);
 
   const Config config_;
   const ModeRow& mode_;
@@ -256,10 +252,9 @@ class Replica {
   ExpiryScheduler expiry_{config_,      MayTransact(), time_,
                           *replicator_, &store_,       &writes_};
   ExpiryVoter expiry_voter_{config_, time_, store_, replicator_.get()};
-  ValueFetcher* const value_fetcher_ =
-      replicator_->value_fetcher();  // May be null.
-  ValueServer value_server_{config_, store_, replicator_.get()};
-  ValueRepair value_repair_{config_};
+  ValueExchange values_{config_, store_, replicator_.get()};
+  ApplyLoop apply_{{config_, MayTransact(), writes_, *replicator_, *recovery_,
+                    store_, marks_, clock_}};
 };
 
 }  // namespace distdb

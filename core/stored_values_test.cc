@@ -113,5 +113,20 @@ TEST_P(StoredValuesTest, ASnapshotDoesNotRewriteTheValues) {
 INSTANTIATE_TEST_SUITE_P(Modes, StoredValuesTest,
                          ::testing::Values(Mode::kRaft, Mode::kOrdered));
 
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+TEST(EntryValueTest, StillReadsAsTheStringViewThatWasReleased) {
+  Store store;
+  store.Put("k", {.timestamp = Timestamp(1), .seq = Seq(1)},
+            absl::string_view("value"));
+  const EntryPtr entry = store.Find("k");
+  const absl::string_view value = entry->value;
+  EXPECT_EQ(value, "value");
+  EXPECT_EQ(entry->value.substr(1, 2), "al");
+  EXPECT_EQ(entry->value[0], *entry->value.data());
+  EXPECT_EQ(std::string(entry->value.begin(), entry->value.end()), "value");
+}
+#pragma GCC diagnostic pop
+
 }  // namespace
 }  // namespace distdb

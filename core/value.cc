@@ -50,6 +50,11 @@ std::string ValueView::MustRead() const {
   return bytes;
 }
 
+absl::string_view ValueView::Plain() const {
+  DISTDB_CHECK(!is_stored(), "a stored value is read with std::string(value)");
+  return bytes_;
+}
+
 bool ValueView::AreEqual(const ValueView& a, const ValueView& b) {
   if (a.is_stored() && b.is_stored())
     return a.stored_->digest == b.stored_->digest;
@@ -65,6 +70,7 @@ std::string ValueReader::ReadStored(const Value& value) {
   }
   std::string bytes;
   if (!ok() || value.Read(bytes)) return bytes;
+  damaged_ = value;
   status_ = absl::UnavailableError(
       "a value is damaged on this node's disk; use another node, or retry once "
       "this one has fetched it from its peers. If none has it, overwrite it");

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -119,7 +120,8 @@ class ValueView {
   // Without a value if it is not.
   Value stored() const { return Value(stored_); }
 
-  // These two end the process if a value is damaged. For clients, use a ValueReader.
+  // These three end the process if a value is damaged. For clients, use a ValueReader.
+  std::string MustRead() const;  // Requires is_stored().
   explicit operator std::string() const {
     return is_stored() ? MustRead() : std::string(bytes_);
   }
@@ -127,9 +129,30 @@ class ValueView {
     return a.is_stored() || b.is_stored() ? AreEqual(a, b)
                                           : a.bytes_ == b.bytes_;
   }
+  template <typename Text>
+  requires(!std::is_same_v<Text, ValueView> &&
+           std::is_convertible_v<Text, absl::string_view>) friend bool
+  operator==(const ValueView& a, const Text& b) {
+    return a == ValueView(absl::string_view(b));
+  }
+
+  // Entry::value was released as an absl::string_view. So programs of other workspaces may still
+  // use it as one, unless it is stored, which it is only in entry format 4.
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  [[deprecated("use std::string(value)")]] operator absl::string_view() const {
+    return Plain();
+  }
+  [[deprecated]] const char* data() const { return Plain().data(); }
+  [[deprecated]] const char* begin() const { return Plain().begin(); }
+  [[deprecated]] const char* end() const { return Plain().end(); }
+  [[deprecated]] char operator[](size_t at) const { return Plain()[at]; }
+  [[deprecated]] absl::string_view substr(
+      size_t at, size_t count = absl::string_view::npos) const {
+    return Plain().substr(at, count);
+  }
 
  private:
-  std::string MustRead() const;
+  absl::string_view Plain() const;
   static bool AreEqual(const ValueView& a, const ValueView& b);
 
   absl::string_view bytes_;
@@ -181,11 +204,13 @@ class ValueReader {
   bool ok() const { return status_.ok(); }
   // Unavailable for a damaged value, or ResourceExhausted beyond kBytesMax.
   const absl::Status& status() const { return status_; }
+  const Value& damaged() const { return damaged_; }
 
  private:
   std::string ReadStored(const Value& value);
 
   absl::Status status_;
+  Value damaged_;
   size_t bytes_ = 0;
 };
 

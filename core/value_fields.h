@@ -104,7 +104,7 @@ void FieldsOf(Archive& archive, Call& call) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Tick& tick) {
-  archive(tick.now, tick.wall_now);
+  archive(tick.now, tick.wall_now, tick.ends_turn);
 }
 
 template <typename Archive>

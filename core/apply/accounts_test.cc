@@ -147,7 +147,8 @@ TEST_F(AccountsTest,
   EXPECT_EQ(
       Do(etcd::Import{{.revision = 100, .keys = {{"a", "v", 0, 5, 3}}}, {9}}),
       "");
-  EXPECT_EQ(etcd::Read({{"a", ""}}, store_).kvs.at(0).lineage,
+  ValueReader reader;
+  EXPECT_EQ(etcd::Read({{"a", ""}}, store_, reader).kvs.at(0).lineage,
             (Lineage{5, 9, 3, 0}));
   const KeyHistory& history = *store_.history();
   EXPECT_EQ(history.compacted(), history.now());

@@ -30,11 +30,10 @@ Result Ok() { return {.kind = Result::Kind::kOk, .bytes = {}}; }
 Result Nothing() { return Result(); }
 
 // As Redis has it: no sign but a minus, no spaces, no zeros in front.
-std::optional<int64_t> ParseInteger(const ValueView& value) {
+std::optional<int64_t> ParseInteger(absl::string_view text) {
   // The longest is that of the smallest.
   constexpr size_t kDigitsMax = 20;
-  if (value.size() > kDigitsMax) return std::nullopt;
-  const std::string text(value);
+  if (text.size() > kDigitsMax) return std::nullopt;
   int64_t number = 0;
   if (!absl::SimpleAtoi(text, &number) ||
       absl::AlphaNum(number).Piece() != text)
@@ -52,17 +51,28 @@ std::optional<int64_t> Sum(int64_t a, int64_t b) {
 // Carries out one transaction.
 class Transactor {
  public:
-  Transactor(const Version& version, size_t value_bytes_max, bool is_awaited,
-             uint32_t format, const WriteRules& rules, Store* store)
+  Transactor(const Version& version, size_t value_bytes_max,
+             etcd::AnswerKeys keys, uint32_t format, const WriteRules& rules,
+             Store* store, Slicer* slicer)
       : version_(version),
         value_bytes_max_(value_bytes_max),
-        is_awaited_(is_awaited),
+        keys_(keys),
+        is_awaited_(keys != etcd::AnswerKeys::kNone),
         format_(format),
         rules_(rules),
         now_(rules.EntryTime(*store)),
-        store_(*store) {}
+        store_(*store),
+        slicer_(*slicer) {}
 
-  Result Do(const OperationView& operation) {
+  // To be awaited before Do.
+  Sliced<> ReadStoredValue(const OperationView& operation) {
+    if (!ComputesValue(operation.kind)) return {};
+    const EntryPtr entry = store_.Peek(operation.key);
+    if (entry == nullptr || !entry->value.is_stored()) return {};
+    return slicer_.Read(entry->value.stored(), stored_);
+  }
+
+  Sliced<Result> Do(const OperationView& operation) {
     switch (operation.kind) {
       case OperationKind::kGet:
         return Get(operation);
@@ -98,6 +108,10 @@ class Transactor {
   }
 
  private:
+  absl::string_view BytesOf(const Entry& entry) const {
+    return entry.value.is_stored() ? stored_ : entry.value.inline_bytes();
+  }
+
   // Whether so much more may be answered.
   bool MayAnswer(const EntryPtr& entry) {
     const size_t bytes = entry == nullptr ? 0 : entry->value.size();
@@ -203,7 +217,7 @@ class Transactor {
           [&](std::string& bytes) {
             bytes.append(operation.value.data(), operation.value.size());
           },
-          /*from=*/size);
+          /*from=*/size, std::string::npos, stored_);
     }
     return Integer(static_cast<int64_t>(size + operation.value.size()));
   }
@@ -227,22 +241,24 @@ class Transactor {
           std::copy(value.begin(), value.end(),
                     bytes.begin() + static_cast<ptrdiff_t>(begin));
         },
-        /*from=*/std::min<size_t>(size, begin), /*to=*/begin + value.size());
+        /*from=*/std::min<size_t>(size, begin), /*to=*/begin + value.size(),
+        stored_);
     return Integer(static_cast<int64_t>(end));
   }
 
   // In the place of what is there; the expiry stays.
   void Replace(absl::string_view key, absl::string_view value) {
-    const bool is_there = store_.Change(key, version_, [&](std::string& bytes) {
-      bytes.assign(value.data(), value.size());
-    });
+    const bool is_there = store_.Change(
+        key, version_,
+        [&](std::string& bytes) { bytes.assign(value.data(), value.size()); },
+        /*from=*/0, std::string::npos, stored_);
     if (!is_there) store_.Put(key, version_, value);
   }
 
   Result Increment(const OperationView& operation) {
     const EntryPtr entry = store_.Find(operation.key);
     const std::optional<int64_t> number =
-        ParseInteger(entry == nullptr ? "0" : entry->value);
+        ParseInteger(entry == nullptr ? "0" : BytesOf(*entry));
     if (!number.has_value()) {
       return Error("ERR value is not an integer or out of range");
     }
@@ -257,7 +273,7 @@ class Transactor {
   Result IncrementFloat(const OperationView& operation) {
     const EntryPtr entry = store_.Find(operation.key);
     std::optional<Decimal> sum =
-        Decimal::Parse(entry == nullptr ? "0" : std::string(entry->value));
+        Decimal::Parse(entry == nullptr ? "0" : BytesOf(*entry));
     const std::optional<Decimal> increment = Decimal::Parse(operation.value);
     if (!sum.has_value() || !increment.has_value()) {
       return Error("ERR value is not a valid float");
@@ -324,32 +340,39 @@ class Transactor {
     return asks ? Integer(1) : Ok();
   }
 
-  Result Etcd(const OperationView& operation) {
+  Sliced<Result> Etcd(const OperationView& operation) {
     etcd::Request request;
     std::optional<etcd::Account> account;
     if (!etcd::Decode(operation.value, request, &account) ||
         etcd::FormatOf(request) > format_ ||
         std::holds_alternative<etcd::RestoreStep>(request) ||
         (account.has_value() && format_ < kEntryFormat2)) {
-      return Error("ERR a request that no node has made");
+      co_return Error("ERR a request that no node has made");
     }
     const std::optional<etcd::Refusal> refusal =
         account.has_value() ? etcd::Authorize(*account, request, store_)
                             : std::nullopt;
-    const etcd::Answer answer =
-        refusal.has_value()
-            ? etcd::Answer{.is = *refusal}
-            : etcd::Apply(request, version_, store_, is_awaited_, rules_);
-    return is_awaited_ ? Bytes(etcd::Encode(answer)) : Nothing();
+    etcd::Answer answer;
+    if (refusal.has_value()) {
+      answer.is = *refusal;
+    } else {
+      answer = co_await etcd::Apply(request, version_, store_, keys_, rules_,
+                                    slicer_);
+    }
+    if (!is_awaited_) co_return Nothing();
+    co_return Bytes(etcd::Encode(answer));
   }
 
   const Version version_;
   const size_t value_bytes_max_;
+  const etcd::AnswerKeys keys_;
   const bool is_awaited_;
   const uint32_t format_;
   const WriteRules& rules_;
   const int64_t now_;
   Store& store_;
+  Slicer& slicer_;
+  std::string stored_;   // What ReadStoredValue has read last.
   size_t answered_ = 0;  // Bytes of values.
 };
 
@@ -392,23 +415,39 @@ bool OnlyLimitsHistory(const TransactionView& transaction) {
 Outcome Transact(const TransactionView& transaction, const Version& version,
                  size_t value_bytes_max, Store& store, bool is_awaited,
                  uint32_t format, const WriteRules& rules) {
+  Slicer slicer;
+  return slicer.Finish(
+      Transact(transaction, version, value_bytes_max, store,
+               is_awaited ? etcd::AnswerKeys::kAll : etcd::AnswerKeys::kNone,
+               format, rules, slicer));
+}
+
+Sliced<Outcome> Transact(const TransactionView& transaction,
+                         const Version& version, size_t value_bytes_max,
+                         Store& store, etcd::AnswerKeys keys, uint32_t format,
+                         const WriteRules& rules, Slicer& slicer) {
+  // Several operations share a revision, so the history cannot tell what one of them saw.
+  if (keys == etcd::AnswerKeys::kFew && transaction.operations.size() > 1)
+    keys = etcd::AnswerKeys::kAll;
   Outcome outcome;
   const std::optional<etcd::RestoreStep> step =
       RestoreStepOf(transaction, format);
   outcome.meets_restore = store.is_restoring() && !step.has_value() &&
                           !OnlyLimitsHistory(transaction);
-  if (outcome.meets_restore) return outcome;
+  if (outcome.meets_restore) co_return outcome;
   for (const GuardView& guard : transaction.guards) {
-    if (!Holds(guard, store)) return outcome;
+    if (!Holds(guard, store)) co_return outcome;
   }
-  outcome.exceeds_quota =
-      rules.own != nullptr && !FitsQuotas(transaction, rules, store);
-  if (outcome.exceeds_quota) return outcome;
+  if (rules.own != nullptr) {
+    const bool fits = co_await FitsQuotas(transaction, rules, store, slicer);
+    outcome.exceeds_quota = !fits;
+  }
+  if (outcome.exceeds_quota) co_return outcome;
   outcome.executed = true;
   store.BeginWrite();
   outcome.results.reserve(transaction.operations.size());
-  Transactor transactor(version, value_bytes_max, is_awaited, format, rules,
-                        &store);
+  Transactor transactor(version, value_bytes_max, keys, format, rules, &store,
+                        &slicer);
   int64_t skipped = 0;
   for (const OperationView& operation : transaction.operations) {
     if (skipped > 0) {
@@ -420,14 +459,17 @@ Outcome Transact(const TransactionView& transaction, const Version& version,
       // A repeated kBegin must not remove what has been restored since the first.
       const bool is_repeated = step->kind == etcd::RestoreStep::Kind::kBegin &&
                                step->id == store.restore_state().id;
+      const etcd::Request request = *step;
       const etcd::Answer answer =
-          etcd::Apply(*step, version, store, is_awaited, rules);
+          co_await etcd::Apply(request, version, store, keys, rules, slicer);
       outcome.results.push_back(Bytes(etcd::Encode(answer)));
       if (is_repeated || std::holds_alternative<etcd::Refusal>(answer.is))
         skipped = INT64_MAX;
       continue;
     }
-    outcome.results.push_back(transactor.Do(operation));
+    co_await transactor.ReadStoredValue(operation);
+    Result result = co_await transactor.Do(operation);
+    outcome.results.push_back(std::move(result));
     // It is out of place, and so refused. What follows relies on it.
     if (format >= kEntryFormat4 && operation.kind == OperationKind::kEtcd &&
         etcd::IsRestoreStep(operation.value))
@@ -437,8 +479,8 @@ Outcome Transact(const TransactionView& transaction, const Version& version,
       skipped = operation.number;
     }
   }
-  if (!is_awaited) outcome.results = std::vector<Result>();
-  return outcome;
+  if (keys == etcd::AnswerKeys::kNone) outcome.results = std::vector<Result>();
+  co_return std::move(outcome);
 }
 
 }  // namespace distdb

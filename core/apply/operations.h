@@ -11,7 +11,10 @@
 #include <vector>
 
 #include "core/entry_format.h"
+#include "core/etcd/txn_writer.h"
+#include "core/sliced.h"
 #include "core/store/entry.h"
+#include "core/store/slicer.h"
 #include "core/store/store.h"
 #include "core/store/transaction_codec.h"
 #include "core/store/write_rules.h"
@@ -27,6 +30,13 @@ struct Outcome {
   bool meets_restore = false;
 };
 
+// Whether it makes the key's next value from the bytes of the present one.
+inline bool ComputesValue(OperationKind kind) {
+  using enum OperationKind;
+  return kind == kAppend || kind == kSetRange || kind == kIncrement ||
+         kind == kIncrementFloat;
+}
+
 // Does the operations in order, at the store's time, as the write with this
 // version; or nothing, where a guard does not hold. No value gets larger than
 // `value_bytes_max`. Where nobody waits for the results, it does the same, and tells none.
@@ -34,6 +44,11 @@ Outcome Transact(const TransactionView& transaction, const Version& version,
                  size_t value_bytes_max, Store& store, bool is_awaited = true,
                  uint32_t format = kLatestEntryFormat,
                  const WriteRules& rules = {});
+// The same in slices. Of `keys`, Redis's operations heed only kNone.
+Sliced<Outcome> Transact(const TransactionView& transaction,
+                         const Version& version, size_t value_bytes_max,
+                         Store& store, etcd::AnswerKeys keys, uint32_t format,
+                         const WriteRules& rules, Slicer& slicer);
 
 }  // namespace distdb
 

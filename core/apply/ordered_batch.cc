@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "core/apply/quotas.h"
 #include "core/etcd/apply.h"
@@ -31,22 +32,23 @@ void LimitRetention(const Grants& grants, KeyHistory& history) {
   history.SetRetention(retention);
 }
 
-Applied ApplyTick(const ExpiryTick& tick, int64_t clock, uint32_t configuration,
-                  const Version& version, Store& store) {
+Sliced<> ApplyTick(const ExpiryTick& tick, int64_t clock,
+                   uint32_t configuration, const Version& version, Store& store,
+                   Slicer& slicer, Applied& applied) {
   store.NoteTick(configuration, clock, version);
   const int64_t reached = store.voter_clocks().ReachedBy(tick.quorum);
-  Applied applied{.expired = reached > store.time()
-                                 ? store.LetTimeGoOn(reached, version)
-                                 : store.RemoveExpired(version)};
-  if (store.leases() == nullptr) return applied;
-  for (const auto& [lease, renewal] : tick.leases) {
+  applied.expired = reached > store.time() ? store.LetTimeGoOn(reached, version)
+                                           : store.RemoveExpired(version);
+  if (store.leases() == nullptr) co_return;
+  for (const auto& vote : tick.leases) {
+    const int64_t lease = vote.first;
+    const uint64_t renewal = vote.second;
     const int votes = store.leases()->Vote(lease, renewal, version.origin);
     if (votes == 0 || votes < tick.quorum) continue;
     store.BeginWrite();
-    store.RemoveLease(lease, version);
     applied.changed_leases.push_back(lease);
+    co_await etcd::RemoveLease(lease, version, store, slicer);
   }
-  return applied;
 }
 
 }  // namespace
@@ -55,6 +57,18 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
                      Store& store, bool is_awaited, uint32_t format,
                      const Members* configuration, const ValueFactory* values) {
+  Slicer slicer;
+  return slicer.Finish(ApplyInOrder(
+      instance, position, batch, value_bytes_max, store,
+      is_awaited ? etcd::AnswerKeys::kAll : etcd::AnswerKeys::kNone, format,
+      configuration, values, slicer));
+}
+
+Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,
+                             const BatchView& batch, size_t value_bytes_max,
+                             Store& store, etcd::AnswerKeys keys,
+                             uint32_t format, const Members* configuration,
+                             const ValueFactory* values, Slicer& slicer) {
   Applied applied;
   Version version{Timestamp(position), instance.origin, instance.seq, 0};
   store.BeginBatch(version);
@@ -67,8 +81,9 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
     if (IsPossible(batch.timestamp))
       applied.expired = store.LetTimeGoOn(MillisecondsOf(batch), version);
   } else if (batch.tick.has_value()) {
-    return ApplyTick(*batch.tick, MillisecondsOf(batch), configuration->number,
-                     version, store);
+    co_await ApplyTick(*batch.tick, MillisecondsOf(batch),
+                       configuration->number, version, store, slicer, applied);
+    co_return std::move(applied);
   } else {
     applied.expired = store.RemoveExpired(version);
     rules = {.expires_by_votes = true,
@@ -90,9 +105,10 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
   for (size_t i = 0; i <= mutations.size(); ++i) {
     for (; transaction != batch.transactions.end() && transaction->place == i;
          ++transaction) {
-      applied.transactions.push_back(Transact(*transaction, version,
-                                              value_bytes_max, store,
-                                              is_awaited, format, rules));
+      Outcome outcome =
+          co_await Transact(*transaction, version, value_bytes_max, store, keys,
+                            format, rules, slicer);
+      applied.transactions.push_back(std::move(outcome));
       ++version.index;
     }
     if (i == mutations.size()) break;
@@ -114,7 +130,7 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
             : store.Remove(key, version));
     ++version.index;
   }
-  return applied;
+  co_return std::move(applied);
 }
 
 }  // namespace distdb

@@ -10,7 +10,9 @@
 #include "core/apply/operations.h"
 #include "core/entry_format.h"
 #include "core/members.h"
+#include "core/sliced.h"
 #include "core/store/batch.h"
+#include "core/store/slicer.h"
 #include "core/store/store.h"
 #include "core/store/value_factory.h"
 #include "core/types.h"
@@ -47,6 +49,12 @@ Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      uint32_t format = kLatestEntryFormat,
                      const Members* configuration = nullptr,
                      const ValueFactory* values = nullptr);
+// The same in slices.
+Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,
+                             const BatchView& batch, size_t value_bytes_max,
+                             Store& store, etcd::AnswerKeys keys,
+                             uint32_t format, const Members* configuration,
+                             const ValueFactory* values, Slicer& slicer);
 
 }  // namespace distdb
 

@@ -12,7 +12,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/string_view.h"
 #include "core/etcd/apply.h"
-#include "core/etcd/read.h"
+#include "core/etcd/txn_writer.h"
 #include "core/store/decimal.h"
 
 namespace distdb {
@@ -93,8 +93,6 @@ class Growth {
     const auto add = [this](const std::vector<etcd::Operation>& branch) {
       for (const etcd::Operation& each : branch) std::visit(*this, each.is);
     };
-    if (is_exact_ && store_.history() != nullptr)
-      return add(etcd::Succeeds(txn, store_) ? txn.success : txn.failure);
     add(txn.success);
     add(txn.failure);
   }
@@ -135,19 +133,38 @@ class Growth {
   std::map<std::string, int64_t> by_grant_;
 };
 
+// Of a transaction of one operation. The compares of a Txn are evaluated twice then.
+Sliced<bool> FitsExactly(const OperationView& operation,
+                         const WriteRules& rules, const Store& store,
+                         Slicer& slicer) {
+  Growth growth(store, /*is_exact=*/true);
+  etcd::Request request;
+  const etcd::Txn* txn = nullptr;
+  if (operation.kind == OperationKind::kEtcd && store.history() != nullptr &&
+      etcd::Decode(operation.value, request))
+    txn = etcd::TxnOf(request);
+  if (txn == nullptr) {
+    growth.Add(operation);
+  } else {
+    etcd::Branches branches;
+    co_await etcd::Choose(*txn, store, slicer, branches);
+    for (const etcd::Operation* const each : branches.operations)
+      std::visit(growth, each->is);
+  }
+  co_return growth.Fits(rules);
+}
+
 }  // namespace
 
-bool FitsQuotas(const TransactionView& transaction, const WriteRules& rules,
-                const Store& store) {
-  const auto fits = [&](bool is_exact) {
-    Growth growth(store, is_exact);
-    for (const OperationView& operation : transaction.operations)
-      growth.Add(operation);
-    return growth.Fits(rules);
-  };
-  // Only near a quota are the compares of a Txn evaluated twice.
-  return fits(/*is_exact=*/false) ||
-         (transaction.operations.size() == 1 && fits(/*is_exact=*/true));
+Sliced<bool> FitsQuotas(const TransactionView& transaction,
+                        const WriteRules& rules, const Store& store,
+                        Slicer& slicer) {
+  Growth growth(store, /*is_exact=*/false);
+  for (const OperationView& operation : transaction.operations)
+    growth.Add(operation);
+  const bool fits = growth.Fits(rules);
+  if (fits || transaction.operations.size() != 1) return fits;
+  return FitsExactly(transaction.operations[0], rules, store, slicer);
 }
 
 bool FitsQuotas(const MutationView& mutation, const WriteRules& rules,

@@ -7,7 +7,9 @@
 #ifndef DISTDB_CORE_APPLY_QUOTAS_H_
 #define DISTDB_CORE_APPLY_QUOTAS_H_
 
+#include "core/sliced.h"
 #include "core/store/batch.h"
+#include "core/store/slicer.h"
 #include "core/store/store.h"
 #include "core/store/transaction_codec.h"
 #include "core/store/write_rules.h"
@@ -15,8 +17,9 @@
 namespace distdb {
 
 // Both require `rules.own`.
-bool FitsQuotas(const TransactionView& transaction, const WriteRules& rules,
-                const Store& store);
+Sliced<bool> FitsQuotas(const TransactionView& transaction,
+                        const WriteRules& rules, const Store& store,
+                        Slicer& slicer);
 bool FitsQuotas(const MutationView& mutation, const WriteRules& rules,
                 const Store& store);
 

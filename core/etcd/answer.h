@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/etcd/range.h"
 #include "core/store/lineage.h"
 
 namespace distdb::etcd {
@@ -28,10 +29,11 @@ struct RangeAnswer {
   std::vector<KeyValue> kvs;
   bool more = false;
   int64_t count = 0;
+  bool is_deferred = false;  // Then the rest is not set: see Answer::deferred.
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(kvs, more, count);
+    archive(kvs, more, count, is_deferred);
   }
 };
 
@@ -47,10 +49,11 @@ struct PutAnswer {
 struct DeleteAnswer {
   int64_t deleted = 0;
   std::vector<KeyValue> previous;
+  bool is_deferred = false;  // Then `previous` is empty: see Answer::deferred.
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(deleted, previous);
+    archive(deleted, previous, is_deferred);
   }
 };
 
@@ -106,12 +109,34 @@ struct Answer {
   };
   std::variant<Done, Refusal, TxnAnswer, PutAnswer, DeleteAnswer, LeaseAnswer>
       is;
+  // What is too large to copy at once: for each deferred answer in it, in their order, the range
+  // that has its keys in the MVCC history.
+  std::vector<Range> deferred = {};
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(revision, is);
+    archive(revision, is, deferred);
   }
 };
+
+// Calls `visit` with each RangeAnswer and DeleteAnswer in `is` that is deferred, in their order.
+template <typename Variant, typename Visit>
+void ForEachDeferred(Variant& is, Visit visit) {
+  std::visit(
+      [&](auto& each) {
+        if constexpr (requires { each.responses; }) {
+          for (auto& response : each.responses)
+            ForEachDeferred(response.is, visit);
+        } else if constexpr (requires { each.is_deferred; }) {
+          if (each.is_deferred) visit(each);
+        }
+      },
+      is);
+}
+inline std::vector<KeyValue>& KeysOf(RangeAnswer& range) { return range.kvs; }
+inline std::vector<KeyValue>& KeysOf(DeleteAnswer& deletion) {
+  return deletion.previous;
+}
 
 }  // namespace distdb::etcd
 

@@ -47,28 +47,42 @@ Refusal TooLarge() {
 // Carries out one request. Looks at all that it needs before it changes anything.
 class Applier {
  public:
-  Applier(const Version& version, bool is_awaited, const WriteRules& rules,
-          Store* store)
+  Applier(const Version& version, const WriteRules& rules, Store* store,
+          Slicer* slicer, TxnWriter* writer)
       : version_(version),
-        is_awaited_(is_awaited),
         rules_(rules),
-        store_(*store) {}
+        store_(*store),
+        slicer_(*slicer),
+        writer_(*writer) {}
 
   using Outcome = decltype(Answer::is);
 
-  // Of the values in the answer.
-  const absl::Status& read_status() const { return reader_.status(); }
+  // `request` is a variant of requests.
+  Sliced<Outcome> Run(const auto& request) {
+    return std::visit(
+        [this](const auto& is) -> Sliced<Outcome> { return (*this)(is); },
+        request);
+  }
 
-  Outcome operator()(const Txn& txn) {
+  Sliced<Outcome> operator()(const Txn& txn) {
     // Which branches are taken is known before the first write.
-    if (const std::optional<Refusal> refusal = Choose(txn)) return *refusal;
-    return Do(txn);
+    Branches branches;
+    co_await Choose(txn, store_, slicer_, branches);
+    for (const Operation* const operation : branches.operations) {
+      if (const std::optional<Refusal> refusal = Check(*operation))
+        co_return *refusal;
+    }
+    TxnAnswer answer = co_await writer_.Do(txn, branches);
+    co_return std::move(answer);
   }
   Outcome operator()(const Put& put) {
     if (const std::optional<Refusal> refusal = Check(put)) return *refusal;
-    return Do(put);
+    return writer_.Do(put);
   }
-  Outcome operator()(const DeleteRange& range) { return Do(range); }
+  Sliced<Outcome> operator()(const DeleteRange& range) {
+    DeleteAnswer answer = co_await writer_.Do(range);
+    co_return std::move(answer);
+  }
 
   Outcome operator()(const Compact& compact) {
     KeyHistory& history = *store_.history();
@@ -102,11 +116,11 @@ class Applier {
       store_.leases()->SetOwner(grant.id, rules_.own->first);
     return LeaseAnswer{grant.id, grant.ttl};
   }
-  Outcome operator()(const LeaseRevoke& revoke) {
-    if (store_.leases()->Find(revoke.id) == nullptr) return NoSuchLease();
-    if (!MayUse(revoke.id)) return IsDenied();
-    End(revoke.id);
-    return Answer::Done();
+  Sliced<Outcome> operator()(const LeaseRevoke& revoke) {
+    if (store_.leases()->Find(revoke.id) == nullptr) co_return NoSuchLease();
+    if (!MayUse(revoke.id)) co_return IsDenied();
+    co_await End(revoke.id);
+    co_return Answer::Done();
   }
   Outcome operator()(const LeaseKeepAlive& alive) {
     const Lease* const lease = store_.leases()->Find(alive.id);
@@ -121,15 +135,15 @@ class Applier {
     Renew(alive.id, lease->ttl);
     return LeaseAnswer{alive.id, lease->ttl};
   }
-  Outcome operator()(const EndLeases&) {
+  Sliced<Outcome> operator()(const EndLeases&) {
     Leases& leases = *store_.leases();
     for (int i = 0; i < Lowered(Knob::kExpiredLeases, Store::kExpiredMax) &&
                     leases.next_end() <= store_.time();
          ++i) {
       store_.BeginWrite();
-      End(leases.NextToEnd());
+      co_await End(leases.NextToEnd());
     }
-    return Answer::Done();
+    co_return Answer::Done();
   }
   Outcome operator()(const ExtendLeases& extend) {
     store_.leases()->Extend(store_.time() +
@@ -168,7 +182,7 @@ class Applier {
     return Answer::Done();
   }
 
-  Outcome operator()(const Restricted& request) {
+  Sliced<Outcome> operator()(const Restricted& request) {
     for (const int64_t id : request.leases) {
       const Lease* const lease = store_.leases()->Find(id);
       if (lease == nullptr) continue;
@@ -178,10 +192,10 @@ class Applier {
         };
         if (std::none_of(request.patterns.begin(), request.patterns.end(),
                          matches))
-          return IsDenied();
+          return Outcome(IsDenied());
       }
     }
-    return std::visit(*this, request.is);
+    return Run(request.is);
   }
 
   Outcome operator()(const ChangeAuth& request) {
@@ -203,33 +217,32 @@ class Applier {
     return outcome;
   }
 
-  Outcome operator()(const RestoreStep& step) {
+  Sliced<Outcome> operator()(const RestoreStep& step) {
     const RestoreState& state = store_.restore_state();
     const bool is_own = step.id != 0 && step.id == state.id;
     switch (step.kind) {
       case RestoreStep::Kind::kBegin:
-        if (step.id == 0) return NoRestore();
-        return is_own ? Answer::Done() : BeginRestore(step);
+        if (step.id == 0) return Outcome(NoRestore());
+        if (is_own) return Outcome(Answer::Done());
+        return BeginRestore(step);
       case RestoreStep::Kind::kAbandon:
-        if (!state.is_running) return NoRestore();
-        DropRestored();
-        store_.SetRestoreState({}, version_);
-        return Answer::Done();
+        if (!state.is_running) return Outcome(NoRestore());
+        return AbandonRestore();
       case RestoreStep::Kind::kContinue:
-        if (!is_own || !state.is_running) return IsSuperseded();
-        return Answer::Done();
+        if (!is_own || !state.is_running) return Outcome(IsSuperseded());
+        return Outcome(Answer::Done());
       case RestoreStep::Kind::kFinish:
-        if (!is_own) return IsSuperseded();
+        if (!is_own) return Outcome(IsSuperseded());
         return state.is_running ? FinishRestore(step) : Answer::Done();
     }
-    return NoRestore();
+    return Outcome(NoRestore());
   }
 
  private:
-  Outcome BeginRestore(const RestoreStep& step) {
+  Sliced<Outcome> BeginRestore(const RestoreStep& step) {
     if (!store_.is_restoring() && store_.CountKeys().all > 0)
-      return IsNotEmpty();
-    DropRestored();
+      co_return IsNotEmpty();
+    co_await DropRestored();
     if (step.clears_users && !store_.auth().empty() &&
         !store_.auth().is_enabled())
       store_.MutableAuth().Clear();
@@ -237,13 +250,21 @@ class Applier {
                             .is_running = true,
                             .had_users = !store_.auth().empty()},
                            version_);
-    return Answer::Done();
+    co_return Answer::Done();
   }
 
-  void DropRestored() {
-    if (store_.history() == nullptr) return;
-    while (!store_.leases()->all().empty())
-      End(store_.leases()->all().begin()->first);
+  Sliced<Outcome> AbandonRestore() {
+    co_await DropRestored();
+    store_.SetRestoreState({}, version_);
+    co_return Answer::Done();
+  }
+
+  Sliced<> DropRestored() {
+    if (store_.history() == nullptr) co_return;
+    while (!store_.leases()->all().empty()) {
+      const int64_t id = store_.leases()->all().begin()->first;
+      co_await End(id);
+    }
     if (store_.is_restoring() && !store_.restore_state().had_users)
       store_.MutableAuth().Clear();
     // Or a client could read what is removed at an earlier revision.
@@ -337,28 +358,16 @@ class Applier {
            });
   }
 
-  // All its keys go in one revision, in their order.
-  void End(int64_t id) {
-    store_.RemoveLease(id, version_);
+  Sliced<> End(int64_t id) {
     if (rules_.changed_leases != nullptr) rules_.changed_leases->push_back(id);
+    return RemoveLease(id, version_, store_, slicer_);
   }
 
-  // Notes for this transaction and those in it whether their compares hold, in the order
-  // in which Do will ask, and looks at what they will do.
-  std::optional<Refusal> Choose(const Txn& txn) {
-    const bool succeeds = Succeeds(txn, store_);
-    chosen_.push_back(succeeds);
-    for (const Operation& operation : succeeds ? txn.success : txn.failure) {
-      std::optional<Refusal> refusal = std::visit(
-          [this](const auto& is) { return this->Check(is); }, operation.is);
-      if (refusal.has_value()) return refusal;
-    }
-    return std::nullopt;
-  }
-
-  std::optional<Refusal> Check(const Txn& txn) { return Choose(txn); }
-  std::optional<Refusal> Check(const Range& range) const {
-    return CheckRevision(range.revision, store_);
+  std::optional<Refusal> Check(const Operation& operation) const {
+    if (const auto* const range = std::get_if<Range>(&operation.is))
+      return CheckRevision(range->revision, store_);
+    const auto* const put = std::get_if<Put>(&operation.is);
+    return put == nullptr ? std::nullopt : Check(*put);
   }
   std::optional<Refusal> Check(const Put& put) const {
     if (IsTooLarge(put.key, put.value)) return TooLarge();
@@ -372,70 +381,12 @@ class Applier {
     if (!MayUse(put.lease)) return IsDenied();
     return std::nullopt;
   }
-  static std::optional<Refusal> Check(const DeleteRange&) {
-    return std::nullopt;
-  }
-
-  TxnAnswer Do(const Txn& txn) {
-    TxnAnswer answer{.succeeded = chosen_[next_chosen_++]};
-    for (const Operation& operation :
-         answer.succeeded ? txn.success : txn.failure) {
-      OperationAnswer done;
-      std::visit([&](const auto& is) { done.is = Do(is); }, operation.is);
-      done.revision = store_.history()->now();
-      answer.responses.push_back(std::move(done));
-    }
-    return answer;
-  }
-
-  RangeAnswer Do(const Range& range) {
-    if (!is_awaited_) return {};
-    return Copy(Read(range, store_, &reader_), range.keys_only, &reader_);
-  }
-
-  PutAnswer Do(const Put& put) {
-    PutAnswer answer;
-    const EntryPtr entry = store_.entries().Find(put.key);
-    int64_t lease = put.lease;
-    if (entry != nullptr) {
-      const Lineage lineage = LineageOf(*entry);
-      if (put.prev_kv && is_awaited_)
-        answer.previous = Copy({put.key, entry->value, lineage}, &reader_);
-      if (put.ignore_lease) lease = lineage.lease;
-    }
-    if (put.ignore_value) {
-      // An earlier operation of a Byzantine member's transaction may have deleted it.
-      const HeldValue value = entry == nullptr ? ValueView() : entry->value;
-      store_.Put(put.key, version_, value, kNoExpiry, lease);
-    } else {
-      rules_.Put(store_, put.key, version_, put.value, put.origin, kNoExpiry,
-                 lease);
-    }
-    return answer;
-  }
-
-  DeleteAnswer Do(const DeleteRange& range) {
-    DeleteAnswer answer;
-    const Found found =
-        Read({.keys = range.keys, .keys_only = !range.prev_kv}, store_);
-    answer.deleted = found.count;
-    std::vector<std::string> keys;
-    for (const KeyValueView& kv : found.kvs) {
-      keys.emplace_back(kv.key);
-      if (range.prev_kv && is_awaited_)
-        answer.previous.push_back(Copy(kv, &reader_));
-    }
-    for (const std::string& key : keys) store_.Remove(key, version_);
-    return answer;
-  }
 
   const Version version_;
-  const bool is_awaited_;
   const WriteRules& rules_;
   Store& store_;
-  ValueReader reader_;
-  std::vector<bool> chosen_;
-  size_t next_chosen_ = 0;
+  Slicer& slicer_;
+  TxnWriter& writer_;
 };
 
 template <typename T>
@@ -553,6 +504,12 @@ bool IsRestoreStep(absl::string_view bytes) {
   return !bytes.empty() && static_cast<uint8_t>(bytes[0]) == index;
 }
 
+const Txn* TxnOf(const Request& request) {
+  const auto* const restricted = std::get_if<Restricted>(&request);
+  return restricted != nullptr ? std::get_if<Txn>(&restricted->is)
+                               : std::get_if<Txn>(&request);
+}
+
 uint32_t FormatOf(const Request& request) {
   if (std::holds_alternative<Trim>(request) ||
       std::holds_alternative<RestoreStep>(request))
@@ -576,21 +533,44 @@ size_t BytesAdded(const Request& request) {
   return std::visit([](const auto& is) { return BytesOf(is); }, request);
 }
 
+Sliced<> RemoveLease(int64_t id, const Version& version, Store& store,
+                     Slicer& slicer) {
+  const std::set<std::string>& keys = store.leases()->Find(id)->keys;
+  std::string key;
+  for (auto next = keys.begin(); next != keys.end();
+       next = keys.upper_bound(key)) {
+    key = *next;
+    co_await slicer.Pause();
+    slicer.Spend(Slicer::kKeyBytes + key.size());
+    store.Remove(key, version);
+  }
+  store.RemoveLease(id, version);
+}
+
 Answer Apply(const Request& request, const Version& version, Store& store,
              bool is_awaited, const WriteRules& rules) {
+  Slicer slicer;
+  return slicer.Finish(Apply(request, version, store,
+                             is_awaited ? AnswerKeys::kAll : AnswerKeys::kNone,
+                             rules, slicer));
+}
+
+Sliced<Answer> Apply(const Request& request, const Version& version,
+                     Store& store, AnswerKeys keys, const WriteRules& rules,
+                     Slicer& slicer) {
   // A history costs a cluster that has only Redis clients.
   const auto* const step = std::get_if<RestoreStep>(&request);
   if (step == nullptr || !step->last_changes.empty()) {
     store.BeginHistory(version.timestamp.value(),
                        std::holds_alternative<BeginAtOne>(request));
   }
+  TxnWriter writer(version, keys, rules, &store, &slicer);
+  Applier applier(version, rules, &store, &slicer, &writer);
   Answer answer;
-  Applier applier(version, is_awaited, rules, &store);
-  answer.is = std::visit(applier, request);
-  if (!applier.read_status().ok())
-    answer.is = LacksResponse(applier.read_status());
+  answer.is = co_await applier.Run(request);
+  writer.Complete(answer);
   if (store.history() != nullptr) answer.revision = store.history()->now();
-  return answer;
+  co_return std::move(answer);
 }
 
 }  // namespace distdb::etcd

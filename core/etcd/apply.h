@@ -13,7 +13,10 @@
 #include "absl/strings/string_view.h"
 #include "core/etcd/account.h"
 #include "core/etcd/request.h"
+#include "core/etcd/txn_writer.h"
+#include "core/sliced.h"
 #include "core/store/entry.h"
+#include "core/store/slicer.h"
 #include "core/store/store.h"
 #include "core/store/write_rules.h"
 #include "core/transaction.h"
@@ -34,6 +37,9 @@ bool Decode(absl::string_view bytes, Answer& answer);
 bool HasAccount(absl::string_view bytes);
 bool IsRestoreStep(absl::string_view bytes);
 
+// Null unless the request is a Txn, also inside a Restricted.
+const Txn* TxnOf(const Request& request);
+
 // The first entry format that has it (core/entry_format.h).
 uint32_t FormatOf(const Request& request);
 
@@ -46,6 +52,14 @@ size_t BytesAdded(const Request& request);
 // Where nobody waits for the answer, that has no keys and no values.
 Answer Apply(const Request& request, const Version& version, Store& store,
              bool is_awaited = true, const WriteRules& rules = {});
+// The same in slices.
+Sliced<Answer> Apply(const Request& request, const Version& version,
+                     Store& store, AnswerKeys keys, const WriteRules& rules,
+                     Slicer& slicer);
+
+// Removes a lease that exists. All its keys go in one revision, in their order.
+Sliced<> RemoveLease(int64_t id, const Version& version, Store& store,
+                     Slicer& slicer);
 
 // How long a lease lives on after its leader has changed, so that it can be kept alive.
 inline constexpr int64_t kRenewalMs = 5'000;

@@ -112,16 +112,18 @@ TEST_F(ApplyDeathTest, AnOlderVersionThatHasRottedIsNeitherReadNorSaved) {
       &change.before->lineage.lease,
       &change.deletes,
       &change.next};
+  ValueReader reader;
   for (const void* const place : places) {
     char& byte = *static_cast<char*>(const_cast<void*>(place));
     byte ^= 1;
-    EXPECT_DEATH(Read(then, store_), kMemoryHolds);
+    EXPECT_DEATH(Read(then, store_, reader), kMemoryHolds);
     EXPECT_DEATH(save(), kMemoryHolds);
     // A later write of the key does not hide it.
-    EXPECT_DEATH((Do(Put{.key = "k"}), Read(then, store_)), kMemoryHolds);
+    EXPECT_DEATH((Do(Put{.key = "k"}), Read(then, store_, reader)),
+                 kMemoryHolds);
     byte ^= 1;
   }
-  EXPECT_EQ(Read(then, store_).kvs.at(0).value, "old");
+  EXPECT_EQ(Read(then, store_, reader).kvs.at(0).value, "old");
 }
 
 TEST_F(ApplyTest, NoKeyIsLongerThanAClientMayWrite) {
@@ -321,8 +323,9 @@ class HistoryTest : public ApplyTest {
   State StateAt(const Store& store, int64_t revision) const {
     State state;
     const Range range{.keys = All(), .revision = revision};
-    for (const KeyValueView& kv : Read(range, store).kvs) {
-      state[std::string(kv.key)] = Copy(kv);
+    ValueReader reader;
+    for (const KeyValueView& kv : Read(range, store, reader).kvs) {
+      state[std::string(kv.key)] = Copy(kv, reader);
     }
     return state;
   }

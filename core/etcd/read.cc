@@ -72,18 +72,14 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
   }
 }
 
-std::string BytesOf(const ValueView& value, ValueReader* reader) {
-  return reader == nullptr ? std::string(value) : reader->Read(value);
-}
-
 void SortByValue(bool descends, std::vector<KeyValueView>& kvs,
-                 ValueReader* reader) {
+                 ValueReader& reader) {
   std::deque<std::string> stored;
   std::vector<std::pair<absl::string_view, KeyValueView>> sorted;
   for (const KeyValueView& kv : kvs) {
     sorted.emplace_back(kv.value.inline_bytes(), kv);
     if (kv.value.is_stored())
-      sorted.back().first = stored.emplace_back(BytesOf(kv.value, reader));
+      sorted.back().first = stored.emplace_back(reader.Read(kv.value));
   }
   std::ranges::stable_sort(sorted, [descends](const auto& a, const auto& b) {
     return descends ? b.first < a.first : a.first < b.first;
@@ -122,7 +118,7 @@ bool Holds(Compare::Result result, const T& is, const T& than) {
   return false;
 }
 bool HoldsOfValue(const Compare& compare, const ValueView& value,
-                  ValueReader* reader) {
+                  ValueReader& reader) {
   const absl::string_view than = compare.value;
   if (!value.is_stored())
     return Holds(compare.result, value.inline_bytes(), than);
@@ -130,10 +126,10 @@ bool HoldsOfValue(const Compare& compare, const ValueView& value,
                         compare.result == Compare::Result::kLess;
   if (!is_order && value.size() != than.size())
     return Holds(compare.result, value.size(), than.size());
-  return Holds(compare.result, BytesOf(value, reader), compare.value);
+  return Holds(compare.result, reader.Read(value), compare.value);
 }
 bool Holds(const Compare& compare, const KeyValueView& kv,
-           ValueReader* reader) {
+           ValueReader& reader) {
   const auto holds = [&](auto number) {
     return Holds(compare.result, static_cast<int64_t>(number), compare.number);
   };
@@ -151,16 +147,6 @@ bool Holds(const Compare& compare, const KeyValueView& kv,
   }
   return false;
 }
-bool Holds(const Compare& compare, const Store& store, ValueReader* reader) {
-  const Found found =
-      Read({.keys = compare.keys,
-            .keys_only = compare.target != Compare::Target::kValue},
-           store);
-  if (found.kvs.empty()) return Satisfies(nullptr, compare);
-  return std::all_of(
-      found.kvs.begin(), found.kvs.end(),
-      [&](const KeyValueView& kv) { return Holds(compare, kv, reader); });
-}
 
 }  // namespace
 
@@ -175,7 +161,7 @@ std::optional<Refusal> CheckRevision(int64_t revision, const Store& store) {
 }
 
 void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs,
-          ValueReader* reader) {
+          ValueReader& reader) {
   const auto by = [&](auto field) {
     std::stable_sort(kvs.begin(), kvs.end(),
                      [&](const KeyValueView& a, const KeyValueView& b) {
@@ -249,8 +235,8 @@ std::vector<KeyValueView> RangeCursor::Next(const Store& store,
   return kvs;
 }
 
-std::optional<Found> ReadWithin(size_t budget, const Range& range,
-                                const Store& store, ValueReader* reader) {
+std::optional<Found> ReadWithin(size_t& budget, const Range& range,
+                                const Store& store, ValueReader& reader) {
   const bool sorts = !IsInKeyOrder(range);
   RangeCursor cursor(sorts ? BeforeSorting(range) : range, store);
   Found found{.kvs = cursor.Next(store, budget), .more = cursor.has_more()};
@@ -265,15 +251,16 @@ std::optional<Found> ReadWithin(size_t budget, const Range& range,
   return found;
 }
 
-Found Read(const Range& range, const Store& store, ValueReader* reader) {
-  return *ReadWithin(SIZE_MAX, range, store, reader);
+Found Read(const Range& range, const Store& store, ValueReader& reader) {
+  size_t budget = SIZE_MAX;
+  return *ReadWithin(budget, range, store, reader);
 }
 
-KeyValue Copy(const KeyValueView& view, ValueReader* reader) {
-  return {std::string(view.key), BytesOf(view.value, reader), view.lineage};
+KeyValue Copy(const KeyValueView& view, ValueReader& reader) {
+  return {std::string(view.key), reader.Read(view.value), view.lineage};
 }
 
-RangeAnswer Copy(const Found& found, bool keys_only, ValueReader* reader) {
+RangeAnswer Copy(const Found& found, bool keys_only, ValueReader& reader) {
   RangeAnswer answer{.more = found.more, .count = found.count};
   answer.kvs.reserve(found.kvs.size());
   for (KeyValueView kv : found.kvs) {
@@ -283,22 +270,44 @@ RangeAnswer Copy(const Found& found, bool keys_only, ValueReader* reader) {
   return answer;
 }
 
-RangeAnswer CopyRange(const Range& range, const Store& store) {
-  return Copy(Read(range, store), range.keys_only);
-}
-
 bool Satisfies(const KeyValueView* kv, const Compare& compare,
-               ValueReader* reader) {
+               ValueReader& reader) {
   if (kv != nullptr) return Holds(compare, *kv, reader);
   // All its numbers are 0, and it has no value that could be compared.
   return compare.target != Compare::Target::kValue &&
          Holds(compare, KeyValueView(), reader);
 }
 
-bool Succeeds(const Txn& txn, const Store& store, ValueReader* reader) {
-  return std::all_of(
-      txn.compares.begin(), txn.compares.end(),
-      [&](const Compare& compare) { return Holds(compare, store, reader); });
+std::optional<bool> Comparison::Next(const Store& store, size_t& budget,
+                                     ValueReader& reader) {
+  while (!compares_.empty()) {
+    if (budget == 0) return std::nullopt;
+    const Compare& compare = compares_.front();
+    RangeCursor cursor =
+        cursor_.has_value()
+            ? *cursor_
+            : RangeCursor(
+                  {.keys = compare.keys,
+                   .revision = static_cast<int64_t>(revision_),
+                   .keys_only = compare.target != Compare::Target::kValue},
+                  store);
+    for (const KeyValueView& kv : cursor.Next(store, budget)) {
+      const bool holds = Holds(compare, kv, reader);
+      if (!reader.ok()) return std::nullopt;
+      if (!holds) return false;
+      has_keys_ = true;
+    }
+    if (!cursor.is_done()) {
+      cursor_ = std::move(cursor);
+      return std::nullopt;
+    }
+    if (!std::exchange(has_keys_, false) &&
+        !Satisfies(nullptr, compare, reader))
+      return false;
+    cursor_.reset();
+    compares_.remove_prefix(1);
+  }
+  return true;
 }
 
 bool IsReadOnly(const Txn& txn) {

@@ -1,13 +1,12 @@
 // Reads a range of keys, as they are or were at a revision.
 //
 //   std::optional<Refusal> refusal = CheckRevision(range.revision, store);
-//   const Found found = Read(range, store);
+//   const Found found = Read(range, store, reader);
 //
 // Requires a store with a history. Keys that have expired by the time of the log are there
 // until the write that takes them away: so whoever watches hears of all that readers see.
 //
-// Stored values are read through a ValueReader, whose status the caller checks. Without one,
-// a damaged value ends the process.
+// Stored values are read through a ValueReader, whose status the caller checks.
 
 #ifndef DISTDB_CORE_ETCD_READ_H_
 #define DISTDB_CORE_ETCD_READ_H_
@@ -17,6 +16,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "core/etcd/request.h"
 #include "core/store/store.h"
 
@@ -40,8 +40,7 @@ struct Found {
 std::optional<Refusal> CheckRevision(int64_t revision, const Store& store);
 
 // Requires that it can.
-Found Read(const Range& range, const Store& store,
-           ValueReader* reader = nullptr);
+Found Read(const Range& range, const Store& store, ValueReader& reader);
 
 // How many keys the range had at that revision. See RankIndex and KeyGrowth for the cost.
 int64_t Count(const KeyRange& keys, Revision revision, const Store& store);
@@ -83,27 +82,40 @@ class RangeCursor {
   bool has_more_ = false;
 };
 
-// As Read, unless that takes more work than `budget`.
-std::optional<Found> ReadWithin(size_t budget, const Range& range,
-                                const Store& store,
-                                ValueReader* reader = nullptr);
+// As Read, unless that takes more work than `budget`, from which it is subtracted.
+std::optional<Found> ReadWithin(size_t& budget, const Range& range,
+                                const Store& store, ValueReader& reader);
 
 // Equal ones stay in the order of their keys.
 void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs,
-          ValueReader* reader = nullptr);
+          ValueReader& reader);
 
-KeyValue Copy(const KeyValueView& view, ValueReader* reader = nullptr);
-RangeAnswer Copy(const Found& found, bool keys_only,
-                 ValueReader* reader = nullptr);
-// As Read, in an answer that outlives the store's next write.
-RangeAnswer CopyRange(const Range& range, const Store& store);
+KeyValue Copy(const KeyValueView& view, ValueReader& reader);
+RangeAnswer Copy(const Found& found, bool keys_only, ValueReader& reader);
 
 // Null: the key does not exist.
 bool Satisfies(const KeyValueView* kv, const Compare& compare,
-               ValueReader* reader = nullptr);
-// Whether all compares of the transaction hold.
-bool Succeeds(const Txn& txn, const Store& store,
-              ValueReader* reader = nullptr);
+               ValueReader& reader);
+
+// Evaluates the compares of a transaction at one revision, in slices as RangeCursor does.
+class Comparison {
+ public:
+  // `compares` outlive it.
+  Comparison(const std::vector<Compare>& compares, const Store& store)
+      : compares_(compares), revision_(store.history()->now()) {}
+
+  // Whether all hold. Not set: `budget` is used up, or `reader` has failed, and the next call goes
+  // on from there.
+  std::optional<bool> Next(const Store& store, size_t& budget,
+                           ValueReader& reader);
+
+ private:
+  absl::Span<const Compare> compares_;  // Those that are left.
+  Revision revision_;
+  // These are of the first of them, if it takes several slices.
+  std::optional<RangeCursor> cursor_;
+  bool has_keys_ = false;
+};
 
 // Whether both branches hold only ranges. As in etcd, a nested transaction counts as a write.
 bool IsReadOnly(const Txn& txn);

@@ -28,11 +28,12 @@ TEST(ReadTest, CountsAreThoseOfAScanAtEveryRevision) {
       const KeyRange keys{key(), i == 0 ? std::string(1, '\0') : key()};
       const Revision at =
           history.now() - random() % (history.now() - history.compacted() + 1);
+      ValueReader reader;
       ASSERT_EQ(
           Count(keys, at, of),
-          std::ssize(
-              Read({.keys = keys, .revision = static_cast<int64_t>(at)}, of)
-                  .kvs))
+          std::ssize(Read({.keys = keys, .revision = static_cast<int64_t>(at)},
+                          of, reader)
+                         .kvs))
           << keys.key << " to " << keys.end << " at " << at;
     }
   };

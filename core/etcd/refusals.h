@@ -49,9 +49,11 @@ inline Refusal IsSuperseded() {
 }
 // Unlike the others, it comes after the writes. So it has the code that leaves the outcome open.
 inline Refusal LacksResponse(const absl::Status& why) {
+  // The remedy for Unavailable is a retry, which would write again.
+  absl::string_view cause = why.message();
+  if (absl::IsUnavailable(why)) cause = cause.substr(0, cause.find(';'));
   return RefusalOf(absl::DeadlineExceededError(
-      "the request was applied, but has no response: " +
-      std::string(why.message())));
+      "the request was applied, but has no response: " + std::string(cause)));
 }
 inline Refusal NoRestore() {
   return {kFailedPrecondition, "no restore is in progress"};

@@ -90,7 +90,9 @@ class UndoModel {
   Contents Stored() const {
     Contents stored;
     for (const auto& [key, content] : contents) stored[key];
-    for (const KeyValueView& kv : Read({RangeOfPrefix("")}, real.store).kvs)
+    ValueReader reader;
+    for (const KeyValueView& kv :
+         Read({RangeOfPrefix("")}, real.store, reader).kvs)
       stored[std::string(kv.key)] = {std::string(kv.value), kv.lineage.lease};
     return stored;
   }

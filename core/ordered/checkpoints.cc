@@ -157,7 +157,7 @@ void Checkpoints::AppendEntries(Payload entries, bool last, Effects& effects) {
 
 void Checkpoints::WriteDownload(Effects& effects) {
   transfer_.CancelIfObsolete();
-  transfer_.PollValues(effects);
+  transfer_.Poll(effects);
   if (!transfer_.IsVerified()) return;
   const StateTransfer::Download& download = transfer_.download();
   if (!transfer_.IsWriting()) {

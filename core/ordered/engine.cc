@@ -243,9 +243,8 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       checkpoints_.HandleGet(from, ReadNumbers<Get>(numbers), effects);
       break;
     case MessageKind::kPiece:
-      if (transfer_.HandlePiece(from, message, effects)) {
-        checkpoints_.WriteDownload(effects);
-      }
+      transfer_.HandlePiece(from, message, effects);
+      if (transfer_.IsVerifying()) checkpoints_.WriteDownload(effects);
       break;
     case MessageKind::kKnow:
       readmission_.HandleKnow(from, ReadNumbers<Know>(numbers), effects);
@@ -675,7 +674,8 @@ Time Engine::ReadRoundAt() const {
 
 Time Engine::NextDeadline() const {
   if ((node_.log.CanApply() && !checkpoints_.IsDue()) ||
-      checkpoints_.IsOverdue() || node_.wal.values().HasOutcome()) {
+      checkpoints_.IsOverdue() || transfer_.IsVerifying() ||
+      node_.wal.values().HasOutcome()) {
     return node_.now;
   }
   return std::max(

@@ -57,9 +57,32 @@ Time LeaderMonitor::ProposalPendingSince() const {
   return since;
 }
 
+// The leader is not to blame for a committed write that waits for this node's store.
+bool LeaderMonitor::AwaitsOwnStore(NodeId origin) const {
+  const VotedLog& log = node_.log;
+  if (!log.is_paused()) return false;
+  const Session& applied = log.AppliedSession(origin);
+  const Session committed =
+      log.entries().SessionsAt(log.commit_index())[origin.value()];
+  return committed.life != applied.life || committed.seq != applied.seq;
+}
+
+Time LeaderMonitor::CensoredSince() const {
+  Time censored = node_.proposals.IsWaiting() && !AwaitsOwnStore(node_.self())
+                      ? node_.proposals.waiting_since()
+                      : kNever;
+  const Duration least = node_.config.raft.election_timeout;
+  for (const auto& [origin, proposal] : forwarded_) {
+    if (AwaitsOwnStore(origin)) continue;
+    // The origin has already waited for half a timeout.
+    censored = std::min(censored, proposal.since - least / 2);
+  }
+  return censored;
+}
+
 bool LeaderMonitor::IsWorkPending() const {
   if (views_.IsNormal()) {
-    return node_.proposals.IsWaiting() || !forwarded_.empty() ||
+    return CensoredSince() != kNever ||
            node_.log.last_index() > node_.log.commit_index();
   }
   // A new leader can act only once a quorum has entered its view.
@@ -73,11 +96,7 @@ Time LeaderMonitor::TimeoutAt() const {
   const Duration least = node_.config.raft.election_timeout;
   Time since = waiting_since_;
   if (views_.IsNormal()) {
-    Time censored = ProposalPendingSince();
-    for (const auto& [origin, proposal] : forwarded_) {
-      // The origin has already waited for half a timeout.
-      censored = std::min(censored, proposal.since - least / 2);
-    }
+    const Time censored = CensoredSince();
     since = std::min(since, std::max(censored, installed_at_));
   }
   // Where disks are slow, a view change only adds to the delay. But a node whose

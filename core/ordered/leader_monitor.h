@@ -146,6 +146,9 @@ class LeaderMonitor {
     void Fields(auto& archive) { archive(view, transferee); }
   };
 
+  bool AwaitsOwnStore(NodeId origin) const;
+  // Since when the leader owes this node a proposal, or kNever.
+  Time CensoredSince() const;
   void BeginTransfer(NodeId transferee, View after);
   void EndTransferIfDone();
   void JoinTransfer();

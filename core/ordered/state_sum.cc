@@ -31,6 +31,7 @@ absl::Status StateSum::Add(absl::string_view run) {
     if (item.is_entry) {
       early_.push_back({std::string(item.key),
                         digester_->Compute(InstanceId(), item.bytes)});
+      std::ranges::push_heap(early_, IsLater);
     } else if (is_change) {
       changes_.push_back(
           {item.first, digester_->Compute(InstanceId(), item.bytes)});
@@ -52,26 +53,29 @@ void StateSum::Fold(const Digest& digest) {
   AppendDigest(open_, folded_);
 }
 
-void StateSum::FoldFrom(size_t begin) {
-  const auto first = early_.begin() + static_cast<ptrdiff_t>(begin);
-  std::sort(first, early_.end(),
-            [](const OfKey& a, const OfKey& b) { return a.key < b.key; });
-  for (auto it = first; it != early_.end(); ++it) Fold(it->digest);
-  early_.erase(first, early_.end());
+bool StateSum::IsLater(const OfKey& a, const OfKey& b) { return a.key > b.key; }
+
+void StateSum::FoldFirst() {
+  std::ranges::pop_heap(early_, IsLater);
+  Fold(early_.back().digest);
+  early_.pop_back();
 }
 
 void StateSum::Pass(absl::string_view key) {
-  const auto passed =
-      std::partition(early_.begin(), early_.end(),
-                     [key](const OfKey& each) { return each.key > key; });
-  FoldFrom(static_cast<size_t>(passed - early_.begin()));
+  while (!early_.empty() && early_.front().key <= key) FoldFirst();
+}
+
+bool StateSum::FoldSome(size_t count) {
+  for (; count > 0 && !early_.empty(); --count) FoldFirst();
+  for (; count > 0 && folded_changes_ < changes_.size(); --count) {
+    const Change& change = changes_[folded_changes_++];
+    if (change.revision >= compacted_) Fold(change.digest);
+  }
+  return early_.empty() && folded_changes_ == changes_.size();
 }
 
 Digest StateSum::Finish() {
-  FoldFrom(0);
-  for (const Change& change : changes_) {
-    if (change.revision >= compacted_) Fold(change.digest);
-  }
+  FoldSome(SIZE_MAX);
   // Items, folds and the whole are hashed apart. Else a liar could pass one off as another.
   return digester_->Compute(InstanceId{.seq = Seq(2 + open_.size())},
                             open_ + rest_);

@@ -32,13 +32,16 @@ class StateSum {
   // DataLoss for what is no run.
   absl::Status Add(absl::string_view run);
   void Pass(absl::string_view key);
+  // After the last Add: does a part of the work of Finish. Returns whether that was all of it.
+  bool FoldSome(size_t count);
   // To be called once.
   Digest Finish();
 
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(early_, changes_, compacted_, folded_, open_, rest_);
+    archive(early_, changes_, folded_changes_, compacted_, folded_, open_,
+            rest_);
   }
 
  private:
@@ -62,16 +65,18 @@ class StateSum {
   };
 
   void Fold(const Digest& digest);
-  // Those from `begin` on, in the order of their keys.
-  void FoldFrom(size_t begin);
+  static bool IsLater(const OfKey& a, const OfKey& b);
+  void FoldFirst();
 
   const Digester* digester_;
-  std::vector<OfKey> early_;     // Others may come that stand before them.
+  // A heap: others may come that stand before them.
+  std::vector<OfKey> early_;
   std::vector<Change> changes_;  // In their order.
-  uint64_t compacted_ = 0;       // Earlier revisions are.
-  Digest folded_;                // Of all that has its place,
-  std::string open_;             // but for these digests.
-  std::string rest_;             // What is neither.
+  size_t folded_changes_ = 0;
+  uint64_t compacted_ = 0;  // Earlier revisions are.
+  Digest folded_;           // Of all that has its place,
+  std::string open_;        // but for these digests.
+  std::string rest_;        // What is neither.
 };
 
 }  // namespace distdb::ordered

@@ -11,12 +11,12 @@
 #include "core/numbers.h"
 #include "core/ordered/checkpoint_store.h"
 #include "core/ordered/messages.h"
-#include "core/ordered/state_sum.h"
 
 namespace distdb::ordered {
 namespace {
 
 constexpr int kRetriesMax = 4;
+constexpr size_t kVerifiedItemsMax = 10'000;  // In one step.
 // A source may have about this many times the pieces of a correct node.
 constexpr uint64_t kPiecesFactor = 8;
 
@@ -36,7 +36,6 @@ Index StateTransfer::MaybeStart(Effects& effects) {
     return 0;
   }
   if (node_.log.Has(state->place)) return best->index;
-  phase_ = Phase::kDownloading;
   download_ = {.attestation = *best, .state = *state};
   // The first source may have held up the last attempt until the others dropped its checkpoint.
   tried_ = std::exchange(first_source_, NodeSet());
@@ -47,7 +46,10 @@ Index StateTransfer::MaybeStart(Effects& effects) {
 }
 
 void StateTransfer::TryNextSource(Effects& effects) {
+  phase_ = Phase::kDownloading;
   download_.pieces.clear();
+  sum_ = StateSum(node_.config.digester);
+  names_values_ = false;
   received_bytes_ = 0;
   out_of_order_.clear();
   retries_ = 0;
@@ -100,7 +102,7 @@ void StateTransfer::Request(Effects& effects) {
       effects);
 }
 
-bool StateTransfer::HandlePiece(NodeId from, const Message& message,
+void StateTransfer::HandlePiece(NodeId from, const Message& message,
                                 Effects& effects) {
   const auto piece = ReadNumbers<Piece>(message.digest);
   std::vector<Payload>& pieces = download_.pieces;
@@ -108,44 +110,36 @@ bool StateTransfer::HandlePiece(NodeId from, const Message& message,
       piece.index != download_.attestation.index ||
       piece.piece < pieces.size() || piece.piece >= requested_ ||
       !out_of_order_.emplace(piece.piece, message.payload).second) {
-    return false;
+    return;
   }
   received_bytes_ += message.payload.size();
   if (received_bytes_ > attested_bytes()) {
-    TryNextSource(effects);
-    return false;
+    return TryNextSource(effects);
   }
   progress_at_ = node_.now;
   retries_ = 0;
   while (auto next = out_of_order_.extract(pieces.size())) {
-    pieces.push_back(std::move(next.mapped()));
+    const Payload& run = pieces.emplace_back(std::move(next.mapped()));
+    if (!sum_.Add(run.bytes()).ok()) return TryNextSource(effects);
+    names_values_ = names_values_ || NamesValues(run);
   }
-  if (pieces.size() < total_) {
-    if (pieces.size() == requested_) Request(effects);
-    return false;
+  if (pieces.size() == total_) {
+    phase_ = Phase::kVerifying;
+  } else if (pieces.size() == requested_) {
+    Request(effects);
   }
-  StateSum sum(node_.config.digester);
-  const auto add = [&](const Payload& each) {
-    return sum.Add(each.bytes()).ok();
-  };
-  if (!std::all_of(pieces.begin(), pieces.end(), add) ||
-      sum.Finish() != download_.state.sum) {
-    TryNextSource(effects);
-    return false;
-  }
-  if (std::ranges::any_of(pieces, NamesValues)) {
-    // Without an attested size, a source can add items that the digest does not cover.
-    if (!download_.state.size.has_value()) {
-      TryNextSource(effects);
-      return false;
-    }
-    phase_ = Phase::kFetchingValues;
-    values_.Start(source_, piece.index, std::exchange(pieces, {}),
-                  node_.RetryInterval());
-    return false;
-  }
-  Complete();
-  return true;
+}
+
+void StateTransfer::Verify(Effects& effects) {
+  if (!sum_.FoldSome(Lowered(Knob::kVerifiedItems, kVerifiedItemsMax))) return;
+  if (sum_.Finish() != download_.state.sum) return TryNextSource(effects);
+  sum_ = StateSum(node_.config.digester);
+  if (!names_values_) return Complete();
+  // Without an attested size, a source can add items that the digest does not cover.
+  if (!download_.state.size.has_value()) return TryNextSource(effects);
+  phase_ = Phase::kFetchingValues;
+  values_.Start(source_, download_.attestation.index,
+                std::exchange(download_.pieces, {}), node_.RetryInterval());
 }
 
 void StateTransfer::Complete() {
@@ -154,13 +148,14 @@ void StateTransfer::Complete() {
   slow_sources_ = 0;
 }
 
-void StateTransfer::PollValues(Effects& effects) {
-  if (values_.IsDone()) {
+void StateTransfer::Poll(Effects& effects) {
+  if (IsVerifying()) {
+    Verify(effects);
+  } else if (values_.IsDone()) {
     download_.pieces = values_.Finish();
     Complete();
   } else if (values_.HasFailed()) {
     values_.Cancel();
-    phase_ = Phase::kDownloading;
     TryNextSource(effects);
   }
 }
@@ -207,6 +202,7 @@ void StateTransfer::Cancel() {
   values_.Cancel();
   phase_ = Phase::kIdle;
   download_ = {};
+  sum_ = StateSum(node_.config.digester);
   out_of_order_.clear();
 }
 

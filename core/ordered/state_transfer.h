@@ -23,6 +23,7 @@
 #include "core/ordered/attestations.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/proofs.h"
+#include "core/ordered/state_sum.h"
 #include "core/payload.h"
 #include "core/sequence/index.h"
 #include "core/snapshot/value_fetcher.h"
@@ -45,6 +46,7 @@ class StateTransfer {
       : node_(node), attestations_(*attestations), values_(*values) {}
 
   bool IsActive() const { return phase_ != Phase::kIdle; }
+  bool IsVerifying() const { return phase_ == Phase::kVerifying; }
   bool IsVerified() const { return phase_ >= Phase::kVerified; }
   bool IsWriting() const { return phase_ == Phase::kWriting; }
   uint64_t received_bytes() const { return IsActive() ? received_bytes_ : 0; }
@@ -60,10 +62,10 @@ class StateTransfer {
   // Starts on the best attested checkpoint. If the local log already has its
   // entries, returns its index instead, which is committed. Otherwise returns 0.
   Index MaybeStart(Effects& effects);
-  // Returns whether the piece has completed a valid checkpoint.
-  bool HandlePiece(NodeId from, const Message& message, Effects& effects);
-  // Takes the outcome of fetching the stored values that the pieces name, if there is one.
-  void PollValues(Effects& effects);
+  void HandlePiece(NodeId from, const Message& message, Effects& effects);
+  // Verifies the next slice of a complete download, or takes the outcome of fetching the stored
+  // values that it names.
+  void Poll(Effects& effects);
   // Repeats an unanswered request, or turns to another attester.
   void Retry(Effects& effects);
   // Cancels the transfer if the log has caught up before any of it is written.
@@ -75,13 +77,14 @@ class StateTransfer {
   void Fields(auto& archive) {
     archive(phase_, download_, source_, tried_, total_, requested_,
             out_of_order_, received_bytes_, progress_at_, retries_,
-            first_source_, source_since_, slow_sources_);
+            first_source_, source_since_, slow_sources_, sum_, names_values_);
   }
 
  private:
   enum class Phase : uint8_t {
     kIdle,
     kDownloading,
+    kVerifying,
     kFetchingValues,
     kVerified,
     kWriting
@@ -89,6 +92,7 @@ class StateTransfer {
 
   void TryNextSource(Effects& effects);
   void Request(Effects& effects);
+  void Verify(Effects& effects);
   void Complete();
   bool IsSourceSlow() const;
 
@@ -102,6 +106,8 @@ class StateTransfer {
   uint64_t total_ = 0;  // The number of pieces differs between sources.
   uint64_t requested_ = 0;
   std::map<uint64_t, Payload> out_of_order_;
+  StateSum sum_{node_.config.digester};  // Of the pieces so far.
+  bool names_values_ = false;
   uint64_t received_bytes_ = 0;
   Time progress_at_;
   int retries_ = 0;

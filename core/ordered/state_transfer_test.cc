@@ -15,7 +15,26 @@
 namespace distdb::ordered {
 namespace {
 
-using StateTransferTest = ComponentTest;
+// A valid run with one key.
+Payload RunOf(uint64_t piece) {
+  Store store;
+  store.Put(std::to_string(piece), {.timestamp = Timestamp(1), .seq = Seq(1)},
+            absl::string_view("v"));
+  bool last = false;
+  std::optional<std::string> after;
+  return Payload(EncodeEntries(store, after, last, 1024));
+}
+
+class StateTransferTest : public ComponentTest {
+ protected:
+  // Of the only piece of the checkpoint at index 5.
+  bool Verifies(int source, const std::string& piece) {
+    transfer_.HandlePiece(NodeId(source), Tell(Piece{5, 0}, {}, Payload(piece)),
+                          effects_);
+    transfer_.Poll(effects_);
+    return transfer_.IsVerified();
+  }
+};
 
 TEST_F(StateTransferTest, NeedsTwoAttestersAndTheRightDigest) {
   Store store;
@@ -31,11 +50,9 @@ TEST_F(StateTransferTest, NeedsTwoAttestersAndTheRightDigest) {
     transfer_.MaybeStart(effects_);
     EXPECT_EQ(transfer_.IsActive(), attester == 2);
   }
-  EXPECT_FALSE(transfer_.HandlePiece(
-      NodeId(1), Tell(Piece{5, 0}, {}, Payload(piece + "x")), effects_));
+  EXPECT_FALSE(Verifies(1, piece + "x"));
   EXPECT_DEATH(transfer_.StartWriting(), "verified");
-  EXPECT_TRUE(transfer_.HandlePiece(
-      NodeId(2), Tell(Piece{5, 0}, {}, Payload(piece)), effects_));
+  EXPECT_TRUE(Verifies(2, piece));
   checkpoints_.TakeHere();  // It would be of an older state.
   checkpoints_.MaybeStart(effects_);
   EXPECT_TRUE(effects_.persist.empty());
@@ -57,14 +74,13 @@ TEST_F(StateTransferTest, FetchesNoValuesForACheckpointWithoutAnAttestedSize) {
   for (const int attester : {1, 2})
     attestations_.Add(NodeId(attester), {5, 1, state});
   transfer_.MaybeStart(effects_);
-  EXPECT_FALSE(transfer_.HandlePiece(
-      NodeId(1), Tell(Piece{5, 0}, {}, Payload(piece)), effects_));
+  EXPECT_FALSE(Verifies(1, piece));
   EXPECT_EQ(effects_.send.back().to, NodeSet::Of(NodeId(2)));
 }
 
 TEST_F(StateTransferTest, DropsASourceAsSoonAsItExceedsTheAttestedSize) {
   State state{.place = {.index = 5}, .sessions = log_.applied_sessions()};
-  state.size = 150;
+  state.size = 2 * RunOf(0).size() - 1;
   for (const int attester : {1, 2})
     attestations_.Add(NodeId(attester), {5, 1000, Payload(WriteState(state))});
   transfer_.MaybeStart(effects_);
@@ -76,9 +92,8 @@ TEST_F(StateTransferTest, DropsASourceAsSoonAsItExceedsTheAttestedSize) {
     EXPECT_EQ(transfer_.received_bytes(), 0u);
   }
   for (const uint64_t piece : {0, 1}) {
-    transfer_.HandlePiece(
-        NodeId(1), Tell(Piece{5, piece}, {}, Payload(std::string(100, 'x'))),
-        effects_);
+    transfer_.HandlePiece(NodeId(1), Tell(Piece{5, piece}, {}, RunOf(piece)),
+                          effects_);
     ASSERT_EQ(effects_.send.size(), piece);
   }
   EXPECT_EQ(effects_.send[0].to, NodeSet::Of(NodeId(2)));
@@ -101,7 +116,7 @@ TEST_F(StateTransferTest, DoesNotWaitForACheckpointThatTheSourceHasDropped) {
 
 class TricklingSourceTest : public ComponentTest {
  protected:
-  // Node 1 sends a byte in each retry interval. Returns who is asked in the end.
+  // Node 1 sends a few bytes in each retry interval. Returns who is asked in the end.
   NodeSet AskedAfterTrickle() {
     for (const int attester : {1, 2})
       attestations_.Add(NodeId(attester),
@@ -109,7 +124,7 @@ class TricklingSourceTest : public ComponentTest {
     transfer_.MaybeStart(effects_);
     for (uint64_t piece = 0; piece < 10; ++piece) {
       Pass(node_.RetryInterval());
-      transfer_.HandlePiece(NodeId(1), Tell(Piece{5, piece}, {}, Payload("x")),
+      transfer_.HandlePiece(NodeId(1), Tell(Piece{5, piece}, {}, RunOf(piece)),
                             effects_);
       transfer_.Retry(effects_);
     }

@@ -135,8 +135,12 @@ class VotedLog {
   // An index below the commit index changes nothing.
   void Commit(Index index, CommitReason reason);
   bool CanApply() const {
-    return applied_index_ < std::min(commit_index_, entries_.durable());
+    return !is_paused_ &&
+           applied_index_ < std::min(commit_index_, entries_.durable());
   }
+  // See Replicator::PauseDelivery.
+  bool is_paused() const { return is_paused_; }
+  void set_paused(bool is_paused) { is_paused_ = is_paused; }
   const Entry& ApplyNext();
 
   // Removes the entries after `index`, and voids this node's votes for them.
@@ -159,7 +163,8 @@ class VotedLog {
   void Fields(auto& archive) {
     archive(entries_, chain_, verified_index_, accepted_index_, accepted_head_,
             locked_index_, commit_index_, applied_index_, read_index_,
-            foreign_index_, InPlace{applied_sessions_}, applied_bytes_);
+            foreign_index_, InPlace{applied_sessions_}, applied_bytes_,
+            is_paused_);
   }
 
  private:
@@ -179,6 +184,7 @@ class VotedLog {
   Index foreign_index_ = 0;
   std::vector<Session> applied_sessions_;  // By node.
   uint64_t applied_bytes_ = 0;
+  bool is_paused_ = false;
 };
 
 }  // namespace distdb::ordered

@@ -78,6 +78,13 @@ class Engine final : public Replicator {
   void HandleRoundTrip(NodeId peer, Duration time) override;
   void HandleTransit(const Transit& transit) override;
 
+  bool MayPauseDelivery() const override { return true; }
+  void PauseDelivery() override { node_.log.set_paused(true); }
+  void ResumeDelivery(Effects& effects) override {
+    node_.log.set_paused(false);
+    ApplyCommitted(effects);
+  }
+
   bool IsMakingRoom() const override {
     return node_.wal.snapshots().IsMakingRoom();
   }

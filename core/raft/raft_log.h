@@ -89,8 +89,11 @@ class RaftLog {
   // Follows the leader's commit index, and returns whether the local one has risen.
   bool LearnCommit(Index leader_commit);
   bool CanApply() const {
-    return applied_index_ < std::min(commit_index_, durable_index());
+    return !is_paused_ &&
+           applied_index_ < std::min(commit_index_, durable_index());
   }
+  // See Replicator::PauseDelivery.
+  void set_paused(bool is_paused) { is_paused_ = is_paused; }
   const Entry& ApplyNext();
   // Removes applied entries up to `index` from memory.
   void Compact(Index index);
@@ -99,7 +102,7 @@ class RaftLog {
 
   void Fields(auto& archive) {
     archive(entries_, members_, commit_index_, applied_index_, matched_index_,
-            InPlace{applied_sessions_});
+            InPlace{applied_sessions_}, is_paused_);
     if constexpr (requires { archive.Fail(); }) {
       if (!IsConsistent()) archive.Fail();
     }
@@ -116,6 +119,7 @@ class RaftLog {
   Index applied_index_ = 0;
   Index matched_index_ = 0;
   std::vector<Session> applied_sessions_;
+  bool is_paused_ = false;
 };
 
 }  // namespace distdb::raft

@@ -38,7 +38,7 @@ TEST_F(RaftLogTest, LoadsNoStateWhoseIndexesOrSessionsDisagree) {
     std::vector<sequence::Session> sessions(3);
     std::string bytes;
     FieldWriter{&bytes}(entries, log_.members(), commit, applied, commit,
-                        InPlace{sessions});
+                        InPlace{sessions}, /*is_paused=*/false);
     FieldReader reader(bytes);
     reader(log_);
     return reader.ok();

@@ -103,6 +103,7 @@ bool Recorder::IsFull() const {
 }
 
 Recorder::Progress Recorder::Advance(const Replica& replica) {
+  if (replica.IsApplying()) return Progress::kNone;
   if (next_ == nullptr) {
     if (!IsFull()) return Progress::kNone;
     next_ = std::make_unique<RecordingWriter>(Info(replica));

@@ -12,6 +12,15 @@
 
 namespace distdb {
 
+// Of the applied entry at this index.
+inline uint32_t EntryFormatAt(const Config& config,
+                              const Replicator& replicator, uint64_t index) {
+  const Members* const members = replicator.AppliedMembers();
+  return members == nullptr
+             ? config.entry_format
+             : std::max(config.entry_format, members->FormatAt(index));
+}
+
 // The configuration in force, if that has protocol 2 of mode ordered. Else null.
 inline const Members* Protocol2Configuration(const Config& config,
                                              const Replicator& replicator) {

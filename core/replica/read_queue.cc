@@ -99,6 +99,7 @@ bool ReadQueue::IsInDoubt(const Command& read) const {
 
 bool ReadQueue::IsReady(const Command& read, Dot at_least,
                         uint64_t ticket) const {
+  if (store_.is_mid_write()) return false;
   return HasApplied(at_least) && replicator_.ReadableUpTo() >= ticket &&
          !IsInDoubt(read) && (ticket == 0 || !time_.AwaitsTicks());
 }
@@ -166,6 +167,11 @@ absl::Status ReadQueue::TimeoutError(const Waiting& read) const {
     return absl::UnavailableError(
         "this node's disk is full, so it lacks recent writes; free disk space, "
         "or use another node");
+  }
+  if (store_.is_mid_write()) {
+    return absl::DeadlineExceededError(
+        "this node is still applying a long write or a snapshot, or waits for "
+        "the repair of a damaged value; retry, or use another node");
   }
   if (!HasApplied(read.at_least)) {
     return absl::DeadlineExceededError(

@@ -2,8 +2,9 @@
 //
 // A read waits until
 //   * the write that its token names is applied,
-//   * the protocol has confirmed it, if it is to be linearizable, and
-//   * no state transfer leaves its keys in doubt.
+//   * the protocol has confirmed it, if it is to be linearizable,
+//   * no state transfer leaves its keys in doubt, and
+//   * no write is half applied.
 //
 // Invariants: each read is answered exactly once, and those that wait stay within
 // Config::waiting_reads_bytes_max.

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "core/answer.h"
+#include "core/apply/operations.h"
 #include "core/etcd/apply.h"
 #include "core/node_set.h"
 #include "core/replica/expiry_wait.h"
@@ -39,9 +40,9 @@ absl::Status CheckExpirySupport(const Config& config, const Store& store,
 
 absl::Status CheckValuesIn(const etcd::KeyRange& keys, const Store& store) {
   absl::Status status;
-  for (auto at = store.entries().lower_bound(keys.key);
-       status.ok() && at != store.entries().end() && keys.Contains(at.key());
-       ++at) {
+  const Store::Map& entries = store.unsettled_entries();
+  for (auto at = entries.lower_bound(keys.key);
+       status.ok() && at != entries.end() && keys.Contains(at.key()); ++at) {
     ValueReader reader;
     if (at->entry.value.is_stored()) reader.Read(at->entry.value);
     status = reader.status();
@@ -49,10 +50,8 @@ absl::Status CheckValuesIn(const etcd::KeyRange& keys, const Store& store) {
   return status;
 }
 
-// `request` is a variant that may hold a transaction.
-absl::Status CheckCompared(const auto& request, const Store& store) {
+absl::Status CheckCompared(const etcd::Txn* txn, const Store& store) {
   absl::Status status;
-  const auto* const txn = std::get_if<etcd::Txn>(&request);
   if (txn == nullptr) return status;
   for (const etcd::Compare& compare : txn->compares) {
     if (compare.target == etcd::Compare::Target::kValue)
@@ -60,7 +59,7 @@ absl::Status CheckCompared(const auto& request, const Store& store) {
   }
   for (const auto* const branch : {&txn->success, &txn->failure}) {
     for (const etcd::Operation& each : *branch)
-      status.Update(CheckCompared(each.is, store));
+      status.Update(CheckCompared(std::get_if<etcd::Txn>(&each.is), store));
   }
   return status;
 }
@@ -73,14 +72,11 @@ absl::Status CheckValuesRead(const Transaction& transaction,
   absl::Status status;
   for (const Operation& each : transaction.operations) {
     // What is renamed may be appended to next.
-    if (each.kind == kAppend || each.kind == kSetRange ||
-        each.kind == kIncrementFloat || each.kind == kRename) {
+    if (ComputesValue(each.kind) || each.kind == kRename) {
       status.Update(CheckValuesIn({each.key, ""}, store));
     } else if (etcd::Request request;
                each.kind == kEtcd && etcd::Decode(each.value, request)) {
-      const auto* const restricted = std::get_if<etcd::Restricted>(&request);
-      status.Update(restricted != nullptr ? CheckCompared(restricted->is, store)
-                                          : CheckCompared(request, store));
+      status.Update(CheckCompared(etcd::TxnOf(request), store));
     }
   }
   return status;

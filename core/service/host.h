@@ -31,6 +31,8 @@ class Host {
   virtual uint64_t Random() = 0;
 
   virtual const Store& store() const = 0;
+  // See Replica::IsApplying. Meanwhile the service is given no successful reply.
+  virtual bool IsApplying() const { return false; }
   // The time of the log in milliseconds, on which leases expire.
   virtual int64_t LogTime() const = 0;
   // Whether the mode orders all writes in one log.

@@ -33,12 +33,13 @@ etcd::Compare CreatedAt(const std::string& key, int64_t revision) {
 std::optional<etcd::KeyValueView> OwnerAt(const std::string& name,
                                           Revision revision,
                                           const Store& store) {
+  ValueReader unused;  // Only sorting by value reads any.
   const etcd::Found found =
       etcd::Read({.keys = QueueOf(name),
                   .limit = 1,
                   .revision = static_cast<int64_t>(revision),
                   .target = etcd::SortTarget::kCreate},
-                 store);
+                 store, unused);
   if (found.kvs.empty()) return std::nullopt;
   return found.kvs[0];
 }
@@ -46,7 +47,7 @@ std::optional<etcd::KeyValueView> OwnerAt(const std::string& name,
 void TellOwner(Host& host, StreamId stream, Revision revision,
                const std::string& name, const etcd::KeyValueView& owner) {
   ValueReader reader;
-  etcd::KeyValue copy = etcd::Copy(owner, &reader);
+  etcd::KeyValue copy = etcd::Copy(owner, reader);
   if (!reader.ok()) return host.Fail(stream, reader.status());
   host.Respond(stream, {revision, Owner{name, std::move(copy)}});
 }

@@ -1,6 +1,7 @@
 #include "core/service/memory_gate.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -168,7 +169,7 @@ std::optional<etcd::Request> MemoryGate::Relief(uint64_t used,
 }
 
 std::optional<etcd::Request> MemoryGate::DefaultRetention(
-    uint64_t ceiling) const {
+    uint64_t ceiling, uint64_t disk_bytes) const {
   const KeyHistory* const history = store_->history();
   if (history == nullptr || !history->retention().follows_memory)
     return std::nullopt;
@@ -181,7 +182,9 @@ std::optional<etcd::Request> MemoryGate::DefaultRetention(
   const std::optional<MemoryOf> smallest =
       LeastBelieved([](const MemoryOf& peer) { return peer.max; });
   const uint64_t least = smallest ? std::min(max_, smallest->max) : max_;
-  const uint64_t wanted = std::min(least, ceiling);
+  // Rounded, since the free space varies.
+  const uint64_t on_disk = holds_values_ ? std::bit_floor(disk_bytes / 4) : 0;
+  const uint64_t wanted = std::min(std::max(least, on_disk), ceiling);
   if (wanted <= limit) return std::nullopt;
   return etcd::Retain{.bytes = wanted, .is_default = true};
 }

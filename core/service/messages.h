@@ -10,10 +10,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
+#include <utility>
 #include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/etcd/refusals.h"
 #include "core/etcd/request.h"
 #include "core/store/auth_table.h"
 #include "core/store/lineage.h"
@@ -85,31 +89,40 @@ using Request =
                  RequestProgress, Acquire, Proclaim, FindOwner,
                  etcd::ChangeAuth, ReadAuth>;
 
-struct RangeTotals {
-  bool more = false;
-  int64_t count = 0;
-  size_t bytes = 0;  // Host::WireBytes of its keys.
-};
-// All of the response to a read-only transaction but its keys.
-struct TxnOutline {
-  bool succeeded = false;
-  std::vector<RangeTotals> ranges;
+inline absl::Status ToStatus(const etcd::Refusal& refusal) {
+  return {static_cast<absl::StatusCode>(refusal.code), refusal.why};
+}
+
+// All of a large response to a transaction or a delete but the keys of its deferred ranges
+// (etcd/answer.h). None of those is empty.
+struct Outline {
+  decltype(etcd::Answer::is) is;
+  bool has_written = false;
+  std::vector<size_t> bytes;  // Of each: Host::WireBytes of its keys.
+  // For the host, which encodes it once: what stands before, between and after those keys.
+  std::vector<std::string> encoded;
 };
 
 // A large range comes in parts. Each has the next keys, and `more` and `count` of the whole. So do
-// the ranges of a large read-only transaction, one after the other.
+// the deferred ranges of an outline, one after the other.
 struct RangePart {
+  // `why` the rest cannot be sent, as the client must hear it.
+  absl::Status Failure(const absl::Status& why) const {
+    return outline != nullptr && outline->has_written
+               ? ToStatus(etcd::LacksResponse(why))
+               : why;
+  }
   bool IsLast() const {
     return bytes_after == 0 &&
-           (txn == nullptr || range + 1 == txn->ranges.size());
+           (outline == nullptr || range + 1 == outline->bytes.size());
   }
 
   etcd::RangeAnswer answer;
   bool is_first = true;  // Of its range.
   size_t bytes_after =
       0;  // Host::WireBytes of the keys in that range's later parts.
-  std::shared_ptr<const TxnOutline> txn;
-  size_t range = 0;  // Its index in `txn`.
+  std::shared_ptr<Outline> outline;
+  size_t range = 0;  // Its index in `outline`.
 };
 
 struct LeaseStatus {
@@ -184,8 +197,16 @@ inline absl::Status NoSpace() {
   return absl::ResourceExhaustedError(
       "etcdserver: mvcc: database space exceeded");
 }
-inline absl::Status ToStatus(const etcd::Refusal& refusal) {
-  return {static_cast<absl::StatusCode>(refusal.code), refusal.why};
+inline absl::StatusOr<Response> ToResponse(etcd::Answer answer) {
+  return std::visit(
+      [&]<typename Is>(Is& is) -> absl::StatusOr<Response> {
+        if constexpr (std::is_same_v<Is, etcd::Refusal>) {
+          return ToStatus(is);
+        } else {
+          return Response{answer.revision, std::move(is)};
+        }
+      },
+      answer.is);
 }
 
 }  // namespace distdb::service

@@ -6,7 +6,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -39,21 +38,13 @@ Transaction AsCommand(const etcd::Request& request,
   return transaction;
 }
 
-absl::StatusOr<Response> ResponseOf(const Reply& reply) {
+absl::StatusOr<etcd::Answer> AnswerOf(const Reply& reply) {
   if (!reply.status.ok()) return reply.status;
   etcd::Answer answer;
   if (reply.results.size() != 1 ||
       !etcd::Decode(reply.results[0].bytes, answer))
     return absl::InternalError("the replica's result cannot be decoded");
-  return std::visit(
-      [&]<typename Is>(Is& is) -> absl::StatusOr<Response> {
-        if constexpr (std::is_same_v<Is, etcd::Refusal>) {
-          return ToStatus(is);
-        } else {
-          return Response{answer.revision, std::move(is)};
-        }
-      },
-      answer.is);
+  return answer;
 }
 
 // What a key takes in a response beside its bytes.
@@ -72,37 +63,6 @@ size_t ResponseBytesMax(const Store& store) {
   constexpr size_t kAlwaysAllowed = 32 * 1024 * 1024;
   return kAlwaysAllowed + store.bytes() + store.live_keys() * kKeyOverhead +
          store.history()->bytes();
-}
-
-// Of the larger branch, at the current state. It stops counting beyond `max`.
-size_t ResponseBytes(const etcd::Txn& txn, const Store& store, size_t max) {
-  size_t larger = 0;
-  for (const auto* branch : {&txn.success, &txn.failure}) {
-    size_t bytes = 0;
-    for (const etcd::Operation& each : *branch) {
-      const auto* range = std::get_if<etcd::Range>(&each.is);
-      if (const auto* nested = std::get_if<etcd::Txn>(&each.is)) {
-        bytes += ResponseBytes(*nested, store, max - bytes);
-      } else if (range != nullptr &&
-                 !etcd::CheckRevision(range->revision, store)) {
-        ValueReader reader;  // Its failure shows again when the range is read.
-        bytes +=
-            ResponseBytes(etcd::Read(*range, store, &reader), range->keys_only);
-      }
-      if (bytes > max) return bytes;
-    }
-    larger = std::max(larger, bytes);
-  }
-  return larger;
-}
-
-bool HasSeveralRanges(const std::vector<etcd::Operation>& branch) {
-  int ranges = 0;
-  for (const etcd::Operation& each : branch) {
-    if (std::holds_alternative<etcd::Txn>(each.is)) return true;
-    if (std::holds_alternative<etcd::Range>(each.is)) ++ranges;
-  }
-  return ranges > 1;
 }
 
 absl::StatusOr<AuthInfo> Describe(const AuthTable& table,
@@ -187,7 +147,12 @@ void MvccCalls::Propose(const Context& context, const etcd::Request& request,
   steps_.Execute(
       context, std::move(command),
       [this, stream = context.stream, then = std::move(then)](Reply& reply) {
-        absl::StatusOr<Response> response = ResponseOf(reply);
+        absl::StatusOr<etcd::Answer> answer = AnswerOf(reply);
+        if (!answer.ok()) return host_.Fail(stream, answer.status());
+        // Only a client's own transaction or delete reads a range.
+        if (!answer->deferred.empty())
+          return scans_.StartAnswer(stream, *std::move(answer));
+        absl::StatusOr<Response> response = ToResponse(*std::move(answer));
         if (!response.ok()) return host_.Fail(stream, response.status());
         then(*std::move(response));
       });
@@ -210,14 +175,15 @@ void MvccCalls::ServeRange(StreamId stream, const etcd::Range& range) {
   if (const auto refusal = etcd::CheckRevision(range.revision, host_.store()))
     return host_.Fail(stream, ToStatus(*refusal));
   ValueReader reader;
+  size_t budget = scans_.slice_bytes();
   const std::optional<etcd::Found> found =
-      etcd::ReadWithin(scans_.slice_bytes(), range, host_.store(), &reader);
+      etcd::ReadWithin(budget, range, host_.store(), reader);
   if (!found.has_value() ||
       host_.Prefetch(stream, StoredValuesOf(range, found->kvs)))
     return scans_.StartRange(stream, range);
   if (!steps_.HasRoomFor(ResponseBytes(*found, range.keys_only)))
     return steps_.AwaitRoom(stream, [=, this] { ServeRange(stream, range); });
-  etcd::RangeAnswer answer = etcd::Copy(*found, range.keys_only, &reader);
+  etcd::RangeAnswer answer = etcd::Copy(*found, range.keys_only, reader);
   if (!reader.ok()) return host_.Fail(stream, reader.status());
   host_.Respond(stream, {revision(), std::move(answer)});
 }
@@ -231,24 +197,19 @@ void MvccCalls::Handle(const Context& context, Transact call) {
     };
     return Barrier(context, call.serializable, std::move(serve));
   }
-  if (!HasSeveralRanges(call.txn.success) &&
-      !HasSeveralRanges(call.txn.failure))
-    return Handle(context, etcd::Request(std::move(call.txn)));
-  // Once it is in the log, it is too late to refuse it for its size.
-  Barrier(context, /*serializable=*/true,
-          [this, context, txn = std::move(call.txn)] {
-            const size_t max = ResponseBytesMax(host_.store());
-            if (ResponseBytes(txn, host_.store(), max) > max)
-              return host_.Fail(context.stream, ReadsTooMuch());
-            Handle(context, etcd::Request(txn));
-          });
+  Handle(context, etcd::Request(std::move(call.txn)));
 }
 
 void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
   const Store& store = host_.store();
   ValueReader reader;
-  etcd::TxnAnswer answer{.succeeded = etcd::Succeeds(txn, store, &reader)};
+  size_t budget = scans_.slice_bytes();
+  const std::optional<bool> succeeds =
+      etcd::Comparison(txn.compares, store).Next(store, budget, reader);
   if (!reader.ok()) return host_.Fail(stream, reader.status());
+  if (!succeeds.has_value())
+    return scans_.StartTxn(stream, txn, ResponseBytesMax(store));
+  etcd::TxnAnswer answer{.succeeded = *succeeds};
   std::vector<etcd::Range> ranges;
   for (const etcd::Operation& each :
        answer.succeeded ? txn.success : txn.failure) {
@@ -259,14 +220,14 @@ void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
   std::vector<etcd::Found> found;
   size_t bytes = 0;
   for (const etcd::Range& range : ranges) {
-    std::optional<etcd::Found> one = etcd::ReadWithin(
-        scans_.slice_bytes() / ranges.size(), range, store, &reader);
+    budget = scans_.slice_bytes() / ranges.size();
+    std::optional<etcd::Found> one =
+        etcd::ReadWithin(budget, range, store, reader);
     if (one.has_value()) bytes += ResponseBytes(*one, range.keys_only);
     // One value may be larger than a slice.
     if (!one.has_value() || (!found.empty() && bytes > scans_.slice_bytes()) ||
         host_.Prefetch(stream, StoredValuesOf(range, one->kvs))) {
-      return scans_.StartTxn(stream, answer.succeeded, std::move(ranges),
-                             ResponseBytesMax(store));
+      return scans_.StartTxn(stream, txn, ResponseBytesMax(store));
     }
     found.push_back(*std::move(one));
   }
@@ -274,7 +235,7 @@ void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
     return steps_.AwaitRoom(stream, [=, this] { ServeTxn(stream, txn); });
   for (size_t i = 0; i < ranges.size(); ++i) {
     answer.responses.push_back(
-        {revision(), etcd::Copy(found[i], ranges[i].keys_only, &reader)});
+        {revision(), etcd::Copy(found[i], ranges[i].keys_only, reader)});
   }
   if (!reader.ok()) return host_.Fail(stream, reader.status());
   host_.Respond(stream, {revision(), std::move(answer)});

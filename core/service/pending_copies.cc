@@ -74,7 +74,7 @@ class PendingCopies::Estimator {
   }
   // Returns the size of the value.
   size_t Copy(const std::string& key) {
-    const EntryPtr entry = pending_.store_->Peek(key);
+    const EntryPtr entry = pending_.store_->unsettled_entries().Peek(key);
     size_t size = entry == nullptr ? 0 : entry->value.size();
     if (const auto own = cost_.sizes.find(key); own != cost_.sizes.end())
       size = std::max(size, own->second);
@@ -95,7 +95,7 @@ void PendingCopies::AddLoaded(const Operation& operation, Cost& cost) const {
   if (operation.kind != kAppend && operation.kind != kSetRange &&
       operation.kind != kRename)
     return;
-  const EntryPtr entry = store_->Peek(operation.key);
+  const EntryPtr entry = store_->unsettled_entries().Peek(operation.key);
   if (entry != nullptr && entry->value.is_stored() &&
       !sizes_.contains(operation.key) &&
       cost.sizes.emplace(operation.key, entry->value.size()).second)

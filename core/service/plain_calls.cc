@@ -54,7 +54,7 @@ class Attempt {
       // These two are only compared with 0.
       if (kv.has_value()) kv->lineage.create_revision = kv->lineage.version = 1;
       answer.succeeded &=
-          etcd::Satisfies(kv.has_value() ? &*kv : nullptr, compare, &values);
+          etcd::Satisfies(kv.has_value() ? &*kv : nullptr, compare, values);
     }
     if (!values.ok()) return values.status();
     for (const etcd::Operation& each :

@@ -87,7 +87,7 @@ absl::StatusOr<etcd::RangeAnswer> PlainReader::Range(const etcd::Range& range) {
     found.kvs.push_back(ViewOf(item.key, item.entry));
   }
   ValueReader reader;
-  if (!is_by_key) etcd::Sort(range.target, descends, found.kvs, &reader);
+  if (!is_by_key) etcd::Sort(range.target, descends, found.kvs, reader);
   if (found.kvs.size() > limit) found.kvs.resize(limit);
   for (const etcd::KeyValueView& kv : found.kvs) {
     if (!Charge(kv.key.size() + (range.keys_only ? 0 : kv.value.size())))
@@ -95,7 +95,7 @@ absl::StatusOr<etcd::RangeAnswer> PlainReader::Range(const etcd::Range& range) {
   }
   found.more = count > found.kvs.size();
   found.count = is_counted ? static_cast<int64_t>(count) : 0;
-  etcd::RangeAnswer answer = etcd::Copy(found, range.keys_only, &reader);
+  etcd::RangeAnswer answer = etcd::Copy(found, range.keys_only, reader);
   if (!reader.ok()) return reader.status();
   return answer;
 }
@@ -104,7 +104,7 @@ absl::StatusOr<etcd::KeyValue> PlainReader::Previous(
     const etcd::KeyValueView& kv) {
   if (Charge(kv.key.size() + kv.value.size())) {
     ValueReader reader;
-    etcd::KeyValue copy = etcd::Copy(kv, &reader);
+    etcd::KeyValue copy = etcd::Copy(kv, reader);
     if (!reader.ok()) return reader.status();
     return copy;
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/check.h"
+#include "core/etcd/refusals.h"
 #include "core/knob.h"
 
 namespace distdb::service {
@@ -30,6 +31,12 @@ void AddToHash(const etcd::KeyValueView& kv, absl::string_view value,
   add_number(static_cast<uint64_t>(kv.lineage.lease));
 }
 
+absl::Status WasCompacted() {
+  return absl::UnavailableError(
+      "the revision of this read was compacted before the read finished; "
+      "retry");
+}
+
 // What is read to measure a range, and to sort it.
 etcd::Range FirstPassOf(etcd::Range range) {
   range.keys_only = true;
@@ -40,43 +47,69 @@ etcd::Range FirstPassOf(etcd::Range range) {
 }  // namespace
 
 void Scans::StartRange(StreamId stream, const etcd::Range& range) {
-  Start(stream, Phase::kMeasuring, {range});
+  AddRanges(Start(stream, Phase::kMeasuring, host_.store().history()->now()),
+            {range});
 }
 
-void Scans::StartTxn(StreamId stream, bool succeeded,
-                     std::vector<etcd::Range> ranges, size_t bytes_max) {
-  Scan& scan = Start(stream, Phase::kMeasuring, std::move(ranges));
-  scan.succeeded = succeeded;
+void Scans::StartTxn(StreamId stream, const etcd::Txn& txn, size_t bytes_max) {
+  Scan& scan = Start(stream, Phase::kComparing, host_.store().history()->now());
+  scan.txn = std::make_unique<etcd::Txn>(txn);
+  scan.comparison.emplace(scan.txn->compares, host_.store());
   scan.bytes_max = bytes_max;
+  // Either branch may be taken.
+  Revision oldest = scan.revision;
+  for (const auto* const branch : {&txn.success, &txn.failure}) {
+    for (const etcd::Operation& each : *branch) {
+      const int64_t revision = std::get<etcd::Range>(each.is).revision;
+      if (revision > 0 && !etcd::CheckRevision(revision, host_.store()))
+        oldest = std::min(oldest, static_cast<Revision>(revision));
+    }
+  }
+  scan.pin = host_.store().history()->Pin(oldest);
+}
+
+void Scans::StartAnswer(StreamId stream, etcd::Answer answer) {
+  // A node that has found its state corrupted has no history.
+  if (host_.store().history() == nullptr)
+    return host_.Fail(stream, ToStatus(etcd::LacksResponse(WasCompacted())));
+  Scan& scan = Start(stream, Phase::kMeasuring, answer.revision);
+  scan.next.outline = std::make_shared<Outline>(
+      Outline{.is = std::move(answer.is), .has_written = true});
+  AddRanges(scan, std::move(answer.deferred));
 }
 
 void Scans::StartHash(StreamId stream, int64_t revision) {
   const std::string all(1, '\0');
-  Start(stream, Phase::kHashing, {{.keys = {all, all}, .revision = revision}});
+  AddRanges(Start(stream, Phase::kHashing, host_.store().history()->now()),
+            {{.keys = {all, all}, .revision = revision}});
 }
 
-Scans::Scan& Scans::Start(StreamId stream, Phase phase,
-                          std::vector<etcd::Range> ranges) {
-  DISTDB_CHECK(!ranges.empty(), "a scan reads something");
+Scans::Scan& Scans::Start(StreamId stream, Phase phase, Revision revision) {
   const KeyHistory& history = *host_.store().history();
   Scan scan{.phase = phase,
-            .oldest = history.now(),
-            .revision = history.now(),
+            .oldest = revision,
+            .pin = history.Pin(revision),
+            .revision = revision,
             .compacted = history.compacted()};
+  turns_.Add(stream);
+  return scans_.emplace(stream, std::move(scan)).first->second;
+}
+
+void Scans::AddRanges(Scan& scan, std::vector<etcd::Range> ranges) const {
   for (etcd::Range& range : ranges) {
+    if (range.revision <= 0)
+      range.revision = static_cast<int64_t>(scan.revision);
     std::optional<SortedKeys> sorted;
     if (!etcd::IsInKeyOrder(range)) sorted.emplace(range);
     const etcd::RangeCursor cursor(
-        phase == Phase::kMeasuring ? FirstPassOf(range) : range, host_.store());
-    range.revision = static_cast<int64_t>(cursor.revision());
+        scan.phase == Phase::kMeasuring ? FirstPassOf(range) : range,
+        host_.store());
     scan.oldest = std::min(scan.oldest, cursor.revision());
     scan.ranges.push_back({.range = std::move(range),
                            .cursor = cursor,
                            .sorted = std::move(sorted)});
   }
-  scan.pin = history.Pin(scan.oldest);
-  turns_.Add(stream);
-  return scans_.emplace(stream, std::move(scan)).first->second;
+  scan.pin = host_.store().history()->Pin(scan.oldest);
 }
 
 void Scans::End(StreamId stream) {
@@ -84,11 +117,8 @@ void Scans::End(StreamId stream) {
   turns_.Remove(stream);
 }
 
-void Scans::Fail(StreamId stream) {
-  host_.Fail(stream,
-             absl::UnavailableError("the revision of this read was compacted "
-                                    "before the read finished; retry"));
-  End(stream);
+void Scans::Fail(StreamId stream, const absl::Status& why) {
+  host_.Fail(stream, scans_.at(stream).next.Failure(why));
 }
 
 Time Scans::NextDeadline() const {
@@ -101,23 +131,61 @@ void Scans::Tick() {
   if (host_.Now() >= check_at_) FailOvertaken();
   if (AwaitsRoom()) return;
   turns_.Serve(slice_bytes_, [this](StreamId stream, size_t& budget) {
-    Scan& scan = scans_.at(stream);
-    const KeyHistory* const history = host_.store().history();
-    if (history == nullptr || scan.oldest < history->intact() ||
-        scan.revision > history->now())
-      return Fail(stream);
-    if (scan.phase == Phase::kMeasuring || scan.phase == Phase::kSorting) {
-      const absl::Status status = scan.phase == Phase::kMeasuring
-                                      ? Measure(stream, scan, budget)
-                                      : Sort(stream, scan, budget);
-      if (status.ok()) return;
-      host_.Fail(stream, status);
-      return End(stream);
-    }
-    if (scan.phase == Phase::kHashing ? Hash(stream, scan, budget)
-                                      : Send(stream, scan, budget))
-      End(stream);
+    if (Serve(stream, scans_.at(stream), budget)) End(stream);
   });
+}
+
+bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
+  const KeyHistory* const history = host_.store().history();
+  absl::Status status;
+  if (history == nullptr || scan.oldest < history->intact() ||
+      scan.revision > history->now()) {
+    status = WasCompacted();
+  } else if (scan.phase == Phase::kHashing) {
+    return Hash(stream, scan, budget);
+  } else if (scan.phase == Phase::kSending) {
+    return Send(stream, scan, budget);
+  } else if (scan.phase == Phase::kComparing) {
+    status = Compare(scan, budget);
+  } else {
+    status = scan.phase == Phase::kMeasuring ? Measure(stream, scan, budget)
+                                             : Sort(stream, scan, budget);
+  }
+  if (!status.ok()) {
+    Fail(stream, status);
+    return true;
+  }
+  if (scan.phase == Phase::kComparing || !scan.ranges.empty()) return false;
+  // No range has any keys.
+  host_.Respond(stream,
+                *ToResponse({scan.revision, std::move(scan.next.outline->is)}));
+  return true;
+}
+
+absl::Status Scans::Compare(Scan& scan, size_t& budget) {
+  ValueReader reader;
+  const std::optional<bool> succeeds =
+      scan.comparison->Next(host_.store(), budget, reader);
+  if (!succeeds.has_value()) return reader.status();
+  etcd::TxnAnswer answer{.succeeded = *succeeds};
+  std::vector<etcd::Range> ranges;
+  for (const etcd::Operation& each :
+       *succeeds ? scan.txn->success : scan.txn->failure) {
+    const auto& range = ranges.emplace_back(std::get<etcd::Range>(each.is));
+    const auto revision = static_cast<Revision>(range.revision);
+    if (range.revision > 0 && revision > scan.revision)
+      return ToStatus(etcd::IsInFuture());
+    if (range.revision > 0 && revision < scan.compacted)
+      return ToStatus(etcd::IsCompacted());
+    answer.responses.push_back(
+        {scan.revision, etcd::RangeAnswer{.is_deferred = true}});
+  }
+  scan.comparison.reset();
+  scan.txn = nullptr;
+  scan.phase = Phase::kMeasuring;
+  scan.next.outline = std::make_shared<Outline>(Outline{std::move(answer)});
+  AddRanges(scan, std::move(ranges));
+  return absl::OkStatus();
 }
 
 size_t Scans::SortedBytes(const Scan& scan) {
@@ -147,7 +215,9 @@ void Scans::FailOvertaken() {
     if (history != nullptr && scan.oldest >= history->compacted()) continue;
     scan.fails_at = std::min(
         scan.fails_at, now + Lowered(Knob::kScanPinNanoseconds, kPinTime));
-    if (now >= scan.fails_at) Fail(stream);
+    if (now < scan.fails_at) continue;
+    Fail(stream, WasCompacted());
+    End(stream);
   }
 }
 
@@ -214,14 +284,26 @@ absl::Status Scans::Measure(StreamId stream, Scan& scan, size_t& budget) {
     cursor = etcd::RangeCursor(FirstPassOf(range), store);
   }
   if (++scan.next.range < scan.ranges.size()) return absl::OkStatus();
-  if (scan.succeeded.has_value()) {
-    TxnOutline outline{.succeeded = *scan.succeeded};
-    for (const RangeScan& each : scan.ranges)
-      outline.ranges.push_back(each.totals);
-    scan.next.txn = std::make_shared<TxnOutline>(std::move(outline));
-  }
-  BeginSending(scan, 0);
+  if (scan.next.outline != nullptr) CompleteOutline(scan);
+  if (!scan.ranges.empty()) BeginSending(scan, 0);
   return absl::OkStatus();
+}
+
+// Only the ranges that have keys stay deferred.
+void Scans::CompleteOutline(Scan& scan) {
+  Outline& outline = *scan.next.outline;
+  auto next = scan.ranges.begin();
+  etcd::ForEachDeferred(outline.is, [&](auto& answer) {
+    const RangeTotals& totals = (next++)->totals;
+    if constexpr (requires { answer.count; }) {
+      answer.more = totals.more;
+      answer.count = totals.count;
+    }
+    answer.is_deferred = totals.bytes > 0;
+    if (answer.is_deferred) outline.bytes.push_back(totals.bytes);
+  });
+  std::erase_if(scan.ranges,
+                [](const RangeScan& each) { return each.totals.bytes == 0; });
 }
 
 // A response that has begun is not refused. The keys fitted when they were measured.
@@ -254,12 +336,13 @@ absl::Status Scans::AddSorted(RangeScan& scan, etcd::KeyValueView kv) const {
 
 void Scans::BeginSending(Scan& scan, size_t range) {
   const RangeTotals& totals = scan.ranges[range].totals;
+  const std::optional<SortedKeys>& sorted = scan.ranges[range].sorted;
   const bool sorts_again =
-      scan.ranges[range].sorted.has_value() && scan.ranges.size() > 1;
+      sorted.has_value() && sorted->empty() && totals.bytes > 0;
   scan.phase = sorts_again ? Phase::kSorting : Phase::kSending;
   scan.next = {.answer = {.more = totals.more, .count = totals.count},
                .bytes_after = totals.bytes,
-               .txn = scan.next.txn,
+               .outline = scan.next.outline,
                .range = range};
 }
 
@@ -291,16 +374,16 @@ bool Scans::Send(StreamId stream, Scan& scan, size_t& budget) {
   RangePart& next = scan.next;
   // Only a state transfer that has replaced a corrupted store makes the passes differ.
   if (bytes > next.bytes_after || (is_done && bytes < next.bytes_after)) {
-    Fail(stream);
+    Fail(stream, WasCompacted());
     return true;
   }
   next.bytes_after -= bytes;
   if (found.kvs.empty() && next.bytes_after > 0) return false;
   RangePart part = next;
   ValueReader reader;
-  part.answer.kvs = etcd::Copy(found, current.range.keys_only, &reader).kvs;
+  part.answer.kvs = etcd::Copy(found, current.range.keys_only, reader).kvs;
   if (!reader.ok()) {
-    host_.Fail(stream, reader.status());
+    Fail(stream, reader.status());
     return true;
   }
   host_.Respond(stream, {scan.revision, std::move(part)});
@@ -318,7 +401,7 @@ bool Scans::Hash(StreamId stream, Scan& scan, size_t& budget) {
   for (const etcd::KeyValueView& kv : *kvs)
     AddToHash(kv, reader.Read(kv.value), scan.hash);
   if (!reader.ok()) {
-    host_.Fail(stream, reader.status());
+    Fail(stream, reader.status());
     return true;
   }
   if (!cursor.is_done()) return false;

@@ -3,7 +3,8 @@
 //
 // A range takes two passes. The first adds up the size, which gRPC sends ahead of a message, and
 // sorts the keys if the range asks for another order. The second sends RangeParts as the client
-// takes them. A read-only transaction measures all of its ranges, and then sends them in turn.
+// takes them. A transaction measures all of its ranges, and then sends them in turn. If it only
+// reads, its compares come first. If it has written, it has left its large ranges to the scan.
 //
 // A slice whose values are not cached waits until the host has fetched them.
 //
@@ -44,9 +45,10 @@ class Scans {
 
   // The revisions can be read.
   void StartRange(StreamId stream, const etcd::Range& range);
-  // `ranges` is the branch that it takes. It is refused if their keys exceed `bytes_max`.
-  void StartTxn(StreamId stream, bool succeeded,
-                std::vector<etcd::Range> ranges, size_t bytes_max);
+  // It only reads, and is refused if its keys exceed `bytes_max`.
+  void StartTxn(StreamId stream, const etcd::Txn& txn, size_t bytes_max);
+  // The answer to a write, with deferred ranges.
+  void StartAnswer(StreamId stream, etcd::Answer answer);
   void StartHash(StreamId stream, int64_t revision);
   void End(StreamId stream);
 
@@ -56,7 +58,18 @@ class Scans {
   bool AwaitsRoom() const { return !empty() && !host_.HasRoom(); }
 
  private:
-  enum class Phase : uint8_t { kMeasuring, kSorting, kSending, kHashing };
+  enum class Phase : uint8_t {
+    kComparing,
+    kMeasuring,
+    kSorting,
+    kSending,
+    kHashing
+  };
+  struct RangeTotals {
+    bool more = false;
+    int64_t count = 0;
+    size_t bytes = 0;  // Host::WireBytes of its keys.
+  };
   struct RangeScan {
     etcd::Range range;
     etcd::RangeCursor cursor;
@@ -73,7 +86,9 @@ class Scans {
 
     Phase phase;
     std::vector<RangeScan> ranges;
-    std::optional<bool> succeeded;  // Set for a transaction.
+    // These two are set while it compares.
+    std::unique_ptr<const etcd::Txn> txn;
+    std::optional<etcd::Comparison> comparison;
     size_t bytes_max = SIZE_MAX;
     Revision oldest = 0;  // That it reads.
     std::shared_ptr<const void> pin;
@@ -88,8 +103,10 @@ class Scans {
     uint32_t hash = 2166136261U;
   };
 
-  Scan& Start(StreamId stream, Phase phase, std::vector<etcd::Range> ranges);
+  Scan& Start(StreamId stream, Phase phase, Revision revision);
+  void AddRanges(Scan& scan, std::vector<etcd::Range> ranges) const;
   // These take one slice. The last two return whether the scan is complete.
+  absl::Status Compare(Scan& scan, size_t& budget);
   absl::Status Measure(StreamId stream, Scan& scan, size_t& budget);
   absl::Status Sort(StreamId stream, Scan& scan, size_t& budget);
   bool Send(StreamId stream, Scan& scan, size_t& budget);
@@ -99,13 +116,17 @@ class Scans {
                                                            Scan& scan,
                                                            size_t& budget);
   absl::Status AddSorted(RangeScan& scan, etcd::KeyValueView kv) const;
+  static void CompleteOutline(Scan& scan);
   static void BeginSending(Scan& scan, size_t range);
   std::vector<etcd::KeyValueView> NextSorted(RangeScan& scan, size_t& budget);
   size_t WireBytes(const RangeScan& scan, etcd::KeyValueView kv) const;
   static size_t SortedBytes(const Scan& scan);
   bool HasRoomToSort(const Scan& scan) const;
   void FailOvertaken();
-  void Fail(StreamId stream);
+  // This does not end the scan.
+  void Fail(StreamId stream, const absl::Status& why);
+  // One slice. Returns whether the scan has ended.
+  bool Serve(StreamId stream, Scan& scan, size_t& budget);
 
   Host& host_;
   const size_t slice_bytes_;

@@ -15,7 +15,7 @@ namespace {
 class ScansTest : public ::testing::Test, public TestNode {
  protected:
   static constexpr int kKeys = 300;
-  static constexpr StreamId kStream = 1;
+  static constexpr StreamId kStream = 1'000;
 
   ScansTest() { PutAll('a'); }
 
@@ -35,6 +35,47 @@ class ScansTest : public ::testing::Test, public TestNode {
     slow_.insert(kStream);
     Pass(kSecond);
     ASSERT_EQ(responses_[kStream].size(), 1u);
+  }
+  etcd::RangeAnswer ReadAtOnce(const etcd::Range& range) const {
+    ValueReader reader;
+    return etcd::Copy(etcd::Read(range, store_, reader), range.keys_only,
+                      reader);
+  }
+  // The whole response, encoded.
+  std::string Join(StreamId stream) {
+    const std::vector<Response>& parts = responses_[stream];
+    etcd::Answer whole{parts[0].revision,
+                       std::get<RangePart>(parts[0].is).outline->is};
+    auto next = parts.begin();
+    etcd::ForEachDeferred(whole.is, [&](auto& each) {
+      each.is_deferred = false;
+      for (bool is_last = false; !is_last;) {
+        const auto& part = std::get<RangePart>((next++)->is);
+        size_t bytes = 0;
+        for (const etcd::KeyValue& kv : part.answer.kvs) {
+          bytes += kv.value.size();
+          KeysOf(each).push_back(kv);
+        }
+        EXPECT_LT(bytes, size_t{512} * 1024);
+        is_last = part.bytes_after == 0;
+      }
+    });
+    EXPECT_TRUE(next == parts.end());
+    return etcd::Encode(whole);
+  }
+  // The request is answered in parts, and as if it had been answered at once.
+  void ExpectInParts(const etcd::Request& write, Request request) {
+    Store copy = store_;
+    copy.BeginWrite();
+    const etcd::Answer at_once =
+        etcd::Apply(write, {.timestamp = Timestamp(position_ + 1)}, copy);
+    service_.Handle(++last_stream_, {}, std::move(request));
+    for (const auto& command : service_.TakeCommands()) Commit(command);
+    PutAll('x');
+    CompactAll();
+    Pass();
+    ASSERT_GT(responses_[last_stream_].size(), 1u);
+    EXPECT_TRUE(Join(last_stream_) == etcd::Encode(at_once));
   }
   const RangePart& Resume() {
     slow_.clear();
@@ -94,7 +135,7 @@ TEST_F(ScansTest, ARangeInAnyOrderComesInPartsAndEqualsTheOneSortedAtOnce) {
         }
         std::string sliced, at_once;
         FieldWriter{&sliced}(whole);
-        FieldWriter{&at_once}(etcd::CopyRange(range, store_));
+        FieldWriter{&at_once}(ReadAtOnce(range));
         EXPECT_TRUE(sliced == at_once) << target << " " << limit;
       }
     }
@@ -115,32 +156,72 @@ TEST_F(ScansTest, ALargeReadOnlyTxnComesInPartsOfTheRevisionsThatItNames) {
       {.keys = {"x", "y"}}};
   // Its compare fails.
   etcd::Txn txn{.compares = {{.keys = {"none", ""}, .number = 1}}};
-  std::string at_once;
-  for (const etcd::Range& range : ranges) {
-    txn.failure.push_back({range});
-    FieldWriter{&at_once}(etcd::CopyRange(range, store_));
+  for (const etcd::Range& range : ranges) txn.failure.push_back({range});
+  ExpectInParts(txn, Transact{txn});
+}
+
+TEST_F(ScansTest, ALargeRangeInAWritingTxnSeesTheWritesBeforeItAlone) {
+  const etcd::Operation all{etcd::Range{.keys = {"k", "l"}}};
+  const etcd::Operation put{etcd::Put{.key = "k5", .value = "new"}};
+  const etcd::Operation other{etcd::Put{.key = "k6", .value = "new"}};
+  const etcd::Operation drop{etcd::DeleteRange{{"k7", "k8"}, true}};
+  const etcd::Operation drop_all{etcd::DeleteRange{{"k", "l"}, true}};
+  const etcd::Operation nested{etcd::Txn{.success = {drop, all}}};
+  for (const std::vector<etcd::Operation>& branch :
+       std::vector<std::vector<etcd::Operation>>{{all, put},
+                                                 {put, all},
+                                                 {all, put, all, other, all},
+                                                 {put, nested},
+                                                 {drop_all, all},
+                                                 {all, drop, drop_all}}) {
+    SCOPED_TRACE(last_stream_);
+    const etcd::Txn txn{.success = branch};
+    ExpectInParts(txn, Transact{txn});
   }
+  const auto& alone = std::get<etcd::DeleteRange>(drop_all.is);
+  ExpectInParts(alone, alone);
+}
+
+TEST_F(ScansTest, AWriteWhoseResponseIsLostIsNotReportedAsRefused) {
+  Do(etcd::Put{"other", "value"});
+  service_.Handle(kStream, {}, etcd::DeleteRange{{"k", "l"}, true});
+  for (const auto& command : service_.TakeCommands()) Commit(command);
+  store_.Clear(NextVersion());
+  Pass();
+  EXPECT_TRUE(absl::IsDeadlineExceeded(errors_[kStream]));
+  EXPECT_EQ(errors_[kStream].message().find("retry"), std::string::npos);
+}
+
+TEST_F(ScansTest, ALargeCompareOfAReadOnlyTxnSeesOneRevision) {
+  const etcd::Txn txn{.compares = {{.keys = {"k", "l"},
+                                    .target = etcd::Compare::Target::kValue,
+                                    .value = std::string(8'000, 'a')}}};
   service_.Handle(kStream, {}, Transact{txn});
   for (const auto& command : service_.TakeCommands()) Commit(command);
-  PutAll('c');
-  CompactAll();
-  EXPECT_TRUE(Resume().IsLast());
+  service_.Tick();
+  ASSERT_TRUE(responses_[kStream].empty());
+  PutAll('b');
+  Pass();
+  EXPECT_TRUE(
+      std::get<etcd::TxnAnswer>(responses_[kStream].at(0).is).succeeded);
+  EXPECT_FALSE(
+      std::get<etcd::TxnAnswer>(responses_[Ask(Transact{txn})].at(0).is)
+          .succeeded);
+}
 
-  std::vector<etcd::RangeAnswer> answers;
-  for (const Response& response : responses_[kStream]) {
-    const auto& part = std::get<RangePart>(response.is);
-    EXPECT_FALSE(part.txn->succeeded);
-    EXPECT_LT(part.answer.kvs.size() * (part.range == 1 ? 8'000 : 1),
-              size_t{512} * 1024);
-    if (part.is_first)
-      answers.push_back({.more = part.answer.more, .count = part.answer.count});
-    ASSERT_EQ(part.range + 1, answers.size());
-    std::vector<etcd::KeyValue>& kvs = answers.back().kvs;
-    kvs.insert(kvs.end(), part.answer.kvs.begin(), part.answer.kvs.end());
-  }
-  std::string sliced;
-  for (const etcd::RangeAnswer& answer : answers) FieldWriter{&sliced}(answer);
-  EXPECT_TRUE(sliced == at_once);
+TEST_F(ScansTest, ListsAndWatchesWaitWhileAWriteIsHalfApplied) {
+  BeginList();
+  slow_.clear();
+  store_.set_mid_write(true);
+  const StreamId watch = Ask(CreateWatch{.keys = {"k", "l"}, .id = 7});
+  service_.Handle(watch, {}, CancelWatch{7});
+  Pass(kSecond);
+  EXPECT_EQ(responses_[kStream].size(), 1u);
+  EXPECT_TRUE(responses_[watch].empty());
+  store_.set_mid_write(false);
+  EXPECT_TRUE(Resume().IsLast());
+  ASSERT_EQ(responses_[watch].size(), 2u);
+  EXPECT_TRUE(std::get<WatchUpdate>(responses_[watch][1].is).canceled);
 }
 
 TEST_F(ScansTest, ATxnHoldsTheSortedKeysOfOneRangeAtATime) {

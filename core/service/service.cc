@@ -188,20 +188,19 @@ void Service::Dispatch(const Context& context, Request request) {
   const bool is_plain = IsPlain(request);
   std::visit(
       [&]<typename Is>(Is& call) {
-        if constexpr (std::is_same_v<Is, CreateWatch>) {
-          if (is_plain || host_.store().history() != nullptr)
-            return watches_.Create(stream, std::move(call));
+        if constexpr (std::is_same_v<Is, CreateWatch> ||
+                      std::is_same_v<Is, CancelWatch> ||
+                      std::is_same_v<Is, RequestProgress>) {
+          if (!host_.IsApplying() && !deferred_.contains(stream))
+            return HandleWatch(context, std::move(call), is_plain);
+          // These pass no barrier. The later ones of the stream stay behind them.
           const auto entry = waiting_.emplace(stream, call);
-          mvcc_.Barrier(context, /*serializable=*/false,
-                        [this, stream, call, entry] {
-                          waiting_.erase(entry);
-                          watches_.Create(stream, call);
-                        });
-        } else if constexpr (std::is_same_v<Is, CancelWatch>) {
-          watches_.Cancel(stream, call.id);
-        } else if constexpr (std::is_same_v<Is, RequestProgress>) {
-          if (is_plain || host_.store().history() != nullptr)
-            watches_.ReportProgress(stream);
+          deferred_.insert(stream);
+          steps_.Yield(stream, [this, context, entry, is_plain] {
+            deferred_.erase(context.stream);
+            HandleWatch(context, std::move(waiting_.extract(entry).mapped()),
+                        is_plain);
+          });
         } else if constexpr (std::is_same_v<Is, Acquire> ||
                              std::is_same_v<Is, Proclaim> ||
                              std::is_same_v<Is, FindOwner>) {
@@ -214,6 +213,28 @@ void Service::Dispatch(const Context& context, Request request) {
         }
       },
       request);
+}
+
+void Service::HandleWatch(const Context& context, Request request,
+                          bool is_plain) {
+  const StreamId stream = context.stream;
+  const bool may_watch = is_plain || host_.store().history() != nullptr;
+  if (const auto* const cancel = std::get_if<CancelWatch>(&request))
+    return watches_.Cancel(stream, cancel->id);
+  auto* const create = std::get_if<CreateWatch>(&request);
+  if (create == nullptr) {
+    if (may_watch) watches_.ReportProgress(stream);
+    return;
+  }
+  if (host_.store().is_restoring())
+    return Refuse(stream, request, RestoreInProgress());
+  if (may_watch) return watches_.Create(stream, std::move(*create));
+  const auto entry = waiting_.emplace(stream, *create);
+  mvcc_.Barrier(context, /*serializable=*/false,
+                [this, stream, call = *create, entry] {
+                  waiting_.erase(entry);
+                  watches_.Create(stream, call);
+                });
 }
 
 void Service::RequireLeader(StreamId stream, bool throughout) {
@@ -233,6 +254,7 @@ bool Service::IsStillPermitted(StreamId stream, const User& user) const {
 
 void Service::End(StreamId stream) {
   waiting_.erase(stream);
+  deferred_.erase(stream);
   requiring_leader_.erase(stream);
   if (!locks_.IsEnqueuing(stream)) steps_.Cancel(stream);
   scans_.End(stream);
@@ -290,14 +312,17 @@ void Service::OnStateTransfer() {
 }
 
 Time Service::NextDeadline() const {
+  if (host_.IsApplying()) return steps_.HasCommands() ? host_.Now() : check_at_;
   return std::min({steps_.NextDeadline(), check_at_, scans_.NextDeadline(),
                    watches_.NextDeadline()});
 }
 
 void Service::Tick() {
-  steps_.Tick();
-  scans_.Tick();
-  watches_.Tick();
+  if (!host_.IsApplying()) {
+    steps_.Tick();
+    scans_.Tick();
+    watches_.Tick();
+  }
   if (host_.Now() >= check_at_) CheckHealth();
 }
 

@@ -123,6 +123,7 @@ class Service {
   absl::Status CheckSupport(const Request& request) const;
   void HandleAccount(Context context, Request request, bool has_caught_up);
   void Dispatch(const Context& context, Request request);
+  void HandleWatch(const Context& context, Request request, bool is_plain);
   void Refuse(StreamId stream, const Request& request, const absl::Status& why);
   // Whether PlainCalls serves it, in place of MvccCalls.
   bool IsPlain(const Request& request) const;
@@ -139,8 +140,10 @@ class Service {
   Locks locks_;
   Health health_;
   std::set<StreamId> requiring_leader_;
-  // Lock and election calls, and watches that wait for the history to start.
+  // Lock and election calls, and watch requests that wait for the history to start, or for the end
+  // of a long write. The streams of the last are also in `deferred_`.
   std::multimap<StreamId, Request> waiting_;
+  std::set<StreamId> deferred_;
   std::vector<std::string> expired_;
   Time check_at_;
   Time probes_until_;

@@ -122,9 +122,14 @@ TEST_F(ServiceTest, ATransactionCannotMultiplyTheStore) {
   EXPECT_TRUE(errors_[Ask(Transact{txn})].ok());
   txn.success.assign(100, {etcd::Range{{"a"}}});
   EXPECT_TRUE(absl::IsInvalidArgument(errors_[Ask(Transact{txn})]));
+  // One that writes cannot be refused in the log. It holds only what its client is taking.
   txn.success.push_back({etcd::Put{"b"}});
-  EXPECT_TRUE(absl::IsInvalidArgument(errors_[Ask(Transact{txn})]));
-  EXPECT_EQ(store_.live_keys(), 1u);
+  service_.Handle(++last_stream_, {}, Transact{txn});
+  Commit(service_.TakeCommands().at(0));
+  while (responses_[last_stream_].empty()) service_.Tick();
+  EXPECT_GE(
+      std::get<RangePart>(responses_[last_stream_][0].is).outline->bytes.size(),
+      98u);
 }
 
 TEST_F(ServiceTest, LargeWritesWaitForTheReplicaAndKeepAlivesPassThem) {

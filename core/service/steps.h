@@ -66,6 +66,7 @@ class Steps {
 
   void HandleReply(Reply& reply);
   void Tick();
+  bool HasCommands() const { return !commands_.empty(); }
   std::vector<distdb::Request> TakeCommands() {
     return std::exchange(commands_, {});
   }

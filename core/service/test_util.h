@@ -25,6 +25,7 @@ class TestNode : public Host {
   Time Now() const override { return now_; }
   uint64_t Random() override { return 2 * ++drawn_; }
   const Store& store() const override { return store_; }
+  bool IsApplying() const override { return store_.is_mid_write(); }
   int64_t LogTime() const override { return 0; }
   bool HasLog() const override { return has_log_; }
   bool MayKeepHistory() const override { return may_keep_history_; }
@@ -59,7 +60,12 @@ class TestNode : public Host {
     if (const auto* write = std::get_if<Transaction>(&command.command)) {
       etcd::Request request;
       etcd::Decode(write->operations[0].value, request);
-      reply.results.push_back({.bytes = etcd::Encode(Do(request))});
+      const Version version = NextVersion();
+      const WriteRules rules;
+      Slicer slicer;
+      const etcd::Answer answer = slicer.Finish(etcd::Apply(
+          request, version, store_, etcd::AnswerKeys::kFew, rules, slicer));
+      reply.results.push_back({.bytes = etcd::Encode(answer)});
       service_.OnDelivered({.position = position_}, {});
     }
     service_.OnReply(std::move(reply));

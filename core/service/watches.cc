@@ -72,11 +72,11 @@ WatchEvent EventOf(const KeyHistory::Change& change, bool prev_kv,
   event.kv =
       change.deletes
           ? etcd::KeyValue{change.key, "", {.mod_revision = change.revision}}
-          : etcd::Copy(After(change, store), &reader);
+          : etcd::Copy(After(change, store), reader);
   if (prev_kv && change.before.has_value()) {
     change.CheckValue();
     event.previous = etcd::Copy(
-        {change.key, change.before->value, change.before->lineage}, &reader);
+        {change.key, change.before->value, change.before->lineage}, reader);
   }
   return event;
 }
@@ -246,6 +246,7 @@ bool Watches::NoteLostHistory() {
 }
 
 void Watches::Publish() {
+  if (host_.IsApplying()) return;
   const KeyHistory* const history = host_.store().history();
   if (history == nullptr) return;
   if (!std::exchange(has_history_, true)) {
@@ -306,7 +307,7 @@ void Watches::PublishKeys(uint64_t index,
     const std::optional<etcd::KeyValueView> kv = reader.Find(key);
     if (kv.has_value() && !has_expired && watch.request.puts) {
       ValueReader values;
-      news[handle].push_back({.kv = etcd::Copy(*kv, &values)});
+      news[handle].push_back({.kv = etcd::Copy(*kv, values)});
       if (!values.ok()) host_.Fail(watch.stream, values.status());
     } else if (!kv.has_value() && watch.request.deletes) {
       news[handle].push_back(

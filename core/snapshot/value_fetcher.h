@@ -6,7 +6,7 @@
 // memory. What it has fetched outlives a failed attempt, or a restart: the next snapshot names most
 // of it again.
 //
-// The engine starts it, and polls its outcome. Replica has the store, so it passes on the events.
+// The engine starts it, and polls its outcome. ValueExchange passes on the events.
 //
 // Invariant: a finished run has only values that are durable here, and have their digests.
 
@@ -61,7 +61,7 @@ class ValueFetcher {
   std::vector<Payload> Finish();
   void NoteDurable(const Record& record);
 
-  // --- For Replica ---
+  // --- For ValueExchange ---
 
   // A VALUES record of a transfer that a restart has interrupted.
   void Recover(const Record& record);

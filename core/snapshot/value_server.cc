@@ -17,6 +17,9 @@ constexpr size_t kSentValuesMax = 128;
 // Between two slices of a search, since a Byzantine member can ask for ever.
 constexpr Duration kSearchPause = 10 * kMillisecond;
 constexpr Duration kReportPause = kSecond;
+constexpr size_t kKeptValuesMax = 16'384;
+constexpr size_t kKeptBytesMax = 256 * 1024 * 1024;
+constexpr Duration kKeptTime = 600 * kSecond;
 
 }  // namespace
 
@@ -38,7 +41,9 @@ void ValueServer::HandleWant(NodeId from, const Message& message,
   }
   Job job{.index = index, .wanted = ReadWanted(message.payload.bytes())};
   if (index == 0) {
-    job.search.emplace();
+    for (const Value& value : kept_) job.Consider(value);
+    if (!job.wanted.empty()) job.search.emplace();
+    if (job.found.empty() && !job.search.has_value()) return;
   } else {
     job.run = replicator_.RecordOfRun(from, index, run);
     if (job.run == Token(0)) return Send(from, index, "", effects);
@@ -46,6 +51,24 @@ void ValueServer::HandleWant(NodeId from, const Message& message,
     effects.load.push_back(job.run);
   }
   jobs_.emplace(from, std::move(job));
+}
+
+void ValueServer::Keep(Value consumed) {
+  kept_bytes_ += consumed.size();
+  kept_.push_back(std::move(consumed));
+  while (kept_.size() > kKeptValuesMax || kept_bytes_ > kKeptBytesMax) {
+    kept_bytes_ -= kept_.front().size();
+    kept_.pop_front();
+  }
+  forget_at_ = kNever;
+}
+
+void ValueServer::NoteTime(Time now) {
+  if (kept_.empty()) return;
+  forget_at_ = std::min(forget_at_, now + kKeptTime);
+  if (now < forget_at_) return;
+  kept_.clear();
+  kept_bytes_ = 0;
 }
 
 bool ValueServer::HandleLoaded(Token token, const Payload* run) {

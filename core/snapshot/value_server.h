@@ -36,11 +36,16 @@ class ValueServer {
   // Returns whether it has asked for this record. `run` is null if that could not be read.
   bool HandleLoaded(Token token, const Payload* run);
   void Forget(NodeId peer) { jobs_.erase(peer); }
+  // A write such as APPEND has replaced this value by one made from it. A peer whose copy is
+  // damaged needs it for the same write, so the last ones can be found for a while.
+  void Keep(Value consumed);
+  void NoteTime(Time now);
   void Tick(Time now, Effects& effects);
   Time NextDeadline(Time now) const;
 
   void Fields(auto& archive) {
-    archive(jobs_, last_served_, search_at_, report_at_);
+    archive(jobs_, last_served_, search_at_, report_at_, kept_, kept_bytes_,
+            forget_at_);
   }
 
  private:
@@ -69,6 +74,9 @@ class ValueServer {
   const Store& store_;
   Replicator& replicator_;
   std::map<NodeId, Job> jobs_;
+  std::deque<Value> kept_;
+  size_t kept_bytes_ = 0;
+  Time forget_at_ = kNever;
   NodeId last_served_;
   Time search_at_;
   Time report_at_;  // Each report of an unreadable run may cost a snapshot.

@@ -148,12 +148,12 @@ void Store::Restore(absl::string_view key, const Entry& entry) {
 }
 
 EntryPtr Store::Find(absl::string_view key) const {
-  const EntryPtr entry = entries_.Find(key);
+  const EntryPtr entry = entries().Find(key);
   return entry == nullptr || !IsLive(*entry) ? nullptr : entry;
 }
 
 EntryPtr Store::Peek(absl::string_view key) const {
-  const EntryPtr entry = entries_.Peek(key);
+  const EntryPtr entry = entries().Peek(key);
   return entry == nullptr || !IsLive(*entry) ? nullptr : entry;
 }
 
@@ -180,7 +180,7 @@ std::vector<KeyValue> Store::Page(const List& list, bool& more,
   size_t bytes = 0;
   // The keys with one prefix are neighbours, and the prefix is the first that
   // could be among them.
-  auto it = entries_.lower_bound(std::max(list.start, list.prefix));
+  auto it = entries().lower_bound(std::max(list.start, list.prefix));
   for (; it != entries_.end(); ++it) {
     const auto& [key, entry] = *it;
     if (!absl::StartsWith(key, list.prefix)) break;
@@ -195,6 +195,22 @@ std::vector<KeyValue> Store::Page(const List& list, bool& more,
     page.push_back({std::string(key), reader.Read(entry.value)});
   }
   return page;
+}
+
+std::vector<Value> Store::StoredValues(absl::string_view prefix,
+                                       absl::string_view start, size_t keys_max,
+                                       size_t bytes_max) const {
+  std::vector<Value> values;
+  size_t bytes = 0;
+  for (auto it = entries_.lower_bound(std::max(start, prefix));
+       it != entries_.end() && keys_max > 0 && bytes < bytes_max &&
+       absl::StartsWith(it.key(), prefix);
+       ++it, --keys_max) {
+    const auto& [key, entry] = *it;
+    bytes += key.size() + entry.value.size();
+    if (entry.value.is_stored()) values.push_back(entry.value.stored());
+  }
+  return values;
 }
 
 void Store::MoveExpiry(absl::string_view key, int64_t from, int64_t to) {
@@ -366,6 +382,21 @@ void Store::Clear(const Version& version) {
   live_keys_ = 0;
   text_bytes_ = omitted_bytes_ = 0;
   usage_.RemoveAll();
+}
+
+Store Store::TakeKeys() {
+  Store taken;
+  past_ = Past();
+  if (annals_.has_value()) {
+    KeyHistory& history = annals_->history;
+    KeyHistory& old = taken.GetAnnals().history;
+    old = std::exchange(history, KeyHistory(history.now()));
+    history.SetRetention(old.retention());
+    old.Clear();
+  }
+  taken.cleared_ = std::exchange(entries_, Map());
+  Clear(Version());
+  return taken;
 }
 
 bool Store::FreeCleared() {

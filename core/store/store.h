@@ -34,6 +34,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
+#include "core/check.h"
 #include "core/command.h"
 #include "core/store/arrivals.h"
 #include "core/store/auth_table.h"
@@ -87,7 +88,13 @@ class Store {
   // See command.h; `limit` >= 1. `more` says whether live keys follow.
   std::vector<KeyValue> Page(const List& list, bool& more,
                              ValueReader& reader) const;
+  // For programs of other workspaces. A damaged value ends the process.
   std::vector<KeyValue> Page(const List& list, bool& more) const;
+
+  // The stored values that a page from `start` on would read, for a prefetch.
+  std::vector<Value> StoredValues(absl::string_view prefix,
+                                  absl::string_view start, size_t keys_max,
+                                  size_t bytes_max) const;
 
   size_t live_keys() const { return live_keys_; }
 
@@ -100,7 +107,12 @@ class Store {
   KeyCounts CountKeys() const;
 
   // All entries in key order, tombstones included.
-  const Map& entries() const { return entries_; }
+  const Map& entries() const {
+    CheckWhole();
+    return entries_;
+  }
+  // The same for statistics and for finding stored values, which may see a part of a write.
+  const Map& unsettled_entries() const { return entries_; }
   // What they take with all their values,
   size_t bytes() const {
     return entries_.size() * kEntryBytesMin + expiries_.size() * kExpiryBytes +
@@ -134,9 +146,11 @@ class Store {
   bool Remove(absl::string_view key, const Version& version);
   // Calls `change` with the value of a key that is there, to change it in its
   // place: no more than the bytes from `from` on, and before `to`. False: it is not there.
+  // `stored` may have the bytes of a stored value, which is read otherwise.
   template <typename Function>
   bool Change(absl::string_view key, const Version& version, Function change,
-              size_t from = 0, size_t to = std::string::npos) {
+              size_t from = 0, size_t to = std::string::npos,
+              absl::string_view stored = {}) {
     const EntryMap::Place place = entries_.Look(key);
     if (place.is_empty()) return false;
     const Entry held = place.entry();
@@ -150,7 +164,9 @@ class Store {
       entry.value = *place.long_value();
     } else {
       place.Check();
-      copy = std::string(entry.value);
+      copy = entry.value.is_stored() && !stored.empty()
+                 ? std::string(stored)
+                 : std::string(entry.value);
       change(copy);
       entry.value = copy;
     }
@@ -167,8 +183,14 @@ class Store {
   // A bit of it. Whether some is left.
   static constexpr size_t kFreedMax = 10'000;
   bool FreeCleared();
+  // Moves the keys and their history to the result, for FreeCleared. The rest stays.
+  Store TakeKeys();
   bool IsFreeing() const { return !cleared_.empty() || MayFreeHistory(); }
   void Prefetch(absl::string_view key) const { entries_.Prefetch(key); }
+
+  // Between two slices of a write (slicer.h). Then nobody may read keys or their history.
+  bool is_mid_write() const { return is_mid_write_; }
+  void set_mid_write(bool is) { is_mid_write_ = is; }
 
   // Not owned, and null at first: is told of the keys that come, also of those that go
   // at once.
@@ -289,6 +311,9 @@ class Store {
     }
   };
 
+  void CheckWhole() const {
+    DISTDB_CHECK(!is_mid_write_, "nobody sees a part of a write");
+  }
   // Which there are from now on.
   Annals& GetAnnals() {
     entries_.KeepRanks();
@@ -325,6 +350,7 @@ class Store {
   Past past_;
   int64_t time_ = 0;
   bool keeps_time_ = false;
+  bool is_mid_write_ = false;
   Timestamp forgotten_;
   // What ApplyAlone has written last; not set: the node is not alone.
   std::optional<std::string> newest_;

@@ -15,10 +15,11 @@ bool ValueWalk::Next(const Store& store, absl::FunctionRef<void(Value)> visit) {
   };
   // The history comes last, since an overwritten value moves there.
   if (next_key_.has_value()) {
-    auto it = store.entries().lower_bound(*next_key_);
-    for (; it != store.entries().end() && left > 0; ++it) take(it->entry.value);
+    const Store::Map& entries = store.unsettled_entries();
+    auto it = entries.lower_bound(*next_key_);
+    for (; it != entries.end() && left > 0; ++it) take(it->entry.value);
     next_key_.reset();
-    if (it != store.entries().end()) next_key_.emplace(it.key());
+    if (it != entries.end()) next_key_.emplace(it.key());
   }
   const KeyHistory* const history = store.history();
   if (next_key_.has_value() || history == nullptr)

@@ -86,7 +86,7 @@ void Cluster::Step(int node, const Event& event) {
   if (const auto* tick = std::get_if<distdb::Tick>(&event)) {
     owed.Give(tick->now);
   } else if (owed.IsOwedBefore(now_)) {
-    Tick(node);
+    Tick(node, /*ends_turn=*/false);
   }
   Effects effects;
   nodes_[node].replica->Step(event, effects);
@@ -219,8 +219,9 @@ bool Cluster::DeliverOne() {
   return true;
 }
 
-void Cluster::Tick(int node) {
-  Step(node, distdb::Tick{now_, WallTime(now_.value() + nodes_[node].clock)});
+void Cluster::Tick(int node, bool ends_turn) {
+  Step(node, distdb::Tick{now_, WallTime(now_.value() + nodes_[node].clock),
+                          ends_turn});
 }
 
 void Cluster::Settle() {

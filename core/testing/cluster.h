@@ -121,7 +121,7 @@ class Cluster {
   void Settle();
   // Settle, then on to the next deadline, until this much time has passed.
   void Run(Duration time = 20 * kSecond);
-  void Tick(int node);
+  void Tick(int node, bool ends_turn = true);
   // Only that: who is to notice needs a Tick.
   void Pass(Duration time) { now_ = now_ + time; }
   // The wall clock of this node is so much ahead.

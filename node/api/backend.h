@@ -5,16 +5,19 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "core/command.h"
 #include "core/entry_format.h"
 #include "core/etcd/undo.h"
 #include "core/store/arrivals.h"
 #include "core/types.h"
+#include "core/value.h"
 #include "node/api/backup_detail.h"
 
 namespace distdb {
@@ -55,6 +58,17 @@ class Backend {
   // time that a write would get now, in milliseconds since the Unix epoch. Scripts look at
   // it.
   virtual const Store* store() const { return nullptr; }
+  // See Replica::IsApplying. Meanwhile no successful reply is given.
+  virtual bool IsApplying() const { return false; }
+  // Appends the stored values that a command would read.
+  virtual void AppendValuesOf(const Command& /*command*/,
+                              std::vector<Value>& /*values*/) const {}
+  // False if reading these would not wait for the disk. Otherwise it fetches them, and calls
+  // `done` from a later turn of the loop.
+  virtual bool Prefetch(absl::Span<const Value> /*values*/,
+                        std::function<void()> /*done*/) {
+    return false;
+  }
   virtual int64_t LogTime() const { return 0; }
   // So many milliseconds the times at which the store lets keys expire are ahead of all
   // others here: of LogTime, and of what Execute is given and answers.
@@ -113,9 +127,13 @@ class Backend {
   // DISTDB.BACKUP: the next page of a backup of everything that this node
   // holds; 0 begins one, and beyond four ends the one that has been idle longest.
   // NotFound for a session that is not, or no longer, under way. `detail` counts only for
-  // one that begins.
+  // one that begins. Requires !IsApplying().
   virtual absl::StatusOr<BackupPage> Backup(uint64_t session,
                                             BackupDetail detail) = 0;
+  // The stored values that its next page would read.
+  virtual std::vector<Value> BackupValues(uint64_t /*session*/) const {
+    return {};
+  }
   // For one of the last backups that are complete (node/backup/attestation.h). Only a node
   // that holds a grant signs them. Empty: there is none.
   virtual std::string BackupSignature(uint64_t /*session*/) const { return ""; }

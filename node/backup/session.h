@@ -32,6 +32,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -69,6 +70,12 @@ class BackupSession {
   // which the store lets keys expire are ahead of the wall clock, by which pages have them
   // (Replica::ExpiriesAhead).
   absl::StatusOr<Page> NextPage(int64_t expiries_ahead = 0);
+  // The stored values that it would read, but for those that have just been written.
+  std::vector<Value> NextValues() const {
+    if (read_through_) return {};
+    return store_->StoredValues("", started_ ? read_to_ + '\0' : "",
+                                kPageEntries, kPageBytes);
+  }
 
  private:
   bool SendsHistory() const {

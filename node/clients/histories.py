@@ -110,7 +110,8 @@ class Client(threading.Thread):
     def run(self) -> None:
         while not self.stopped.is_set():
             key = self.random.choice(KEYS)
-            value = f'{self.name}.{next(self.numbers)}'.encode()  # No other write has it.
+            # No other write has it. The longer ones stay in the write-ahead log.
+            value = f'{self.name}.{next(self.numbers)}'.ljust(self.random.choice([0, 200])).encode()
             kind = self.random.choice([Kind.PUT, Kind.PUT, Kind.READ, Kind.READ, Kind.CHANGE,
                                        Kind.DELETE])
             begun = time.monotonic()

@@ -92,6 +92,8 @@ class LocalCluster {
   // each other and those started have what the others have delivered.
   absl::Status StartAll();
   absl::Status Start(int id);
+  // Does not wait.
+  absl::Status Launch(int id);
 
   // Is told what a node has got so far, in percent, while Start waits for it to get
   // its data from the others.
@@ -129,7 +131,6 @@ class LocalCluster {
   absl::Status UseExisting();
   // What an existing node's own file says of HTTP.
   void UseHttpOf(int id);
-  absl::Status Launch(int id);
   absl::Status CheckLaunched(int id);
   // Waits until `holds` says true, or fails with `what` in the error.
   absl::Status WaitUntil(const std::string& what,

@@ -298,8 +298,7 @@ bool EtcdApi::Prefetch(StreamId id, absl::Span<const Value> values) {
   const auto done = [this, id] {
     if (Stream* const still = Find(id)) --still->prefetches;
   };
-  if (stream == nullptr || values.empty() || options_.prefetch == nullptr ||
-      !options_.prefetch(values, done))
+  if (stream == nullptr || values.empty() || !backend_.Prefetch(values, done))
     return false;
   ++stream->prefetches;
   return true;
@@ -338,9 +337,11 @@ void EtcdApi::SendPart(StreamId id, Revision revision,
   pb::ResponseHeader header;
   FillHeader(revision, header);
   const bool is_last = part.IsLast();
+  const service::RangePart whole{.outline = part.outline};
   const absl::Status status =
       Find(id)->reply->SendPart(std::move(part), header);
-  if (!status.ok() || is_last) Finish(id, status);
+  if (!status.ok()) return Finish(id, whole.Failure(status));
+  if (is_last) Finish(id, status);
 }
 
 void EtcdApi::Send(StreamId id, const EtcdMessage& response) {
@@ -409,7 +410,7 @@ void EtcdApi::Tick() {
 Time EtcdApi::NextDeadline() const {
   Time deadline = service_.NextDeadline();
   for (const auto& [id, snapshot] : snapshots_) {
-    if (Unread(id) > kPauseBytes) continue;
+    if (IsSnapshotPaused(id)) continue;
     if (!snapshot.IsWaiting()) return Now();
     deadline = std::min(deadline, Now() + kConverterPoll);
   }
@@ -434,9 +435,14 @@ absl::Status EtcdApi::BeginSnapshot(StreamId id) {
   return absl::OkStatus();
 }
 
+bool EtcdApi::IsSnapshotPaused(StreamId id) const {
+  return Unread(id) > kPauseBytes || IsPrefetching(id) || IsApplying();
+}
+
 void EtcdApi::SendSnapshot(StreamId id) {
-  if (Unread(id) > kPauseBytes) return;
+  if (IsSnapshotPaused(id)) return;
   EtcdSnapshot& snapshot = snapshots_.at(id);
+  if (Prefetch(id, snapshot.TakeNextValues())) return;
   const absl::StatusOr<std::string> bytes = snapshot.Next();
   if (!bytes.ok()) return Finish(id, bytes.status());
   for (size_t at = 0; at < bytes->size(); at += kPartBytes) {

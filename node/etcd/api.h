@@ -97,9 +97,6 @@ class EtcdApi : private service::Host {
     std::function<bool()> has_leader;
     std::function<bool()> has_data;
     std::function<bool()> has_room;
-    // False if all are cached. Otherwise it calls `done` once they are. May be null.
-    std::function<bool(absl::Span<const Value>, std::function<void()> done)>
-        prefetch;
     std::function<bool()> has_grants = [] { return false; };
     std::function<void(absl::string_view)> log = [](absl::string_view) {};
   };
@@ -177,6 +174,7 @@ class EtcdApi : private service::Host {
   void FillHeader(Revision revision,
                   etcdserverpb::ResponseHeader& header) const;
   absl::Status BeginSnapshot(StreamId id);
+  bool IsSnapshotPaused(StreamId id) const;
   void SendSnapshot(StreamId id);
   // By the cluster's clock, so that nodes agree on the age of a token.
   WallTime WallNow() const;
@@ -185,6 +183,7 @@ class EtcdApi : private service::Host {
   Time Now() const override { return options_.clock(); }
   uint64_t Random() override { return uint64_t{random_()} << 32 | random_(); }
   const Store& store() const override { return *backend_.store(); }
+  bool IsApplying() const override { return backend_.IsApplying(); }
   int64_t LogTime() const override {
     return backend_.LogTime() + backend_.ExpiriesAhead();
   }

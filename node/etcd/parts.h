@@ -1,5 +1,5 @@
 // Encodes the parts of a large response (service::RangePart), so that together they are one
-// RangeResponse or TxnResponse.
+// RangeResponse, DeleteRangeResponse or TxnResponse.
 
 #ifndef DISTDB_NODE_ETCD_PARTS_H_
 #define DISTDB_NODE_ETCD_PARTS_H_

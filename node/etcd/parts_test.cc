@@ -3,6 +3,7 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -31,25 +32,54 @@ etcd::RangeAnswer RandomRange(std::mt19937& random) {
   return range;
 }
 
-// One part for each key.
-std::vector<service::RangePart> Split(
-    const std::vector<etcd::RangeAnswer>& ranges,
-    const std::shared_ptr<const service::TxnOutline>& txn) {
-  std::vector<service::RangePart> parts;
-  for (size_t i = 0; i < ranges.size(); ++i) {
-    const auto& [kvs, more, count] = ranges[i];
-    service::RangePart part{.answer = {.more = more, .count = count},
-                            .bytes_after = WireBytesOf(kvs),
-                            .txn = txn,
-                            .range = i};
-    if (kvs.empty()) parts.push_back(part);
-    for (const etcd::KeyValue& kv : kvs) {
-      part.answer.kvs = {kv};
-      part.bytes_after -= WireBytesOf({kv});
-      parts.push_back(part);
-      part.is_first = false;
+// A tree of answers, of which about half are deferred.
+etcd::TxnAnswer RandomTxn(std::mt19937& random, int levels) {
+  etcd::TxnAnswer txn{.succeeded = random() % 2 == 0};
+  for (size_t count = 1 + random() % 4; count > 0; --count) {
+    etcd::OperationAnswer& each = txn.responses.emplace_back();
+    each.revision = 299 + random() % 2;
+    etcd::RangeAnswer range = RandomRange(random);
+    range.is_deferred = !range.kvs.empty() && random() % 2 == 0;
+    switch (random() % (levels > 0 ? 4 : 3)) {
+      case 0:
+        each.is = etcd::PutAnswer{etcd::KeyValue{.key = "put"}};
+        break;
+      case 1:
+        each.is = etcd::DeleteAnswer{range.count, range.kvs, range.is_deferred};
+        break;
+      case 2:
+        each.is = range;
+        break;
+      default:
+        each.is = RandomTxn(random, levels - 1);
     }
   }
+  return txn;
+}
+
+// One part for each key.
+void Split(const etcd::RangeAnswer& range, service::RangePart part,
+           std::vector<service::RangePart>& parts) {
+  part.answer = {.more = range.more, .count = range.count};
+  part.bytes_after = WireBytesOf(range.kvs);
+  if (range.kvs.empty()) parts.push_back(part);
+  for (const etcd::KeyValue& kv : range.kvs) {
+    part.answer.kvs = {kv};
+    part.bytes_after -= WireBytesOf({kv});
+    parts.push_back(part);
+    part.is_first = false;
+  }
+}
+
+std::vector<service::RangePart> SplitDeferred(decltype(etcd::Answer::is) is) {
+  const auto outline = std::make_shared<service::Outline>();
+  outline->is = std::move(is);
+  std::vector<service::RangePart> parts;
+  etcd::ForEachDeferred(outline->is, [&](auto& each) {
+    const etcd::RangeAnswer keys{.kvs = std::exchange(KeysOf(each), {})};
+    Split(keys, {.outline = outline, .range = outline->bytes.size()}, parts);
+    outline->bytes.push_back(WireBytesOf(keys.kvs));
+  });
   return parts;
 }
 
@@ -66,32 +96,33 @@ void ExpectOneMessage(const std::vector<service::RangePart>& parts,
     const SerializedPart serialized = SerializePart(part, expected.header());
     bytes += serialized.bytes;
     EXPECT_EQ(bytes.size() + serialized.bytes_after, expected.ByteSizeLong());
-    json += PartToJson(part, expected.header());
   }
+  if (parts[0].outline != nullptr) parts[0].outline->encoded.clear();
+  for (const service::RangePart& part : parts)
+    json += PartToJson(part, expected.header());
   Message parsed;
   ASSERT_TRUE(parsed.ParseFromString(bytes));
   EXPECT_TRUE(parsed.SerializeAsString() == expected.SerializeAsString());
   EXPECT_TRUE(json == ToJson(expected));
 }
 
-TEST(PartsTest, ThePartsOfARangeOrATxnAddUpToTheWholeResponse) {
+TEST(PartsTest, ThePartsOfARangeADeleteOrATxnAddUpToTheWholeResponse) {
   for (uint32_t seed = 0; seed < 200; ++seed) {
     SCOPED_TRACE(seed);
     std::mt19937 random(seed);
-    std::vector<etcd::RangeAnswer> ranges(1 + random() % 4);
-    etcd::TxnAnswer answer{.succeeded = random() % 2 == 0};
-    service::TxnOutline outline{.succeeded = answer.succeeded};
-    for (etcd::RangeAnswer& range : ranges) {
-      range = RandomRange(random);
-      answer.responses.push_back({300, range});
-      outline.ranges.push_back(
-          {range.more, range.count, WireBytesOf(range.kvs)});
-    }
-    ExpectOneMessage<etcdserverpb::RangeResponse>(Split({ranges[0]}, nullptr),
-                                                  {.is = ranges[0]});
-    ExpectOneMessage<etcdserverpb::TxnResponse>(
-        Split(ranges, std::make_shared<service::TxnOutline>(outline)),
-        {.is = answer});
+    const etcd::RangeAnswer range = RandomRange(random);
+    std::vector<service::RangePart> parts;
+    Split(range, {}, parts);
+    ExpectOneMessage<etcdserverpb::RangeResponse>(parts, {.is = range});
+    if (range.kvs.empty()) continue;
+
+    const etcd::DeleteAnswer deletion{9, range.kvs, /*is_deferred=*/true};
+    ExpectOneMessage<etcdserverpb::DeleteRangeResponse>(SplitDeferred(deletion),
+                                                        {.is = deletion});
+    etcd::TxnAnswer txn = RandomTxn(random, /*levels=*/2);
+    txn.responses.insert(txn.responses.begin() + seed % 2, {300, deletion});
+    ExpectOneMessage<etcdserverpb::TxnResponse>(SplitDeferred(txn),
+                                                {.is = txn});
   }
 }
 

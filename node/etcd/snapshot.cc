@@ -23,6 +23,11 @@ absl::StatusOr<std::string> EtcdSnapshot::Next() {
   return converter_ == nullptr ? NextNative() : NextConverted();
 }
 
+std::vector<Value> EtcdSnapshot::TakeNextValues() {
+  if (std::exchange(has_told_values_, true)) return {};
+  return backend_.BackupValues(session_);
+}
+
 bool EtcdSnapshot::IsWaiting() const {
   return converter_ != nullptr && !converter_->WantsPage() &&
          !converter_->HasOutput();
@@ -43,6 +48,7 @@ absl::StatusOr<std::string> EtcdSnapshot::NextConverted() {
       return session_ == 0 ? page.status() : NotRetriable(page.status());
     }
     session_ = page->session;
+    has_told_values_ = false;
     converter_->AddPage(std::move(page->bytes), page->last);
   }
   absl::StatusOr<EtcdConverter::Output> output = converter_->TakeOutput();
@@ -64,6 +70,7 @@ absl::StatusOr<std::string> EtcdSnapshot::NextNative() {
     bytes = encoder_.Begin({page->cluster_id, page->node.value(), seconds_});
   }
   session_ = page->session;
+  has_told_values_ = false;
   if (!page->bytes.empty()) {
     bytes += encoder_.Head(page->bytes, CountEntries(page->bytes));
     bytes += page->bytes;

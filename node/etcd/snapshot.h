@@ -37,6 +37,8 @@ class EtcdSnapshot {
 
   // What follows in the file, which may be nothing yet. After an error there is nothing more.
   absl::StatusOr<std::string> Next();
+  // The stored values that it is going to read. Each page's are returned once.
+  std::vector<Value> TakeNextValues();
   bool done() const { return done_; }
   // Whether Next would make no progress, because the converter is busy.
   bool IsWaiting() const;
@@ -57,6 +59,7 @@ class EtcdSnapshot {
   uint64_t session_ = 0;
   BackupEncoder encoder_;
   std::vector<std::string> warnings_;
+  bool has_told_values_ = false;
   bool done_ = false;
 };
 

@@ -309,7 +309,8 @@ class Answering : public RespServer {
     pipeline_.TakeAnswers(output);
     while (pipeline_.CanStart(0) || !requests_.empty()) {
       pipeline_.Start(0, requests_);
-      for (auto& [id, command, job] : std::exchange(requests_, {})) {
+      for (auto& [id, command, job, prefetched] :
+           std::exchange(requests_, {})) {
         if (job == nullptr) {
           backend_.Execute(ClientId(1), id, std::move(command));
           continue;

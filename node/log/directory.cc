@@ -21,6 +21,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "net/event_loop.h"
 #include "net/unique_fd.h"
 
 namespace distdb {
@@ -123,7 +124,7 @@ absl::StatusOr<std::string> ReadPastMemory(const std::string& path,
 
 class PosixFile : public File {
  public:
-  PosixFile(std::string path, UniqueFd fd, std::atomic<uint64_t>* read)
+  PosixFile(std::string path, UniqueFd fd, ReadCounts* read)
       : path_(std::move(path)), fd_(std::move(fd)), read_(read) {}
 
   absl::StatusOr<uint64_t> Size() const override {
@@ -138,6 +139,7 @@ class PosixFile : public File {
                                    uint64_t size) const override {
     std::string bytes(size, '\0');
     size_t filled = 0;
+    const Time began = EventLoop::ReadClock();
     while (filled < bytes.size()) {
       // In pieces, as somebody may look how far it is.
       const ssize_t got = pread(fd_.get(), &bytes[filled],
@@ -147,8 +149,9 @@ class PosixFile : public File {
       if (got < 0) return SystemError("read", path_, errno);
       if (got == 0) break;
       filled += static_cast<size_t>(got);
-      if (read_ != nullptr) *read_ += static_cast<uint64_t>(got);
+      if (read_ != nullptr) read_->bytes += static_cast<uint64_t>(got);
     }
+    if (read_ != nullptr) read_->time += EventLoop::ReadClock() - began;
     bytes.resize(filled);
     return bytes;
   }
@@ -211,13 +214,12 @@ class PosixFile : public File {
  private:
   std::string path_;
   UniqueFd fd_;
-  std::atomic<uint64_t>* read_;  // Counts; null: nobody does.
+  ReadCounts* read_;  // Counts; null: nobody does.
 };
 
 class PosixDirectory : public Directory {
  public:
-  PosixDirectory(std::string path, UniqueFd fd, UniqueFd lock,
-                 std::atomic<uint64_t>* read)
+  PosixDirectory(std::string path, UniqueFd fd, UniqueFd lock, ReadCounts* read)
       : path_(std::move(path)),
         fd_(std::move(fd)),
         lock_(std::move(lock)),
@@ -302,7 +304,7 @@ class PosixDirectory : public Directory {
   std::string path_;
   UniqueFd fd_;    // Holds the lock,
   UniqueFd lock_;  // or this does.
-  std::atomic<uint64_t>* read_;
+  ReadCounts* read_;
 };
 
 }  // namespace
@@ -360,7 +362,7 @@ void ReadIntoCache(std::vector<FileRange>& ranges) {
 }
 
 absl::StatusOr<std::unique_ptr<Directory>> LockDirectory(
-    const std::string& path, std::atomic<uint64_t>* read) {
+    const std::string& path, ReadCounts* read) {
   std::error_code error;
   std::filesystem::create_directories(path, error);
   if (error) return SystemError("create the directory", path, error.value());

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/log/directory.h"
+#include "core/types.h"
 
 namespace distdb {
 
@@ -39,13 +40,19 @@ struct FileRange {
 // Returns when these are in the page cache, or cannot be read. It may reorder them.
 void ReadIntoCache(std::vector<FileRange>& ranges);
 
+// Of File::Read.
+struct ReadCounts {
+  std::atomic<uint64_t> bytes = 0;
+  std::atomic<Duration> time = 0;
+};
+
 // The folder at `path`, created if it is missing, and locked against other
 // processes as long as the result lives: Aborted where one has it, with the
 // mend. It holds the lock itself, or on NFS, which locks no folders, the file
-// `log.lock` in it. `read`, which may be null, and else outlives it, counts the bytes that
-// are read from its files.
+// `log.lock` in it. `read`, which may be null, and else outlives it, counts the reads
+// of its files.
 absl::StatusOr<std::unique_ptr<Directory>> LockDirectory(
-    const std::string& path, std::atomic<uint64_t>* read = nullptr);
+    const std::string& path, ReadCounts* read = nullptr);
 
 }  // namespace distdb
 

@@ -171,7 +171,8 @@ void Pipeline::StartOne(uint64_t serial,
 void Pipeline::PassOn(uint64_t serial, std::vector<BackendRequest>& requests) {
   for (PartRequest& part : parts_) {
     requests.push_back({RequestId((serial << kPartBits) | part.part),
-                        std::move(part.command), std::move(part.job)});
+                        std::move(part.command), std::move(part.job),
+                        std::move(part.prefetched)});
   }
 }
 

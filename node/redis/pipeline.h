@@ -65,7 +65,9 @@ class Pipeline {
   struct BackendRequest {
     RequestId id;
     Command command;
-    std::shared_ptr<ScriptJob> job;  // As in PartRequest.
+    // As in PartRequest.
+    std::shared_ptr<ScriptJob> job;
+    std::vector<Value> prefetched = {};
   };
 
   // `slow_log` is told how long the client's requests take, and `stats` of each; null:

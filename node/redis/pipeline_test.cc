@@ -69,7 +69,7 @@ class PipelineTest : public testing::Test {
   // "SET a", "GET a", "LIST", in the order in which they were started.
   std::vector<std::string> Pending() const {
     std::vector<std::string> names;
-    for (const auto& [id, command, job] : pending_) {
+    for (const auto& [id, command, job, prefetched] : pending_) {
       if (const auto* write = std::get_if<Write>(&command)) {
         names.push_back("SET " + write->mutations.front().key);
       } else if (const auto* get = std::get_if<distdb::Get>(&command)) {
@@ -197,7 +197,7 @@ TEST_F(PipelineTest, AnswersAreThoseOfOneRequestAfterTheOther) {
       alone.Add(make(), 0);
       alone.Start(0, requests);
       std::swap(map_, expected_map);
-      for (auto& [id, command, job] : requests) {
+      for (auto& [id, command, job, prefetched] : requests) {
         Reply reply = Apply(command);
         reply.request = id;
         std::vector<Pipeline::BackendRequest> none;

@@ -178,8 +178,9 @@ void Session::Pump() {
   size_t backlog_bytes = kBacklogBytesPerTurn;
   do {
     ParseRequests(backlog_bytes);
-    pipeline_.Start(output_.size(), requests_);
-    for (auto& [id, command, job] : requests_) {
+    if (is_fetched_ == nullptr) pipeline_.Start(output_.size(), requests_);
+    if (AwaitsDisk()) return TakeAnswers();
+    for (auto& [id, command, job, prefetched] : requests_) {
       if (job != nullptr) {
         context_.scripts->Add(context_.client, id, std::move(job));
       } else {
@@ -190,6 +191,32 @@ void Session::Pump() {
     TakeAnswers();
   } while (CanGoOn() && backlog_bytes > 0);
   if (CanGoOn()) PumpLater();
+}
+
+// All requests wait together: the reads of one MGET must reach the replica in one turn.
+bool Session::AwaitsDisk() {
+  if (is_fetched_ != nullptr) {
+    if (!*is_fetched_) return true;
+    is_fetched_ = nullptr;
+    return false;
+  }
+  std::vector<Value> values;
+  for (const Pipeline::BackendRequest& each : requests_) {
+    values.insert(values.end(), each.prefetched.begin(), each.prefetched.end());
+    if (each.job == nullptr)
+      context_.backend->AppendValuesOf(each.command, values);
+  }
+  if (values.empty()) return false;
+  auto is_fetched = std::make_shared<bool>(false);
+  const auto resume = [this, weak = std::weak_ptr(is_fetched)] {
+    const auto flag = weak.lock();
+    if (flag == nullptr) return;  // The session has ended.
+    *flag = true;
+    PumpLater();
+  };
+  if (!context_.backend->Prefetch(values, resume)) return false;
+  is_fetched_ = std::move(is_fetched);
+  return true;
 }
 
 void Session::ParseRequests(size_t& bytes_max) {
@@ -370,6 +397,7 @@ bool Session::GiveUpWhenStuck(Time since) {
 }
 
 bool Session::CanGoOn() const {
+  if (is_fetched_ != nullptr && !*is_fetched_) return false;
   if (!requests_.empty() || pipeline_.CanStart(output_.size()) || MayTakeHeld())
     return true;
   return parsing_ && HasRoom() &&

@@ -166,6 +166,8 @@ class Session : public FdHandler {
   void Read();
   // Parses, starts and finishes what can be, and leaves room for others.
   void Pump();
+  // Whether the next requests wait for stored values that are not cached. They wait only once.
+  bool AwaitsDisk();
   // Takes at most `bytes_max` from the backlog, and counts it off.
   void ParseRequests(size_t& bytes_max);
   bool MayTakeHeld() const;
@@ -216,6 +218,7 @@ class Session : public FdHandler {
   Pipeline pipeline_;
   // What the backend is to be asked in the next turn.
   std::vector<Pipeline::BackendRequest> requests_;
+  std::shared_ptr<bool> is_fetched_;  // Set while they wait for the disk.
   ByteQueue output_;
 
   // The client may still make requests; false after QUIT or an error.

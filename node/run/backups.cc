@@ -121,6 +121,16 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
                     .node = local_.replica().config().self};
 }
 
+std::vector<Value> Backups::NextValues(uint64_t session) const {
+  if (session == 0) {
+    return BackupSession(&local_.replica().store(), BackupDetail::kKeys)
+        .NextValues();
+  }
+  const auto backup = backups_.find(session);
+  if (backup == backups_.end()) return {};
+  return backup->second.session->NextValues();
+}
+
 std::string Backups::LocalUsers() const {
   std::string entries;
   for (const User& user : users_.users().all()) {

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/effects.h"
@@ -45,6 +46,8 @@ class Backups {
 
   // See Backend::Backup.
   absl::StatusOr<BackupPage> NextPage(uint64_t session, BackupDetail detail);
+
+  std::vector<Value> NextValues(uint64_t session) const;
 
   std::string SignatureOf(uint64_t session) const {
     return signatures_.contains(session) ? signatures_.at(session) : "";

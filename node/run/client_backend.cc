@@ -57,6 +57,21 @@ void ClientBackend::Submit(Request asked) {
   local_.driver().Handle(std::move(asked));
 }
 
+void ClientBackend::AppendValuesOf(const Command& command,
+                                   std::vector<Value>& values) const {
+  if (IsLoading() || !local_.driver().log().has_values()) return;
+  if (const Get* const get = std::get_if<Get>(&command)) {
+    const EntryPtr entry = store()->unsettled_entries().Peek(get->key);
+    if (entry != nullptr && entry->value.is_stored())
+      values.push_back(entry->value.stored());
+  } else if (const List* const list = std::get_if<List>(&command)) {
+    for (Value& value : store()->StoredValues(
+             list->prefix, list->start,
+             std::min<size_t>(list->limit, kListLimitMax), kListBytesMax))
+      values.push_back(std::move(value));
+  }
+}
+
 bool ClientBackend::NeedsAuthBarrier(const Request& write) const {
   // A script runs only after a barrier of its own.
   if (write.client == ScriptRunner::kSelf) return false;

@@ -89,7 +89,7 @@ class ClientBackend final : public Backend {
   bool MayTransact() const override;
   uint64_t MemoryMax() const override { return config_.memory_max(); }
   Duration ClockCorrection() const override;
-  bool IsLoading() const override { return local_.is_loading(); }
+  bool IsLoading() const override { return local_.is_starting(); }
   bool IsRestoring() const override {
     return !IsLoading() && store()->is_restoring();
   }
@@ -101,6 +101,9 @@ class ClientBackend final : public Backend {
   absl::StatusOr<BackupPage> Backup(uint64_t session,
                                     BackupDetail detail) override {
     return backups_.NextPage(session, detail);
+  }
+  std::vector<Value> BackupValues(uint64_t session) const override {
+    return backups_.NextValues(session);
   }
   absl::StatusOr<std::string> ChangeMembers(
       const std::vector<std::string>& words) override {
@@ -124,6 +127,15 @@ class ClientBackend final : public Backend {
   }
   Arrivals* arrivals() override { return local_.arrivals(); }
   const Store* store() const override { return &local_.replica().store(); }
+  bool IsApplying() const override {
+    return !IsLoading() && local_.replica().IsApplying();
+  }
+  void AppendValuesOf(const Command& command,
+                      std::vector<Value>& values) const override;
+  bool Prefetch(absl::Span<const Value> values,
+                std::function<void()> done) override {
+    return local_.prefetcher().Prefetch(values, std::move(done));
+  }
   int64_t LogTime() const override {
     return IsLoading() ? 0 : local_.replica().LogTime() - ExpiriesAhead();
   }

@@ -70,7 +70,7 @@ void Driver::Mend(uint64_t segment, const std::string& why) {
 absl::Status Driver::FinishTurn() {
   TellTime();  // What the disk refuses or reads back comes up now, too.
   const Now now = clock_();
-  if (owed_.IsDue(now.monotonic)) Tick(now);
+  if (owed_.IsDue(now.monotonic)) Tick(now, /*ends_turn=*/true);
   ServeLoads();
   Persist();
   MaybeSyncMark(now.monotonic);
@@ -101,7 +101,8 @@ void Driver::AnswerWhoWaits() {
   TellTime();
   Tick({turn_began_->monotonic +
             std::max(replica_->config().request_timeout, kRequestTimeoutMax),
-        turn_began_->wall});
+        turn_began_->wall},
+       /*ends_turn=*/false);
   AnswerAll();
 }
 
@@ -112,12 +113,13 @@ SegmentedLog::Room Driver::RoomForSnapshots() const {
 
 void Driver::TellTime() {
   if (!turn_began_.has_value()) turn_began_ = clock_();
-  if (owed_.IsOwedBefore(turn_began_->monotonic)) Tick(*turn_began_);
+  if (owed_.IsOwedBefore(turn_began_->monotonic))
+    Tick(*turn_began_, /*ends_turn=*/false);
 }
 
-void Driver::Tick(Now now) {
+void Driver::Tick(Now now, bool ends_turn) {
   owed_.Give(now.monotonic);
-  Step(distdb::Tick{now.monotonic, now.wall});
+  Step(distdb::Tick{now.monotonic, now.wall, ends_turn});
 }
 
 void Driver::Step(const Event& event) {
@@ -309,6 +311,8 @@ void Driver::NoteAnswer(const Reply& reply, Time now) {
 }
 
 void Driver::AnswerAll() {
+  for (; !withheld_.empty() && !replica_->IsApplying(); withheld_.pop_back())
+    replies_.push_front(std::move(withheld_.back()));
   if (replies_.empty()) return;
   const Time now = clock_().monotonic;
   // An answer may make its connection ask the next thing, which may be
@@ -316,6 +320,10 @@ void Driver::AnswerAll() {
   while (!replies_.empty()) {
     Reply reply = std::move(replies_.front());
     replies_.pop_front();
+    if (reply.status.ok() && replica_->IsApplying()) {
+      withheld_.push_back(std::move(reply));
+      continue;
+    }
     NoteAnswer(reply, now);
     host_->Answer(std::move(reply));
   }

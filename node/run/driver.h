@@ -17,6 +17,9 @@
 // been. Records for which nobody waits (Effects::patient) are written with the next
 // ones for which somebody does, or a moment later.
 //
+// What follows a successful reply may read the store. So those wait while a write is half applied
+// (Replica::IsApplying).
+//
 // Not thread-safe.
 
 #ifndef DISTDB_NODE_RUN_DRIVER_H_
@@ -152,7 +155,7 @@ class Driver {
  private:
   // The Tick that comes before any other event of the turn.
   void TellTime();
-  void Tick(Now now);
+  void Tick(Now now, bool ends_turn);
   // One step, and its effects carried out or put where they wait.
   void Step(const Event& event);
   void CarryOut();
@@ -204,6 +207,7 @@ class Driver {
   Time snapshot_at_;
   HeldBack<Envelope> held_;
   std::deque<Reply> replies_;
+  std::deque<Reply> withheld_;
   std::deque<Token> loads_;
   // Since when the writes are waited for that the replica has.
   absl::flat_hash_map<std::pair<ClientId, RequestId>, Time> writes_;

@@ -100,8 +100,11 @@ absl::StatusOr<std::unique_ptr<FileRecorder>> FileRecorder::Create(
     FileRecorderOptions options, const Replica& replica, Narrator* narrator) {
   std::unique_ptr<FileRecorder> recorder(
       new FileRecorder(std::move(options), replica, narrator));
-  if (HasTooLargeHistory(replica)) {
-    recorder->End(kHistoryTooLarge);
+  if (HasTooLargeHistory(replica) || replica.IsApplying()) {
+    recorder->End(replica.IsApplying()
+                      ? "the log's replay waits for a damaged value; restart "
+                        "the node once that is repaired"
+                      : kHistoryTooLarge);
     return recorder;
   }
   absl::Status status = recorder->CheckFree();

@@ -167,10 +167,6 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   etcd.has_leader = [this] { return backend_.CanMakeProgress(); };
   etcd.has_data = [this] { return HasItsData(local_.replica()); };
   etcd.has_grants = [this] { return local_.replica().grants() != nullptr; };
-  etcd.prefetch = [this](absl::Span<const Value> values,
-                         std::function<void()> done) {
-    return local_.prefetcher().Prefetch(values, std::move(done));
-  };
   etcd.has_room = [this] {
     return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes() <=
            backend_.MemoryMax() / 4;

@@ -51,7 +51,7 @@ uint64_t LogFilesBytes(const Directory& directory) {
 
 absl::Status LocalReplica::Lock() {
   absl::StatusOr<std::unique_ptr<Directory>> directory =
-      LockDirectory(config_.data_dir(), &progress_.bytes_read);
+      LockDirectory(config_.data_dir(), &progress_.reads);
   if (!directory.ok()) return directory.status();
   directory_ = *std::move(directory);
   progress_.bytes = LogFilesBytes(*directory_);
@@ -102,6 +102,7 @@ absl::Status LocalReplica::Load(const Start& start) {
                   : payloads_.Settle(std::move(opened->records));
   }
   meanwhile.reset();
+  progress_.reads.time = 0;
   if (opened->torn_bytes > 0) {
     narrator_.Info(
         "torn_tail",
@@ -116,6 +117,7 @@ absl::Status LocalReplica::Load(const Start& start) {
   if (!settled.ok()) return settled;
   driver_ = std::make_unique<Driver>(
       *std::move(replica), std::move(opened->log), ReadClocks, start.host);
+  is_replaying_ = driver_->replica().IsApplying();
   sync_ = std::make_unique<SyncThread>(&loop_);
   log_care_ =
       std::make_unique<LogCare>(config_.log_check_interval_ms() * kMillisecond,
@@ -147,9 +149,11 @@ absl::Status LocalReplica::BeginRecording() {
 }
 
 void LocalReplica::Turn() {
+  is_replaying_ = is_replaying_ && replica().IsApplying();
   log_care().Turn(disk().is_nearly_full());
   disk().Turn();
-  memory().NoteDisk(disk().holds_values(), disk().is_nearly_full());
+  memory().NoteDisk(disk().holds_values(), disk().is_nearly_full(),
+                    driver().log().bytes() + disk().free_bytes().value_or(0));
   memory().Turn();
 }
 

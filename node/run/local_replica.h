@@ -67,6 +67,9 @@ class LocalReplica {
   const LoadProgress& progress() const { return progress_; }
 
   bool is_loading() const { return driver_ == nullptr; }
+  // It is loading, or its replay waits for peers to repair a value. Until then the store, and so
+  // the users, are older than what the node has acknowledged, and no client is served.
+  bool is_starting() const { return is_loading() || is_replaying_; }
   Arrivals* arrivals() { return &arrivals_; }
 
   // All others require Load.
@@ -112,6 +115,7 @@ class LocalReplica {
   LoadProgress progress_;
   std::unique_ptr<Directory> directory_;  // From Lock to Load.
   RecoveredPayloads payloads_;
+  bool is_replaying_ = false;
   std::unique_ptr<Driver> driver_;
   std::unique_ptr<SyncThread> sync_;
   std::unique_ptr<LogCare> log_care_;

@@ -34,7 +34,7 @@ void LogCare::Turn(bool is_disk_nearly_full) {
   }
   if (now >= clean_at_) {
     clean_at_ = now + kSecond;
-    FreeSegments(is_disk_nearly_full);
+    if (!driver_.replica().IsApplying()) FreeSegments(is_disk_nearly_full);
     TellDamagedValues();
   }
   if (now < check_.due()) return;
@@ -80,7 +80,10 @@ void LogCare::TellDamagedValues() {
           "values that cannot be read: ", damaged,
           driver_.replica().Members().size() > 1
               ? "; this node is fetching them from its peers"
-              : "; overwrite or delete their keys, or restore a backup"));
+              : "; overwrite or delete their keys, or restore a backup",
+          driver_.replica().AwaitsRepair()
+              ? ", and serves no client until it has one that a write needs"
+              : ""));
 }
 
 void LogCare::OnPeerUp() {

@@ -23,12 +23,13 @@
 
 #include "core/types.h"
 #include "net/event_loop.h"
+#include "node/log/directory.h"
 
 namespace distdb {
 
 // How far a node is with its log. Written by who reads it, and read by all.
 struct LoadProgress {
-  std::atomic<uint64_t> bytes_read = 0;
+  ReadCounts reads;
   uint64_t bytes = 0;  // Of all of it; before the thread begins.
   // It is read to be checked and to be applied; mode ordered also hashes it in between.
   uint64_t passes = 2;
@@ -36,7 +37,7 @@ struct LoadProgress {
   uint64_t Percent() const {
     return bytes == 0
                ? 0
-               : std::min<uint64_t>(100 * bytes_read / (passes * bytes), 99);
+               : std::min<uint64_t>(100 * reads.bytes / (passes * bytes), 99);
   }
 };
 

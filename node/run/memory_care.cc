@@ -63,7 +63,7 @@ bool MemoryCare::Pin(Revision revision) {
 }
 
 void MemoryCare::Turn() {
-  if (loop_->now() < relief_at_) return;
+  if (loop_->now() < relief_at_ || driver_->replica().IsApplying()) return;
   relief_at_ = loop_->now() + 10 * kMillisecond;
   const KeyHistory* const history = driver_->replica().store().history();
   if (history == nullptr) return;
@@ -102,7 +102,8 @@ void MemoryCare::Turn() {
                          ? " to make room on disk"
                          : " to make room; raise memory_max to keep more"));
   } else if (may_compact && replica.EntryFormat() >= kEntryFormat2) {
-    request = gate_.DefaultRetention(etcd::RetentionCeiling(grant));
+    request =
+        gate_.DefaultRetention(etcd::RetentionCeiling(grant), disk_bytes_);
   }
   if (!request.has_value()) return;
   relief_at_ = kNever;

@@ -50,7 +50,9 @@ class MemoryCare {
                key);
   }
   void Forget(NodeId peer) { gate_.Forget(peer); }
-  void NoteDisk(bool holds_values, bool is_nearly_full) {
+  // `disk_bytes`: of the log and the free space.
+  void NoteDisk(bool holds_values, bool is_nearly_full, uint64_t disk_bytes) {
+    disk_bytes_ = disk_bytes;
     gate_.NoteDisk(holds_values, is_nearly_full);
   }
   // OK, or why there is no room for the command.
@@ -97,6 +99,7 @@ class MemoryCare {
   const Time settled_at_;
   Revision forced_ = 0;  // As it was logged.
   Time log_forced_at_;
+  uint64_t disk_bytes_ = 0;
   Time relief_at_;          // The earliest time for the next one.
   bool is_scarce_ = false;  // As it was told.
 };

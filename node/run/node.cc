@@ -136,7 +136,7 @@ UserDirectory::Options Node::UserOptions() {
   UserDirectory::Options users{.configured = UsersOf(config_)};
   users.table = [this]() -> const AuthTable* {
     static const AuthTable& none = *new AuthTable();
-    if (local_.is_loading()) return nullptr;
+    if (local_.is_starting()) return nullptr;
     if (local_.replica().grants() != nullptr) return &none;
     return tail_.users() != nullptr ? tail_.users()
                                     : &local_.replica().store().auth();
@@ -144,10 +144,10 @@ UserDirectory::Options Node::UserOptions() {
   // Whatever the entry format: the node may have missed the upgrade, too.
   users.may_lag = [this] {
     return backend_.MayTransact() &&
-           (local_.is_loading() || local_.replica().grants() == nullptr);
+           (local_.is_starting() || local_.replica().grants() == nullptr);
   };
   users.has_quorum = [this] {
-    return !local_.is_loading() && backend_.CanMakeProgress();
+    return !local_.is_starting() && backend_.CanMakeProgress();
   };
   users.submit = [this](Request read) { backend_.Submit(std::move(read)); };
   users.on_change = [this](const Users& now) {

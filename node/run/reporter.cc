@@ -72,7 +72,7 @@ NodeView Reporter::ViewWhileLoading() const {
 }
 
 NodeView Reporter::View() const {
-  if (local_.is_loading()) return ViewWhileLoading();
+  if (local_.is_starting()) return ViewWhileLoading();
   const Replica& replica = local_.replica();
   const Time now = EventLoop::ReadClock();
   NodeView view;
@@ -91,7 +91,7 @@ NodeView Reporter::View() const {
   view.keys_expiring = keys.expiring;
   view.keys_expired = local_.driver().stats().expired;
   view.keys_deleted =
-      replica.store().entries().size() - replica.store().live_keys();
+      replica.store().unsettled_entries().size() - replica.store().live_keys();
   if (view.keys_deleted > 1) {  // One always stays.
     view.deleted_held_by = replica.horizon().HeldUpBy(replica.replicator());
   }
@@ -105,6 +105,7 @@ NodeView Reporter::View() const {
   view.log_reserve_bytes = local_.driver().log().reserve_bytes();
   view.log_damaged = std::max<size_t>(local_.log_care().damaged(),
                                       local_.driver().log().HasDamaged());
+  view.log_read_time = local_.progress().reads.time;
   view.disk_free_bytes = local_.disk().free_bytes();
   view.driver = local_.driver().stats();
   view.cluster = stats_;

@@ -3,7 +3,7 @@
 namespace distdb {
 
 absl::Status RequestGate::CheckAny() const {
-  if (local_.is_loading())
+  if (local_.is_starting())
     return absl::UnavailableError("this node is starting; use another node");
   if (drains_since_.has_value()) {
     return absl::UnavailableError(

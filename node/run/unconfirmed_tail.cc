@@ -25,6 +25,7 @@ void UnconfirmedTail::NoteProgress() {
 }
 
 bool UnconfirmedTail::Update() {
+  if (local_.is_starting()) return false;
   const size_t entries = CountEntries();
   if (std::exchange(entries_, entries) == entries) return false;
   std::optional<AuthTable> users;

@@ -295,6 +295,9 @@ std::string MetricsText(const NodeView& view, const ProcessUse& process) {
   metrics.Gauge("distdb_longest_iteration_cpu_seconds",
                 "The most CPU time of one event-loop iteration since startup.",
                 SecondsOf(view.iterations.longest_cpu()));
+  metrics.Counter("distdb_log_read_seconds_total",
+                  "Time that the event loop has spent reading the log.",
+                  SecondsOf(view.log_read_time));
   metrics.Family("distdb_write_duration_seconds", "histogram",
                  "Write latency, excluding refused writes.");
   metrics.Times(driver.writes);

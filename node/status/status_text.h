@@ -103,7 +103,8 @@ struct NodeView {
   uint64_t log_bytes = 0;
   size_t log_segments = 0;
   uint64_t log_reserve_bytes = 0;
-  size_t log_damaged = 0;                   // Files.
+  size_t log_damaged = 0;      // Files.
+  Duration log_read_time = 0;  // Of the event loop, since the start has ended.
   std::optional<uint64_t> disk_free_bytes;  // Unset: not known.
   // What is held in memory beside the keys, and the most that may be; 0: it has
   // no bound.

@@ -46,8 +46,10 @@ Known After(const Change& change, const Store& store) {
 std::string CompareKeys(const Store& store, const PlainKeys& plain,
                         uint64_t revision) {
   const std::string zero(1, '\0');
+  ValueReader reader;
   const etcd::Found found = etcd::Read(
-      {.keys = {"", zero}, .revision = static_cast<int64_t>(revision)}, store);
+      {.keys = {"", zero}, .revision = static_cast<int64_t>(revision)}, store,
+      reader);
   if (etcd::Count({"", zero}, revision, store) != found.count)
     return absl::StrCat("miscounts its keys at revision ", revision);
   auto expected = plain.begin();

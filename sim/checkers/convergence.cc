@@ -23,7 +23,7 @@ void Convergence::Finish(Time at) {
   const Replica* first = nullptr;
   for (const NodeId node : population().correct) {
     const Replica* replica = find_replica_(node);
-    if (replica == nullptr) continue;
+    if (replica == nullptr || replica->IsApplying()) continue;
     if (first == nullptr) {
       first = replica;
       continue;

@@ -24,6 +24,8 @@ std::optional<std::string> Recovery::Lacks(NodeId node,
       replica->replicator().NextOwn() > own) {
     return absl::StrCat("its own write ", own.value(), " is not delivered");
   }
+  if (replica->IsApplying() || whole.IsApplying())
+    return "it is still applying";
   if (!HoldTheSame(
           replica->store(), whole.store(),
           ForgottenByAny(population().honest.With(node), find_replica_))) {

@@ -44,9 +44,15 @@ void SnapshotOfOneIndex::OnState(Time at, NodeId node, const Event& event,
         record.instance.seq != snapshot.number) {
       snapshot = {.number = record.instance.seq,
                   .position = replica.replicator().SnapshotOf().position,
-                  .store = HashOf(replica.store()),
                   .written = {}};
-    } else if (record.kind == RecordKind::kSnapshotEntries) {
+    }
+  }
+  // While a write is half applied, the protocol delivers no later one.
+  if (snapshot.position.has_value() && !snapshot.store.has_value() &&
+      !replica.IsApplying())
+    snapshot.store = HashOf(replica.store());
+  for (const Record& record : effects.persist) {
+    if (record.kind == RecordKind::kSnapshotEntries) {
       Store run;
       if (!DecodeEntries(record.payload.bytes(), run, record.payload.values())
                .ok())

@@ -35,7 +35,7 @@ class SnapshotOfOneIndex final : public StateChecker {
   struct Snapshot {
     Seq number;
     std::optional<uint64_t> position;
-    uint64_t store = 0;
+    std::optional<uint64_t> store;
     std::map<Token, uint64_t> written;  // By record.
   };
 

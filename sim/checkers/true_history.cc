@@ -78,6 +78,7 @@ void TrueHistory::OnState(Time at, NodeId node, const Event&,
   if (log_.revisions().now() == 0 && replica.store().history() == nullptr) {
     return;
   }
+  if (replica.IsApplying()) return;
   Compare(at, node, replica);
   CheckLeases(at, node, effects, replica);
 }

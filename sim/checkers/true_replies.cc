@@ -11,6 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/etcd/apply.h"
+#include "core/etcd/read.h"
 #include "core/replica.h"
 #include "core/service/command_bytes.h"
 #include "sim/observe/describe.h"
@@ -84,6 +86,33 @@ std::string CompareOutcome(const PlainOutcome& outcome, const Reply& reply) {
                         Tell(outcome.results[i]));
   }
   return "";
+}
+
+// Reads the deferred ranges of an etcd answer as the service would. False if the same step has
+// compacted one of them.
+bool ReadDeferred(const Store& store, Result& result) {
+  etcd::Answer answer;
+  if (!etcd::Decode(result.bytes, answer) || answer.deferred.empty())
+    return true;
+  const std::vector<etcd::Range> ranges = std::exchange(answer.deferred, {});
+  for (const etcd::Range& range : ranges) {
+    if (static_cast<Revision>(range.revision) < store.history()->intact())
+      return false;
+  }
+  auto range = ranges.begin();
+  etcd::ForEachDeferred(answer.is, [&](auto& each) {
+    ValueReader reader;
+    etcd::RangeAnswer read =
+        etcd::Copy(etcd::Read(*range, store, reader), range->keys_only, reader);
+    ++range;
+    if constexpr (requires { each.count; }) {
+      each = std::move(read);
+    } else {
+      each = {each.deleted, std::move(read.kvs)};
+    }
+  });
+  result.bytes = etcd::Encode(answer);
+  return true;
 }
 
 // The same of what a read says of a key beside its value. `key` is null where it
@@ -337,7 +366,13 @@ void TrueReplies::OnReply(Time at, NodeId id, const Reply& reply) {
   Node& node = nodes_[id.value()];
   TellTime(id);
   if (!reply.status.ok()) return Forget(node, reply);
-  const std::string wrong = Compare(node, reply);
+  Reply whole = reply;
+  if (whole.results.size() == 1 && find_replica_ != nullptr &&
+      !ReadDeferred(find_replica_(id)->store(), whole.results[0])) {
+    Take(node.applied, reply.request);
+    return GiveUp();
+  }
+  const std::string wrong = Compare(node, whole);
   if (wrong.empty()) return;
   Report({.property = Property::kTrueReplies,
           .at = at,

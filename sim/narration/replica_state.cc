@@ -83,10 +83,10 @@ StateLines DescribeAllButStore(const Replica& replica, ValueNames& names) {
 
 void DescribeStore(const Store& store, StateLines& lines) {
   size_t keys = 0;
-  for (const auto& [key, entry] : store.entries()) {
+  for (const auto& [key, entry] : store.unsettled_entries()) {
     if (++keys > kKeysMax) {
-      lines["store|…"] =
-          absl::StrCat(store.entries().size() - kKeysMax, " more keys");
+      lines["store|…"] = absl::StrCat(
+          store.unsettled_entries().size() - kKeysMax, " more keys");
       break;
     }
     // In full: others may begin alike, and would have the same line.
@@ -138,8 +138,8 @@ void Apply(const std::vector<StateChange>& changes, StateLines& state) {
 }
 
 bool StateWatch::IsAsBefore(const Store& store) const {
-  if (store.entries().size() != entries_) return false;
-  auto item = store.entries().begin();
+  if (store.unsettled_entries().size() != entries_) return false;
+  auto item = store.unsettled_entries().begin();
   for (const auto& [key, entry] : listed_) {
     if (item->key != key || item->entry != entry.get()) return false;
     ++item;
@@ -170,9 +170,9 @@ std::vector<StateChange> StateWatch::Look(const Replica* replica,
               return a.line < b.line;
             });
   store_lines_ = std::move(store_now);
-  entries_ = store.entries().size();
+  entries_ = store.unsettled_entries().size();
   listed_.clear();
-  for (const auto& [key, entry] : store.entries()) {
+  for (const auto& [key, entry] : store.unsettled_entries()) {
     if (listed_.size() == kKeysMax) break;
     listed_.emplace_back(key, entry);
   }

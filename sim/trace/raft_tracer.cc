@@ -61,8 +61,8 @@ void RaftTracer::OnStep(Time, NodeId node, const Event& event,
   if (const auto* persisted = std::get_if<Persisted>(&event)) {
     WriteDurable("durable", node, Token(persisted->token.value() + 1));
   }
-  if (effects.restored.has_value()) {
-    lines_ += EventLine("install", node, "index", effects.restored->position);
+  if (effects.installed.has_value()) {
+    lines_ += EventLine("install", node, "index", *effects.installed);
   }
   for (const Record& record : effects.persist) WriteRecord(node, record);
   if (!effects.delivered.empty()) {

@@ -132,13 +132,16 @@ void EtcdEndpoint::Respond(service::StreamId id, service::Response response) {
     std::ranges::move(part->answer.kvs, std::back_inserter(ranges.back().kvs));
     stream->busy_until = Now() + stream->part_time;
     if (!part->IsLast()) return;
-    if (part->txn == nullptr) {
+    if (part->outline == nullptr) {
       response.is = std::move(ranges.back());
     } else {
-      etcd::TxnAnswer answer{.succeeded = part->txn->succeeded};
-      for (etcd::RangeAnswer& range : ranges)
-        answer.responses.push_back({response.revision, std::move(range)});
-      response.is = std::move(answer);
+      etcd::Answer answer{response.revision, part->outline->is};
+      auto next = ranges.begin();
+      etcd::ForEachDeferred(answer.is, [&](auto& each) {
+        KeysOf(each) = std::move((next++)->kvs);
+        each.is_deferred = false;
+      });
+      response = *service::ToResponse(std::move(answer));
     }
   }
   stream->unread.push_back(std::move(response));

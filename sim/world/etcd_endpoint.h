@@ -68,6 +68,7 @@ class EtcdEndpoint final : private service::Host {
   // service::Host.
   Time Now() const override { return run_.now(); }
   uint64_t Random() override;
+  bool IsApplying() const override { return replica_.IsApplying(); }
   const Store& store() const override { return replica_.store(); }
   int64_t LogTime() const override { return replica_.LogTime(); }
   bool HasLog() const override { return true; }

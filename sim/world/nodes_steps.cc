@@ -33,7 +33,8 @@ void Nodes::Handle(NodeId node, Host& host, const Event& event) {
                               run_.plan.events_max, " events")});
     return;
   }
-  if (run_.plan.resume_interval != 0 && steps_ % run_.plan.resume_interval == 0)
+  if (run_.plan.resume_interval != 0 &&
+      steps_ % run_.plan.resume_interval == 0 && !host.replica->IsApplying())
     ResumeAsRecorded(host);
   if (has_effects_) effects_.Clear();
   effects_.discard_before = Token(0);

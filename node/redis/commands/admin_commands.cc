@@ -104,7 +104,8 @@ TaskPtr ParseConfig(CommandArguments& arguments,
 
 TaskPtr ParseDbSize(CommandArguments& /*arguments*/,
                     const CommandContext& context) {
-  return MakeLookup([backend = context.backend](std::string& reply) {
+  Backend* const backend = context.backend;
+  return MakeStoreLookup(backend, [backend](std::string& reply) {
     if (backend->IsRestoring()) return AppendStatus(RestoreInProgress(), reply);
     AppendInteger(static_cast<int64_t>(backend->KeyCount()), reply);
   });
@@ -207,8 +208,8 @@ TaskPtr ParseBackup(CommandArguments& arguments,
       arguments.size() == 3 ? ReadBackupDetail(arguments[2])
                             : BackupDetail::kKeys;
   if (!detail.has_value()) return MakeSyntaxError();
-  return MakeLookup([backend = context.backend, session,
-                     level = *detail](std::string& reply) {
+  Backend* const backend = context.backend;
+  const auto render = [backend, session, level = *detail](std::string& reply) {
     const absl::StatusOr<BackupPage> page = backend->Backup(session, level);
     if (!page.ok()) {
       return AppendError(absl::StrCat("ERR ", page.status().message()), reply);
@@ -219,7 +220,9 @@ TaskPtr ParseBackup(CommandArguments& arguments,
     AppendBulk(page->bytes, reply);
     AppendBulk(absl::StrCat(page->cluster_id), reply);
     AppendInteger(static_cast<int64_t>(page->node.value()) + 1, reply);
-  });
+  };
+  return MakeStoreLookup(backend, render,
+                         [=] { return backend->BackupValues(session); });
 }
 
 TaskPtr ParseStatus(CommandArguments& arguments,

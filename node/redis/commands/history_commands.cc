@@ -190,8 +190,9 @@ bool IsOfRestore(const Command& command, const Store& store, uint32_t format) {
 }
 
 bool IsHalfRestored(const Store& store, uint32_t format) {
-  return format >= kEntryFormat4 ? store.is_restoring()
-                                 : store.Peek(kRestoreMarkerKey) != nullptr;
+  if (format >= kEntryFormat4) return store.is_restoring();
+  const EntryPtr marker = store.unsettled_entries().Peek(kRestoreMarkerKey);
+  return marker != nullptr && store.IsLive(*marker);
 }
 
 TaskPtr ParseRestore(CommandArguments& arguments,

@@ -19,6 +19,7 @@
 #include "core/store/glob.h"
 #include "core/store/restore_state.h"
 #include "net/resp/reply_writer.h"
+#include "node/api/backend.h"
 #include "node/api/token.h"
 
 namespace distdb {
@@ -58,6 +59,40 @@ class Lookup : public Task {
 
  private:
   std::function<void(std::string& reply)> compute_;
+};
+
+class StoreLookup : public Task {
+ public:
+  StoreLookup(const Backend* backend,
+              std::function<void(std::string& reply)> compute,
+              std::function<std::vector<Value>()> needs)
+      : Task(Access::kRead),
+        backend_(*backend),
+        compute_(std::move(compute)),
+        needs_(std::move(needs)) {}
+  void Start(std::vector<PartRequest>& requests) override {
+    std::vector<Value> values;
+    if (needs_ != nullptr) values = needs_();
+    if (values.empty() && !backend_.IsApplying())
+      return HandleReply(0, Reply(), requests);
+    // Only the time of its reply matters.
+    requests.push_back(
+        {.command = Get{.stale = true}, .prefetched = std::move(values)});
+  }
+  void HandleReply(uint32_t /*part*/, Reply from,
+                   std::vector<PartRequest>& /*requests*/) override {
+    if (backend_.IsApplying()) {
+      AppendStatus(from.status, reply());
+    } else {
+      compute_(reply());
+    }
+    Finish();
+  }
+
+ private:
+  const Backend& backend_;
+  std::function<void(std::string& reply)> compute_;
+  std::function<std::vector<Value>()> needs_;
 };
 
 // One command, one reply.
@@ -243,6 +278,13 @@ TaskPtr MakeError(absl::string_view text) {
 
 TaskPtr MakeLookup(std::function<void(std::string& reply)> compute) {
   return std::make_unique<Lookup>(std::move(compute));
+}
+
+TaskPtr MakeStoreLookup(const Backend* backend,
+                        std::function<void(std::string& reply)> compute,
+                        std::function<std::vector<Value>()> needs) {
+  return std::make_unique<StoreLookup>(backend, std::move(compute),
+                                       std::move(needs));
 }
 
 TaskPtr MakeWrite(Write write, WriteReply form) {

@@ -81,7 +81,13 @@ void ScriptRunner::Go() {
   }
   std::vector<Group> groups = TakeGroups();
   for (Group& group : groups) {
-    if (EventLoop::ReadClock() < now + kTurnTimeMax) {
+    if (backend_->IsApplying()) {
+      // The reply to a read shows when that has ended.
+      for (Waiting& each : group.jobs) each.read = last_request_ + 1;
+      waiting_.insert(waiting_.begin(),
+                      std::make_move_iterator(group.jobs.begin()),
+                      std::make_move_iterator(group.jobs.end()));
+    } else if (EventLoop::ReadClock() < now + kTurnTimeMax) {
       Run(std::move(group));
     } else {
       RunAgain(std::move(group));

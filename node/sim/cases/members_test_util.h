@@ -105,6 +105,23 @@ class MembersTest : public ::testing::Test {
     nodes_[id]->Wait();
   }
 
+  // Node 1 gets the log of that release. Only its key and its ports stay those of this test.
+  void StartAsStoredBy(const std::string& release) {
+    const std::string stored = absl::StrCat("testdata/releases/", release, "/");
+    Kill(1);
+    RemoveLog(1);
+    for (const std::string& name : FilesIn(stored)) {
+      if (!absl::StartsWith(name, "log")) continue;
+      WriteFile(Path("node-1/" + name), ReadFile(stored + name));
+    }
+    const std::string theirs = ReadFile(stored + "node-1.textproto");
+    const std::string ours = ReadFile(Path("node-1.textproto"));
+    WriteFile(Path("node-1.textproto"),
+              theirs.substr(0, theirs.find("members {")) +
+                  ours.substr(ours.find("members {")));
+    Start(1);
+  }
+
   // As whoever mends a damaged log does.
   void StartWithoutLog(int id, bool keeps_members = true) {
     Kill(id);

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "net/resp/client.h"
 #include "node/command/database_client.h"
 #include "node/sim/cases/machines.h"
@@ -51,6 +52,10 @@ class StorageFixture {
       EXPECT_TRUE(*value == ValueOf(key)) << id << " " << key;
     }
     return value.ok();
+  }
+  bool HasAppended(int id, int key) {
+    const auto value = Client(id).Get(KeyOf(key), {});
+    return value.ok() && *value == ValueOf(key) + "x";
   }
   void ExpectServes(int id, int step = 1) {
     for (int key = 0; key < kKeys; key += step)
@@ -122,6 +127,54 @@ TEST_P(StorageTest, EachNodeRepairsAnotherCorruptedValueFromItsPeers) {
     ExpectServes(id, 20);
     EXPECT_LE(cluster_.Counter(id, "log_damaged"), 0);
   }
+}
+
+TEST_P(StorageTest, AWriteThatNeedsACorruptedValueWaitsForItsRepair) {
+  for (int id = 1; id <= 4; ++id) {
+    Corrupt(id, 20 * id);
+    RespClient redis =
+        *RespClient::Connect(cluster_->endpoint(id % 4 + 1), kTestPatience);
+    ASSERT_EQ(
+        redis.Call({"APPEND", KeyOf(20 * id), "x"}, kTestPatience)->integer,
+        kValueBytes + 1);
+    EXPECT_TRUE(Eventually([&] { return HasAppended(id, 20 * id); }))
+        << cluster_.Told(id);
+  }
+}
+
+TEST_P(StorageTest, AReplayThatNeedsACorruptedValueWaitsForItsRepair) {
+  // No snapshot may follow the APPEND.
+  cluster_.EndAll(SIGTERM);
+  for (int id = 1; id <= 4; ++id) {
+    const std::string path = cluster_.NodeDir(id) + ".textproto";
+    WriteFile(path,
+              absl::StrReplaceAll(ReadFile(path), {{"131072", "1000000000"}}));
+  }
+  cluster_.StartAll();
+  ASSERT_TRUE(Eventually([&] { return Put(1, 1).ok(); }));
+  RespClient first = *RespClient::Connect(cluster_->endpoint(1), kTestPatience);
+  ASSERT_EQ(first.Call({"APPEND", KeyOf(7), "x"}, kTestPatience)->integer,
+            kValueBytes + 1);
+  ASSERT_TRUE(Eventually([&] { return HasAppended(2, 7); }));
+  ASSERT_TRUE(Put(2, 1).ok());
+  cluster_.EndAll(SIGTERM);
+  Corrupt(2, 7);
+  ASSERT_TRUE(cluster_->Launch(2).ok());
+  ASSERT_TRUE(Eventually(
+      [&] { return absl::StrContains(cluster_.Told(2), "serves no client"); }));
+
+  // Alone it stays up. It serves nobody, since the rest of its log may change the users.
+  RespClient redis = *RespClient::Connect(cluster_->endpoint(2), kTestPatience);
+  for (const std::vector<std::string>& command :
+       {std::vector<std::string>{"DBSIZE"},
+        {"GET", KeyOf(1)},
+        {"DISTDB.BACKUP", "0"}}) {
+    EXPECT_THAT(redis.Call(command, kTestPatience)->text,
+                ::testing::StartsWith("LOADING"));
+  }
+  for (const int id : {1, 3, 4}) ASSERT_TRUE(cluster_->Launch(id).ok());
+  EXPECT_TRUE(Eventually([&] { return HasAppended(2, 7); }))
+      << cluster_.Told(2);
 }
 
 TEST_P(StorageTest, ANodeStartsWithoutAFileOfValuesAndFetchesThem) {

@@ -81,7 +81,8 @@ const char* OrderedEvidence::CheckVote(Node& node, const Effects& effects,
       ordered::ListOf(node.view) != ordered::ListOf(engine.begun().view);
   if (is_admitted_here && !node.can_vote &&
       (had_session || engine.HadSessionBeforeReadmission()) && !has_switched &&
-      !effects.restored.has_value() && replica.EntryFormat() >= kEntryFormat4) {
+      !effects.installed.has_value() &&
+      replica.EntryFormat() >= kEntryFormat4) {
     return "loses its vote, although it has kept its disk";
   }
   return nullptr;
@@ -159,7 +160,7 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
       last = Vote();
   }
   const bool has_applied_own =
-      effects.restored.has_value() ||
+      effects.restored.has_value() || replica.IsApplying() ||
       absl::c_any_of(effects.delivered, [id](const Delivery& each) {
         return each.instance.origin == id;
       });

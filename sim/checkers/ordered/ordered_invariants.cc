@@ -344,6 +344,7 @@ void OrderedInvariants::CheckFirstLog(const Step& step, Property property,
 }
 
 void OrderedInvariants::CheckState(const Step& step) {
+  if (step.replica.IsApplying()) return;
   const Index applied = step.engine.applied();
   Node& node = nodes_[step.node.value()];
   if (std::exchange(node.applied, applied) == applied) return;

@@ -71,7 +71,7 @@ const char* RecoveryEvidence::JudgeConfiguration(NodeId id,
   const std::optional<uint32_t> before =
       std::exchange(process.configuration, applied.number);
   if (!before.has_value() || *before + 1 != applied.number ||
-      effects.restored.has_value())
+      effects.installed.has_value())
     return nullptr;
   const NodeSet endorsers =
       endorsers_[ordered::FirstViewOf(applied.number)].With(id);

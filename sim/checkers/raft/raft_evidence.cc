@@ -110,7 +110,7 @@ void RaftEvidence::OnState(Time at, NodeId id, const Event& event,
   }
   const std::optional<NodeId> leader = engine.leader();
   const bool may_commit = node.leads || leader == id || is_new_term ||
-                          effects.restored.has_value() ||
+                          effects.installed.has_value() ||
                           std::holds_alternative<Receive>(event);
   if (engine.commit() > node.commit && !may_commit)
     fail("advances its commit index on its own as a follower");

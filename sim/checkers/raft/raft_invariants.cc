@@ -25,7 +25,7 @@ void RaftInvariants::OnState(Time at, NodeId node, const Event& event,
   }
   // Only this mode claims these properties.
   const auto& engine = static_cast<const raft::Engine&>(replica.replicator());
-  const bool has_other_log = effects.restored.has_value() || disk.has_started;
+  const bool has_other_log = effects.installed.has_value() || disk.has_started;
   if (has_other_log) NoteSnapshot(disk, engine);
   // Two leaders of a term also make different entries of it.
   CheckLeader(at, engine, node);

@@ -1,0 +1,220 @@
+#include "core/replica/apply_loop.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "core/check.h"
+#include "core/entry_format.h"
+#include "core/replica/protocol.h"
+#include "core/store/entries_codec.h"
+#include "core/store/value_factory.h"
+
+namespace distdb {
+
+void ApplyLoop::Replay(std::vector<Delivery> delivered) {
+  delivered_ = std::move(delivered);
+  is_replaying_ = true;
+  BeginSlice(Time());
+  work_ = Run();
+  while (is_busy() && !awaits_repair()) {
+    BeginSlice(Time());
+    work_.Resume();
+  }
+  if (is_busy()) return EndSlice(Time());
+  EndReplay();
+}
+
+void ApplyLoop::EndReplay() {
+  if (std::exchange(is_replaying_, false)) delivered_ = std::vector<Delivery>();
+}
+
+void ApplyLoop::ResumeDelivery(Effects& effects) {
+  if (!is_busy() && std::exchange(is_paused_, false))
+    uses_.replicator.ResumeDelivery(effects);
+}
+
+bool ApplyLoop::Advance(Time now, bool ends_turn, Effects& effects) {
+  if (effects.restored.has_value() || !effects.delivered.empty() ||
+      !effects.decided.empty()) {
+    Begin(effects);
+    BeginSlice(now);
+    work_ = Run();
+    if (!uses_.replicator.MayPauseDelivery()) slicer_.Finish(std::move(work_));
+  } else if (is_busy() && ends_turn && now >= retry_at_) {
+    uses_.store.set_mid_write(false);
+    BeginSlice(now);
+    work_.Resume();
+  } else {
+    return false;
+  }
+  EndSlice(now);
+  if (is_busy()) return false;
+  EndReplay();
+  effects.restored = std::exchange(restored_, std::nullopt);
+  effects.delivered.swap(delivered_);
+  effects.decided.swap(decided_);
+  return true;
+}
+
+void ApplyLoop::Begin(Effects& effects) {
+  if (is_busy()) {
+    DISTDB_CHECK(effects.restored.has_value(),
+                 "a protocol that is paused delivers nothing");
+    // The snapshot replaces what the abandoned work has changed.
+    work_ = {};
+    uses_.store.set_mid_write(false);
+    if (restored_.has_value()) {
+      effects.restored->after = restored_->after;
+    } else if (!is_replaying_) {
+      effects.restored->after = delivered_.front().position - 1;
+    }
+    delivered_.clear();
+    is_replaying_ = false;
+  }
+  restored_ = std::exchange(effects.restored, std::nullopt);
+  delivered_.swap(effects.delivered);
+  decided_.swap(effects.decided);
+  applied_.clear();
+}
+
+void ApplyLoop::BeginSlice(Time now) {
+  const Members* const members = uses_.replicator.AppliedMembers();
+  const bool has_peers = members != nullptr && members->All().size() > 1;
+  slicer_.BeginSlice(/*awaits_repairs=*/has_peers && now < gives_up_at_);
+}
+
+void ApplyLoop::EndSlice(Time now) {
+  // A replay has no clock, so its patience begins with the first retry.
+  if (slicer_.awaited().shared() != awaited_.shared() || !awaits_repair()) {
+    awaited_ = slicer_.awaited();
+    gives_up_at_ = kNever;
+  } else if (gives_up_at_ == kNever) {
+    gives_up_at_ = now + kRepairPatience;
+  }
+  retry_at_ = awaits_repair() ? now + uses_.config.resend_interval : now;
+  if (!is_busy()) return;
+  uses_.store.set_mid_write(true);
+  if (!std::exchange(is_paused_, true)) uses_.replicator.PauseDelivery();
+}
+
+Time ApplyLoop::NextDeadline(Time now) const {
+  if (!is_paused_) return kNever;
+  return is_busy() ? std::max(now, retry_at_) : now;
+}
+
+void ApplyLoop::KeepForSnapshot() {
+  const SnapshotPoint point = uses_.replicator.SnapshotOf();
+  uses_.store.past().Begin(point.number, point.position);
+}
+
+Sliced<> ApplyLoop::Run() {
+  if (restored_.has_value() ||
+      (!delivered_.empty() && delivered_.front().position != 0))
+    return RunInOrder();
+  // Modes without one order of all writes have no long ones, and allocate no coroutine.
+  if (!is_replaying_) KeepForSnapshot();
+  for (const auto* const deliveries : {&delivered_, &decided_}) {
+    for (const Delivery& delivery : *deliveries) {
+      if (delivery.is_applied && !is_replaying_) continue;
+      NoteApplied(ApplyUnordered(delivery));
+    }
+  }
+  return {};
+}
+
+Sliced<> ApplyLoop::RunInOrder() {
+  DISTDB_CHECK(decided_.empty(), "a log delivers each entry once, in order");
+  if (restored_.has_value()) co_await Install(restored_->entries);
+  if (!delivered_.empty() && !is_replaying_) KeepForSnapshot();
+  for (const Delivery& delivery : delivered_) {
+    if (delivery.is_applied && !is_replaying_) continue;
+    const Payload payload = delivery.payload.Borrow();
+    Applied applied = co_await Apply(delivery, payload.bytes());
+    NoteApplied(std::move(applied));
+  }
+}
+
+void ApplyLoop::NoteApplied(Applied applied) {
+  if (!is_replaying_) return applied_.push_back(std::move(applied));
+  while (uses_.store.IsFreeing()) uses_.store.FreeCleared();
+}
+
+// The old keys go first, and the runs as they are read: there may be no room for both.
+Sliced<> ApplyLoop::Install(std::vector<Payload>& runs) {
+  uses_.marks.Forget();
+  Store other = uses_.store.TakeKeys();
+  while (other.IsFreeing()) {
+    co_await slicer_.Pause();
+    other.FreeCleared();
+    slicer_.Spend(Slicer::kSliceBytes / 4);
+  }
+  other = Store();
+  for (Payload& next : runs) {
+    co_await slicer_.Pause();
+    const Payload run = std::exchange(next, Payload());
+    const absl::Status status = DecodeEntries(run.bytes(), other, run.values());
+    DISTDB_CHECK(status.ok(), "a run was looked at when it came");
+    slicer_.Spend(run.size());
+  }
+  Arrivals* const arrivals = uses_.store.arrivals();
+  uses_.store = std::move(other);
+  uses_.store.set_arrivals(arrivals);
+  if (arrivals != nullptr) arrivals->NoteAll();
+}
+
+// Correct nodes echo no malformed payload, so only more than f liars get one delivered. It means
+// nothing, everywhere alike.
+absl::StatusOr<BatchView> ApplyLoop::Decode(absl::string_view payload) {
+  absl::StatusOr<BatchView> batch =
+      uses_.may_transact ? DecodeOrderedBatch(payload) : DecodeBatch(payload);
+  if (batch.ok()) uses_.clock.Observe(batch->timestamp);
+  return batch;
+}
+
+Sliced<Applied> ApplyLoop::Apply(const Delivery& delivery,
+                                 absl::string_view payload) {
+  const Config& config = uses_.config;
+  const absl::StatusOr<BatchView> batch = Decode(payload);
+  if (!batch.ok()) co_return Applied();
+  uses_.marks.BeforeEntry(delivery.position, uses_.store.entries().checksum());
+  const bool is_awaited = delivery.instance.origin == config.self &&
+                          !is_replaying_ && uses_.writes.HasProposed();
+  const auto keys =
+      is_awaited ? etcd::AnswerKeys::kFew : etcd::AnswerKeys::kNone;
+  const uint32_t format =
+      EntryFormatAt(config, uses_.replicator, delivery.position);
+  const ValueFactory factory(config.digester, config.value_log, delivery.record,
+                             payload);
+  const ValueFactory* const values =
+      format >= kEntryFormat4 ? &factory : nullptr;
+  Applied applied = co_await ApplyInOrder(
+      delivery.instance, delivery.position, *batch, config.value_bytes_max,
+      uses_.store, keys, format, delivery.configuration.get(), values, slicer_);
+  co_return std::move(applied);
+}
+
+Applied ApplyLoop::ApplyUnordered(const Delivery& delivery) {
+  const Payload payload = delivery.payload.Borrow();
+  const absl::StatusOr<BatchView> decoded = Decode(payload.bytes());
+  if (!decoded.ok()) return {};
+  const BatchView& batch = *decoded;
+  const InstanceId& instance = delivery.instance;
+  Store& store = uses_.store;
+  const transfer::Doubts& doubts = uses_.recovery.transfer().doubts();
+  if (doubts.empty()) {
+    return {.existed = uses_.config.nodes == 1
+                           ? store.ApplyAlone(instance, batch)
+                           : store.Apply(instance, batch)};
+  }
+  Applied applied;
+  for (const MutationView& mutation : batch.mutations) {
+    applied.guessed.push_back(doubts.IsAbout(mutation.key));
+  }
+  applied.existed = store.Apply(instance, batch);
+  uses_.recovery.Review(batch);
+  return applied;
+}
+
+}  // namespace distdb
