@@ -23,6 +23,14 @@ struct stat StatOf(int fd) {
 
 uint64_t SizeOf(int fd) { return static_cast<uint64_t>(StatOf(fd).st_size); }
 
+// What the file has from before, without the zeros at its end.
+std::string ReadUpToZeros(int fd) {
+  std::string bytes(SizeOf(fd), '\0');
+  syscall(SYS_pread64, fd, bytes.data(), bytes.size(), 0);
+  bytes.resize(bytes.find_last_not_of('\0') + 1);
+  return bytes;
+}
+
 }  // namespace
 
 bool Disk::HasRoom(int fd, uint64_t size) const {
@@ -50,6 +58,8 @@ void Disk::NoteWrite(int fd, uint64_t offset, absl::string_view bytes) {
     ForgetRemoved();
     files_.push_back({.fd = static_cast<int>(syscall(SYS_dup, fd)),
                       .inode = StatOf(fd).st_ino});
+    Content& content = files_.back().content;
+    content.memory = content.disk = ReadUpToZeros(fd);
   }
   Find(fd)->content.Write(offset, bytes, round_);
 }

@@ -44,6 +44,24 @@ host::Machine& MachineOf(const std::string& config_flag) {
   return *machine;
 }
 
+bool CutPowerAtCall(const std::string& config_flag, int calls,
+                    const std::function<void()>& during) {
+  host::Machine& machine = MachineOf(config_flag);
+  host::Process* node = nullptr;
+  for (const auto& [id, child] : Children()) {
+    if (&child->machine == &machine && child->is_alive()) node = child;
+  }
+  DISTDB_CHECK(node != nullptr, "the node is running");
+  node->calls_left = calls;
+  node->loses_power = true;
+  during();
+  TheHost().AwaitEnd(*node, TheHost().now() + kSecond);
+  const bool has_made_them = !node->is_alive();
+  TheHost().CutPower(machine);
+  machine.has_power = true;
+  return has_made_them;
+}
+
 absl::StatusOr<ChildProcess> ChildProcess::Start(
     const std::vector<std::string>& words, const ChildStreams& streams) {
   const bool lies = words[0].ends_with("/lying_node");

@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "net/socket.h"
+#include "node/sim/cases/machines.h"
 #include "node/sim/cases/members_test_util.h"
 #include "node/testing/files.h"
 #include "node/testing/program.h"
@@ -44,20 +45,7 @@ TEST_F(MembersTest, NoAnsweredWriteIsLostWhileMachinesComeAndGo) {
 }
 
 TEST_F(MembersTest, WhatAnEarlierReleaseHasStoredGoesToNewMembers) {
-  const std::string stored = "testdata/releases/f0ab888/";
-  Kill(1);
-  RemoveLog(1);
-  for (const std::string& name : FilesIn(stored)) {
-    if (!absl::StartsWith(name, "log")) continue;
-    WriteFile(Path("node-1/" + name), ReadFile(stored + name));
-  }
-  // Only its key and its ports are those of this test.
-  const std::string theirs = ReadFile(stored + "node-1.textproto");
-  const std::string ours = ReadFile(Path("node-1.textproto"));
-  WriteFile(Path("node-1.textproto"),
-            theirs.substr(0, theirs.find("members {")) +
-                ours.substr(ours.find("members {")));
-  Start(1);
+  StartAsStoredBy("f0ab888");
   ASSERT_TRUE(AwaitAll(1)) << nodes_[1]->Err();
   for (int id = 2; id <= 3; ++id) BringIn(id, {"add"});
   ASSERT_EQ(Run({"members", "remove", "1", "--yes", Dir()}).exit.code, 0);
@@ -66,6 +54,43 @@ TEST_F(MembersTest, WhatAnEarlierReleaseHasStoredGoesToNewMembers) {
               absl::StrCat("early\tin the snapshot\nfiller\t",
                            std::string(14'000, 'x'),
                            "\nlate\tbehind the snapshot\n"));
+  }
+}
+
+TEST_F(MembersTest, AReleasesDataOutlastsAPowerCutAtEachStepOfTheUpgrade) {
+  const std::string config = "--config=" + Path("node-1.textproto");
+  const std::string filler(20'000, 'f');
+  const std::string stored =
+      absl::StrCat("early\t", std::string(3'000, 'e'), "\nlate\t",
+                   std::string(3'000, 'l'), "\n");
+  bool is_cut_short = true;
+  for (int calls = 1; is_cut_short; ++calls) {
+    SCOPED_TRACE(calls);
+    StartAsStoredBy("c7bae6b");
+    ASSERT_TRUE(AwaitAll(1)) << nodes_[1]->Err();
+    // The writes bring about the first snapshot of the new format.
+    int answered = 0;
+    is_cut_short = CutPowerAtCall(config, calls, [&] {
+      // It would wait for the node to come back.
+      Program upgrade(Words({"upgrade", Dir()}));
+      ASSERT_TRUE(Eventually([&] {
+        return upgrade.Poll().has_value() || nodes_[1]->Poll().has_value();
+      }));
+      while (answered < 5 &&
+             Run({"put", absl::StrCat("new", answered), filler, Addr(1)})
+                     .exit.code == 0)
+        ++answered;
+    });
+    Start(1);
+    ASSERT_TRUE(AwaitAll(1)) << nodes_[1]->Err();
+    ASSERT_EQ(Run({"upgrade", Dir()}).exit.code, 0);
+    EXPECT_TRUE(Run({"list", "e", Addr(1)}).out +
+                    Run({"list", "l", Addr(1)}).out ==
+                stored);
+    for (int key = 0; key < answered; ++key) {
+      EXPECT_TRUE(Run({"get", absl::StrCat("new", key), Addr(1)}).out ==
+                  filler + "\n");
+    }
   }
 }
 
