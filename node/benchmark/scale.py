@@ -49,6 +49,7 @@ ROWS = (
     ('watch from before the update', 's', 'past watch', 'seconds'),
     ('5,000 watches resume', 's', 'resume', 'seconds'),
     ('delete 10 x 500 keys beside 20,000 watches', 's', 'delete', 'seconds'),
+    ('longest write during a compaction and 5 s more', 'ms', 'rest', 'longest'),
     ('memory 5 s after a compaction', 'MiB', 'rest', 'resident'),
     ('disk at the end', 'MiB', 'end', 'disk'),
     ('restart after kill -9', 's', 'end', 'restart'),
@@ -146,6 +147,8 @@ def measure(servers: Servers, args: argparse.Namespace) -> Results:
                   error, file=sys.stderr)
     if load.returncode != 0:
         raise SystemExit(f'the load generator failed against {servers.name}')
+    if results.get('compact') and results.get('rest'):  # distdb does that work after its response.
+        results['rest']['longest'] = max(results[each]['longest'] for each in ('compact', 'rest'))
     return {**results, 'end': measure_end(servers, args)}
 
 
