@@ -49,7 +49,7 @@ ROWS = (
     ('watch from before the update', 's', 'past watch', 'seconds'),
     ('5,000 watches resume', 's', 'resume', 'seconds'),
     ('delete 10 x 500 keys beside 20,000 watches', 's', 'delete', 'seconds'),
-    ('longest write during a compaction and 5 s more', 'ms', 'rest', 'longest'),
+    ('longest write around a compaction', 'ms', 'rest', 'longest'),
     ('memory 5 s after a compaction', 'MiB', 'rest', 'resident'),
     ('disk at the end', 'MiB', 'end', 'disk'),
     ('restart after kill -9', 's', 'end', 'restart'),
