@@ -284,7 +284,7 @@ class MulticastTest : public DiscoveryTest {
 
 TEST_F(MulticastTest, NoAddressIsNeeded) {
   MakeNodes(4);
-  if (!IsPossible()) GTEST_SKIP() << "no multicast";
+  ASSERT_TRUE(IsPossible()) << "this test needs multicast";
   for (size_t i = 0; i < 4; ++i) {
     Start(i, {});
     Use(i);
@@ -294,7 +294,7 @@ TEST_F(MulticastTest, NoAddressIsNeeded) {
 
 TEST_F(MulticastTest, GarbageAndForeignClustersAreCountedAndIgnored) {
   MakeNodes(2);
-  if (!IsPossible()) GTEST_SKIP() << "no multicast";
+  ASSERT_TRUE(IsPossible()) << "this test needs multicast";
   absl::StatusOr<std::unique_ptr<Multicast>> stranger =
       Join([](absl::string_view) {});
   ASSERT_TRUE(stranger.ok());
@@ -325,7 +325,7 @@ TEST_F(MulticastTest, GarbageAndForeignClustersAreCountedAndIgnored) {
 
 TEST_F(MulticastTest, AFloodIsLeftToTheSystem) {
   MakeNodes(1);
-  if (!IsPossible()) GTEST_SKIP() << "no multicast";
+  ASSERT_TRUE(IsPossible()) << "this test needs multicast";
   int heard = 0;
   absl::StatusOr<std::unique_ptr<Multicast>> multicast =
       Join([&](absl::string_view) { ++heard; });

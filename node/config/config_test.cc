@@ -341,9 +341,8 @@ TEST(ConfigTest, SaysWhoMustBeAbleToReadAFile) {
   // Root may read it all the same.
   constexpr uid_t kNobody = 65534;
   const uid_t user = geteuid();
-  if (user == 0 && seteuid(kNobody) != 0) {
-    GTEST_SKIP() << "root cannot be another user here";
-  }
+  ASSERT_TRUE(user != 0 || seteuid(kNobody) == 0)
+      << "run this test as another user than root";
   const absl::Status status = LoadNodeConfig(path).status();
   ASSERT_EQ(seteuid(user), 0);
   EXPECT_TRUE(absl::IsPermissionDenied(status)) << status;

@@ -271,7 +271,7 @@ TEST_F(CommandsTest, ATerminalIsShownEscapes) {
 }
 
 TEST_F(ClusterTest, WithIpv6AddressesItIsThereAtThose) {
-  if (!Listen({"::1", 0}).ok()) GTEST_SKIP() << "this machine has no IPv6";
+  ASSERT_TRUE(Listen({"::1", 0}).ok()) << "this test needs IPv6 on loopback";
   Start(BRACHA, 2);
   cluster_.reset();
   for (int id = 1; id <= 2; ++id) {

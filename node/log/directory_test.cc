@@ -125,9 +125,8 @@ TEST(DirectoryTest, TellsWhatIsOnDiskFromWhatIsNot) {
   while (bytes.size() < 3'000'000) absl::StrAppend(&bytes, bytes.size(), " ");
   ASSERT_TRUE((*file)->Write(0, bytes).ok());
   ASSERT_TRUE((*file)->Sync().ok());
-  if (!(*file)->IsOnDisk(0, bytes)) {
-    GTEST_SKIP() << "this file system has no way to tell";
-  }
+  ASSERT_TRUE((*file)->IsOnDisk(0, bytes))
+      << "this test needs a file system with O_DIRECT; set --test_tmpdir";
   EXPECT_TRUE((*file)->IsOnDisk(5000, bytes.substr(5000)));
   EXPECT_TRUE((*file)->IsOnDisk(5000, bytes.substr(5000, 10)));
   EXPECT_FALSE((*file)->IsOnDisk(5000, bytes.substr(5001)));
@@ -172,7 +171,8 @@ TEST(DirectoryTest, ReadsFromTheDiskWhateverIsInMemory) {
     const absl::StatusOr<DiskBytes> read = ReadFromDisk(path, offset, size);
     ASSERT_TRUE(read.ok()) << read.status();
     EXPECT_EQ(read->bytes, bytes.substr(offset, size));
-    if (!read->is_certain) GTEST_SKIP() << "this file system has no O_DIRECT";
+    ASSERT_TRUE(read->is_certain)
+        << "this test needs a file system with O_DIRECT; set --test_tmpdir";
     EXPECT_GT(BytesFetched(), before) << offset;
   }
 }

@@ -93,7 +93,8 @@ TEST_F(RespClientTest, WhereNobodyListensTheErrorNamesTheAddress) {
 
 TEST(RespClientNameTest, EachAddressOfANameIsTried) {
   const absl::StatusOr<UniqueFd> listener = Listen({"::1", 0});
-  if (!listener.ok()) GTEST_SKIP() << "no IPv6: " << listener.status();
+  ASSERT_TRUE(listener.ok())
+      << "this test needs IPv6 on loopback: " << listener.status();
   const absl::StatusOr<RespClient> client =
       RespClient::Connect({"localhost", *LocalPort(*listener)}, kTimeout);
   EXPECT_TRUE(client.ok()) << client.status();
