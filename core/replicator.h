@@ -103,11 +103,9 @@ class Replicator : public Streams {
   virtual void HandleRoundTrip(NodeId /*peer*/, Duration /*time*/) {}
   virtual void HandleTransit(const Transit& /*transit*/) {}
 
-  // A mode that may pause adds nothing to Effects::delivered from PauseDelivery until
-  // ResumeDelivery, and does all else as usual. Then long writes are applied in slices.
-  virtual bool MayPauseDelivery() const { return false; }
-  virtual void PauseDelivery() {}
-  virtual void ResumeDelivery(Effects&) {}
+  // While it is paused, a mode adds nothing to Effects::delivered, and does all else as usual. Then
+  // long writes are applied in slices. Returns false if the mode cannot pause.
+  virtual bool PauseDelivery(bool /*is_paused*/, Effects&) { return false; }
 
   // Whether the disk is full and a snapshot on its way will free some of it:
   // until then nothing new is taken on.

@@ -94,11 +94,10 @@ class Engine final : public Replicator {
   void HandleRoundTrip(NodeId peer, Duration time) override;
   void HandleTransit(const Transit& transit) override;
 
-  bool MayPauseDelivery() const override { return true; }
-  void PauseDelivery() override { node_.log.set_paused(true); }
-  void ResumeDelivery(Effects& effects) override {
-    node_.log.set_paused(false);
-    Advance(effects);
+  bool PauseDelivery(bool is_paused, Effects& effects) override {
+    node_.log.set_paused(is_paused);
+    if (!is_paused) Advance(effects);
+    return true;
   }
 
   bool IsMakingRoom() const override {

@@ -22,8 +22,9 @@ void ApplyLoop::Replay(std::vector<Delivery> delivered) {
     BeginSlice(Time());
     work_.Resume();
   }
-  if (is_busy()) return EndSlice(Time());
-  EndReplay();
+  if (!is_busy()) return EndReplay();
+  Pause();
+  EndSlice(Time());
 }
 
 void ApplyLoop::EndReplay() {
@@ -32,7 +33,7 @@ void ApplyLoop::EndReplay() {
 
 void ApplyLoop::ResumeDelivery(Effects& effects) {
   if (!is_busy() && std::exchange(is_paused_, false))
-    uses_.replicator.ResumeDelivery(effects);
+    uses_.replicator.PauseDelivery(false, effects);
 }
 
 bool ApplyLoop::Advance(Time now, bool ends_turn, Effects& effects) {
@@ -41,7 +42,7 @@ bool ApplyLoop::Advance(Time now, bool ends_turn, Effects& effects) {
     Begin(effects);
     BeginSlice(now);
     work_ = Run();
-    if (!uses_.replicator.MayPauseDelivery()) slicer_.Finish(std::move(work_));
+    if (is_busy() && !Pause()) slicer_.Finish(std::move(work_));
   } else if (is_busy() && ends_turn && now >= retry_at_) {
     uses_.store.set_mid_write(false);
     BeginSlice(now);
@@ -94,9 +95,13 @@ void ApplyLoop::EndSlice(Time now) {
     gives_up_at_ = now + kRepairPatience;
   }
   retry_at_ = awaits_repair() ? now + uses_.config.resend_interval : now;
-  if (!is_busy()) return;
-  uses_.store.set_mid_write(true);
-  if (!std::exchange(is_paused_, true)) uses_.replicator.PauseDelivery();
+  if (is_busy()) uses_.store.set_mid_write(true);
+}
+
+bool ApplyLoop::Pause() {
+  Effects none;
+  is_paused_ = uses_.replicator.PauseDelivery(true, none);
+  return is_paused_;
 }
 
 Time ApplyLoop::NextDeadline(Time now) const {

@@ -76,6 +76,8 @@ class ApplyLoop {
   void Begin(Effects& effects);
   void BeginSlice(Time now);
   void EndSlice(Time now);
+  // False if the protocol cannot.
+  bool Pause();
   void EndReplay();
   Sliced<> Run();
   Sliced<> RunInOrder();
