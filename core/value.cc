@@ -69,7 +69,11 @@ std::string ValueReader::ReadStored(const Value& value) {
         " MiB of values at once; read them with a range in key order"));
   }
   std::string bytes;
-  if (!ok() || value.Read(bytes)) return bytes;
+  if (!ok()) return bytes;
+  if (value.Read(bytes)) {
+    if (read_ != nullptr) read_->push_back(value);
+    return bytes;
+  }
   damaged_ = value;
   status_ = absl::UnavailableError(
       "a value is damaged on this node's disk; use another node, or retry once "

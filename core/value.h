@@ -91,8 +91,8 @@ class ValueLog {
   // From now on `value` is read at `offset` in the payload of that durable record. False if there
   // is no such record.
   virtual bool Place(const Value& value, Token record, size_t offset) = 0;
-  // The values whose last read has failed. Successive calls take turns among them.
   virtual bool HasDamaged() const = 0;
+  // Values that could not be read, after another try. Successive calls take turns among them.
   virtual std::vector<Value> Damaged(size_t count_max) = 0;
   // `bytes` have the value's digest. It is read from a copy of them once that is durable.
   virtual void Repair(const Value& value, absl::string_view bytes) = 0;
@@ -196,6 +196,9 @@ class ValueReader {
   // The store may be larger than memory, so no response holds more of the log.
   static constexpr size_t kBytesMax = 256 * 1024 * 1024;
 
+  // It appends the stored values that it has read to `read`, unless that is null.
+  explicit ValueReader(std::vector<Value>* read = nullptr) : read_(read) {}
+
   // Empty for a stored value once a read has failed.
   std::string Read(const ValueView& value) {
     return value.is_stored() ? ReadStored(value.stored())
@@ -209,6 +212,7 @@ class ValueReader {
  private:
   std::string ReadStored(const Value& value);
 
+  std::vector<Value>* read_;
   absl::Status status_;
   Value damaged_;
   size_t bytes_ = 0;

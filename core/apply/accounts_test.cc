@@ -48,9 +48,9 @@ class AccountsTest : public ::testing::Test {
     BatchView batch;
     batch.transactions.emplace_back().operations.push_back(
         {.kind = operation.kind, .value = operation.value});
-    const Applied applied = ApplyInOrder(
-        {.seq = Seq(1)}, ++position_, batch, kValueBytesMax, store_,
-        /*is_awaited=*/true, format, configuration);
+    const Applied applied =
+        ApplyInOrder({.seq = Seq(1)}, ++position_, batch, kValueBytesMax,
+                     store_, etcd::AnswerKeys::kAll, format, configuration);
     const Result& result = applied.transactions.at(0).results.at(0);
     etcd::Answer answer;
     if (!etcd::Decode(result.bytes, answer)) return result.bytes;

@@ -57,7 +57,6 @@ class Transactor {
       : version_(version),
         value_bytes_max_(value_bytes_max),
         keys_(keys),
-        is_awaited_(keys != etcd::AnswerKeys::kNone),
         format_(format),
         rules_(rules),
         now_(rules.EntryTime(*store)),
@@ -97,8 +96,7 @@ class Transactor {
       case OperationKind::kRename:
         return Rename(operation);
       case OperationKind::kFlush:
-        store_.Clear(version_);
-        return Ok();
+        return Flush();
       case OperationKind::kSkipIfThere:
         return Integer(store_.Peek(operation.key) == nullptr ? 0 : 1);
       case OperationKind::kEtcd:
@@ -108,6 +106,7 @@ class Transactor {
   }
 
  private:
+  bool is_awaited() const { return keys_ != etcd::AnswerKeys::kNone; }
   absl::string_view BytesOf(const Entry& entry) const {
     return entry.value.is_stored() ? stored_ : entry.value.inline_bytes();
   }
@@ -129,7 +128,7 @@ class Transactor {
                               value_bytes_max_, " bytes)"));
   }
   Result ValueOf(const EntryPtr& entry) const {
-    if (entry == nullptr || !is_awaited_) return Nothing();
+    if (entry == nullptr || !is_awaited()) return Nothing();
     ValueReader reader;
     std::string value = reader.Read(entry->value);
     if (reader.ok()) return Bytes(std::move(value));
@@ -340,6 +339,13 @@ class Transactor {
     return asks ? Integer(1) : Ok();
   }
 
+  Sliced<Result> Flush() {
+    while (!store_.PrepareClear(version_, slicer_.budget()))
+      co_await slicer_.Pause();
+    store_.Clear(version_);
+    co_return Ok();
+  }
+
   Sliced<Result> Etcd(const OperationView& operation) {
     etcd::Request request;
     std::optional<etcd::Account> account;
@@ -359,14 +365,13 @@ class Transactor {
       answer = co_await etcd::Apply(request, version_, store_, keys_, rules_,
                                     slicer_);
     }
-    if (!is_awaited_) co_return Nothing();
+    if (!is_awaited()) co_return Nothing();
     co_return Bytes(etcd::Encode(answer));
   }
 
   const Version version_;
   const size_t value_bytes_max_;
   const etcd::AnswerKeys keys_;
-  const bool is_awaited_;
   const uint32_t format_;
   const WriteRules& rules_;
   const int64_t now_;
@@ -413,13 +418,11 @@ bool OnlyLimitsHistory(const TransactionView& transaction) {
 }  // namespace
 
 Outcome Transact(const TransactionView& transaction, const Version& version,
-                 size_t value_bytes_max, Store& store, bool is_awaited,
+                 size_t value_bytes_max, Store& store, etcd::AnswerKeys keys,
                  uint32_t format, const WriteRules& rules) {
   Slicer slicer;
-  return slicer.Finish(
-      Transact(transaction, version, value_bytes_max, store,
-               is_awaited ? etcd::AnswerKeys::kAll : etcd::AnswerKeys::kNone,
-               format, rules, slicer));
+  return slicer.Finish(Transact(transaction, version, value_bytes_max, store,
+                                keys, format, rules, slicer));
 }
 
 Sliced<Outcome> Transact(const TransactionView& transaction,

@@ -39,12 +39,13 @@ inline bool ComputesValue(OperationKind kind) {
 
 // Does the operations in order, at the store's time, as the write with this
 // version; or nothing, where a guard does not hold. No value gets larger than
-// `value_bytes_max`. Where nobody waits for the results, it does the same, and tells none.
+// `value_bytes_max`. With AnswerKeys::kNone it does the same, and returns no results.
 Outcome Transact(const TransactionView& transaction, const Version& version,
-                 size_t value_bytes_max, Store& store, bool is_awaited = true,
+                 size_t value_bytes_max, Store& store,
+                 etcd::AnswerKeys keys = etcd::AnswerKeys::kAll,
                  uint32_t format = kLatestEntryFormat,
                  const WriteRules& rules = {});
-// The same in slices. Of `keys`, Redis's operations heed only kNone.
+// The same in slices.
 Sliced<Outcome> Transact(const TransactionView& transaction,
                          const Version& version, size_t value_bytes_max,
                          Store& store, etcd::AnswerKeys keys, uint32_t format,

@@ -2,11 +2,13 @@
 
 #include <limits>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/apply/ordered_batch.h"
 #include "core/command.h"
 #include "core/store/batch.h"
+#include "core/store/entries_codec.h"
 #include "core/store/store.h"
 #include "gtest/gtest.h"
 
@@ -379,11 +381,43 @@ TEST_F(OperationsTest, WhereNobodyWaitsItDoesTheSameAndCopiesNoValue) {
   // That would be too much to answer.
   transaction.operations.push_back(
       {.kind = Kind::kDelete, .key = "k", .returns_old = true});
-  const Outcome outcome = Transact(transaction, {Timestamp(++position_)},
-                                   kValueBytesMax, store_, false);
+  const Outcome outcome =
+      Transact(transaction, {Timestamp(++position_)}, kValueBytesMax, store_,
+               etcd::AnswerKeys::kNone);
   EXPECT_TRUE(outcome.results.empty());
   EXPECT_EQ(store_.live_keys(), 1u);
   EXPECT_NE(store_.Find("k"), nullptr);
+}
+
+TEST_F(OperationsTest, AFlushDuringASnapshotTakesSlicesAndSparesItsKeys) {
+  constexpr size_t kKeys = 30'000;
+  for (size_t i = 0; i < kKeys; ++i) Set(std::to_string(i), "v");
+  const auto checksum = store_.entries().checksum();
+  store_.past().Begin(Seq(1), position_);
+  Store restored;
+  bool is_last = false;
+  const auto take_run = [&] {
+    ASSERT_TRUE(
+        DecodeEntries(EncodeSnapshot(store_, is_last, 10'000), restored).ok());
+  };
+  take_run();
+  Set("9", "changed");
+
+  const TransactionView flush{.operations = {{.kind = Kind::kFlush}}};
+  const Version version{.timestamp = Timestamp(++position_)};
+  const WriteRules rules;
+  Slicer slicer;
+  Sliced<Outcome> work =
+      Transact(flush, version, kValueBytesMax, store_, etcd::AnswerKeys::kAll,
+               kLatestEntryFormat, rules, slicer);
+  EXPECT_LT(store_.past().kept().size(), kKeys / 3);
+  slicer.Finish(std::move(work));
+  EXPECT_EQ(store_.live_keys(), 0u);
+  Set("later", "v");
+
+  while (!is_last) take_run();
+  EXPECT_EQ(restored.live_keys(), kKeys);
+  EXPECT_EQ(restored.entries().checksum(), checksum);
 }
 
 TEST_F(OperationsTest, NoTransactionIsAnsweredWithoutEnd) {

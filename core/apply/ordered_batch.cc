@@ -55,13 +55,12 @@ Sliced<> ApplyTick(const ExpiryTick& tick, int64_t clock,
 
 Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
-                     Store& store, bool is_awaited, uint32_t format,
+                     Store& store, etcd::AnswerKeys keys, uint32_t format,
                      const Members* configuration, const ValueFactory* values) {
   Slicer slicer;
-  return slicer.Finish(ApplyInOrder(
-      instance, position, batch, value_bytes_max, store,
-      is_awaited ? etcd::AnswerKeys::kAll : etcd::AnswerKeys::kNone, format,
-      configuration, values, slicer));
+  return slicer.Finish(ApplyInOrder(instance, position, batch, value_bytes_max,
+                                    store, keys, format, configuration, values,
+                                    slicer));
 }
 
 Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,

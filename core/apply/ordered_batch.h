@@ -45,7 +45,8 @@ struct Applied {
 // long ones are stored.
 Applied ApplyInOrder(const InstanceId& instance, uint64_t position,
                      const BatchView& batch, size_t value_bytes_max,
-                     Store& store, bool is_awaited = true,
+                     Store& store,
+                     etcd::AnswerKeys keys = etcd::AnswerKeys::kAll,
                      uint32_t format = kLatestEntryFormat,
                      const Members* configuration = nullptr,
                      const ValueFactory* values = nullptr);

@@ -27,7 +27,7 @@ class OrderedBatchTest : public ::testing::Test {
     configuration_.grants = grants_;
     return ApplyInOrder({Epoch(1), NodeId(origin), Seq(index_)}, index_,
                         *DecodeOrderedBatch(batch), kValueBytesMax, store_,
-                        true, kEntryFormat3, &configuration_);
+                        etcd::AnswerKeys::kAll, kEntryFormat3, &configuration_);
   }
   Outcome Do(int origin, std::vector<Operation> operations,
              int64_t second = 0) {

@@ -36,7 +36,7 @@ class RestoreStepTest : public ::testing::Test {
     const std::string bytes = batch.Build(Timestamp(second_ * kSecond));
     return ApplyInOrder({Epoch(1), NodeId(origin), Seq(index_)}, index_,
                         *DecodeOrderedBatch(bytes), kValueBytesMax, store_,
-                        true, format_,
+                        etcd::AnswerKeys::kAll, format_,
                         configuration_.grants ? &configuration_ : nullptr);
   }
   // Returns the first refusal, or "".

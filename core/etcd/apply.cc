@@ -548,11 +548,9 @@ Sliced<> RemoveLease(int64_t id, const Version& version, Store& store,
 }
 
 Answer Apply(const Request& request, const Version& version, Store& store,
-             bool is_awaited, const WriteRules& rules) {
+             AnswerKeys keys, const WriteRules& rules) {
   Slicer slicer;
-  return slicer.Finish(Apply(request, version, store,
-                             is_awaited ? AnswerKeys::kAll : AnswerKeys::kNone,
-                             rules, slicer));
+  return slicer.Finish(Apply(request, version, store, keys, rules, slicer));
 }
 
 Sliced<Answer> Apply(const Request& request, const Version& version,

@@ -51,7 +51,7 @@ size_t BytesAdded(const Request& request);
 
 // Where nobody waits for the answer, that has no keys and no values.
 Answer Apply(const Request& request, const Version& version, Store& store,
-             bool is_awaited = true, const WriteRules& rules = {});
+             AnswerKeys keys = AnswerKeys::kAll, const WriteRules& rules = {});
 // The same in slices.
 Sliced<Answer> Apply(const Request& request, const Version& version,
                      Store& store, AnswerKeys keys, const WriteRules& rules,

@@ -87,7 +87,7 @@ TEST_F(ApplyTest, AnAnswerThatNobodyWaitsForHasNoValues) {
                             {DeleteRange{.keys = {"b"}, .prev_kv = true}}}};
   store_.BeginWrite();
   const Answer answer =
-      Apply(txn, {Timestamp(++position_)}, store_, /*is_awaited=*/false);
+      Apply(txn, {Timestamp(++position_)}, store_, AnswerKeys::kNone);
   EXPECT_LT(Encode(answer).size(), value.size());
   EXPECT_EQ(store_.Find("a")->value, "");
   EXPECT_EQ(store_.Find("b"), nullptr);

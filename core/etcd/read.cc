@@ -150,14 +150,18 @@ bool Holds(const Compare& compare, const KeyValueView& kv,
 
 }  // namespace
 
+std::optional<Refusal> CheckRevision(int64_t revision, Revision compacted,
+                                     Revision now) {
+  if (revision <= 0) return std::nullopt;
+  if (static_cast<Revision>(revision) > now) return IsInFuture();
+  if (static_cast<Revision>(revision) < compacted) return IsCompacted();
+  return std::nullopt;
+}
+
 std::optional<Refusal> CheckRevision(int64_t revision, const Store& store) {
   if (revision <= 0) return std::nullopt;
-  const KeyHistory& history = *store.history();
-  if (static_cast<Revision>(revision) > history.now()) return IsInFuture();
-  if (static_cast<Revision>(revision) < history.compacted()) {
-    return IsCompacted();
-  }
-  return std::nullopt;
+  return CheckRevision(revision, store.history()->compacted(),
+                       store.history()->now());
 }
 
 void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs,

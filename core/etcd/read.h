@@ -38,6 +38,8 @@ struct Found {
 
 // Why the store cannot be read at it.
 std::optional<Refusal> CheckRevision(int64_t revision, const Store& store);
+std::optional<Refusal> CheckRevision(int64_t revision, Revision compacted,
+                                     Revision now);
 
 // Requires that it can.
 Found Read(const Range& range, const Store& store, ValueReader& reader);

@@ -41,16 +41,10 @@ Sliced<> Choose(const Txn& txn, const Store& store, Slicer& slicer,
   std::optional<bool> succeeds;
   while (!succeeds.has_value()) {
     co_await slicer.Pause();
-    ValueReader reader;
+    // The branch usually replaces what was compared, and a peer may yet need that.
+    ValueReader reader(&slicer.read());
     succeeds = comparison.Next(store, slicer.budget(), reader);
     if (!reader.ok()) co_await slicer.AwaitRepair(reader.damaged());
-  }
-  // The branch usually replaces what was compared, and a peer may yet need that.
-  for (const Compare& compare : txn.compares) {
-    if (compare.target != Compare::Target::kValue) continue;
-    const EntryPtr entry = store.entries().Find(compare.keys.key);
-    if (entry != nullptr && entry->value.is_stored())
-      slicer.NoteRead(entry->value.stored());
   }
   branches.succeeded.push_back(*succeeds);
   const std::vector<Operation>& branch = *succeeds ? txn.success : txn.failure;

@@ -45,8 +45,9 @@ void ApplyUnapplied(const Replica& replica, Store& store, auto select) {
     select(*batch);
     // The switch of the format may lie in the tail, too.
     ApplyInOrder(write.instance, write.position, *batch,
-                 replica.config().value_bytes_max, store, /*is_awaited=*/false,
-                 kLatestEntryFormat, write.configuration.get());
+                 replica.config().value_bytes_max, store,
+                 etcd::AnswerKeys::kNone, kLatestEntryFormat,
+                 write.configuration.get());
   }
 }
 

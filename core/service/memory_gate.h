@@ -115,7 +115,7 @@ class MemoryGate {
   // its limit. It only raises a limit, so nodes that see different peers do not take turns.
   // Where the log holds the values, that is at least an eighth to a quarter of `disk_bytes`.
   std::optional<etcd::Request> DefaultRetention(uint64_t ceiling,
-                                                uint64_t disk_bytes = 0) const;
+                                                uint64_t disk_bytes) const;
 
   uint64_t max() const { return max_; }
   void SetMax(uint64_t max) { max_ = max; }

@@ -266,11 +266,11 @@ TEST_F(FullStoreTest, TheDefaultRetentionFollowsTheLeastMemoryThatCounts) {
   gate.Hear({NodeId(2), 0, 32 * kMiB}, "key");
   gate.Hear({NodeId(5), 0, kMiB}, "key");
   Apply(etcd::Retain{.bytes = kMiB, .is_default = true});
-  EXPECT_FALSE(gate.DefaultRetention(UINT64_MAX).has_value());
+  EXPECT_FALSE(gate.DefaultRetention(UINT64_MAX, 0).has_value());
   Apply(etcd::Put{
       "k", std::string(kMiB / 2, 'v')});  // A delete would move it there.
-  EXPECT_FALSE(gate.DefaultRetention(/*ceiling=*/kMiB).has_value());
-  Apply(gate.DefaultRetention(UINT64_MAX).value());
+  EXPECT_FALSE(gate.DefaultRetention(/*ceiling=*/kMiB, 0).has_value());
+  Apply(gate.DefaultRetention(UINT64_MAX, 0).value());
   EXPECT_EQ(store_.history()->BytesMax(), 32 * kMiB);
 }
 
@@ -279,12 +279,12 @@ TEST_F(FullStoreTest, AnOperatorsRetentionStays) {
   Apply(etcd::Retain{.bytes = kMiB});
   Apply(etcd::Put{"k", std::string(kMiB / 2, 'v')});
   gate_.SetMax(64 * kMiB);
-  EXPECT_FALSE(gate_.DefaultRetention(UINT64_MAX).has_value());
+  EXPECT_FALSE(gate_.DefaultRetention(UINT64_MAX, 0).has_value());
 }
 
 TEST_F(FullStoreTest, WithoutAHistoryThereIsNothingToPropose) {
   EXPECT_FALSE(gate_.Relief(kLarge).has_value());
-  EXPECT_FALSE(gate_.DefaultRetention(UINT64_MAX).has_value());
+  EXPECT_FALSE(gate_.DefaultRetention(UINT64_MAX, 0).has_value());
 }
 
 TEST_F(FullStoreTest, OnlyTheNumberOfASetRangeReservesMemory) {

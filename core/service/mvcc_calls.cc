@@ -210,13 +210,10 @@ void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
   if (!succeeds.has_value())
     return scans_.StartTxn(stream, txn, ResponseBytesMax(store));
   etcd::TxnAnswer answer{.succeeded = *succeeds};
-  std::vector<etcd::Range> ranges;
-  for (const etcd::Operation& each :
-       answer.succeeded ? txn.success : txn.failure) {
-    const auto& range = ranges.emplace_back(std::get<etcd::Range>(each.is));
-    if (const auto refusal = etcd::CheckRevision(range.revision, store))
-      return host_.Fail(stream, ToStatus(*refusal));
-  }
+  const auto branch =
+      RangesOfBranch(txn, *succeeds, store.history()->compacted(), revision());
+  if (!branch.ok()) return host_.Fail(stream, branch.status());
+  const std::vector<etcd::Range>& ranges = *branch;
   std::vector<etcd::Found> found;
   size_t bytes = 0;
   for (const etcd::Range& range : ranges) {

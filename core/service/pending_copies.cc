@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/apply/operations.h"
 #include "core/check.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/request.h"
@@ -74,7 +75,7 @@ class PendingCopies::Estimator {
   }
   // Returns the size of the value.
   size_t Copy(const std::string& key) {
-    const EntryPtr entry = pending_.store_->unsettled_entries().Peek(key);
+    const EntryPtr entry = pending_.store_->Peek(key);
     size_t size = entry == nullptr ? 0 : entry->value.size();
     if (const auto own = cost_.sizes.find(key); own != cost_.sizes.end())
       size = std::max(size, own->second);
@@ -91,11 +92,10 @@ class PendingCopies::Estimator {
 
 // Only the first write to a key loads its value. After a RENAME, one to another key may.
 void PendingCopies::AddLoaded(const Operation& operation, Cost& cost) const {
-  using enum OperationKind;
-  if (operation.kind != kAppend && operation.kind != kSetRange &&
-      operation.kind != kRename)
+  if (!ComputesValue(operation.kind) &&
+      operation.kind != OperationKind::kRename)
     return;
-  const EntryPtr entry = store_->unsettled_entries().Peek(operation.key);
+  const EntryPtr entry = store_->Peek(operation.key);
   if (entry != nullptr && entry->value.is_stored() &&
       !sizes_.contains(operation.key) &&
       cost.sizes.emplace(operation.key, entry->value.size()).second)

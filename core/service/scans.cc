@@ -46,6 +46,20 @@ etcd::Range FirstPassOf(etcd::Range range) {
 
 }  // namespace
 
+absl::StatusOr<std::vector<etcd::Range>> RangesOfBranch(const etcd::Txn& txn,
+                                                        bool succeeded,
+                                                        Revision compacted,
+                                                        Revision now) {
+  std::vector<etcd::Range> ranges;
+  for (const etcd::Operation& each : succeeded ? txn.success : txn.failure) {
+    const auto& range = ranges.emplace_back(std::get<etcd::Range>(each.is));
+    if (const auto refusal =
+            etcd::CheckRevision(range.revision, compacted, now))
+      return ToStatus(*refusal);
+  }
+  return ranges;
+}
+
 void Scans::StartRange(StreamId stream, const etcd::Range& range) {
   AddRanges(Start(stream, Phase::kMeasuring, host_.store().history()->now()),
             {range});
@@ -167,24 +181,17 @@ absl::Status Scans::Compare(Scan& scan, size_t& budget) {
   const std::optional<bool> succeeds =
       scan.comparison->Next(host_.store(), budget, reader);
   if (!succeeds.has_value()) return reader.status();
+  auto ranges =
+      RangesOfBranch(*scan.txn, *succeeds, scan.compacted, scan.revision);
+  if (!ranges.ok()) return ranges.status();
   etcd::TxnAnswer answer{.succeeded = *succeeds};
-  std::vector<etcd::Range> ranges;
-  for (const etcd::Operation& each :
-       *succeeds ? scan.txn->success : scan.txn->failure) {
-    const auto& range = ranges.emplace_back(std::get<etcd::Range>(each.is));
-    const auto revision = static_cast<Revision>(range.revision);
-    if (range.revision > 0 && revision > scan.revision)
-      return ToStatus(etcd::IsInFuture());
-    if (range.revision > 0 && revision < scan.compacted)
-      return ToStatus(etcd::IsCompacted());
-    answer.responses.push_back(
-        {scan.revision, etcd::RangeAnswer{.is_deferred = true}});
-  }
+  answer.responses.assign(
+      ranges->size(), {scan.revision, etcd::RangeAnswer{.is_deferred = true}});
   scan.comparison.reset();
   scan.txn = nullptr;
   scan.phase = Phase::kMeasuring;
   scan.next.outline = std::make_shared<Outline>(Outline{std::move(answer)});
-  AddRanges(scan, std::move(ranges));
+  AddRanges(scan, *std::move(ranges));
   return absl::OkStatus();
 }
 

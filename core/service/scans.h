@@ -23,12 +23,19 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "core/etcd/read.h"
 #include "core/service/host.h"
 #include "core/service/round_robin.h"
 #include "core/service/sorted_keys.h"
 
 namespace distdb::service {
+
+// Of the branch that a read-only transaction takes. Fails unless all their revisions can be read.
+absl::StatusOr<std::vector<etcd::Range>> RangesOfBranch(const etcd::Txn& txn,
+                                                        bool succeeded,
+                                                        Revision compacted,
+                                                        Revision now);
 
 class Scans {
  public:

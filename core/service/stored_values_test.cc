@@ -127,6 +127,36 @@ TEST_F(ColdValuesTest, AWatchEndsAsCompactedAtARevisionThatIsTooLarge) {
   EXPECT_EQ(last.compact_revision, store_.history()->now() + 1);
 }
 
+TEST_F(ColdValuesTest, ARangeInAWritingTransactionHasTheSameLimit) {
+  Put("k/3", ValueReader::kBytesMax + 1);
+  const etcd::Answer answer =
+      Do(etcd::Txn{.success = {{etcd::Range{.keys = {"k", "l"}}},
+                               {etcd::Put{.key = "new"}}}});
+  EXPECT_TRUE(
+      absl::IsDeadlineExceeded(ToStatus(std::get<etcd::Refusal>(answer.is))));
+  EXPECT_NE(store_.Find("new"), nullptr);
+  EXPECT_EQ(disk_.reads, 2);
+}
+
+TEST_F(ColdValuesTest, ComparedValuesAreKeptForPeersThatCannotReadTheirs) {
+  const Value first = store_.Find("k/1")->value.stored();
+  const Value second = store_.Find("k/2")->value.stored();
+  const etcd::Request swap =
+      etcd::Txn{.compares = {{.keys = {"k", "l"},
+                              .target = etcd::Compare::Target::kValue,
+                              .value = std::string(200, 'v')}},
+                .success = {{etcd::DeleteRange{.keys = {"k", "l"}}}}};
+  const Version version = NextVersion();
+  const WriteRules rules;
+  Slicer slicer;
+  slicer.Finish(etcd::Apply(swap, version, store_, etcd::AnswerKeys::kNone,
+                            rules, slicer));
+  const std::vector<Value> read = slicer.TakeRead();
+  ASSERT_EQ(read.size(), 2u);
+  EXPECT_EQ(read[0].shared(), first.shared());
+  EXPECT_EQ(read[1].shared(), second.shared());
+}
+
 TEST_F(ColdValuesTest, NoResponseHoldsMoreOfTheLogThanItsLimit) {
   Put("k/3", ValueReader::kBytesMax + 1);
   const etcd::Answer answer =

@@ -83,8 +83,9 @@ std::string EncodeSnapshot(Store& store, bool& last, size_t bytes,
   Past& past = store.past();
   std::string out;
   while (!past.kept().empty() && out.size() < bytes) {
-    const auto& [key, entry] = past.kept().front();
+    const auto& [key, entry, is_in_order] = past.kept().front();
     AppendEntry(out, key, entry.get(), values);
+    if (is_in_order) past.after() = key;
     past.kept().pop_front();
   }
   const Store::Map& entries = store.entries();

@@ -37,8 +37,10 @@ class Past {
   struct Kept {
     std::string key;
     KeptEntry entry;
+    // The snapshot has all lower keys once it has this one.
+    bool is_in_order = false;
 
-    void Fields(auto& archive) { archive(key, entry); }
+    void Fields(auto& archive) { archive(key, entry, is_in_order); }
   };
 
   // Of the snapshot with this number. Does nothing if that has begun.
@@ -66,6 +68,18 @@ class Past {
     if (!Keeps(key, entry, next)) return;
     kept_.emplace_back().key = std::string(key);
     kept_.back().entry = KeptEntry(entry);
+  }
+
+  // The same where all keys go. To be called for each one above cleared(), in order.
+  void BeforeClear(absl::string_view key, const Entry& entry,
+                   const Version& next) {
+    if (Keeps(key, entry, next))
+      kept_.push_back(
+          {std::string(key), KeptEntry(entry), /*is_in_order=*/true});
+    cleared_.emplace(key);
+  }
+  const std::optional<std::string>& cleared() const {
+    return std::max(cleared_, after_);
   }
 
   // The same of the store's time, which is `time` until then.
@@ -120,6 +134,7 @@ class Past {
   void End() {
     position_.reset();
     after_.reset();
+    cleared_.reset();
     time_.reset();
     restore_.reset();
     head_.reset();
@@ -129,8 +144,8 @@ class Past {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(number_, position_, time_, voter_clocks_, restore_, after_, kept_,
-            head_, end_, next_change_);
+    archive(number_, position_, time_, voter_clocks_, restore_, after_,
+            cleared_, kept_, head_, end_, next_change_);
   }
 
  private:
@@ -140,6 +155,7 @@ class Past {
   VoterClocks voter_clocks_;
   std::optional<RestoreState> restore_;
   std::optional<std::string> after_;
+  std::optional<std::string> cleared_;
   std::deque<Kept> kept_;
   std::optional<std::string> head_;
   uint64_t end_ = 0;

@@ -73,9 +73,10 @@ class Slicer {
   // For a value that the entry is about to replace.
   Sliced<> Read(Value value, std::string& to) {
     while (!value.Read(to)) co_await AwaitRepair(value);
-    NoteRead(std::move(value));
+    read_.push_back(std::move(value));
   }
-  void NoteRead(Value value) { read_.push_back(std::move(value)); }
+  // For a ValueReader of such values.
+  std::vector<Value>& read() { return read_; }
 
  private:
   size_t budget_ = SliceBytes();

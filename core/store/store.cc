@@ -7,6 +7,7 @@
 #include "core/check.h"
 #include "core/knob.h"
 #include "core/store/entry_codec.h"
+#include "core/store/slicer.h"
 
 namespace distdb {
 namespace {
@@ -153,7 +154,7 @@ EntryPtr Store::Find(absl::string_view key) const {
 }
 
 EntryPtr Store::Peek(absl::string_view key) const {
-  const EntryPtr entry = entries().Peek(key);
+  const EntryPtr entry = entries_.Peek(key);
   return entry == nullptr || !IsLive(*entry) ? nullptr : entry;
 }
 
@@ -363,15 +364,24 @@ void Store::RemoveLease(int64_t id, const Version& version) {
   leases()->Remove(id);
 }
 
-// In one step, in which the node answers nobody, this goes over all keys that expire, and
-// over all keys while a snapshot is being written. Their memory is freed later.
-void Store::Clear(const Version& version) {
-  if (past_.IsLater(version)) {
-    for (auto it = entries_.begin(); it != entries_.end(); ++it) {
-      it.CheckLong();
-      past_.BeforeChange(it.key(), it->entry, version);
-    }
+bool Store::PrepareClear(const Version& version, size_t& budget) {
+  if (!past_.IsLater(version)) return true;
+  const std::optional<std::string>& after = past_.cleared();
+  auto it = after.has_value() ? entries_.upper_bound(*after) : entries_.begin();
+  for (; it != entries_.end() && budget > 0; ++it) {
+    it.CheckLong();
+    const auto& [key, entry] = *it;
+    past_.BeforeClear(key, entry, version);
+    budget -= std::min(budget, Slicer::kKeyBytes + key.size() +
+                                   entry.value.inline_bytes().size());
   }
+  return it == entries_.end();
+}
+
+// The memory of the keys is freed later.
+void Store::Clear(const Version& version) {
+  size_t unlimited = SIZE_MAX;
+  PrepareClear(version, unlimited);
   if (annals_.has_value() && !entries_.empty()) {
     annals_->history.Clear();
     annals_->leases.ForgetKeys();

@@ -82,7 +82,7 @@ class Store {
 
   // The live entry, or null. Valid until the next Apply.
   EntryPtr Find(absl::string_view key) const;
-  // The same, of which no long value is read: that takes time.
+  // The same without checking a long value, which takes time. It may see a part of a write.
   EntryPtr Peek(absl::string_view key) const;
 
   // See command.h; `limit` >= 1. `more` says whether live keys follow.
@@ -180,6 +180,9 @@ class Store {
   // Removes all keys. To free a million of them takes a while, in which a node
   // would do nothing else: so that is done bit by bit.
   void Clear(const Version& version);
+  // Does a part of that beforehand: copies entries that a snapshot under way still needs. Returns
+  // whether that was all. Nothing else may change until the Clear.
+  bool PrepareClear(const Version& version, size_t& budget);
   // A bit of it. Whether some is left.
   static constexpr size_t kFreedMax = 10'000;
   bool FreeCleared();

@@ -79,7 +79,8 @@ TEST_F(KeyEventsTest, EachChangeOfAStepIsToldOnceAlsoThatOfATick) {
       deliveries.push_back(
           {.instance = id, .payload = Payload(batch), .position = position_});
       ApplyInOrder(id, position_, *DecodeOrderedBatch(batch), kValueBytesMax,
-                   store_, false, kEntryFormat3, &configuration);
+                   store_, etcd::AnswerKeys::kNone, kEntryFormat3,
+                   &configuration);
     }
     std::string told;
     const auto tell = [&](absl::string_view key, KeyEvent event) {

@@ -191,8 +191,7 @@ bool IsOfRestore(const Command& command, const Store& store, uint32_t format) {
 
 bool IsHalfRestored(const Store& store, uint32_t format) {
   if (format >= kEntryFormat4) return store.is_restoring();
-  const EntryPtr marker = store.unsettled_entries().Peek(kRestoreMarkerKey);
-  return marker != nullptr && store.IsLive(*marker);
+  return store.Peek(kRestoreMarkerKey) != nullptr;
 }
 
 TaskPtr ParseRestore(CommandArguments& arguments,

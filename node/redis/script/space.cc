@@ -120,7 +120,7 @@ absl::StatusOr<std::vector<Result>> ScriptSpace::Do(
   if (KeyHistory* history = copies_.history())
     *history = KeyHistory(history->now());
   return Transact(transaction, kWritten, value_bytes_max_, copies_,
-                  /*is_awaited=*/true, kLatestEntryFormat, {.stamp = time_})
+                  etcd::AnswerKeys::kAll, kLatestEntryFormat, {.stamp = time_})
       .results;
 }
 
