@@ -130,6 +130,7 @@ void Locks::Unlisten(const Client& client) {
 }
 
 void Locks::Publish() {
+  constexpr size_t kPassedPerQueue = 64;
   const KeyHistory* const history = host_.store().history();
   if (history == nullptr) return;
   const Revision first = std::exchange(published_, history->now()) + 1;
@@ -137,13 +138,17 @@ void Locks::Publish() {
     Withdraw(waiter);
   if (queues_.empty()) return;
   std::set<std::pair<Revision, std::string>> changed;
-  const bool has_gap = history->compacted() >= first;
-  if (has_gap) {
+  // For one large revision, serving all queues is less work than passing its changes.
+  const bool serves_all =
+      history->compacted() >= first ||
+      (first == published_ && history->end() - history->FirstOf(first) >
+                                  kPassedPerQueue * queues_.size());
+  if (serves_all) {
     for (const auto& [name, streams] : queues_)
       changed.emplace(published_, name);
   }
   for (uint64_t number = history->FirstOf(first);
-       !has_gap && number != history->end(); ++number) {
+       !serves_all && number != history->end(); ++number) {
     const KeyHistory::Change& change = history->At(number);
     const std::string_view key = change.key;
     for (size_t end = key.find('/'); end != std::string_view::npos;

@@ -166,6 +166,9 @@ struct WatchUpdate {
   bool created = false;
   bool canceled = false;
   bool fragment = false;
+  // Later updates of this watch bring more events of its last revision. The host holds it back,
+  // and sends them in one response, or as consecutive fragments. A cancellation drops it.
+  bool is_partial = false;
   Revision compact_revision = 0;
   absl::Status reason;  // Why it was refused or cancelled.
   std::vector<WatchEvent> events;

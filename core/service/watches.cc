@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "core/check.h"
 #include "core/etcd/read.h"
 #include "core/knob.h"
@@ -28,6 +29,12 @@ constexpr size_t kExpiredMax = 20'000;
 // The work that passing a change counts as, and how many keys and changes a lookup may visit.
 constexpr size_t kStepBytes = 32;
 constexpr size_t kLookupStepsMax = 4'096;
+// One step publishes at most so many changes and events, beside two events for each watch, and
+// so many bytes of previous values. The rest is sent in slices.
+constexpr size_t kPublishStepsMax = 32'768;
+constexpr size_t kPublishedOldBytesMax = 8 * 1024 * 1024;
+// The rest of a response's limit is for the new values.
+constexpr size_t kOldBytesMax = ValueReader::kBytesMax / 4 * 3;
 // More than the numbers and framing of an event, or of a response, on the wire.
 constexpr size_t kFramingBytes = 128;
 
@@ -89,18 +96,18 @@ size_t WireBytes(const WatchEvent& event) {
          (event.previous.has_value() ? of(*event.previous) : 0);
 }
 
-// The rest of a response's limit is for the new values.
-bool HasTooManyOldValues(const CreateWatch& request,
-                         const std::vector<uint64_t>& changes,
-                         const KeyHistory& history) {
-  if (!request.prev_kv) return false;
+// Of the previous values that the watch needs. With `only_stored`, of those in the log.
+size_t OldBytes(const CreateWatch& request, absl::Span<const uint64_t> changes,
+                const KeyHistory& history, bool only_stored) {
+  if (!request.prev_kv) return 0;
   size_t bytes = 0;
   for (const uint64_t number : changes) {
     const auto& before = history.At(number).before;
-    if (before.has_value() && ValueView(before->value).is_stored())
+    if (before.has_value() &&
+        (!only_stored || ValueView(before->value).is_stored()))
       bytes += before->value.size();
   }
-  return bytes > ValueReader::kBytesMax / 4 * 3;
+  return bytes;
 }
 
 }  // namespace
@@ -191,6 +198,13 @@ void Watches::Unsync(Handle handle, Revision next) {
   lagging_.Add(watch.stream);
 }
 
+void Watches::UnsyncWithGrace(Handle handle, Revision next) {
+  Unsync(handle, next);
+  const Time until = host_.Now() + kGracePeriod;
+  graces_[handle] = {host_.store().history()->Pin(next), until};
+  grace_ends_at_ = std::min(grace_ends_at_, until);
+}
+
 void Watches::Remove(Handle handle) {
   const Watch& watch = watches_.at(handle);
   Stream& own = streams_.at(watch.stream);
@@ -261,32 +275,51 @@ void Watches::Publish() {
   if (first > published_ || history->intact() > first) {
     for (const auto& [handle, watch] : watches_) Unsync(handle, first);
   }
-  std::map<Handle, std::vector<uint64_t>> news;
-  for (uint64_t number = history->FirstOf(first); number != history->end();
+  const std::optional<News> news = FindNews(first);
+  if (!news.has_value()) {
+    for (const auto& [handle, watch] : watches_) {
+      if (!streams_.at(watch.stream).unsynced.contains(handle))
+        UnsyncWithGrace(handle, first);
+    }
+    return;
+  }
+  // A state transfer may bring any number of revisions at once.
+  const bool is_backlog =
+      published_ >= first + Lowered(Knob::kWatchRevisions, kRevisionsMax);
+  size_t old_bytes = 0;
+  for (const auto& [handle, changes] : *news) {
+    Watch& watch = watches_.at(handle);
+    const size_t own =
+        OldBytes(watch.request, changes, *history, /*only_stored=*/false);
+    if (is_backlog || IsSlow(watch) ||
+        old_bytes + own > kPublishedOldBytesMax ||
+        Prefetch(watch, changes, /*is_old=*/false)) {
+      UnsyncWithGrace(handle, first);
+    } else {
+      old_bytes += own;
+      SendEvents(watch, changes, /*compacted=*/0);
+    }
+  }
+}
+
+std::optional<Watches::News> Watches::FindNews(Revision first) const {
+  const KeyHistory& history = *host_.store().history();
+  const size_t steps_max =
+      Lowered(Knob::kWatchLookupSteps, kPublishStepsMax) + 2 * watches_.size();
+  News news;
+  size_t steps = 0;
+  for (uint64_t number = history.FirstOf(first); number != history.end();
        ++number) {
-    const KeyHistory::Change& change = history->At(number);
+    if (++steps > steps_max) return std::nullopt;
+    const KeyHistory::Change& change = history.At(number);
     synced_.ForEach(change.key, [&](Handle handle) {
+      ++steps;
       const Watch& watch = watches_.at(handle);
       if (change.revision >= watch.next && Passes(watch.request, change))
         news[handle].push_back(number);
     });
   }
-  // A state transfer may bring any number of revisions at once.
-  const bool is_backlog =
-      published_ >= first + Lowered(Knob::kWatchRevisions, kRevisionsMax);
-  for (const auto& [handle, changes] : news) {
-    Watch& watch = watches_.at(handle);
-    if (is_backlog || IsSlow(watch) ||
-        HasTooManyOldValues(watch.request, changes, *history) ||
-        Prefetch(watch, changes, /*is_old=*/false)) {
-      Unsync(handle, first);
-      const Time until = host_.Now() + kGracePeriod;
-      graces_[handle] = {history->Pin(first), until};
-      grace_ends_at_ = std::min(grace_ends_at_, until);
-    } else {
-      SendEvents(watch, changes, /*compacted=*/0);
-    }
-  }
+  return news;
 }
 
 void Watches::PublishKeys(uint64_t index,
@@ -372,13 +405,17 @@ void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
             Lowered(Knob::kWatchFragmentBytes, kFragmentBytes)) {
       Send(watch.stream, {.id = watch.request.id,
                           .fragment = true,
+                          .is_partial = true,
                           .events = std::exchange(events, {})});
       bytes = kFramingBytes;
     }
     bytes += WireBytes(event);
     events.push_back(std::move(event));
   }
-  Send(watch.stream, {.id = watch.request.id, .events = std::move(events)});
+  Send(watch.stream, {.id = watch.request.id,
+                      .fragment = watch.is_partial && watch.request.fragment,
+                      .is_partial = watch.is_partial,
+                      .events = std::move(events)});
 }
 
 void Watches::Tick() {
@@ -412,7 +449,41 @@ size_t Watches::CatchUp(Handle handle) {
     CancelWith(handle, {.compact_revision = history.compacted()});
     return 0;
   }
-  const uint64_t first = history.FirstOf(watch.next);
+  const Slice slice = NextSlice(watch);
+  const size_t old_bytes =
+      watch.old_bytes +
+      OldBytes(watch.request, slice.changes, history, /*only_stored=*/true);
+  // Only one revision can be so large, which cannot be split. The client reads the state anew.
+  if (old_bytes > kOldBytesMax) {
+    CancelWith(handle, {.compact_revision =
+                            history.At(slice.changes.back()).revision + 1});
+    return slice.work;
+  }
+  watch.has_prefetched =
+      !watch.has_prefetched && Prefetch(watch, slice.changes, /*is_old=*/true);
+  if (watch.has_prefetched) return slice.work;
+  watch.is_partial = slice.is_partial;
+  watch.old_bytes = slice.is_partial ? old_bytes : 0;
+  if (!slice.changes.empty())
+    SendEvents(watch, slice.changes, has_grace ? 0 : history.compacted());
+  if (slice.end != history.end()) {
+    watch.next = history.At(slice.end).revision;
+    watch.passed = slice.end - history.FirstOf(watch.next);
+    return slice.work;
+  }
+  watch.next = std::max(watch.next, published_ + 1);
+  watch.passed = 0;
+  streams_.at(watch.stream).unsynced.erase(handle);
+  graces_.erase(handle);
+  synced_.Add(handle, watch.request.keys);
+  return slice.work;
+}
+
+// A slice ends in the middle of a revision that has events only before a further one. So the last
+// part of a response is never empty.
+Watches::Slice Watches::NextSlice(Watch& watch) const {
+  const KeyHistory& history = *host_.store().history();
+  const uint64_t first = history.FirstOf(watch.next) + watch.passed;
   const size_t steps_max =
       watch.is_wide
           ? 0
@@ -424,51 +495,36 @@ size_t Watches::CatchUp(Handle handle) {
   watch.is_wide = !own.has_value();
   const size_t count = own.has_value() ? own->size() : history.end() - first;
 
-  const Revision start = watch.next;
-  std::vector<uint64_t> changes;
-  size_t bytes = 0;
+  Slice slice{.end = history.end()};
   Revision revisions = 0;
-  size_t i = 0;
-  for (; i < count; ++i, bytes += kStepBytes) {
+  Revision last = watch.is_partial ? watch.next : 0;  // Of an event.
+  for (size_t i = 0; i < count; ++i, slice.work += kStepBytes) {
     const uint64_t number = own.has_value() ? (*own)[i] : first + i;
     const KeyHistory::Change& change = history.At(number);
-    if (std::exchange(watch.next, change.revision) != change.revision &&
-        (bytes >= Lowered(Knob::kWatchSliceBytes, kSliceBytes) ||
-         revisions == Lowered(Knob::kWatchRevisions, kRevisionsMax)))
+    const bool is_event = watch.request.keys.Contains(change.key) &&
+                          Passes(watch.request, change);
+    const bool is_full =
+        slice.work >= Lowered(Knob::kWatchSliceBytes, kSliceBytes);
+    const bool continues = change.revision == last;
+    if (continues
+            ? is_full && is_event
+            : is_full || watch.is_partial ||
+                  revisions == Lowered(Knob::kWatchRevisions, kRevisionsMax)) {
+      slice.end = number;
+      slice.is_partial = continues;
       break;
-    if (!watch.request.keys.Contains(change.key) ||
-        !Passes(watch.request, change))
-      continue;
-    if (changes.empty() ||
-        history.At(changes.back()).revision != change.revision)
-      ++revisions;
-    changes.push_back(number);
-    bytes += kFramingBytes + change.key.size();
+    }
+    if (!is_event) continue;
+    if (std::exchange(last, change.revision) != change.revision) ++revisions;
+    slice.changes.push_back(number);
+    slice.work += kFramingBytes + change.key.size();
     if (watch.request.prev_kv && change.before.has_value())
-      bytes += change.before->value.size();
-    if (!change.deletes) bytes += After(change, host_.store()).value.size();
+      slice.work += change.before->value.size();
+    if (!change.deletes)
+      slice.work += After(change, host_.store()).value.size();
   }
-  // Only one revision can be so large, which cannot be split. The client reads the state anew.
-  if (HasTooManyOldValues(watch.request, changes, history)) {
-    CancelWith(handle,
-               {.compact_revision = history.At(changes.back()).revision + 1});
-    return bytes;
-  }
-  watch.has_prefetched =
-      !watch.has_prefetched && Prefetch(watch, changes, /*is_old=*/true);
-  if (watch.has_prefetched) {
-    watch.next = start;
-    return bytes;
-  }
-  if (!changes.empty())
-    SendEvents(watch, changes, has_grace ? 0 : history.compacted());
-  if (i == count) {
-    watch.next = std::max(watch.next, published_ + 1);
-    streams_.at(watch.stream).unsynced.erase(handle);
-    graces_.erase(handle);
-    synced_.Add(handle, watch.request.keys);
-  }
-  return bytes + (steps_max - steps) * kStepBytes;
+  slice.work += (steps_max - steps) * kStepBytes;
+  return slice;
 }
 
 bool Watches::IsAhead(const Watch& watch) const {

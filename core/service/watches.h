@@ -10,7 +10,8 @@
 // kGracePeriod after a burst of writes has made one unsynced.
 //
 // The events of one revision come in one response, unless the client asks for
-// fragments. Without an MVCC history there are only synced watches.
+// fragments. A large one is passed to the host in slices. Without an MVCC history there are only
+// synced watches.
 
 #ifndef DISTDB_CORE_SERVICE_WATCHES_H_
 #define DISTDB_CORE_SERVICE_WATCHES_H_
@@ -21,6 +22,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -97,6 +99,11 @@ class Watches {
     CreateWatch request;
     Revision next = 0;  // It needs no event of an earlier revision.
     Time sent_at;
+    // While it is in the middle of the revision `next`: how many changes of that it has passed, and
+    // what their stored previous values take. With `is_partial`, the host holds some events.
+    uint64_t passed = 0;
+    size_t old_bytes = 0;
+    bool is_partial = false;
     // Without a history it is unknown which write made a key expire. So keys that
     // expire before the watch starts are reported then, if they are still gone.
     std::set<std::string> expired;
@@ -111,11 +118,23 @@ class Watches {
     Handle last_served = 0;
     bool awaits_progress = false;
   };
+  // What an unsynced watch gets next. Changes are named by their numbers in the history.
+  struct Slice {
+    std::vector<uint64_t> changes;
+    uint64_t end = 0;  // The first change that it has not passed.
+    bool is_partial = false;
+    size_t work = 0;  // In bytes.
+  };
   struct Grace {
     std::shared_ptr<const void> pin;
     Time until;
   };
 
+  // By synced watch: the numbers of its changes.
+  using News = std::map<Handle, std::vector<uint64_t>>;
+
+  // From the revision `first` on. Not set: they are too many for one step.
+  std::optional<News> FindNews(Revision first) const;
   void Send(StreamId stream, WatchUpdate update);
   // `changes`: their numbers in the history. Up to `compacted` they get no prev_kv.
   void SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
@@ -124,6 +143,7 @@ class Watches {
   bool Prefetch(const Watch& watch, const std::vector<uint64_t>& changes,
                 bool is_old);
   void Unsync(Handle handle, Revision next);
+  void UnsyncWithGrace(Handle handle, Revision next);
   // Keeps what the next step writes, even if that step also compacts it.
   void PinUnpublished();
   void EndGracePeriods();
@@ -131,6 +151,7 @@ class Watches {
   void CancelWith(Handle handle, WatchUpdate update);
   // Sends an unsynced watch its next slice, and returns the work in bytes.
   size_t CatchUp(Handle handle);
+  Slice NextSlice(Watch& watch) const;
   void ServeBacklog(StreamId stream, size_t& budget);
   // False: a watch of the stream is still unsynced.
   bool TryProgress(StreamId stream);

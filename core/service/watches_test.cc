@@ -3,11 +3,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <random>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -312,6 +314,110 @@ TEST_F(WatchesTest, FragmentsFitEtcdsDefaultMessageSize) {
     EXPECT_EQ(At(1, i).events.size(), 2u);
     EXPECT_EQ(At(1, i).fragment, i < 5);
   }
+}
+
+class LargeRevisionTest : public WatchesTest {
+ protected:
+  static std::string KeyOf(int number) {
+    return absl::StrCat("k", 100'000 + number);
+  }
+  void Fill(int keys, size_t value_bytes) {
+    for (int i = 0; i < keys; ++i) Put(KeyOf(i), std::string(value_bytes, 'v'));
+    Run();
+  }
+  void DeleteAll() {
+    Do(etcd::Txn{.success = {{etcd::DeleteRange{.keys = {"k", "l"}}}}});
+  }
+
+  void Respond(StreamId stream, Response response) override {
+    for (const WatchEvent& event : std::get<WatchUpdate>(response.is).events)
+      step_bytes_ +=
+          128 + (event.previous.has_value() ? event.previous->value.size() : 0);
+    TestNode::Respond(stream, std::move(response));
+  }
+  // Returns the most that one step has sent.
+  size_t RunInSteps() {
+    step_bytes_ = 0;
+    Publish();
+    size_t most = 0;
+    while (true) {
+      most = std::max(most, std::exchange(step_bytes_, 0));
+      if (service_.NextDeadline() > now_) return most;
+      service_.Tick();
+    }
+  }
+  // The deleted keys of each response, as the host would join them.
+  std::vector<std::vector<std::string>> Joined(StreamId stream) {
+    std::vector<std::vector<std::string>> joined(1);
+    for (const Response& response : responses_[stream]) {
+      const auto& update = std::get<WatchUpdate>(response.is);
+      if (update.created) continue;
+      EXPECT_FALSE(update.events.empty());
+      for (const WatchEvent& event : update.events)
+        joined.back().push_back(event.kv.key);
+      if (!update.is_partial) joined.emplace_back();
+    }
+    EXPECT_THAT(joined.back(), IsEmpty());
+    joined.pop_back();
+    return joined;
+  }
+  static std::vector<std::string> Keys(int begin, int end) {
+    std::vector<std::string> keys;
+    for (int i = begin; i < end; ++i) keys.push_back(KeyOf(i));
+    return keys;
+  }
+
+  size_t step_bytes_ = 0;
+};
+
+TEST_F(LargeRevisionTest, ItIsSentInSlicesAndStaysOneResponse) {
+  constexpr int kKeys = 40'000;
+  Fill(kKeys, 1);
+  const std::pair<int, int> ranges[] = {
+      {0, kKeys}, {0, 9'000}, {30'000, kKeys}, {7, 3'000}, {5, 6}};
+  StreamId stream = 0;
+  for (const auto& [begin, end] : ranges)
+    Watch(++stream, KeyOf(begin), KeyOf(end));
+  DeleteAll();
+  EXPECT_LT(RunInSteps(), 3 * Watches::kSliceBytes);
+  Put(KeyOf(5), "again");
+  RunInSteps();
+  stream = 0;
+  for (const auto& [begin, end] : ranges) {
+    std::vector<std::vector<std::string>> expected = {Keys(begin, end)};
+    if (begin <= 5) expected.push_back(Keys(5, 6));
+    EXPECT_TRUE(Joined(++stream) == expected) << begin << " to " << end;
+  }
+}
+
+TEST_F(LargeRevisionTest, SoIsOneWithManyWatchersOrLargePreviousValues) {
+  for (const auto& [keys, watchers, value_bytes] :
+       {std::tuple(1'000, 100, 1), std::tuple(100, 1, 100'000)}) {
+    Fill(keys, static_cast<size_t>(value_bytes));
+    const auto last = static_cast<StreamId>(watchers);
+    for (StreamId stream = 1; stream <= last; ++stream) Watch(stream, "k", "l");
+    DeleteAll();
+    EXPECT_LT(RunInSteps(), 3 * Watches::kSliceBytes);
+    for (StreamId stream = 1; stream <= last; ++stream) {
+      EXPECT_THAT(Joined(stream), ElementsAre(Keys(0, keys)));
+      service_.End(stream);
+    }
+    responses_.clear();
+  }
+}
+
+TEST_F(LargeRevisionTest, ACompactionInItsMiddleCancelsNoWatchThatKeptUp) {
+  Fill(100, 100'000);
+  Watch(1, "k", "l");
+  DeleteAll();
+  Publish();
+  service_.Tick();
+  ASSERT_TRUE(At(1, 1).is_partial);
+  Put("other", "v");
+  Do(etcd::Compact{.revision = now()});
+  store_.FreeCleared();
+  RunInSteps();
+  EXPECT_THAT(Joined(1), ElementsAre(Keys(0, 100)));
 }
 
 class PlainWatchesTest : public WatchesTest {

@@ -23,6 +23,7 @@
 #include "net/stream.h"
 #include "net/tls/sha256.h"
 #include "node/config/client_users.h"
+#include "node/e2e/etcd_grpc_test_util.h"
 #include "node/etcd/rpc.pb.h"
 #include "node/testing/files.h"
 #include "node/testing/http_client.h"
@@ -33,70 +34,7 @@
 namespace distdb {
 namespace {
 
-namespace pb = etcdserverpb;
 using ::testing::HasSubstr;
-
-class EtcdGrpcTest : public ::testing::Test {
- protected:
-  explicit EtcdGrpcTest(ReplicationMode mode = RAFT)
-      : cluster_(mode == ORDERED ? 4 : 3, "http_address: \"127.0.0.1:0\"",
-                 mode) {}
-
-  // `told`: what that node has told.
-  void Connect(int node, const std::string& told) {
-    clients_[node - 1] =
-        std::make_unique<GrpcTestClient>(std::make_unique<PlainStream>(
-            StartConnect(HttpEndpoint(told)).value()));
-  }
-  GrpcTestClient& ClientOf(int node) {
-    if (clients_[node - 1] == nullptr) Connect(node, cluster_.Told(node));
-    return *clients_[node - 1];
-  }
-
-  // The code of the status. Where it is 0, `answer` is what was answered.
-  template <typename Answer>
-  int Ask(int node, const std::string& path,
-          const google::protobuf::MessageLite& request, Answer& answer) {
-    GrpcTestClient& client = ClientOf(node);
-    const int32_t call = client.Call("/etcdserverpb." + path);
-    client.Say(call, request.SerializeAsString(), /*is_last=*/true);
-    EXPECT_TRUE(
-        Eventually([&] { return !client.Go() || client.At(call).is_over; }));
-    const GrpcTestClient::Answer& heard = client.At(call);
-    why_ = heard.why;
-    if (heard.code == 0 && heard.messages.size() == 1) {
-      EXPECT_TRUE(answer.ParseFromString(heard.messages[0]));
-    }
-    return heard.code.value_or(-1);
-  }
-
-  // The next answer of a stream.
-  pb::WatchResponse Hear(int node, int32_t watch) {
-    GrpcTestClient& client = ClientOf(node);
-    auto& messages = client.At(watch).messages;
-    EXPECT_TRUE(
-        Eventually([&] { return !client.Go() || messages.size() > heard_; }));
-    pb::WatchResponse response;
-    if (messages.size() > heard_) response.ParseFromString(messages[heard_++]);
-    return response;
-  }
-
-  void Put(int node, const std::string& key, const std::string& value) {
-    pb::PutRequest put;
-    put.set_key(key);
-    put.set_value(value);
-    pb::PutResponse done;
-    EXPECT_TRUE(Eventually([&] { return Ask(node, "KV/Put", put, done) == 0; }))
-        << why_;
-  }
-
-  std::string why_;
-  TestCluster cluster_;
-
- private:
-  std::unique_ptr<GrpcTestClient> clients_[4];
-  size_t heard_ = 0;
-};
 
 class EtcdGrpcModesTest : public ::testing::WithParamInterface<ReplicationMode>,
                           public EtcdGrpcTest {
@@ -236,25 +174,6 @@ TEST_F(EtcdGrpcTest, AMemberMayBeToldToLeadAndToGo) {
   EXPECT_THAT(why_, HasSubstr("distdb members add"));
 }
 
-TEST_F(EtcdGrpcTest, ANodeThatIsRemovedSendsItsWatchersToOthers) {
-  Put(3, "k", "v");
-  GrpcTestClient& client = ClientOf(3);
-  const int32_t watch = client.Call("/etcdserverpb.Watch/Watch");
-  pb::WatchRequest create;
-  create.mutable_create_request()->set_key("k");
-  client.Say(watch, create.SerializeAsString(), /*is_last=*/false);
-  ASSERT_TRUE(Hear(3, watch).created());
-  pb::MemberRemoveRequest remove;
-  remove.set_id(3);
-  pb::MemberRemoveResponse left;
-  ASSERT_TRUE(Eventually([&] {
-    return Ask(1, "Cluster/MemberRemove", remove, left) == 0;
-  })) << why_;
-  EXPECT_TRUE(
-      Eventually([&] { return !client.Go() || client.At(watch).is_over; }));
-  EXPECT_EQ(client.At(watch).why, "etcdserver: server stopped");
-}
-
 TEST_F(EtcdGrpcTest, ANodeThatIsExpectedHasNotStartedAndIsNotPromoted) {
   Put(1, "a", "1");
   Program add({DistdbPath(), "members", "add", "--host=127.0.0.4",
@@ -295,66 +214,6 @@ TEST_F(EtcdGrpcTest, AnObserverIsALearnerThatIsNeverPromoted) {
         << why_;
     EXPECT_EQ(status.islearner(), node == 4);
   }
-}
-
-TEST_P(EtcdGrpcModesTest, OneStreamHasManyWatches) {
-  // Where the watch is: another node may have it later, and would tell of it.
-  Put(2, "x", "before");
-  GrpcTestClient& client = ClientOf(2);
-  const int32_t stream = client.Call("/etcdserverpb.Watch/Watch");
-  const auto say = [&](const pb::WatchRequest& request) {
-    client.Say(stream, request.SerializeAsString(), /*is_last=*/false);
-  };
-  pb::WatchRequest create;
-  create.mutable_create_request()->set_key("x");
-  for (int64_t id = 0; id < 2; ++id) {
-    say(create);
-    const pb::WatchResponse created = Hear(2, stream);
-    EXPECT_TRUE(created.created());
-    EXPECT_FALSE(created.canceled());
-    EXPECT_EQ(created.watch_id(), id);
-  }
-  Put(3, "x", "now");
-  for (int i = 0; i < 2; ++i) {
-    const pb::WatchResponse told = Hear(2, stream);
-    ASSERT_EQ(told.events_size(), 1);
-    EXPECT_EQ(told.events(0).type(), pb::Event::PUT);
-    EXPECT_EQ(told.events(0).kv().value(), "now");
-  }
-  pb::WatchRequest cancel;
-  cancel.mutable_cancel_request()->set_watch_id(0);
-  say(cancel);
-  EXPECT_TRUE(Hear(2, stream).canceled());
-  pb::DeleteRangeRequest gone;
-  gone.set_key("x");
-  pb::DeleteRangeResponse deleted;
-  ASSERT_EQ(Ask(3, "KV/DeleteRange", gone, deleted), 0) << why_;
-  const pb::WatchResponse told = Hear(2, stream);
-  EXPECT_EQ(told.watch_id(), 1);
-  ASSERT_EQ(told.events_size(), 1);
-  EXPECT_EQ(told.events(0).type(), pb::Event::DELETE);
-
-  pb::WatchRequest progress;
-  progress.mutable_progress_request();
-  say(progress);
-  const pb::WatchResponse up_to = Hear(2, stream);
-  EXPECT_EQ(up_to.watch_id(), -1);
-  EXPECT_GE(up_to.header().revision(), told.events(0).kv().mod_revision());
-
-  // What is refused ends no other watch.
-  pb::CompactionRequest compact;
-  compact.set_revision(up_to.header().revision());
-  pb::CompactionResponse compacted;
-  ASSERT_EQ(Ask(2, "KV/Compact", compact, compacted), 0) << why_;
-  pb::WatchRequest past = create;
-  past.mutable_create_request()->set_start_revision(1);
-  say(past);
-  EXPECT_TRUE(Hear(2, stream).created());
-  const pb::WatchResponse refused = Hear(2, stream);
-  EXPECT_TRUE(refused.canceled());
-  EXPECT_GT(refused.compact_revision(), 1);
-  Put(3, "x", "again");
-  EXPECT_EQ(Hear(2, stream).watch_id(), 1);
 }
 
 TEST_F(EtcdGrpcTest, WhatThereIsNotIsRefusedWithTheReason) {

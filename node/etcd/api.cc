@@ -344,6 +344,22 @@ void EtcdApi::SendPart(StreamId id, Revision revision,
   if (is_last) Finish(id, status);
 }
 
+void EtcdApi::SendPiece(StreamId id, service::Response response) {
+  Stream& stream = *Find(id);
+  const auto& update = std::get<service::WatchUpdate>(response.is);
+  const bool is_last = !update.is_partial;
+  const auto held = stream.held.try_emplace(update.id).first;
+  held->second.are_fragments |= update.fragment;
+  const auto message = NewResponse(stream, response.revision);
+  ToMessage(std::move(response), *message);
+  held->second.pieces.push_back(stream.reply->Encode(*message));
+  if (!is_last) return;
+  HeldPieces all = std::move(stream.held.extract(held).mapped());
+  const absl::Status status =
+      stream.reply->SendPieces(std::move(all.pieces), all.are_fragments);
+  if (!status.ok()) Finish(id, status);
+}
+
 void EtcdApi::Send(StreamId id, const EtcdMessage& response) {
   Stream* const stream = Find(id);
   if (stream == nullptr) return;
@@ -356,7 +372,7 @@ void EtcdApi::Send(StreamId id, const EtcdMessage& response) {
 }
 
 void EtcdApi::Respond(StreamId id, service::Response response) {
-  const Stream* const stream = Find(id);
+  Stream* const stream = Find(id);
   if (stream == nullptr) return;
   if (auto* part = std::get_if<service::RangePart>(&response.is))
     return SendPart(id, response.revision, std::move(*part));
@@ -367,6 +383,10 @@ void EtcdApi::Respond(StreamId id, service::Response response) {
   if (auto* info = std::get_if<service::AuthInfo>(&response.is))
     info->is_enabled |= HasUsers();
   const auto* const watch = std::get_if<service::WatchUpdate>(&response.is);
+  if (watch != nullptr && watch->canceled) stream->held.erase(watch->id);
+  if (watch != nullptr &&
+      (watch->is_partial || stream->held.contains(watch->id)))
+    return SendPiece(id, std::move(response));
   const bool ends =
       watch != nullptr && watch->canceled && stream->caller.has_one_request;
   if (ends && watch->created) return Finish(id, watch->reason);

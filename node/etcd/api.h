@@ -62,6 +62,11 @@ class EtcdReply {
   // In place of that for a large read.
   virtual absl::Status SendPart(service::RangePart part,
                                 const etcdserverpb::ResponseHeader& header) = 0;
+  // The same for a large watch response. Each piece is an encoded WatchResponse. Unless they
+  // `are_fragments`, they are sent as one, with all their events.
+  virtual std::string Encode(const EtcdMessage& response) const = 0;
+  virtual absl::Status SendPieces(std::vector<std::string> pieces,
+                                  bool are_fragments) = 0;
   // Nothing follows it.
   virtual void Finish(const absl::Status& status) = 0;
   virtual size_t Unread() const = 0;
@@ -140,10 +145,16 @@ class EtcdApi : private service::Host {
   uint64_t failed_sign_ins() const { return authenticator_.failures(); }
 
  private:
+  // The partial updates of a watch.
+  struct HeldPieces {
+    std::vector<std::string> pieces;
+    bool are_fragments = false;
+  };
   struct Stream {
     const EtcdMethod* method = nullptr;
     EtcdCaller caller;
     std::unique_ptr<EtcdReply> reply;
+    std::map<int64_t, HeldPieces> held;  // By watch.
     uint64_t requests = 0;
     uint64_t responses = 0;
     int prefetches = 0;  // That are under way.
@@ -170,6 +181,7 @@ class EtcdApi : private service::Host {
   std::unique_ptr<EtcdMessage> NewResponse(const Stream& stream,
                                            Revision revision) const;
   void Send(StreamId id, const EtcdMessage& response);
+  void SendPiece(StreamId id, service::Response response);
   void SendPart(StreamId id, Revision revision, service::RangePart part);
   void FillHeader(Revision revision,
                   etcdserverpb::ResponseHeader& header) const;

@@ -98,6 +98,16 @@ class JsonReply final : public EtcdReply {
     http_.Say(id_, is_last ? json + "\n" : json);
     return absl::OkStatus();
   }
+  std::string Encode(const EtcdMessage& response) const override {
+    return JsonObject("result", RawJson{ToJson(response)}).Finish() + "\n";
+  }
+  absl::Status SendPieces(std::vector<std::string> pieces,
+                          bool are_fragments) override {
+    is_streaming_ = true;
+    if (!are_fragments) JoinJsonEvents(pieces);
+    for (std::string& piece : pieces) http_.Say(id_, std::exchange(piece, {}));
+    return absl::OkStatus();
+  }
 
   void Finish(const absl::Status& status) override {
     if (is_partial_) {

@@ -190,6 +190,14 @@ std::string PartToJson(service::RangePart part, const ResponseHeader& header) {
   return Surround(part, std::move(json));
 }
 
+// The only brackets are those of `events`.
+void JoinJsonEvents(std::vector<std::string>& pieces) {
+  for (size_t i = 1; i < pieces.size(); ++i) {
+    pieces[i - 1].erase(pieces[i - 1].rfind(']'));
+    pieces[i].replace(0, pieces[i].find('[') + 1, ",");
+  }
+}
+
 etcdserverpb::RangeStreamResponse PartToChunk(service::RangePart part,
                                               const ResponseHeader& header) {
   etcdserverpb::RangeStreamResponse chunk;

@@ -1,11 +1,12 @@
 // Encodes the parts of a large response (service::RangePart), so that together they are one
-// RangeResponse, DeleteRangeResponse or TxnResponse.
+// RangeResponse, DeleteRangeResponse or TxnResponse. Also joins those of a WatchResponse.
 
 #ifndef DISTDB_NODE_ETCD_PARTS_H_
 #define DISTDB_NODE_ETCD_PARTS_H_
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "core/service/messages.h"
 #include "node/etcd/messages.h"
@@ -25,6 +26,9 @@ std::string PartToJson(service::RangePart part,
 // The part as a message of its own, for RangeStream.
 etcdserverpb::RangeStreamResponse PartToChunk(
     service::RangePart part, const etcdserverpb::ResponseHeader& header);
+
+// Each piece is a WatchResponse with events, in JSON. Afterwards their concatenation is one.
+void JoinJsonEvents(std::vector<std::string>& pieces);
 
 }  // namespace distdb
 

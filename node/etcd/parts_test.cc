@@ -126,5 +126,31 @@ TEST(PartsTest, ThePartsOfARangeADeleteOrATxnAddUpToTheWholeResponse) {
   }
 }
 
+TEST(PartsTest, TheJsonPiecesOfAWatchResponseAddUpToTheWhole) {
+  etcdserverpb::WatchResponse whole;
+  whole.mutable_header()->set_revision(9);
+  whole.set_watch_id(3);
+  const etcdserverpb::WatchResponse empty = whole;
+  std::vector<std::string> pieces;
+  for (const int events : {2, 1, 3}) {
+    etcdserverpb::WatchResponse piece = empty;
+    for (int i = 0; i < events; ++i)
+      piece.add_events()->mutable_kv()->set_key("[]");
+    whole.mutable_events()->MergeFrom(piece.events());
+    pieces.push_back(ToJson(piece));
+  }
+  JoinJsonEvents(pieces);
+  EXPECT_EQ(pieces[0] + pieces[1] + pieces[2], ToJson(whole));
+}
+
+TEST(PartsTest, AResponseThatCannotBeSentDoesNotDenyItsWrite) {
+  const absl::Status too_large = absl::InvalidArgumentError("too large");
+  const service::RangePart part{.outline =
+                                    std::make_shared<service::Outline>()};
+  EXPECT_EQ(part.Failure(too_large), too_large);
+  part.outline->has_written = true;
+  EXPECT_TRUE(absl::IsDeadlineExceeded(part.Failure(too_large)));
+}
+
 }  // namespace
 }  // namespace distdb
