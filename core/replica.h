@@ -112,6 +112,11 @@ class Replica {
   // store must not be read. Only modes raft and ordered come to that.
   bool IsApplying() const { return apply_.is_busy(); }
   bool AwaitsRepair() const { return apply_.awaits_repair(); }
+  // The stored values that it will read once it is given this record as Loaded. A driver may first
+  // bring them into its cache.
+  std::vector<Value> ValuesToRead(const Record& record) const {
+    return values_.WantedOf(record);
+  }
   // Is told of the keys that come from now on, in a mode with one order of all writes.
   // Not owned.
   void TellArrivals(Arrivals* arrivals) { store_.set_arrivals(arrivals); }

@@ -19,9 +19,6 @@ namespace {
 constexpr uint64_t kFillBytes = 64 * 1024;
 constexpr uint64_t kSmallWriteBytes = kFillBytes / 4;
 constexpr uint64_t kBlockBytes = 4096;
-// Writes wait for the sync, and removing gigabytes can take seconds. A sync
-// begins at most one segment, so this keeps up.
-constexpr size_t kRemovalsPerSync = 4;
 // Cleaning copies this much with each write, and as much as the write brings, up to a limit.
 constexpr size_t kCopiedBytesMin = 512 * 1024;
 constexpr size_t kCopiedBytesMax = 8 * 1024 * 1024;
@@ -180,7 +177,8 @@ void SegmentedLog::Review(const ValueSegments::Policy& policy) {
     emptied_.push_back(SegmentName(number));
 }
 
-void SegmentedLog::Clean() {
+void SegmentedLog::Clean(
+    absl::FunctionRef<bool(absl::Span<const Value>)> waits) {
   if (!WantsCleaning()) return;
   std::string copies;
   const auto add = [&](const Value& value, absl::string_view bytes) {
@@ -191,6 +189,7 @@ void SegmentedLog::Clean() {
     const std::vector<Value> next = values_.NextToMove(
         std::min(kCopiedBytesMin + pending_.size(), kCopiedBytesMax));
     if (next.empty()) return Review(policy_);
+    if (waits(next)) return;
     std::string bytes;
     for (const Value& value : next) {
       if (value.Read(bytes)) add(value, bytes);
@@ -379,11 +378,13 @@ absl::Status SegmentedLog::Sync() const {
   return status;
 }
 
+// Writes wait for the sync, and a removal can take 10 ms. So a sync removes only one segment more
+// than it begins.
 size_t SegmentedLog::Removals() const {
   const size_t removable = mark_synced_ ? unneeded_.size() : removable_;
-  return work_.removes_all ? removable
-                           : std::min(removable, Lowered(Knob::kRemovedSegments,
-                                                         kRemovalsPerSync));
+  if (work_.removes_all) return removable;
+  return std::min(removable, Lowered<size_t>(Knob::kRemovedSegments,
+                                             work_.name.empty() ? 1 : 2));
 }
 
 absl::Status SegmentedLog::EndSync() {

@@ -44,8 +44,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "core/log/directory.h"
 #include "core/log/log_format.h"
 #include "core/log/log_reader.h"
@@ -92,7 +94,7 @@ class SegmentedLog final : public ValueLog {
   absl::Status Write() { return Write(Room{}); }
 
   // Records with lower tokens are not needed any more. Whole segments of them
-  // go with the next syncs: a few with each, or all at once if the disk is full.
+  // go with the next syncs: one or two with each, or all at once if the disk is full.
   // Nor are the values needed that runs before `snapshots_before` name.
   void Discard(Token before, Token snapshots_before = Token(0));
 
@@ -102,8 +104,10 @@ class SegmentedLog final : public ValueLog {
   bool WantsCleaning() const {
     return moves_.empty() && (values_.IsCleaning() || !repairs_.empty());
   }
-  // Adds copies of some values to the next Write. Their handles move once that is synced.
-  void Clean();
+  // Adds copies of some values to the next Write. Their handles move once that is synced. It adds
+  // none if `waits` is true for the values that it would read.
+  void Clean(absl::FunctionRef<bool(absl::Span<const Value>)> waits =
+                 [](absl::Span<const Value>) { return false; });
   const ValueSegments& values() const { return values_; }
   // Whether it has ever held a stored value.
   bool has_values() const { return has_values_; }

@@ -181,7 +181,7 @@ TEST_F(SegmentedLogTest, RemovesWholeSegmentsThatAreNotNeeded) {
     const SegmentedLog::Opened opened = Open();
     for (int i = 1; i <= 10; ++i) Commit(*opened.log, i, payload);
     opened.log->Discard(Token(6));
-    ASSERT_TRUE(Sync(*opened.log).ok());
+    for (int i = 0; i < 2; ++i) ASSERT_TRUE(Sync(*opened.log).ok());
     EXPECT_EQ(opened.log->segments(), 3u);
     const std::vector<std::string> names = Segments();
     ASSERT_EQ(names.size(), 3u);
@@ -217,9 +217,20 @@ TEST_F(SegmentedLogTest, NoSyncRemovesManySegmentsUnlessTheDiskIsFull) {
       EXPECT_TRUE(log.HasFile(last + 1 - Segments().size()));
       EXPECT_FALSE(log.HasFile(last - Segments().size()));
     }
-    EXPECT_EQ(most, is_full ? 40u : 4u);
+    EXPECT_EQ(most, is_full ? 40u : 1u);
     EXPECT_EQ(Segments().size(), 1u);
   }
+}
+
+TEST_F(SegmentedLogTest, RemovalOutpacesWritesThatEachFillASegment) {
+  const SegmentedLog::Opened opened = Open();
+  const std::string payload(3000, 'x');
+  for (int i = 1; i <= 20; ++i) Commit(*opened.log, i, payload);
+  for (int i = 21; i <= 45; ++i) {
+    opened.log->Discard(Token(i - 1));
+    Commit(*opened.log, i, payload);
+  }
+  EXPECT_LE(Segments().size(), 3u);
 }
 
 TEST_F(SegmentedLogTest, TheLastSegmentCanGoWhenItIsLeft) {
@@ -525,7 +536,7 @@ TEST_F(SegmentedLogTest, RemovalGoesOnWhileTheMarkLagsBehind) {
   log.Discard(Token(20));
   log.Add(RecordOf(21, "v"));
   ASSERT_TRUE(log.Write().ok());
-  for (int i = 0; i < 5; ++i) {
+  for (int i = 0; i < 19; ++i) {
     ASSERT_TRUE(log.BeginSync(/*mark=*/true).ok() && log.Sync().ok());
     disk_.SetCapacity(disk_.used());  // Another program takes what was freed.
     ASSERT_TRUE(log.EndSync().ok());

@@ -234,13 +234,9 @@ std::optional<std::pair<std::string, uint64_t>> ValueSegments::FindUncached(
 bool ValueSegments::Read(Value::Shared& value, std::string& to) {
   Segment& segment = SegmentAt(value.position);
   absl::Status status = ReadFrom(segment, value, to);
-  if (!status.ok()) {
-    NoteDamaged(segment, value, std::move(status));
-    return false;
-  }
-  if (segment.damaged > 0)
-    segment.damaged -= damaged_.erase({value.position, &value});
-  return true;
+  if (status.ok()) return true;
+  NoteDamaged(segment, value, std::move(status));
+  return false;
 }
 
 void ValueSegments::NoteDamaged(Segment& segment, Value::Shared& value,
@@ -277,6 +273,15 @@ std::vector<Value> ValueSegments::Damaged(size_t count_max) {
     next_damaged_ = it->first + 1;
     values.emplace_back((it++)->second);
   }
+  // A failure may have passed. Only one read may fail here, since a failing disk is slow.
+  auto failed = values.begin();
+  for (std::string bytes; failed != values.end() && failed->Read(bytes);
+       ++failed) {
+    Value::Shared* const value = failed->shared();
+    SegmentAt(value->position).damaged -=
+        damaged_.erase({value->position, value});
+  }
+  values.erase(values.begin(), failed);
   return values;
 }
 

@@ -44,6 +44,9 @@ class ValueExchange {
   bool HandleLoaded(Token token, const Payload* run) {
     return server_.HandleLoaded(token, run);
   }
+  std::vector<Value> WantedOf(const Record& record) const {
+    return server_.WantedOf(record);
+  }
   void HandlePeerDown(NodeId peer);
   void HandleTransit(const Transit& transit);
   void NoteTime(Time now);

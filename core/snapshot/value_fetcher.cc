@@ -160,8 +160,10 @@ void ValueFetcher::Request(Effects& effects) {
 
 void ValueFetcher::HandleValues(NodeId from, const Message& message,
                                 Effects& effects) {
-  // A full disk needs its room for a local snapshot.
-  if (wanted_.empty() || from != source_ || !writer_.Admission().ok()) return;
+  // A full disk needs its room for a local snapshot. But a node that is joining cannot begin one.
+  const bool lacks_room =
+      journal_.full() || (writer_.IsMakingRoom() && writer_.is_under_way());
+  if (wanted_.empty() || from != source_ || lacks_room) return;
   if (message.payload.size() == 0) {
     if (ReadNumbers<SomeValues>(message.digest).index == index_) Fail();
     return;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <set>
-#include <string>
 
 #include "core/snapshot/value_messages.h"
 #include "core/store/value_factory.h"
@@ -20,19 +19,20 @@ void ValueRepair::Tick(Time now, NodeSet peers, Effects& effects) {
   wanted_.clear();
   std::set<Digest> digests;
   for (const Value& value : config_.value_log->Damaged(kWantedValuesMax)) {
-    // The failure may have passed. One read at a time, since a failing disk is slow.
-    if (std::string bytes; digests.empty() && value.Read(bytes)) continue;
     digests.insert(value.digest());
     wanted_.emplace(value.digest(), value);
   }
-  pause_ = digests.empty() ? 0
-                           : std::clamp(2 * pause_, config_.resend_interval,
-                                        std::max(config_.resend_interval,
-                                                 config_.resend_interval_max));
-  ask_at_ = now + pause_;
-  if (digests.empty() || peers.empty()) return;
+  if (digests.empty()) {
+    pause_ = 0;
+    return;
+  }
   const NodeSet later =
       peers.Where([this](NodeId peer) { return peer > asked_; });
+  pause_ = std::clamp(
+      later.empty() ? 2 * pause_ : pause_, config_.resend_interval,
+      std::max(config_.resend_interval, config_.resend_interval_max));
+  ask_at_ = now + pause_;
+  if (peers.empty()) return;
   asked_ = *(later.empty() ? peers : later).begin();
   effects.send.push_back(
       {NodeSet::Of(asked_), WantMessage(config_, {}, digests)});

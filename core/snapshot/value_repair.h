@@ -31,7 +31,8 @@ class ValueRepair {
   std::multimap<Digest, Value> wanted_;
   NodeId asked_;
   Time ask_at_;
-  Duration pause_ = 0;  // It grows while nobody answers.
+  Duration pause_ =
+      0;  // It doubles each time that all peers were asked in vain.
 };
 
 }  // namespace distdb

@@ -85,6 +85,16 @@ bool ValueServer::HandleLoaded(Token token, const Payload* run) {
   return true;
 }
 
+std::vector<Value> ValueServer::WantedOf(const Record& record) const {
+  for (const auto& [peer, asked] : jobs_) {
+    if (!asked.is_loading || asked.run != record.token) continue;
+    Job job = asked;
+    for (const Value& value : record.payload.values()) job.Consider(value);
+    return {job.found.begin(), job.found.end()};
+  }
+  return {};
+}
+
 Time ValueServer::DeadlineOf(const Job& job, Time now) const {
   if (!job.found.empty()) return now;
   return job.search.has_value() ? std::max(now, search_at_) : kNever;

@@ -13,6 +13,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "core/config.h"
 #include "core/effects.h"
@@ -35,6 +36,8 @@ class ValueServer {
   void HandleWant(NodeId from, const Message& message, Effects& effects);
   // Returns whether it has asked for this record. `run` is null if that could not be read.
   bool HandleLoaded(Token token, const Payload* run);
+  // The values that it will read once HandleLoaded is given this record.
+  std::vector<Value> WantedOf(const Record& record) const;
   void Forget(NodeId peer) { jobs_.erase(peer); }
   // A write such as APPEND has replaced this value by one made from it. A peer whose copy is
   // damaged needs it for the same write, so the last ones can be found for a while.

@@ -155,6 +155,9 @@ class FolderFile : public File {
     std::string bytes = memory.substr(std::min<size_t>(offset, memory.size()),
                                       static_cast<size_t>(size));
     bytes.resize(static_cast<size_t>(size));
+    if (folder_.read_fault_ == nullptr) return bytes;
+    if (absl::Status read = folder_.read_fault_(offset, bytes); !read.ok())
+      return read;
     return bytes;
   }
 

@@ -22,10 +22,12 @@
 #define DISTDB_CORE_TESTING_FOLDER_H_
 
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -119,6 +121,11 @@ class Folder {
   // From now on a new name for a file takes a sector, for a moment.
   void NamesTakeRoom() { names_take_room_ = true; }
 
+  // May change what a read returns, or make it fail.
+  using ReadFault =
+      std::function<absl::Status(uint64_t offset, std::string& bytes)>;
+  void SetReadFault(ReadFault fault) { read_fault_ = std::move(fault); }
+
   // The process ends. What it has written stays in memory.
   void EndProcess();
   // The same, and the memory is lost. `tears`: writes may be there in part.
@@ -164,6 +171,7 @@ class Folder {
                                uint64_t end) const;
   absl::Status TakeRoomForSize(const Content& content, uint64_t size) const;
 
+  ReadFault read_fault_;
   Names names_;
   Names disk_names_;
   std::vector<Change> unsynced_names_;

@@ -155,7 +155,7 @@ void Driver::CarryOut() {
   }
   Release();
   for (Reply& reply : effects_.replies) replies_.push_back(std::move(reply));
-  for (const Token token : effects_.load) loads_.push_back(token);
+  for (const Token token : effects_.load) loads_.push_back({token});
   if (effects_.restored.has_value() || !effects_.skipped.empty()) {
     host_->OnRestored();
   }
@@ -196,16 +196,33 @@ void Driver::ServeLoads() {
   size_t bytes = 0;
   for (int i = 0; i < kLoadsPerTurn && !loads_.empty(); ++i) {
     if (bytes > kLoadBytesPerTurn) return;
-    const Token token = loads_.front();
+    const Token token = loads_.front().token;
+    const bool is_prefetched = loads_.front().is_prefetched;
     loads_.pop_front();
     absl::StatusOr<Record> record = log_->Load(token);
     if (record.ok()) {
       bytes += record->payload.size();
-      Step(Loaded{*std::move(record)});
+      const auto load_again = [this, token] {
+        loads_.push_back({token, /*is_prefetched=*/true});
+      };
+      if (is_prefetched ||
+          !host_->Prefetch(replica_->ValuesToRead(*record), load_again))
+        Step(Loaded{*std::move(record)});
     } else {
       Step(LoadFailed{token, std::string(record.status().message())});
     }
   }
+}
+
+void Driver::Clean() {
+  log_->Clean([this](absl::Span<const Value> values) {
+    const bool waits =
+        cleaned_values_ == Cache::kUnknown && host_->Prefetch(values, [this] {
+          cleaned_values_ = Cache::kPrefetched;
+        });
+    cleaned_values_ = waits ? Cache::kPrefetching : Cache::kUnknown;
+    return waits;
+  });
 }
 
 void Driver::Persist() {
@@ -213,7 +230,7 @@ void Driver::Persist() {
   if (!IsWriteDue() && clock_().monotonic < patient_until_) return;
   is_urgent_ = false;
   patient_until_ = kNever;
-  if (MayClean()) log_->Clean();
+  if (MayClean()) Clean();
   if (!log_->has_pending()) return;
   const Token first = log_->first_pending();
   const Time began = clock_().monotonic;

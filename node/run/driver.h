@@ -37,6 +37,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
+#include "absl/types/span.h"
 #include "core/command.h"
 #include "core/effects.h"
 #include "core/event.h"
@@ -75,6 +76,11 @@ class DriverHost {
   // Calls log().Sync(), and the driver's OnSynced with what it returned when it
   // has: now, or later from another turn.
   virtual void StartSync() = 0;
+  // See ValuePrefetcher.
+  virtual bool Prefetch(absl::Span<const Value> /*values*/,
+                        const std::function<void()>& /*done*/) {
+    return false;
+  }
 
   // Called from within FinishTurn; may call Handle.
   virtual void Answer(Reply reply) = 0;
@@ -153,6 +159,13 @@ class Driver {
   }
 
  private:
+  // Values are prefetched only once. Then they are read, also if that blocks.
+  enum class Cache : uint8_t { kUnknown, kPrefetching, kPrefetched };
+  struct Load {
+    Token token;
+    bool is_prefetched = false;
+  };
+
   // The Tick that comes before any other event of the turn.
   void TellTime();
   void Tick(Now now, bool ends_turn);
@@ -162,7 +175,11 @@ class Driver {
   // Whether a snapshot that was begun since Mend is complete.
   void NoteSnapshot();
   void ServeLoads();
-  bool MayClean() const { return !disk_full_ && !replica_->IsMakingRoom(); }
+  bool MayClean() const {
+    return !disk_full_ && !replica_->IsMakingRoom() &&
+           cleaned_values_ != Cache::kPrefetching;
+  }
+  void Clean();
   bool IsWriteDue() const {
     return is_urgent_ || (MayClean() && log_->WantsCleaning());
   }
@@ -208,7 +225,8 @@ class Driver {
   HeldBack<Envelope> held_;
   std::deque<Reply> replies_;
   std::deque<Reply> withheld_;
-  std::deque<Token> loads_;
+  std::deque<Load> loads_;
+  Cache cleaned_values_ = Cache::kUnknown;
   // Since when the writes are waited for that the replica has.
   absl::flat_hash_map<std::pair<ClientId, RequestId>, Time> writes_;
   DriverStats stats_;

@@ -58,6 +58,11 @@ class DriverTest : public ::testing::Test, protected DriverHost {
     config.raft.has_its_disk = true;  // It is new, and need not ask.
     config.snapshot_log_bytes = snapshot_log_bytes_;
     config.nodes = nodes;
+    if (stores_values_) {
+      config.mode = Mode::kRaft;
+      config.entry_format = kEntryFormat4;
+      config.value_log = opened->log.get();
+    }
     config.digester = &digester_;
     config.bracha.early = early_;
     absl::StatusOr<std::unique_ptr<Replica>> replica =
@@ -112,6 +117,11 @@ class DriverTest : public ::testing::Test, protected DriverHost {
   void StartSync() override {
     if (!slow_disk_) driver_->OnSynced(driver_->log().Sync());
   }
+  bool Prefetch(absl::Span<const Value> values,
+                const std::function<void()>& done) override {
+    if (!values.empty()) prefetched_ = done;
+    return !values.empty();
+  }
   void Answer(Reply reply) override {
     replies_.push_back(std::move(reply));
     if (on_answer_) on_answer_();
@@ -135,6 +145,8 @@ class DriverTest : public ::testing::Test, protected DriverHost {
   TempDir dir_;
   Folder folder_;
   bool on_folder_ = false;
+  bool stores_values_ = false;
+  std::function<void()> prefetched_;  // Nothing is ever cached.
   bracha::Early early_ = bracha::Early::kNever;
   Sha256Digester digester_;
   size_t snapshot_log_bytes_ = size_t{1} << 30;
@@ -447,6 +459,31 @@ TEST_F(DriverTest, OnAFullDiskASnapshotForWhichRoomWasKeptFreesTheLog) {
 TEST_F(DriverTest, SoItDoesWhereWritingOverTheMarkNeedsRoom) {
   folder_.CopyOnWrite();
   WriteForLong();
+}
+
+TEST_F(DriverTest, CleaningWaitsForItsValuesWhileWritesGoOn) {
+  on_folder_ = stores_values_ = true;
+  snapshot_log_bytes_ = 2 * kSegmentBytes;
+  Open(1);
+  uint64_t request = 0;
+  // One value in ten stays.
+  const auto write = [&] {
+    const std::string key = ++request % 10 == 0 ? std::to_string(request) : "k";
+    ASSERT_TRUE(Await(request, WriteOf(key, std::string(500, 'v'))).ok());
+  };
+  int reads = 0;
+  folder_.SetReadFault([&](uint64_t, std::string&) {
+    ++reads;
+    return absl::OkStatus();
+  });
+  while (prefetched_ == nullptr && request < 1'000) write();
+  ASSERT_NE(prefetched_, nullptr);
+  for (int i = 0; i < 20; ++i) write();
+  EXPECT_EQ(reads, 0);
+  std::exchange(prefetched_, nullptr)();
+  Settle();
+  EXPECT_GT(reads, 0);
+  Close();
 }
 
 TEST_F(DriverTest, OverwritingOneKeyForEverTakesBoundedRoom) {

@@ -138,6 +138,10 @@ class Node : private PeerObserver, private DriverHost {
   void OnProof(NodeId accused, const Payload& proof) override;
   void OnDisk(const std::string& why) override;
   void StartSync() override { local_.StartSync(); }
+  bool Prefetch(absl::Span<const Value> values,
+                const std::function<void()>& done) override {
+    return local_.prefetcher().Prefetch(values, done);
+  }
   void Answer(Reply reply) override;
 
   NodeOptions options_;  // Its keys are with members_.
