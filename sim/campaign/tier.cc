@@ -29,7 +29,7 @@ bool HasFault(const ModeRow& row, size_t index) {
     return row.survives_lost_disks;
   if (is_among({kIntruder, kCommandLie})) return row.mode == Mode::kOrdered;
   if (is_among({kHungDisk, kBridge, kMembersChange, kOldMachine,
-                kInterruptedCommand, kOutlivedRestart, kHours}))
+                kInterruptedCommand, kOutlivedRestart, kHours, kDamagedValue}))
     return has_leader;
   return row.survives_liars || fault < kLie || fault > kScheduler;
 }

@@ -42,6 +42,7 @@ struct Population {
   NodeSet with_old_machine = {};
   uint32_t first_entry_format = 1;
   bool has_one_log = false;
+  bool damages_values = false;
 
   NodeSet FirstVoters() const {
     return first.empty() ? NodeSet::FirstN(nodes) : first;

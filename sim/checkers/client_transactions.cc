@@ -189,7 +189,12 @@ struct Effect {
     transaction.guards.clear();
     PlainRevisions none;
     const PlainOutcome outcome = Transact(transaction, 0, 0, values, none);
-    return !is_answered || outcome.results == request->results;
+    // TrueReplies checks that only a run with damaged values lacks one.
+    const auto fits = [](const Result& expected, const Result& got) {
+      return expected == got || LacksValue(got);
+    };
+    return !is_answered ||
+           std::ranges::equal(outcome.results, request->results, fits);
   }
 };
 

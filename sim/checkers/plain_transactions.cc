@@ -306,4 +306,16 @@ PlainOutcome Transact(const Transaction& transaction, uint64_t version,
   return outcome;
 }
 
+bool LacksValue(const Result& result) {
+  if (result.kind == Result::Kind::kError)
+    return result.bytes.starts_with(
+        "ERR the command was executed, but a value is damaged");
+  etcd::Answer answer;
+  if (!etcd::Decode(result.bytes, answer)) return false;
+  const auto* const refusal = std::get_if<etcd::Refusal>(&answer.is);
+  return refusal != nullptr && refusal->why.starts_with(
+                                   "the request was applied, but has no "
+                                   "response: a value is damaged");
+}
+
 }  // namespace distdb::sim

@@ -28,6 +28,9 @@ PlainOutcome Transact(const Transaction& transaction, uint64_t version,
                       int64_t now, PlainKeys& keys, PlainRevisions& revisions,
                       int64_t log_time = 0);
 
+// Whether it says that the operation was applied, but that a value for its result is damaged.
+bool LacksValue(const Result& result);
+
 }  // namespace distdb::sim
 
 #endif  // DISTDB_SIM_CHECKERS_PLAIN_TRANSACTIONS_H_

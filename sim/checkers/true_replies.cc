@@ -70,7 +70,8 @@ std::string Tell(const Result& result) {
 }
 
 // What is wrong with what a transaction was answered; empty: nothing.
-std::string CompareOutcome(const PlainOutcome& outcome, const Reply& reply) {
+std::string CompareOutcome(const PlainOutcome& outcome, const Reply& reply,
+                           bool damages_values) {
   if (reply.executed != outcome.executed ||
       reply.results.size() != outcome.results.size()) {
     return absl::StrCat("with a transaction that was ",
@@ -79,7 +80,9 @@ std::string CompareOutcome(const PlainOutcome& outcome, const Reply& reply) {
                         outcome.executed ? "executed" : "not executed");
   }
   for (size_t i = 0; i < outcome.results.size(); ++i) {
-    if (reply.results[i] == outcome.results[i]) continue;
+    if (reply.results[i] == outcome.results[i] ||
+        (damages_values && LacksValue(reply.results[i])))
+      continue;
     return absl::StrCat("with a wrong result for operation ", i + 1, ": ",
                         Tell(reply.results[i]),
                         ", but its delivered writes give ",
@@ -401,7 +404,7 @@ void TrueReplies::Forget(Node& node, const Reply& reply) {
   node.awaited.erase(last);
 }
 
-std::string TrueReplies::Compare(Node& node, const Reply& reply) {
+std::string TrueReplies::Compare(Node& node, const Reply& reply) const {
   if (const auto read = Take(node.reads, reply.request)) {
     const Get* const get = std::get_if<Get>(&*read);
     const bool is_ahead =
@@ -417,7 +420,7 @@ std::string TrueReplies::Compare(Node& node, const Reply& reply) {
 }
 
 std::string TrueReplies::CompareWrite(const Applied& applied, bool is_unsure,
-                                      const Reply& reply) {
+                                      const Reply& reply) const {
   const Dot& token = applied.token;
   const std::string instance =
       Describe(InstanceId{Epoch(1), token.origin, token.seq});
@@ -430,7 +433,8 @@ std::string TrueReplies::CompareWrite(const Applied& applied, bool is_unsure,
   if (!applied.is_as_asked) {
     return absl::StrCat("with OK, but ", instance, " holds a different write");
   }
-  std::string wrong = CompareOutcome(applied.outcome, reply);
+  std::string wrong =
+      CompareOutcome(applied.outcome, reply, population().damages_values);
   if (!wrong.empty()) return wrong;
   if (is_unsure || (reply.existed == applied.existed &&
                     reply.which_existed == applied.which_existed)) {

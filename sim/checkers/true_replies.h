@@ -124,9 +124,9 @@ class TrueReplies : public Checker {
   // A reply that is not OK.
   static void Forget(Node& node, const Reply& reply);
   // What is wrong with a reply that is OK; empty: nothing.
-  static std::string Compare(Node& node, const Reply& reply);
-  static std::string CompareWrite(const Applied& applied, bool is_unsure,
-                                  const Reply& reply);
+  std::string Compare(Node& node, const Reply& reply) const;
+  std::string CompareWrite(const Applied& applied, bool is_unsure,
+                           const Reply& reply) const;
   static std::string CompareRead(const ReferenceStore& store,
                                  const Command& command, const Reply& reply);
 

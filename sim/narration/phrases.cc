@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "core/fields.h"
 #include "core/ordered/proofs.h"
+#include "core/snapshot/value_messages.h"
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"
 #include "core/store/store.h"
@@ -109,6 +110,17 @@ bool IsRoutine(MessageKind kind, const InstanceId& instance) {
 }
 
 std::string MessagePhrase(const Message& message, ValueNames& names) {
+  if (message.kind == MessageKind::kWant ||
+      message.kind == MessageKind::kValues) {
+    const uint64_t index = ReadNumbers<WantValues>(message.digest).index;
+    const absl::string_view payload = message.payload.bytes();
+    const size_t count = message.kind == MessageKind::kWant
+                             ? ReadWanted(payload).size()
+                             : ReadValues(payload).size();
+    return absl::StrCat(
+        MessageKindName(message.kind), " (", count, ") ",
+        index == 0 ? "for a repair" : absl::StrCat("of snapshot ", index));
+  }
   if (IsOfAnotherProgram(message.kind)) {
     std::vector<std::string> parts;
     if (CarriesNumbers(message.kind)) {

@@ -226,9 +226,12 @@ uint64_t& Transcript::TimesSaid(const Transmission& transmission,
                                 const Message& message) {
   // The numbers of a message tell more than its instance.
   const bool numbers = CarriesNumbers(message.kind);
-  // Two lies may differ in their payloads alone.
-  const std::string detail =
+  // Two lies may differ in their payloads alone, and so may messages about values.
+  std::string detail =
       numbers && transmission.lie ? DetailPhrase(message, nullptr) : "";
+  if (message.kind == MessageKind::kWant ||
+      message.kind == MessageKind::kValues)
+    absl::StrAppend(&detail, message.payload.bytes());
   return said_[{transmission.from, transmission.to, message.kind,
                 numbers ? InstanceId() : message.instance,
                 numbers ? MessagePhrase(WithoutRound(message), names_) + detail

@@ -86,6 +86,7 @@ namespace distdb::sim {
     "a disk loses records that it had reported as synced")                     \
   X(kFailedFsync, "failed fsync", "an fsync fails, and its node exits")        \
   X(kFailedRead, "failed read", "a record cannot be read back")                \
+  X(kDamagedValue, "damaged value", "a stored value cannot be read")           \
   X(kSlowLink, "slow link",                                                    \
     "a message takes a link that is slower than others")                       \
   X(kSecondHump, "slow route", "a message takes the slower of two routes")     \

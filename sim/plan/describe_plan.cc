@@ -143,7 +143,11 @@ std::string DescribeDisk(const Plan& plan, const ActionCounts& counts) {
       " to ", DescribeTime(disk.fsync_time + disk.fsync_jitter), ", full ",
       counts.full_disks, " times, hangs ", disk.hung.size(),
       " times, fsync failures ", PerMille(disk.fsync_fails_per_mille),
-      ", read failures ", PerMille(disk.read_fails_per_mille), "\n");
+      ", read failures ", PerMille(disk.read_fails_per_mille),
+      disk.damaged_values_per_mille == 0
+          ? ""
+          : ", damaged values " + PerMille(disk.damaged_values_per_mille),
+      "\n");
 }
 
 std::string DescribeCrashes(const Plan& plan, const ActionCounts& counts) {

@@ -309,6 +309,12 @@ class PlanDrawer : private Drawer {
     plan.disk.discards = true;
     config.snapshot_log_bytes =
         std::min<size_t>(config.snapshot_log_bytes, 1'000);
+    // A node exits after 30 s of waiting for a value that no peer can read.
+    if (plan.disk.bytes && !lasts_hours_) {
+      constexpr uint32_t kShares[] = {0, 100, 400};
+      plan.disk.damaged_values_per_mille =
+          kShares[Choose(Decision::kProtocol, std::size(kShares), 8)];
+    }
   }
 
   // Returns whether the run has grants.

@@ -76,6 +76,8 @@ struct DiskPlan {
   // read fails. What an amnesiac's disk could not read stays unreadable for as
   // long as the process lives.
   uint32_t read_fails_per_mille = 0;
+  // The share of stored values that each node cannot read (world/value_damage.h). Needs `bytes`.
+  uint32_t damaged_values_per_mille = 0;
   std::vector<HungDisk> hung;
 };
 

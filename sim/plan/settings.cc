@@ -50,10 +50,10 @@ constexpr OfConfig Interval(const char* name, bool may_change = false,
                             Reset reset = Reset::kAlways) {
   return Row<Config, kPath...>(name, OfConfig::Kind::kTime, reset, may_change);
 }
-template <auto kField>
+template <auto... kPath>
 constexpr OfPlan Ending(const char* name, OfPlan::Kind kind,
                         Reset reset = Reset::kAlways) {
-  return Row<Plan, kField>(name, kind, reset, false);
+  return Row<Plan, kPath...>(name, kind, reset, false);
 }
 
 constexpr bool kMayChange = true;
@@ -124,6 +124,8 @@ constexpr OfPlan kEnding[] = {
     Ending<&Plan::final_writes_after>("final_writes_after",
                                       OfPlan::Kind::kTime),
     Ending<&Plan::flips_memory>("flips_memory", OfPlan::Kind::kSwitch),
+    Ending<&Plan::disk, &DiskPlan::damaged_values_per_mille>(
+        "damaged_values", OfPlan::Kind::kNumber),
     Ending<&Plan::etcd_clients>("etcd_clients", OfPlan::Kind::kNumber),
     // Without it a request that is refused breaks liveness.
     Ending<&Plan::ask_again_after>("ask_again_after", OfPlan::Kind::kTime,

@@ -70,8 +70,9 @@ Population PopulationOf(const Plan& plan) {
       .honest = plan.Honest(),
       .first = HasChanges(plan) ? MembersOf(plan.config) : NodeSet(),
       .first_entry_format = plan.config.entry_format,
-      .has_one_log = plan.config.mode == Mode::kRaft ||
-                     plan.config.mode == Mode::kOrdered};
+      .has_one_log =
+          plan.config.mode == Mode::kRaft || plan.config.mode == Mode::kOrdered,
+      .damages_values = plan.disk.damaged_values_per_mille > 0};
   for (const Action& action : plan.actions) {
     const LoseDisk* const lost = std::get_if<LoseDisk>(&action.body);
     if (lost != nullptr && lost->old_machine_returns) {

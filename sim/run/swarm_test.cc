@@ -161,6 +161,21 @@ bool NeedsLeader(FaultName fault) {
          fault == FaultOf(RareEvent::kStandAgainst);
 }
 
+TEST(SwarmTest, EtcdClientsMeetADamagedValueInAFiftiethOfTheirSeeds) {
+  InstallThrowingCheckHandler();
+  RunOptions options;
+  options.mode = Mode::kRaft;
+  options.etcd = true;
+  const uint64_t seeds = SeedsWanted() / 8;
+  uint64_t struck = 0;
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
+    const RunResult result = RunSeed(seed, options);
+    EXPECT_FALSE(result.violation.has_value()) << "seed " << seed;
+    struck += result.faults[FaultName::kDamagedValue] > 0 ? 1 : 0;
+  }
+  EXPECT_GE(struck * 50, seeds);
+}
+
 TEST(SwarmTest, WhatBefallsLeadersStrikesInATwentiethOfTheirSeeds) {
   InstallThrowingCheckHandler();
   RunOptions options;
@@ -245,7 +260,8 @@ TEST(SwarmTest, EveryFaultStrikesInATwentiethOfTheSeedsAndMostDeliver) {
     if (NeedsLeader(fault) || fault == FaultName::kMembersChange ||
         fault == FaultName::kOldMachine || fault == FaultName::kHours ||
         fault == FaultName::kIntruder || fault == FaultName::kCommandLie ||
-        fault == FaultName::kInterruptedCommand) {
+        fault == FaultName::kInterruptedCommand ||
+        fault == FaultName::kDamagedValue) {
       continue;
     }
     // Mostly what is kept for who is away makes room before a write is refused.

@@ -214,6 +214,7 @@ Scenario ScenarioRecorder::Written(const Tape& tape, Time end) {
   plan.network.link_delay.assign(plan_.network.link_delay.size(), calm_delay);
   plan.disk = DiskPlan();
   plan.disk.discards = plan_.disk.discards;
+  plan.disk.damaged_values_per_mille = plan_.disk.damaged_values_per_mille;
   plan.disk.bytes = true;
   plan.disk.damages_tail = true;
   plan.crash = CrashPlan();

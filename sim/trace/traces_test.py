@@ -126,6 +126,7 @@ INVISIBLE = {
     'value_position_hashed': 'mode bracha keeps no values on disk',
     'fetched_value_unverified': 'mode bracha keeps no values on disk',
     'value_crc_skipped': 'mode bracha keeps no values on disk',
+    'values_wait_for_local_snapshot': 'mode bracha keeps no values on disk',
     'page_without_prefix': 'replies are not in a trace',
     'first_frame_not_vouched': 'the files of the log are not in a trace',
     'recall_trusts_records': 'who has lost its disk has no trace',

@@ -79,7 +79,9 @@ bool HasSameValues(const Record& found, const Record& expected) {
 
 ByteLog::ByteLog(NodeId node, const Options& options)
     : identity_{.cluster = kCluster, .node = node, .epoch = Epoch(1)},
-      options_(options) {}
+      options_(options) {
+  folder_->SetReadFault(options_.read_fault);
+}
 
 // --- A process ---
 
@@ -337,6 +339,7 @@ bool ByteLog::StrikeNewFile(DrawBelow draw) {
 void ByteLog::Replace(absl::Span<const Record> records) {
   log_ = nullptr;
   folder_ = std::make_unique<Folder>();
+  folder_->SetReadFault(options_.read_fault);
   if (records.empty()) return;
   const absl::Status started = Start({}, 0);
   DISTDB_CHECK(started.ok(), "an empty log is opened");

@@ -60,6 +60,7 @@ class ByteLog final : public ValueLog {
     bool tears = false;
     // A full disk has to find room even to write over what is there.
     bool copies_on_write = false;
+    Folder::ReadFault read_fault;
   };
 
   ByteLog(NodeId node, const Options& options);
@@ -88,10 +89,13 @@ class ByteLog final : public ValueLog {
   absl::StatusOr<Record> Load(Token token) const;
 
   bool Place(const Value& value, Token record, size_t offset) override;
-  // Nothing damages a value here.
-  bool HasDamaged() const override { return false; }
-  std::vector<Value> Damaged(size_t) override { return {}; }
-  void Repair(const Value&, absl::string_view) override {}
+  bool HasDamaged() const override { return log_->HasDamaged(); }
+  std::vector<Value> Damaged(size_t count_max) override {
+    return log_->Damaged(count_max);
+  }
+  void Repair(const Value& value, absl::string_view bytes) override {
+    log_->Repair(value, bytes);
+  }
 
   // The disk takes no more, or has room again.
   void Fill() { folder_->Fill(options_.copies_on_write); }

@@ -134,7 +134,8 @@ class Requester : public Connected {
       // With slices of one key, a long range may take longer than the timeout.
       const bool is_arriving = now() < stream_->busy_until + 100 * kMillisecond;
       if (cluster_.running_since[call_.node] <= call_.sent_at &&
-          !endpoint().IsOverloaded() && !is_arriving)
+          !endpoint().IsOverloaded() && !endpoint().AwaitsRepair() &&
+          !is_arriving)
         cluster_.guarantees.Abandon(now(), call_);
     } else if (!absl::IsCancelled(stream_->error)) {
       if (cluster_.endpoints.contains(call_.node) && endpoint().HasGrants())

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "core/replica/health.h"
 #include "sim/choice/mix.h"
+#include "sim/world/value_damage.h"
 
 namespace distdb::sim {
 namespace {
@@ -68,6 +69,7 @@ void EtcdEndpoint::Schedule() {
 std::vector<Request> EtcdEndpoint::Turn() {
   if (Now() < turn_at_) return {};
   turn_at_ = kNever;
+  const ValueDamage::Scope damage(run_, replica_);
   for (const auto& deliver : std::exchange(inbox_, {})) deliver();
   service_.Tick();
   std::vector<Request> commands = service_.TakeCommands();
@@ -76,6 +78,7 @@ std::vector<Request> EtcdEndpoint::Turn() {
 }
 
 void EtcdEndpoint::OnStep(const Effects& effects) {
+  const ValueDamage::Scope damage(run_, replica_);
   if (effects.restored.has_value()) service_.OnStateTransfer();
   for (const Delivery& delivery : effects.delivered)
     service_.OnDelivered(delivery, {});
@@ -83,6 +86,7 @@ void EtcdEndpoint::OnStep(const Effects& effects) {
 }
 
 void EtcdEndpoint::OnReply(Reply reply) {
+  const ValueDamage::Scope damage(run_, replica_);
   service_.OnReply(std::move(reply));
   Schedule();
 }
@@ -143,6 +147,13 @@ void EtcdEndpoint::Respond(service::StreamId id, service::Response response) {
       });
       response = *service::ToResponse(std::move(answer));
     }
+  }
+  if (auto* const update = std::get_if<service::WatchUpdate>(&response.is)) {
+    std::vector<service::WatchEvent>& held = stream->held[update->id];
+    std::ranges::move(update->events, std::back_inserter(held));
+    if (update->is_partial) return;
+    update->events = std::exchange(held, {});
+    if (update->canceled) update->events.clear();
   }
   stream->unread.push_back(std::move(response));
   stream->has_history = HasHistory();

@@ -28,6 +28,8 @@ struct EtcdStream {
   // What has come in parts so far, and when the last one will have left the node.
   std::vector<etcd::RangeAnswer> ranges;
   Time busy_until;
+  // The events of partial updates, by watch. Fragments are joined, too, as by etcd's client.
+  std::map<int64_t, std::vector<service::WatchEvent>> held;
   Time prefetches_until;
   Duration part_time = kMillisecond;  // What the client takes to read one.
   bool has_history = false;           // At the node, as of the last response.
@@ -55,6 +57,7 @@ class EtcdEndpoint final : private service::Host {
 
   // Whether its turn waits behind the node's other events.
   bool IsOverloaded() const { return turn_at_ < Now(); }
+  bool AwaitsRepair() const { return replica_.AwaitsRepair(); }
   bool HasHistory() const { return store().history() != nullptr; }
   bool HasGrants() const override { return replica_.grants() != nullptr; }
   bool LeadsWithOverdueLease() const;

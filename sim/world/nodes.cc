@@ -15,6 +15,7 @@
 #include "core/store/entries_codec.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/settings.h"
+#include "sim/world/value_damage.h"
 
 namespace distdb::sim {
 
@@ -49,7 +50,8 @@ Nodes::Nodes(const Surroundings& around)
       hosts_.back().disk.KeepBytes(
           node, {.segment_bytes = draw(2, 1) == 0 ? uint64_t{1024} : 4096,
                  .tears = plan.disk.damages_tail,
-                 .copies_on_write = draw(2, 2) == 0});
+                 .copies_on_write = draw(2, 2) == 0,
+                 .read_fault = ValueDamage(&run_, node)});
     }
     if (!plan.Honest().Contains(node)) continue;
     if (plan.wall_offset[i] != 0) run_.Count(FaultName::kClockOffset);

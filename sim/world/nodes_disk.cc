@@ -10,6 +10,7 @@
 #include "core/log/segmented_log.h"
 #include "core/replica.h"
 #include "sim/world/nodes.h"
+#include "sim/world/value_damage.h"
 
 namespace distdb::sim {
 
@@ -47,9 +48,12 @@ void Nodes::WriteRecords(NodeId node) {
   }
   if (host.disk_full && !host.disk.keeps_bytes()) return RefuseRecords(node);
   LetDiskRest(host);
-  const absl::Status written =
-      host.disk.Write({.snapshot_bytes = host.replica->SnapshotBytesMax(),
-                       .give_up = host.replica->IsMakingRoom()});
+  const absl::Status written = [&] {
+    const ValueDamage::Scope damage(run_,
+                                    *host.replica);  // Cleaning reads values.
+    return host.disk.Write({.snapshot_bytes = host.replica->SnapshotBytesMax(),
+                            .give_up = host.replica->IsMakingRoom()});
+  }();
   if (absl::IsResourceExhausted(written)) return RefuseRecords(node);
   if (!written.ok()) return ReportDisk(node, written.message());
   if (CrashesAtDisk(node, Decision::kCrashAfterWrite, per_mille)) {

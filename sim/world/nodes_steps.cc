@@ -9,6 +9,7 @@
 #include "core/message.h"
 #include "sim/plan/must_succeed.h"
 #include "sim/world/nodes.h"
+#include "sim/world/value_damage.h"
 
 namespace distdb::sim {
 namespace {
@@ -39,7 +40,10 @@ void Nodes::Handle(NodeId node, Host& host, const Event& event) {
   if (has_effects_) effects_.Clear();
   effects_.discard_before = Token(0);
   stepping_ = node;
-  host.replica->Step(event, effects_);
+  {
+    const ValueDamage::Scope damage(run_, *host.replica);
+    host.replica->Step(event, effects_);
+  }
   DISTDB_CHECK(effects_.next_deadline >= host.owed.told(),
                "a replica waits for nothing that has passed");
   stepping_ = kNobody;

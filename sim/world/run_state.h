@@ -61,8 +61,9 @@ struct RunState {
   FingerprintTable occurrences;
   Audience audience;
   Agenda agenda;
-  bool healed = false;  // Since Plan::heal_at.
-  Time last_delivery;   // By any node.
+  bool healed = false;       // Since Plan::heal_at.
+  bool values_fail = false;  // See ValueDamage::Scope.
+  Time last_delivery;        // By any node.
 };
 
 }  // namespace distdb::sim
