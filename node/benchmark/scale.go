@@ -27,6 +27,7 @@ var (
 	endpoints = flag.String("endpoints", "127.0.0.1:7201", "comma-separated server addresses")
 	objects   = flag.Int("objects", 150000, "number of objects")
 	size      = flag.Int("size", 4096, "size of each object in bytes")
+	churn     = flag.Int("churn", 0, "after the creation, update all and compact so many times")
 	pids      = flag.String("pids", "", "comma-separated server process IDs")
 	until     = flag.String("until", "", "stop after this phase")
 	skip      = flag.String("skip", "", "comma-separated phases to leave out")
@@ -115,11 +116,21 @@ func connect() *etcd.Client {
 	return c
 }
 
+// newValue differs from all others, or a state transfer would send only one of them.
+func newValue() string {
+	return (strconv.FormatUint(rand.Uint64(), 36) + value)[:len(value)]
+}
+
+func compact() {
+	_, err := client.Compact(ctx, revision(), etcd.WithCompactPhysical())
+	ok(err)
+}
+
 func put(c *etcd.Client, key string) {
 	limited, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	_, err := c.Txn(limited).If(etcd.Compare(etcd.ModRevision(key), ">", -1)).
-		Then(etcd.OpPut(key, value)).Commit()
+		Then(etcd.OpPut(key, newValue())).Commit()
 	ok(err)
 }
 
@@ -203,6 +214,12 @@ func main() {
 	value = string(bytes)
 
 	phase("create", func() { putAll(*objects, key) })
+	phase("churn", func() {
+		for range *churn {
+			putAll(*objects, key)
+			compact()
+		}
+	})
 	phase("pages", func() { list(500, revision()) })
 	phase("unpaged", func() { list(0, 0) })
 	phase("stream", stream)
@@ -249,9 +266,6 @@ func main() {
 			}
 		})
 	})
-	phase("compact", func() {
-		_, err := client.Compact(ctx, revision(), etcd.WithCompactPhysical())
-		ok(err)
-	})
+	phase("compact", compact)
 	phase("rest", func() { time.Sleep(5 * time.Second) })
 }

@@ -6,7 +6,8 @@
 64 clients create the objects and later update them all. During each phase, another client writes
 every 10 ms. Requests go round-robin to all nodes: three, or four in mode ordered. At the end one
 node is killed, and timed until it is healthy again; then five more times, each after a tenth of the
-objects was written again. Memory and disk are those of the largest node.
+objects was written again. Then it stays down while 1% of the objects change and the others compact
+their logs. Memory and disk are those of the largest node.
 
 Needs Go, about 12 GB of memory and as much disk. The load generator (scale.go) and etcd are built
 once.
@@ -55,6 +56,7 @@ ROWS = (
     ('restart after kill -9', 's', 'end', 'restart'),
     ('the same after more writes, median', 's', 'end', 'median restart'),
     ('the longest of those five', 's', 'end', 'longest restart'),
+    ('received by a node that missed 1% of the objects', 'MiB', 'end', 'catch-up'),
     ('longest iteration of the event loop, CPU', 'ms', 'end', 'iteration'),
 )
 Results = dict[str, dict[str, float]]  # By phase and figure. A phase that failed has none.
@@ -114,10 +116,28 @@ def time_restart(servers: Servers) -> float:
     return time.monotonic() - begun
 
 
-def load_command(servers: Servers, args: argparse.Namespace, objects: int, until: str) -> list[str]:
-    pids = ','.join(str(process.pid) for process in servers.processes.values())
-    return [args.cache / 'load', f'-objects={objects}', f'-size={args.size}', f'-pids={pids}',
-            f'-endpoints={",".join(servers.urls)}', f'-until={until}', f'-skip={args.skip}']
+def load_command(servers: Servers, args: argparse.Namespace, objects: int, until: str,
+                 *flags: str) -> list[str]:
+    up = {node: process for node, process in servers.processes.items() if process.poll() is None}
+    return [args.cache / 'load', f'-objects={objects}', f'-size={args.size}',
+            f'-pids={",".join(str(process.pid) for process in up.values())}',
+            f'-endpoints={",".join(servers.urls[node] for node in sorted(up))}',
+            f'-until={until}', f'-skip={args.skip}', *flags]
+
+
+def measure_catch_up(servers: Servers, args: argparse.Namespace) -> float:
+    node = len(servers.ports) - 1
+    servers.end(node, signal.SIGKILL)
+    changed = args.objects // 100 + 1
+    # Tiny writes make the others compact their logs, so that the node needs a snapshot.
+    for flags in ('-size=1', '-churn=100'), ():
+        subprocess.run(load_command(servers, args, changed, 'churn', *flags),
+                       stdout=subprocess.DEVNULL, check=True)
+    servers.start(node)
+    servers.wait_for(node, patience=600)
+    with urllib.request.urlopen(servers.urls[node] + '/metrics') as metrics:
+        received = re.findall(rb'\netcd_network_peer_received_bytes_total\S* (\S+)', metrics.read())
+    return sum(map(float, received)) / (1 << 20)
 
 
 def measure_end(servers: Servers, args: argparse.Namespace) -> dict[str, float]:
@@ -131,12 +151,15 @@ def measure_end(servers: Servers, args: argparse.Namespace) -> dict[str, float]:
                        stdout=subprocess.DEVNULL, check=True)
         later.append(time_restart(servers))
         print(f'{servers.name} restart    seconds={number(later[-1])}', file=sys.stderr)
+    if len(servers.ports) > 1:
+        figures['catch-up'] = measure_catch_up(servers, args)
     return {**figures, 'median restart': statistics.median(later), 'longest restart': max(later)}
 
 
 def measure(servers: Servers, args: argparse.Namespace) -> Results:
     results: Results = {}
-    with subprocess.Popen(load_command(servers, args, args.objects, args.until),
+    with subprocess.Popen(load_command(servers, args, args.objects, args.until,
+                                       f'-churn={args.churn}'),
                           stdout=subprocess.PIPE) as load:
         for line in load.stdout or ():
             figures = json.loads(line)
@@ -160,6 +183,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.split('\n')[0])
     parser.add_argument('--objects', type=int, default=150_000)
     parser.add_argument('--size', type=int, default=4096, help='size of each object in bytes')
+    parser.add_argument('--churn', type=int, default=0,
+                        help='after the creation, update all objects and compact so many times')
     parser.add_argument('--only', default='etcd,raft,ordered')
     parser.add_argument('--nodes', type=int, help='number of nodes (default: 3; ordered: 4)')
     parser.add_argument('--until', default='', help='stop after this phase')
