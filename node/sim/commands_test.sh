@@ -30,6 +30,7 @@ refuses() { # TEXT ARGUMENTS...
 }
 refuses 'pass --seeds=N' fuzz
 refuses 'no such flag' fuzz --seeds=1 --tamper
+refuses 'use node/sim/mutants/build.py' fuzz --seeds=1 --mutant=ordered_relays
 refuses 'no such command' hashes --seeds=1
 refuses 'pass either --seed=N or --tape=FILE' replay
 refuses 'pass either --seed=N or --tape=FILE' shrink --seed=1 --tape=x

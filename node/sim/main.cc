@@ -27,6 +27,7 @@
 #include "sim/command/interrupt.h"
 #include "sim/command/merge.h"
 #include "sim/command/program.h"
+#include "sim/mutants/registry.h"
 #include "sim/run/write_file.h"
 #include "sim/shrink/tape_shrinker.h"
 
@@ -49,11 +50,12 @@ merge FILE.json… [--json=FILE] [--junit=FILE] [--report=FILE.html]
                        merges a campaign's shards
 
 The seed draws all that --mode=ordered|raft|bracha|broadcast and --nodes=N leave open.
+--mutant=NAME enables a deliberate bug, in a program that node/sim/mutants/build.py has built.
 )";
 constexpr absl::string_view kFlags[] = {
     "seed", "seeds",  "first_seed", "time",   "jobs", "shard",
     "json", "resume", "junit",      "report", "tape", "check",
-    "out",  "mode",   "nodes",      "help"};
+    "out",  "mode",   "nodes",      "mutant", "help"};
 constexpr uint64_t kRepeatedOneIn = 50;
 constexpr uint64_t kShrinkEventsMax = 30'000'000;
 
@@ -238,9 +240,13 @@ int Main(const std::vector<std::string>& arguments) {
   if (has_word({"replay", "shrink"}) && !has_word({"--help"}) &&
       (names_file || has_word({"--seed"}) == has_word({"--tape"})))
     return Refuse("pass either --seed=N or --tape=FILE");
+  if (has_word({"--mutant"}) && sim::AllMutants().empty())
+    return Refuse(
+        "--mutant: this build has no mutants; use node/sim/mutants/build.py");
   absl::StatusOr<sim::Flags> flags = sim::ParseFlags(arguments);
   if (!flags.ok()) return Refuse(flags.status().message());
   flags->all_modes = false;  // That is what a seed does anyway.
+  sim::PlantMutant(flags->run.mutant);
   if (flags->command == "help") return absl::PrintF("%s", kUsage) < 0 ? 2 : 0;
   if (flags->command == "merge") return sim::MergeShards(*flags);
   if (flags->command == "fuzz") return Commands(*flags).Fuzz();

@@ -316,21 +316,27 @@ def print_list(tables: list[str]) -> None:
               f"{bug.number}}},")
 
 
-def check() -> None:
-    root = Path(__file__).resolve().parent.parent.parent
-    tables = sorted((root / "sim/mutants").glob("*.diff"))
-    wrong = []
-    for bug in read_tables([str(table) for table in tables]):
+def misfits(root: Path, folder: str, patched: tuple[str, ...]) -> Iterator[str]:
+    """What is wrong with the tables of `folder`, which may patch the folders `patched`."""
+    for bug in read_tables([str(table) for table in sorted((root / folder).glob("*.diff"))]):
         for file in dict.fromkeys(place.file for place in bug.places):
             try:
-                if not re.fullmatch(r"core/.*(?<!_test)\.cc", file) or not (root / file).exists():
-                    raise Refused(f"{bug.where}: {file} is not a non-test .cc file in core/")
+                if not (file.startswith(patched) and re.fullmatch(r".*(?<!_test)\.cc", file)
+                        and (root / file).exists()):
+                    raise Refused(f"{bug.where}: {file} is not a non-test .cc file in "
+                                  + " or ".join(patched))
                 planted(file, (root / file).read_text(), [bug])
                 build = (root / file).parent / "BUILD.bazel"
-                if "core_library.bzl" not in build.read_text():
+                if file.startswith("core/") and "core_library.bzl" not in build.read_text():
                     raise Refused(f"{bug.where}: {build} does not load //sim:core_library.bzl")
             except Refused as refused:
-                wrong.append(str(refused))
+                yield str(refused)
+
+
+def check() -> None:
+    root = Path(__file__).resolve().parent.parent.parent
+    wrong = [*misfits(root, "sim/mutants", ("core/",)),
+             *misfits(root, "node/sim/mutants", ("net/", "node/"))]
     if wrong:
         raise Refused("\n".join(wrong))
 
