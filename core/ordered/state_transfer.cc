@@ -192,10 +192,11 @@ void StateTransfer::Retry(Effects& effects) {
 }
 
 void StateTransfer::CancelIfObsolete() {
-  if (IsActive() && !IsWriting() &&
-      download_.attestation.index <= node_.log.commit_index()) {
+  if (!IsActive() || IsWriting()) return;
+  // The log may have been fetched meanwhile, and its sources may have dropped this checkpoint.
+  if (download_.attestation.index <= node_.log.commit_index() ||
+      node_.log.Has(download_.state.place))
     Cancel();
-  }
 }
 
 void StateTransfer::Cancel() {

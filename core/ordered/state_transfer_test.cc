@@ -114,6 +114,22 @@ TEST_F(StateTransferTest, DoesNotWaitForACheckpointThatTheSourceHasDropped) {
   }
 }
 
+TEST_F(StateTransferTest, EndsOnceTheLogHasTheEntriesOfItsCheckpoint) {
+  // Its place is known from a node that has the entry.
+  AcceptEntries(1);
+  const State state{.place = log_.chain().PlaceAt(1),
+                    .sessions = log_.applied_sessions()};
+  log_.Reset();
+  for (const int attester : {1, 2})
+    attestations_.Add(NodeId(attester), {1, 1, Payload(WriteState(state))});
+  transfer_.MaybeStart(effects_);
+  transfer_.CancelIfObsolete();
+  ASSERT_TRUE(transfer_.IsActive());
+  Receive(Opening(1));
+  transfer_.CancelIfObsolete();
+  EXPECT_FALSE(transfer_.IsActive());
+}
+
 class TricklingSourceTest : public ComponentTest {
  protected:
   // Node 1 sends a few bytes in each retry interval. Returns who is asked in the end.
