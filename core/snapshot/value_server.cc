@@ -86,13 +86,14 @@ bool ValueServer::HandleLoaded(Token token, const Payload* run) {
 }
 
 std::vector<Value> ValueServer::WantedOf(const Record& record) const {
+  std::vector<Value> wanted;
   for (const auto& [peer, asked] : jobs_) {
     if (!asked.is_loading || asked.run != record.token) continue;
     Job job = asked;
     for (const Value& value : record.payload.values()) job.Consider(value);
-    return {job.found.begin(), job.found.end()};
+    wanted.insert(wanted.end(), job.found.begin(), job.found.end());
   }
-  return {};
+  return wanted;
 }
 
 Time ValueServer::DeadlineOf(const Job& job, Time now) const {

@@ -64,7 +64,7 @@ void LogCare::FreeSegments(bool is_disk_nearly_full) {
     return;
   asked_at_ = loop_.now();
   freeable_bytes_ = freeable;
-  snapshot_pause_ = std::min(2 * snapshot_pause_, kPauseMax);
+  snapshot_pause_ = std::clamp(2 * snapshot_pause_, kPauseMin, kPauseMax);
   driver_.Handle(LoadFailed{Token(0), "a snapshot would free disk space"});
 }
 

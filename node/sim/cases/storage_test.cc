@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -109,6 +110,20 @@ TEST_P(StorageTest, AnIdleClusterFreesWhatWasDeleted) {
   cluster_.EndAll(SIGKILL);
   cluster_.StartAll();
   for (int id = 1; id <= 4; ++id) ExpectServes(id, 10);
+}
+
+TEST_P(StorageTest, SnapshotsThatFreeNothingBackOffAlsoAfterARestart) {
+  cluster_.Kill(4);
+  for (int key = 0; key < kKeys; ++key)
+    ASSERT_TRUE(Eventually([&] { return Put(1, key).ok(); }));
+  for (const int id : {1, 2, 3}) cluster_.Kill(id);
+  for (const int id : {1, 2, 3}) ASSERT_TRUE(cluster_->Launch(id).ok());
+  ExpectServes(1, kKeys);
+  // That nothing happens shows only over time, which is virtual here.
+  std::this_thread::sleep_for(std::chrono::seconds(40));
+  const int64_t before = cluster_.Counter(1, "log_records");
+  std::this_thread::sleep_for(std::chrono::seconds(20));
+  EXPECT_LT(cluster_.Counter(1, "log_records") - before, 20);
 }
 
 TEST_P(StorageTest, EachNodeRepairsAnotherCorruptedValueFromItsPeers) {
