@@ -14,7 +14,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/types/span.h"
 #include "core/check.h"
-#include "net/codec/byte_queue.h"
+#include "net/http/chunk_queue.h"
 #include "net/http/door.h"
 #include "net/http/http2_session.h"
 #include "net/socket.h"
@@ -75,7 +75,7 @@ struct Call {
   size_t withheld = 0;  // Received bytes that have not reopened its window.
   bool is_gzip = false;
   int ignored = 0;  // Messages since its client stopped reading.
-  ByteQueue out;
+  ChunkQueue out;
   size_t missing = 0;       // Of the message that `out` ends in.
   size_t unsent_bytes = 0;  // Its share of Http2Server::unsent_bytes.
   bool is_known = false;    // OnCall or OnPost was called.
@@ -109,9 +109,9 @@ class Http2Server::Connection final : private Http2Session::Handler {
     return session_.Start();
   }
 
-  void Say(int32_t stream, absl::string_view part, size_t bytes_after = 0);
-  void SayPart(int32_t stream, absl::string_view part, size_t bytes_after) {
-    Say(stream, part, bytes_after);
+  void Say(int32_t stream, std::string part, size_t bytes_after = 0);
+  void SayPart(int32_t stream, std::string part, size_t bytes_after) {
+    Say(stream, std::move(part), bytes_after);
     if (Call* const call = Find(stream)) CountUnsent(*call, call->out.size());
   }
   void Finish(int32_t stream, const absl::Status& status);
@@ -494,12 +494,12 @@ void Http2Server::Connection::ReportEnd(int32_t stream, const Call& call,
   if (!call.is_finished) server_.calls_->OnGone(IdOf(stream), code);
 }
 
-void Http2Server::Connection::Say(int32_t stream, absl::string_view part,
+void Http2Server::Connection::Say(int32_t stream, std::string part,
                                   size_t bytes_after) {
   Call* const call = Find(stream);
   if (call == nullptr || call->is_finished) return;
   if (call->kind == Call::Kind::kPost) {
-    call->out.Append(part);
+    call->out.Append(std::move(part));
     if (!call->is_long) CountUnsent(*call, call->out.size());
     if (call->has_begun) return Resume(stream, *call);
     return Respond(stream, *call,
@@ -516,7 +516,7 @@ void Http2Server::Connection::Say(int32_t stream, absl::string_view part,
       static_cast<char>(size >> 8), static_cast<char>(size)};
   if (std::exchange(call->missing, bytes_after) == 0)
     call->out.Append({prefix, sizeof(prefix)});
-  call->out.Append(part);
+  call->out.Append(std::move(part));
   if (call->has_begun) return Resume(stream, *call);
   Respond(stream, *call,
           {{":status", "200"}, {"content-type", "application/grpc"}},
@@ -588,9 +588,7 @@ std::optional<Http2Session::Piece> Http2Server::Connection::OnWantsMore(
     int32_t stream, absl::Span<uint8_t> to) {
   Call* const call = Find(stream);
   if (call == nullptr) return std::nullopt;
-  Http2Session::Piece piece{.bytes = std::min(to.size(), call->out.size())};
-  std::copy_n(call->out.bytes().data(), piece.bytes, to.data());
-  call->out.Consume(piece.bytes);
+  Http2Session::Piece piece{.bytes = call->out.Take(to.data(), to.size())};
   if (call->unsent_bytes > 0) progress_at_ = server_.loop_.now();
   if (!call->out.empty()) return piece;
   CountUnsent(*call, 0);
@@ -637,16 +635,15 @@ void Http2Server::Answer(HttpId id, HttpAnswer answer) {
   if (connection != nullptr) connection->Answer(StreamOf(id), answer);
 }
 
-void Http2Server::Say(GrpcId id, absl::string_view message) {
+void Http2Server::Say(GrpcId id, std::string message) {
   Connection* const connection = ConnectionOf(id);
-  if (connection != nullptr) connection->Say(StreamOf(id), message);
+  if (connection != nullptr) connection->Say(StreamOf(id), std::move(message));
 }
 
-void Http2Server::SayPart(GrpcId id, absl::string_view part,
-                          size_t bytes_after) {
+void Http2Server::SayPart(GrpcId id, std::string part, size_t bytes_after) {
   Connection* const connection = ConnectionOf(id);
   if (connection != nullptr)
-    connection->SayPart(StreamOf(id), part, bytes_after);
+    connection->SayPart(StreamOf(id), std::move(part), bytes_after);
 }
 
 size_t Http2Server::Unread(GrpcId id) const {

@@ -101,10 +101,10 @@ class Http2Server final : public HttpReplies {
   void Abort(HttpId id) override;
 
   // Sends a gRPC message, or a line in the answer to a POST.
-  void Say(GrpcId id, absl::string_view message) override;
+  void Say(GrpcId id, std::string message) override;
   // Begins or continues a message, of which `bytes_after` are still to come. Unlike what Say
   // sends, it counts in unsent_bytes() while the call goes on.
-  void SayPart(GrpcId id, absl::string_view part, size_t bytes_after);
+  void SayPart(GrpcId id, std::string part, size_t bytes_after);
   // So much of what was said has not left yet.
   size_t Unread(GrpcId id) const override;
   // Ends the call behind what was said.

@@ -85,7 +85,7 @@ class Http2ServerTest : public ::testing::TestWithParam<Speech>,
   void OnMessage(GrpcId id, std::string message) override {
     last_ = id;
     const bool is_last = message != "more";
-    grpc_->Say(id, message);
+    grpc_->Say(id, std::string(message));
     if (is_last) grpc_->Finish(id, absl::OkStatus());
   }
   void OnHalfClose(GrpcId /*id*/) override {}

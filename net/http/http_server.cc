@@ -112,7 +112,7 @@ class Server final : public HttpServer, private FdHandler {
     door_->SetLog(std::move(log));
   }
   void Answer(HttpId id, HttpAnswer answer) override;
-  void Say(HttpId id, absl::string_view line) override;
+  void Say(HttpId id, std::string line) override;
   void End(HttpId id) override;
   void Abort(HttpId id) override;
   size_t Unread(HttpId id) const override;
@@ -511,7 +511,7 @@ void Server::Answer(HttpId id, HttpAnswer answer) {
   Resume(*found->second);
 }
 
-void Server::Say(HttpId id, absl::string_view line) {
+void Server::Say(HttpId id, std::string line) {
   const auto found = exchanges_.find(id);
   if (found == exchanges_.end()) return;
   Exchange& exchange = *found->second;
@@ -527,7 +527,7 @@ void Server::Say(HttpId id, absl::string_view line) {
     if (exchange.files == 0)
       exchange.stream->SetPatience(kPatienceSeconds * kSecond);
   }
-  exchange.stream->Say(line);
+  exchange.stream->Say(std::move(line));
 }
 
 void Server::End(HttpId id) {

@@ -119,7 +119,7 @@ class HttpReplies {
 
   virtual void Answer(HttpId id, HttpAnswer answer) = 0;
   // Adds `line` to a stream, which the first one begins. It may be part of a long line.
-  virtual void Say(HttpId id, absl::string_view line) = 0;
+  virtual void Say(HttpId id, std::string line) = 0;
   // Ends a stream behind what has been said.
   virtual void End(HttpId id) = 0;
   // Breaks a stream off, so that the client does not take what it has for the whole answer.

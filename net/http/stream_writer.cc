@@ -34,14 +34,11 @@ void StreamWriter::Open(UniqueFd socket) {
   Write();
 }
 
-void StreamWriter::Say(absl::string_view line) {
+void StreamWriter::Say(std::string line) {
   if (is_over_ || ends_) return;
-  if (in_chunks_) {
-    absl::StrAppend(&output_.tail(), absl::Hex(line.size()), "\r\n", line,
-                    "\r\n");
-  } else {
-    output_.Append(line);
-  }
+  if (in_chunks_) output_.Append(absl::StrCat(absl::Hex(line.size()), "\r\n"));
+  output_.Append(std::move(line));
+  if (in_chunks_) output_.Append("\r\n");
   Write();
 }
 
@@ -75,7 +72,7 @@ void StreamWriter::OnReady(Interest ready) {
 void StreamWriter::Write() {
   if (is_over_ || !socket_.is_open()) return;
   while (!output_.empty()) {
-    const absl::StatusOr<Transfer> wrote = WriteSome(socket_, output_.bytes());
+    const absl::StatusOr<Transfer> wrote = WriteSome(socket_, output_.front());
     if (!wrote.ok()) return Finish(false);
     if (wrote->bytes == 0) break;
     output_.Consume(wrote->bytes);

@@ -6,10 +6,11 @@
 
 #include <cstddef>
 #include <functional>
+#include <string>
 
 #include "absl/strings/string_view.h"
-#include "net/codec/byte_queue.h"
 #include "net/event_loop.h"
+#include "net/http/chunk_queue.h"
 #include "net/unique_fd.h"
 
 namespace distdb {
@@ -28,7 +29,7 @@ class StreamWriter final : private FdHandler {
 
   // Lines wait until there is a socket.
   void Open(UniqueFd socket);
-  void Say(absl::string_view line);
+  void Say(std::string line);
   void End();
   void Abort() { Finish(false); }
   // From now on it gives up on a client that takes nothing for so long.
@@ -45,7 +46,7 @@ class StreamWriter final : private FdHandler {
   const bool in_chunks_;
   OnEnd on_end_;
   UniqueFd socket_;
-  ByteQueue output_;
+  ChunkQueue output_;
   Interest interest_;
   // The client has sent more than its request: nobody reads that, and it hides
   // whether the client has gone, until the connection breaks.

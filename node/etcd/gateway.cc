@@ -83,7 +83,7 @@ class JsonReply final : public EtcdReply {
     if (method_.name == "lease/keepalive")
       return http_.Answer(id_, JsonAnswer(200, std::move(line)));
     is_streaming_ = true;
-    http_.Say(id_, line += "\n");
+    http_.Say(id_, std::move(line) + "\n");
   }
   absl::Status SendPart(service::RangePart part,
                         const etcdserverpb::ResponseHeader& header) override {
@@ -95,7 +95,7 @@ class JsonReply final : public EtcdReply {
     }
     is_streaming_ = true;
     is_partial_ = !is_last;
-    http_.Say(id_, is_last ? json + "\n" : json);
+    http_.Say(id_, std::move(json) + (is_last ? "\n" : ""));
     return absl::OkStatus();
   }
   std::string Encode(const EtcdMessage& response) const override {
@@ -105,7 +105,7 @@ class JsonReply final : public EtcdReply {
                           bool are_fragments) override {
     is_streaming_ = true;
     if (!are_fragments) JoinJsonEvents(pieces);
-    for (std::string& piece : pieces) http_.Say(id_, std::exchange(piece, {}));
+    for (std::string& piece : pieces) http_.Say(id_, std::move(piece));
     return absl::OkStatus();
   }
 

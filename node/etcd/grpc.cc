@@ -69,12 +69,12 @@ class EtcdGrpc::Responder final : public EtcdReply {
           id_, PartToChunk(std::move(part), header).SerializeAsString(), 0);
       return absl::OkStatus();
     }
-    const auto [bytes, bytes_after] = SerializePart(std::move(part), header);
+    auto [bytes, bytes_after] = SerializePart(std::move(part), header);
     if (bytes.size() + bytes_after > INT32_MAX)
       return absl::InvalidArgumentError(
           "the response would exceed gRPC's 2 GiB; set a limit, or use "
           "RangeStream");
-    grpc_.SendPart(id_, bytes, bytes_after);
+    grpc_.SendPart(id_, std::move(bytes), bytes_after);
     return absl::OkStatus();
   }
   std::string Encode(const EtcdMessage& response) const override {
@@ -91,7 +91,7 @@ class EtcdGrpc::Responder final : public EtcdReply {
           "`fragment`");
     for (std::string& piece : pieces) {
       left -= piece.size();
-      grpc_.SendPart(id_, std::exchange(piece, {}), are_fragments ? 0 : left);
+      grpc_.SendPart(id_, std::move(piece), are_fragments ? 0 : left);
     }
     return absl::OkStatus();
   }
@@ -216,14 +216,14 @@ void EtcdGrpc::OnGone(GrpcId id, absl::StatusCode code) {
   api_.Close(call.stream);
 }
 
-void EtcdGrpc::Send(GrpcId id, absl::string_view message) {
+void EtcdGrpc::Send(GrpcId id, std::string message) {
   stats_.bytes_sent += message.size();
-  server_.Say(id, message);
+  server_.Say(id, std::move(message));
 }
 
-void EtcdGrpc::SendPart(GrpcId id, absl::string_view part, size_t bytes_after) {
+void EtcdGrpc::SendPart(GrpcId id, std::string part, size_t bytes_after) {
   stats_.bytes_sent += part.size();
-  server_.SayPart(id, part, bytes_after);
+  server_.SayPart(id, std::move(part), bytes_after);
 }
 
 void EtcdGrpc::Finish(GrpcId id, const absl::Status& status) {

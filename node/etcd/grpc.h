@@ -49,8 +49,8 @@ class EtcdGrpc : private GrpcCalls {
   void OnHalfClose(GrpcId id) override;
   void OnGone(GrpcId id, absl::StatusCode code) override;
 
-  void Send(GrpcId id, absl::string_view message);
-  void SendPart(GrpcId id, absl::string_view part, size_t bytes_after);
+  void Send(GrpcId id, std::string message);
+  void SendPart(GrpcId id, std::string part, size_t bytes_after);
   void Finish(GrpcId id, const absl::Status& status);
   void CountEnd(const Rpc& call, absl::StatusCode code);
   void Tick();

@@ -27,7 +27,7 @@ struct FakeHttp : HttpReplies {
   void Answer(HttpId id, HttpAnswer answer) override {
     answers[id] = std::move(answer);
   }
-  void Say(HttpId /*id*/, absl::string_view line) override {
+  void Say(HttpId /*id*/, std::string line) override {
     absl::StrAppend(&said, line);
   }
   void End(HttpId id) override { ended.push_back(id); }
