@@ -168,8 +168,17 @@ void Watches::PinUnpublished() {
       history == nullptr || empty() ? nullptr : history->Pin(published_ + 1);
 }
 
+void Watches::RenewGrace(Handle handle) {
+  Grace& grace = graces_.at(handle);
+  if (watches_.at(handle).next <= grace.last)
+    grace.until = host_.Now() + kGracePeriod;
+}
+
 void Watches::EndGracePeriods() {
   const Time now = host_.Now();
+  for (auto& [handle, grace] : graces_) {
+    if (!IsSlow(watches_.at(handle))) RenewGrace(handle);
+  }
   std::erase_if(graces_,
                 [now](const auto& each) { return each.second.until <= now; });
   grace_ends_at_ = kNever;
@@ -194,14 +203,19 @@ void Watches::Unsync(Handle handle, Revision next) {
   if (!streams_.at(watch.stream).unsynced.insert(handle).second) return;
   synced_.Remove(handle, watch.request.keys);
   watch.next = std::max(watch.next, next);
-  watch.is_wide = false;
+  watch.is_wide = watch.kept_up = false;
   lagging_.Add(watch.stream);
 }
 
 void Watches::UnsyncWithGrace(Handle handle, Revision next) {
   Unsync(handle, next);
+  watches_.at(handle).kept_up = true;
   const Time until = host_.Now() + kGracePeriod;
-  graces_[handle] = {host_.store().history()->Pin(next), until};
+  const KeyHistory& history = *host_.store().history();
+  const size_t burst_bytes = history.At(history.end() - 1).offset -
+                             history.At(history.FirstOf(next)).offset;
+  graces_[handle] = {history.Pin(next, KeyHistory::kBytesWanted + burst_bytes),
+                     until, published_};
   grace_ends_at_ = std::min(grace_ends_at_, until);
 }
 
@@ -431,9 +445,13 @@ void Watches::Tick() {
 void Watches::ServeBacklog(StreamId stream, size_t& budget) {
   Stream& own = streams_.at(stream);
   if (!own.unsynced.empty()) {
-    const auto next = own.unsynced.upper_bound(own.last_served);
-    own.last_served =
-        *(next == own.unsynced.end() ? own.unsynced.begin() : next);
+    // The host holds a partial response in memory, so a stream has one at a time.
+    if (!own.unsynced.contains(own.last_served) ||
+        !watches_.at(own.last_served).is_partial) {
+      const auto next = own.unsynced.upper_bound(own.last_served);
+      own.last_served =
+          *(next == own.unsynced.end() ? own.unsynced.begin() : next);
+    }
     budget -= std::min(budget, kFramingBytes + CatchUp(own.last_served));
   }
   if (!own.unsynced.empty()) return;
@@ -449,6 +467,7 @@ size_t Watches::CatchUp(Handle handle) {
     CancelWith(handle, {.compact_revision = history.compacted()});
     return 0;
   }
+  if (has_grace) RenewGrace(handle);
   const Slice slice = NextSlice(watch);
   const size_t old_bytes =
       watch.old_bytes +
@@ -462,10 +481,12 @@ size_t Watches::CatchUp(Handle handle) {
   watch.has_prefetched =
       !watch.has_prefetched && Prefetch(watch, slice.changes, /*is_old=*/true);
   if (watch.has_prefetched) return slice.work;
+  if (!watch.is_partial)
+    watch.without_prev_kv = watch.kept_up ? 0 : history.compacted();
   watch.is_partial = slice.is_partial;
   watch.old_bytes = slice.is_partial ? old_bytes : 0;
   if (!slice.changes.empty())
-    SendEvents(watch, slice.changes, has_grace ? 0 : history.compacted());
+    SendEvents(watch, slice.changes, watch.without_prev_kv);
   if (slice.end != history.end()) {
     watch.next = history.At(slice.end).revision;
     watch.passed = slice.end - history.FirstOf(watch.next);

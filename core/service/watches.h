@@ -7,7 +7,8 @@
 // between.
 //
 // Compaction cancels only an unsynced watch. The history stays pinned for the synced ones, and for
-// kGracePeriod after a burst of writes has made one unsynced.
+// kGracePeriod after a burst of writes has made one unsynced. That period is renewed while the
+// burst is being sent, unless the client stops reading.
 //
 // The events of one revision come in one response, unless the client asks for
 // fragments. A large one is passed to the host in slices. Without an MVCC history there are only
@@ -104,11 +105,15 @@ class Watches {
     uint64_t passed = 0;
     size_t old_bytes = 0;
     bool is_partial = false;
+    Revision without_prev_kv =
+        0;  // Up to here, in the response that is being sent.
     // Without a history it is unknown which write made a key expire. So keys that
     // expire before the watch starts are reported then, if they are still gone.
     std::set<std::string> expired;
     bool is_wide =
         false;  // Its range has too many changes to look them up by key.
+    bool kept_up =
+        false;  // It is unsynced only for a burst, so it gets each prev_kv.
     bool has_prefetched = false;  // The values of its next slice.
   };
   struct Stream {
@@ -128,6 +133,7 @@ class Watches {
   struct Grace {
     std::shared_ptr<const void> pin;
     Time until;
+    Revision last = 0;  // Of the burst.
   };
 
   // By synced watch: the numbers of its changes.
@@ -143,9 +149,11 @@ class Watches {
   bool Prefetch(const Watch& watch, const std::vector<uint64_t>& changes,
                 bool is_old);
   void Unsync(Handle handle, Revision next);
+  // Requires a change from `next` on.
   void UnsyncWithGrace(Handle handle, Revision next);
   // Keeps what the next step writes, even if that step also compacts it.
   void PinUnpublished();
+  void RenewGrace(Handle handle);
   void EndGracePeriods();
   void Remove(Handle handle);
   void CancelWith(Handle handle, WatchUpdate update);

@@ -406,18 +406,60 @@ TEST_F(LargeRevisionTest, SoIsOneWithManyWatchersOrLargePreviousValues) {
   }
 }
 
-TEST_F(LargeRevisionTest, ACompactionInItsMiddleCancelsNoWatchThatKeptUp) {
+TEST_F(LargeRevisionTest, ACompactionCancelsNoWatchThatWaitsForItsSlices) {
   Fill(100, 100'000);
-  Watch(1, "k", "l");
+  for (StreamId stream = 1; stream <= 3; ++stream) Watch(stream, "k", "l");
   DeleteAll();
   Publish();
-  service_.Tick();
-  ASSERT_TRUE(At(1, 1).is_partial);
   Put("other", "v");
   Do(etcd::Compact{.revision = now()});
-  store_.FreeCleared();
+  slow_.insert(3);
+  for (int step = 0; step < 5; ++step) {
+    now_ = now_ + Watches::kGracePeriod;
+    service_.Tick();
+    store_.FreeCleared();
+  }
+  ASSERT_TRUE(At(1, responses_[1].size() - 1).is_partial);
+  slow_.clear();
+  RunInSteps();
+  for (StreamId stream = 1; stream <= 2; ++stream)
+    EXPECT_THAT(Joined(stream), ElementsAre(Keys(0, 100)));
+  EXPECT_TRUE(At(3, 1).canceled);
+}
+
+TEST_F(LargeRevisionTest, AStreamHasOnePartialResponseAtATime) {
+  Fill(100, 100'000);
+  for (int watches = 0; watches < 3; ++watches) Watch(1, "k", "l");
+  DeleteAll();
+  RunInSteps();
+  EXPECT_THAT(Joined(1), ElementsAre(Keys(0, 100), Keys(0, 100), Keys(0, 100)));
+}
+
+TEST_F(LargeRevisionTest,
+       AWatchThatKeptUpGetsPreviousValuesAtTheCompactedRevision) {
+  Fill(100, 100'000);
+  Watch(1, "k", "l");
+  slow_.insert(1);
+  DeleteAll();
+  Publish();
+  Do(etcd::Compact{.revision = now()});
+  Pass(2 * Watches::kGracePeriod);
+  slow_.clear();
+  Pass(kSecond);
+  EXPECT_TRUE(At(1, 1).events.front().previous.has_value());
+}
+
+TEST_F(LargeRevisionTest, AllItsEventsHavePreviousValuesIfTheFirstHasOne) {
+  Fill(100, 100'000);
+  DeleteAll();
+  Watch(1, "k", "l", now());
+  service_.Tick();
+  ASSERT_TRUE(At(1, 1).is_partial);
+  Do(etcd::Compact{.revision = now()});
   RunInSteps();
   EXPECT_THAT(Joined(1), ElementsAre(Keys(0, 100)));
+  EXPECT_TRUE(
+      At(1, responses_[1].size() - 1).events.back().previous.has_value());
 }
 
 class PlainWatchesTest : public WatchesTest {

@@ -51,7 +51,6 @@ TEST_F(EtcdWatchTest, ALargeRevisionIsOneResponseOrConsecutiveFragments) {
     Put(2, "k" + std::to_string(100 + i), std::string(300'000, 'v'));
   GrpcTestClient& client = ClientOf(2);
   const int32_t stream = client.Call("/etcdserverpb.Watch/Watch");
-  // Their slices take turns.
   for (const bool fragment : {false, true, true}) {
     pb::WatchRequest request;
     auto& create = *request.mutable_create_request();

@@ -383,8 +383,9 @@ void EtcdApi::Respond(StreamId id, service::Response response) {
   if (auto* info = std::get_if<service::AuthInfo>(&response.is))
     info->is_enabled |= HasUsers();
   const auto* const watch = std::get_if<service::WatchUpdate>(&response.is);
-  if (watch != nullptr && watch->canceled) stream->held.erase(watch->id);
-  if (watch != nullptr &&
+  if (watch != nullptr && watch->canceled && !watch->created)
+    stream->held.erase(watch->id);
+  if (watch != nullptr && !watch->events.empty() &&
       (watch->is_partial || stream->held.contains(watch->id)))
     return SendPiece(id, std::move(response));
   const bool ends =
