@@ -30,6 +30,17 @@ etcd::Compare CreatedAt(const std::string& key, int64_t revision) {
           .number = revision};
 }
 
+// Finding the owner visits all keys of the queue in one step.
+absl::Status CheckQueue(const std::string& name, Revision revision,
+                        const Store& store) {
+  if (etcd::Count(QueueOf(name), revision, store) <= Locks::kQueueKeysMax)
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("over ", Locks::kQueueKeysMax,
+                   " keys have this name as their prefix; give the lock or "
+                   "election a name that no data uses"));
+}
+
 std::optional<etcd::KeyValueView> OwnerAt(const std::string& name,
                                           Revision revision,
                                           const Store& store) {
@@ -55,6 +66,14 @@ void TellOwner(Host& host, StreamId stream, Revision revision,
 }  // namespace
 
 void Locks::Handle(const Context& context, Acquire call) {
+  // A later failure would withdraw the key, which may be that of the lock's holder.
+  if (const KeyHistory* const history = host_.store().history();
+      history != nullptr && !host_.IsApplying()) {
+    if (absl::Status fits =
+            CheckQueue(call.name, history->now(), host_.store());
+        !fits.ok())
+      return host_.Fail(context.stream, std::move(fits));
+  }
   if (call.lease != 0) return Enqueue(context, call);
   call.lease = calls_.DrawLeaseId();
   calls_.Write(context, etcd::LeaseGrant{call.lease, kSessionSeconds},
@@ -107,6 +126,9 @@ void Locks::Handle(const Context& context, const FindOwner& call) {
     if (call.observes)
       return Listen(clients_[context.stream] = {context, call.name});
     const Revision now = host_.store().history()->now();
+    if (absl::Status fits = CheckQueue(call.name, now, host_.store());
+        !fits.ok())
+      return host_.Fail(context.stream, std::move(fits));
     std::optional<etcd::KeyValueView> owner =
         OwnerAt(call.name, now, host_.store());
     if (!owner.has_value())
@@ -163,6 +185,11 @@ void Locks::Publish() {
 void Locks::Serve(const std::string& name, Revision revision) {
   const auto queue = queues_.find(name);
   if (queue == queues_.end()) return;
+  if (const absl::Status fits = CheckQueue(name, revision, host_.store());
+      !fits.ok()) {
+    for (const StreamId stream : queue->second) host_.Fail(stream, fits);
+    return;
+  }
   const std::optional<etcd::KeyValueView> owner =
       OwnerAt(name, revision, host_.store());
   for (const StreamId stream :

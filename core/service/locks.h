@@ -21,6 +21,9 @@ namespace distdb::service {
 
 class Locks {
  public:
+  // Calls fail while more keys have their name as a prefix.
+  static constexpr int64_t kQueueKeysMax = 100'000;
+
   // All three outlive it.
   Locks(Host* host, Steps* steps, MvccCalls* calls)
       : host_(*host), steps_(*steps), calls_(*calls) {}

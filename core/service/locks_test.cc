@@ -84,6 +84,15 @@ TEST_F(LocksTest, ANodeThatDiscardsItsStateEndsEachCallAndServesAgain) {
   EXPECT_THAT(Owners(Ask(Acquire{"l", 12})), ElementsAre("l/c"));
 }
 
+TEST_F(LocksTest, ANameThatIsThePrefixOfMuchDataIsRefused) {
+  for (int64_t i = 0; i <= Locks::kQueueKeysMax; ++i)
+    store_.Put("data/" + std::to_string(i), NextVersion(), "");
+  for (const Request& call : std::vector<Request>{
+           FindOwner{"data"}, FindOwner{"data", /*observes=*/true},
+           Acquire{"data", 10}})
+    EXPECT_TRUE(absl::IsFailedPrecondition(errors_[Ask(call)]));
+}
+
 TEST_F(LocksTest, AnObserverSeesEachLeaderAndEachValue) {
   EXPECT_EQ(errors_[Ask(FindOwner{"e"})].message(), "election: no leader");
   const StreamId observer = Ask(FindOwner{"e", /*observes=*/true});

@@ -27,6 +27,10 @@ class ChangeCursor {
     }
     next_ = history->now() + 1;
   }
+  uint64_t CountNew(const Store& store) const {
+    const KeyHistory* const history = store.history();
+    return history == nullptr ? 0 : history->end() - history->FirstOf(next_);
+  }
   void Skip(const Store& store) {
     if (store.history() != nullptr) next_ = store.history()->now() + 1;
   }

@@ -100,8 +100,10 @@ void KeyEvents::Deliver(const Delivery& delivery, const Store& store,
   }
 }
 
-void KeyEvents::FinishStep(const Store& store, Publish tell) {
-  if (std::exchange(needs_history_, false)) {
+bool KeyEvents::FinishStep(const Store& store, Publish tell) {
+  const bool tells_all =
+      !needs_history_ || changes_.CountNew(store) <= kChangesMax;
+  if (std::exchange(needs_history_, false) && tells_all) {
     changes_.ForEachNew(store, [&](const KeyHistory::Change& change) {
       const KeyEvent event = store.entries().Find(change.key) == nullptr
                                  ? KeyEvent::kDeleted
@@ -111,6 +113,7 @@ void KeyEvents::FinishStep(const Store& store, Publish tell) {
   }
   changes_.Skip(store);
   told_.clear();
+  return tells_all;
 }
 
 }  // namespace distdb

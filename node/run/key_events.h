@@ -4,6 +4,7 @@
 #ifndef DISTDB_NODE_RUN_KEY_EVENTS_H_
 #define DISTDB_NODE_RUN_KEY_EVENTS_H_
 
+#include <cstdint>
 #include <set>
 #include <string>
 #include <utility>
@@ -29,8 +30,15 @@ class KeyEvents {
     told_.emplace(key, KeyEvent::kDeleted);
   }
   // Tells what etcd requests and expired leases have changed, which only the history shows.
-  // To be called after each step with deliveries, also if nobody subscribes.
-  void FinishStep(const Store& store, Publish tell);
+  // To be called after each step with deliveries, also if nobody subscribes. Returns false, and
+  // tells nothing, if over kChangesMax would hold up the event loop.
+  static constexpr uint64_t kChangesMax = 30'000;
+  bool FinishStep(const Store& store, Publish tell);
+  // For a store that was loaded or transferred: its history is no news.
+  void Reset(const Store& store) {
+    changes_ = {};
+    changes_.Skip(store);
+  }
 
  private:
   ChangeCursor changes_;

@@ -87,8 +87,7 @@ TEST_F(KeyEventsTest, EachChangeOfAStepIsToldOnceAlsoThatOfATick) {
       told += (event == KeyEvent::kSet ? "+" : "-") + std::string(key);
     };
     for (const Delivery& each : deliveries) events_.Deliver(each, store_, tell);
-    events_.FinishStep(store_, tell);
-    return told;
+    return events_.FinishStep(store_, tell) ? told : told + "disconnected";
   };
   using ordered::BatchWith;
   EXPECT_EQ(step({EmptyBatch(Timestamp(0)),
@@ -97,6 +96,14 @@ TEST_F(KeyEventsTest, EachChangeOfAStepIsToldOnceAlsoThatOfATick) {
                   BatchWith(etcd::AsOperation(etcd::Put{"b", "", 1}))}),
             "+a+b");
   EXPECT_EQ(step({ordered::FalseTick(store_, /*quorum=*/1)}), "-b");
+
+  for (uint64_t i = 0; i < KeyEvents::kChangesMax; ++i)
+    store_.Put("a" + std::to_string(i), {.timestamp = Timestamp(++position_)},
+               "");
+  step({});
+  EXPECT_EQ(step({BatchWith(etcd::AsOperation(etcd::DeleteRange{{"a", "b"}}))}),
+            "disconnected");
+  EXPECT_EQ(step({BatchWith(etcd::AsOperation(etcd::Put{"c"}))}), "+c");
 }
 
 }  // namespace

@@ -96,6 +96,7 @@ absl::Status Node::Start() {
                         .meanwhile = [&] { TurnWhileLoading(tell_at); }});
   if (!status.ok()) return status;
   tail_.NoteLogRead();
+  key_events_.Reset(local_.replica().store());
   RefreshUsers();
   status = members_.Start();
   if (status.ok()) status = local_.BeginRecording();
@@ -548,11 +549,12 @@ void Node::OnDelivered(const Delivery& delivery) {
 }
 
 void Node::OnApplied() {
-  key_events_.FinishStep(local_.replica().store(),
-                         [&](absl::string_view key, KeyEvent event) {
-                           if (clients_ != nullptr && !backend_.IsRestoring())
-                             clients_->Publish(key, event);
-                         });
+  const bool has_told_all = key_events_.FinishStep(
+      local_.replica().store(), [&](absl::string_view key, KeyEvent event) {
+        if (clients_ != nullptr && !backend_.IsRestoring())
+          clients_->Publish(key, event);
+      });
+  if (!has_told_all) loop_->Post([this] { clients_->DisconnectSubscribers(); });
 }
 
 void Node::OnExpired(const std::vector<std::string>& keys) {
@@ -568,6 +570,7 @@ void Node::OnExpired(const std::vector<std::string>& keys) {
 
 void Node::OnRestored() {
   loop_->Post([this] { clients_->DisconnectSubscribers(); });
+  key_events_.Reset(local_.replica().store());
   tail_.NoteProgress();
   RefreshUsers();
   backups_.NoteStateTransfer();
