@@ -52,7 +52,7 @@ ROWS = (
     ('delete 10 x 500 keys beside 20,000 watches', 's', 'delete', 'seconds'),
     ('longest write around a compaction', 'ms', 'rest', 'longest'),
     ('memory 5 s after a compaction', 'MiB', 'rest', 'resident'),
-    ('disk at the end', 'MiB', 'end', 'disk'),
+    ('disk 5 s after a compaction', 'MiB', 'end', 'disk'),
     ('restart after kill -9', 's', 'end', 'restart'),
     ('the same after more writes, median', 's', 'end', 'median restart'),
     ('the longest of those five', 's', 'end', 'longest restart'),
