@@ -237,7 +237,9 @@ Time Proposer::RetryAt() const {
 // With the writes before them, without which no leader can order them.
 void Proposer::BroadcastRenewals(Effects& effects) {
   renewals_.clear();
-  const NodeSet to = node_.OtherVoters().Without(node_.leader());
+  NodeSet to = node_.OtherVoters();
+  // The leader of a view that has not begun may not have been sent them.
+  if (node_.views.IsNormal()) to.Erase(node_.leader());
   if (!queue_.is_open() || to.empty()) return;
   queue_.Retry(
       broadcast_seq_, std::bind_front(&Proposer::Sign, this),
