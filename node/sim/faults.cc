@@ -178,9 +178,7 @@ void Faults::HoldDown(Node& node, absl::FunctionRef<void()> meanwhile) {
 
 void Faults::Stop(Action& action, Node& node) {
   // The loss of a founder's disk before the first write leaves nothing to recover from.
-  if (!node.is_up() ||
-      (action.act == Act::kLostDisk && !workload_.has_written()))
-    return;
+  if (!node.is_up() || (action.act == Act::kLostDisk && !HasWrites())) return;
   host::Process& process = *node.process;
   HoldDown(node, [&] {
     if (action.act == Act::kRestart) {
@@ -276,7 +274,7 @@ void Faults::BreakDisk(Action& action, Node& node) {
 
 void Faults::Corrupt(Action& action, Node& node) {
   const std::vector<std::string> files = LogFilesOf(node);
-  if (files.empty() || !workload_.has_written()) return;
+  if (files.empty() || !HasWrites()) return;
   const std::string& path = files[action.dice.Below(files.size())];
   std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
   const std::string bytes(std::istreambuf_iterator<char>(file), {});

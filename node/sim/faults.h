@@ -19,8 +19,8 @@ namespace distdb::node_sim {
 
 class Faults {
  public:
-  // All arguments outlive it.
-  Faults(const Plan& plan, const Workload& workload, Cluster* cluster,
+  // All arguments outlive it. Without a workload, no log is lost or corrupted.
+  Faults(const Plan& plan, const Workload* workload, Cluster* cluster,
          host::Host* host, Story* story)
       : plan_(plan),
         workload_(workload),
@@ -35,6 +35,9 @@ class Faults {
   void AwaitHealing();
 
  private:
+  bool HasWrites() const {
+    return workload_ != nullptr && workload_->has_written();
+  }
   void Inject(Action action);
   void Tell(const Action& action, const Node& node, absl::string_view what);
   void StartTwin(const Node& node);
@@ -51,7 +54,7 @@ class Faults {
   void Impersonate(Action& action, const Node& node);
 
   const Plan& plan_;
-  const Workload& workload_;
+  const Workload* const workload_;
   Cluster& cluster_;
   host::Host& host_;
   Story& story_;

@@ -5,14 +5,17 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "node/config/config.h"
 #include "node/etcd/rpc.pb.h"
 #include "node/sim/bystander.h"
 #include "node/sim/connections.h"
 #include "node/sim/revocation.h"
+#include "node/sim/tls_clients.h"
 
 namespace distdb::node_sim {
 namespace {
@@ -464,12 +467,34 @@ void Operator::BackUpSurvivor() {
   for (Node* const node : others) --node->holds;
 }
 
+void Operator::CheckCertificates() {
+  for (const Node* const node : renewed_) {
+    if (node->is_leaving || node->is_byzantine) continue;
+    const NodeConfig config =
+        LoadNodeConfig(cluster_.ConfigPath(node->id)).value();
+    const std::string wanted =
+        config.has_client_certificate_file()
+            ? CertificateInFile(config.client_certificate_file())
+            : config.issued_certificate();
+    for (const Endpoint& port : {node->access.redis, node->access.http}) {
+      story_.Expect(
+          Own().commands,
+          Persist(plan_, [&] { return CertificateAt(port) == wanted; }),
+          node->name() + " does not serve its renewed certificate");
+    }
+  }
+}
+
 void Operator::RenewCertificate(const Node& node) {
+  renewed_.push_back(&node);
   if (plan_.layout == Plan::Layout::kOwnCertificates && node.serves) {
     story_.Tell("operator", "renews the servers' certificate");
     cluster_.RenewOwnCertificate();
     return cluster_.CopyConfig(node);
   }
+  // As for a load balancer.
+  std::ofstream(cluster_.ConfigPath(node.id), std::ios::app)
+      << "client_names: \"balancer-" << renewed_.size() << "\"\n";
   const Words words{"certificate", "--renew", cluster_.ConfigPath(node.id)};
   if (dice_.OneIn(3)) {
     host::Process& killed = cluster_.StartLocalCommand(words);

@@ -43,6 +43,8 @@ class Operator {
   void InsistOnBackup(const Words& words);
   void SetDice(Dice dice) { dice_ = dice; }
   void Add(bool votes);
+  // Each node whose certificate was renewed must come to serve the new one.
+  void CheckCertificates();
 
  private:
   void Carry(Act act);
@@ -73,6 +75,7 @@ class Operator {
   // Where a node is started for which a command has written the files, and whether it is to vote.
   host::Machine* next_machine_ = nullptr;
   bool next_votes_ = false;
+  std::vector<const Node*> renewed_;
   std::vector<const Node*>
       left_out_;  // A move has not told them the addresses.
 };

@@ -1,5 +1,6 @@
 #include "node/sim/restoration.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -8,6 +9,7 @@
 
 #include "node/etcd/rpc.pb.h"
 #include "node/sim/connections.h"
+#include "node/sim/faults.h"
 #include "node/sim/operator.h"
 
 namespace distdb::node_sim {
@@ -57,6 +59,23 @@ bool WriteKeys(const Access& access) {
   redis.CallAll(
       {{"SET", "plain", "1"}, {"SET", "expiring", "1", "EX", "100000"}});
   return etcd.Call("kv/put", put).ok() && Look(redis) == "111";
+}
+
+// Half of the plan's faults strike again, at about the time of the restore's writes.
+Plan RepeatFaults(Plan plan, Dice dice, Time now) {
+  std::erase_if(plan.actions, [](const Action& each) {
+    return !each.is_fault() || each.act == Act::kByzantine ||
+           each.dice.For("again").OneIn(2);
+  });
+  const Duration round =
+      plan.network.latency + plan.network.jitter + plan.sync_time_max;
+  const Duration spread = dice.OneOf({20 * round, 60 * round, 3 * kSecond});
+  plan.heals_at = now;
+  for (Action& action : plan.actions) {
+    action.at = now + action.dice.Within(spread);
+    plan.heals_at = std::max(plan.heals_at, action.at + action.length);
+  }
+  return plan;
 }
 
 }  // namespace
@@ -116,23 +135,30 @@ void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
   };
   Operator at_target(plan, &target, &host, &story);
   at_target.SetDice(dice.For("restore"));
+  const auto is_empty = [&] {
+    RedisConnection redis(target.PickServer(dice).access);
+    return Look(redis) == "000";
+  };
   if (plan.endpoints > 0 && dice.OneIn(2)) {
     at_target.Insist({"grant", "app", "--quota=600", "--yes"});
     at_target.Run({"restore", kBackupFile});
-    story.Expect(
-        Own().whole_restore,
-        Persist(plan,
-                [&] {
-                  RedisConnection redis(target.PickServer(dice).access);
-                  return Look(redis) == "000";
-                }),
-        "a restore that cannot fit has begun");
+    story.Expect(Own().whole_restore, Persist(plan, is_empty),
+                 "a restore that cannot fit has begun");
     at_target.Insist({"grant", "app", "--quota=100MiB", "--yes"});
   }
+  // The other restores meet a cluster that is still starting.
+  if (!dice.OneIn(4)) {
+    story.Expect(Property::kLiveness, Persist(plan, is_empty),
+                 "a new cluster does not serve");
+  }
+  const Plan with_faults = RepeatFaults(plan, dice.For("faults"), host.now());
+  Faults faults(with_faults, /*workload=*/nullptr, &target, &host, &story);
+  faults.Start();
   at_target.Insist({"restore", kBackupFile}, is_whole);
   story.Expect(Own().commands, Persist(plan, is_whole),
                "a restore has succeeded, but keys are missing");
   for (host::Process* const observer : observers) host.Kill(*observer);
+  faults.AwaitHealing();
   if (!is_known) return;
   story.Expect(
       Own().commands,

@@ -15,6 +15,8 @@ namespace {
 
 constexpr char kPassword[] = "secret";
 constexpr uint64_t kIntrudersPerNode = 4;
+// It is first written after the revocation.
+constexpr char kLaterKey[] = "after-revocation";
 
 class Revocation {
  public:
@@ -33,15 +35,18 @@ class Revocation {
     // A request that has timed out may still bring the user back.
     if (plan_.has_passwords() && may_repeat_) return;
     std::vector<host::Process*> intruders;
+    const auto start = [&](auto run) {
+      intruders.push_back(&host_.Spawn(host_.self().machine, "intruder", [run] {
+        run();
+        return 0;
+      }));
+    };
     for (const Node* const node :
          cluster_.Nodes([](const Node& each) { return !each.is_byzantine; })) {
-      for (uint64_t number = 0; number < kIntrudersPerNode; ++number) {
-        intruders.push_back(&host_.Spawn(host_.self().machine, "intruder",
-                                         [this, node, number] {
-                                           Intrude(*node, number);
-                                           return 0;
-                                         }));
-      }
+      for (uint64_t number = 0; number < kIntrudersPerNode; ++number)
+        start([this, node, number] { Intrude(*node, number); });
+      start([this, node] { Watch(*node); });
+      start([this, node] { Listen(*node); });
     }
     host_.Sleep(dice_.Within(2 * kSecond));
     if (!dice_.OneIn(4)) MakeLag(*cluster_.Pick(dice_));
@@ -52,6 +57,8 @@ class Revocation {
       cluster_.UseRoot(kPassword);
     }
     revoked_at_ = host_.now();
+    RedisConnection(cluster_.PickServer(dice_).access)
+        .Call({"SET", kLaterKey, "1"});
     host_.Sleep(6 * kSecond);
     for (host::Process* const intruder : intruders) host_.Kill(*intruder);
   }
@@ -109,15 +116,57 @@ class Revocation {
                 });
   }
 
-  // It keeps its connections, and its token, for as long as it can. All but a node's first
-  // leave them idle until the revocation.
-  void Intrude(const Node& node, uint64_t number) {
-    const bool lurks = number > 0;
+  Access GuestAccess(const Node& node) const {
     Access access = node.access;
     if (plan_.has_passwords()) {
       access.user = "guest";
       access.password = kPassword;
     }
+    return access;
+  }
+
+  // A node that lags may serve these two for a while, but not with a later write.
+  void Watch(const Node& node) {
+    EtcdConnection etcd(GuestAccess(node),
+                        dice_.For("watch at " + node.name())
+                            .OneOf({Transport::kGrpc, Transport::kJson}));
+    etcdserverpb::WatchRequest request;
+    request.mutable_create_request()->set_key(kLaterKey);
+    for (;; etcd.Close(), host_.Sleep(2 * kSecond)) {
+      etcdserverpb::WatchResponse next;
+      if (!etcd.Call("watch", request).ok()) continue;
+      while (etcd.Next(&next, kPatience).ok() && !next.canceled()) {
+        story_.Expect(
+            Own().revocation, next.events().empty(),
+            "a watch got a write made after its revocation: " + node.name());
+      }
+    }
+  }
+
+  void Listen(const Node& node) {
+    RedisConnection redis(GuestAccess(node));
+    const RedisConnection::Words request =
+        dice_.For("listen at " + node.name())
+            .OneOf<RedisConnection::Words>(
+                {{"SUBSCRIBE", absl::StrCat("__keyspace@0__:", kLaterKey)},
+                 {"DISTDB.GET", kLaterKey, "STALE"}});
+    for (;; host_.Sleep(kSecond)) {
+      // A notification comes before the reply.
+      const RespValue reply = redis.Call(request);
+      story_.Expect(
+          Own().revocation,
+          reply.elements.empty() ? reply.text != "1"
+                                 : reply.elements[0].text != "message",
+          absl::StrCat(request[0], " got a write made after its revocation: ",
+                       node.name()));
+    }
+  }
+
+  // It keeps its connections, and its token, for as long as it can. All but a node's first
+  // leave them idle until the revocation.
+  void Intrude(const Node& node, uint64_t number) {
+    const bool lurks = number > 0;
+    const Access access = GuestAccess(node);
     Dice dice = dice_.For(node.name(), number);
     RedisConnection redis(access);
     EtcdConnection etcd(access);

@@ -4,6 +4,8 @@
 
 #include "absl/strings/string_view.h"
 #include "core/check.h"
+#include "net/tls/cluster_ca.h"
+#include "node/sim/connections.h"
 
 namespace distdb::node_sim {
 namespace {
@@ -49,6 +51,28 @@ ClientTls NewTlsClient(host::Dice& dice, const std::string& ca_file,
     SSL_CTX_set_info_callback(tls.get(), &OfferSession);
   }
   return tls;
+}
+
+std::optional<std::string> CertificateAt(const Endpoint& server) {
+  std::optional<std::string> presented;
+  const ClientTls tls(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free);
+  SSL_CTX_set_cert_verify_callback(
+      tls.get(),
+      [](X509_STORE_CTX* chain, void* to) {
+        *static_cast<std::optional<std::string>*>(to) =
+            CertificateToBase64(*X509_STORE_CTX_get0_cert(chain));
+        return 1;
+      },
+      &presented);
+  Dial(server, tls).IgnoreError();
+  return presented;
+}
+
+std::string CertificateInFile(const std::string& path) {
+  const ClientTls tls(SSL_CTX_new(TLS_server_method()), &SSL_CTX_free);
+  DISTDB_CHECK(SSL_CTX_use_certificate_chain_file(tls.get(), path.c_str()) == 1,
+               "the certificate has been issued");
+  return CertificateToBase64(*SSL_CTX_get0_certificate(tls.get()));
 }
 
 }  // namespace distdb::node_sim

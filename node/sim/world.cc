@@ -112,6 +112,7 @@ class World {
     for (const Node* const node :
          cluster_.Nodes([](const Node& each) { return !each.is_byzantine; }))
       AwaitService(*node);
+    operator_.CheckCertificates();
     if (plan_.mode == Mode::kBracha) AwaitConvergence();
     workload_.Check();
     host_.Sleep(kMicrosecond);  // A violation ends the run here.
@@ -204,7 +205,7 @@ class World {
   Cluster next_cluster_{"new", next_plan_, &host_, &story_};
   Operator operator_{plan_, &cluster_, &host_, &story_};
   Workload workload_{plan_, &cluster_, &host_, &story_};
-  Faults faults_{plan_, workload_, &cluster_, &host_, &story_};
+  Faults faults_{plan_, &workload_, &cluster_, &host_, &story_};
   std::optional<Authenticity> authenticity_;
 };
 
