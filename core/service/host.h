@@ -68,7 +68,8 @@ class Host {
     return false;
   }
   virtual bool IsPrefetching(StreamId /*stream*/) const { return false; }
-  // Whether there is memory for another large response.
+  // Whether there is memory for another response of more than kSmallBytes.
+  static constexpr size_t kSmallBytes = 32 * 1024;
   virtual bool HasRoom() const = 0;
 };
 

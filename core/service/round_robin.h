@@ -6,7 +6,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <set>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "core/knob.h"
@@ -17,9 +19,10 @@ namespace distdb::service {
 class RoundRobin {
  public:
   // `host` outlives it. A client with more than `unread_max` unread bytes is passed over, and
-  // so is one that waits for the disk.
-  RoundRobin(const Host* host, size_t unread_max)
-      : host_(*host), unread_max_(unread_max) {}
+  // so is one that waits for the disk, or for which `waits` holds.
+  RoundRobin(const Host* host, size_t unread_max,
+             std::function<bool(StreamId)> waits = nullptr)
+      : host_(*host), unread_max_(unread_max), waits_(std::move(waits)) {}
 
   void Add(StreamId stream) {
     streams_.insert(stream);
@@ -27,7 +30,8 @@ class RoundRobin {
   }
   void Remove(StreamId stream) { streams_.erase(stream); }
   bool IsSlow(StreamId stream) const {
-    return host_.Unread(stream) > unread_max_ || host_.IsPrefetching(stream);
+    return host_.Unread(stream) > unread_max_ || host_.IsPrefetching(stream) ||
+           (waits_ != nullptr && waits_(stream));
   }
 
   // `serve` must lower the budget, and may remove its stream.
@@ -64,6 +68,7 @@ class RoundRobin {
 
   const Host& host_;
   const size_t unread_max_;
+  const std::function<bool(StreamId)> waits_;
   std::set<StreamId> streams_;
   StreamId last_ = 0;
   Time poll_at_;

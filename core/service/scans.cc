@@ -137,13 +137,14 @@ void Scans::Fail(StreamId stream, const absl::Status& why) {
 
 Time Scans::NextDeadline() const {
   if (empty()) return kNever;
-  return std::min(check_at_, AwaitsRoom() ? kNever : turns_.NextDeadline());
+  if (!has_room_ && host_.HasRoom()) return Time(0);
+  return std::min(check_at_, turns_.NextDeadline());
 }
 
 void Scans::Tick() {
   if (empty() || host_.Now() < NextDeadline()) return;
   if (host_.Now() >= check_at_) FailOvertaken();
-  if (AwaitsRoom()) return;
+  has_room_ = host_.HasRoom();
   turns_.Serve(slice_bytes_, [this](StreamId stream, size_t& budget) {
     if (Serve(stream, scans_.at(stream), budget)) End(stream);
   });
@@ -201,6 +202,12 @@ size_t Scans::SortedBytes(const Scan& scan) {
     if (each.sorted.has_value()) bytes += each.sorted->memory_bytes();
   }
   return bytes;
+}
+
+bool Scans::IsLarge(const Scan& scan) {
+  size_t bytes = SortedBytes(scan);
+  for (const RangeScan& each : scan.ranges) bytes += each.totals.bytes;
+  return bytes > Host::kSmallBytes;
 }
 
 bool Scans::HasRoomToSort(const Scan& scan) const {

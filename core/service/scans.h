@@ -46,7 +46,13 @@ class Scans {
 
   // `host` outlives it.
   Scans(Host* host, size_t slice_bytes)
-      : host_(*host), slice_bytes_(slice_bytes), turns_(host, slice_bytes) {}
+      : host_(*host),
+        slice_bytes_(slice_bytes),
+        turns_(host, slice_bytes, [this](StreamId stream) {
+          return !has_room_ && IsLarge(scans_.at(stream));
+        }) {}
+  Scans(const Scans&) = delete;
+  Scans& operator=(const Scans&) = delete;
 
   size_t slice_bytes() const { return slice_bytes_; }
 
@@ -128,6 +134,8 @@ class Scans {
   std::vector<etcd::KeyValueView> NextSorted(RangeScan& scan, size_t& budget);
   size_t WireBytes(const RangeScan& scan, etcd::KeyValueView kv) const;
   static size_t SortedBytes(const Scan& scan);
+  // As far as it has been measured. A small one is a scan only because its values were not cached.
+  static bool IsLarge(const Scan& scan);
   bool HasRoomToSort(const Scan& scan) const;
   void FailOvertaken();
   // This does not end the scan.
@@ -139,6 +147,7 @@ class Scans {
   const size_t slice_bytes_;
   std::map<StreamId, Scan> scans_;
   RoundRobin turns_;
+  bool has_room_ = true;  // As of the last Tick.
   Time check_at_;
 };
 

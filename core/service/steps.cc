@@ -63,8 +63,7 @@ void Steps::Yield(StreamId stream, std::function<void()> then, Duration pause) {
 }
 
 bool Steps::HasRoomFor(size_t bytes) const {
-  constexpr size_t kSmallBytes = 32 * 1024;
-  return bytes <= kSmallBytes || serves_waiter_ ||
+  return bytes <= Host::kSmallBytes || serves_waiter_ ||
          (!AwaitsRoom() && host_.HasRoom());
 }
 

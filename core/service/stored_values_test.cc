@@ -49,6 +49,13 @@ class ColdValuesTest : public ::testing::Test, public TestNode {
     return prefetching_.contains(stream);
   }
 
+  void FinishPrefetches() {
+    for (int i = 0; i < 5; ++i) {
+      prefetching_.clear();
+      Pass(10 * kMillisecond);
+    }
+  }
+
   std::vector<Request> Reads() const {
     const etcd::Range all{.keys = {"k", "l"}};
     return {Read{{.keys = {"k/1"}}},
@@ -73,13 +80,21 @@ TEST_F(ColdValuesTest, AReadWaitsForTheDiskAndEndsEvenIfNothingStaysCached) {
     const StreamId stream = Ask(read);
     EXPECT_EQ(disk_.reads, 0) << stream;
     const size_t responses = responses_[stream].size();
-    for (int i = 0; i < 5; ++i) {
-      prefetching_.clear();
-      Pass(10 * kMillisecond);
-    }
+    FinishPrefetches();
     EXPECT_GT(disk_.reads, 0) << stream;
     EXPECT_GT(responses_[stream].size(), responses) << stream;
     EXPECT_TRUE(errors_[stream].ok()) << errors_[stream];
+  }
+}
+
+TEST_F(ColdValuesTest, ASmallReadDoesNotWaitForMemory) {
+  is_cold_ = true;
+  has_room_ = false;
+  for (const Request& read : Reads()) {
+    disk_.reads = 0;
+    const StreamId stream = Ask(read);
+    FinishPrefetches();
+    EXPECT_GT(disk_.reads, 0) << stream;
   }
 }
 

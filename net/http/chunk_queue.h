@@ -31,6 +31,8 @@ class ChunkQueue {
   }
 
   size_t size() const { return size_; }
+  // With the consumed part of the first chunk, which is not freed yet.
+  size_t held_bytes() const { return size_ + consumed_; }
   bool empty() const { return size_ == 0; }
   // Some of the oldest bytes. Requires !empty(), and is valid until the next non-const call.
   absl::string_view front() const {

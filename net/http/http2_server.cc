@@ -500,7 +500,8 @@ void Http2Server::Connection::Say(int32_t stream, std::string part,
   if (call == nullptr || call->is_finished) return;
   if (call->kind == Call::Kind::kPost) {
     call->out.Append(std::move(part));
-    if (!call->is_long) CountUnsent(*call, call->out.size());
+    if (!call->is_long || call->out.size() > kLongBacklogBytes)
+      CountUnsent(*call, call->out.size());
     if (call->has_begun) return Resume(stream, *call);
     return Respond(stream, *call,
                    {{":status", "200"},
@@ -590,8 +591,8 @@ std::optional<Http2Session::Piece> Http2Server::Connection::OnWantsMore(
   if (call == nullptr) return std::nullopt;
   Http2Session::Piece piece{.bytes = call->out.Take(to.data(), to.size())};
   if (call->unsent_bytes > 0) progress_at_ = server_.loop_.now();
+  CountUnsent(*call, std::min(call->unsent_bytes, call->out.held_bytes()));
   if (!call->out.empty()) return piece;
-  CountUnsent(*call, 0);
   piece.is_last = call->is_finished;
   call->waits = piece.bytes == 0 && !piece.is_last;
   if (piece.is_last && call->kind == Call::Kind::kGrpc)

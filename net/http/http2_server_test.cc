@@ -312,6 +312,22 @@ TEST_P(Http2ServerTest, AnAnswerCountsUntilItIsSentResetOrAbandoned) {
   EXPECT_TRUE(Turn([&] { return grpc_->unsent_bytes() == 0; }));
 }
 
+TEST_P(Http2ServerTest, PartsThatHaveLeftDoNotCountThoughTheCallStaysBehind) {
+  constexpr size_t kBytes = 1'000'000;
+  const auto client = Connect();
+  const int32_t call = client->Call("/a");
+  client->Say(call, "more", /*is_last=*/true);
+  ASSERT_TRUE(Turn(
+      [&] { return !client->Go() || !client->At(call).messages.empty(); }));
+  for (int i = 0; i < 40; ++i)
+    grpc_->SayPart(last_, std::string(kBytes, 'x'), /*bytes_after=*/0);
+  ASSERT_TRUE(Turn(
+      [&] { return !client->Go() || grpc_->Unread(last_) < 30 * kBytes; }));
+  ASSERT_GT(grpc_->Unread(last_), 0u);
+  EXPECT_GE(grpc_->unsent_bytes(), grpc_->Unread(last_));
+  EXPECT_LE(grpc_->unsent_bytes(), grpc_->Unread(last_) + kBytes);
+}
+
 TEST_P(Http2ServerTest, AClientMayCancelAnyNumberOfCalls) {
   const auto client = Connect();
   for (size_t done = 100; done <= 3'000; done += 100) {

@@ -524,8 +524,8 @@ void Server::Say(HttpId id, std::string line) {
           Resume(exchange);
         });
     Resume(exchange);
-    if (exchange.files == 0)
-      exchange.stream->SetPatience(kPatienceSeconds * kSecond);
+    exchange.stream->SetPatience(kPatienceSeconds * kSecond,
+                                 exchange.files == 0 ? 0 : kLongBacklogBytes);
   }
   exchange.stream->Say(std::move(line));
 }
@@ -554,7 +554,7 @@ size_t Server::UnsentBytes() const {
   size_t bytes = 0;
   for (const auto& [id, exchange] : exchanges_) {
     if (exchange->answer.has_value()) bytes += exchange->answer->body.size();
-    if (exchange->stream != nullptr && exchange->files == 0)
+    if (exchange->stream != nullptr && exchange->stream->is_behind())
       bytes += exchange->stream->unread_bytes();
   }
   return bytes;

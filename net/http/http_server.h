@@ -77,6 +77,10 @@ struct HttpPost {
   std::string timeout;     // Grpc-Timeout
 };
 
+// A long answer (HttpPosts::IsLong) with more unread bytes is treated as any other: they count as
+// unsent, and its client must keep reading.
+inline constexpr size_t kLongBacklogBytes = 16 * 1024 * 1024;
+
 // Names a POST that is under way; never used again.
 using HttpId = uint64_t;
 
@@ -149,7 +153,7 @@ class HttpServer : public HttpReplies {
   // Hears of limits that are reached, and of failed TLS handshakes.
   virtual void SetLog(std::function<void(absl::string_view)> log) = 0;
 
-  // The memory of answers that are still being sent, without streams.
+  // The memory of answers that are still being sent. See kLongBacklogBytes.
   virtual size_t UnsentBytes() const = 0;
 
   // Lets the answers of this turn leave.

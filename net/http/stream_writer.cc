@@ -42,11 +42,12 @@ void StreamWriter::Say(std::string line) {
   Write();
 }
 
-void StreamWriter::SetPatience(Duration patience) {
-  has_progressed_ = output_.empty();
+void StreamWriter::SetPatience(Duration patience, size_t tolerated_bytes) {
+  tolerated_bytes_ = tolerated_bytes;
+  has_progressed_ = !is_behind();
   timer_ = loop_.AddTimer(loop_.now() + patience, [this, patience] {
     if (!has_progressed_) return Finish(false);
-    SetPatience(patience);
+    SetPatience(patience, tolerated_bytes_);
   });
 }
 

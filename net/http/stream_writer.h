@@ -32,8 +32,10 @@ class StreamWriter final : private FdHandler {
   void Say(std::string line);
   void End();
   void Abort() { Finish(false); }
-  // From now on it gives up on a client that takes nothing for so long.
-  void SetPatience(Duration patience);
+  // From now on it gives up on a client that is behind by more than `tolerated_bytes`, and takes
+  // nothing for so long.
+  void SetPatience(Duration patience, size_t tolerated_bytes);
+  bool is_behind() const { return output_.size() > tolerated_bytes_; }
   size_t unread_bytes() const { return output_.size(); }
 
  private:
@@ -51,6 +53,7 @@ class StreamWriter final : private FdHandler {
   // The client has sent more than its request: nobody reads that, and it hides
   // whether the client has gone, until the connection breaks.
   bool is_deaf_ = false;
+  size_t tolerated_bytes_ = 0;
   TimerId timer_;
   bool has_progressed_ = true;  // Since the timer was set.
   bool ends_ = false;
