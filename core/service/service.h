@@ -116,7 +116,9 @@ class Service {
   Revision revision() const;
   // Whether no client waits for the replica, for memory or for the rest of a read.
   bool IsIdle() const { return steps_.IsIdle() && scans_.empty(); }
-  bool AwaitsRoom() const { return steps_.AwaitsRoom() || scans_.AwaitsRoom(); }
+  bool AwaitsRoom() const {
+    return steps_.AwaitsRoom() || scans_.AwaitsRoom() || watches_.AwaitsRoom();
+  }
 
  private:
   absl::Status Admit(const Request& request) const;

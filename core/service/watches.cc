@@ -30,11 +30,12 @@ constexpr size_t kExpiredMax = 20'000;
 constexpr size_t kStepBytes = 32;
 constexpr size_t kLookupStepsMax = 4'096;
 // One step publishes at most so many changes and events, beside two events for each watch, and
-// so many bytes of previous values. The rest is sent in slices.
+// so many bytes of values. The rest is sent in slices.
 constexpr size_t kPublishStepsMax = 32'768;
-constexpr size_t kPublishedOldBytesMax = 8 * 1024 * 1024;
-// The rest of a response's limit is for the new values.
-constexpr size_t kOldBytesMax = ValueReader::kBytesMax / 4 * 3;
+constexpr size_t kPublishedBytesMax = 8 * 1024 * 1024;
+// Of one response. The store may be larger than memory.
+constexpr size_t kStoredBytesMax = 192 * 1024 * 1024;
+constexpr Duration kPollInterval = 10 * kMillisecond;
 // More than the numbers and framing of an event, or of a response, on the wire.
 constexpr size_t kFramingBytes = 128;
 
@@ -96,16 +97,18 @@ size_t WireBytes(const WatchEvent& event) {
          (event.previous.has_value() ? of(*event.previous) : 0);
 }
 
-// Of the previous values that the watch needs. With `only_stored`, of those in the log.
-size_t OldBytes(const CreateWatch& request, absl::Span<const uint64_t> changes,
-                const KeyHistory& history, bool only_stored) {
-  if (!request.prev_kv) return 0;
+// Of the values that the watch needs. With `only_stored`, of those in the log.
+size_t ValueBytes(const CreateWatch& request,
+                  absl::Span<const uint64_t> changes, const Store& store,
+                  bool only_stored) {
   size_t bytes = 0;
+  const auto add = [&](const ValueView& value) {
+    if (!only_stored || value.is_stored()) bytes += value.size();
+  };
   for (const uint64_t number : changes) {
-    const auto& before = history.At(number).before;
-    if (before.has_value() &&
-        (!only_stored || ValueView(before->value).is_stored()))
-      bytes += before->value.size();
+    const KeyHistory::Change& change = store.history()->At(number);
+    if (request.prev_kv && change.before.has_value()) add(change.before->value);
+    if (!change.deletes) add(After(change, store).value);
   }
   return bytes;
 }
@@ -224,6 +227,7 @@ void Watches::Remove(Handle handle) {
   Stream& own = streams_.at(watch.stream);
   if (own.unsynced.erase(handle) == 0)
     synced_.Remove(handle, watch.request.keys);
+  if (own.large == handle) EndLarge(watch.stream);
   own.watches.erase(watch.request.id);
   graces_.erase(handle);
   watches_.erase(handle);
@@ -300,17 +304,18 @@ void Watches::Publish() {
   // A state transfer may bring any number of revisions at once.
   const bool is_backlog =
       published_ >= first + Lowered(Knob::kWatchRevisions, kRevisionsMax);
-  size_t old_bytes = 0;
+  size_t bytes = 0;
   for (const auto& [handle, changes] : *news) {
     Watch& watch = watches_.at(handle);
-    const size_t own =
-        OldBytes(watch.request, changes, *history, /*only_stored=*/false);
-    if (is_backlog || IsSlow(watch) ||
-        old_bytes + own > kPublishedOldBytesMax ||
+    const bool waits =
+        is_backlog || bytes > kPublishedBytesMax || IsSlow(watch);
+    if (!waits)
+      bytes += ValueBytes(watch.request, changes, host_.store(),
+                          /*only_stored=*/false);
+    if (waits || bytes > kPublishedBytesMax ||
         Prefetch(watch, changes, /*is_old=*/false)) {
       UnsyncWithGrace(handle, first);
     } else {
-      old_bytes += own;
       SendEvents(watch, changes, /*compacted=*/0);
     }
   }
@@ -432,6 +437,12 @@ void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
                       .events = std::move(events)});
 }
 
+Time Watches::NextDeadline() const {
+  if (MayServeLarge()) return Time(0);
+  return std::min({lagging_.NextDeadline(), notify_at_, grace_ends_at_,
+                   large_.empty() ? kNever : host_.Now() + kPollInterval});
+}
+
 void Watches::Tick() {
   const Time now = host_.Now();
   if (now < NextDeadline()) return;
@@ -439,19 +450,39 @@ void Watches::Tick() {
   if (now >= grace_ends_at_) EndGracePeriods();
   lagging_.Serve(Lowered(Knob::kWatchSliceBytes, kSliceBytes),
                  std::bind_front(&Watches::ServeBacklog, this));
+  if (MayServeLarge()) ServeLarge();
   if (now >= notify_at_) NotifyIdle();
+}
+
+// It does not wait for its client, or one that has stalled would hold up all others.
+bool Watches::MayServeLarge() const {
+  if (large_.empty() || host_.IsPrefetching(large_.front())) return false;
+  return watches_.at(streams_.at(large_.front()).large).is_partial ||
+         host_.HasRoom();
+}
+
+void Watches::ServeLarge() {
+  const StreamId stream = large_.front();
+  const Stream& own = streams_.at(stream);
+  CatchUp(own.large);
+  if (own.large == 0) return;  // It was cancelled.
+  const Watch& watch = watches_.at(own.large);
+  if (!watch.is_partial && !watch.has_prefetched) EndLarge(stream);
+}
+
+void Watches::EndLarge(StreamId stream) {
+  large_.erase(std::ranges::find(large_, stream));
+  streams_.at(stream).large = 0;
+  lagging_.Add(stream);
 }
 
 void Watches::ServeBacklog(StreamId stream, size_t& budget) {
   Stream& own = streams_.at(stream);
+  if (own.large != 0) return lagging_.Remove(stream);
   if (!own.unsynced.empty()) {
-    // The host holds a partial response in memory, so a stream has one at a time.
-    if (!own.unsynced.contains(own.last_served) ||
-        !watches_.at(own.last_served).is_partial) {
-      const auto next = own.unsynced.upper_bound(own.last_served);
-      own.last_served =
-          *(next == own.unsynced.end() ? own.unsynced.begin() : next);
-    }
+    const auto next = own.unsynced.upper_bound(own.last_served);
+    own.last_served =
+        *(next == own.unsynced.end() ? own.unsynced.begin() : next);
     budget -= std::min(budget, kFramingBytes + CatchUp(own.last_served));
   }
   if (!own.unsynced.empty()) return;
@@ -469,11 +500,16 @@ size_t Watches::CatchUp(Handle handle) {
   }
   if (has_grace) RenewGrace(handle);
   const Slice slice = NextSlice(watch);
-  const size_t old_bytes =
-      watch.old_bytes +
-      OldBytes(watch.request, slice.changes, history, /*only_stored=*/true);
+  if (slice.is_partial &&
+      std::exchange(streams_.at(watch.stream).large, handle) == 0) {
+    large_.push_back(watch.stream);
+    return slice.work;
+  }
+  const size_t stored_bytes =
+      watch.stored_bytes + ValueBytes(watch.request, slice.changes,
+                                      host_.store(), /*only_stored=*/true);
   // Only one revision can be so large, which cannot be split. The client reads the state anew.
-  if (old_bytes > kOldBytesMax) {
+  if (stored_bytes > kStoredBytesMax) {
     CancelWith(handle, {.compact_revision =
                             history.At(slice.changes.back()).revision + 1});
     return slice.work;
@@ -484,7 +520,7 @@ size_t Watches::CatchUp(Handle handle) {
   if (!watch.is_partial)
     watch.without_prev_kv = watch.kept_up ? 0 : history.compacted();
   watch.is_partial = slice.is_partial;
-  watch.old_bytes = slice.is_partial ? old_bytes : 0;
+  watch.stored_bytes = slice.is_partial ? stored_bytes : 0;
   if (!slice.changes.empty())
     SendEvents(watch, slice.changes, watch.without_prev_kv);
   if (slice.end != history.end()) {
@@ -538,11 +574,16 @@ Watches::Slice Watches::NextSlice(Watch& watch) const {
     if (!is_event) continue;
     if (std::exchange(last, change.revision) != change.revision) ++revisions;
     slice.changes.push_back(number);
-    slice.work += kFramingBytes + change.key.size();
-    if (watch.request.prev_kv && change.before.has_value())
-      slice.work += change.before->value.size();
-    if (!change.deletes)
-      slice.work += After(change, host_.store()).value.size();
+    slice.work += kFramingBytes + change.key.size() +
+                  ValueBytes(watch.request, {number}, host_.store(),
+                             /*only_stored=*/false);
+  }
+  // That revision may fit into a slice of its own, and then need not queue as a large one.
+  if (slice.is_partial && history.FirstOf(last) > first) {
+    slice.end = history.FirstOf(last);
+    slice.is_partial = false;
+    std::erase_if(slice.changes,
+                  [&](uint64_t each) { return each >= slice.end; });
   }
   slice.work += (steps_max - steps) * kStepBytes;
   return slice;

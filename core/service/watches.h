@@ -11,15 +11,16 @@
 // burst is being sent, unless the client stops reading.
 //
 // The events of one revision come in one response, unless the client asks for
-// fragments. A large one is passed to the host in slices. Without an MVCC history there are only
-// synced watches.
+// fragments. A large one is passed to the host in slices, which holds them until the last. So only
+// one is built at a time, and begun only while the host has room. Without an MVCC history there
+// are only synced watches.
 
 #ifndef DISTDB_CORE_SERVICE_WATCHES_H_
 #define DISTDB_CORE_SERVICE_WATCHES_H_
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -82,9 +83,8 @@ class Watches {
                    const std::vector<std::string>& keys);
 
   void Tick();
-  Time NextDeadline() const {
-    return std::min({lagging_.NextDeadline(), notify_at_, grace_ends_at_});
-  }
+  Time NextDeadline() const;
+  bool AwaitsRoom() const { return !large_.empty() && !host_.HasRoom(); }
 
   bool empty() const { return watches_.empty(); }
   std::vector<StreamId> Streams() const;
@@ -101,9 +101,9 @@ class Watches {
     Revision next = 0;  // It needs no event of an earlier revision.
     Time sent_at;
     // While it is in the middle of the revision `next`: how many changes of that it has passed, and
-    // what their stored previous values take. With `is_partial`, the host holds some events.
+    // what their stored values take. With `is_partial`, the host holds some events.
     uint64_t passed = 0;
-    size_t old_bytes = 0;
+    size_t stored_bytes = 0;
     bool is_partial = false;
     Revision without_prev_kv =
         0;  // Up to here, in the response that is being sent.
@@ -121,6 +121,7 @@ class Watches {
     int64_t next_id = 0;
     std::set<Handle> unsynced;
     Handle last_served = 0;
+    Handle large = 0;  // The watch for which it is in `large_`.
     bool awaits_progress = false;
   };
   // What an unsynced watch gets next. Changes are named by their numbers in the history.
@@ -161,6 +162,9 @@ class Watches {
   size_t CatchUp(Handle handle);
   Slice NextSlice(Watch& watch) const;
   void ServeBacklog(StreamId stream, size_t& budget);
+  bool MayServeLarge() const;
+  void ServeLarge();
+  void EndLarge(StreamId stream);
   // False: a watch of the stream is still unsynced.
   bool TryProgress(StreamId stream);
   void NotifyIdle();
@@ -180,7 +184,10 @@ class Watches {
   std::map<StreamId, Stream> streams_;
   // Each watch is either here or among the unsynced ones of its stream.
   WatchIndex synced_;
-  RoundRobin lagging_;  // Includes all streams that have an unsynced watch.
+  // Each stream that has an unsynced watch is in one of these.
+  RoundRobin lagging_;
+  std::deque<StreamId>
+      large_;  // They wait to build a large response. The first one may.
   Time notify_at_ = kNever;
   std::shared_ptr<const void> unpublished_pin_;
   std::map<Handle, Grace> graces_;  // Only of unsynced watches.

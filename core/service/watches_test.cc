@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <random>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -332,7 +333,15 @@ class LargeRevisionTest : public WatchesTest {
   void Respond(StreamId stream, Response response) override {
     for (const WatchEvent& event : std::get<WatchUpdate>(response.is).events)
       step_bytes_ +=
-          128 + (event.previous.has_value() ? event.previous->value.size() : 0);
+          128 + event.kv.value.size() +
+          (event.previous.has_value() ? event.previous->value.size() : 0);
+    const auto& update = std::get<WatchUpdate>(response.is);
+    if (update.is_partial) {
+      holding_.insert(stream);
+    } else {
+      holding_.erase(stream);
+    }
+    EXPECT_LE(holding_.size(), 1u);
     TestNode::Respond(stream, std::move(response));
   }
   // Returns the most that one step has sent.
@@ -368,6 +377,7 @@ class LargeRevisionTest : public WatchesTest {
   }
 
   size_t step_bytes_ = 0;
+  std::set<StreamId> holding_;  // The host holds a partial response of these.
 };
 
 TEST_F(LargeRevisionTest, ItIsSentInSlicesAndStaysOneResponse) {
@@ -404,6 +414,35 @@ TEST_F(LargeRevisionTest, SoIsOneWithManyWatchersOrLargePreviousValues) {
     }
     responses_.clear();
   }
+}
+
+TEST_F(LargeRevisionTest, ALargeValueReachesManyWatchersInSeveralSteps) {
+  for (StreamId stream = 1; stream <= 40; ++stream) Watch(stream, "k", "l");
+  Put(KeyOf(0), std::string(1'000'000, 'v'));
+  EXPECT_LT(RunInSteps(), 10'000'000u);
+  for (StreamId stream = 1; stream <= 40; ++stream)
+    EXPECT_THAT(Joined(stream), ElementsAre(Keys(0, 1)));
+}
+
+TEST_F(LargeRevisionTest, TheNextResponseWaitsForRoomButNotForAClient) {
+  Fill(100, 100'000);
+  for (StreamId stream = 1; stream <= 3; ++stream) Watch(stream, "k", "l");
+  Watch(4, KeyOf(0), KeyOf(2));
+  DeleteAll();
+  Publish();
+  service_.Tick();
+  ASSERT_TRUE(At(1, 1).is_partial);
+  slow_.insert(1);
+  has_room_ = false;
+  RunInSteps();
+  EXPECT_THAT(Joined(1), ElementsAre(Keys(0, 100)));
+  EXPECT_THAT(Joined(2), IsEmpty());
+  EXPECT_THAT(Joined(4), ElementsAre(Keys(0, 2)));
+  EXPECT_TRUE(service_.AwaitsRoom());
+  service_.End(2);
+  has_room_ = true;
+  RunInSteps();
+  EXPECT_THAT(Joined(3), ElementsAre(Keys(0, 100)));
 }
 
 TEST_F(LargeRevisionTest, ACompactionCancelsNoWatchThatWaitsForItsSlices) {

@@ -199,6 +199,15 @@ TEST_P(HttpServerTest, AStreamHasAChunkForEachLineUntilItEnds) {
   EXPECT_TRUE(Turn([&] { return ended_.size() == 1; }));
 }
 
+TEST_P(HttpServerTest, OnlyALargeBacklogOfAWatchCountsAsUnsent) {
+  const std::unique_ptr<Stream> client = Say(Post("/watch", ""));
+  ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
+  server_->Say(posts_[0].first, std::string(kLongBacklogBytes / 2, 'x'));
+  EXPECT_EQ(server_->UnsentBytes(), 0u);
+  server_->Say(posts_[0].first, std::string(kLongBacklogBytes, 'x'));
+  EXPECT_GT(server_->UnsentBytes(), kLongBacklogBytes);
+}
+
 TEST_P(HttpServerTest, AnAbortedStreamLacksItsLastChunk) {
   const std::unique_ptr<Stream> client = Say(Post("/a", ""));
   ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
