@@ -1,5 +1,6 @@
 #include "core/service/locks.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -41,18 +42,35 @@ absl::Status CheckQueue(const std::string& name, Revision revision,
                    "election a name that no data uses"));
 }
 
-std::optional<etcd::KeyValueView> OwnerAt(const std::string& name,
-                                          Revision revision,
-                                          const Store& store) {
+// The keys of the queue, with the owner last.
+std::vector<etcd::KeyValueView> ContendersAt(const std::string& name,
+                                             Revision revision,
+                                             const Store& store) {
   ValueReader unused;  // Only sorting by value reads any.
-  const etcd::Found found =
-      etcd::Read({.keys = QueueOf(name),
-                  .limit = 1,
-                  .revision = static_cast<int64_t>(revision),
-                  .target = etcd::SortTarget::kCreate},
-                 store, unused);
-  if (found.kvs.empty()) return std::nullopt;
-  return found.kvs[0];
+  etcd::Found found = etcd::Read({.keys = QueueOf(name),
+                                  .revision = static_cast<int64_t>(revision),
+                                  .target = etcd::SortTarget::kCreate},
+                                 store, unused);
+  std::ranges::reverse(found.kvs);
+  return std::move(found.kvs);
+}
+
+// Brings the owner up to a later revision. Keys that were created since are not added.
+void AdvanceOwner(Revision revision, const Store& store,
+                  std::vector<etcd::KeyValueView>& contenders) {
+  ValueReader unused;
+  for (; !contenders.empty(); contenders.pop_back()) {
+    etcd::KeyValueView& owner = contenders.back();
+    const etcd::Found now =
+        etcd::Read({.keys = {std::string(owner.key), ""},
+                    .revision = static_cast<int64_t>(revision)},
+                   store, unused);
+    if (!now.kvs.empty() &&
+        now.kvs[0].lineage.create_revision == owner.lineage.create_revision) {
+      owner = {owner.key, now.kvs[0].value, now.kvs[0].lineage};
+      return;
+    }
+  }
 }
 
 void TellOwner(Host& host, StreamId stream, Revision revision,
@@ -129,19 +147,18 @@ void Locks::Handle(const Context& context, const FindOwner& call) {
     if (absl::Status fits = CheckQueue(call.name, now, host_.store());
         !fits.ok())
       return host_.Fail(context.stream, std::move(fits));
-    std::optional<etcd::KeyValueView> owner =
-        OwnerAt(call.name, now, host_.store());
-    if (!owner.has_value())
+    const auto contenders = ContendersAt(call.name, now, host_.store());
+    if (contenders.empty())
       return host_.Fail(context.stream,
                         absl::UnknownError("election: no leader"));
-    TellOwner(host_, context.stream, now, call.name, *owner);
+    TellOwner(host_, context.stream, now, call.name, contenders.back());
   });
 }
 
 void Locks::Listen(const Client& client) {
   Publish();
   queues_[client.name].insert(client.context.stream);
-  Serve(client.name, published_);
+  Serve(client.name, {published_});
 }
 
 void Locks::Unlisten(const Client& client) {
@@ -159,7 +176,7 @@ void Locks::Publish() {
   for (const Client& waiter : std::exchange(failed_withdrawals_, {}))
     Withdraw(waiter);
   if (queues_.empty()) return;
-  std::set<std::pair<Revision, std::string>> changed;
+  std::map<std::string, std::set<Revision>> changed;
   // For one large revision, serving all queues is less work than passing its changes.
   const bool serves_all =
       history->compacted() >= first ||
@@ -167,7 +184,7 @@ void Locks::Publish() {
                                   kPassedPerQueue * queues_.size());
   if (serves_all) {
     for (const auto& [name, streams] : queues_)
-      changed.emplace(published_, name);
+      changed[name].insert(published_);
   }
   for (uint64_t number = history->FirstOf(first);
        !serves_all && number != history->end(); ++number) {
@@ -176,34 +193,48 @@ void Locks::Publish() {
     for (size_t end = key.find('/'); end != std::string_view::npos;
          end = key.find('/', end + 1)) {
       if (queues_.contains(key.substr(0, end)))
-        changed.emplace(change.revision, key.substr(0, end));
+        changed[std::string(key.substr(0, end))].insert(change.revision);
     }
   }
-  for (const auto& [revision, name] : changed) Serve(name, revision);
+  for (const auto& [name, revisions] : changed) Serve(name, revisions);
 }
 
-void Locks::Serve(const std::string& name, Revision revision) {
-  const auto queue = queues_.find(name);
-  if (queue == queues_.end()) return;
-  if (const absl::Status fits = CheckQueue(name, revision, host_.store());
-      !fits.ok()) {
-    for (const StreamId stream : queue->second) host_.Fail(stream, fits);
-    return;
+void Locks::Serve(const std::string& name,
+                  const std::set<Revision>& revisions) {
+  const Store& store = host_.store();
+  std::vector<etcd::KeyValueView> contenders;
+  for (const Revision revision : revisions) {
+    const bool is_last = revision == *revisions.rbegin();
+    if (!is_last) AdvanceOwner(revision, store, contenders);
+    // A restore may have added an older key, so a lock is granted only after a full pass.
+    if (is_last || contenders.empty()) {
+      if (const absl::Status fits = CheckQueue(name, revision, store);
+          !fits.ok()) {
+        for (const StreamId stream : queues_.at(name)) host_.Fail(stream, fits);
+        return;
+      }
+      contenders = ContendersAt(name, revision, store);
+    }
+    Announce(name, revision, contenders.empty() ? nullptr : &contenders.back(),
+             /*grants=*/is_last);
   }
-  const std::optional<etcd::KeyValueView> owner =
-      OwnerAt(name, revision, host_.store());
-  for (const StreamId stream :
-       std::vector(queue->second.begin(), queue->second.end())) {
+}
+
+void Locks::Announce(const std::string& name, Revision revision,
+                     const etcd::KeyValueView* owner, bool grants) {
+  const std::set<StreamId>& queue = queues_.at(name);
+  for (const StreamId stream : std::vector(queue.begin(), queue.end())) {
     Client& client = clients_.at(stream);
     if (!client.key.empty()) {
-      if (!owner.has_value() ||
+      if (!grants) continue;
+      if (owner == nullptr ||
           owner->lineage.create_revision >= client.create_revision)
         Grant(client);
     } else if (host_.Unread(stream) > Watches::kUnreadBytesMax) {
       host_.Fail(stream,
                  absl::AbortedError(
                      "the client is reading too slowly; call Observe again"));
-    } else if (owner.has_value() &&
+    } else if (owner != nullptr &&
                owner->lineage.mod_revision != client.mod_revision) {
       client.mod_revision = owner->lineage.mod_revision;
       TellOwner(host_, stream, revision, name, *owner);

@@ -58,8 +58,11 @@ class Locks {
   void Unlisten(const Client& client);
   // Confirms with a linearizable read that the waiter still has its key.
   void Grant(const Client& waiter);
-  // `revision`: of a change in this queue.
-  void Serve(const std::string& name, Revision revision);
+  // `revisions`: of changes in this queue, which has clients.
+  void Serve(const std::string& name, const std::set<Revision>& revisions);
+  // `owner` is null if the queue has no key.
+  void Announce(const std::string& name, Revision revision,
+                const etcd::KeyValueView* owner, bool grants);
 
   Host& host_;
   Steps& steps_;

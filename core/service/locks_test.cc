@@ -107,6 +107,23 @@ TEST_F(LocksTest, AnObserverSeesEachLeaderAndEachValue) {
   EXPECT_THAT(Owners(Ask(FindOwner{"e"})), ElementsAre("e/b=3"));
 }
 
+// A pass over the queue for each revision would take minutes.
+TEST_F(LocksTest, AnObserverOfALongQueueSeesEachLeaderOfOneStep) {
+  const auto key = [](int i) { return "e/" + std::to_string(i); };
+  for (int i = 0; i < 50'000; ++i) store_.Put(key(i), NextVersion(), "");
+  const StreamId observer = Ask(FindOwner{"e", /*observes=*/true});
+  std::vector<std::string> expected{key(0)};
+  for (int i = 0; i < 10'000; i += 2) {
+    Do(etcd::Put{key(i), "=new"});
+    Do(etcd::DeleteRange{{key(i + 1), ""}});
+    Do(etcd::Put{key(i + 1), "=again"});
+    Do(etcd::DeleteRange{{key(i), ""}});
+    expected.insert(expected.end(), {key(i) + "=new", key(i + 2)});
+  }
+  Ask(etcd::Put{"other"});
+  EXPECT_TRUE(Owners(observer) == expected);
+}
+
 TEST_F(LocksTest, AWaiterLeavesThoughItsPutIsLateAndItsWithdrawalFails) {
   service_.Handle(100, {}, Acquire{"l", 10});
   service_.End(100);
