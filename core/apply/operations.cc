@@ -129,6 +129,7 @@ class Transactor {
   }
   Result ValueOf(const EntryPtr& entry) const {
     if (entry == nullptr || !is_awaited()) return Nothing();
+    slicer_.SpendOn(entry->value);
     ValueReader reader;
     std::string value = reader.Read(entry->value);
     if (reader.ok()) return Bytes(std::move(value));
@@ -340,6 +341,11 @@ class Transactor {
   }
 
   Sliced<Result> Flush() {
+    // Clear would free at once what an earlier one has left.
+    while (store_.FreeCleared()) {
+      slicer_.Spend(Slicer::kSliceBytes / 4);
+      co_await slicer_.Pause();
+    }
     while (!store_.PrepareClear(version_, slicer_.budget()))
       co_await slicer_.Pause();
     store_.Clear(version_);
@@ -470,6 +476,7 @@ Sliced<Outcome> Transact(const TransactionView& transaction,
         skipped = INT64_MAX;
       continue;
     }
+    co_await slicer.Pause();
     co_await transactor.ReadStoredValue(operation);
     Result result = co_await transactor.Do(operation);
     outcome.results.push_back(std::move(result));

@@ -7,6 +7,8 @@
 
 #include "core/apply/ordered_batch.h"
 #include "core/command.h"
+#include "core/etcd/apply.h"
+#include "core/log/crc32c.h"
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"
 #include "core/store/store.h"
@@ -418,6 +420,31 @@ TEST_F(OperationsTest, AFlushDuringASnapshotTakesSlicesAndSparesItsKeys) {
   while (!is_last) take_run();
   EXPECT_EQ(restored.live_keys(), kKeys);
   EXPECT_EQ(restored.entries().checksum(), checksum);
+}
+
+TEST_F(OperationsTest, ShortOperationsThatReadOrFreeMuchTakeSlices) {
+  const Version first{.timestamp = Timestamp(++position_)};
+  for (size_t i = 0; i < 6 * Store::kFreedMax; ++i)
+    store_.Put(std::to_string(i), first, "");
+  const std::string bytes(kValueBytesMax, 'v');
+  store_.Put("k", first, Value::InMemory({}, Crc32c(bytes), bytes));
+  const Operation put = etcd::AsOperation(
+      etcd::Put{.key = "k", .prev_kv = true, .ignore_value = true});
+  for (const OperationView& operation :
+       std::vector<OperationView>{{.kind = Kind::kGet, .key = "k"},
+                                  {.kind = Kind::kIncrement, .key = "k"},
+                                  {.kind = Kind::kEtcd, .value = put.value},
+                                  {.kind = Kind::kFlush}}) {
+    const TransactionView twice{.operations = {operation, operation}};
+    const Version version{.timestamp = Timestamp(++position_)};
+    const WriteRules rules;
+    Slicer slicer;
+    Sliced<Outcome> work =
+        Transact(twice, version, kValueBytesMax, store_, etcd::AnswerKeys::kAll,
+                 kLatestEntryFormat, rules, slicer);
+    EXPECT_FALSE(work.done()) << static_cast<int>(operation.kind);
+    EXPECT_EQ(slicer.Finish(std::move(work)).results.size(), 2u);
+  }
 }
 
 TEST_F(OperationsTest, NoTransactionIsAnsweredWithoutEnd) {

@@ -104,8 +104,10 @@ PutAnswer TxnWriter::Do(const Put& put) {
   int64_t lease = put.lease;
   if (entry != nullptr) {
     const Lineage lineage = LineageOf(*entry);
-    if (put.prev_kv && keys_ != AnswerKeys::kNone)
+    if (put.prev_kv && keys_ != AnswerKeys::kNone) {
+      slicer_.SpendOn(entry->value);
       answer.previous = Copy({put.key, entry->value, lineage}, reader_);
+    }
     if (put.ignore_lease) lease = lineage.lease;
   }
   if (put.ignore_value) {

@@ -71,8 +71,12 @@ void Leases::Move(absl::string_view key, int64_t from, int64_t to) {
   if (to != 0) all_[to].keys.emplace(key);
 }
 
-void Leases::ForgetKeys() {
-  for (auto& [id, lease] : all_) lease.keys.clear();
+std::vector<std::set<std::string>> Leases::ForgetKeys() {
+  std::vector<std::set<std::string>> keys;
+  for (auto& [id, lease] : all_) {
+    if (!lease.keys.empty()) keys.push_back(std::exchange(lease.keys, {}));
+  }
+  return keys;
 }
 
 }  // namespace distdb

@@ -14,6 +14,7 @@
 #include <string>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "core/fields.h"
@@ -65,8 +66,8 @@ class Leases {
 
   // `key` leaves one lease, and comes to another one. 0: none.
   void Move(absl::string_view key, int64_t from, int64_t to);
-  // Of all.
-  void ForgetKeys();
+  // Of all. Returns them, since freeing many takes a while.
+  std::vector<std::set<std::string>> ForgetKeys();
 
   // When the first one ends; kNoExpiry: there is none. That one is `NextToEnd`.
   int64_t next_end() const {

@@ -59,6 +59,11 @@ class Slicer {
 
   size_t& budget() { return budget_; }
   void Spend(size_t bytes) { budget_ -= std::min(budget_, bytes); }
+  // For reading or copying it. A stored one may cost a page of the disk, however short it is.
+  void SpendOn(const ValueView& value) {
+    constexpr size_t kPageBytes = 4096;
+    Spend(value.size() + (value.is_stored() ? kPageBytes : 0));
+  }
   // Suspends if the slice is used up. So the budget is positive afterwards.
   Awaiter Pause() const { return {{}, budget_ > 0}; }
   // `damaged` could not be read. Afterwards it is worth another try.
@@ -73,6 +78,7 @@ class Slicer {
   // For a value that the entry is about to replace.
   Sliced<> Read(Value value, std::string& to) {
     while (!value.Read(to)) co_await AwaitRepair(value);
+    SpendOn(value);
     read_.push_back(std::move(value));
   }
   // For a ValueReader of such values.

@@ -1,6 +1,7 @@
 #include "core/store/store.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -382,16 +383,30 @@ bool Store::PrepareClear(const Version& version, size_t& budget) {
 void Store::Clear(const Version& version) {
   size_t unlimited = SIZE_MAX;
   PrepareClear(version, unlimited);
-  if (annals_.has_value() && !entries_.empty()) {
-    annals_->history.Clear();
-    annals_->leases.ForgetKeys();
-  }
-  if (!entries_.empty()) cleared_ = std::exchange(entries_, Map());
+  if (annals_.has_value() && !entries_.empty()) annals_->history.Clear();
+  if (!entries_.empty()) cleared_ = TakeEntries();
   if (annals_.has_value()) entries_.KeepRanks();
-  expiries_.clear();
   live_keys_ = 0;
   text_bytes_ = omitted_bytes_ = 0;
   usage_.RemoveAll();
+}
+
+Store::Cleared Store::TakeEntries() {
+  Cleared taken{std::exchange(entries_, Map()),
+                std::exchange(expiries_, Expiries())};
+  if (annals_.has_value()) taken.keys_of_leases = annals_->leases.ForgetKeys();
+  return taken;
+}
+
+void Store::Cleared::Free(size_t count) {
+  entries.Free(count);
+  for (size_t i = 0; i < count && !expiries.empty(); ++i)
+    expiries.erase(std::prev(expiries.end()));
+  for (size_t i = 0; i < count && !keys_of_leases.empty(); ++i) {
+    std::set<std::string>& keys = keys_of_leases.back();
+    keys.erase(keys.begin());
+    if (keys.empty()) keys_of_leases.pop_back();
+  }
 }
 
 Store Store::TakeKeys() {
@@ -404,7 +419,7 @@ Store Store::TakeKeys() {
     history.SetRetention(old.retention());
     old.Clear();
   }
-  taken.cleared_ = std::exchange(entries_, Map());
+  taken.cleared_ = TakeEntries();
   Clear(Version());
   return taken;
 }

@@ -28,6 +28,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -314,6 +315,18 @@ class Store {
     }
   };
 
+  using Expiries = absl::btree_set<std::pair<int64_t, std::string>>;
+  // What Clear leaves to be freed. Neither index has more keys than there are entries.
+  struct Cleared {
+    bool empty() const { return entries.empty(); }
+    void Free(size_t count);
+
+    Map entries;
+    Expiries expiries;
+    std::vector<std::set<std::string>> keys_of_leases;
+  };
+
+  Cleared TakeEntries();
   void CheckWhole() const {
     DISTDB_CHECK(!is_mid_write_, "nobody sees a part of a write");
   }
@@ -345,7 +358,7 @@ class Store {
   void MoveExpiry(absl::string_view key, int64_t from, int64_t to);
 
   Map entries_;
-  Map cleared_;  // What is to be freed, of the last Clear alone.
+  Cleared cleared_;  // Of the last Clear alone.
   size_t live_keys_ = 0;
   size_t text_bytes_ = 0;  // Of all keys and values.
   // What snapshots save by naming values, modulo 2^64: a short one takes more so.
@@ -358,7 +371,7 @@ class Store {
   // What ApplyAlone has written last; not set: the node is not alone.
   std::optional<std::string> newest_;
   // Of the entries that expire: when, and their keys.
-  absl::btree_set<std::pair<int64_t, std::string>> expiries_;
+  Expiries expiries_;
   Arrivals* arrivals_ = nullptr;
   std::optional<Annals> annals_;
   VoterClocks voter_clocks_;
