@@ -20,6 +20,7 @@
 #include "core/service/validate.h"
 #include "core/store/history.h"
 #include "core/store/leases.h"
+#include "core/store/slicer.h"
 #include "core/transaction.h"
 
 namespace distdb::service {
@@ -64,6 +65,57 @@ size_t ResponseBytesMax(const Store& store) {
   return kAlwaysAllowed + store.bytes() + store.live_keys() * kKeyOverhead +
          store.history()->bytes();
 }
+
+// Finds the stored values that a write would read if it were applied now, as far as one slice
+// goes. A scan reads the rest of its response.
+class ValuesOfWrite {
+ public:
+  ValuesOfWrite(const etcd::Request& write, const Store& store)
+      : store_(store) {
+    std::visit([this](const auto& each) { this->Add(each); }, write);
+  }
+  const std::vector<Value>& all() const { return values_; }
+
+ private:
+  void Add(const auto& /*other*/) {}
+  void Add(const etcd::Put& put) {
+    if (put.prev_kv) Add(etcd::Range{.keys = {put.key, ""}});
+  }
+  void Add(const etcd::DeleteRange& range) {
+    if (range.prev_kv) Add(etcd::Range{.keys = range.keys});
+  }
+  void Add(const etcd::Range& range) {
+    if (etcd::CheckRevision(range.revision, store_).has_value()) return;
+    const etcd::Range read =
+        etcd::IsInKeyOrder(range) ? range : etcd::BeforeSorting(range);
+    for (Value& value : StoredValuesOf(
+             read, etcd::RangeCursor(read, store_).Next(store_, budget_)))
+      values_.push_back(std::move(value));
+  }
+  void Add(const etcd::Txn& txn) {
+    const size_t before = values_.size();
+    for (const etcd::Compare& compare : txn.compares) {
+      if (compare.target == etcd::Compare::Target::kValue)
+        Add(etcd::Range{.keys = compare.keys});
+    }
+    // Where choosing the branch would read the disk, it takes both.
+    std::optional<bool> succeeds;
+    ValueReader unused;
+    if (values_.size() == before)
+      succeeds =
+          etcd::Comparison(txn.compares, store_).Next(store_, budget_, unused);
+    for (const bool branch : {true, false}) {
+      if (succeeds.value_or(branch) != branch) continue;
+      for (const etcd::Operation& operation :
+           branch ? txn.success : txn.failure)
+        std::visit([this](const auto& each) { this->Add(each); }, operation.is);
+    }
+  }
+
+  const Store& store_;
+  size_t budget_ = Slicer::SliceBytes();
+  std::vector<Value> values_;
+};
 
 absl::StatusOr<AuthInfo> Describe(const AuthTable& table,
                                   const ReadAuth& call) {
@@ -159,6 +211,19 @@ void MvccCalls::Propose(const Context& context, const etcd::Request& request,
 }
 
 void MvccCalls::Handle(const Context& context, const etcd::Request& write) {
+  // The response is read when the write is applied, which must not wait for the disk.
+  if (host_.store().history() != nullptr && !host_.IsApplying())
+    host_.Prefetch(context.stream, ValuesOfWrite(write, host_.store()).all());
+  WriteAfterPrefetch(context, write);
+}
+
+void MvccCalls::WriteAfterPrefetch(const Context& context,
+                                   const etcd::Request& write) {
+  if (host_.IsPrefetching(context.stream)) {
+    return steps_.Yield(
+        context.stream, [=, this] { WriteAfterPrefetch(context, write); },
+        kMillisecond);
+  }
   Write(context, write, [this, stream = context.stream](Response response) {
     host_.Respond(stream, std::move(response));
   });

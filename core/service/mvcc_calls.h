@@ -54,6 +54,7 @@ class MvccCalls {
   int64_t DrawLeaseId();
 
  private:
+  void WriteAfterPrefetch(const Context& context, const etcd::Request& write);
   void Propose(const Context& context, const etcd::Request& request,
                OnResponse then);
   void ServeRange(StreamId stream, const etcd::Range& range);

@@ -87,6 +87,33 @@ TEST_F(ColdValuesTest, AReadWaitsForTheDiskAndEndsEvenIfNothingStaysCached) {
   }
 }
 
+TEST_F(ColdValuesTest, AWriteWaitsOnlyForTheValuesThatItReads) {
+  is_cold_ = true;
+  const etcd::Compare is_new{.keys = {"k/1"},
+                             .target = etcd::Compare::Target::kMod};
+  const etcd::Compare has_value{.keys = {"k/1"},
+                                .target = etcd::Compare::Target::kValue,
+                                .value = std::string(200, 'v')};
+  const etcd::Operation get{etcd::Range{.keys = {"k/1"}}};
+  const etcd::Operation put{etcd::Put{.key = "k/1"}};
+  for (const Request& write : std::vector<Request>{
+           etcd::Put{.key = "k/1", .prev_kv = true},
+           etcd::DeleteRange{.keys = {"k", "l"}, .prev_kv = true},
+           Transact{{.compares = {is_new}, .success = {put}, .failure = {get}}},
+           Transact{{.compares = {has_value}, .success = {put}}}}) {
+    disk_.reads = 0;
+    const StreamId stream = Ask(write);
+    EXPECT_EQ(disk_.reads, 0) << stream;
+    FinishPrefetches();
+    EXPECT_GT(disk_.reads, 0) << stream;
+    EXPECT_EQ(responses_[stream].size(), 1u) << stream;
+    Put("k/1");
+  }
+  const Transact unread{
+      {.compares = {is_new}, .success = {get}, .failure = {put}}};
+  EXPECT_EQ(responses_[Ask(unread)].size(), 1u);
+}
+
 TEST_F(ColdValuesTest, ASmallReadDoesNotWaitForMemory) {
   is_cold_ = true;
   has_room_ = false;

@@ -2,8 +2,10 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
@@ -159,9 +161,12 @@ class PosixFile : public File {
   bool IsCached(uint64_t offset) const override {
     char byte = 0;
     const iovec to{&byte, 1};
-    return preadv2(fd_.get(), &to, 1, static_cast<off_t>(offset), RWF_NOWAIT) >=
-               0 ||
-           errno != EAGAIN;
+    if (preadv2(fd_.get(), &to, 1, static_cast<off_t>(offset), RWF_NOWAIT) >= 0)
+      return true;
+    // Some file systems cannot tell, such as NFS. Of those, only tmpfs never waits.
+    struct statfs about {};
+    return errno == EOPNOTSUPP && fstatfs(fd_.get(), &about) == 0 &&
+           about.f_type == TMPFS_MAGIC;
   }
 
   bool IsOnDisk(uint64_t offset, absl::string_view bytes) const override {
