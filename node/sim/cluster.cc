@@ -279,7 +279,7 @@ void Cluster::Supervise(Node& node) {
   for (;; host_.Sleep(kRestartDelay)) {
     if (node.holds > 0 || !node.machine.has_power) continue;
     const host::Disk::Faults& disk = node.machine.disk.faults();
-    const uint64_t failed_syncs = disk.failed_syncs;
+    const uint64_t failures = disk.failed_syncs + disk.failed_reads;
     node.may_fail = node.is_told_to_stop = false;
     if (node.process != nullptr) node.earlier_output += node.process->output;
     node.process =
@@ -301,7 +301,7 @@ void Cluster::Supervise(Node& node) {
     // It cannot close its log on a disk that is full or hangs.
     node.may_fail |=
         node.is_told_to_stop && (status == 0 || node.has_had_stuck_disk);
-    node.may_fail |= disk.failed_syncs > failed_syncs ||
+    node.may_fail |= disk.failed_syncs + disk.failed_reads > failures ||
                      (absl::StrContains(output, "No space left on device") &&
                       !absl::StrContains(output, "serving clients"));
     story_.Expect(

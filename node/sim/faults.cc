@@ -255,9 +255,12 @@ void Faults::BreakDisk(Action& action, Node& node) {
   host::Disk::Faults& faults = node.machine.disk.faults();
   node.has_had_stuck_disk |= action.act != Act::kFailedSync;
   if (action.act == Act::kHungDisk) {
-    Tell(action, node, "has a disk that hangs");
+    const bool reads_too = action.dice.OneIn(2);
+    Tell(action, node,
+         reads_too ? "has a disk that hangs" : "has fsyncs that hang");
     faults.hangs_until =
         std::max(faults.hangs_until, host_.now() + action.length);
+    if (reads_too) faults.reads_hang_until = faults.hangs_until;
     host_.Sleep(action.length);
   } else if (action.act == Act::kFullDisk) {
     Tell(action, node, "has a full disk");
@@ -275,6 +278,13 @@ void Faults::BreakDisk(Action& action, Node& node) {
 void Faults::Corrupt(Action& action, Node& node) {
   const std::vector<std::string> files = LogFilesOf(node);
   if (files.empty() || !HasWrites()) return;
+  if (action.dice.OneIn(4)) {
+    Tell(action, node, "has a disk whose reads fail");
+    node.machine.disk.faults().fails_reads = true;
+    host_.Sleep(action.length);
+    node.machine.disk.faults().fails_reads = false;
+    return;
+  }
   const std::string& path = files[action.dice.Below(files.size())];
   std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
   const std::string bytes(std::istreambuf_iterator<char>(file), {});
@@ -283,10 +293,16 @@ void Faults::Corrupt(Action& action, Node& node) {
   if (half == 0) return;
   const size_t at = action.dice.Below(half);
   action.length = 0;
-  Tell(action, node, absl::StrCat("has byte ", at, " of ", path, " corrupted"));
+  // A flipped bit, or a write that was meant for another place.
+  const std::string wrong =
+      action.dice.OneIn(2) ? std::string(1, static_cast<char>(bytes[at] ^ 1))
+                           : bytes.substr(action.dice.Below(half),
+                                          std::min<size_t>(half - at, 4096));
+  Tell(action, node,
+       absl::StrCat("has bytes ", at, " to ", at + wrong.size() - 1, " of ",
+                    path, " corrupted"));
   node.is_corrupted = true;
-  file.seekp(static_cast<std::streamoff>(at))
-      .put(static_cast<char>(bytes[at] ^ 1));
+  file.seekp(static_cast<std::streamoff>(at)) << wrong;
 }
 
 void Faults::SendGarbage(Action& action, const Node& node) {

@@ -28,6 +28,8 @@ class Disk {
     std::optional<uint64_t> free_bytes;
     Time hangs_until;  // For syncs. It may be lowered again.
     Time reads_hang_until;
+    bool fails_reads = false;
+    uint64_t failed_reads = 0;
     bool fails_next_sync = false;
     uint64_t failed_syncs = 0;
   };

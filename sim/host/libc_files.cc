@@ -175,7 +175,12 @@ int flock(int fd, int operation) noexcept {
 
 ssize_t pread(int fd, void* to, size_t size, off_t offset) {
   DISTDB_SIMULATED(pread, fd, to, size, offset);
-  Hang(*host, host->self().machine.disk.faults().reads_hang_until);
+  auto& faults = host->self().machine.disk.faults();
+  Hang(*host, faults.reads_hang_until);
+  if (faults.fails_reads) {
+    ++faults.failed_reads;
+    return Result(-EIO);
+  }
   return DISTDB_REAL(pread)(fd, to, size, offset);
 }
 

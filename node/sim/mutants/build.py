@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""build.py PROGRAM: builds //node/sim with the mutants of this folder, and saves it as PROGRAM.
+"""build.py PROGRAM: builds //node/sim with mutants, and saves it as PROGRAM.
 
+The mutants are those of this folder, and those of stored values.
 They are planted in a copy of the tree, so no ordinary target knows of them. The copy stays in the
 user's cache, and a second build compiles only what has changed.
 """
@@ -14,7 +15,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 PLANT = ROOT / "sim/mutants/plant.py"
-TABLES = sorted(Path(__file__).resolve().parent.glob("*.diff"))
+TABLES = [*sorted(Path(__file__).resolve().parent.glob("*.diff")), ROOT / "sim/mutants/values.diff"]
 HEADER = "sim/mutants/planted.h"
 REGISTRY = "sim/mutants/registry.cc"
 
