@@ -32,6 +32,8 @@ inline constexpr uint32_t kListLimitMax = 10'000;
 // One List answers with a page of keys and values. The entry that brings the
 // page to this size, in bytes, is its last one.
 inline constexpr size_t kListBytesMax = 4 * 1024 * 1024;
+// The Gets of one response read at most so much from the disk, which they do in one step.
+inline constexpr size_t kJoinedGetsBytesMax = 48 * 1024 * 1024;
 
 enum class MutationKind : uint8_t { kPut = 1, kDelete = 2 };
 
@@ -60,6 +62,10 @@ struct Get {
   std::string key;
   Dot at_least;
   bool stale = false;
+  bool keys_only =
+      false;  // The entry's value is left empty, so the disk is not read.
+  // It belongs to one response with its client's previous Get: see kJoinedGetsBytesMax.
+  bool is_joined = false;
 
   friend bool operator==(const Get&, const Get&) = default;
 };
@@ -73,6 +79,7 @@ struct List {
   uint32_t limit = kListLimitMax;
   Dot at_least;
   bool stale = false;
+  bool keys_only = false;  // As in Get.
 
   friend bool operator==(const List&, const List&) = default;
 };

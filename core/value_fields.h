@@ -73,12 +73,13 @@ void FieldsOf(Archive& archive, Write& write) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Get& get) {
-  archive(get.key, get.at_least, get.stale);
+  archive(get.key, get.at_least, get.stale, get.keys_only, get.is_joined);
 }
 
 template <typename Archive>
 void FieldsOf(Archive& archive, List& list) {
-  archive(list.prefix, list.start, list.limit, list.at_least, list.stale);
+  archive(list.prefix, list.start, list.limit, list.at_least, list.stale,
+          list.keys_only);
 }
 
 template <typename Archive>

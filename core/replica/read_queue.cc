@@ -104,9 +104,13 @@ bool ReadQueue::IsReady(const Command& read, Dot at_least,
          !IsInDoubt(read) && (ticket == 0 || !time_.AwaitsTicks());
 }
 
-void ReadQueue::Serve(const Request& request, Effects& effects) const {
+void ReadQueue::Serve(const Request& request, Effects& effects) {
   Reply reply = Answer(request.client, request.request, absl::OkStatus());
   const Get* const get = std::get_if<Get>(&request.command);
+  if (get != nullptr &&
+      (std::exchange(last_client_, request.client) != request.client ||
+       !get->is_joined))
+    joined_bytes_ = 0;
   ValueReader reader;
   if (store_.is_restoring()) {
     reply.status = RestoreInProgress();
@@ -114,7 +118,14 @@ void ReadQueue::Serve(const Request& request, Effects& effects) const {
     reply.entries =
         store_.Page(std::get<List>(request.command), reply.more, reader);
   } else if (const EntryPtr entry = store_.Find(get->key); entry != nullptr) {
-    reply.entries.push_back({get->key, reader.Read(entry->value)});
+    const ValueView value = get->keys_only ? ValueView() : entry->value;
+    if (value.is_stored()) joined_bytes_ += value.size();
+    if (joined_bytes_ > kJoinedGetsBytesMax) {
+      reply.status = absl::InvalidArgumentError(
+          "the values are too large to read at once: request fewer keys");
+      return effects.replies.push_back(std::move(reply));
+    }
+    reply.entries.push_back({get->key, reader.Read(value)});
     if (has_one_log_) reply.version = entry->version.timestamp.value();
     if (entry->expires_at != kNoExpiry) {
       const int64_t time = has_one_log_ ? time_.LogTime() : store_.time();

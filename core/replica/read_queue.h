@@ -64,7 +64,8 @@ class ReadQueue {
   void TimeOut(Effects& effects);
 
   void Fields(auto& archive) {
-    archive(waiting_, bytes_, timeout_at_, readable_, may_lack_all_);
+    archive(waiting_, bytes_, timeout_at_, readable_, may_lack_all_,
+            last_client_, joined_bytes_);
   }
 
  private:
@@ -86,7 +87,7 @@ class ReadQueue {
   bool CannotCatchUp(const Waiting& read) const;
   Time DeadlineOf(const Waiting& read) const;
   absl::Status TimeoutError(const Waiting& read) const;
-  void Serve(const Request& request, Effects& effects) const;
+  void Serve(const Request& request, Effects& effects);
 
   const Config& config_;
   const bool has_one_log_;
@@ -97,6 +98,9 @@ class ReadQueue {
   std::deque<Waiting> waiting_;
   size_t bytes_ = 0;
   Time timeout_at_ = kNever;
+  // Of the last Get that was served, and those that it is joined to.
+  ClientId last_client_;
+  size_t joined_bytes_ = 0;
   // What Poll saw last.
   uint64_t readable_ = 0;
   bool may_lack_all_ = false;

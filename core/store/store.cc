@@ -192,9 +192,10 @@ std::vector<KeyValue> Store::Page(const List& list, bool& more,
       more = true;
       break;
     }
-    bytes += key.size() + entry.value.size();
-    it.CheckLong();
-    page.push_back({std::string(key), reader.Read(entry.value)});
+    if (!list.keys_only) it.CheckLong();
+    const ValueView value = list.keys_only ? ValueView() : entry.value;
+    bytes += key.size() + value.size();
+    page.push_back({std::string(key), reader.Read(value)});
   }
   return page;
 }

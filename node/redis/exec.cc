@@ -158,7 +158,7 @@ class WriteTogether : public Together {
     if (!watched_->HasAbsent()) return Commit(requests);
     // The answer comes when this node has heard of all that was answered before.
     requests.push_back({kHearsOfAll, Get{.key = watched_->guards().front().key,
-                                         .at_least = {}}});
+                                         .keys_only = true}});
   }
 
   void HandleReply(uint32_t part, Reply from,
@@ -230,8 +230,7 @@ class WriteTogether : public Together {
     is_transaction_ = true;
     Transaction joined;
     for (Call& call : calls_) {
-      MoveOperations(call.asks, commands()[call.command]->OnlyLooks(),
-                     joined.operations);
+      MoveOperations(call.asks, joined.operations);
     }
     if (watched_ == nullptr) return joined;
     joined.guards = watched_->guards();

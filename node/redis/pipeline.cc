@@ -169,7 +169,10 @@ void Pipeline::StartOne(uint64_t serial,
 }
 
 void Pipeline::PassOn(uint64_t serial, std::vector<BackendRequest>& requests) {
+  bool has_get = false;
   for (PartRequest& part : parts_) {
+    if (Get* const get = std::get_if<Get>(&part.command))
+      get->is_joined = std::exchange(has_get, true);
     requests.push_back({RequestId((serial << kPartBits) | part.part),
                         std::move(part.command), std::move(part.job),
                         std::move(part.prefetched)});

@@ -61,10 +61,12 @@ void ClientBackend::AppendValuesOf(const Command& command,
                                    std::vector<Value>& values) const {
   if (IsLoading() || !local_.driver().log().has_values()) return;
   if (const Get* const get = std::get_if<Get>(&command)) {
+    if (get->keys_only) return;
     const EntryPtr entry = store()->Peek(get->key);
     if (entry != nullptr && entry->value.is_stored())
       values.push_back(entry->value.stored());
   } else if (const List* const list = std::get_if<List>(&command)) {
+    if (list->keys_only) return;
     for (Value& value : store()->StoredValues(
              list->prefix, list->start,
              std::min<size_t>(list->limit, kListLimitMax), kListBytesMax))

@@ -15,8 +15,7 @@
 
 namespace distdb {
 
-void MoveOperations(Command& command, bool only_looks,
-                    std::vector<Operation>& operations) {
+void MoveOperations(Command& command, std::vector<Operation>& operations) {
   if (auto* write = std::get_if<Write>(&command)) {
     for (Mutation& each : write->mutations) {
       operations.push_back({.kind = each.kind == MutationKind::kPut
@@ -28,7 +27,7 @@ void MoveOperations(Command& command, bool only_looks,
   } else if (const auto* get = std::get_if<Get>(&command)) {
     // It sees all that was answered before.
     operations.push_back(
-        {.kind = only_looks ? OperationKind::kLook : OperationKind::kGet,
+        {.kind = get->keys_only ? OperationKind::kLook : OperationKind::kGet,
          .key = get->key});
   } else {
     auto* transaction = std::get_if<Transaction>(&command);

@@ -1,6 +1,6 @@
 // A command as operations of a transaction, and the reply that it would have had alone.
 //
-//   MoveOperations(command, task.OnlyLooks(), operations);
+//   MoveOperations(command, operations);
 //   … results: as many as CountOperations(command) …
 //   task.HandleReply(part, ReplyFrom(command, results), more);
 
@@ -15,11 +15,9 @@
 
 namespace distdb {
 
-// Takes keys and values out of `command`, and leaves what the others look at. A read
-// that `only_looks` gets no value: the values of one transaction have a limit. Requires
-// that the command names its keys.
-void MoveOperations(Command& command, bool only_looks,
-                    std::vector<Operation>& operations);
+// Takes keys and values out of `command`, and leaves what the others look at.
+// Requires that the command names its keys.
+void MoveOperations(Command& command, std::vector<Operation>& operations);
 size_t CountOperations(const Command& command);
 // What the replica would have answered to `command` alone.
 Reply ReplyFrom(const Command& command, std::vector<Result> results);

@@ -29,9 +29,9 @@ class LookupOfKey : public Task {
       absl::FunctionRef<void(absl::string_view key)> visit) const override {
     visit(key_);
   }
-  bool OnlyLooks() const override { return only_looks_; }
   void Start(std::vector<PartRequest>& requests) override {
-    requests.push_back({0, Get{.key = std::move(key_), .at_least = {}}});
+    requests.push_back(
+        {0, Get{.key = std::move(key_), .keys_only = only_looks_}});
   }
   void HandleReply(uint32_t /*part*/, Reply from,
                    std::vector<PartRequest>& /*requests*/) override {
@@ -57,7 +57,7 @@ class RandomKey : public Task {
 
   void Start(std::vector<PartRequest>& requests) override {
     requests.push_back(
-        {0, List{.prefix = "", .start = "", .limit = 1, .at_least = {}}});
+        {0, List{.prefix = "", .start = "", .limit = 1, .keys_only = true}});
   }
 
   void HandleReply(uint32_t /*part*/, Reply from,
@@ -121,7 +121,7 @@ class RandomKey : public Task {
     requests.push_back({0, List{.prefix = drawn_,
                                 .start = drawn_ + static_cast<char>(byte),
                                 .limit = 1,
-                                .at_least = {}}});
+                                .keys_only = true}});
   }
 
   void Answer() {

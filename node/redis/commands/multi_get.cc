@@ -22,7 +22,7 @@ namespace {
 class MGetTask : public MultiGet {
  public:
   explicit MGetTask(std::vector<std::string> keys)
-      : MultiGet(std::move(keys)), values_(size()) {}
+      : MultiGet(std::move(keys), /*keys_only=*/false), values_(size()) {}
 
   size_t reply_bytes() const override {
     return std::max(bytes_, MultiGet::reply_bytes());
@@ -54,9 +54,7 @@ class MGetTask : public MultiGet {
 class ExistsTask : public MultiGet {
  public:
   explicit ExistsTask(std::vector<std::string> keys)
-      : MultiGet(std::move(keys)) {}
-
-  bool OnlyLooks() const override { return true; }
+      : MultiGet(std::move(keys), /*keys_only=*/true) {}
 
  private:
   void Take(uint32_t /*part*/, Reply& from) override {
@@ -104,7 +102,7 @@ void MultiGet::Request(std::vector<PartRequest>& requests) {
   const auto part = static_cast<uint32_t>(next_++);
   ++in_flight_;
   requests.push_back(
-      {part, Get{.key = std::move(keys_[part]), .at_least = {}}});
+      {part, Get{.key = std::move(keys_[part]), .keys_only = keys_only_}});
 }
 
 TaskPtr MakeMultiGet(std::vector<std::string> keys) {

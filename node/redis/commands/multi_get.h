@@ -23,8 +23,10 @@ namespace distdb {
 
 class MultiGet : public Task {
  public:
-  explicit MultiGet(std::vector<std::string> keys)
-      : Task(Access::kReadAlone), keys_(std::move(keys)) {}
+  MultiGet(std::vector<std::string> keys, bool keys_only)
+      : Task(Access::kReadAlone),
+        keys_(std::move(keys)),
+        keys_only_(keys_only) {}
 
   void VisitKeys(
       absl::FunctionRef<void(absl::string_view key)> visit) const override;
@@ -47,6 +49,7 @@ class MultiGet : public Task {
   void Request(std::vector<PartRequest>& requests);
 
   std::vector<std::string> keys_;
+  const bool keys_only_;
   size_t next_ = 0;
   size_t in_flight_ = 0;
   size_t in_flight_max_ = kPartsInFlightMax;

@@ -81,7 +81,7 @@ List ScanSearch::NextPage() {
   return {.prefix = "",
           .start = cursors_->position_.key,
           .limit = reads ? kSearchPage : 1,
-          .at_least = {}};
+          .keys_only = true};
 }
 
 void ScanSearch::Take(const Reply& page, uint64_t interval) {

@@ -73,7 +73,7 @@ class ScanTask : public Task {
                                 .start = std::move(start),
                                 .limit = static_cast<uint32_t>(
                                     std::min<uint64_t>(limit, kListLimitMax)),
-                                .at_least = {}}});
+                                .keys_only = true}});
   }
 
   void TakeKeys(const Reply& from, std::vector<PartRequest>& requests) {
@@ -91,7 +91,7 @@ class ScanTask : public Task {
       AppendError("ERR the reply is too large: use a smaller COUNT", reply());
       return Finish();
     }
-    // A page that ends early was of large values, and is enough.
+    // A page that ends early was of long keys, and is enough.
     scan_.count = 0;
     std::string next = from.entries.back().key;
     next.push_back('\0');  // The smallest key behind it.

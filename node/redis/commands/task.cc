@@ -25,7 +25,7 @@
 namespace distdb {
 namespace {
 
-// Keys of one page of KEYS; they come with their values.
+// Keys of one page of KEYS.
 constexpr uint32_t kKeysPage = 256;
 // As many values of the largest size fit on one page of List.
 constexpr size_t kValuesOfPage = kListBytesMax / kValueBytesMax + 1;
@@ -76,8 +76,8 @@ class StoreLookup : public Task {
     if (values.empty() && !backend_.IsApplying())
       return HandleReply(0, Reply(), requests);
     // Only the time of its reply matters.
-    requests.push_back(
-        {.command = Get{.stale = true}, .prefetched = std::move(values)});
+    requests.push_back({.command = Get{.stale = true, .keys_only = true},
+                        .prefetched = std::move(values)});
   }
   void HandleReply(uint32_t /*part*/, Reply from,
                    std::vector<PartRequest>& /*requests*/) override {
@@ -234,7 +234,7 @@ class KeysTask : public Task {
     requests.push_back({0, List{.prefix = GlobPrefix(pattern_),
                                 .start = std::move(start),
                                 .limit = kKeysPage,
-                                .at_least = {}}});
+                                .keys_only = true}});
   }
 
   std::string pattern_;

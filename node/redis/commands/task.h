@@ -81,9 +81,6 @@ class Task {
   virtual std::shared_ptr<ScriptJob> Script() const { return nullptr; }
   // Whether the answer to a write may hold values, and so be large.
   virtual bool TellsValues() const { return false; }
-  // Whether a read only asks whether its keys are there, and when they end. Then it
-  // needs no values.
-  virtual bool OnlyLooks() const { return false; }
   // For a transaction, all of whose reads look at one moment: from now on Start
   // asks for everything at once. How much that may be, in values of the largest
   // size; nothing for what cannot, as it goes on from page to page. Called

@@ -22,7 +22,7 @@ class Watch : public MultiGet {
   // The versions of `keys` are for the guards from `first` on.
   Watch(std::shared_ptr<Watched> watched, size_t first,
         std::vector<std::string> keys)
-      : MultiGet(std::move(keys)),
+      : MultiGet(std::move(keys), /*keys_only=*/true),
         watched_(std::move(watched)),
         first_(first) {}
 
@@ -35,7 +35,8 @@ class Watch : public MultiGet {
       requests.push_back(
           {part, Get{.key = watched_->guards()[first_ + part].key,
                      .at_least = {},
-                     .stale = true}});
+                     .stale = true,
+                     .keys_only = true}});
       return;
     }
     MultiGet::HandleReply(part, std::move(from), requests);

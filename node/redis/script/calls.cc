@@ -46,9 +46,9 @@ std::string UnknownCommand(const std::string& name) {
 
 }  // namespace
 
-Reply DoInSpace(Command command, const Task& task, ScriptSpace& space) {
+Reply DoInSpace(Command command, ScriptSpace& space) {
   std::vector<Operation> operations;
-  MoveOperations(command, task.OnlyLooks(), operations);
+  MoveOperations(command, operations);
   absl::StatusOr<std::vector<Result>> results = space.Do(operations);
   if (results.ok()) return ReplyFrom(command, *std::move(results));
   Reply refusal;
@@ -88,8 +88,7 @@ std::string CallsInSpace::Call(std::vector<std::string> arguments) {
   for (size_t next = 0; next < requests.size(); ++next) {
     const uint32_t part = requests[next].part;
     task->HandleReply(
-        part, DoInSpace(std::move(requests[next].command), *task, *space_),
-        requests);
+        part, DoInSpace(std::move(requests[next].command), *space_), requests);
   }
   return std::move(task->reply());
 }

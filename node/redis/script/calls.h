@@ -18,7 +18,7 @@ namespace distdb {
 
 // What `task` is to be told of this, which it has asked for: done in `space`. It names its
 // keys.
-Reply DoInSpace(Command command, const Task& task, ScriptSpace& space);
+Reply DoInSpace(Command command, ScriptSpace& space);
 
 class CallsInSpace : public ScriptCalls {
  public:

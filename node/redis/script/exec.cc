@@ -86,7 +86,7 @@ class ExecJob : public ScriptJob {
       }
       step.replies.clear();
       for (const PartRequest& ask : step.asks) {
-        step.replies.push_back(DoInSpace(ask.command, *step.task, space));
+        step.replies.push_back(DoInSpace(ask.command, space));
       }
     }
   }

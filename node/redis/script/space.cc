@@ -84,7 +84,9 @@ void ScriptSpace::Load(absl::string_view key) {
   // Only a store with a history tracks which operations keep a lease.
   const int64_t lease = LineageOf(*entry).lease;
   if (lease != 0) copies_.BeginHistory(kLoaded.timestamp.value());
-  copies_.Put(key, kLoaded, reader_.Read(entry->value), expires_at, lease);
+  // Beyond the limit all commands fail, so none sees the value.
+  const ValueView value = bytes_ > kSpaceBytesMax ? ValueView() : entry->value;
+  copies_.Put(key, kLoaded, reader_.Read(value), expires_at, lease);
 }
 
 absl::StatusOr<std::vector<Result>> ScriptSpace::Do(

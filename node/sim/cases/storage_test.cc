@@ -260,6 +260,48 @@ class LoneStorageTest : public ::testing::Test, protected StorageFixture {
   LoneStorageTest() : StorageFixture(1, RAFT) {}
 };
 
+TEST_F(LoneStorageTest, CommandsAboutKeysReadNoValue) {
+  for (int key = 0; key < kKeys; key += 30) Corrupt(1, key);
+  ASSERT_FALSE(Serves(1, 0));
+  RespClient redis = *RespClient::Connect(cluster_->endpoint(1), kTestPatience);
+  for (const std::vector<std::string>& command :
+       {std::vector<std::string>{"KEYS", "*"},
+        {"SCAN", "0"},
+        {"RANDOMKEY"},
+        {"EXISTS", KeyOf(0)},
+        {"TTL", KeyOf(0)},
+        {"TYPE", KeyOf(0)},
+        {"WATCH", KeyOf(0)}}) {
+    EXPECT_NE(redis.Call(command, kTestPatience)->type, RespType::kError)
+        << command[0];
+  }
+}
+
+// The corrupted value lies beyond each limit, and would give another error.
+TEST_F(LoneStorageTest, ARequestStopsReadingAtItsLimit) {
+  std::vector<std::vector<std::string>> multi{{"MULTI"}};
+  std::vector<std::string> script{
+      "EVAL", "return redis.call('MGET', unpack(KEYS))", "71"};
+  for (int i = 0; i < 70; ++i) {
+    script.push_back(absl::StrCat("large", i));
+    ASSERT_TRUE(Client(1).Put(script.back(), std::string(1'000'000, 'x')).ok());
+    multi.push_back({"STRLEN", script.back()});
+  }
+  Corrupt(1, 7);
+  script.push_back(KeyOf(7));
+  multi.push_back({"STRLEN", KeyOf(7)});
+  multi.push_back({"EXEC"});
+  RespClient redis = *RespClient::Connect(cluster_->endpoint(1), kTestPatience);
+  for (int round = 0; round < 2; ++round) {
+    const std::vector<RespValue> sizes =
+        redis.CallAll(multi, kTestPatience)->back().elements;
+    EXPECT_EQ(sizes.at(40).integer, 1'000'000);
+    EXPECT_THAT(sizes.back().text, ::testing::HasSubstr("request fewer keys"));
+  }
+  EXPECT_THAT(redis.Call(script, kTestPatience)->text,
+              ::testing::HasSubstr("accesses more than"));
+}
+
 TEST_F(LoneStorageTest, ACorruptedValueFailsOnlyItsKeyUntilThatIsOverwritten) {
   const std::string file = Corrupt(1, 7);
   absl::StatusOr<RespClient> redis =
