@@ -508,7 +508,10 @@ void Replica::TakeSkipped(Effects& effects) {
 }
 
 void Replica::CompleteApplied(Effects& effects) {
-  if (effects.restored.has_value()) expiry_voter_.NoteRestored();
+  if (effects.restored.has_value()) {
+    expiry_voter_.NoteRestored();
+    values_.NoteInstalled();
+  }
   values_.Keep(apply_.TakeConsumed());
   auto next = apply_.applied().begin();
   effects.ForEachNew([&](const Delivery& delivery) {

@@ -117,6 +117,8 @@ class Replica {
   std::vector<Value> ValuesToRead(const Record& record) const {
     return values_.WantedOf(record);
   }
+  // Of the stored values that it holds for an unfinished state transfer.
+  uint64_t TransferBytes() const { return values_.HeldBytes(); }
   // Is told of the keys that come from now on, in a mode with one order of all writes.
   // Not owned.
   void TellArrivals(Arrivals* arrivals) { store_.set_arrivals(arrivals); }

@@ -76,6 +76,27 @@ TEST_P(StoredValuesTest, ANodeWithoutItsDiskFetchesEachValueOnce) {
   EXPECT_LE(sent_, size_t{kKeys} + 2);
 }
 
+TEST_P(StoredValuesTest, FetchedValuesAreHeldExactlyUntilTheyAreInstalled) {
+  cluster_.LoseDisk(kAway);
+  cluster_.Restart(kAway);
+  const Replica& away = cluster_.replica(kAway);
+  bool has_all = false;
+  // The disk refuses the snapshot when all its values have come.
+  for (int step = 0; step < 6'000 && !has_all; ++step) {
+    cluster_.Run(kMillisecond);
+    has_all = away.TransferBytes() >= size_t{kKeys} * 1'000;
+  }
+  ASSERT_TRUE(has_all);
+  cluster_.FillDisk(kAway);
+  cluster_.Run(5 * kSecond);
+  ASSERT_EQ(away.store().live_keys(), 0u);
+  cluster_.EmptyDisk(kAway);
+  cluster_.Run(30 * kSecond);
+  EXPECT_EQ(away.store().live_keys(), size_t{kKeys});
+  EXPECT_LE(sent_, size_t{kKeys} + 2);
+  EXPECT_EQ(away.TransferBytes(), 0u);
+}
+
 TEST_P(StoredValuesTest, AWrongValueIsNotTaken) {
   // In mode raft nobody lies for ever, and there is only one source.
   int lies = GetParam() == Mode::kRaft ? 10 : 1'000'000;

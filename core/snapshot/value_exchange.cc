@@ -54,6 +54,14 @@ void ValueExchange::HandleTransit(const Transit& transit) {
   if (fetcher_ != nullptr) fetcher_->NoteTransit(transit);
 }
 
+void ValueExchange::NoteInstalled() {
+  if (fetcher_ != nullptr) fetcher_->NoteInstalled();
+}
+
+uint64_t ValueExchange::HeldBytes() const {
+  return fetcher_ == nullptr ? 0 : fetcher_->held_bytes();
+}
+
 void ValueExchange::NoteTime(Time now) {
   if (fetcher_ == nullptr) return;
   now_ = now;

@@ -49,6 +49,9 @@ class ValueExchange {
   }
   void HandlePeerDown(NodeId peer);
   void HandleTransit(const Transit& transit);
+  // See ValueFetcher.
+  void NoteInstalled();
+  uint64_t HeldBytes() const;
   void NoteTime(Time now);
   void Tick(Effects& effects);
   // See ValueServer::Keep.

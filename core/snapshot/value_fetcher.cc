@@ -76,7 +76,6 @@ void ValueFetcher::Fail() {
 std::vector<Payload> ValueFetcher::Finish() {
   DISTDB_CHECK(IsDone(), "a snapshot is used only with all its values");
   phase_ = Phase::kIdle;
-  known_.clear();
   failures_ = 0;
   return std::exchange(runs_, {});
 }
@@ -85,8 +84,16 @@ void ValueFetcher::NoteTime(Time now) {
   now_ = now;
   if (!IsActive() && !known_.empty() && forget_at_ == kNever)
     forget_at_ = now + kKeepTime;
-  if (now < forget_at_) return;
+  if (now >= forget_at_) Forget();
+}
+
+void ValueFetcher::Hold(const Value& value) {
+  if (known_.emplace(value.digest(), value).second) held_bytes_ += value.size();
+}
+
+void ValueFetcher::Forget() {
   known_.clear();
+  held_bytes_ = 0;
   forget_at_ = kNever;
 }
 
@@ -105,10 +112,7 @@ Time ValueFetcher::NextDeadline() const {
 void ValueFetcher::Tick(const Store& store, Effects& effects) {
   if (HasOutcome() || now_ < NextDeadline()) return;
   if (phase_ == Phase::kMatching) {
-    const auto keep = [this](Value value) {
-      const Digest digest = value.digest();
-      known_.emplace(digest, std::move(value));
-    };
+    const auto keep = [this](const Value& value) { Hold(value); };
     if (walk_.Next(store, keep)) phase_ = Phase::kFetching;
   } else if (wanted_.empty()) {
     Advance(effects);
@@ -194,7 +198,7 @@ void ValueFetcher::NoteDurable(const Record& record) {
                              payload);
   auto digest = unsynced_.front().begin();
   for (const absl::string_view bytes : ReadValues(payload)) {
-    known_[*digest] = factory.Make(*digest, bytes, bytes.data());
+    Hold(factory.Make(*digest, bytes, bytes.data()));
     ++digest;
   }
   unsynced_.pop_front();

@@ -65,6 +65,12 @@ class ValueFetcher {
 
   // A VALUES record of a transfer that a restart has interrupted.
   void Recover(const Record& record);
+  // The store has the values of the last Finish. Until then its snapshot may be abandoned.
+  void NoteInstalled() {
+    if (!IsActive()) Forget();
+  }
+  // Of the values that it keeps for a transfer, local ones included.
+  uint64_t held_bytes() const { return held_bytes_; }
   void NoteTime(Time now);
   void Tick(const Store& store, Effects& effects);
   void HandleValues(NodeId from, const Message& message, Effects& effects);
@@ -80,7 +86,7 @@ class ValueFetcher {
             patience_, failures_, in_transit_);
     if constexpr (std::is_same_v<Archive, FieldReader>) {
       for (const Value& value : known) {
-        if (value.has_value()) known_.emplace(value.digest(), value);
+        if (value.has_value()) Hold(value);
       }
     }
   }
@@ -93,6 +99,8 @@ class ValueFetcher {
   void Request(Effects& effects);
   Duration TimeFor(size_t bytes) const;
   void Fail();
+  void Hold(const Value& value);
+  void Forget();
 
   const Config& config_;
   const SnapshotWriter& writer_;
@@ -106,6 +114,7 @@ class ValueFetcher {
   size_t run_ = 0;  // Those before it have their values.
   ValueWalk walk_;
   absl::btree_map<Digest, Value> known_;
+  uint64_t held_bytes_ = 0;  // Of those.
   std::set<Digest> wanted_;
   // Of the values in each record that is on its way to the disk.
   std::deque<std::vector<Digest>> unsynced_;

@@ -57,7 +57,9 @@ void LogCare::FreeSegments(bool is_disk_nearly_full) {
   const uint64_t usual = driver_.replica().config().snapshot_log_bytes +
                          snapshot_bytes + log.segment_bytes();
   const bool is_long = live > usual && log.bytes() - retired > 8 * usual;
-  const bool wants = is_long || log.values().WantsSnapshot();
+  // But it must read what an unfinished transfer has fetched, which no local snapshot names.
+  const bool wants = (is_long && driver_.replica().TransferBytes() == 0) ||
+                     log.values().WantsSnapshot();
   if (!wants || freeable != freeable_bytes_) snapshot_pause_ = kPauseMin;
   if (!wants || loop_.now() < std::max(driver_.snapshot_at(), asked_at_) +
                                   snapshot_pause_)
