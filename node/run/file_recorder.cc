@@ -72,17 +72,21 @@ bool IsNameOfLog(const std::string& path) {
          std::filesystem::exists(file.parent_path() / kSyncMarkName, error);
 }
 
-// A recording has the bytes of stored values, and one step reads those of an event or of the
-// history into memory.
-constexpr char kHistoryTooLarge[] =
-    "the MVCC history is too large to record; compact it, and restart the node";
-
-bool HasTooLargeHistory(const Replica& replica) {
-  const KeyHistory* const history = replica.store().history();
-  return history != nullptr &&
-         history->bytes() -
-                 std::min(history->bytes(), history->SnapshotBytes()) >
-             2 * ValueReader::kBytesMax;
+// A recording has the bytes of stored values. One step reads those of an event, of the history or
+// of a state transfer into memory. Null: a file can begin with this state.
+const char* WhyTooLarge(const Replica& replica, uint64_t stored_bytes_max) {
+  const Store& store = replica.store();
+  if (store.bytes() - std::min(store.bytes(), store.snapshot_bytes()) >
+      stored_bytes_max)
+    return "the data is larger than memory_max, and each file would copy it";
+  if (replica.TransferBytes() > ValueReader::kBytesMax / 2)
+    return "a state transfer is too large to record; restart the node after it";
+  const KeyHistory* const history = store.history();
+  if (history != nullptr &&
+      history->bytes() > history->SnapshotBytes() + 2 * ValueReader::kBytesMax)
+    return "the MVCC history is too large to record; compact it, and restart "
+           "the node";
+  return nullptr;
 }
 
 bool NamesTooManyValues(const Event& event) {
@@ -100,11 +104,13 @@ absl::StatusOr<std::unique_ptr<FileRecorder>> FileRecorder::Create(
     FileRecorderOptions options, const Replica& replica, Narrator* narrator) {
   std::unique_ptr<FileRecorder> recorder(
       new FileRecorder(std::move(options), replica, narrator));
-  if (HasTooLargeHistory(replica) || replica.IsApplying()) {
-    recorder->End(replica.IsApplying()
-                      ? "the log's replay waits for a damaged value; restart "
-                        "the node once that is repaired"
-                      : kHistoryTooLarge);
+  const char* const obstacle =
+      replica.IsApplying()
+          ? "the log's replay waits for a damaged value; restart the node once "
+            "that is repaired"
+          : WhyTooLarge(replica, recorder->options_.stored_bytes_max);
+  if (obstacle != nullptr) {
+    recorder->End(obstacle);
     return recorder;
   }
   absl::Status status = recorder->CheckFree();
@@ -238,8 +244,10 @@ void FileRecorder::OnTurnEnd(const Replica& replica) {
   if (recorder_ == nullptr) return;
   const Time now = EventLoop::ReadClock();
   if (MayWait(now)) return;
-  if (recorder_->next() != nullptr && HasTooLargeHistory(replica))
-    return End(kHistoryTooLarge);
+  if (recorder_->next() != nullptr) {
+    if (const char* const why = WhyTooLarge(replica, options_.stored_bytes_max))
+      return End(why);
+  }
   is_due_ = false;
   due_at_ = now + kWaitMax;
   absl::Status status = Append(file_, *recorder_->current());

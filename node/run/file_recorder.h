@@ -52,6 +52,8 @@ struct FileRecorderOptions {
   uint32_t files = 4;  // At least 1.
   uint64_t cluster = 0;
   NotingSigner* signer = nullptr;  // As in RecorderOptions.
+  // Recording ends when the keys have more in stored values, which each file would copy.
+  uint64_t stored_bytes_max = UINT64_MAX;
 };
 
 class FileRecorder : public StepObserver {

@@ -137,7 +137,8 @@ absl::Status LocalReplica::BeginRecording() {
                             .bytes = config_.record_bytes(),
                             .files = config_.record_files(),
                             .cluster = config_.cluster_id(),
-                            .signer = noting_signer_.get()},
+                            .signer = noting_signer_.get(),
+                            .stored_bytes_max = memory().max()},
                            replica(), &narrator_);
   if (!recorder.ok()) return recorder.status();
   if ((*recorder)->has_ended()) return absl::OkStatus();

@@ -302,6 +302,22 @@ TEST_F(LoneStorageTest, ARequestStopsReadingAtItsLimit) {
               ::testing::HasSubstr("accesses more than"));
 }
 
+TEST_F(LoneStorageTest, NoRecordingCopiesDataThatExceedsMemory) {
+  for (int i = 0; i < 70; ++i)
+    ASSERT_TRUE(Client(1)
+                    .Put(absl::StrCat("large", i), std::string(1'000'000, 'x'))
+                    .ok());
+  cluster_.Kill(1);
+  const std::string path = cluster_.NodeDir(1) + ".textproto";
+  WriteFile(path,
+            ReadFile(path) + "\nmemory_max: 67108864 record_file: 'recording'");
+  cluster_.Start(1);
+  ExpectServes(1, kKeys);
+  EXPECT_THAT(
+      cluster_.Told(1),
+      ::testing::HasSubstr("recording has stopped: the data is larger"));
+}
+
 TEST_F(LoneStorageTest, ACorruptedValueFailsOnlyItsKeyUntilThatIsOverwritten) {
   const std::string file = Corrupt(1, 7);
   absl::StatusOr<RespClient> redis =
