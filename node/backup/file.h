@@ -73,10 +73,11 @@ class BackupReader final : public BackupSource {
   const BackupHeader& header() const { return header_; }
   uint64_t file_bytes() const { return file_bytes_; }
 
-  // BackupSource.
+  // BackupSource. The values of leased keys stay in the file, since a restore writes them last.
   absl::StatusOr<std::optional<std::vector<BackupEntry>>> Next() override {
     return Next(nullptr);
   }
+  absl::Status Load(BackupEntry& entry) const override;
   absl::Status Rewind() override;
   uint64_t EntriesRead() const override { return totals_.entries; }
   uint64_t TenthsRead() const override {

@@ -104,6 +104,28 @@ TEST_F(BackupFileTest, GivesBackWhatWasWritten) {
   EXPECT_EQ((*reader)->header().seconds, 5u);
 }
 
+TEST_F(BackupFileTest, LeavesLeasedValuesInTheFileAndChecksThemAgain) {
+  std::string page;
+  AppendPut("a", "first", {.lease = 1}, page);
+  AppendExactPut("b", "second", {.lease = 2}, page);
+  const auto writer = BackupWriter::Create(path()).value();
+  ASSERT_TRUE(writer->Begin({}).ok() && writer->Add(page, 2).ok() &&
+              writer->Finish().ok());
+  const auto reader = BackupReader::Open(path()).value();
+  std::vector<BackupEntry> entries = *reader->Next().value();
+  std::string values;
+  for (BackupEntry entry : entries) {
+    EXPECT_EQ(entry.value, "");
+    EXPECT_TRUE(reader->Load(entry).ok());
+    values += entry.value;
+  }
+  EXPECT_EQ(values, "firstsecond");
+  std::string bytes = ReadFile(path());
+  bytes[bytes.find("second")] = 'x';
+  WriteFile(path(), bytes);
+  EXPECT_THAT(reader->Load(entries[1]).message(), HasSubstr("has changed"));
+}
+
 TEST_F(BackupFileTest, TakesTheLargestPageThatANodeSends) {
   std::string page;
   AppendPut("a", std::string(BackupSession::kCatchUpBytes - 100, 'v'), page);

@@ -172,7 +172,8 @@ uint64_t CountEntries(absl::string_view page) {
   return count;
 }
 
-absl::StatusOr<std::vector<BackupEntry>> DecodePage(absl::string_view page) {
+absl::StatusOr<std::vector<BackupEntry>> DecodePage(absl::string_view page,
+                                                    std::vector<size_t>* ends) {
   std::vector<BackupEntry> entries;
   ByteReader reader(page);
   while (reader.remaining() > 0) {
@@ -188,6 +189,7 @@ absl::StatusOr<std::vector<BackupEntry>> DecodePage(absl::string_view page) {
           absl::StrCat("the entry at byte ", at, " of the page is malformed"));
     }
     entries.push_back(std::move(entry));
+    if (ends != nullptr) ends->push_back(reader.offset());
   }
   return entries;
 }

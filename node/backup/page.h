@@ -53,6 +53,8 @@ struct BackupEntry {
     uint64_t offset = 0;
     uint32_t record_bytes = 0;
     uint32_t value_bytes = 0;
+    uint32_t crc =
+        0;  // In a backup of distdb, where the record is only the value.
 
     friend bool operator==(const InFile&, const InFile&) = default;
   };
@@ -99,8 +101,9 @@ AuthChange AuthChangeOf(const BackupEntry& entry);
 // How many there are in a page that DecodePage takes.
 uint64_t CountEntries(absl::string_view page);
 
-// DataLoss naming the byte of the page at fault.
-absl::StatusOr<std::vector<BackupEntry>> DecodePage(absl::string_view page);
+// DataLoss naming the byte of the page at fault. `ends` gets where each entry, and so its value, ends.
+absl::StatusOr<std::vector<BackupEntry>> DecodePage(
+    absl::string_view page, std::vector<size_t>* ends = nullptr);
 
 }  // namespace distdb
 

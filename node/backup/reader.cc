@@ -39,6 +39,18 @@ absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::Open(
 BackupReader::BackupReader(std::string name, UniqueFd fd, uint64_t file_bytes)
     : name_(std::move(name)), fd_(std::move(fd)), file_bytes_(file_bytes) {}
 
+absl::Status BackupReader::Load(BackupEntry& entry) const {
+  const BackupEntry::InFile place = std::exchange(entry.in_file, {});
+  if (place.value_bytes == 0) return absl::OkStatus();
+  absl::StatusOr<std::string> value =
+      ReadFileRange(fd_.get(), place.offset, place.value_bytes);
+  if (!value.ok()) return Damaged(place.offset, value.status().message());
+  if (Crc32c(*value) != place.crc)
+    return Damaged(place.offset, "it has changed since it was verified");
+  entry.value = *std::move(value);
+  return absl::OkStatus();
+}
+
 absl::Status BackupReader::Rewind() {
   lseek(fd_.get(), 0, SEEK_SET);  // It is a regular file.
   digest_ = Sha256();
@@ -85,8 +97,17 @@ absl::StatusOr<std::optional<std::vector<BackupEntry>>> BackupReader::Next(
   if (Crc32c(page) != LoadLittleEndian<uint32_t>(rest->data())) {
     return Damaged(at, "frame checksum mismatch");
   }
-  absl::StatusOr<std::vector<BackupEntry>> entries = DecodePage(page);
+  std::vector<size_t> ends;
+  absl::StatusOr<std::vector<BackupEntry>> entries = DecodePage(page, &ends);
   if (!entries.ok()) return Damaged(at, entries.status().message());
+  for (size_t i = 0; i < ends.size(); ++i) {
+    BackupEntry& entry = (*entries)[i];
+    if (!entry.HasLineage() || entry.lineage.lease == 0) continue;
+    const std::string value = std::exchange(entry.value, std::string());
+    const auto bytes = static_cast<uint32_t>(value.size());
+    entry.in_file = {totals_.bytes - size + ends[i] - bytes, bytes, bytes,
+                     Crc32c(value)};
+  }
   if (pages != nullptr) pages->Add(page);
   ++totals_.frames;
   totals_.entries += entries->size();

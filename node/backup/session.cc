@@ -91,6 +91,22 @@ absl::StatusOr<BackupSession::Page> BackupSession::NextPage(
   return page;
 }
 
+std::vector<Value> BackupSession::NextValues() const {
+  if (!read_through_)
+    return store_->StoredValues("", started_ ? read_to_ + '\0' : "",
+                                kPageEntries, kPageBytes);
+  std::vector<Value> values;
+  size_t bytes = 0;
+  for (auto key = changed_.begin();
+       key != changed_.end() && bytes < kCatchUpBytes; ++key) {
+    const EntryPtr entry = store_->Peek(*key);
+    const ValueView value = entry == nullptr ? ValueView() : entry->value;
+    bytes += key->size() + value.size();
+    if (value.is_stored()) values.push_back(value.stored());
+  }
+  return values;
+}
+
 BackupSession::Page BackupSession::NextOfStore() {
   Page page;
   const Store::Map& entries = store_->entries();

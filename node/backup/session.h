@@ -70,12 +70,8 @@ class BackupSession {
   // which the store lets keys expire are ahead of the wall clock, by which pages have them
   // (Replica::ExpiriesAhead).
   absl::StatusOr<Page> NextPage(int64_t expiries_ahead = 0);
-  // The stored values that it would read, but for those that have just been written.
-  std::vector<Value> NextValues() const {
-    if (read_through_) return {};
-    return store_->StoredValues("", started_ ? read_to_ + '\0' : "",
-                                kPageEntries, kPageBytes);
-  }
+  // The stored values that it would read.
+  std::vector<Value> NextValues() const;
 
  private:
   bool SendsHistory() const {
