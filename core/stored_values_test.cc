@@ -80,13 +80,15 @@ TEST_P(StoredValuesTest, FetchedValuesAreHeldExactlyUntilTheyAreInstalled) {
   cluster_.LoseDisk(kAway);
   cluster_.Restart(kAway);
   const Replica& away = cluster_.replica(kAway);
-  bool has_all = false;
   // The disk refuses the snapshot when all its values have come.
-  for (int step = 0; step < 6'000 && !has_all; ++step) {
-    cluster_.Run(kMillisecond);
-    has_all = away.TransferBytes() >= size_t{kKeys} * 1'000;
+  for (int step = 0; away.TransferBytes() < size_t{kKeys} * 1'000; ++step) {
+    ASSERT_LT(step, 60'000);
+    if (!cluster_.DeliverOne()) cluster_.Pass(kMillisecond);
+    for (int node = 0; node <= kAway; ++node) {
+      cluster_.Tick(node);
+      cluster_.Sync(node);
+    }
   }
-  ASSERT_TRUE(has_all);
   cluster_.FillDisk(kAway);
   cluster_.Run(5 * kSecond);
   ASSERT_EQ(away.store().live_keys(), 0u);

@@ -101,7 +101,8 @@ AuthChange AuthChangeOf(const BackupEntry& entry);
 // How many there are in a page that DecodePage takes.
 uint64_t CountEntries(absl::string_view page);
 
-// DataLoss naming the byte of the page at fault. `ends` gets where each entry, and so its value, ends.
+// DataLoss naming the byte of the page at fault.
+// `ends` gets where each entry, and so its value, ends.
 absl::StatusOr<std::vector<BackupEntry>> DecodePage(
     absl::string_view page, std::vector<size_t>* ends = nullptr);
 

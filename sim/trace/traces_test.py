@@ -126,6 +126,7 @@ INVISIBLE = {
     'value_position_hashed': 'mode bracha keeps no values on disk',
     'fetched_value_unverified': 'mode bracha keeps no values on disk',
     'value_crc_skipped': 'mode bracha keeps no values on disk',
+    'history_ignores_pins': 'the store is not in a trace',
     'values_wait_for_local_snapshot': 'mode bracha keeps no values on disk',
     'page_without_prefix': 'replies are not in a trace',
     'first_frame_not_vouched': 'the files of the log are not in a trace',

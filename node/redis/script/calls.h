@@ -16,8 +16,7 @@
 
 namespace distdb {
 
-// What `task` is to be told of this, which it has asked for: done in `space`. It names its
-// keys.
+// Executes a command that names its keys in `space`, and replies as the replica would.
 Reply DoInSpace(Command command, ScriptSpace& space);
 
 class CallsInSpace : public ScriptCalls {
