@@ -28,6 +28,7 @@ var (
 	objects   = flag.Int("objects", 150000, "number of objects")
 	size      = flag.Int("size", 4096, "size of each object in bytes")
 	churn     = flag.Int("churn", 0, "after the creation, update all and compact so many times")
+	batch     = flag.Int("batch", 1, "puts in each transaction")
 	pids      = flag.String("pids", "", "comma-separated server process IDs")
 	until     = flag.String("until", "", "stop after this phase")
 	skip      = flag.String("skip", "", "comma-separated phases to leave out")
@@ -126,11 +127,15 @@ func compact() {
 	ok(err)
 }
 
-func put(c *etcd.Client, key string) {
+func put(c *etcd.Client, keys ...string) {
 	limited, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	_, err := c.Txn(limited).If(etcd.Compare(etcd.ModRevision(key), ">", -1)).
-		Then(etcd.OpPut(key, newValue())).Commit()
+	var puts []etcd.Op
+	for _, key := range keys {
+		puts = append(puts, etcd.OpPut(key, newValue()))
+	}
+	_, err := c.Txn(limited).If(etcd.Compare(etcd.ModRevision(keys[0]), ">", -1)).
+		Then(puts...).Commit()
 	ok(err)
 }
 
@@ -139,8 +144,16 @@ func putAll(count int, key func(int) string) {
 	var all sync.WaitGroup
 	for range 64 {
 		all.Go(func() {
-			for i := int(next.Add(1) - 1); i < count; i = int(next.Add(1) - 1) {
-				put(client, key(i))
+			for {
+				var keys []string
+				end := int(next.Add(int64(*batch)))
+				for i := end - *batch; i < min(end, count); i++ {
+					keys = append(keys, key(i))
+				}
+				if keys == nil {
+					return
+				}
+				put(client, keys...)
 			}
 		})
 	}

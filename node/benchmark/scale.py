@@ -122,7 +122,7 @@ def load_command(servers: Servers, args: argparse.Namespace, objects: int, until
     return [args.cache / 'load', f'-objects={objects}', f'-size={args.size}',
             f'-pids={",".join(str(process.pid) for process in up.values())}',
             f'-endpoints={",".join(servers.urls[node] for node in sorted(up))}',
-            f'-until={until}', f'-skip={args.skip}', *flags]
+            f'-until={until}', f'-skip={args.skip}', f'-batch={args.batch}', *flags]
 
 
 def measure_catch_up(servers: Servers, args: argparse.Namespace) -> float:
@@ -185,6 +185,8 @@ def main() -> None:
     parser.add_argument('--size', type=int, default=4096, help='size of each object in bytes')
     parser.add_argument('--churn', type=int, default=0,
                         help='after the creation, update all objects and compact so many times')
+    parser.add_argument('--batch', type=int, default=1, choices=range(1, 129), metavar='1..128',
+                        help='puts in each transaction, which fills a large store sooner')
     parser.add_argument('--only', default='etcd,raft,ordered')
     parser.add_argument('--nodes', type=int, help='number of nodes (default: 3; ordered: 4)')
     parser.add_argument('--until', default='', help='stop after this phase')
