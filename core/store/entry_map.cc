@@ -9,6 +9,7 @@ namespace {
 
 // So many keys ahead their places in the table are fetched.
 constexpr size_t kPrefetched = 8;
+constexpr int kFillStepsMax = 2;
 
 }  // namespace
 
@@ -58,12 +59,18 @@ std::optional<EntryMap::Item> EntryMap::FindItem(absl::string_view key) const {
 
 EntryMap::Place EntryMap::Look(absl::string_view key) {
   Place place;
-  if (fills_) {
-    if (ordered_.empty() || (*ordered_.rbegin())->key() < key) return place;
-    const auto held = ordered_.find(key);
-    if (held != ordered_.end()) {
-      place.record_ = const_cast<EntryRecord**>(&*held);
-    }
+  if (is_filling()) {
+    Ordered::iterator& at = *fill_at_;
+    const auto is_early = [&] {
+      return at != ordered_.end() && (*at)->key() < key;
+    };
+    // A snapshot has keys that changed while it was written ahead of their turn.
+    for (int passed = 0; passed < kFillStepsMax && is_early(); ++passed) ++at;
+    if (is_early() ||
+        (at != ordered_.begin() && (*std::prev(at))->key() >= key))
+      at = ordered_.lower_bound(key);
+    if (at != ordered_.end() && (*at)->key() == key)
+      place.record_ = const_cast<EntryRecord**>(&*at);
     return place;
   }
   // Another record of the same key is found in the same place.
@@ -89,12 +96,14 @@ void EntryMap::Set(Place place, absl::string_view key, const Entry& entry) {
 void EntryMap::Add(absl::string_view key, const Entry& entry) {
   EntryRecord* const record = EntryRecord::New(key, entry);
   checksum_ += record->checksum();
-  if (ordered_.empty() || (*ordered_.rbegin())->key() < key) {
+  if (is_filling()) {
+    fill_at_ = std::next(ordered_.insert(*fill_at_, record));
+  } else if (ordered_.empty() || (*ordered_.rbegin())->key() < key) {
     ordered_.insert(ordered_.end(), record);
   } else {
     ordered_.insert(record);
   }
-  if (!fills_) index_.Insert(record);
+  if (!is_filling()) index_.Insert(record);
   if (ranks_.has_value()) AddRank(key);
 }
 
@@ -118,11 +127,11 @@ size_t EntryMap::Rank(absl::string_view key) const {
 
 void EntryMap::BeginFill() {
   index_ = RecordIndex();
-  fills_ = true;
+  fill_at_ = ordered_.end();
 }
 
 void EntryMap::EndFill() {
-  fills_ = false;
+  fill_at_.reset();
   index_.Reserve(ordered_.size());
   auto ahead = ordered_.begin();
   for (size_t i = 0; i < kPrefetched && ahead != ordered_.end(); ++i) ++ahead;

@@ -172,6 +172,7 @@ class EntryMap {
   // Set: the hash table is made then, of the size that it needs.
   void BeginFill();
   void EndFill();
+  bool is_filling() const { return fill_at_.has_value(); }
 
   // Frees so many items, of a map that nobody looks at any more.
   void Free(size_t count);
@@ -185,7 +186,8 @@ class EntryMap {
   Ordered ordered_;    // Owns the records.
   RecordIndex index_;  // Of all of them, but for those of a fill that goes on.
   std::optional<RankIndex> ranks_;
-  bool fills_ = false;
+  std::optional<Ordered::iterator>
+      fill_at_;  // Where the next key probably goes.
   uint64_t checksum_ = 0;
 };
 

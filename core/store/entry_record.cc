@@ -212,13 +212,17 @@ void EntryRecord::CheckLong() const {
 bool EntryRecord::Assign(const Entry& next) {
   const PackedLineage lineage(next.lineage);
   const auto lineage_size = static_cast<size_t>(KeyAt() - LineageAt());
-  // The key stays where it is.
+  // The key may move only if no value follows it, which `next` may refer to.
+  const bool moves_key = lineage.size() != lineage_size;
   if (IsLong(next) != is_long_ || next.value.is_stored() != is_stored_ ||
       (next.expires_at != kNoExpiry) != expires_ ||
-      lineage.size() != lineage_size ||
-      Room(key_size_, lineage_size, next) != Room()) {
+      next.lineage.has_value() != has_lineage_ || (moves_key && !is_stored_) ||
+      Room(key_size_, lineage.size(), next) != Room()) {
     return false;
   }
+  if (moves_key)
+    std::memmove(const_cast<char*>(LineageAt()) + lineage.size(), KeyAt(),
+                 key_size_);
   lineage.CopyTo(const_cast<char*>(LineageAt()));
   Fill(next);
   checksum_ = ComputeChecksum();
