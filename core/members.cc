@@ -152,9 +152,8 @@ std::string OperatorsText(Epoch epoch, absl::string_view members) {
 }
 
 std::string WriteMembers(const Members& members) {
-  std::string bytes(ToPayload(members).bytes());
-  bytes.resize(bytes.size() - BytesLeftOut(members));
-  return bytes;
+  const Payload all = ToPayload(members);
+  return std::string(all.bytes().substr(0, all.size() - BytesLeftOut(members)));
 }
 
 std::optional<Members> ReadMembers(absl::string_view bytes) {
