@@ -406,6 +406,8 @@ TEST_F(HistoryTest, ASnapshotHasItAsItWasWhileWritesGoOn) {
     }  // A snapshot omits what is compacted.
     store_.past().Begin(Seq(number), position_);
     Store copy;
+    Store at_start;  // A start indexes all keys at once.
+    at_start.BeginRestore();
     for (bool last = false; !last;) {
       if (Below(4) == 0) {
         time_ += 100 * Below(20);
@@ -415,7 +417,14 @@ TEST_F(HistoryTest, ASnapshotHasItAsItWasWhileWritesGoOn) {
       const std::string run = EncodeSnapshot(store_, last, /*bytes=*/1'000);
       ASSERT_TRUE(CheckEntries(run).ok());
       ASSERT_TRUE(DecodeEntries(run, copy).ok());
+      ASSERT_TRUE(DecodeEntries(run, at_start).ok());
     }
+    at_start.EndRestore();
+    const KeyHistory& history = *at_start.history();
+    ASSERT_EQ(at_start.entries(), copy.entries());
+    ASSERT_EQ(history.last(), copy.history()->last());
+    for (uint64_t i = history.first(); i != history.end(); ++i)
+      ASSERT_EQ(history.At(i).checksum, copy.history()->At(i).checksum);
     ASSERT_EQ(copy.entries(), then.entries());
     ASSERT_EQ(*copy.leases(), *then.leases());
     ASSERT_EQ(*copy.history(), *then.history());

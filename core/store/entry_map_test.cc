@@ -212,6 +212,23 @@ TEST(EntryMapTest, FindsEachKeyBeforeAndAfterItsIndexSplits) {
   }
 }
 
+TEST(EntryMapTest, AStoredEntryKeepsItsKeyWhileItsRevisionsChangeInLength) {
+  const Value value = Value::InMemory({}, 0, "stored");
+  for (std::string key = "k"; key.size() < 40;
+       key += std::to_string(key.size() % 10)) {
+    EntryMap map;
+    for (const Revision revision : {1, 200, 70'000, 1, 9'000'000, 200}) {
+      const Entry entry{
+          .value = value,
+          .lineage = Lineage{.create_revision = 1, .mod_revision = revision}};
+      EntryMap fresh;
+      for (EntryMap* const each : {&map, &fresh}) each->Set(key, entry);
+      ASSERT_NE(map.Find(key), nullptr);
+      ASSERT_EQ(map.checksum(), fresh.checksum());
+    }
+  }
+}
+
 TEST(EntryMapTest, IsFilledInAnyOrder) {
   EntryMap map = MapOf({"d", "b"});
   map.BeginFill();

@@ -256,7 +256,7 @@ void KeyHistory::Restore(Revision revision, std::string key, bool deletes,
 
 void KeyHistory::Link(const EntryMap& entries) {
   constexpr uint64_t kAhead = 8;  // The table fits no cache.
-  absl::flat_hash_map<absl::string_view, uint64_t> lasts;
+  absl::flat_hash_map<absl::string_view, uint64_t> lasts;  // not iterated
   lasts.reserve(std::min(changes_.size(), entries.size()));
   for (uint64_t number = first_; number != end(); ++number) {
     if (number + kAhead < end())
@@ -275,8 +275,11 @@ void KeyHistory::Link(const EntryMap& entries) {
         last_.emplace_hint(last_.end(), std::string(at.key()), found.mapped());
     }
   }
-  for (const auto& [key, number] : lasts)
-    last_.emplace(std::string(key), number);
+  for (uint64_t number = first_; !lasts.empty(); ++number) {
+    const Change& change = changes_[number - first_];
+    if (change.next == 0 && lasts.erase(change.key) > 0)
+      last_.emplace(change.key, number);
+  }
 }
 
 void KeyHistory::CountAll() {
