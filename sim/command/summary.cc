@@ -54,8 +54,10 @@ void PrintCoverage(const Results& results, std::FILE* out) {
     modes.push_back(absl::StrCat(mode, " (", runs.seeds, ")"));
   }
   absl::FPrintF(out, "seeds per mode: %s\n", absl::StrJoin(modes, ", "));
+  const std::string unchecked =
+      absl::StrJoin(results.UncheckedProperties(), ", ");
   absl::FPrintF(out, "not checked: %s\n",
-                absl::StrJoin(results.UncheckedProperties(), ", "));
+                unchecked.empty() ? "none" : unchecked);
   const auto tell = [&](absl::string_view what, uint64_t seeds,
                         absl::string_view why) {
     absl::FPrintF(out, "%s: in %d seeds (%.2f%%) %s\n", what, seeds,
