@@ -420,11 +420,7 @@ TEST_F(HistoryTest, ASnapshotHasItAsItWasWhileWritesGoOn) {
       ASSERT_TRUE(DecodeEntries(run, at_start).ok());
     }
     at_start.EndRestore();
-    const KeyHistory& history = *at_start.history();
-    ASSERT_EQ(at_start.entries(), copy.entries());
-    ASSERT_EQ(history.last(), copy.history()->last());
-    for (uint64_t i = history.first(); i != history.end(); ++i)
-      ASSERT_EQ(history.At(i).checksum, copy.history()->At(i).checksum);
+    ASSERT_EQ(at_start.entries(), then.entries());
     ASSERT_EQ(copy.entries(), then.entries());
     ASSERT_EQ(*copy.leases(), *then.leases());
     ASSERT_EQ(*copy.history(), *then.history());

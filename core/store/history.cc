@@ -4,12 +4,10 @@
 #include <iterator>
 #include <utility>
 
-#include "absl/container/flat_hash_map.h"
 #include "core/check.h"
 #include "core/knob.h"
 #include "core/log/crc32c.h"
 #include "core/store/entry_codec.h"
-#include "core/store/entry_map.h"
 #include "core/store/entry_record.h"
 
 namespace distdb {
@@ -123,13 +121,9 @@ void KeyHistory::Add(Change change) {
     Amend(last, [number](Change& earlier) { earlier.next = number; });
   }
   last = number;
-  Append(std::move(change));
-}
-
-void KeyHistory::Append(Change change) {
   SetChecksums(change);
   changes_.push_back(std::move(change));
-  Count(end() - 1);
+  Count(number);
 }
 
 Lineage KeyHistory::Put(absl::string_view key, std::optional<Version> before,
@@ -246,40 +240,11 @@ uint64_t KeyHistory::FirstOf(Revision revision) const {
 }
 
 void KeyHistory::Restore(Revision revision, std::string key, bool deletes,
-                         std::optional<Version> before, bool links) {
-  Change change{.revision = revision,
-                .key = std::move(key),
-                .deletes = deletes,
-                .before = std::move(before)};
-  links ? Add(std::move(change)) : Append(std::move(change));
-}
-
-void KeyHistory::Link(const EntryMap& entries) {
-  constexpr uint64_t kAhead = 8;  // The table fits no cache.
-  absl::flat_hash_map<absl::string_view, uint64_t> lasts;  // not iterated
-  lasts.reserve(std::min(changes_.size(), entries.size()));
-  for (uint64_t number = first_; number != end(); ++number) {
-    if (number + kAhead < end())
-      lasts.prefetch(changes_[number + kAhead - first_].key);
-    const uint64_t previous =
-        std::exchange(lasts[changes_[number - first_].key], number);
-    if (previous == 0) continue;
-    Amend(number, [previous](Change& change) { change.previous = previous; });
-    Amend(previous, [number](Change& change) { change.next = number; });
-  }
-  last_.clear();
-  // A pass over all keys does not pay for few changes.
-  if (lasts.size() > entries.size() / 8) {
-    for (auto at = entries.begin(); at != entries.end(); ++at) {
-      if (const auto found = lasts.extract(at.key()))
-        last_.emplace_hint(last_.end(), std::string(at.key()), found.mapped());
-    }
-  }
-  for (uint64_t number = first_; !lasts.empty(); ++number) {
-    const Change& change = changes_[number - first_];
-    if (change.next == 0 && lasts.erase(change.key) > 0)
-      last_.emplace(change.key, number);
-  }
+                         std::optional<Version> before) {
+  Add({.revision = revision,
+       .key = std::move(key),
+       .deletes = deletes,
+       .before = std::move(before)});
 }
 
 void KeyHistory::CountAll() {

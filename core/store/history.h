@@ -43,8 +43,6 @@
 
 namespace distdb {
 
-class EntryMap;
-
 class KeyHistory {
  public:
   // What a key was.
@@ -201,10 +199,7 @@ class KeyHistory {
 
   // From a snapshot: first all changes in their order.
   void Restore(Revision revision, std::string key, bool deletes,
-               std::optional<Version> before, bool links = true);
-  // After changes without `links`: indexes all of them by key, which is quicker than one by one.
-  // It takes the order of most keys from `entries`.
-  void Link(const EntryMap& entries);
+               std::optional<Version> before);
   void RestoreMark(Mark mark) { marks_.push_back(mark); }
   // Behind all these.
   void RestoreRevisions(Revision now, Revision compacted) {
@@ -233,7 +228,6 @@ class KeyHistory {
   template <typename Alter>
   void Amend(uint64_t number, Alter alter);
   void Add(Change change);
-  void Append(Change change);
   // After all changes were read.
   void CountAll();
   uint64_t OffsetOf(Revision revision) const;

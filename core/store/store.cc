@@ -330,13 +330,7 @@ void Store::RestoreChange(Revision revision, absl::string_view key,
                           bool deletes,
                           std::optional<KeyHistory::Version> before) {
   GetAnnals().history.Restore(revision, std::string(key), deletes,
-                              std::move(before),
-                              /*links=*/!entries_.is_filling());
-}
-
-void Store::EndRestore() {
-  entries_.EndFill();
-  if (annals_.has_value()) annals_->history.Link(entries_);
+                              std::move(before));
 }
 
 void Store::RestoreRevisions(Revision now, Revision compacted) {

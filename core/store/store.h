@@ -79,7 +79,7 @@ class Store {
   void Restore(absl::string_view key, const Entry& entry);
   // Around a whole snapshot, to be quick. Between the two nothing else is asked.
   void BeginRestore() { entries_.BeginFill(); }
-  void EndRestore();
+  void EndRestore() { entries_.EndFill(); }
 
   // The live entry, or null. Valid until the next Apply.
   EntryPtr Find(absl::string_view key) const;
