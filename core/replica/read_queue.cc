@@ -120,7 +120,7 @@ void ReadQueue::Serve(const Request& request, Effects& effects) {
   } else if (const EntryPtr entry = store_.Find(get->key); entry != nullptr) {
     const ValueView value = get->keys_only ? ValueView() : entry->value;
     if (value.is_stored()) joined_bytes_ += value.size();
-    if (joined_bytes_ > kJoinedGetsBytesMax) {
+    if (value.is_stored() && joined_bytes_ > kJoinedGetsBytesMax) {
       reply.status = absl::InvalidArgumentError(
           "the values are too large to read at once: request fewer keys");
       return effects.replies.push_back(std::move(reply));

@@ -290,13 +290,15 @@ TEST_F(LoneStorageTest, ARequestStopsReadingAtItsLimit) {
   Corrupt(1, 7);
   script.push_back(KeyOf(7));
   multi.push_back({"STRLEN", KeyOf(7)});
+  multi.push_back({"EXISTS", KeyOf(7)});
   multi.push_back({"EXEC"});
   RespClient redis = *RespClient::Connect(cluster_->endpoint(1), kTestPatience);
   for (int round = 0; round < 2; ++round) {
     const std::vector<RespValue> sizes =
         redis.CallAll(multi, kTestPatience)->back().elements;
     EXPECT_EQ(sizes.at(40).integer, 1'000'000);
-    EXPECT_THAT(sizes.back().text, ::testing::HasSubstr("request fewer keys"));
+    EXPECT_EQ(sizes.back().integer, 1);
+    EXPECT_THAT(sizes.at(70).text, ::testing::HasSubstr("request fewer keys"));
   }
   EXPECT_THAT(redis.Call(script, kTestPatience)->text,
               ::testing::HasSubstr("accesses more than"));
