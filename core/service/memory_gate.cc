@@ -132,11 +132,18 @@ std::optional<uint64_t> MemoryGate::ReliefPercent(size_t history_bytes,
                                                   uint64_t max) const {
   // Less would free no segment of the log.
   constexpr size_t kWorthDiskBytes = 16 << 20;
-  if (history_bytes <= max / 32 &&
+  // Compacting stored values frees no memory.
+  const KeyHistory& history = *store_->history();
+  const size_t changes = history.end() - history.FirstOf(history.compacted());
+  const size_t held =
+      history.SnapshotBytes() + changes * KeyHistory::kChangeBytes;
+  const size_t in_memory =
+      history_bytes - (history.bytes() - std::min(history.bytes(), held));
+  if (in_memory <= max / 32 &&
       (history_bytes <= kWorthDiskBytes || !ShortOfDisk().has_value()))
     return std::nullopt;
   const bool is_large =
-      store_->history()->retention().follows_memory && history_bytes > max / 2;
+      history.retention().follows_memory && in_memory > max / 2;
   return is_large ? kMemoryHighPercent : kMemoryScarcePercent;
 }
 

@@ -37,6 +37,22 @@ TEST(MemoryGateTest, RefusesWhatThisNodeHasNoRoomFor) {
   EXPECT_FALSE(gate.Admits(Put(0), 2 * kLarge));
 }
 
+TEST(MemoryGateTest, ScarceMemoryCompactsNoHistoryThatIsOnDisk) {
+  const std::string bytes(kLarge / 10, 'v');
+  const Value stored = Value::InMemory({}, 0, bytes);
+  for (const ValueView value : {ValueView(bytes), ValueView(stored)}) {
+    Store store;
+    store.BeginHistory(1);
+    for (uint64_t position = 1; position <= 10; ++position) {
+      store.BeginWrite();
+      store.Put("k", {.timestamp = Timestamp(position)}, value);
+    }
+    const MemoryGate gate(kSelf, kLarge, &kAnyPeer, &store);
+    EXPECT_EQ(gate.Relief(kLarge, /*may_compact=*/true).has_value(),
+              !value.is_stored());
+  }
+}
+
 TEST(MemoryGateTest, LetsPassWhatAddsNothing) {
   const MemoryGate gate(kSelf, kLarge, &kAnyPeer);
   const auto admits = [&gate](const Command& command) {

@@ -79,7 +79,7 @@ struct HttpPost {
 
 // A long answer (HttpPosts::IsLong) with more unread bytes is treated as any other: they count as
 // unsent, and its client must keep reading.
-inline constexpr size_t kLongBacklogBytes = 16 * 1024 * 1024;
+inline constexpr size_t kLongBacklogBytes = 4 * 1024 * 1024;
 
 // Names a POST that is under way; never used again.
 using HttpId = uint64_t;

@@ -99,7 +99,9 @@ class JsonReply final : public EtcdReply {
     return absl::OkStatus();
   }
   std::string Encode(const EtcdMessage& response) const override {
-    return JsonObject("result", RawJson{ToJson(response)}).Finish() + "\n";
+    // It may be held for long, and appending would double its capacity.
+    return absl::StrCat(
+        JsonObject("result", RawJson{ToJson(response)}).Finish(), "\n");
   }
   absl::Status SendPieces(std::vector<std::string> pieces,
                           bool are_fragments) override {
