@@ -337,23 +337,44 @@ class Restorer {
     return WriteInBatches(std::move(deletes));
   }
 
+  // An expiry becomes a part of the put before it. That in turn follows one with the key's lease,
+  // if it has both.
+  static absl::Status JoinExpiries(std::vector<BackupEntry>& page) {
+    std::vector<BackupEntry> joined;
+    for (BackupEntry& entry : page) {
+      if (entry.kind != Kind::kExpiry) {
+        joined.push_back(std::move(entry));
+        continue;
+      }
+      const auto follows = [&](Kind kind) {
+        return !joined.empty() && joined.back().key == entry.key &&
+               joined.back().kind == kind;
+      };
+      if (!follows(Kind::kPut))
+        return absl::DataLossError(
+            "the backup has an expiry without its value");
+      BackupEntry put = std::move(joined.back());
+      joined.pop_back();
+      put.expires_at_ms = entry.expires_at_ms;
+      if (follows(Kind::kPutOfHistory)) {
+        put.kind = Kind::kPutOfHistory;
+        put.lineage = joined.back().lineage;
+        joined.pop_back();
+      }
+      joined.push_back(std::move(put));
+    }
+    page = std::move(joined);
+    return absl::OkStatus();
+  }
+
   // Leaves what is to be written as it is to be written, and sets leased keys aside.
   absl::Status Prepare(std::vector<BackupEntry>& page) {
+    if (absl::Status joined = JoinExpiries(page); !joined.ok()) return joined;
     std::vector<BackupEntry> prepared;
     for (BackupEntry& entry : page) {
       if (entry.kind == Kind::kLease || entry.kind == Kind::kRevision ||
           entry.kind == Kind::kPadding || entry.kind == Kind::kAuth ||
           entry.kind == Kind::kLocalUser) {
-        continue;
-      }
-      if (entry.kind == Kind::kExpiry) {
-        // It stands behind the value that it is of. Here it becomes a part of that.
-        if (prepared.empty() || prepared.back().key != entry.key ||
-            prepared.back().kind != Kind::kPut) {
-          return absl::DataLossError(
-              "the backup has an expiry without its value");
-        }
-        prepared.back().expires_at_ms = entry.expires_at_ms;
         continue;
       }
       // The backup was taken during a restore.
@@ -362,7 +383,9 @@ class Restorer {
         entry.kind = Kind::kPut;
         const auto lease = demands_.leases.find(entry.lineage.lease);
         if (lease != demands_.leases.end()) {
-          entry.expires_at_ms = MillisecondsSince1970() + 1'000 * lease->second;
+          entry.expires_at_ms = std::min<int64_t>(
+              Expires(entry) ? entry.expires_at_ms : INT64_MAX,
+              MillisecondsSince1970() + 1'000 * lease->second);
         }
       }
       if (entry.HasLineage() && LeaseOf(entry) != 0) {
@@ -377,6 +400,12 @@ class Restorer {
     return absl::OkStatus();
   }
 
+  absl::Status WriteExpiry(const BackupEntry& entry) {
+    return Insist(
+        [&] { return client_.ExpireAt(entry.key, entry.expires_at_ms, id_); },
+        report_);
+  }
+
   // Entries of one kind, as the node's commands take them.
   absl::Status WriteTogether(const std::vector<BackupEntry>& entries) {
     if (entries.front().HasLineage()) {
@@ -389,7 +418,11 @@ class Restorer {
                       absl::StrCat(each.lineage.version)});
         if (is_exact) words.push_back(absl::StrCat(each.lineage.mod_revision));
       }
-      return Restore(words, id_);
+      absl::Status status = Restore(words, id_);
+      for (const BackupEntry& each : entries) {
+        if (status.ok() && Expires(each)) status = WriteExpiry(each);
+      }
+      return status;
     }
     // A value of etcd's API may be too large for SET. Such a one comes alone.
     if (const BackupEntry& large = entries.front();
@@ -397,10 +430,7 @@ class Restorer {
         large.value.size() > kValueBytesMax) {
       absl::Status put =
           Restore({"KEYS", large.key, large.value, "0", "1", "1"}, id_);
-      if (!put.ok()) return put;
-      return Insist(
-          [&] { return client_.ExpireAt(large.key, large.expires_at_ms, id_); },
-          report_);
+      return put.ok() ? WriteExpiry(large) : put;
     }
     std::vector<Mutation> mutations;
     for (const BackupEntry& each : entries) {
