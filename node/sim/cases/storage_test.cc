@@ -281,7 +281,7 @@ TEST_F(LoneStorageTest, CommandsAboutKeysReadNoValue) {
 TEST_F(LoneStorageTest, ARequestStopsReadingAtItsLimit) {
   std::vector<std::vector<std::string>> multi{{"MULTI"}};
   std::vector<std::string> script{
-      "EVAL", "return redis.call('MGET', unpack(KEYS))", "71"};
+      "EVAL", "return redis.call('DEL', unpack(KEYS))", "71"};
   for (int i = 0; i < 70; ++i) {
     script.push_back(absl::StrCat("large", i));
     ASSERT_TRUE(Client(1).Put(script.back(), std::string(1'000'000, 'x')).ok());
