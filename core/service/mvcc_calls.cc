@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -31,6 +32,8 @@ constexpr int64_t kMsPerSecond = 1'000;
 constexpr int64_t kLeaseSecondsMin = 2;
 // Before a keep-alive is repeated: each attempt is a log entry.
 constexpr Duration kRenewalPause = 100 * kMillisecond;
+// A client with a longer deadline is better served by another node.
+constexpr Duration kPrefetchTimeMax = 7 * kSecond;
 
 Transaction AsCommand(const etcd::Request& request,
                       const std::optional<etcd::Account>& account = {}) {
@@ -77,6 +80,13 @@ class ValuesOfWrite {
   const std::vector<Value>& all() const { return values_; }
 
  private:
+  static bool ReadsNothing(const etcd::Operation& operation) {
+    if (const auto* const put = std::get_if<etcd::Put>(&operation.is))
+      return !put->prev_kv;
+    const auto* const range = std::get_if<etcd::DeleteRange>(&operation.is);
+    return range != nullptr && !range->prev_kv;
+  }
+
   void Add(const auto& /*other*/) {}
   void Add(const etcd::Put& put) {
     if (put.prev_kv) Add(etcd::Range{.keys = {put.key, ""}});
@@ -98,6 +108,9 @@ class ValuesOfWrite {
       if (compare.target == etcd::Compare::Target::kValue)
         Add(etcd::Range{.keys = compare.keys});
     }
+    if (std::ranges::all_of(txn.success, ReadsNothing) &&
+        std::ranges::all_of(txn.failure, ReadsNothing))
+      return;
     // Where choosing the branch would read the disk, it takes both.
     std::optional<bool> succeeds;
     ValueReader unused;
@@ -214,16 +227,36 @@ void MvccCalls::Handle(const Context& context, const etcd::Request& write) {
   // The response is read when the write is applied, which must not wait for the disk.
   if (host_.store().history() != nullptr && !host_.IsApplying())
     host_.Prefetch(context.stream, ValuesOfWrite(write, host_.store()).all());
-  WriteAfterPrefetch(context, write);
+  if (!host_.IsPrefetching(context.stream))
+    return WriteAndRespond(context, write);
+  WriteAfterPrefetch(context, std::make_shared<etcd::Request>(write),
+                     host_.Now());
 }
 
-void MvccCalls::WriteAfterPrefetch(const Context& context,
-                                   const etcd::Request& write) {
+void MvccCalls::WriteAfterPrefetch(Context context,
+                                   std::shared_ptr<const etcd::Request> write,
+                                   Time since) {
+  const Duration waited = host_.Now() - since;
+  if (waited >= (context.timeout > 0
+                     ? std::min(context.timeout, kPrefetchTimeMax)
+                     : kPrefetchTimeMax)) {
+    return host_.Fail(
+        context.stream,
+        absl::UnavailableError("this node's disk is unresponsive, so the "
+                               "request was not applied; use another node"));
+  }
   if (host_.IsPrefetching(context.stream)) {
     return steps_.Yield(
-        context.stream, [=, this] { WriteAfterPrefetch(context, write); },
-        kMillisecond);
+        context.stream,
+        [=, this] { WriteAfterPrefetch(context, write, since); },
+        std::max(kMillisecond, waited / 16));
   }
+  if (context.timeout > 0) context.timeout -= waited;
+  WriteAndRespond(context, *write);
+}
+
+void MvccCalls::WriteAndRespond(const Context& context,
+                                const etcd::Request& write) {
   Write(context, write, [this, stream = context.stream](Response response) {
     host_.Respond(stream, std::move(response));
   });

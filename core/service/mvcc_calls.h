@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 
 #include "core/etcd/request.h"
 #include "core/service/host.h"
@@ -54,7 +55,11 @@ class MvccCalls {
   int64_t DrawLeaseId();
 
  private:
-  void WriteAfterPrefetch(const Context& context, const etcd::Request& write);
+  // The wait, which began at `since`, counts towards the request's timeout.
+  void WriteAfterPrefetch(Context context,
+                          std::shared_ptr<const etcd::Request> write,
+                          Time since);
+  void WriteAndRespond(const Context& context, const etcd::Request& write);
   void Propose(const Context& context, const etcd::Request& request,
                OnResponse then);
   void ServeRange(StreamId stream, const etcd::Range& range);

@@ -114,6 +114,18 @@ TEST_F(ColdValuesTest, AWriteWaitsOnlyForTheValuesThatItReads) {
   EXPECT_EQ(responses_[Ask(unread)].size(), 1u);
 }
 
+TEST_F(ColdValuesTest, AWriteIsRefusedWhileTheDiskHangs) {
+  is_cold_ = true;
+  const Revision before = store_.history()->now();
+  const StreamId stream = Ask(etcd::Put{.key = "k/1", .prev_kv = true});
+  Pass(Service::kDefaultTimeout - kSecond);
+  EXPECT_TRUE(errors_[stream].ok());
+  Pass(kSecond);
+  EXPECT_TRUE(absl::IsUnavailable(errors_[stream]));
+  FinishPrefetches();
+  EXPECT_EQ(store_.history()->now(), before);
+}
+
 TEST_F(ColdValuesTest, ASmallReadDoesNotWaitForMemory) {
   is_cold_ = true;
   has_room_ = false;
