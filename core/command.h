@@ -64,8 +64,12 @@ struct Get {
   bool stale = false;
   bool keys_only =
       false;  // The entry's value is left empty, so the disk is not read.
+  // The value may be left empty as well, but Reply::value_bytes is needed.
+  bool size_only = false;
   // It belongs to one response with its client's previous Get: see kJoinedGetsBytesMax.
   bool is_joined = false;
+
+  bool ReadsValue() const { return !keys_only && !size_only; }
 
   friend bool operator==(const Get&, const Get&) = default;
 };
@@ -129,6 +133,8 @@ struct Reply {
   std::vector<Result> results;
   // Get, in a mode with transactions: for a Guard; 0: the key is not there.
   uint64_t version = 0;
+  // Get, unless it is keys_only: the size of the value.
+  size_t value_bytes = 0;
   // Get: when the key expires, in milliseconds since the Unix epoch, and how many
   // are left; -1: it does not.
   int64_t expires_at_ms = -1;

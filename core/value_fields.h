@@ -73,7 +73,8 @@ void FieldsOf(Archive& archive, Write& write) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Get& get) {
-  archive(get.key, get.at_least, get.stale, get.keys_only, get.is_joined);
+  archive(get.key, get.at_least, get.stale, get.keys_only, get.size_only,
+          get.is_joined);
 }
 
 template <typename Archive>

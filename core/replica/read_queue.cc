@@ -117,8 +117,11 @@ void ReadQueue::Serve(const Request& request, Effects& effects) {
   } else if (get == nullptr) {
     reply.entries =
         store_.Page(std::get<List>(request.command), reply.more, reader);
-  } else if (const EntryPtr entry = store_.Find(get->key); entry != nullptr) {
-    const ValueView value = get->keys_only ? ValueView() : entry->value;
+  } else if (const EntryPtr entry = get->ReadsValue() ? store_.Find(get->key)
+                                                      : store_.Peek(get->key);
+             entry != nullptr) {
+    const ValueView value = get->ReadsValue() ? entry->value : ValueView();
+    reply.value_bytes = entry->value.size();
     if (value.is_stored()) joined_bytes_ += value.size();
     if (value.is_stored() && joined_bytes_ > kJoinedGetsBytesMax) {
       reply.status = absl::InvalidArgumentError(

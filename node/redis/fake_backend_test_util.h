@@ -103,6 +103,7 @@ class FakeBackend : public Backend {
       const auto found = map.find(get->key);
       if (found != map.end()) {
         reply.entries.push_back({found->first, found->second});
+        reply.value_bytes = found->second.size();
         reply.version = transactions.VersionOf(get->key);
         reply.left = reply.expires_at_ms = transactions.ExpiryOf(get->key);
       }

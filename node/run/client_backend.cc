@@ -61,7 +61,7 @@ void ClientBackend::AppendValuesOf(const Command& command,
                                    std::vector<Value>& values) const {
   if (IsLoading() || !local_.driver().log().has_values()) return;
   if (const Get* const get = std::get_if<Get>(&command)) {
-    if (get->keys_only) return;
+    if (!get->ReadsValue()) return;
     const EntryPtr entry = store()->Peek(get->key);
     if (entry != nullptr && entry->value.is_stored())
       values.push_back(entry->value.stored());

@@ -60,12 +60,10 @@ TaskPtr ParseType(CommandArguments& arguments) {
 }
 
 TaskPtr ParseStrLen(CommandArguments& arguments) {
-  return MakeLookupOfKey(
+  return MakeLookupOfSize(
       std::move(arguments[1]),
       [](const Reply& from, Protocol /*protocol*/, std::string& reply) {
-        const size_t size =
-            from.entries.empty() ? 0 : from.entries.front().value.size();
-        AppendInteger(static_cast<int64_t>(size), reply);
+        AppendInteger(static_cast<int64_t>(from.value_bytes), reply);
       });
 }
 
@@ -137,13 +135,13 @@ TaskPtr ParseMemory(CommandArguments& arguments) {
     return arguments.size() < 3 ? MakeWrongNumber("memory|usage")
                                 : MakeSyntaxError();
   }
-  return MakeLookupOfKey(
+  return MakeLookupOfSize(
       std::move(arguments[2]),
       [](const Reply& from, Protocol protocol, std::string& reply) {
         if (from.entries.empty()) return AppendNil(protocol, reply);
         AppendInteger(static_cast<int64_t>(kKeyOverheadBytes +
                                            from.entries.front().key.size() +
-                                           from.entries.front().value.size()),
+                                           from.value_bytes),
                       reply);
       });
 }

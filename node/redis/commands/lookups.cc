@@ -19,19 +19,15 @@ namespace {
 
 class LookupOfKey : public Task {
  public:
-  LookupOfKey(std::string key, TellOfKey tell, bool only_looks)
-      : Task(Access::kRead),
-        key_(std::move(key)),
-        tell_(std::move(tell)),
-        only_looks_(only_looks) {}
+  LookupOfKey(Get get, TellOfKey tell)
+      : Task(Access::kRead), get_(std::move(get)), tell_(std::move(tell)) {}
 
   void VisitKeys(
       absl::FunctionRef<void(absl::string_view key)> visit) const override {
-    visit(key_);
+    visit(get_.key);
   }
   void Start(std::vector<PartRequest>& requests) override {
-    requests.push_back(
-        {0, Get{.key = std::move(key_), .keys_only = only_looks_}});
+    requests.push_back({0, std::move(get_)});
   }
   void HandleReply(uint32_t /*part*/, Reply from,
                    std::vector<PartRequest>& /*requests*/) override {
@@ -44,9 +40,8 @@ class LookupOfKey : public Task {
   }
 
  private:
-  std::string key_;
+  Get get_;
   TellOfKey tell_;
-  bool only_looks_;
 };
 
 // Draws a key byte by byte: of the bytes with which the keys go on that begin
@@ -141,13 +136,18 @@ class RandomKey : public Task {
 }  // namespace
 
 TaskPtr MakeLookupOfKey(std::string key, TellOfKey tell) {
-  return std::make_unique<LookupOfKey>(std::move(key), std::move(tell),
-                                       /*only_looks=*/false);
+  return std::make_unique<LookupOfKey>(Get{.key = std::move(key)},
+                                       std::move(tell));
 }
 
 TaskPtr MakeLookAtKey(std::string key, TellOfKey tell) {
-  return std::make_unique<LookupOfKey>(std::move(key), std::move(tell),
-                                       /*only_looks=*/true);
+  return std::make_unique<LookupOfKey>(
+      Get{.key = std::move(key), .keys_only = true}, std::move(tell));
+}
+
+TaskPtr MakeLookupOfSize(std::string key, TellOfKey tell) {
+  return std::make_unique<LookupOfKey>(
+      Get{.key = std::move(key), .size_only = true}, std::move(tell));
 }
 
 TaskPtr MakeRandomKey() { return std::make_unique<RandomKey>(); }

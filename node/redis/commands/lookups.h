@@ -21,6 +21,8 @@ using TellOfKey = std::function<void(const Reply& from, Protocol protocol,
 TaskPtr MakeLookupOfKey(std::string key, TellOfKey tell);
 // The same where `tell` needs no value: there may be none in the entry.
 TaskPtr MakeLookAtKey(std::string key, TellOfKey tell);
+// The same where it needs Reply::value_bytes.
+TaskPtr MakeLookupOfSize(std::string key, TellOfKey tell);
 
 // Any key may come, but those in a crowd less often than those that stand
 // alone; nil where there is none. Of keys that differ only behind their first
