@@ -1,5 +1,7 @@
 #include "node/run/key_events.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <set>
 
 #include "absl/status/statusor.h"
@@ -69,6 +71,11 @@ bool HasEtcd(const BatchView& batch) {
   return false;
 }
 
+KeyEvent EventOf(const KeyHistory::Change& change, const Store& store) {
+  return store.entries().Peek(change.key) == nullptr ? KeyEvent::kDeleted
+                                                     : KeyEvent::kSet;
+}
+
 }  // namespace
 
 void KeyEvents::Deliver(const Delivery& delivery, const Store& store,
@@ -100,20 +107,40 @@ void KeyEvents::Deliver(const Delivery& delivery, const Store& store,
   }
 }
 
-bool KeyEvents::FinishStep(const Store& store, Publish tell) {
-  const bool tells_all =
-      !needs_history_ || changes_.CountNew(store) <= kChangesMax;
-  if (std::exchange(needs_history_, false) && tells_all) {
+void KeyEvents::FinishStep(const Store& store, Publish tell) {
+  const uint64_t count =
+      std::exchange(needs_history_, false) ? changes_.CountNew(store) : 0;
+  if (count > kSliceChanges) {
+    const KeyHistory& history = *store.history();
+    const uint64_t first = history.end() - count;
+    backlog_.push_back(
+        {first, history.end(),
+         history.Pin(history.At(first).revision, /*bytes_max=*/SIZE_MAX)});
+  } else if (count > 0) {
     changes_.ForEachNew(store, [&](const KeyHistory::Change& change) {
-      const KeyEvent event = store.entries().Find(change.key) == nullptr
-                                 ? KeyEvent::kDeleted
-                                 : KeyEvent::kSet;
+      const KeyEvent event = EventOf(change, store);
       if (told_.emplace(change.key, event).second) tell(change.key, event);
     });
   }
   changes_.Skip(store);
   told_.clear();
-  return tells_all;
+}
+
+bool KeyEvents::TellBacklog(const Store& store, Publish tell) {
+  Burst& burst = backlog_.front();
+  const KeyHistory* const history = store.history();
+  if (history == nullptr || burst.next < history->first() ||
+      burst.end > history->end()) {
+    backlog_.clear();
+    return false;
+  }
+  const uint64_t end = std::min(burst.end, burst.next + kSliceChanges);
+  for (; burst.next < end; ++burst.next) {
+    const KeyHistory::Change& change = history->At(burst.next);
+    tell(change.key, EventOf(change, store));
+  }
+  if (burst.next == burst.end) backlog_.pop_front();
+  return true;
 }
 
 }  // namespace distdb

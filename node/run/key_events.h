@@ -5,6 +5,8 @@
 #define DISTDB_NODE_RUN_KEY_EVENTS_H_
 
 #include <cstdint>
+#include <deque>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -30,18 +32,30 @@ class KeyEvents {
     told_.emplace(key, KeyEvent::kDeleted);
   }
   // Tells what etcd requests and expired leases have changed, which only the history shows.
-  // To be called after each step with deliveries, also if nobody subscribes. Returns false, and
-  // tells nothing, if over kChangesMax would hold up the event loop.
-  static constexpr uint64_t kChangesMax = 30'000;
-  bool FinishStep(const Store& store, Publish tell);
+  // To be called after each step with deliveries, also if nobody subscribes. More changes than one
+  // slice join the backlog.
+  static constexpr uint64_t kSliceChanges = 4'096;
+  void FinishStep(const Store& store, Publish tell);
+  bool HasBacklog() const { return !backlog_.empty(); }
+  // Tells one slice of it. Returns false, and drops it, if the history has lost these changes.
+  bool TellBacklog(const Store& store, Publish tell);
   // For a store that was loaded or transferred: its history is no news.
   void Reset(const Store& store) {
     changes_ = {};
     changes_.Skip(store);
+    backlog_.clear();
   }
 
  private:
+  // Changes, by their numbers in the history.
+  struct Burst {
+    uint64_t next = 0;
+    uint64_t end = 0;
+    std::shared_ptr<const void> pin;
+  };
+
   ChangeCursor changes_;
+  std::deque<Burst> backlog_;
   // In this step.
   std::set<std::pair<std::string, KeyEvent>> told_;
   bool needs_history_ = false;

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -87,7 +89,8 @@ TEST_F(KeyEventsTest, EachChangeOfAStepIsToldOnceAlsoThatOfATick) {
       told += (event == KeyEvent::kSet ? "+" : "-") + std::string(key);
     };
     for (const Delivery& each : deliveries) events_.Deliver(each, store_, tell);
-    return events_.FinishStep(store_, tell) ? told : told + "disconnected";
+    events_.FinishStep(store_, tell);
+    return told;
   };
   using ordered::BatchWith;
   EXPECT_EQ(step({EmptyBatch(Timestamp(0)),
@@ -96,14 +99,60 @@ TEST_F(KeyEventsTest, EachChangeOfAStepIsToldOnceAlsoThatOfATick) {
                   BatchWith(etcd::AsOperation(etcd::Put{"b", "", 1}))}),
             "+a+b");
   EXPECT_EQ(step({ordered::FalseTick(store_, /*quorum=*/1)}), "-b");
+}
 
-  for (uint64_t i = 0; i < KeyEvents::kChangesMax; ++i)
-    store_.Put("a" + std::to_string(i), {.timestamp = Timestamp(++position_)},
-               "");
-  step({});
-  EXPECT_EQ(step({BatchWith(etcd::AsOperation(etcd::DeleteRange{{"a", "b"}}))}),
-            "disconnected");
-  EXPECT_EQ(step({BatchWith(etcd::AsOperation(etcd::Put{"c"}))}), "+c");
+class LargeDeleteTest : public KeyEventsTest {
+ protected:
+  static constexpr uint64_t kKeys = 2 * KeyEvents::kSliceChanges + 1;
+
+  LargeDeleteTest() {
+    store_.BeginHistory(1);
+    for (uint64_t i = 0; i < kKeys; ++i)
+      store_.Put("a" + std::to_string(i), {.timestamp = Timestamp(++position_)},
+                 "");
+    events_.Reset(store_);
+    Step(etcd::AsOperation(etcd::DeleteRange{{"a", "b"}}));
+  }
+
+  void Step(const Operation& operation) {
+    const std::string batch = ordered::BatchWith(operation);
+    const InstanceId id{Epoch(1), NodeId(0), Seq(++position_)};
+    ApplyInOrder(id, position_, *DecodeOrderedBatch(batch), kValueBytesMax,
+                 store_);
+    events_.Deliver(
+        {.instance = id, .payload = Payload(batch), .position = position_},
+        store_, tell_);
+    events_.FinishStep(store_, tell_);
+    while (store_.IsFreeing()) store_.FreeCleared();
+  }
+
+  std::map<std::string, KeyEvent> last_;
+  const std::function<void(absl::string_view, KeyEvent)> tell_ =
+      [this](absl::string_view key, KeyEvent event) {
+        last_[std::string(key)] = event;
+      };
+};
+
+TEST_F(LargeDeleteTest, IsToldInSlicesThatOutlastACompaction) {
+  EXPECT_TRUE(last_.empty());
+  Step(etcd::AsOperation(etcd::Put{"a7"}));
+  Step(etcd::AsOperation(
+      etcd::Compact{static_cast<int64_t>(store_.history()->now())}));
+  for (int slice = 0; slice < 3; ++slice) {
+    ASSERT_TRUE(events_.HasBacklog());
+    EXPECT_TRUE(events_.TellBacklog(store_, tell_));
+  }
+  EXPECT_FALSE(events_.HasBacklog());
+  EXPECT_EQ(last_.size(), kKeys);
+  EXPECT_EQ(last_["a6"], KeyEvent::kDeleted);
+  EXPECT_EQ(last_["a7"], KeyEvent::kSet);
+}
+
+TEST_F(LargeDeleteTest, IsReportedAsLostAfterAFlush) {
+  Step(etcd::AsOperation(etcd::Put{"b"}));
+  Step({OperationKind::kFlush});
+  EXPECT_FALSE(events_.TellBacklog(store_, tell_));
+  EXPECT_FALSE(events_.HasBacklog());
 }
 
 }  // namespace

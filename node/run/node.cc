@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -249,10 +250,11 @@ absl::Status Node::Run() {
   TellCertificate();
   WatchCertificates(options_.client_tls_source);
   while (status.ok() && !IsDrained()) {
-    const Time deadline = std::min(
-        {local_.NextDeadline(), backend_.NextDeadline(), peers_.NextDeadline(),
-         members_.tracker().relink_at(), DrainedBy(),
-         etcd_ == nullptr ? kNever : etcd_->NextDeadline()});
+    const Time deadline =
+        std::min({local_.NextDeadline(), backend_.NextDeadline(),
+                  peers_.NextDeadline(), members_.tracker().relink_at(),
+                  DrainedBy(), HasKeyEvents() ? Time(0) : kNever,
+                  etcd_ == nullptr ? kNever : etcd_->NextDeadline()});
     // What is due now is found by one comparison; kNever must not overflow.
     const Time now = EventLoop::ReadClock();
     loop_->RunOnce(deadline <= now ? 0 : deadline - now);
@@ -270,6 +272,10 @@ absl::Status Node::Run() {
     TellLeader();
     FollowMembers();
     AnswerRefused();
+    if (HasKeyEvents() &&
+        !key_events_.TellBacklog(local_.replica().store(),
+                                 std::bind_front(&Node::PublishKeyEvent, this)))
+      clients_->DisconnectSubscribers();
     peers_.Flush(EventLoop::ReadClock(),
                  /*is_last=*/request_gate_.drains_since().has_value());
     clients_->Flush();
@@ -549,12 +555,17 @@ void Node::OnDelivered(const Delivery& delivery) {
 }
 
 void Node::OnApplied() {
-  const bool has_told_all = key_events_.FinishStep(
-      local_.replica().store(), [&](absl::string_view key, KeyEvent event) {
-        if (clients_ != nullptr && !backend_.IsRestoring())
-          clients_->Publish(key, event);
-      });
-  if (!has_told_all) loop_->Post([this] { clients_->DisconnectSubscribers(); });
+  key_events_.FinishStep(local_.replica().store(),
+                         std::bind_front(&Node::PublishKeyEvent, this));
+}
+
+void Node::PublishKeyEvent(absl::string_view key, KeyEvent event) {
+  if (clients_ != nullptr && !backend_.IsRestoring())
+    clients_->Publish(key, event);
+}
+
+bool Node::HasKeyEvents() const {
+  return key_events_.HasBacklog() && !local_.replica().IsApplying();
 }
 
 void Node::OnExpired(const std::vector<std::string>& keys) {

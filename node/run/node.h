@@ -110,6 +110,9 @@ class Node : private PeerObserver, private DriverHost {
   Time DrainedBy() const;
   bool IsDrained() const;
   void AnswerRefused();
+  void PublishKeyEvent(absl::string_view key, KeyEvent event);
+  // Whether notifications of a large write can be sent now.
+  bool HasKeyEvents() const;
 
   // PeerObserver.
   void OnPeerUp(NodeId peer) override;
