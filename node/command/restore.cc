@@ -337,36 +337,6 @@ class Restorer {
     return WriteInBatches(std::move(deletes));
   }
 
-  // An expiry becomes a part of the put before it. That in turn follows one with the key's lease,
-  // if it has both.
-  static absl::Status JoinExpiries(std::vector<BackupEntry>& page) {
-    std::vector<BackupEntry> joined;
-    for (BackupEntry& entry : page) {
-      if (entry.kind != Kind::kExpiry) {
-        joined.push_back(std::move(entry));
-        continue;
-      }
-      const auto follows = [&](Kind kind) {
-        return !joined.empty() && joined.back().key == entry.key &&
-               joined.back().kind == kind;
-      };
-      if (!follows(Kind::kPut))
-        return absl::DataLossError(
-            "the backup has an expiry without its value");
-      BackupEntry put = std::move(joined.back());
-      joined.pop_back();
-      put.expires_at_ms = entry.expires_at_ms;
-      if (follows(Kind::kPutOfHistory)) {
-        put.kind = Kind::kPutOfHistory;
-        put.lineage = joined.back().lineage;
-        joined.pop_back();
-      }
-      joined.push_back(std::move(put));
-    }
-    page = std::move(joined);
-    return absl::OkStatus();
-  }
-
   // Leaves what is to be written as it is to be written, and sets leased keys aside.
   absl::Status Prepare(std::vector<BackupEntry>& page) {
     if (absl::Status joined = JoinExpiries(page); !joined.ok()) return joined;
@@ -471,13 +441,42 @@ std::string SizeText(uint64_t bytes) {
       is_small ? "KiB" : "MiB");
 }
 
+absl::Status JoinExpiries(std::vector<BackupEntry>& page) {
+  using Kind = BackupEntry::Kind;
+  std::vector<BackupEntry> joined;
+  for (BackupEntry& entry : page) {
+    if (entry.kind != Kind::kExpiry) {
+      joined.push_back(std::move(entry));
+      continue;
+    }
+    const auto follows = [&](Kind kind) {
+      return !joined.empty() && joined.back().key == entry.key &&
+             joined.back().kind == kind;
+    };
+    if (!follows(Kind::kPut))
+      return absl::DataLossError("the backup has an expiry without its value");
+    BackupEntry put = std::move(joined.back());
+    joined.pop_back();
+    put.expires_at_ms = entry.expires_at_ms;
+    if (follows(Kind::kPutOfHistory)) {
+      put.kind = Kind::kPutOfHistory;
+      put.lineage = joined.back().lineage;
+      joined.pop_back();
+    }
+    joined.push_back(std::move(put));
+  }
+  page = std::move(joined);
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Demands> ReadDemands(BackupSource& backup) {
   Demands demands;
   for (;;) {
-    const absl::StatusOr<std::optional<std::vector<BackupEntry>>> page =
+    absl::StatusOr<std::optional<std::vector<BackupEntry>>> page =
         backup.Next();
     if (!page.ok()) return page.status();
     if (!page->has_value()) return demands;
+    if (absl::Status joined = JoinExpiries(**page); !joined.ok()) return joined;
     for (const BackupEntry& entry : **page) {
       demands.value_bytes = std::max(demands.value_bytes, entry.ValueBytes());
       if (PutsKey(entry)) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -43,6 +44,10 @@ inline constexpr char kPartialBackupWarning[] =
 inline bool PutsKey(const BackupEntry& entry) {
   return entry.kind == BackupEntry::Kind::kPut || entry.HasLineage();
 }
+// An expiry becomes a part of the put before it. That in turn follows one with the key's lease,
+// if it has both.
+absl::Status JoinExpiries(std::vector<BackupEntry>& page);
+
 // "7.6 MiB"
 std::string SizeText(uint64_t bytes);
 

@@ -60,9 +60,10 @@ absl::Status LacksGrant() {
 // Returns that if `own` does not cover one of them.
 absl::Status AddKeys(BackupSource& backup, const Grant& own, Usage& usage) {
   while (true) {
-    const auto page = backup.Next();
+    auto page = backup.Next();
     if (!page.ok()) return page.status();
     if (!page->has_value()) return backup.Rewind();
+    if (absl::Status joined = JoinExpiries(**page); !joined.ok()) return joined;
     for (const BackupEntry& entry : **page) {
       if (!PutsKey(entry)) continue;
       if (!own.Covers(entry.key)) return LacksGrant();
