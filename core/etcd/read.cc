@@ -15,7 +15,7 @@
 namespace distdb::etcd {
 namespace {
 
-// Visits in order the keys of a range that exist now or have a change, until `visit` returns
+// Visits in order the keys of a range that exist now or were deleted, until `visit` returns
 // false. It gets the key, what that was at `revision` or else null, and what to call before
 // reading the value.
 template <typename Visit>
@@ -44,31 +44,28 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
     return;
   }
   auto entry = entries.lower_bound(keys.key);
-  auto changed =
-      is_past ? history.last().lower_bound(keys.key) : history.last().end();
+  auto deleted = is_past ? history.deleted().lower_bound(keys.key)
+                         : history.deleted().end();
   for (bool goes_on = true; goes_on;) {
-    const bool has_entry = entry != entries.end();
-    const bool has_changed = changed != history.last().end();
-    if (!has_entry && !has_changed) return;
-    const int order = !has_changed ? -1
-                      : !has_entry ? 1
-                                   : entry.key().compare(changed->first);
+    const bool has_deleted = deleted != history.deleted().end();
     std::optional<EntryMap::Item> item;
-    if (order <= 0) item = *entry;
-    const absl::string_view key = order <= 0 ? item->key : changed->first;
+    if (entry != entries.end() && (!has_deleted || entry.key() < *deleted))
+      item = *entry;
+    if (!item.has_value() && !has_deleted) return;
+    const absl::string_view key = item.has_value() ? item->key : *deleted++;
     if (keys.IsBefore(key)) return;
     const bool is_unchanged =
-        order < 0 ||
-        (order == 0 && LineageOf(item->entry).mod_revision <= revision);
+        !is_past ||
+        (item.has_value() && LineageOf(item->entry).mod_revision <= revision);
     if (const auto* change =
-            is_unchanged ? nullptr : history.FirstAfter(*changed, revision)) {
+            is_unchanged ? nullptr : history.FirstAfter(key, revision)) {
       goes_on = visit_change(*change);
     } else {
-      goes_on = order <= 0 ? visit_entry(*item, [&] { entry.CheckLong(); })
-                           : visit(key, nullptr, [] {});
+      goes_on = item.has_value()
+                    ? visit_entry(*item, [&] { entry.CheckLong(); })
+                    : visit(key, nullptr, [] {});
     }
-    if (order <= 0) ++entry;
-    if (order >= 0) ++changed;
+    if (item.has_value()) ++entry;
   }
 }
 

@@ -68,6 +68,10 @@ TxnWriter::TxnWriter(const Version& version, AnswerKeys keys,
 
 Sliced<TxnAnswer> TxnWriter::Do(const Txn& txn, const Branches& branches) {
   branches_ = &branches;
+  for (const Operation* const operation : branches.operations) {
+    if (const auto* const put = std::get_if<Put>(&operation->is))
+      store_.Prefetch(put->key);
+  }
   return DoBranch(txn);
 }
 
@@ -100,7 +104,8 @@ Sliced<TxnAnswer> TxnWriter::DoBranch(const Txn& txn) {
 
 PutAnswer TxnWriter::Do(const Put& put) {
   PutAnswer answer;
-  const EntryPtr entry = store_.entries().Find(put.key);
+  const bool needs_entry = put.prev_kv || put.ignore_value || put.ignore_lease;
+  const EntryPtr entry = needs_entry ? store_.entries().Find(put.key) : nullptr;
   int64_t lease = put.lease;
   if (entry != nullptr) {
     const Lineage lineage = LineageOf(*entry);

@@ -8,6 +8,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "core/check.h"
 #include "core/etcd/permissions.h"
@@ -79,6 +80,7 @@ class UndoPlanner {
   size_t work() const { return work_; }
   const UndoBytes& added() const { return added_; }
 
+  void PassUnchanged() { work_ += kUndoVisitCost; }
   // `last` is the number of the key's last change. Not set: the undo does not concern the key.
   std::optional<UndoStep> Plan(const std::string& key, uint64_t last) {
     work_ += kUndoKeyCost + 2 * key.size();
@@ -129,13 +131,17 @@ class UndoPlanner {
     const std::string* const of_prefix = store_.usage().PayerOf(undo_.prefix);
     const bool is_charged =
         payer != nullptr && of_prefix != nullptr && *payer == *of_prefix;
-    constexpr size_t kHandleBytes = sizeof(Value::Shared);
-    const size_t on_disk = wanted.has_value() && wanted->first.is_stored()
-                               ? ValueBytes(wanted) - kHandleBytes
-                               : 0;
-    return {.memory = change + cost(wanted) - static_cast<int64_t>(on_disk),
-            .history = change + static_cast<int64_t>(ValueBytes(current)),
-            .quota = is_charged ? cost(wanted) - cost(current) : 0};
+    const auto on_disk = [](const KeyContent& content) {
+      return content.has_value() && content->first.is_stored()
+                 ? static_cast<int64_t>(ValueBytes(content) -
+                                        sizeof(Value::Shared))
+                 : 0;
+    };
+    const int64_t history = change + static_cast<int64_t>(ValueBytes(current));
+    return {.memory = change + cost(wanted) - on_disk(wanted),
+            .history = history,
+            .quota = is_charged ? cost(wanted) - cost(current) : 0,
+            .history_in_memory = history - on_disk(current)};
   }
 
   // KeyHistory::FirstAfter for both revisions, in one walk that counts as work: a key may have
@@ -186,16 +192,22 @@ UndoPage PlanUndo(const Undo& undo, const std::string& start, const User* user,
                "the caller has checked the revisions");
   UndoPlanner planner(undo, user, store);
   UndoPage page;
-  for (auto each = history.last().lower_bound(std::max(start, undo.prefix));
-       each != history.last().end() && each->first.starts_with(undo.prefix);
-       ++each) {
-    if (planner.work() >= budget) {
-      page.next = each->first;
-      break;
-    }
-    if (std::optional<UndoStep> step = planner.Plan(each->first, each->second))
-      page.steps.push_back(*std::move(step));
-  }
+  store.VisitLastChanges(
+      std::max(start, undo.prefix), undo.to,
+      [&](absl::string_view key, uint64_t last) {
+        if (!absl::StartsWith(key, undo.prefix)) return false;
+        if (planner.work() >= budget) {
+          page.next.emplace(key);
+          return false;
+        }
+        if (last == 0) {
+          planner.PassUnchanged();
+        } else if (std::optional<UndoStep> step =
+                       planner.Plan(std::string(key), last)) {
+          page.steps.push_back(*std::move(step));
+        }
+        return true;
+      });
   page.added = planner.added();
   page.status = planner.read_status();
   if (!page.status.ok()) page.steps.clear();

@@ -55,11 +55,14 @@ struct UndoBytes {
   int64_t memory = 0;
   int64_t history = 0;
   int64_t quota = 0;  // Of the grant that is charged for the prefix.
+  int64_t history_in_memory =
+      0;  // Of what is added: `history` without stored values.
 
   void operator+=(const UndoBytes& more) {
     memory += more.memory;
     history += more.history;
     quota += more.quota;
+    history_in_memory += more.history_in_memory;
   }
 };
 

@@ -271,6 +271,26 @@ TEST(UndoTest, APageEndsAtALargeValueOrALongHistory) {
   EXPECT_EQ(PlanUndo(undo, "c", nullptr, real.store).next, std::nullopt);
 }
 
+TEST(UndoTest, APageEndsAmongManyUnchangedKeys) {
+  UndoStore real;
+  for (int i = 0; i < 100; ++i) real.Do(Put{std::to_string(i), "v"});
+  const Undo undo{.to = real.now(), .from = real.now()};
+  EXPECT_TRUE(
+      PlanUndo(undo, "", nullptr, real.store, /*budget=*/500).next.has_value());
+}
+
+TEST(UndoTest, AStoredValueThatItReplacesAddsToTheHistoryButNotToItsMemory) {
+  constexpr int64_t kBytes = 100'000;
+  Store store;
+  store.BeginHistory(1);
+  store.Put("k", {.timestamp = Timestamp(2)},
+            Value::InMemory({}, 0, std::string(kBytes, 'v')));
+  const UndoBytes added =
+      PlanUndo({.to = 1, .from = 2}, "", nullptr, store).added;
+  EXPECT_GT(added.history, kBytes);
+  EXPECT_LT(added.history_in_memory, kBytes / 100);
+}
+
 TEST(UndoTest, TheRangeOfAPrefixEndsAfterItsLastKey) {
   const std::string open(1, '\0');
   EXPECT_EQ(RangeOfPrefix("a/"), (KeyRange{"a/", "a0"}));

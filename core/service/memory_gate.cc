@@ -128,19 +128,15 @@ std::optional<NodeId> MemoryGate::Alarm(uint64_t used) const {
   return std::nullopt;
 }
 
-std::optional<uint64_t> MemoryGate::ReliefPercent(size_t history_bytes,
+std::optional<uint64_t> MemoryGate::ReliefPercent(size_t added_memory,
                                                   uint64_t max) const {
   // Less would free no segment of the log.
   constexpr size_t kWorthDiskBytes = 16 << 20;
   // Compacting stored values frees no memory.
   const KeyHistory& history = *store_->history();
-  const size_t changes = history.end() - history.FirstOf(history.compacted());
-  const size_t held =
-      history.SnapshotBytes() + changes * KeyHistory::kChangeBytes;
-  const size_t in_memory =
-      history_bytes - (history.bytes() - std::min(history.bytes(), held));
+  const size_t in_memory = history.MemoryBytes() + added_memory;
   if (in_memory <= max / 32 &&
-      (history_bytes <= kWorthDiskBytes || !ShortOfDisk().has_value()))
+      (history.bytes() <= kWorthDiskBytes || !ShortOfDisk().has_value()))
     return std::nullopt;
   const bool is_large =
       history.retention().follows_memory && in_memory > max / 2;
@@ -151,7 +147,7 @@ uint64_t MemoryGate::RoomBeforeRelief(uint64_t used,
                                       size_t added_history) const {
   MemoryOf tightest = Tightest(used);
   const std::optional<uint64_t> percent =
-      ReliefPercent(store_->history()->bytes() + added_history, tightest.max);
+      ReliefPercent(added_history, tightest.max);
   if (percent.has_value()) tightest.max = tightest.max / 100 * *percent;
   return tightest.room();
 }
@@ -162,7 +158,7 @@ std::optional<etcd::Request> MemoryGate::Relief(uint64_t used,
   if (history == nullptr) return std::nullopt;
   const MemoryOf tightest = Tightest(used);
   const std::optional<uint64_t> percent =
-      ReliefPercent(history->bytes(), tightest.max);
+      ReliefPercent(/*added_memory=*/0, tightest.max);
   if (!percent.has_value() ||
       (tightest.percent() < *percent && !Alarm(used).has_value()))
     return std::nullopt;

@@ -108,7 +108,8 @@ class MemoryGate {
   // etcd::Trim, which needs entry format 4.
   std::optional<etcd::Request> Relief(uint64_t used,
                                       bool may_compact = true) const;
-  // How much more memory may be used before that, or before writes are refused. Requires a history.
+  // How much more memory may be used before that, or before writes are refused. Requires a history,
+  // which is about to take `added_history` more of it.
   uint64_t RoomBeforeRelief(uint64_t used, size_t added_history) const;
 
   // A log entry that lets the history take the least memory_max that counts, once it could near
@@ -132,8 +133,8 @@ class MemoryGate {
     std::string key;
   };
 
-  // From how much memory in use such a history is compacted, if at all.
-  std::optional<uint64_t> ReliefPercent(size_t history_bytes,
+  // From how much memory in use the history is compacted, if at all, once it has grown so much.
+  std::optional<uint64_t> ReliefPercent(size_t added_memory,
                                         uint64_t max) const;
   // The peer that completes a weak quorum, in ascending order of `measure`.
   std::optional<MemoryOf> LeastBelieved(

@@ -43,22 +43,27 @@ bool Passes(const CreateWatch& filter, const KeyHistory::Change& change) {
   return !change.IsVoid() && (change.deletes ? filter.deletes : filter.puts);
 }
 
-// The numbers of the changes of these keys from `first` on, ascending. Not set: that takes more
-// than `steps`, which it counts down.
+// The numbers of the changes of these keys from `first` on, ascending, none of which is before
+// `revision`. Not set: that takes more than `steps`, which it counts down.
 std::optional<std::vector<uint64_t>> LookUpChanges(const etcd::KeyRange& keys,
+                                                   Revision revision,
                                                    uint64_t first,
-                                                   const KeyHistory& history,
+                                                   const Store& store,
                                                    size_t& steps) {
   std::vector<uint64_t> numbers;
-  for (auto at = history.last().lower_bound(keys.key);
-       at != history.last().end() && !keys.IsBefore(at->first); ++at) {
-    for (uint64_t number = at->second;; number = history.At(number).previous) {
-      if (steps == 0) return std::nullopt;
-      --steps;
-      if (number < first) break;
-      numbers.push_back(number);
-    }
-  }
+  bool has_all = true;
+  store.VisitLastChanges(keys.key, revision - 1,
+                         [&](absl::string_view key, uint64_t last) {
+                           if (keys.IsBefore(key)) return false;
+                           for (uint64_t number = last; steps > 0;
+                                number = store.history()->At(number).previous) {
+                             --steps;
+                             if (number < first) return true;
+                             numbers.push_back(number);
+                           }
+                           return has_all = false;
+                         });
+  if (!has_all) return std::nullopt;
   absl::c_sort(numbers);
   return numbers;
 }
@@ -97,19 +102,26 @@ size_t WireBytes(const WatchEvent& event) {
          (event.previous.has_value() ? of(*event.previous) : 0);
 }
 
-// Of the values that the watch needs. With `only_stored`, of those in the log.
+// Visits the previous values that the watch needs, and `with_new` also the written ones.
+void VisitValues(const CreateWatch& request, absl::Span<const uint64_t> changes,
+                 const Store& store, bool with_new, auto visit) {
+  for (const uint64_t number : changes) {
+    const KeyHistory::Change& change = store.history()->At(number);
+    if (request.prev_kv && change.before.has_value())
+      visit(change.before->value);
+    if (with_new && !change.deletes) visit(After(change, store).value);
+  }
+}
+
+// With `only_stored`, of the values in the log.
 size_t ValueBytes(const CreateWatch& request,
                   absl::Span<const uint64_t> changes, const Store& store,
                   bool only_stored) {
   size_t bytes = 0;
-  const auto add = [&](const ValueView& value) {
-    if (!only_stored || value.is_stored()) bytes += value.size();
-  };
-  for (const uint64_t number : changes) {
-    const KeyHistory::Change& change = store.history()->At(number);
-    if (request.prev_kv && change.before.has_value()) add(change.before->value);
-    if (!change.deletes) add(After(change, store).value);
-  }
+  VisitValues(request, changes, store, /*with_new=*/true,
+              [&](const ValueView& value) {
+                if (!only_stored || value.is_stored()) bytes += value.size();
+              });
   return bytes;
 }
 
@@ -393,15 +405,10 @@ bool Watches::Prefetch(const Watch& watch, const std::vector<uint64_t>& changes,
                        bool is_old) {
   if (!is_old && !watch.request.prev_kv) return false;
   std::vector<Value> values;
-  const auto add = [&](const ValueView& value) {
-    if (value.is_stored()) values.push_back(value.stored());
-  };
-  for (const uint64_t number : changes) {
-    const KeyHistory::Change& change = host_.store().history()->At(number);
-    if (watch.request.prev_kv && change.before.has_value())
-      add(change.before->value);
-    if (is_old && !change.deletes) add(After(change, host_.store()).value);
-  }
+  VisitValues(watch.request, changes, host_.store(), /*with_new=*/is_old,
+              [&](const ValueView& value) {
+                if (value.is_stored()) values.push_back(value.stored());
+              });
   return host_.Prefetch(watch.stream, values);
 }
 
@@ -548,7 +555,9 @@ Watches::Slice Watches::NextSlice(Watch& watch) const {
                      Lowered(Knob::kWatchLookupSteps, kLookupStepsMax));
   size_t steps = steps_max;
   // Without these, it passes all changes of the store.
-  const auto own = LookUpChanges(watch.request.keys, first, history, steps);
+  const auto own =
+      LookUpChanges(watch.request.keys, std::max<Revision>(watch.next, 1),
+                    first, host_.store(), steps);
   watch.is_wide = !own.has_value();
   const size_t count = own.has_value() ? own->size() : history.end() - first;
 

@@ -289,6 +289,13 @@ absl::Status CheckEntries(absl::string_view bytes) {
 
 absl::Status DecodeEntries(absl::string_view bytes, Store& store,
                            absl::Span<const Value> values) {
+  // Changes come in no order of their keys. This way their cache misses overlap.
+  if (const KeyHistory* const history = store.history();
+      history != nullptr && history->end() > history->first()) {
+    VisitEntries(bytes, [history](const EntryItem& item) {
+      history->Prefetch(item.key);
+    }).IgnoreError();
+  }
   return Parse(bytes, &store, values, [](const EntryItem&) {});
 }
 

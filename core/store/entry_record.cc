@@ -29,6 +29,13 @@ size_t RoundUp(size_t bytes) {
   return (bytes + step - 1) / step * step;
 }
 
+// A lineage grows with the first updates. With this room for it, they seldom need a new record,
+// which takes a search of the ordered keys.
+size_t RoomOfLineage(size_t size) {
+  constexpr size_t kUsualBytes = 12;
+  return size == 0 ? 0 : std::max(size, kUsualBytes);
+}
+
 // A lineage in as few bytes as its numbers need: seven bits of each in a byte, and the top one
 // says that more follow. Most keys were created not long before their last write.
 class PackedLineage {
@@ -90,14 +97,16 @@ size_t EntryRecord::Room(size_t key_size, size_t lineage_size,
                          const Entry& entry) {
   return RoundUp(sizeof(EntryRecord) +
                  (entry.expires_at == kNoExpiry ? 0 : sizeof(int64_t)) +
-                 lineage_size + key_size +
+                 RoomOfLineage(lineage_size) + key_size +
                  (entry.value.is_stored() ? sizeof(Value)
                   : IsLong(entry)         ? sizeof(std::string)
                                           : entry.value.size()));
 }
 
 size_t EntryRecord::Room() const {
-  const char* const end = KeyAt() + key_size_ + (is_long_ ? 0 : value_word_);
+  const char* const end =
+      LineageAt() + RoomOfLineage(static_cast<size_t>(KeyAt() - LineageAt())) +
+      key_size_ + (is_long_ ? 0 : value_word_);
   return RoundUp(
       static_cast<size_t>(end - reinterpret_cast<const char*>(this)));
 }
@@ -212,11 +221,13 @@ void EntryRecord::CheckLong() const {
 bool EntryRecord::Assign(const Entry& next) {
   const PackedLineage lineage(next.lineage);
   const auto lineage_size = static_cast<size_t>(KeyAt() - LineageAt());
-  // The key may move only if no value follows it, which `next` may refer to.
   const bool moves_key = lineage.size() != lineage_size;
+  // The key would overwrite the value that follows it.
+  const bool keeps_value =
+      next.value.inline_bytes().data() == KeyAt() + key_size_;
   if (IsLong(next) != is_long_ || next.value.is_stored() != is_stored_ ||
       (next.expires_at != kNoExpiry) != expires_ ||
-      next.lineage.has_value() != has_lineage_ || (moves_key && !is_stored_) ||
+      next.lineage.has_value() != has_lineage_ || (moves_key && keeps_value) ||
       Room(key_size_, lineage.size(), next) != Room()) {
     return false;
   }

@@ -108,19 +108,39 @@ uint64_t KeyHistory::Open(absl::string_view key) {
     ++now_;
     return 0;
   }
-  const auto last = last_.find(key);
-  if (last == last_.end()) return 0;
-  return At(last->second).revision == now_ ? last->second : 0;
+  const uint64_t last = LastOf(key);
+  return last != 0 && At(last).revision == now_ ? last : 0;
+}
+
+uint64_t KeyHistory::LastOf(absl::string_view key) const {
+  const size_t hash = HashOfKey(key);
+  const Last* const last = last_.Find(hash, [&](const Last& each) {
+    return each.hash == hash && At(each.number).key == key;
+  });
+  return last == nullptr ? 0 : last->number;
+}
+
+uint64_t KeyHistory::SetLast(absl::string_view key, uint64_t number) {
+  const size_t hash = HashOfKey(key);
+  const Last* const last =
+      last_.Insert(hash,
+                   [&](const Last& each) {
+                     return each.hash == hash && At(each.number).key == key;
+                   },
+                   {hash, number});
+  return last == nullptr ? 0 : std::exchange(last->number, number);
 }
 
 void KeyHistory::Add(Change change) {
   const uint64_t number = end();
-  uint64_t& last = last_[change.key];
-  if (last >= first_ && last != 0) {
-    change.previous = last;
-    Amend(last, [number](Change& earlier) { earlier.next = number; });
+  change.previous = SetLast(change.key, number);
+  if (change.previous != 0) {
+    Amend(change.previous, [&](Change& earlier) {
+      earlier.next = number;
+      if (earlier.deletes) deleted_.erase(change.key);
+    });
   }
-  last = number;
+  if (change.deletes) deleted_.insert(change.key);
   SetChecksums(change);
   changes_.push_back(std::move(change));
   Count(number);
@@ -141,6 +161,7 @@ Lineage KeyHistory::Put(absl::string_view key, std::optional<Version> before,
   if (open != 0) {
     Amend(open, [](Change& change) { change.deletes = false; });
     if (!before.has_value()) NoteGrowth(open, 1);
+    deleted_.erase(key);
   } else {
     Add({.revision = now_,
          .key = std::string(key),
@@ -154,6 +175,7 @@ void KeyHistory::Delete(absl::string_view key, Version before) {
   if (open != 0) {
     Amend(open, [](Change& change) { change.deletes = true; });
     NoteGrowth(open, -1);
+    deleted_.emplace(key);
   } else {
     Add({.revision = now_,
          .key = std::string(key),
@@ -182,9 +204,13 @@ void KeyHistory::FreeCompacted(uint64_t before) {
   for (size_t i = 0;
        i < Lowered(Knob::kFreedChanges, kFreedMax) && HasCompacted(); ++i) {
     if (first_ >= before) break;
-    const auto last = last_.find(At(first_).key);
-    DISTDB_CHECK(last != last_.end(), kMemoryHolds);
-    if (last->second == first_) last_.erase(last);
+    if (const Change& change = At(first_); change.next == 0) {
+      const bool was_last = last_.Erase(
+          HashOfKey(change.key),
+          [this](const Last& each) { return each.number == first_; });
+      DISTDB_CHECK(was_last, kMemoryHolds);
+      if (change.deletes) deleted_.erase(change.key);
+    }
     intact_ = std::max(intact_, changes_.front().revision + 1);
     changes_.pop_front();
     ++first_;
@@ -213,17 +239,10 @@ void KeyHistory::FreeLongValues(uint64_t first) {
 
 const KeyHistory::Change* KeyHistory::FirstAfter(absl::string_view key,
                                                  Revision revision) const {
-  const auto last = last_.find(key);
-  return last == last_.end() ? nullptr : FirstAfter(*last, revision);
-}
-
-const KeyHistory::Change* KeyHistory::FirstAfter(
-    const std::pair<const std::string, uint64_t>& last,
-    Revision revision) const {
   const Change* found = nullptr;
-  for (uint64_t number = last.second; number != 0 && number >= first_;) {
+  for (uint64_t number = LastOf(key); number != 0 && number >= first_;) {
     const Change& change = At(number);
-    DISTDB_CHECK(change.key == last.first, kMemoryHolds);
+    DISTDB_CHECK(change.key == key, kMemoryHolds);
     if (change.revision <= revision) break;
     found = &change;
     number = change.previous;
@@ -250,10 +269,13 @@ void KeyHistory::Restore(Revision revision, std::string key, bool deletes,
 void KeyHistory::CountAll() {
   intact_ = compacted_;
   for (Change& change : changes_) SetChecksums(change);
-  last_.clear();
+  last_ = {};
+  deleted_.clear();
   growth_ = KeyGrowth();
   for (uint64_t number = first_; number != end(); ++number) {
-    last_[At(number).key] = number;
+    const Change& change = At(number);
+    SetLast(change.key, number);
+    if (change.deletes && change.next == 0) deleted_.insert(change.key);
     Count(number);
   }
   compacted_offset_ = OffsetOf(compacted_);
@@ -262,6 +284,11 @@ void KeyHistory::CountAll() {
 size_t KeyHistory::SnapshotBytes() const {
   const uint64_t first = FirstOf(compacted_);
   return first == end() ? 0 : end_snapshot_offset_ - At(first).snapshot_offset;
+}
+
+size_t KeyHistory::MemoryBytes() const {
+  return std::min(
+      bytes(), SnapshotBytes() + (end() - FirstOf(compacted_)) * kChangeBytes);
 }
 
 Revision KeyHistory::FirstNeeded() const {

@@ -33,12 +33,13 @@
 #include <type_traits>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
 #include "core/fields.h"
 #include "core/store/history_retention.h"
 #include "core/store/key_growth.h"
 #include "core/store/lineage.h"
+#include "core/store/split_set.h"
 #include "core/value.h"
 
 namespace distdb {
@@ -124,6 +125,8 @@ class KeyHistory {
   size_t bytes() const { return end_offset_ - compacted_offset_; }
   // The most that those changes take in a snapshot.
   size_t SnapshotBytes() const;
+  // About the part of bytes() that is in memory. The rest are stored values.
+  size_t MemoryBytes() const;
   const HistoryRetention& retention() const { return retention_; }
   void SetRetention(const HistoryRetention& retention) {
     retention_ = retention;
@@ -183,9 +186,6 @@ class KeyHistory {
   // The change by which `key` stopped to be what it was at `revision`. Null: it is so
   // still.
   const Change* FirstAfter(absl::string_view key, Revision revision) const;
-  // The same for an element of last().
-  const Change* FirstAfter(const std::pair<const std::string, uint64_t>& last,
-                           Revision revision) const;
 
   // Changes have numbers, ascending. Those from `first` to before `end` are here.
   uint64_t first() const { return first_; }
@@ -194,8 +194,11 @@ class KeyHistory {
   // The first of that revision or a later one.
   uint64_t FirstOf(Revision revision) const;
 
-  // The last change of each key that has one, by key.
-  const absl::btree_map<std::string, uint64_t>& last() const { return last_; }
+  // The number of the key's last change; 0: there is none, or it is freed.
+  uint64_t LastOf(absl::string_view key) const;
+  void Prefetch(absl::string_view key) const { last_.Prefetch(HashOfKey(key)); }
+  // The keys whose last change deletes them. The store has the other changed keys in order.
+  const absl::btree_set<std::string>& deleted() const { return deleted_; }
 
   // From a snapshot: first all changes in their order.
   void Restore(Revision revision, std::string key, bool deletes,
@@ -222,11 +225,23 @@ class KeyHistory {
   }
 
  private:
+  // The last change of a key.
+  struct Last {
+    struct HashOf {
+      size_t operator()(const Last& last) const { return last.hash; }
+    };
+    size_t hash = 0;
+    mutable uint64_t number = 0;
+    friend bool operator==(const Last&, const Last&) = default;
+  };
+
   // The number of the key's change in the revision that is open. 0: there is none yet.
   uint64_t Open(absl::string_view key);
   // Lets `alter` alter a change, but for its value.
   template <typename Alter>
   void Amend(uint64_t number, Alter alter);
+  // Makes `number` the key's last change. Returns the one before; 0: there is none.
+  uint64_t SetLast(absl::string_view key, uint64_t number);
   void Add(Change change);
   // After all changes were read.
   void CountAll();
@@ -244,7 +259,8 @@ class KeyHistory {
   uint64_t first_ = 1;
   uint64_t next_long_ = 1;  // Where FreeLongValues goes on.
   std::deque<Change> changes_;
-  absl::btree_map<std::string, uint64_t> last_;
+  SplitSet<Last, Last::HashOf> last_;
+  absl::btree_set<std::string> deleted_;
   KeyGrowth growth_;
   uint64_t end_offset_ = 0;
   uint64_t end_snapshot_offset_ = 0;

@@ -1,10 +1,15 @@
 #include "core/store/history.h"
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <random>
+#include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/store/key_growth.h"
+#include "core/store/store.h"
 #include "gtest/gtest.h"
 
 namespace distdb {
@@ -20,6 +25,54 @@ TEST(KeyHistoryTest, KeepsTheCompactedChangesThatASnapshotStillNeeds) {
   const uint64_t needed = history.first() + 3;
   history.FreeCompacted(needed);
   EXPECT_EQ(history.first(), needed);
+}
+
+TEST(KeyHistoryTest, FindsTheLastChangeOfEachKeyAsAScanOfAllChangesDoes) {
+  using Changes = std::map<std::string, uint64_t>;
+  std::mt19937 random(1);
+  Store store;
+  store.BeginHistory(1);
+  KeyHistory& history = *store.history();
+  for (uint64_t position = 2; position < 3'000; ++position) {
+    store.BeginWrite();
+    const Version version{.timestamp = Timestamp(position)};
+    for (uint32_t writes = random() % 4; writes > 0; --writes) {
+      const std::string key = absl::StrCat(random() % 12);
+      if (random() % 3 == 0) {
+        store.Remove(key, version);
+      } else {
+        store.Put(key, version, absl::StrCat("value of ", key));
+      }
+    }
+    if (random() % 300 == 0) store.Clear(version);
+    const auto draw_revision = [&] {
+      return history.compacted() +
+             random() % (history.now() - history.compacted() + 1);
+    };
+    if (random() % 20 == 0) history.Compact(draw_revision());
+    if (random() % 2 == 0) store.FreeCleared();
+
+    const Revision revision = draw_revision();
+    Changes expected;
+    for (uint64_t number = history.FirstOf(revision + 1);
+         number != history.end(); ++number)
+      expected[history.At(number).key] = number;
+    Changes found;
+    std::string previous;
+    store.VisitLastChanges(
+        "", revision, [&](absl::string_view key, uint64_t last) {
+          EXPECT_LT(std::exchange(previous, std::string(key)), key);
+          if (last != 0) found[previous] = last;
+          return true;
+        });
+    ASSERT_EQ(found, expected) << position;
+    // A lineage that grows moves the key and the value within their record.
+    for (const auto& [key, entry] : store.entries())
+      ASSERT_EQ(entry.value, absl::StrCat("value of ", key));
+  }
+  history.GoOnFrom(history.now() + 1);
+  while (store.IsFreeing()) store.FreeCleared();
+  EXPECT_TRUE(history.deleted().empty());
 }
 
 TEST(KeyGrowthTest, ReadsNoFreedChangeAndBisectsFullBlocks) {

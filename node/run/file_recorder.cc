@@ -83,7 +83,7 @@ const char* WhyTooLarge(const Replica& replica, uint64_t stored_bytes_max) {
     return "a state transfer is too large to record; restart the node after it";
   const KeyHistory* const history = store.history();
   if (history != nullptr &&
-      history->bytes() > history->SnapshotBytes() + 2 * ValueReader::kBytesMax)
+      history->bytes() - history->MemoryBytes() > 2 * ValueReader::kBytesMax)
     return "the MVCC history is too large to record; compact it, and restart "
            "the node";
   return nullptr;

@@ -127,7 +127,8 @@ class UndoTask : public Task {
     if (!page_.status.ok())
       return Refuse(absl::StrCat("ERR ", page_.status.message()));
     if (mode_ == UndoMode::kPlan) return Render();
-    etcd::UndoBytes room = backend_.RoomForUndo(undo_, page_.added.history);
+    etcd::UndoBytes room =
+        backend_.RoomForUndo(undo_, page_.added.history_in_memory);
     if (mode_ == UndoMode::kSize) return RenderSize(room);
     room.quota = INT64_MAX;  // The log checks that, and exactly.
     if (const std::string why = WhyNoRoom(page_.added, room); !why.empty())
