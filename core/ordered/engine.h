@@ -106,7 +106,8 @@ class Engine final : public Replicator {
   void NoteStateBytes(size_t bytes) override {
     node_.wal.snapshots().NoteState(
         bytes,
-        node_.log.entries().bytes() > node_.config.retained_memory_bytes_max);
+        node_.log.entries().bytes() > node_.config.retained_memory_bytes_max,
+        node_.configuration.HasFormat4());
   }
   size_t SnapshotBytesMax() const override {
     return node_.wal.snapshots().BytesMax();

@@ -16,6 +16,7 @@
 #include "absl/types/span.h"
 #include "core/check.h"
 #include "core/digest.h"
+#include "core/entry_format.h"
 #include "core/event.h"
 #include "core/fault.h"
 #include "core/foreign_record.h"
@@ -493,8 +494,12 @@ void Engine::NoteStateBytes(size_t bytes) {
   const size_t in_memory = entries.BytesBetween(
       std::clamp(recovered_index_, entries.base(), entries.last()),
       entries.last());
+  const uint32_t format =
+      std::max(node_.config.entry_format,
+               node_.members().applied().FormatAt(UINT64_MAX));
   node_.wal.snapshots().NoteState(
-      bytes, in_memory > node_.config.retained_memory_bytes_max);
+      bytes, in_memory > node_.config.retained_memory_bytes_max,
+      format >= kEntryFormat4);
 }
 
 absl::Status Engine::Admission() const {

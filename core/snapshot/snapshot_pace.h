@@ -14,7 +14,8 @@
 //
 // A store with an MVCC history holds on to what is overwritten, so a snapshot may free nothing.
 // There it also waits until it frees half of its own size, unless a member lags: only a snapshot
-// frees the entries that are kept in memory for that one.
+// frees the entries that are kept in memory for that one. Nor does a large *index* wait, which only
+// names the long values: a restart loads it much faster than it replays the writes.
 //
 // On a full disk, one is due as soon as it frees a fair part of what it takes,
 // and it is then *urgent*: the replica takes on nothing new until it is
@@ -53,12 +54,13 @@ class SnapshotPace {
     if (record.kind == RecordKind::kSnapshotEnd) Complete();
   }
 
+  static constexpr size_t kLargeIndexBytes = 32 * 1024 * 1024;
   // `bytes`: the most that a snapshot of such a store would take now.
-  void NoteState(size_t bytes, bool member_lags) {
+  void NoteState(size_t bytes, bool member_lags, bool is_index = false) {
     state_bytes_ = bytes;
-    member_lags_ = member_lags;
+    is_needed_ = member_lags || (is_index && bytes >= kLargeIndexBytes);
   }
-  bool is_worthwhile() const { return member_lags_ || Frees(state_bytes_ / 2); }
+  bool is_worthwhile() const { return is_needed_ || Frees(state_bytes_ / 2); }
   bool is_due() const {
     return urgent_ || wanted_ ||
            (log_bytes_ + void_bytes_ >= due_bytes() && is_worthwhile());
@@ -109,7 +111,7 @@ class SnapshotPace {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(bytes_, last_bytes_, void_bytes_, before_, log_bytes_, urgent_,
-            wanted_, state_bytes_, begun_state_bytes_, member_lags_);
+            wanted_, state_bytes_, begun_state_bytes_, is_needed_);
   }
 
  private:
@@ -137,7 +139,7 @@ class SnapshotPace {
   size_t log_bytes_ = 0;   // Appended since the last one began.
   size_t state_bytes_ = 0;  // 0: the store has no history.
   size_t begun_state_bytes_ = 0;
-  bool member_lags_ = false;
+  bool is_needed_ = false;  // However little it frees.
   bool urgent_ = false;
   bool wanted_ = false;
 };

@@ -139,5 +139,21 @@ TEST(SnapshotPaceTest, NoneIsDueWhileItWouldFreeLittleUnlessAMemberLags) {
       << "it is of the state at its start";
 }
 
+TEST(SnapshotPaceTest, ALargeIndexIsWrittenThoughItFreesNothing) {
+  constexpr size_t kLarge = SnapshotPace::kLargeIndexBytes;
+  SnapshotPace pace(kLogBytes);
+  WriteLog(pace, 10 * kLogBytes);
+  pace.NoteState(kLarge, /*member_lags=*/false, /*is_index=*/false);
+  EXPECT_FALSE(pace.is_due());
+  pace.NoteState(kLarge - 1, /*member_lags=*/false, /*is_index=*/true);
+  EXPECT_FALSE(pace.is_due());
+  pace.NoteState(kLarge, /*member_lags=*/false, /*is_index=*/true);
+  EXPECT_TRUE(pace.is_due());
+  WriteSnapshot(pace, 20 * kLogBytes);
+  WriteLog(pace, 19 * kLogBytes);
+  EXPECT_FALSE(pace.is_due())
+      << "snapshots are at most half of what is written";
+}
+
 }  // namespace
 }  // namespace distdb

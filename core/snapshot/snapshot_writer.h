@@ -65,8 +65,8 @@ class SnapshotWriter {
   // The same for a mode that begins them at places of its own: it has waited for long.
   bool IsOverdue() const { return MayBegin() && pace_.is_overdue(); }
   // See snapshot_pace.h.
-  void NoteState(size_t bytes, bool member_lags) {
-    pace_.NoteState(bytes, member_lags);
+  void NoteState(size_t bytes, bool member_lags, bool is_index) {
+    pace_.NoteState(bytes, member_lags, is_index);
   }
   bool IsWorthwhile() const { return pace_.is_worthwhile(); }
   // After so much log one is due.
