@@ -99,6 +99,24 @@ TEST_P(StoredValuesTest, FetchedValuesAreHeldExactlyUntilTheyAreInstalled) {
   EXPECT_EQ(away.TransferBytes(), 0u);
 }
 
+TEST_P(StoredValuesTest, FailedTransfersKeepNoValuesThatWereOverwritten) {
+  size_t sent_max = 0;
+  cluster_.DropWhere([&](const testing::InFlight& sent) {
+    return sent.message.kind == MessageKind::kValues && sent_ > sent_max;
+  });
+  cluster_.LoseDisk(kAway);
+  cluster_.Restart(kAway);
+  const Replica& away = cluster_.replica(kAway);
+  for (int round = 31; round < 39; ++round) {
+    sent_max = sent_ + kKeys / 8;
+    cluster_.Run(20 * kSecond);
+    ASSERT_EQ(away.store().live_keys(), 0u) << round;
+    EXPECT_GT(away.TransferBytes(), 0u);
+    EXPECT_LT(away.TransferBytes(), size_t{kKeys} * 1'000);
+    for (int key = 0; key < kKeys; ++key) Write(key, round);
+  }
+}
+
 TEST_P(StoredValuesTest, AWrongValueIsNotTaken) {
   // In mode raft nobody lies for ever, and there is only one source.
   int lies = GetParam() == Mode::kRaft ? 10 : 1'000'000;

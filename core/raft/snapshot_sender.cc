@@ -62,6 +62,11 @@ bool SnapshotSender::HandleTaken(NodeId from, Seq number, uint64_t parts,
   progress_at_ = node_.now;
   const bool has_restarted = parts == 0 && acknowledged_ > 0;
   if (parts <= acknowledged_ && !has_restarted) return false;
+  // A follower that keeps failing, as on a full disk, would keep an old snapshot's values for ever.
+  const StoredSnapshot& latest = snapshotter_.latest();
+  if (has_restarted && !latest.records.empty() &&
+      latest.index > snapshot_.index)
+    snapshot_ = latest;
   acknowledged_ = parts;
   next_part_ = has_restarted ? 0 : std::max(next_part_, acknowledged_);
   LoadParts(effects);

@@ -22,6 +22,17 @@ TEST_F(SnapshotSenderTest, ServesOneFollowerAtATimeStartingWithTheHeader) {
   EXPECT_TRUE(snapshotter_.latest().records.empty());
 }
 
+TEST_F(SnapshotSenderTest, AFollowerThatStartsAgainGetsTheLatestSnapshot) {
+  snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}});
+  sender_.Send(NodeId(1), effects_);
+  snapshotter_.Restore({Seq(2), 9, 1, {Token(7), Token(8)}});
+  ASSERT_TRUE(sender_.HandleTaken(NodeId(1), Seq(1), 1, effects_));
+  EXPECT_EQ(sender_.snapshot()->number, Seq(1));
+  ASSERT_TRUE(sender_.HandleTaken(NodeId(1), Seq(1), 0, effects_));
+  EXPECT_EQ(sender_.snapshot()->number, Seq(2));
+  EXPECT_EQ(effects_.load.back(), Token(7));
+}
+
 TEST_F(SnapshotSenderTest, SendsNoRecordOfAnotherSnapshot) {
   snapshotter_.Restore({Seq(1), 5, 1, {Token(2), Token(4)}});
   sender_.Send(NodeId(1), effects_);

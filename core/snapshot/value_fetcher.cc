@@ -40,7 +40,7 @@ bool NamesValues(const Payload& run) {
 void ValueFetcher::Start(NodeId source, uint64_t index,
                          std::vector<Payload> runs, Duration retry) {
   DISTDB_CHECK(!IsActive(), "one snapshot is downloaded at a time");
-  phase_ = Phase::kMatching;
+  phase_ = known_.empty() ? Phase::kMatching : Phase::kSifting;
   source_ = source;
   index_ = index;
   runs_ = std::move(runs);
@@ -65,6 +65,7 @@ void ValueFetcher::Cancel() {
   if (!IsActive()) return;
   phase_ = Phase::kIdle;
   runs_.clear();
+  known_.merge(named_);
   wanted_.clear();
 }
 
@@ -88,7 +89,9 @@ void ValueFetcher::NoteTime(Time now) {
 }
 
 void ValueFetcher::Hold(const Value& value) {
-  if (known_.emplace(value.digest(), value).second) held_bytes_ += value.size();
+  if (!named_.contains(value.digest()) &&
+      known_.emplace(value.digest(), value).second)
+    held_bytes_ += value.size();
 }
 
 void ValueFetcher::Forget() {
@@ -111,7 +114,9 @@ Time ValueFetcher::NextDeadline() const {
 
 void ValueFetcher::Tick(const Store& store, Effects& effects) {
   if (HasOutcome() || now_ < NextDeadline()) return;
-  if (phase_ == Phase::kMatching) {
+  if (phase_ == Phase::kSifting) {
+    Sift();
+  } else if (phase_ == Phase::kMatching) {
     const auto keep = [this](const Value& value) { Hold(value); };
     if (walk_.Next(store, keep)) phase_ = Phase::kFetching;
   } else if (wanted_.empty()) {
@@ -126,6 +131,18 @@ void ValueFetcher::Tick(const Store& store, Effects& effects) {
   } else {
     Request(effects);
   }
+}
+
+void ValueFetcher::Sift() {
+  VisitNames(runs_[run_], [this](const EntryItem& item) {
+    if (auto found = known_.extract(item.stored_digest))
+      named_.insert(std::move(found));
+  });
+  if (++run_ < runs_.size()) return;
+  for (const auto& [digest, value] : known_) held_bytes_ -= value.size();
+  known_ = std::exchange(named_, {});
+  run_ = 0;
+  phase_ = Phase::kMatching;
 }
 
 void ValueFetcher::Advance(Effects& effects) {

@@ -4,7 +4,7 @@
 //
 // So a state transfer costs the runs and what has changed, and holds only one request's values in
 // memory. What it has fetched outlives a failed attempt, or a restart: the next snapshot names most
-// of it again.
+// of it again, and the rest is dropped then.
 //
 // The engine starts it, and polls its outcome. ValueExchange passes on the events.
 //
@@ -81,10 +81,16 @@ class ValueFetcher {
   void Fields(Archive& archive) {
     std::vector<Value> known;
     for (const auto& [digest, value] : known_) known.push_back(value);
-    archive(now_, phase_, source_, index_, runs_, run_, walk_, known, wanted_,
-            unsynced_, forget_at_, retry_, requested_at_, resend_at_, resends_,
-            patience_, failures_, in_transit_);
+    std::vector<Value> named;
+    for (const auto& [digest, value] : named_) named.push_back(value);
+    archive(now_, phase_, source_, index_, runs_, run_, walk_, known, named,
+            wanted_, unsynced_, forget_at_, retry_, requested_at_, resend_at_,
+            resends_, patience_, failures_, in_transit_);
     if constexpr (std::is_same_v<Archive, FieldReader>) {
+      for (const Value& value : named) {
+        if (value.has_value()) Hold(value);
+      }
+      named_.swap(known_);
       for (const Value& value : known) {
         if (value.has_value()) Hold(value);
       }
@@ -92,8 +98,17 @@ class ValueFetcher {
   }
 
  private:
-  enum class Phase : uint8_t { kIdle, kMatching, kFetching, kDone, kFailed };
+  enum class Phase : uint8_t {
+    kIdle,
+    kSifting,
+    kMatching,
+    kFetching,
+    kDone,
+    kFailed
+  };
 
+  // Passes the next run. After the last, it drops what no run has named.
+  void Sift();
   // Completes the next run, or requests what it lacks.
   void Advance(Effects& effects);
   void Request(Effects& effects);
@@ -114,7 +129,9 @@ class ValueFetcher {
   size_t run_ = 0;  // Those before it have their values.
   ValueWalk walk_;
   absl::btree_map<Digest, Value> known_;
-  uint64_t held_bytes_ = 0;  // Of those.
+  absl::btree_map<Digest, Value>
+      named_;                // While it sifts: those that have left `known_`.
+  uint64_t held_bytes_ = 0;  // Of both.
   std::set<Digest> wanted_;
   // Of the values in each record that is on its way to the disk.
   std::deque<std::vector<Digest>> unsynced_;

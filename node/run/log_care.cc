@@ -56,10 +56,10 @@ void LogCare::FreeSegments(bool is_disk_nearly_full) {
   // A restart would read all that a state transfer or cleaning has written.
   const uint64_t usual = driver_.replica().config().snapshot_log_bytes +
                          snapshot_bytes + log.segment_bytes();
-  const bool is_long = live > usual && log.bytes() - retired > 8 * usual;
   // But it must read what an unfinished transfer has fetched, which no local snapshot names.
-  const bool wants = (is_long && driver_.replica().TransferBytes() == 0) ||
-                     log.values().WantsSnapshot();
+  const uint64_t needed = 8 * usual + 2 * driver_.replica().TransferBytes();
+  const bool is_long = live > usual && log.bytes() - retired > needed;
+  const bool wants = is_long || log.values().WantsSnapshot();
   if (!wants || freeable != freeable_bytes_) snapshot_pause_ = kPauseMin;
   if (!wants || loop_.now() < std::max(driver_.snapshot_at(), asked_at_) +
                                   snapshot_pause_)
