@@ -245,9 +245,14 @@ absl::Status Workload::SendPipeline(Client& client, RedisConnection& redis) {
   return absl::OkStatus();
 }
 
+// Between long values that are soon overwritten, these stay on disk, so cleaning has to move them.
+std::string Workload::KeptValue(const std::string& key) const {
+  return plan_.value_bytes_max > 10'000 ? key + std::string(1'000, '.') : "1";
+}
+
 absl::Status Workload::WriteToKeep(Client& client, RedisConnection& redis) {
   const std::string key = "own-" + history_.NewValue(0);
-  Words words{"SET", key, "1"};
+  Words words{"SET", key, KeptValue(key)};
   if (client.dice.OneIn(2)) words.insert(words.end(), {"EX", "100000"});
   absl::Status status = StatusOf(redis.Call(std::move(words)));
   if (status.ok()) kept_.push_back(key);
@@ -297,7 +302,7 @@ std::optional<std::string> Workload::FindLostWrite(const Node& node) const {
   const RespValue found = RedisConnection(node.access).Call(std::move(words));
   if (!StatusOf(found).ok()) return found.text;
   for (size_t i = 0; i < kept_.size(); ++i) {
-    if (found.elements.at(i).text != "1") return kept_[i];
+    if (found.elements.at(i).text != KeptValue(kept_[i])) return kept_[i];
   }
   return std::nullopt;
 }

@@ -74,6 +74,7 @@ class Workload {
   absl::Status WatchAndSet(Client& client, RedisConnection& redis);
   absl::Status RunScript(Client& client, RedisConnection& redis);
   absl::Status SendPipeline(Client& client, RedisConnection& redis);
+  std::string KeptValue(const std::string& key) const;
   absl::Status WriteToKeep(Client& client, RedisConnection& redis);
   absl::Status WriteToExpire(Client& client, RedisConnection& redis);
   absl::Status UseEtcd(Client& client, EtcdConnection& etcd);
