@@ -150,6 +150,8 @@ absl::Status Replica::RestoreStore(absl::Span<const Record> records) {
     if (!status.ok()) return status;
   }
   store_.EndRestore();
+  if (MayTransact())
+    return absl::OkStatus();  // Versions are places in the log.
   // The largest timestamp applied is that of an entry: no later write of its
   // key has taken its place.
   for (const auto& [key, entry] : store_.entries()) {
@@ -420,8 +422,16 @@ void Replica::CompareStates(const PeerClock& told, Effects& effects) {
   if (told.states.empty())
     return;  // It is of another mode, or an earlier release.
   marks_.Hear(told.peer, told.states);
-  if (IsApplying()) return;
-  effects.differs = marks_.Differs(Voters(), store_.entries().checksum());
+  if (!IsApplying()) {
+    effects.differs = marks_.Differs(Voters(), store_.entries().checksum());
+  } else if (apply_.IsRepairOverdue(time_.now())) {
+    // Without its log this node is faulty, so no other voter may be.
+    const NodeSet faulty =
+        Voters().Without(config_.self).Where([this](NodeId peer) {
+          return !View(peer).up || !replicator_->Counts(peer);
+        });
+    effects.differs = faulty.empty() && marks_.IsOvertaken(Voters());
+  }
 }
 
 void Replica::TellTime(const Tick& tick, Effects& effects) {

@@ -33,6 +33,15 @@ std::vector<StateMark> StateMarks::Tell(uint64_t checksum) const {
   return marks;
 }
 
+bool StateMarks::IsOvertaken(NodeSet voters) const {
+  const NodeSet ahead = voters.Where([this](NodeId node) {
+    const auto told = told_.find(node);
+    return told != told_.end() && !told->second.empty() &&
+           told->second.front().position >= last_;
+  });
+  return last_.has_value() && ahead.size() > voters.size() / 2;
+}
+
 bool StateMarks::Differs(NodeSet voters, uint64_t checksum) const {
   for (const StateMark& own : Tell(checksum)) {
     std::map<uint64_t, NodeSet> named;

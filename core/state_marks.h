@@ -61,6 +61,8 @@ class StateMarks {
   }
   // Whether most of `voters`, without this node, hold something else.
   bool Differs(NodeSet voters, uint64_t checksum) const;
+  // Whether a majority of `voters`, without this node, have applied the entry that it is applying.
+  bool IsOvertaken(NodeSet voters) const;
 
   template <typename Archive>
   void Fields(Archive& archive) {

@@ -27,6 +27,16 @@ TEST(StateMarksTest, OneThatDiffersFromMostIsFoundOut) {
   EXPECT_FALSE(marks.Differs(kVoters, 77));
 }
 
+TEST(StateMarksTest, ANodeIsOvertakenOnceAMajorityHasAppliedItsEntry) {
+  StateMarks marks = After(10);
+  marks.Hear(NodeId(1), After(300).Tell(300));
+  marks.Hear(NodeId(2), After(9).Tell(9));
+  marks.Hear(NodeId(5), After(10).Tell(10));
+  EXPECT_FALSE(marks.IsOvertaken(kVoters));
+  marks.Hear(NodeId(2), After(10).Tell(10));
+  EXPECT_TRUE(marks.IsOvertaken(kVoters));
+}
+
 TEST(StateMarksTest, WhereAllDifferNobodyIsWrong) {
   StateMarks marks = After(10);
   marks.Hear(NodeId(1), After(10).Tell(77));

@@ -6,7 +6,8 @@
 //   * nobody reads the store, and
 //   * Effects::delivered and Effects::restored are withheld. They come with the last slice.
 //
-// Work that needs a damaged value waits for its repair. If none comes, the process exits.
+// Work that needs a damaged value waits for its repair. If none comes, the peers have dropped
+// the value or lost it too. Then the node takes their state (Effects::differs), or else exits.
 
 #ifndef DISTDB_CORE_REPLICA_APPLY_LOOP_H_
 #define DISTDB_CORE_REPLICA_APPLY_LOOP_H_
@@ -52,6 +53,10 @@ class ApplyLoop {
 
   bool is_busy() const { return !work_.done(); }
   bool awaits_repair() const { return slicer_.awaited().has_value(); }
+  // Whether it is in the last third of kRepairPatience.
+  bool IsRepairOverdue(Time now) const {
+    return awaits_repair() && now + kRepairPatience / 3 >= gives_up_at_;
+  }
 
   // Applies what was delivered before a restart. Only a damaged value leaves it busy.
   void Replay(std::vector<Delivery> delivered);

@@ -1,8 +1,10 @@
 #include "node/command/start_again.h"
 
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -52,6 +54,23 @@ absl::Status StartAgain() {
   return absl::ErrnoToStatus(errno, "cannot restart the process");
 }
 
+namespace {
+
+// Whether the disk has room for the log that replaces this one, and for its growth.
+bool HasRoomBeside(const std::filesystem::path& log) {
+  uint64_t bytes = 0;
+  std::error_code error;
+  for (const auto& file : std::filesystem::directory_iterator(log, error)) {
+    const uint64_t size = file.file_size(error);
+    if (!error) bytes += size;
+  }
+  struct statvfs disk {};
+  return statvfs(log.c_str(), &disk) != 0 ||
+         uint64_t{disk.f_bavail} * disk.f_frsize >= 2 * bytes;
+}
+
+}  // namespace
+
 absl::Status PutLogAside(const std::string& data_dir) {
   namespace fs = std::filesystem;
   const fs::path aside = fs::path(data_dir) / "differs";
@@ -67,6 +86,7 @@ absl::Status PutLogAside(const std::string& data_dir) {
   for (const fs::path& file : files) {
     if (!error) fs::rename(file, aside / file.filename(), error);
   }
+  if (!error && !HasRoomBeside(aside)) fs::remove_all(aside, error);
   if (!error) return absl::OkStatus();
   return absl::ErrnoToStatus(
       error.value(),

@@ -110,9 +110,12 @@ void DiskWatch::OnLooked() {
           " is nearly full: ", Megabytes(*free_bytes_),
           " are free, and the write-ahead log and its next snapshot may need ",
           Megabytes(needed),
-          holds_values() ? "; writes that add data are refused until you "
-                           "delete keys or free up space"
-                         : "; free up space, or writes will block"));
+          holds_values()
+              ? "; writes that add data are refused until you "
+                "free up space, or delete keys and compact. If this node "
+                "cannot apply that, "
+                "also remove its log, so that it recovers by state transfer"
+              : "; free up space, or writes will block"));
 }
 
 }  // namespace distdb

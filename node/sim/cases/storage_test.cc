@@ -7,6 +7,7 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <string>
 #include <thread>
 #include <vector>
@@ -74,8 +75,8 @@ class StorageFixture {
     ADD_FAILURE() << "no file has " << key;
     return "";
   }
-  std::string Corrupt(int id, int key) {
-    std::string path = FileOf(id, key);
+  std::string Corrupt(int id, int key) { return Corrupt(FileOf(id, key), key); }
+  static std::string Corrupt(std::string path, int key) {
     const size_t at = ReadFile(path).find(ValueOf(key)) + kValueBytes / 2;
     std::fstream(path, std::ios::in | std::ios::out | std::ios::binary)
         .seekp(static_cast<std::streamoff>(at))
@@ -90,6 +91,33 @@ class StorageTest : public ::testing::TestWithParam<ReplicationMode>,
                     protected StorageFixture {
  protected:
   StorageTest() : StorageFixture(4, GetParam()) {}
+
+  // Node 2 then needs the value of key 7 for an APPEND.
+  void StartWithValueThatPeersHaveDropped() {
+    ASSERT_TRUE(Eventually([&] { return Serves(2, kKeys - 1); }));
+    cluster_.Kill(2);
+    Corrupt(2, 7);
+    ASSERT_TRUE(Eventually([&] { return Put(1, 1).ok(); }));
+    std::map<int, std::string> files;
+    for (const int id : {1, 3, 4}) files[id] = FileOf(id, 7);
+    RespClient redis =
+        *RespClient::Connect(cluster_->endpoint(1), kTestPatience);
+    ASSERT_EQ(redis.Call({"APPEND", KeyOf(7), "x"}, kTestPatience)->integer,
+              kValueBytes + 1);
+    // They would keep it for ten minutes.
+    for (const auto& [id, file] : files) {
+      ASSERT_TRUE(Eventually([&, id = id] { return HasAppended(id, 7); }));
+      Corrupt(file, 7);
+    }
+    ASSERT_TRUE(cluster_->Launch(2).ok());
+  }
+
+  // A simulated process ends where a real one executes itself again.
+  void AwaitRestart() {
+    ASSERT_TRUE(Eventually([&] { return cluster_->Running().size() == 3; }));
+    ASSERT_THAT(cluster_.Told(2), ::testing::HasSubstr("no peer still has"));
+    cluster_.Start(2);
+  }
 
   void DeleteAllButEveryTenth() {
     for (int key = 0; key < kKeys; ++key) {
@@ -192,6 +220,35 @@ TEST_P(StorageTest, AReplayThatNeedsACorruptedValueWaitsForItsRepair) {
       << cluster_.Told(2);
 }
 
+TEST_P(StorageTest,
+       ANodeThatNeedsAValueWhichAllPeersHaveDroppedGetsTheirState) {
+  StartWithValueThatPeersHaveDropped();
+  AwaitRestart();
+  EXPECT_TRUE(Eventually([&] { return HasAppended(2, 7); }))
+      << cluster_.Told(2);
+  EXPECT_TRUE(Serves(2, 8));
+  EXPECT_TRUE(std::filesystem::exists(cluster_.NodeDir(2) + "/differs"));
+}
+
+TEST_P(StorageTest, ALogThatWasMovedAsideLeavesRoomForTheStateTransfer) {
+  StartWithValueThatPeersHaveDropped();
+  MachineOf(cluster_.ConfigFlag(2)).disk.faults().free_bytes =
+      kKeys * kValueBytes * 3 / 2;
+  AwaitRestart();
+  EXPECT_TRUE(Eventually([&] { return HasAppended(2, 7); }))
+      << cluster_.Told(2);
+  EXPECT_FALSE(std::filesystem::exists(cluster_.NodeDir(2) + "/differs"));
+}
+
+TEST_P(StorageTest, NoNodeDiscardsItsLogWhileAnotherIsDown) {
+  StartWithValueThatPeersHaveDropped();
+  std::this_thread::sleep_for(std::chrono::seconds(10));
+  cluster_.Kill(3);
+  std::this_thread::sleep_for(std::chrono::seconds(15));
+  EXPECT_THAT(cluster_.Told(2), ::testing::HasSubstr("serves no client"));
+  EXPECT_FALSE(std::filesystem::exists(cluster_.NodeDir(2) + "/differs"));
+}
+
 TEST_P(StorageTest, ANodeStartsWithoutAFileOfValuesAndFetchesThem) {
   cluster_.Kill(2);
   for (const int key : {0, 100}) std::filesystem::remove(FileOf(2, key));
@@ -271,6 +328,8 @@ TEST_F(LoneStorageTest, CommandsAboutKeysReadNoValue) {
         {"EXISTS", KeyOf(0)},
         {"TTL", KeyOf(0)},
         {"TYPE", KeyOf(0)},
+        {"STRLEN", KeyOf(0)},
+        {"MEMORY", "USAGE", KeyOf(0)},
         {"WATCH", KeyOf(0)}}) {
     EXPECT_NE(redis.Call(command, kTestPatience)->type, RespType::kError)
         << command[0];
@@ -285,20 +344,21 @@ TEST_F(LoneStorageTest, ARequestStopsReadingAtItsLimit) {
   for (int i = 0; i < 70; ++i) {
     script.push_back(absl::StrCat("large", i));
     ASSERT_TRUE(Client(1).Put(script.back(), std::string(1'000'000, 'x')).ok());
-    multi.push_back({"STRLEN", script.back()});
+    multi.push_back({"GETRANGE", script.back(), "0", "1"});
   }
   Corrupt(1, 7);
   script.push_back(KeyOf(7));
+  multi.push_back({"GETRANGE", KeyOf(7), "0", "1"});
   multi.push_back({"STRLEN", KeyOf(7)});
-  multi.push_back({"EXISTS", KeyOf(7)});
   multi.push_back({"EXEC"});
   RespClient redis = *RespClient::Connect(cluster_->endpoint(1), kTestPatience);
   for (int round = 0; round < 2; ++round) {
-    const std::vector<RespValue> sizes =
+    const std::vector<RespValue> replies =
         redis.CallAll(multi, kTestPatience)->back().elements;
-    EXPECT_EQ(sizes.at(40).integer, 1'000'000);
-    EXPECT_EQ(sizes.back().integer, 1);
-    EXPECT_THAT(sizes.at(70).text, ::testing::HasSubstr("request fewer keys"));
+    EXPECT_EQ(replies.at(40).text, "xx");
+    EXPECT_EQ(replies.back().integer, kValueBytes);
+    EXPECT_THAT(replies.at(70).text,
+                ::testing::HasSubstr("request fewer keys"));
   }
   EXPECT_THAT(redis.Call(script, kTestPatience)->text,
               ::testing::HasSubstr("accesses more than"));
