@@ -189,7 +189,7 @@ void Replica::SupplyEntries(Effects& effects) {
   const std::optional<std::string> passed = store_.past().after();
   replicator_->AppendEntries(Payload(std::move(entries), std::move(values)),
                              last, effects);
-  if (passed.has_value() && !last) replicator_->NotePassed(*passed);
+  if (!last) replicator_->NotePassed(passed.value_or(""));
 }
 
 void Replica::Step(const Event& event, Effects& effects) {

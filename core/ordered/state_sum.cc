@@ -63,6 +63,12 @@ void StateSum::FoldFirst() {
 
 void StateSum::Pass(absl::string_view key) {
   while (!early_.empty() && early_.front().key <= key) FoldFirst();
+  if (changes_.empty()) return;
+  // A local snapshot has its changes after all entries, and none that is compacted.
+  FoldSome(SIZE_MAX);
+  // The last one stays, for the order of the next.
+  changes_.erase(changes_.begin(), changes_.end() - 1);
+  folded_changes_ = 1;
 }
 
 bool StateSum::FoldSome(size_t count) {

@@ -82,6 +82,20 @@ TEST(StateSumTest, ManyKeysMakeOneSum) {
   EXPECT_EQ(SumOf(runs, passed), SumOf({together}));
 }
 
+TEST(StateSumTest, ALocalHistoryLeavesNoWorkForTheEnd) {
+  std::vector<std::string> runs{EntryOf("z", "1") + EntryOf("a", "1")};
+  for (int i = 1; i < 1000; ++i)
+    runs.push_back(ChangeOf(i, "a") + ChangeOf(i, "z"));
+  runs.push_back(RevisionsOf(1000, 1));
+  StateSum local(&kDigester);
+  for (const std::string& run : runs) {
+    ASSERT_TRUE(local.Add(run).ok());
+    local.Pass("a");
+  }
+  EXPECT_TRUE(local.FoldSome(0));
+  EXPECT_EQ(local.Finish(), SumOf(runs));
+}
+
 TEST(StateSumTest, WhatIsCompactedDoesNotCount) {
   const std::string end = RevisionsOf(9, 5);
   const Digest sum = SumOf({ChangeOf(6, "a") + end});
