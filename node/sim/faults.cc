@@ -291,7 +291,11 @@ void Faults::Corrupt(Action& action, Node& node) {
   // Damage to the last records looks like a torn write, which is outside the guarantee.
   const size_t half = (bytes.find_last_not_of('\0') + 1) / 2;
   if (half == 0) return;
-  const size_t at = action.dice.Below(half);
+  size_t at = action.dice.Below(half);
+  // Most bytes are of overwritten values. This aims at one that stays (Workload::KeptValue).
+  if (const size_t kept = bytes.find("own-");
+      plan_.stresses_storage() && kept < half)
+    at = std::min(kept + 100, half - 1);
   action.length = 0;
   // A flipped bit, or a write that was meant for another place.
   const std::string wrong =

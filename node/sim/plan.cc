@@ -137,6 +137,14 @@ void DrawClients(sim::Chooser& chooser, Plan& plan) {
   }
 }
 
+// Segments are retired and cleaned only if much is written, so these settings come together.
+void StressStorage(Plan& plan) {
+  plan.settings["segment_bytes"] = plan.settings["snapshot_log_bytes"] =
+      "65536";
+  plan.clients.push_back({ClientPlan::Kind::kRedis, Transport::kGrpc,
+                          100 * kMillisecond, Dice(plan.seed)});
+}
+
 bool ToleratesAFault(const Plan& plan) {
   return plan.mode != Mode::kBroadcast &&
          plan.voters >= (plan.mode == Mode::kRaft ? 3 : 4);
@@ -259,6 +267,7 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
   DrawCluster(draw, options, plan);
   DrawSurroundings(draw, plan);
   DrawClients(chooser, plan);
+  if (plan.stresses_storage()) StressStorage(plan);
   DrawActions(chooser, draw, plan);
   plan.is_grown = draw.Below(3) == 1 && plan.has_log() && plan.voters > 1 &&
                   plan.endpoints == 0;

@@ -107,6 +107,9 @@ struct Plan {
     kOwnCertificates
   };
 
+  bool stresses_storage() const {
+    return has_log() && value_bytes_max > 10'000;
+  }
   bool has_log() const { return mode == Mode::kRaft || mode == Mode::kOrdered; }
   bool has_passwords() const {
     return layout == Layout::kTlsHosts || layout == Layout::kTlsNames;
