@@ -275,6 +275,23 @@ void Faults::BreakDisk(Action& action, Node& node) {
   }
 }
 
+namespace {
+
+// The offset of a byte in a long value that is never overwritten (Workload::KeptValue), or npos.
+size_t FindKeptValue(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  const std::string bytes(std::istreambuf_iterator<char>(file), {});
+  for (size_t at = bytes.find("own-v"); at != std::string::npos;
+       at = bytes.find("own-v", at + 1)) {
+    const size_t end = bytes.find_first_not_of("0123456789", at + 5);
+    if (end != std::string::npos && bytes.compare(end, 4, "....") == 0)
+      return end;
+  }
+  return std::string::npos;
+}
+
+}  // namespace
+
 void Faults::Corrupt(Action& action, Node& node) {
   const std::vector<std::string> files = LogFilesOf(node);
   if (files.empty() || !HasWrites()) return;
@@ -285,17 +302,21 @@ void Faults::Corrupt(Action& action, Node& node) {
     node.machine.disk.faults().fails_reads = false;
     return;
   }
-  const std::string& path = files[action.dice.Below(files.size())];
+  std::string path = files[action.dice.Below(files.size())];
+  // Most bytes are of overwritten values, which nobody reads.
+  size_t kept = std::string::npos;
+  for (const std::string& each : files) {
+    if (!plan_.stresses_storage() || kept != std::string::npos) break;
+    kept = FindKeptValue(each);
+    if (kept != std::string::npos) path = each;
+  }
   std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
   const std::string bytes(std::istreambuf_iterator<char>(file), {});
   // Damage to the last records looks like a torn write, which is outside the guarantee.
   const size_t half = (bytes.find_last_not_of('\0') + 1) / 2;
   if (half == 0) return;
-  size_t at = action.dice.Below(half);
-  // Most bytes are of overwritten values. This aims at one that stays (Workload::KeptValue).
-  if (const size_t kept = bytes.find("own-");
-      plan_.stresses_storage() && kept < half)
-    at = std::min(kept + 100, half - 1);
+  const size_t drawn = action.dice.Below(half);
+  const size_t at = kept < half ? kept : drawn;
   action.length = 0;
   // A flipped bit, or a write that was meant for another place.
   const std::string wrong =
