@@ -150,8 +150,8 @@ absl::Status Replica::RestoreStore(absl::Span<const Record> records) {
     if (!status.ok()) return status;
   }
   store_.EndRestore();
-  if (MayTransact())
-    return absl::OkStatus();  // Versions are places in the log.
+  // With a replicated log, versions are log positions, not timestamps.
+  if (MayTransact()) return absl::OkStatus();
   // The largest timestamp applied is that of an entry: no later write of its
   // key has taken its place.
   for (const auto& [key, entry] : store_.entries()) {

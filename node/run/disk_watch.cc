@@ -111,9 +111,8 @@ void DiskWatch::OnLooked() {
           " are free, and the write-ahead log and its next snapshot may need ",
           Megabytes(needed),
           holds_values()
-              ? "; writes that add data are refused until you "
-                "free up space, or delete keys and compact. If this node "
-                "cannot apply that, "
+              ? "; writes that add data are refused until you free up space, "
+                "or delete keys and compact. If this node cannot apply that, "
                 "also remove its log, so that it recovers by state transfer"
               : "; free up space, or writes will block"));
 }
