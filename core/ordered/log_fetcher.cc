@@ -589,7 +589,11 @@ void LogFetcher::ContinueOrFinish(Effects& effects) {
     return;
   }
   Stop();
-  timeout_ = 0;
+  // On a slow link, the next fetch would otherwise give up on its source again before the answer
+  // arrives, and try all the others in turn. A skip follows a timeout, so it measures no link.
+  timeout_ = fetch_.has_skipped
+                 ? 0
+                 : std::min(timeout_, 2 * (node_.now - fetch_.asked_at));
   patience_ /= 2;
   good_source_ = fetch_.source;
   if (target.view != node_.installed_view()) return;

@@ -32,6 +32,45 @@ TEST_F(LogFetcherTest, AFalseAnswerChangesTheSourceAndNotTheLog) {
   EXPECT_TRUE(log_.Has(head));
 }
 
+TEST_F(LogFetcherTest, KeepsATimeoutThatASlowLinkNeeds) {
+  // Only node 1 has the entry, and it answers after the shortest timeout.
+  const auto round_trips_to_fetch = [&](uint32_t index) {
+    const Place head = After(Head(), Opening(index));
+    TakeSent<Ask>();
+    fetcher_.FetchCommitted(head, NodeId(1), effects_);
+    const uint32_t request = TakeSent<Ask>().at(0).number;
+    int round_trips = 0;
+    for (; !log_.Has(head) && round_trips < 50; ++round_trips) {
+      const bool was_asked = fetcher_.source() == NodeId(1);
+      Pass(node_.CatchUpInterval() * 5 / 4);
+      fetcher_.Retry(effects_);
+      if (!was_asked) continue;
+      fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(index), index, request),
+                           effects_);
+    }
+    EXPECT_TRUE(log_.Has(head));
+    return round_trips;
+  };
+  EXPECT_GT(round_trips_to_fetch(1), 1);
+  for (uint32_t index = 2; index <= 8; ++index)
+    EXPECT_EQ(round_trips_to_fetch(index), 1);
+}
+
+TEST_F(LogFetcherTest, ASourceThatLacksTheFirstEntriesRaisesNoTimeout) {
+  AcceptEntries(1);
+  for (uint32_t index = 2; index <= 8; ++index) {
+    const Place head = After(Head(), Opening(index));
+    fetcher_.Fetch({1, head}, NodeId(1), effects_);
+    fetcher_.HandleEntry(
+        NodeId(1),
+        OrderOf(Opening(index), index, TakeSent<Ask>().back().number),
+        effects_);
+    Pass(node_.CatchUpInterval());
+    fetcher_.Retry(effects_);
+    ASSERT_TRUE(log_.Has(head)) << index;
+  }
+}
+
 TEST_F(LogFetcherTest, OnlyACommittedLogReplacesAnAcceptedOne) {
   const Place other = After(Head(), Opening(9));
   AcceptEntries(1);
