@@ -37,7 +37,7 @@
 //   proofs                  the same where a third party can check it, against whom
 //                           (ordered/equivocation.h)
 //   differs                 most others hold something else, or have dropped a damaged value
-//                           that this node needs. It answers nobody, and starts again without its log
+//                           that this node needs. It answers nobody, and restarts without its log
 //   discard_before          records with lower tokens are not needed any more
 //   snapshots_before        with that: nor are the values that runs with lower tokens name
 //   next_deadline           when to Tick next at the latest; always set
