@@ -1,6 +1,5 @@
 #include "node/command/start_again.h"
 
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -64,9 +63,8 @@ bool HasRoomBeside(const std::filesystem::path& log) {
     const uint64_t size = file.file_size(error);
     if (!error) bytes += size;
   }
-  struct statvfs disk {};
-  return statvfs(log.c_str(), &disk) != 0 ||
-         uint64_t{disk.f_bavail} * disk.f_frsize >= 2 * bytes;
+  const uint64_t available = std::filesystem::space(log, error).available;
+  return error || available >= 2 * bytes;
 }
 
 }  // namespace
