@@ -112,8 +112,8 @@ void DiskWatch::OnLooked() {
           Megabytes(needed),
           holds_values()
               ? "; writes that add data are refused until you free up space, "
-                "or delete keys and compact. If this node cannot apply that, "
-                "also remove its log, so that it recovers by state transfer"
+                "or delete keys and compact. If this node has no room to apply "
+                "that, see node/OPERATIONS.md"
               : "; free up space, or writes will block"));
 }
 

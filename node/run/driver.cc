@@ -130,12 +130,13 @@ void Driver::Step(const Event& event) {
     disk_status_ = absl::AbortedError(
         replica_->AwaitsRepair()
             ? "a write needs a value that is damaged on this node's disk, and "
-              "that no peer still has: this node's data is moved aside, and it "
-              "recovers by state transfer; check the disk for faults"
+              "that no peer still has: this node's data is moved aside (or "
+              "deleted, if the disk lacks room), and it recovers by state "
+              "transfer; check the disk for faults"
             : "this node's state digest differs from the majority's at the "
-              "same log index: its data is moved aside, and it recovers by "
-              "state transfer; if this happens again, check the memory of this "
-              "machine");
+              "same log index: its data is moved aside (or deleted, if the "
+              "disk lacks room), and it recovers by state transfer; if this "
+              "happens again, check the memory of this machine");
   }
   CarryOut();
   effects_.Clear();
