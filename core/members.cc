@@ -115,6 +115,10 @@ uint32_t Members::FormatAt(uint64_t index) const {
   return latest;
 }
 
+uint32_t Members::NextFormat(uint32_t first) const {
+  return std::max(first, FormatAt(UINT64_MAX));
+}
+
 bool MayFollow(const Members& last, const Members& next) {
   const NodeId node = next.changed;
   const int was = RoleOf(last, node);

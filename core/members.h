@@ -66,6 +66,8 @@ struct Members {
   void PlaceAt(uint64_t index);
   // The format that switches give the entry at `index`.
   uint32_t FormatAt(uint64_t index) const;
+  // The format of the entries after this configuration, in a log that began with `first`.
+  uint32_t NextFormat(uint32_t first) const;
 
   NodeSet All() const { return voters | listeners | observers; }
   // Whether the node may serve clients.

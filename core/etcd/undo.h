@@ -55,8 +55,8 @@ struct UndoBytes {
   int64_t memory = 0;
   int64_t history = 0;
   int64_t quota = 0;  // Of the grant that is charged for the prefix.
-  int64_t history_in_memory =
-      0;  // Of what is added: `history` without stored values.
+  // Of what is added: `history` without stored values.
+  int64_t history_in_memory = 0;
 
   void operator+=(const UndoBytes& more) {
     memory += more.memory;

@@ -40,7 +40,7 @@ Configuration::Configuration(const Config& config)
 }
 
 void Configuration::Share() {
-  format_ = std::max(config_.entry_format, members_.FormatAt(UINT64_MAX));
+  format_ = members_.NextFormat(config_.entry_format);
   if (format_ >= kEntryFormat3)
     shared_ = std::make_shared<const Members>(members_);
 }

@@ -26,10 +26,8 @@ inline const Members* Protocol2Configuration(const Config& config,
                                              const Replicator& replicator) {
   if (config.mode != Mode::kOrdered) return nullptr;
   const Members* const members = replicator.AppliedMembers();
-  return std::max(config.entry_format, members->FormatAt(UINT64_MAX)) >=
-                 kEntryFormat3
-             ? members
-             : nullptr;
+  return members->NextFormat(config.entry_format) >= kEntryFormat3 ? members
+                                                                   : nullptr;
 }
 
 }  // namespace distdb

@@ -32,8 +32,6 @@ constexpr int64_t kMsPerSecond = 1'000;
 constexpr int64_t kLeaseSecondsMin = 2;
 // Before a keep-alive is repeated: each attempt is a log entry.
 constexpr Duration kRenewalPause = 100 * kMillisecond;
-// A client with a longer deadline is better served by another node.
-constexpr Duration kPrefetchTimeMax = 7 * kSecond;
 
 Transaction AsCommand(const etcd::Request& request,
                       const std::optional<etcd::Account>& account = {}) {
@@ -237,9 +235,10 @@ void MvccCalls::WriteAfterPrefetch(Context context,
                                    std::shared_ptr<const etcd::Request> write,
                                    Time since) {
   const Duration waited = host_.Now() - since;
+  // A client with a longer deadline is better served by another node.
   if (waited >= (context.timeout > 0
-                     ? std::min(context.timeout, kPrefetchTimeMax)
-                     : kPrefetchTimeMax)) {
+                     ? std::min(context.timeout, Context::kDefaultTimeout)
+                     : Context::kDefaultTimeout)) {
     return host_.Fail(
         context.stream,
         absl::UnavailableError("this node's disk is unresponsive, so the "

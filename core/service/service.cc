@@ -113,7 +113,7 @@ Duration Service::TimeoutOf(const Caller& caller,
   if (std::holds_alternative<etcd::LeaseKeepAlive>(request))
     return kRequestTimeoutMax;
   return caller.timeout > 0 ? std::min(caller.timeout, kRequestTimeoutMax)
-                            : kDefaultTimeout;
+                            : Context::kDefaultTimeout;
 }
 
 void Service::Handle(StreamId stream, const Caller& caller, Request request) {
@@ -336,7 +336,8 @@ void Service::CheckHealth() {
   if (!health_.HasLostLeader()) return;
   // Clients with a long deadline are better served by another node.
   if (options_.honours_deadlines) {
-    for (const StreamId stream : steps_.WaitingSince(now - kDefaultTimeout)) {
+    for (const StreamId stream :
+         steps_.WaitingSince(now - Context::kDefaultTimeout)) {
       host_.Fail(stream,
                  absl::DeadlineExceededError(
                      "this node has no leader; a write may still take effect"));

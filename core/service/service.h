@@ -58,9 +58,6 @@ struct Caller {
 
 class Service {
  public:
-  // For a request without a deadline, as in etcd.
-  static constexpr Duration kDefaultTimeout = 7 * kSecond;
-
   // `host` outlives it.
   Service(const Options& options, Host* host);
   Service(const Service&) = delete;

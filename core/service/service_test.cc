@@ -83,7 +83,7 @@ TEST_F(ServiceTest, HonoursTheClientsDeadlineUnlessTheOperatorHasSetOne) {
     return service.TakeCommands().at(0).timeout;
   };
   EXPECT_EQ(timeout(service_, 30 * kSecond, etcd::Put{"a"}), 30 * kSecond);
-  EXPECT_EQ(timeout(service_, 0, Read{{{"a"}}}), Service::kDefaultTimeout);
+  EXPECT_EQ(timeout(service_, 0, Read{{{"a"}}}), Context::kDefaultTimeout);
   EXPECT_EQ(timeout(service_, 0, etcd::LeaseKeepAlive{7}), kRequestTimeoutMax);
   Service fixed({.honours_deadlines = false}, this);
   EXPECT_EQ(timeout(fixed, 30 * kSecond, etcd::Put{"a"}), 0);

@@ -30,6 +30,9 @@ namespace distdb::service {
 
 // On whose behalf a step is taken.
 struct Context {
+  // For a request without a deadline, as in etcd.
+  static constexpr Duration kDefaultTimeout = 7 * kSecond;
+
   StreamId stream = 0;  // 0: the service itself.
   std::shared_ptr<const User> user;
   // For each command. 0: Config::request_timeout.

@@ -118,7 +118,7 @@ TEST_F(ColdValuesTest, AWriteIsRefusedWhileTheDiskHangs) {
   is_cold_ = true;
   const Revision before = store_.history()->now();
   const StreamId stream = Ask(etcd::Put{.key = "k/1", .prev_kv = true});
-  Pass(Service::kDefaultTimeout - kSecond);
+  Pass(Context::kDefaultTimeout - kSecond);
   EXPECT_TRUE(errors_[stream].ok());
   Pass(kSecond);
   EXPECT_TRUE(absl::IsUnavailable(errors_[stream]));

@@ -129,8 +129,8 @@ class ValueFetcher {
   size_t run_ = 0;  // Those before it have their values.
   ValueWalk walk_;
   absl::btree_map<Digest, Value> known_;
-  absl::btree_map<Digest, Value>
-      named_;                // While it sifts: those that have left `known_`.
+  // While it sifts: those that have left `known_`.
+  absl::btree_map<Digest, Value> named_;
   uint64_t held_bytes_ = 0;  // Of both.
   std::set<Digest> wanted_;
   // Of the values in each record that is on its way to the disk.

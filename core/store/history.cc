@@ -112,22 +112,22 @@ uint64_t KeyHistory::Open(absl::string_view key) {
   return last != 0 && At(last).revision == now_ ? last : 0;
 }
 
+auto KeyHistory::IsLastOf(absl::string_view key, size_t hash) const {
+  return [this, key, hash](const Last& each) {
+    return each.hash == hash && At(each.number).key == key;
+  };
+}
+
 uint64_t KeyHistory::LastOf(absl::string_view key) const {
   const size_t hash = HashOfKey(key);
-  const Last* const last = last_.Find(hash, [&](const Last& each) {
-    return each.hash == hash && At(each.number).key == key;
-  });
+  const Last* const last = last_.Find(hash, IsLastOf(key, hash));
   return last == nullptr ? 0 : last->number;
 }
 
 uint64_t KeyHistory::SetLast(absl::string_view key, uint64_t number) {
   const size_t hash = HashOfKey(key);
   const Last* const last =
-      last_.Insert(hash,
-                   [&](const Last& each) {
-                     return each.hash == hash && At(each.number).key == key;
-                   },
-                   {hash, number});
+      last_.Insert(hash, IsLastOf(key, hash), {hash, number});
   return last == nullptr ? 0 : std::exchange(last->number, number);
 }
 

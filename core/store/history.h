@@ -240,6 +240,8 @@ class KeyHistory {
   // Lets `alter` alter a change, but for its value.
   template <typename Alter>
   void Amend(uint64_t number, Alter alter);
+  // The predicate that finds `key` in `last_`.
+  auto IsLastOf(absl::string_view key, size_t hash) const;
   // Makes `number` the key's last change. Returns the one before; 0: there is none.
   uint64_t SetLast(absl::string_view key, uint64_t number);
   void Add(Change change);

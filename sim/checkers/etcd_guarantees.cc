@@ -409,7 +409,7 @@ void EtcdGuarantees::Fail(Time at, const Call& call,
     Abandon(at, call);
     // With other words this code says that the outcome is unknown. Clocks drift.
     const Duration due =
-        std::min(call.timeout, service::Service::kDefaultTimeout);
+        std::min(call.timeout, service::Context::kDefaultTimeout);
     if (absl::StrContains(status.message(), "in time") &&
         at - call.sent_at < due - due / 10) {
       Report(Property::kEtcdProgress, at, call.node,
