@@ -22,8 +22,6 @@ REGISTRY = "sim/mutants/registry.cc"
 
 def planted(name: str) -> bytes:
     text = subprocess.check_output([PLANT, "copy", *TABLES, "--", name, ROOT / name, "/dev/stdout"])
-    if name.startswith("core/"):  # Its mutants are written for a build without warnings.
-        text = b'#pragma GCC diagnostic ignored "-Wunused-but-set-variable"\n' + text
     # The targets of net/ and node/ do not declare that header.
     return text.replace(f'#include "{HEADER}"\n'.encode(), (ROOT / HEADER).read_bytes(), 1)
 
