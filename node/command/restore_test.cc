@@ -2,12 +2,18 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "core/fields.h"
 #include "core/store/auth_table.h"
+#include "node/backup/page.h"
+#include "node/backup/source.h"
 #include "node/command/restore_room.h"
 #include "node/command/restore_users.h"
 
@@ -19,6 +25,36 @@ TEST(RestoreTest, ANodeOfAnEarlierReleaseTakesTheValuesThatItAlwaysTook) {
   EXPECT_TRUE(CheckDemands({.value_bytes = 1024 * 1024}, kStatus).ok());
   EXPECT_TRUE(absl::IsInvalidArgument(
       CheckDemands({.value_bytes = 1024 * 1024 + 1}, kStatus)));
+}
+
+class OnePageBackup final : public BackupSource {
+ public:
+  explicit OnePageBackup(std::vector<BackupEntry> page)
+      : page_(std::move(page)) {}
+
+  absl::StatusOr<std::optional<std::vector<BackupEntry>>> Next() override {
+    return std::exchange(page_, std::nullopt);
+  }
+  absl::Status Rewind() override { return absl::UnimplementedError("rewind"); }
+  uint64_t EntriesRead() const override { return 0; }
+  uint64_t TenthsRead() const override { return 0; }
+
+ private:
+  std::optional<std::vector<BackupEntry>> page_;
+};
+
+TEST(RestoreTest, AKeyCountsOnceWithALeaseAnExpiryOrBoth) {
+  using enum BackupEntry::Kind;
+  OnePageBackup backup({{kPutOfHistory, "a", "v"},
+                        {kPut, "b", "v"},
+                        {kExpiry, "b"},
+                        {kPutOfHistory, "c", "v"},
+                        {kPut, "c", "v"},
+                        {kExpiry, "c"}});
+  const absl::StatusOr<Demands> demands = ReadDemands(backup);
+  ASSERT_TRUE(demands.ok()) << demands.status();
+  EXPECT_EQ(demands->keys, 3u);
+  EXPECT_EQ(demands->bytes, 6u);
 }
 
 TEST(RestoreTest, ValuesThatStayOnDiskNeedNoMemory) {
