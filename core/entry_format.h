@@ -19,8 +19,9 @@ inline constexpr uint32_t kFirstEntryFormat = 1;
 inline constexpr uint32_t kEntryFormat2 = 2;
 // Protocol 2 of mode ordered: ticks, signed timestamps, a bounded window and grants.
 inline constexpr uint32_t kEntryFormat3 = 3;
-// Adds etcd::Trim and RestoreStep. In mode ordered, a request for readmission names the disk that
-// it replaces, and a restored lease goes to the grant that renews it. Mode raft skips format 3.
+// Adds stored values, anonymous batches, etcd::Trim and RestoreStep. In mode ordered, a request for
+// readmission names the disk that it replaces, and a restored lease goes to the grant that renews
+// it. Mode raft skips format 3.
 inline constexpr uint32_t kEntryFormat4 = 4;
 inline constexpr uint32_t kLatestEntryFormat = kEntryFormat4;
 

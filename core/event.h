@@ -58,6 +58,8 @@ struct Request {
   Time came = {};
   // In place of Config::request_timeout, unless it is 0.
   Duration timeout = 0;
+  // A write that is permitted only while authentication is disabled. Requires entry format 4.
+  bool is_anonymous = false;
 
   Duration TimeoutOr(Duration otherwise) const {
     return timeout > 0 ? timeout : otherwise;

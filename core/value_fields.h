@@ -116,7 +116,8 @@ void FieldsOf(Archive& archive, Receive& receive) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Request& request) {
-  archive(request.client, request.request, request.command, request.timeout);
+  archive(request.client, request.request, request.command, request.timeout,
+          request.is_anonymous);
 }
 
 template <typename Archive>

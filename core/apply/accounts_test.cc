@@ -79,6 +79,23 @@ TEST_F(AccountsTest, AWriteIsJudgedByThePermissionsAtItsPlaceInTheLog) {
   EXPECT_EQ(store_.live_keys(), 1u);
 }
 
+TEST_F(AccountsTest, AnAnonymousBatchIsAppliedOnlyWithoutAuthentication) {
+  BatchBuilder builder;
+  builder.Add(Mutation{MutationKind::kPut, "plain", "1"});
+  builder.Add(Transaction{.operations = {{OperationKind::kSet, "multi", "1"}}});
+  builder.SetAnonymous();
+  const std::string payload = builder.Build(Timestamp(1));
+  const auto apply = [&] {
+    return ApplyInOrder({.seq = Seq(1)}, ++position_,
+                        *DecodeOrderedBatch(payload), kValueBytesMax, store_);
+  };
+  EXPECT_TRUE(apply().lacks_credentials);
+  EXPECT_EQ(store_.live_keys(), 0u);
+  Do(etcd::ChangeAuth{{{kDisable}}});
+  EXPECT_FALSE(apply().lacks_credentials);
+  EXPECT_EQ(store_.live_keys(), 2u);
+}
+
 TEST_F(AccountsTest, ATokenEndsWithItsPasswordAtItsPlaceInTheLog) {
   const Account token{"ann", etcd::PasswordId("first")};
   const std::string invalid(InvalidToken().message());

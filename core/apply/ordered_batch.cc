@@ -97,6 +97,8 @@ Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,
         LimitRetention(*rules.grants, *store.history());
     }
   }
+  applied.lacks_credentials = batch.is_anonymous && store.auth().is_enabled();
+  if (applied.lacks_credentials) co_return std::move(applied);
   rules.values = values;
   const std::vector<MutationView>& mutations = batch.mutations;
   applied.existed.reserve(mutations.size());

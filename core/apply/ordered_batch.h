@@ -30,8 +30,10 @@ struct Applied {
   // leases that were created, renewed or removed.
   std::vector<size_t> refused;
   std::vector<int64_t> changed_leases;
-  std::vector<size_t>
-      met_restore;  // The mutations that were refused for one, ascending.
+  // The mutations that were refused during a restore, ascending.
+  std::vector<size_t> met_restore;
+  // The batch is anonymous and authentication is enabled, so none of its writes was applied.
+  bool lacks_credentials = false;
 };
 
 // First the time goes on to that of the batch, then all that it holds is done,

@@ -148,4 +148,10 @@ absl::Status HoldsNoGrant() {
       "(see `distdb grant` and `distdb members`)");
 }
 
+absl::Status UsersHaveChanged() {
+  return absl::UnavailableError(
+      "the cluster's users have changed, so the request was not applied; "
+      "authenticate and retry");
+}
+
 }  // namespace distdb

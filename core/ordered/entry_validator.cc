@@ -8,6 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "core/apply/permits.h"
 #include "core/digest.h"
+#include "core/entry_format.h"
 #include "core/little_endian.h"
 #include "core/members.h"
 #include "core/ordered/proofs.h"
@@ -31,9 +32,13 @@ bool EntryValidator::IsMalformed(const sequence::Entry& entry) const {
 }
 
 bool EntryValidator::IsBatch(absl::string_view body) const {
-  if (!configuration_.HasProtocol2()) return well_formed_(body);
+  // Earlier releases take an anonymous batch for malformed.
+  const bool is_batch =
+      well_formed_(body) &&
+      (configuration_.format() >= kEntryFormat4 || !IsAnonymousBatch(body));
+  if (!configuration_.HasProtocol2()) return is_batch;
   return body.size() <= config_.payload_bytes_max &&
-         (well_formed_(body) || IsWellFormedTick(body));
+         (is_batch || IsWellFormedTick(body));
 }
 
 EntryValidator::Review EntryValidator::ReviewBatch(

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/ordered/component_test_util.h"
+#include "core/store/batch.h"
 
 namespace distdb::ordered {
 namespace {
@@ -39,6 +40,25 @@ TEST_F(EntryValidatorTest, RefusesMalformedAndOversizedBatches) {
   EXPECT_FALSE(can_follow(node_.config.payload_bytes_max + 1, 'y'));
   EXPECT_FALSE(can_follow(1, 'n'));
   EXPECT_FALSE(validator.ReviewBatch(NodeId(3), "n").is_permitted);
+}
+
+TEST_F(EntryValidatorTest, AnAnonymousBatchNeedsEntryFormat4) {
+  Apply(Opening(1));
+  BatchBuilder builder;
+  builder.Add(Mutation{MutationKind::kDelete, "key"});
+  builder.SetAnonymous();
+  const Payload payload(builder.Build(Timestamp(1)) +
+                        std::string(sizeof(Signature::bytes), 's'));
+  for (uint32_t format = kFirstEntryFormat; format <= kEntryFormat4; ++format) {
+    Config config = node_.config;
+    config.entry_format = format;
+    const NodeState node(config, {&IsWellFormedOrderedBatch});
+    EXPECT_EQ(
+        node.validator.CanFollow({0, 1, {Epoch(1), NodeId(3), Seq(1)}, payload},
+                                 log_.applied_sessions()),
+        format == kEntryFormat4)
+        << format;
+  }
 }
 
 TEST_F(EntryValidatorTest, AGrantNeedsProtocol2AndTheOriginThatItNames) {

@@ -24,7 +24,8 @@ namespace distdb {
 namespace {
 
 constexpr absl::string_view kDoneUnseen =
-    "the write was applied, but this node was too far behind to see its result";
+    "the write was committed, but this node was too far behind to see its "
+    "result";
 // What a waiting write takes beside its bytes, if it has a batch to itself.
 constexpr size_t kWriteOverhead = kWaitingWriteBytes + kWaitingBatchBytes;
 
@@ -142,9 +143,8 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
   if (const Members* const members =
           Protocol2Configuration(config_, replicator_)) {
     // Voters would reject the whole batch.
-    WriteReview review(
-        *members, config_.self,
-        std::max(config_.entry_format, members->FormatAt(UINT64_MAX)));
+    WriteReview review(*members, config_.self,
+                       members->NextFormat(config_.entry_format));
     if (const auto* const write = std::get_if<Write>(&request.command)) {
       review.Add(*write);
     } else {
@@ -174,6 +174,7 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
     open_.emplace_back();
   }
   Batch& batch = open_.back();
+  if (request.is_anonymous) batch.builder.SetAnonymous();
   batch.range_compares += static_cast<uint32_t>(range_compares);
   batch.writes.push_back({request.client, request.request,
                           static_cast<uint32_t>(mutations), deadline, kind});
@@ -292,6 +293,10 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
          absl::PermissionDeniedError("the write was not applied: the grants "
                                      "changed while it was in flight"),
          effects);
+    return DropFirstProposed();
+  }
+  if (applied.lacks_credentials) {
+    Fail(proposed_.front(), UsersHaveChanged(), effects);
     return DropFirstProposed();
   }
   // A node that has lost its log may use a number again, under which the others

@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "absl/status/status.h"
+#include "core/apply/permits.h"
 #include "core/replica/component_test_util.h"
+#include "core/store/batch.h"
 
 namespace distdb {
 namespace {
@@ -25,6 +27,23 @@ TEST_F(WriteQueueTest, WritesOfOneIterationShareABatchAndAreAnsweredOnce) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(effects_.replies[0].status));
   EXPECT_EQ(effects_.replies[1].existed, 1u);
   EXPECT_EQ(writes_.bytes(), 0u);
+}
+
+TEST_F(WriteQueueTest, OneAnonymousWriteMarksItsBatchAndSharesItsRefusal) {
+  Put();
+  writes_.Add({.is_anonymous = true}, Write{{{MutationKind::kDelete, "key"}}},
+              effects_);
+  writes_.Flush(effects_);
+  Put();
+  writes_.Flush(effects_);
+  ASSERT_EQ(effects_.proposed.size(), 2u);
+  EXPECT_TRUE(IsAnonymousBatch(effects_.proposed[0].payload.bytes()));
+  EXPECT_FALSE(IsAnonymousBatch(effects_.proposed[1].payload.bytes()));
+  writes_.Complete({effects_.proposed[0].instance}, {.lacks_credentials = true},
+                   effects_);
+  ASSERT_EQ(effects_.replies.size(), 2u);
+  for (const Reply& reply : effects_.replies)
+    EXPECT_EQ(reply.status, UsersHaveChanged());
 }
 
 TEST_F(WriteQueueTest, AFullDiskRefusesWaitingWritesAfterAMoment) {

@@ -16,6 +16,7 @@ constexpr uint8_t kBatchFormat = 1;
 constexpr uint8_t kOrderedFormat = 2;
 constexpr uint8_t kExpiringFormat = 3;
 constexpr uint8_t kTickFormat = 4;
+constexpr uint8_t kAnonymousFormat = 5;
 // In the place of a MutationKind.
 constexpr uint8_t kTransaction = 3;
 constexpr uint8_t kPutThatExpires = 4;
@@ -58,16 +59,18 @@ ParseProblem Parse(absl::string_view payload, bool is_ordered,
   const Timestamp timestamp(reader.ReadU64());
   const uint32_t count = reader.ReadU32();
   if (!reader.ok()) return {"a truncated header", reader.offset()};
-  const bool may_transact = is_ordered && format == kOrderedFormat;
+  const bool may_transact =
+      is_ordered && (format == kOrderedFormat || format == kAnonymousFormat);
   const bool may_expire = !is_ordered && format == kExpiringFormat;
   if (format != kBatchFormat && !may_transact && !may_expire) {
     return {"an unknown version", 0};
   }
-  if (count > kBatchMutationsMax || (count == 0 && !may_transact)) {
+  if (count > kBatchMutationsMax || (count == 0 && format != kOrderedFormat)) {
     return {"a count of mutations out of range", 1 + 8};
   }
   if (batch != nullptr) {
     batch->timestamp = timestamp;
+    batch->is_anonymous = format == kAnonymousFormat;
     // The count is the sender's word; the bytes say what is possible.
     batch->mutations.reserve(
         std::min<size_t>(count, payload.size() / kMutationBytesMin));
@@ -101,7 +104,7 @@ ParseProblem Parse(absl::string_view payload, bool is_ordered,
     if (problem.what != nullptr) return problem;
   }
   if (reader.remaining() > 0) return {"trailing bytes", reader.offset()};
-  if (may_transact && transactions == 0 && count > 0) {
+  if (format == kOrderedFormat && transactions == 0 && count > 0) {
     return {"a version that requires a transaction, but no transaction", 0};
   }
   if (may_expire && expiries == 0) {
@@ -154,6 +157,10 @@ bool IsWellFormedOrderedBatch(absl::string_view payload,
                               size_t value_bytes_max) {
   return Parse(payload, /*is_ordered=*/true, value_bytes_max, nullptr).what ==
          nullptr;
+}
+
+bool IsAnonymousBatch(absl::string_view payload) {
+  return payload.front() == kAnonymousFormat;
 }
 
 Timestamp TimestampOfBatch(absl::string_view payload) {
@@ -242,9 +249,10 @@ std::string BatchBuilder::Build(Timestamp timestamp) {
   DISTDB_CHECK(!empty(), "a batch has mutations");
   std::string payload;
   payload.reserve(bytes());
-  AppendU8(payload, has_transactions_ ? kOrderedFormat
-                    : has_expiries_   ? kExpiringFormat
-                                      : kBatchFormat);
+  AppendU8(payload, is_anonymous_       ? kAnonymousFormat
+                    : has_transactions_ ? kOrderedFormat
+                    : has_expiries_     ? kExpiringFormat
+                                        : kBatchFormat);
   AppendU64(payload, timestamp.value());
   AppendU32(payload, count_);
   payload += body_;

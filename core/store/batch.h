@@ -25,6 +25,10 @@
 //   count     = 4 bytes                       0 … kBatchMutationsMax
 //   mutation  = … | 0x03 transaction          see transaction_codec.h
 //
+// From entry format 4 on, a batch with a write of an anonymous client has version 0x05. It is
+// laid out as 0x02, but needs no transaction and is never empty. Replicas refuse all of it if
+// authentication is enabled at its place in the log.
+//
 // Protocol 2 of mode ordered also has the tick, by which a voter lets keys and leases
 // expire. Its timestamp is the voter's log clock.
 //
@@ -96,6 +100,7 @@ struct BatchView {
   std::vector<MutationView> mutations;
   std::vector<Transaction> transactions;  // Ascending by place.
   std::optional<ExpiryTick> tick;         // Then there is nothing else.
+  bool is_anonymous = false;
 };
 
 // Valid as long as `payload`. InvalidArgument naming what is wrong and where;
@@ -113,6 +118,9 @@ inline absl::StatusOr<BatchView> DecodeDelivered(absl::string_view payload,
 bool IsWellFormedBatch(absl::string_view payload, size_t value_bytes_max);
 bool IsWellFormedOrderedBatch(absl::string_view payload,
                               size_t value_bytes_max);
+
+// Requires a well-formed batch. Before entry format 4, voters must refuse an anonymous one.
+bool IsAnonymousBatch(absl::string_view payload);
 
 // What DecodeBatch would give as the timestamp if it succeeded.
 Timestamp TimestampOfBatch(absl::string_view payload);
@@ -143,6 +151,8 @@ class BatchBuilder {
   void Add(const Mutation& mutation);
   // The same, as AppendTransaction says. Counts as one mutation.
   void Add(const Transaction& transaction);
+  // Requires a mode with one order of all writes.
+  void SetAnonymous() { is_anonymous_ = true; }
 
   // The payload; the builder is empty again. Requires !empty().
   std::string Build(Timestamp timestamp);
@@ -150,7 +160,7 @@ class BatchBuilder {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(body_, count_, has_transactions_, has_expiries_);
+    archive(body_, count_, has_transactions_, has_expiries_, is_anonymous_);
   }
 
  private:
@@ -158,6 +168,7 @@ class BatchBuilder {
   uint32_t count_ = 0;
   bool has_transactions_ = false;
   bool has_expiries_ = false;
+  bool is_anonymous_ = false;
 };
 
 void BatchLayout(PayloadLayout& layout);

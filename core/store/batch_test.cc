@@ -125,6 +125,18 @@ TEST(BatchTest, AKeyThatExpiresMakesAnotherVersion) {
             "malformed batch: an expiry out of range at byte 34");
 }
 
+TEST(BatchTest, AnAnonymousBatchIsOnlyForOneLogAndNeverEmpty) {
+  BatchBuilder builder;
+  builder.Add(Put("a", ""));
+  builder.SetAnonymous();
+  const std::string payload = builder.Build(Timestamp(1));
+  EXPECT_EQ(payload, "\x05" + Encode(Timestamp(1), {Put("a", "")}).substr(1));
+  EXPECT_TRUE(DecodeOrderedBatch(payload)->is_anonymous);
+  EXPECT_FALSE(DecodeBatch(payload).ok());
+  EXPECT_FALSE(
+      DecodeOrderedBatch("\x05" + EmptyBatch(Timestamp(1)).substr(1)).ok());
+}
+
 TEST(BatchTest, TakesKeysAndValuesUpToTheirLimits) {
   const Mutation largest =
       Put(std::string(kKeyBytesMax, 'k'), std::string(kValueBytesCeiling, 'v'));

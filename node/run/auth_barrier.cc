@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "core/apply/permits.h"
 
 namespace distdb {
 
@@ -29,9 +30,7 @@ void AuthBarrier::Release(uint64_t number, const absl::Status& read) {
 void AuthBarrier::Revoke(absl::FunctionRef<bool(ClientId)> has_kept_rights) {
   std::erase_if(held_, [&](const auto& each) {
     if (has_kept_rights(each.second.client)) return false;
-    refuse_(each.second, absl::UnavailableError(
-                             "the cluster's users have changed, so the request "
-                             "was not applied; authenticate and retry"));
+    refuse_(each.second, UsersHaveChanged());
     return true;
   });
 }

@@ -6,7 +6,8 @@
 // change that takes rights from the client, the write is refused.
 //
 // Reads need no such wait: they are answered after their own barrier, and a front end checks them
-// again. Neither do scripts, nor etcd's writes from entry format 2 on, which the log checks.
+// again. Neither do scripts, nor writes that the log checks: etcd's from entry format 2 on, and
+// anonymous ones from entry format 4 on.
 //
 // Invariant: writes leave in the order of their arrival.
 

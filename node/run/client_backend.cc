@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "core/config.h"
+#include "core/entry_format.h"
 #include "core/etcd/apply.h"
 #include "core/modes.h"
 #include "core/replica.h"
@@ -44,7 +45,12 @@ void ClientBackend::Submit(Request asked) {
     if (absl::Status room = request_gate_.CheckWrite(asked, restores);
         !room.ok())
       return Refuse(client, request, std::move(room));
-    if (NeedsAuthBarrier(asked)) return auth_.Hold(std::move(asked), users_);
+    if (NeedsAuthBarrier(asked)) {
+      // The log can check that there are still no users, which saves the round trip.
+      asked.is_anonymous = auth_.empty() && users_.users().empty() &&
+                           EntryFormat() >= kEntryFormat4;
+      if (!asked.is_anonymous) return auth_.Hold(std::move(asked), users_);
+    }
     return write_gate_.Add(std::move(asked), loop_.now());
   }
   if (IsStaleRead(command)) {
