@@ -11,6 +11,7 @@
 #include "core/store/entry.h"
 #include "core/store/entry_map.h"
 #include "core/store/history.h"
+#include "core/store/keys_since.h"
 
 namespace distdb::etcd {
 namespace {
@@ -43,30 +44,22 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
     }
     return;
   }
-  auto entry = entries.lower_bound(keys.key);
-  auto deleted = is_past ? history.deleted().lower_bound(keys.key)
-                         : history.deleted().end();
-  for (bool goes_on = true; goes_on;) {
-    const bool has_deleted = deleted != history.deleted().end();
-    std::optional<EntryMap::Item> item;
-    if (entry != entries.end() && (!has_deleted || entry.key() < *deleted))
-      item = *entry;
-    if (!item.has_value() && !has_deleted) return;
-    const absl::string_view key = item.has_value() ? item->key : *deleted++;
-    if (keys.IsBefore(key)) return;
-    const bool is_unchanged =
-        !is_past ||
-        (item.has_value() && LineageOf(item->entry).mod_revision <= revision);
-    if (const auto* change =
-            is_unchanged ? nullptr : history.FirstAfter(key, revision)) {
-      goes_on = visit_change(*change);
-    } else {
-      goes_on = item.has_value()
-                    ? visit_entry(*item, [&] { entry.CheckLong(); })
-                    : visit(key, nullptr, [] {});
-    }
-    if (item.has_value()) ++entry;
-  }
+  VisitKeysSince(
+      store, keys.key, revision,
+      [&](absl::string_view key, const EntryMap::const_iterator* entry) {
+        if (keys.IsBefore(key)) return false;
+        std::optional<EntryMap::Item> item;
+        if (entry != nullptr) item = **entry;
+        const bool is_unchanged =
+            !is_past || (item.has_value() &&
+                         LineageOf(item->entry).mod_revision <= revision);
+        if (const auto* change =
+                is_unchanged ? nullptr : history.FirstAfter(key, revision))
+          return visit_change(*change);
+        return item.has_value()
+                   ? visit_entry(*item, [&] { entry->CheckLong(); })
+                   : visit(key, nullptr, [] {});
+      });
 }
 
 void SortByValue(bool descends, std::vector<KeyValueView>& kvs,

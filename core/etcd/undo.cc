@@ -16,6 +16,7 @@
 #include "core/key_prefix.h"
 #include "core/store/entry.h"
 #include "core/store/history.h"
+#include "core/store/keys_since.h"
 #include "core/store/leases.h"
 
 namespace distdb::etcd {
@@ -192,22 +193,21 @@ UndoPage PlanUndo(const Undo& undo, const std::string& start, const User* user,
                "the caller has checked the revisions");
   UndoPlanner planner(undo, user, store);
   UndoPage page;
-  store.VisitLastChanges(
-      std::max(start, undo.prefix), undo.to,
-      [&](absl::string_view key, uint64_t last) {
-        if (!absl::StartsWith(key, undo.prefix)) return false;
-        if (planner.work() >= budget) {
-          page.next.emplace(key);
-          return false;
-        }
-        if (last == 0) {
-          planner.PassUnchanged();
-        } else if (std::optional<UndoStep> step =
-                       planner.Plan(std::string(key), last)) {
-          page.steps.push_back(*std::move(step));
-        }
-        return true;
-      });
+  VisitLastChanges(store, std::max(start, undo.prefix), undo.to,
+                   [&](absl::string_view key, uint64_t last) {
+                     if (!absl::StartsWith(key, undo.prefix)) return false;
+                     if (planner.work() >= budget) {
+                       page.next.emplace(key);
+                       return false;
+                     }
+                     if (last == 0) {
+                       planner.PassUnchanged();
+                     } else if (std::optional<UndoStep> step =
+                                    planner.Plan(std::string(key), last)) {
+                       page.steps.push_back(*std::move(step));
+                     }
+                     return true;
+                   });
   page.added = planner.added();
   page.status = planner.read_status();
   if (!page.status.ok()) page.steps.clear();

@@ -20,6 +20,7 @@
 #include "core/knob.h"
 #include "core/service/plain_reader.h"
 #include "core/store/entry.h"
+#include "core/store/keys_since.h"
 
 namespace distdb::service {
 namespace {
@@ -52,17 +53,17 @@ std::optional<std::vector<uint64_t>> LookUpChanges(const etcd::KeyRange& keys,
                                                    size_t& steps) {
   std::vector<uint64_t> numbers;
   bool has_all = true;
-  store.VisitLastChanges(keys.key, revision - 1,
-                         [&](absl::string_view key, uint64_t last) {
-                           if (keys.IsBefore(key)) return false;
-                           for (uint64_t number = last; steps > 0;
-                                number = store.history()->At(number).previous) {
-                             --steps;
-                             if (number < first) return true;
-                             numbers.push_back(number);
-                           }
-                           return has_all = false;
-                         });
+  VisitLastChanges(store, keys.key, revision - 1,
+                   [&](absl::string_view key, uint64_t last) {
+                     if (keys.IsBefore(key)) return false;
+                     for (uint64_t number = last; steps > 0;
+                          number = store.history()->At(number).previous) {
+                       --steps;
+                       if (number < first) return true;
+                       numbers.push_back(number);
+                     }
+                     return has_all = false;
+                   });
   if (!has_all) return std::nullopt;
   absl::c_sort(numbers);
   return numbers;

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/store/key_growth.h"
+#include "core/store/keys_since.h"
 #include "core/store/store.h"
 #include "gtest/gtest.h"
 
@@ -59,8 +60,8 @@ TEST(KeyHistoryTest, FindsTheLastChangeOfEachKeyAsAScanOfAllChangesDoes) {
       expected[history.At(number).key] = number;
     Changes found;
     std::string previous;
-    store.VisitLastChanges(
-        "", revision, [&](absl::string_view key, uint64_t last) {
+    VisitLastChanges(
+        store, "", revision, [&](absl::string_view key, uint64_t last) {
           EXPECT_LT(std::exchange(previous, std::string(key)), key);
           if (last != 0) found[previous] = last;
           return true;

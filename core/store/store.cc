@@ -313,25 +313,6 @@ void Store::BeginHistory(Revision revision, bool at_one) {
   GetAnnals().history = KeyHistory(at_one && entries_.empty() ? 1 : revision);
 }
 
-void Store::VisitLastChanges(
-    absl::string_view start, Revision revision,
-    absl::FunctionRef<bool(absl::string_view, uint64_t)> visit) const {
-  const KeyHistory& changes = annals_->history;
-  auto entry = entries().lower_bound(start);
-  auto deleted = changes.deleted().lower_bound(start);
-  while (entry != entries_.end() || deleted != changes.deleted().end()) {
-    const bool exists = deleted == changes.deleted().end() ||
-                        (entry != entries_.end() && entry.key() < *deleted);
-    const absl::string_view key = exists ? entry.key() : *deleted++;
-    const bool is_unchanged =
-        exists && LineageOf((entry++)->entry).mod_revision <= revision;
-    const uint64_t last = is_unchanged ? 0 : changes.LastOf(key);
-    if (!visit(key,
-               last != 0 && changes.At(last).revision > revision ? last : 0))
-      return;
-  }
-}
-
 const AuthTable& Store::auth() const {
   static const AuthTable& none = *new AuthTable();
   return annals_.has_value() ? annals_->auth : none;

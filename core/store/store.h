@@ -34,7 +34,6 @@
 #include <vector>
 
 #include "absl/container/btree_set.h"
-#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "core/check.h"
 #include "core/command.h"
@@ -232,13 +231,6 @@ class Store {
     return annals_.has_value() ? &annals_->history : nullptr;
   }
   Leases* leases() { return annals_.has_value() ? &annals_->leases : nullptr; }
-  // Visits in order the keys from `start` on that exist, or that the history has deleted, until
-  // `visit` returns false. It gets the number of the key's last change if that is after `revision`,
-  // and otherwise 0. Requires a history that is intact after `revision`.
-  void VisitLastChanges(
-      absl::string_view start, Revision revision,
-      absl::FunctionRef<bool(absl::string_view key, uint64_t last)> visit)
-      const;
   // Empty without a history.
   const AuthTable& auth() const;
   // Requires a history, or a snapshot that brings one.
