@@ -29,10 +29,11 @@ ABSL_FLAG(std::string, name, "",
           "of all other names; by default distdb.");
 ABSL_FLAG(std::string, image, "",
           "With --kubernetes: the container image; by default distdb:VERSION.");
-ABSL_FLAG(absl::optional<distdb::Size>, storage, absl::nullopt,
-          "With --kubernetes: the size of each node's volume, which holds half "
-          "as much data and history; by default three times --memory_max, and "
-          "at least 8GiB.");
+ABSL_FLAG(
+    absl::optional<distdb::Size>, storage, absl::nullopt,
+    "With --kubernetes: the size of each node's volume, which holds a third "
+    "as much data and history; by default three times --memory_max, and "
+    "at least 8GiB.");
 ABSL_FLAG(std::string, storage_class, "",
           "With --kubernetes: the StorageClass of the volumes; if omitted, "
           "Kubernetes uses its default class.");
