@@ -114,6 +114,8 @@ void WriteReview::Add(const Transaction& transaction) {
 }
 
 void WriteReview::Add(const BatchView& batch) {
+  // Or a leader would order what its followers take for malformed.
+  if (batch.is_anonymous) is_covered_ &= format_ >= kEntryFormat4;
   if (batch.tick.has_value())
     is_covered_ &= configuration_.voters.Contains(origin_);
   for (const MutationView& each : batch.mutations) NeedKey(each.key);

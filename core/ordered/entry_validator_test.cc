@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/ordered/component_test_util.h"
+#include "core/ordered/proofs.h"
 #include "core/store/batch.h"
 
 namespace distdb::ordered {
@@ -58,6 +59,11 @@ TEST_F(EntryValidatorTest, AnAnonymousBatchNeedsEntryFormat4) {
                                  log_.applied_sessions()),
         format == kEntryFormat4)
         << format;
+    if (format < kEntryFormat3) continue;
+    // A leader of protocol 2 orders whatever passes the review.
+    EXPECT_EQ(node.validator.ReviewBatch(NodeId(3), BodyOf(payload.bytes()))
+                  .is_permitted,
+              format == kEntryFormat4);
   }
 }
 
