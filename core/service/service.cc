@@ -10,24 +10,15 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "core/apply/permits.h"
 #include "core/entry_format.h"
 #include "core/etcd/read.h"
 #include "core/service/permissions.h"
 #include "core/service/plain_support.h"
 #include "core/service/validate.h"
-#include "core/store/batch.h"
-#include "core/store/touched_keys.h"
 
 namespace distdb::service {
 namespace {
-
-bool ClearsStore(const Delivery& delivery) {
-  const absl::StatusOr<BatchView> batch =
-      DecodeDelivered(delivery.payload.bytes(), delivery.position);
-  return batch.ok() && KeysTouchedBy(*batch).all;
-}
 
 bool IsOfAuth(const Request& request) {
   return std::holds_alternative<etcd::ChangeAuth>(request) ||
@@ -278,7 +269,7 @@ void Service::OnDelivered(const Delivery& delivery,
   }
   if (!host_.HasLog()) return;
   plain_.set_index(delivery.position);
-  if (!watches_.empty() && ClearsStore(delivery)) {
+  if (!watches_.empty() && host_.store().HasClearedSince(delivery.position)) {
     watches_.CancelAll(
         "all keys were deleted at once: read the current state, and watch "
         "again");

@@ -384,6 +384,7 @@ bool Store::PrepareClear(const Version& version, size_t& budget) {
 void Store::Clear(const Version& version) {
   size_t unlimited = SIZE_MAX;
   PrepareClear(version, unlimited);
+  cleared_at_ = version.timestamp;
   if (annals_.has_value() && !entries_.empty()) annals_->history.Clear();
   if (!entries_.empty()) cleared_ = TakeEntries();
   if (annals_.has_value()) entries_.KeepRanks();

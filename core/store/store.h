@@ -181,6 +181,10 @@ class Store {
   // Removes all keys. To free a million of them takes a while, in which a node
   // would do nothing else: so that is done bit by bit.
   void Clear(const Version& version);
+  // Whether this object has done that for the entry at this log position, or for a later one.
+  bool HasClearedSince(uint64_t position) const {
+    return position != 0 && cleared_at_.value() >= position;
+  }
   // Does a part of that beforehand: copies entries that a snapshot under way still needs. Returns
   // whether that was all. Nothing else may change until the Clear.
   bool PrepareClear(const Version& version, size_t& budget);
@@ -362,6 +366,7 @@ class Store {
 
   Map entries_;
   Cleared cleared_;  // Of the last Clear alone.
+  Timestamp cleared_at_;
   size_t live_keys_ = 0;
   size_t text_bytes_ = 0;  // Of all keys and values.
   // What snapshots save by naming values, modulo 2^64: a short one takes more so.

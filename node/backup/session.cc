@@ -47,7 +47,8 @@ void BackupSession::OnDelivered(const Delivery& delivery) {
   if (!batch.ok()) return;  // Of a liar; it changed nothing.
   const TouchedKeys touched = KeysTouchedBy(*batch);
   for (const absl::string_view key : touched.keys) NoteChange(key);
-  flushed_ = touched.all;
+  // The batch does not show whether its FLUSHALL was refused.
+  flushed_ = store_->HasClearedSince(delivery.position);
   if (changed_bytes_ <= kChangedBytesMax && !flushed_) return;
   overrun_ = !flushed_;
   changed_.clear();

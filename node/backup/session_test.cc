@@ -41,9 +41,10 @@ class BackupSessionTest : public ::testing::Test {
     session_.OnDelivered(delivery);
   }
   // The same in a mode with one order of all writes.
-  void Transact(std::vector<Operation> operations) {
+  void Transact(std::vector<Operation> operations,
+                std::vector<Guard> guards = {}) {
     BatchBuilder builder;
-    builder.Add(Transaction{{}, std::move(operations)});
+    builder.Add(Transaction{std::move(guards), std::move(operations)});
     ++seq_;
     Delivery delivery;
     delivery.instance = {Epoch(1), NodeId(0), seq_};
@@ -237,6 +238,8 @@ TEST_F(BackupSessionTest, EndsWhenAllKeysAreDeletedMeanwhile) {
     Put(absl::StrCat("key", i), std::string(100'000, 'v'));
   }
   EXPECT_FALSE(TakePage());
+  Transact({{.kind = OperationKind::kFlush}}, {{"key0", /*version=*/0}});
+  EXPECT_FALSE(TakePage()) << "its guard has failed";
   Transact({{.kind = OperationKind::kFlush}});
   EXPECT_TRUE(absl::IsAborted(session_.NextPage().status()));
 }
