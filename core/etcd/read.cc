@@ -44,22 +44,16 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
     }
     return;
   }
-  VisitKeysSince(
-      store, keys.key, revision,
-      [&](absl::string_view key, const EntryMap::const_iterator* entry) {
-        if (keys.IsBefore(key)) return false;
-        std::optional<EntryMap::Item> item;
-        if (entry != nullptr) item = **entry;
-        const bool is_unchanged =
-            !is_past || (item.has_value() &&
-                         LineageOf(item->entry).mod_revision <= revision);
-        if (const auto* change =
-                is_unchanged ? nullptr : history.FirstAfter(key, revision))
-          return visit_change(*change);
-        return item.has_value()
-                   ? visit_entry(*item, [&] { entry->CheckLong(); })
-                   : visit(key, nullptr, [] {});
-      });
+  VisitKeysSince(store, keys.key, revision, [&](const KeySince& each) {
+    if (keys.IsBefore(each.key)) return false;
+    if (const auto* change = each.is_unchanged
+                                 ? nullptr
+                                 : history.FirstAfter(each.key, revision))
+      return visit_change(*change);
+    return each.item.has_value()
+               ? visit_entry(*each.item, [&] { each.at.CheckLong(); })
+               : visit(each.key, nullptr, [] {});
+  });
 }
 
 void SortByValue(bool descends, std::vector<KeyValueView>& kvs,

@@ -7,6 +7,7 @@
 #define DISTDB_CORE_STORE_KEYS_SINCE_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/strings/string_view.h"
 #include "core/store/entry.h"
@@ -17,21 +18,32 @@
 
 namespace distdb {
 
-// `visit` gets each key, and the iterator of its entry or null.
+struct KeySince {
+  absl::string_view key;
+  std::optional<EntryMap::Item> item;  // Nothing: the key is deleted.
+  EntryMap::const_iterator at;         // Of `item`.
+  bool is_unchanged = false;           // If false, only the history can tell.
+};
+
+// `visit` gets a KeySince for each key.
 template <typename Visit>
 void VisitKeysSince(const Store& store, absl::string_view start,
                     Revision revision, Visit visit) {
   const EntryMap& entries = store.entries();
   const auto& gone = store.history()->deleted();
   auto entry = entries.lower_bound(start);
-  auto deleted =
-      revision == store.history()->now() ? gone.end() : gone.lower_bound(start);
+  const bool is_now = revision == store.history()->now();
+  auto deleted = is_now ? gone.end() : gone.lower_bound(start);
   while (entry != entries.end() || deleted != gone.end()) {
     const bool exists = deleted == gone.end() ||
                         (entry != entries.end() && entry.key() < *deleted);
-    const absl::string_view key = exists ? entry.key() : *deleted++;
-    if (!visit(key, exists ? &entry : nullptr)) return;
-    if (exists) ++entry;
+    KeySince next{.key = exists ? entry.key() : *deleted++, .at = entry};
+    if (exists) {
+      next.item = *entry++;
+      next.is_unchanged =
+          is_now || LineageOf(next.item->entry).mod_revision <= revision;
+    }
+    if (!visit(next)) return;
   }
 }
 
@@ -40,16 +52,11 @@ template <typename Visit>
 void VisitLastChanges(const Store& store, absl::string_view start,
                       Revision revision, Visit visit) {
   const KeyHistory& history = *store.history();
-  VisitKeysSince(
-      store, start, revision,
-      [&](absl::string_view key, const EntryMap::const_iterator* entry) {
-        const bool is_unchanged =
-            entry != nullptr &&
-            LineageOf((*entry)->entry).mod_revision <= revision;
-        const uint64_t last = is_unchanged ? 0 : history.LastOf(key);
-        return visit(
-            key, last != 0 && history.At(last).revision > revision ? last : 0);
-      });
+  VisitKeysSince(store, start, revision, [&](const KeySince& each) {
+    const uint64_t last = each.is_unchanged ? 0 : history.LastOf(each.key);
+    return visit(each.key,
+                 last != 0 && history.At(last).revision > revision ? last : 0);
+  });
 }
 
 }  // namespace distdb
