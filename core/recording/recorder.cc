@@ -27,11 +27,7 @@ RecordingInfo Recorder::Info(const Replica& replica) const {
 
 bool Recorder::OnStep(const Event& event, const Effects& effects) {
   ++events_;
-  if (next_ != nullptr && effects.restored.has_value()) {
-    next_->AddClear();
-    changed_.clear();
-    entries_after_.reset();
-  }
+  if (next_ != nullptr && effects.restored.has_value()) DiscardEntries();
   // Which entries have come is not said: all are written again.
   if (!effects.skipped.empty()) entries_after_.reset();
   if (next_ != nullptr) {
@@ -49,13 +45,15 @@ void Recorder::NoteChanges(const Delivery& delivery) {
   const absl::StatusOr<BatchView> batch =
       DecodeDelivered(delivery.payload.bytes(), delivery.position);
   if (!batch.ok()) return;
-  const TouchedKeys touched = KeysTouchedBy(*batch);
-  if (touched.all) {
-    next_->AddClear();
-    changed_.clear();
-    entries_after_.reset();
-  }
-  changed_.insert(touched.keys.begin(), touched.keys.end());
+  if (changed_from_ == 0) changed_from_ = delivery.position;
+  for (const absl::string_view key : KeysTouchedBy(*batch))
+    changed_.emplace(key);
+}
+
+void Recorder::DiscardEntries() {
+  next_->AddClear();
+  changed_.clear();
+  entries_after_.reset();
 }
 
 bool Recorder::AddRun(const Store& store) {
@@ -113,6 +111,7 @@ Recorder::Progress Recorder::Advance(const Replica& replica) {
     return Progress::kBegun;
   }
   const Store& store = replica.store();
+  if (store.HasClearedSince(std::exchange(changed_from_, 0))) DiscardEntries();
   changes_.ForEachNew(store, [this](const KeyHistory::Change& change) {
     changed_.insert(change.key);
   });

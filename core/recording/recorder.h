@@ -84,6 +84,8 @@ class Recorder {
  private:
   bool IsFull() const;
   void NoteChanges(const Delivery& delivery);
+  // The next recording begins its copy of the store again.
+  void DiscardEntries();
   // Adds the next run. Whether it is the last one.
   bool AddRun(const Store& store);
   void AddChanged(const Store& store);
@@ -99,6 +101,7 @@ class Recorder {
   std::unique_ptr<RecordingWriter> next_;
   std::optional<std::string> entries_after_;
   std::set<std::string> changed_;  // Perhaps, since the last run.
+  uint64_t changed_from_ = 0;      // The first log position since then, or 0.
   ChangeCursor changes_;
   std::set<std::string> deleted_;  // As the next recording has them.
 };

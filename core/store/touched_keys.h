@@ -12,28 +12,22 @@
 
 namespace distdb {
 
-struct TouchedKeys {
-  std::vector<absl::string_view> keys;  // Some more than once.
-  // It may have removed all keys there were, too.
-  bool all = false;
-};
-
-// Valid as long as the payload of `batch`.
-inline TouchedKeys KeysTouchedBy(const BatchView& batch) {
-  TouchedKeys touched;
+// Some keys more than once. Valid as long as the payload of `batch`. For FLUSHALL, see
+// Store::HasClearedSince.
+inline std::vector<absl::string_view> KeysTouchedBy(const BatchView& batch) {
+  std::vector<absl::string_view> keys;
   for (const MutationView& mutation : batch.mutations) {
-    touched.keys.push_back(mutation.key);
+    keys.push_back(mutation.key);
   }
   for (const BatchView::Transaction& transaction : batch.transactions) {
     for (const OperationView& operation : transaction.operations) {
-      touched.all = touched.all || operation.kind == OperationKind::kFlush;
-      touched.keys.push_back(operation.key);
+      keys.push_back(operation.key);
       if (operation.kind == OperationKind::kRename) {
-        touched.keys.push_back(operation.value);
+        keys.push_back(operation.value);
       }
     }
   }
-  return touched;
+  return keys;
 }
 
 }  // namespace distdb

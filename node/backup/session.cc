@@ -45,8 +45,7 @@ void BackupSession::OnDelivered(const Delivery& delivery) {
   const absl::StatusOr<BatchView> batch =
       DecodeDelivered(delivery.payload.bytes(), delivery.position);
   if (!batch.ok()) return;  // Of a liar; it changed nothing.
-  const TouchedKeys touched = KeysTouchedBy(*batch);
-  for (const absl::string_view key : touched.keys) NoteChange(key);
+  for (const absl::string_view key : KeysTouchedBy(*batch)) NoteChange(key);
   // The batch does not show whether its FLUSHALL was refused.
   flushed_ = store_->HasClearedSince(delivery.position);
   if (changed_bytes_ <= kChangedBytesMax && !flushed_) return;
