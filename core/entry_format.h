@@ -15,13 +15,13 @@
 namespace distdb {
 
 inline constexpr uint32_t kFirstEntryFormat = 1;
-// Adds etcd::BeginAtOne, Restricted, Retain, ChangeAuth and Import, and accounts (etcd/account.h).
+// Adds etcd::BeginAtOne, Restricted, Retain, ChangeAuth and Import, and accounts (account.h).
 inline constexpr uint32_t kEntryFormat2 = 2;
 // Protocol 2 of mode ordered: ticks, signed timestamps, a bounded window and grants.
 inline constexpr uint32_t kEntryFormat3 = 3;
-// Adds stored values, anonymous batches, etcd::Trim and RestoreStep. In mode ordered, a request for
-// readmission names the disk that it replaces, and a restored lease goes to the grant that renews
-// it. Mode raft skips format 3.
+// Adds stored values, accounts for Redis's writes, etcd::Trim and RestoreStep. In mode ordered, a
+// request for readmission names the disk that it replaces, and a restored lease goes to the grant
+// that renews it. Mode raft skips format 3.
 inline constexpr uint32_t kEntryFormat4 = 4;
 inline constexpr uint32_t kLatestEntryFormat = kEntryFormat4;
 

@@ -22,10 +22,12 @@
 #ifndef DISTDB_CORE_EVENT_H_
 #define DISTDB_CORE_EVENT_H_
 
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "core/account.h"
 #include "core/command.h"
 #include "core/members.h"
 #include "core/message.h"
@@ -58,8 +60,9 @@ struct Request {
   Time came = {};
   // In place of Config::request_timeout, unless it is 0.
   Duration timeout = 0;
-  // A write that is permitted only while authentication is disabled. Requires entry format 4.
-  bool is_anonymous = false;
+  // A write takes effect only if this account may make it at its place in the log. Requires entry
+  // format 4.
+  std::optional<Account> account = {};
 
   Duration TimeoutOr(Duration otherwise) const {
     return timeout > 0 ? timeout : otherwise;

@@ -117,7 +117,7 @@ void FieldsOf(Archive& archive, Receive& receive) {
 template <typename Archive>
 void FieldsOf(Archive& archive, Request& request) {
   archive(request.client, request.request, request.command, request.timeout,
-          request.is_anonymous);
+          request.account);
 }
 
 template <typename Archive>

@@ -3,8 +3,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
+#include <vector>
 
+#include "core/apply/authorize.h"
 #include "core/apply/ordered_batch.h"
 #include "core/apply/permits.h"
 #include "core/entry_format.h"
@@ -18,8 +21,6 @@
 
 namespace distdb {
 namespace {
-
-using etcd::Account;
 
 class AccountsTest : public ::testing::Test {
  protected:
@@ -79,21 +80,54 @@ TEST_F(AccountsTest, AWriteIsJudgedByThePermissionsAtItsPlaceInTheLog) {
   EXPECT_EQ(store_.live_keys(), 1u);
 }
 
-TEST_F(AccountsTest, AnAnonymousBatchIsAppliedOnlyWithoutAuthentication) {
-  BatchBuilder builder;
-  builder.Add(Mutation{MutationKind::kPut, "plain", "1"});
-  builder.Add(Transaction{.operations = {{OperationKind::kSet, "multi", "1"}}});
-  builder.SetAnonymous();
-  const std::string payload = builder.Build(Timestamp(1));
-  const auto apply = [&] {
-    return ApplyInOrder({.seq = Seq(1)}, ++position_,
-                        *DecodeOrderedBatch(payload), kValueBytesMax, store_);
+TEST_F(AccountsTest, AChangeOfUsersHoldsFromTheNextWriteOfItsOwnBatch) {
+  const Account ann{"ann", etcd::PasswordId(""), true};
+  const std::pair<Account, AuthChange> losses[] = {
+      {{}, {kEnable}},
+      {ann, {kRevokeRole, "ann", "r"}},
+      {ann, {kDeleteUser, "ann"}},
+      {ann, {kChangePassword, "ann", "", "new"}}};
+  for (const auto& [loser, change] : losses) {
+    SCOPED_TRACE(static_cast<int>(change.kind));
+    Store store = store_;
+    if (loser.name.empty()) {
+      ASSERT_TRUE(store.MutableAuth().Apply({kDisable}).ok());
+    }
+    BatchBuilder builder;
+    const auto write = [&](const std::string& key,
+                           const std::optional<Account>& account) {
+      builder.Add(Mutation{MutationKind::kPut, key, "1"}, account);
+      builder.Add(
+          Transaction{.operations = {{OperationKind::kAppend, key, "2"}}},
+          account);
+    };
+    write("a/before", loser);
+    builder.Add(Transaction{
+        .operations = {etcd::AsOperation(etcd::ChangeAuth{{change}})}});
+    write("a/configured", std::nullopt);
+    write("a/after", loser);
+    write("a/root", Account{"root"});
+    const std::string payload = builder.Build(Timestamp(1));
+    const Applied applied =
+        ApplyInOrder({.seq = Seq(1)}, ++position_, *DecodeOrderedBatch(payload),
+                     kValueBytesMax, store);
+    EXPECT_EQ(applied.denied, std::vector<size_t>{2});
+    for (size_t i = 0; i < 5; ++i)
+      EXPECT_EQ(applied.transactions.at(i).is_denied, i == 3);
+    EXPECT_EQ(store.live_keys(), 3u);
+    EXPECT_TRUE(store.Peek("a/after") == nullptr);
+  }
+}
+
+TEST_F(AccountsTest, AGuardNeedsTheRightToReadAndARestoreNeedsRoot) {
+  const Account ann{"ann"};
+  const auto may = [&](const Transaction& transaction) {
+    return MayWrite(&ann, transaction, store_.auth());
   };
-  EXPECT_TRUE(apply().lacks_credentials);
-  EXPECT_EQ(store_.live_keys(), 0u);
-  Do(etcd::ChangeAuth{{{kDisable}}});
-  EXPECT_FALSE(apply().lacks_credentials);
-  EXPECT_EQ(store_.live_keys(), 2u);
+  EXPECT_TRUE(may({{}, {{OperationKind::kSet, "a"}}}));
+  EXPECT_FALSE(may({{{"a"}}, {{OperationKind::kSet, "a"}}}));
+  EXPECT_FALSE(may({{}, {etcd::AsOperation(etcd::Restore())}}));
+  EXPECT_TRUE(may({{}, {etcd::AsOperation(etcd::Put{"a"}, ann)}}));
 }
 
 TEST_F(AccountsTest, ATokenEndsWithItsPasswordAtItsPlaceInTheLog) {

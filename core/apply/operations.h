@@ -25,9 +25,10 @@ namespace distdb {
 struct Outcome {
   bool executed = false;  // Whether all guards held.
   std::vector<Result> results;
-  // With either of these, nothing was done.
+  // With any of these, nothing was done.
   bool exceeds_quota = false;
   bool meets_restore = false;
+  bool is_denied = false;  // See authorize.h.
 };
 
 // Whether it makes the key's next value from the bytes of the present one.

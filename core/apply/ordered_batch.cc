@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "core/apply/authorize.h"
 #include "core/apply/quotas.h"
 #include "core/etcd/apply.h"
 #include "core/store/hybrid_clock.h"
@@ -49,6 +50,22 @@ Sliced<> ApplyTick(const ExpiryTick& tick, int64_t clock,
     applied.changed_leases.push_back(lease);
     co_await etcd::RemoveLease(lease, version, store, slicer);
   }
+}
+
+// Returns whether it has, and notes the reason in `applied`.
+bool RefuseMutation(const BatchView& batch, size_t index,
+                    const WriteRules& rules, Store& store, Applied& applied) {
+  const MutationView& mutation = batch.mutations[index];
+  if (!MayWrite(batch.AccountOfMutation(index), mutation, store.auth())) {
+    applied.denied.push_back(index);
+  } else if (store.is_restoring()) {
+    applied.met_restore.push_back(index);
+  } else if (rules.own != nullptr && !FitsQuotas(mutation, rules, store)) {
+    applied.refused.push_back(index);
+  } else {
+    return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -97,8 +114,6 @@ Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,
         LimitRetention(*rules.grants, *store.history());
     }
   }
-  applied.lacks_credentials = batch.is_anonymous && store.auth().is_enabled();
-  if (applied.lacks_credentials) co_return std::move(applied);
   rules.values = values;
   const std::vector<MutationView>& mutations = batch.mutations;
   applied.existed.reserve(mutations.size());
@@ -106,9 +121,12 @@ Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,
   for (size_t i = 0; i <= mutations.size(); ++i) {
     for (; transaction != batch.transactions.end() && transaction->place == i;
          ++transaction) {
-      Outcome outcome =
-          co_await Transact(*transaction, version, value_bytes_max, store, keys,
-                            format, rules, slicer);
+      Outcome outcome{.is_denied = !MayWrite(batch.AccountOf(*transaction),
+                                             *transaction, store.auth())};
+      if (!outcome.is_denied) {
+        outcome = co_await Transact(*transaction, version, value_bytes_max,
+                                    store, keys, format, rules, slicer);
+      }
       applied.transactions.push_back(std::move(outcome));
       ++version.index;
     }
@@ -116,10 +134,7 @@ Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,
     if (i + kPrefetched < mutations.size()) {
       store.Prefetch(mutations[i + kPrefetched].key);
     }
-    if (store.is_restoring() ||
-        (rules.own != nullptr && !FitsQuotas(mutations[i], rules, store))) {
-      (store.is_restoring() ? applied.met_restore : applied.refused)
-          .push_back(i);
+    if (RefuseMutation(batch, i, rules, store, applied)) {
       applied.existed.push_back(false);
       continue;
     }

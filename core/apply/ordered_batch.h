@@ -32,8 +32,8 @@ struct Applied {
   std::vector<int64_t> changed_leases;
   // The mutations that were refused during a restore, ascending.
   std::vector<size_t> met_restore;
-  // The batch is anonymous and authentication is enabled, so none of its writes was applied.
-  bool lacks_credentials = false;
+  // Those that their accounts may not make (authorize.h), ascending.
+  std::vector<size_t> denied;
 };
 
 // First the time goes on to that of the batch, then all that it holds is done,

@@ -114,8 +114,6 @@ void WriteReview::Add(const Transaction& transaction) {
 }
 
 void WriteReview::Add(const BatchView& batch) {
-  // Or a leader would order what its followers take for malformed.
-  if (batch.is_anonymous) is_covered_ &= format_ >= kEntryFormat4;
   if (batch.tick.has_value())
     is_covered_ &= configuration_.voters.Contains(origin_);
   for (const MutationView& each : batch.mutations) NeedKey(each.key);
@@ -148,12 +146,6 @@ absl::Status HoldsNoGrant() {
   return absl::PermissionDeniedError(
       "this node holds no grant, so it serves no data; connect to an endpoint "
       "(see `distdb grant` and `distdb members`)");
-}
-
-absl::Status UsersHaveChanged() {
-  return absl::UnavailableError(
-      "the cluster's users have changed, so the request was not applied; "
-      "authenticate and retry");
 }
 
 }  // namespace distdb

@@ -68,8 +68,6 @@ class WriteReview {
 
 // What a member without a grant answers to reads and writes.
 absl::Status HoldsNoGrant();
-// Why a write is refused that its node had permitted by outdated users.
-absl::Status UsersHaveChanged();
 
 }  // namespace distdb
 

@@ -32,10 +32,10 @@ bool EntryValidator::IsMalformed(const sequence::Entry& entry) const {
 }
 
 bool EntryValidator::IsBatch(absl::string_view body) const {
-  // Earlier releases take an anonymous batch for malformed.
+  // Earlier releases take a batch with accounts for malformed.
   const bool is_batch =
       well_formed_(body) &&
-      (configuration_.format() >= kEntryFormat4 || !IsAnonymousBatch(body));
+      (configuration_.format() >= kEntryFormat4 || !HasAccounts(body));
   if (!configuration_.HasProtocol2()) return is_batch;
   return body.size() <= config_.payload_bytes_max &&
          (is_batch || IsWellFormedTick(body));
@@ -43,6 +43,8 @@ bool EntryValidator::IsBatch(absl::string_view body) const {
 
 EntryValidator::Review EntryValidator::ReviewBatch(
     NodeId origin, absl::string_view body) const {
+  // A leader orders whatever passes the review, so its followers must accept that.
+  if (!IsBatch(body)) return {};
   const absl::StatusOr<BatchView> batch = DecodeOrderedBatch(body);
   if (!batch.ok()) return {};
   if (batch->tick.has_value() &&

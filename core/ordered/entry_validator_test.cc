@@ -43,11 +43,10 @@ TEST_F(EntryValidatorTest, RefusesMalformedAndOversizedBatches) {
   EXPECT_FALSE(validator.ReviewBatch(NodeId(3), "n").is_permitted);
 }
 
-TEST_F(EntryValidatorTest, AnAnonymousBatchNeedsEntryFormat4) {
+TEST_F(EntryValidatorTest, ABatchWithAccountsNeedsEntryFormat4) {
   Apply(Opening(1));
   BatchBuilder builder;
-  builder.Add(Mutation{MutationKind::kDelete, "key"});
-  builder.SetAnonymous();
+  builder.Add(Mutation{MutationKind::kDelete, "key"}, Account());
   const Payload payload(builder.Build(Timestamp(1)) +
                         std::string(sizeof(Signature::bytes), 's'));
   for (uint32_t format = kFirstEntryFormat; format <= kEntryFormat4; ++format) {

@@ -44,7 +44,7 @@ void ReadQueue::Add(const Request& request, Dot at_least, bool stale,
   }
   const uint64_t ticket = stale ? 0 : replicator_.BeginRead();
   if (IsReady(request.command, at_least, ticket)) {
-    return Serve(request, effects);
+    return Serve(request.client, request.request, request.command, effects);
   }
   const size_t bytes = WaitingBytes(request.command);
   if (bytes_ + bytes > config_.waiting_reads_bytes_max) {
@@ -53,10 +53,11 @@ void ReadQueue::Add(const Request& request, Dot at_least, bool stale,
                      waiting_.size(), " reads, ", bytes_, " bytes); retry")));
   }
   bytes_ += bytes;
-  order_.Add(time_.now() + request.TimeoutOr(config_.request_timeout),
-             waiting_.empty());
+  const Duration timeout = request.TimeoutOr(config_.request_timeout);
+  order_.Add(time_.now() + timeout, waiting_.empty());
   if (stale || waiting_.empty()) last_stale_at_ = time_.now();
-  waiting_.push_back({request, at_least, ticket, time_.now()});
+  waiting_.push_back({request.client, request.request, request.command, timeout,
+                      at_least, ticket, time_.now()});
   timeout_at_ = std::min(timeout_at_, DeadlineOf(waiting_.back()));
 }
 
@@ -104,19 +105,18 @@ bool ReadQueue::IsReady(const Command& read, Dot at_least,
          !IsInDoubt(read) && (ticket == 0 || !time_.AwaitsTicks());
 }
 
-void ReadQueue::Serve(const Request& request, Effects& effects) {
-  Reply reply = Answer(request.client, request.request, absl::OkStatus());
-  const Get* const get = std::get_if<Get>(&request.command);
+void ReadQueue::Serve(ClientId client, RequestId request,
+                      const Command& command, Effects& effects) {
+  Reply reply = Answer(client, request, absl::OkStatus());
+  const Get* const get = std::get_if<Get>(&command);
   if (get != nullptr &&
-      (std::exchange(last_client_, request.client) != request.client ||
-       !get->is_joined))
+      (std::exchange(last_client_, client) != client || !get->is_joined))
     joined_bytes_ = 0;
   ValueReader reader;
   if (store_.is_restoring()) {
     reply.status = RestoreInProgress();
   } else if (get == nullptr) {
-    reply.entries =
-        store_.Page(std::get<List>(request.command), reply.more, reader);
+    reply.entries = store_.Page(std::get<List>(command), reply.more, reader);
   } else if (const EntryPtr entry = get->ReadsValue() ? store_.Find(get->key)
                                                       : store_.Peek(get->key);
              entry != nullptr) {
@@ -136,8 +136,7 @@ void ReadQueue::Serve(const Request& request, Effects& effects) {
       reply.left = std::max<int64_t>(entry->expires_at - time, 0);
     }
   }
-  if (!reader.ok())
-    reply = Answer(request.client, request.request, reader.status());
+  if (!reader.ok()) reply = Answer(client, request, reader.status());
   effects.replies.push_back(std::move(reply));
 }
 
@@ -150,11 +149,11 @@ void ReadQueue::ServeReady(Effects& effects) {
   });
   const auto kept =
       std::remove_if(waiting_.begin(), end, [&](const Waiting& read) {
-        if (!IsReady(read.request.command, read.at_least, read.ticket)) {
+        if (!IsReady(read.command, read.at_least, read.ticket)) {
           return false;
         }
-        bytes_ -= WaitingBytes(read.request.command);
-        Serve(read.request, effects);
+        bytes_ -= WaitingBytes(read.command);
+        Serve(read.client, read.request, read.command, effects);
         return true;
       });
   waiting_.erase(kept, end);
@@ -168,11 +167,10 @@ bool ReadQueue::CannotCatchUp(const Waiting& read) const {
 }
 
 Time ReadQueue::DeadlineOf(const Waiting& read) const {
-  const Duration timeout = read.request.TimeoutOr(config_.request_timeout);
   // The writes that it must see may never fit, so the client should move on soon.
   return read.since + (CannotCatchUp(read)
-                           ? std::min(timeout, 2 * config_.resend_interval)
-                           : timeout);
+                           ? std::min(read.timeout, 2 * config_.resend_interval)
+                           : read.timeout);
 }
 
 absl::Status ReadQueue::TimeoutError(const Waiting& read) const {
@@ -191,7 +189,7 @@ absl::Status ReadQueue::TimeoutError(const Waiting& read) const {
     return absl::DeadlineExceededError(
         "the write that the token names did not reach this node in time");
   }
-  if (!recovery_.transfer().IsWhole() && IsInDoubt(read.request.command)) {
+  if (!recovery_.transfer().IsWhole() && IsInDoubt(read.command)) {
     return absl::DeadlineExceededError(
         "this node is still catching up by state transfer; retry, or use "
         "another node");
@@ -215,9 +213,9 @@ void ReadQueue::TimeOut(Effects& effects) {
   const auto kept =
       std::remove_if(waiting_.begin(), end, [&](const Waiting& read) {
         if (DeadlineOf(read) > time_.now()) return false;
-        bytes_ -= WaitingBytes(read.request.command);
-        effects.replies.push_back(Answer(
-            read.request.client, read.request.request, TimeoutError(read)));
+        bytes_ -= WaitingBytes(read.command);
+        effects.replies.push_back(
+            Answer(read.client, read.request, TimeoutError(read)));
         return true;
       });
   waiting_.erase(kept, end);

@@ -70,12 +70,17 @@ class ReadQueue {
 
  private:
   struct Waiting {
-    Request request;
+    ClientId client;
+    RequestId request;
+    Command command;
+    Duration timeout = 0;
     Dot at_least;
     uint64_t ticket = 0;  // See Replicator::BeginRead; 0 for a stale read.
     Time since;
 
-    void Fields(auto& archive) { archive(request, at_least, ticket, since); }
+    void Fields(auto& archive) {
+      archive(client, request, command, timeout, at_least, ticket, since);
+    }
   };
   static_assert(sizeof(Waiting) <= kWaitingReadBytes);
 
@@ -87,7 +92,8 @@ class ReadQueue {
   bool CannotCatchUp(const Waiting& read) const;
   Time DeadlineOf(const Waiting& read) const;
   absl::Status TimeoutError(const Waiting& read) const;
-  void Serve(const Request& request, Effects& effects);
+  void Serve(ClientId client, RequestId request, const Command& command,
+             Effects& effects);
 
   const Config& config_;
   const bool has_one_log_;

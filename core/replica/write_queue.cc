@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/answer.h"
+#include "core/apply/authorize.h"
 #include "core/apply/operations.h"
 #include "core/apply/permits.h"
 #include "core/check.h"
@@ -37,13 +38,32 @@ bool IsGuessed(const Applied& applied, size_t begin, size_t end) {
   return false;
 }
 
+absl::Status RefusalOfMutations(const Applied& applied, size_t begin,
+                                size_t end) {
+  const auto has_any = [&](const std::vector<size_t>& indexes) {
+    const auto first = std::ranges::lower_bound(indexes, begin);
+    return first != indexes.end() && *first < end;
+  };
+  if (has_any(applied.denied)) return UsersHaveChanged();
+  if (has_any(applied.met_restore)) return RestoreInProgress();
+  if (!has_any(applied.refused)) return absl::OkStatus();
+  // Several mutations are apart only in a write of protocol 1 that fits no transaction.
+  return end - begin == 1 ? QuotaExceeded()
+                          : absl::DeadlineExceededError(
+                                "a quota took effect while the write was in "
+                                "flight; it may be partly applied");
+}
+
 // Each operation with an integer result tells whether one key existed.
-Transaction AsTransaction(const Write& write) {
+Transaction AsTransaction(const Write& write, bool has_user) {
+  // Both tell that, but kLook needs the right to read.
+  const OperationKind exists =
+      has_user ? OperationKind::kSkipIfThere : OperationKind::kLook;
   Transaction transaction;
   for (const Mutation& mutation : write.mutations) {
     const bool puts = mutation.kind == MutationKind::kPut;
     transaction.operations.push_back(
-        {.kind = puts ? OperationKind::kLook : OperationKind::kDelete,
+        {.kind = puts ? exists : OperationKind::kDelete,
          .key = mutation.key,
          .value = ""});
     if (!puts) continue;
@@ -80,15 +100,17 @@ void WriteQueue::Add(const Request& request, const Write& write,
                   "in this mode, a write with an expiry must be a transaction")
             : ResolveExpiries(resolved, config_, store_, replicator_);
   }
+  const bool has_user =
+      request.account.has_value() && !request.account->name.empty();
+  const bool is_one_step = store_.history() != nullptr || has_user;
   if (status.ok() && write.mutations.size() > 1 &&
-      (store_.history() != nullptr || config_.mode == Mode::kOrdered)) {
-    // As a transaction, the mutations share one revision, and fit a quota together. Both the
-    // upgrade and the first grant may commit before this write does.
-    const Transaction transaction = AsTransaction(write);
+      (is_one_step || config_.mode == Mode::kOrdered)) {
+    // As a transaction, the mutations share one revision, permission check and quota check. Both
+    // the upgrade and the first grant may commit before this write does.
+    const Transaction transaction = AsTransaction(write, has_user);
     if (kBatchHeaderBytes + EncodedBytes(transaction) <
             config_.payload_bytes_max ||
-        store_.history() != nullptr ||
-        Protocol2Configuration(config_, replicator_) != nullptr)
+        is_one_step || Protocol2Configuration(config_, replicator_) != nullptr)
       return AddTransaction(request, transaction, Kind::kWriteAsTransaction,
                             effects);
   }
@@ -98,7 +120,8 @@ void WriteQueue::Add(const Request& request, const Write& write,
   BatchBuilder* const builder = Admit(request, std::move(status), Kind::kWrite,
                                       bytes, mutations.size(), effects);
   if (builder == nullptr) return;
-  for (const Mutation& mutation : mutations) builder->Add(mutation);
+  for (const Mutation& mutation : mutations)
+    builder->Add(mutation, request.account);
 }
 
 void WriteQueue::Add(const Request& request, const Transaction& transaction,
@@ -118,7 +141,7 @@ void WriteQueue::AddTransaction(const Request& request,
   BatchBuilder* const builder =
       Admit(request, std::move(status), kind, 1 + EncodedBytes(transaction),
             /*mutations=*/0, effects);
-  if (builder != nullptr) builder->Add(transaction);
+  if (builder != nullptr) builder->Add(transaction, request.account);
 }
 
 absl::Status WriteQueue::CheckRoom(Kind kind, size_t bytes,
@@ -153,8 +176,11 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
     validity.Update(review.Verdict());
     range_compares = review.range_compares();
   }
-  absl::Status status =
-      validity.ok() ? CheckRoom(kind, bytes, mutations) : std::move(validity);
+  const size_t with_account =
+      bytes +
+      (request.account.has_value() ? EncodedBytes(*request.account) : 0);
+  absl::Status status = validity.ok() ? CheckRoom(kind, with_account, mutations)
+                                      : std::move(validity);
   if (!status.ok()) {
     effects.replies.push_back(
         Answer(request.client, request.request, std::move(status)));
@@ -165,7 +191,7 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
   order_.Add(deadline, open_.empty() && proposed_writes_ == 0);
   const size_t items = kind == Kind::kWrite ? mutations : 1;
   if (open_.empty() ||
-      open_.back().builder.bytes() + bytes > config_.payload_bytes_max ||
+      open_.back().builder.bytes() + with_account > config_.payload_bytes_max ||
       open_.back().builder.count() + items > kBatchMutationsMax ||
       open_.back().range_compares + range_compares >
           Lowered(Knob::kBatchRangeCompares, kRangeComparesMax) ||
@@ -174,11 +200,11 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
     open_.emplace_back();
   }
   Batch& batch = open_.back();
-  if (request.is_anonymous) batch.builder.SetAnonymous();
   batch.range_compares += static_cast<uint32_t>(range_compares);
   batch.writes.push_back({request.client, request.request,
                           static_cast<uint32_t>(mutations), deadline, kind});
-  open_bytes_ += bytes + kWriteOverhead;
+  open_bytes_ +=
+      bytes + batch.builder.BytesFor(request.account) + kWriteOverhead;
   timeout_at_ = std::min(timeout_at_, deadline);
   is_flush_due_ = true;
   return &batch.builder;
@@ -295,10 +321,6 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
          effects);
     return DropFirstProposed();
   }
-  if (applied.lacks_credentials) {
-    Fail(proposed_.front(), UsersHaveChanged(), effects);
-    return DropFirstProposed();
-  }
   // A node that has lost its log may use a number again, under which the others
   // know an earlier write.
   const Payload& proposed = proposed_.front().payload;
@@ -321,18 +343,7 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
           "Byzantine than the cluster tolerates");
     }
     const size_t begin = index;
-    const auto refused =
-        std::lower_bound(applied.refused.begin(), applied.refused.end(), begin);
-    if (refused != applied.refused.end() && *refused < end) {
-      // Several mutations are apart only in a write of protocol 1 that fits no transaction.
-      reply.status = end - begin == 1
-                         ? QuotaExceeded()
-                         : absl::DeadlineExceededError(
-                               "a quota took effect while the write was in "
-                               "flight; it may be partly applied");
-    }
-    if (begin < end && std::ranges::binary_search(applied.met_restore, begin))
-      reply.status = RestoreInProgress();
+    reply.status.Update(RefusalOfMutations(applied, begin, end));
     if (is_there && IsGuessed(applied, begin, end)) {
       reply.status = absl::DeadlineExceededError(kDoneUnseen);
     }
@@ -345,6 +356,7 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
       Outcome& outcome = applied.transactions[transactions++];
       if (outcome.exceeds_quota) reply.status = QuotaExceeded();
       if (outcome.meets_restore) reply.status = RestoreInProgress();
+      if (outcome.is_denied) reply.status = UsersHaveChanged();
       if (write.kind == Kind::kWriteAsTransaction) {
         NoteExisted(outcome, reply);
       } else {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/status/status.h"
-#include "core/apply/permits.h"
+#include "core/apply/authorize.h"
 #include "core/replica/component_test_util.h"
 #include "core/store/batch.h"
 
@@ -29,21 +29,28 @@ TEST_F(WriteQueueTest, WritesOfOneIterationShareABatchAndAreAnsweredOnce) {
   EXPECT_EQ(writes_.bytes(), 0u);
 }
 
-TEST_F(WriteQueueTest, OneAnonymousWriteMarksItsBatchAndSharesItsRefusal) {
+TEST_F(WriteQueueTest, ADeniedWriteFailsAloneInItsBatch) {
+  const Mutation mutation{MutationKind::kDelete, "key"};
   Put();
-  writes_.Add({.is_anonymous = true}, Write{{{MutationKind::kDelete, "key"}}},
+  writes_.Add({.account = Account()}, Write{{mutation}}, effects_);
+  writes_.Add({.account = Account{"ann"}}, Write{{mutation, mutation}},
               effects_);
+  writes_.Add({.account = Account{"ann"}}, Write{{mutation}}, effects_);
   writes_.Flush(effects_);
-  Put();
-  writes_.Flush(effects_);
-  ASSERT_EQ(effects_.proposed.size(), 2u);
-  EXPECT_TRUE(IsAnonymousBatch(effects_.proposed[0].payload.bytes()));
-  EXPECT_FALSE(IsAnonymousBatch(effects_.proposed[1].payload.bytes()));
-  writes_.Complete({effects_.proposed[0].instance}, {.lacks_credentials = true},
+  ASSERT_EQ(effects_.proposed.size(), 1u);
+  EXPECT_EQ(
+      DecodeOrderedBatch(effects_.proposed[0].payload.bytes())->accounts.size(),
+      2u);
+  writes_.Complete({effects_.proposed[0].instance},
+                   {.existed = {false, false, true},
+                    .transactions = {{.is_denied = true}},
+                    .denied = {1}},
                    effects_);
-  ASSERT_EQ(effects_.replies.size(), 2u);
-  for (const Reply& reply : effects_.replies)
-    EXPECT_EQ(reply.status, UsersHaveChanged());
+  ASSERT_EQ(effects_.replies.size(), 4u);
+  for (size_t i = 0; i < 4; ++i)
+    EXPECT_EQ(effects_.replies[i].status,
+              i == 1 || i == 2 ? UsersHaveChanged() : absl::OkStatus());
+  EXPECT_EQ(writes_.bytes(), 0u);
 }
 
 TEST_F(WriteQueueTest, AFullDiskRefusesWaitingWritesAfterAMoment) {

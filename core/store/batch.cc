@@ -1,12 +1,14 @@
 #include "core/store/batch.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "core/check.h"
 #include "core/little_endian.h"
+#include "core/store/auth_table.h"
 #include "core/store/sized_reader.h"
 
 namespace distdb {
@@ -16,10 +18,48 @@ constexpr uint8_t kBatchFormat = 1;
 constexpr uint8_t kOrderedFormat = 2;
 constexpr uint8_t kExpiringFormat = 3;
 constexpr uint8_t kTickFormat = 4;
-constexpr uint8_t kAnonymousFormat = 5;
+constexpr uint8_t kFormatWithAccounts = 5;
 // In the place of a MutationKind.
 constexpr uint8_t kTransaction = 3;
 constexpr uint8_t kPutThatExpires = 4;
+// Added to a kind.
+constexpr uint8_t kNewAccount = 0x80;
+constexpr uint8_t kSameAccount = 0x40;
+constexpr uint8_t kAccountBits = kNewAccount | kSameAccount;
+
+struct AccountView {
+  absl::string_view name;
+  uint64_t password = 0;
+  uint8_t only_if_enabled = 0;
+
+  friend bool operator==(const AccountView&, const AccountView&) = default;
+};
+
+AccountView ReadAccount(ByteReader& reader) {
+  return {reader.ReadBytes(reader.ReadU32()), reader.ReadU64(),
+          reader.ReadU8()};
+}
+
+// What follows a kind with these account bits. Updates `last`, and `batch` unless it is null.
+ParseProblem ParseAccount(ByteReader& reader, uint8_t bits,
+                          std::optional<AccountView>& last, BatchView* batch) {
+  const size_t offset = reader.offset();
+  if (bits == 0 || (bits == kSameAccount && last.has_value()))
+    return ParseProblem();
+  if (bits != kNewAccount) return {"an unknown account", offset - 1};
+  const AccountView account = ReadAccount(reader);
+  if (!reader.ok()) return {"a truncated account", offset};
+  if (account.name.size() > AuthTable::kNameBytesMax ||
+      account.only_if_enabled > 1)
+    return {"an account out of range", offset};
+  if (last == account) return {"a repeated account", offset};
+  last = account;
+  if (batch != nullptr) {
+    batch->accounts.push_back({std::string(account.name), account.password,
+                               account.only_if_enabled == 1});
+  }
+  return ParseProblem();
+}
 
 // What follows the value.
 ParseProblem ParseExpiry(ByteReader& reader, MutationView& mutation) {
@@ -52,66 +92,91 @@ ParseProblem ParseMutation(ByteReader& reader, size_t value_bytes_max,
 }
 
 // The one parser. Fills `batch` unless it is null; then it allocates nothing.
-ParseProblem Parse(absl::string_view payload, bool is_ordered,
-                   size_t value_bytes_max, BatchView* batch) {
-  ByteReader reader(payload);
-  const uint8_t format = reader.ReadU8();
-  const Timestamp timestamp(reader.ReadU64());
-  const uint32_t count = reader.ReadU32();
-  if (!reader.ok()) return {"a truncated header", reader.offset()};
-  const bool may_transact =
-      is_ordered && (format == kOrderedFormat || format == kAnonymousFormat);
-  const bool may_expire = !is_ordered && format == kExpiringFormat;
-  if (format != kBatchFormat && !may_transact && !may_expire) {
-    return {"an unknown version", 0};
-  }
-  if (count > kBatchMutationsMax || (count == 0 && format != kOrderedFormat)) {
-    return {"a count of mutations out of range", 1 + 8};
-  }
-  if (batch != nullptr) {
-    batch->timestamp = timestamp;
-    batch->is_anonymous = format == kAnonymousFormat;
-    // The count is the sender's word; the bytes say what is possible.
-    batch->mutations.reserve(
-        std::min<size_t>(count, payload.size() / kMutationBytesMin));
-  }
-  uint32_t transactions = 0;
-  uint32_t expiries = 0;
-  for (uint32_t i = 0; i < count; ++i) {
-    ParseProblem problem;
-    const size_t offset = reader.offset();
-    const uint8_t kind = reader.ReadU8();
-    if (!reader.ok()) return {"fewer mutations than declared", offset};
-    if (may_transact && kind == kTransaction) {
-      ++transactions;
-      BatchView::Transaction* transaction = nullptr;
-      if (batch != nullptr) {
-        transaction = &batch->transactions.emplace_back();
-        transaction->place = batch->mutations.size();
-      }
-      problem = ParseTransaction(reader, value_bytes_max, transaction);
-    } else {
-      const bool expires = may_expire && kind == kPutThatExpires;
-      MutationView mutation{.kind = expires ? MutationKind::kPut
-                                            : static_cast<MutationKind>(kind)};
-      problem = ParseMutation(reader, value_bytes_max, mutation);
-      if (expires && problem.what == nullptr) {
-        ++expiries;
-        problem = ParseExpiry(reader, mutation);
-      }
-      if (batch != nullptr) batch->mutations.push_back(mutation);
+class BatchParser {
+ public:
+  BatchParser(absl::string_view payload, size_t value_bytes_max,
+              BatchView* batch)
+      : reader_(payload), value_bytes_max_(value_bytes_max), batch_(batch) {}
+
+  ParseProblem Parse(bool is_ordered) {
+    format_ = reader_.ReadU8();
+    const Timestamp timestamp(reader_.ReadU64());
+    const uint32_t count = reader_.ReadU32();
+    if (!reader_.ok()) return {"a truncated header", reader_.offset()};
+    if (format_ != kBatchFormat &&
+        !(is_ordered ? MayTransact() : format_ == kExpiringFormat))
+      return {"an unknown version", 0};
+    if (count > kBatchMutationsMax || (count == 0 && format_ != kOrderedFormat))
+      return {"a count of mutations out of range", 1 + 8};
+    if (batch_ != nullptr) {
+      batch_->timestamp = timestamp;
+      // The sender may declare more than the bytes can hold.
+      batch_->mutations.reserve(
+          std::min<size_t>(count, reader_.remaining() / kMutationBytesMin));
     }
+    for (uint32_t i = 0; i < count; ++i) {
+      const ParseProblem problem = ParseNext();
+      if (problem.what != nullptr) return problem;
+    }
+    if (reader_.remaining() > 0) return {"trailing bytes", reader_.offset()};
+    if (format_ == kOrderedFormat && !has_transaction_ && count > 0)
+      return {"a version that requires a transaction, but no transaction", 0};
+    if (format_ == kExpiringFormat && !has_expiry_)
+      return {"a version that requires an expiry, but no expiry", 0};
+    if (format_ == kFormatWithAccounts && !last_account_.has_value())
+      return {"a version that requires an account, but no account", 0};
+    return ParseProblem();
+  }
+
+ private:
+  bool MayTransact() const {
+    return format_ == kOrderedFormat || format_ == kFormatWithAccounts;
+  }
+
+  ParseProblem ParseNext() {
+    const size_t offset = reader_.offset();
+    uint8_t kind = reader_.ReadU8();
+    if (!reader_.ok()) return {"fewer mutations than declared", offset};
+    const uint8_t bits =
+        format_ == kFormatWithAccounts ? kind & kAccountBits : 0;
+    kind ^= bits;
+    ParseProblem problem = ParseAccount(reader_, bits, last_account_, batch_);
     if (problem.what != nullptr) return problem;
+    const auto account = static_cast<uint32_t>(
+        bits == 0 || batch_ == nullptr ? 0 : batch_->accounts.size());
+    if (MayTransact() && kind == kTransaction) {
+      has_transaction_ = true;
+      BatchView::Transaction* transaction = nullptr;
+      if (batch_ != nullptr) {
+        transaction = &batch_->transactions.emplace_back();
+        transaction->place = batch_->mutations.size();
+        transaction->account = account;
+      }
+      return ParseTransaction(reader_, value_bytes_max_, transaction);
+    }
+    const bool expires = format_ == kExpiringFormat && kind == kPutThatExpires;
+    has_expiry_ |= expires;
+    MutationView mutation{.kind = expires ? MutationKind::kPut
+                                          : static_cast<MutationKind>(kind)};
+    problem = ParseMutation(reader_, value_bytes_max_, mutation);
+    if (expires && problem.what == nullptr)
+      problem = ParseExpiry(reader_, mutation);
+    if (batch_ != nullptr) {
+      batch_->mutations.push_back(mutation);
+      if (format_ == kFormatWithAccounts)
+        batch_->mutation_accounts.push_back(account);
+    }
+    return problem;
   }
-  if (reader.remaining() > 0) return {"trailing bytes", reader.offset()};
-  if (format == kOrderedFormat && transactions == 0 && count > 0) {
-    return {"a version that requires a transaction, but no transaction", 0};
-  }
-  if (may_expire && expiries == 0) {
-    return {"a version that requires an expiry, but no expiry", 0};
-  }
-  return ParseProblem();
-}
+
+  ByteReader reader_;
+  const size_t value_bytes_max_;
+  BatchView* const batch_;
+  uint8_t format_ = 0;
+  bool has_transaction_ = false;
+  bool has_expiry_ = false;
+  std::optional<AccountView> last_account_;
+};
 
 BatchView DecodeTick(absl::string_view payload) {
   ByteReader reader(payload.substr(1));
@@ -129,7 +194,7 @@ BatchView DecodeTick(absl::string_view payload) {
 absl::StatusOr<BatchView> Decode(absl::string_view payload, bool is_ordered) {
   BatchView batch;
   const ParseProblem problem =
-      Parse(payload, is_ordered, kValueBytesCeiling, &batch);
+      BatchParser(payload, kValueBytesCeiling, &batch).Parse(is_ordered);
   if (problem.what != nullptr) {
     return absl::InvalidArgumentError(absl::StrCat(
         "malformed batch: ", problem.what, " at byte ", problem.offset));
@@ -149,18 +214,20 @@ absl::StatusOr<BatchView> DecodeOrderedBatch(absl::string_view payload) {
 }
 
 bool IsWellFormedBatch(absl::string_view payload, size_t value_bytes_max) {
-  return Parse(payload, /*is_ordered=*/false, value_bytes_max, nullptr).what ==
-         nullptr;
+  return BatchParser(payload, value_bytes_max, nullptr)
+             .Parse(/*is_ordered=*/false)
+             .what == nullptr;
 }
 
 bool IsWellFormedOrderedBatch(absl::string_view payload,
                               size_t value_bytes_max) {
-  return Parse(payload, /*is_ordered=*/true, value_bytes_max, nullptr).what ==
-         nullptr;
+  return BatchParser(payload, value_bytes_max, nullptr)
+             .Parse(/*is_ordered=*/true)
+             .what == nullptr;
 }
 
-bool IsAnonymousBatch(absl::string_view payload) {
-  return payload.front() == kAnonymousFormat;
+bool HasAccounts(absl::string_view payload) {
+  return payload.front() == kFormatWithAccounts;
 }
 
 Timestamp TimestampOfBatch(absl::string_view payload) {
@@ -212,14 +279,37 @@ size_t EncodedBytes(const Mutation& mutation) {
   return mutation.expiry.kind == Expiry::Kind::kNone ? bytes : bytes + 8;
 }
 
-void BatchBuilder::Add(const Mutation& mutation) {
+size_t BatchBuilder::BytesFor(const std::optional<Account>& account) const {
+  if (!account.has_value()) return 0;
+  ByteReader last(absl::string_view(body_).substr(account_at_));
+  const AccountView next{account->name, account->password,
+                         account->only_if_enabled};
+  return account_at_ != 0 && ReadAccount(last) == next ? 0
+                                                       : EncodedBytes(*account);
+}
+
+void BatchBuilder::AppendKind(uint8_t kind,
+                              const std::optional<Account>& account) {
+  if (BytesFor(account) == 0)
+    return AppendU8(body_, account.has_value() ? kind | kSameAccount : kind);
+  DISTDB_CHECK(account->name.size() <= AuthTable::kNameBytesMax,
+               "the name is that of a user");
+  AppendU8(body_, kind | kNewAccount);
+  account_at_ = static_cast<uint32_t>(body_.size());
+  AppendSized(body_, account->name);
+  AppendU64(body_, account->password);
+  AppendU8(body_, account->only_if_enabled ? 1 : 0);
+}
+
+void BatchBuilder::Add(const Mutation& mutation,
+                       const std::optional<Account>& account) {
   DISTDB_CHECK(count_ < kBatchMutationsMax, "the batch has room");
   DISTDB_CHECK(mutation.key.size() <= kKeyBytesMax &&
                    mutation.value.size() <= kValueBytesCeiling,
                "the mutation is within its limits");
   const bool expires = mutation.expiry.kind != Expiry::Kind::kNone;
-  AppendU8(body_,
-           expires ? kPutThatExpires : static_cast<uint8_t>(mutation.kind));
+  AppendKind(expires ? kPutThatExpires : static_cast<uint8_t>(mutation.kind),
+             account);
   AppendSized(body_, mutation.key);
   if (mutation.kind == MutationKind::kPut) {
     AppendSized(body_, mutation.value);
@@ -237,9 +327,10 @@ void BatchBuilder::Add(const Mutation& mutation) {
   ++count_;
 }
 
-void BatchBuilder::Add(const Transaction& transaction) {
+void BatchBuilder::Add(const Transaction& transaction,
+                       const std::optional<Account>& account) {
   DISTDB_CHECK(count_ < kBatchMutationsMax, "the batch has room");
-  AppendU8(body_, kTransaction);
+  AppendKind(kTransaction, account);
   AppendTransaction(body_, transaction);
   has_transactions_ = true;
   ++count_;
@@ -249,7 +340,7 @@ std::string BatchBuilder::Build(Timestamp timestamp) {
   DISTDB_CHECK(!empty(), "a batch has mutations");
   std::string payload;
   payload.reserve(bytes());
-  AppendU8(payload, is_anonymous_       ? kAnonymousFormat
+  AppendU8(payload, account_at_ != 0    ? kFormatWithAccounts
                     : has_transactions_ ? kOrderedFormat
                     : has_expiries_     ? kExpiringFormat
                                         : kBatchFormat);
@@ -273,7 +364,15 @@ void BatchLayout(PayloadLayout& layout) {
     return;
   }
   layout.List("mutations", 4, [&] {
-    const uint64_t kind = layout.Number("kind", 1);
+    uint64_t kind = layout.Number("kind", 1);
+    const uint64_t bits =
+        version == kFormatWithAccounts ? kind & kAccountBits : 0;
+    kind ^= bits;
+    if (bits == kNewAccount) {
+      layout.Bytes("user", 4);
+      layout.Number("password", 8);
+      layout.Number("only_if_enabled", 1);
+    }
     if (kind == kTransacts) return TransactionLayout(layout);
     layout.Bytes("key", 4);
     if (kind != kDeletes) layout.Bytes("value", 4);

@@ -25,9 +25,13 @@
 //   count     = 4 bytes                       0 … kBatchMutationsMax
 //   mutation  = … | 0x03 transaction          see transaction_codec.h
 //
-// From entry format 4 on, a batch with a write of an anonymous client has version 0x05. It is
-// laid out as 0x02, but needs no transaction and is never empty. Replicas refuse all of it if
-// authentication is enabled at its place in the log.
+// From entry format 4 on, a mutation or transaction may have an account (core/account.h). A batch
+// with any has its own version, and needs no transaction. A bit of the kind says which account:
+//
+//   version   = 0x05
+//   kind      = … | (kind + 0x80) account     another one than the batch's previous account
+//                 | (kind + 0x40)             that previous account
+//   account   = name_size name password only_if_enabled          4, name_size, 8 and 1 bytes
 //
 // Protocol 2 of mode ordered also has the tick, by which a voter lets keys and leases
 // expire. Its timestamp is the voter's log clock.
@@ -54,6 +58,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/account.h"
 #include "core/command.h"
 #include "core/payload_layout.h"
 #include "core/store/entry.h"
@@ -93,14 +98,27 @@ struct ExpiryTick {
 
 struct BatchView {
   struct Transaction : TransactionView {
-    size_t place = 0;  // It comes before the mutation with this index.
+    size_t place = 0;      // It comes before the mutation with this index.
+    uint32_t account = 0;  // Counts `accounts` from 1. 0: it has none.
   };
+
+  // Null: it has none.
+  const Account* AccountOf(const Transaction& transaction) const {
+    return transaction.account == 0 ? nullptr
+                                    : &accounts[transaction.account - 1];
+  }
+  const Account* AccountOfMutation(size_t index) const {
+    if (accounts.empty() || mutation_accounts[index] == 0) return nullptr;
+    return &accounts[mutation_accounts[index] - 1];
+  }
 
   Timestamp timestamp;
   std::vector<MutationView> mutations;
   std::vector<Transaction> transactions;  // Ascending by place.
   std::optional<ExpiryTick> tick;         // Then there is nothing else.
-  bool is_anonymous = false;
+  std::vector<Account> accounts;
+  // As Transaction::account, for each mutation. Empty without `accounts`.
+  std::vector<uint32_t> mutation_accounts;
 };
 
 // Valid as long as `payload`. InvalidArgument naming what is wrong and where;
@@ -119,8 +137,8 @@ bool IsWellFormedBatch(absl::string_view payload, size_t value_bytes_max);
 bool IsWellFormedOrderedBatch(absl::string_view payload,
                               size_t value_bytes_max);
 
-// Requires a well-formed batch. Before entry format 4, voters must refuse an anonymous one.
-bool IsAnonymousBatch(absl::string_view payload);
+// Requires a well-formed batch. Before entry format 4, voters must refuse one with accounts.
+bool HasAccounts(absl::string_view payload);
 
 // What DecodeBatch would give as the timestamp if it succeeded.
 Timestamp TimestampOfBatch(absl::string_view payload);
@@ -137,6 +155,9 @@ bool IsWellFormedTick(absl::string_view payload);
 
 // Bytes that a mutation takes in a batch.
 size_t EncodedBytes(const Mutation& mutation);
+inline size_t EncodedBytes(const Account& account) {
+  return 4 + account.name.size() + 8 + 1;
+}
 
 // Collects mutations and transactions, and encodes them.
 class BatchBuilder {
@@ -145,14 +166,17 @@ class BatchBuilder {
   uint32_t count() const { return count_; }
   // Of the payload that Build would return.
   size_t bytes() const { return kBatchHeaderBytes + body_.size(); }
+  // What the account of the next mutation adds to that.
+  size_t BytesFor(const std::optional<Account>& account) const;
 
   // Requires keys and values within their limits, no value in a delete, an expiry that
   // says when (kAt) and is within its limits, if any, and count() < kBatchMutationsMax.
-  void Add(const Mutation& mutation);
+  // An account requires a mode with one order of all writes, and a name within its limit.
+  void Add(const Mutation& mutation,
+           const std::optional<Account>& account = {});
   // The same, as AppendTransaction says. Counts as one mutation.
-  void Add(const Transaction& transaction);
-  // Requires a mode with one order of all writes.
-  void SetAnonymous() { is_anonymous_ = true; }
+  void Add(const Transaction& transaction,
+           const std::optional<Account>& account = {});
 
   // The payload; the builder is empty again. Requires !empty().
   std::string Build(Timestamp timestamp);
@@ -160,15 +184,20 @@ class BatchBuilder {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(body_, count_, has_transactions_, has_expiries_, is_anonymous_);
+    archive(body_, count_, account_at_, has_transactions_, has_expiries_);
+    if constexpr (requires { archive.Fail(); }) {
+      if (account_at_ > body_.size()) archive.Fail();
+    }
   }
 
  private:
+  void AppendKind(uint8_t kind, const std::optional<Account>& account);
+
   std::string body_;
   uint32_t count_ = 0;
+  uint32_t account_at_ = 0;  // Where body_ has the last account. 0: nowhere.
   bool has_transactions_ = false;
   bool has_expiries_ = false;
-  bool is_anonymous_ = false;
 };
 
 void BatchLayout(PayloadLayout& layout);

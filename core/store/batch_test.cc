@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -125,16 +126,76 @@ TEST(BatchTest, AKeyThatExpiresMakesAnotherVersion) {
             "malformed batch: an expiry out of range at byte 34");
 }
 
-TEST(BatchTest, AnAnonymousBatchIsOnlyForOneLogAndNeverEmpty) {
+TEST(BatchTest, EachWriteKeepsItsAccountInAnySequence) {
+  const std::optional<Account> accounts[] = {
+      std::nullopt, Account(), Account{"ann", 1}, Account{"ann", 1, true}};
+  // Each octal digit chooses an account, and whether the write is a transaction.
+  for (int digits = 0; digits < 8 * 8 * 8; ++digits) {
+    const int writes[] = {digits % 8, digits / 8 % 8, digits / 64};
+    BatchBuilder builder;
+    for (const int write : writes) {
+      const size_t bytes =
+          builder.bytes() + builder.BytesFor(accounts[write / 2]);
+      if (write % 2 == 1) {
+        builder.Add(Transaction(), accounts[write / 2]);
+      } else {
+        builder.Add(Delete("k"), accounts[write / 2]);
+        EXPECT_EQ(builder.bytes(), bytes + EncodedBytes(Delete("k")));
+      }
+    }
+    const std::string payload = builder.Build(Timestamp(1));
+    const BatchView batch = DecodeOrderedBatch(payload).value();
+    size_t mutations = 0;
+    size_t transactions = 0;
+    for (const int write : writes) {
+      const Account* const read =
+          write % 2 == 1
+              ? batch.AccountOf(batch.transactions.at(transactions++))
+              : batch.AccountOfMutation(mutations++);
+      EXPECT_EQ(read == nullptr ? accounts[0] : *read, accounts[write / 2])
+          << digits;
+    }
+    EXPECT_EQ(HasAccounts(payload), !batch.accounts.empty());
+  }
+}
+
+TEST(BatchTest, AccountsHaveOneEncodingAndNeedOneLog) {
+  const auto account = [](const std::string& name, char only_if_enabled) {
+    std::string bytes = "\x82";
+    AppendSized(bytes, name);
+    AppendU64(bytes, 7);
+    return bytes + only_if_enabled;
+  };
+  // Two deletes of the empty key, with these kinds.
+  const auto deletes = [](const std::string& first, const std::string& second) {
+    std::string payload;
+    AppendNumbers(payload, uint8_t{5}, uint64_t{1}, uint32_t{2});
+    AppendSized(payload += first, "");
+    AppendSized(payload += second, "");
+    return payload;
+  };
+  const std::string ann = account("ann", 1);
+  const std::string same{0x42};
+  const std::string valid = deletes(ann, same);
   BatchBuilder builder;
-  builder.Add(Put("a", ""));
-  builder.SetAnonymous();
-  const std::string payload = builder.Build(Timestamp(1));
-  EXPECT_EQ(payload, "\x05" + Encode(Timestamp(1), {Put("a", "")}).substr(1));
-  EXPECT_TRUE(DecodeOrderedBatch(payload)->is_anonymous);
-  EXPECT_FALSE(DecodeBatch(payload).ok());
-  EXPECT_FALSE(
-      DecodeOrderedBatch("\x05" + EmptyBatch(Timestamp(1)).substr(1)).ok());
+  for (int i = 0; i < 2; ++i) builder.Add(Delete(""), Account{"ann", 7, true});
+  EXPECT_EQ(builder.Build(Timestamp(1)), valid);
+  EXPECT_FALSE(DecodeBatch(valid).ok());
+  std::vector<std::string> malformed = {
+      deletes(ann, ann),
+      deletes(same, ann),
+      deletes("\x02", "\x02"),
+      deletes(ann, "\xc2"),
+      deletes(account("ann", 2), same),
+      deletes(account(std::string(1025, 'a'), 1), same),
+      "\x01" + valid.substr(1),
+      "\x05" + EmptyBatch(Timestamp(1)).substr(1)};
+  for (size_t size = 0; size < valid.size(); ++size)
+    malformed.push_back(valid.substr(0, size));
+  for (size_t i = 0; i < malformed.size(); ++i) {
+    EXPECT_FALSE(DecodeOrderedBatch(malformed[i]).ok()) << i;
+    EXPECT_FALSE(IsWellFormedOrderedBatch(malformed[i], kValueBytesMax)) << i;
+  }
 }
 
 TEST(BatchTest, TakesKeysAndValuesUpToTheirLimits) {

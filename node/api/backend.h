@@ -16,6 +16,7 @@
 #include "core/entry_format.h"
 #include "core/etcd/undo.h"
 #include "core/store/arrivals.h"
+#include "core/store/user.h"
 #include "core/types.h"
 #include "core/value.h"
 #include "node/api/backup_detail.h"
@@ -45,7 +46,11 @@ class Backend {
   // which must take effect in the order in which they were started, and reads,
   // of other keys than those. A read must see what was answered before it was started;
   // no write of its keys is started before it is answered.
-  virtual void Execute(ClientId client, RequestId request, Command command) = 0;
+  //
+  // A write is checked again by the latest permissions of `user`, which is null for an anonymous
+  // client.
+  virtual void Execute(ClientId client, RequestId request, Command command,
+                       const User* user) = 0;
 
   // Whether a Transaction may be executed (core/transaction.h); always the same.
   virtual bool MayTransact() const = 0;

@@ -5,6 +5,7 @@ import base64
 import contextlib
 import http.client
 import json
+import re
 import select
 import signal
 import socket
@@ -27,10 +28,23 @@ def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
+class Cluster(Distdb):
+
+    def __init__(self, mode: str, nodes: int, entry_format: int) -> None:
+        super().__init__('node/distdb', nodes, mode=mode)
+        self.entry_format = entry_format
+
+    def prepare(self) -> None:
+        super().prepare()
+        for config in map(self.config, range(len(self.ports))):
+            config.write_text(re.sub('(?<=first_entry_format: ).*', str(self.entry_format),
+                                     config.read_text()))
+
+
 class AuthTest(unittest.TestCase):
 
-    def start(self, mode: str = 'ordered', nodes: int = 4) -> None:
-        self.cluster: Distdb = self.enterContext(Distdb('node/distdb', nodes, mode=mode))
+    def start(self, mode: str = 'ordered', nodes: int = 4, entry_format: int = 4) -> None:
+        self.cluster: Distdb = self.enterContext(Cluster(mode, nodes, entry_format))
         self.root = ''
 
     def send(self, node: int, method: str, token: str, fields: Any) -> http.client.HTTPConnection:
@@ -199,11 +213,12 @@ class AuthTest(unittest.TestCase):
                     'MULTI\r\nSET ann/a intruder\r\nGET ann/later\r\nEXEC',
                     'GET ann/a\r\nSET ann/a intruder', 'DISTDB.BACKUP 0', 'FLUSHALL',
                     'GET ann/later\r\nRESET', 'SET ann/a intruder\r\nRESET',
-                    'GET ann/later\r\nAUTH bob bob-pw',
+                    'GET ann/later\r\nAUTH bob bob-pw', 'MSET ann/a intruder ann/b 1',
+                    'GETSET ann/later 1', 'RENAME ann/later ann/a',
                     'EVAL "redis.call(\'SET\', KEYS[1], \'intruder\')" 1 ann/a',
                     'EVAL "return redis.call(\'GET\', KEYS[1])" 1 ann/later']
-        for mode, nodes in ('raft', 3), ('ordered', 4):
-            self.start(mode, nodes)
+        for mode, nodes, entry_format in ('raft', 3, 4), ('ordered', 4, 4), ('raft', 3, 2):
+            self.start(mode, nodes, entry_format)
             self.must('kv/put', key=encoded('ann/a'), value=encoded('owner'))
             lead = self.distdb('lead', '1', f'--dir={self.cluster.data}', env={})
             self.assertEqual(lead.returncode, 0, lead.stderr)
@@ -236,6 +251,23 @@ class AuthTest(unittest.TestCase):
                 self.assertEqual(self.redis(nodes - 1, 'AUTH root root-pw', 'SET b 1'), ['+OK'] * 2)
                 self.assertEqual(self.must('kv/range', key=encoded('ann/a'))['kvs'][0]['value'],
                                  encoded('owner'), (mode, user))
+
+    def test_a_user_who_may_only_write_keeps_the_size_limit_and_the_order(self) -> None:
+        self.start('raft', 1)
+        self.add_tenant('ann')
+        self.must('auth/role/grant', name='ann', perm={
+            'permType': 'WRITE', 'key': encoded('ann/'), 'range_end': encoded('ann0')})
+        self.enable()
+        link = self.connect(0, 'ann')
+        replies = link.makefile()
+        # A batch holds 2.5 MiB, of which this one needs 74 bytes beside its values.
+        for size, reply in (2**20 - 74, '+OK'), (2**20 - 73, '-ERR'):
+            words = ['MSET', 'ann/a', 'a' * (3 * 2**19), 'ann/b', 'b' * size]
+            link.sendall(''.join(['*5\r\n', *(f'${len(word)}\r\n{word}\r\n' for word in words),
+                                  'MSET ann/a last ann/b last\r\n']).encode())
+            self.assertEqual([replies.readline().split()[0] for _ in range(2)], [reply, '+OK'])
+            self.assertEqual(self.must('kv/range', key=encoded('ann/a'))['kvs'][0]['value'],
+                             encoded('last'))
 
     def connect(self, node: int, user: str) -> socket.socket:
         link = self.enterContext(

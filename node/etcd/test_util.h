@@ -102,7 +102,7 @@ class EtcdTestNode : private Backend {
   std::unique_ptr<EtcdGateway> gateway_;
 
  private:
-  void Execute(ClientId, RequestId, Command) override {}
+  void Execute(ClientId, RequestId, Command, const User*) override {}
   bool MayTransact() const override { return has_log_; }
   bool MayKeepHistory() const override { return keeps_history_; }
   const Store* store() const override { return &store_; }

@@ -155,7 +155,12 @@ std::vector<std::string> BatchSamples() {
   BatchBuilder expiring;
   expiring.Add(
       {MutationKind::kPut, "key", "value", {Expiry::Kind::kAt, 1'000}});
-  return {plain.Build(Timestamp(1)), expiring.Build(Timestamp(2))};
+  BatchBuilder accounts;
+  accounts.Add(Mutation{MutationKind::kPut, "key", "value"}, Account{"ann", 1});
+  accounts.Add(Transaction{.operations = {{OperationKind::kGet, "key"}}},
+               Account{"ann", 1});
+  return {plain.Build(Timestamp(1)), expiring.Build(Timestamp(2)),
+          accounts.Build(Timestamp(3))};
 }
 
 bool ReadsEntries(absl::string_view bytes) {
@@ -289,8 +294,7 @@ class Answering : public RespServer {
     return has_read;
   }
 
-  bool SetUsers(Users /*users*/) override { return false; }
-  bool HasKeptRights(ClientId /*client*/) const override { return true; }
+  void SetUsers(Users /*users*/) override {}
   void SetTls(ClientTls /*tls*/) override {}
   void OnReply(Reply reply) override {
     pipeline_.HandleReply(std::move(reply), requests_);
@@ -312,7 +316,8 @@ class Answering : public RespServer {
       for (auto& [id, command, job, prefetched] :
            std::exchange(requests_, {})) {
         if (job == nullptr) {
-          backend_.Execute(ClientId(1), id, std::move(command));
+          backend_.Execute(ClientId(1), id, std::move(command),
+                           /*user=*/nullptr);
           continue;
         }
         // Scripts are read, and do not run.

@@ -33,7 +33,8 @@ class FakeBackend : public Backend {
     Command command;
   };
 
-  void Execute(ClientId client, RequestId request, Command command) override {
+  void Execute(ClientId client, RequestId request, Command command,
+               const User* /*user*/) override {
     EXPECT_FALSE(answering_) << "the backend is called from the loop only";
     pending.push_back({client, request, std::move(command)});
     pending_max = std::max(pending_max, pending.size());

@@ -72,11 +72,7 @@ class Server : public RespServer, public Session::Owner {
 
   absl::Status Start();
 
-  bool SetUsers(Users users) override;
-  bool HasKeptRights(ClientId client) const override {
-    const auto found = sessions_.find(client);
-    return found != sessions_.end() && found->second->has_kept_rights();
-  }
+  void SetUsers(Users users) override;
   void SetTls(ClientTls tls) override { options_.tls = std::move(tls); }
   void OnReply(Reply reply) override;
   void DisconnectSubscribers() override;
@@ -232,7 +228,7 @@ void Server::NoteStanding(Session& session) {
   }
 }
 
-bool Server::SetUsers(Users users) {
+void Server::SetUsers(Users users) {
   // Sessions refer to the old ones until the end.
   std::swap(options_.users, users);
   for (const auto& [id, session] : sessions_) {
@@ -240,10 +236,11 @@ bool Server::SetUsers(Users users) {
     if (!session->RenewUser(/*was_open=*/users.empty())) active_.push_back(id);
     NoteStanding(*session);
   }
-  if (options_.users.KeepRightsOf(users)) return false;
-  scripts_.DropUnless(
-      [this](ClientId client) { return HasKeptRights(client); });
-  return true;
+  if (options_.users.KeepRightsOf(users)) return;
+  scripts_.DropUnless([this](ClientId client) {
+    const auto found = sessions_.find(client);
+    return found != sessions_.end() && found->second->has_kept_rights();
+  });
 }
 
 void Server::DisconnectSubscribers() {

@@ -139,10 +139,8 @@ class RespServer {
 
   // The users from now on. Clients that have signed in stay, with the rights of today; but
   // a client of a user that there is no more, or that has another password, is closed. So is one
-  // that loses rights while it waits for more than a write. Returns whether any user has lost some.
-  virtual bool SetUsers(Users users) = 0;
-  // Whether the client is connected, and has lost none by the last such call.
-  virtual bool HasKeptRights(ClientId client) const = 0;
+  // that loses rights while it waits for more than a write.
+  virtual void SetUsers(Users users) = 0;
   // For new connections. Requires that there was one before.
   virtual void SetTls(ClientTls tls) = 0;
 

@@ -184,7 +184,8 @@ void Session::Pump() {
       if (job != nullptr) {
         context_.scripts->Add(context_.client, id, std::move(job));
       } else {
-        context_.backend->Execute(context_.client, id, std::move(command));
+        context_.backend->Execute(context_.client, id, std::move(command),
+                                  connection_.user());
       }
     }
     requests_.clear();
@@ -318,7 +319,7 @@ bool Session::RenewUser(bool was_open) {
   has_kept_rights_ = after == nullptr ? !connection_.is_stranger() ||
                                             (!was_open && before == nullptr)
                                       : KeepsRights(*before, *after);
-  // These were checked against the old rights. The backend refuses a write that it still holds.
+  // These were checked against the old rights. The backend checks a write again.
   broken_ |= !has_kept_rights_ && !pipeline_.AwaitsOnlyOneWrite();
   return !broken_;
 }

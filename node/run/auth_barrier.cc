@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "core/apply/permits.h"
 
 namespace distdb {
 
 void AuthBarrier::Hold(Request write, UserSource& users) {
   const Duration timeout = write.timeout;
+  ++counts_[write.client];
   held_.emplace(++last_, std::move(write));
   users.CatchUp(timeout, [this, number = last_](const absl::Status& read) {
     Release(number, read);
@@ -18,21 +18,14 @@ void AuthBarrier::Hold(Request write, UserSource& users) {
 }
 
 void AuthBarrier::Release(uint64_t number, const absl::Status& read) {
-  if (!read.ok()) {
-    if (const auto late = held_.extract(number)) refuse_(late.mapped(), read);
-    return;
+  // A successful read also serves the writes that had arrived earlier.
+  auto next = read.ok() ? held_.begin() : held_.find(number);
+  while (next != held_.end() && next->first <= number) {
+    Request write = std::move(next->second);
+    next = held_.erase(next);
+    if (--counts_[write.client] == 0) counts_.erase(write.client);
+    release_(std::move(write), read);
   }
-  // The read began after the earlier ones had arrived, too.
-  while (!held_.empty() && held_.begin()->first <= number)
-    pass_(std::move(held_.extract(held_.begin()).mapped()));
-}
-
-void AuthBarrier::Revoke(absl::FunctionRef<bool(ClientId)> has_kept_rights) {
-  std::erase_if(held_, [&](const auto& each) {
-    if (has_kept_rights(each.second.client)) return false;
-    refuse_(each.second, UsersHaveChanged());
-    return true;
-  });
 }
 
 }  // namespace distdb

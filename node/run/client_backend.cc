@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "core/apply/authorize.h"
 #include "core/config.h"
 #include "core/entry_format.h"
 #include "core/etcd/apply.h"
@@ -16,6 +17,7 @@
 #include "core/replicator.h"
 #include "core/service/command_bytes.h"
 #include "core/service/service.h"
+#include "core/store/batch.h"
 #include "core/store/clocks.h"
 #include "node/redis/commands/history_commands.h"
 #include "node/redis/script/runner.h"
@@ -24,10 +26,24 @@
 #include "node/status/status_text.h"
 
 namespace distdb {
+namespace {
 
-void ClientBackend::Execute(ClientId client, RequestId request,
-                            Command command) {
-  Submit({client, request, std::move(command)});
+// Without one, an etcd client is a configured user, or is anonymous in entry format 1.
+bool HasEtcdAccount(const Command& write) {
+  const auto* const transaction = std::get_if<Transaction>(&write);
+  return transaction != nullptr &&
+         etcd::HasAccount(transaction->operations.front().value);
+}
+
+}  // namespace
+
+void ClientBackend::Execute(ClientId client, RequestId request, Command command,
+                            const User* user) {
+  Request asked{client, request, std::move(command)};
+  // Scripts run after a linearizable read of their own, and several users' may share a write.
+  if (IsWrite(asked.command) && client != ScriptRunner::kSelf)
+    asked.account = users_.AccountOf(user);
+  Submit(std::move(asked));
 }
 
 void ClientBackend::Submit(Request asked) {
@@ -45,12 +61,10 @@ void ClientBackend::Submit(Request asked) {
     if (absl::Status room = request_gate_.CheckWrite(asked, restores);
         !room.ok())
       return Refuse(client, request, std::move(room));
-    if (NeedsAuthBarrier(asked)) {
-      // The log can check that there are still no users, which saves the round trip.
-      asked.is_anonymous = auth_.empty() && users_.users().empty() &&
-                           EntryFormat() >= kEntryFormat4;
-      if (!asked.is_anonymous) return auth_.Hold(std::move(asked), users_);
-    }
+    if (service::Service::Owns(client) && !HasEtcdAccount(command) &&
+        users_.MustConfirm(/*user=*/nullptr))
+      asked.account = Account();
+    if (NeedsAuthBarrier(asked)) return auth_.Hold(std::move(asked), users_);
     return write_gate_.Add(std::move(asked), loop_.now());
   }
   if (IsStaleRead(command)) {
@@ -81,15 +95,24 @@ void ClientBackend::AppendValuesOf(const Command& command,
 }
 
 bool ClientBackend::NeedsAuthBarrier(const Request& write) const {
-  // A script runs only after a barrier of its own.
-  if (write.client == ScriptRunner::kSelf) return false;
-  if (!service::Service::Owns(write.client))
-    return !auth_.empty() || users_.MayBeStale();
-  // The log checks an account. Without one, the client is anonymous or a configured user.
-  const auto* const transaction = std::get_if<Transaction>(&write.command);
-  return (transaction == nullptr ||
-          !etcd::HasAccount(transaction->operations.front().value)) &&
-         users_.MustConfirm(/*user=*/nullptr);
+  // A Redis client's writes keep their order.
+  if (!service::Service::Owns(write.client) && auth_.HoldsAnyOf(write.client))
+    return true;
+  if (!write.account.has_value()) return false;
+  // An account must not push a write over the size limit. Encoding at most doubles its bytes.
+  return EntryFormat() < kEntryFormat4 ||
+         2 * (kBatchHeaderBytes + BytesWritten(write.command)) +
+                 EncodedBytes(*write.account) >
+             local_.replica().config().payload_bytes_max;
+}
+
+void ClientBackend::PassHeld(Request write, const absl::Status& read) {
+  if (!read.ok()) return RefuseHeld(write, read);
+  const std::optional<Account> account = std::exchange(write.account, {});
+  if (account.has_value() &&
+      !MayWrite(&*account, write.command, store()->auth()))
+    return RefuseHeld(write, UsersHaveChanged());
+  write_gate_.Add(std::move(write), loop_.now());
 }
 
 void ClientBackend::RefuseHeld(const Request& write, const absl::Status& why) {

@@ -13,11 +13,11 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/command.h"
@@ -77,15 +77,12 @@ class ClientBackend final : public Backend {
                     peers_.quorum().RefusesAt());
   }
   std::vector<Reply> TakeRefused() { return std::exchange(refused_, {}); }
-  // See AuthBarrier.
-  void Revoke(absl::FunctionRef<bool(ClientId)> has_kept_rights) {
-    auth_.Revoke(has_kept_rights);
-  }
   // Whether a leader is known, a quorum is connected, and the disk responds.
   bool CanMakeProgress() const;
 
   // Backend.
-  void Execute(ClientId client, RequestId request, Command command) override;
+  void Execute(ClientId client, RequestId request, Command command,
+               const User* user) override;
   bool MayTransact() const override;
   uint64_t MemoryMax() const override { return config_.memory_max(); }
   Duration ClockCorrection() const override;
@@ -153,6 +150,8 @@ class ClientBackend final : public Backend {
   // Whether every member has connected, with a release that keeps MVCC history.
   bool AllKnowHistory() const;
   bool NeedsAuthBarrier(const Request& write) const;
+  // Checks the account of a write that has waited for `read`.
+  void PassHeld(Request write, const absl::Status& read);
   void RefuseHeld(const Request& write, const absl::Status& why);
   void Refuse(ClientId client, RequestId request, absl::Status why);
 
@@ -168,11 +167,7 @@ class ClientBackend final : public Backend {
   ClusterStats& stats_;
   WriteGate write_gate_;
   std::vector<Reply> refused_;
-  AuthBarrier auth_{
-      [this](Request write) { write_gate_.Add(std::move(write), loop_.now()); },
-      [this](const Request& write, const absl::Status& why) {
-        RefuseHeld(write, why);
-      }};
+  AuthBarrier auth_{std::bind_front(&ClientBackend::PassHeld, this)};
 };
 
 }  // namespace distdb

@@ -59,7 +59,8 @@ class NodeComponentTest : public ::testing::Test,
   absl::Status Put(const std::string& key, const std::string& value = "v") {
     replies_.clear();
     backend_.Execute(ClientId(1), RequestId(++requests_),
-                     Write{{Mutation{MutationKind::kPut, key, value}}});
+                     Write{{Mutation{MutationKind::kPut, key, value}}},
+                     /*user=*/nullptr);
     EXPECT_TRUE(replies_.empty()) << "no reply comes from within Execute";
     while (true) {
       for (Reply& reply : backend_.TakeRefused()) Answer(std::move(reply));

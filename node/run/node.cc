@@ -154,10 +154,7 @@ UserDirectory::Options Node::UserOptions() {
   users.submit = [this](Request read) { backend_.Submit(std::move(read)); };
   users.on_change = [this](const Users& now) {
     if (etcd_ != nullptr) etcd_->SetUsers(now);
-    if (clients_->SetUsers(now)) {
-      backend_.Revoke(
-          [this](ClientId client) { return clients_->HasKeptRights(client); });
-    }
+    clients_->SetUsers(now);
   };
   return users;
 }

@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/etcd/account.h"
 #include "core/store/restore_state.h"
 #include "node/api/bcrypt.h"
 #include "node/api/sign_in_pace.h"
@@ -51,10 +52,13 @@ void UserDirectory::Rebuild() {
   options_.on_change(users_);
 }
 
-bool UserDirectory::MayBeStale() const {
-  const AuthTable* const table = options_.table();
-  return MayLag() &&
-         (options_.configured.empty() || table == nullptr || !table->empty());
+std::optional<Account> UserDirectory::AccountOf(const User* user) const {
+  if (!MayLag()) return std::nullopt;
+  if (user == nullptr) return Account();
+  if (!user->is_replicated) return std::nullopt;
+  return Account{.name = user->name,
+                 .password = etcd::PasswordId(user->password),
+                 .only_if_enabled = options_.configured.empty()};
 }
 
 bool UserDirectory::MustConfirm(const User* user) const {

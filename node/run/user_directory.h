@@ -15,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +23,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/account.h"
 #include "core/command.h"
 #include "core/event.h"
 #include "core/store/auth_table.h"
@@ -55,8 +57,9 @@ class UserDirectory final : public UserSource {
         users_(options_.configured) {}
 
   const Users& users() const { return users_; }
-  // Whether any client's permission may rest on the replicated users, or on their absence.
-  bool MayBeStale() const;
+  // For a Redis client of this user, which is null if it is anonymous. Nothing: its permissions
+  // cannot depend on the replicated users.
+  std::optional<Account> AccountOf(const User* user) const;
   void SetConfigured(Users users);
   // After the table may have changed, before any client hears of a later write.
   void Refresh(bool is_other_table);

@@ -51,7 +51,7 @@ class Revocation {
     host_.Sleep(dice_.Within(2 * kSecond));
     if (!dice_.OneIn(4)) MakeLag(*cluster_.Pick(dice_));
     if (plan_.has_passwords()) {
-      Change("auth/user/delete", R"({"name":"guest"})");
+      RevokeGuest();
     } else {
       Change("auth/enable", "{}");
       cluster_.UseRoot(kPassword);
@@ -64,6 +64,17 @@ class Revocation {
   }
 
  private:
+  void RevokeGuest() {
+    Dice dice = dice_.For("kind of revocation");
+    if (dice.OneIn(3)) {
+      Change("auth/user/revoke", R"({"name":"guest","role":"root"})");
+    } else if (dice.OneIn(2)) {
+      Change("auth/user/changepw", R"({"name":"guest","password":"other"})");
+    } else {
+      Change("auth/user/delete", R"({"name":"guest"})");
+    }
+  }
+
   // Open connections stay, so each attempt has a new one.
   void LetCertificateExpire() {
     if (plan_.Has(Act::kClockJump)) return;
@@ -98,7 +109,8 @@ class Revocation {
       may_repeat_ |= MayTakeEffect(status);
       // These say that an earlier attempt has taken effect.
       return status.ok() ||
-             absl::StrContains(status.message(), "etcdserver: user name");
+             absl::StrContains(status.message(), "etcdserver: user name") ||
+             absl::StrContains(status.message(), "role is not granted");
     });
     story_.Expect(Property::kLiveness, is_done,
                   absl::StrCat("a change of users never succeeds: ", name));

@@ -1,7 +1,7 @@
 // Takes a client's access away, and checks that no node serves it afterwards, however far it lags.
 //
-// In an open cluster that is `auth enable`. Elsewhere a replicated user is deleted, or a client
-// certificate expires.
+// In an open cluster that is `auth enable`. Elsewhere a replicated user is deleted or loses its
+// role or password, or a client certificate expires.
 
 #ifndef DISTDB_NODE_SIM_REVOCATION_H_
 #define DISTDB_NODE_SIM_REVOCATION_H_

@@ -14,7 +14,6 @@ constexpr uint8_t kFormat = 1;
 constexpr uint8_t kFormatWithTransactions = 2;
 constexpr uint8_t kFormatWithExpiries = 3;
 constexpr uint8_t kFormatOfTick = 4;
-constexpr uint8_t kAnonymousFormat = 5;  // No run enables authentication.
 constexpr uint8_t kPut = 1;
 constexpr uint8_t kDelete = 2;
 constexpr uint8_t kTransaction = 3;
@@ -89,8 +88,7 @@ void ReadBatch(absl::string_view payload, PlainBatch& batch) {
   batch.transactions.clear();
   Rest rest{{payload}};
   const uint64_t format = rest.TakeNumber(1);
-  const bool may_transact =
-      format == kFormatWithTransactions || format == kAnonymousFormat;
+  const bool may_transact = format == kFormatWithTransactions;
   const bool may_expire = format == kFormatWithExpiries;
   bool is_known = format == kFormat || may_transact || may_expire;
   batch.timestamp = rest.TakeNumber(8);

@@ -1,6 +1,6 @@
 // BatchReader: reads the payload of a batch, as core/store/batch.h describes
 // it, for checkers. It shares no code with core: what core reads wrongly, this
-// does not.
+// does not. It reads no batch with accounts: only the nodes of node/sim make those.
 
 #ifndef DISTDB_SIM_CHECKERS_BATCH_READER_H_
 #define DISTDB_SIM_CHECKERS_BATCH_READER_H_

@@ -133,7 +133,8 @@ void ScriptRunner::Read() {
     if (each.read != 0) each.read = read_;
   }
   backend_->Execute(kSelf, RequestId(read_),
-                    Get{.key = std::string(kReadKey), .at_least = {}});
+                    Get{.key = std::string(kReadKey), .at_least = {}},
+                    /*user=*/nullptr);
 }
 
 ScriptRunner::Keys ScriptRunner::KeysOf(const Waiting& waiting) {
@@ -210,7 +211,8 @@ void ScriptRunner::Run(Group group) {
   busy_.insert(group.keys.begin(), group.keys.end());
   const uint64_t request = ++last_request_;
   flights_.emplace(request, Flight{std::move(group), began});
-  backend_->Execute(kSelf, RequestId(request), space.Commit());
+  backend_->Execute(kSelf, RequestId(request), space.Commit(),
+                    /*user=*/nullptr);
 }
 
 void ScriptRunner::HandleCommitted(Flight flight, const Reply& reply) {

@@ -32,7 +32,8 @@ namespace {
 // A store, and a log that applies to it what the test lets through.
 class OneStore : public Backend {
  public:
-  void Execute(ClientId client, RequestId request, Command command) override {
+  void Execute(ClientId client, RequestId request, Command command,
+               const User* /*user*/) override {
     EXPECT_EQ(client, ScriptRunner::kSelf);
     asked.push_back({request, std::move(command)});
   }
