@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/log/crc32c.h"
 #include "core/log/index_record.h"
@@ -100,6 +101,10 @@ std::optional<std::string> FindClaim(const SegmentHeader& header,
 
 // How many bytes are left without the zeros at their end.
 size_t SizeWithoutZeros(absl::string_view bytes) {
+  // A preallocated segment ends in megabytes of them.
+  static constexpr char kZeros[512] = {};
+  while (absl::EndsWith(bytes, {kZeros, sizeof(kZeros)}))
+    bytes.remove_suffix(sizeof(kZeros));
   const size_t last = bytes.find_last_not_of('\0');
   return last == absl::string_view::npos ? 0 : last + 1;
 }

@@ -27,6 +27,8 @@ uint64_t SizeOf(int fd) { return static_cast<uint64_t>(StatOf(fd).st_size); }
 std::string ReadUpToZeros(int fd) {
   std::string bytes(SizeOf(fd), '\0');
   syscall(SYS_pread64, fd, bytes.data(), bytes.size(), 0);
+  const std::string zeros(4096, '\0');
+  while (bytes.ends_with(zeros)) bytes.resize(bytes.size() - zeros.size());
   bytes.resize(bytes.find_last_not_of('\0') + 1);
   return bytes;
 }
