@@ -45,15 +45,14 @@ TEST_P(GoldensTest, TellsWhatItToldBefore) {
          "and look at what `git diff testdata/scenarios` says.";
 }
 
-TEST_P(GoldensTest, MeetsWhatItExpectsAndIsCalledAsItsFile) {
+TEST_P(GoldensTest, HasAnIntentAndTheNameOfItsFile) {
   const absl::StatusOr<Scenario> scenario = LoadScenario(GetParam());
   ASSERT_TRUE(scenario.ok()) << scenario.status();
   EXPECT_EQ(scenario->name, fs::path(GetParam()).stem().string());
   EXPECT_FALSE(scenario->intent.empty());
-  EXPECT_THAT(RunScenario(*scenario).missed, testing::IsEmpty());
 }
 
-TEST_P(GoldensTest, RunsTwiceAlike) {
+TEST_P(GoldensTest, MeetsWhatItExpectsAndRunsTwiceAlike) {
   const ReplayOutput output = ReplayScenario(
       {.path = GetParam(), .views = {.lanes = true}, .check = true});
   EXPECT_EQ(output.exit_code, 0) << output.err;
