@@ -8,6 +8,8 @@
 //     names, also as the leader. Without that file it does not lie. See kTricks, and
 //     voter_attacks.cc.
 
+#include "node/testing/lying_node.h"
+
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -284,7 +286,9 @@ int RunLying(const std::vector<std::string>& /*arguments*/) {
   return Serve(Lie, Attack);
 }
 
-int Main(int argc, char** argv) {
+}  // namespace
+
+int LyingNodeMain(int argc, char** argv) {
   const std::vector<Subcommand> subcommands = {
       {"serve", "", "Runs a node that lies.", ServeFlags(), 0, 0, RunLying,
        ""}};
@@ -294,7 +298,4 @@ int Main(int argc, char** argv) {
   return line->subcommand->run(line->arguments);
 }
 
-}  // namespace
 }  // namespace distdb
-
-int main(int argc, char** argv) { return distdb::Main(argc, argv); }

@@ -17,7 +17,6 @@ namespace {
 
 constexpr uint64_t kKeysReadMax = 20'000;
 
-using Change = KeyHistory::Change;
 using Known = std::optional<KeyHistory::Version>;
 
 Known Plain(const std::optional<PlainKey>& key) {
@@ -35,7 +34,7 @@ std::string Tell(const Known& known) {
 }
 
 // What the change has left, as who watches is told it.
-Known After(const Change& change, const Store& store) {
+Known After(const KeyHistory::Change& change, const Store& store) {
   if (change.deletes) return std::nullopt;
   if (change.next != 0) return store.history()->At(change.next).before;
   const EntryPtr entry = store.entries().Find(change.key);
@@ -75,7 +74,7 @@ std::string CompareEvents(const Store& store,
   const KeyHistory& history = *store.history();
   uint64_t number = history.FirstOf(revision);
   for (const PlainRevisions::Event& event : events) {
-    const Change* const change =
+    const KeyHistory::Change* const change =
         number < history.end() && history.At(number).revision == revision
             ? &history.At(number)
             : nullptr;

@@ -18,9 +18,8 @@
 #include "net/unique_fd.h"
 #include "node/command/child_process.h"
 #include "node/sim/program.h"
+#include "node/testing/lying_node.h"
 #include "sim/host/host.h"
-
-int LyingNodeMain(int argc, char** argv);
 
 namespace distdb {
 namespace {

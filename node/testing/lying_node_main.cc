@@ -1,0 +1,3 @@
+#include "node/testing/lying_node.h"
+
+int main(int argc, char** argv) { return distdb::LyingNodeMain(argc, argv); }
