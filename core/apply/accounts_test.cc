@@ -119,13 +119,16 @@ TEST_F(AccountsTest, AChangeOfUsersHoldsFromTheNextWriteOfItsOwnBatch) {
   }
 }
 
-TEST_F(AccountsTest, AGuardNeedsTheRightToReadAndARestoreNeedsRoot) {
+TEST_F(AccountsTest, AGuardNeedsNoRightButARestoreNeedsRoot) {
   const Account ann{"ann"};
   const auto may = [&](const Transaction& transaction) {
     return MayWrite(&ann, transaction, store_.auth());
   };
   EXPECT_TRUE(may({{}, {{OperationKind::kSet, "a"}}}));
-  EXPECT_FALSE(may({{{"a"}}, {{OperationKind::kSet, "a"}}}));
+  EXPECT_TRUE(may({{{"watched"}}, {{OperationKind::kSet, "a"}}}));
+  EXPECT_TRUE(may({{{"watched"}}, {{OperationKind::kLook, "watched"}}}));
+  EXPECT_FALSE(may({{{"watched"}}, {{OperationKind::kGet, "watched"}}}));
+  EXPECT_FALSE(may({{{"watched"}}, {{OperationKind::kLook, "other"}}}));
   EXPECT_FALSE(may({{}, {etcd::AsOperation(etcd::Restore())}}));
   EXPECT_TRUE(may({{}, {etcd::AsOperation(etcd::Put{"a"}, ann)}}));
 }
