@@ -3,6 +3,7 @@
 //
 //   Recorder recorder(options, replica);
 //   …
+//   recorder.BeforeStep();
 //   replica.Step(event, effects);
 //   recorder.OnStep(event, effects);
 //   …                                     // and once a turn:
@@ -65,6 +66,8 @@ class Recorder {
   Recorder(const Recorder&) = delete;
   Recorder& operator=(const Recorder&) = delete;
 
+  // A replay does not repeat what the signer was asked between steps (replica/log_tail.h).
+  void BeforeStep() { answers_.clear(); }
   // After each step. False: an event that does not fit; recording must end.
   [[nodiscard]] bool OnStep(const Event& event, const Effects& effects);
 

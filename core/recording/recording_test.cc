@@ -16,6 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "core/command.h"
 #include "core/config.h"
+#include "core/digest_signer.h"
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/fields.h"
@@ -175,6 +176,25 @@ TEST(Fields, WhereNoClusterIsGivenANodeMayHaveAnyNumber) {
   reader(node, nodes);
   EXPECT_TRUE(reader.ok());
   EXPECT_EQ(node, last);
+}
+
+TEST(RecorderSignerTest, OnlyAnswersWithinAStepAreRecorded) {
+  const auto record = [](bool verifies_between, bool verifies_within) {
+    const testing::TestDigester digester;
+    const DigestSigner key(&digester, NodeId(0));
+    NotingSigner signer(&key);
+    const auto replica =
+        Replica::Create({.nodes = 4, .digester = &digester}, {}).value();
+    Recorder recorder({.signer = &signer}, *replica);
+    while (recorder.current() == nullptr) recorder.Advance(*replica);
+    if (verifies_between) signer.Verify(NodeId(1), "text", {});
+    recorder.BeforeStep();
+    if (verifies_within) signer.Verify(NodeId(1), "text", {});
+    EXPECT_TRUE(recorder.OnStep(Tick(), Effects()));
+    return recorder.current()->position();
+  };
+  EXPECT_EQ(record(true, false), record(false, false));
+  EXPECT_GT(record(false, true), record(false, false));
 }
 
 // A replica that is recorded, stepped by hand.

@@ -123,6 +123,7 @@ void Driver::Tick(Now now, bool ends_turn) {
 }
 
 void Driver::Step(const Event& event) {
+  if (observer_ != nullptr) observer_->BeforeStep();
   replica_->Step(event, effects_);
   ++stats_.steps;
   if (observer_ != nullptr) observer_->OnStep(event, effects_);

@@ -92,6 +92,7 @@ class StepObserver {
   virtual ~StepObserver() = default;
 
   // Called from within the driver; must not call it.
+  virtual void BeforeStep() {}
   virtual void OnStep(const Event& event, const Effects& effects) = 0;
   // Between two steps.
   virtual void OnTurnEnd(const Replica& replica) = 0;

@@ -67,6 +67,9 @@ class FileRecorder : public StepObserver {
 
   bool has_ended() const { return recorder_ == nullptr; }
 
+  void BeforeStep() override {
+    if (recorder_ != nullptr) recorder_->BeforeStep();
+  }
   void OnStep(const Event& event, const Effects& effects) override;
   void OnTurnEnd(const Replica& replica) override;
 
