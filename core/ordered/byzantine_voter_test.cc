@@ -495,7 +495,42 @@ TEST(ByzantineVoterTest, NoUnsignedEntryGetsIntoABackupWithoutAQuorum) {
   liar.Order(0, 1, forged, head.index + 1);
   cluster.Settle();
   ASSERT_EQ(LastPlaceAt(cluster, 0).index, head.index + 1);
-  EXPECT_EQ(CountUnapplied(cluster.replica(0)), 1u);
+  EXPECT_EQ(UnappliedCounter().Count(cluster.replica(0)), 1u);
+}
+
+// A restarted node asks in every iteration of its event loop, until it has caught up.
+TEST(UnappliedCounterTest, HashesNeitherAnUnchangedTailNorVerifiedEntries) {
+  struct CountingDigester final : Digester {
+    Digest Compute(const InstanceId& id,
+                   absl::string_view bytes) const override {
+      ++calls;
+      return testing::TestDigester().Compute(id, bytes);
+    }
+    mutable int calls = 0;
+  } digester;
+  Cluster cluster(4, [&](Config& config) {
+    Protocol2(config);
+    config.digester = &digester;
+  });
+  cluster.Run(kSecond);
+  UnappliedCounter counter;
+  const auto hashes_to_count = [&](size_t writes) {
+    cluster.Settle();
+    digester.calls = 0;
+    EXPECT_EQ(counter.Count(cluster.replica(0)), writes);
+    return digester.calls;
+  };
+  EXPECT_EQ(hashes_to_count(0), 0);
+  Liar liar(cluster, 1);
+  const auto [entry, head] =
+      liar.Write(LastPlaceAt(cluster, 0), 0, 1, "k", "v");
+  liar.Order(0, 1, entry, head.index);
+  EXPECT_GT(hashes_to_count(1), 0);
+  EXPECT_EQ(hashes_to_count(1), 0);
+  liar.Seal(0, 1, head);
+  cluster.Run(kMillisecond);
+  counter = {};
+  EXPECT_EQ(hashes_to_count(1), 0);
 }
 
 TEST(ExpiryByVotesTest, AKeyThatEndedDuringAnOutageIsNeitherReadNorRevived) {

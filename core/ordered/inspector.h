@@ -3,6 +3,8 @@
 #ifndef DISTDB_CORE_ORDERED_INSPECTOR_H_
 #define DISTDB_CORE_ORDERED_INSPECTOR_H_
 
+#include <algorithm>
+
 #include "core/digest.h"
 #include "core/ordered/chain.h"
 #include "core/ordered/engine.h"
@@ -63,9 +65,10 @@ class Inspector {
   }
   Index applied() const { return engine_.node_.log.applied_index(); }
   const sequence::Log& log() const { return engine_.node_.log.entries(); }
-  // A voter appends entries before it verifies them.
-  Index LastValid() const {
-    Index last = decided();
+  Index verified() const { return engine_.node_.log.verified_index(); }
+  // A voter appends entries before it verifies them. This checks those after `trusted`.
+  Index LastValid(Index trusted = 0) const {
+    Index last = std::max(decided(), trusted);
     while (last < log().last() &&
            engine_.node_.validator.IsSigned(log().At(last + 1)))
       ++last;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -16,12 +17,11 @@
 namespace distdb {
 namespace {
 
-std::vector<Delivery> Unapplied(const Replica& replica) {
-  std::vector<Delivery> writes;
+// `visit` gets the engine, and the index of each write.
+void VisitUnapplied(const Replica& replica, auto visit) {
   const auto collect = [&](const auto& engine, uint64_t last) {
     for (uint64_t index = engine.applied() + 1; index <= last; ++index) {
-      if (engine.log().At(index).IsWrite())
-        writes.push_back(engine.DeliveryOf(index));
+      if (engine.log().At(index).IsWrite()) visit(engine, index);
     }
   };
   const Mode mode = replica.config().mode;
@@ -31,24 +31,24 @@ std::vector<Delivery> Unapplied(const Replica& replica) {
   }
   if (mode == Mode::kOrdered) {
     const ordered::Inspector engine(replica.replicator());
-    collect(engine, engine.LastValid());
+    collect(engine, engine.LastValid(engine.verified()));
   }
-  return writes;
 }
 
 // `select` may remove parts of each batch.
 void ApplyUnapplied(const Replica& replica, Store& store, auto select) {
-  for (const Delivery& write : Unapplied(replica)) {
+  VisitUnapplied(replica, [&](const auto& engine, uint64_t index) {
+    const Delivery write = engine.DeliveryOf(index);
     const Payload payload = write.payload.Borrow();
     absl::StatusOr<BatchView> batch = DecodeOrderedBatch(payload.bytes());
-    if (!batch.ok()) continue;
+    if (!batch.ok()) return;
     select(*batch);
     // The switch of the format may lie in the tail, too.
     ApplyInOrder(write.instance, write.position, *batch,
                  replica.config().value_bytes_max, store,
                  etcd::AnswerKeys::kNone, kLatestEntryFormat,
                  write.configuration.get());
-  }
+  });
 }
 
 bool MayChangeUsers(const OperationView& operation) {
@@ -63,8 +63,26 @@ bool MayChangeUsers(const OperationView& operation) {
 
 }  // namespace
 
-size_t CountUnapplied(const Replica& replica) {
-  return Unapplied(replica).size();
+size_t UnappliedCounter::Count(const Replica& replica) {
+  Tail tail;
+  const Mode mode = replica.config().mode;
+  if (mode == Mode::kRaft) {
+    const auto& engine = static_cast<const raft::Engine&>(replica.replicator());
+    tail = {engine.applied(), engine.log().last()};
+    if (tail.last > tail.applied) tail.term = engine.log().At(tail.last).term;
+  }
+  if (mode == Mode::kOrdered) {
+    const ordered::Inspector engine(replica.replicator());
+    tail = {engine.applied(), engine.log().last()};
+    if (tail.last > tail.applied) tail.digest = *engine.chain().At(tail.last);
+  }
+  if (std::exchange(counted_, tail) == tail) return count_;
+  ++changes_;
+  count_ = 0;
+  VisitUnapplied(replica, [this](const auto& /*engine*/, uint64_t /*index*/) {
+    ++count_;
+  });
+  return count_;
 }
 
 Store StoreWithUnapplied(const Replica& replica) {

@@ -7,15 +7,39 @@
 #define DISTDB_CORE_REPLICA_LOG_TAIL_H_
 
 #include <cstddef>
+#include <cstdint>
 
+#include "core/digest.h"
 #include "core/replica.h"
 #include "core/store/auth_table.h"
 #include "core/store/store.h"
 
 namespace distdb {
 
-// How many writes the log holds behind the applied ones. 0 in a mode without one log.
-size_t CountUnapplied(const Replica& replica);
+// Counts the writes that one replica's log holds after the applied ones. That may verify
+// signatures, so it is repeated only when the log has changed.
+class UnappliedCounter {
+ public:
+  // 0 in a mode without one log.
+  size_t Count(const Replica& replica);
+  // How often Count has found a changed log.
+  uint64_t changes() const { return changes_; }
+
+ private:
+  // The last entry's term in mode raft, or its digest in mode ordered, identifies a log.
+  struct Tail {
+    uint64_t applied = 0;
+    uint64_t last = 0;
+    uint64_t term = 0;
+    Digest digest;
+
+    friend bool operator==(const Tail&, const Tail&) = default;
+  };
+
+  Tail counted_;
+  size_t count_ = 0;
+  uint64_t changes_ = 0;
+};
 
 // A copy of the store, with those writes applied.
 Store StoreWithUnapplied(const Replica& replica);

@@ -8,8 +8,10 @@
 #define DISTDB_NODE_RUN_UNCONFIRMED_TAIL_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 
+#include "core/replica/log_tail.h"
 #include "core/store/auth_table.h"
 #include "node/run/local_replica.h"
 #include "node/run/peers.h"
@@ -30,7 +32,8 @@ class UnconfirmedTail {
   void NoteLogRead();
   // An entry was applied, or a quorum has confirmed a request.
   void NoteProgress();
-  // Follows the log and the quorum. Returns whether users() has changed.
+  // Follows the log and the quorum. Returns whether users() has changed. It runs in every
+  // iteration of the event loop, so it must be cheap while nothing changes.
   bool Update();
 
  private:
@@ -39,7 +42,9 @@ class UnconfirmedTail {
   // The node started with unapplied entries, and has made no progress since.
   // Peers that are up need not be a quorum: they may have lost their disks.
   bool is_recovered_ = false;
-  std::optional<size_t> entries_;  // As of users_, unless that is out of date.
+  mutable UnappliedCounter counter_;
+  // The counter's changes as of users_, unless that is out of date. 0 for an empty tail.
+  std::optional<uint64_t> changes_;
   std::optional<AuthTable> users_;
 };
 
