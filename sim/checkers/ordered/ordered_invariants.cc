@@ -48,6 +48,10 @@ void OrderedInvariants::OnState(Time at, NodeId id, const Event& event,
     CheckAddsToFirstLog(step);
     NoteAccepted(step, begun.view, engine.accepted());
     NoteLocked(step, begun.view, engine.locked());
+  } else if (engine.accepted_index() == engine.accepted().index &&
+             engine.accepted_index() < engine.chain().base()) {
+    // It may vote for a committed entry, and compact its digest in the same step.
+    NoteAccepted(step, begun.view, engine.accepted());
   }
   // Who votes alone may decide a list and go on in one step, without a word.
   const uint32_t list = ordered::ListOf(begun.view);
