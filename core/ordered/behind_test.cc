@@ -23,13 +23,17 @@ constexpr int kFar = 3;
 
 class BehindTest : public ::testing::Test {
  protected:
-  BehindTest()
-      : cluster_(4, [](Config& config) { config.mode = Mode::kOrdered; }) {
+  explicit BehindTest(const OrderedLimits& limits = {})
+      : cluster_(4, [limits](Config& config) {
+          config.mode = Mode::kOrdered;
+          config.ordered = limits;
+        }) {
     cluster_.Run(kSecond);
     cluster_.DropWhere([this](const InFlight& sent) {
       asks_ += sent.from == kFar && sent.message.kind == MessageKind::kAsk;
       if (sent.to != kFar) return false;
       const MessageKind kind = sent.message.kind;
+      entries_ += kind == MessageKind::kOrder;
       const Duration delay = kind == MessageKind::kLooked ? 0 : delay_;
       if (!is_cut_off_) late_.emplace(cluster_.now() + delay, sent);
       return true;
@@ -60,6 +64,7 @@ class BehindTest : public ::testing::Test {
   std::multimap<Time, InFlight> late_;
   int writes_ = 0;
   int asks_ = 0;
+  int entries_ = 0;  // Sent to the far node.
 };
 
 TEST_F(BehindTest, ItServesReads) {
@@ -87,6 +92,28 @@ TEST_F(BehindTest, ItFollowsTheLeaderAgainAndAsksNoMore) {
   EXPECT_EQ(asks_, 0);
   EXPECT_GE(EngineAt(cluster_, kFar).applied() + 10,
             EngineAt(cluster_, 0).applied());
+}
+
+// More is written during each fetch than fits one answer.
+class BehindUnderLoadTest : public BehindTest {
+ protected:
+  BehindUnderLoadTest() : BehindTest({.fetch_bytes = 1024}) {}
+};
+
+TEST_F(BehindUnderLoadTest, ReceivesEachEntryOnceAfterItHasFetchedTheGap) {
+  for (const int milliseconds : {2, 5, 20}) {
+    SCOPED_TRACE(milliseconds);
+    delay_ = milliseconds * kMillisecond;
+    is_cut_off_ = true;
+    Write(100 * kMillisecond);
+    is_cut_off_ = false;
+    Write(800 * kMillisecond);
+    entries_ = 0;
+    Write(300 * kMillisecond);
+    EXPECT_EQ(entries_, 300);
+    EXPECT_GE(EngineAt(cluster_, kFar).applied() + 30,
+              EngineAt(cluster_, 0).applied());
+  }
 }
 
 // Node 0 gets a question late, and answers it to the next process of the far node. Node 2 lies.

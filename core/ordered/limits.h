@@ -46,8 +46,11 @@ inline size_t UncommittedBytesMax(const Config& config, int members) {
          static_cast<size_t>(members);
 }
 
-// An entry is kept if it has overtaken fewer than this many. Else it is fetched.
-inline constexpr Index kReorderMax = 16;
+// A follower buffers this much of what it cannot append yet. It fetches the rest.
+inline constexpr size_t kReorderEntriesMax = 1024;
+inline size_t ReorderBytesMax(const Config& config) {
+  return UncommittedBytesMax(config, /*members=*/2);
+}
 
 // A configuration has only so many views. From the middle on each lasts this long, which
 // gives the operator about a year to reconfigure.

@@ -603,8 +603,7 @@ void LogFetcher::ContinueOrFinish(Effects& effects) {
     is_due_ = true;
   }
   normal_case_.Merge(std::exchange(draft_, {}), target.commit_index, effects);
-  // What the leader ordered during the fetch did not fit, and was dropped. Unless
-  // it sends that again now, this node stays behind as long as clients write.
+  // A gap remains before the buffered entries. The leader can close a small one at once.
   const NodeId leader = node_.InstalledLeader();
   const auto& votes = node_.votes.Unmatched(leader);
   if (!node_.views.is_abandoned() && node_.log.last_index() == head.index &&

@@ -8,7 +8,6 @@
 
 #include "core/check.h"
 #include "core/digest.h"
-#include "core/knob.h"
 #include "core/little_endian.h"
 #include "core/numbers.h"
 #include "core/ordered/limits.h"
@@ -75,6 +74,7 @@ void NormalCase::Tick(Effects& effects) {
 }
 
 void NormalCase::Advance(Effects& effects) {
+  AppendBuffered(effects);
   votes_.Count(node_.installed_view());
   if (node_.views.IsNormal()) MatchSeals(effects);
   MaybeAccept(effects);
@@ -123,20 +123,29 @@ bool NormalCase::HandleOrder(NodeId from, const Message& message,
                              Effects& effects) {
   const auto order = ReadNumbers<Order>(message.digest);
   if (order.view != node_.installed_view() || from != node_.InstalledLeader() ||
-      node_.views.is_abandoned() || IsWindowFull()) {
+      node_.views.is_abandoned() || order.index <= log_.last_index()) {
     return false;
   }
+  if (order.index > log_.last_index() + 1 || IsWindowFull()) {
+    buffered_.Add(order.index, message, node_.config);
+    return false;
+  }
+  return AppendOrdered(message, effects);
+}
+
+void NormalCase::AppendBuffered(Effects& effects) {
+  if (node_.views.is_abandoned()) buffered_ = {};
+  while (buffered_.size() > 0 && !IsWindowFull()) {
+    const std::optional<Message> next = buffered_.Take(log_.last_index() + 1);
+    if (!next.has_value() || !AppendOrdered(*next, effects)) return;
+  }
+}
+
+bool NormalCase::AppendOrdered(const Message& message, Effects& effects) {
+  const auto order = ReadNumbers<Order>(message.digest);
   const Index last = log_.last_index();
-  if (order.index != last + 1) {
-    if (order.index > last &&
-        order.index <= last + Lowered(Knob::kReorderedEntries, kReorderMax)) {
-      // A fetch may have moved the log past those that wait.
-      out_of_order_.erase(out_of_order_.begin(),
-                          out_of_order_.upper_bound(last));
-      out_of_order_.emplace(order.index, message);
-    }
-    return false;
-  }
+  DISTDB_CHECK(order.view == node_.installed_view() && order.index == last + 1,
+               "the entry is the next one of the installed view");
   Entry entry{.life = order.life,
               .instance = message.instance,
               .payload = message.payload};
@@ -150,11 +159,6 @@ bool NormalCase::HandleOrder(NodeId from, const Message& message,
   // The local clock may be the wrong one. Then the entry is fetched later.
   if (!node_.validator.IsTimely(entry)) return false;
   Append(std::move(entry), effects);
-  out_of_order_.erase(out_of_order_.begin(),
-                      out_of_order_.upper_bound(order.index));
-  if (const auto next = out_of_order_.extract(order.index + 1)) {
-    HandleOrder(from, next.mapped(), effects);
-  }
   return true;
 }
 
@@ -188,6 +192,7 @@ void NormalCase::Merge(Draft draft, Index committed, Effects& effects) {
     log_.Append(std::move(item));
   }
   log_.Commit(committed, CommitReason::kFetchedLog);
+  AppendBuffered(effects);
 }
 
 // --- Seals ---
@@ -441,7 +446,7 @@ void NormalCase::StartView(uint64_t record) {
   votes_.StartView(node_.installed_view());
   sealed_index_ = log_.last_index();
   written_lock_ = 0;
-  out_of_order_.clear();
+  buffered_ = {};
   // The progress certificate stands in for the leader's signature.
   seals_ = {{.head = {node_.views.installed().place, {}},
              .record = record,
@@ -460,6 +465,7 @@ void NormalCase::YieldToCheckpoint(Index index, Effects& effects) {
 
 void NormalCase::Reset() {
   votes_.DropVotes();
+  buffered_ = {};
   seals_.clear();
   sealed_index_ = written_lock_ = reported_record_ = 0;
   lock_record_ = 0;

@@ -22,7 +22,6 @@
 #include <cstdint>
 #include <deque>
 #include <limits>
-#include <map>
 #include <optional>
 
 #include "core/effects.h"
@@ -34,6 +33,7 @@
 #include "core/ordered/node_state.h"
 #include "core/ordered/peers.h"
 #include "core/ordered/proofs.h"
+#include "core/ordered/reorder_buffer.h"
 #include "core/ordered/vote_tally.h"
 #include "core/ordered/voted_log.h"
 #include "core/ordered/wal.h"
@@ -76,7 +76,7 @@ class NormalCase {
   // The highest lock written, durable or not. A view change must report it.
   Index written_lock() const { return written_lock_; }
   Time NextDeadline() const;
-  size_t queued_entries() const { return out_of_order_.size(); }
+  const ReorderBuffer& buffered() const { return buffered_; }
   size_t queued_seals() const { return seals_.size(); }
 
   // Appends and broadcasts an entry whose signature the caller has verified.
@@ -88,7 +88,7 @@ class NormalCase {
   bool HandleAccept(NodeId from, const Message& message, Effects& effects);
   // Does the signature work that waits for the end of an event-loop iteration.
   void Tick(Effects& effects);
-  // Votes and commits as far as the state allows.
+  // Appends, votes and commits as far as the state allows.
   void Advance(Effects& effects);
   // Each record and vote carries the commit index. If the last ones lag by W / 4, this adds one.
   void RecordCommitIndex(Effects& effects);
@@ -112,9 +112,9 @@ class NormalCase {
   void Reset();
 
   void Fields(auto& archive) {
-    archive(out_of_order_, seals_, sealed_index_, reported_index_,
-            reported_record_, written_lock_, lock_record_, lock_at_,
-            abstains_in_, abstention_checkpoint_);
+    archive(buffered_, seals_, sealed_index_, reported_index_, reported_record_,
+            written_lock_, lock_record_, lock_at_, abstains_in_,
+            abstention_checkpoint_);
   }
 
  private:
@@ -140,6 +140,8 @@ class NormalCase {
   }
   SignedPlace SignHead() const;
   void Append(Entry entry, Effects& effects);
+  bool AppendOrdered(const Message& message, Effects& effects);
+  void AppendBuffered(Effects& effects);
   uint64_t WriteSeal(const SignedPlace& head, Index locked, Effects& effects);
   void MatchSeals(Effects& effects);
   void VerifySeals(Effects& effects);
@@ -154,7 +156,7 @@ class NormalCase {
   Peers& peers_;
   Wal& wal_;
   LeaderMonitor& monitor_;
-  std::map<Index, Message> out_of_order_;
+  ReorderBuffer buffered_;  // Of the installed view.
   std::deque<PendingSeal> seals_;
   Index sealed_index_ = 0;  // The leader has signed its log up to here.
   Index reported_index_ = 0;

@@ -2,8 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
 #include "core/event.h"
 #include "core/ordered/component_test_util.h"
+#include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 
 namespace distdb::ordered {
@@ -40,16 +45,57 @@ TEST_F(NormalCaseTest, ReordersEntriesThatOvertakeEachOther) {
       normal_case_.HandleOrder(NodeId(2), OrderOf(Opening(1), 1), effects_));
   EXPECT_TRUE(
       normal_case_.HandleOrder(NodeId(1), OrderOf(Opening(1), 1), effects_));
+  normal_case_.Advance(effects_);
   EXPECT_EQ(log_.last_index(), 2u);
 }
 
-TEST_F(NormalCaseTest, ForgetsWaitingEntriesThatAFetchHasPassed) {
-  for (uint32_t index = 1; index <= 100; ++index) {
-    normal_case_.HandleOrder(NodeId(1), OrderOf(Opening(index + 1), index + 1),
-                             effects_);
-    log_.Append(Opening(index), /*record=*/0);
-    EXPECT_LE(normal_case_.queued_entries(), 2u);
+class ReorderTest : public ComponentTest {
+ protected:
+  void OrderRange(uint32_t first, uint32_t last) {
+    for (uint32_t i = first; i <= last; ++i)
+      normal_case_.HandleOrder(NodeId(1), OrderOf(Opening(i), i), effects_);
   }
+  void CatchUpTo(uint32_t last) {
+    for (uint32_t i = 1; i <= last; ++i) Apply(Opening(i));
+    normal_case_.Advance(effects_);
+  }
+};
+
+TEST_F(ReorderTest, ForgetsWhatAFetchHasPassedAndAppendsTheRest) {
+  OrderRange(50, 100);
+  CatchUpTo(70);
+  EXPECT_EQ(log_.last_index(), 100u);
+  EXPECT_EQ(normal_case_.buffered().bytes(), 0u);
+}
+
+TEST_F(ReorderTest, AFullBufferKeepsTheLatestEntries) {
+  OrderRange(2, kReorderEntriesMax + 100);
+  EXPECT_EQ(normal_case_.buffered().size(), kReorderEntriesMax);
+  CatchUpTo(kReorderEntriesMax);
+  EXPECT_EQ(log_.last_index(), kReorderEntriesMax + 100);
+}
+
+TEST_F(ReorderTest, BoundsTheBytesAndCountsADuplicateOnce) {
+  const size_t size = ReorderBytesMax(node_.config) / 20;
+  const Entry large{.payload = Payload(std::string(size, 'x'))};
+  for (Index i = 4; i < 100; ++i)
+    normal_case_.HandleOrder(NodeId(1), OrderOf(large, i / 2), effects_);
+  EXPECT_EQ(normal_case_.buffered().size(), 20u);
+}
+
+TEST_F(ReorderTest, AppendsNothingOfAnAbandonedLeader) {
+  OrderRange(2, 3);
+  monitor_.Abandon(effects_);
+  CatchUpTo(1);
+  EXPECT_EQ(log_.last_index(), 1u);
+}
+
+TEST_F(ReorderTest, EntriesPastAFullWindowWaitForACommit) {
+  const auto window = static_cast<uint32_t>(node_.Window());
+  OrderRange(1, window + 5);
+  log_.Commit(3, CommitReason::kQuorum);
+  normal_case_.Advance(effects_);
+  EXPECT_EQ(log_.last_index(), window + 3);
 }
 
 TEST_F(NormalCaseTest, AForgedSealGetsNoVoteAndAccusesNobody) {

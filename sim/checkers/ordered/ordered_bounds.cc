@@ -89,8 +89,11 @@ void OrderedBounds::OnState(Time at, NodeId node, const Event& event,
                     engine.transfer().attested_bytes());
     case MessageKind::kOrder:
       largest_sent_ = std::max(largest_sent_, received->message.payload.size());
-      expect("out-of-order entries", engine.normal_case().queued_entries(),
-             2 * ordered::kReorderMax);
+      expect("out-of-order entries", engine.normal_case().buffered().size(),
+             ordered::kReorderEntriesMax);
+      expect("bytes of out-of-order entries",
+             engine.normal_case().buffered().bytes(),
+             ordered::ReorderBytesMax(config));
       if (engine.fetcher().target() != nullptr) {
         expect("unverified fetched entries",
                unproven(engine.fetcher().draft().last()), entries_max);
