@@ -126,9 +126,9 @@ TEST_F(AccountsTest, AGuardNeedsNoRightButARestoreNeedsRoot) {
   };
   EXPECT_TRUE(may({{}, {{OperationKind::kSet, "a"}}}));
   EXPECT_TRUE(may({{{"watched"}}, {{OperationKind::kSet, "a"}}}));
-  EXPECT_TRUE(may({{{"watched"}}, {{OperationKind::kLook, "watched"}}}));
+  EXPECT_TRUE(may({{{"watched"}}, {{OperationKind::kSkipIfThere, "watched"}}}));
   EXPECT_FALSE(may({{{"watched"}}, {{OperationKind::kGet, "watched"}}}));
-  EXPECT_FALSE(may({{{"watched"}}, {{OperationKind::kLook, "other"}}}));
+  EXPECT_FALSE(may({{{"watched"}}, {{OperationKind::kLook, "watched"}}}));
   EXPECT_FALSE(may({{}, {etcd::AsOperation(etcd::Restore())}}));
   EXPECT_TRUE(may({{}, {etcd::AsOperation(etcd::Put{"a"}, ann)}}));
 }

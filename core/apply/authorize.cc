@@ -32,7 +32,6 @@ bool MayDoOperation(const User& user, const auto& operation) {
     case OperationKind::kSetRange:
     case OperationKind::kExpire:
     case OperationKind::kPersist:
-    case OperationKind::kSkipIfThere:
       return MayChangeKey(user, operation.key, operation.returns_old);
     case OperationKind::kIncrement:
     case OperationKind::kIncrementFloat:
@@ -40,6 +39,9 @@ bool MayDoOperation(const User& user, const auto& operation) {
     case OperationKind::kRename:
       return MayChangeKey(user, operation.key, /*also_reads=*/true) &&
              MayChangeKey(user, operation.value, /*also_reads=*/true);
+    case OperationKind::kSkipIfThere:
+      // No client sees its result, unless the transaction also sets the key.
+      return true;
     case OperationKind::kFlush:
       return MayAccess(&user, kRightToWrite, "", absl::string_view("\0", 1));
     case OperationKind::kEtcd:
@@ -50,11 +52,7 @@ bool MayDoOperation(const User& user, const auto& operation) {
 }
 
 bool MayDoTransaction(const User& user, const auto& transaction) {
-  // WATCH was checked when it read its keys. An empty EXEC only looks at the first of them.
-  if (!transaction.guards.empty() && transaction.operations.size() == 1 &&
-      transaction.operations[0].kind == OperationKind::kLook &&
-      transaction.operations[0].key == transaction.guards[0].key)
-    return true;
+  // WATCH was checked when it read its keys.
   return absl::c_all_of(transaction.operations, [&](const auto& operation) {
     return MayDoOperation(user, operation);
   });

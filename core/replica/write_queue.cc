@@ -56,7 +56,7 @@ absl::Status RefusalOfMutations(const Applied& applied, size_t begin,
 
 // Each operation with an integer result tells whether one key existed.
 Transaction AsTransaction(const Write& write, bool has_user) {
-  // Both tell that, but kLook needs the right to read.
+  // kLook needs the right to read. It is shorter, so the largest writes of earlier releases fit.
   const OperationKind exists =
       has_user ? OperationKind::kSkipIfThere : OperationKind::kLook;
   Transaction transaction;

@@ -234,10 +234,10 @@ class WriteTogether : public Together {
     }
     if (watched_ == nullptr) return joined;
     joined.guards = watched_->guards();
-    // An empty transaction, too, tells whether they hold.
+    // An empty EXEC also checks the guards. This no-op needs no permission.
     if (joined.operations.empty()) {
-      joined.operations.push_back(
-          {.kind = OperationKind::kLook, .key = joined.guards.front().key});
+      joined.operations.push_back({.kind = OperationKind::kSkipIfThere,
+                                   .key = joined.guards.front().key});
     }
     return joined;
   }
