@@ -111,7 +111,8 @@ TEST_F(AccountsTest, AChangeOfUsersHoldsFromTheNextWriteOfItsOwnBatch) {
     const Applied applied =
         ApplyInOrder({.seq = Seq(1)}, ++position_, *DecodeOrderedBatch(payload),
                      kValueBytesMax, store);
-    EXPECT_EQ(applied.denied, std::vector<size_t>{2});
+    EXPECT_EQ(applied.refused.size(), 1u);
+    EXPECT_EQ(applied.refused.at(2), Applied::Refusal::kDenied);
     for (size_t i = 0; i < 5; ++i)
       EXPECT_EQ(applied.transactions.at(i).is_denied, i == 3);
     EXPECT_EQ(store.live_keys(), 3u);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <utility>
 
 #include "core/apply/authorize.h"
@@ -52,20 +53,17 @@ Sliced<> ApplyTick(const ExpiryTick& tick, int64_t clock,
   }
 }
 
-// Returns whether it has, and notes the reason in `applied`.
-bool RefuseMutation(const BatchView& batch, size_t index,
-                    const WriteRules& rules, Store& store, Applied& applied) {
+std::optional<Applied::Refusal> RefusalOfMutation(const BatchView& batch,
+                                                  size_t index,
+                                                  const WriteRules& rules,
+                                                  Store& store) {
   const MutationView& mutation = batch.mutations[index];
-  if (!MayWrite(batch.AccountOfMutation(index), mutation, store.auth())) {
-    applied.denied.push_back(index);
-  } else if (store.is_restoring()) {
-    applied.met_restore.push_back(index);
-  } else if (rules.own != nullptr && !FitsQuotas(mutation, rules, store)) {
-    applied.refused.push_back(index);
-  } else {
-    return false;
-  }
-  return true;
+  if (!MayWrite(batch.AccountOfMutation(index), mutation, store.auth()))
+    return Applied::Refusal::kDenied;
+  if (store.is_restoring()) return Applied::Refusal::kRestoring;
+  if (rules.own != nullptr && !FitsQuotas(mutation, rules, store))
+    return Applied::Refusal::kOverQuota;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -134,7 +132,8 @@ Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,
     if (i + kPrefetched < mutations.size()) {
       store.Prefetch(mutations[i + kPrefetched].key);
     }
-    if (RefuseMutation(batch, i, rules, store, applied)) {
+    if (const auto refusal = RefusalOfMutation(batch, i, rules, store)) {
+      applied.refused.emplace(i, *refusal);
       applied.existed.push_back(false);
       continue;
     }

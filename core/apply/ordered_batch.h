@@ -4,6 +4,7 @@
 #define DISTDB_CORE_APPLY_ORDERED_BATCH_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -26,14 +27,10 @@ struct Applied {
   std::vector<bool> guessed;
   std::vector<Outcome> transactions;
   std::vector<std::string> expired;  // Before it did anything.
-  // In protocol 2 of mode ordered: the mutations that a quota has refused, ascending, and the
-  // leases that were created, renewed or removed.
-  std::vector<size_t> refused;
+  // In protocol 2 of mode ordered: the leases that were created, renewed or removed.
   std::vector<int64_t> changed_leases;
-  // The mutations that were refused during a restore, ascending.
-  std::vector<size_t> met_restore;
-  // Those that their accounts may not make (authorize.h), ascending.
-  std::vector<size_t> denied;
+  enum class Refusal : uint8_t { kDenied, kRestoring, kOverQuota };
+  std::map<size_t, Refusal> refused;  // By the index of the mutation.
 };
 
 // First the time goes on to that of the batch, then all that it holds is done,

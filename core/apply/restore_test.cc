@@ -100,7 +100,8 @@ TEST_F(RestoreStepTest, NoOtherWriteIsAppliedUntilItFinishes) {
   }
   BatchBuilder plain;
   plain.Add(Mutation{.kind = MutationKind::kDelete, .key = "k"});
-  EXPECT_EQ(Apply(std::move(plain)).met_restore, std::vector<size_t>{0});
+  EXPECT_EQ(Apply(std::move(plain)).refused.at(0),
+            Applied::Refusal::kRestoring);
   EXPECT_EQ(Do({etcd::AsOperation(etcd::Trim())}), "");
   EXPECT_EQ(store_.live_keys(), 2);
 

@@ -8,6 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "core/account.h"
 #include "core/mix.h"
+#include "core/store/user.h"
 
 namespace distdb::etcd {
 
@@ -18,6 +19,13 @@ inline uint64_t PasswordId(absl::string_view hash) {
   PairMixer mixer;
   MixBytes(hash, mixer);
   return mixer.Low() | 1;
+}
+
+// Of a client that has authenticated with the password of this replicated user.
+inline Account AccountOf(const User& user, bool has_configured_users) {
+  return {.name = user.name,
+          .password = PasswordId(user.password),
+          .only_if_enabled = !has_configured_users};
 }
 
 }  // namespace distdb::etcd

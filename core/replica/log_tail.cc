@@ -17,22 +17,36 @@
 namespace distdb {
 namespace {
 
+// Does nothing in a mode without one log.
+void VisitEngine(const Replica& replica, auto visit) {
+  const Mode mode = replica.config().mode;
+  if (mode == Mode::kRaft)
+    visit(static_cast<const raft::Engine&>(replica.replicator()));
+  if (mode == Mode::kOrdered) visit(ordered::Inspector(replica.replicator()));
+}
+
+uint64_t LastValidIndex(const raft::Engine& engine) {
+  return engine.log().last();
+}
+uint64_t LastValidIndex(const ordered::Inspector& engine) {
+  return engine.LastValid(engine.verified());
+}
+
+uint64_t IdentityAt(const raft::Engine& engine, uint64_t index) {
+  return engine.log().At(index).term;
+}
+Digest IdentityAt(const ordered::Inspector& engine, uint64_t index) {
+  return *engine.chain().At(index);
+}
+
 // `visit` gets the engine, and the index of each write.
 void VisitUnapplied(const Replica& replica, auto visit) {
-  const auto collect = [&](const auto& engine, uint64_t last) {
+  VisitEngine(replica, [&](const auto& engine) {
+    const uint64_t last = LastValidIndex(engine);
     for (uint64_t index = engine.applied() + 1; index <= last; ++index) {
       if (engine.log().At(index).IsWrite()) visit(engine, index);
     }
-  };
-  const Mode mode = replica.config().mode;
-  if (mode == Mode::kRaft) {
-    const auto& engine = static_cast<const raft::Engine&>(replica.replicator());
-    collect(engine, engine.log().last());
-  }
-  if (mode == Mode::kOrdered) {
-    const ordered::Inspector engine(replica.replicator());
-    collect(engine, engine.LastValid(engine.verified()));
-  }
+  });
 }
 
 // `select` may remove parts of each batch.
@@ -65,17 +79,10 @@ bool MayChangeUsers(const OperationView& operation) {
 
 size_t UnappliedCounter::Count(const Replica& replica) {
   Tail tail;
-  const Mode mode = replica.config().mode;
-  if (mode == Mode::kRaft) {
-    const auto& engine = static_cast<const raft::Engine&>(replica.replicator());
+  VisitEngine(replica, [&](const auto& engine) {
     tail = {engine.applied(), engine.log().last()};
-    if (tail.last > tail.applied) tail.term = engine.log().At(tail.last).term;
-  }
-  if (mode == Mode::kOrdered) {
-    const ordered::Inspector engine(replica.replicator());
-    tail = {engine.applied(), engine.log().last()};
-    if (tail.last > tail.applied) tail.digest = *engine.chain().At(tail.last);
-  }
+    if (tail.last > tail.applied) tail.identity = IdentityAt(engine, tail.last);
+  });
   if (std::exchange(counted_, tail) == tail) return count_;
   ++changes_;
   count_ = 0;

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <variant>
 
 #include "core/digest.h"
 #include "core/replica.h"
@@ -30,8 +31,7 @@ class UnappliedCounter {
   struct Tail {
     uint64_t applied = 0;
     uint64_t last = 0;
-    uint64_t term = 0;
-    Digest digest;
+    std::variant<uint64_t, Digest> identity;
 
     friend bool operator==(const Tail&, const Tail&) = default;
   };

@@ -40,13 +40,11 @@ bool IsGuessed(const Applied& applied, size_t begin, size_t end) {
 
 absl::Status RefusalOfMutations(const Applied& applied, size_t begin,
                                 size_t end) {
-  const auto has_any = [&](const std::vector<size_t>& indexes) {
-    const auto first = std::ranges::lower_bound(indexes, begin);
-    return first != indexes.end() && *first < end;
-  };
-  if (has_any(applied.denied)) return UsersHaveChanged();
-  if (has_any(applied.met_restore)) return RestoreInProgress();
-  if (!has_any(applied.refused)) return absl::OkStatus();
+  const auto first = applied.refused.lower_bound(begin);
+  if (first == applied.refused.end() || first->first >= end)
+    return absl::OkStatus();
+  if (first->second == Applied::Refusal::kDenied) return UsersHaveChanged();
+  if (first->second == Applied::Refusal::kRestoring) return RestoreInProgress();
   // Several mutations are apart only in a write of protocol 1 that fits no transaction.
   return end - begin == 1 ? QuotaExceeded()
                           : absl::DeadlineExceededError(

@@ -44,7 +44,7 @@ TEST_F(WriteQueueTest, ADeniedWriteFailsAloneInItsBatch) {
   writes_.Complete({effects_.proposed[0].instance},
                    {.existed = {false, false, true},
                     .transactions = {{.is_denied = true}},
-                    .denied = {1}},
+                    .refused = {{1, Applied::Refusal::kDenied}}},
                    effects_);
   ASSERT_EQ(effects_.replies.size(), 4u);
   for (size_t i = 0; i < 4; ++i)

@@ -54,9 +54,9 @@ etcd::Account Authenticator::AccountOf(const User* user, bool has_token,
   if (user == nullptr)
     return {.name = std::string(common_name),
             .only_if_enabled = !common_name.empty()};
-  return {.name = user->name,
-          .password = has_token ? etcd::PasswordId(user->password) : 0,
-          .only_if_enabled = !has_configured_users_};
+  etcd::Account account = etcd::AccountOf(*user, has_configured_users_);
+  if (!has_token) account.password = 0;  // A certificate outlasts the password.
+  return account;
 }
 
 absl::Status Authenticator::Admit(const SignInTry& attempt, Time now) const {

@@ -56,9 +56,7 @@ std::optional<Account> UserDirectory::AccountOf(const User* user) const {
   if (!MayLag()) return std::nullopt;
   if (user == nullptr) return Account();
   if (!user->is_replicated) return std::nullopt;
-  return Account{.name = user->name,
-                 .password = etcd::PasswordId(user->password),
-                 .only_if_enabled = options_.configured.empty()};
+  return etcd::AccountOf(*user, !options_.configured.empty());
 }
 
 bool UserDirectory::MustConfirm(const User* user) const {
