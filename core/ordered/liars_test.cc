@@ -295,9 +295,12 @@ TEST(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
     cluster.Run(300 * kMillisecond);
   }
   for (const int node : {0, 2, 3}) {
-    const Replicator& engine = cluster.replica(node).replicator();
-    // A window and a payload of each member.
-    EXPECT_LT(engine.Memory().retained_payloads, 14'000'000u) << node;
+    const Inspector engine = EngineAt(cluster, node);
+    // A window and a payload of each member, and of two more in the reorder buffer.
+    EXPECT_LT(engine.log().BytesBetween(engine.decided(), engine.log().last()),
+              12'500'000u)
+        << node;
+    EXPECT_LT(engine.normal_case().buffered().bytes(), 6'200'000u) << node;
   }
 }
 
