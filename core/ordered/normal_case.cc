@@ -75,6 +75,12 @@ void NormalCase::Tick(Effects& effects) {
 
 void NormalCase::Advance(Effects& effects) {
   AppendBuffered(effects);
+  do {
+    VoteAndCommit(effects);
+  } while (AppendBuffered(effects));  // A commit makes room in the window.
+}
+
+void NormalCase::VoteAndCommit(Effects& effects) {
   votes_.Count(node_.installed_view());
   if (node_.views.IsNormal()) MatchSeals(effects);
   MaybeAccept(effects);
@@ -133,12 +139,14 @@ bool NormalCase::HandleOrder(NodeId from, const Message& message,
   return AppendOrdered(message, effects);
 }
 
-void NormalCase::AppendBuffered(Effects& effects) {
+bool NormalCase::AppendBuffered(Effects& effects) {
+  const Index last = log_.last_index();
   if (node_.views.is_abandoned()) buffered_ = {};
   while (buffered_.size() > 0 && !IsWindowFull()) {
     const std::optional<Message> next = buffered_.Take(log_.last_index() + 1);
-    if (!next.has_value() || !AppendOrdered(*next, effects)) return;
+    if (!next.has_value() || !AppendOrdered(*next, effects)) break;
   }
+  return log_.last_index() > last;
 }
 
 bool NormalCase::AppendOrdered(const Message& message, Effects& effects) {

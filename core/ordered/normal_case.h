@@ -140,8 +140,10 @@ class NormalCase {
   }
   SignedPlace SignHead() const;
   void Append(Entry entry, Effects& effects);
+  // These two return whether the log has grown.
   bool AppendOrdered(const Message& message, Effects& effects);
-  void AppendBuffered(Effects& effects);
+  bool AppendBuffered(Effects& effects);
+  void VoteAndCommit(Effects& effects);
   uint64_t WriteSeal(const SignedPlace& head, Index locked, Effects& effects);
   void MatchSeals(Effects& effects);
   void VerifySeals(Effects& effects);

@@ -93,7 +93,7 @@ TEST_F(ReorderTest, AppendsNothingOfAnAbandonedLeader) {
 TEST_F(ReorderTest, EntriesPastAFullWindowWaitForACommit) {
   const auto window = static_cast<uint32_t>(node_.Window());
   OrderRange(1, window + 5);
-  log_.Commit(3, CommitReason::kQuorum);
+  for (const int peer : {1, 2, 3}) Vote(peer, log_.chain().PlaceAt(3));
   normal_case_.Advance(effects_);
   EXPECT_EQ(log_.last_index(), window + 3);
 }
