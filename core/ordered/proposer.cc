@@ -1,6 +1,7 @@
 #include "core/ordered/proposer.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -19,6 +20,12 @@
 
 namespace distdb::ordered {
 namespace {
+
+// A retry broadcasts no further proposal after so many bytes.
+constexpr size_t kBroadcastBytes = 512 << 10;
+// The leader holds writes back while so many bytes are uncommitted. Held writes take turns by
+// origin; behind another origin's whole window in the links, a write would seem to be censored.
+constexpr size_t kInFlightBytes = 4 << 20;
 
 std::string WithStamp(absl::string_view batch, WallTime time) {
   if (IsWellFormedTick(batch))
@@ -128,6 +135,10 @@ void Proposer::OrderHeld(Effects& effects) {
   while (!waiting.empty() && !normal_case_.IsWindowFull() &&
          node_.wal.IsViewDurable() && !node_.wal.snapshots().IsMakingRoom() &&
          !node_.ConfigurationEndsAt(node_.log.last_index())) {
+    const sequence::Log& entries = node_.log.entries();
+    if (entries.BytesBetween(node_.log.commit_index(), entries.last()) >=
+        kInFlightBytes)
+      return;
     const NodeSet later =
         waiting.Where([this](NodeId each) { return each > last_ordered_; });
     const NodeId origin = *(later.empty() ? waiting : later).begin();
@@ -261,23 +272,33 @@ void Proposer::Tick(Effects& effects) {
   Retry(/*broadcast=*/node_.now >= BroadcastAt(), effects);
 }
 
+// A broadcast includes ordered proposals: the others may not have got them. But they time only
+// the first, and a whole window for each of them would worsen an overload.
+void Proposer::RetryOwn(bool broadcast, Effects& effects) {
+  const Session& session = node_.log.entries().SessionOf(node_.self());
+  const Seq ordered = node_.views.IsNormal() && session.life == queue_.session()
+                          ? session.seq
+                          : Seq(0);
+  size_t bytes = 0;
+  queue_.Retry(broadcast ? Seq(0) : ordered,
+               std::bind_front(&Proposer::Sign, this),
+               [&](Seq seq, const Payload& payload) {
+                 const bool to_all = broadcast && bytes < kBroadcastBytes;
+                 bytes += payload.size();
+                 if (to_all || seq > ordered)
+                   Submit(OwnEntry(seq, payload), to_all, effects);
+               });
+}
+
 void Proposer::Retry(bool broadcast, Effects& effects) {
   queue_.NoteSent(node_.now);
   const bool is_observer =
       node_.configuration.members().observers.Contains(node_.self());
   if (!node_.CanVote() && !node_.disk.is_lost() && !is_observer) return;
-  const auto submit = [&](Seq seq, const Payload& payload) {
-    Submit(OwnEntry(seq, payload), broadcast, effects);
-  };
   if (queue_.is_open()) {
-    // A broadcast includes ordered proposals: the others may not have got them.
-    const Session& ordered = node_.log.entries().SessionOf(node_.self());
-    const bool skips = !broadcast && node_.views.IsNormal() &&
-                       ordered.life == queue_.session();
-    queue_.Retry(skips ? ordered.seq : Seq(0),
-                 std::bind_front(&Proposer::Sign, this), submit);
+    RetryOwn(broadcast, effects);
   } else {
-    submit(Seq(0), Opening());
+    Submit(OwnEntry(Seq(0), Opening()), broadcast, effects);
   }
   for (const auto& [origin, each] : monitor_.forwarded()) {
     const Entry proposal{.life = each.session,

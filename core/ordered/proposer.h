@@ -81,6 +81,7 @@ class Proposer {
   bool IsOrdered(const Entry& proposal) const;
   bool Verify(NodeId from, View view, const Entry& proposal,
               Effects& effects) const;
+  void RetryOwn(bool broadcast, Effects& effects);
   void BroadcastRenewals(Effects& effects);
   void OrderHeld(Effects& effects);
   void Submit(Entry proposal, bool broadcast, Effects& effects);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <string>
 
 #include "core/node_set.h"
 #include "core/ordered/component_test_util.h"
@@ -20,6 +21,18 @@ TEST_F(ProposerTest, BroadcastsAfterHalfATimeout) {
   Pass(monitor_.Timeout() / 2);
   proposer_.Tick(effects_);
   EXPECT_EQ(effects_.send.back().to, node_.others());
+}
+
+TEST_F(ProposerTest, BroadcastsOnlyTheFirstOfManyLargeProposals) {
+  const Payload large(testing::PutPayload("k", std::string(1 << 20, 'v')));
+  for (int i = 0; i < 3; ++i) proposer_.Propose(large, effects_);
+  effects_.send.clear();
+  proposer_.Retry(/*broadcast=*/true, effects_);
+  ASSERT_EQ(effects_.send.size(), 3u);
+  for (const Envelope& sent : effects_.send) {
+    const bool is_first = &sent == &effects_.send.front();
+    EXPECT_EQ(sent.to, is_first ? node_.others() : NodeSet::Of(NodeId(1)));
+  }
 }
 
 TEST_F(ProposerTest, ForwardsASignedProposalOnceAndAForgedOneNever) {
@@ -133,6 +146,22 @@ TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
     held_.Add(OfNode3(write, seq));
   proposer_.AdvanceHeld(effects_);
   EXPECT_EQ(log_.last_index() - log_.applied_index(), share);
+}
+
+TEST_F(OpenSessionsTest, AWriteDoesNotWaitBehindAnotherOriginsWholeWindow) {
+  UseFormat4();
+  Entry large = OwnWrite();
+  large.payload = Payload(std::string(1 << 20, 'x'));
+  Lead();
+  const Index start = log_.last_index();
+  for (uint64_t seq = 1; seq <= 10; ++seq) held_.Add(OfNode3(large, seq));
+  proposer_.AdvanceHeld(effects_);
+  ASSERT_EQ(log_.last_index(), start + 4);
+  held_.Add(large);
+  log_.Commit(start + 1, CommitReason::kQuorum);
+  proposer_.AdvanceHeld(effects_);
+  ASSERT_EQ(log_.last_index(), start + 5);
+  EXPECT_EQ(log_.entries().At(start + 5).instance.origin, NodeId(0));
 }
 
 class RenewalTest : public OpenSessionsTest {
