@@ -23,10 +23,10 @@ constexpr int kFar = 3;
 
 class BehindTest : public ::testing::Test {
  protected:
-  explicit BehindTest(const OrderedLimits& limits = {})
-      : cluster_(4, [limits](Config& config) {
+  explicit BehindTest(void (*adjust)(Config&) = nullptr)
+      : cluster_(4, [adjust](Config& config) {
           config.mode = Mode::kOrdered;
-          config.ordered = limits;
+          if (adjust != nullptr) adjust(config);
         }) {
     cluster_.Run(kSecond);
     cluster_.DropWhere([this](const InFlight& sent) {
@@ -34,7 +34,11 @@ class BehindTest : public ::testing::Test {
       if (sent.to != kFar) return false;
       const MessageKind kind = sent.message.kind;
       entries_ += kind == MessageKind::kOrder;
-      const Duration delay = kind == MessageKind::kLooked ? 0 : delay_;
+      pieces_ += kind == MessageKind::kPiece;
+      const bool is_delayed = delays_only_entries_
+                                  ? kind == MessageKind::kOrder
+                                  : kind != MessageKind::kLooked;
+      const Duration delay = is_delayed ? delay_ : 0;
       if (!is_cut_off_) late_.emplace(cluster_.now() + delay, sent);
       return true;
     });
@@ -60,11 +64,14 @@ class BehindTest : public ::testing::Test {
   Cluster cluster_;
   // Of what goes to the far node. Answers to its reads are not held up.
   Duration delay_ = 0;
+  bool delays_only_entries_ = false;
   bool is_cut_off_ = false;
   std::multimap<Time, InFlight> late_;
   int writes_ = 0;
   int asks_ = 0;
-  int entries_ = 0;  // Sent to the far node.
+  // Sent to the far node.
+  int entries_ = 0;
+  int pieces_ = 0;
 };
 
 TEST_F(BehindTest, ItServesReads) {
@@ -97,7 +104,8 @@ TEST_F(BehindTest, ItFollowsTheLeaderAgainAndAsksNoMore) {
 // More is written during each fetch than fits one answer.
 class BehindUnderLoadTest : public BehindTest {
  protected:
-  BehindUnderLoadTest() : BehindTest({.fetch_bytes = 1024}) {}
+  BehindUnderLoadTest()
+      : BehindTest([](Config& config) { config.ordered.fetch_bytes = 1024; }) {}
 };
 
 TEST_F(BehindUnderLoadTest, ReceivesEachEntryOnceAfterItHasFetchedTheGap) {
@@ -114,6 +122,28 @@ TEST_F(BehindUnderLoadTest, ReceivesEachEntryOnceAfterItHasFetchedTheGap) {
     EXPECT_GE(EngineAt(cluster_, kFar).applied() + 30,
               EngineAt(cluster_, 0).applied());
   }
+}
+
+class BehindCheckpointsTest : public BehindTest {
+ protected:
+  BehindCheckpointsTest()
+      : BehindTest(
+            [](Config& config) { config.snapshot_log_bytes = 16 << 10; }) {}
+};
+
+TEST_F(BehindCheckpointsTest, AttestationsThatOvertakeEntriesStartNoTransfer) {
+  Write(kMillisecond);
+  delays_only_entries_ = true;
+  delay_ = 40 * kMillisecond;
+  for (int i = 0; i < 60; ++i) {
+    cluster_.Put(kFar, "own", "value");
+    Write(10 * kMillisecond);
+  }
+  Wait(kSecond);
+  EXPECT_EQ(pieces_, 0);
+  ASSERT_EQ(cluster_.replies(kFar).size(), 60u);
+  for (const Reply& reply : cluster_.replies(kFar))
+    EXPECT_TRUE(reply.status.ok()) << reply.status;
 }
 
 // Node 0 gets a question late, and answers it to the next process of the far node. Node 2 lies.

@@ -327,7 +327,8 @@ void Engine::HandleVouch(NodeId from, const Message& message,
   // A transfer needs the attestations of f more nodes.
   if (is_first)
     node_.Send(node_.others().Without(from), kWhichCheckpoints, effects);
-  node_.log.Commit(transfer_.MaybeStart(effects), CommitReason::kCheckpoint);
+  node_.log.Commit(transfer_.MaybeStart(effects, normal_case_.IsFollowing()),
+                   CommitReason::kCheckpoint);
 }
 
 void Engine::HandlePersisted(Token token, Effects& effects) {

@@ -167,6 +167,7 @@ bool NormalCase::AppendOrdered(const Message& message, Effects& effects) {
   // The local clock may be the wrong one. Then the entry is fetched later.
   if (!node_.validator.IsTimely(entry)) return false;
   Append(std::move(entry), effects);
+  follows_until_ = node_.now + node_.config.raft.election_timeout / 2;
   return true;
 }
 

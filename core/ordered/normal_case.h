@@ -73,6 +73,10 @@ class NormalCase {
     return !seals_.empty() &&
            seals_.back().head.place.index > log_.last_index();
   }
+  // Whether the leader's entries keep arriving, and fit the log.
+  bool IsFollowing() const {
+    return node_.now < follows_until_ && buffered_.size() == 0;
+  }
   // The highest lock written, durable or not. A view change must report it.
   Index written_lock() const { return written_lock_; }
   Time NextDeadline() const;
@@ -112,9 +116,9 @@ class NormalCase {
   void Reset();
 
   void Fields(auto& archive) {
-    archive(buffered_, seals_, sealed_index_, reported_index_, reported_record_,
-            written_lock_, lock_record_, lock_at_, abstains_in_,
-            abstention_checkpoint_);
+    archive(buffered_, follows_until_, seals_, sealed_index_, reported_index_,
+            reported_record_, written_lock_, lock_record_, lock_at_,
+            abstains_in_, abstention_checkpoint_);
   }
 
  private:
@@ -159,6 +163,7 @@ class NormalCase {
   Wal& wal_;
   LeaderMonitor& monitor_;
   ReorderBuffer buffered_;  // Of the installed view.
+  Time follows_until_;
   std::deque<PendingSeal> seals_;
   Index sealed_index_ = 0;  // The leader has signed its log up to here.
   Index reported_index_ = 0;

@@ -19,10 +19,23 @@ constexpr int kRetriesMax = 4;
 constexpr size_t kVerifiedItemsMax = 10'000;  // In one step.
 // A source may have about this many times the pieces of a correct node.
 constexpr uint64_t kPiecesFactor = 8;
+// A Byzantine leader that trickles entries delays a transfer by this many election timeouts.
+constexpr int kAwaitedTimeouts = 4;
 
 }  // namespace
 
-Index StateTransfer::MaybeStart(Effects& effects) {
+// Attestations overtake large entries. A checkpoint costs more than those, and hides the results
+// of this node's pending writes. Returns false once the wait is over.
+bool StateTransfer::WaitForEntries(Index index) {
+  if (node_.log.commit_index() >= awaited_index_) {
+    awaited_index_ = index;
+    awaits_until_ =
+        node_.now + kAwaitedTimeouts * node_.config.raft.election_timeout;
+  }
+  return node_.now < awaits_until_;
+}
+
+Index StateTransfer::MaybeStart(Effects& effects, bool is_following) {
   const Attestation* const best =
       IsActive() ? nullptr : attestations_.FindBest();
   if (best == nullptr) return 0;
@@ -36,6 +49,7 @@ Index StateTransfer::MaybeStart(Effects& effects) {
     return 0;
   }
   if (node_.log.Has(state->place)) return best->index;
+  if (is_following && WaitForEntries(best->index)) return 0;
   download_ = {.attestation = *best, .state = *state};
   // The first source may have held up the last attempt until the others dropped its checkpoint.
   tried_ = std::exchange(first_source_, NodeSet());

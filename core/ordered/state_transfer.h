@@ -61,7 +61,8 @@ class StateTransfer {
 
   // Starts on the best attested checkpoint. If the local log already has its
   // entries, returns its index instead, which is committed. Otherwise returns 0.
-  Index MaybeStart(Effects& effects);
+  // A node that `is_following` the leader first waits for those entries.
+  Index MaybeStart(Effects& effects, bool is_following = false);
   void HandlePiece(NodeId from, const Message& message, Effects& effects);
   // Verifies the next slice of a complete download, or takes the outcome of fetching the stored
   // values that it names.
@@ -77,7 +78,8 @@ class StateTransfer {
   void Fields(auto& archive) {
     archive(phase_, download_, source_, tried_, total_, requested_,
             out_of_order_, received_bytes_, progress_at_, retries_,
-            first_source_, source_since_, slow_sources_, sum_, names_values_);
+            first_source_, source_since_, slow_sources_, sum_, names_values_,
+            awaited_index_, awaits_until_);
   }
 
  private:
@@ -90,6 +92,7 @@ class StateTransfer {
     kWriting
   };
 
+  bool WaitForEntries(Index index);
   void TryNextSource(Effects& effects);
   void Request(Effects& effects);
   void Verify(Effects& effects);
@@ -114,6 +117,8 @@ class StateTransfer {
   NodeSet first_source_;  // Of the last attempt, unless that has succeeded.
   Time source_since_;
   uint8_t slow_sources_ = 0;
+  Index awaited_index_ = 0;
+  Time awaits_until_;
 };
 
 }  // namespace distdb::ordered

@@ -58,6 +58,18 @@ TEST_F(StateTransferTest, NeedsTwoAttestersAndTheRightDigest) {
   EXPECT_TRUE(effects_.persist.empty());
 }
 
+TEST_F(StateTransferTest, LaterCheckpointsDoNotProlongTheWaitForEntries) {
+  for (Index index = 1; index <= 5; ++index) {
+    const Payload state(WriteState(
+        {.place = {.index = index}, .sessions = log_.applied_sessions()}));
+    for (const int attester : {1, 2})
+      attestations_.Add(NodeId(attester), {index, 1, state});
+    transfer_.MaybeStart(effects_, /*is_following=*/true);
+    EXPECT_EQ(transfer_.IsActive(), index == 5);
+    Pass(node_.config.raft.election_timeout);
+  }
+}
+
 TEST_F(StateTransferTest, FetchesNoValuesForACheckpointWithoutAnAttestedSize) {
   Store store;
   store.Put("k", {.timestamp = Timestamp(1), .seq = Seq(1)},
