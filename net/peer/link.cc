@@ -33,6 +33,9 @@ constexpr size_t kWriteBytesPerTurn = 256 * 1024;
 // A few bytes may cost a signature check, so the time for its messages is limited too.
 constexpr Duration kHandlingPerTurn = 10 * kMillisecond;
 constexpr size_t kReadBytes = 64 * 1024;
+// So little input means an empty socket, which saves a system call. A short read alone does not:
+// TLS returns one record at a time.
+constexpr size_t kDrainedBelowBytes = 8 * 1024;
 constexpr size_t kFillBytes = 64 * 1024;
 // So long payloads may be on their way without a word.
 constexpr Duration kMoment = 20 * kMillisecond;
@@ -226,7 +229,7 @@ std::optional<Link::Failure> Link::ReadFrames() {
     stats_->last_heard = last_heard_;
     reader_.Append(absl::string_view(buffer, read->bytes));
     failure = DrainReader(until);
-    if (read->bytes < kReadBytes && !stream_->has_buffered()) break;
+    if (total < kDrainedBelowBytes && !stream_->has_buffered()) break;
   }
   if (!failure.has_value() && (HasUnhandled() || stream_->has_buffered())) {
     // A timer that is due already would fire in this turn.

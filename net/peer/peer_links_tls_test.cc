@@ -1,5 +1,6 @@
 // Links that are secured: who is let in, who is not, and new keys meanwhile.
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -112,6 +113,21 @@ TEST_F(SecuredLinksTest, EveryNodeReachesEveryOther) {
       EXPECT_EQ(message, Vote(from.value()));
     }
   }
+}
+
+// Otherwise a leader that sends to many peers falls behind with what they forward.
+TEST_F(SecuredLinksTest, OneTurnReadsManyRecords) {
+  StartAll(2);
+  nodes_[0].links->Send(NodeSet::Of(NodeId(1)), SendOf(1, 7'000'000));
+  uint64_t before = 0;
+  uint64_t in_full_turns = 0;
+  ASSERT_TRUE(RunUntil([&] {
+    const uint64_t total = nodes_[1].links->Stats(NodeId(0)).bytes_in;
+    const uint64_t read = total - std::exchange(before, total);
+    if (read > 60'000) in_full_turns += read;
+    return !nodes_[1].observer.messages.empty();
+  }));
+  EXPECT_GT(in_full_turns, before / 2);
 }
 
 TEST_F(SecuredLinksTest, APeerThatComesBackAndAsksAroundIsDialledAtOnce) {
