@@ -21,11 +21,8 @@
 namespace distdb::ordered {
 namespace {
 
-// A retry broadcasts no further proposal after so many bytes.
-constexpr size_t kBroadcastBytes = 512 << 10;
-// The leader holds writes back while so many bytes are uncommitted. Held writes take turns by
-// origin; behind another origin's whole window in the links, a write would seem to be censored.
-constexpr size_t kInFlightBytes = 4 << 20;
+// What an origin may add to an overload: to the leader's links, or by a broadcast.
+size_t BurstBytes(const Config& config) { return config.window_bytes_max / 32; }
 
 std::string WithStamp(absl::string_view batch, WallTime time) {
   if (IsWellFormedTick(batch))
@@ -130,15 +127,27 @@ void Proposer::Admit(Entry proposal, Effects& effects) {
   }
 }
 
+// Behind another origin's whole window in the links, a write would seem to be censored. So while
+// much is uncommitted, the origins that have caused it wait.
+bool Proposer::IsThrottled(NodeId origin) const {
+  const sequence::Log& entries = node_.log.entries();
+  const Index commit = node_.log.commit_index();
+  const size_t burst = BurstBytes(node_.config);
+  if (entries.BytesBetween(commit, entries.last()) <= 8 * burst) return false;
+  size_t bytes = 0;
+  for (Index index = entries.last(); index > commit && bytes <= burst;
+       --index) {
+    if (entries.At(index).instance.origin == origin)
+      bytes += entries.BytesBetween(index - 1, index);
+  }
+  return bytes > burst;
+}
+
 void Proposer::OrderHeld(Effects& effects) {
   NodeSet waiting = held_.origins();
   while (!waiting.empty() && !normal_case_.IsWindowFull() &&
          node_.wal.IsViewDurable() && !node_.wal.snapshots().IsMakingRoom() &&
          !node_.ConfigurationEndsAt(node_.log.last_index())) {
-    const sequence::Log& entries = node_.log.entries();
-    if (entries.BytesBetween(node_.log.commit_index(), entries.last()) >=
-        kInFlightBytes)
-      return;
     const NodeSet later =
         waiting.Where([this](NodeId each) { return each > last_ordered_; });
     const NodeId origin = *(later.empty() ? waiting : later).begin();
@@ -147,7 +156,8 @@ void Proposer::OrderHeld(Effects& effects) {
     // No origin takes more than its share of the window.
     if (!next.has_value() ||
         ordered.seq - node_.log.AppliedSession(origin).seq >=
-            node_.WindowOf(origin)) {
+            node_.WindowOf(origin) ||
+        IsThrottled(origin)) {
       waiting.Erase(origin);
       continue;
     }
@@ -273,21 +283,22 @@ void Proposer::Tick(Effects& effects) {
 }
 
 // A broadcast includes ordered proposals: the others may not have got them. But they time only
-// the first, and a whole window for each of them would worsen an overload.
+// the first, and a whole window for each of them would worsen an overload. A renewal must reach them.
 void Proposer::RetryOwn(bool broadcast, Effects& effects) {
   const Session& session = node_.log.entries().SessionOf(node_.self());
   const Seq ordered = node_.views.IsNormal() && session.life == queue_.session()
                           ? session.seq
                           : Seq(0);
   size_t bytes = 0;
-  queue_.Retry(broadcast ? Seq(0) : ordered,
-               std::bind_front(&Proposer::Sign, this),
-               [&](Seq seq, const Payload& payload) {
-                 const bool to_all = broadcast && bytes < kBroadcastBytes;
-                 bytes += payload.size();
-                 if (to_all || seq > ordered)
-                   Submit(OwnEntry(seq, payload), to_all, effects);
-               });
+  queue_.Retry(
+      broadcast ? Seq(0) : ordered, std::bind_front(&Proposer::Sign, this),
+      [&](Seq seq, const Payload& payload) {
+        const bool to_all = broadcast && (bytes <= BurstBytes(node_.config) ||
+                                          seq <= last_renewal_);
+        bytes += payload.size();
+        if (to_all || seq > ordered)
+          Submit(OwnEntry(seq, payload), to_all, effects);
+      });
 }
 
 void Proposer::Retry(bool broadcast, Effects& effects) {

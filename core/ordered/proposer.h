@@ -83,6 +83,7 @@ class Proposer {
               Effects& effects) const;
   void RetryOwn(bool broadcast, Effects& effects);
   void BroadcastRenewals(Effects& effects);
+  bool IsThrottled(NodeId origin) const;
   void OrderHeld(Effects& effects);
   void Submit(Entry proposal, bool broadcast, Effects& effects);
   void Admit(Entry proposal, Effects& effects);

@@ -158,10 +158,26 @@ TEST_F(OpenSessionsTest, AWriteDoesNotWaitBehindAnotherOriginsWholeWindow) {
   proposer_.AdvanceHeld(effects_);
   ASSERT_EQ(log_.last_index(), start + 4);
   held_.Add(large);
-  log_.Commit(start + 1, CommitReason::kQuorum);
   proposer_.AdvanceHeld(effects_);
   ASSERT_EQ(log_.last_index(), start + 5);
   EXPECT_EQ(log_.entries().At(start + 5).instance.origin, NodeId(0));
+  log_.Commit(start + 2, CommitReason::kQuorum);
+  proposer_.AdvanceHeld(effects_);
+  EXPECT_EQ(log_.last_index(), start + 6);
+}
+
+TEST_F(OpenSessionsTest, SmallWritesDoNotWaitForAnotherOriginsLargeOnes) {
+  UseFormat4();
+  const Entry small = OwnWrite();
+  Entry large = small;
+  large.payload = Payload(std::string(5 << 20, 'x'));
+  Lead();
+  const Index start = log_.last_index();
+  held_.Add(large);
+  proposer_.AdvanceHeld(effects_);
+  for (uint64_t seq = 1; seq <= 10; ++seq) held_.Add(OfNode3(small, seq));
+  proposer_.AdvanceHeld(effects_);
+  EXPECT_EQ(log_.last_index(), start + 11);
 }
 
 class RenewalTest : public OpenSessionsTest {
@@ -187,6 +203,16 @@ TEST_F(RenewalTest, IsNotBroadcastBeforeANewSessionIsOpen) {
   TickAfterHalfATimeout();
   for (const Envelope& sent : effects_.send)
     EXPECT_EQ(sent.message.instance.seq, Seq(0));
+}
+
+TEST_F(RenewalTest, IsBroadcastAgainBehindLargeWrites) {
+  UseFormat4();
+  const Payload large(testing::PutPayload("k", std::string(1 << 20, 'v')));
+  for (int i = 0; i < 2; ++i) proposer_.Propose(large, effects_);
+  ProposeRenewal();
+  proposer_.Retry(/*broadcast=*/true, effects_);
+  ASSERT_EQ(effects_.send.size(), 3u);
+  for (const Envelope& sent : effects_.send) EXPECT_EQ(sent.to, node_.others());
 }
 
 TEST_F(RenewalTest, IsNotBroadcastIfOnlyTheLeaderCouldHearIt) {
