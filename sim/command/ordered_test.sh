@@ -71,10 +71,9 @@ found=$("$sim" "${tamper[@]}" --mutant=ordered_statement_unbound) || true
 [[ $found == *property=NoFalseConviction* ]]
 
 echo "== a known limit is counted apart, and --claim makes it a failure"
-known=$("$sim" fuzz --mode=ordered --protocol=1 --nodes=4 --liars=1 --first_seed=970 --seeds=1)
+known=$("$sim" fuzz --mode=ordered --first_seed=60472696 --seeds=1)
 [[ $known == *'known limit in 1: FetchBound in ordered'*'--claim=FetchBound'*' failed=0 '* ]]
-claimed=$("$sim" replay --mode=ordered --protocol=1 --nodes=4 --liars=1 --seed=970 \
-  --claim=FetchBound) || true
+claimed=$("$sim" replay --mode=ordered --seed=60472696 --claim=FetchBound) || true
 [[ $claimed == *'result=violated:FetchBound' ]]
 
 echo "== a transcript shows what the adversary changed"

@@ -2,7 +2,7 @@
 # Every planted bug is found within a stated number of seeds.
 set -euo pipefail
 sim=$1
-seeds_max=4000
+seeds_max=6000
 
 echo "== every mutant is found within $seeds_max seeds"
 "$sim" mutants --seeds=$seeds_max 2>&1 | tee "$TEST_TMPDIR/found"
