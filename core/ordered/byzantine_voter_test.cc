@@ -359,6 +359,31 @@ TEST(ByzantineVoterTest, NoSilenceKeepsTheWholeLogInOneNodesMemory) {
   EXPECT_GT(EngineAt(cluster, 0).log().base(), 100u);
 }
 
+// While node 3 is down, a checkpoint is stable only with all other attestations.
+TEST(ByzantineVoterTest, NoLostAttestationKeepsTheWholeLogInMemory) {
+  Cluster cluster(4, [](Config& config) {
+    Protocol2(config);
+    config.snapshot_log_bytes = config.retained_memory_bytes_max = 8192;
+    config.retained_bytes_max = 16384;
+  });
+  cluster.Run(kSecond);
+  cluster.Crash(3);
+  cluster.DropWhere([](const InFlight& sent) {
+    return sent.to == 0 && sent.message.kind == MessageKind::kVouch;
+  });
+  for (int i = 0; i < 100; ++i) {
+    cluster.Put(1, "k", std::string(500, 'v'));
+    cluster.Run(200 * kMillisecond);
+  }
+  ASSERT_GT(EngineAt(cluster, 0).log().bytes(), 16384u);
+  const Index base = EngineAt(cluster, 0).log().base();
+  cluster.DropWhere(nullptr);
+  // A node asks as its log grows. This is too little for a new checkpoint.
+  cluster.Put(1, "k", "v");
+  cluster.Run();
+  EXPECT_GT(EngineAt(cluster, 0).log().base(), base);
+}
+
 TEST(ByzantineVoterTest, ViewsSlowDownAndNeverLeaveTheirConfiguration) {
   Cluster cluster(4, [](Config& config) {
     Protocol2(config);
