@@ -18,6 +18,9 @@ done
 TMPDIR=$elsewhere "$sim" replay --seed=3 | head -n 1 >/dev/null
 while compgen -G "$elsewhere/distdb-sim-*" >/dev/null; do sleep 0.1; done
 
+# Nine nodes have 2,000 log segments.
+told=$("$sim" replay --seed=1002953) || fail "$told"
+
 # What a tape leaves out is a cluster without clients or faults.
 echo 'cluster_client answer=5' >"$TEST_TMPDIR/tape"
 told=$("$sim" replay --tape="$TEST_TMPDIR/tape" --check) || fail "$told"

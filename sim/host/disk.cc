@@ -60,6 +60,8 @@ void Disk::NoteWrite(int fd, uint64_t offset, absl::string_view bytes) {
     ForgetRemoved();
     files_.push_back({.fd = static_cast<int>(syscall(SYS_dup, fd)),
                       .inode = StatOf(fd).st_ino});
+    DISTDB_CHECK(files_.back().fd >= 0,
+                 "Host::kFirstFd and `ulimit -Hn` allow for all log segments");
     Content& content = files_.back().content;
     content.memory = content.disk = ReadUpToZeros(fd);
   }

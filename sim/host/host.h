@@ -84,7 +84,8 @@ class Host {
   bool AwaitEnd(const Process& process, Time deadline = kNever);
 
   // For libc's functions. All refer to the calling process.
-  static constexpr int kFirstFd = 2048;  // Lower ones are real files.
+  // Lower ones are real files, among them each log segment of each machine.
+  static constexpr int kFirstFd = 16384;
   int Install(std::shared_ptr<Description> description);
   // Null unless the descriptor is simulated, and a T.
   template <typename T>
