@@ -149,6 +149,31 @@ class AuthTest(unittest.TestCase):
         self.cluster.go_on(lagging)
         self.assertEqual(snapshot.getresponse().status, 401)
 
+    def test_a_node_that_lags_applies_no_redis_write_after_its_revocation(self) -> None:
+        self.start()
+        self.enable()
+        leader = self.must('maintenance/status').get('leader')
+        last = self.call(3, 'maintenance/status', self.root)['header']['member_id']
+        lagging = 2 if last == leader else 3
+        for name, fields in (('changepw', {'password': 'other'}), ('revoke', {'role': 'revoke'}),
+                             ('delete', {})):
+            self.add_tenant(name)
+            link = self.enterContext(
+                socket.create_connection(('127.0.0.1', self.cluster.base + lagging), PATIENCE))
+            link.sendall(f'AUTH {name} {name}-pw\r\n'.encode())
+            self.assertEqual(link.recv(100), b'+OK\r\n')
+            self.cluster.pause(lagging)
+            for _ in range(8):
+                self.must('kv/put', key=encoded('filler'), value=encoded('x' * 500_000))
+            self.must(f'auth/user/{name}', name=name, **fields)
+            link.sendall(f'SET {name}/a 1\r\n'.encode())
+            self.cluster.go_on(lagging)
+            with contextlib.suppress(ConnectionResetError):
+                self.assertNotIn(b'+OK', link.recv(100))
+            # The log takes a node's writes in order.
+            self.assertEqual(self.redis(lagging, 'AUTH root root-pw', 'SET b 1', f'GET {name}/a'),
+                             ['+OK', '+OK', '$-1'], name)
+
     def test_a_watch_that_has_outlived_auth_disable_ends_at_auth_enable(self) -> None:
         self.start('raft', 1)
         self.enable()

@@ -17,6 +17,8 @@ constexpr char kPassword[] = "secret";
 constexpr uint64_t kIntrudersPerNode = 4;
 // It is first written after the revocation.
 constexpr char kLaterKey[] = "after-revocation";
+// Only requests that are sent after it use this one.
+constexpr char kIntrudersKey[] = "intruded";
 
 class Revocation {
  public:
@@ -61,6 +63,12 @@ class Revocation {
         .Call({"SET", kLaterKey, "1"});
     host_.Sleep(6 * kSecond);
     for (host::Process* const intruder : intruders) host_.Kill(*intruder);
+    // A node may apply a write, and close the connection before it replies.
+    const RespValue written = RedisConnection(cluster_.PickServer(dice_).access)
+                                  .Call({"GET", kIntrudersKey});
+    story_.Expect(
+        Own().revocation, written.text != "1",
+        "a write that was sent after its revocation has taken effect");
   }
 
  private:
@@ -201,14 +209,15 @@ class Revocation {
     return etcd.Call(name, *request).ok();
   }
 
-  static bool TryRedis(RedisConnection& redis, const Access& access,
-                       Dice& dice) {
+  bool TryRedis(RedisConnection& redis, const Access& access,
+                Dice& dice) const {
+    const char* const key = host_.now() < revoked_at_ ? "guest" : kIntrudersKey;
     std::vector<RedisConnection::Words> requests{
         dice.OneOf<RedisConnection::Words>(
             {{"GET", "guest"},
-             {"SET", "guest", "1"},
+             {"SET", key, "1"},
              {"KEYS", "g*"},
-             {"EVAL", "return redis.call('SET', KEYS[1], 2)", "1", "guest"}})};
+             {"EVAL", "return redis.call('SET', KEYS[1], 1)", "1", key}})};
     if (dice.OneIn(3)) {
       requests.push_back({"RESET"});
       if (!access.password.empty())
