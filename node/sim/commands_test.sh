@@ -18,8 +18,10 @@ done
 TMPDIR=$elsewhere "$sim" replay --seed=3 | head -n 1 >/dev/null
 while compgen -G "$elsewhere/distdb-sim-*" >/dev/null; do sleep 0.1; done
 
-# Nine nodes have 2,000 log segments.
-told=$("$sim" replay --seed=1002953) || fail "$told"
+# No violation: 2,000 log segments; a write without a result; a key that expires during a restore.
+for seed in 1002953 1003714 1003883; do
+  told=$("$sim" replay --seed=$seed) || fail "$told"
+done
 
 # What a tape leaves out is a cluster without clients or faults.
 echo 'cluster_client answer=5' >"$TEST_TMPDIR/tape"

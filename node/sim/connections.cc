@@ -49,7 +49,9 @@ int NumberAfter(const std::string& text, const std::string& mark) {
 
 absl::Status StatusOf(const RespValue& reply) {
   if (reply.type != RespType::kError) return absl::OkStatus();
-  return absl::StartsWith(reply.text, "TIMEOUT")
+  // The second has lost its result, since an old value is corrupted.
+  return absl::StartsWith(reply.text, "TIMEOUT") ||
+                 absl::StartsWith(reply.text, "ERR the command was executed")
              ? absl::DeadlineExceededError(reply.text)
              : absl::AbortedError(reply.text);
 }

@@ -1,6 +1,7 @@
 #include "node/sim/restoration.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,6 +18,8 @@ namespace {
 
 constexpr char kBackupFile[] = "last-backup";
 
+using Values = std::map<std::string, std::string>;
+
 // A restore writes these in different log entries. Returns "" if it fails, or else for each key
 // whether it exists.
 std::string Look(RedisConnection& redis) {
@@ -29,9 +32,8 @@ std::string Look(RedisConnection& redis) {
 
 // The workload's keys and their values, or nothing if the read fails. Those of explorers and
 // locks may expire.
-std::optional<std::map<std::string, std::string>> ReadLastingKeys(
-    const Access& access) {
-  std::map<std::string, std::string> values;
+std::optional<Values> ReadLastingKeys(const Access& access) {
+  Values values;
   EtcdConnection etcd(access);
   for (const auto& [begin, end] :
        {std::pair("k", "l"), std::pair("own-", "own."),
@@ -44,6 +46,15 @@ std::optional<std::map<std::string, std::string>> ReadLastingKeys(
     for (const auto& each : response.kvs()) values[each.key()] = each.value();
   }
   return values;
+}
+
+std::string DifferingKeys(const Values& before, const Values& after) {
+  Values differing;
+  std::ranges::set_symmetric_difference(
+      before, after, std::inserter(differing, differing.end()));
+  std::string keys;
+  for (const auto& [key, value] : differing) keys += " " + key;
+  return keys;
 }
 
 bool WriteKeys(const Access& access) {
@@ -160,10 +171,16 @@ void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
   for (host::Process* const observer : observers) host.Kill(*observer);
   faults.AwaitHealing();
   if (!is_known) return;
+  std::optional<Values> after;
+  const bool is_equal = Persist(plan, [&] {
+    after = ReadLastingKeys(new_access());
+    return after == before;
+  });
   story.Expect(
-      Own().commands,
-      Persist(plan, [&] { return ReadLastingKeys(new_access()) == before; }),
-      "a restore has succeeded, but the values differ from the old cluster's");
+      Own().commands, is_equal,
+      "a restore has succeeded, but the values differ from the old cluster's:" +
+          (after.has_value() ? DifferingKeys(*before, *after)
+                             : " the read fails"));
 }
 
 }  // namespace distdb::node_sim

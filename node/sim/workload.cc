@@ -274,7 +274,7 @@ absl::Status Workload::WriteToExpire(Client& client, RedisConnection& redis) {
     return StatusOf(found);
   }
   const Time called = host_.now();
-  const std::string key = "own-" + history_.NewValue(0);
+  const std::string key = "ttl-" + history_.NewValue(0);
   absl::Status status = StatusOf(
       redis.Call({"SET", key, "1", "EX", absl::StrCat(kTtl / kSecond)}));
   if (!status.ok()) return status;
