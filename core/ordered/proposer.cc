@@ -283,7 +283,8 @@ void Proposer::Tick(Effects& effects) {
 }
 
 // A broadcast includes ordered proposals: the others may not have got them. But they time only
-// the first, and a whole window for each of them would worsen an overload. A renewal must reach them.
+// the first, and a whole window for each of them would worsen an overload.
+// A renewal must reach them, though.
 void Proposer::RetryOwn(bool broadcast, Effects& effects) {
   const Session& session = node_.log.entries().SessionOf(node_.self());
   const Seq ordered = node_.views.IsNormal() && session.life == queue_.session()
