@@ -341,13 +341,15 @@ TEST(ByzantineVoterTest, NoInitialLogsHaltTheCluster) {
   EXPECT_EQ(cluster.Get(3, "after"), "v");
 }
 
+void ShortLog(Config& config) {
+  Protocol2(config);
+  config.snapshot_log_bytes = config.retained_memory_bytes_max = 8192;
+  config.retained_bytes_max = 16384;
+}
+
 // Node 3 tells only node 0 nothing. The others have no use for a checkpoint of new keys.
 TEST(ByzantineVoterTest, NoSilenceKeepsTheWholeLogInOneNodesMemory) {
-  Cluster cluster(4, [](Config& config) {
-    Protocol2(config);
-    config.snapshot_log_bytes = config.retained_memory_bytes_max = 8192;
-    config.retained_bytes_max = 16384;
-  });
+  Cluster cluster(4, ShortLog);
   cluster.Run(kSecond);
   cluster.DropWhere(
       [](const InFlight& sent) { return sent.from == 3 && sent.to == 0; });
@@ -361,11 +363,7 @@ TEST(ByzantineVoterTest, NoSilenceKeepsTheWholeLogInOneNodesMemory) {
 
 // While node 3 is down, a checkpoint is stable only with all other attestations.
 TEST(ByzantineVoterTest, NoLostAttestationKeepsTheWholeLogInMemory) {
-  Cluster cluster(4, [](Config& config) {
-    Protocol2(config);
-    config.snapshot_log_bytes = config.retained_memory_bytes_max = 8192;
-    config.retained_bytes_max = 16384;
-  });
+  Cluster cluster(4, ShortLog);
   cluster.Run(kSecond);
   cluster.Crash(3);
   cluster.DropWhere([](const InFlight& sent) {

@@ -81,6 +81,16 @@ class AuthTest(unittest.TestCase):
         self.must('auth/enable')
         self.root = self.token('root')
 
+    def follower(self) -> int:
+        leader = self.must('maintenance/status').get('leader')
+        last = self.call(3, 'maintenance/status', self.root)['header']['member_id']
+        return 2 if last == leader else 3
+
+    def fall_behind(self, node: int) -> None:
+        self.cluster.pause(node)
+        for _ in range(8):
+            self.must('kv/put', key=encoded('filler'), value=encoded('x' * 500_000))
+
     def redis(self, node: int, *lines: str) -> list[str]:
         """Sends all lines at once, and returns the first line of each reply."""
         with socket.create_connection(('127.0.0.1', self.cluster.base + node), PATIENCE) as link:
@@ -113,14 +123,7 @@ class AuthTest(unittest.TestCase):
 
     def test_a_node_that_lags_judges_tokens_by_the_latest_users(self) -> None:
         self.start()
-        leader = self.must('maintenance/status').get('leader')
-        last = self.call(3, 'maintenance/status')['header']['member_id']
-        lagging = 2 if last == leader else 3
-
-        def fall_behind() -> None:
-            self.cluster.pause(lagging)
-            for _ in range(8):
-                self.must('kv/put', key=encoded('filler'), value=encoded('x' * 500_000))
+        lagging = self.follower()
 
         def codes(token: str, key: str) -> list[int]:
             """Of a write and a read that await the node when it resumes."""
@@ -130,20 +133,20 @@ class AuthTest(unittest.TestCase):
             return [json.load(each.getresponse()).get('code', 0) for each in sent]
 
         self.add_tenant('ann')
-        fall_behind()
+        self.fall_behind(lagging)
         self.enable()
         self.assertEqual(codes(self.root, 'b'), [0, 0])
         for method in 'auth/user/changepw', 'auth/user/delete':
             ann = self.token('ann', lagging)
-            fall_behind()
+            self.fall_behind(lagging)
             self.must(method, name='ann', **({'password': 'ann-pw'} if 'pw' in method else {}))
             self.assertEqual(codes(ann, 'ann/a'), [16, 16], method)
         self.add_tenant('bob')
         bob = self.token('bob', lagging)
-        fall_behind()
+        self.fall_behind(lagging)
         self.must('auth/disable')
         self.assertEqual(codes(bob, 'b'), [0, 0])
-        fall_behind()
+        self.fall_behind(lagging)
         self.must('auth/enable')
         snapshot = self.send(lagging, 'maintenance/snapshot', '', {})
         self.cluster.go_on(lagging)
@@ -152,9 +155,7 @@ class AuthTest(unittest.TestCase):
     def test_a_node_that_lags_applies_no_redis_write_after_its_revocation(self) -> None:
         self.start()
         self.enable()
-        leader = self.must('maintenance/status').get('leader')
-        last = self.call(3, 'maintenance/status', self.root)['header']['member_id']
-        lagging = 2 if last == leader else 3
+        lagging = self.follower()
         for name, fields in (('changepw', {'password': 'other'}), ('revoke', {'role': 'revoke'}),
                              ('delete', {})):
             self.add_tenant(name)
@@ -162,9 +163,7 @@ class AuthTest(unittest.TestCase):
                 socket.create_connection(('127.0.0.1', self.cluster.base + lagging), PATIENCE))
             link.sendall(f'AUTH {name} {name}-pw\r\n'.encode())
             self.assertEqual(link.recv(100), b'+OK\r\n')
-            self.cluster.pause(lagging)
-            for _ in range(8):
-                self.must('kv/put', key=encoded('filler'), value=encoded('x' * 500_000))
+            self.fall_behind(lagging)
             self.must(f'auth/user/{name}', name=name, **fields)
             link.sendall(f'SET {name}/a 1\r\n'.encode())
             self.cluster.go_on(lagging)
