@@ -398,8 +398,8 @@ void Http2Server::Connection::TakeInput(int32_t stream, Call& call) {
       server_.held_bytes_ > server_.partial_bytes_max_ +
                                 kMessagesMax * server_.message_bytes_max_) {
     Refuse(stream,
-           absl::ResourceExhaustedError("too many concurrent large messages; "
-                                        "the request was not applied, retry"));
+           absl::UnavailableError("too many concurrent large messages; "
+                                  "the request was not applied, retry"));
   } else if (call.upload != Call::Upload::kWaits && !is_held) {
     session_.Consume(stream, std::exchange(call.withheld, 0));
   }

@@ -12,9 +12,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "core/out_of_memory.h"
 #include "net/codec/json.h"
 #include "net/http/http2_headers.h"
+#include "node/etcd/errors.h"
 #include "node/etcd/guard.h"
 #include "node/etcd/json.h"
 #include "node/etcd/parts.h"
@@ -33,41 +33,22 @@ absl::string_view MethodOf(absl::string_view path) {
   return "";
 }
 
-int HttpCodeOf(absl::StatusCode code) {
-  switch (code) {
-    case absl::StatusCode::kInvalidArgument:
-    case absl::StatusCode::kFailedPrecondition:
-    case absl::StatusCode::kOutOfRange:
-      return 400;
-    case absl::StatusCode::kPermissionDenied:
-      return 403;
-    case absl::StatusCode::kNotFound:
-      return 404;
-    case absl::StatusCode::kUnimplemented:
-      return 501;
-    // Nothing was done: send it again, perhaps to another node.
-    case absl::StatusCode::kResourceExhausted:
-    case absl::StatusCode::kUnavailable:
-    case absl::StatusCode::kAborted:
-      return 503;
-    case absl::StatusCode::kDeadlineExceeded:
-      return 504;
-    default:
-      return 500;
-  }
-}
-
 HttpAnswer JsonAnswer(int code, std::string json) {
   json += "\n";
   return {.code = code, .type = "application/json", .body = std::move(json)};
 }
 
-HttpAnswer ErrorAnswer(const absl::Status& status) {
-  // After a 503 clients would try another node, in vain.
-  if (IsOutOfMemory(status)) return JsonAnswer(429, ToJson(service::NoSpace()));
-  return JsonAnswer(
-      NeedsAuthentication(status) ? 401 : HttpCodeOf(status.code()),
-      ToJson(status));
+HttpAnswer ErrorAnswer(const EtcdError& error) {
+  return JsonAnswer(error.http_status, ToJson(error.json));
+}
+
+// The last line of a stream. Clients of etcd 3.5 read `grpc_code`, and those of 3.6 `code`.
+std::string ErrorLine(const EtcdError& error) {
+  const int code = static_cast<int>(error.json.code());
+  JsonObject fields("error", error.json.message(), "code", code, "message",
+                    error.json.message());
+  fields.Add("grpc_code", code, "http_code", error.http_status);
+  return JsonObject("error", std::move(fields)).Finish() + "\n";
 }
 
 class JsonReply final : public EtcdReply {
@@ -115,12 +96,10 @@ class JsonReply final : public EtcdReply {
     if (is_partial_) {
       http_.Abort(id_);
     } else if (is_streaming_) {
-      if (!status.ok())
-        http_.Say(id_,
-                  JsonObject("error", RawJson{ToJson(status)}).Finish() + "\n");
+      if (!status.ok()) http_.Say(id_, ErrorLine(ToEtcdError(status)));
       http_.End(id_);
     } else if (!status.ok()) {
-      http_.Answer(id_, ErrorAnswer(status));
+      http_.Answer(id_, ErrorAnswer(ToEtcdError(status)));
     }
   }
   size_t Unread() const override { return http_.Unread(id_); }
@@ -157,7 +136,7 @@ bool EtcdGateway::IsLong(absl::string_view path) const {
 }
 
 HttpAnswer EtcdGateway::Refusal(int code, std::string why) const {
-  return JsonAnswer(code, ToJson(absl::ResourceExhaustedError(why)));
+  return ErrorAnswer(ToEtcdError(code, why));
 }
 
 void EtcdGateway::OnPost(HttpId id, HttpPost post) {
@@ -166,7 +145,7 @@ void EtcdGateway::OnPost(HttpId id, HttpPost post) {
   const absl::StatusOr<const EtcdMethod*> method =
       FindEtcdMethod(MethodOf(post.path));
   status.Update(method.status());
-  if (!status.ok()) return http_->Answer(id, ErrorAnswer(status));
+  if (!status.ok()) return http_->Answer(id, ErrorAnswer(ToEtcdError(status)));
   const EtcdApi::StreamId stream =
       api_.Open(**method,
                 {.token = post.authorization,

@@ -15,8 +15,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/etcd/apply.h"
+#include "core/out_of_memory.h"
 #include "node/api/sign_in_pace.h"
 #include "node/api/user_source.h"
+#include "node/etcd/errors.h"
 #include "node/etcd/test_util.h"
 
 namespace distdb {
@@ -79,6 +81,31 @@ TEST_F(EtcdGatewayTest, TellsWhyTheNodeHasRefused) {
     EXPECT_THAT(http_.answers[id].body,
                 HasSubstr(absl::StrCat("\"message\":\"", status.message())));
   }
+}
+
+TEST_F(EtcdGatewayTest, EveryErrorHasTheSameCodeAsInGrpc) {
+  std::vector<std::pair<absl::Status, int>> errors = {{OutOfMemory(), 8},
+                                                      {QuotaExceeded(), 8}};
+  for (int code = 1; code <= 16; ++code) {
+    errors.emplace_back(absl::Status(static_cast<absl::StatusCode>(code), "x"),
+                        code == 4 || code == 8 ? 14 : code);
+  }
+  for (const auto& [error, code] : errors) {
+    const HttpId id = Post("/v3/kv/put", kPut);
+    Reply(error);
+    EXPECT_THAT(http_.answers[id].body,
+                HasSubstr(absl::StrCat("\"code\":", code, ",")));
+    EXPECT_EQ(ToEtcdError(error).grpc.raw_code(), code);
+  }
+  EXPECT_THAT(gateway_->Refusal(503, "full").body, HasSubstr("\"code\":14,"));
+}
+
+TEST_F(EtcdGatewayTest, AStreamThatFailsTellsItsClientToFailOver) {
+  Post("/v3/watch", R"({"create_request":{"key":"YQ=="}})");
+  ASSERT_THAT(http_.said, HasSubstr("created"));
+  api_->Finish(/*id=*/1, absl::DeadlineExceededError("no quorum"));
+  EXPECT_THAT(http_.said,
+              AllOf(HasSubstr("\"code\":14,"), HasSubstr("\"grpc_code\":14,")));
 }
 
 TEST_F(EtcdGatewayTest, CountsWhatIsAskedOfKeys) {

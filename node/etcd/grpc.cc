@@ -10,8 +10,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/out_of_memory.h"
 #include "net/http/http_server.h"
+#include "node/etcd/errors.h"
 #include "node/etcd/grpc_stats.h"
 #include "node/etcd/methods.h"
 #include "node/etcd/parts.h"
@@ -24,16 +24,6 @@ constexpr Duration kStartPatience = 10 * kSecond;
 constexpr Duration kStartPause = 10 * kMillisecond;
 
 absl::Status Malformed() { return absl::InternalError("malformed message"); }
-
-// The codes and texts on which etcd's clients decide whether to retry.
-absl::Status ForClients(const absl::Status& status) {
-  if (absl::IsDeadlineExceeded(status))
-    return absl::UnavailableError("etcdserver: request timed out");
-  if (IsOutOfMemory(status)) return service::NoSpace();
-  return absl::IsResourceExhausted(status)
-             ? absl::UnavailableError(status.message())
-             : status;
-}
 
 GrpcMethodStats NewMethodStats(const google::protobuf::MethodDescriptor& rpc) {
   const std::string& service = rpc.service()->full_name();
@@ -96,7 +86,7 @@ class EtcdGrpc::Responder final : public EtcdReply {
     return absl::OkStatus();
   }
   void Finish(const absl::Status& status) override {
-    grpc_.Finish(id_, ForClients(status));
+    grpc_.Finish(id_, ToEtcdError(status).grpc);
   }
   size_t Unread() const override { return grpc_.server_.Unread(id_); }
 
