@@ -291,8 +291,7 @@ void Http2Server::Connection::Route(int32_t stream, Call& call) {
     return;
   }
   session_.Unmute();
-  const std::string& method = call.headers->method();
-  if (method == "GET" || method == "HEAD") {
+  if (AsksForPage(call.headers->method())) {
     call.kind = Call::Kind::kPage;
     pages_.insert(stream);
     return;

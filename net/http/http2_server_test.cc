@@ -378,6 +378,8 @@ TEST_P(Http2ServerTest, APageHasItsOwnStatusAndTheHeadersOfHttp1) {
   EXPECT_EQ(client->At(head).headers["content-length"], "5");
   EXPECT_EQ(client->At(head).body, "");
   EXPECT_EQ(StatusOf(*client, unready), "503");
+  EXPECT_EQ(StatusOf(*client, client->Request("OPTIONS", "/page")), "200");
+  EXPECT_EQ(StatusOf(*client, client->Request("OPTIONS", "/readyz")), "503");
   EXPECT_TRUE(calls_.empty());
 }
 
@@ -426,7 +428,7 @@ TEST_P(Http2ServerTest, ARequestThatIsNotServedGetsAnHttpError) {
                                              {{"content-length", length}}));
   };
   EXPECT_EQ(status("POST", "/get", "{}"), "405");
-  EXPECT_EQ(status("OPTIONS", "/echo", ""), "405");
+  EXPECT_EQ(status("DELETE", "/echo", ""), "405");
   EXPECT_EQ(status("POST", "/echo", "{}", "1"), "400");
   EXPECT_EQ(status("POST", "/echo", "{}", "3"), "400");
   EXPECT_EQ(status("POST", "/echo", "{}", "1000000000"), "413");

@@ -339,6 +339,8 @@ MHD_Result Server::BeginStream(Exchange& exchange) {
   MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE,
                           "application/json");
   MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
+  // nginx would otherwise hold back the events of a watch until its buffer is full.
+  MHD_add_response_header(response, "X-Accel-Buffering", "no");
   const MHD_Result sent =
       MHD_queue_response(exchange.connection, MHD_HTTP_OK, response);
   MHD_destroy_response(response);
@@ -360,9 +362,7 @@ MHD_Result Server::OnRequest(MHD_Connection* connection, const char* url,
     *seen = exchange.get();
     Exchange& own = *exchange;
     exchanges_.emplace(own.id, std::move(exchange));
-    if (method == MHD_HTTP_METHOD_GET || method == MHD_HTTP_METHOD_HEAD) {
-      return MHD_YES;
-    }
+    if (AsksForPage(method)) return MHD_YES;
     if (method == MHD_HTTP_METHOD_POST && posts_ != nullptr &&
         posts_->Takes(url)) {
       return Begin(own, url);
@@ -571,9 +571,13 @@ bool Server::IsIdle() const {
 
 }  // namespace
 
+bool AsksForPage(absl::string_view method) {
+  return method == "GET" || method == "HEAD" || method == "OPTIONS";
+}
+
 HttpAnswer MethodNotAllowed() {
   return {.code = MHD_HTTP_METHOD_NOT_ALLOWED,
-          .body = "only GET and HEAD are supported here\n"};
+          .body = "only GET, HEAD and OPTIONS are supported here\n"};
 }
 
 HttpAnswer BodyTooLarge(const HttpPosts& posts, size_t bytes_max) {

@@ -1,4 +1,4 @@
-// HttpServer: answers HTTP on the event loop: GET and HEAD at once, and POST when the
+// HttpServer: answers HTTP on the event loop: requests for pages at once, and POST when the
 // answer is there.
 //
 //   auto server = HttpServer::Create(std::move(listener), &loop,
@@ -103,6 +103,10 @@ class HttpPosts {
   // The request is over, whichever side has ended it.
   virtual void OnEnd(HttpId id) = 0;
 };
+
+// GET, HEAD, and OPTIONS, with which HAProxy checks a server's health. No answer has CORS headers,
+// so a browser's preflight still fails.
+bool AsksForPage(absl::string_view method);
 
 // The answers that HTTP/1 and HTTP/2 give by themselves.
 HttpAnswer MethodNotAllowed();

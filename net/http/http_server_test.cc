@@ -137,6 +137,13 @@ TEST_P(HttpServerTest, AGetIsAnsweredAtOnce) {
   EXPECT_THAT(Hear(client, "/path\n"), StartsWith("HTTP/1.1 200 OK\r\n"));
 }
 
+TEST_P(HttpServerTest, OptionsGetsThePageAndPermitsNoOtherOrigin) {
+  const std::string answer = Hear(Say("OPTIONS /health HTTP/1.0\r\n\r\n"));
+  EXPECT_THAT(answer, StartsWith("HTTP/1.1 200 OK\r\n"));
+  EXPECT_THAT(answer, EndsWith("got /health\n"));
+  EXPECT_THAT(answer, ::testing::Not(HasSubstr("Access-Control")));
+}
+
 TEST_P(HttpServerTest, NoOtherSiteMayShowAnAnswerInAFrame) {
   const std::unique_ptr<Stream> client =
       Say("GET /path HTTP/1.1\r\nHost: a\r\n\r\n");
@@ -218,14 +225,15 @@ TEST_P(HttpServerTest, AnAbortedStreamLacksItsLastChunk) {
   EXPECT_TRUE(Turn([&] { return ended_.size() == 1; }));
 }
 
-TEST_P(HttpServerTest, AStreamToAnOldProxyHasNoChunks) {
+TEST_P(HttpServerTest, AStreamToAnOldProxyHasNoChunksAndIsNotBuffered) {
   const std::unique_ptr<Stream> client =
       Say("POST /a HTTP/1.0\r\nHost: a\r\nContent-Length: 0\r\n\r\n");
   ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
   server_->Say(posts_[0].first, "one\n");
   server_->Say(posts_[0].first, "two\n");
   server_->End(posts_[0].first);
-  EXPECT_THAT(Hear(client), HasSubstr("\r\n\r\none\ntwo\n"));
+  EXPECT_THAT(Hear(client), ::testing::AllOf(HasSubstr("X-Accel-Buffering: no"),
+                                             HasSubstr("\r\n\r\none\ntwo\n")));
 }
 
 TEST_P(HttpServerTest, AStreamEndsWhenItsClientHasGone) {

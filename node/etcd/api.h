@@ -123,7 +123,6 @@ class EtcdApi : private service::Host {
     return 2 * (options_.value_bytes_max + kValueBytesMax);
   }
   bool HasUsers() const { return !authenticator_.users().empty(); }
-  bool AllowsPlainHttp() const { return options_.allows_plain_http; }
   // Until the node has read its log, requests are refused.
   bool IsLoading() const { return backend_.IsLoading(); }
 

@@ -140,8 +140,7 @@ HttpAnswer EtcdGateway::Refusal(int code, std::string why) const {
 }
 
 void EtcdGateway::OnPost(HttpId id, HttpPost post) {
-  absl::Status status =
-      CheckSite(post, api_.HasUsers(), api_.AllowsPlainHttp());
+  absl::Status status = CheckSite(post, api_.HasUsers());
   const absl::StatusOr<const EtcdMethod*> method =
       FindEtcdMethod(MethodOf(post.path));
   status.Update(method.status());

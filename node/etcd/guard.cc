@@ -27,18 +27,16 @@ bool IsOfNoSite(const std::string& host) {
 
 }  // namespace
 
-absl::Status CheckSite(const HttpPost& post, bool has_users,
-                       bool allows_plain_http) {
+absl::Status CheckSite(const HttpPost& post, bool has_users) {
+  if (post.origin.empty()) return absl::OkStatus();
   // A client with a certificate has checked that the node's own names this host.
-  const bool may_use_any_name = has_users || !post.client.empty() ||
-                                (allows_plain_http && post.origin.empty());
+  const bool may_use_any_name = has_users || !post.client.empty();
   if (!may_use_any_name && !IsOfNoSite(HostOf(post.host))) {
     return absl::PermissionDeniedError(absl::StrCat(
         "the request is for the host ", absl::CEscape(post.host.substr(0, 64)),
         ", which may be DNS rebinding by a web page: use an IP address or "
         "localhost, or configure users on the node (`distdb user`)"));
   }
-  if (post.origin.empty()) return absl::OkStatus();
   const size_t scheme = post.origin.find("://");
   const bool is_own =
       scheme != std::string::npos &&

@@ -1,9 +1,9 @@
-// Keeps pages of other sites, which a browser may show, from a node that the browser
-// reaches and they do not.
+// Protects a node from the web pages that a browser near it shows.
 //
-// A page may post to any address without asking, as long as it sends no JSON by its
-// name: so JSON it must be. And a page may have its own host name point to the node
-// (DNS rebinding); then the request names that host.
+// A browser adds an Origin header to every POST, so a request without one is from a program or its
+// proxy, and may name any host. A page may post to any address without a preflight, unless the
+// content type is JSON, so a cross-origin request must have that type. A page may also point its
+// own host name at the node (DNS rebinding), and its requests then name that host.
 
 #ifndef DISTDB_NODE_ETCD_GUARD_H_
 #define DISTDB_NODE_ETCD_GUARD_H_
@@ -13,11 +13,8 @@
 
 namespace distdb {
 
-// PermissionDenied with the mend. `has_users`: a request needs a token, which no such
-// page has. `allows_plain_http`: programs on other machines may use any name of the node; a
-// browser is told from them by the Origin header, which it adds to every POST.
-absl::Status CheckSite(const HttpPost& post, bool has_users,
-                       bool allows_plain_http);
+// PermissionDenied with the remedy. `has_users`: a request needs a token, which no such page has.
+absl::Status CheckSite(const HttpPost& post, bool has_users);
 
 }  // namespace distdb
 

@@ -8,15 +8,14 @@ namespace distdb {
 namespace {
 
 bool Passes(const std::string& host, const std::string& origin,
-            const std::string& type = "", bool has_users = false,
-            bool allows_plain_http = false) {
+            const std::string& type = "", bool has_users = false) {
   return CheckSite({.path = "",
                     .body = "",
                     .host = host,
                     .origin = origin,
                     .content_type = type,
                     .authorization = ""},
-                   has_users, allows_plain_http)
+                   has_users)
       .ok();
 }
 
@@ -38,15 +37,17 @@ TEST(CheckSiteTest, AnotherSitesPageNeedsWhatABrowserAsksLeaveFor) {
 TEST(CheckSiteTest, ANameThatPointsHereIsNotEnoughWithoutUsers) {
   EXPECT_FALSE(
       Passes("a.example:9001", "http://a.example:9001", "application/json"));
-  EXPECT_FALSE(Passes("localhost.a.example", ""));
-  EXPECT_TRUE(Passes("a.example:9001", "", "", /*has_users=*/true));
+  EXPECT_FALSE(Passes("localhost.a.example", "http://localhost.a.example"));
+  EXPECT_TRUE(Passes("a.example:9001", "http://a.example:9001", "",
+                     /*has_users=*/true));
 }
 
-TEST(CheckSiteTest, WithPlainHttpProgramsMayUseANameAndPagesMayNot) {
-  EXPECT_TRUE(
-      Passes("a.example:9001", "", "", false, /*allows_plain_http=*/true));
-  EXPECT_FALSE(Passes("a.example:9001", "http://a.example:9001",
-                      "application/json", false, /*allows_plain_http=*/true));
+TEST(CheckSiteTest, ProgramsAndProxiesMayUseANameAndPagesMayNot) {
+  for (const std::string host : {"etcd", "a.example:9001"}) {
+    EXPECT_TRUE(Passes(host, ""));
+    EXPECT_FALSE(Passes(host, "http://a.example:9001", "application/json"));
+    EXPECT_FALSE(Passes(host, "null", "application/json"));
+  }
 }
 
 }  // namespace
