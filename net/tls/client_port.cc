@@ -78,6 +78,17 @@ int PreferEd25519(SSL* ssl, void*) {
                               SSL_CTX_get0_privatekey(context), chain, 1);
 }
 
+// A server names its CAs in one handshake message, of which Java accepts 32 KiB.
+bool FitInHandshake(const STACK_OF(X509_NAME) * names) {
+  constexpr int kBytesMax = 31 * 1024;
+  constexpr int kLengthBytes = 2;
+  int bytes = 0;
+  for (int i = 0; i < sk_X509_NAME_num(names) && bytes <= kBytesMax; ++i)
+    bytes +=
+        kLengthBytes + i2d_X509_NAME(sk_X509_NAME_value(names, i), nullptr);
+  return bytes <= kBytesMax;
+}
+
 // `what` is what OpenSSL did not find in the file.
 absl::Status BadFile(const std::string& path, absl::string_view what) {
   ERR_clear_error();
@@ -202,6 +213,9 @@ absl::Status TakeCertificatesOf(const ClientTls& tls, const std::string& path,
     return BadFile(path, "PEM certificate");
   }
   SSL_CTX_set_client_CA_list(tls.get(), authorities);
+  // Without the names, a client presents whichever certificate it has.
+  if (!FitInHandshake(authorities))
+    SSL_CTX_set_client_CA_list(tls.get(), nullptr);
   ResumeOnlyUnexpiredSessions(*tls);
   return absl::OkStatus();
 }

@@ -11,6 +11,8 @@
 #include <cstdint>
 #include <cstring>
 #include <ctime>
+#include <memory>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -40,22 +42,39 @@ bool PermitsRole(X509* certificate, uint32_t role) {
   return (X509_get_extended_key_usage(certificate) & (role | XKU_ANYEKU)) != 0;
 }
 
+// The trust anchors of one peer's verification. The certificate store owns them.
+struct AnchorSearch {
+  std::set<const X509*> tried;   // Including the current attempt.
+  std::set<const X509*> failed;  // In earlier attempts.
+};
+
+int AnchorSearchIndex() {
+  static const int kIndex =
+      X509_STORE_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, nullptr);
+  return kIndex;
+}
+
 // OpenSSL would take the first trusted CA of the right name, and try no other. This is asked only
 // about trusted CAs, so a peer cannot choose the keys or the number of signature checks per link.
 int FindTrustedIssuer(X509** issuer, X509_STORE_CTX* store, X509* certificate) {
   ERR_set_mark();
   STACK_OF(X509)* const named =
       X509_STORE_CTX_get1_certs(store, X509_get_issuer_name(certificate));
+  // Null while OpenSSL completes the chain of our own certificate.
+  auto* const search = static_cast<AnchorSearch*>(
+      X509_STORE_CTX_get_ex_data(store, AnchorSearchIndex()));
   const absl::Time now = absl::Now();
   *issuer = nullptr;
   for (int i = 0; i < sk_X509_num(named); ++i) {
     X509* const candidate = sk_X509_value(named, i);
+    if (search != nullptr && search->failed.contains(candidate)) continue;
     if (X509_verify(certificate, X509_get0_pubkey(candidate)) != 1) continue;
     *issuer = candidate;
     // A CA may have been renewed with the same key.
     if (NotBefore(candidate) <= now && now < NotAfter(candidate)) break;
   }
   if (*issuer != nullptr && X509_up_ref(*issuer) != 1) *issuer = nullptr;
+  if (*issuer != nullptr && search != nullptr) search->tried.insert(*issuer);
   sk_X509_pop_free(named, &X509_free);
   ERR_pop_to_mark();
   return *issuer == nullptr ? 0 : 1;
@@ -75,6 +94,50 @@ int JudgePurposeByRole(int is_valid, X509_STORE_CTX* store) {
   }
   X509_STORE_CTX_set_error(store, X509_V_OK);
   return 1;
+}
+
+bool VerifyOnce(X509_STORE_CTX* store, AnchorSearch& search) {
+  X509_STORE_CTX_set_ex_data(store, AnchorSearchIndex(), &search);
+  const bool is_valid = X509_verify_cert(store) == 1;
+  X509_STORE_CTX_set_ex_data(store, AnchorSearchIndex(), nullptr);
+  return is_valid;
+}
+
+// A context verifies only once, so this uses a copy, and hands `store` the chain that is valid.
+bool VerifyAgain(X509_STORE_CTX* store, AnchorSearch& search) {
+  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> copy(
+      X509_STORE_CTX_new(), &X509_STORE_CTX_free);
+  const int ssl = SSL_get_ex_data_X509_STORE_CTX_idx();
+  if (copy == nullptr ||
+      X509_STORE_CTX_init(copy.get(), X509_STORE_CTX_get0_store(store),
+                          X509_STORE_CTX_get0_cert(store),
+                          X509_STORE_CTX_get0_untrusted(store)) != 1 ||
+      X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(copy.get()),
+                             X509_STORE_CTX_get0_param(store)) != 1 ||
+      X509_STORE_CTX_set_ex_data(copy.get(), ssl,
+                                 X509_STORE_CTX_get_ex_data(store, ssl)) != 1) {
+    return false;
+  }
+  X509_STORE_CTX_set_verify_cb(copy.get(), X509_STORE_CTX_get_verify_cb(store));
+  if (!VerifyOnce(copy.get(), search)) return false;
+  X509_STORE_CTX_set0_verified_chain(store,
+                                     X509_STORE_CTX_get1_chain(copy.get()));
+  X509_STORE_CTX_set_error(store, X509_V_OK);
+  return true;
+}
+
+// OpenSSL judges only the first chain that it builds. Each further attempt here excludes another
+// anchor, so the CA file bounds their number. A failure reports the error of the first chain.
+int VerifyWithAnyAnchor(X509_STORE_CTX* store, void* /*argument*/) {
+  AnchorSearch search;
+  ERR_set_mark();
+  bool is_valid = VerifyOnce(store, search);
+  while (!is_valid && search.failed != search.tried) {
+    search.failed = search.tried;
+    is_valid = VerifyAgain(store, search);
+  }
+  ERR_pop_to_mark();
+  return is_valid ? 1 : 0;
 }
 
 // A ticket holds only the client's own certificate, so this adds when its chain expires. A resumed
@@ -127,6 +190,7 @@ bool VerifyPeersWith(SSL_CTX& context, const std::string& ca_path, int mode) {
                               X509_V_FLAG_PARTIAL_CHAIN);
   X509_STORE_set_get_issuer(SSL_CTX_get_cert_store(&context),
                             &FindTrustedIssuer);
+  SSL_CTX_set_cert_verify_callback(&context, &VerifyWithAnyAnchor, nullptr);
   SSL_CTX_set_verify(&context, mode, &JudgePurposeByRole);
   return true;
 }

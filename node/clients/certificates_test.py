@@ -295,6 +295,39 @@ class OwnFilesTest(unittest.TestCase):
             self.assertEqual(self.get_by_command('ca'), 'v\n')
         self.assertIn('not trusted', self.get_by_command('foreign'))
 
+    def test_a_valid_chain_is_served_beside_unfit_copies_of_its_cas(self) -> None:
+        self.sign('issuer', IS_CA)
+        self.sign('below', ca='issuer')
+        self.sign('alone', ca='issuer')
+        self.sign('lapsed', ca='issuer', valid=(-60, -30))
+        self.sign('serves', 'extendedKeyUsage=serverAuth', ca='issuer')
+        for name in ('below', 'lapsed', 'serves'):
+            self.bundle(name, name, 'issuer')
+        copies = []
+        for ca, (extensions, valid) in itertools.product(('issuer', 'ca'), (
+                ([IS_CA], (-60, -30)), ([IS_CA], (3600, 7200)),
+                ([IS_CA, 'extendedKeyUsage=codeSigning'], (-60, 3600)),
+                ([IS_CA, 'nameConstraints=excluded;IP:127.0.0.0/255.0.0.0'], (-60, 3600)),
+                (['basicConstraints=CA:FALSE'], (-60, 3600)))):
+            copies.append(f'copy-{len(copies)}')
+            shutil.copy(self.pki / f'{ca}.key', self.pki / f'{copies[-1]}.key')
+            self.sign(copies[-1], *extensions, subject=ca, valid=valid)
+        self.replace('ca.crt', self.bundle('all', *copies, 'ca'))
+        self.start()
+        self.assertEqual([self.admits(name) for name in ('below', 'alone', 'lapsed', 'serves')],
+                         [True, False, False, False])
+        self.project('below')
+        wait_for('the certificate', partial(self.is_trusted_by_commands, 'issuer'))
+        self.assertEqual(self.get_by_command('all'), 'v\n')
+
+    def test_a_client_is_served_if_the_names_of_the_cas_exceed_a_handshake(self) -> None:
+        others = [f'other-{number}' for number in range(12)]
+        for name in others:
+            self.issue(name, ca='', subject=f'/OU={"x" * 60}' * 100 + f'/CN={name}')
+        self.replace('ca.crt', self.bundle('all', *others, 'ca'))
+        self.start()
+        self.assertTrue(self.admits('client'))
+
     def is_trusted_by_commands(self, ca: str) -> bool:
         return self.get_by_command(ca) == 'v\n'
 
