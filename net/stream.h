@@ -53,6 +53,8 @@ class Stream {
   virtual std::optional<NodeId> peer() const = 0;
   // Whether it was agreed on that, once established.
   virtual bool speaks_http2() const { return false; }
+  // Whether the client has also offered HTTP/1.1, which pure gRPC clients do not.
+  virtual bool offers_http1() const { return false; }
   // The name in the client's certificate, once established; empty: it has shown none.
   virtual std::string certified_name() const { return ""; }
 

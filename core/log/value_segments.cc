@@ -252,6 +252,8 @@ void ValueSegments::NoteDamaged(Segment& segment, Value::Shared& value,
   const uint64_t number = segment.header.number;
   last_failure_ = absl::Status(
       why.code(), absl::StrCat(files_.PathOf(number), ": ", why.message()));
+  // No descriptor was free. The file is intact, and Damaged tries the value again.
+  if (absl::IsResourceExhausted(why)) return;
   if (!std::exchange(segment.is_corrupted, true))
     failures_.push_back({number, std::move(why)});
 }

@@ -1,5 +1,7 @@
 #include "net/http/door.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -38,6 +40,12 @@ void SetEnough(const UniqueFd& socket, int bytes) {
   setsockopt(socket.get(), SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof(bytes));
 }
 
+// TCP's user timeout would also end a connection whose client is alive, and has paused its reading.
+void ToleratePauses(const UniqueFd& socket) {
+  const int none = 0;
+  setsockopt(socket.get(), IPPROTO_TCP, TCP_USER_TIMEOUT, &none, sizeof(none));
+}
+
 }  // namespace
 
 // A client who has not said yet what he speaks, or who talks TLS.
@@ -71,6 +79,8 @@ class HttpDoor::Guest final : private FdHandler {
   Next Flow();
   bool FlowIn();
   bool FlowOut();
+  // The connection goes on without this object, in its one socket.
+  Next HandOver(Connection connection);
 
   const UniqueFd& outside() const {
     return stream_ == nullptr ? socket_ : stream_->socket();
@@ -85,6 +95,10 @@ class HttpDoor::Guest final : private FdHandler {
   EventLoop& loop_;
   const uint64_t id_;
   const Time came_at_ = loop_.now();
+  const std::shared_ptr<DescriptorBudget::Share> descriptors_ =
+      std::make_shared<DescriptorBudget::Share>(&door_.budget_,
+                                                DescriptorUse::kShortHttp,
+                                                door_.DescriptorsPerClient());
   UniqueFd socket_;  // Until the client has begun to talk TLS.
   const std::string address_ = PeerHost(socket_);
   std::unique_ptr<Stream> stream_;
@@ -101,7 +115,6 @@ class HttpDoor::Guest final : private FdHandler {
 
 HttpDoor::Guest::~Guest() {
   loop_.Cancel(next_look_);
-  if (inside_.is_open()) --door_.with_tls_;
   Watch(outside(), &outside_wants_, {});
   Watch(inside_, &inside_wants_, {});
 }
@@ -141,6 +154,13 @@ void HttpDoor::Guest::Go() {
   if (next == Next::kEnd) door_.Leave(id_);
 }
 
+Next HttpDoor::Guest::HandOver(Connection connection) {
+  descriptors_->ShrinkTo(1);
+  connection.descriptors = descriptors_;
+  door_.hand_on_(std::move(connection));
+  return Next::kEnd;
+}
+
 Next HttpDoor::Guest::Look() {
   char first[kHttp2.size()] = {};
   const ssize_t count =
@@ -161,13 +181,10 @@ Next HttpDoor::Guest::Look() {
   Watch(socket_, &outside_wants_, {});
   if (door_.tls_ == nullptr || first[0] != kHandshake) {
     SetEnough(socket_, 1);
-    if (begin == kHttp2) {
-      door_.hand_on_(
-          {.http2 = std::make_unique<PlainStream>(std::move(socket_))});
-    } else {
-      door_.hand_on_({.socket = std::move(socket_), .address = address_});
-    }
-    return Next::kEnd;
+    if (begin != kHttp2)
+      return HandOver({.socket = std::move(socket_), .address = address_});
+    return HandOver(
+        {.http2 = std::make_unique<PlainStream>(std::move(socket_))});
   }
   // Health checks have no certificate.
   absl::StatusOr<std::unique_ptr<Stream>> stream = NewServerStream(
@@ -194,8 +211,7 @@ Next HttpDoor::Guest::ShakeHands() {
   }
   if (stream_->speaks_http2()) {
     Watch(stream_->socket(), &outside_wants_, {});
-    door_.hand_on_({.http2 = std::move(stream_)});
-    return Next::kEnd;
+    return HandOver({.http2 = std::move(stream_)});
   }
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0,
@@ -207,9 +223,10 @@ Next HttpDoor::Guest::ShakeHands() {
   const int held_bytes = kPieceBytes;
   setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &held_bytes, sizeof(held_bytes));
   inside_ = UniqueFd(ends[0]);
-  ++door_.with_tls_;
-  door_.hand_on_({UniqueFd(ends[1]), stream_->certified_name(), address_});
-  door_.Update();
+  door_.hand_on_({.socket = UniqueFd(ends[1]),
+                  .client = stream_->certified_name(),
+                  .address = address_,
+                  .descriptors = descriptors_});
   return Next::kGoOn;
 }
 
@@ -271,42 +288,44 @@ bool HttpDoor::Guest::FlowOut() {
 }
 
 absl::StatusOr<std::unique_ptr<HttpDoor>> HttpDoor::Create(
-    UniqueFd listener, ClientTls tls, size_t clients_max, EventLoop* loop,
+    UniqueFd listener, ClientTls tls, DescriptorBudget* budget, EventLoop* loop,
     HandOn hand_on, Duration patience) {
-  std::unique_ptr<HttpDoor> door(new HttpDoor(std::move(tls), clients_max, loop,
-                                              std::move(hand_on), patience));
+  std::unique_ptr<HttpDoor> door(
+      new HttpDoor(std::move(tls), budget, loop, std::move(hand_on), patience));
   absl::StatusOr<std::unique_ptr<Acceptor>> acceptor = Acceptor::Create(
       std::move(listener), loop,
       [own = door.get()](UniqueFd socket) { own->Take(std::move(socket)); });
   if (!acceptor.ok()) return acceptor.status();
   door->acceptor_ = *std::move(acceptor);
+  budget->SetObserver([own = door.get()] { own->Update(); });
+  door->Update();
   return door;
 }
 
-HttpDoor::HttpDoor(ClientTls tls, size_t clients_max, EventLoop* loop,
+HttpDoor::HttpDoor(ClientTls tls, DescriptorBudget* budget, EventLoop* loop,
                    HandOn hand_on, Duration patience)
     : tls_(std::move(tls)),
-      clients_max_(clients_max),
+      budget_(*budget),
       loop_(*loop),
       hand_on_(std::move(hand_on)),
       patience_(patience) {}
 
-HttpDoor::~HttpDoor() { loop_.Cancel(drop_timer_); }
+HttpDoor::~HttpDoor() {
+  budget_.SetObserver(nullptr);
+  loop_.Cancel(drop_timer_);
+}
 
 void HttpDoor::Take(UniqueFd connection) {
+  ToleratePauses(connection);
   const uint64_t id = ++last_guest_;
   Guest& guest = *guests_
                       .emplace(id, std::make_unique<Guest>(
                                        this, id, std::move(connection)))
                       .first->second;
-  Update();
   guest.Go();
 }
 
-void HttpDoor::Leave(uint64_t guest) {
-  guests_.erase(guest);
-  Update();
-}
+void HttpDoor::Leave(uint64_t guest) { guests_.erase(guest); }
 
 bool HttpDoor::MayShakeHands() {
   if (turn_ != loop_.now()) {
@@ -321,18 +340,9 @@ bool HttpDoor::IsIdle() const {
                      [](const auto& each) { return each.second->IsIdle(); });
 }
 
-void HttpDoor::SetInside(size_t connections) {
-  inside_ = connections;
-  Update();
-}
-
-size_t HttpDoor::PlacesTaken() const {
-  const size_t undecided = guests_.size() - with_tls_;
-  return (tls_ == nullptr ? 1 : 2) * undecided + with_tls_ + inside_;
-}
-
 void HttpDoor::Update() {
-  const bool is_full = PlacesTaken() >= clients_max_;
+  const bool is_full =
+      !budget_.Admits(DescriptorUse::kShortHttp, DescriptorsPerClient());
   if (is_full)
     log_(
         "too many HTTP connections and TLS handshakes; new connections are "

@@ -9,14 +9,14 @@
 // hangs up on clients that stand still. The door then still sends what was said to them, and
 // hangs up, too, on one that takes nothing of it for kPatience.
 //
-// Some places are a reserve for health checks and other short requests. A client that comes while
-// half of it is taken has only kCrowdedPatience. While it is full, all clients that have
-// sent nothing for kFullPatience are dropped.
+// A new connection takes its descriptors as a short request, for which the budget has a reserve. A
+// client that comes while less than half of that is left has only kCrowdedPatience. While none is
+// left, connections wait to be accepted, and clients that have sent nothing for kFullPatience are
+// dropped.
 
 #ifndef DISTDB_NET_HTTP_DOOR_H_
 #define DISTDB_NET_HTTP_DOOR_H_
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -28,6 +28,7 @@
 #include "absl/status/statusor.h"
 #include "core/types.h"
 #include "net/acceptor.h"
+#include "net/descriptor_budget.h"
 #include "net/event_loop.h"
 #include "net/stream.h"
 #include "net/tls/client_port.h"
@@ -42,21 +43,23 @@ class HttpDoor {
   static constexpr Duration kFullPatience = 200 * kMillisecond;
   // In one turn of the loop: each costs a signature, and all others wait for its end.
   static constexpr int kHandshakeStepsPerTurn = 4;
+  // Of HTTP/1 with TLS: the client's socket, and the pair.
+  static constexpr size_t kTlsDescriptors = 3;
 
   struct Connection {
     UniqueFd socket;      // Of AF_UNIX: that of a client who talks TLS.
     std::string client;   // See Stream::certified_name.
     std::string address;  // Of the client, without the port.
     std::unique_ptr<Stream> http2;  // In place of these three.
+    // To be kept until the connection is closed.
+    std::shared_ptr<DescriptorBudget::Share> descriptors;
   };
   using HandOn = std::function<void(Connection connection)>;
 
-  // `loop` outlives it. Beyond `clients_max` connections others wait to be taken. One with
-  // TLS counts here and where it went, and one that may come to talk TLS counts as two
-  // already.
+  // `budget` and `loop` outlive it.
   static absl::StatusOr<std::unique_ptr<HttpDoor>> Create(
-      UniqueFd listener, ClientTls tls, size_t clients_max, EventLoop* loop,
-      HandOn hand_on, Duration patience = kPatience);
+      UniqueFd listener, ClientTls tls, DescriptorBudget* budget,
+      EventLoop* loop, HandOn hand_on, Duration patience = kPatience);
   ~HttpDoor();
 
   // For clients that connect from now on.
@@ -65,13 +68,9 @@ class HttpDoor {
   void SetLog(std::function<void(absl::string_view)> log) {
     log_ = std::move(log);
   }
-  // The connections that were handed on take so many places.
-  void SetInside(size_t connections);
-  static constexpr size_t ReserveOf(size_t clients_max) {
-    return std::min<size_t>(clients_max / 4, 256);
-  }
   bool IsCrowded() const {
-    return PlacesTaken() > clients_max_ - ReserveOf(clients_max_) / 2;
+    return budget_.Available(DescriptorUse::kShortHttp) <
+           budget_.ReserveOf(DescriptorUse::kShortHttp) / 2;
   }
   // Whether all that was said inside has left.
   bool IsIdle() const;
@@ -79,24 +78,25 @@ class HttpDoor {
  private:
   class Guest;
 
-  HttpDoor(ClientTls tls, size_t clients_max, EventLoop* loop, HandOn hand_on,
-           Duration patience);
+  HttpDoor(ClientTls tls, DescriptorBudget* budget, EventLoop* loop,
+           HandOn hand_on, Duration patience);
 
   void Take(UniqueFd connection);
   void Leave(uint64_t guest);
   bool MayShakeHands();
-  size_t PlacesTaken() const;
+  // The most that a new connection may need.
+  size_t DescriptorsPerClient() const {
+    return tls_ == nullptr ? 1 : kTlsDescriptors;
+  }
   void DropSilent();
   void Update();
 
   ClientTls tls_;
-  const size_t clients_max_;
+  DescriptorBudget& budget_;
   EventLoop& loop_;
   const HandOn hand_on_;
   const Duration patience_;
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
-  size_t inside_ = 0;
-  size_t with_tls_ = 0;  // Guests that were handed on with HTTP/1.
   Time turn_;  // The last one with a handshake, and how many steps it has had.
   int handshake_steps_ = 0;
   TimerId drop_timer_;

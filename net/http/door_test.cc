@@ -28,7 +28,8 @@ class HttpDoorTest : public ::testing::Test {
  protected:
   HttpDoorTest() : loop_(EventLoop::Create().value()) {}
 
-  void Open(size_t clients_max = 256, Duration patience = HttpDoor::kPatience) {
+  void Open(size_t descriptors = 256, Duration patience = HttpDoor::kPatience) {
+    budget_ = std::make_unique<DescriptorBudget>(descriptors);
     const PrivateKey key = PrivateKey::Generate().value();
     const std::string trusted = testing::TempDir() + "/door_ca.pem";
     std::ofstream(trusted) << CertificateOf(key, {"127.0.0.1"});
@@ -37,7 +38,7 @@ class HttpDoorTest : public ::testing::Test {
     port_ = LocalPort(listener).value();
     door_ = HttpDoor::Create(
                 std::move(listener), ServeWith(key, {"127.0.0.1"}).value(),
-                clients_max, loop_.get(),
+                budget_.get(), loop_.get(),
                 [this](HttpDoor::Connection connection) {
                   inside_.push_back(std::move(connection.socket));
                 },
@@ -100,6 +101,7 @@ class HttpDoorTest : public ::testing::Test {
   }
 
   std::unique_ptr<EventLoop> loop_;
+  std::unique_ptr<DescriptorBudget> budget_;
   ClientTls trusts_;
   uint16_t port_ = 0;
   std::vector<UniqueFd> inside_;
@@ -123,7 +125,7 @@ TEST_F(HttpDoorTest, HandshakesThatBeginTogetherTakeSeveralTurns) {
 }
 
 TEST_F(HttpDoorTest, WhoSaysNothingInTimeIsHungUpOn) {
-  Open(/*clients_max=*/256, 50 * kMillisecond);
+  Open(/*descriptors=*/256, 50 * kMillisecond);
   const UniqueFd silent = Connect();
   const std::unique_ptr<Stream> greets = Greet();
   for (const UniqueFd* socket : {&silent, &greets->socket()}) {
@@ -151,7 +153,7 @@ TEST_F(HttpDoorTest, ANewCertificateIsForWhoComesLater) {
 }
 
 TEST_F(HttpDoorTest, ThereIsAPlaceForBothEndsOfWhoMayComeToTalkTls) {
-  Open(/*clients_max=*/4);
+  Open(2 * HttpDoor::kTlsDescriptors);
   const UniqueFd clients[] = {Connect(), Connect(), Connect()};
   ASSERT_TRUE(WriteSome(clients[2], "GET").ok());
   for (int i = 0; i < 10; ++i) loop_->RunOnce(0);
@@ -190,7 +192,7 @@ TEST_F(HttpDoorTest, WhatWasSaidBeforeAHangUpStillArrives) {
 
 // Else its place would be taken for ever.
 TEST_F(HttpDoorTest, WhoReadsNothingLeavesSoonAfterItsServer) {
-  Open(/*clients_max=*/1, kSecond);
+  Open(HttpDoor::kTlsDescriptors, kSecond);
   const std::unique_ptr<Stream> client = Enter();
   SayAllThatFits(inside_[0]);
   inside_.clear();
@@ -215,7 +217,7 @@ TEST_F(HttpDoorTest, WhoSendsWithoutEndToNobodyLeavesOthersTheirTurn) {
 }
 
 TEST_F(HttpDoorTest, AClientThatClosesWithinThePrefaceIsDroppedAtOnce) {
-  Open(/*clients_max=*/256, /*patience=*/3600 * kSecond);
+  Open(/*descriptors=*/256, /*patience=*/3600 * kSecond);
   for (const char* begin : {"P", "PR"}) {
     const UniqueFd client = Connect();
     ASSERT_TRUE(WriteSome(client, begin).ok());
@@ -229,7 +231,7 @@ TEST_F(HttpDoorTest, AClientThatClosesWithinThePrefaceIsDroppedAtOnce) {
 }
 
 TEST_F(HttpDoorTest, ClientsThatSendNothingCannotHoldTheLastPlaces) {
-  Open(/*clients_max=*/64, /*patience=*/3600 * kSecond);
+  Open(/*descriptors=*/128, /*patience=*/3600 * kSecond);
   std::vector<UniqueFd> silent;
   while (silent.size() < 320) silent.push_back(Connect());
   const UniqueFd probe = Connect();

@@ -49,6 +49,17 @@ class GrpcTestClient {
   // Of what was said the last bytes are not sent.
   void KeepBack(int32_t call, size_t bytes);
   void Cancel(int32_t call);
+  // The flow-control window of each response.
+  void SetStreamWindow(uint32_t bytes) {
+    const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,
+                                        bytes};
+    nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, &window, 1);
+  }
+  // Whether the server has sent its settings.
+  bool HasSettings() const {
+    return nghttp2_session_get_remote_settings(
+               session_, NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES) == 1;
+  }
 
   // Sends and hears what it can without waiting. False: the server has hung up.
   bool Go();

@@ -55,6 +55,7 @@ void Http2Headers::Add(absl::string_view name, absl::string_view value) {
           {"origin", &Http2Headers::origin_},
           {"content-type", &Http2Headers::content_type_},
           {"content-length", &Http2Headers::content_length_},
+          {"expect", &Http2Headers::expect_},
           {"authorization", &Http2Headers::authorization_},
           {"token", &Http2Headers::token_},
           {"grpc-timeout", &Http2Headers::grpc_timeout_},
@@ -73,6 +74,10 @@ bool Http2Headers::IsGrpc() const {
       absl::string_view(content_type_)
           .substr(0, content_type_.find_first_of("+;"));
   return method_ == "POST" && absl::EqualsIgnoreCase(type, "application/grpc");
+}
+
+bool Http2Headers::ExpectsContinue() const {
+  return absl::EqualsIgnoreCase(expect_, "100-continue");
 }
 
 std::string Http2Headers::Path() const {

@@ -38,6 +38,8 @@ class Http2Headers {
   // A POST with gRPC's content type. Only its clients expect errors with the status 200.
   bool IsGrpc() const;
   bool IsGzip() const { return grpc_encoding_ == "gzip"; }
+  // Whether the client waits for the status 100 before it sends the body.
+  bool ExpectsContinue() const;
   const std::string& method() const { return method_; }
   // Decoded, and without the query.
   std::string Path() const;
@@ -56,6 +58,7 @@ class Http2Headers {
   std::string origin_;
   std::string content_type_;
   std::string content_length_;
+  std::string expect_;
   std::string authorization_;
   std::string token_;
   std::string grpc_timeout_;

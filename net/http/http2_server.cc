@@ -31,6 +31,10 @@ int32_t StreamOf(GrpcId id) {
   return static_cast<int32_t>(id & ~(~GrpcId{0} << kStreamBits));
 }
 
+constexpr absl::string_view kUploadStalled =
+    "the upload stalled while others were waiting; the request was not "
+    "applied, retry";
+
 // As gRPC has the text of a status in a header.
 std::string Escaped(absl::string_view text) {
   std::string escaped;
@@ -86,6 +90,9 @@ struct Call {
   bool is_finished = false;  // Nothing is added to `out` any more.
   std::string code;          // Of gRPC's status.
   std::string why;
+  bool has_request = false;  // A whole message or body was handed over.
+  // When it last received or sent bytes, or began to have some to send.
+  Time progress_at;
 };
 
 }  // namespace
@@ -95,7 +102,7 @@ class Http2Server::Connection final : private Http2Session::Handler {
   Connection(Http2Server* server, uint64_t number, Http2Connection taken)
       : server_(*server),
         number_(number),
-        slot_(std::move(taken.slot)),
+        descriptors_(std::move(taken.descriptors)),
         refusal_(std::move(taken.refusal)),
         session_(&server->loop_, std::move(taken.stream), this,
                  {.is_muted = server->holds_grpc_ || !MayStay(),
@@ -105,7 +112,8 @@ class Http2Server::Connection final : private Http2Session::Handler {
   Connection& operator=(const Connection&) = delete;
 
   bool Start() {
-    if (!MayStay()) EndWhenUnused(server_.loop_.now() + HttpDoor::kPatience);
+    if (!MayStay()) EndWhenUnused();
+    if (session_.wire().offers_http1()) session_.Unmute();
     return session_.Start();
   }
 
@@ -119,6 +127,9 @@ class Http2Server::Connection final : private Http2Session::Handler {
   void Abort(int32_t stream) { session_.Abort(stream); }
   void ReleaseGrpc();
   void ResetStalled(Duration timeout);
+  void RefuseStalledUploads();
+  bool IsStalled(Duration timeout) const;
+  void Close() { session_.Close(); }
   void OnBudget(int32_t stream, bool admitted);
   void SayGoodbye() { session_.SendGoaway(); }
   size_t Unread(int32_t stream) {
@@ -152,8 +163,8 @@ class Http2Server::Connection final : private Http2Session::Handler {
   void OnEnd(bool was_flooded) override;
 
   bool MayStay() const { return refusal_.empty(); }
-  // Ends a connection that may not stay, as soon as it has no request, or else at `latest`.
-  void EndWhenUnused(Time latest);
+  // Ends a connection that may not stay, as soon as it has no request or stalls.
+  void EndWhenUnused();
   // Only TLS negotiates the protocol.
   bool IsEncrypted() const { return session_.wire().speaks_http2(); }
 
@@ -169,7 +180,9 @@ class Http2Server::Connection final : private Http2Session::Handler {
   void StartGrpc(int32_t stream, Call& call);
   void AdmitPost(int32_t stream, Call& call);
   void HandOverPost(int32_t stream, Call& call);
-  bool IsPageDue() { return !pages_.empty() && Unread(last_page_) == 0; }
+  bool IsPageDue() const {
+    return !pages_.empty() && page_bytes_ < kUnreadPageBytesMax;
+  }
   void AnswerNextPage();
   // Tells whoever has been handed the call that it is over.
   void ReportEnd(int32_t stream, const Call& call, absl::StatusCode code);
@@ -208,24 +221,24 @@ class Http2Server::Connection final : private Http2Session::Handler {
   }
 
   void CountUnsent(Call& call, size_t bytes) {
-    if (unsent_bytes_ == 0) progress_at_ = server_.loop_.now();
+    if (call.unsent_bytes == 0) call.progress_at = server_.loop_.now();
     const size_t before = std::exchange(call.unsent_bytes, bytes);
-    unsent_bytes_ = unsent_bytes_ - before + bytes;
+    if (call.kind == Call::Kind::kPage)
+      page_bytes_ = page_bytes_ - before + bytes;
     server_.unsent_bytes_ = server_.unsent_bytes_ - before + bytes;
   }
 
   Http2Server& server_;
   const uint64_t number_;
-  const std::shared_ptr<const void> slot_;
+  const std::shared_ptr<DescriptorBudget::Share> descriptors_;
   const std::string refusal_;
   Http2Session session_;
   const std::string client_ = session_.wire().certified_name();
   const std::string address_ = PeerHost(session_.wire().socket());
   std::map<int32_t, Call> calls_;
-  std::set<int32_t> pages_;  // Requests that wait for their turn.
-  int32_t last_page_ = 0;
-  size_t unsent_bytes_ = 0;
-  Time progress_at_;  // When some of those were last sent.
+  std::set<int32_t> pages_;             // Requests that wait for their turn.
+  size_t page_bytes_ = 0;               // Unsent.
+  Time sent_at_ = server_.loop_.now();  // When a response last made progress.
   TimerId end_timer_;
 };
 
@@ -247,13 +260,25 @@ void Http2Server::Connection::OnEnd(bool was_flooded) {
   server_.connections_.erase(number_);
 }
 
-void Http2Server::Connection::EndWhenUnused(Time latest) {
+void Http2Server::Connection::EndWhenUnused() {
   end_timer_ = server_.loop_.AddTimer(
-      server_.loop_.now() + HttpDoor::kCrowdedPatience, [this, latest] {
-        if ((calls_.empty() && IsIdle()) || server_.loop_.now() >= latest)
+      server_.loop_.now() + HttpDoor::kCrowdedPatience, [this] {
+        if ((calls_.empty() && IsIdle()) || IsStalled(HttpDoor::kPatience))
           return OnEnd(/*was_flooded=*/false);
-        EndWhenUnused(latest);
+        EndWhenUnused();
       });
+}
+
+bool Http2Server::Connection::IsStalled(Duration timeout) const {
+  const Time since = server_.loop_.now() - timeout;
+  return sent_at_ <= since &&
+         std::ranges::none_of(calls_, [since](const auto& each) {
+           const Call& call = each.second;
+           const bool awaits_server =
+               call.upload == Call::Upload::kWaits ||
+               (call.has_request && !call.is_finished && call.out.empty());
+           return awaits_server || call.progress_at > since;
+         });
 }
 
 bool Http2Server::Connection::OnHeader(int32_t stream, absl::string_view name,
@@ -276,6 +301,7 @@ void Http2Server::Connection::OnHalfClose(int32_t stream) {
 }
 
 void Http2Server::Connection::Route(int32_t stream, Call& call) {
+  call.progress_at = server_.loop_.now();
   if (calls_.size() == Http2Session::kStreamsMax)
     server_.log_(
         "an HTTP/2 connection has reached 10,000 streams, so further streams "
@@ -333,6 +359,8 @@ void Http2Server::Connection::AdmitPost(int32_t stream, Call& call) {
   if (call.is_long && !MayStay())
     return Refuse(stream, absl::UnavailableError(refusal_));
   CheckBody(stream, call);
+  if (!call.is_finished && call.headers->ExpectsContinue())
+    session_.SendContinue(stream);
 }
 
 void Http2Server::Connection::CheckBody(int32_t stream, Call& call) {
@@ -365,13 +393,13 @@ void Http2Server::Connection::HandOverPost(int32_t stream, Call& call) {
   post.address = address_;
   if (call.upload != Call::Upload::kNone) call.upload = Call::Upload::kComplete;
   call.is_known = true;
+  call.has_request = true;
   server_.posts_->OnPost(IdOf(stream), std::move(post));
 }
 
 void Http2Server::Connection::AnswerNextPage() {
-  last_page_ = pages_.extract(pages_.begin()).value();
-  Answer(last_page_,
-         server_.pages_(Find(last_page_)->headers->ToPageRequest()));
+  const int32_t stream = pages_.extract(pages_.begin()).value();
+  Answer(stream, server_.pages_(Find(stream)->headers->ToPageRequest()));
 }
 
 void Http2Server::Connection::OnData(int32_t stream, absl::string_view bytes) {
@@ -381,6 +409,8 @@ void Http2Server::Connection::OnData(int32_t stream, absl::string_view bytes) {
       (call->kind != Call::Kind::kGrpc && call->kind != Call::Kind::kPost))
     return session_.Consume(stream, bytes.size());
   call->in.append(bytes.data(), bytes.size());
+  // Further requests do not excuse a client from reading.
+  if (call->out.empty()) call->progress_at = server_.loop_.now();
   call->withheld += bytes.size();
   server_.held_bytes_ += bytes.size();
   if (call->upload == Call::Upload::kAdmitted)
@@ -394,8 +424,7 @@ void Http2Server::Connection::TakeInput(int32_t stream, Call& call) {
   while (call.is_known && TakeMessage(stream, call)) {
   }
   if (!call.in.empty() && call.upload != Call::Upload::kAdmitted &&
-      server_.held_bytes_ > server_.partial_bytes_max_ +
-                                kMessagesMax * server_.message_bytes_max_) {
+      !server_.MakeRoomForInput() && !call.is_finished) {
     Refuse(stream,
            absl::UnavailableError("too many concurrent large messages; "
                                   "the request was not applied, retry"));
@@ -449,6 +478,7 @@ bool Http2Server::Connection::TakeMessage(int32_t stream, Call& call) {
     return refuse(absl::ResourceExhaustedError(
         "the client sends requests without reading the responses"));
   }
+  call.has_request = true;
   server_.calls_->OnMessage(IdOf(stream), std::move(message));
   return !call.is_finished;
 }
@@ -456,13 +486,23 @@ bool Http2Server::Connection::TakeMessage(int32_t stream, Call& call) {
 void Http2Server::Connection::OnBudget(int32_t stream, bool admitted) {
   Call& call = *Find(stream);
   if (call.upload == Call::Upload::kComplete) return;
-  if (!admitted)
-    return Refuse(stream, absl::UnavailableError(
-                              "the upload stalled while others were waiting; "
-                              "the request was not applied, retry"));
+  if (!admitted) return Refuse(stream, absl::UnavailableError(kUploadStalled));
+  call.progress_at = server_.loop_.now();
   call.upload = Call::Upload::kAdmitted;
   session_.WidenWindow(stream);
   session_.Consume(stream, std::exchange(call.withheld, 0));
+}
+
+// UploadBudget does the same for the large ones.
+void Http2Server::Connection::RefuseStalledUploads() {
+  const Time since = server_.loop_.now() -
+                     UploadBudget::kChecksMax * UploadBudget::kCheckInterval;
+  for (const auto& [stream, call] : calls_) {
+    const bool is_large = call.upload == Call::Upload::kWaits ||
+                          call.upload == Call::Upload::kAdmitted;
+    if (!call.in.empty() && !is_large && call.progress_at <= since)
+      Refuse(stream, absl::UnavailableError(kUploadStalled));
+  }
 }
 
 void Http2Server::Connection::Refuse(int32_t stream,
@@ -497,6 +537,7 @@ void Http2Server::Connection::Say(int32_t stream, std::string part,
                                   size_t bytes_after) {
   Call* const call = Find(stream);
   if (call == nullptr || call->is_finished) return;
+  if (call->out.empty()) call->progress_at = server_.loop_.now();
   if (call->kind == Call::Kind::kPost) {
     call->out.Append(std::move(part));
     if (!call->is_long || call->out.size() > kLongBacklogBytes)
@@ -567,10 +608,11 @@ void Http2Server::Connection::Answer(int32_t stream, const HttpAnswer& answer) {
 }
 
 void Http2Server::Connection::ResetStalled(Duration timeout) {
-  if (unsent_bytes_ == 0 || server_.loop_.now() < progress_at_ + timeout)
-    return;
+  const Time since = server_.loop_.now() - timeout;
   for (auto at = calls_.begin(); at != calls_.end();) {
-    if (at->second.unsent_bytes == 0) {
+    // On a slow link a call may only be waiting for its turn.
+    if (at->second.unsent_bytes == 0 || at->second.progress_at > since ||
+        (sent_at_ > since && !session_.IsBlocked(at->first))) {
       ++at;
       continue;
     }
@@ -589,7 +631,7 @@ std::optional<Http2Session::Piece> Http2Server::Connection::OnWantsMore(
   Call* const call = Find(stream);
   if (call == nullptr) return std::nullopt;
   Http2Session::Piece piece{.bytes = call->out.Take(to.data(), to.size())};
-  if (call->unsent_bytes > 0) progress_at_ = server_.loop_.now();
+  sent_at_ = call->progress_at = server_.loop_.now();
   CountUnsent(*call, std::min(call->unsent_bytes, call->out.held_bytes()));
   if (!call->out.empty()) return piece;
   piece.is_last = call->is_finished;
@@ -664,6 +706,24 @@ void Http2Server::Abort(HttpId id) {
 void Http2Server::ResetStalled(Duration timeout) {
   for (const auto& [number, connection] : connections_)
     connection->ResetStalled(timeout);
+}
+
+void Http2Server::CloseStalled(Duration timeout) {
+  std::erase_if(connections_, [timeout](const auto& each) {
+    if (!each.second->IsStalled(timeout)) return false;
+    each.second->Close();
+    return true;
+  });
+}
+
+bool Http2Server::MakeRoomForInput() {
+  const size_t limit = partial_bytes_max_ + kMessagesMax * message_bytes_max_;
+  if (held_bytes_ > limit && loop_.now() >= next_sweep_) {
+    next_sweep_ = loop_.now() + UploadBudget::kCheckInterval;
+    for (const auto& [number, connection] : connections_)
+      connection->RefuseStalledUploads();
+  }
+  return held_bytes_ <= limit;
 }
 
 void Http2Server::SayGoodbye() {

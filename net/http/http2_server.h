@@ -11,13 +11,15 @@
 // status ends the answer.
 //
 // Bounds, and what happens:
-//   - HttpServer counts the connections. One that may not stay gets only pages and short POSTs, and
-//     is closed within seconds;
-//   - a connection is sent one page at a time, and at most one in each event-loop iteration;
+//   - HttpServer counts the connections. One that may not stay gets only a page or a short POST,
+//     and is closed after it;
+//   - a connection is sent at most one page in each event-loop iteration, and none while it leaves
+//     kUnreadPageBytesMax of them unread;
 //   - a call with a longer message than `message_bytes_max` ends with RESOURCE_EXHAUSTED,
 //     also after gzip, and a POST with a longer body gets 413;
 //   - large messages share kMessagesMax times as much, and wait for that by flow control
-//     (upload_budget.h). Beyond a limit for other partial messages a call is refused;
+//     (upload_budget.h). Other partial messages have a limit too. At that, the stalled ones are
+//     refused, and new ones only if that is not enough;
 //   - one with more than kHeaderBytesMax of headers is reset;
 //   - so is one that sends kIgnoredMax messages while it leaves kUnreadBytesMax unread.
 //     Whoever sends without being asked must pace itself by Unread.
@@ -65,7 +67,8 @@ class Http2Server final : public HttpReplies {
  public:
   static constexpr size_t kMessagesMax = 8;
   static constexpr int kIgnoredMax = 5'000;
-  static constexpr size_t kHeaderBytesMax = 16 * 1024;
+  static constexpr size_t kHeaderBytesMax = 32 * 1024;  // As in HTTP/1.
+  static constexpr size_t kUnreadPageBytesMax = 512 * 1024;
   static constexpr size_t kUnreadBytesMax = 32 * 1024 * 1024;
 
   // `loop` and `calls` outlive it.
@@ -83,8 +86,9 @@ class Http2Server final : public HttpReplies {
 
   void Take(Http2Connection connection);
 
-  // Until ReleaseGrpc, gRPC calls wait, and a new connection is sent nothing unless it asks for a
-  // page or posts. So a gRPC client, which waits for the server's settings, uses other servers.
+  // Until ReleaseGrpc, gRPC calls wait, and a new connection is sent nothing unless it offers
+  // HTTP/1.1, asks for a page or posts. So a gRPC client, which waits for the server's settings,
+  // uses other servers.
   void HoldGrpc() { holds_grpc_ = true; }
   void ReleaseGrpc();
 
@@ -112,8 +116,11 @@ class Http2Server final : public HttpReplies {
 
   // The memory of answers that are still being sent, of finished calls and of SayPart.
   size_t unsent_bytes() const { return unsent_bytes_; }
-  // Resets those calls on each connection that has taken none of them for `timeout`.
+  // Frees that memory: resets those calls of which the client has read nothing for `timeout`.
   void ResetStalled(Duration timeout);
+  // Frees descriptors: closes the connections on which nothing has moved for `timeout`, unless they
+  // wait for the server, as a quiet watch does.
+  void CloseStalled(Duration timeout);
 
   // Tells all clients to begin no more calls on these connections.
   void SayGoodbye();
@@ -124,6 +131,8 @@ class Http2Server final : public HttpReplies {
   class Connection;
 
   Connection* ConnectionOf(GrpcId id) const;
+  // Whether the partial messages are within their limit, once stalled ones have been refused.
+  bool MakeRoomForInput();
 
   EventLoop& loop_;
   GrpcCalls* calls_;
@@ -137,6 +146,7 @@ class Http2Server final : public HttpReplies {
   UploadBudget uploads_;
   size_t partial_bytes_max_ = 64 * 1024 * 1024;
   size_t held_bytes_ = 0;  // Of messages that have not come whole.
+  Time next_sweep_;        // For stalled ones among them.
   size_t unsent_bytes_ = 0;
   uint64_t last_connection_ = 0;
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;

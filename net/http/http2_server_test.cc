@@ -3,7 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -65,7 +64,7 @@ class Http2ServerTest : public ::testing::TestWithParam<Speech>,
     UniqueFd listener = Listen({"127.0.0.1", 0}).value();
     port_ = LocalPort(listener).value();
     http_ = HttpServer::Create(
-                std::move(listener), loop_.get(),
+                std::move(listener), loop_.get(), &budget_,
                 [](const HttpRequest&) { return HttpAnswer{.body = "page"}; },
                 this, ServeWith(key, {"127.0.0.1"}).value(),
                 [this](Http2Connection connection) {
@@ -147,6 +146,7 @@ class Http2ServerTest : public ::testing::TestWithParam<Speech>,
     return client.At(call).code.value_or(-1);
   }
 
+  DescriptorBudget budget_{256};
   int pages_ = 0;
   std::vector<HttpPost> posts_;
   std::vector<HttpId> ended_;
@@ -490,12 +490,7 @@ TEST_P(Http2ServerTest, PagesAreServedWhileGrpcIsHeldBack) {
   EXPECT_EQ(client->At(call).code, 0);
 }
 
-TEST_P(Http2ServerTest,
-       ConnectionsShareOneBudgetWithWatchesAndLeaveRoomForHealthChecks) {
-  rlimit files{};
-  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &files), 0);
-  files.rlim_cur = files.rlim_max;
-  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &files), 0);
+TEST_P(Http2ServerTest, WatchesLeaveRoomForConnectionsAndBothForHealthChecks) {
   const auto http1 = [&](absl::string_view request) {
     UniqueFd socket = StartConnect({"127.0.0.1", port_}).value();
     EXPECT_TRUE(WriteSome(socket, request).ok());
@@ -509,14 +504,13 @@ TEST_P(Http2ServerTest,
   };
   constexpr absl::string_view kWatch =
       "POST /watch HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n";
-  // Of 192 places, watches take 150, and connections half a place each.
   std::vector<UniqueFd> watches;
-  while (watches.size() < 150) {
+  while (watches.size() < budget_.MaxOf(DescriptorUse::kLongHttp)) {
     watches.push_back(http1(kWatch));
     ASSERT_TRUE(Turn([&] { return posts_.size() == watches.size(); }));
   }
   std::vector<std::unique_ptr<GrpcTestClient>> clients;
-  while (clients.size() < 84)
+  while (clients.size() < budget_.ReserveOf(DescriptorUse::kHttp2))
     ASSERT_EQ(CodeOfACall(*clients.emplace_back(Connect())), 0);
 
   EXPECT_EQ(CodeOfACall(*Connect()), 14);
@@ -531,6 +525,98 @@ TEST_P(Http2ServerTest,
 
   clients.pop_back();
   EXPECT_TRUE(Turn([&] { return CodeOfACall(*Connect()) == 0; }));
+}
+
+TEST_P(Http2ServerTest, ALargeResponseDelaysNoOtherOnItsConnection) {
+  constexpr size_t kBytes = 8'000'000;
+  const auto client = Connect();
+  // As gRPC for Go does. Otherwise flow control alone would make the streams take turns.
+  client->SetStreamWindow(kBytes);
+  const int32_t large = client->Request("POST", "/range");
+  ASSERT_TRUE(Turn([&] { return client->Go() && !posts_.empty(); }));
+  grpc_->Say(last_, std::string(kBytes, 'x'));
+  EXPECT_EQ(CodeOfACall(*client), 0);
+  EXPECT_EQ(StatusOf(*client, client->Request("POST", "/echo", "{}")), "201");
+  EXPECT_EQ(StatusOf(*client, client->Request("GET", "/livez")), "200");
+  EXPECT_LT(client->At(large).body.size(), kBytes / 4);
+}
+
+TEST_P(Http2ServerTest, APageThatIsNotReadDelaysNoOther) {
+  const auto client = Connect();
+  client->SetStreamWindow(0);
+  client->Request("GET", "/metrics");
+  EXPECT_EQ(StatusOf(*client, client->Request("HEAD", "/livez")), "200");
+}
+
+TEST_P(Http2ServerTest, HeadersMayBeAsLargeAsInHttp1) {
+  const auto client = Connect();
+  EXPECT_EQ(StatusOf(*client,
+                     client->Request("GET", "/", "",
+                                     {{"cookie", std::string(32'000, 'x')}})),
+            "200");
+}
+
+TEST_P(Http2ServerTest, AClientThatExpectsContinueIsAskedForItsBody) {
+  const auto client = Connect();
+  const int32_t post =
+      client->Request("POST", "/echo", "{}", {{"expect", "100-continue"}});
+  client->KeepBack(post, 2);
+  ASSERT_TRUE(Turn([&] {
+    return client->Go() && client->At(post).headers[":status"] == "100";
+  }));
+  client->KeepBack(post, 0);
+  EXPECT_EQ(StatusOf(*client, post), "201");
+  const int32_t eager =
+      client->Request("POST", "/echo", "{}", {{"expect", "100-continue"}});
+  EXPECT_EQ(StatusOf(*client, eager), "201");
+}
+
+TEST_P(Http2ServerTest, AStartingNodeSendsItsSettingsOnlyIfHttp1WasOffered) {
+  grpc_->HoldGrpc();
+  const auto client = Connect();
+  ASSERT_TRUE(client->Go());
+  const auto later = Connect();
+  ASSERT_EQ(StatusOf(*later, later->Request("GET", "/livez")), "200");
+  ASSERT_TRUE(client->Go());
+  EXPECT_EQ(client->HasSettings(), GetParam() == Speech::kTls);
+}
+
+TEST_P(Http2ServerTest, OnlyAConnectionThatAwaitsNothingLosesItsDescriptor) {
+  const auto idle = Connect();
+  const auto mute = Connect();
+  const auto watcher = Connect();
+  EXPECT_EQ(CodeOfACall(*idle), 0);
+  mute->Call("/a");
+  watcher->Request("POST", "/watch");
+  ASSERT_TRUE(Turn([&] {
+    return mute->Go() && watcher->Go() && calls_.size() == 2 && !posts_.empty();
+  }));
+  const size_t before = budget_.Available(DescriptorUse::kHttp2);
+  grpc_->CloseStalled(kPatience);
+  EXPECT_EQ(budget_.Available(DescriptorUse::kHttp2), before);
+  grpc_->CloseStalled(0);
+  EXPECT_EQ(budget_.Available(DescriptorUse::kHttp2), before + 2);
+  EXPECT_EQ(CodeOfACall(*watcher), 0);
+}
+
+TEST_P(Http2ServerTest, StalledSmallUploadsYieldTheirMemoryToOthers) {
+  constexpr size_t kBytes = 60'000;
+  grpc_->set_partial_bytes_max(0);
+  const auto stalled = Connect();
+  for (size_t held = 0; held <= Http2Server::kMessagesMax * kMessageMax;
+       held += kBytes) {
+    const int32_t call = stalled->Call("/a");
+    stalled->Say(call, std::string(kBytes, 'x'), /*is_last=*/true);
+    stalled->KeepBack(call, 1);
+  }
+  ASSERT_TRUE(Turn([&] { return stalled->Go() && !gone_.empty(); }));
+  const auto client = Connect();
+  const std::string body(kBytes, 'x');
+  EXPECT_TRUE(Turn([&] {
+    return stalled->Go() &&
+           StatusOf(*client, client->Request("POST", "/echo", body)) == "201" &&
+           gone_.size() > 100;
+  }));
 }
 
 TEST(GrpcTimeoutTest, ReadsEachUnitAndNeverOverflows) {

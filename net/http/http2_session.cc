@@ -1,6 +1,9 @@
 #include "net/http/http2_session.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
+#include <sys/socket.h>
 #include <sys/types.h>
 
 #include <cstddef>
@@ -20,6 +23,8 @@ namespace {
 
 constexpr size_t kReadBytes = 64 * 1024;
 constexpr size_t kWriteBytes = 192 * 1024;
+// A small response waits behind all that the socket holds, which would otherwise be megabytes.
+constexpr int kUnsentInSocketBytes = 128 * 1024;
 constexpr int32_t kWideWindowBytes = 1024 * 1024;
 
 absl::string_view TextOf(const uint8_t* bytes, size_t size) {
@@ -144,6 +149,8 @@ bool Http2Session::CreateSession() {
 
 bool Http2Session::Start() {
   if (!CreateSession()) return false;
+  setsockopt(wire_->socket().get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT,
+             &kUnsentInSocketBytes, sizeof(kUnsentInSocketBytes));
   const nghttp2_settings_entry settings[] = {
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kStreamsMax},
       {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}};
@@ -217,8 +224,19 @@ void Http2Session::WriteSoon() {
   });
 }
 
+void Http2Session::SendContinue(int32_t stream) {
+  const std::vector<nghttp2_nv> pairs = ForLibrary({{":status", "100"}});
+  nghttp2_submit_headers(session_, NGHTTP2_FLAG_NONE, stream, nullptr,
+                         pairs.data(), pairs.size(), nullptr);
+  WriteSoon();
+}
+
 void Http2Session::Respond(int32_t stream, const Fields& headers,
                            bool has_body) {
+  const nghttp2_extpri in_turns{.urgency = NGHTTP2_EXTPRI_DEFAULT_URGENCY,
+                                .inc = 1};
+  nghttp2_session_change_extpri_stream_priority(session_, stream, &in_turns,
+                                                /*ignore_client_signal=*/1);
   const nghttp2_data_provider body{.source = {},
                                    .read_callback = &Callbacks::OnWantsMore};
   const std::vector<nghttp2_nv> pairs = ForLibrary(headers);
@@ -261,6 +279,15 @@ void Http2Session::SendGoaway() {
   nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, *last_stream_,
                         NGHTTP2_NO_ERROR, nullptr, 0);
   WriteSoon();
+}
+
+void Http2Session::Close() {
+  SendGoaway();
+  Write();
+}
+
+bool Http2Session::IsBlocked(int32_t stream) const {
+  return nghttp2_session_get_stream_remote_window_size(session_, stream) <= 0;
 }
 
 bool Http2Session::IsIdle() const {

@@ -4,6 +4,8 @@
 // nghttp2 knows the frames, the compression of headers and the windows. It does no I/O of its own,
 // and both releases of Debian have it.
 //
+// Responses take turns frame by frame, so a large one does not delay the others.
+//
 // A client may cancel any number of streams, but its connection ends once it leaves more than
 // kQueuedFramesMax frames unread. What is submitted here leaves in the next event-loop iteration.
 
@@ -86,6 +88,8 @@ class Http2Session final : private FdHandler {
   // False: the connection is over already.
   bool Start();
 
+  // The interim status 100.
+  void SendContinue(int32_t stream);
   void Respond(int32_t stream, const Fields& headers, bool has_body);
   void Resume(int32_t stream);
   void Consume(int32_t stream, size_t bytes);
@@ -96,12 +100,16 @@ class Http2Session final : private FdHandler {
   // The same, for a failure of the server.
   void Abort(int32_t stream);
   void SendGoaway();
+  // Before the session is destroyed: sends GOAWAY at once, if the socket takes it.
+  void Close();
   void Unmute() {
     if (std::exchange(is_muted_, false)) WriteSoon();
   }
   void WriteSoon();
 
   const Stream& wire() const { return *wire_; }
+  // Whether the client's flow control stops this stream in particular.
+  bool IsBlocked(int32_t stream) const;
   // Whether all that may leave has left.
   bool IsIdle() const;
 

@@ -2,10 +2,10 @@
 
 #include <microhttpd.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cstddef>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -32,11 +32,8 @@ constexpr unsigned kOneThread = MHD_USE_NO_THREAD_SAFETY;
 constexpr unsigned kOneThread = 0;
 #endif
 
-// The descriptors that one of the door's places stands for. An HTTP/1 connection needs a second one
-// while it is sent a stream.
-constexpr size_t kFilesPerPlace = 2;
 constexpr absl::string_view kPortIsFull =
-    "too many watches, locks and HTTP/2 connections are open, so the request "
+    "too many watches, locks and connections are open, so the request "
     "was not applied: use another node, or raise this node's limit of open "
     "files";
 
@@ -72,8 +69,8 @@ struct Exchange {
   MHD_Connection* connection = nullptr;
   bool takes_chunks = false;
   bool is_post = false;
-  size_t files = 0;     // Of a long POST that was admitted.
-  bool closes = false;  // The connection ends with the answer.
+  bool is_long = false;  // A long POST that was admitted.
+  bool closes = false;   // The connection ends with the answer.
   HttpPost post;
   size_t body_bytes_max = 0;  // Its Content-Length, if it has one.
   bool is_large = false;      // It has a share of the budget, or waits for one.
@@ -86,17 +83,22 @@ struct Exchange {
   bool stream_ends = false;  // Nothing is added to it any more.
   // How a stream has ended: MHD_CONTENT_READER_END_…
   std::optional<ssize_t> stream_end;
+
+  // What its stream adds to HttpServer::UnsentBytes.
+  size_t Backlog() const {
+    const size_t bytes = stream == nullptr ? 0 : stream->unread_bytes();
+    return is_long && bytes <= kLongBacklogBytes ? 0 : bytes;
+  }
 };
 
 class Server final : public HttpServer, private FdHandler {
  public:
   Server(EventLoop* loop, Handler handler, HttpPosts* posts,
-         TakeHttp2 take_http2, size_t clients_max)
+         TakeHttp2 take_http2)
       : loop_(*loop),
         handler_(std::move(handler)),
         posts_(posts),
         take_http2_(std::move(take_http2)),
-        clients_max_(clients_max),
         uploads_(loop,
                  posts == nullptr ? 0 : kBodiesMax * posts->BodyBytesMax(),
                  [this](HttpId id, bool admitted) {
@@ -104,7 +106,8 @@ class Server final : public HttpServer, private FdHandler {
                  }) {}
   ~Server() override;
 
-  absl::Status Start(UniqueFd listener, ClientTls tls);
+  absl::Status Start(UniqueFd listener, ClientTls tls,
+                     DescriptorBudget* budget);
 
   void SetTls(ClientTls tls) override { door_->SetTls(std::move(tls)); }
   void SetLog(std::function<void(absl::string_view)> log) override {
@@ -117,6 +120,8 @@ class Server final : public HttpServer, private FdHandler {
   void Abort(HttpId id) override;
   size_t Unread(HttpId id) const override;
   size_t UnsentBytes() const override;
+  void ResetStalled(Duration timeout) override;
+  void CloseStalled(DescriptorUse use, Duration timeout) override;
   void Flush() override {
     if (std::exchange(has_resumed_, false)) Run();
   }
@@ -130,17 +135,15 @@ class Server final : public HttpServer, private FdHandler {
   ssize_t OnWantsMore(Exchange& exchange);
   void OnCompleted(Exchange* exchange);
   void OnAdded(MHD_Connection* connection) { added_ = connection; }
+  void OnClosed(MHD_Connection* connection) {
+    added_ = nullptr;
+    clients_.erase(connection);
+  }
 
  private:
   void OnReady(Interest /*ready*/) override { Run(); }
   void Take(HttpDoor::Connection connection);
-  void HandOnHttp2(std::unique_ptr<Stream> stream);
-  // Whether another long POST or HTTP/2 connection leaves the reserve free.
-  bool HasRoomToStay() const {
-    return lasting_files_ <
-           kFilesPerPlace * (clients_max_ - HttpDoor::ReserveOf(clients_max_));
-  }
-  void ReportConnections();
+  void HandOnHttp2(HttpDoor::Connection connection);
   void Run();
 
   static MHD_Result Send(Exchange& exchange);
@@ -160,12 +163,6 @@ class Server final : public HttpServer, private FdHandler {
   const Handler handler_;
   HttpPosts* posts_;
   const TakeHttp2 take_http2_;
-  const size_t clients_max_;
-  size_t lasting_files_ =
-      0;  // Of long POSTs, and of HTTP/2 connections that may stay.
-  size_t http2_connections_ = 0;
-  // The slots of HTTP/2 connections may outlive this object.
-  std::shared_ptr<const bool> is_alive_ = std::make_shared<bool>(true);
   UploadBudget uploads_;
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   std::unique_ptr<HttpDoor> door_;
@@ -175,8 +172,8 @@ class Server final : public HttpServer, private FdHandler {
   TimerId timer_;  // When it wants to look for connections that stand still.
   std::map<HttpId, std::unique_ptr<Exchange>> exchanges_;
   HttpId last_id_ = 0;
-  // Clients, by the socket that was last taken under this number.
-  std::map<int, HttpDoor::Connection> clients_;
+  // The library owns their sockets.
+  std::map<const MHD_Connection*, HttpDoor::Connection> clients_;
   bool has_resumed_ = false;
 };
 
@@ -203,7 +200,7 @@ void OnConnection(void* server, MHD_Connection* connection, void** /*own*/,
   if (what == MHD_CONNECTION_NOTIFY_STARTED)
     static_cast<Server*>(server)->OnAdded(connection);
   if (what == MHD_CONNECTION_NOTIFY_CLOSED)
-    static_cast<Server*>(server)->OnAdded(nullptr);
+    static_cast<Server*>(server)->OnClosed(connection);
 }
 
 ssize_t OnWantsMore(void* exchange, uint64_t /*position*/, char* /*to*/,
@@ -213,7 +210,6 @@ ssize_t OnWantsMore(void* exchange, uint64_t /*position*/, char* /*to*/,
 }
 
 Server::~Server() {
-  is_alive_.reset();
   door_.reset();
   loop_.Cancel(timer_);
   if (epoll_ >= 0) loop_.Remove(epoll_);
@@ -222,12 +218,13 @@ Server::~Server() {
   if (daemon_ != nullptr) MHD_stop_daemon(daemon_);
 }
 
-absl::Status Server::Start(UniqueFd listener, ClientTls tls) {
+absl::Status Server::Start(UniqueFd listener, ClientTls tls,
+                           DescriptorBudget* budget) {
   daemon_ = MHD_start_daemon(
       kOneThread | MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET |
           MHD_ALLOW_SUSPEND_RESUME,
       0, nullptr, nullptr, &distdb::OnRequest, this,
-      MHD_OPTION_CONNECTION_LIMIT, static_cast<unsigned>(clients_max_),
+      MHD_OPTION_CONNECTION_LIMIT, std::numeric_limits<unsigned>::max(),
       MHD_OPTION_NOTIFY_CONNECTION, &OnConnection, this,
       MHD_OPTION_CONNECTION_TIMEOUT, kPatienceSeconds,
       MHD_OPTION_NOTIFY_COMPLETED, &distdb::OnCompleted, this, MHD_OPTION_END);
@@ -241,12 +238,12 @@ absl::Status Server::Start(UniqueFd listener, ClientTls tls) {
     return added;
   }
   absl::StatusOr<std::unique_ptr<HttpDoor>> door =
-      HttpDoor::Create(std::move(listener), std::move(tls), clients_max_,
-                       &loop_, [this](HttpDoor::Connection connection) {
+      HttpDoor::Create(std::move(listener), std::move(tls), budget, &loop_,
+                       [this](HttpDoor::Connection connection) {
                          if (connection.http2 == nullptr)
                            return Take(std::move(connection));
                          if (take_http2_ != nullptr)
-                           HandOnHttp2(std::move(connection.http2));
+                           HandOnHttp2(std::move(connection));
                        });
   if (!door.ok()) return door.status();
   door_ = *std::move(door);
@@ -259,46 +256,27 @@ void Server::Take(HttpDoor::Connection connection) {
   auto* const address = reinterpret_cast<sockaddr*>(&peer);
   // Else it has gone.
   if (getpeername(connection.socket.get(), address, &size) != 0) return;
-  const int socket = connection.socket.Release();
-  clients_[socket] = std::move(connection);
   // The library closes it, also where it does not take it.
   added_ = nullptr;
-  MHD_add_connection(daemon_, socket, address, size);
-  if (added_ != nullptr && door_->IsCrowded())
+  MHD_add_connection(daemon_, connection.socket.Release(), address, size);
+  if (added_ == nullptr) return;
+  clients_[added_] = std::move(connection);
+  if (door_->IsCrowded())
     SetTimeout(added_, HttpDoor::kCrowdedPatience / kSecond);
   Run();
 }
 
-void Server::HandOnHttp2(std::unique_ptr<Stream> stream) {
-  const bool may_stay = HasRoomToStay();
+void Server::HandOnHttp2(HttpDoor::Connection connection) {
+  const bool may_stay =
+      connection.descriptors->TryMoveTo(DescriptorUse::kHttp2);
   if (!may_stay) log_(kPortIsFull);
-  const size_t files = may_stay ? 1 : 0;
-  lasting_files_ += files;
-  ++http2_connections_;
-  ReportConnections();
-  const auto release = [this, files,
-                        server = std::weak_ptr(is_alive_)](const void*) {
-    if (server.expired()) return;
-    lasting_files_ -= files;
-    --http2_connections_;
-    ReportConnections();
-  };
-  take_http2_({.stream = std::move(stream),
-               .slot = std::shared_ptr<const void>(nullptr, release),
+  take_http2_({.stream = std::move(connection.http2),
+               .descriptors = std::move(connection.descriptors),
                .refusal = std::string(may_stay ? "" : kPortIsFull)});
-}
-
-void Server::ReportConnections() {
-  if (door_ == nullptr) return;
-  const size_t http1 =
-      MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)
-          ->num_connections;
-  door_->SetInside(http1 + http2_connections_ / kFilesPerPlace);
 }
 
 void Server::Run() {
   MHD_run(daemon_);
-  ReportConnections();
   loop_.Cancel(timer_);
   MHD_UNSIGNED_LONG_LONG wait = 0;
   if (MHD_get_timeout(daemon_, &wait) != MHD_YES) return;
@@ -390,7 +368,7 @@ MHD_Result Server::OnRequest(MHD_Connection* connection, const char* url,
 
 MHD_Result Server::Begin(Exchange& exchange, const char* url) {
   MHD_Connection* const connection = exchange.connection;
-  const HttpDoor::Connection& from = clients_.at(SocketOf(connection));
+  const HttpDoor::Connection& from = clients_.at(connection);
   exchange.is_post = true;
   exchange.post = {
       .path = url,
@@ -412,16 +390,14 @@ MHD_Result Server::Begin(Exchange& exchange, const char* url) {
   }
   exchange.body_bytes_max = told > 0 ? told : posts_->BodyBytesMax();
   if (!posts_->IsLong(url)) return MHD_YES;
-  if (!HasRoomToStay()) {
+  exchange.is_long = from.descriptors->TryMoveTo(DescriptorUse::kLongHttp);
+  if (!exchange.is_long) {
     log_(kPortIsFull);
     // The body is still read: a client that is cut off would miss the answer.
     exchange.answer =
         posts_->Refusal(MHD_HTTP_SERVICE_UNAVAILABLE, std::string(kPortIsFull));
     exchange.closes = true;
-    return MHD_YES;
   }
-  exchange.files = kFilesPerPlace * (exchange.post.is_encrypted ? 2 : 1);
-  lasting_files_ += exchange.files;
   return MHD_YES;
 }
 
@@ -468,14 +444,14 @@ MHD_Result Server::HandOver(Exchange& exchange) {
   if (exchange.stream != nullptr) return BeginStream(exchange);
   exchange.is_suspended = true;
   MHD_suspend_connection(exchange.connection);
-  if (exchange.files == 0) return MHD_YES;
+  if (!exchange.is_long) return MHD_YES;
   // The library does not watch a suspended connection.
   exchange.lookout = std::make_unique<StreamWriter>(
       &loop_, /*in_chunks=*/false, [this, id = exchange.id](bool) {
         Answer(id, posts_->Refusal(MHD_HTTP_REQUEST_TIMEOUT,
                                    "the client has closed the connection"));
       });
-  exchange.lookout->Open(UniqueFd(dup(SocketOf(exchange.connection))));
+  exchange.lookout->Open(SocketOf(exchange.connection));
   return MHD_YES;
 }
 
@@ -484,14 +460,16 @@ ssize_t Server::OnWantsMore(Exchange& exchange) {
   if (exchange.stream_end.has_value()) return *exchange.stream_end;
   exchange.is_suspended = true;
   MHD_suspend_connection(exchange.connection);
-  // The library closes its own when the request is over.
-  exchange.stream->Open(UniqueFd(dup(SocketOf(exchange.connection))));
+  // The library closes the socket only after OnCompleted.
+  exchange.stream->Open(SocketOf(exchange.connection));
   return 0;
 }
 
 void Server::OnCompleted(Exchange* exchange) {
   if (exchange->is_large) uploads_.Release(exchange->id);
-  lasting_files_ -= exchange->files;
+  if (exchange->is_long)
+    clients_.at(exchange->connection)
+        .descriptors->MoveTo(DescriptorUse::kShortHttp);
   const HttpId id = exchange->id;
   const bool was_handed_over = exchange->was_handed_over;
   exchanges_.erase(id);
@@ -521,11 +499,11 @@ void Server::Say(HttpId id, std::string line) {
         &loop_, exchange.takes_chunks, [this, &exchange](bool complete) {
           exchange.stream_end = complete ? MHD_CONTENT_READER_END_OF_STREAM
                                          : MHD_CONTENT_READER_END_WITH_ERROR;
+          // The library would wait for room in the socket before it closes it.
+          if (!complete) shutdown(SocketOf(exchange.connection), SHUT_RDWR);
           Resume(exchange);
         });
     Resume(exchange);
-    exchange.stream->SetPatience(kPatienceSeconds * kSecond,
-                                 exchange.files == 0 ? 0 : kLongBacklogBytes);
   }
   exchange.stream->Say(std::move(line));
 }
@@ -554,10 +532,28 @@ size_t Server::UnsentBytes() const {
   size_t bytes = 0;
   for (const auto& [id, exchange] : exchanges_) {
     if (exchange->answer.has_value()) bytes += exchange->answer->body.size();
-    if (exchange->stream != nullptr && exchange->stream->is_behind())
-      bytes += exchange->stream->unread_bytes();
+    bytes += exchange->Backlog();
   }
   return bytes;
+}
+
+void Server::ResetStalled(Duration timeout) {
+  for (const auto& [id, exchange] : exchanges_) {
+    if (exchange->Backlog() == 0 || !exchange->stream->IsStalled(timeout))
+      continue;
+    log_(
+        "a client stopped reading a large response while others were waiting "
+        "for memory, so its connection was closed");
+    Abort(id);
+  }
+}
+
+void Server::CloseStalled(DescriptorUse use, Duration timeout) {
+  for (const auto& [id, exchange] : exchanges_) {
+    if (exchange->is_long == (use == DescriptorUse::kLongHttp) &&
+        exchange->stream != nullptr && exchange->stream->IsStalled(timeout))
+      Abort(id);
+  }
 }
 
 bool Server::IsIdle() const {
@@ -588,12 +584,12 @@ HttpAnswer BodyTooLarge(const HttpPosts& posts, size_t bytes_max) {
 }
 
 absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Create(
-    UniqueFd listener, EventLoop* loop, Handler handler, HttpPosts* posts,
-    ClientTls tls, TakeHttp2 take_http2, size_t clients_max) {
+    UniqueFd listener, EventLoop* loop, DescriptorBudget* budget,
+    Handler handler, HttpPosts* posts, ClientTls tls, TakeHttp2 take_http2) {
   auto server = std::make_unique<Server>(loop, std::move(handler), posts,
-                                         std::move(take_http2), clients_max);
+                                         std::move(take_http2));
   const absl::Status started =
-      server->Start(std::move(listener), std::move(tls));
+      server->Start(std::move(listener), std::move(tls), budget);
   if (!started.ok()) return started;
   return server;
 }

@@ -18,13 +18,11 @@
 // are handed on to `take_http2` (http2_server.h).
 //
 // Bounds, and what happens:
-//   - at most `clients_max` connections are open, of which one with TLS counts as two, as
-//     does one that has yet to say what it speaks; others wait to be taken. One with HTTP/2 needs
-//     half as many descriptors, and counts as a half;
-//   - long POSTs and HTTP/2 connections share all but a reserve (door.h), so that health checks
-//     find a place. Beyond that a long POST gets 503, and an HTTP/2 connection may not stay. While
-//     the port is crowded, an HTTP/1 connection ends with its answer;
-//   - one that stands still for kPatienceSeconds is closed, unless it waits for us;
+//   - each connection has a share of the DescriptorBudget (door.h). Without room there, a long POST
+//     gets 503, and an HTTP/2 connection may not stay. While the port is crowded, an HTTP/1
+//     connection ends with its answer;
+//   - a connection that is idle for kPatienceSeconds is closed, unless it waits for an answer or
+//     is sent a stream. A stream that is not read stays until ResetStalled or CloseStalled;
 //   - a body beyond HttpPosts::BodyBytesMax is answered with 413, at once where the
 //     request says how long it is; none of it is kept;
 //   - large bodies share kBodiesMax times that, and wait for it (upload_budget.h);
@@ -43,6 +41,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "net/descriptor_budget.h"
 #include "net/event_loop.h"
 #include "net/stream.h"
 #include "net/tls/client_port.h"
@@ -78,7 +77,7 @@ struct HttpPost {
 };
 
 // A long answer (HttpPosts::IsLong) with more unread bytes is treated as any other: they count as
-// unsent, and its client must keep reading.
+// unsent.
 inline constexpr size_t kLongBacklogBytes = 4 * 1024 * 1024;
 
 // Names a POST that is under way; never used again.
@@ -114,8 +113,7 @@ HttpAnswer BodyTooLarge(const HttpPosts& posts, size_t bytes_max);
 
 struct Http2Connection {
   std::unique_ptr<Stream> stream;
-  // The connection counts against the port's limit while this lives.
-  std::shared_ptr<const void> slot;
+  std::shared_ptr<DescriptorBudget::Share> descriptors;
   // Why it may not stay, which is what its gRPC calls and long POSTs are told. Empty: it may.
   std::string refusal;
 };
@@ -138,7 +136,6 @@ class HttpReplies {
 
 class HttpServer : public HttpReplies {
  public:
-  static constexpr unsigned kClientsMax = 256;  // By default.
   static constexpr unsigned kPatienceSeconds = 10;
   static constexpr size_t kBodiesMax = 8;
 
@@ -146,11 +143,11 @@ class HttpServer : public HttpReplies {
 
   using TakeHttp2 = std::function<void(Http2Connection connection)>;
 
-  // `loop` and `posts` outlive it. Null: nothing is to be posted, or taken.
+  // `loop`, `budget` and `posts` outlive it. Null: nothing is to be posted, or taken.
   static absl::StatusOr<std::unique_ptr<HttpServer>> Create(
-      UniqueFd listener, EventLoop* loop, Handler handler,
-      HttpPosts* posts = nullptr, ClientTls tls = nullptr,
-      TakeHttp2 take_http2 = nullptr, size_t clients_max = kClientsMax);
+      UniqueFd listener, EventLoop* loop, DescriptorBudget* budget,
+      Handler handler, HttpPosts* posts = nullptr, ClientTls tls = nullptr,
+      TakeHttp2 take_http2 = nullptr);
 
   // For connections that come from now on. Only where there was one before.
   virtual void SetTls(ClientTls tls) = 0;
@@ -159,6 +156,10 @@ class HttpServer : public HttpReplies {
 
   // The memory of answers that are still being sent. See kLongBacklogBytes.
   virtual size_t UnsentBytes() const = 0;
+  // Frees that memory: aborts those streams whose clients have read nothing for `timeout`.
+  virtual void ResetStalled(Duration timeout) = 0;
+  // Frees descriptors of `use`, which is kShortHttp or kLongHttp, in the same way.
+  virtual void CloseStalled(DescriptorUse use, Duration timeout) = 0;
 
   // Lets the answers of this turn leave.
   virtual void Flush() = 0;

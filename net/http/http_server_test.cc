@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/types.h"
 #include "net/event_loop.h"
+#include "net/http/door.h"
 #include "net/socket.h"
 #include "net/stream.h"
 #include "net/tls/client_port.h"
@@ -46,7 +47,7 @@ class HttpServerTest : public ::testing::TestWithParam<Speech>,
     UniqueFd listener = Listen({"127.0.0.1", 0}).value();
     port_ = LocalPort(listener).value();
     server_ = HttpServer::Create(
-                  std::move(listener), loop_.get(),
+                  std::move(listener), loop_.get(), &budget_,
                   [](const HttpRequest& request) {
                     return HttpAnswer{.body = "got " + request.path + "\n"};
                   },
@@ -123,7 +124,14 @@ class HttpServerTest : public ::testing::TestWithParam<Speech>,
     return heard;
   }
 
+  // How many connections fit.
+  size_t Places(DescriptorUse use) const {
+    return budget_.MaxOf(use) /
+           (GetParam() == Speech::kTls ? HttpDoor::kTlsDescriptors : 1);
+  }
+
   std::unique_ptr<EventLoop> loop_;
+  DescriptorBudget budget_{256};
   ClientTls trusts_;
   uint16_t port_ = 0;
   std::unique_ptr<HttpServer> server_;
@@ -215,6 +223,46 @@ TEST_P(HttpServerTest, OnlyALargeBacklogOfAWatchCountsAsUnsent) {
   EXPECT_GT(server_->UnsentBytes(), kLongBacklogBytes);
 }
 
+TEST_P(HttpServerTest, OnlyAStalledStreamLosesItsMemoryOrItsDescriptors) {
+  const std::unique_ptr<Stream> quiet = Say(Post("/watch", ""));
+  ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
+  server_->Say(posts_[0].first, "one\n");
+  Hear(quiet, "one\n\r\n");
+  for (const bool lacks_memory : {true, false}) {
+    posts_.clear();
+    ended_.clear();
+    const std::unique_ptr<Stream> paused = Say(Post("/watch", ""));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
+    server_->Say(posts_[0].first, std::string(8 * kLongBacklogBytes, 'x'));
+    Hear(paused, "xxx");
+    server_->ResetStalled(kPatience);
+    server_->CloseStalled(DescriptorUse::kLongHttp, kPatience);
+    server_->CloseStalled(DescriptorUse::kShortHttp, 0);
+    server_->Flush();
+    EXPECT_GT(server_->UnsentBytes(), 0u);
+    if (lacks_memory) {
+      server_->ResetStalled(0);
+    } else {
+      server_->CloseStalled(DescriptorUse::kLongHttp, 0);
+    }
+    ASSERT_TRUE(Turn([&] { return server_->UnsentBytes() == 0; }));
+    EXPECT_THAT(ended_, ::testing::ElementsAre(posts_[0].first));
+  }
+}
+
+TEST_P(HttpServerTest, AConnectionThatEndsReturnsAllItsDescriptors) {
+  for (const char* const path : {"/a", "/watch"}) {
+    posts_.clear();
+    const std::unique_ptr<Stream> client = Say(Post(path, ""));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
+    server_->Say(posts_[0].first, "one\n");
+  }
+  for (const DescriptorUse use :
+       {DescriptorUse::kShortHttp, DescriptorUse::kLongHttp})
+    EXPECT_TRUE(
+        Turn([&] { return budget_.Available(use) == budget_.MaxOf(use); }));
+}
+
 TEST_P(HttpServerTest, AnAbortedStreamLacksItsLastChunk) {
   const std::unique_ptr<Stream> client = Say(Post("/a", ""));
   ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
@@ -262,7 +310,7 @@ TEST_P(HttpServerTest, AStreamEndsWhenItsConnectionBreaksAfterMoreHadCome) {
   EXPECT_TRUE(Turn([&] { return ended_.size() == 1; }));
 }
 
-TEST_P(HttpServerTest, AStreamForWhichNoFileIsLeftEnds) {
+TEST_P(HttpServerTest, AStreamNeedsNoFurtherDescriptor) {
   const std::unique_ptr<Stream> client = Say(Post("/a", ""));
   ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
   rlimit before{};
@@ -270,7 +318,7 @@ TEST_P(HttpServerTest, AStreamForWhichNoFileIsLeftEnds) {
   const rlimit none{0, before.rlim_max};
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
   server_->Say(posts_[0].first, "one\n");
-  EXPECT_TRUE(Turn([&] { return ended_.size() == 1; }));
+  EXPECT_THAT(Hear(client, "one\n"), HasSubstr("one\n"));
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
@@ -318,9 +366,8 @@ TEST_P(HttpServerTest, WhoSaysThatNothingFollowsIsStillAnswered) {
 
 TEST_P(HttpServerTest, KeptConnectionsAndWatchesLeaveRoomForAHealthCheck) {
   std::vector<std::unique_ptr<Stream>> clients;
-  const unsigned places =
-      HttpServer::kClientsMax / (GetParam() == Speech::kTls ? 2 : 1);
-  while (clients.size() < size_t{places} / 4 * 3) {
+  const size_t places = Places(DescriptorUse::kShortHttp);
+  while (clients.size() < Places(DescriptorUse::kLongHttp)) {
     clients.push_back(Say(Post("/watch", "{}")));
     ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
   }
@@ -347,8 +394,7 @@ TEST_P(HttpServerTest, ALongPostEndsWhenItsClientHangsUpBeforeAnyAnswer) {
 
 TEST_P(HttpServerTest, SilentClientsLoseTheReserveBeforeTheOthersTimeOut) {
   std::vector<std::unique_ptr<Stream>> clients;
-  const unsigned places =
-      HttpServer::kClientsMax / (GetParam() == Speech::kTls ? 2 : 1);
+  const size_t places = Places(DescriptorUse::kShortHttp);
   while (clients.size() < places) {
     clients.push_back(Say("GET /"));
     loop_->RunOnce(0);

@@ -16,39 +16,30 @@ namespace distdb {
 StreamWriter::StreamWriter(EventLoop* loop, bool in_chunks, OnEnd on_end)
     : loop_(*loop), in_chunks_(in_chunks), on_end_(std::move(on_end)) {}
 
-StreamWriter::~StreamWriter() {
-  loop_.Cancel(timer_);
-  if (socket_.is_open()) loop_.Remove(socket_.get());
+StreamWriter::~StreamWriter() { Detach(); }
+
+void StreamWriter::Detach() {
+  if (socket_.is_open()) loop_.Remove(socket_.Release());
 }
 
-void StreamWriter::Open(UniqueFd socket) {
-  // This process may have no more files open.
-  if (!socket.is_open()) return Finish(false);
+void StreamWriter::Open(int socket) {
   // A line must not wait until the one before it is acknowledged. This fails where the
   // client has gone, and where the socket is no TCP (door.h).
   const int on = 1;
-  setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   interest_ = {.read = true};
-  if (!loop_.Add(socket.get(), interest_, this).ok()) return Finish(false);
-  socket_ = std::move(socket);
+  if (!loop_.Add(socket, interest_, this).ok()) return Finish(false);
+  socket_ = UniqueFd(socket);
   Write();
 }
 
 void StreamWriter::Say(std::string line) {
   if (is_over_ || ends_) return;
+  if (output_.empty()) progress_at_ = loop_.now();
   if (in_chunks_) output_.Append(absl::StrCat(absl::Hex(line.size()), "\r\n"));
   output_.Append(std::move(line));
   if (in_chunks_) output_.Append("\r\n");
   Write();
-}
-
-void StreamWriter::SetPatience(Duration patience, size_t tolerated_bytes) {
-  tolerated_bytes_ = tolerated_bytes;
-  has_progressed_ = !is_behind();
-  timer_ = loop_.AddTimer(loop_.now() + patience, [this, patience] {
-    if (!has_progressed_) return Finish(false);
-    SetPatience(patience, tolerated_bytes_);
-  });
 }
 
 void StreamWriter::End() {
@@ -77,7 +68,7 @@ void StreamWriter::Write() {
     if (!wrote.ok()) return Finish(false);
     if (wrote->bytes == 0) break;
     output_.Consume(wrote->bytes);
-    has_progressed_ = true;
+    progress_at_ = loop_.now();
   }
   if (ends_ && output_.empty()) return Finish(true);
   Update();
@@ -85,10 +76,7 @@ void StreamWriter::Write() {
 
 void StreamWriter::Finish(bool complete) {
   if (std::exchange(is_over_, true)) return;
-  if (socket_.is_open()) {
-    loop_.Remove(socket_.get());
-    socket_.Close();
-  }
+  Detach();
   on_end_(complete);
 }
 

@@ -27,15 +27,17 @@ class StreamWriter final : private FdHandler {
   StreamWriter(const StreamWriter&) = delete;
   StreamWriter& operator=(const StreamWriter&) = delete;
 
-  // Lines wait until there is a socket.
-  void Open(UniqueFd socket);
+  // Lines wait until there is a socket. It stays the caller's, and open until this object has
+  // ended or is destroyed.
+  void Open(int socket);
   void Say(std::string line);
   void End();
   void Abort() { Finish(false); }
-  // From now on it gives up on a client that is behind by more than `tolerated_bytes`, and takes
-  // nothing for so long.
-  void SetPatience(Duration patience, size_t tolerated_bytes);
-  bool is_behind() const { return output_.size() > tolerated_bytes_; }
+  // Whether the client has left bytes unread, and taken none, for `timeout`.
+  bool IsStalled(Duration timeout) const {
+    return !is_over_ && !output_.empty() &&
+           loop_.now() >= progress_at_ + timeout;
+  }
   size_t unread_bytes() const { return output_.size(); }
 
  private:
@@ -43,19 +45,18 @@ class StreamWriter final : private FdHandler {
   void Write();
   void Finish(bool complete);
   void Update();
+  void Detach();
 
   EventLoop& loop_;
   const bool in_chunks_;
   OnEnd on_end_;
-  UniqueFd socket_;
+  UniqueFd socket_;  // Borrowed: Detach releases it.
   ChunkQueue output_;
   Interest interest_;
   // The client has sent more than its request: nobody reads that, and it hides
   // whether the client has gone, until the connection breaks.
   bool is_deaf_ = false;
-  size_t tolerated_bytes_ = 0;
-  TimerId timer_;
-  bool has_progressed_ = true;  // Since the timer was set.
+  Time progress_at_;
   bool ends_ = false;
   bool is_over_ = false;
 };

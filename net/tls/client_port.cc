@@ -120,19 +120,28 @@ std::string CertificateOf(const PrivateKey& key,
 
 namespace {
 
+// Where the client's ALPN list names this protocol, or null. Each name has its length in front.
+const unsigned char* FindOffer(absl::string_view name,
+                               const unsigned char* offered,
+                               unsigned offered_bytes) {
+  for (unsigned i = 0; i < offered_bytes; i += 1u + offered[i]) {
+    if (i + 1 + offered[i] > offered_bytes) break;
+    const auto* const text = reinterpret_cast<const char*>(offered + i + 1);
+    if (absl::string_view(text, offered[i]) == name) return offered + i + 1;
+  }
+  return nullptr;
+}
+
 // HTTP/2 comes first: a client that offers both may want gRPC, which only HTTP/2 carries.
-int ChooseHttp(SSL*, const unsigned char** chosen, unsigned char* chosen_bytes,
-               const unsigned char* offered, unsigned offered_bytes, void*) {
+int ChooseHttp(SSL* ssl, const unsigned char** chosen,
+               unsigned char* chosen_bytes, const unsigned char* offered,
+               unsigned offered_bytes, void*) {
+  if (auto* const offers_http1 = static_cast<bool*>(SSL_get_app_data(ssl)))
+    *offers_http1 = FindOffer("http/1.1", offered, offered_bytes) != nullptr;
   for (const absl::string_view name : {"h2", "http/1.1"}) {
-    // Each offer has its length in front.
-    for (unsigned i = 0; i < offered_bytes; i += 1u + offered[i]) {
-      if (i + 1 + offered[i] > offered_bytes) break;
-      const auto* const text = reinterpret_cast<const char*>(offered + i + 1);
-      if (absl::string_view(text, offered[i]) != name) continue;
-      *chosen = offered + i + 1;
-      *chosen_bytes = offered[i];
-      return SSL_TLSEXT_ERR_OK;
-    }
+    *chosen = FindOffer(name, offered, offered_bytes);
+    *chosen_bytes = static_cast<unsigned char>(name.size());
+    if (*chosen != nullptr) return SSL_TLSEXT_ERR_OK;
   }
   return SSL_TLSEXT_ERR_NOACK;
 }
@@ -251,6 +260,7 @@ class ServerStream : public SslStream {
   absl::Status Begin(const ClientTls& tls, bool admits_anonymous) {
     absl::Status status = Init(tls.get(), TlsSide::kAccepts);
     if (!status.ok()) return status;
+    SSL_set_app_data(ssl(), &offers_http1_);
     // Establish checks this instead of OpenSSL, which would skip it for a session that is resumed
     // from a stream that admits anonymous clients.
     const int mode = SSL_get_verify_mode(ssl());
@@ -259,6 +269,8 @@ class ServerStream : public SslStream {
     SSL_set_verify(ssl(), mode & ~SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
     return status;
   }
+
+  bool offers_http1() const override { return offers_http1_; }
 
   std::string certified_name() const override {
     const X509* const certificate =
@@ -318,6 +330,7 @@ class ServerStream : public SslStream {
   }
 
  private:
+  bool offers_http1_ = false;  // Set by ChooseHttp.
   bool needs_certificate_ = false;
   bool has_begun_ = false;
 };

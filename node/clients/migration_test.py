@@ -259,7 +259,7 @@ class MigrationTest(unittest.TestCase):
                 self.assertRaisesRegex(OSError, '2 snapshots already', client,
                                        'maintenance/snapshot')
                 client('kv/put', key=b'meanwhile')
-            succeed(*save)  # It retries until the abandoned ones have ended.
+                succeed(*save)  # It retries until it gets the slot of a stalled one.
             self.assertIn('17 keys', succeed(DISTDB, 'restore', save[-1], '--dry_run'))
 
     def test_snapshot_save_fails_if_the_conversion_does(self) -> None:

@@ -36,6 +36,7 @@ constexpr size_t kPauseBytes = 1024 * 1024;
 // of all values, and how often the event loop polls their threads.
 constexpr size_t kConvertersMax = 2;
 constexpr Duration kConverterPoll = 2 * kMillisecond;
+constexpr Duration kSnapshotStall = 10 * kSecond;
 
 bool IsWatch(const EtcdMethod& method) { return method.name == "watch"; }
 bool IsKeepAlive(const EtcdMethod& method) {
@@ -442,7 +443,8 @@ absl::Status EtcdApi::BeginSnapshot(StreamId id) {
   absl::StatusOr<std::unique_ptr<EtcdConverter>> converter =
       std::unique_ptr<EtcdConverter>();
   if (options_.has_etcd_snapshots) {
-    if (snapshots_.size() + stopping_.size() >= kConvertersMax) {
+    if (snapshots_.size() + stopping_.size() >= kConvertersMax &&
+        !EndStalledSnapshot()) {
       return absl::ResourceExhaustedError(
           absl::StrCat("this node is sending ", kConvertersMax,
                        " snapshots already; retry when one has ended"));
@@ -456,13 +458,27 @@ absl::Status EtcdApi::BeginSnapshot(StreamId id) {
   return absl::OkStatus();
 }
 
+bool EtcdApi::EndStalledSnapshot() {
+  const auto stalled =
+      std::ranges::find_if(snapshots_, [this](const auto& each) {
+        return each.second.IsStalledSince(Now() - kSnapshotStall);
+      });
+  if (stalled == snapshots_.end()) return false;
+  Finish(stalled->first,
+         absl::AbortedError(
+             "the client stopped reading this snapshot while another was "
+             "waiting; start it again"));
+  return true;
+}
+
 bool EtcdApi::IsSnapshotPaused(StreamId id) const {
   return Unread(id) > kPauseBytes || IsPrefetching(id) || IsApplying();
 }
 
 void EtcdApi::SendSnapshot(StreamId id) {
-  if (IsSnapshotPaused(id)) return;
   EtcdSnapshot& snapshot = snapshots_.at(id);
+  snapshot.NoteUnread(Unread(id), Now());
+  if (IsSnapshotPaused(id)) return;
   if (Prefetch(id, snapshot.TakeNextValues())) return;
   const absl::StatusOr<std::string> bytes = snapshot.Next();
   if (!bytes.ok()) return Finish(id, bytes.status());

@@ -185,6 +185,8 @@ class EtcdApi : private service::Host {
   void FillHeader(Revision revision,
                   etcdserverpb::ResponseHeader& header) const;
   absl::Status BeginSnapshot(StreamId id);
+  // Ends one whose client has stopped reading. False: there is none.
+  bool EndStalledSnapshot();
   bool IsSnapshotPaused(StreamId id) const;
   void SendSnapshot(StreamId id);
   // By the cluster's clock, so that nodes agree on the age of a token.

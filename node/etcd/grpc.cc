@@ -10,7 +10,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "net/http/http_server.h"
 #include "node/etcd/errors.h"
 #include "node/etcd/grpc_stats.h"
 #include "node/etcd/methods.h"
@@ -98,7 +97,7 @@ class EtcdGrpc::Responder final : public EtcdReply {
 EtcdGrpc::EtcdGrpc(EtcdApi* api, EventLoop* loop)
     : api_(*api),
       loop_(*loop),
-      timer_(loop->AddTimer(loop->now(), [this] { Tick(); })),
+      timer_(loop->AddTimer(loop->now(), [this] { ReleaseWhenReady(); })),
       server_(loop, this, api->MessageBytesMax()) {
   server_.HoldGrpc();
   for (const auto* file : EtcdFiles()) {
@@ -117,17 +116,14 @@ EtcdGrpc::EtcdGrpc(EtcdApi* api, EventLoop* loop)
                       .is_timed = true});
 }
 
-void EtcdGrpc::Tick() {
-  if (!is_ready_ && !api_.IsLoading()) {
+void EtcdGrpc::ReleaseWhenReady() {
+  if (!api_.IsLoading()) {
     ready_by_ = std::min(ready_by_, loop_.now() + kStartPatience);
-    is_ready_ = !api_.service().LacksLeader() || loop_.now() >= ready_by_;
+    if (!api_.service().LacksLeader() || loop_.now() >= ready_by_)
+      return server_.ReleaseGrpc();
   }
-  timer_ = loop_.AddTimer(loop_.now() + (is_ready_ ? kSecond : kStartPause),
-                          [this] { Tick(); });
-  if (!is_ready_) return;
-  server_.ReleaseGrpc();
-  if (api_.service().AwaitsRoom())
-    server_.ResetStalled(HttpServer::kPatienceSeconds * kSecond);
+  timer_ =
+      loop_.AddTimer(loop_.now() + kStartPause, [this] { ReleaseWhenReady(); });
 }
 
 void EtcdGrpc::OnCall(GrpcId id, GrpcCall call) {

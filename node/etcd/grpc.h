@@ -53,12 +53,11 @@ class EtcdGrpc : private GrpcCalls {
   void SendPart(GrpcId id, std::string part, size_t bytes_after);
   void Finish(GrpcId id, const absl::Status& status);
   void CountEnd(const Rpc& call, absl::StatusCode code);
-  void Tick();
+  void ReleaseWhenReady();
 
   EtcdApi& api_;
   EventLoop& loop_;
   TimerId timer_;
-  bool is_ready_ = false;
   Time ready_by_ = kNever;
   GrpcStats stats_;
   absl::flat_hash_map<const google::protobuf::MethodDescriptor*,

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/types.h"
 #include "node/api/backend.h"
 #include "node/backup/etcd_converter.h"
 #include "node/backup/format.h"
@@ -45,6 +46,15 @@ class EtcdSnapshot {
   // Once it is done: what differs in etcd.
   const std::vector<std::string>& warnings() const { return warnings_; }
 
+  // In each event-loop iteration: the bytes that its client has yet to read.
+  void NoteUnread(size_t bytes, Time now) {
+    if (std::exchange(unread_bytes_, bytes) != bytes || bytes == 0)
+      progress_at_ = now;
+  }
+  bool IsStalledSince(Time time) const {
+    return unread_bytes_ > 0 && progress_at_ <= time;
+  }
+
   // Ends the snapshot. Returns its converter, if any, whose thread may still run.
   std::unique_ptr<EtcdConverter> Cancel();
 
@@ -59,6 +69,8 @@ class EtcdSnapshot {
   uint64_t session_ = 0;
   BackupEncoder encoder_;
   std::vector<std::string> warnings_;
+  size_t unread_bytes_ = 0;
+  Time progress_at_;
   bool has_told_values_ = false;
   bool done_ = false;
 };

@@ -41,6 +41,12 @@ absl::Status SystemError(absl::string_view what, const std::string& path,
     return absl::ResourceExhaustedError(
         absl::StrCat(message, "; writes resume when space is available"));
   }
+  if (error == EMFILE || error == ENFILE) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat(message,
+                     "; raise the limit on open files. The node goes on when a "
+                     "descriptor is free"));
+  }
   return absl::UnavailableError(message);
 }
 

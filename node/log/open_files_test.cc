@@ -22,25 +22,13 @@ TEST(OpenFilesTest, RaisesTheLimitAsFarAsItMay) {
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
-TEST(OpenFilesTest, ClientsLeaveRoomForThePeers) {
-  EXPECT_EQ(ClientsMax(0, false), 1u);
-  EXPECT_EQ(ClientsMax(200, false), 1u);
-  EXPECT_EQ(ClientsMax(1024, false), 800u);
-  EXPECT_EQ(ClientsMax(1'000'000, false), 10'000u);
-}
-
-TEST(OpenFilesTest, AndForThoseWhoComeByHttp) {
-  EXPECT_EQ(ClientsMax(700, true), 1u);
-  EXPECT_EQ(ClientsMax(1024, true), 288u);
-  EXPECT_EQ(ClientsMax(1'000'000, true), 10'000u);
-}
-
-TEST(OpenFilesTest, TheHttpPortGetsWhatTheOthersLeave) {
-  EXPECT_EQ(HttpPlacesMax(0), 256u);
-  EXPECT_EQ(HttpPlacesMax(1024), 400u) << "peers and the log keep theirs";
-  EXPECT_EQ(HttpPlacesMax(4096), 768u);
-  EXPECT_EQ(HttpPlacesMax(20'000), 5'400u);
-  EXPECT_EQ(HttpPlacesMax(90'000), 39'888u);
+TEST(OpenFilesTest, ClientsLeaveRoomForThePeersAndTheLog) {
+  EXPECT_EQ(ClientDescriptorsMax(200), 100u);
+  EXPECT_EQ(ClientDescriptorsMax(1024), 800u);
+  EXPECT_EQ(ClientDescriptorsMax(20'000), 19'776u);
+  for (size_t limit = 500; limit <= 94'096; ++limit)
+    ASSERT_LE(ClientDescriptorsMax(limit) + SegmentFilesMax(limit),
+              limit - 200);
 }
 
 }  // namespace

@@ -17,25 +17,32 @@ size_t Admission::MaxFrom(const std::string& network) const {
   return std::max(limits_.clients_max / 5 * 4, size_t{1});
 }
 
+bool Admission::IsFull() const {
+  return clients_ >= limits_.clients_max ||
+         (limits_.descriptors != nullptr &&
+          !limits_.descriptors->Admits(DescriptorUse::kRedis, 1));
+}
+
 Vacancy Admission::Judge(const std::string& network) const {
   const auto found = networks_.find(network);
   if (found != networks_.end() && found->second.clients >= MaxFrom(network) &&
       found->second.clients < limits_.clients_max) {
     return Vacancy::kAddressIsFull;
   }
-  const bool is_full = clients_ >= limits_.clients_max && strangers_ == 0;
+  const bool is_full = IsFull() && strangers_ == 0;
   return is_full ? Vacancy::kFull : Vacancy::kWelcome;
 }
 
 std::optional<ClientId> Admission::GivesWay() const {
-  const bool is_needed =
-      clients_ >= limits_.clients_max || strangers_ >= StrangersMax();
+  const bool is_needed = IsFull() || strangers_ >= StrangersMax();
   if (!is_needed || ranks_.empty()) return std::nullopt;
   return networks_.at(ranks_.rbegin()->second).strangers.begin()->first;
 }
 
 const std::string& Admission::Enter(const std::string& network) {
   ++clients_;
+  if (limits_.descriptors != nullptr)
+    descriptors_.emplace_back(limits_.descriptors, DescriptorUse::kRedis, 1);
   const auto entered = networks_.try_emplace(network).first;
   ++entered->second.clients;
   return entered->first;
@@ -44,6 +51,7 @@ const std::string& Admission::Enter(const std::string& network) {
 void Admission::Leave(ClientId client, const std::string& network) {
   BecomeKnown(client, network);
   --clients_;
+  if (limits_.descriptors != nullptr) descriptors_.pop_back();
   const auto found = networks_.find(network);
   if (--found->second.clients == 0) networks_.erase(found);
 }

@@ -19,6 +19,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -27,6 +28,7 @@
 #include <vector>
 
 #include "core/types.h"
+#include "net/descriptor_budget.h"
 
 namespace distdb {
 
@@ -35,6 +37,8 @@ struct AdmissionLimits {
   // Unless set, four fifths of all; and then this machine itself has no limit of
   // its own.
   std::optional<size_t> per_address_max;
+  // Each client takes one; may be null.
+  DescriptorBudget* descriptors = nullptr;
 };
 
 enum class Vacancy : uint8_t { kWelcome, kAddressIsFull, kFull };
@@ -69,9 +73,11 @@ class Admission {
     std::map<ClientId, Time> strangers;  // Since when.
   };
 
+  bool IsFull() const;
   void Rank(const std::string& network, size_t before, size_t now);
 
   AdmissionLimits limits_;
+  std::deque<DescriptorBudget::Share> descriptors_;
   size_t clients_ = 0;
   size_t strangers_ = 0;
   std::map<std::string, Network> networks_;

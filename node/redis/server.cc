@@ -65,7 +65,8 @@ class Server : public RespServer, public Session::Owner {
         loop_(loop),
         backend_(backend),
         admission_({.clients_max = options_.clients_max,
-                    .per_address_max = options_.per_address_max}),
+                    .per_address_max = options_.per_address_max,
+                    .descriptors = options_.descriptors}),
         memory_{.session_bytes_max = options_.client_bytes_max,
                 .all_bytes_max = options_.all_clients_bytes_max} {}
   ~Server() override { loop_->Cancel(sweep_timer_); }
@@ -353,8 +354,10 @@ void Server::TellOfRefusals() {
                    "clients_per_address_max allows"));
   add(told_.refused_connections - told_.refused_by_address,
       stats.refused_connections - stats.refused_by_address,
-      absl::StrCat(" refused because ", options_.clients_max,
-                   " are connected"));
+      absl::StrCat(" refused because ", options_.clients_max, " are connected",
+                   options_.descriptors == nullptr
+                       ? ""
+                       : ", or the limit on open files is reached"));
   add(told_.strangers_closed, stats.strangers_closed,
       " closed before authenticating");
   add(told_.failed_sign_ins, stats.failed_sign_ins,

@@ -72,6 +72,7 @@
 #include "absl/strings/string_view.h"
 #include "core/command.h"
 #include "core/types.h"
+#include "net/descriptor_budget.h"
 #include "net/event_loop.h"
 #include "net/tls/client_port.h"
 #include "net/unique_fd.h"
@@ -89,6 +90,8 @@ struct RespServerOptions {
   size_t clients_max = 10'000;
   // Unless set, four fifths of that, and no limit for this machine itself.
   std::optional<size_t> per_address_max;
+  // Shared with other ports; may be null. Without room there, the server counts as full.
+  DescriptorBudget* descriptors = nullptr;
   Duration sign_in_timeout = 10 * kSecond;
   // Is told, at most once a minute, who was refused and why; may be null.
   std::function<void(absl::string_view what)> report;

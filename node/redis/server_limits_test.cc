@@ -293,5 +293,22 @@ TEST_F(RespServerTest, BeyondTheLimitTheNewestClientIsToldAndClosed) {
   EXPECT_EQ(Call(d, {"PING"}), "+PONG");
 }
 
+TEST_F(RespServerTest, ClientsShareTheirDescriptorsWithOtherPorts) {
+  DescriptorBudget budget(16);
+  DescriptorBudget::Share grpc(&budget, DescriptorUse::kHttp2,
+                               budget.Available(DescriptorUse::kHttp2));
+  StartServer({.descriptors = &budget});
+  Connection reserved = Connect();
+  EXPECT_EQ(Call(reserved, {"PING"}), "+PONG");
+  Connection refused = Connect();
+  EXPECT_EQ(ReadToTheEnd(refused), "-ERR max number of clients reached\r\n");
+  grpc.ShrinkTo(0);
+  Connection later = Connect();
+  EXPECT_EQ(Call(later, {"PING"}), "+PONG");
+  EXPECT_EQ(budget.Available(DescriptorUse::kRedis),
+            budget.MaxOf(DescriptorUse::kRedis) - 2);
+  server_.reset();
+}
+
 }  // namespace
 }  // namespace distdb

@@ -35,7 +35,7 @@ class NodeComponentTest : public ::testing::Test,
  protected:
   NodeComponentTest() {
     EXPECT_TRUE(members_.ReadFiles("", /*has_log=*/false).ok());
-    RespServerOptions server = RedisPortOptions(config_);
+    RespServerOptions server = RedisPortOptions(config_, &descriptors_);
     server.listener = OpenClientPort(config_, own_).value();
     redis_ =
         RespServer::Create(std::move(server), loop_.get(), &backend_).value();
@@ -70,6 +70,7 @@ class NodeComponentTest : public ::testing::Test,
   }
 
   TempDir dir_;
+  DescriptorBudget descriptors_{512};
   NodeConfig config_ = OneNode();
   Narrator narrator_{NodeId(0), {}};
   const std::unique_ptr<EventLoop> loop_ = EventLoop::Create().value();

@@ -23,7 +23,6 @@
 #include "net/unique_fd.h"
 #include "node/config/client_users.h"
 #include "node/config/config.h"
-#include "node/log/open_files.h"
 #include "node/members/finder.h"
 #include "node/run/driver.h"
 #include "node/status/etcd_metrics.h"
@@ -98,10 +97,9 @@ absl::Status HttpPort::Open(const ClientTls& tls) {
   });
   const HttpServer::Handler pages =
       std::bind_front(&HttpPort::AnswerPage, this);
-  absl::StatusOr<std::unique_ptr<HttpServer>> http =
-      HttpServer::Create(*std::move(listener), &loop_, pages, etcd_json_.get(),
-                         tls, std::bind_front(&HttpPort::TakeHttp2, this),
-                         HttpPlacesMax(RaiseOpenFilesLimit()));
+  absl::StatusOr<std::unique_ptr<HttpServer>> http = HttpServer::Create(
+      *std::move(listener), &loop_, &descriptors_, pages, etcd_json_.get(), tls,
+      std::bind_front(&HttpPort::TakeHttp2, this));
   if (!http.ok()) return http.status();
   http_ = *std::move(http);
   etcd_json_->SetReplies(http_.get());
@@ -111,6 +109,7 @@ absl::Status HttpPort::Open(const ClientTls& tls) {
   etcd_json_http2_->SetReplies(&http2);
   http2.set_partial_bytes_max(RequestMemory(config_));
   http2.SetLog(ClientLog());
+  Reclaim();
   const std::string there = ToString(address);
   address_line_ = absl::StrCat(
       "monitoring on http://", there,
@@ -133,6 +132,22 @@ void HttpPort::TakeHttp2(Http2Connection connection) {
   if (members_.tracker().is_leaving())
     connection.refusal = "this node is leaving the cluster; use another node";
   etcd_grpc_->server().Take(std::move(connection));
+}
+
+void HttpPort::Reclaim() {
+  constexpr Duration kStall = HttpServer::kPatienceSeconds * kSecond;
+  reclaim_timer_ = loop_.AddTimer(loop_.now() + kSecond, [this] { Reclaim(); });
+  Http2Server& http2 = etcd_grpc_->server();
+  if (etcd_->service().AwaitsRoom()) {
+    http_->ResetStalled(kStall);
+    http2.ResetStalled(kStall);
+  }
+  for (const DescriptorUse use :
+       {DescriptorUse::kShortHttp, DescriptorUse::kLongHttp}) {
+    if (descriptors_.TakeDemandFor(use)) http_->CloseStalled(use, kStall);
+  }
+  if (descriptors_.TakeDemandFor(DescriptorUse::kHttp2))
+    http2.CloseStalled(kStall);
 }
 
 EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {

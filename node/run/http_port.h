@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/types.h"
+#include "net/descriptor_budget.h"
 #include "net/event_loop.h"
 #include "net/http/http_server.h"
 #include "net/tls/client_port.h"
@@ -46,6 +47,7 @@ class HttpPort {
     ClientBackend& backend;
     const Reporter& reporter;
     const RespServer& redis;
+    DescriptorBudget& descriptors;
   };
   explicit HttpPort(const Uses& uses)
       : config_(uses.config),
@@ -56,7 +58,12 @@ class HttpPort {
         users_(uses.users),
         backend_(uses.backend),
         reporter_(uses.reporter),
-        redis_(uses.redis) {}
+        redis_(uses.redis),
+        descriptors_(uses.descriptors) {}
+  ~HttpPort() { loop_.Cancel(reclaim_timer_); }
+  HttpPort(const HttpPort&) = delete;
+  HttpPort& operator=(const HttpPort&) = delete;
+
   // Must succeed before anything else is called.
   absl::Status Open(const ClientTls& tls);
 
@@ -88,6 +95,8 @@ class HttpPort {
   EtcdApi::Options EtcdOptions(bool is_on_loopback);
   HttpAnswer AnswerPage(const HttpRequest& request);
   void TakeHttp2(Http2Connection connection);
+  // Once a second, takes from stalled clients the memory or descriptors that others lack.
+  void Reclaim();
   // The reporter's view, and what only this port knows.
   NodeView ViewForMetrics();
   EtcdStatus StatusForEtcd() const;
@@ -107,6 +116,8 @@ class HttpPort {
   ClientBackend& backend_;
   const Reporter& reporter_;
   const RespServer& redis_;
+  DescriptorBudget& descriptors_;
+  TimerId reclaim_timer_;
   std::unique_ptr<EtcdApi> etcd_;
   std::unique_ptr<EtcdGateway> etcd_json_;
   std::unique_ptr<EtcdGateway> etcd_json_http2_;

@@ -18,7 +18,7 @@ TEST_F(HttpPortTest, NamesTheSettingOfATakenPortAndOpensAFreeOne) {
   const std::string address = ToString(LocalEndpoint(taken).value());
   config_.set_http_address(address);
   HttpPort port({config_, *loop_, narrator_, local_, members_, users_, backend_,
-                 reporter_, *redis_});
+                 reporter_, *redis_, descriptors_});
   EXPECT_THAT(port.Open(nullptr).ToString(),
               ::testing::HasSubstr("http_address: "));
   taken = UniqueFd();

@@ -164,7 +164,7 @@ void Node::RefreshUsers() { users_.Refresh(/*is_other_table=*/tail_.Update()); }
 absl::Status Node::OpenServer() {
   absl::StatusOr<UniqueFd> listener = OpenClientPort(config_, own_);
   if (!listener.ok()) return listener.status();
-  RespServerOptions server = RedisPortOptions(config_);
+  RespServerOptions server = RedisPortOptions(config_, &descriptors_);
   server.user_source = &users_;
   server.tls = options_.client_tls;
   server.report = [this](absl::string_view what) {
@@ -230,7 +230,7 @@ absl::Status Node::OpenHttp() {
   if (config_.http_address().empty()) return absl::OkStatus();
   http_ = std::make_unique<HttpPort>(
       HttpPort::Uses{config_, *loop_, narrator_, local_, members_, users_,
-                     backend_, reporter_, *clients_});
+                     backend_, reporter_, *clients_, descriptors_});
   absl::Status status = http_->Open(options_.client_tls);
   if (!status.ok()) return status;
   etcd_ = &http_->etcd();

@@ -38,10 +38,12 @@
 #include "core/store/change_cursor.h"
 #include "core/types.h"
 #include "net/codec/vitals.h"
+#include "net/descriptor_budget.h"
 #include "net/event_loop.h"
 #include "net/peer/peer_links.h"
 #include "net/peer/peer_stats.h"
 #include "node/etcd/api.h"
+#include "node/log/open_files.h"
 #include "node/members/own_addresses.h"
 #include "node/redis/server.h"
 #include "node/run/backups.h"
@@ -169,6 +171,7 @@ class Node : private PeerObserver, private DriverHost {
                           request_gate_, backups_, reporter_, stats_}};
   std::unique_ptr<ReadProbe> probe_;  // Null in modes without a leader.
   std::unique_ptr<SignalWatch> signals_;
+  DescriptorBudget descriptors_{ClientDescriptorsMax(RaiseOpenFilesLimit())};
   std::unique_ptr<RespServer> clients_;
   std::unique_ptr<HttpPort> http_;  // Null without an http_address.
   EtcdApi* etcd_ = nullptr;         // Owned by http_.

@@ -10,7 +10,6 @@
 #include "net/codec/sha256.h"
 #include "node/config/client_users.h"
 #include "node/config/config.h"
-#include "node/log/open_files.h"
 #include "node/members/finder.h"
 
 namespace distdb {
@@ -54,7 +53,8 @@ PeerLinksOptions PeerPortOptions(const NodeConfig& config,
   return options;
 }
 
-RespServerOptions RedisPortOptions(const NodeConfig& config) {
+RespServerOptions RedisPortOptions(const NodeConfig& config,
+                                   DescriptorBudget* descriptors) {
   Sha256Digester digester;
   RespServerOptions server;
   server.value_bytes_max = config.value_bytes_max();
@@ -65,8 +65,12 @@ RespServerOptions RedisPortOptions(const NodeConfig& config) {
                  uint64_t{server.all_clients_bytes_max});
   server.client_bytes_max =
       std::min(server.client_bytes_max, server.all_clients_bytes_max);
-  server.clients_max =
-      ClientsMax(RaiseOpenFilesLimit(), !config.http_address().empty());
+  // Without an HTTP port there is nobody to share with, or to keep reserves for.
+  if (!config.http_address().empty()) server.descriptors = descriptors;
+  server.clients_max = std::min(
+      server.clients_max, server.descriptors == nullptr
+                              ? descriptors->total()
+                              : descriptors->MaxOf(DescriptorUse::kRedis));
   server.users = UsersOf(config);
   if (config.has_clients_per_address_max()) {
     server.per_address_max = config.clients_per_address_max();

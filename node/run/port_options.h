@@ -4,6 +4,7 @@
 #define DISTDB_NODE_RUN_PORT_OPTIONS_H_
 
 #include "core/replica.h"
+#include "net/descriptor_budget.h"
 #include "net/peer/peer_links_options.h"
 #include "node/config/config.h"
 #include "node/redis/server.h"
@@ -13,7 +14,9 @@ namespace distdb {
 // `replica` outlives the port.
 PeerLinksOptions PeerPortOptions(const NodeConfig& config,
                                  const Replica& replica);
-RespServerOptions RedisPortOptions(const NodeConfig& config);
+// `descriptors` outlives the port.
+RespServerOptions RedisPortOptions(const NodeConfig& config,
+                                   DescriptorBudget* descriptors);
 
 }  // namespace distdb
 

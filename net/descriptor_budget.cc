@@ -1,0 +1,65 @@
+#include "net/descriptor_budget.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "core/check.h"
+
+namespace distdb {
+
+DescriptorBudget::DescriptorBudget(size_t total) : total_(total) {
+  // One use alone gets three quarters, or all but 512.
+  for (Account& account : accounts_)
+    account.reserve = std::min<size_t>(total / 16, 128);
+  // Every connection to the HTTP port begins as a short one.
+  Of(DescriptorUse::kShortHttp).reserve *= 2;
+}
+
+size_t DescriptorBudget::Available(DescriptorUse use) const {
+  size_t unused = total_;
+  size_t reserved = 0;
+  for (const Account& account : accounts_) {
+    DISTDB_CHECK(account.used <= unused, "the shares fit the budget");
+    unused -= account.used;
+    reserved += account.UnusedReserve();
+  }
+  const size_t shared = unused - std::min(unused, reserved);
+  return std::min(unused, shared + Of(use).UnusedReserve());
+}
+
+bool DescriptorBudget::Admits(DescriptorUse use, size_t count) {
+  if (count <= Available(use)) return true;
+  Of(use).is_in_demand = true;
+  for (Account& account : accounts_)
+    account.is_in_demand |= account.used > account.reserve;
+  return false;
+}
+
+DescriptorBudget::Share::Share(DescriptorBudget* budget, DescriptorUse use,
+                               size_t count)
+    : budget_(*budget), use_(use) {
+  Set(use, count);
+}
+
+void DescriptorBudget::Share::ShrinkTo(size_t count) {
+  DISTDB_CHECK(count <= count_, "a share never grows");
+  Set(use_, count);
+}
+
+bool DescriptorBudget::Share::TryMoveTo(DescriptorUse use) {
+  budget_.Of(use_).used -= count_;
+  const bool fits = budget_.Admits(use, count_);
+  budget_.Of(use_).used += count_;
+  if (fits) MoveTo(use);
+  return fits;
+}
+
+void DescriptorBudget::Share::Set(DescriptorUse use, size_t count) {
+  budget_.Of(use_).used -= count_;
+  use_ = use;
+  count_ = count;
+  budget_.Of(use_).used += count_;
+  if (budget_.observer_ != nullptr) budget_.observer_();
+}
+
+}  // namespace distdb

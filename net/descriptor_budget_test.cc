@@ -1,0 +1,55 @@
+#include "net/descriptor_budget.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <list>
+
+namespace distdb {
+namespace {
+
+using enum DescriptorUse;
+using Share = DescriptorBudget::Share;
+
+TEST(DescriptorBudgetTest, EachUseGetsItsReserveInWhicheverOrderTheyFillIt) {
+  for (const size_t total : {64, 800, 3'872, 89'776}) {
+    std::array order = {kShortHttp, kLongHttp, kHttp2, kRedis};
+    do {
+      DescriptorBudget budget(total);
+      std::list<Share> shares;
+      size_t taken = 0;
+      for (const DescriptorUse use : order) {
+        const size_t count = budget.Available(use);
+        EXPECT_GE(count, budget.ReserveOf(use));
+        shares.emplace_back(&budget, use, count);
+        taken += count;
+      }
+      EXPECT_EQ(taken, total);
+      shares.clear();
+      EXPECT_LE(total - budget.Available(order[0]),
+                std::min<size_t>(total / 4, 512));
+    } while (std::next_permutation(order.begin(), order.end()));
+  }
+}
+
+TEST(DescriptorBudgetTest, OnlyARefusalDemandsDescriptorsAndOnlyThoseThatHelp) {
+  DescriptorBudget budget(160);
+  const Share grpc(&budget, kHttp2, budget.ReserveOf(kHttp2));
+  const Share watches(&budget, kLongHttp, budget.Available(kLongHttp));
+  const Share redis(&budget, kRedis, budget.Available(kRedis));
+  EXPECT_FALSE(budget.TakeDemandFor(kLongHttp));
+  EXPECT_FALSE(budget.Admits(kRedis, 1));
+  EXPECT_FALSE(budget.TakeDemandFor(kHttp2));
+  EXPECT_TRUE(budget.TakeDemandFor(kLongHttp));
+  EXPECT_FALSE(budget.TakeDemandFor(kLongHttp));
+
+  Share newcomer(&budget, kShortHttp, 1);
+  EXPECT_FALSE(newcomer.TryMoveTo(kHttp2));
+  EXPECT_TRUE(budget.TakeDemandFor(kHttp2));
+  EXPECT_EQ(budget.Available(kShortHttp), budget.ReserveOf(kShortHttp) - 1);
+}
+
+}  // namespace
+}  // namespace distdb
