@@ -9,6 +9,9 @@ store. If the servers differ, the sequence is shrunk and printed, and can be rep
 
   ./bazelw run //node/clients:compare -- --etcd=PROGRAM --sequence=FILE
 
+--faults compares the error codes of gRPC and JSON instead: without a quorum, at a partitioned or
+starting node, and without space.
+
 --other=PROGRAM compares with another etcd instead of distdb. --planted tests the comparison itself:
 a proxy in front of etcd falsifies responses, and every kind of injected fault must be detected.
 Exits with 1 if the servers differ.
@@ -29,6 +32,7 @@ python_packages.need({'grpc': 'grpcio', 'google.protobuf': 'protobuf'})
 
 import grpc  # noqa: E402
 from compare_draw import draw  # noqa: E402
+from compare_faults import compare_faults  # noqa: E402
 from compare_planted import FAULTS, Proxy  # noqa: E402
 from compare_rules import refusal_of, rule_for  # noqa: E402
 from compare_session import Session  # noqa: E402
@@ -274,6 +278,7 @@ def main() -> int:
     parser.add_argument('--distdb', default='node/distdb', help='path of the distdb binary')
     parser.add_argument('--nodes', type=int, default=1, help='number of distdb nodes')
     parser.add_argument('--other', help='compare with this etcd binary instead of distdb')
+    parser.add_argument('--faults', action='store_true', help='compare errors under faults')
     parser.add_argument('--planted', action='store_true', help='self-test with injected faults')
     parser.add_argument('--requests', type=int, default=20_000)
     parser.add_argument('--length', type=int, default=200, help='requests per sequence')
@@ -283,6 +288,8 @@ def main() -> int:
     parser.add_argument('--verbose', action='store_true', help='print each request and response')
     options = parser.parse_args()
 
+    if options.faults:
+        return 1 if compare_faults(options.etcd, options.distdb) else 0
     if options.planted:
         options.other = options.other or options.etcd
     other = Etcd(options.other) if options.other else Distdb(options.distdb, options.nodes)

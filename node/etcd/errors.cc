@@ -1,6 +1,7 @@
 #include "node/etcd/errors.h"
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/out_of_memory.h"
 #include "core/service/messages.h"
@@ -8,6 +9,8 @@
 
 namespace distdb {
 namespace {
+
+constexpr char kTimedOut[] = "etcdserver: request timed out";
 
 EtcdError InBothTransports(const absl::Status& error, int http_status) {
   return {.grpc = error, .json = error, .http_status = http_status};
@@ -38,8 +41,11 @@ EtcdError ToEtcdError(const absl::Status& error) {
     case absl::StatusCode::kUnavailable:
       return InBothTransports(absl::UnavailableError(error.message()), 503);
     case absl::StatusCode::kDeadlineExceeded:
-      return {.grpc = absl::UnavailableError("etcdserver: request timed out"),
-              .json = absl::UnavailableError(error.message()),
+      return {.grpc = absl::UnavailableError(kTimedOut),
+              .json = absl::UnavailableError(
+                  error.message() == kTimedOut
+                      ? kTimedOut
+                      : absl::StrCat(kTimedOut, ": ", error.message())),
               .http_status = 504};
     default:
       return InBothTransports(error, 500);

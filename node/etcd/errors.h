@@ -14,7 +14,7 @@ namespace distdb {
 
 struct EtcdError {
   absl::Status grpc;
-  // The same code. For a timeout it keeps the cause, where gRPC clients need etcd's exact text.
+  // The same code. A timeout adds its cause to etcd's text, which gRPC clients match exactly.
   absl::Status json;
   // 504 if a write may still take effect.
   int http_status = 0;

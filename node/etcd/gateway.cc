@@ -1,6 +1,8 @@
 #include "node/etcd/gateway.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "core/service/steps.h"
 #include "net/codec/json.h"
 #include "net/http/http2_headers.h"
 #include "node/etcd/errors.h"
@@ -31,6 +34,20 @@ absl::string_view MethodOf(absl::string_view path) {
     if (absl::ConsumePrefix(&path, root)) return path;
   }
   return "";
+}
+
+constexpr Duration kRetryPause = 250 * kMillisecond;
+
+// For how long a refused request is retried.
+Duration RetryTime(const EtcdMethod& method, const HttpPost& post) {
+  // The request is kept meanwhile. A real one has a few dozen bytes.
+  constexpr size_t kBodyBytesMax = 1024;
+  constexpr Duration kLongest = service::Context::kDefaultTimeout;
+  if ((method.name != "lease/keepalive" && method.name != "lease/grant") ||
+      post.has_leader == "true" || post.body.size() > kBodyBytesMax)
+    return 0;
+  const Duration timeout = ParseGrpcTimeout(post.timeout);
+  return timeout == 0 ? kLongest : std::min(timeout, kLongest);
 }
 
 HttpAnswer JsonAnswer(int code, std::string json) {
@@ -53,8 +70,10 @@ std::string ErrorLine(const EtcdError& error) {
 
 class JsonReply final : public EtcdReply {
  public:
-  JsonReply(HttpReplies* http, HttpId id, const EtcdMethod* method)
-      : http_(*http), id_(id), method_(*method) {}
+  // `retry` hears of a refusal, and returns whether the request will be tried again. May be null.
+  JsonReply(HttpReplies* http, HttpId id, const EtcdMethod* method,
+            std::function<bool()> retry)
+      : http_(*http), id_(id), method_(*method), retry_(std::move(retry)) {}
 
   void Send(const EtcdMessage& response) override {
     if (!method_.rpc->server_streaming())
@@ -99,7 +118,9 @@ class JsonReply final : public EtcdReply {
       if (!status.ok()) http_.Say(id_, ErrorLine(ToEtcdError(status)));
       http_.End(id_);
     } else if (!status.ok()) {
-      http_.Answer(id_, ErrorAnswer(ToEtcdError(status)));
+      const EtcdError error = ToEtcdError(status);
+      if (error.http_status == 503 && retry_ != nullptr && retry_()) return;
+      http_.Answer(id_, ErrorAnswer(error));
     }
   }
   size_t Unread() const override { return http_.Unread(id_); }
@@ -108,11 +129,16 @@ class JsonReply final : public EtcdReply {
   HttpReplies& http_;
   const HttpId id_;
   const EtcdMethod& method_;
+  const std::function<bool()> retry_;
   bool is_streaming_ = false;
   bool is_partial_ = false;  // In the middle of a JSON object.
 };
 
 }  // namespace
+
+EtcdGateway::~EtcdGateway() {
+  for (const auto& [id, call] : calls_) loop_.Cancel(call.retry);
+}
 
 std::optional<HttpAnswer> EtcdGateway::AnswerGet(absl::string_view path) {
   if (!MethodOf(path).empty()) {
@@ -145,27 +171,47 @@ void EtcdGateway::OnPost(HttpId id, HttpPost post) {
       FindEtcdMethod(MethodOf(post.path));
   status.Update(method.status());
   if (!status.ok()) return http_->Answer(id, ErrorAnswer(ToEtcdError(status)));
-  const EtcdApi::StreamId stream =
-      api_.Open(**method,
-                {.token = post.authorization,
-                 .is_encrypted = post.is_encrypted,
-                 .common_name = post.client,
-                 .address = post.address,
-                 .requires_leader = post.has_leader == "true",
-                 .timeout = ParseGrpcTimeout(post.timeout),
-                 .has_one_request = true},
-                std::make_unique<JsonReply>(http_, id, *method));
-  const std::unique_ptr<EtcdMessage> request = NewMessage((*method)->request);
-  if (!post.body.empty()) status = FromJson(post.body, *request);
+  Start(id, **method, post, loop_.now() + RetryTime(**method, post));
+}
+
+void EtcdGateway::Start(HttpId id, const EtcdMethod& method,
+                        const HttpPost& post, Time retries_until) {
+  std::function<bool()> retry;
+  if (loop_.now() < retries_until) {
+    retry = [this, id, &method, post, retries_until] {
+      const Time next = loop_.now() + kRetryPause;
+      if (next >= retries_until) return false;
+      calls_[id].retry =
+          loop_.AddTimer(next, [this, id, &method, post, retries_until] {
+            Start(id, method, post, retries_until);
+          });
+      return true;
+    };
+  }
+  const EtcdApi::StreamId stream = api_.Open(
+      method,
+      {.token = post.authorization,
+       .is_encrypted = post.is_encrypted,
+       .common_name = post.client,
+       .address = post.address,
+       .requires_leader = post.has_leader == "true",
+       .timeout = ParseGrpcTimeout(post.timeout),
+       .has_one_request = true},
+      std::make_unique<JsonReply>(http_, id, &method, std::move(retry)));
+  const std::unique_ptr<EtcdMessage> request = NewMessage(method.request);
+  const absl::Status status =
+      post.body.empty() ? absl::OkStatus() : FromJson(post.body, *request);
   if (!status.ok()) return api_.Finish(stream, status);
-  streams_[id] = stream;
+  calls_[id].stream = stream;
   api_.OnRequest(stream, *request);
   api_.OnHalfClose(stream);
 }
 
 void EtcdGateway::OnEnd(HttpId id) {
-  const auto stream = streams_.extract(id);
-  if (!stream.empty()) api_.Close(stream.mapped());
+  const auto call = calls_.extract(id);
+  if (call.empty()) return;
+  loop_.Cancel(call.mapped().retry);
+  api_.Close(call.mapped().stream);
 }
 
 }  // namespace distdb

@@ -1,4 +1,8 @@
 // EtcdGateway: the JSON transport of etcd's API, compatible with etcd's gRPC gateway.
+//
+// A grant or renewal of a lease that the node refuses is retried until its deadline, unless the
+// client requires a leader. etcd makes these calls wait too, and Patroni 3 depends on that: it
+// moves to another member only when its own timeout expires.
 
 #ifndef DISTDB_NODE_ETCD_GATEWAY_H_
 #define DISTDB_NODE_ETCD_GATEWAY_H_
@@ -9,6 +13,8 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "core/types.h"
+#include "net/event_loop.h"
 #include "net/http/http_server.h"
 #include "node/etcd/api.h"
 
@@ -16,8 +22,11 @@ namespace distdb {
 
 class EtcdGateway : public HttpPosts {
  public:
-  // `api` outlives it.
-  explicit EtcdGateway(EtcdApi* api) : api_(*api) {}
+  // `api` and `loop` outlive it.
+  EtcdGateway(EtcdApi* api, EventLoop* loop) : api_(*api), loop_(*loop) {}
+  ~EtcdGateway() override;
+  EtcdGateway(const EtcdGateway&) = delete;
+  EtcdGateway& operator=(const EtcdGateway&) = delete;
 
   // Before the first request.
   void SetReplies(HttpReplies* http) { http_ = http; }
@@ -34,9 +43,19 @@ class EtcdGateway : public HttpPosts {
   void OnEnd(HttpId id) override;
 
  private:
+  struct Call {
+    EtcdApi::StreamId stream = 0;
+    TimerId retry;
+  };
+
+  // One attempt. A refusal before `retries_until` leads to another.
+  void Start(HttpId id, const EtcdMethod& method, const HttpPost& post,
+             Time retries_until);
+
   EtcdApi& api_;
+  EventLoop& loop_;
   HttpReplies* http_ = nullptr;
-  std::map<HttpId, EtcdApi::StreamId> streams_;
+  std::map<HttpId, Call> calls_;
 };
 
 }  // namespace distdb

@@ -79,7 +79,10 @@ TEST_F(EtcdGatewayTest, TellsWhyTheNodeHasRefused) {
     Reply(status);
     EXPECT_EQ(CodeOf(id), code);
     EXPECT_THAT(http_.answers[id].body,
-                HasSubstr(absl::StrCat("\"message\":\"", status.message())));
+                HasSubstr(absl::StrCat(
+                    "\"message\":\"",
+                    code == 504 ? "etcdserver: request timed out: " : "",
+                    status.message())));
   }
 }
 

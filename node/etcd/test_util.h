@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/store/store.h"
+#include "net/event_loop.h"
 #include "net/http/http_server.h"
 #include "node/api/backend.h"
 #include "node/etcd/api.h"
@@ -69,7 +70,7 @@ class EtcdTestNode : private Backend {
     };
     options.clock = [this] { return now_; };
     api_ = std::make_unique<EtcdApi>(std::move(options));
-    gateway_ = std::make_unique<EtcdGateway>(api_.get());
+    gateway_ = std::make_unique<EtcdGateway>(api_.get(), loop_.get());
     gateway_->SetReplies(&http_);
     api_->Tick();
   }
@@ -98,6 +99,7 @@ class EtcdTestNode : private Backend {
   EtcdStatus status_;
   std::vector<Request> asked_;
   FakeHttp http_;
+  std::unique_ptr<EventLoop> loop_ = EventLoop::Create().value();
   std::unique_ptr<EtcdApi> api_;
   std::unique_ptr<EtcdGateway> gateway_;
 

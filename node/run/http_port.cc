@@ -85,8 +85,8 @@ absl::Status HttpPort::Open(const ClientTls& tls) {
                         address.port}));
   etcd_ = std::make_unique<EtcdApi>(EtcdOptions(IsLoopback(address.host)));
 
-  etcd_json_ = std::make_unique<EtcdGateway>(etcd_.get());
-  etcd_json_http2_ = std::make_unique<EtcdGateway>(etcd_.get());
+  etcd_json_ = std::make_unique<EtcdGateway>(etcd_.get(), &loop_);
+  etcd_json_http2_ = std::make_unique<EtcdGateway>(etcd_.get(), &loop_);
   etcd_grpc_ = std::make_unique<EtcdGrpc>(etcd_.get(), &loop_);
   history_ = std::make_unique<History>(&loop_, [this] {
     uint64_t requests = 0;
