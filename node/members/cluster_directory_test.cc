@@ -187,6 +187,16 @@ TEST_F(ClusterDirectoryTest, ManifestsBehindALinkChangeThere) {
   EXPECT_THAT(ReadFile(target), ::testing::HasSubstr("  members.current: "));
 }
 
+TEST_F(ClusterDirectoryTest, AnotherClustersRecordIsNeitherIgnoredNorReplaced) {
+  Init(4);
+  listing_.number = 1;
+  ASSERT_TRUE(RecordListing(dir_.path(), 8, listing_).ok());
+  for (const absl::Status& status :
+       {Record(), KnownMembersIn(dir_.path(), plan_.cluster_id).status()})
+    EXPECT_THAT(status.ToString(),
+                ::testing::HasSubstr("belongs to cluster 8"));
+}
+
 TEST_F(ClusterDirectoryTest, ACorruptedRecordIsNamedWithTheRemedy) {
   Init(4);
   WriteFile(ConfirmedMembersIn(dir_.path()), "");

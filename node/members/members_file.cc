@@ -4,10 +4,12 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <system_error>
@@ -17,9 +19,10 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -27,6 +30,7 @@
 #include "core/node_set.h"
 #include "core/types.h"
 #include "google/protobuf/text_format.h"
+#include "net/codec/text_file.h"
 #include "net/codec/textproto.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"
@@ -36,8 +40,13 @@
 namespace distdb {
 namespace {
 
-constexpr absl::string_view kNumberComment = "# configuration: ";
-constexpr absl::string_view kConfirmedComment = "# confirmed by a command\n";
+constexpr absl::string_view kNumberComment = "configuration:";
+constexpr absl::string_view kCountComment = "member count:";
+constexpr absl::string_view kConfirmedComment = "confirmed by a command";
+// The only comments of releases 02482f8 and c7bae6b, which recorded no number.
+constexpr absl::string_view kUnnumberedHeadings[] = {
+    "who belongs to the cluster, for a start without a log.",
+    "what this node knows of the members, for its next start."};
 
 bool SyncPath(const std::string& path) {
   const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
@@ -105,12 +114,42 @@ bool IsWellFormed(const Member& member) {
          is_address(member.client_address());
 }
 
-absl::Status CorruptedMembersFile(const std::string& path) {
+// In lower case and with single spaces. There are none if the file cannot be decoded.
+std::vector<std::string> CommentsIn(const std::string& bytes) {
+  const std::string text = absl::StrReplaceAll(
+      DecodeText("", bytes).value_or(""), {{"\u00a0", " "}, {"\t", " "}});
+  std::vector<std::string> comments;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    const std::vector<absl::string_view> parts = absl::StrSplit(line, '#');
+    for (size_t i = 1; i < parts.size(); ++i) {
+      comments.push_back(absl::AsciiStrToLower(parts[i]));
+      absl::RemoveExtraAsciiWhitespace(&comments.back());
+    }
+  }
+  return comments;
+}
+
+// False if a comment with this label has no number, or contradicts another.
+bool ReadLabeledNumber(const std::vector<std::string>& comments,
+                       absl::string_view label,
+                       std::optional<uint32_t>& number) {
+  for (absl::string_view comment : comments) {
+    if (!absl::ConsumePrefix(&comment, label)) continue;
+    uint32_t read = 0;
+    if (!absl::SimpleAtoi(comment, &read) || read != number.value_or(read))
+      return false;
+    number = read;
+  }
+  return true;
+}
+
+absl::Status BadMembersFile(const std::string& path, absl::string_view cause) {
   return absl::InvalidArgumentError(absl::StrCat(
-      path, " is corrupted; ",
+      path, " ", cause, "; ",
       IsConfirmedMembers(path)
-          ? "on a node's machine, copy it again from the cluster directory; "
-            "there, remove it and run `distdb members --dir=DIR`"
+          ? "on a node's machine, copy it again from the cluster directory, or "
+            "remove it if that has none; in the cluster directory, remove it "
+            "and run `distdb members --dir=DIR`"
           : "remove it, and rejoin this node with `distdb members replace`"));
 }
 
@@ -122,6 +161,22 @@ absl::StatusOr<SavedRoster> ReadOwnRoster(const NodeConfig& config,
   saved->roster = RosterAtStart(RosterOf(config), std::move(saved->roster),
                                 NodeId(config.node_id() - 1));
   return saved->roster.empty() ? SavedRoster() : *std::move(saved);
+}
+
+// A founder with peers learns from them that it has left. A sole founder asks nobody, and would
+// serve an empty store. Requires that `confirmed_path` does not name the node's key.
+absl::Status CheckMayFound(const NodeConfig& config,
+                           const std::string& confirmed_path) {
+  const NodeSet founders =
+      FoundersOf(RosterOf(config), static_cast<Mode>(config.mode()));
+  if (!founders.Without(NodeId(config.node_id() - 1)).empty() ||
+      access(confirmed_path.c_str(), F_OK) != 0)
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      confirmed_path,
+      " does not name this node's key, so the node was removed or replaced; "
+      "rejoin it with `distdb members add`, or create a new cluster with "
+      "`distdb init`"));
 }
 
 }  // namespace
@@ -139,8 +194,11 @@ absl::Status WriteRoster(const std::string& path, uint64_t cluster_id,
       path,
       absl::StrCat("# The cluster's members. distdb writes this file, and also "
                    "reads these comments.\n",
-                   kNumberComment, saved.number, "\n",
-                   IsConfirmedMembers(path) ? kConfirmedComment : "",
+                   "# ", kNumberComment, " ", saved.number, "\n# ",
+                   kCountComment, " ", saved.roster.size(), "\n",
+                   IsConfirmedMembers(path)
+                       ? absl::StrCat("# ", kConfirmedComment, "\n")
+                       : "",
                    MembersFileText(cluster_id, MembersIn(saved.roster))),
       /*is_durable=*/true);
 }
@@ -157,20 +215,34 @@ absl::StatusOr<SavedRoster> ReadRoster(const std::string& path,
   NodeConfig file;
   if (!ParseMembersFile(text, file) || file.members().empty() ||
       !absl::c_all_of(file.members(), IsWellFormed))
-    return CorruptedMembersFile(path);
-  if (file.cluster_id() != cluster_id) return SavedRoster();
-  SavedRoster saved{.roster = RosterOf(file)};
-  for (absl::string_view line : absl::StrSplit(text, '\n')) {
-    if (absl::ConsumePrefix(&line, kNumberComment) &&
-        !absl::SimpleAtoi(line, &saved.number))
-      return CorruptedMembersFile(path);
+    return BadMembersFile(path, "is corrupted");
+  if (file.cluster_id() != cluster_id) {
+    if (!IsConfirmedMembers(path)) return SavedRoster();
+    return BadMembersFile(path,
+                          absl::StrCat("belongs to cluster ", file.cluster_id(),
+                                       ", not to cluster ", cluster_id));
   }
-  return saved;
+  membership::Roster roster = RosterOf(file);
+  const std::vector<std::string> comments = CommentsIn(text);
+  std::optional<uint32_t> number;
+  std::optional<uint32_t> count;
+  if (!ReadLabeledNumber(comments, kNumberComment, number) ||
+      !ReadLabeledNumber(comments, kCountComment, count) ||
+      roster.size() != static_cast<size_t>(file.members_size()))
+    return BadMembersFile(path, "is corrupted");
+  if (!number.has_value() &&
+      absl::c_find_first_of(comments, kUnnumberedHeadings) == comments.end())
+    return BadMembersFile(path, "has lost its comment `# configuration: N`");
+  if (count.has_value() && *count != roster.size()) {
+    return BadMembersFile(
+        path, absl::StrCat("was truncated or edited: it lists ", roster.size(),
+                           " of ", *count, " members"));
+  }
+  return SavedRoster{number.value_or(0), std::move(roster)};
 }
 
 bool IsCopyOfNodesFile(const std::string& path) {
-  return !absl::StrContains(TextIn(path),
-                            absl::StripSuffix(kConfirmedComment, "\n"));
+  return !absl::c_linear_search(CommentsIn(TextIn(path)), kConfirmedComment);
 }
 
 std::string InDataDir(const NodeConfig& config, const std::string& name) {
@@ -196,8 +268,11 @@ absl::StatusOr<SavedRoster> SettleFirstRoster(const NodeConfig& config,
       applied->roster.empty() || confirmed->number > applied->number
           ? *confirmed
           : *applied;
-  if (!first.roster.empty() &&
-      FoundersOf(first.roster, static_cast<Mode>(config.mode())).empty()) {
+  if (first.roster.empty()) {
+    if (absl::Status may = CheckMayFound(config, confirmed_path); !may.ok())
+      return may;
+  } else if (FoundersOf(first.roster, static_cast<Mode>(config.mode()))
+                 .empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
         config.data_dir(),
         " has no write-ahead log, and this node knows no other voter from "

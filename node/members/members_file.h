@@ -5,7 +5,8 @@
 //   members.first       There too: the one with which its present log began, if not the founders'.
 //   members.current     Beside the configuration file: the last one that a command has confirmed.
 //
-// The configuration's number is in a comment, because earlier releases reject unknown fields.
+// The configuration's number and the member count are in comments, because earlier releases reject
+// unknown fields. The count precedes the members, so a truncated file contradicts it.
 
 #ifndef DISTDB_NODE_MEMBERS_MEMBERS_FILE_H_
 #define DISTDB_NODE_MEMBERS_MEMBERS_FILE_H_
@@ -28,7 +29,8 @@ inline constexpr char kConfirmedMembers[] = "members.current";
 inline constexpr char kMemberUrls[] = "members.urls";
 
 struct SavedRoster {
-  uint32_t number = 0;  // Of the configuration; 0 if the file does not say.
+  uint32_t number =
+      0;  // Of the configuration; 0 in files of releases without it.
   membership::Roster roster;
 
   friend bool operator==(const SavedRoster&, const SavedRoster&) = default;
@@ -37,8 +39,8 @@ struct SavedRoster {
 // Replaces the file atomically and durably. An empty roster removes it.
 absl::Status WriteRoster(const std::string& path, uint64_t cluster_id,
                          const SavedRoster& saved);
-// The roster is empty if there is no file, or one of another cluster. An error names the file and
-// the remedy.
+// The roster is empty if there is no file, or if another cluster has left it in the data directory.
+// Another cluster's members.current is an error. An error names the file and the remedy.
 absl::StatusOr<SavedRoster> ReadRoster(const std::string& path,
                                        uint64_t cluster_id);
 // Whether a members.current is a node's `members`, which does not say whether that node votes.
@@ -51,7 +53,8 @@ std::string ConfirmedMembersBeside(const std::string& config_path);
 
 // The roster with which the node starts; empty for that of `config`. With a log it is
 // members.first. Without one it is the later of `members` and `confirmed_path`, among those that
-// name the node's key, and is saved as members.first.
+// name the node's key, and is saved as members.first. A sole founder that `confirmed_path` no
+// longer names gets an error.
 absl::StatusOr<SavedRoster> SettleFirstRoster(const NodeConfig& config,
                                               const std::string& confirmed_path,
                                               bool has_log);

@@ -2,6 +2,7 @@
 
 #include <google/protobuf/text_format.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -75,8 +76,18 @@ TEST_F(MembersFileTest, EarlierReleasesReadAndWriteTheSameFields) {
   NodeConfig fields;
   ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(
       ReadFile(Path(kLastMembers)), &fields));
-  WriteFile(Path(kLastMembers), fields.DebugString());
-  EXPECT_EQ(Start(/*has_log=*/false).value(), Joining(0, 4));
+  EXPECT_THAT(ReadFile(Path(kLastMembers)),
+              ::testing::HasSubstr("\n# configuration: 9\n"));
+  for (const auto& [heading, number] :
+       {std::pair{"# Who belongs to the cluster, for a start without a log.\n",
+                  0},
+        {"# What this node knows of the members, for its next start.\n", 0},
+        {"# configuration: 9\n", 9}}) {
+    for (const char* const name : {kLastMembers, kConfirmedMembers}) {
+      WriteFile(Path(name), heading + fields.DebugString());
+      EXPECT_EQ(ReadRoster(Path(name), 7).value(), Joining(number, 4));
+    }
+  }
   fields.clear_cluster_id();
   fields.clear_members();
   EXPECT_EQ(fields.DebugString(), "");
@@ -112,6 +123,75 @@ TEST_F(MembersFileTest, TheOnlyVoterCannotRecoverWithoutItsLog) {
               ::testing::HasSubstr("knows no other voter"));
 }
 
+TEST_F(MembersFileTest, AnotherClustersRecordStopsOnlyANodeWithoutALog) {
+  ASSERT_TRUE(WriteRoster(Path(kConfirmedMembers), 8, Voters(2, 4)).ok());
+  for (const auto mode : {ORDERED, RAFT}) {
+    config_.set_mode(mode);
+    EXPECT_THAT(Start(/*has_log=*/false).status().ToString(),
+                ::testing::HasSubstr("members.current belongs to cluster 8"));
+    EXPECT_TRUE(Start(/*has_log=*/true).ok());
+  }
+}
+
+TEST_F(MembersFileTest, ASoleFounderThatHasLeftDoesNotFoundAgain) {
+  config_.mutable_members()->DeleteSubrange(1, 2);
+  EXPECT_EQ(Start(/*has_log=*/false).value(), SavedRoster());
+  SavedRoster others = Voters(9, 5);
+  others.roster.erase(NodeId(0));
+  Write(kConfirmedMembers, others);
+  for (const auto mode : {ORDERED, RAFT}) {
+    config_.set_mode(mode);
+    EXPECT_THAT(Start(/*has_log=*/false).status().ToString(),
+                ::testing::HasSubstr("was removed or replaced"));
+  }
+}
+
+TEST_F(MembersFileTest, TruncationAtAnyByteIsDetected) {
+  for (const char* const name :
+       {kLastMembers, kFirstMembers, kConfirmedMembers}) {
+    Write(name, Joining(12, 4));
+    const std::string text = ReadFile(Path(name));
+    // Only the final line break carries no information.
+    for (size_t size = 0; size < text.size() - 1; ++size) {
+      WriteFile(Path(name), text.substr(0, size));
+      EXPECT_FALSE(ReadRoster(Path(name), 7).ok()) << name << " at " << size;
+    }
+  }
+}
+
+TEST_F(MembersFileTest, AFileWithoutItsCommentsIsRefused) {
+  Write(kConfirmedMembers, Voters(2, 4));
+  const std::string text = ReadFile(Path(kConfirmedMembers));
+  WriteFile(Path(kConfirmedMembers), text.substr(text.find("cluster_id")));
+  EXPECT_THAT(Start(/*has_log=*/false).status().ToString(),
+              ::testing::HasSubstr("has lost its comment"));
+}
+
+TEST_F(MembersFileTest, AFileAsEditorsSaveItReadsLikeTheOriginal) {
+  const std::string path = Path(kConfirmedMembers);
+  Write(kConfirmedMembers, Joining(12, 4));
+  const std::string text = ReadFile(path);
+  const auto with = [&](const char* from, const char* to) {
+    return absl::StrReplaceAll(text, {{from, to}});
+  };
+  std::string little_endian = "\xff\xfe";
+  std::string big_endian = "\xfe\xff";
+  for (const char each : with("\n", "\r\n")) {
+    little_endian += {each, '\0'};
+    big_endian += {'\0', each};
+  }
+  for (const std::string& saved :
+       {little_endian, big_endian, "\xef\xbb\xbf" + text, with("\n", "\r\n"),
+        with("\n", "\r"), with("\n", " \n    "), with("\n", "\n\n\t"),
+        with("\n", " # A note.\n"), with("# ", "#"), with(" ", "\t"),
+        with(" ", "\u00a0"), text.substr(0, text.size() - 1)}) {
+    WriteFile(path, saved);
+    EXPECT_EQ(ReadRoster(path, 7).value_or(SavedRoster()), Joining(12, 4))
+        << saved;
+    EXPECT_FALSE(IsCopyOfNodesFile(path)) << saved;
+  }
+}
+
 TEST_F(MembersFileTest, ACorruptedOneIsNamed) {
   Write(kLastMembers, Joining(9, 4));
   const std::string text = ReadFile(Path(kLastMembers));
@@ -119,6 +199,9 @@ TEST_F(MembersFileTest, ACorruptedOneIsNamed) {
        {std::pair{"id: 2", "id: \x01"},
         {"id: 2", "id: 65"},
         {"id: 2", "id: 0"},
+        {"id: 2", "id: 3"},
+        {"count: 4", "count: x"},
+        {"configuration: 9", "configuration: 9\n# configuration: 8"},
         {"ed25519:", "x"},
         {"a:1", "a"},
         {"configuration: 9", "configuration: x"}}) {
