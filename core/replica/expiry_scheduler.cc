@@ -9,6 +9,7 @@
 #include "core/etcd/apply.h"
 #include "core/store/batch.h"
 #include "core/store/entry.h"
+#include "core/store/history.h"
 #include "core/transaction.h"
 
 namespace distdb {
@@ -23,6 +24,17 @@ Duration WaitFor(int64_t milliseconds) {
 
 int64_t FirstLeaseEnd(const Store& store) {
   return store.leases() == nullptr ? kNoExpiry : store.leases()->next_end();
+}
+
+// The history records the time of a revision only with a later entry. Without one, an undo by time
+// would take the last writes of an idle cluster for recent ones.
+int64_t NextHistoryMark(const Store& store) {
+  const KeyHistory* const history = store.history();
+  if (history == nullptr) return kNoExpiry;
+  if (history->marks().empty()) return store.time() + KeyHistory::kMinute;
+  const KeyHistory::Mark& last = history->marks().back();
+  return last.revision < history->now() ? last.time + KeyHistory::kMinute
+                                        : kNoExpiry;
 }
 
 }  // namespace
@@ -81,13 +93,11 @@ Time ExpiryScheduler::NextLeaseProposal() const {
 
 Time ExpiryScheduler::NextProposal() const {
   const Time leases = NextLeaseProposal();
+  const int64_t due = std::min(store_.next_expiry(), NextHistoryMark(store_));
   // Any pending write advances the log's time too.
-  if (store_.next_expiry() == kNoExpiry || !writes_.empty() || !IsLeader()) {
-    return leases;
-  }
-  const Time keys =
-      time_.now() + WaitFor(store_.next_expiry() - time_.LogTime());
-  return std::min(std::max(keys, not_before_), leases);
+  if (due == kNoExpiry || !writes_.empty() || !IsLeader()) return leases;
+  const Time empty_batch = time_.now() + WaitFor(due - time_.LogTime());
+  return std::min(std::max(empty_batch, not_before_), leases);
 }
 
 bool ExpiryScheduler::CanPropose() {
