@@ -44,6 +44,12 @@ size_t ValueBytes(const KeyContent& content) {
   return content.has_value() ? content->first.size() : 0;
 }
 
+int64_t CostOf(const std::string& key, const KeyContent& content) {
+  return content.has_value()
+             ? static_cast<int64_t>(Usage::CostOf(key, ValueBytes(content)))
+             : 0;
+}
+
 // A value that cannot be read counts as different.
 bool AreSame(const KeyContent& a, const KeyContent& b, ValueReader& reader) {
   if (!a.has_value() || !b.has_value() ||
@@ -80,6 +86,7 @@ class UndoPlanner {
   const absl::Status& read_status() const { return reader_.status(); }
   size_t work() const { return work_; }
   const UndoBytes& added() const { return added_; }
+  const UndoCharges& charges() const { return charges_; }
 
   void PassUnchanged() { work_ += kUndoVisitCost; }
   // `last` is the number of the key's last change. Not set: the undo does not concern the key.
@@ -113,25 +120,25 @@ class UndoPlanner {
     if (step.state == UndoStep::State::kPending) {
       step.txn = CompareAndSwap(key, entry, wanted, reader_);
       added_ += BytesAdded(key, current, wanted);
+      Charge(key, CostOf(key, wanted) - CostOf(key, current));
     }
     return step;
   }
 
  private:
+  void Charge(const std::string& key, int64_t bytes) {
+    const std::string* const payer = store_.usage().PayerOf(key);
+    if (payer == nullptr) return;
+    UndoCharge& charge = charges_[*payer];
+    charge.growth += std::max<int64_t>(bytes, 0);
+    charge.net += bytes;
+  }
+
   // The current value moves into the history, and the wanted one is copied from there.
   UndoBytes BytesAdded(const std::string& key, const KeyContent& current,
                        const KeyContent& wanted) const {
-    const auto cost = [&](const KeyContent& content) {
-      return content.has_value()
-                 ? static_cast<int64_t>(Usage::CostOf(key, ValueBytes(content)))
-                 : 0;
-    };
     const auto change =
         static_cast<int64_t>(KeyHistory::kChangeBytes + 2 * key.size());
-    const std::string* const payer = store_.usage().PayerOf(key);
-    const std::string* const of_prefix = store_.usage().PayerOf(undo_.prefix);
-    const bool is_charged =
-        payer != nullptr && of_prefix != nullptr && *payer == *of_prefix;
     const auto on_disk = [](const KeyContent& content) {
       return content.has_value() && content->first.is_stored()
                  ? static_cast<int64_t>(ValueBytes(content) -
@@ -139,9 +146,8 @@ class UndoPlanner {
                  : 0;
     };
     const int64_t history = change + static_cast<int64_t>(ValueBytes(current));
-    return {.memory = change + cost(wanted) - on_disk(wanted),
+    return {.memory = change + CostOf(key, wanted) - on_disk(wanted),
             .history = history,
-            .quota = is_charged ? cost(wanted) - cost(current) : 0,
             .history_in_memory = history - on_disk(current)};
   }
 
@@ -181,6 +187,7 @@ class UndoPlanner {
   ValueReader reader_;
   size_t work_ = 0;
   UndoBytes added_;
+  UndoCharges charges_;
 };
 
 }  // namespace
@@ -209,6 +216,7 @@ UndoPage PlanUndo(const Undo& undo, const std::string& start, const User* user,
                      return true;
                    });
   page.added = planner.added();
+  page.charges = planner.charges();
   page.status = planner.read_status();
   if (!page.status.ok()) page.steps.clear();
   return page;

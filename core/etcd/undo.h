@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -54,22 +55,29 @@ struct UndoStep {
 struct UndoBytes {
   int64_t memory = 0;
   int64_t history = 0;
-  int64_t quota = 0;  // Of the grant that is charged for the prefix.
   // Of what is added: `history` without stored values.
   int64_t history_in_memory = 0;
 
   void operator+=(const UndoBytes& more) {
     memory += more.memory;
     history += more.history;
-    quota += more.quota;
     history_in_memory += more.history_in_memory;
   }
 };
+
+// What one page does to a grant's usage. Its deletes earn no credit until it is applied
+// (core/apply/quotas.h), so the quota must have room for `growth`.
+struct UndoCharge {
+  int64_t growth = 0;  // Of the keys that become larger.
+  int64_t net = 0;
+};
+using UndoCharges = std::map<std::string, UndoCharge>;  // By grant.
 
 struct UndoPage {
   std::vector<UndoStep> steps;      // In key order. There may be none.
   std::optional<std::string> next;  // Where the next page starts, if any.
   UndoBytes added;                  // By the pending steps.
+  UndoCharges charges;              // For the pending steps.
   absl::Status status;              // Not OK: a value cannot be read.
 };
 

@@ -92,6 +92,10 @@ class Backend {
                                       int64_t /*added_history*/) const {
     return {};
   }
+  // In bytes; negative if the quota is exceeded.
+  virtual int64_t QuotaLeft(const std::string& /*grant*/) const {
+    return INT64_MAX;
+  }
   virtual uint32_t EntryFormat() const { return kFirstEntryFormat; }
 
   // What TIME adds to the clock of this machine, which may be wrong.

@@ -317,6 +317,48 @@ class UndoTest(unittest.TestCase):
         wait_for('the quota', lambda: undo(6, '--prefix=jobs:').returncode == 0)
         self.assertEqual(cluster.redis(5)('GET', 'jobs:1'), 'x' * 2000)
 
+    def test_it_writes_nothing_unless_its_peak_fits_each_quota(self) -> None:
+        cluster = self.enterContext(EndpointCluster(DISTDB, endpoints=2))
+        cluster.init()
+        for node in range(1, 7):
+            cluster.start(node)
+        wait_for('the endpoints', lambda: all(
+            cluster.redis(node)('DEL', 'none') for node in (5, 6)))
+        cluster.operate('grant', 'app', '--nodes=5')
+        cluster.operate('grant', 'jobs', '--nodes=6', '--prefix=jobs:', '--quota=1MiB')
+        redis, token = cluster.redis(5), cluster.token(5)
+
+        def revision() -> str:
+            return str(cluster.etcd(5, token, 'kv/range', key=encoded('a'))['header']['revision'])
+
+        def set_quota(grant: str, kib: int) -> None:
+            cluster.operate('grant', grant, f'--quota={kib}KiB')
+            revision()  # The endpoint catches up.
+
+        for name, grant, old, new, count, quota in (
+                ('puts before deletes', 'app', 'a', 'b', 12, 700),
+                ('one page', 'app', 'b', 'a', 1, 60),
+                ('a nested grant', 'jobs', 'jobs:a', 'jobs:b', 12, 700),
+                ('a move between grants', 'jobs', 'jobs:a', 'a', 12, 100),
+                ('an exceeded quota', 'app', 'b', 'a', 12, 100)):
+            with self.subTest(name):
+                for each in 'app', 'jobs':
+                    set_quota(each, 4096)
+                redis('FLUSHALL')
+                for number in range(count):
+                    redis('SET', f'{old}{number}', 'v' * 50_000)
+                undo = 'undo', '--prefix=', f'--to_revision={revision()}', *cluster.flags(5)
+                for number in range(count):
+                    redis('RENAME', f'{old}{number}', f'{new}{number}')
+                before = revision()
+                set_quota(grant, quota)
+                refusal = cluster.run(*undo, '--yes').stderr
+                self.assertRegex(refusal, f'quota of grant {grant} by .*nothing was written')
+                self.assertEqual(revision(), before)
+                set_quota(grant, quota + int(re.findall(r'by (\d+) KiB', refusal)[0]))
+                cluster.output(*undo, '--yes')
+                self.assertEqual((redis('DBSIZE'), redis('EXISTS', f'{old}0')), (str(count), '1'))
+
 
 if __name__ == '__main__':
     unittest.main()

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <iterator>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -24,6 +25,7 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "core/etcd/undo.h"
+#include "core/store/history.h"
 #include "net/resp/reply_parser.h"
 #include "node/command/command_line.h"
 #include "node/command/database_client.h"
@@ -207,15 +209,90 @@ absl::StatusOr<Revision> RevisionAt(DatabaseClient& client,
   PrintUndoNote(absl::StrCat(
       "The last revision with a known time before that is ", describe(0),
       parts.size() == 4 ? ". The next is " + describe(2) : "", "."));
+  // An outage leaves the same record as an idle period that ends with a write.
+  if (absl::ToUnixMillis(time) - KeyHistory::kMinute > parts[1].integer) {
+    PrintUndoNote(absl::StrCat(
+        "Note: if the cluster was down or ran an earlier release after "
+        "revision ",
+        parts[0].integer,
+        ", the writes that followed it may be older than --to_time. To keep "
+        "them, pass ",
+        parts.size() == 4 ? absl::StrCat("--to_revision=", parts[2].integer)
+                          : "a later --to_revision",
+        "."));
+  }
   return static_cast<Revision>(parts[0].integer);
 }
+
+// Adds up the replies to QUOTAS or SIZE, which must come in the order of the pages.
+class UndoDemand {
+ public:
+  // False: the reply is malformed.
+  bool Add(const std::vector<RespValue>& parts) {
+    constexpr size_t kFirstGrant = 8;
+    constexpr size_t kPerGrant = 4;
+    if (parts.size() < kFirstGrant ||
+        (parts.size() - kFirstGrant) % kPerGrant != 0)
+      return false;
+    added_ += {parts[2].integer, parts[3].integer};
+    room_ = {parts[5].integer, parts[6].integer};
+    // SIZE tells only the net change of one grant.
+    if (parts.size() == kFirstGrant)
+      Charge("the prefix's grant", {parts[4].integer, parts[4].integer},
+             parts[7].integer);
+    for (size_t i = kFirstGrant; i < parts.size(); i += kPerGrant) {
+      Charge("grant " + Escaped(parts[i].text),
+             {parts[i + 1].integer, parts[i + 2].integer},
+             parts[i + 3].integer);
+    }
+    return true;
+  }
+
+  // Empty if all pages fit.
+  std::string WhyNotMet() const {
+    for (const auto& [grant, quota] : quotas_) {
+      if (quota.missing <= 0) continue;
+      return absl::StrCat("at its peak the undo exceeds the quota of ", grant,
+                          " by ", (quota.missing + 1023) / 1024,
+                          " KiB; raise it with `distdb grant --quota`");
+    }
+    return WhyNoRoom(added_, room_);
+  }
+
+ private:
+  struct Quota {
+    int64_t net = 0;      // Of the pages so far.
+    int64_t missing = 0;  // At the worst of them.
+  };
+
+  void Charge(const std::string& grant, const etcd::UndoCharge& page,
+              int64_t left) {
+    Quota& quota = quotas_[grant];
+    // A page that enlarges no key fits even into an exceeded quota.
+    if (const int64_t peak = quota.net + page.growth;
+        page.growth > 0 && peak > left)
+      quota.missing = std::max(quota.missing, peak - left);
+    quota.net += page.net;
+  }
+
+  etcd::UndoBytes added_;
+  etcd::UndoBytes room_;
+  std::map<std::string, Quota> quotas_;
+};
 
 // ResourceExhausted if the whole undo does not fit.
 absl::Status CheckUndoRoom(DatabaseClient& client, const etcd::Undo& undo) {
   absl::Time progress_at = absl::Now() + kUndoProgressInterval;
-  etcd::UndoBytes added;
+  UndoDemand demand;
+  std::string mode = "QUOTAS";
   for (std::string start;;) {
-    absl::StatusOr<RespValue> answer = AskUndo(client, undo, start, "SIZE");
+    absl::StatusOr<RespValue> answer = AskUndo(client, undo, start, mode);
+    if (absl::IsUnimplemented(answer.status()) && mode == "QUOTAS") {
+      mode = "SIZE";
+      demand = UndoDemand();
+      start.clear();
+      continue;
+    }
     if (absl::IsUnimplemented(answer.status())) {
       PrintUndoNote(
           "Warning: this node runs an older release, which cannot tell whether "
@@ -225,11 +302,9 @@ absl::Status CheckUndoRoom(DatabaseClient& client, const etcd::Undo& undo) {
     }
     if (!answer.ok()) return answer.status();
     std::vector<RespValue>& parts = answer->elements;
-    if (parts.size() != 8) return UnexpectedUndoReply();
-    added += {parts[2].integer, parts[3].integer, parts[4].integer};
+    if (!demand.Add(parts)) return UnexpectedUndoReply();
     if (parts[1].type == RespType::kNil) {
-      const std::string why = WhyNoRoom(
-          added, {parts[5].integer, parts[6].integer, parts[7].integer});
+      const std::string why = demand.WhyNotMet();
       return why.empty()
                  ? absl::OkStatus()
                  : absl::ResourceExhaustedError(why + "; nothing was written");

@@ -177,22 +177,20 @@ bool ClientBackend::CanMakeProgress() const {
 
 etcd::UndoBytes ClientBackend::RoomForUndo(const etcd::Undo& undo,
                                            int64_t added_history) const {
-  const Store& state = local_.replica().store();
-  const auto left = [](uint64_t limit, uint64_t used) {
-    return static_cast<int64_t>(
-        std::min<uint64_t>(limit - std::min(used, limit), INT64_MAX));
+  const auto capped = [](uint64_t bytes) {
+    return static_cast<int64_t>(std::min<uint64_t>(bytes, INT64_MAX));
   };
-  etcd::UndoBytes room{
-      .memory = left(
-          local_.memory().RoomBeforeRelief(static_cast<size_t>(added_history)),
-          0),
-      .history = left(state.history()->RoomKeeping(undo.to), 0),
-      .quota = INT64_MAX};
+  return {.memory = capped(local_.memory().RoomBeforeRelief(
+              static_cast<size_t>(added_history))),
+          .history = capped(store()->history()->RoomKeeping(undo.to))};
+}
+
+int64_t ClientBackend::QuotaLeft(const std::string& grant) const {
   const Grants* const grants = local_.replica().grants();
-  const std::string* const payer = state.usage().PayerOf(undo.prefix);
-  if (grants != nullptr && payer != nullptr && grants->contains(*payer))
-    room.quota = left(grants->at(*payer).quota, state.BytesUsedBy(*payer));
-  return room;
+  if (grants == nullptr || !grants->contains(grant)) return INT64_MAX;
+  const uint64_t quota = std::min<uint64_t>(grants->at(grant).quota, INT64_MAX);
+  return static_cast<int64_t>(quota) -
+         static_cast<int64_t>(store()->BytesUsedBy(grant));
 }
 
 bool ClientBackend::MayTransact() const {

@@ -119,6 +119,7 @@ class ClientBackend final : public Backend {
   }
   etcd::UndoBytes RoomForUndo(const etcd::Undo& undo,
                               int64_t added_history) const override;
+  int64_t QuotaLeft(const std::string& grant) const override;
   uint32_t EntryFormat() const override {
     return local_.replica().EntryFormat();
   }

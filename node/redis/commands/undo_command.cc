@@ -28,9 +28,9 @@
 namespace distdb {
 namespace {
 
-enum class UndoMode : uint8_t { kPlan, kApply, kSize, kTime };
+enum class UndoMode : uint8_t { kPlan, kApply, kSize, kQuotas, kTime };
 constexpr absl::string_view kUndoModeNames[] = {"plan", "apply", "size",
-                                                "time"};
+                                                "quotas", "time"};
 
 constexpr absl::string_view kNoHistoryYet =
     "there is no MVCC history yet, so nothing can be undone; it begins with "
@@ -127,10 +127,10 @@ class UndoTask : public Task {
     if (!page_.status.ok())
       return Refuse(absl::StrCat("ERR ", page_.status.message()));
     if (mode_ == UndoMode::kPlan) return Render();
-    etcd::UndoBytes room =
+    const etcd::UndoBytes room =
         backend_.RoomForUndo(undo_, page_.added.history_in_memory);
-    if (mode_ == UndoMode::kSize) return RenderSize(room);
-    room.quota = INT64_MAX;  // The log checks that, and exactly.
+    if (mode_ != UndoMode::kApply) return RenderSize(room);
+    // The log checks the quotas.
     if (const std::string why = WhyNoRoom(page_.added, room); !why.empty())
       return Refuse(absl::StrCat("OOM ", why));
 
@@ -171,9 +171,21 @@ class UndoTask : public Task {
   }
 
   void RenderSize(const etcd::UndoBytes& room) {
-    RenderHead(6);
-    for (const etcd::UndoBytes& bytes : {page_.added, room}) {
-      for (const int64_t each : {bytes.memory, bytes.history, bytes.quota})
+    int64_t net = 0;
+    int64_t left = INT64_MAX;
+    if (const auto* payer = backend_.store()->usage().PayerOf(undo_.prefix)) {
+      if (page_.charges.contains(*payer)) net = page_.charges.at(*payer).net;
+      left = std::max<int64_t>(backend_.QuotaLeft(*payer), 0);
+    }
+    if (mode_ == UndoMode::kSize) page_.charges.clear();
+    RenderHead(6 + 4 * page_.charges.size());
+    for (const int64_t each : {page_.added.memory, page_.added.history, net,
+                               room.memory, room.history, left})
+      AppendInteger(each, reply());
+    for (const auto& [grant, charge] : page_.charges) {
+      AppendBulk(grant, reply());
+      for (const int64_t each :
+           {charge.growth, charge.net, backend_.QuotaLeft(grant)})
         AppendInteger(each, reply());
     }
     Finish();
@@ -222,9 +234,6 @@ std::string WhyNoRoom(const etcd::UndoBytes& added,
     return why("MVCC history", added.history, room.history,
                "; raise `distdb retention --max_size`");
   }
-  if (added.quota > room.quota)
-    return why("the grant's quota", added.quota, room.quota,
-               "; raise it with `distdb grant --quota`");
   return "";
 }
 

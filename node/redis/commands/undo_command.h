@@ -1,6 +1,6 @@
 // DISTDB.UNDO: one page of `distdb undo` (core/etcd/undo.h).
 //
-//   DISTDB.UNDO prefix to_revision from_revision start PLAN|APPLY|SIZE
+//   DISTDB.UNDO prefix to_revision from_revision start PLAN|APPLY|SIZE|QUOTAS
 //   DISTDB.UNDO prefix unix_milliseconds 0 "" TIME
 //
 // Except with APPLY, from_revision 0 means the current one. The reply is one array:
@@ -9,7 +9,9 @@
 //   the `start` of the next page, or nil
 //   then for each key: the key, its action, and its state, by the names below
 //
-// With SIZE, two UndoBytes follow in place of the keys: what the page adds, and the node's room.
+// With SIZE, six numbers follow in place of the keys: what the page adds to the memory, the history
+// and the usage of the prefix's grant, and then the room for each. QUOTAS continues that reply with
+// each grant that the page charges: its name, its UndoCharge, and the rest of its quota.
 // TIME replies with the last revision whose time is recorded up to then, and that time. The next
 // such pair follows, if there is one.
 //
