@@ -26,10 +26,9 @@ void BackupSession::AppendLive(absl::string_view key, const Entry& entry,
   } else if (SendsHistory() && !expires) {
     AppendPut(key, value, LineageOf(entry), page);
   } else {
-    // Earlier releases take an expiry only after a plain put. So the lease comes before that, in a
-    // put that they overwrite.
-    if (SendsHistory() && LineageOf(entry).lease != 0)
-      AppendPut(key, "", LineageOf(entry), page);
+    // Earlier releases take an expiry only after a plain put. So the revisions and the lease come
+    // before that, in a put that they overwrite.
+    if (SendsHistory()) AppendPut(key, "", LineageOf(entry), page);
     AppendPut(key, value, page);
   }
   if (expires)

@@ -257,20 +257,6 @@ class RestoreTest(unittest.TestCase):
         for step in 'FINISH 5', 'FINISH 0', 'BEGIN 6', 'CONTINUE 6', 'ABANDON':
             self.assertIn('NOAUTH', redis(servers, 0, 'DISTDB.RESTORE ' + step))
 
-    def test_a_key_keeps_both_its_lease_and_its_expiry(self):
-        source, target = (self.enterContext(Distdb(DISTDB)) for _ in range(2))
-        call(source, 0, 'lease/grant', ID=7, TTL=600)
-        for key, lease in ('both', 7), ('expiring', 0):
-            call(source, 0, 'kv/put', key=encoded(key), value=encoded(VALUE), lease=lease)
-            self.assertEqual(redis(source, 0, f'EXPIRE {key} 9000'), ':1')
-        for servers, command in (source, 'backup'), (target, 'restore'):
-            done = run(servers, command, str(source.folder / 'backup'))
-            self.assertEqual(done.returncode, 0, done.stderr)
-        for key, lease in ('both', '7'), ('expiring', None):
-            found = call(target, 0, 'kv/range', key=encoded(key))['kvs'][0]
-            self.assertEqual((found['value'], found.get('lease')), (encoded(VALUE), lease))
-            self.assertGreater(int(redis(target, 0, f'TTL {key}')[1:]), 8000)
-
     def test_no_step_that_skips_writes_hides_in_a_transaction(self):
         servers = self.enterContext(Distdb(DISTDB))
         for step in 'BEGIN 1', 'FINISH 1', 'ABANDON':

@@ -305,20 +305,31 @@ absl::Status DatabaseClient::Write(std::vector<Mutation> mutations,
   return WriteAll(std::move(requests), restore_id);
 }
 
-absl::Status DatabaseClient::ExpireAt(const std::string& key, int64_t unix_ms,
-                                      uint64_t restore_id) {
-  return WriteAll({{"PEXPIREAT", key, absl::StrCat(unix_ms)}}, restore_id);
+absl::Status DatabaseClient::RestoreKeys(std::vector<std::string> words,
+                                         const Expiries& expiries,
+                                         uint64_t restore_id) {
+  if (expiries.empty()) return Restore(std::move(words), restore_id);
+  words.insert(words.begin(), "DISTDB.RESTORE");
+  Requests requests{std::move(words)};
+  for (const auto& [key, unix_ms] : expiries)
+    requests.push_back({"PEXPIREAT", key, absl::StrCat(unix_ms)});
+  return WriteAtomically(std::move(requests), restore_id);
 }
 
 absl::Status DatabaseClient::WriteAll(Requests requests, uint64_t restore_id) {
-  if (restore_id != 0) {
-    requests.insert(
-        requests.begin(),
-        {{"MULTI"}, {"DISTDB.RESTORE", "CONTINUE", absl::StrCat(restore_id)}});
-    requests.push_back({"EXEC"});
-  }
+  return restore_id == 0 ? CallAll(requests, Repeat::kAlways).status()
+                         : WriteAtomically(std::move(requests), restore_id);
+}
+
+absl::Status DatabaseClient::WriteAtomically(Requests requests,
+                                             uint64_t restore_id) {
+  Requests opening{{"MULTI"}};
+  if (restore_id != 0)
+    opening.push_back({"DISTDB.RESTORE", "CONTINUE", absl::StrCat(restore_id)});
+  requests.insert(requests.begin(), opening.begin(), opening.end());
+  requests.push_back({"EXEC"});
   const auto answers = CallAll(requests, Repeat::kAlways);
-  if (!answers.ok() || restore_id == 0) return answers.status();
+  if (!answers.ok()) return answers.status();
   if (answers->back().elements.size() != requests.size() - 2)
     return Unexpected(answers->back());
   for (const RespValue& answer : answers->back().elements) {

@@ -99,8 +99,10 @@ class DatabaseClient {
   absl::Status Restore(std::vector<std::string> words, uint64_t restore_id = 0);
   // Requires only deletes, only puts, or only puts with an Expiry::Kind::kAt.
   absl::Status Write(std::vector<Mutation> mutations, uint64_t restore_id = 0);
-  absl::Status ExpireAt(const std::string& key, int64_t unix_ms,
-                        uint64_t restore_id);
+  // Restore, and in the same transaction the keys' expiry times, in Unix milliseconds.
+  using Expiries = std::vector<std::pair<std::string, int64_t>>;
+  absl::Status RestoreKeys(std::vector<std::string> words,
+                           const Expiries& expiries, uint64_t restore_id);
 
   // Whether the user may send such a command. Its syntax must be wrong, so it has no effect.
   absl::Status CheckPermission(std::vector<std::string> words);
@@ -166,6 +168,7 @@ class DatabaseClient {
   absl::StatusOr<std::vector<RespValue>> CallAll(const Requests& requests,
                                                  Repeat repeat);
   absl::Status WriteAll(Requests requests, uint64_t restore_id);
+  absl::Status WriteAtomically(Requests requests, uint64_t restore_id);
   // Appends one page; says whether there are more keys after it.
   absl::StatusOr<bool> ListPage(const std::string& prefix,
                                 const Freshness& freshness,

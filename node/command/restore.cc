@@ -358,6 +358,13 @@ class Restorer {
               MillisecondsSince1970() + 1'000 * lease->second);
         }
       }
+      // Earlier releases saved no revisions of an expiring key, and SET cannot take the largest
+      // values of etcd's API.
+      if (keeps_history_ && entry.kind == Kind::kPut && Expires(entry) &&
+          entry.ValueBytes() > kValueBytesMax) {
+        entry.kind = Kind::kPutOfHistory;
+        entry.lineage = {.create_revision = 1, .version = 1};
+      }
       if (entry.HasLineage() && LeaseOf(entry) != 0) {
         BackupEntry& latest = leased_[entry.key];
         latest = std::move(entry);
@@ -370,37 +377,22 @@ class Restorer {
     return absl::OkStatus();
   }
 
-  absl::Status WriteExpiry(const BackupEntry& entry) {
-    return Insist(
-        [&] { return client_.ExpireAt(entry.key, entry.expires_at_ms, id_); },
-        report_);
-  }
-
   // Entries of one kind, as the node's commands take them.
   absl::Status WriteTogether(const std::vector<BackupEntry>& entries) {
     if (entries.front().HasLineage()) {
       const bool is_exact = entries.front().kind == Kind::kExactPut;
       std::vector<std::string> words{is_exact ? "IMPORT" : "KEYS"};
+      DatabaseClient::Expiries expiries;
       for (const BackupEntry& each : entries) {
         words.insert(words.end(),
                      {each.key, each.value, absl::StrCat(LeaseOf(each)),
                       absl::StrCat(each.lineage.create_revision),
                       absl::StrCat(each.lineage.version)});
         if (is_exact) words.push_back(absl::StrCat(each.lineage.mod_revision));
+        if (Expires(each)) expiries.emplace_back(each.key, each.expires_at_ms);
       }
-      absl::Status status = Restore(words, id_);
-      for (const BackupEntry& each : entries) {
-        if (status.ok() && Expires(each)) status = WriteExpiry(each);
-      }
-      return status;
-    }
-    // A value of etcd's API may be too large for SET. Such a one comes alone.
-    if (const BackupEntry& large = entries.front();
-        keeps_history_ && Expires(large) &&
-        large.value.size() > kValueBytesMax) {
-      absl::Status put =
-          Restore({"KEYS", large.key, large.value, "0", "1", "1"}, id_);
-      return put.ok() ? WriteExpiry(large) : put;
+      return Insist([&] { return client_.RestoreKeys(words, expiries, id_); },
+                    report_);
     }
     std::vector<Mutation> mutations;
     for (const BackupEntry& each : entries) {

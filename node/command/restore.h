@@ -44,8 +44,8 @@ inline constexpr char kPartialBackupWarning[] =
 inline bool PutsKey(const BackupEntry& entry) {
   return entry.kind == BackupEntry::Kind::kPut || entry.HasLineage();
 }
-// An expiry becomes a part of the put before it. That in turn follows one with the key's lease,
-// if it has both.
+// An expiry becomes a part of the put before it. That in turn follows one with the key's
+// revisions and lease, if the backup has them.
 absl::Status JoinExpiries(std::vector<BackupEntry>& page);
 
 // "7.6 MiB"
