@@ -93,6 +93,15 @@ Time Connection::UnderstandableFrom(const CommandArguments& arguments) const {
   return context.pace->MayTryAt({*context.network, as->user, as->password});
 }
 
+bool Connection::RunsTransaction(const CommandArguments& arguments) const {
+  return client_.multi.open() && arguments.size() == 1 &&
+         absl::EqualsIgnoreCase(arguments[0], "exec");
+}
+
+UserCheck Connection::UserCheckBefore(const CommandArguments& arguments) const {
+  return RunsTransaction(arguments) ? queued_check_ : UserCheckOf(arguments);
+}
+
 TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
   CommandContext& context = client_.context;
   if (context.clients != nullptr) {
@@ -124,6 +133,7 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
   if (denial.empty() && !client_.verified.ok() &&
       !CredentialsOf(arguments).has_value()) {
     denial = absl::StrCat("UNAVAILABLE ", client_.verified.status().message());
+    if (RunsTransaction(arguments)) client_.multi.End();
   }
   if (!denial.empty()) {
     TaskPtr refused = MakeError(denial);
@@ -141,6 +151,9 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
   const bool at_once = own != nullptr && own->Fits(arguments) &&
                        own->in_transaction == Within::kAtOnce;
   const bool queued = client_.multi.open() && !at_once;
+  queued_check_ = client_.multi.open()
+                      ? std::max(queued_check_, UserCheckOf(arguments))
+                      : UserCheck::kNone;
   context.user = client_.user;
   const size_t bytes = queued ? BytesOf(arguments) : 0;
   TaskPtr task = own != nullptr ? Carry(*own, arguments, client_)

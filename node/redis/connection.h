@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "core/types.h"
 #include "node/redis/client_list.h"
+#include "node/redis/commands/admin_commands.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/task.h"
 
@@ -58,9 +59,14 @@ class Connection {
   }
   // Before then this request is not to be understood (sign_in_pace.h).
   Time UnderstandableFrom(const CommandArguments& arguments) const;
+  // The check that must precede Understand. EXEC needs that of the commands that it runs.
+  UserCheck UserCheckBefore(const CommandArguments& arguments) const;
 
  private:
+  bool RunsTransaction(const CommandArguments& arguments) const;
+
   ClientState client_;
+  UserCheck queued_check_ = UserCheck::kNone;  // The strictest since MULTI.
 };
 
 }  // namespace distdb

@@ -23,6 +23,7 @@
 #include "net/stream.h"
 #include "node/api/backend.h"
 #include "node/api/user_source.h"
+#include "node/redis/commands/admin_commands.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/request_note.h"
 #include "node/redis/commands/task.h"
@@ -38,14 +39,6 @@ constexpr size_t kReadBytes = 64 * 1024;
 constexpr size_t kWriteBytesPerTurn = 256 * 1024;
 // What is taken from its backlog: more than comes in.
 constexpr size_t kBacklogBytesPerTurn = 2 * kReadBytes;
-
-// Whether it needs rights, and yet never waits for the replica.
-bool BypassesReplica(const CommandArguments& arguments) {
-  return arguments.size() > 1 &&
-         (absl::EqualsIgnoreCase(arguments[0], "distdb.members") ||
-          (absl::EqualsIgnoreCase(arguments[0], "distdb.backup") &&
-           arguments[1] == "0"));
-}
 
 bool ChangesUser(const CommandArguments& arguments) {
   return absl::EqualsIgnoreCase(arguments[0], "reset") ||
@@ -286,8 +279,9 @@ bool Session::HoldToVerify(RequestParser::Arguments& arguments) {
   UserSource* const source = context_.user_source;
   if (source == nullptr) return false;
   const std::optional<Credentials> as = CredentialsOf(arguments);
+  const UserCheck check = connection_.UserCheckBefore(arguments);
   if (as.has_value() ? !source->NeedsVerifying(as->user, as->password)
-                     : !(BypassesReplica(arguments) &&
+                     : !(check != UserCheck::kNone &&
                          source->MustConfirm(connection_.user())))
     return false;
   verified_ = std::make_shared<std::optional<absl::StatusOr<std::string>>>();
@@ -301,7 +295,7 @@ bool Session::HoldToVerify(RequestParser::Arguments& arguments) {
   if (as.has_value()) {
     source->Verify(std::string(as->user), std::string(as->password), resume);
   } else {
-    const bool changes = absl::EqualsIgnoreCase(arguments[0], "distdb.members");
+    const bool changes = check == UserCheck::kForReconfiguration;
     source->CatchUp(/*timeout=*/0, [=](const absl::Status& wait) {
       const absl::Status refusal = source->RefusalOfChange(wait);
       if (changes && !refusal.ok()) return resume(refusal);

@@ -28,6 +28,11 @@
 namespace distdb {
 namespace {
 
+// 0 starts a backup.
+bool ReadBackupSession(const CommandArguments& arguments, uint64_t& session) {
+  return absl::SimpleAtoi(arguments[1], &session);
+}
+
 // At most `count` of the entries, each with the six fields of Redis.
 void AppendSlow(const SlowLog& log, size_t count, std::string& reply) {
   count = std::min(count, log.entries().size());
@@ -196,7 +201,7 @@ TaskPtr ParseMembers(CommandArguments& arguments,
 TaskPtr ParseBackup(CommandArguments& arguments,
                     const CommandContext& context) {
   uint64_t session = 0;
-  if (!absl::SimpleAtoi(arguments[1], &session)) {
+  if (!ReadBackupSession(arguments, session)) {
     return MakeError("ERR expected a backup number, or 0 to start a backup");
   }
   if (absl::EqualsIgnoreCase(arguments.back(), "signature")) {
@@ -234,6 +239,17 @@ TaskPtr ParseStatus(CommandArguments& arguments,
   return MakeLookup([backend = context.backend, as_json](std::string& reply) {
     AppendBulk(as_json ? backend->StatusJson() : backend->Status(), reply);
   });
+}
+
+UserCheck UserCheckOf(const CommandArguments& arguments) {
+  if (arguments.size() == 1) return UserCheck::kNone;
+  if (absl::EqualsIgnoreCase(arguments[0], "distdb.members"))
+    return UserCheck::kForReconfiguration;
+  uint64_t session = 0;
+  const bool starts_backup =
+      absl::EqualsIgnoreCase(arguments[0], "distdb.backup") &&
+      ReadBackupSession(arguments, session) && session == 0;
+  return starts_backup ? UserCheck::kForBackup : UserCheck::kNone;
 }
 
 }  // namespace distdb

@@ -6,6 +6,8 @@
 #ifndef DISTDB_NODE_REDIS_COMMANDS_ADMIN_COMMANDS_H_
 #define DISTDB_NODE_REDIS_COMMANDS_ADMIN_COMMANDS_H_
 
+#include <cstdint>
+
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/task.h"
 
@@ -24,6 +26,12 @@ TaskPtr ParseMembers(CommandArguments& arguments,
                      const CommandContext& context);
 TaskPtr ParseBackup(CommandArguments& arguments, const CommandContext& context);
 TaskPtr ParseStatus(CommandArguments& arguments, const CommandContext& context);
+
+// Some commands need permissions, but never wait for the replica. So a node must first catch up
+// with the changes of the users (UserSource::MustConfirm). In ascending order of strictness.
+enum class UserCheck : uint8_t { kNone, kForBackup, kForReconfiguration };
+// Takes any request.
+UserCheck UserCheckOf(const CommandArguments& arguments);
 
 }  // namespace distdb
 
