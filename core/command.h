@@ -7,6 +7,8 @@
 #ifndef DISTDB_CORE_COMMAND_H_
 #define DISTDB_CORE_COMMAND_H_
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -32,7 +34,8 @@ inline constexpr uint32_t kListLimitMax = 10'000;
 // One List answers with a page of keys and values. The entry that brings the
 // page to this size, in bytes, is its last one.
 inline constexpr size_t kListBytesMax = 4 * 1024 * 1024;
-// The Gets of one response read at most so much from the disk, which they do in one step.
+// The Gets of one response return at most so many bytes of stored values. No front end sends a
+// response that large.
 inline constexpr size_t kJoinedGetsBytesMax = 48 * 1024 * 1024;
 
 enum class MutationKind : uint8_t { kPut = 1, kDelete = 2 };
@@ -55,6 +58,32 @@ struct Write {
   friend bool operator==(const Write&, const Write&) = default;
 };
 
+// The bytes of a value from `first` to `last`, both included, as in Redis' GETRANGE. Negative
+// positions count from the end, and a position before the first byte stands for that byte.
+struct ByteRange {
+  int64_t first = 0;
+  int64_t last = -1;
+
+  // Its offset and its length in a value of this size.
+  std::pair<size_t, size_t> In(size_t value_bytes) const {
+    const auto size = static_cast<int64_t>(value_bytes);
+    const auto position = [size](int64_t at) {
+      return at < 0 ? std::max<int64_t>(size + at, 0) : at;
+    };
+    const int64_t begin = position(first);
+    const int64_t end = std::min(position(last), size - 1) + 1;
+    if (begin >= end || (first < 0 && first > last)) return {0, 0};
+    return {static_cast<size_t>(begin), static_cast<size_t>(end - begin)};
+  }
+  std::string Of(std::string value) const {
+    const auto [offset, length] = In(value.size());
+    if (length == value.size()) return value;
+    return value.substr(offset, length);
+  }
+
+  friend bool operator==(const ByteRange&, const ByteRange&) = default;
+};
+
 // Answered when the write `at_least` has been applied here, and in a mode whose
 // reads are linearizable when all is that had been answered before, but for
 // `stale`.
@@ -68,6 +97,7 @@ struct Get {
   bool size_only = false;
   // It belongs to one response with its client's previous Get: see kJoinedGetsBytesMax.
   bool is_joined = false;
+  ByteRange part = {};  // The reply has only these bytes of the value.
 
   bool ReadsValue() const { return !keys_only && !size_only; }
 

@@ -74,7 +74,7 @@ void FieldsOf(Archive& archive, Write& write) {
 template <typename Archive>
 void FieldsOf(Archive& archive, Get& get) {
   archive(get.key, get.at_least, get.stale, get.keys_only, get.size_only,
-          get.is_joined);
+          get.is_joined, get.part.first, get.part.last);
 }
 
 template <typename Archive>

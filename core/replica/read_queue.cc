@@ -122,13 +122,13 @@ void ReadQueue::Serve(ClientId client, RequestId request,
              entry != nullptr) {
     const ValueView value = get->ReadsValue() ? entry->value : ValueView();
     reply.value_bytes = entry->value.size();
-    if (value.is_stored()) joined_bytes_ += value.size();
+    if (value.is_stored()) joined_bytes_ += get->part.In(value.size()).second;
     if (value.is_stored() && joined_bytes_ > kJoinedGetsBytesMax) {
       reply.status = absl::InvalidArgumentError(
           "the values are too large to read at once: request fewer keys");
       return effects.replies.push_back(std::move(reply));
     }
-    reply.entries.push_back({get->key, reader.Read(value)});
+    reply.entries.push_back({get->key, get->part.Of(reader.Read(value))});
     if (has_one_log_) reply.version = entry->version.timestamp.value();
     if (entry->expires_at != kNoExpiry) {
       const int64_t time = has_one_log_ ? time_.LogTime() : store_.time();

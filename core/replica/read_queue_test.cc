@@ -53,6 +53,23 @@ TEST_F(ReadQueueTest, TheWorkPerReadDoesNotGrowWithTheQueue) {
   EXPECT_LT(protocol_.read_checks, 10 * kReads);
 }
 
+TEST_F(ReadQueueTest, JoinedGetsAreLimitedByWhatTheyReturn) {
+  store_.Put("k", {.timestamp = Timestamp(1)},
+             Value::InMemory(
+                 {}, 0, "head" + std::string(kValueBytesMax, '.') + "tail"));
+  const auto last_reply = [&](ByteRange part) {
+    effects_.replies.clear();
+    for (size_t i = 0; i <= kJoinedGetsBytesMax / kValueBytesMax; ++i)
+      reads_.Add({.command = Get{.key = "k", .is_joined = i > 0, .part = part}},
+                 {}, /*stale=*/true, effects_);
+    return effects_.replies.back();
+  };
+  EXPECT_TRUE(absl::IsInvalidArgument(last_reply({}).status));
+  EXPECT_EQ(last_reply({0, 3}).entries.at(0).value, "head");
+  EXPECT_EQ(last_reply({-4, -1}).entries.at(0).value, "tail");
+  EXPECT_LT(effects_.replies[0].entries[0].value.capacity(), 100u);
+}
+
 TEST_F(ReadQueueTest, AStaleReadOvertakesUnconfirmedOnes) {
   for (const bool stale : {false, false, true}) {
     reads_.Add({.command = Get{"k"}}, {NodeId(0), Seq(1)}, stale, effects_);

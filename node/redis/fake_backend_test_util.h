@@ -103,7 +103,7 @@ class FakeBackend : public Backend {
     } else if (auto* get = std::get_if<Get>(&next.command)) {
       const auto found = map.find(get->key);
       if (found != map.end()) {
-        reply.entries.push_back({found->first, found->second});
+        reply.entries.push_back({found->first, get->part.Of(found->second)});
         reply.value_bytes = found->second.size();
         reply.version = transactions.VersionOf(get->key);
         reply.left = reply.expires_at_ms = transactions.ExpiryOf(get->key);

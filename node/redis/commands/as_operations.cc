@@ -62,7 +62,9 @@ Reply ReplyFrom(const Command& command, std::vector<Result> results) {
         (only.kind == Result::Kind::kInteger && only.integer == 1);
     if (!is_there) return reply;
     reply.value_bytes = only.bytes.size();
-    reply.entries.push_back({get->key, std::move(only.bytes)});
+    reply.entries.push_back({get->key, get->ReadsValue()
+                                           ? get->part.Of(std::move(only.bytes))
+                                           : ""});
     reply.left = only.left;
     reply.expires_at_ms = only.expires_at_ms;
   } else {

@@ -35,20 +35,6 @@ TaskPtr MakeLines(std::initializer_list<absl::string_view> lines) {
   return MakeAnswer(std::move(reply));
 }
 
-// The bytes from `first` to `last`, both included; negative ones count from the
-// end, -1 being the last byte. Before the first byte there is the first one, for
-// `last`, too, as Redis has it.
-absl::string_view Range(absl::string_view value, int64_t first, int64_t last) {
-  const auto size = static_cast<int64_t>(value.size());
-  if (first < 0 && last < 0 && first > last) return "";
-  if (first < 0) first = std::max<int64_t>(size + first, 0);
-  if (last < 0) last = std::max<int64_t>(size + last, 0);
-  last = std::min(last, size - 1);
-  if (first > last) return "";
-  return value.substr(static_cast<size_t>(first),
-                      static_cast<size_t>(last - first + 1));
-}
-
 }  // namespace
 
 TaskPtr ParseType(CommandArguments& arguments) {
@@ -71,14 +57,11 @@ TaskPtr ParseGetRange(CommandArguments& arguments) {
   const std::optional<int64_t> first = ReadInteger(arguments[2]);
   const std::optional<int64_t> last = ReadInteger(arguments[3]);
   if (!first.has_value() || !last.has_value()) return MakeError(kNoInteger);
-  return MakeLookupOfKey(
-      std::move(arguments[1]),
-      [first = *first, last = *last](const Reply& from, Protocol /*protocol*/,
-                                     std::string& reply) {
-        AppendBulk(from.entries.empty()
-                       ? ""
-                       : Range(from.entries.front().value, first, last),
-                   reply);
+  return MakeLookupOfPart(
+      std::move(arguments[1]), {*first, *last},
+      [](const Reply& from, Protocol /*protocol*/, std::string& reply) {
+        if (from.entries.empty()) return AppendBulk("", reply);
+        AppendBulk(from.entries.front().value, reply);
       });
 }
 

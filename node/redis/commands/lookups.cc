@@ -135,8 +135,8 @@ class RandomKey : public Task {
 
 }  // namespace
 
-TaskPtr MakeLookupOfKey(std::string key, TellOfKey tell) {
-  return std::make_unique<LookupOfKey>(Get{.key = std::move(key)},
+TaskPtr MakeLookupOfPart(std::string key, ByteRange part, TellOfKey tell) {
+  return std::make_unique<LookupOfKey>(Get{.key = std::move(key), .part = part},
                                        std::move(tell));
 }
 

@@ -18,7 +18,7 @@ namespace distdb {
 using TellOfKey = std::function<void(const Reply& from, Protocol protocol,
                                      std::string& reply)>;
 
-TaskPtr MakeLookupOfKey(std::string key, TellOfKey tell);
+TaskPtr MakeLookupOfPart(std::string key, ByteRange part, TellOfKey tell);
 // The same where `tell` needs no value: there may be none in the entry.
 TaskPtr MakeLookAtKey(std::string key, TellOfKey tell);
 // The same where it needs Reply::value_bytes.

@@ -123,6 +123,42 @@ TEST_F(CallsTest, WhatNoScriptMayDoIsRefused) {
             "$1\r\nx\r\n");
 }
 
+TEST_F(CallsTest, OnlyTheStoredValuesThatItChangesTakeMemory) {
+  const Value large =
+      Value::InMemory({}, 0, "head" + std::string(999'996, '.'));
+  for (int i = 0; i < 100; ++i)
+    store_.Put(std::to_string(i), {.timestamp = Timestamp(2)}, large);
+  for (int i = 0; i < 100; ++i)
+    ASSERT_EQ(Call(nullptr, {"GETRANGE", std::to_string(i), "0", "3"}),
+              "$4\r\nhead\r\n");
+  EXPECT_EQ(Call(nullptr, {"STRLEN", "0"}), ":1000000\r\n");
+  EXPECT_LT(space_.bytes(), large.size());
+  EXPECT_FALSE(space_.HasWritten());
+  EXPECT_EQ(Call(nullptr, {"APPEND", "0", "!"}), ":1000001\r\n");
+  EXPECT_EQ(Call(nullptr, {"RENAME", "1", "2"}), "+OK\r\n");
+  EXPECT_GT(space_.bytes(), 2 * large.size());
+  EXPECT_EQ(space_.Commit().operations.size(), 3u);
+}
+
+TEST(ScriptSpaceTest, ADamagedValueFailsEachCommandThatReadsIt) {
+  struct Disk : Value::Source {
+    bool Read(Value::Shared&, std::string&) override { return false; }
+    void Release(Value::Shared&) override {}
+    void Exit() override { ADD_FAILURE() << "a script has ended the node"; }
+    virtual ~Disk() = default;
+  } disk;
+  const Value value = Value::Unplaced({}, 0, 1'000);
+  value.shared()->source = &disk;
+  Store store;
+  store.Put("k", {.timestamp = Timestamp(7)}, value);
+  using enum OperationKind;
+  for (const OperationKind kind : {kGet, kAppend, kRename, kPersist}) {
+    ScriptSpace space(store, /*time=*/0, kValueBytesMax);
+    EXPECT_TRUE(
+        absl::IsUnavailable(space.Do({{.kind = kind, .key = "k"}}).status()));
+  }
+}
+
 TEST(ScriptSpaceTest, AKeyThatWaitsForTheVotersTicksIsStillThere) {
   Store store;
   store.Put("k", {.timestamp = Timestamp(7)}, "v", /*expires_at=*/1'000);

@@ -79,6 +79,7 @@ class ExecJob : public ScriptJob {
   void Run(ScriptSpace& space) override {
     has_lost_ = HasChanged(space);
     if (has_lost_) return;
+    size_t bytes = 0;
     for (Step& step : steps_) {
       if (step.script != nullptr) {
         step.script->Run(space);
@@ -86,7 +87,13 @@ class ExecJob : public ScriptJob {
       }
       step.replies.clear();
       for (const PartRequest& ask : step.asks) {
-        step.replies.push_back(DoInSpace(ask.command, space));
+        Reply& reply = step.replies.emplace_back(DoInSpace(ask.command, space));
+        if (reply.entries.empty()) continue;
+        // The space does not count the stored values that are only read.
+        bytes += reply.entries.front().value.size();
+        if (bytes > kSpaceBytesMax)
+          reply = {.status = absl::InvalidArgumentError(
+                       "the reply is too large: read less in one transaction")};
       }
     }
   }

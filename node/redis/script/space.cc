@@ -31,6 +31,17 @@ size_t BytesAdded(const Operation& operation) {
               : 0);
 }
 
+// Replaces a stored value by its bytes, and adds them to `bytes`. Writes could not report damage.
+void ReadIntoMemory(absl::string_view key, Store& copies, ValueReader& reader,
+                    size_t& bytes) {
+  const EntryPtr entry = copies.Peek(key);
+  if (entry == nullptr || !entry->value.is_stored()) return;
+  bytes += entry->value.size();
+  if (bytes > kSpaceBytesMax) return;
+  copies.Put(key, kLoaded, reader.Read(entry->value), entry->expires_at,
+             LineageOf(*entry).lease);
+}
+
 // Adds the operations that give `key` this entry.
 void AddWrite(const std::string& key, const Entry& entry,
               std::vector<Operation>& operations) {
@@ -78,7 +89,8 @@ void ScriptSpace::Load(absl::string_view key) {
   }
   known->second = entry->version.timestamp.value();
   if (is_flushed_) return;
-  bytes_ += entry->value.size();
+  // A stored value stays on disk until a command may change its key.
+  bytes_ += entry->value.inline_bytes().size();
   const int64_t expires_at =
       entry->expires_at == kNoExpiry ? kNoExpiry : entry->expires_at - ahead_;
   // Only a store with a history tracks which operations keep a lease.
@@ -86,7 +98,7 @@ void ScriptSpace::Load(absl::string_view key) {
   if (lease != 0) copies_.BeginHistory(kLoaded.timestamp.value());
   // Beyond the limit all commands fail, so none sees the value.
   const ValueView value = bytes_ > kSpaceBytesMax ? ValueView() : entry->value;
-  copies_.Put(key, kLoaded, reader_.Read(value), expires_at, lease);
+  copies_.Put(key, kLoaded, value, expires_at, lease);
 }
 
 absl::StatusOr<std::vector<Result>> ScriptSpace::Do(
@@ -101,6 +113,8 @@ absl::StatusOr<std::vector<Result>> ScriptSpace::Do(
       is_flushed_ = true;
     } else {
       Load(each.key);
+      if (each.kind != OperationKind::kGet && each.kind != OperationKind::kLook)
+        ReadIntoMemory(each.key, copies_, reader_, bytes_);
     }
     if (each.kind == OperationKind::kRename) Load(each.value);
     bytes_ += std::min(BytesAdded(each), value_bytes_max_);
@@ -121,9 +135,17 @@ absl::StatusOr<std::vector<Result>> ScriptSpace::Do(
   // Nobody reads the earlier values, so they must not pile up.
   if (KeyHistory* history = copies_.history())
     *history = KeyHistory(history->now());
-  return Transact(transaction, kWritten, value_bytes_max_, copies_,
-                  etcd::AnswerKeys::kAll, kLatestEntryFormat, {.stamp = time_})
-      .results;
+  std::vector<Result> results =
+      Transact(transaction, kWritten, value_bytes_max_, copies_,
+               etcd::AnswerKeys::kAll, kLatestEntryFormat, {.stamp = time_})
+          .results;
+  // A damaged value fails this command as Unavailable, and all later ones.
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (results[i].kind == Result::Kind::kError)
+      ReadIntoMemory(operations[i].key, copies_, reader_, bytes_);
+  }
+  if (!reader_.ok()) return reader_.status();
+  return results;
 }
 
 bool ScriptSpace::HasChanged(const std::string& key, uint64_t version) {

@@ -336,8 +336,8 @@ TEST_F(LoneStorageTest, CommandsAboutKeysReadNoValue) {
   }
 }
 
-// The corrupted value lies beyond each limit, and would give another error.
-TEST_F(LoneStorageTest, ARequestStopsReadingAtItsLimit) {
+// The corrupted value lies beyond the script's limit, and would give another error.
+TEST_F(LoneStorageTest, ATransactionReadsAllHeadsAndAScriptStopsAtItsLimit) {
   std::vector<std::vector<std::string>> multi{{"MULTI"}};
   std::vector<std::string> script{
       "EVAL", "return redis.call('DEL', unpack(KEYS))", "71"};
@@ -355,10 +355,9 @@ TEST_F(LoneStorageTest, ARequestStopsReadingAtItsLimit) {
   for (int round = 0; round < 2; ++round) {
     const std::vector<RespValue> replies =
         redis.CallAll(multi, kTestPatience)->back().elements;
-    EXPECT_EQ(replies.at(40).text, "xx");
+    EXPECT_EQ(replies.at(69).text, "xx");
     EXPECT_EQ(replies.back().integer, kValueBytes);
-    EXPECT_THAT(replies.at(70).text,
-                ::testing::HasSubstr("request fewer keys"));
+    EXPECT_THAT(replies.at(70).text, ::testing::HasSubstr("is damaged"));
   }
   EXPECT_THAT(redis.Call(script, kTestPatience)->text,
               ::testing::HasSubstr("accesses more than"));
