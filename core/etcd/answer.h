@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -39,10 +40,12 @@ struct RangeAnswer {
 
 struct PutAnswer {
   std::optional<KeyValue> previous;
+  bool is_deferred =
+      false;  // Then `previous` is not set: see Answer::deferred.
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(previous);
+    archive(previous, is_deferred);
   }
 };
 
@@ -101,6 +104,31 @@ struct Refusal {
   friend bool operator==(const Refusal&, const Refusal&) = default;
 };
 
+// A transaction can read a state between two of its writes, which no revision has. This is how a
+// range in that state differs from the revision before the transaction.
+struct Overlay {
+  // The transaction had made so many changes in the MVCC history. Their keys count as deleted,
+  // unless they are in `written`.
+  uint64_t changes = 0;
+  std::vector<KeyValue> written;  // In ascending order of keys.
+  int64_t count = 0;              // All keys of the range.
+
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    archive(changes, written, count);
+  }
+};
+
+struct DeferredRange : Range {
+  std::optional<Overlay> overlay = {};
+
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    Range::Fields(archive);
+    archive(overlay);
+  }
+};
+
 struct Answer {
   Revision revision = 0;  // Of the store, after it.
   struct Done {
@@ -111,7 +139,7 @@ struct Answer {
       is;
   // What is too large to copy at once: for each deferred answer in it, in their order, the range
   // that has its keys in the MVCC history.
-  std::vector<Range> deferred = {};
+  std::vector<DeferredRange> deferred = {};
 
   template <typename Archive>
   void Fields(Archive& archive) {
@@ -119,7 +147,7 @@ struct Answer {
   }
 };
 
-// Calls `visit` with each RangeAnswer and DeleteAnswer in `is` that is deferred, in their order.
+// Calls `visit` with each answer in `is` that is deferred, in their order.
 template <typename Variant, typename Visit>
 void ForEachDeferred(Variant& is, Visit visit) {
   std::visit(
@@ -136,6 +164,13 @@ void ForEachDeferred(Variant& is, Visit visit) {
 inline std::vector<KeyValue>& KeysOf(RangeAnswer& range) { return range.kvs; }
 inline std::vector<KeyValue>& KeysOf(DeleteAnswer& deletion) {
   return deletion.previous;
+}
+// Gives a deferred answer its next key.
+void AddKey(auto& answer, KeyValue kv) {
+  KeysOf(answer).push_back(std::move(kv));
+}
+inline void AddKey(PutAnswer& put, KeyValue kv) {
+  put.previous = std::move(kv);
 }
 
 }  // namespace distdb::etcd

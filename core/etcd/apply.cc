@@ -99,7 +99,7 @@ class Applier {
   Outcome operator()(const Trim& trim) {
     KeyHistory& history = *store_.history();
     if (trim.revision > history.now()) {
-      history.GoOnFrom(history.now() + 1);
+      history.SkipRevision();
     } else if (trim.revision > history.compacted()) {
       history.Compact(trim.revision);
     }
@@ -310,6 +310,9 @@ class Applier {
       if (!is_granted(each.lease)) return NoSuchLease();
       if (!MayUse(each.lease) && !IsOfSameGrant(each)) return IsDenied();
     }
+    // Before entry format 4, this stands in for Trim.
+    if (restore.keys.empty() && restore.revision == store_.history()->now() + 1)
+      store_.history()->SkipRevision();
     store_.history()->GoOnFrom(restore.revision);
     for (const LeaseGrant& grant : restore.leases) {
       if (std::holds_alternative<LeaseAnswer>((*this)(grant)) &&

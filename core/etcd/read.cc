@@ -56,6 +56,40 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
   });
 }
 
+// The same for the state that `overlay` describes.
+template <typename Visit>
+void VisitOverlaid(const KeyRange& keys, Revision revision,
+                   const Overlay& overlay, const Store& store, Visit visit) {
+  const KeyHistory& history = *store.history();
+  const uint64_t later = history.FirstOf(revision + 1) + overlay.changes;
+  const uint64_t later_offset =
+      later < history.end() ? history.At(later).offset : UINT64_MAX;
+  auto next =
+      std::ranges::lower_bound(overlay.written, keys.key, {}, &KeyValue::key);
+  const auto has_next = [&] {
+    return next != overlay.written.end() && !keys.IsBefore(next->key);
+  };
+  const auto visit_next = [&] {
+    const KeyValueView kv{next->key, next->value, next->lineage};
+    ++next;
+    return visit(kv.key, &kv, [] {});
+  };
+  bool goes_on = true;
+  VisitAt(keys, revision, store,
+          [&](absl::string_view key, const KeyValueView* kv, auto check) {
+            while (goes_on && has_next() && next->key < key)
+              goes_on = visit_next();
+            if (!goes_on) return false;
+            if (has_next() && next->key == key) return goes_on = visit_next();
+            const KeyHistory::Change* const change =
+                history.FirstAfter(key, revision);
+            const bool is_deleted =
+                change != nullptr && change->offset < later_offset;
+            return goes_on = visit(key, is_deleted ? nullptr : kv, check);
+          });
+  while (goes_on && has_next()) goes_on = visit_next();
+}
+
 void SortByValue(bool descends, std::vector<KeyValueView>& kvs,
                  ValueReader& reader) {
   std::deque<std::string> stored;
@@ -199,39 +233,48 @@ RangeCursor::RangeCursor(Range range, const Store& store)
     range_.revision = static_cast<int64_t>(store.history()->now());
 }
 
-std::vector<KeyValueView> RangeCursor::Next(const Store& store,
-                                            size_t& budget) {
+std::vector<KeyValueView> RangeCursor::Next(
+    const Store& store, size_t& budget, const std::optional<Overlay>& overlay) {
   std::vector<KeyValueView> kvs;
   if (std::exchange(is_done_, true)) return kvs;
-  VisitAt(range_.keys, revision(), store,
-          [&](absl::string_view key, const KeyValueView* kv, auto check) {
-            if (budget == 0) {
-              range_.keys.key = std::string(key);
-              return is_done_ = false;
-            }
-            budget -= std::min(budget, kStepBytes + key.size());
-            if (kv == nullptr || !Passes(range_, kv->lineage)) return true;
-            has_more_ = range_.limit > 0 && taken_++ == range_.limit;
-            if (has_more_) return false;
-            if (!range_.keys_only) {
-              check();
-              budget -= std::min(budget, kv->value.size());
-            }
-            kvs.push_back(*kv);
-            return true;
-          });
+  const auto visit = [&](absl::string_view key, const KeyValueView* kv,
+                         auto check) {
+    if (budget == 0) {
+      range_.keys.key = std::string(key);
+      return is_done_ = false;
+    }
+    budget -= std::min(budget, kStepBytes + key.size());
+    if (kv == nullptr || !Passes(range_, kv->lineage)) return true;
+    has_more_ = range_.limit > 0 && taken_++ == range_.limit;
+    if (has_more_) return false;
+    if (!range_.keys_only) {
+      check();
+      budget -= std::min(budget, kv->value.size());
+    }
+    kvs.push_back(*kv);
+    return true;
+  };
+  if (overlay.has_value()) {
+    VisitOverlaid(range_.keys, revision(), *overlay, store, visit);
+  } else {
+    VisitAt(range_.keys, revision(), store, visit);
+  }
   return kvs;
 }
 
 std::optional<Found> ReadWithin(size_t& budget, const Range& range,
-                                const Store& store, ValueReader& reader) {
+                                const Store& store, ValueReader& reader,
+                                const std::optional<Overlay>& overlay) {
   const bool sorts = !IsInKeyOrder(range);
   RangeCursor cursor(sorts ? BeforeSorting(range) : range, store);
-  Found found{.kvs = cursor.Next(store, budget), .more = cursor.has_more()};
+  Found found{.kvs = cursor.Next(store, budget, overlay),
+              .more = cursor.has_more()};
   if (!cursor.is_done()) return std::nullopt;
   const bool has_all = !found.more && !range.count_only && !HasFilters(range);
   found.count = has_all ? std::ssize(found.kvs)
-                        : Count(range.keys, cursor.revision(), store);
+                : overlay.has_value()
+                    ? overlay->count
+                    : Count(range.keys, cursor.revision(), store);
   if (!sorts) return found;
   Sort(range.target, range.order == SortOrder::kDescend, found.kvs, reader);
   found.more = range.limit > 0 && std::ssize(found.kvs) > range.limit;
@@ -239,9 +282,10 @@ std::optional<Found> ReadWithin(size_t& budget, const Range& range,
   return found;
 }
 
-Found Read(const Range& range, const Store& store, ValueReader& reader) {
+Found Read(const Range& range, const Store& store, ValueReader& reader,
+           const std::optional<Overlay>& overlay) {
   size_t budget = SIZE_MAX;
-  return *ReadWithin(budget, range, store, reader);
+  return *ReadWithin(budget, range, store, reader, overlay);
 }
 
 KeyValue Copy(const KeyValueView& view, ValueReader& reader) {

@@ -42,7 +42,8 @@ std::optional<Refusal> CheckRevision(int64_t revision, Revision compacted,
                                      Revision now);
 
 // Requires that it can.
-Found Read(const Range& range, const Store& store, ValueReader& reader);
+Found Read(const Range& range, const Store& store, ValueReader& reader,
+           const std::optional<Overlay>& overlay = {});
 
 // How many keys the range had at that revision. See RankIndex and KeyGrowth for the cost.
 int64_t Count(const KeyRange& keys, Revision revision, const Store& store);
@@ -74,8 +75,10 @@ class RangeCursor {
   bool has_more() const { return has_more_; }
 
   // Returns the next keys, which may be none, and subtracts the work from `budget`. It stops
-  // when that is used up. Requires that the history is intact from revision() on.
-  std::vector<KeyValueView> Next(const Store& store, size_t& budget);
+  // when that is used up. Requires that the history is intact from revision() on. All calls
+  // pass the same `overlay`, to which the result may refer.
+  std::vector<KeyValueView> Next(const Store& store, size_t& budget,
+                                 const std::optional<Overlay>& overlay = {});
 
  private:
   Range range_;  // What is left of it.
@@ -86,7 +89,8 @@ class RangeCursor {
 
 // As Read, unless that takes more work than `budget`, from which it is subtracted.
 std::optional<Found> ReadWithin(size_t& budget, const Range& range,
-                                const Store& store, ValueReader& reader);
+                                const Store& store, ValueReader& reader,
+                                const std::optional<Overlay>& overlay = {});
 
 // Equal ones stay in the order of their keys.
 void Sort(SortTarget target, bool descends, std::vector<KeyValueView>& kvs,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -93,7 +94,7 @@ Sliced<TxnAnswer> TxnWriter::DoBranch(const Txn& txn) {
     } else if (const auto* const put = std::get_if<Put>(&operation.is)) {
       done.is = Do(*put);
     } else {
-      done.is = Read(std::get<Range>(operation.is), /*is_deleted=*/false);
+      done.is = Read(std::get<Range>(operation.is), /*is_previous=*/false);
     }
     if (!std::holds_alternative<Txn>(operation.is)) ++running_;
     done.revision = store_.history()->now();
@@ -110,8 +111,15 @@ PutAnswer TxnWriter::Do(const Put& put) {
   if (entry != nullptr) {
     const Lineage lineage = LineageOf(*entry);
     if (put.prev_kv && keys_ != AnswerKeys::kNone) {
-      slicer_.SpendOn(entry->value);
-      answer.previous = Copy({put.key, entry->value, lineage}, reader_);
+      answer.is_deferred = keys_ == AnswerKeys::kFew && budget_ == 0;
+      if (answer.is_deferred) {
+        deferred_.push_back(
+            Defer({.keys = {put.key, ""}}, /*is_previous=*/true));
+      } else {
+        slicer_.SpendOn(entry->value);
+        budget_ -= std::min(budget_, entry->value.size());
+        answer.previous = Copy({put.key, entry->value, lineage}, reader_);
+      }
     }
     if (put.ignore_lease) lease = lineage.lease;
   }
@@ -131,7 +139,7 @@ Sliced<DeleteAnswer> TxnWriter::Do(const DeleteRange& range) {
   if (range.prev_kv) {
     Range read;
     read.keys = range.keys;
-    RangeAnswer previous = Read(std::move(read), /*is_deleted=*/true);
+    RangeAnswer previous = Read(std::move(read), /*is_previous=*/true);
     answer.previous = std::move(previous.kvs);
     answer.is_deferred = previous.is_deferred;
   }
@@ -143,7 +151,7 @@ Sliced<DeleteAnswer> TxnWriter::Do(const DeleteRange& range) {
   co_return std::move(answer);
 }
 
-RangeAnswer TxnWriter::Read(Range range, bool is_deleted) {
+RangeAnswer TxnWriter::Read(Range range, bool is_previous) {
   if (keys_ == AnswerKeys::kNone || copied_bytes_ > ValueReader::kBytesMax)
     return {};
   std::optional<Found> found;
@@ -151,14 +159,11 @@ RangeAnswer TxnWriter::Read(Range range, bool is_deleted) {
     const size_t before = budget_;
     found = ReadWithin(budget_, range, store_, reader_);
     slicer_.Spend(before - budget_);
-    if (!found.has_value() && range.revision <= 0)
-      range.revision = static_cast<int64_t>(RevisionOf(range.keys, is_deleted));
-    if (!found.has_value() && range.revision > 0) {
-      deferred_.push_back(std::move(range));
+    if (!found.has_value()) {
+      deferred_.push_back(Defer(std::move(range), is_previous));
       return {.is_deferred = true};
     }
-  }
-  if (!found.has_value()) {
+  } else {
     const size_t room = ValueReader::kBytesMax - copied_bytes_ + 1;
     size_t left = room;
     found = ReadWithin(left, range, store_, reader_);
@@ -174,14 +179,45 @@ RangeAnswer TxnWriter::Read(Range range, bool is_deleted) {
   return answer;
 }
 
-Revision TxnWriter::RevisionOf(const KeyRange& keys, bool is_deleted) const {
+DeferredRange TxnWriter::Defer(Range range, bool is_previous) {
+  DeferredRange deferred{std::move(range)};
+  if (deferred.revision > 0) return deferred;
+  const Revision revision = RevisionOf(deferred.keys, is_previous);
+  if (revision == 0) deferred.overlay = OverlayOf(deferred);
+  deferred.revision = static_cast<int64_t>(revision == 0 ? before_ : revision);
+  return deferred;
+}
+
+Overlay TxnWriter::OverlayOf(const Range& range) {
+  const KeyHistory& history = *store_.history();
+  Overlay overlay{.changes = history.end() - history.FirstOf(before_ + 1),
+                  .count = Count(range.keys, history.now(), store_)};
+  std::set<absl::string_view> keys;
+  for (size_t i = 0; i < running_; ++i) {
+    const auto* const put = std::get_if<Put>(&branches_->operations[i]->is);
+    if (put != nullptr && range.keys.Contains(put->key)) keys.insert(put->key);
+  }
+  const bool needs_values = !BeforeSorting(range).keys_only;
+  for (const absl::string_view key : keys) {
+    const EntryPtr entry = store_.entries().Find(key);
+    if (entry == nullptr || copied_bytes_ > ValueReader::kBytesMax) continue;
+    const ValueView value = needs_values ? entry->value : ValueView();
+    const size_t bytes = Slicer::kKeyBytes + key.size() + value.size();
+    slicer_.Spend(bytes);
+    copied_bytes_ += bytes;
+    overlay.written.push_back(Copy({key, value, LineageOf(*entry)}, reader_));
+  }
+  return overlay;
+}
+
+Revision TxnWriter::RevisionOf(const KeyRange& keys, bool is_previous) const {
   if (branches_ == nullptr) return before_;
   const auto may_change = [&](const Operation* operation) {
     return MayChange(*operation, keys);
   };
   const absl::Span<const Operation* const> all = branches_->operations;
   if (std::ranges::none_of(all.first(running_), may_change)) return before_;
-  return is_deleted || std::ranges::any_of(all.subspan(running_), may_change)
+  return is_previous || std::ranges::any_of(all.subspan(running_), may_change)
              ? 0
              : store_.history()->now();
 }
@@ -190,10 +226,9 @@ void TxnWriter::Complete(Answer& answer) {
   if (!reader_.ok()) {
     answer.is = LacksResponse(reader_.status());
   } else if (copied_bytes_ > ValueReader::kBytesMax) {
-    answer.is = LacksResponse(absl::ResourceExhaustedError(
-        absl::StrCat("it reads more than ", ValueReader::kBytesMax >> 20,
-                     " MiB between its own writes to that range; read "
-                     "before or after them")));
+    answer.is = LacksResponse(absl::ResourceExhaustedError(absl::StrCat(
+        "it reads more than ", ValueReader::kBytesMax >> 20,
+        " MiB of its own writes between them; read after the last write")));
   } else {
     answer.deferred = std::move(deferred_);
   }

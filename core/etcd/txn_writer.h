@@ -52,10 +52,13 @@ class TxnWriter {
 
  private:
   Sliced<TxnAnswer> DoBranch(const Txn& txn);
-  // `is_deleted`: the running operation is about to delete these keys.
-  RangeAnswer Read(Range range, bool is_deleted);
+  // `is_previous`: the running operation is about to change these keys.
+  RangeAnswer Read(Range range, bool is_previous);
+  // Describes how the range, as it is now, can be read after the request.
+  DeferredRange Defer(Range range, bool is_previous);
   // A revision at which `keys` are as they are now, or 0 if there is none.
-  Revision RevisionOf(const KeyRange& keys, bool is_deleted) const;
+  Revision RevisionOf(const KeyRange& keys, bool is_previous) const;
+  Overlay OverlayOf(const Range& range);
 
   const Version& version_;
   AnswerKeys keys_;
@@ -69,7 +72,7 @@ class TxnWriter {
   ValueReader reader_;
   size_t budget_ = Slicer::SliceBytes();  // For ranges that are not deferred.
   size_t copied_bytes_ = 0;
-  std::vector<Range> deferred_;
+  std::vector<DeferredRange> deferred_;
 };
 
 }  // namespace distdb::etcd

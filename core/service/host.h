@@ -61,6 +61,11 @@ class Host {
   virtual size_t WireBytes(const etcd::KeyValueView& kv) const {
     return 1 + kv.key.size() + kv.value.size();
   }
+  // The same for an event in a watch response.
+  virtual size_t EventBytes(const EventView& event) const {
+    return WireBytes(event.kv) +
+           (event.previous.has_value() ? WireBytes(*event.previous) : 0);
+  }
   // Whether reading these would wait for the disk. If so, the host fetches them, and the stream
   // IsPrefetching until it has tried. A caller asks once, and then reads in any case.
   virtual bool Prefetch(StreamId /*stream*/,
@@ -71,6 +76,9 @@ class Host {
   // Whether there is memory for another response of more than kSmallBytes.
   static constexpr size_t kSmallBytes = 32 * 1024;
   virtual bool HasRoom() const = 0;
+  // Whether writes need the memory or disk space of compacted history. Until then, a slow client
+  // may keep what its response needs. A host that cannot tell says yes.
+  virtual bool IsShortOfSpace() const { return true; }
 };
 
 // Those that have to be read for this range.

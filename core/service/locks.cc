@@ -18,6 +18,7 @@
 #include "core/service/watches.h"
 #include "core/store/entry.h"
 #include "core/store/history.h"
+#include "core/store/slicer.h"
 
 namespace distdb::service {
 namespace {
@@ -31,48 +32,6 @@ etcd::Compare CreatedAt(const std::string& key, int64_t revision) {
           .number = revision};
 }
 
-// Finding the owner visits all keys of the queue in one step.
-absl::Status CheckQueue(const std::string& name, Revision revision,
-                        const Store& store) {
-  if (etcd::Count(QueueOf(name), revision, store) <= Locks::kQueueKeysMax)
-    return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("over ", Locks::kQueueKeysMax,
-                   " keys have this name as their prefix; give the lock or "
-                   "election a name that no data uses"));
-}
-
-// The keys of the queue, with the owner last.
-std::vector<etcd::KeyValueView> ContendersAt(const std::string& name,
-                                             Revision revision,
-                                             const Store& store) {
-  ValueReader unused;  // Only sorting by value reads any.
-  etcd::Found found = etcd::Read({.keys = QueueOf(name),
-                                  .revision = static_cast<int64_t>(revision),
-                                  .target = etcd::SortTarget::kCreate},
-                                 store, unused);
-  std::ranges::reverse(found.kvs);
-  return std::move(found.kvs);
-}
-
-// Brings the owner up to a later revision. Keys that were created since are not added.
-void AdvanceOwner(Revision revision, const Store& store,
-                  std::vector<etcd::KeyValueView>& contenders) {
-  ValueReader unused;
-  for (; !contenders.empty(); contenders.pop_back()) {
-    etcd::KeyValueView& owner = contenders.back();
-    const etcd::Found now =
-        etcd::Read({.keys = {std::string(owner.key), ""},
-                    .revision = static_cast<int64_t>(revision)},
-                   store, unused);
-    if (!now.kvs.empty() &&
-        now.kvs[0].lineage.create_revision == owner.lineage.create_revision) {
-      owner = {owner.key, now.kvs[0].value, now.kvs[0].lineage};
-      return;
-    }
-  }
-}
-
 void TellOwner(Host& host, StreamId stream, Revision revision,
                const std::string& name, const etcd::KeyValueView& owner) {
   ValueReader reader;
@@ -84,14 +43,6 @@ void TellOwner(Host& host, StreamId stream, Revision revision,
 }  // namespace
 
 void Locks::Handle(const Context& context, Acquire call) {
-  // A later failure would withdraw the key, which may be that of the lock's holder.
-  if (const KeyHistory* const history = host_.store().history();
-      history != nullptr && !host_.IsApplying()) {
-    if (absl::Status fits =
-            CheckQueue(call.name, history->now(), host_.store());
-        !fits.ok())
-      return host_.Fail(context.stream, std::move(fits));
-  }
   if (call.lease != 0) return Enqueue(context, call);
   call.lease = calls_.DrawLeaseId();
   calls_.Write(context, etcd::LeaseGrant{call.lease, kSessionSeconds},
@@ -114,8 +65,7 @@ void Locks::Enqueue(const Context& context, const Acquire& call) {
                                      ? previous->lineage.create_revision
                                      : response.revision;
         const Client waiter{context, name, key, created, response.revision};
-        if (enqueuing_.erase(context.stream) > 0)
-          return Listen(clients_[context.stream] = waiter);
+        if (enqueuing_.erase(context.stream) > 0) return Listen(waiter);
         // An older key may be that of a retry, which has overtaken this attempt.
         if (!previous.has_value()) Withdraw(waiter);
       });
@@ -141,31 +91,27 @@ void Locks::Handle(const Context& context, Proclaim call) {
 
 void Locks::Handle(const Context& context, const FindOwner& call) {
   calls_.Barrier(context, /*serializable=*/false, [=, this] {
-    if (call.observes)
-      return Listen(clients_[context.stream] = {context, call.name});
-    const Revision now = host_.store().history()->now();
-    if (absl::Status fits = CheckQueue(call.name, now, host_.store());
-        !fits.ok())
-      return host_.Fail(context.stream, std::move(fits));
-    const auto contenders = ContendersAt(call.name, now, host_.store());
-    if (contenders.empty())
-      return host_.Fail(context.stream,
-                        absl::UnknownError("election: no leader"));
-    TellOwner(host_, context.stream, now, call.name, contenders.back());
+    Listen(
+        {.context = context, .name = call.name, .asks_once = !call.observes});
   });
 }
 
-void Locks::Listen(const Client& client) {
+void Locks::Listen(Client client) {
   Publish();
-  queues_[client.name].insert(client.context.stream);
-  Serve(client.name, {published_});
+  client.since = published_;
+  clients_[client.context.stream] = client;
+  queues_.try_emplace(client.name, Queue{Contenders(QueueOf(client.name))})
+      .first->second.streams.insert(client.context.stream);
+  Schedule(client.name, {published_});
 }
 
 void Locks::Unlisten(const Client& client) {
   const auto queue = queues_.find(client.name);
   if (queue == queues_.end()) return;
-  queue->second.erase(client.context.stream);
-  if (queue->second.empty()) queues_.erase(queue);
+  queue->second.streams.erase(client.context.stream);
+  if (!queue->second.streams.empty()) return;
+  queues_.erase(queue);
+  unfinished_.erase(client.name);
 }
 
 void Locks::Publish() {
@@ -183,8 +129,7 @@ void Locks::Publish() {
       (first == published_ && history->end() - history->FirstOf(first) >
                                   kPassedPerQueue * queues_.size());
   if (serves_all) {
-    for (const auto& [name, streams] : queues_)
-      changed[name].insert(published_);
+    for (const auto& [name, queue] : queues_) changed[name].insert(published_);
   }
   for (uint64_t number = history->FirstOf(first);
        !serves_all && number != history->end(); ++number) {
@@ -196,36 +141,67 @@ void Locks::Publish() {
         changed[std::string(key.substr(0, end))].insert(change.revision);
     }
   }
-  for (const auto& [name, revisions] : changed) Serve(name, revisions);
+  for (auto& [name, revisions] : changed) Schedule(name, std::move(revisions));
 }
 
-void Locks::Serve(const std::string& name,
-                  const std::set<Revision>& revisions) {
-  const Store& store = host_.store();
-  std::vector<etcd::KeyValueView> contenders;
-  for (const Revision revision : revisions) {
-    const bool is_last = revision == *revisions.rbegin();
-    if (!is_last) AdvanceOwner(revision, store, contenders);
-    // A restore may have added an older key, so a lock is granted only after a full pass.
-    if (is_last || contenders.empty()) {
-      if (const absl::Status fits = CheckQueue(name, revision, store);
-          !fits.ok()) {
-        for (const StreamId stream : queues_.at(name)) host_.Fail(stream, fits);
-        return;
-      }
-      contenders = ContendersAt(name, revision, store);
-    }
-    Announce(name, revision, contenders.empty() ? nullptr : &contenders.back(),
-             /*grants=*/is_last);
+void Locks::Schedule(const std::string& name, std::set<Revision> revisions) {
+  queues_.at(name).revisions.merge(revisions);
+  if (unfinished_.insert(name).second) Serve(name);
+}
+
+void Locks::Tick() {
+  // A node that has found its state corrupted has no history.
+  if (host_.store().history() == nullptr) unfinished_.clear();
+  if (unfinished_.empty()) return;
+  const auto next = unfinished_.upper_bound(last_served_);
+  last_served_ = *(next == unfinished_.end() ? unfinished_.begin() : next);
+  Serve(last_served_);
+}
+
+void Locks::Serve(const std::string& name) {
+  const KeyHistory& history = *host_.store().history();
+  auto& [contenders, streams, revisions, round_end, pin] = queues_.at(name);
+  if (*revisions.begin() < history.intact() ||
+      *revisions.rbegin() > history.now()) {
+    revisions = {history.now()};
+    round_end = 0;
+    contenders.Forget();
   }
+  for (size_t budget = Slicer::SliceBytes(); !revisions.empty();) {
+    const Revision revision = *revisions.begin();
+    if (round_end == 0) round_end = *revisions.rbegin();
+    std::optional<etcd::KeyValueView> owner;
+    if (!contenders.FindOwner(revision, host_.store(), budget, owner)) {
+      pin = history.Pin(revision);
+      return;
+    }
+    Announce(name, revision, owner.has_value() ? &*owner : nullptr,
+             /*grants=*/revision == round_end);
+    if (!queues_.contains(name)) return;
+    revisions.erase(revision);
+    if (revision == round_end) round_end = 0;
+    // A restore may have added an older key, so a lock is granted only after a new search.
+    if (round_end == 0 || *revisions.begin() == round_end) contenders.Forget();
+  }
+  pin = nullptr;
+  unfinished_.erase(name);
 }
 
 void Locks::Announce(const std::string& name, Revision revision,
                      const etcd::KeyValueView* owner, bool grants) {
-  const std::set<StreamId>& queue = queues_.at(name);
+  const std::set<StreamId>& queue = queues_.at(name).streams;
   for (const StreamId stream : std::vector(queue.begin(), queue.end())) {
     Client& client = clients_.at(stream);
-    if (!client.key.empty()) {
+    if (revision < client.since) continue;
+    if (client.asks_once) {
+      if (!grants) continue;
+      if (owner == nullptr) {
+        host_.Fail(stream, absl::UnknownError("election: no leader"));
+      } else {
+        TellOwner(host_, stream, revision, name, *owner);
+      }
+      Unlisten(client);
+    } else if (!client.key.empty()) {
       if (!grants) continue;
       if (owner == nullptr ||
           owner->lineage.create_revision >= client.create_revision)

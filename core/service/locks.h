@@ -9,9 +9,12 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "core/service/contenders.h"
 #include "core/service/host.h"
 #include "core/service/messages.h"
 #include "core/service/mvcc_calls.h"
@@ -21,9 +24,6 @@ namespace distdb::service {
 
 class Locks {
  public:
-  // Calls fail while more keys have their name as a prefix.
-  static constexpr int64_t kQueueKeysMax = 100'000;
-
   // All three outlive it.
   Locks(Host* host, Steps* steps, MvccCalls* calls)
       : host_(*host), steps_(*steps), calls_(*calls) {}
@@ -34,6 +34,9 @@ class Locks {
 
   // Serves the waiters and observers of the queues that have changed.
   void Publish();
+  // Continues with a queue that has too many keys for one step.
+  void Tick();
+  Time NextDeadline() const { return unfinished_.empty() ? kNever : Time(0); }
   // Whether its key is on the way into the log. That step must outlive the stream.
   bool IsEnqueuing(StreamId stream) const {
     return enqueuing_.contains(stream);
@@ -49,17 +52,30 @@ class Locks {
     // Of the key that a waiter has put, or that an observer got last.
     Revision create_revision = 0;
     Revision mod_revision = 0;
+    Revision since = 0;  // The owners of earlier revisions do not concern it.
+    bool asks_once = false;  // The call is Leader.
+  };
+  struct Queue {
+    Contenders contenders;
+    std::set<StreamId> streams;
+    // The revisions whose owners are yet to be announced. They are served in rounds, and the
+    // present one ends at `round_end`, or 0. If the pin fails, only the latest revision is served.
+    std::set<Revision> revisions;
+    Revision round_end = 0;
+    std::shared_ptr<const void> pin;
   };
 
   void Enqueue(const Context& context, const Acquire& call);
   // Deletes the key, unless it has been written again.
   void Withdraw(const Client& waiter);
-  void Listen(const Client& client);
+  void Listen(Client client);
   void Unlisten(const Client& client);
   // Confirms with a linearizable read that the waiter still has its key.
   void Grant(const Client& waiter);
   // `revisions`: of changes in this queue, which has clients.
-  void Serve(const std::string& name, const std::set<Revision>& revisions);
+  void Schedule(const std::string& name, std::set<Revision> revisions);
+  // Takes one slice. `name` must outlive the queue.
+  void Serve(const std::string& name);
   // `owner` is null if the queue has no key.
   void Announce(const std::string& name, Revision revision,
                 const etcd::KeyValueView* owner, bool grants);
@@ -72,7 +88,10 @@ class Locks {
   std::vector<Client> failed_withdrawals_;  // Repeated when the log goes on.
   std::map<StreamId, Client> clients_;
   // Those of clients_ that wait for a change, by name.
-  std::map<std::string, std::set<StreamId>, std::less<>> queues_;
+  std::map<std::string, Queue, std::less<>> queues_;
+  // Those of them that have revisions left. They take turns.
+  std::set<std::string> unfinished_;
+  std::string last_served_;
 };
 
 }  // namespace distdb::service

@@ -84,13 +84,59 @@ TEST_F(LocksTest, ANodeThatDiscardsItsStateEndsEachCallAndServesAgain) {
   EXPECT_THAT(Owners(Ask(Acquire{"l", 12})), ElementsAre("l/c"));
 }
 
-TEST_F(LocksTest, ANameThatIsThePrefixOfMuchDataIsRefused) {
-  for (int64_t i = 0; i <= Locks::kQueueKeysMax; ++i)
+TEST_F(LocksTest, ANameMayBeThePrefixOfMuchData) {
+  Ask(Acquire{"data", 10});
+  for (int i = 0; i < 110'000; ++i)
     store_.Put("data/" + std::to_string(i), NextVersion(), "");
-  for (const Request& call : std::vector<Request>{
-           FindOwner{"data"}, FindOwner{"data", /*observes=*/true},
-           Acquire{"data", 10}})
-    EXPECT_TRUE(absl::IsFailedPrecondition(errors_[Ask(call)]));
+  const StreamId observer = Ask(FindOwner{"data", /*observes=*/true});
+  EXPECT_THAT(Owners(Ask(FindOwner{"data"})), ElementsAre("data/a"));
+  EXPECT_THAT(Owners(Ask(Acquire{"data", 10})), ElementsAre("data/a"));
+  const StreamId waiter = Ask(Acquire{"data", 11});
+  Ask(etcd::LeaseRevoke{10});
+  EXPECT_THAT(Owners(waiter), IsEmpty());
+  Ask(etcd::DeleteRange{{"data/0", "data/:"}});
+  EXPECT_THAT(Owners(waiter), ElementsAre("data/b"));
+  EXPECT_THAT(Owners(observer),
+              ElementsAre("data/a", "data/a", "data/0", "data/b"));
+}
+
+class LongSearchTest : public LocksTest {
+ protected:
+  LongSearchTest() {
+    for (int i = 0; i < 30'000; ++i)
+      store_.Put("e/" + std::to_string(i), NextVersion(), "");
+    observer_ = Begin(FindOwner{"e", /*observes=*/true});
+    service_.Tick();
+    EXPECT_THAT(Owners(observer_), IsEmpty()) << "a search takes slices";
+  }
+  // As Ask, but the search does not go on.
+  StreamId Begin(Request request) {
+    service_.Handle(++last_stream_, {}, std::move(request));
+    for (const auto& command : service_.TakeCommands()) Commit(command);
+    return last_stream_;
+  }
+
+  StreamId observer_ = 0;
+};
+
+TEST_F(LongSearchTest, ALaterCallIsNotAnsweredFromAnEarlierRevision) {
+  Begin(etcd::DeleteRange{{"e/", "e0"}});
+  const StreamId first = Begin(Acquire{"e", 10});
+  const StreamId second = Begin(Acquire{"e", 11});
+  const StreamId leader = Begin(FindOwner{"e"});
+  Begin(etcd::Compact{static_cast<int64_t>(service_.revision())});
+  while (store_.IsFreeing()) store_.FreeCleared();
+  Pass();
+  EXPECT_THAT(Owners(observer_), ElementsAre("e/0", "e/a"));
+  EXPECT_THAT(Owners(first), ElementsAre("e/a"));
+  EXPECT_THAT(Owners(second), IsEmpty());
+  EXPECT_THAT(Owners(leader), ElementsAre("e/a"));
+}
+
+TEST_F(LongSearchTest, ItBeginsAgainAfterFlushAll) {
+  store_.Clear(NextVersion());
+  Ask(etcd::Put{"e/new"});
+  EXPECT_THAT(Owners(observer_), ElementsAre("e/new"));
 }
 
 TEST_F(LocksTest, AnObserverSeesEachLeaderAndEachValue) {

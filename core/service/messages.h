@@ -17,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/etcd/read.h"
 #include "core/etcd/refusals.h"
 #include "core/etcd/request.h"
 #include "core/store/auth_table.h"
@@ -157,6 +158,12 @@ struct WatchEvent {
   etcd::KeyValue kv;  // Of a delete, only the key and mod_revision.
   std::optional<etcd::KeyValue> previous;
 };
+// The same without a copy. It is valid until the store's next write.
+struct EventView {
+  bool deletes = false;
+  etcd::KeyValueView kv;
+  std::optional<etcd::KeyValueView> previous;
+};
 // Without events and flags it is a progress notification.
 struct WatchUpdate {
   // Of a refused watch, and of progress that holds for the whole stream.
@@ -166,9 +173,10 @@ struct WatchUpdate {
   bool created = false;
   bool canceled = false;
   bool fragment = false;
-  // Later updates of this watch bring more events of its last revision. The host holds it back,
-  // and sends them in one response, or as consecutive fragments. A cancellation drops it.
-  bool is_partial = false;
+  // A large response comes in parts, each with its next events. The stream gets nothing else
+  // between them, nor between fragments.
+  bool is_first = true;
+  size_t bytes_after = 0;  // Host::EventBytes of the events in the later parts.
   Revision compact_revision = 0;
   absl::Status reason;  // Why it was refused or cancelled.
   std::vector<WatchEvent> events;

@@ -319,7 +319,8 @@ void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
         etcd::ReadWithin(budget, range, store, reader);
     if (one.has_value()) bytes += ResponseBytes(*one, range.keys_only);
     // One value may be larger than a slice.
-    if (!one.has_value() || (!found.empty() && bytes > scans_.slice_bytes()) ||
+    if (!one.has_value() || absl::IsResourceExhausted(reader.status()) ||
+        (!found.empty() && bytes > scans_.slice_bytes()) ||
         host_.Prefetch(stream, StoredValuesOf(range, one->kvs))) {
       return scans_.StartTxn(stream, txn, ResponseBytesMax(store));
     }

@@ -10,6 +10,7 @@
 #include "core/check.h"
 #include "core/etcd/refusals.h"
 #include "core/knob.h"
+#include "core/service/events.h"
 
 namespace distdb::service {
 namespace {
@@ -61,8 +62,8 @@ absl::StatusOr<std::vector<etcd::Range>> RangesOfBranch(const etcd::Txn& txn,
 }
 
 void Scans::StartRange(StreamId stream, const etcd::Range& range) {
-  AddRanges(Start(stream, Phase::kMeasuring, host_.store().history()->now()),
-            {range});
+  AddRange(Start(stream, Phase::kMeasuring, host_.store().history()->now()),
+           {range});
 }
 
 void Scans::StartTxn(StreamId stream, const etcd::Txn& txn, size_t bytes_max) {
@@ -89,13 +90,16 @@ void Scans::StartAnswer(StreamId stream, etcd::Answer answer) {
   Scan& scan = Start(stream, Phase::kMeasuring, answer.revision);
   scan.next.outline = std::make_shared<Outline>(
       Outline{.is = std::move(answer.is), .has_written = true});
-  AddRanges(scan, std::move(answer.deferred));
+  for (etcd::DeferredRange& range : answer.deferred)
+    AddRange(scan, std::move(range));
+  scan.pin =
+      PinWithEvents(*host_.store().history(), scan.oldest, scan.revision);
 }
 
 void Scans::StartHash(StreamId stream, int64_t revision) {
   const std::string all(1, '\0');
-  AddRanges(Start(stream, Phase::kHashing, host_.store().history()->now()),
-            {{.keys = {all, all}, .revision = revision}});
+  AddRange(Start(stream, Phase::kHashing, host_.store().history()->now()),
+           {{.keys = {all, all}, .revision = revision}});
 }
 
 Scans::Scan& Scans::Start(StreamId stream, Phase phase, Revision revision) {
@@ -109,26 +113,25 @@ Scans::Scan& Scans::Start(StreamId stream, Phase phase, Revision revision) {
   return scans_.emplace(stream, std::move(scan)).first->second;
 }
 
-void Scans::AddRanges(Scan& scan, std::vector<etcd::Range> ranges) const {
-  for (etcd::Range& range : ranges) {
-    if (range.revision <= 0)
-      range.revision = static_cast<int64_t>(scan.revision);
-    std::optional<SortedKeys> sorted;
-    if (!etcd::IsInKeyOrder(range)) sorted.emplace(range);
-    const etcd::RangeCursor cursor(
-        scan.phase == Phase::kMeasuring ? FirstPassOf(range) : range,
-        host_.store());
-    scan.oldest = std::min(scan.oldest, cursor.revision());
-    scan.ranges.push_back({.range = std::move(range),
-                           .cursor = cursor,
-                           .sorted = std::move(sorted)});
-  }
+void Scans::AddRange(Scan& scan, etcd::DeferredRange range) const {
+  if (range.revision <= 0) range.revision = static_cast<int64_t>(scan.revision);
+  std::optional<SortedKeys> sorted;
+  if (!etcd::IsInKeyOrder(range)) sorted.emplace(range, SortedBytesMax());
+  const etcd::RangeCursor cursor(
+      scan.phase == Phase::kMeasuring ? FirstPassOf(range) : etcd::Range(range),
+      host_.store());
+  scan.oldest = std::min(scan.oldest, cursor.revision());
+  scan.ranges.push_back({.range = std::move(range),
+                         .cursor = cursor,
+                         .sorted = std::move(sorted)});
   scan.pin = host_.store().history()->Pin(scan.oldest);
 }
 
 void Scans::End(StreamId stream) {
   scans_.erase(stream);
   turns_.Remove(stream);
+  queued_.erase(stream);
+  if (admitted_ == stream) admitted_ = 0;
 }
 
 void Scans::Fail(StreamId stream, const absl::Status& why) {
@@ -141,17 +144,31 @@ Time Scans::NextDeadline() const {
   return std::min(check_at_, turns_.NextDeadline());
 }
 
+bool Scans::AwaitsRoom() const {
+  return std::ranges::any_of(scans_,
+                             [this](const auto& each) {
+                               return IsLarge(each.second) &&
+                                      host_.Unread(each.first) == 0;
+                             }) &&
+         !host_.HasRoom();
+}
+
 void Scans::Tick() {
   if (empty() || host_.Now() < NextDeadline()) return;
-  if (host_.Now() >= check_at_) FailOvertaken();
+  if (host_.Now() >= check_at_) {
+    FailOvertaken();
+    FailStalledSorts();
+  }
   has_room_ = host_.HasRoom();
   turns_.Serve(slice_bytes_, [this](StreamId stream, size_t& budget) {
     if (Serve(stream, scans_.at(stream), budget)) End(stream);
   });
+  AdmitQueued();
 }
 
 bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
   const KeyHistory* const history = host_.store().history();
+  scan.served_at = host_.Now();
   absl::Status status;
   if (history == nullptr || scan.oldest < history->intact() ||
       scan.revision > history->now()) {
@@ -159,9 +176,16 @@ bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
   } else if (scan.phase == Phase::kHashing) {
     return Hash(stream, scan, budget);
   } else if (scan.phase == Phase::kSending) {
+    if (admitted_ == stream) admitted_ = 0;
     return Send(stream, scan, budget);
   } else if (scan.phase == Phase::kComparing) {
     status = Compare(scan, budget);
+  } else if (!MayGoOnSorting(stream, scan)) {
+    // Scans that waited with half of their keys could block each other for ever.
+    RestartSort(scan.current());
+    scan.held.clear();
+    scan.is_holding = false;
+    queued_.insert(stream);
   } else {
     status = scan.phase == Phase::kMeasuring ? Measure(stream, scan, budget)
                                              : Sort(stream, scan, budget);
@@ -192,7 +216,7 @@ absl::Status Scans::Compare(Scan& scan, size_t& budget) {
   scan.txn = nullptr;
   scan.phase = Phase::kMeasuring;
   scan.next.outline = std::make_shared<Outline>(Outline{std::move(answer)});
-  AddRanges(scan, *std::move(ranges));
+  for (etcd::Range& range : *ranges) AddRange(scan, {std::move(range)});
   return absl::OkStatus();
 }
 
@@ -210,14 +234,49 @@ bool Scans::IsLarge(const Scan& scan) {
   return bytes > Host::kSmallBytes;
 }
 
-bool Scans::HasRoomToSort(const Scan& scan) const {
-  if (SortedBytes(scan) <= slice_bytes_) return true;
-  size_t others = 0;
-  for (const auto& [stream, other] : scans_) {
-    if (&other != &scan) others += SortedBytes(other);
+size_t Scans::AllSortedBytes() const {
+  size_t bytes = 0;
+  for (const auto& [stream, scan] : scans_) bytes += SortedBytes(scan);
+  return bytes;
+}
+
+size_t Scans::SortedBytesMax() const {
+  return Lowered(Knob::kSortedSlices, kSortedSlicesMax) * slice_bytes_;
+}
+
+bool Scans::MayGoOnSorting(StreamId stream, const Scan& scan) const {
+  const size_t own = SortedBytes(scan);
+  if (own <= slice_bytes_ || stream == admitted_) return true;
+  const bool overtakes = !queued_.empty() && *queued_.begin() < stream;
+  return !overtakes && AllSortedBytes() - own <= SortedBytesMax();
+}
+
+void Scans::RestartSort(RangeScan& scan) const {
+  scan.sorted.emplace(scan.range, SortedBytesMax());
+  scan.cursor = etcd::RangeCursor(FirstPassOf(scan.range), host_.store());
+}
+
+void Scans::AdmitQueued() {
+  if (admitted_ == 0 && !queued_.empty() &&
+      AllSortedBytes() <= SortedBytesMax())
+    admitted_ = queued_.extract(queued_.begin()).value();
+}
+
+void Scans::FailStalledSorts() {
+  if (queued_.empty() || admitted_ != 0) return;
+  size_t bytes = AllSortedBytes();
+  for (auto at = scans_.begin();
+       at != scans_.end() && bytes > SortedBytesMax();) {
+    const auto& [stream, scan] = *at++;
+    if (SortedBytes(scan) == 0 || host_.Unread(stream) == 0 ||
+        host_.Now() < scan.served_at + kStallTime)
+      continue;
+    bytes -= SortedBytes(scan);
+    Fail(stream, absl::UnavailableError(
+                     "the client stopped reading a sorted range while others "
+                     "were waiting for its memory; retry"));
+    End(stream);
   }
-  return others <=
-         Lowered(Knob::kSortedSlices, kSortedSlicesMax) * slice_bytes_;
 }
 
 void Scans::FailOvertaken() {
@@ -229,7 +288,9 @@ void Scans::FailOvertaken() {
     if (history != nullptr && scan.oldest >= history->compacted()) continue;
     scan.fails_at = std::min(
         scan.fails_at, now + Lowered(Knob::kScanPinNanoseconds, kPinTime));
-    if (now < scan.fails_at) continue;
+    const bool is_pinned =
+        history != nullptr && scan.oldest >= history->intact();
+    if (now < scan.fails_at || (is_pinned && !host_.IsShortOfSpace())) continue;
     Fail(stream, WasCompacted());
     End(stream);
   }
@@ -252,15 +313,23 @@ std::optional<std::vector<etcd::KeyValueView>> Scans::NextSlice(
   }
   scan.held.clear();
   RangeScan& current = scan.current();
-  kvs = scan.phase == Phase::kSending && current.sorted.has_value()
-            ? NextSorted(current, budget)
-            : current.cursor.Next(host_.store(), budget);
+  if (scan.phase == Phase::kSending && current.sorted.has_value()) {
+    kvs = NextSorted(current, budget);
+  } else if (current.range.target == etcd::SortTarget::kValue &&
+             current.sorted->is_full()) {
+    // Each of these values may be compared with about so many others on the disk.
+    constexpr size_t kComparisons = 16;
+    size_t share = 1 + std::exchange(budget, 0) / kComparisons;
+    kvs = current.cursor.Next(host_.store(), share, current.range.overlay);
+  } else {
+    kvs = current.cursor.Next(host_.store(), budget, current.range.overlay);
+  }
   const bool is_first_pass =
       scan.phase == Phase::kMeasuring || scan.phase == Phase::kSorting;
-  if (!host_.Prefetch(
-          stream,
-          StoredValuesOf(
-              is_first_pass ? FirstPassOf(current.range) : current.range, kvs)))
+  if (!host_.Prefetch(stream,
+                      StoredValuesOf(is_first_pass ? FirstPassOf(current.range)
+                                                   : etcd::Range(current.range),
+                                     kvs)))
     return kvs;
   for (const etcd::KeyValueView& kv : kvs)
     scan.held.push_back({std::string(kv.key), kv.value, kv.lineage});
@@ -269,9 +338,6 @@ std::optional<std::vector<etcd::KeyValueView>> Scans::NextSlice(
 }
 
 absl::Status Scans::Measure(StreamId stream, Scan& scan, size_t& budget) {
-  if (!HasRoomToSort(scan))
-    return absl::UnavailableError(
-        "too many large ranges are being sorted; try again");
   const Store& store = host_.store();
   RangeScan& current = scan.current();
   auto& [range, cursor, sorted, totals] = current;
@@ -290,13 +356,12 @@ absl::Status Scans::Measure(StreamId stream, Scan& scan, size_t& budget) {
   if (!cursor.is_done()) return absl::OkStatus();
   scan.bytes_max -= totals.bytes;
   totals.more = sorted.has_value() ? sorted->has_dropped() : cursor.has_more();
-  totals.count = etcd::Count(range.keys, cursor.revision(), store);
+  totals.count = range.overlay.has_value()
+                     ? range.overlay->count
+                     : etcd::Count(range.keys, cursor.revision(), store);
   cursor = etcd::RangeCursor(range, store);
   // Only one range at a time holds its keys, so it is sorted again when its turn comes.
-  if (sorted.has_value() && scan.ranges.size() > 1) {
-    sorted.emplace(range);
-    cursor = etcd::RangeCursor(FirstPassOf(range), store);
-  }
+  if (sorted.has_value() && scan.ranges.size() > 1) RestartSort(current);
   if (++scan.next.range < scan.ranges.size()) return absl::OkStatus();
   if (scan.next.outline != nullptr) CompleteOutline(scan);
   if (!scan.ranges.empty()) BeginSending(scan, 0);
@@ -320,7 +385,6 @@ void Scans::CompleteOutline(Scan& scan) {
                 [](const RangeScan& each) { return each.totals.bytes == 0; });
 }
 
-// A response that has begun is not refused. The keys fitted when they were measured.
 absl::Status Scans::Sort(StreamId stream, Scan& scan, size_t& budget) {
   RangeScan& current = scan.current();
   const auto kvs = NextSlice(stream, scan, budget);
@@ -333,19 +397,10 @@ absl::Status Scans::Sort(StreamId stream, Scan& scan, size_t& budget) {
   return absl::OkStatus();
 }
 
-absl::Status Scans::AddSorted(RangeScan& scan, etcd::KeyValueView kv) const {
-  const size_t bytes = WireBytes(scan, kv);
-  std::string value;
-  if (scan.range.target == etcd::SortTarget::kValue && kv.value.is_stored()) {
-    if (scan.sorted->memory_bytes() > ValueReader::kBytesMax)
-      return absl::ResourceExhaustedError(
-          "this range is too large to sort by value; set a limit");
-    ValueReader reader;
-    kv.value = value = reader.Read(kv.value);
-    if (!reader.ok()) return reader.status();
-  }
-  scan.sorted->Add(kv, bytes);
-  return absl::OkStatus();
+absl::Status Scans::AddSorted(RangeScan& scan,
+                              const etcd::KeyValueView& kv) const {
+  scan.sorted->Add(kv, WireBytes(scan, kv));
+  return scan.sorted->status();
 }
 
 void Scans::BeginSending(Scan& scan, size_t range) {
@@ -368,7 +423,8 @@ std::vector<etcd::KeyValueView> Scans::NextSorted(RangeScan& scan,
                            .revision = scan.range.revision,
                            .keys_only = scan.range.keys_only},
                           host_.store());
-    for (const etcd::KeyValueView& kv : one.Next(host_.store(), budget))
+    for (const etcd::KeyValueView& kv :
+         one.Next(host_.store(), budget, scan.range.overlay))
       kvs.push_back(kv);
   }
   return kvs;

@@ -8,9 +8,10 @@
 //
 // A slice whose values are not cached waits until the host has fetched them.
 //
-// A scan outlives the compaction of its revision by kPinTime. It fails with Unavailable after that,
-// or when FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC
-// message by then sees that message cut off.
+// A scan outlives the compaction of its revision as long as its pin holds (KeyHistory::Pin), but
+// only by kPinTime if the host is short of space. It fails with Unavailable after that, or when
+// FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC message
+// by then sees that message cut off.
 
 #ifndef DISTDB_CORE_SERVICE_SCANS_H_
 #define DISTDB_CORE_SERVICE_SCANS_H_
@@ -20,6 +21,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -41,15 +43,18 @@ class Scans {
  public:
   static constexpr Duration kPinTime = 30 * kSecond;
   // While other scans hold more than so many slices for sorting, one that needs more than a slice
-  // is refused.
+  // drops its keys, and queues to begin again.
   static constexpr size_t kSortedSlicesMax = 256;
+  // While any is queued, a scan that holds sorted keys fails if its client stalls for so long.
+  static constexpr Duration kStallTime = 10 * kSecond;
 
   // `host` outlives it.
   Scans(Host* host, size_t slice_bytes)
       : host_(*host),
         slice_bytes_(slice_bytes),
         turns_(host, slice_bytes, [this](StreamId stream) {
-          return !has_room_ && IsLarge(scans_.at(stream));
+          return queued_.contains(stream) ||
+                 (!has_room_ && IsLarge(scans_.at(stream)));
         }) {}
   Scans(const Scans&) = delete;
   Scans& operator=(const Scans&) = delete;
@@ -68,7 +73,8 @@ class Scans {
   void Tick();
   Time NextDeadline() const;
   bool empty() const { return scans_.empty(); }
-  bool AwaitsRoom() const { return !empty() && !host_.HasRoom(); }
+  // Whether a client that has read all it was sent waits for memory.
+  bool AwaitsRoom() const;
 
  private:
   enum class Phase : uint8_t {
@@ -84,7 +90,7 @@ class Scans {
     size_t bytes = 0;  // Host::WireBytes of its keys.
   };
   struct RangeScan {
-    etcd::Range range;
+    etcd::DeferredRange range;
     etcd::RangeCursor cursor;
     std::optional<SortedKeys> sorted;  // Unless the range is in key order.
     RangeTotals totals;
@@ -109,6 +115,7 @@ class Scans {
     Revision revision = 0;
     Revision compacted = 0;
     Time fails_at = kNever;
+    Time served_at;
     RangePart next;  // Without its keys.
     // The last slice that had to wait for the disk, and whether it still does.
     std::vector<HeldKey> held;
@@ -117,7 +124,7 @@ class Scans {
   };
 
   Scan& Start(StreamId stream, Phase phase, Revision revision);
-  void AddRanges(Scan& scan, std::vector<etcd::Range> ranges) const;
+  void AddRange(Scan& scan, etcd::DeferredRange range) const;
   // These take one slice. The last two return whether the scan is complete.
   absl::Status Compare(Scan& scan, size_t& budget);
   absl::Status Measure(StreamId stream, Scan& scan, size_t& budget);
@@ -128,7 +135,8 @@ class Scans {
   std::optional<std::vector<etcd::KeyValueView>> NextSlice(StreamId stream,
                                                            Scan& scan,
                                                            size_t& budget);
-  absl::Status AddSorted(RangeScan& scan, etcd::KeyValueView kv) const;
+  absl::Status AddSorted(RangeScan& scan, const etcd::KeyValueView& kv) const;
+  void RestartSort(RangeScan& scan) const;
   static void CompleteOutline(Scan& scan);
   static void BeginSending(Scan& scan, size_t range);
   std::vector<etcd::KeyValueView> NextSorted(RangeScan& scan, size_t& budget);
@@ -136,7 +144,11 @@ class Scans {
   static size_t SortedBytes(const Scan& scan);
   // As far as it has been measured. A small one is a scan only because its values were not cached.
   static bool IsLarge(const Scan& scan);
-  bool HasRoomToSort(const Scan& scan) const;
+  size_t AllSortedBytes() const;
+  size_t SortedBytesMax() const;
+  bool MayGoOnSorting(StreamId stream, const Scan& scan) const;
+  void AdmitQueued();
+  void FailStalledSorts();
   void FailOvertaken();
   // This does not end the scan.
   void Fail(StreamId stream, const absl::Status& why);
@@ -147,6 +159,10 @@ class Scans {
   const size_t slice_bytes_;
   std::map<StreamId, Scan> scans_;
   RoundRobin turns_;
+  std::set<StreamId>
+      queued_;  // For memory to sort in. The oldest stream is next.
+  // The last one to leave the queue, until it sends. It does not queue again, so it makes progress.
+  StreamId admitted_ = 0;
   bool has_room_ = true;  // As of the last Tick.
   Time check_at_;
 };

@@ -1,5 +1,6 @@
 #include "core/service/scans.h"
 
+#include <random>
 #include <set>
 #include <string>
 #include <vector>
@@ -7,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/fields.h"
 #include "core/service/test_util.h"
+#include "core/service/validate.h"
 #include "gtest/gtest.h"
 
 namespace distdb::service {
@@ -54,7 +56,7 @@ class ScansTest : public ::testing::Test, public TestNode {
         size_t bytes = 0;
         for (const etcd::KeyValue& kv : part.answer.kvs) {
           bytes += kv.value.size();
-          KeysOf(each).push_back(kv);
+          AddKey(each, kv);
         }
         EXPECT_LT(bytes, size_t{512} * 1024);
         is_last = part.bytes_after == 0;
@@ -76,6 +78,26 @@ class ScansTest : public ::testing::Test, public TestNode {
     Pass();
     ASSERT_GT(responses_[last_stream_].size(), 1u);
     EXPECT_TRUE(Join(last_stream_) == etcd::Encode(at_once));
+  }
+  // Starts sorted ranges on the streams from 1 on, whose clients stall after the first part, until
+  // one has to queue. Returns that one.
+  StreamId FillSortMemory() {
+    for (StreamId stream = 1; stream < 40; ++stream) {
+      service_.Handle(
+          stream, {},
+          Read{{.keys = {"k", "l"}, .target = etcd::SortTarget::kValue}});
+      for (const auto& command : service_.TakeCommands()) Commit(command);
+      while (responses_[stream].empty() && service_.NextDeadline() <= now_)
+        service_.Tick();
+      if (responses_[stream].empty()) return stream;
+      slow_.insert(stream);
+    }
+    ADD_FAILURE() << "sorted ranges hold unbounded memory";
+    return 0;
+  }
+  bool IsComplete(StreamId stream) {
+    return !responses_[stream].empty() &&
+           std::get<RangePart>(responses_[stream].back().is).IsLast();
   }
   const RangePart& Resume() {
     slow_.clear();
@@ -182,6 +204,35 @@ TEST_F(ScansTest, ALargeRangeInAWritingTxnSeesTheWritesBeforeItAlone) {
   ExpectInParts(alone, alone);
 }
 
+TEST_F(ScansTest, EachOperationOfARandomTxnSeesTheWritesBeforeItAlone) {
+  std::minstd_rand random;
+  const auto key = [&] { return absl::StrCat("k", random() % (2 * kKeys)); };
+  const std::string open(1, '\0');
+  for (int round = 0; round < 40; ++round) {
+    SCOPED_TRACE(round);
+    // This range uses up the slice, so all later reads are deferred.
+    etcd::Txn txn{.success = {{etcd::Range{.keys = {"k", "l"}}}}};
+    while (txn.success.size() < 12) {
+      const std::string first = key();
+      const etcd::Operation choices[] = {
+          {etcd::Put{.key = first, .value = key(), .prev_kv = true}},
+          // As in etcd, only an open range may delete what the same Txn puts.
+          {etcd::DeleteRange{{first, random() % 4 == 0 ? open : first + "5"},
+                             true}},
+          {etcd::Range{.keys = {random() % 2 == 0 ? "k" : first, "l"},
+                       .limit = static_cast<int64_t>(random() % 3 * 100),
+                       .order = static_cast<etcd::SortOrder>(random() % 3),
+                       .target = static_cast<etcd::SortTarget>(
+                           random() % 2 == 0 ? 0 : random() % 5),
+                       .keys_only = random() % 4 == 0}}};
+      txn.success.push_back(choices[random() % 3]);
+      if (!ValidateOperations(txn).ok()) txn.success.pop_back();
+    }
+    ExpectInParts(txn, Transact{txn});
+    responses_.clear();
+  }
+}
+
 TEST_F(ScansTest, AWriteWhoseResponseIsLostIsNotReportedAsRefused) {
   Do(etcd::Put{"other", "value"});
   service_.Handle(kStream, {}, etcd::DeleteRange{{"k", "l"}, true});
@@ -249,34 +300,57 @@ TEST_F(ScansTest, ATxnThatHasBegunToAnswerIsNotRefusedForOtherSorts) {
   for (const auto& command : service_.TakeCommands()) Commit(command);
   while (responses_[kTxn].empty()) service_.Tick();
   slow_.insert(kTxn);
-  for (StreamId stream = 1; stream == 1 || errors_[stream - 1].ok(); ++stream) {
-    service_.Handle(stream, {}, Read{by_value});
-    for (const auto& command : service_.TakeCommands()) Commit(command);
-    while (responses_[stream].empty() && errors_[stream].ok()) service_.Tick();
-    slow_.insert(stream);
-  }
+  FillSortMemory();
   slow_.erase(kTxn);
-  while (errors_[kTxn].ok() &&
-         !std::get<RangePart>(responses_[kTxn].back().is).IsLast())
-    service_.Tick();
-  EXPECT_TRUE(errors_[kTxn].ok()) << errors_[kTxn];
+  Pass();
+  Pass(Scans::kStallTime);
+  EXPECT_TRUE(IsComplete(kTxn)) << errors_[kTxn];
 }
 
-TEST_F(ScansTest, StalledSortedRangesHoldBoundedMemory) {
-  const Read by_value{{.keys = {"k", "l"}, .target = etcd::SortTarget::kValue}};
-  size_t held = 0;
-  for (StreamId stream = 1; stream <= 40; ++stream) {
-    service_.Handle(stream, {}, by_value);
-    for (const auto& command : service_.TakeCommands()) Commit(command);
-    while (responses_[stream].empty() && errors_[stream].ok()) service_.Tick();
-    slow_.insert(stream);
-    held += errors_[stream].ok() ? 1 : 0;
-  }
-  EXPECT_GT(held, 20u);
-  EXPECT_TRUE(absl::IsUnavailable(errors_[40]));
+TEST_F(ScansTest, AStalledSortLosesItsMemoryOnlyToOneThatWaits) {
+  const StreamId queued = FillSortMemory();
+  EXPECT_GT(queued, 20u);
+  service_.End(queued);
+  Pass(10 * Scans::kStallTime);
+  EXPECT_TRUE(errors_.empty());
+  last_stream_ = queued;
+  Read read{
+      {.keys = {"k", "l"}, .limit = 1, .target = etcd::SortTarget::kValue}};
+  EXPECT_TRUE(IsComplete(Ask(read)));
+  read.range.limit = 0;
+  const StreamId waiter = Ask(read);
+  Pass(kSecond);
+  EXPECT_TRUE(IsComplete(waiter));
+  EXPECT_EQ(errors_.size(), 1u);
 }
 
-TEST_F(ScansTest, AStalledClientHoldsCompactedHistoryOnlyForAWhile) {
+TEST_F(ScansTest, SortsThatExceedTheirMemoryTogetherAllEnd) {
+  const etcd::Range range{.keys = {"k", "l"},
+                          .target = etcd::SortTarget::kValue,
+                          .keys_only = true};
+  const Request requests[] = {
+      Read{range}, Transact{{.success = {{range}, {range}}}},
+      Transact{{.success = {{range}, {etcd::Put{"other"}}}}}};
+  for (StreamId stream = 1; stream <= 60; ++stream)
+    service_.Handle(stream, {}, requests[stream % 3]);
+  Pass();
+  for (StreamId stream = 1; stream <= 60; ++stream)
+    EXPECT_TRUE(IsComplete(stream)) << errors_[stream];
+}
+
+TEST_F(ScansTest, AStalledClientLosesNothingThatNobodyNeeds) {
+  BeginList();
+  PutAll('b');
+  CompactAll();
+  for (int i = 0; i < 3; ++i) Pass(Scans::kPinTime);
+  has_room_ = false;
+  EXPECT_FALSE(service_.AwaitsRoom());
+  has_room_ = true;
+  EXPECT_TRUE(Resume().IsLast());
+}
+
+TEST_F(ScansTest, AStalledClientHoldsScarceSpaceOnlyForAWhile) {
+  is_short_of_space_ = true;
   BeginList();
   Pass(2 * Scans::kPinTime);
   PutAll('b');
@@ -311,6 +385,7 @@ TEST_F(ScansTest, AListPausesWhileTheNodeHasNoRoom) {
   slow_.clear();
   Pass(kSecond);
   EXPECT_EQ(responses_[kStream].size(), 1u);
+  EXPECT_TRUE(service_.AwaitsRoom());
   has_room_ = true;
   EXPECT_TRUE(Resume().IsLast());
 }

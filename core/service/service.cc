@@ -305,7 +305,7 @@ void Service::OnStateTransfer() {
 Time Service::NextDeadline() const {
   if (host_.IsApplying()) return steps_.HasCommands() ? host_.Now() : check_at_;
   return std::min({steps_.NextDeadline(), check_at_, scans_.NextDeadline(),
-                   watches_.NextDeadline()});
+                   watches_.NextDeadline(), locks_.NextDeadline()});
 }
 
 void Service::Tick() {
@@ -313,6 +313,7 @@ void Service::Tick() {
     steps_.Tick();
     scans_.Tick();
     watches_.Tick();
+    locks_.Tick();
   }
   if (host_.Now() >= check_at_) CheckHealth();
 }

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <variant>
@@ -171,17 +173,88 @@ TEST_F(ColdValuesTest, WritesAndKeysNeedNoValue) {
   EXPECT_EQ(disk_.reads, 0);
 }
 
-TEST_F(ColdValuesTest, AWatchEndsAsCompactedAtARevisionThatIsTooLarge) {
-  Put("k/3", ValueReader::kBytesMax);
-  const StreamId stream = Ask(CreateWatch{.keys = {"k", "l"}, .prev_kv = true});
-  Ask(Transact{{.success = {{etcd::DeleteRange{.keys = {"k", "l"}}}}}});
-  EXPECT_TRUE(errors_[stream].ok());
-  const auto& last = std::get<WatchUpdate>(responses_[stream].back().is);
-  EXPECT_TRUE(last.canceled);
-  EXPECT_EQ(last.compact_revision, store_.history()->now() + 1);
+// Its values exceed what one step may read, and what a pin holds.
+class ManyColdValuesTest : public ColdValuesTest {
+ protected:
+  static constexpr size_t kKeys = 70;
+  static constexpr size_t kValueBytes = 4 << 20;
+  static_assert(kKeys * kValueBytes > ValueReader::kBytesMax);
+
+  ManyColdValuesTest() {
+    for (size_t i = 0; i < kKeys; ++i)
+      Put(KeyOf(i), kValueBytes + i * 3 % kKeys);
+  }
+  static std::string KeyOf(size_t i) { return "m/" + std::to_string(i); }
+
+  // Keeps only the sizes of the large values.
+  void Respond(StreamId stream, Response response) override {
+    std::vector<size_t>& sizes = sizes_[stream];
+    const size_t before = sizes.size();
+    if (const auto* const update = std::get_if<WatchUpdate>(&response.is)) {
+      EXPECT_FALSE(update->canceled);
+      for (const WatchEvent& event : update->events)
+        sizes.push_back(event.previous->value.size());
+    } else {
+      for (const etcd::KeyValue& kv :
+           std::get<RangePart>(response.is).answer.kvs) {
+        if (!kv.value.empty()) sizes.push_back(kv.value.size());
+      }
+    }
+    EXPECT_LE(sizes.size(), before + 1);
+  }
+
+  const etcd::KeyRange all_{"m", "n"};
+  std::map<StreamId, std::vector<size_t>> sizes_;
+};
+
+TEST_F(ManyColdValuesTest,
+       ADeleteAndItsWatchesGetAllPreviousValuesDespiteACompaction) {
+  for (const bool fragment : {false, true})
+    Ask(CreateWatch{.keys = all_, .prev_kv = true, .fragment = fragment});
+  slow_ = {1, 2, 3};
+  Ask(etcd::DeleteRange{.keys = all_, .prev_kv = true});
+  Do(etcd::Compact{static_cast<int64_t>(Do(etcd::Put{"other"}).revision)});
+  while (store_.IsFreeing()) store_.FreeCleared();
+  slow_.clear();
+  Pass();
+  for (const StreamId stream : {1, 2, 3})
+    EXPECT_EQ(sizes_[stream].size(), kKeys) << errors_[stream];
 }
 
-TEST_F(ColdValuesTest, ARangeInAWritingTransactionHasTheSameLimit) {
+TEST_F(ManyColdValuesTest, ATxnReadsThemBetweenItsWrites) {
+  const Transact call{
+      {.success = {
+           {etcd::Put{"m/a"}}, {etcd::Range{all_}}, {etcd::Put{"m/b"}}}}};
+  EXPECT_EQ(sizes_[Ask(call)].size(), kKeys);
+}
+
+TEST_F(ManyColdValuesTest, ATxnOverwritesThemAndGetsTheirPreviousValues) {
+  Transact call;
+  for (size_t i = 0; i < kKeys; ++i)
+    call.txn.success.push_back({etcd::Put{.key = KeyOf(i), .prev_kv = true}});
+  EXPECT_EQ(sizes_[Ask(call)].size(), kKeys - 1) << "the outline has the first";
+}
+
+TEST_F(ManyColdValuesTest, ARangeSortsThemByValue) {
+  const StreamId stream =
+      Ask(Read{{.keys = all_, .target = etcd::SortTarget::kValue}});
+  EXPECT_EQ(sizes_[stream].size(), kKeys);
+  EXPECT_TRUE(std::ranges::is_sorted(sizes_[stream]));
+}
+
+TEST_F(ColdValuesTest, AFullSortHoldsOnlyTheHeadsOfValuesAndReportsDamage) {
+  SortedKeys sorted({.target = etcd::SortTarget::kValue}, /*full_bytes=*/0);
+  for (const char* key : {"a", "b", "c"}) {
+    Put(key, 10'000);
+    sorted.Add({key, store_.Find(key)->value}, 1);
+  }
+  EXPECT_LT(sorted.memory_bytes(), 2'000u);
+  disk_.is_damaged = true;
+  sorted.Add({"d", std::string(1'000, 'v')}, 1);
+  EXPECT_TRUE(absl::IsUnavailable(sorted.status()));
+}
+
+TEST_F(ColdValuesTest, ARangeThatIsNotDeferredHasALimit) {
   Put("k/3", ValueReader::kBytesMax + 1);
   const etcd::Answer answer =
       Do(etcd::Txn{.success = {{etcd::Range{.keys = {"k", "l"}}},

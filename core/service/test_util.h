@@ -44,6 +44,7 @@ class TestNode : public Host {
     return slow_.contains(stream) ? SIZE_MAX : 0;
   }
   bool HasRoom() const override { return has_room_; }
+  bool IsShortOfSpace() const override { return is_short_of_space_; }
 
  protected:
   Version NextVersion() {
@@ -97,6 +98,7 @@ class TestNode : public Host {
   bool has_grants_ = false;
   bool has_leader_ = true;
   bool has_room_ = true;
+  bool is_short_of_space_ = false;
   std::set<StreamId> slow_;
   std::map<StreamId, std::vector<Response>> responses_;
   std::map<StreamId, absl::Status> errors_;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
@@ -18,6 +19,7 @@
 #include "core/check.h"
 #include "core/etcd/read.h"
 #include "core/knob.h"
+#include "core/service/events.h"
 #include "core/service/plain_reader.h"
 #include "core/store/entry.h"
 #include "core/store/keys_since.h"
@@ -27,22 +29,12 @@ namespace {
 
 // The keys that a watch remembers as expired.
 constexpr size_t kExpiredMax = 20'000;
-// The work that passing a change counts as, and how many keys and changes a lookup may visit.
-constexpr size_t kStepBytes = 32;
+// How many keys and changes a lookup may visit.
 constexpr size_t kLookupStepsMax = 4'096;
 // One step publishes at most so many changes and events, beside two events for each watch, and
 // so many bytes of values. The rest is sent in slices.
 constexpr size_t kPublishStepsMax = 32'768;
 constexpr size_t kPublishedBytesMax = 8 * 1024 * 1024;
-// Of one response. The store may be larger than memory.
-constexpr size_t kStoredBytesMax = 192 * 1024 * 1024;
-constexpr Duration kPollInterval = 10 * kMillisecond;
-// More than the numbers and framing of an event, or of a response, on the wire.
-constexpr size_t kFramingBytes = 128;
-
-bool Passes(const CreateWatch& filter, const KeyHistory::Change& change) {
-  return !change.IsVoid() && (change.deletes ? filter.deletes : filter.puts);
-}
 
 // The numbers of the changes of these keys from `first` on, ascending, none of which is before
 // `revision`. Not set: that takes more than `steps`, which it counts down.
@@ -69,32 +61,6 @@ std::optional<std::vector<uint64_t>> LookUpChanges(const etcd::KeyRange& keys,
   return numbers;
 }
 
-// The key as a put has left it.
-etcd::KeyValueView After(const KeyHistory::Change& put, const Store& store) {
-  if (put.next == 0) {
-    const Entry entry = *store.entries().Find(put.key);
-    return {put.key, entry.value, LineageOf(entry)};
-  }
-  const KeyHistory::Change& next = store.history()->At(put.next);
-  next.CheckValue();
-  return {put.key, next.before->value, next.before->lineage};
-}
-
-WatchEvent EventOf(const KeyHistory::Change& change, bool prev_kv,
-                   const Store& store, ValueReader& reader) {
-  WatchEvent event{.deletes = change.deletes};
-  event.kv =
-      change.deletes
-          ? etcd::KeyValue{change.key, "", {.mod_revision = change.revision}}
-          : etcd::Copy(After(change, store), reader);
-  if (prev_kv && change.before.has_value()) {
-    change.CheckValue();
-    event.previous = etcd::Copy(
-        {change.key, change.before->value, change.before->lineage}, reader);
-  }
-  return event;
-}
-
 size_t WireBytes(const WatchEvent& event) {
   const auto of = [](const etcd::KeyValue& kv) {
     return kv.key.size() + kv.value.size();
@@ -110,26 +76,37 @@ void VisitValues(const CreateWatch& request, absl::Span<const uint64_t> changes,
     const KeyHistory::Change& change = store.history()->At(number);
     if (request.prev_kv && change.before.has_value())
       visit(change.before->value);
-    if (with_new && !change.deletes) visit(After(change, store).value);
+    if (with_new && !change.deletes)
+      visit(ViewEvent(change, /*prev_kv=*/false, store).kv.value);
   }
 }
 
-// With `only_stored`, of the values in the log.
 size_t ValueBytes(const CreateWatch& request,
-                  absl::Span<const uint64_t> changes, const Store& store,
-                  bool only_stored) {
+                  absl::Span<const uint64_t> changes, const Store& store) {
   size_t bytes = 0;
   VisitValues(request, changes, store, /*with_new=*/true,
-              [&](const ValueView& value) {
-                if (!only_stored || value.is_stored()) bytes += value.size();
-              });
+              [&](const ValueView& value) { bytes += value.size(); });
   return bytes;
 }
 
 }  // namespace
 
 void Watches::Send(StreamId stream, WatchUpdate update) {
-  host_.Respond(stream, {published_, std::move(update)});
+  const auto large = large_.find(stream);
+  if (large == large_.end())
+    return host_.Respond(stream, {published_, std::move(update)});
+  DISTDB_CHECK(update.events.empty(), "events wait in the history");
+  if (large->second.queued.size() >= 2 * kWatchesMax) {
+    return host_.Fail(stream, absl::UnavailableError(
+                                  "the client sends requests, but does not "
+                                  "read their responses; watch again"));
+  }
+  large->second.queued.push_back({published_, std::move(update)});
+}
+
+void Watches::Fail(StreamId stream, absl::Status why) {
+  host_.Fail(stream, std::move(why));
+  End(stream);
 }
 
 void Watches::Refuse(StreamId stream, absl::Status reason) {
@@ -192,12 +169,21 @@ void Watches::RenewGrace(Handle handle) {
 
 void Watches::EndGracePeriods() {
   const Time now = host_.Now();
+  for (auto at = large_.begin(); at != large_.end();) {
+    auto& [stream, large] = *at++;
+    streams_.at(stream).excused_until = now + kGracePeriod;
+    if (absl::Status status = large.events.CheckPin(kGracePeriod); !status.ok())
+      Fail(stream, std::move(status));
+  }
   for (auto& [handle, grace] : graces_) {
-    if (!IsSlow(watches_.at(handle))) RenewGrace(handle);
+    const Watch& watch = watches_.at(handle);
+    if (!IsSlow(watch)) RenewGrace(handle);
+    grace.until =
+        std::max(grace.until, streams_.at(watch.stream).excused_until);
   }
   std::erase_if(graces_,
                 [now](const auto& each) { return each.second.until <= now; });
-  grace_ends_at_ = kNever;
+  grace_ends_at_ = large_.empty() ? kNever : now + kGracePeriod;
   for (const auto& [handle, grace] : graces_)
     grace_ends_at_ = std::min(grace_ends_at_, grace.until);
 }
@@ -205,6 +191,9 @@ void Watches::EndGracePeriods() {
 bool Watches::AllOf(
     StreamId stream,
     const std::function<bool(const CreateWatch&)>& holds) const {
+  const auto large = large_.find(stream);
+  if (large != large_.end() && !holds(large->second.events.watch()))
+    return false;
   const auto own = streams_.find(stream);
   return own == streams_.end() ||
          std::all_of(own->second.watches.begin(), own->second.watches.end(),
@@ -240,7 +229,6 @@ void Watches::Remove(Handle handle) {
   Stream& own = streams_.at(watch.stream);
   if (own.unsynced.erase(handle) == 0)
     synced_.Remove(handle, watch.request.keys);
-  if (own.large == handle) EndLarge(watch.stream);
   own.watches.erase(watch.request.id);
   graces_.erase(handle);
   watches_.erase(handle);
@@ -262,6 +250,8 @@ void Watches::Cancel(StreamId stream, int64_t id) {
 }
 
 void Watches::CancelAll(absl::string_view reason) {
+  while (!large_.empty())
+    Fail(large_.begin()->first, absl::UnavailableError(reason));
   while (!empty())
     CancelWith(watches_.begin()->first, {.reason = absl::AbortedError(reason)});
 }
@@ -278,6 +268,7 @@ void Watches::End(StreamId stream) {
   while (!own->second.watches.empty())
     Remove(own->second.watches.begin()->second);
   lagging_.Remove(stream);
+  large_.erase(stream);
   streams_.erase(own);
 }
 
@@ -322,9 +313,7 @@ void Watches::Publish() {
     Watch& watch = watches_.at(handle);
     const bool waits =
         is_backlog || bytes > kPublishedBytesMax || IsSlow(watch);
-    if (!waits)
-      bytes += ValueBytes(watch.request, changes, host_.store(),
-                          /*only_stored=*/false);
+    if (!waits) bytes += ValueBytes(watch.request, changes, host_.store());
     if (waits || bytes > kPublishedBytesMax ||
         Prefetch(watch, changes, /*is_old=*/false)) {
       UnsyncWithGrace(handle, first);
@@ -347,7 +336,7 @@ std::optional<Watches::News> Watches::FindNews(Revision first) const {
     synced_.ForEach(change.key, [&](Handle handle) {
       ++steps;
       const Watch& watch = watches_.at(handle);
-      if (change.revision >= watch.next && Passes(watch.request, change))
+      if (change.revision >= watch.next && IsEventOf(watch.request, change))
         news[handle].push_back(number);
     });
   }
@@ -423,8 +412,8 @@ void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
   for (const uint64_t number : changes) {
     const KeyHistory::Change& change = store.history()->At(number);
     WatchEvent event =
-        EventOf(change, watch.request.prev_kv && change.revision > compacted,
-                store, reader);
+        CopyEvent(change, watch.request.prev_kv && change.revision > compacted,
+                  store, reader);
     // Clients resume a failed stream at another node.
     if (!reader.ok()) return host_.Fail(watch.stream, reader.status());
     if (watch.request.fragment && !events.empty() &&
@@ -432,23 +421,25 @@ void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
             Lowered(Knob::kWatchFragmentBytes, kFragmentBytes)) {
       Send(watch.stream, {.id = watch.request.id,
                           .fragment = true,
-                          .is_partial = true,
                           .events = std::exchange(events, {})});
       bytes = kFramingBytes;
     }
     bytes += WireBytes(event);
     events.push_back(std::move(event));
   }
-  Send(watch.stream, {.id = watch.request.id,
-                      .fragment = watch.is_partial && watch.request.fragment,
-                      .is_partial = watch.is_partial,
-                      .events = std::move(events)});
+  Send(watch.stream, {.id = watch.request.id, .events = std::move(events)});
 }
 
 Time Watches::NextDeadline() const {
-  if (MayServeLarge()) return Time(0);
-  return std::min({lagging_.NextDeadline(), notify_at_, grace_ends_at_,
-                   large_.empty() ? kNever : host_.Now() + kPollInterval});
+  return std::min({lagging_.NextDeadline(), notify_at_, grace_ends_at_});
+}
+
+bool Watches::AwaitsRoom() const {
+  return std::ranges::any_of(large_,
+                             [this](const auto& each) {
+                               return host_.Unread(each.first) == 0;
+                             }) &&
+         !host_.HasRoom();
 }
 
 void Watches::Tick() {
@@ -456,44 +447,38 @@ void Watches::Tick() {
   if (now < NextDeadline()) return;
   Publish();
   if (now >= grace_ends_at_) EndGracePeriods();
+  has_room_ = large_.empty() || host_.HasRoom();
   lagging_.Serve(Lowered(Knob::kWatchSliceBytes, kSliceBytes),
                  std::bind_front(&Watches::ServeBacklog, this));
-  if (MayServeLarge()) ServeLarge();
   if (now >= notify_at_) NotifyIdle();
 }
 
-// It does not wait for its client, or one that has stalled would hold up all others.
-bool Watches::MayServeLarge() const {
-  if (large_.empty() || host_.IsPrefetching(large_.front())) return false;
-  return watches_.at(streams_.at(large_.front()).large).is_partial ||
-         host_.HasRoom();
-}
-
-void Watches::ServeLarge() {
-  const StreamId stream = large_.front();
-  const Stream& own = streams_.at(stream);
-  CatchUp(own.large);
-  if (own.large == 0) return;  // It was cancelled.
-  const Watch& watch = watches_.at(own.large);
-  if (!watch.is_partial && !watch.has_prefetched) EndLarge(stream);
-}
-
-void Watches::EndLarge(StreamId stream) {
-  large_.erase(std::ranges::find(large_, stream));
-  streams_.at(stream).large = 0;
-  lagging_.Add(stream);
+void Watches::ServeLarge(StreamId stream) {
+  LargeRevision& events = large_.at(stream).events;
+  if (absl::Status status =
+          events.Advance(Lowered(Knob::kWatchSliceBytes, kSliceBytes));
+      !status.ok())
+    return Fail(stream, std::move(status));
+  if (!events.is_done()) return;
+  streams_.at(stream).excused_until = host_.Now() + kGracePeriod;
+  const auto large = large_.extract(stream);
+  for (Response& response : large.mapped().queued)
+    host_.Respond(stream, std::move(response));
 }
 
 void Watches::ServeBacklog(StreamId stream, size_t& budget) {
+  if (large_.contains(stream)) {
+    budget = 0;
+    return ServeLarge(stream);
+  }
   Stream& own = streams_.at(stream);
-  if (own.large != 0) return lagging_.Remove(stream);
   if (!own.unsynced.empty()) {
     const auto next = own.unsynced.upper_bound(own.last_served);
     own.last_served =
         *(next == own.unsynced.end() ? own.unsynced.begin() : next);
     budget -= std::min(budget, kFramingBytes + CatchUp(own.last_served));
   }
-  if (!own.unsynced.empty()) return;
+  if (!own.unsynced.empty() || large_.contains(stream)) return;
   lagging_.Remove(stream);
   if (std::exchange(own.awaits_progress, false)) TryProgress(stream);
 }
@@ -508,29 +493,22 @@ size_t Watches::CatchUp(Handle handle) {
   }
   if (has_grace) RenewGrace(handle);
   const Slice slice = NextSlice(watch);
-  if (slice.is_partial &&
-      std::exchange(streams_.at(watch.stream).large, handle) == 0) {
-    large_.push_back(watch.stream);
-    return slice.work;
-  }
-  const size_t stored_bytes =
-      watch.stored_bytes + ValueBytes(watch.request, slice.changes,
-                                      host_.store(), /*only_stored=*/true);
-  // Only one revision can be so large, which cannot be split. The client reads the state anew.
-  if (stored_bytes > kStoredBytesMax) {
-    CancelWith(handle, {.compact_revision =
-                            history.At(slice.changes.back()).revision + 1});
-    return slice.work;
-  }
-  watch.has_prefetched =
-      !watch.has_prefetched && Prefetch(watch, slice.changes, /*is_old=*/true);
+  watch.has_prefetched = !slice.is_large && !watch.has_prefetched &&
+                         Prefetch(watch, slice.changes, /*is_old=*/true);
   if (watch.has_prefetched) return slice.work;
-  if (!watch.is_partial)
-    watch.without_prev_kv = watch.kept_up ? 0 : history.compacted();
-  watch.is_partial = slice.is_partial;
-  watch.stored_bytes = slice.is_partial ? stored_bytes : 0;
-  if (!slice.changes.empty())
-    SendEvents(watch, slice.changes, watch.without_prev_kv);
+  const Revision compacted = watch.kept_up ? 0 : history.compacted();
+  if (slice.is_large) {
+    const uint64_t first = slice.changes.front();
+    CreateWatch request = watch.request;
+    request.prev_kv &= history.At(first).revision > compacted;
+    large_.emplace(watch.stream,
+                   Large{{&host_, watch.stream, std::move(request), first,
+                          slice.changes.back() + 1}});
+    watch.sent_at = host_.Now();
+    grace_ends_at_ = std::min(grace_ends_at_, host_.Now() + kGracePeriod);
+  } else if (!slice.changes.empty()) {
+    SendEvents(watch, slice.changes, compacted);
+  }
   if (slice.end != history.end()) {
     watch.next = history.At(slice.end).revision;
     watch.passed = slice.end - history.FirstOf(watch.next);
@@ -544,8 +522,7 @@ size_t Watches::CatchUp(Handle handle) {
   return slice.work;
 }
 
-// A slice ends in the middle of a revision that has events only before a further one. So the last
-// part of a response is never empty.
+// A slice never ends between two events of one revision.
 Watches::Slice Watches::NextSlice(Watch& watch) const {
   const KeyHistory& history = *host_.store().history();
   const uint64_t first = history.FirstOf(watch.next) + watch.passed;
@@ -564,38 +541,40 @@ Watches::Slice Watches::NextSlice(Watch& watch) const {
 
   Slice slice{.end = history.end()};
   Revision revisions = 0;
-  Revision last = watch.is_partial ? watch.next : 0;  // Of an event.
-  for (size_t i = 0; i < count; ++i, slice.work += kStepBytes) {
+  Revision last = 0;  // Of an event.
+  for (size_t i = 0; i < count; ++i, slice.work += kChangeStepBytes) {
     const uint64_t number = own.has_value() ? (*own)[i] : first + i;
     const KeyHistory::Change& change = history.At(number);
-    const bool is_event = watch.request.keys.Contains(change.key) &&
-                          Passes(watch.request, change);
+    const bool is_event = IsEventOf(watch.request, change);
     const bool is_full =
         slice.work >= Lowered(Knob::kWatchSliceBytes, kSliceBytes);
     const bool continues = change.revision == last;
-    if (continues
-            ? is_full && is_event
-            : is_full || watch.is_partial ||
-                  revisions == Lowered(Knob::kWatchRevisions, kRevisionsMax)) {
+    if (continues ? is_full && is_event
+                  : is_full || revisions == Lowered(Knob::kWatchRevisions,
+                                                    kRevisionsMax)) {
       slice.end = number;
-      slice.is_partial = continues;
+      slice.is_large = continues;
       break;
     }
     if (!is_event) continue;
     if (std::exchange(last, change.revision) != change.revision) ++revisions;
     slice.changes.push_back(number);
     slice.work += kFramingBytes + change.key.size() +
-                  ValueBytes(watch.request, {number}, host_.store(),
-                             /*only_stored=*/false);
+                  ValueBytes(watch.request, {number}, host_.store());
   }
-  // That revision may fit into a slice of its own, and then need not queue as a large one.
-  if (slice.is_partial && history.FirstOf(last) > first) {
+  // That revision may fit into a slice of its own.
+  if (slice.is_large && history.FirstOf(last) > first) {
     slice.end = history.FirstOf(last);
-    slice.is_partial = false;
+    slice.is_large = false;
     std::erase_if(slice.changes,
                   [&](uint64_t each) { return each >= slice.end; });
+  } else if (slice.is_large) {
+    slice.end = history.FirstOf(last + 1);
+    slice.changes.push_back(
+        own.has_value() ? *std::prev(std::ranges::lower_bound(*own, slice.end))
+                        : slice.end - 1);
   }
-  slice.work += (steps_max - steps) * kStepBytes;
+  slice.work += (steps_max - steps) * kChangeStepBytes;
   return slice;
 }
 
@@ -610,6 +589,7 @@ void Watches::ReportProgress(StreamId stream) {
 
 bool Watches::TryProgress(StreamId stream) {
   if (!streams_[stream].unsynced.empty()) return false;
+  if (large_.contains(stream)) return false;
   bool is_ahead = false;
   for (const auto& [id, handle] : streams_[stream].watches) {
     is_ahead |= IsAhead(watches_.at(handle));

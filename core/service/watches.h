@@ -11,16 +11,14 @@
 // burst is being sent, unless the client stops reading.
 //
 // The events of one revision come in one response, unless the client asks for
-// fragments. A large one is passed to the host in slices, which holds them until the last. So only
-// one is built at a time, and begun only while the host has room. Without an MVCC history there
-// are only synced watches.
+// fragments. A large one is streamed (large_revision.h), and all else on its stream waits for its
+// end. Without an MVCC history there are only synced watches.
 
 #ifndef DISTDB_CORE_SERVICE_WATCHES_H_
 #define DISTDB_CORE_SERVICE_WATCHES_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -32,6 +30,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/service/host.h"
+#include "core/service/large_revision.h"
 #include "core/service/messages.h"
 #include "core/service/round_robin.h"
 #include "core/service/watch_index.h"
@@ -60,7 +59,11 @@ class Watches {
   Watches(Host* host, Duration progress_interval)
       : host_(*host),
         progress_interval_(progress_interval),
-        lagging_(host, kBytesMax) {}
+        lagging_(host, kBytesMax, [this](StreamId stream) {
+          return !has_room_ && large_.contains(stream);
+        }) {}
+  Watches(const Watches&) = delete;
+  Watches& operator=(const Watches&) = delete;
 
   void Create(StreamId stream, CreateWatch request);
   void Refuse(StreamId stream, absl::Status reason);
@@ -84,7 +87,8 @@ class Watches {
 
   void Tick();
   Time NextDeadline() const;
-  bool AwaitsRoom() const { return !large_.empty() && !host_.HasRoom(); }
+  // Whether a client that has read all it was sent waits for memory.
+  bool AwaitsRoom() const;
 
   bool empty() const { return watches_.empty(); }
   std::vector<StreamId> Streams() const;
@@ -100,13 +104,8 @@ class Watches {
     CreateWatch request;
     Revision next = 0;  // It needs no event of an earlier revision.
     Time sent_at;
-    // While it is in the middle of the revision `next`: how many changes of that it has passed, and
-    // what their stored values take. With `is_partial`, the host holds some events.
+    // How many changes of the revision `next` it has passed. None of them is an event for it.
     uint64_t passed = 0;
-    size_t stored_bytes = 0;
-    bool is_partial = false;
-    Revision without_prev_kv =
-        0;  // Up to here, in the response that is being sent.
     // Without a history it is unknown which write made a key expire. So keys that
     // expire before the watch starts are reported then, if they are still gone.
     std::set<std::string> expired;
@@ -121,14 +120,21 @@ class Watches {
     int64_t next_id = 0;
     std::set<Handle> unsynced;
     Handle last_served = 0;
-    Handle large = 0;  // The watch for which it is in `large_`.
+    // A large revision holds up all watches of the stream, so no grace period ends before this.
+    Time excused_until;
     bool awaits_progress = false;
+  };
+  struct Large {
+    LargeRevision events;
+    // Confirmations of new and cancelled watches. Beyond 2 * kWatchesMax, the stream fails.
+    std::vector<Response> queued;
   };
   // What an unsynced watch gets next. Changes are named by their numbers in the history.
   struct Slice {
     std::vector<uint64_t> changes;
     uint64_t end = 0;  // The first change that it has not passed.
-    bool is_partial = false;
+    // It is one large revision. Then the first and the last of `changes` only enclose its events.
+    bool is_large = false;
     size_t work = 0;  // In bytes.
   };
   struct Grace {
@@ -162,15 +168,14 @@ class Watches {
   size_t CatchUp(Handle handle);
   Slice NextSlice(Watch& watch) const;
   void ServeBacklog(StreamId stream, size_t& budget);
-  bool MayServeLarge() const;
-  void ServeLarge();
-  void EndLarge(StreamId stream);
+  void ServeLarge(StreamId stream);
+  void Fail(StreamId stream, absl::Status why);
   // False: a watch of the stream is still unsynced.
   bool TryProgress(StreamId stream);
   void NotifyIdle();
 
   bool IsSlow(const Watch& watch) const {
-    return lagging_.IsSlow(watch.stream);
+    return lagging_.IsSlow(watch.stream) || large_.contains(watch.stream);
   }
   // Whether the client has already seen revisions that this node lacks.
   bool IsAhead(const Watch& watch) const;
@@ -184,10 +189,10 @@ class Watches {
   std::map<StreamId, Stream> streams_;
   // Each watch is either here or among the unsynced ones of its stream.
   WatchIndex synced_;
-  // Each stream that has an unsynced watch is in one of these.
+  // The streams that have an unsynced watch or a large revision.
   RoundRobin lagging_;
-  std::deque<StreamId>
-      large_;  // They wait to build a large response. The first one may.
+  std::map<StreamId, Large> large_;
+  bool has_room_ = true;  // As of the last Tick.
   Time notify_at_ = kNever;
   std::shared_ptr<const void> unpublished_pin_;
   std::map<Handle, Grace> graces_;  // Only of unsynced watches.

@@ -336,12 +336,14 @@ class LargeRevisionTest : public WatchesTest {
           128 + event.kv.value.size() +
           (event.previous.has_value() ? event.previous->value.size() : 0);
     const auto& update = std::get<WatchUpdate>(response.is);
-    if (update.is_partial) {
-      holding_.insert(stream);
-    } else {
-      holding_.erase(stream);
+    size_t bytes = update.bytes_after;
+    for (const auto& [deletes, kv, previous] : update.events) {
+      bytes += WireBytes({kv.key, kv.value});
+      if (previous.has_value())
+        bytes += WireBytes({previous->key, previous->value});
     }
-    EXPECT_LE(holding_.size(), 1u);
+    EXPECT_EQ(std::exchange(announced_[stream], update.bytes_after),
+              update.is_first ? 0 : bytes);
     TestNode::Respond(stream, std::move(response));
   }
   // Returns the most that one step has sent.
@@ -355,7 +357,19 @@ class LargeRevisionTest : public WatchesTest {
       service_.Tick();
     }
   }
-  // The deleted keys of each response, as the host would join them.
+  void PauseAfterFirstPart(StreamId stream) {
+    Publish();
+    while (At(stream, responses_[stream].size() - 1).events.empty())
+      service_.Tick();
+    slow_.insert(stream);
+  }
+  void CompactAll() {
+    Put("other", "v");
+    Do(etcd::Compact{.revision = now()});
+    Run();
+    while (store_.IsFreeing()) store_.FreeCleared();
+  }
+  // The deleted keys of each response, as the client would join them.
   std::vector<std::vector<std::string>> Joined(StreamId stream) {
     std::vector<std::vector<std::string>> joined(1);
     for (const Response& response : responses_[stream]) {
@@ -364,7 +378,7 @@ class LargeRevisionTest : public WatchesTest {
       EXPECT_FALSE(update.events.empty());
       for (const WatchEvent& event : update.events)
         joined.back().push_back(event.kv.key);
-      if (!update.is_partial) joined.emplace_back();
+      if (update.bytes_after == 0 && !update.fragment) joined.emplace_back();
     }
     EXPECT_THAT(joined.back(), IsEmpty());
     joined.pop_back();
@@ -377,7 +391,7 @@ class LargeRevisionTest : public WatchesTest {
   }
 
   size_t step_bytes_ = 0;
-  std::set<StreamId> holding_;  // The host holds a partial response of these.
+  std::map<StreamId, size_t> announced_;  // The rest of an open response.
 };
 
 TEST_F(LargeRevisionTest, ItIsSentInSlicesAndStaysOneResponse) {
@@ -424,25 +438,117 @@ TEST_F(LargeRevisionTest, ALargeValueReachesManyWatchersInSeveralSteps) {
     EXPECT_THAT(Joined(stream), ElementsAre(Keys(0, 1)));
 }
 
-TEST_F(LargeRevisionTest, TheNextResponseWaitsForRoomButNotForAClient) {
+TEST_F(LargeRevisionTest, APausedClientGetsNoMoreAndHoldsUpNoOther) {
   Fill(100, 100'000);
-  for (StreamId stream = 1; stream <= 3; ++stream) Watch(stream, "k", "l");
-  Watch(4, KeyOf(0), KeyOf(2));
+  for (StreamId stream = 1; stream <= 2; ++stream) Watch(stream, "k", "l");
   DeleteAll();
-  Publish();
-  service_.Tick();
-  ASSERT_TRUE(At(1, 1).is_partial);
-  slow_.insert(1);
+  PauseAfterFirstPart(1);
+  RunInSteps();
+  EXPECT_EQ(responses_[1].size(), 2u);
+  EXPECT_THAT(Joined(2), ElementsAre(Keys(0, 100)));
   has_room_ = false;
+  EXPECT_FALSE(service_.AwaitsRoom());
+}
+
+TEST_F(LargeRevisionTest, OnlyALargeResponseWaitsForRoom) {
+  Fill(100, 100'000);
+  Watch(1, "k", "l");
+  Watch(2, KeyOf(0), KeyOf(2));
+  has_room_ = false;
+  DeleteAll();
   RunInSteps();
-  EXPECT_THAT(Joined(1), ElementsAre(Keys(0, 100)));
-  EXPECT_THAT(Joined(2), IsEmpty());
-  EXPECT_THAT(Joined(4), ElementsAre(Keys(0, 2)));
+  EXPECT_THAT(Joined(1), IsEmpty());
+  EXPECT_THAT(Joined(2), ElementsAre(Keys(0, 2)));
   EXPECT_TRUE(service_.AwaitsRoom());
-  service_.End(2);
   has_room_ = true;
-  RunInSteps();
-  EXPECT_THAT(Joined(3), ElementsAre(Keys(0, 100)));
+  Run();
+  EXPECT_THAT(Joined(1), ElementsAre(Keys(0, 100)));
+}
+
+TEST_F(LargeRevisionTest,
+       APausedClientKeepsCompactedHistoryUntilWritesNeedItsSpace) {
+  Fill(100, 100'000);
+  for (const StreamId stream : {1, 1, 2}) Watch(stream, "k", "l");
+  DeleteAll();
+  PauseAfterFirstPart(1);
+  PauseAfterFirstPart(2);
+  CompactAll();
+  Pass(100 * Watches::kGracePeriod);
+  slow_.erase(1);
+  Run();
+  EXPECT_THAT(Joined(1), ElementsAre(Keys(0, 100), Keys(0, 100)));
+  EXPECT_TRUE(errors_[2].ok());
+  is_short_of_space_ = true;
+  Pass(Watches::kGracePeriod);
+  EXPECT_TRUE(absl::IsUnavailable(errors_[2]));
+  EXPECT_TRUE(store_.IsFreeing());
+}
+
+TEST_F(LargeRevisionTest, AllElseOnItsStreamFollowsItsLastPartOrFragment) {
+  for (const StreamId stream : {1, 2}) {
+    Fill(100, 100'000);
+    Create(stream,
+           {.keys = {"k", "l"}, .prev_kv = true, .fragment = stream == 2});
+    DeleteAll();
+    PauseAfterFirstPart(stream);
+    slow_.clear();
+    service_.Handle(stream, {}, CancelWatch{0});
+    EXPECT_FALSE(service_.IsStillPermitted(stream, {.keys = {"a*"}}));
+    service_.Handle(stream, {}, RequestProgress());
+    Watch(stream, "a");
+    Put("a", "1");
+    const std::vector<std::string> said = Said(stream);
+    ASSERT_EQ(said.size(), 105u);
+    EXPECT_THAT(std::vector(said.begin() + 101, said.end()),
+                ElementsAre("canceled@0", "created",
+                            absl::StrCat("a=1@", now()), "progress"));
+  }
+}
+
+TEST_F(LargeRevisionTest, ItSurvivesTheCompactionThatRelievesAFullNode) {
+  is_short_of_space_ = true;
+  for (const StreamId stream : {1, 2}) {
+    Fill(100, 100'000);
+    Watch(stream, "k", "l");
+    DeleteAll();
+    Publish();
+    const Revision next = service_.revision() + 1;
+    Do(stream == 1 ? etcd::Request(etcd::Trim{next})
+                   : etcd::Restore{.revision = next});
+    while (store_.IsFreeing()) store_.FreeCleared();
+    RunInSteps();
+    EXPECT_THAT(Joined(stream), ElementsAre(Keys(0, 100)));
+    EXPECT_TRUE(store_.IsFreeing());
+    service_.End(stream);
+  }
+}
+
+TEST_F(LargeRevisionTest, AClientThatBarelyReadsHoldsScarceSpaceOnlyForAWhile) {
+  is_short_of_space_ = true;
+  Fill(100, 100'000);
+  Watch(1, "k", "l");
+  DeleteAll();
+  PauseAfterFirstPart(1);
+  CompactAll();
+  slow_.clear();
+  for (int step = 0; step < 10; ++step) {
+    now_ = now_ + Watches::kGracePeriod;
+    service_.Tick();
+  }
+  EXPECT_TRUE(absl::IsUnavailable(errors_[1]));
+}
+
+TEST_F(LargeRevisionTest, FlushAllFailsAnOpenResponseAndNeverShortensIt) {
+  Fill(100, 100'000);
+  Watch(1, "k", "l");
+  DeleteAll();
+  PauseAfterFirstPart(1);
+  Put("other", "v");
+  store_.Clear(NextVersion());
+  slow_.clear();
+  Run();
+  EXPECT_EQ(responses_[1].size(), 2u);
+  EXPECT_TRUE(absl::IsUnavailable(errors_[1]));
 }
 
 TEST_F(LargeRevisionTest, ACompactionCancelsNoWatchThatWaitsForItsSlices) {
@@ -453,12 +559,13 @@ TEST_F(LargeRevisionTest, ACompactionCancelsNoWatchThatWaitsForItsSlices) {
   Put("other", "v");
   Do(etcd::Compact{.revision = now()});
   slow_.insert(3);
+  is_short_of_space_ = true;
   for (int step = 0; step < 5; ++step) {
     now_ = now_ + Watches::kGracePeriod;
     service_.Tick();
     store_.FreeCleared();
   }
-  ASSERT_TRUE(At(1, responses_[1].size() - 1).is_partial);
+  ASSERT_GT(announced_[1], 0u);
   slow_.clear();
   RunInSteps();
   for (StreamId stream = 1; stream <= 2; ++stream)
@@ -492,8 +599,8 @@ TEST_F(LargeRevisionTest, AllItsEventsHavePreviousValuesIfTheFirstHasOne) {
   Fill(100, 100'000);
   DeleteAll();
   Watch(1, "k", "l", now());
-  service_.Tick();
-  ASSERT_TRUE(At(1, 1).is_partial);
+  PauseAfterFirstPart(1);
+  slow_.clear();
   Do(etcd::Compact{.revision = now()});
   RunInSteps();
   EXPECT_THAT(Joined(1), ElementsAre(Keys(0, 100)));

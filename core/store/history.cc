@@ -200,6 +200,11 @@ void KeyHistory::GoOnFrom(Revision revision) {
   is_open_ = false;
 }
 
+void KeyHistory::SkipRevision() {
+  Compact(++now_);
+  is_open_ = false;
+}
+
 void KeyHistory::FreeCompacted(uint64_t before) {
   for (size_t i = 0;
        i < Lowered(Knob::kFreedChanges, kFreedMax) && HasCompacted(); ++i) {

@@ -161,6 +161,8 @@ class KeyHistory {
   // The next write is of a later revision than this one. If nobody has come so far yet, all
   // before counts as compacted.
   void GoOnFrom(Revision revision);
+  // The same for now() + 1, which compacts even the last write. Pins still hold.
+  void SkipRevision();
 
   // Requires compacted() <= revision <= now(). FreeCompacted frees what that leaves over.
   void Compact(Revision revision);

@@ -103,6 +103,8 @@ class Backend {
 
   // How many bytes its data may take; 0: as many as there are.
   virtual uint64_t MemoryMax() const { return 0; }
+  // Whether writes are refused for lack of memory or disk space, or soon will be.
+  virtual bool IsShortOfSpace() const { return false; }
 
   // Whether it still reads its data from the disk. Then only what tells of the node is
   // asked of it, and clients hear so, as from Redis.

@@ -345,19 +345,13 @@ void EtcdApi::SendPart(StreamId id, Revision revision,
   if (is_last) Finish(id, status);
 }
 
-void EtcdApi::SendPiece(StreamId id, service::Response response) {
-  Stream& stream = *Find(id);
+void EtcdApi::SendEvents(StreamId id, service::Response response) {
   const auto& update = std::get<service::WatchUpdate>(response.is);
-  const bool is_last = !update.is_partial;
-  const auto held = stream.held.try_emplace(update.id).first;
-  held->second.are_fragments |= update.fragment;
-  const auto message = NewResponse(stream, response.revision);
-  ToMessage(std::move(response), *message);
-  held->second.pieces.push_back(stream.reply->Encode(*message));
-  if (!is_last) return;
-  HeldPieces all = std::move(stream.held.extract(held).mapped());
-  const absl::Status status =
-      stream.reply->SendPieces(std::move(all.pieces), all.are_fragments);
+  WatchPart part{.is_first = update.is_first,
+                 .bytes_after = update.bytes_after};
+  FillHeader(response.revision, *part.message.mutable_header());
+  ToMessage(std::move(response), part.message);
+  const absl::Status status = Find(id)->reply->SendEvents(std::move(part));
   if (!status.ok()) Finish(id, status);
 }
 
@@ -384,11 +378,9 @@ void EtcdApi::Respond(StreamId id, service::Response response) {
   if (auto* info = std::get_if<service::AuthInfo>(&response.is))
     info->is_enabled |= HasUsers();
   const auto* const watch = std::get_if<service::WatchUpdate>(&response.is);
-  if (watch != nullptr && watch->canceled && !watch->created)
-    stream->held.erase(watch->id);
-  if (watch != nullptr && !watch->events.empty() &&
-      (watch->is_partial || stream->held.contains(watch->id)))
-    return SendPiece(id, std::move(response));
+  if (watch != nullptr &&
+      (watch->fragment || !watch->is_first || watch->bytes_after > 0))
+    return SendEvents(id, std::move(response));
   const bool ends =
       watch != nullptr && watch->canceled && stream->caller.has_one_request;
   if (ends && watch->created) return Finish(id, watch->reason);

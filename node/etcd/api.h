@@ -37,6 +37,7 @@
 #include "node/etcd/authenticator.h"
 #include "node/etcd/messages.h"
 #include "node/etcd/methods.h"
+#include "node/etcd/parts.h"
 #include "node/etcd/snapshot.h"
 #include "node/etcd/tokens.h"
 
@@ -62,11 +63,8 @@ class EtcdReply {
   // In place of that for a large read.
   virtual absl::Status SendPart(service::RangePart part,
                                 const etcdserverpb::ResponseHeader& header) = 0;
-  // The same for a large watch response. Each piece is an encoded WatchResponse. Unless they
-  // `are_fragments`, they are sent as one, with all their events.
-  virtual std::string Encode(const EtcdMessage& response) const = 0;
-  virtual absl::Status SendPieces(std::vector<std::string> pieces,
-                                  bool are_fragments) = 0;
+  // The same for a large watch response.
+  virtual absl::Status SendEvents(WatchPart part) = 0;
   // Nothing follows it.
   virtual void Finish(const absl::Status& status) = 0;
   virtual size_t Unread() const = 0;
@@ -144,16 +142,10 @@ class EtcdApi : private service::Host {
   uint64_t failed_sign_ins() const { return authenticator_.failures(); }
 
  private:
-  // The partial updates of a watch.
-  struct HeldPieces {
-    std::vector<std::string> pieces;
-    bool are_fragments = false;
-  };
   struct Stream {
     const EtcdMethod* method = nullptr;
     EtcdCaller caller;
     std::unique_ptr<EtcdReply> reply;
-    std::map<int64_t, HeldPieces> held;  // By watch.
     uint64_t requests = 0;
     uint64_t responses = 0;
     int prefetches = 0;  // That are under way.
@@ -180,7 +172,7 @@ class EtcdApi : private service::Host {
   std::unique_ptr<EtcdMessage> NewResponse(const Stream& stream,
                                            Revision revision) const;
   void Send(StreamId id, const EtcdMessage& response);
-  void SendPiece(StreamId id, service::Response response);
+  void SendEvents(StreamId id, service::Response response);
   void SendPart(StreamId id, Revision revision, service::RangePart part);
   void FillHeader(Revision revision,
                   etcdserverpb::ResponseHeader& header) const;
@@ -218,6 +210,10 @@ class EtcdApi : private service::Host {
   size_t WireBytes(const etcd::KeyValueView& kv) const override {
     return BytesInRange(kv);
   }
+  size_t EventBytes(const service::EventView& event) const override {
+    return BytesInWatch(event);
+  }
+  bool IsShortOfSpace() const override { return backend_.IsShortOfSpace(); }
   bool Prefetch(StreamId id, absl::Span<const Value> values) override;
   bool IsPrefetching(StreamId id) const override;
   bool HasRoom() const override { return options_.has_room(); }

@@ -76,6 +76,8 @@ class JsonReply final : public EtcdReply {
       : http_(*http), id_(id), method_(*method), retry_(std::move(retry)) {}
 
   void Send(const EtcdMessage& response) override {
+    // A node that stops cancels its watches. Finish then aborts the open response.
+    if (is_partial_) return;
     if (!method_.rpc->server_streaming())
       return http_.Answer(id_, JsonAnswer(200, ToJson(response)));
     std::string line = JsonObject("result", RawJson{ToJson(response)}).Finish();
@@ -98,16 +100,10 @@ class JsonReply final : public EtcdReply {
     http_.Say(id_, std::move(json) + (is_last ? "\n" : ""));
     return absl::OkStatus();
   }
-  std::string Encode(const EtcdMessage& response) const override {
-    // It may be held for long, and appending would double its capacity.
-    return absl::StrCat(
-        JsonObject("result", RawJson{ToJson(response)}).Finish(), "\n");
-  }
-  absl::Status SendPieces(std::vector<std::string> pieces,
-                          bool are_fragments) override {
+  absl::Status SendEvents(WatchPart part) override {
     is_streaming_ = true;
-    if (!are_fragments) JoinJsonEvents(pieces);
-    for (std::string& piece : pieces) http_.Say(id_, std::move(piece));
+    is_partial_ = part.bytes_after > 0;
+    http_.Say(id_, PartToJson(part));
     return absl::OkStatus();
   }
 

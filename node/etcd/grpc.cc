@@ -66,22 +66,14 @@ class EtcdGrpc::Responder final : public EtcdReply {
     grpc_.SendPart(id_, std::move(bytes), bytes_after);
     return absl::OkStatus();
   }
-  std::string Encode(const EtcdMessage& response) const override {
-    return response.SerializeAsString();
-  }
-  // Protobuf reads concatenated messages as one.
-  absl::Status SendPieces(std::vector<std::string> pieces,
-                          bool are_fragments) override {
-    size_t left = 0;
-    for (const std::string& piece : pieces) left += piece.size();
-    if (!are_fragments && left > INT32_MAX)
+  absl::Status SendEvents(WatchPart part) override {
+    const size_t bytes_after = part.bytes_after;
+    std::string bytes = SerializePart(std::move(part));
+    if (bytes.size() + bytes_after > INT32_MAX)
       return absl::InvalidArgumentError(
           "the events of one revision exceed gRPC's 2 GiB; watch with "
           "`fragment`");
-    for (std::string& piece : pieces) {
-      left -= piece.size();
-      grpc_.SendPart(id_, std::move(piece), are_fragments ? 0 : left);
-    }
+    grpc_.SendPart(id_, std::move(bytes), bytes_after);
     return absl::OkStatus();
   }
   void Finish(const absl::Status& status) override {

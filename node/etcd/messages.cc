@@ -347,6 +347,14 @@ size_t BytesInRange(const etcd::KeyValueView& kv) {
               number(static_cast<uint64_t>(lineage.lease)));
 }
 
+size_t BytesInWatch(const service::EventView& event) {
+  constexpr size_t kTypeBytes = 2;
+  const size_t size =
+      (event.deletes ? kTypeBytes : 0) + BytesInRange(event.kv) +
+      (event.previous.has_value() ? BytesInRange(*event.previous) : 0);
+  return 1 + google::protobuf::io::CodedOutputStream::VarintSize64(size) + size;
+}
+
 pb::ResponseHeader& MutableHeader(EtcdMessage& response) {
   return dynamic_cast<pb::ResponseHeader&>(
       *response.GetReflection()->MutableMessage(

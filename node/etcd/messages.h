@@ -25,6 +25,8 @@ void ToMessage(service::Response response, EtcdMessage& message);
 
 // What a key takes in a serialized RangeResponse.
 size_t BytesInRange(const etcd::KeyValueView& kv);
+// What an event takes in a serialized WatchResponse.
+size_t BytesInWatch(const service::EventView& event);
 
 // Every response has one.
 etcdserverpb::ResponseHeader& MutableHeader(EtcdMessage& response);

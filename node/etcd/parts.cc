@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/check.h"
 #include "node/etcd/json.h"
@@ -17,6 +18,7 @@ namespace distdb {
 namespace {
 
 using etcdserverpb::DeleteRangeResponse;
+using etcdserverpb::PutResponse;
 using etcdserverpb::RangeResponse;
 using etcdserverpb::ResponseHeader;
 using etcdserverpb::ResponseOp;
@@ -44,8 +46,8 @@ std::unique_ptr<EtcdMessage> WithPlaceholders(const service::Outline& outline,
                                               const ResponseHeader& header) {
   etcd::Answer answer{.is = outline.is};
   etcd::ForEachDeferred(answer.is, [](auto& each) {
-    KeysOf(each).push_back(
-        {.lineage = {.mod_revision = static_cast<Revision>(kPlaceholder)}});
+    AddKey(each,
+           {.lineage = {.mod_revision = static_cast<Revision>(kPlaceholder)}});
   });
   std::unique_ptr<EtcdMessage> message = std::make_unique<TxnResponse>();
   if (std::holds_alternative<etcd::DeleteAnswer>(answer.is))
@@ -89,6 +91,11 @@ class Gapped {
 
  private:
   static bool TakePlaceholder(EtcdMessage& message) {
+    if (auto* const put = MessageAs<PutResponse>(message)) {
+      if (put->prev_kv().mod_revision() != kPlaceholder) return false;
+      put->clear_prev_kv();
+      return true;
+    }
     auto* const range = MessageAs<RangeResponse>(message);
     auto* const deletion = MessageAs<DeleteRangeResponse>(message);
     if (range == nullptr && deletion == nullptr) return false;
@@ -159,6 +166,8 @@ SerializedPart SerializePart(service::RangePart part,
     outline.encoded =
         Gapped(*WithPlaceholders(outline, header), gaps).TakePieces();
   }
+  static_assert(int{PutResponse::kPrevKvFieldNumber} ==
+                int{RangeResponse::kKvsFieldNumber});
   DeleteRangeResponse previous;
   if (IsOfDelete(part)) previous.mutable_prev_kvs()->Swap(keys.mutable_kvs());
   SerializedPart serialized{
@@ -190,12 +199,20 @@ std::string PartToJson(service::RangePart part, const ResponseHeader& header) {
   return Surround(part, std::move(json));
 }
 
-// The only brackets are those of `events`.
-void JoinJsonEvents(std::vector<std::string>& pieces) {
-  for (size_t i = 1; i < pieces.size(); ++i) {
-    pieces[i - 1].erase(pieces[i - 1].rfind(']'));
-    pieces[i].replace(0, pieces[i].find('[') + 1, ",");
+std::string SerializePart(WatchPart part) {
+  if (!part.is_first) {
+    part.message.clear_header();
+    part.message.clear_watch_id();
   }
+  return part.message.SerializeAsString();
+}
+
+// The only brackets are those of `events`.
+std::string PartToJson(const WatchPart& part) {
+  std::string json = absl::StrCat("{\"result\":", ToJson(part.message), "}\n");
+  if (part.bytes_after > 0) json.erase(json.rfind(']'));
+  if (!part.is_first) json.replace(0, json.find('[') + 1, ",");
+  return json;
 }
 
 etcdserverpb::RangeStreamResponse PartToChunk(service::RangePart part,

@@ -1,12 +1,11 @@
 // Encodes the parts of a large response (service::RangePart), so that together they are one
-// RangeResponse, DeleteRangeResponse or TxnResponse. Also joins those of a WatchResponse.
+// RangeResponse, DeleteRangeResponse or TxnResponse. It does the same for a WatchResponse.
 
 #ifndef DISTDB_NODE_ETCD_PARTS_H_
 #define DISTDB_NODE_ETCD_PARTS_H_
 
 #include <cstddef>
 #include <string>
-#include <vector>
 
 #include "core/service/messages.h"
 #include "node/etcd/messages.h"
@@ -27,8 +26,15 @@ std::string PartToJson(service::RangePart part,
 etcdserverpb::RangeStreamResponse PartToChunk(
     service::RangePart part, const etcdserverpb::ResponseHeader& header);
 
-// Each piece is a WatchResponse with events, in JSON. Afterwards their concatenation is one.
-void JoinJsonEvents(std::vector<std::string>& pieces);
+// The next events of a WatchResponse. A fragment is a response of one part.
+struct WatchPart {
+  etcdserverpb::WatchResponse message;
+  bool is_first = true;
+  size_t bytes_after = 0;  // Of the serialized response.
+};
+std::string SerializePart(WatchPart part);
+// The parts add up to one line of the stream.
+std::string PartToJson(const WatchPart& part);
 
 }  // namespace distdb
 

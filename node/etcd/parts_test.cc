@@ -42,7 +42,8 @@ etcd::TxnAnswer RandomTxn(std::mt19937& random, int levels) {
     range.is_deferred = !range.kvs.empty() && random() % 2 == 0;
     switch (random() % (levels > 0 ? 4 : 3)) {
       case 0:
-        each.is = etcd::PutAnswer{etcd::KeyValue{.key = "put"}};
+        each.is =
+            etcd::PutAnswer{etcd::KeyValue{.key = "put"}, range.is_deferred};
         break;
       case 1:
         each.is = etcd::DeleteAnswer{range.count, range.kvs, range.is_deferred};
@@ -71,12 +72,19 @@ void Split(const etcd::RangeAnswer& range, service::RangePart part,
   }
 }
 
+std::vector<etcd::KeyValue> TakeKeysOf(auto& answer) {
+  return std::exchange(KeysOf(answer), {});
+}
+std::vector<etcd::KeyValue> TakeKeysOf(etcd::PutAnswer& put) {
+  return {*std::exchange(put.previous, std::nullopt)};
+}
+
 std::vector<service::RangePart> SplitDeferred(decltype(etcd::Answer::is) is) {
   const auto outline = std::make_shared<service::Outline>();
   outline->is = std::move(is);
   std::vector<service::RangePart> parts;
   etcd::ForEachDeferred(outline->is, [&](auto& each) {
-    const etcd::RangeAnswer keys{.kvs = std::exchange(KeysOf(each), {})};
+    const etcd::RangeAnswer keys{.kvs = TakeKeysOf(each)};
     Split(keys, {.outline = outline, .range = outline->bytes.size()}, parts);
     outline->bytes.push_back(WireBytesOf(keys.kvs));
   });
@@ -126,21 +134,42 @@ TEST(PartsTest, ThePartsOfARangeADeleteOrATxnAddUpToTheWholeResponse) {
   }
 }
 
-TEST(PartsTest, TheJsonPiecesOfAWatchResponseAddUpToTheWhole) {
+TEST(PartsTest, ThePartsOfAWatchResponseAddUpToTheWhole) {
+  std::mt19937 random;
+  service::WatchUpdate update{.id = 3};
+  std::vector<size_t> sizes;
+  while (sizes.size() < 200) {
+    for (const etcd::KeyValue& kv : RandomRange(random).kvs) {
+      service::EventView view{random() % 2 == 0,
+                              {kv.key, kv.value, kv.lineage}};
+      update.events.push_back({view.deletes, kv});
+      if (random() % 2 == 0) {
+        view.previous = view.kv;
+        update.events.back().previous = kv;
+      }
+      sizes.push_back(BytesInWatch(view));
+    }
+  }
   etcdserverpb::WatchResponse whole;
   whole.mutable_header()->set_revision(9);
-  whole.set_watch_id(3);
-  const etcdserverpb::WatchResponse empty = whole;
-  std::vector<std::string> pieces;
-  for (const int events : {2, 1, 3}) {
-    etcdserverpb::WatchResponse piece = empty;
-    for (int i = 0; i < events; ++i)
-      piece.add_events()->mutable_kv()->set_key("[]");
-    whole.mutable_events()->MergeFrom(piece.events());
-    pieces.push_back(ToJson(piece));
+  WatchPart part{whole};
+  ToMessage({.is = update}, whole);
+  for (const size_t size : sizes) part.bytes_after += size;
+  std::string bytes;
+  std::string json;
+  for (size_t i = 0; i < sizes.size(); ++i) {
+    part.message.clear_events();
+    ToMessage(
+        {.is = service::WatchUpdate{.id = 3, .events = {update.events[i]}}},
+        part.message);
+    part.is_first = i == 0;
+    part.bytes_after -= sizes[i];
+    bytes += SerializePart(part);
+    json += PartToJson(part);
+    EXPECT_EQ(bytes.size() + part.bytes_after, whole.ByteSizeLong());
   }
-  JoinJsonEvents(pieces);
-  EXPECT_EQ(pieces[0] + pieces[1] + pieces[2], ToJson(whole));
+  EXPECT_TRUE(bytes == whole.SerializeAsString());
+  EXPECT_TRUE(json == "{\"result\":" + ToJson(whole) + "}\n");
 }
 
 TEST(PartsTest, AResponseThatCannotBeSentDoesNotDenyItsWrite) {

@@ -114,6 +114,7 @@ class ClientBackend final : public Backend {
            members_.AwaitsFirstGrant();
   }
   bool MayKeepHistory() const override;
+  bool IsShortOfSpace() const override { return local_.memory().IsShort(); }
   bool PinHistory(Revision revision) override {
     return local_.memory().Pin(revision);
   }

@@ -67,9 +67,7 @@ void MemoryCare::Turn() {
   relief_at_ = loop_->now() + 10 * kMillisecond;
   const KeyHistory* const history = driver_->replica().store().history();
   if (history == nullptr) return;
-  const bool is_short =
-      !pins_.empty() &&
-      (Tightest().percent() >= kMemoryScarcePercent || Alarm().has_value());
+  const bool is_short = !pins_.empty() && IsShort();
   std::erase_if(pins_, [&](const auto& each) {
     return is_short || each.second.until <= loop_->now();
   });

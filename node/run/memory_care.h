@@ -58,6 +58,9 @@ class MemoryCare {
   // OK, or why there is no room for the command.
   absl::Status Admit(const Command& command, bool restores);
   std::optional<NodeId> Alarm() const { return gate_.Alarm(used()); }
+  bool IsShort() const {
+    return Tightest().percent() >= kMemoryScarcePercent || Alarm().has_value();
+  }
   void Disarm() { gate_.Disarm(); }
   // See Backend. A pin lasts for kPinTime, or until memory is scarce.
   bool Pin(Revision revision);

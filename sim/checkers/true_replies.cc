@@ -97,7 +97,8 @@ bool ReadDeferred(const Store& store, Result& result) {
   etcd::Answer answer;
   if (!etcd::Decode(result.bytes, answer) || answer.deferred.empty())
     return true;
-  const std::vector<etcd::Range> ranges = std::exchange(answer.deferred, {});
+  const std::vector<etcd::DeferredRange> ranges =
+      std::exchange(answer.deferred, {});
   for (const etcd::Range& range : ranges) {
     if (static_cast<Revision>(range.revision) < store.history()->intact())
       return false;
@@ -106,12 +107,14 @@ bool ReadDeferred(const Store& store, Result& result) {
   etcd::ForEachDeferred(answer.is, [&](auto& each) {
     ValueReader reader;
     etcd::RangeAnswer read =
-        etcd::Copy(etcd::Read(*range, store, reader), range->keys_only, reader);
+        etcd::Copy(etcd::Read(*range, store, reader, range->overlay),
+                   range->keys_only, reader);
     ++range;
     if constexpr (requires { each.count; }) {
       each = std::move(read);
     } else {
-      each = {each.deleted, std::move(read.kvs)};
+      for (etcd::KeyValue& kv : read.kvs) AddKey(each, std::move(kv));
+      each.is_deferred = false;
     }
   });
   result.bytes = etcd::Encode(answer);

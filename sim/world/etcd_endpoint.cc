@@ -142,18 +142,19 @@ void EtcdEndpoint::Respond(service::StreamId id, service::Response response) {
       etcd::Answer answer{response.revision, part->outline->is};
       auto next = ranges.begin();
       etcd::ForEachDeferred(answer.is, [&](auto& each) {
-        KeysOf(each) = std::move((next++)->kvs);
+        for (etcd::KeyValue& kv : (next++)->kvs) AddKey(each, std::move(kv));
         each.is_deferred = false;
       });
       response = *service::ToResponse(std::move(answer));
     }
   }
   if (auto* const update = std::get_if<service::WatchUpdate>(&response.is)) {
-    std::vector<service::WatchEvent>& held = stream->held[update->id];
-    std::ranges::move(update->events, std::back_inserter(held));
-    if (update->is_partial) return;
-    update->events = std::exchange(held, {});
-    if (update->canceled) update->events.clear();
+    std::ranges::move(update->events, std::back_inserter(stream->held));
+    if (update->fragment || update->bytes_after > 0) {
+      stream->busy_until = Now() + stream->part_time;
+      return;
+    }
+    update->events = std::exchange(stream->held, {});
   }
   stream->unread.push_back(std::move(response));
   stream->has_history = HasHistory();

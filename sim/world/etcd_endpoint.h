@@ -28,8 +28,8 @@ struct EtcdStream {
   // What has come in parts so far, and when the last one will have left the node.
   std::vector<etcd::RangeAnswer> ranges;
   Time busy_until;
-  // The events of partial updates, by watch. Fragments are joined, too, as by etcd's client.
-  std::map<int64_t, std::vector<service::WatchEvent>> held;
+  // The events of an incomplete response. Fragments are joined, too, as by etcd's client.
+  std::vector<service::WatchEvent> held;
   Time prefetches_until;
   Duration part_time = kMillisecond;  // What the client takes to read one.
   bool has_history = false;           // At the node, as of the last response.

@@ -1,0 +1,119 @@
+#include "core/service/large_revision.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/check.h"
+#include "core/service/events.h"
+#include "core/service/scans.h"
+
+namespace distdb::service {
+namespace {
+
+// Clients resume the watches of a failed stream, and then learn of the compaction.
+absl::Status EventsWereCompacted() {
+  return absl::UnavailableError(
+      "a revision was compacted before the client had read its events; watch "
+      "again");
+}
+
+}  // namespace
+
+LargeRevision::LargeRevision(Host* host, StreamId stream, CreateWatch watch,
+                             uint64_t first, uint64_t end)
+    : host_(*host),
+      stream_(stream),
+      watch_(std::move(watch)),
+      revision_(host->store().history()->At(first).revision),
+      header_revision_(host->store().history()->now()),
+      pin_(PinWithEvents(*host->store().history(), revision_, revision_)),
+      first_(first - host->store().history()->FirstOf(revision_)),
+      end_(first_ + end - first),
+      next_(first_),
+      advanced_at_(host->Now()) {}
+
+absl::Status LargeRevision::CheckPin(Duration patience) {
+  const KeyHistory* const history = host_.store().history();
+  if (history == nullptr || revision_ >= history->compacted())
+    return absl::OkStatus();
+  const Time now = host_.Now();
+  pinned_until_ = std::min(pinned_until_, now + Scans::kPinTime);
+  const bool has_stalled =
+      host_.Unread(stream_) > 0 && now >= advanced_at_ + patience;
+  if ((has_stalled || now >= pinned_until_) && host_.IsShortOfSpace())
+    return EventsWereCompacted();
+  return absl::OkStatus();
+}
+
+absl::Status LargeRevision::Advance(size_t slice_bytes) {
+  DISTDB_CHECK(!is_done(), "a response ends once");
+  const KeyHistory* const history = host_.store().history();
+  if (history == nullptr || revision_ < history->intact())
+    return EventsWereCompacted();
+  const uint64_t base = history->FirstOf(revision_);
+  if (base + end_ > history->end()) return EventsWereCompacted();
+  advanced_at_ = host_.Now();
+  if (is_measured_) return Send(base, slice_bytes);
+  Measure(base, slice_bytes);
+  return absl::OkStatus();
+}
+
+void LargeRevision::Measure(uint64_t base, size_t slice_bytes) {
+  const Store& store = host_.store();
+  for (size_t work = 0; next_ < end_; ++next_, work += kChangeStepBytes) {
+    if (work >= slice_bytes) return;
+    const KeyHistory::Change& change = store.history()->At(base + next_);
+    if (!IsEventOf(watch_, change)) continue;
+    bytes_left_ += host_.EventBytes(ViewEvent(change, watch_.prev_kv, store));
+    work += change.key.size();
+  }
+  is_measured_ = true;
+  next_ = first_;
+}
+
+absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
+  const Store& store = host_.store();
+  std::vector<const KeyHistory::Change*> changes;
+  std::vector<Value> stored;
+  size_t bytes = 0;
+  uint64_t next = next_;
+  for (size_t work = 0; next < end_ && work < slice_bytes;
+       ++next, work += kChangeStepBytes) {
+    const KeyHistory::Change& change = store.history()->At(base + next);
+    if (!IsEventOf(watch_, change)) continue;
+    const EventView event = ViewEvent(change, watch_.prev_kv, store);
+    const size_t event_bytes = host_.EventBytes(event);
+    work += kFramingBytes + event_bytes;
+    if (work > slice_bytes && !changes.empty()) break;
+    bytes += event_bytes;
+    changes.push_back(&change);
+    if (event.kv.value.is_stored()) stored.push_back(event.kv.value.stored());
+    if (event.previous.has_value() && event.previous->value.is_stored())
+      stored.push_back(event.previous->value.stored());
+  }
+  // Only a state transfer that has replaced a corrupted store makes the passes differ.
+  if (bytes > bytes_left_ || (next == end_ && bytes < bytes_left_))
+    return EventsWereCompacted();
+  has_prefetched_ = !has_prefetched_ && host_.Prefetch(stream_, stored);
+  if (has_prefetched_) return absl::OkStatus();
+
+  WatchUpdate update{.id = watch_.id};
+  ValueReader reader;
+  for (const KeyHistory::Change* const change : changes)
+    update.events.push_back(CopyEvent(*change, watch_.prev_kv, store, reader));
+  if (!reader.ok()) return reader.status();
+  bytes_left_ -= bytes;
+  if (watch_.fragment) {
+    update.fragment = bytes_left_ > 0;
+  } else {
+    update.is_first = next_ == first_;
+    update.bytes_after = bytes_left_;
+  }
+  next_ = next;
+  if (!changes.empty())
+    host_.Respond(stream_, {header_revision_, std::move(update)});
+  return absl::OkStatus();
+}
+
+}  // namespace distdb::service
