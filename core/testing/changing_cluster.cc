@@ -139,16 +139,6 @@ bool ChangingCluster::Names(const Members& list, int node) const {
          machine->second.key == key_of_[node]->name();
 }
 
-void ChangingCluster::ReplaceAgain() {
-  const int leader = Leader();
-  if (leader < 0) return;
-  const Members& list = ListOf(leader);
-  for (const NodeId member : list.All()) {
-    const int node = static_cast<int>(member.value());
-    if (!Names(list, node)) return Replace(leader, node);
-  }
-}
-
 Members ChangingCluster::NamedList(int node) {
   Members list = ListOf(node);
   if (list.number > 0) return list;

@@ -44,8 +44,6 @@ class ChangingCluster {
   void Upgrade(int node);
   void SetGrant(int node, const std::string& name,
                 const std::optional<Grant>& grant);
-  // What came to nothing, as an operator does who waits for it.
-  void ReplaceAgain();
 
   // A machine that is new gets a configuration with all that there are, and itself.
   void Start(int node);
