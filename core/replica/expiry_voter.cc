@@ -46,8 +46,10 @@ bool ExpiryVoter::NeedsVote(int64_t lease, uint64_t renewal) const {
 
 void ExpiryVoter::Enter(Phase phase) {
   const Time now = time_.now();
-  // Renewals have been held up for as long.
-  if (phase_ != Phase::kIdle && now - since_ > LeaseTimers::kGrace)
+  // Renewals have been held up for as long, and perhaps since before anything was due.
+  const Duration election_timeout = quiet_time_ / 2;
+  if (phase_ != Phase::kIdle &&
+      now - since_ > std::min(election_timeout, LeaseTimers::kGrace))
     grace_until_ = now + LeaseTimers::kGrace;
   phase_ = phase;
   since_ = now;
