@@ -55,6 +55,8 @@ void ValueFetcher::Start(NodeId source, uint64_t index,
 
 Duration ValueFetcher::TimeFor(size_t bytes) const {
   constexpr double kMax = 1e17;  // Sums of these do not overflow.
+  // A Raft leader is trusted, and the only source. Giving it up would just repeat the transfer.
+  if (config_.mode == Mode::kRaft) return static_cast<Duration>(kMax);
   const double mebibytes = static_cast<double>(bytes) / (1 << 20);
   return static_cast<Duration>(std::min(
       kMax,
