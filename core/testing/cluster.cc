@@ -21,16 +21,21 @@ void Mix(uint64_t value, uint64_t& state) {
 
 Digest TestDigester::Compute(const InstanceId& id,
                              absl::string_view payload) const {
+  // The lanes advance together, so that their multiplications overlap.
+  uint64_t lanes[] = {1, 2, 3, 4};
+  const auto mix = [&lanes](uint64_t value) {
+    Mix(value, lanes[0]);
+    Mix(value, lanes[1]);
+    Mix(value, lanes[2]);
+    Mix(value, lanes[3]);
+  };
+  mix(id.epoch.value());
+  mix(id.origin.value());
+  mix(id.seq.value());
+  for (const char byte : payload) mix(static_cast<uint8_t>(byte));
   Digest digest;
-  for (uint64_t lane = 0; lane < 4; ++lane) {
-    uint64_t state = lane + 1;
-    Mix(id.epoch.value(), state);
-    Mix(id.origin.value(), state);
-    Mix(id.seq.value(), state);
-    for (const char byte : payload) Mix(static_cast<uint8_t>(byte), state);
-    for (int i = 0; i < 8; ++i) {
-      digest.bytes[lane * 8 + i] = static_cast<uint8_t>(state >> (8 * i));
-    }
+  for (size_t i = 0; i < digest.bytes.size(); ++i) {
+    digest.bytes[i] = static_cast<uint8_t>(lanes[i / 8] >> (8 * (i % 8)));
   }
   return digest;
 }
