@@ -11,6 +11,7 @@
 #include "core/event.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -18,14 +19,15 @@ namespace {
 
 using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
+using ::distdb::testing::UseOrdered;
 
 constexpr int kFar = 3;
 
-class BehindTest : public ::testing::Test {
+class BehindTest : public testing::FormatTest {
  protected:
   explicit BehindTest(void (*adjust)(Config&) = nullptr)
       : cluster_(4, [adjust](Config& config) {
-          config.mode = Mode::kOrdered;
+          UseOrdered(config);
           if (adjust != nullptr) adjust(config);
         }) {
     cluster_.Run(kSecond);
@@ -73,8 +75,9 @@ class BehindTest : public ::testing::Test {
   int entries_ = 0;
   int pieces_ = 0;
 };
+DISTDB_TEST_IN_FORMATS(BehindTest, kFirstEntryFormat, kLatestEntryFormat);
 
-TEST_F(BehindTest, ItServesReads) {
+TEST_P(BehindTest, ItServesReads) {
   delay_ = 5 * cluster_.config(kFar).resend_interval;
   Write(2 * delay_);
   const int before = writes_;
@@ -88,7 +91,7 @@ TEST_F(BehindTest, ItServesReads) {
   EXPECT_GE(std::stoi(reply.entries[0].value), before);
 }
 
-TEST_F(BehindTest, ItFollowsTheLeaderAgainAndAsksNoMore) {
+TEST_P(BehindTest, ItFollowsTheLeaderAgainAndAsksNoMore) {
   delay_ = 5 * kMillisecond;
   is_cut_off_ = true;
   Write(100 * kMillisecond);
@@ -107,8 +110,10 @@ class BehindUnderLoadTest : public BehindTest {
   BehindUnderLoadTest()
       : BehindTest([](Config& config) { config.ordered.fetch_bytes = 1024; }) {}
 };
+DISTDB_TEST_IN_FORMATS(BehindUnderLoadTest, kFirstEntryFormat,
+                       kLatestEntryFormat);
 
-TEST_F(BehindUnderLoadTest, ReceivesEachEntryOnceAfterItHasFetchedTheGap) {
+TEST_P(BehindUnderLoadTest, ReceivesEachEntryOnceAfterItHasFetchedTheGap) {
   for (const int milliseconds : {2, 5, 20}) {
     SCOPED_TRACE(milliseconds);
     delay_ = milliseconds * kMillisecond;
@@ -130,8 +135,10 @@ class BehindCheckpointsTest : public BehindTest {
       : BehindTest(
             [](Config& config) { config.snapshot_log_bytes = 16 << 10; }) {}
 };
+DISTDB_TEST_IN_FORMATS(BehindCheckpointsTest, kFirstEntryFormat,
+                       kLatestEntryFormat);
 
-TEST_F(BehindCheckpointsTest, AttestationsThatOvertakeEntriesStartNoTransfer) {
+TEST_P(BehindCheckpointsTest, AttestationsThatOvertakeEntriesStartNoTransfer) {
   Write(kMillisecond);
   delays_only_entries_ = true;
   delay_ = 40 * kMillisecond;
@@ -147,7 +154,7 @@ TEST_F(BehindCheckpointsTest, AttestationsThatOvertakeEntriesStartNoTransfer) {
 }
 
 // Node 0 gets a question late, and answers it to the next process of the far node. Node 2 lies.
-TEST_F(BehindTest, ItTakesNoAnswerThatAnEarlierProcessHasAskedFor) {
+TEST_P(BehindTest, ItTakesNoAnswerThatAnEarlierProcessHasAskedFor) {
   const Request read{ClientId(2), RequestId(1), distdb::Get{.key = "key"}};
   uint64_t ticket = 0;
   cluster_.EditSent([&](InFlight& sent) {

@@ -19,17 +19,18 @@
 #include "core/replica/log_tail.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 
 namespace distdb::ordered {
 namespace {
 
 using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
+using ::distdb::testing::TestedFormat;
+using ::distdb::testing::UseOrdered;
 
-void Protocol2(Config& config) {
-  config.mode = Mode::kOrdered;
-  config.entry_format = kEntryFormat3;
-}
+using ByzantineVoterTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(ByzantineVoterTest, kEntryFormat3, kLatestEntryFormat);
 
 Transaction Lock(int64_t ttl_ms,
                  OperationCondition condition = OperationCondition::kIfAbsent) {
@@ -50,8 +51,8 @@ Entry Junk(const Cluster& cluster) {
 }
 
 // It gives node 0 entries that nobody else gets, and answers no LOOK.
-TEST(ByzantineVoterTest, NoLeaderBlocksReads) {
-  Cluster cluster(4, Protocol2);
+TEST_P(ByzantineVoterTest, NoLeaderBlocksReads) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
   cluster.DropWhere([](const InFlight& sent) {
@@ -80,14 +81,14 @@ TEST(ByzantineVoterTest, NoLeaderBlocksReads) {
 
 // It votes for nothing, so the entries that it gives two voters stay uncommitted. The third has
 // either most of them, or others. Asked for entries, it sends nothing, or one that is invalid.
-TEST(ByzantineVoterTest, AFetchSkipsTheUncommittedEntriesThatANodeHas) {
+TEST_P(ByzantineVoterTest, AFetchSkipsTheUncommittedEntriesThatANodeHas) {
   constexpr int kEntries = 200;
   constexpr int kMissing = 5;
   constexpr int kMost = kEntries - kMissing;
   for (const auto& [common, sends_junk] :
        {std::pair{kMost, false}, {kMost, true}, {100, false}, {0, true}}) {
     Cluster cluster(4, [](Config& config) {
-      Protocol2(config);
+      UseOrdered(config);
       config.ordered.fetch_bytes = 500;
     });
     cluster.Run(kSecond);
@@ -124,9 +125,9 @@ TEST(ByzantineVoterTest, AFetchSkipsTheUncommittedEntriesThatANodeHas) {
 }
 
 // It seals ever longer logs, and sends their entries only on request.
-TEST(ByzantineVoterTest, NoFetchTakesMoreUncommittedBytesThanTheLimit) {
+TEST_P(ByzantineVoterTest, NoFetchTakesMoreUncommittedBytesThanTheLimit) {
   Cluster cluster(4, [](Config& config) {
-    Protocol2(config);
+    UseOrdered(config);
     config.window_bytes_max = config.payload_bytes_max;
   });
   cluster.Run(kSecond);
@@ -162,8 +163,8 @@ TEST(ByzantineVoterTest, NoFetchTakesMoreUncommittedBytesThanTheLimit) {
 }
 
 // It answers as if it had compacted one entry more each time.
-TEST(ByzantineVoterTest, NoSourceKeepsAFetchBySkippingEntries) {
-  Cluster cluster(4, Protocol2);
+TEST_P(ByzantineVoterTest, NoSourceKeepsAFetchBySkippingEntries) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
   int answers = 0;
@@ -193,7 +194,7 @@ TEST(ByzantineVoterTest, NoSourceKeepsAFetchBySkippingEntries) {
 
 // The leader shifts the timestamps of node 0's attempt and of node 2's.
 int OwnersOfALock(int64_t ttl_ms, Duration first, Duration second) {
-  Cluster cluster(4, Protocol2);
+  Cluster cluster(4, UseOrdered);
   cluster.Run(100 * kSecond);
   Liar liar(cluster, 1);
   Place head = LastPlaceAt(cluster, 0);
@@ -228,16 +229,16 @@ int OwnersOfALock(int64_t ttl_ms, Duration first, Duration second) {
   return owners;
 }
 
-TEST(ByzantineVoterTest, NoTimestampOfALeaderGivesALockTwoOwners) {
+TEST_P(ByzantineVoterTest, NoTimestampOfALeaderGivesALockTwoOwners) {
   EXPECT_EQ(OwnersOfALock(4'000, 0, 0), 1);
   EXPECT_EQ(OwnersOfALock(60'000, -90 * kSecond, 0), 1);
   EXPECT_EQ(OwnersOfALock(4'000, 0, 4'500 * kMillisecond), 1);
 }
 
 // The leader orders all ticks, but no write of node 0.
-TEST(ByzantineVoterTest, NoLeaderCensorsARenewalUntilItsLockHasExpired) {
+TEST_P(ByzantineVoterTest, NoLeaderCensorsARenewalUntilItsLockHasExpired) {
   for (const bool is_lease : {false, true}) {
-    Cluster cluster(4, Protocol2);
+    Cluster cluster(4, UseOrdered);
     cluster.Run(10 * kSecond);
     cluster.Call(0, Etcd(etcd::LeaseGrant{1, 2}), kMillisecond);
     cluster.Call(0, is_lease ? Etcd(etcd::Put{"lock", "mine", 1}) : Lock(2'000),
@@ -259,8 +260,8 @@ TEST(ByzantineVoterTest, NoLeaderCensorsARenewalUntilItsLockHasExpired) {
 }
 
 // Node 3 lacks 200 small entries. Node 0 answers with other ones, of 1 MiB.
-TEST(ByzantineVoterTest, NoSourceBloatsAFetch) {
-  Cluster cluster(4, Protocol2);
+TEST_P(ByzantineVoterTest, NoSourceBloatsAFetch) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.DropWhere([](const InFlight& sent) { return sent.to == 3; });
   for (int i = 0; i < 200; ++i) {
@@ -293,9 +294,9 @@ TEST(ByzantineVoterTest, NoSourceBloatsAFetch) {
 
 // The network lets no view of a correct leader begin. Node 2 proposes each of five views with
 // a log that is a window longer. Then it falls silent, and the network heals.
-TEST(ByzantineVoterTest, NoInitialLogsHaltTheCluster) {
+TEST_P(ByzantineVoterTest, NoInitialLogsHaltTheCluster) {
   constexpr View kViews = 5;
-  Cluster cluster(4, Protocol2);
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 2);
   const Index window = Protocol2Window(cluster.config(0), Quorums(4));
@@ -342,13 +343,13 @@ TEST(ByzantineVoterTest, NoInitialLogsHaltTheCluster) {
 }
 
 void ShortLog(Config& config) {
-  Protocol2(config);
+  UseOrdered(config);
   config.snapshot_log_bytes = config.retained_memory_bytes_max = 8192;
   config.retained_bytes_max = 16384;
 }
 
 // Node 3 tells only node 0 nothing. The others have no use for a checkpoint of new keys.
-TEST(ByzantineVoterTest, NoSilenceKeepsTheWholeLogInOneNodesMemory) {
+TEST_P(ByzantineVoterTest, NoSilenceKeepsTheWholeLogInOneNodesMemory) {
   Cluster cluster(4, ShortLog);
   cluster.Run(kSecond);
   cluster.DropWhere(
@@ -362,7 +363,7 @@ TEST(ByzantineVoterTest, NoSilenceKeepsTheWholeLogInOneNodesMemory) {
 }
 
 // While node 3 is down, a checkpoint is stable only with all other attestations.
-TEST(ByzantineVoterTest, NoLostAttestationKeepsTheWholeLogInMemory) {
+TEST_P(ByzantineVoterTest, NoLostAttestationKeepsTheWholeLogInMemory) {
   Cluster cluster(4, ShortLog);
   cluster.Run(kSecond);
   cluster.Crash(3);
@@ -382,9 +383,9 @@ TEST(ByzantineVoterTest, NoLostAttestationKeepsTheWholeLogInMemory) {
   EXPECT_GT(EngineAt(cluster, 0).log().base(), base);
 }
 
-TEST(ByzantineVoterTest, ViewsSlowDownAndNeverLeaveTheirConfiguration) {
+TEST_P(ByzantineVoterTest, ViewsSlowDownAndNeverLeaveTheirConfiguration) {
   Cluster cluster(4, [](Config& config) {
-    Protocol2(config);
+    UseOrdered(config);
     config.ordered.views = 8;
   });
   cluster.Run(kSecond);
@@ -402,9 +403,9 @@ TEST(ByzantineVoterTest, ViewsSlowDownAndNeverLeaveTheirConfiguration) {
 }
 
 // Where the clocks disagree, only the leader has a log clock before the first write.
-TEST(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
+TEST_P(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
   for (const Duration skew : {Duration{0}, 3 * kSecond}) {
-    testing::ChangingCluster group(Mode::kOrdered, 4);
+    testing::ChangingCluster group(Mode::kOrdered, 4, kFirstEntryFormat);
     Cluster& cluster = group.cluster();
     for (int node = 0; node < 4; ++node) {
       cluster.ShiftClock(node, 3600 * kSecond + node * skew);
@@ -418,7 +419,7 @@ TEST(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
              sent.message.instance.origin == NodeId(origin);
     });
     cluster.Call(origin, Lock(60'000), kMillisecond);
-    group.Upgrade(group.Leader());
+    group.Upgrade(group.Leader(), TestedFormat());
     cluster.Run(10 * kMillisecond);
     ASSERT_GE(EngineAt(cluster, origin).view(), FirstViewOf(1));
     cluster.DropWhere(nullptr);
@@ -430,11 +431,11 @@ TEST(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
 }
 
 // It leads the first view of each configuration.
-TEST(ByzantineVoterTest, ItsSilenceCostsEachReconfigurationOneShortTimeout) {
-  testing::ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ByzantineVoterTest, ItsSilenceCostsEachReconfigurationOneShortTimeout) {
+  testing::ChangingCluster group(Mode::kOrdered, 4, kFirstEntryFormat);
   Cluster& cluster = group.cluster();
   cluster.Run(kSecond);
-  group.Upgrade(0);
+  group.Upgrade(0, TestedFormat());
   cluster.Run(kSecond);
   ASSERT_EQ(group.Leader(), 1);
   cluster.Silence(1);
@@ -447,11 +448,11 @@ TEST(ByzantineVoterTest, ItsSilenceCostsEachReconfigurationOneShortTimeout) {
   EXPECT_GE(group.ListOf(0).number, 8u);
 }
 
-TEST(ByzantineVoterTest, ItsWritesCountUntilTheFirstGrantAndNeverAfter) {
-  testing::ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ByzantineVoterTest, ItsWritesCountUntilTheFirstGrantAndNeverAfter) {
+  testing::ChangingCluster group(Mode::kOrdered, 4, kFirstEntryFormat);
   Cluster& cluster = group.cluster();
   cluster.Run(kSecond);
-  group.Upgrade(0);
+  group.Upgrade(0, TestedFormat());
   cluster.Run(kSecond);
   const auto flush_as_leader = [&] {
     ASSERT_TRUE(group.CanWrite(0));
@@ -480,10 +481,10 @@ TEST(ByzantineVoterTest, ItsWritesCountUntilTheFirstGrantAndNeverAfter) {
 }
 
 // Node 3 shows its next write only to the followers, and others to the leader.
-TEST(ByzantineVoterTest, NoOriginFramesACorrectLeader) {
+TEST_P(ByzantineVoterTest, NoOriginFramesACorrectLeader) {
   for (const uint32_t session : {1, 2}) {
     Cluster cluster(4, [](Config& config) {
-      Protocol2(config);
+      UseOrdered(config);
       config.ordered.uncommitted_entries = 16;
     });
     cluster.Run(kSecond);
@@ -506,8 +507,8 @@ TEST(ByzantineVoterTest, NoOriginFramesACorrectLeader) {
   }
 }
 
-TEST(ByzantineVoterTest, NoUnsignedEntryGetsIntoABackupWithoutAQuorum) {
-  Cluster cluster(4, Protocol2);
+TEST_P(ByzantineVoterTest, NoUnsignedEntryGetsIntoABackupWithoutAQuorum) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
   const auto [entry, head] =
@@ -521,8 +522,11 @@ TEST(ByzantineVoterTest, NoUnsignedEntryGetsIntoABackupWithoutAQuorum) {
   EXPECT_EQ(UnappliedCounter().Count(cluster.replica(0)), 1u);
 }
 
+using UnappliedCounterTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(UnappliedCounterTest, kEntryFormat3, kLatestEntryFormat);
+
 // A restarted node asks in every iteration of its event loop, until it has caught up.
-TEST(UnappliedCounterTest, HashesNeitherAnUnchangedTailNorVerifiedEntries) {
+TEST_P(UnappliedCounterTest, HashesNeitherAnUnchangedTailNorVerifiedEntries) {
   struct CountingDigester final : Digester {
     Digest Compute(const InstanceId& id,
                    absl::string_view bytes) const override {
@@ -532,7 +536,7 @@ TEST(UnappliedCounterTest, HashesNeitherAnUnchangedTailNorVerifiedEntries) {
     mutable int calls = 0;
   } digester;
   Cluster cluster(4, [&](Config& config) {
-    Protocol2(config);
+    UseOrdered(config);
     config.digester = &digester;
   });
   cluster.Run(kSecond);
@@ -556,9 +560,12 @@ TEST(UnappliedCounterTest, HashesNeitherAnUnchangedTailNorVerifiedEntries) {
   EXPECT_EQ(hashes_to_count(1), 0);
 }
 
-TEST(ExpiryByVotesTest, AKeyThatEndedDuringAnOutageIsNeitherReadNorRevived) {
+using ExpiryByVotesTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(ExpiryByVotesTest, kEntryFormat3, kLatestEntryFormat);
+
+TEST_P(ExpiryByVotesTest, AKeyThatEndedDuringAnOutageIsNeitherReadNorRevived) {
   for (const int first_down : {0, 1}) {
-    Cluster cluster(4, Protocol2);
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     ASSERT_TRUE(cluster.Call(0, Lock(10'000)).status.ok());
     for (int node = first_down; node < 4; ++node) cluster.Crash(node);

@@ -13,16 +13,19 @@
 #include "core/ordered/test_util.h"
 #include "core/payload.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
 namespace {
 
 using ::distdb::testing::Cluster;
+using ::distdb::testing::UseOrdered;
 
-Cluster MakeCluster(int nodes) {
-  return Cluster(nodes, [](Config& config) { config.mode = Mode::kOrdered; });
-}
+using OrderedTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(OrderedTest, kFirstEntryFormat, kLatestEntryFormat);
+
+Cluster MakeCluster(int nodes) { return Cluster(nodes, UseOrdered); }
 
 void ExpectAll(Cluster& cluster, const std::string& key,
                const std::string& value) {
@@ -32,7 +35,7 @@ void ExpectAll(Cluster& cluster, const std::string& key,
   }
 }
 
-TEST(OrderedTest, AWriteAtAnyNodeReachesAll) {
+TEST_P(OrderedTest, AWriteAtAnyNodeReachesAll) {
   for (const int nodes : {1, 2, 3, 4, 5, 7}) {
     Cluster cluster = MakeCluster(nodes);
     cluster.Run(kSecond);
@@ -47,7 +50,7 @@ TEST(OrderedTest, AWriteAtAnyNodeReachesAll) {
   }
 }
 
-TEST(OrderedTest, TheNextLeaderGoesOnWithAllThatWasDecided) {
+TEST_P(OrderedTest, TheNextLeaderGoesOnWithAllThatWasDecided) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "a");
@@ -60,7 +63,7 @@ TEST(OrderedTest, TheNextLeaderGoesOnWithAllThatWasDecided) {
   EXPECT_EQ(EngineAt(cluster, 0).view(), 2u);
 }
 
-TEST(OrderedTest, ALeaderThatStartsAgainDoesNotCallItselfLeader) {
+TEST_P(OrderedTest, ALeaderThatStartsAgainDoesNotCallItselfLeader) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   const auto leader = [&] {
@@ -76,7 +79,7 @@ TEST(OrderedTest, ALeaderThatStartsAgainDoesNotCallItselfLeader) {
   EXPECT_EQ(leader(), NodeId(2));
 }
 
-TEST(OrderedTest, WhoWasAwayGetsWhatItLacks) {
+TEST_P(OrderedTest, WhoWasAwayGetsWhatItLacks) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   cluster.Crash(3);
@@ -92,13 +95,13 @@ TEST(OrderedTest, WhoWasAwayGetsWhatItLacks) {
 // Its nodes keep next to nothing.
 Cluster MakeForgetfulCluster(int nodes) {
   return Cluster(nodes, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.retained_memory_bytes_max = 0;
     config.snapshot_log_bytes = 1000;
   });
 }
 
-TEST(OrderedTest, WhoLacksWhatIsGoneGetsTheState) {
+TEST_P(OrderedTest, WhoLacksWhatIsGoneGetsTheState) {
   Cluster cluster = MakeForgetfulCluster(4);
   cluster.Run(kSecond);
   cluster.Crash(3);
@@ -119,7 +122,7 @@ TEST(OrderedTest, WhoLacksWhatIsGoneGetsTheState) {
   ExpectAll(cluster, "after", "w");
 }
 
-TEST(OrderedTest, AFalsePieceIsAskedForElsewhere) {
+TEST_P(OrderedTest, AFalsePieceIsAskedForElsewhere) {
   Cluster cluster = MakeForgetfulCluster(4);
   cluster.Run(kSecond);
   cluster.Crash(3);
@@ -143,7 +146,7 @@ TEST(OrderedTest, AFalsePieceIsAskedForElsewhere) {
   for (int i = 0; i < 40; ++i) ExpectAll(cluster, absl::StrCat("k", i), "v");
 }
 
-TEST(OrderedTest, WhoHasLostItsDiskIsLetInAgain) {
+TEST_P(OrderedTest, WhoHasLostItsDiskIsLetInAgain) {
   for (const int lost : {1, 3}) {  // Node 1 leads.
     Cluster cluster = MakeCluster(4);
     cluster.Run(kSecond);
@@ -163,7 +166,7 @@ TEST(OrderedTest, WhoHasLostItsDiskIsLetInAgain) {
   }
 }
 
-TEST(OrderedTest, WhoHoldsSomethingElseThanTheOthersGetsTheirState) {
+TEST_P(OrderedTest, WhoHoldsSomethingElseThanTheOthersGetsTheirState) {
   Cluster cluster = MakeForgetfulCluster(4);
   cluster.Run(kSecond);
   // All others tell node 3 of the same state, which is not its own.
@@ -189,7 +192,7 @@ TEST(OrderedTest, WhoHoldsSomethingElseThanTheOthersGetsTheirState) {
   EXPECT_TRUE(cluster.replica(3).replicator().Counts(NodeId(3)));
 }
 
-TEST(OrderedTest, ANewClusterWaitsForNoLiar) {
+TEST_P(OrderedTest, ANewClusterWaitsForNoLiar) {
   Cluster cluster = MakeCluster(4);
   // One says that it knows all others.
   cluster.EditSent([](auto& sent) {
@@ -205,7 +208,7 @@ TEST(OrderedTest, ANewClusterWaitsForNoLiar) {
   ExpectAll(cluster, "name", "alice");
 }
 
-TEST(OrderedTest, AWriteThatTheLeaderDoesNotHearGoesByWayOfOthers) {
+TEST_P(OrderedTest, AWriteThatTheLeaderDoesNotHearGoesByWayOfOthers) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   cluster.DropWhere(
@@ -215,7 +218,7 @@ TEST(OrderedTest, AWriteThatTheLeaderDoesNotHearGoesByWayOfOthers) {
   ExpectAll(cluster, "name", "alice");
 }
 
-TEST(OrderedTest, WhoIsLiedToByItsLeaderGetsWhatTheOthersHaveDecided) {
+TEST_P(OrderedTest, WhoIsLiedToByItsLeaderGetsWhatTheOthersHaveDecided) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   // Node 3 hears of other entries than the leader has signed.
@@ -233,7 +236,7 @@ TEST(OrderedTest, WhoIsLiedToByItsLeaderGetsWhatTheOthersHaveDecided) {
   ExpectAll(cluster, "name", "alice");
 }
 
-TEST(OrderedTest, WhoAsksForMoreThanThereIsGetsNothing) {
+TEST_P(OrderedTest, WhoAsksForMoreThanThereIsGetsNothing) {
   Cluster cluster = MakeCluster(4);
   cluster.Put(0, "name", "alice");
   cluster.Run(kSecond);
@@ -250,7 +253,7 @@ TEST(OrderedTest, WhoAsksForMoreThanThereIsGetsNothing) {
   ExpectAll(cluster, "name", "bob");
 }
 
-TEST(OrderedTest, AllMayStartAgain) {
+TEST_P(OrderedTest, AllMayStartAgain) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   cluster.Put(2, "name", "alice");

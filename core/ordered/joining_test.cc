@@ -14,8 +14,10 @@
 #include "core/ordered/state_sum.h"
 #include "core/ordered/test_util.h"
 #include "core/store/entries_codec.h"
+#include "core/store/value_factory.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 
 namespace distdb::ordered {
 namespace {
@@ -128,11 +130,15 @@ TEST_P(RewrittenPastTest, NorDoesAWipedFounder) {
 
 INSTANTIATE_TEST_SUITE_P(Founders, RewrittenPastTest, ::testing::Values(3, 4));
 
+using FirstCheckpointTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(FirstCheckpointTest, kFirstEntryFormat,
+                       kLatestEntryFormat);
+
 // A voter that lags and a Byzantine one could attest such a checkpoint together.
-TEST(JoiningTest, NoCheckpointIsTakenThatIsOlderThanTheFiles) {
+TEST_P(FirstCheckpointTest, NoCheckpointIsTakenThatIsOlderThanTheFiles) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  Found(group, 4);
+  Found(group, 4, GetParam());
   ASSERT_TRUE(group.CanWrite(0, "owner"));
   group.Observe(0, kEndpoint);
   cluster.Run(kSecond);
@@ -154,11 +160,24 @@ TEST(JoiningTest, NoCheckpointIsTakenThatIsOlderThanTheFiles) {
 TEST(JoiningTest, TheAttestedDigestCoversEveryBitOfACheckpoint) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
+  Found(group, 4);
+  using Step = etcd::RestoreStep;
+  for (const Step::Kind kind : {Step::Kind::kBegin, Step::Kind::kFinish})
+    cluster.Call(0,
+                 Transaction{.operations = {etcd::AsOperation(Step{kind, 9})}});
+  GrantEndpoint(group);
+  group.Start(kEndpoint);
+  cluster.Run(30 * kSecond);
+  ASSERT_TRUE(group.CanWrite(kEndpoint));
   const std::vector<etcd::Request> requests = {
-      etcd::Begin{},          etcd::LeaseGrant{7, 600},
-      etcd::Put{"a", "1"},    etcd::Put{"a", "2"},
-      etcd::Put{"b", "1", 7}, etcd::Retain{.bytes = 100'000}};
+      etcd::Begin{},
+      etcd::Put{"a", std::string(kStoredBytesMin, 'x')},
+      etcd::Put{"stored", std::string(kStoredBytesMin, 'y')},
+      etcd::LeaseGrant{7, 600},
+      etcd::Put{"a", "1"},
+      etcd::Put{"a", "2"},
+      etcd::Put{"b", "1", 7},
+      etcd::Retain{.bytes = 100'000}};
   for (const etcd::Request& request : requests) {
     cluster.Call(kEndpoint,
                  Transaction{.operations = {etcd::AsOperation(request)}},
@@ -173,12 +192,16 @@ TEST(JoiningTest, TheAttestedDigestCoversEveryBitOfACheckpoint) {
       bytes += std::string(record.payload.bytes());
   }
   std::set<EntryKind> kinds;
+  int stored_values = 0;
   ASSERT_TRUE(VisitEntries(bytes, [&](const EntryItem& item) {
                 kinds.insert(item.kind);
+                stored_values += item.stored_size > 0;
               }).ok());
+  EXPECT_EQ(stored_values, 2) << "one of a key, and one in the history";
   for (const EntryKind kind :
        {EntryKind::kChange, EntryKind::kLease, EntryKind::kLeaseVotes,
-        EntryKind::kVoterClock, EntryKind::kRetention, EntryKind::kTime}) {
+        EntryKind::kVoterClock, EntryKind::kRetention, EntryKind::kTime,
+        EntryKind::kRestoreState}) {
     EXPECT_TRUE(kinds.contains(kind)) << static_cast<int>(kind);
   }
   const testing::TestDigester digester;
@@ -208,12 +231,12 @@ Duration TimeToGet(Cluster& cluster, int node, const std::string& key) {
 
 // Voter 3 asks each correct one for checkpoints, at different times, so that each takes some
 // that no other has. It may repeat their attestations to a new observer, with no pieces to offer.
-TEST(JoiningTest, NoEchoedAttestationKeepsANodeFromACheckpoint) {
+void JoinBesideEchoedAttestations(uint32_t format) {
   for (const bool echoes : {false, true}) {
     ChangingCluster group(Mode::kOrdered, 4);
     Cluster& cluster = group.cluster();
     // For 72 pieces, which take a store of 5 MB with the default size.
-    Found(group, 4, kEntryFormat3, /*piece_bytes=*/100);
+    Found(group, 4, format, /*piece_bytes=*/100);
     for (int i = 0; i < 200; ++i)
       cluster.Put(0, std::to_string(i), std::string(100, 'v'));
     cluster.Run(kSecond);
@@ -241,6 +264,14 @@ TEST(JoiningTest, NoEchoedAttestationKeepsANodeFromACheckpoint) {
     group.Start(kEndpoint);
     EXPECT_LT(TimeToGet(cluster, kEndpoint, "0"), 2 * kSecond) << echoes;
   }
+}
+
+TEST(JoiningTest, NoEchoedAttestationKeepsANodeFromACheckpoint) {
+  JoinBesideEchoedAttestations(kLatestEntryFormat);
+}
+
+TEST(JoiningTest, NoEchoedAttestationKeepsANodeFromACheckpointInFormat3) {
+  JoinBesideEchoedAttestations(kEntryFormat3);
 }
 
 // With three voters f is 0, but the files of four demand two equal checkpoints.
@@ -343,10 +374,10 @@ TEST(JoiningTest, AWipedObserverGetsACheckpointAtOnceAndEndsNoView) {
 }
 
 // It takes the outdated checkpoint of its reconfiguration before it hears that it is known.
-TEST(JoiningTest, AWipedObserverGoesOnAskingInAnIdleCluster) {
+TEST_P(FirstCheckpointTest, AWipedObserverGoesOnAskingInAnIdleCluster) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group, GetParam()));
   ASSERT_TRUE(group.CanWrite(kEndpoint));
   Wipe(cluster, kEndpoint);
   cluster.DropWhere([](const InFlight& sent) {
@@ -360,10 +391,10 @@ TEST(JoiningTest, AWipedObserverGoesOnAskingInAnIdleCluster) {
   EXPECT_EQ(cluster.Get(kEndpoint, "name"), "v");
 }
 
-TEST(JoiningTest, AnObserverOnAnOldCopyOfItsDiskGetsOneToo) {
+TEST_P(FirstCheckpointTest, AnObserverOnAnOldCopyOfItsDiskGetsOneToo) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group, GetParam()));
   const std::vector<Record> copy = cluster.disk(kEndpoint);
   ASSERT_TRUE(group.CanWrite(kEndpoint, "later"));
   ASSERT_TRUE(group.CanWrite(kEndpoint));
@@ -490,10 +521,10 @@ TEST(JoiningTest, NoRequestsOfAnObserverRestartAnothersDownload) {
 }
 
 // Its request comes while the voters write a checkpoint that it cannot replace.
-TEST(JoiningTest, AWipedObserverWhoseRequestIsSkippedAsksAgain) {
+TEST_P(FirstCheckpointTest, AWipedObserverWhoseRequestIsSkippedAsksAgain) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  Found(group, 4, kLatestEntryFormat, /*piece_bytes=*/1);
+  Found(group, 4, GetParam(), /*piece_bytes=*/1);
   for (int i = 0; i < 200; ++i) cluster.Put(0, std::to_string(i), "v");
   group.Observe(0, kEndpoint);
   cluster.Run(kSecond);
@@ -528,10 +559,11 @@ TEST(JoiningTest, AWipedObserverWhoseRequestIsSkippedAsksAgain) {
   EXPECT_EQ(cluster.Get(kEndpoint, "meanwhile"), "v");
 }
 
-TEST(JoiningTest, ALeaderThatCensorsTheRequestOfAWipedEndpointIsDeposed) {
+TEST_P(FirstCheckpointTest,
+       ALeaderThatCensorsTheRequestOfAWipedEndpointIsDeposed) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group, GetParam()));
   Wipe(cluster, kEndpoint);
   cluster.DropWhere([](const InFlight& sent) {
     return sent.to == kFirstLeader &&
@@ -542,12 +574,12 @@ TEST(JoiningTest, ALeaderThatCensorsTheRequestOfAWipedEndpointIsDeposed) {
 }
 
 // Nobody would take another one for the learner, and writes go on.
-TEST(JoiningTest,
-     NeitherACrashNorAFullDiskCostsTheCheckpointOfAReconfiguration) {
+TEST_P(FirstCheckpointTest,
+       NeitherACrashNorAFullDiskCostsTheCheckpointOfAReconfiguration) {
   for (const bool crashes : {false, true}) {
     ChangingCluster group(Mode::kOrdered, 4);
     Cluster& cluster = group.cluster();
-    Found(group, 4, kLatestEntryFormat, /*piece_bytes=*/1);
+    Found(group, 4, GetParam(), /*piece_bytes=*/1);
     for (int i = 0; i < 50; ++i) cluster.Put(0, std::to_string(i), "v");
     cluster.Run(kSecond);
     group.Add(0, 4);
@@ -583,9 +615,10 @@ TEST(JoiningTest,
   }
 }
 
-TEST(JoiningTest, AnObserverDoesNotCountOnceTwoVotersHaveCompactedWhatItLacks) {
+TEST_P(FirstCheckpointTest,
+       AnObserverDoesNotCountOnceTwoVotersHaveCompactedWhatItLacks) {
   ChangingCluster group(Mode::kOrdered, 4);
-  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group, GetParam()));
   Cluster& cluster = group.cluster();
   const Vouch compacted{.index = LastPlaceAt(cluster, kEndpoint).index + 1};
   for (const int voter : {0, 2}) {

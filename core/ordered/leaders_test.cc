@@ -9,6 +9,7 @@
 #include "core/event.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -16,15 +17,13 @@ namespace {
 
 using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
+using ::distdb::testing::UseOrdered;
 
 constexpr int kLeader = 1;  // Of the first view.
 
-class LeadersTest : public ::testing::Test {
+class LeadersTest : public testing::FormatTest {
  protected:
-  LeadersTest()
-      : cluster_(4, [](Config& config) { config.mode = Mode::kOrdered; }) {
-    cluster_.Run(kSecond);
-  }
+  LeadersTest() : cluster_(4, UseOrdered) { cluster_.Run(kSecond); }
 
   // What `is_late` names arrives so much later.
   template <typename Which>
@@ -102,8 +101,9 @@ class LeadersTest : public ::testing::Test {
   std::deque<std::pair<Time, InFlight>> late_;
   size_t asked_ = 0;
 };
+DISTDB_TEST_IN_FORMATS(LeadersTest, kFirstEntryFormat, kLatestEntryFormat);
 
-TEST_F(LeadersTest, ASlowOneIsGivenUpThoughASingleNodeHasClients) {
+TEST_P(LeadersTest, ASlowOneIsGivenUpThoughASingleNodeHasClients) {
   Delay(100 * kMillisecond,
         [](const InFlight& sent) { return sent.from == kLeader; });
   EXPECT_LT(Write(600 * kMillisecond), 7u);
@@ -113,7 +113,7 @@ TEST_F(LeadersTest, ASlowOneIsGivenUpThoughASingleNodeHasClients) {
   EXPECT_GT(Write(kSecond), 100u);
 }
 
-TEST_F(LeadersTest, SoIsOneThatHoldsBackItsSignaturesAlone) {
+TEST_P(LeadersTest, SoIsOneThatHoldsBackItsSignaturesAlone) {
   Delay(100 * kMillisecond, [](const InFlight& sent) {
     return sent.from == kLeader && sent.message.kind == MessageKind::kSeal;
   });
@@ -121,7 +121,7 @@ TEST_F(LeadersTest, SoIsOneThatHoldsBackItsSignaturesAlone) {
   EXPECT_EQ(ViewOfAll(), 2u);
 }
 
-TEST_F(LeadersTest, SoIsOneThatHidesSlowWritesAmongQuickOnes) {
+TEST_P(LeadersTest, SoIsOneThatHidesSlowWritesAmongQuickOnes) {
   Delay(200 * kMillisecond, [this](const InFlight& sent) {
     return sent.from == kLeader && asked_ % 3 == 0;
   });
@@ -129,14 +129,14 @@ TEST_F(LeadersTest, SoIsOneThatHidesSlowWritesAmongQuickOnes) {
   EXPECT_EQ(ViewOfAll(), 2u);
 }
 
-TEST_F(LeadersTest, NoneIsGivenUpWhereAllNodesAreFarApart) {
+TEST_P(LeadersTest, NoneIsGivenUpWhereAllNodesAreFarApart) {
   MoveAllApart();
   Delay(50 * kMillisecond, [](const InFlight&) { return true; });
   EXPECT_GT(Write(20 * kSecond), 100u);
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
-TEST_F(LeadersTest, WhereEachIsSlowTheClusterSettlesOnOne) {
+TEST_P(LeadersTest, WhereEachIsSlowTheClusterSettlesOnOne) {
   // No round trip tells of it.
   Delay(30 * kMillisecond, [](const InFlight&) { return true; });
   Write(20 * kSecond);
@@ -146,14 +146,14 @@ TEST_F(LeadersTest, WhereEachIsSlowTheClusterSettlesOnOne) {
   EXPECT_EQ(ViewOfAll(), settled);
 }
 
-TEST_F(LeadersTest, OneNodeCannotMakeAQuickOneLookSlow) {
+TEST_P(LeadersTest, OneNodeCannotMakeAQuickOneLookSlow) {
   // Node 0 finds it slow, and hands its writes to all.
   Delay(100 * kMillisecond, [](const InFlight& sent) { return sent.to == 0; });
   Write(10 * kSecond);
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
-TEST_F(LeadersTest, ANodeThatIsContentGoesWithTwoThatAreNot) {
+TEST_P(LeadersTest, ANodeThatIsContentGoesWithTwoThatAreNot) {
   // Node 3 lies: it votes for node 0 alone, and says nothing else.
   cluster_.DropWhere([](const InFlight& sent) {
     return sent.from == 3 &&
@@ -176,7 +176,7 @@ TEST_F(LeadersTest, ANodeThatIsContentGoesWithTwoThatAreNot) {
   EXPECT_EQ(cluster_.Get(2, "name"), "alice");
 }
 
-TEST_F(LeadersTest, NoneMakesTheTimeRunStepByStep) {
+TEST_P(LeadersTest, NoneMakesTheTimeRunStepByStep) {
   for (Duration ahead = 0; ahead < 400 * kSecond; ahead += 4 * kSecond) {
     ShiftLeadersClocks(ahead);
     Write(20 * kMillisecond);
@@ -186,19 +186,22 @@ TEST_F(LeadersTest, NoneMakesTheTimeRunStepByStep) {
   EXPECT_LE(cluster_.replica(0).store().time(), now_ms + 5'100);
 }
 
-TEST_F(LeadersTest, OneThatLetsNoKeyExpireIsGivenUp) {
+TEST_P(LeadersTest, OneThatLetsNoKeyExpireIsGivenUp) {
   SetForASecond();
   // It says all but what would let the time go on.
   cluster_.DropWhere([](const InFlight& sent) {
     return sent.from == kLeader && sent.message.kind != MessageKind::kAccept;
   });
-  cluster_.Run(10 * kSecond);
+  // Protocol 1 waits until the key is ten seconds overdue. Protocol 2 times the ticks like writes.
+  cluster_.Run(GetParam() < kEntryFormat3 ? 10 * kSecond
+                                          : 1'200 * kMillisecond);
   EXPECT_EQ(cluster_.Get(0, "lock"), "mine");
   cluster_.Run(2 * kSecond);
   EXPECT_EQ(cluster_.Get(0, "lock"), "(nil)");
+  EXPECT_EQ(ViewOfAll(), 2u);
 }
 
-TEST_F(LeadersTest, OneStaysThoughAllClocksStepBeyondTheEndOfAKey) {
+TEST_P(LeadersTest, OneStaysThoughAllClocksStepBeyondTheEndOfAKey) {
   cluster_.Run(20 * kSecond);
   SetForASecond();
   for (int node = 0; node < 4; ++node) {
@@ -209,14 +212,14 @@ TEST_F(LeadersTest, OneStaysThoughAllClocksStepBeyondTheEndOfAKey) {
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
-TEST_F(LeadersTest, OneThatLetsKeysExpireStays) {
+TEST_P(LeadersTest, OneThatLetsKeysExpireStays) {
   SetForASecond();
   cluster_.Run(60 * kSecond);
   EXPECT_EQ(cluster_.Get(0, "lock"), "(nil)");
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
-TEST_F(LeadersTest, TheOperatorChoosesOneByTellingMoreThanFNodes) {
+TEST_P(LeadersTest, TheOperatorChoosesOneByTellingMoreThanFNodes) {
   for (const uint32_t wanted : {0, 3, 2, 2, 1}) {
     for (const int told : {0, 3}) cluster_.Step(told, LetLead{NodeId(wanted)});
     EXPECT_GT(Write(100 * kMillisecond), 10u);
@@ -230,7 +233,7 @@ TEST_F(LeadersTest, TheOperatorChoosesOneByTellingMoreThanFNodes) {
   EXPECT_EQ(ViewOfAll(), view);
 }
 
-TEST_F(LeadersTest, ALiarStallsWritesNoLongerForBeingChosenAgainAndAgain) {
+TEST_P(LeadersTest, ALiarStallsWritesNoLongerForBeingChosenAgainAndAgain) {
   for (const int node : {0, 2, 3}) {  // It also makes its round trips long.
     cluster_.Step(node, RoundTrip{NodeId(kLeader), 200 * kMillisecond});
   }
@@ -240,7 +243,7 @@ TEST_F(LeadersTest, ALiarStallsWritesNoLongerForBeingChosenAgainAndAgain) {
   }
 }
 
-TEST_F(LeadersTest, ChoosingOneKeepsThePatienceThatSlowLinksCallFor) {
+TEST_P(LeadersTest, ChoosingOneKeepsThePatienceThatSlowLinksCallFor) {
   MoveAllApart();
   ChooseAndSilenceLeader();
   ASSERT_GT(Write(800 * kMillisecond), 10u);
@@ -249,7 +252,7 @@ TEST_F(LeadersTest, ChoosingOneKeepsThePatienceThatSlowLinksCallFor) {
   EXPECT_GT(Write(600 * kMillisecond), 10u);
 }
 
-TEST_F(LeadersTest, ASingleNodeChoosesNone) {
+TEST_P(LeadersTest, ASingleNodeChoosesNone) {
   cluster_.Step(0, LetLead{NodeId(3)});
   EXPECT_GT(Write(5 * kSecond), 500u);
   // By now it has taken its word back.
@@ -258,7 +261,7 @@ TEST_F(LeadersTest, ASingleNodeChoosesNone) {
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
-TEST_F(LeadersTest, WhereTheChosenOneIsDownTheNextOneLeads) {
+TEST_P(LeadersTest, WhereTheChosenOneIsDownTheNextOneLeads) {
   cluster_.Crash(3);
   for (int node = 0; node < 3; ++node) cluster_.Step(node, LetLead{NodeId(3)});
   EXPECT_GT(Write(100 * kMillisecond), 10u);

@@ -13,6 +13,7 @@
 #include "core/ordered/engine.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
+#include "core/ordered/test_util.h"
 #include "core/store/batch.h"
 #include "core/testing/cluster.h"
 
@@ -33,14 +34,8 @@ struct Liar {
         self,
         cluster.replica(node).replicator().Watermark(NodeId(self)).value() +
             ahead);
-    std::string bytes =
-        WithTimestamp(testing::PutPayload(name, value), Timestamp(0));
-    AppendSignature(
-        bytes, notary.Sign(cluster.replica(node).HasProtocol2()
-                               ? Purpose::kStampedWrite
-                               : Purpose::kWrite,
-                           1, {id.seq.value(), digester.Compute(id, bytes)}));
-    const Payload payload(std::move(bytes));
+    const Payload payload = SignedWrite(cluster, node, notary, id,
+                                        testing::PutPayload(name, value));
     return {
         Entry{.term = 0, .life = 1, .instance = id, .payload = payload},
         Place{base.index + 1, Extend(digester, base.digest,

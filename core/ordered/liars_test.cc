@@ -12,14 +12,15 @@
 #include "core/digest_signer.h"
 #include "core/event.h"
 #include "core/members.h"
+#include "core/ordered/disk_status.h"
 #include "core/ordered/engine.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
 #include "core/sequence/messages.h"
-#include "core/store/batch.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -30,6 +31,11 @@ using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
 using ::distdb::testing::PutPayload;
 using ::distdb::testing::TestDigester;
+using ::distdb::testing::TestedFormat;
+using ::distdb::testing::UseOrdered;
+
+using LiarsTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(LiarsTest, kFirstEntryFormat, kLatestEntryFormat);
 
 // Node 1 leads view 1, and lies from now on. It puts `entry` into its log, which its origin, or
 // the operator, has not signed.
@@ -75,8 +81,8 @@ void Forge(ChangingCluster& group, const Entry& entry) {
   cluster.Run(30 * kSecond);
 }
 
-TEST(LiarsTest, OneLiarWritesInTheNameOfAnother) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(LiarsTest, OneLiarWritesInTheNameOfAnother) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   cluster.Run(kSecond);
@@ -91,8 +97,8 @@ TEST(LiarsTest, OneLiarWritesInTheNameOfAnother) {
   }
 }
 
-TEST(LiarsTest, OneLiarRemovesAllOthers) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(LiarsTest, OneLiarRemovesAllOthers) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   cluster.Run(kSecond);
@@ -111,7 +117,7 @@ TEST(LiarsTest, OneLiarRemovesAllOthers) {
 
 Cluster Forgetful() {
   return Cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.retained_memory_bytes_max = 0;
     config.snapshot_log_bytes = 1000;
   });
@@ -165,10 +171,10 @@ void SendStateWithoutEnd(bool others_are_late) {
   EXPECT_LT(bytes, 10'000'000u) << "are kept at node 3";
 }
 
-TEST(LiarsTest, NobodySendsAStateWithoutEnd) { SendStateWithoutEnd(false); }
-TEST(LiarsTest, NorWhereTheOthersAreLate) { SendStateWithoutEnd(true); }
+TEST_P(LiarsTest, NobodySendsAStateWithoutEnd) { SendStateWithoutEnd(false); }
+TEST_P(LiarsTest, NorWhereTheOthersAreLate) { SendStateWithoutEnd(true); }
 
-TEST(LiarsTest, NobodyIsWaitedForForEver) {
+TEST_P(LiarsTest, NobodyIsWaitedForForEver) {
   for (const bool lies : {false, true}) {
     Cluster cluster = Forgetful();
     LeaveBehind(cluster);
@@ -185,9 +191,9 @@ TEST(LiarsTest, NobodyIsWaitedForForEver) {
 }
 
 // Node 3 was away. Node 0 sends it one false entry at a time.
-TEST(LiarsTest, WhoSendsOtherEntriesIsAskedNoMore) {
+TEST_P(LiarsTest, WhoSendsOtherEntriesIsAskedNoMore) {
   for (const bool lies : {false, true}) {
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     cluster.Crash(3);
     for (int i = 0; i < 20; ++i) {
@@ -230,9 +236,9 @@ TEST(LiarsTest, WhoSendsOtherEntriesIsAskedNoMore) {
   }
 }
 
-TEST(LiarsTest, ALeaderThatDoesNotReadLeavesNothingOut) {
+TEST_P(LiarsTest, ALeaderThatDoesNotReadLeavesNothingOut) {
   for (const bool is_on_its_way : {false, true}) {
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     cluster.DropWhere([](const InFlight& sent) {
       return sent.from == 0 && sent.to == 1 &&
@@ -245,9 +251,9 @@ TEST(LiarsTest, ALeaderThatDoesNotReadLeavesNothingOut) {
   }
 }
 
-TEST(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
+TEST_P(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
   Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.retained_memory_bytes_max = 1'000'000;
     config.window_bytes_max = 1'000'000;
   });
@@ -265,13 +271,8 @@ TEST(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
     for (int i = 0; i < 10; ++i) {
       ++seq;
       const InstanceId id = cluster.Id(1, seq.value());
-      std::string bytes = PutPayload("key", std::string(10'000, 'x'));
-      AppendSignature(
-          bytes, notary.Sign(Purpose::kWrite, 1,
-                             {seq.value(),
-                              digester.Compute(
-                                  id, WithTimestamp(bytes, Timestamp(0)))}));
-      const Payload payload(std::move(bytes));
+      const Payload payload = SignedWrite(
+          cluster, 0, notary, id, PutPayload("key", std::string(10'000, 'x')));
       places.push_back({places.back().index + 1,
                         Extend(digester, places.back().digest,
                                digester.Compute(id, payload.bytes()))});
@@ -296,6 +297,7 @@ TEST(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
   }
   for (const int node : {0, 2, 3}) {
     const Inspector engine = EngineAt(cluster, node);
+    EXPECT_GT(engine.decided(), places[10].index) << "its writes are valid";
     // A window and a payload of each member, and of two more in the reorder buffer.
     EXPECT_LT(engine.log().BytesBetween(engine.decided(), engine.log().last()),
               12'500'000u)
@@ -305,9 +307,9 @@ TEST(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
 }
 
 // Node 1 leads. It sends node 3 openings and lists with another life, under the true digest.
-TEST(LiarsTest, NobodyTakesAnEntryWithAnotherLife) {
+TEST_P(LiarsTest, NobodyTakesAnEntryWithAnotherLife) {
   for (const bool is_list : {false, true}) {
-    ChangingCluster group(Mode::kOrdered, 5);
+    ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(0, "before"));
     int lies = 0;
@@ -337,8 +339,8 @@ TEST(LiarsTest, NobodyTakesAnEntryWithAnotherLife) {
 }
 
 // Machine 3 claims the last view that there is, and is replaced. Node 2 hears of that by a state.
-TEST(LiarsTest, WhatAReplacedMachineHasSaidCountsForNoOther) {
-  ChangingCluster group(Mode::kOrdered, 6);
+TEST_P(LiarsTest, WhatAReplacedMachineHasSaidCountsForNoOther) {
+  ChangingCluster group(Mode::kOrdered, 6, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   constexpr View kLast = ~View{0};
@@ -367,8 +369,8 @@ TEST(LiarsTest, WhatAReplacedMachineHasSaidCountsForNoOther) {
 }
 
 // Node 1 leads. It sends node 0 an opening in the name of node 0, with the last life that there is.
-TEST(LiarsTest, NobodyUsesUpTheLivesOfAnother) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(LiarsTest, NobodyUsesUpTheLivesOfAnother) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   constexpr uint32_t kLife = (1 << 20) - 2;
   const Index index = LastPlaceAt(cluster, 0).index + 1;
@@ -392,8 +394,8 @@ TEST(LiarsTest, NobodyUsesUpTheLivesOfAnother) {
 }
 
 // Node 3 has never run. Node 1 leads, sends the others an opening in its name, and falls silent.
-TEST(LiarsTest, NobodyMakesANewNodeLookLikeOneThatHasLostItsDisk) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(LiarsTest, NobodyMakesANewNodeLookLikeOneThatHasLostItsDisk) {
+  Cluster cluster(4, UseOrdered);
   for (const int node : {0, 1, 2, 3}) {
     cluster.Crash(node);
     cluster.LoseDisk(node);
@@ -418,9 +420,9 @@ TEST(LiarsTest, NobodyMakesANewNodeLookLikeOneThatHasLostItsDisk) {
 }
 
 // Node 0 vouches for the true state again and again, and says that it has none of its pieces.
-TEST(LiarsTest, WhoVouchesWithoutPiecesKeepsNobodyFromAState) {
+TEST_P(LiarsTest, WhoVouchesWithoutPiecesKeepsNobodyFromAState) {
   Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.retained_memory_bytes_max = 0;
     config.snapshot_log_bytes = 1'000;
     config.snapshot_chunk_bytes = 1;
@@ -448,8 +450,8 @@ TEST(LiarsTest, WhoVouchesWithoutPiecesKeepsNobodyFromAState) {
   EXPECT_EQ(cluster.Get(3, "k0"), "v");
 }
 
-TEST(LiarsTest, NobodyUsesUpTheLivesOfWhoReplacesIt) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(LiarsTest, NobodyUsesUpTheLivesOfWhoReplacesIt) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   cluster.Silence(3);
@@ -477,22 +479,30 @@ TEST(LiarsTest, NobodyUsesUpTheLivesOfWhoReplacesIt) {
 }
 
 // Node 3 is silent, but that it opens one session after the other, "with another disk".
-TEST(LiarsTest, OneNodeDoesNotEndAllViews) {
+TEST_P(LiarsTest, OneNodeDoesNotEndAllViews) {
   for (const bool lies : {false, true}) {
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     cluster.DropWhere([](const InFlight& sent) { return sent.from == 3; });
     const TestDigester digester;
     const DigestSigner key(&digester, NodeId(3));
     const Notary notary{key, digester, cluster.config(0).epoch, Quorums(4)};
     const InstanceId id = cluster.Id(3, 0);
+    const auto disk = [&] {
+      return EngineAt(cluster, 0).log().SessionOf(NodeId(3)).disk;
+    };
     uint32_t life = 100;
     int writes = 0;
     for (int second = 0; second < 600; ++second) {
       const size_t before = cluster.replies(0).size();
       cluster.Put(0, absl::StrCat("k", second), "v");
       for (int i = 0; i < 100; ++i) {
-        std::string bytes = WriteOpening(0, ++life, /*has_new_disk=*/true);
+        const uint32_t replaces =
+            TestedFormat() >= kEntryFormat4
+                ? DiskVersion(disk(), /*has_session=*/true)
+                : 0;
+        std::string bytes =
+            WriteOpening(0, ++life, /*has_new_disk=*/true, replaces);
         AppendSignature(bytes, notary.Sign(Purpose::kWrite, life,
                                            {0, digester.Compute(id, bytes)}));
         for (const int node : {0, 1, 2}) {
@@ -504,6 +514,7 @@ TEST(LiarsTest, OneNodeDoesNotEndAllViews) {
       }
       if (cluster.replies(0).size() > before) ++writes;
     }
+    EXPECT_EQ(disk() > 5, lies) << "its requests are valid";
     int ok = 0;
     for (const Reply& reply : cluster.replies(0)) ok += reply.status.ok();
     EXPECT_GT(writes, 590) << "of 600 are answered within a second";
@@ -537,8 +548,8 @@ void SignAnotherLog(Cluster& cluster) {
 }
 
 // The leader says nothing more to that node.
-TEST(LiarsTest, WhoWasLiedToCatchesUpThoughClientsNeverPause) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(LiarsTest, WhoWasLiedToCatchesUpThoughClientsNeverPause) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.DropWhere([](const InFlight& sent) {
     if (sent.to != 3) return false;
@@ -568,8 +579,8 @@ void ExpectEachWriteIsAnsweredSoon(Cluster& cluster, int node) {
   EXPECT_EQ(EngineAt(cluster, 0).view(), 1u) << "the liar still leads";
 }
 
-TEST(LiarsTest, WhoAloneWasLiedToStillServesItsClients) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(LiarsTest, WhoAloneWasLiedToStillServesItsClients) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.DropWhere(
       [](const InFlight& sent) { return sent.from == 1 && sent.to == 3; });
@@ -577,8 +588,8 @@ TEST(LiarsTest, WhoAloneWasLiedToStillServesItsClients) {
   ExpectEachWriteIsAnsweredSoon(cluster, 3);
 }
 
-TEST(LiarsTest, WhoAloneLacksTheVotesOfLiarsStillServesItsClients) {
-  Cluster cluster(7, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(LiarsTest, WhoAloneLacksTheVotesOfLiarsStillServesItsClients) {
+  Cluster cluster(7, UseOrdered);
   cluster.Run(kSecond);
   cluster.DropWhere([](const InFlight& sent) {
     return sent.message.kind == MessageKind::kAccept && sent.to == 6 &&

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,11 +18,11 @@
 #include "core/ordered/state_sum.h"
 #include "core/ordered/test_util.h"
 #include "core/sequence/messages.h"
-#include "core/store/batch.h"
 #include "core/store/entry.h"
 #include "core/store/entry_codec.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -32,6 +33,10 @@ using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
 using ::distdb::testing::PutPayload;
 using ::distdb::testing::TestDigester;
+using ::distdb::testing::TestedFormat;
+
+using ListsLiarsTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(ListsLiarsTest, kFirstEntryFormat, kLatestEntryFormat);
 
 template <typename Holds>
 void GoOnBut(Cluster& cluster, Holds holds) {
@@ -58,7 +63,7 @@ void GoOnBut(Cluster& cluster, Holds holds) {
 
 // All nodes are up. Node 3 says one thing that needs no signature, and falls silent.
 void ChangeWithSilentNode(bool lies) {
-  ChangingCluster group(Mode::kOrdered, 4);
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Observe(0, 4);
@@ -106,13 +111,13 @@ void ChangeWithSilentNode(bool lies) {
   EXPECT_TRUE(group.CanWrite(0, "after that"));
 }
 
-TEST(ListsLiarsTest, ASilentNodeStopsNobody) { ChangeWithSilentNode(false); }
-TEST(ListsLiarsTest, AWordWithoutSignatureStopsNobody) {
+TEST_P(ListsLiarsTest, ASilentNodeStopsNobody) { ChangeWithSilentNode(false); }
+TEST_P(ListsLiarsTest, AWordWithoutSignatureStopsNobody) {
   ChangeWithSilentNode(true);
 }
 
-TEST(ListsLiarsTest, ANewMachineBelievesNoSingleNode) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsLiarsTest, ANewMachineBelievesNoSingleNode) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Stop(2);
@@ -133,6 +138,9 @@ TEST(ListsLiarsTest, ANewMachineBelievesNoSingleNode) {
   members.voters = NodeSet::Of(NodeId(2)).With(NodeId(3));
   const State state{.place = {1'000, {}},
                     .sum = sum.Finish(),
+                    .size = TestedFormat() >= kEntryFormat3
+                                ? std::optional(run.size())
+                                : std::nullopt,
                     .log_bytes = 1,
                     .sessions = std::vector<sequence::Session>(6),
                     .members = members,
@@ -162,8 +170,8 @@ TEST(ListsLiarsTest, ANewMachineBelievesNoSingleNode) {
   EXPECT_TRUE(group.CanWrite(0, "after"));
 }
 
-TEST(ListsLiarsTest, AReadSeesWhatLaterMembersHaveAnswered) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsLiarsTest, AReadSeesWhatLaterMembersHaveAnswered) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "name"));  // "v"
   // Another machine takes the place of node 2, which is up, and correct. Here it says nothing
@@ -216,8 +224,8 @@ TEST(ListsLiarsTest, AReadSeesWhatLaterMembersHaveAnswered) {
 }
 
 // No voter lies. Node 1, which leads, is down. Nodes 4 and 5 observe.
-TEST(ListsLiarsTest, ObserversBeginNoView) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsLiarsTest, ObserversBeginNoView) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Observe(0, 4);
@@ -272,9 +280,9 @@ TEST(ListsLiarsTest, ObserversBeginNoView) {
 }
 
 // Node 4 is removed, and has asked others to pass on a write before it goes.
-TEST(ListsLiarsTest, WhatARemovedNodeWantedIsForgotten) {
+TEST_P(ListsLiarsTest, WhatARemovedNodeWantedIsForgotten) {
   for (const bool has_asked : {false, true}) {
-    ChangingCluster group(Mode::kOrdered, 5);
+    ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(4, "before"));
     cluster.Run(kSecond);
@@ -284,16 +292,14 @@ TEST(ListsLiarsTest, WhatARemovedNodeWantedIsForgotten) {
     const Notary notary{key, digester, epoch, Quorums(5)};
     const InstanceId id{epoch, NodeId(4),
                         group.ReplicatorOf(0).Watermark(NodeId(4)) + 1};
-    std::string bytes = WithTimestamp(PutPayload("k", "v"), Timestamp(0));
-    AppendSignature(bytes,
-                    notary.Sign(Purpose::kWrite, 1,
-                                {id.seq.value(), digester.Compute(id, bytes)}));
+    const Payload write =
+        SignedWrite(cluster, 0, notary, id, PutPayload("k", "v"));
     ASSERT_EQ(group.Leader(), 1);
     group.Remove(1, 4);
     for (const int node : {0, 2, 3}) {
       if (!has_asked) break;
       cluster.network().push_front(
-          {4, node, Tell(sequence::Propose{1, 1}, id, Payload(bytes))});
+          {4, node, Tell(sequence::Propose{1, 1}, id, write)});
     }
     cluster.Run(kSecond);
     group.StopThoseThatHaveGone();
@@ -315,8 +321,8 @@ TEST(ListsLiarsTest, WhatARemovedNodeWantedIsForgotten) {
 }
 
 // Node 1 leads. It leaves a change out, and sends it back to whoever hands it over.
-TEST(ListsLiarsTest, AChangeDoesNotGoToAndFro) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsLiarsTest, AChangeDoesNotGoToAndFro) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   ASSERT_EQ(group.Leader(), 1);
@@ -337,9 +343,9 @@ TEST(ListsLiarsTest, AChangeDoesNotGoToAndFro) {
 }
 
 // Node 4 is to come, and its machine has yet to be started.
-TEST(ListsLiarsTest, WhoHasNotComeDoesNotCount) {
+TEST_P(ListsLiarsTest, WhoHasNotComeDoesNotCount) {
   for (const bool lies : {false, true}) {
-    ChangingCluster group(Mode::kOrdered, 4);
+    ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(0, "before"));
     group.Add(0, 4);
@@ -380,8 +386,8 @@ void Sign(ChangingCluster& group, int by, const Members& next) {
 }
 
 // The operator has been asked to sign that node 4 is added.
-TEST(ListsLiarsTest, TheFirstListNamesTheMachinesOfAll) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsLiarsTest, TheFirstListNamesTheMachinesOfAll) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Members next = group.ListOf(0);
   next.number = 1;
   next.changed = NodeId(4);
@@ -397,8 +403,8 @@ TEST(ListsLiarsTest, TheFirstListNamesTheMachinesOfAll) {
 }
 
 // The operator has been asked to sign that node 4 is removed, once.
-TEST(ListsLiarsTest, ASignatureIsGoodForOneChange) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsLiarsTest, ASignatureIsGoodForOneChange) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   group.Observe(0, 4);
   cluster.Run(5 * kSecond);

@@ -12,6 +12,7 @@
 #include "core/ordered/test_util.h"
 #include "core/replica.h"
 #include "core/testing/changing_cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -19,9 +20,13 @@ namespace {
 
 using ::distdb::testing::ChangingCluster;
 using ::distdb::testing::Cluster;
+using ::distdb::testing::TestedFormat;
 
-TEST(ListsTest, OneNodeBecomesFourAndOneOfThemMayFail) {
-  ChangingCluster group(Mode::kOrdered, 1);
+using ListsTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(ListsTest, kFirstEntryFormat, kLatestEntryFormat);
+
+TEST_P(ListsTest, OneNodeBecomesFourAndOneOfThemMayFail) {
+  ChangingCluster group(Mode::kOrdered, 1, TestedFormat());
   Cluster& cluster = group.cluster();
   for (int i = 0; i < 40; ++i) {
     ASSERT_TRUE(group.CanWrite(0, absl::StrCat("k", i)));
@@ -44,8 +49,8 @@ TEST(ListsTest, OneNodeBecomesFourAndOneOfThemMayFail) {
   }
 }
 
-TEST(ListsTest, NobodyButTheOperatorChangesTheMembers) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsTest, NobodyButTheOperatorChangesTheMembers) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   Members next = group.ListOf(0);
   ++next.number;
@@ -64,8 +69,8 @@ TEST(ListsTest, NobodyButTheOperatorChangesTheMembers) {
   EXPECT_TRUE(group.CanWrite(0));
 }
 
-TEST(ListsTest, AnotherMachineTakesThePlaceOfADeadOne) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsTest, AnotherMachineTakesThePlaceOfADeadOne) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Stop(2);
@@ -82,10 +87,10 @@ TEST(ListsTest, AnotherMachineTakesThePlaceOfADeadOne) {
 
 // Node 3 has seen the old machine vote, and learns of its replacement from the log or from a
 // checkpoint. Node 1 is Byzantine, and claims to know the new machine.
-TEST(ListsTest, NobodyTakesTheVotesOfAReplacedMachineForThoseOfTheNewOne) {
+TEST_P(ListsTest, NobodyTakesTheVotesOfAReplacedMachineForThoseOfTheNewOne) {
   for (const bool by_checkpoint : {false, true}) {
     SCOPED_TRACE(by_checkpoint);
-    ChangingCluster group(Mode::kOrdered, 6);
+    ChangingCluster group(Mode::kOrdered, 6, TestedFormat());
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(0));
     group.Stop(2);
@@ -113,8 +118,8 @@ TEST(ListsTest, NobodyTakesTheVotesOfAReplacedMachineForThoseOfTheNewOne) {
 
 // Node 3 vouches for the log of view 2. It hears that this view has begun only while it fetches a
 // later log, which ends with a list. Nobody lies.
-TEST(ListsTest, AViewThatBeginsLateTakesNothingAwayAtTheNextStart) {
-  ChangingCluster group(Mode::kOrdered, 5);
+TEST_P(ListsTest, AViewThatBeginsLateTakesNothingAwayAtTheNextStart) {
+  ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   cluster.DropWhere([](const testing::InFlight& sent) { return sent.to == 3; });
@@ -159,10 +164,10 @@ TEST(ListsTest, AViewThatBeginsLateTakesNothingAwayAtTheNextStart) {
   EXPECT_EQ(EngineOf(group, 3).accepted(), accepted);
 }
 
-TEST(ListsTest, NoVoteIsForgottenAfterACrashAnywhereInAStateTransfer) {
+TEST_P(ListsTest, NoVoteIsForgottenAfterACrashAnywhereInAStateTransfer) {
   bool has_followed_transfer = false;
   for (size_t lost = 0, written = 1; lost < written; ++lost) {
-    ChangingCluster group(Mode::kOrdered, 5);
+    ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(0, "before"));
     cluster.Crash(3);
@@ -196,8 +201,8 @@ TEST(ListsTest, NoVoteIsForgottenAfterACrashAnywhereInAStateTransfer) {
 }
 
 // They are of large states, and take long.
-TEST(ListsTest, ANewMachineCountsForNobodyBeforeItHasTheList) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsTest, ANewMachineCountsForNobodyBeforeItHasTheList) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0));
   group.Stop(2);
@@ -212,8 +217,8 @@ TEST(ListsTest, ANewMachineCountsForNobodyBeforeItHasTheList) {
   EXPECT_FALSE(group.ReplicatorOf(0).Counts(NodeId(2)));
 }
 
-TEST(ListsTest, WhatIsProvenOfALiarGoesWithItsMachine) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsTest, WhatIsProvenOfALiarGoesWithItsMachine) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0));
   for (const NodeId liar : {NodeId(2), NodeId(3)}) {
@@ -230,8 +235,8 @@ TEST(ListsTest, WhatIsProvenOfALiarGoesWithItsMachine) {
   EXPECT_EQ(cluster.replica(0).evidence().Count(NodeId(3)), 1u);
 }
 
-TEST(ListsTest, AMachineComesWhileAllWriteSnapshots) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsTest, AMachineComesWhileAllWriteSnapshots) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   const auto are_under_way = [&group] {
     for (int node = 0; node < 4; ++node) {
@@ -261,8 +266,8 @@ TEST(ListsTest, AMachineComesWhileAllWriteSnapshots) {
   EXPECT_EQ(cluster.Get(4, "k0"), std::string(100, 'v'));
 }
 
-TEST(ListsTest, AnObserverHasAllDataAndPassesWritesOn) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsTest, AnObserverHasAllDataAndPassesWritesOn) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Observe(0, 4);
@@ -278,8 +283,8 @@ TEST(ListsTest, AnObserverHasAllDataAndPassesWritesOn) {
 }
 
 // The voters have no state that is later than the list, and have forgotten what came behind it.
-TEST(ListsTest, AnObserverThatHasLostItsDiskGetsANewState) {
-  ChangingCluster group(Mode::kOrdered, 5);
+TEST_P(ListsTest, AnObserverThatHasLostItsDiskGetsANewState) {
+  ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Observe(0, 5);
@@ -299,9 +304,9 @@ TEST(ListsTest, AnObserverThatHasLostItsDiskGetsANewState) {
   EXPECT_EQ(cluster.Get(5, "after"), "v");
 }
 
-TEST(ListsTest, EachChangeLeavesEqualCheckpointsForALostDisk) {
+TEST_P(ListsTest, EachChangeLeavesEqualCheckpointsForALostDisk) {
   for (const bool upgrades : {true, false}) {
-    ChangingCluster group(Mode::kOrdered, 5);
+    ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(0, "before"));
     std::map<std::string, std::set<int>> vouchers;
@@ -316,8 +321,8 @@ TEST(ListsTest, EachChangeLeavesEqualCheckpointsForALostDisk) {
   }
 }
 
-TEST(ListsTest, WhoWasAwayForSeveralChangesFindsTheOthers) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsTest, WhoWasAwayForSeveralChangesFindsTheOthers) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   cluster.Crash(1);
@@ -336,8 +341,8 @@ TEST(ListsTest, WhoWasAwayForSeveralChangesFindsTheOthers) {
   EXPECT_TRUE(group.CanWrite(1));
 }
 
-TEST(ListsTest, TheListIsThereAfterRestartsAndSnapshots) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsTest, TheListIsThereAfterRestartsAndSnapshots) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   group.Add(0, 4);
   group.Start(4);
@@ -355,8 +360,8 @@ TEST(ListsTest, TheListIsThereAfterRestartsAndSnapshots) {
 }
 
 // Under each list one member says falsely that the new machine has been there before.
-TEST(ListsTest, ALiarThatHasGoneDoesNotCountBesideTheNextOne) {
-  ChangingCluster group(Mode::kOrdered, 4);
+TEST_P(ListsTest, ALiarThatHasGoneDoesNotCountBesideTheNextOne) {
+  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0));
   cluster.EditSent([](testing::InFlight& sent) {

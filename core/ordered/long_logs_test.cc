@@ -1,6 +1,7 @@
 // Liars make logs long that are not decided, or that one node alone knows to be. The next view has
 // to begin all the same.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -12,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/config.h"
 #include "core/event.h"
+#include "core/ordered/expected_contents.h"
 #include "core/ordered/liar.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
@@ -19,6 +21,7 @@
 #include "core/ordered/test_util.h"
 #include "core/sequence/messages.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -26,6 +29,11 @@ namespace {
 
 using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
+using ::distdb::testing::TestedFormat;
+using ::distdb::testing::UseOrdered;
+
+using LongLogsTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(LongLogsTest, kFirstEntryFormat, kLatestEntryFormat);
 
 // Writes of a liar, one behind the other.
 struct LongLog {
@@ -43,6 +51,7 @@ struct LongLog {
   void Answer(Liar& liar, const InFlight& sent) const {
     if (sent.to != liar.self || sent.message.kind != MessageKind::kAsk) return;
     const auto ask = ReadNumbers<Ask>(sent.message.digest);
+    if (ask.digests != 0) return AnswerWithDigests(liar, sent.from, ask);
     size_t bytes = 0;
     for (Index index = ask.after + 1; index <= ask.index && bytes < 1 << 20;
          ++index) {
@@ -50,6 +59,19 @@ struct LongLog {
       bytes += entry.payload.size();
       liar.Order(sent.from, ask.view, entry, index, ask.number);
     }
+  }
+  void AnswerWithDigests(Liar& liar, int to, const Ask& ask) const {
+    const Index last = std::min(ask.index, ask.after + kDigestsPerAnswer);
+    std::string digests;
+    for (Index index = ask.after; index < last; ++index) {
+      const Entry& entry = entries[index - places[0].index];
+      AppendDigest(digests, liar.cluster.DigestOf(entry.instance,
+                                                  entry.payload.bytes()));
+    }
+    liar.cluster.Inject(
+        liar.self, to,
+        Tell(Digests{ask.number, ask.after},
+             liar.cluster.Id(liar.self, ask.view), Payload(digests)));
   }
   // As a leader, sends and signs those from `begin` to before `end`.
   void Order(Liar& liar, int to, View view, size_t begin, size_t end) const {
@@ -86,12 +108,18 @@ void ExpectThatWritesGoOnWithout(Liar& liar, View view) {
   cluster.DropWhere(nullptr);
 }
 
-const Index kMost = UncommittedEntriesMax(Config(), Quorums(4));
+bool HasProtocol2() { return TestedFormat() >= kEntryFormat3; }
+
+// How many entries a node accepts past its commit index.
+Index Window() {
+  return HasProtocol2() ? Protocol2Window(Config(), Quorums(4))
+                        : UncommittedEntriesMax(Config(), Quorums(4));
+}
 
 // Node 1 leads. It has each node accept a long log of its own, and falls silent.
-TEST(LongLogsTest, NoStatementIsTooLongToBeRead) {
+TEST_P(LongLogsTest, NoStatementIsTooLongToBeRead) {
   for (const int entries : {100, 66'000}) {
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     cluster.Put(0, "before", "v");
     cluster.Run(kSecond);
@@ -118,8 +146,8 @@ TEST(LongLogsTest, NoStatementIsTooLongToBeRead) {
 }
 
 // The same, where it has node 0 fetch that log.
-TEST(LongLogsTest, NoFetchMakesAStatementTooLong) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(LongLogsTest, NoFetchMakesAStatementTooLong) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "v");
   cluster.Run(kSecond);
@@ -138,8 +166,8 @@ TEST(LongLogsTest, NoFetchMakesAStatementTooLong) {
 
 // The same, where node 0 is far behind, and a view begins with all that it lacks. The test speaks
 // for nodes 1 and 2.
-TEST(LongLogsTest, WhoIsFarBehindAcceptsOnceItKnowsWhatIsDecided) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(LongLogsTest, WhoIsFarBehindAcceptsOnceItKnowsWhatIsDecided) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar one(cluster, 1);
   Liar two(cluster, 2);
@@ -160,7 +188,12 @@ TEST(LongLogsTest, WhoIsFarBehindAcceptsOnceItKnowsWhatIsDecided) {
                  Tell(Begun{2, place.index}, cluster.Id(1, 2), Payload(proof)));
   cluster.Run(100 * kMillisecond);
   ASSERT_EQ(EngineAt(cluster, 0).begun().place, place);
-  EXPECT_EQ(EngineAt(cluster, 0).accepted().index, 0u);
+  if (HasProtocol2()) {
+    EXPECT_EQ(EngineAt(cluster, 0).decided(), place.index - Window())
+        << "it infers that from the window";
+  } else {
+    EXPECT_EQ(EngineAt(cluster, 0).accepted().index, 0u);
+  }
   for (Liar* const each : {&one, &two}) {
     each->Accept(0, 2, place, /*decided=*/place.index - 1, /*locked=*/0);
   }
@@ -169,27 +202,29 @@ TEST(LongLogsTest, WhoIsFarBehindAcceptsOnceItKnowsWhatIsDecided) {
 }
 
 // The same, where node 3 lies, and has a correct leader order its writes while nothing is decided.
-TEST(LongLogsTest, NoLeaderOrdersMoreThanItsStatementHolds) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(LongLogsTest, NoLeaderOrdersMoreThanItsStatementHolds) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 3);
   cluster.Silence(3);
   cluster.Crash(2);
   const Place base = LastPlaceAt(cluster, 1);
-  for (uint64_t ahead = 1; ahead <= kMost + 100; ++ahead) {
+  for (uint64_t ahead = 1; ahead <= Window() + 100; ++ahead) {
     const Entry entry = liar.Write(base, 1, ahead, "k", "v").first;
     cluster.Inject(
         3, 1,
         Tell(sequence::Propose{1, entry.life}, entry.instance, entry.payload));
   }
   cluster.Settle();
-  EXPECT_EQ(LastPlaceAt(cluster, 1).index, base.index + kMost);
+  // In protocol 2, the four origins share half of the window.
+  EXPECT_EQ(LastPlaceAt(cluster, 1).index - base.index,
+            HasProtocol2() ? Window() / 8 : Window());
 }
 
 // Node 1 leads, and votes for node 0 alone. So that one takes twice as much as node 2.
-TEST(LongLogsTest, AViewBeginsWithLargeWritesBehindWhatOneNodeHasDecided) {
+TEST_P(LongLogsTest, AViewBeginsWithLargeWritesBehindWhatOneNodeHasDecided) {
   Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.window_bytes_max = 1;
   });
   cluster.Run(kSecond);
@@ -210,61 +245,66 @@ TEST(LongLogsTest, AViewBeginsWithLargeWritesBehindWhatOneNodeHasDecided) {
 }
 
 // The same, again and again. Node 2 hears that much is decided, but not which log.
-TEST(LongLogsTest, NobodyAcceptsFarAheadOfWhatItKnowsToBeDecided) {
+TEST_P(LongLogsTest, NobodyAcceptsFarAheadOfWhatItKnowsToBeDecided) {
   Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.raft.election_timeout = 3 * kSecond;
   });
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
-  const LongLog log(liar, ContentsMax(Quorums(4)) + kMost);
+  // In protocol 2 the window starts at a commit index that is durable, and so lags.
+  const Index step = HasProtocol2() ? Window() / 2 : Window();
+  const LongLog log(
+      liar, HasProtocol2() ? 3 * Window() : ContentsMax(Quorums(4)) + Window());
   cluster.DropWhere([&](const InFlight& sent) {
     if (sent.from == 2) log.Answer(liar, sent);
     return sent.from % 2 == 1 || sent.to % 2 == 1;
   });
-  for (size_t end = kMost; end <= log.entries.size(); end += kMost) {
-    log.Order(liar, 0, 1, end - kMost, end);
+  for (size_t end = step; end <= log.entries.size(); end += step) {
+    log.Order(liar, 0, 1, end - step, end);
     liar.Accept(0, 1, log.places[end], 0, 0);
     liar.Accept(2, 1, Place(), /*decided=*/log.places.back().index, 0);
     liar.Seal(2, 1, log.places[end]);
     cluster.Run(400 * kMillisecond);
   }
-  ASSERT_GE(EngineAt(cluster, 0).decided(), kMost);
+  ASSERT_GE(EngineAt(cluster, 0).decided(), step);
+  EXPECT_LE(EngineAt(cluster, 2).accepted().index,
+            EngineAt(cluster, 2).decided() + Window());
   ExpectThatWritesGoOnWithout(liar, 1);
 }
 
 // Node 1 leads. Each answer begins behind the log of node 0, as if all before were decided.
-TEST(LongLogsTest, AnAnswerThatLeavesOutItsBeginningBringsNoMore) {
+TEST_P(LongLogsTest, AnAnswerThatLeavesOutItsBeginningBringsNoMore) {
   Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.raft.election_timeout = 10 * kSecond;
   });
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
-  const LongLog log(liar, kMost + 10);
+  const LongLog log(liar, Window() + 10);
   cluster.DropWhere([&](const InFlight& sent) {
     if (sent.from == 0 && sent.to == 1 &&
         sent.message.kind == MessageKind::kAsk) {
       const uint32_t number = ReadNumbers<Ask>(sent.message.digest).number;
-      for (size_t i = kMost; i < log.entries.size(); ++i) {
+      for (size_t i = Window(); i < log.entries.size(); ++i) {
         liar.Order(0, 1, log.entries[i], log.places[i + 1].index, number);
       }
     }
     return true;
   });
-  log.Order(liar, 0, 1, 0, kMost);
+  log.Order(liar, 0, 1, 0, Window());
   liar.Seal(0, 1, log.places.back());
   cluster.Run(2 * kSecond);
-  EXPECT_EQ(LastPlaceAt(cluster, 0), log.places[kMost]);
+  EXPECT_EQ(LastPlaceAt(cluster, 0), log.places[Window()]);
 }
 
 // Node 1 leads, and gives node 2 an entry that the others lack. As node 2 leads, node 1 shows it a
 // log that goes on from there. The others would not fetch so much.
-TEST(LongLogsTest, ALeaderChoosesNoLogThatIsTooLongForTheOthers) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(LongLogsTest, ALeaderChoosesNoLogThatIsTooLongForTheOthers) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
-  const LongLog log(liar, kMost + 1);
+  const LongLog log(liar, Window() + 1);
   bool is_late = true;
   cluster.DropWhere([&](const InFlight& sent) {
     if (sent.from == 2) log.Answer(liar, sent);
@@ -288,9 +328,9 @@ TEST(LongLogsTest, ALeaderChoosesNoLogThatIsTooLongForTheOthers) {
 
 // Node 2 leads view 2, and asks node 0 for the log that it shows. Node 0 sends its first entry
 // again and again.
-TEST(LongLogsTest, NoLiarKeepsALeaderWaitingForItsLog) {
+TEST_P(LongLogsTest, NoLiarKeepsALeaderWaitingForItsLog) {
   for (const bool is_new : {false, true}) {
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     Liar liar(cluster, 0);
     const LongLog log(liar, 20, std::string(kValueBytesMax, 'v'));
@@ -324,8 +364,8 @@ TEST(LongLogsTest, NoLiarKeepsALeaderWaitingForItsLog) {
 }
 
 // Node 1 lies. It tells node 0 that view 2 has begun, and names itself as the first who vouches.
-TEST(LongLogsTest, TheLeaderOfAViewIsAskedFirstForItsLog) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(LongLogsTest, TheLeaderOfAViewIsAskedFirstForItsLog) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
   const Place place = LongLog(liar, 1).places.back();
@@ -349,13 +389,13 @@ TEST(LongLogsTest, TheLeaderOfAViewIsAskedFirstForItsLog) {
 }
 
 // Node 2 begins view 2 with a long log. It votes for node 0 alone, and gives that one more.
-TEST(LongLogsTest, AViewBeginsBehindALongFirstLogThatOneNodeHasDecided) {
-  for (const size_t first : {kMost, 3 * kMost}) {
+TEST_P(LongLogsTest, AViewBeginsBehindALongFirstLogThatOneNodeHasDecided) {
+  for (const size_t first : {Window(), 3 * Window()}) {
     SCOPED_TRACE(first);
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     Liar liar(cluster, 2);
-    const LongLog log(liar, first + kMost);
+    const LongLog log(liar, first + Window());
     std::map<int, Payload> statements;
     cluster.DropWhere([&](const InFlight& sent) {
       if (sent.message.kind == MessageKind::kLeft) {
@@ -377,10 +417,12 @@ TEST(LongLogsTest, AViewBeginsBehindALongFirstLogThatOneNodeHasDecided) {
     cluster.Run(10 * kMillisecond);
     liar.Accept(0, 2, log.places[first], 0, 0);
     cluster.Run(10 * kMillisecond);
-    log.Order(liar, 0, 2, first, first + kMost);
+    log.Order(liar, 0, 2, first, first + Window());
     cluster.Run(10 * kMillisecond);
-    if (first == kMost) {
-      ASSERT_EQ(EngineAt(cluster, 0).accepted(), log.places.back());
+    if (first == Window()) {
+      // In protocol 2 the window moves only once 2f + 1 voters report the commit.
+      ASSERT_EQ(EngineAt(cluster, 0).accepted(),
+                HasProtocol2() ? log.places[first] : log.places.back());
     }
     ExpectThatWritesGoOnWithout(liar, 2);
   }

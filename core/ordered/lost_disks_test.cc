@@ -14,6 +14,7 @@
 #include "core/replica/health.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 
 namespace distdb::ordered {
 namespace {
@@ -41,7 +42,8 @@ bool Commits(Cluster& cluster, int node, const std::string& key = "k") {
 // Node 0 claims lost disks. It may also add its suspicion to the requests for a new view, which
 // node 2 is the first to send.
 TEST(LostDisksTest, ClaimingLostDisksChoosesNoLeader) {
-  for (const uint32_t format : {kEntryFormat3, kEntryFormat4}) {
+  for (const uint32_t format :
+       {kFirstEntryFormat, kEntryFormat3, kEntryFormat4}) {
     for (const bool suspects : {false, true}) {
       Cluster cluster(4, WithFormat(format));
       cluster.Run(5 * kSecond);
@@ -79,7 +81,8 @@ TEST(LostDisksTest, ClaimingLostDisksChoosesNoLeader) {
 // Node 3 loses its disk, and restarts once while it waits. It recovers fully. Much later node 0
 // turns Byzantine, repeats the first request and falls silent.
 TEST(LostDisksTest, NoOldRequestTakesAVoteAway) {
-  for (const uint32_t format : {kEntryFormat3, kEntryFormat4}) {
+  for (const uint32_t format :
+       {kFirstEntryFormat, kEntryFormat3, kEntryFormat4}) {
     // Each process draws a session number. The first one's is the higher in half of all cases.
     for (uint64_t process = 1; process <= 6; ++process) {
       Cluster cluster(4, WithFormat(format));
@@ -200,9 +203,13 @@ void ExpectNoSecondCluster(Cluster& cluster, int wiped) {
   EXPECT_EQ(cluster.Get(wiped, "old"), "v");
 }
 
-TEST(FoundingTest, WipedVotersFoundNothingBesideASurvivor) {
+using FoundersTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(FoundersTest, kFirstEntryFormat, kEntryFormat3,
+                       kLatestEntryFormat);
+
+TEST_P(FoundersTest, WipedVotersFoundNothingBesideASurvivor) {
   for (const int nodes : {4, 7}) {
-    Cluster cluster(nodes, WithFormat(kEntryFormat3));
+    Cluster cluster(nodes, WithFormat(GetParam()));
     cluster.Run(kSecond);
     // The survivor restarts from a checkpoint, whose log has none of their entries.
     for (int i = 0; i < 100; ++i)
@@ -219,8 +226,8 @@ TEST(FoundingTest, WipedVotersFoundNothingBesideASurvivor) {
   }
 }
 
-TEST(FoundingTest, ASurvivorThatComesLateStopsThemAndKeepsItsData) {
-  Cluster cluster(4, WithFormat(kEntryFormat3));
+TEST_P(FoundersTest, ASurvivorThatComesLateStopsThemAndKeepsItsData) {
+  Cluster cluster(4, WithFormat(GetParam()));
   cluster.Run(kSecond);
   ASSERT_TRUE(Commits(cluster, 3, "old"));
   ASSERT_TRUE(
@@ -256,8 +263,8 @@ TEST(FoundingTest, ASurvivorThatComesLateStopsThemAndKeepsItsData) {
 }
 
 // Node 3 says that it knows the others, shows them all certificates that it has, and makes some up.
-TEST(FoundingTest, NoVoterBlocksOrStopsANewCluster) {
-  Cluster cluster(4, WithFormat(kEntryFormat4));
+TEST_P(FoundersTest, NoVoterBlocksOrStopsANewCluster) {
+  Cluster cluster(4, WithFormat(GetParam()));
   for (int node = 0; node < 4; ++node) Wipe(cluster, node);
   const Liar liar(cluster, 3);
   std::vector<Message> certificates;
@@ -292,8 +299,8 @@ TEST(FoundingTest, NoVoterBlocksOrStopsANewCluster) {
   }
 }
 
-TEST(FoundingTest, TheCertificateOfALostDiskDoesNotHarmItsSuccessor) {
-  Cluster cluster(4, WithFormat(kEntryFormat4));
+TEST_P(FoundersTest, TheCertificateOfALostDiskDoesNotHarmItsSuccessor) {
+  Cluster cluster(4, WithFormat(GetParam()));
   cluster.Run(kSecond);
   for (int loss = 0; loss < 2; ++loss) {
     Wipe(cluster, 3);
@@ -306,8 +313,8 @@ TEST(FoundingTest, TheCertificateOfALostDiskDoesNotHarmItsSuccessor) {
   }
 }
 
-TEST(FoundingTest, FoundersWaitOnlyIfOneIsMissing) {
-  Cluster cluster(4, WithFormat(kEntryFormat4));
+TEST_P(FoundersTest, FoundersWaitOnlyIfOneIsMissing) {
+  Cluster cluster(4, WithFormat(GetParam()));
   cluster.Run(10 * kMillisecond);
   EXPECT_TRUE(EngineAt(cluster, 0).CanVote());
   for (int node = 0; node < 4; ++node) Wipe(cluster, node);

@@ -10,12 +10,15 @@
 #include "core/ordered/liar.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 
 namespace distdb::ordered {
 namespace {
 
+using ::distdb::testing::UseOrdered;
+
 // Node 1 leads. It gives node 0 entries that nobody else gets, and answers no read round.
-class ReadFallbackTest : public ::testing::Test {
+class ReadFallbackTest : public testing::FormatTest {
  protected:
   ReadFallbackTest() {
     cluster_.Run(kSecond);
@@ -51,12 +54,12 @@ class ReadFallbackTest : public ::testing::Test {
     return "no answer";
   }
 
-  testing::Cluster cluster_{
-      4, [](Config& config) { config.mode = Mode::kOrdered; }};
+  testing::Cluster cluster_{4, UseOrdered};
   RequestId request_{1'000'000};
 };
+DISTDB_TEST_IN_FORMATS(ReadFallbackTest, kFirstEntryFormat, kLatestEntryFormat);
 
-TEST_F(ReadFallbackTest, ALeaderCannotBlockReadsAtAnyNode) {
+TEST_P(ReadFallbackTest, ALeaderCannotBlockReadsAtAnyNode) {
   for (const int node : {0, 2, 3}) {
     const std::string value = absl::StrCat("for ", node);
     cluster_.Put(2, "k", value);
@@ -65,13 +68,13 @@ TEST_F(ReadFallbackTest, ALeaderCannotBlockReadsAtAnyNode) {
   }
 }
 
-TEST_F(ReadFallbackTest, OnlyTheFirstReadWaits) {
+TEST_P(ReadFallbackTest, OnlyTheFirstReadWaits) {
   EXPECT_EQ(Read(2, 10 * kMillisecond), "no answer");
   cluster_.Run(kSecond);
   EXPECT_EQ(Read(2, 10 * kMillisecond), "old");
 }
 
-TEST_F(ReadFallbackTest, ANoOpServesNoReadThatBeganAfterIt) {
+TEST_P(ReadFallbackTest, ANoOpServesNoReadThatBeganAfterIt) {
   // Node 3 does not learn that its no-op is committed.
   Drop([](const testing::InFlight& sent) {
     return sent.to == 3 && sent.message.kind == MessageKind::kAccept;
@@ -87,9 +90,12 @@ TEST_F(ReadFallbackTest, ANoOpServesNoReadThatBeganAfterIt) {
       << "the first read is served";
 }
 
-TEST(BusyNodeTest, WritesThatFillTheWindowDoNotStarveARead) {
+using BusyNodeTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(BusyNodeTest, kFirstEntryFormat, kLatestEntryFormat);
+
+TEST_P(BusyNodeTest, WritesThatFillTheWindowDoNotStarveARead) {
   testing::Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.window = 1;
   });
   cluster.Run(kSecond);

@@ -16,8 +16,8 @@
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
-#include "core/store/batch.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -27,10 +27,14 @@ using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
 using ::distdb::testing::PutPayload;
 using ::distdb::testing::TestDigester;
+using ::distdb::testing::UseOrdered;
+
+using RestartsTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(RestartsTest, kFirstEntryFormat, kLatestEntryFormat);
 
 // Node 1 lies, and the test speaks for it. Node 0 starts again, with all that it had synced.
 void DecideTwice(bool restarts) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(1, "before", "v");
   cluster.Run(kSecond);
@@ -49,11 +53,8 @@ void DecideTwice(bool restarts) {
   // View 1: only node 2 hears of an entry.
   const InstanceId id = cluster.Id(
       1, cluster.replica(0).replicator().Watermark(NodeId(1)).value() + 1);
-  std::string bytes = WithTimestamp(PutPayload("name", "first"), Timestamp(0));
-  AppendSignature(bytes,
-                  notary.Sign(Purpose::kWrite, 1,
-                              {id.seq.value(), digester.Compute(id, bytes)}));
-  const Payload payload(std::move(bytes));
+  const Payload payload =
+      SignedWrite(cluster, 0, notary, id, PutPayload("name", "first"));
   const Place place{
       base.index + 1,
       Extend(digester, base.digest, digester.Compute(id, payload.bytes()))};
@@ -154,14 +155,14 @@ void DecideTwice(bool restarts) {
       << "\" at node 2, and another one at nodes 0 and 3";
 }
 
-TEST(RestartsTest, NobodyVotesInAViewThatItHasLeft) { DecideTwice(false); }
-TEST(RestartsTest, NobodyDoesSoAfterARestart) { DecideTwice(true); }
+TEST_P(RestartsTest, NobodyVotesInAViewThatItHasLeft) { DecideTwice(false); }
+TEST_P(RestartsTest, NobodyDoesSoAfterARestart) { DecideTwice(true); }
 
 // Node 1 leads view 1, tells node 0 of a write that is not signed, and falls silent. Node 0 finds
 // that out, and starts again.
-TEST(RestartsTest, ARestartMakesNoEntryTrue) {
+TEST_P(RestartsTest, ARestartMakesNoEntryTrue) {
   for (const bool restarts : {false, true}) {
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     cluster.Put(2, "before", "v");
     cluster.Run(kSecond);
@@ -204,8 +205,8 @@ TEST(RestartsTest, ARestartMakesNoEntryTrue) {
 
 // Node 2 leads view 2, and shows two logs of the same length with which it may begin. Node 0
 // vouches for one of them. The view begins with the other one, which node 0 had before.
-TEST(RestartsTest, AStartFindsTheLogThatWasThere) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(RestartsTest, AStartFindsTheLogThatWasThere) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(2, "before", "v");
   cluster.Run(kSecond);
@@ -225,11 +226,8 @@ TEST(RestartsTest, AStartFindsTheLogThatWasThere) {
   std::map<int, Payload> statements;
   const InstanceId id = cluster.Id(
       2, cluster.replica(0).replicator().Watermark(NodeId(2)).value() + 1);
-  std::string bytes = WithTimestamp(PutPayload("name", "other"), Timestamp(0));
-  AppendSignature(bytes,
-                  notary.Sign(Purpose::kWrite, 1,
-                              {id.seq.value(), digester.Compute(id, bytes)}));
-  const Payload payload(std::move(bytes));
+  const Payload payload =
+      SignedWrite(cluster, 0, notary, id, PutPayload("name", "other"));
   cluster.EditSent([&](InFlight& sent) {
     if (sent.message.kind == MessageKind::kLeft) {
       statements[sent.from] = sent.message.payload;
@@ -315,7 +313,7 @@ TEST(RestartsTest, AStartFindsTheLogThatWasThere) {
 // of its folder back, from before that.
 void PutOldCopyBack(bool crashes) {
   Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.retained_memory_bytes_max = 0;
     config.snapshot_log_bytes = 1'000;
   });
@@ -369,14 +367,14 @@ void PutOldCopyBack(bool crashes) {
   EXPECT_EQ(cluster.Get(writer, "after"), "w") << "three of four are up";
 }
 
-TEST(RestartsTest, AnOldCopyOfAFolderIsFoundOut) { PutOldCopyBack(false); }
-TEST(RestartsTest, ACrashDoesNotHideIt) { PutOldCopyBack(true); }
+TEST_P(RestartsTest, AnOldCopyOfAFolderIsFoundOut) { PutOldCopyBack(false); }
+TEST_P(RestartsTest, ACrashDoesNotHideIt) { PutOldCopyBack(true); }
 
 // Node 3 loses its disk for the second time. Node 0 tells it too small a life, and its opening
 // reaches no leader. The state that it gets has the entry that let its last disk in.
-TEST(RestartsTest, NobodyIsLetInByTheEntryOfAnEarlierDisk) {
+TEST_P(RestartsTest, NobodyIsLetInByTheEntryOfAnEarlierDisk) {
   Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.retained_memory_bytes_max = 0;
     config.snapshot_log_bytes = 1'000;
   });
@@ -430,7 +428,7 @@ void StartOverWithout(Cluster& cluster, int missing) {
 void ClaimToKnowANewVoter(int nodes, uint32_t session) {
   SCOPED_TRACE(absl::StrCat(nodes, " voters, session ", session));
   const int first_byzantine = nodes - (nodes - 1) / 3;
-  Cluster cluster(nodes, [](Config& config) { config.mode = Mode::kOrdered; });
+  Cluster cluster(nodes, UseOrdered);
   cluster.EditSent([&](InFlight& sent) {
     if (sent.from >= first_byzantine && sent.to == 0 &&
         sent.message.kind == MessageKind::kKnow &&
@@ -456,7 +454,7 @@ void ClaimToKnowANewVoter(int nodes, uint32_t session) {
   EXPECT_EQ(cluster.Get(2, "name"), "alice");
 }
 
-TEST(RestartsTest, ByzantineVotersCannotMakeANewVoterDependOnThem) {
+TEST_P(RestartsTest, ByzantineVotersCannotMakeANewVoterDependOnThem) {
   for (const int nodes : {7, 10}) {
     for (const uint32_t session : {0u, 1u, UINT32_MAX}) {
       ClaimToKnowANewVoter(nodes, session);
@@ -465,9 +463,9 @@ TEST(RestartsTest, ByzantineVotersCannotMakeANewVoterDependOnThem) {
 }
 
 // Of seven voters, one is down. Node 0 loses its disk before the log has its session.
-TEST(RestartsTest, ALostDiskVotesAgainHoweverManySawItsFirstVotes) {
+TEST_P(RestartsTest, ALostDiskVotesAgainHoweverManySawItsFirstVotes) {
   for (int witnesses = 0; witnesses <= 5; ++witnesses) {
-    Cluster cluster(7, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(7, UseOrdered);
     cluster.DropWhere([&](const InFlight& sent) {
       return sent.from == 0 && sent.message.kind != MessageKind::kKnow &&
              (sent.message.kind != MessageKind::kAccept || sent.to > witnesses);
@@ -487,9 +485,9 @@ TEST(RestartsTest, ALostDiskVotesAgainHoweverManySawItsFirstVotes) {
 }
 
 // A node that has lost its state may fetch the log from its beginning, and crash in the middle.
-TEST(RestartsTest, AnEntryThatComesAgainCutsNothingOfASnapshot) {
+TEST_P(RestartsTest, AnEntryThatComesAgainCutsNothingOfASnapshot) {
   Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.snapshot_log_bytes = 2'000;
   });
   cluster.Crash(2);  // So all entries are kept.
@@ -514,10 +512,10 @@ TEST(RestartsTest, AnEntryThatComesAgainCutsNothingOfASnapshot) {
 }
 
 // All nodes write a snapshot when node 3 loses its disk.
-TEST(RestartsTest, WhoLosesItsDiskDuringASnapshotIsLetIn) {
+TEST_P(RestartsTest, WhoLosesItsDiskDuringASnapshotIsLetIn) {
   for (const int keys : {10, 3'000}) {
     Cluster cluster(4, [](Config& config) {
-      config.mode = Mode::kOrdered;
+      UseOrdered(config);
       config.snapshot_log_bytes = 1 << 20;
       config.snapshot_chunk_bytes = 1;
     });
@@ -556,8 +554,8 @@ TEST(RestartsTest, WhoLosesItsDiskDuringASnapshotIsLetIn) {
 }
 
 // Nodes may have snapshots of other places only, so that nobody can believe one.
-TEST(RestartsTest, WhoAsksLongForAStateGetsOneOfTheSamePlaceFromAll) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(RestartsTest, WhoAsksLongForAStateGetsOneOfTheSamePlaceFromAll) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "name", "alice");
   cluster.Run(kSecond);
@@ -585,9 +583,9 @@ TEST(RestartsTest, WhoAsksLongForAStateGetsOneOfTheSamePlaceFromAll) {
 }
 
 // All others tell node 3 once of the same state, which is not its own: it takes theirs.
-TEST(RestartsTest, WhoLosesItsStateGetsThatOfTheOthersAtOnce) {
+TEST_P(RestartsTest, WhoLosesItsStateGetsThatOfTheOthersAtOnce) {
   Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
+    UseOrdered(config);
     config.retained_memory_bytes_max = 0;
     config.snapshot_log_bytes = 16'000;
   });
@@ -624,8 +622,8 @@ TEST(RestartsTest, WhoLosesItsStateGetsThatOfTheOthersAtOnce) {
 }
 
 // Each further disk would have to wait twice as long.
-TEST(RestartsTest, WhoGetsItsDataSlowlyIsLetInOnce) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(RestartsTest, WhoGetsItsDataSlowlyIsLetInOnce) {
+  Cluster cluster(4, UseOrdered);
   cluster.Put(0, "name", "alice");
   cluster.Run(kSecond);
   cluster.Crash(3);

@@ -4,12 +4,16 @@
 #define DISTDB_CORE_ORDERED_TEST_UTIL_H_
 
 #include <algorithm>
+#include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/digest.h"
 #include "core/ordered/inspector.h"
+#include "core/ordered/proofs.h"
 #include "core/signer.h"
+#include "core/store/batch.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
 
@@ -47,6 +51,22 @@ inline Inspector EngineOf(testing::ChangingCluster& group, int node) {
 inline Place LastPlaceAt(testing::Cluster& cluster, int node) {
   const Chain& chain = EngineAt(cluster, node).chain();
   return chain.PlaceAt(chain.last());
+}
+
+// Appends the origin's signature to a write of its first session, as the entry
+// format at `node` requires it.
+inline Payload SignedWrite(testing::Cluster& cluster, int node,
+                           const Notary& origin, const InstanceId& id,
+                           absl::string_view batch) {
+  // Protocol 1 signs a write before it has a timestamp.
+  std::string bytes = WithTimestamp(batch, Timestamp(0));
+  const Purpose purpose = cluster.replica(node).HasProtocol2()
+                              ? Purpose::kStampedWrite
+                              : Purpose::kWrite;
+  AppendSignature(
+      bytes,
+      origin.Sign(purpose, 1, {id.seq.value(), cluster.DigestOf(id, bytes)}));
+  return Payload(std::move(bytes));
 }
 
 }  // namespace distdb::ordered

@@ -21,6 +21,7 @@
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -29,11 +30,15 @@ namespace {
 using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
 using ::distdb::testing::PutPayload;
+using ::distdb::testing::UseOrdered;
+
+using ViewsTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(ViewsTest, kFirstEntryFormat, kLatestEntryFormat);
 
 // Node 3, which does not lead, says "my log is this one, up to entry 2^40".
-TEST(ViewsTest, ASealOfSomebodyElseStopsNothing) {
+TEST_P(ViewsTest, ASealOfSomebodyElseStopsNothing) {
   for (const bool lies : {false, true}) {
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     cluster.Silence(3);
     int answered = 0;
@@ -60,9 +65,9 @@ TEST(ViewsTest, ASealOfSomebodyElseStopsNothing) {
 
 // Node 1 leads view 1, says with what it will begin one of its views in a far future, and falls
 // silent.
-TEST(ViewsTest, AChoiceForALaterViewHidesNoOther) {
+TEST_P(ViewsTest, AChoiceForALaterViewHidesNoOther) {
   for (const bool lies : {false, true}) {
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     cluster.Silence(1);
     cluster.Put(0, "name", "alice");
@@ -106,9 +111,9 @@ void ClaimBeginning(Liar& liar, const Beginning& begun, const Place& base,
 
 // Node 2 leads view 2. It shows node 0 a log that nobody else has, and node 0 vouches for it. All
 // others go on to view 3. Node 2 says there that view 2 had begun, and how.
-TEST(ViewsTest, WhoVouchesForALogKeepsIt) {
+TEST_P(ViewsTest, WhoVouchesForALogKeepsIt) {
   for (const bool lies : {false, true}) {
-    Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
     cluster.Put(0, "before", "v");
     cluster.Run(kSecond);
@@ -169,8 +174,8 @@ TEST(ViewsTest, WhoVouchesForALogKeepsIt) {
 
 // The same, where node 0 has that log no more. It may have started again, or have vouched for many
 // others since.
-TEST(ViewsTest, ALogThatALiarAloneHasStopsNoView) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(ViewsTest, ALogThatALiarAloneHasStopsNoView) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "v");
   cluster.Run(kSecond);
@@ -196,8 +201,8 @@ TEST(ViewsTest, ALogThatALiarAloneHasStopsNoView) {
 }
 
 // Readiness, and etcd's clients that require a leader, go by what Leads() says.
-TEST(ViewsTest, AVoterAloneInALaterViewKnowsTheLeaderThatServesIt) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(ViewsTest, AVoterAloneInALaterViewKnowsTheLeaderThatServesIt) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   const auto known_at = [&](int node) {
     return *cluster.replica(node).replicator().Leads();
@@ -227,9 +232,9 @@ TEST(ViewsTest, AVoterAloneInALaterViewKnowsTheLeaderThatServesIt) {
 
 // Of seven nodes 1 and 2 lie. Nodes 0, 3 and 4 accept an entry in view 1, and are about to lock it
 // when node 4 leaves the view.
-TEST(ViewsTest, NobodyLocksInAViewThatItHasLeft) {
+TEST_P(ViewsTest, NobodyLocksInAViewThatItHasLeft) {
   for (const bool restarts : {false, true}) {
-    Cluster cluster(7, [](Config& config) { config.mode = Mode::kOrdered; });
+    Cluster cluster(7, UseOrdered);
     cluster.Run(kSecond);
     cluster.Put(0, "before", "v");
     cluster.Run(kSecond);
@@ -327,8 +332,8 @@ TEST(ViewsTest, NobodyLocksInAViewThatItHasLeft) {
 
 // Of seven nodes 1 and 2 lie, and node 1 leads. Node 6 has an entry that three correct nodes lock.
 // Then it fetches another log, which the liars say that they have locked.
-TEST(ViewsTest, LocksCountForNoOtherLog) {
-  Cluster cluster(7, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(ViewsTest, LocksCountForNoOtherLog) {
+  Cluster cluster(7, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "v");
   cluster.Run(kSecond);
@@ -374,10 +379,10 @@ TEST(ViewsTest, LocksCountForNoOtherLog) {
 
 // Of six nodes node 1 lies, and leads view 1. Nodes 0, 2 and 3 get one entry, and decide it. Nodes
 // 4 and 5 get another one. Node 4 takes over the state of the others, which ends with that entry.
-TEST(ViewsTest, WhoWasLiedToDoesNotCallThatDecided) {
+TEST_P(ViewsTest, WhoWasLiedToDoesNotCallThatDecided) {
   for (const bool has_state : {false, true}) {
     Cluster cluster(6, [](Config& config) {
-      config.mode = Mode::kOrdered;
+      UseOrdered(config);
       config.snapshot_log_bytes = 20'000;
     });
     cluster.Run(kSecond);
@@ -415,10 +420,10 @@ TEST(ViewsTest, WhoWasLiedToDoesNotCallThatDecided) {
 
 // Node 2 leads view 2, and begins it with two logs. Nodes 0 and 1 accept the first one, so that it
 // is decided. Node 1 begins a snapshot as it begins the view, and starts again.
-TEST(ViewsTest, ASnapshotForgetsNoVote) {
+TEST_P(ViewsTest, ASnapshotForgetsNoVote) {
   for (const bool restarts : {false, true}) {
     Cluster cluster(4, [](Config& config) {
-      config.mode = Mode::kOrdered;
+      UseOrdered(config);
       config.snapshot_log_bytes = 20'000;
     });
     cluster.Run(kSecond);
@@ -500,8 +505,8 @@ TEST(ViewsTest, ASnapshotForgetsNoVote) {
 }
 
 // Node 1 leads. It signs a log that never ends, and sends node 0 as much of that as it asks for.
-TEST(ViewsTest, NobodyFetchesALogWithoutEnd) {
-  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
+TEST_P(ViewsTest, NobodyFetchesALogWithoutEnd) {
+  Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "v");
   cluster.Run(kSecond);
@@ -541,10 +546,10 @@ TEST(ViewsTest, NobodyFetchesALogWithoutEnd) {
 }
 
 // Node 2 leads view 2, and has forgotten what the others still know of the log. Node 3 lies.
-TEST(ViewsTest, WhoHasForgottenMoreLooksLikeNoLiar) {
+TEST_P(ViewsTest, WhoHasForgottenMoreLooksLikeNoLiar) {
   for (const bool lies : {false, true}) {
     Cluster cluster(4, [](Config& config) {
-      config.mode = Mode::kOrdered;
+      UseOrdered(config);
       config.retained_memory_bytes_max = 0;
       config.snapshot_log_bytes = 1'000;
     });

@@ -4,17 +4,18 @@
 
 #include "core/raft/engine.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
 namespace {
 
 using ::distdb::testing::Cluster;
+using ::distdb::testing::UseRaft;
 
-class DisksTest : public ::testing::Test {
+class DisksTest : public testing::FormatTest {
  protected:
-  DisksTest()
-      : cluster_(3, [](Config& config) { config.mode = Mode::kRaft; }) {}
+  DisksTest() : cluster_(3, UseRaft) {}
 
   const Engine& EngineOf(int node) {
     return static_cast<const Engine&>(cluster_.replica(node).replicator());
@@ -42,8 +43,9 @@ class DisksTest : public ::testing::Test {
 
   Cluster cluster_;
 };
+DISTDB_TEST_IN_FORMATS(DisksTest, kFirstEntryFormat, kLatestEntryFormat);
 
-TEST_F(DisksTest, ANewClusterBeginsOnceAllAreUp) {
+TEST_P(DisksTest, ANewClusterBeginsOnceAllAreUp) {
   cluster_.Crash(2);
   cluster_.Run();
   EXPECT_EQ(Leader(), -1);
@@ -52,7 +54,7 @@ TEST_F(DisksTest, ANewClusterBeginsOnceAllAreUp) {
   EXPECT_NE(Leader(), -1);
 }
 
-TEST_F(DisksTest, WhoComesLateFindsAClusterThatLetsItIn) {
+TEST_P(DisksTest, WhoComesLateFindsAClusterThatLetsItIn) {
   // Node 2 hears nobody until the others have a leader.
   cluster_.DropWhere([](const testing::InFlight& sent) {
     return sent.to == 2 && sent.message.kind != MessageKind::kPreVote;
@@ -65,9 +67,12 @@ TEST_F(DisksTest, WhoComesLateFindsAClusterThatLetsItIn) {
   EXPECT_TRUE(CanWrite(2));
 }
 
+using NewDiskTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(NewDiskTest, kFirstEntryFormat, kLatestEntryFormat);
+
 // Else node 1 would follow it into a new term, and could not let it in again.
-TEST(NewDiskTest, NobodyStandsBeforeItsDiskSaysThatItTakesPart) {
-  Cluster cluster(2, [](Config& config) { config.mode = Mode::kRaft; });
+TEST_P(NewDiskTest, NobodyStandsBeforeItsDiskSaysThatItTakesPart) {
+  Cluster cluster(2, UseRaft);
   // What node 1 asks is lost, so that node 0 would be the first to stand.
   cluster.DropWhere([](const testing::InFlight& sent) {
     return sent.from == 1 && sent.message.kind == MessageKind::kPreVote &&
@@ -86,7 +91,7 @@ TEST(NewDiskTest, NobodyStandsBeforeItsDiskSaysThatItTakesPart) {
 }
 
 // Its disk and its log are whole.
-TEST_F(DisksTest, WhoHoldsSomethingElseThanTheOthersFindsThatOut) {
+TEST_P(DisksTest, WhoHoldsSomethingElseThanTheOthersFindsThatOut) {
   ASSERT_TRUE(CanWrite(0));
   const_cast<Store&>(cluster_.replica(2).store())
       .Put("other", {.seq = Seq(1)}, "rotten");
@@ -102,7 +107,7 @@ TEST_F(DisksTest, WhoHoldsSomethingElseThanTheOthersFindsThatOut) {
   }
 }
 
-TEST_F(DisksTest, WithAnEmptyDiskANodeNeitherVotesNorCounts) {
+TEST_P(DisksTest, WithAnEmptyDiskANodeNeitherVotesNorCounts) {
   ASSERT_TRUE(CanWrite(0));
   const int leader = Leader();
   const int lost = (leader + 1) % 3;
@@ -119,7 +124,7 @@ TEST_F(DisksTest, WithAnEmptyDiskANodeNeitherVotesNorCounts) {
   EXPECT_TRUE(CanWrite(leader));
 }
 
-TEST_F(DisksTest, ALeaderTellsTheOthersWhoseWordDoesNotCount) {
+TEST_P(DisksTest, ALeaderTellsTheOthersWhoseWordDoesNotCount) {
   ASSERT_TRUE(CanWrite(0));
   const int lost = (Leader() + 1) % 3;
   const int other = (Leader() + 2) % 3;
@@ -138,7 +143,7 @@ TEST_F(DisksTest, ALeaderTellsTheOthersWhoseWordDoesNotCount) {
   EXPECT_TRUE(EngineOf(other).Counts(NodeId(lost)));
 }
 
-TEST_F(DisksTest, OnceTheOthersHaveLetItInItCountsAgain) {
+TEST_P(DisksTest, OnceTheOthersHaveLetItInItCountsAgain) {
   ASSERT_TRUE(CanWrite(0));
   for (int round = 0; round < 3; ++round) {
     const int lost = Leader();
@@ -160,7 +165,7 @@ TEST_F(DisksTest, OnceTheOthersHaveLetItInItCountsAgain) {
 }
 
 // Somebody puts an old copy of its folder back.
-TEST_F(DisksTest, WithACopyFromBeforeAnotherDiskANodeIsLetInAgain) {
+TEST_P(DisksTest, WithACopyFromBeforeAnotherDiskANodeIsLetInAgain) {
   ASSERT_TRUE(CanWrite(0));
   const int lost = (Leader() + 1) % 3;
   const std::vector<Record> copy = cluster_.disk(lost);
@@ -177,7 +182,7 @@ TEST_F(DisksTest, WithACopyFromBeforeAnotherDiskANodeIsLetInAgain) {
 }
 
 // The leader goes on, and knows what that node had.
-TEST_F(DisksTest, WithAnOlderCopyANodeIsToldSoAndLetInAgain) {
+TEST_P(DisksTest, WithAnOlderCopyANodeIsToldSoAndLetInAgain) {
   ASSERT_TRUE(CanWrite(0));
   const int leader = Leader();
   const int old = (leader + 1) % 3;

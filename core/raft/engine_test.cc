@@ -12,17 +12,21 @@
 #include "core/raft/messages.h"
 #include "core/raft/snapshot_header.h"
 #include "core/sequence/log.h"
+#include "core/store/value_factory.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
 namespace {
 
 using ::distdb::testing::Cluster;
+using ::distdb::testing::UseRaft;
 
-Cluster MakeCluster(int nodes) {
-  return Cluster(nodes, [](Config& config) { config.mode = Mode::kRaft; });
-}
+using RaftEngineTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(RaftEngineTest, kFirstEntryFormat, kLatestEntryFormat);
+
+Cluster MakeCluster(int nodes) { return Cluster(nodes, UseRaft); }
 
 const Engine& EngineOf(Cluster& cluster, int node) {
   return static_cast<const Engine&>(cluster.replica(node).replicator());
@@ -48,14 +52,18 @@ Request GetOf(const std::string& key, uint64_t request) {
           .command = Get{.key = key}};
 }
 
-TEST(RaftEngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
+TEST_P(RaftEngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
   Cluster cluster(3, [](Config& config) {
-    config.mode = Mode::kRaft;
+    UseRaft(config);
     config.snapshot_log_bytes = config.retained_memory_bytes_max = 100'000;
   });
   cluster.Run(5 * kSecond);
-  for (uint64_t i = 1; i <= 50; ++i) {
-    const etcd::Put put{absl::StrCat("k", i), std::string(4'000, 'v')};
+  // From format 4 on, a snapshot only names longer values, and so is worth taking.
+  const size_t value_bytes =
+      GetParam() >= kEntryFormat4 ? kStoredBytesMin - 1 : 4'000;
+  const uint64_t keys = 200'000 / value_bytes;
+  for (uint64_t i = 1; i <= keys; ++i) {
+    const etcd::Put put{absl::StrCat("k", i), std::string(value_bytes, 'v')};
     cluster.Step(0,
                  Request{ClientId(1), RequestId(i),
                          Transaction{.operations = {etcd::AsOperation(put)}}});
@@ -65,13 +73,13 @@ TEST(RaftEngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
   for (int node = 0; node < 3; ++node) cluster.Restart(node);
   cluster.Run(5 * kSecond);
   for (int node = 0; node < 3; ++node) {
-    EXPECT_EQ(cluster.replica(node).store().live_keys(), 50u);
+    EXPECT_EQ(cluster.replica(node).store().live_keys(), keys);
     for (const Record& record : cluster.disk(node))
       ASSERT_FALSE(IsOfSnapshot(record.kind));
   }
 }
 
-TEST(RaftEngineTest, AnUnreadableEntryIsCompactedOnlyOnceASnapshotCoversIt) {
+TEST_P(RaftEngineTest, AnUnreadableEntryIsCompactedOnlyOnceASnapshotCoversIt) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   cluster.Crash(2);
@@ -91,7 +99,7 @@ TEST(RaftEngineTest, AnUnreadableEntryIsCompactedOnlyOnceASnapshotCoversIt) {
   EXPECT_GT(log.base(), base);
 }
 
-TEST(RaftEngineTest, OneNodeIsElected) {
+TEST_P(RaftEngineTest, OneNodeIsElected) {
   for (int nodes = 1; nodes <= 7; ++nodes) {
     Cluster cluster = MakeCluster(nodes);
     cluster.Run(5 * kSecond);
@@ -99,7 +107,7 @@ TEST(RaftEngineTest, OneNodeIsElected) {
   }
 }
 
-TEST(RaftEngineTest, WhatAnyNodeWritesIsEverywhere) {
+TEST_P(RaftEngineTest, WhatAnyNodeWritesIsEverywhere) {
   Cluster cluster = MakeCluster(3);
   for (int node = 0; node < 3; ++node) {
     cluster.Put(node, absl::StrCat("k", node), absl::StrCat("v", node));
@@ -113,7 +121,7 @@ TEST(RaftEngineTest, WhatAnyNodeWritesIsEverywhere) {
   }
 }
 
-TEST(RaftEngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
+TEST_P(RaftEngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -138,7 +146,7 @@ TEST(RaftEngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
 }
 
 // Of the entries for one node that is far behind, each seventh is lost.
-TEST(RaftEngineTest, AGapDoesNotCostAllThatANodeLacks) {
+TEST_P(RaftEngineTest, AGapDoesNotCostAllThatANodeLacks) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -162,7 +170,7 @@ TEST(RaftEngineTest, AGapDoesNotCostAllThatANodeLacks) {
 }
 
 // As long as an entry stays, so does the file of the log that has it.
-TEST(RaftEngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
+TEST_P(RaftEngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
   for (const int nodes : {1, 3}) {
     Cluster cluster = MakeCluster(nodes);
     cluster.Run();
@@ -187,7 +195,7 @@ TEST(RaftEngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
 }
 
 // Until then a burst of large writes would take twice its memory.
-TEST(RaftEngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
+TEST_P(RaftEngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
   Cluster cluster = MakeCluster(1);
   cluster.Run();
   cluster.Put(0, "name", std::string(1 << 20, 'v'));
@@ -196,7 +204,7 @@ TEST(RaftEngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
   EXPECT_EQ(cluster.replica(0).Memory().retained_payloads, 0u);
 }
 
-TEST(RaftEngineTest, WritesGoOnWithoutTheLeader) {
+TEST_P(RaftEngineTest, WritesGoOnWithoutTheLeader) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -212,7 +220,7 @@ TEST(RaftEngineTest, WritesGoOnWithoutTheLeader) {
   EXPECT_EQ(cluster.Get(leader, "name"), "bob");
 }
 
-TEST(RaftEngineTest, NothingIsWrittenWithoutAMajority) {
+TEST_P(RaftEngineTest, NothingIsWrittenWithoutAMajority) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   cluster.Crash(1);
@@ -226,7 +234,7 @@ TEST(RaftEngineTest, NothingIsWrittenWithoutAMajority) {
   EXPECT_EQ(cluster.Get(0, "name"), "alice");
 }
 
-TEST(RaftEngineTest, AReadAtAnyNodeWaitsForTheWordOfAMajority) {
+TEST_P(RaftEngineTest, AReadAtAnyNodeWaitsForTheWordOfAMajority) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -243,7 +251,7 @@ TEST(RaftEngineTest, AReadAtAnyNodeWaitsForTheWordOfAMajority) {
 }
 
 // The leader is far away, and then there is none: that is asked again sooner.
-TEST(RaftEngineTest, AWaitThatBecomesShorterEndsAtOnce) {
+TEST_P(RaftEngineTest, AWaitThatBecomesShorterEndsAtOnce) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -265,7 +273,7 @@ TEST(RaftEngineTest, AWaitThatBecomesShorterEndsAtOnce) {
   EXPECT_EQ(cluster.replies(asked).back().entries.size(), 1u);
 }
 
-TEST(RaftEngineTest, AStaleReadAsksNobody) {
+TEST_P(RaftEngineTest, AStaleReadAsksNobody) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -288,7 +296,7 @@ void LetLeadInVain(Cluster& cluster, int leader, int full, int between) {
   });
 }
 
-TEST(RaftEngineTest, ALeaderThatCanCommitNothingIsReplaced) {
+TEST_P(RaftEngineTest, ALeaderThatCanCommitNothingIsReplaced) {
   Cluster cluster = MakeCluster(5);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -306,7 +314,7 @@ TEST(RaftEngineTest, ALeaderThatCanCommitNothingIsReplaced) {
 
 // Clients try again. So now and then the leader speaks while a disk is busy with what it has
 // sent last.
-TEST(RaftEngineTest, NewWritesKeepNoLeaderThatCanCommitNothing) {
+TEST_P(RaftEngineTest, NewWritesKeepNoLeaderThatCanCommitNothing) {
   Cluster cluster = MakeCluster(5);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -327,7 +335,7 @@ TEST(RaftEngineTest, NewWritesKeepNoLeaderThatCanCommitNothing) {
   EXPECT_EQ(cluster.Get((leader + 3) % 5, "name"), "alice");
 }
 
-TEST(RaftEngineTest, WhereNobodyCouldCommitTheLeaderStays) {
+TEST_P(RaftEngineTest, WhereNobodyCouldCommitTheLeaderStays) {
   Cluster cluster = MakeCluster(5);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -346,7 +354,7 @@ TEST(RaftEngineTest, WhereNobodyCouldCommitTheLeaderStays) {
 }
 
 // Its link stays open, as where a process stands still.
-TEST(RaftEngineTest, WhoLedInVainIsNoLeaderOnceItIsSilent) {
+TEST_P(RaftEngineTest, WhoLedInVainIsNoLeaderOnceItIsSilent) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -363,9 +371,9 @@ TEST(RaftEngineTest, WhoLedInVainIsNoLeaderOnceItIsSilent) {
   EXPECT_FALSE(EngineOf(cluster, other).leader().has_value());
 }
 
-TEST(RaftEngineTest, ALeaderThatMakesRoomTakesNothingNew) {
+TEST_P(RaftEngineTest, ALeaderThatMakesRoomTakesNothingNew) {
   Cluster cluster(3, [](Config& config) {
-    config.mode = Mode::kRaft;
+    UseRaft(config);
     config.snapshot_log_bytes = 2'000;
   });
   for (int i = 0; i < 3; ++i) {
@@ -390,7 +398,7 @@ TEST(RaftEngineTest, ALeaderThatMakesRoomTakesNothingNew) {
 }
 
 // That had another number in mind, as its log ended with what is void now.
-TEST(RaftEngineTest, WhatAnEarlierProcessAsksLateShutsNobodyOut) {
+TEST_P(RaftEngineTest, WhatAnEarlierProcessAsksLateShutsNobodyOut) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run(5 * kSecond);
@@ -420,7 +428,7 @@ void PretendFull(Cluster& cluster, int leader) {
   });
 }
 
-TEST(RaftEngineTest, WhereOthersHaveRoomOneOfThemLeads) {
+TEST_P(RaftEngineTest, WhereOthersHaveRoomOneOfThemLeads) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -435,7 +443,7 @@ TEST(RaftEngineTest, WhereOthersHaveRoomOneOfThemLeads) {
   EXPECT_LE(EngineOf(cluster, leader).term(), term + 2) << "and stays";
 }
 
-TEST(RaftEngineTest, WhereNobodyHasRoomTheLeaderStays) {
+TEST_P(RaftEngineTest, WhereNobodyHasRoomTheLeaderStays) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -451,7 +459,7 @@ TEST(RaftEngineTest, WhereNobodyHasRoomTheLeaderStays) {
 
 // Equal disks with the same data fill up at the same time. Nobody else could be
 // elected then: a vote has to be on disk.
-TEST(RaftEngineTest, ReadsGoOnWhileAllDisksAreFull) {
+TEST_P(RaftEngineTest, ReadsGoOnWhileAllDisksAreFull) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -471,7 +479,7 @@ TEST(RaftEngineTest, ReadsGoOnWhileAllDisksAreFull) {
 }
 
 // Its disk is full: it hears what is committed, and can apply none of it.
-TEST(RaftEngineTest, AReadThatWaitsForLongTakesNoMoreMemory) {
+TEST_P(RaftEngineTest, AReadThatWaitsForLongTakesNoMoreMemory) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -497,7 +505,7 @@ TEST(RaftEngineTest, AReadThatWaitsForLongTakesNoMoreMemory) {
 }
 
 // As on a machine that has too much to do.
-TEST(RaftEngineTest, WhoIsLateAtEachTickIsElectedAndGivesUp) {
+TEST_P(RaftEngineTest, WhoIsLateAtEachTickIsElectedAndGivesUp) {
   Cluster cluster = MakeCluster(3);
   Time now = cluster.now();
   const auto tick_late = [&](int node) {
@@ -513,9 +521,9 @@ TEST(RaftEngineTest, WhoIsLateAtEachTickIsElectedAndGivesUp) {
   EXPECT_NE(EngineOf(cluster, leader).role(), Role::kLeader);
 }
 
-TEST(RaftEngineTest, WhoGivesUpItsLeaderTooEarlyWaitsLonger) {
+TEST_P(RaftEngineTest, WhoGivesUpItsLeaderTooEarlyWaitsLonger) {
   Cluster cluster(3, [](Config& config) {
-    config.mode = Mode::kRaft;
+    UseRaft(config);
     config.raft = {.election_timeout = 10 * kMillisecond,
                    .heartbeat_interval = 2 * kMillisecond};
   });

@@ -11,12 +11,18 @@
 #include "core/raft/engine.h"
 #include "core/raft/test_util.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
 namespace {
 
 using ::distdb::testing::Cluster;
+using ::distdb::testing::UseMode;
+using ::distdb::testing::UseRaft;
+
+using LeasesTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(LeasesTest, kFirstEntryFormat, kLatestEntryFormat);
 
 void Ask(Cluster& cluster, int node, const etcd::Request& request) {
   cluster.Step(
@@ -34,8 +40,8 @@ void TakeLock(Cluster& cluster, int node, int64_t ttl) {
 
 // core/etcd/apply.h: a lease lives on for five seconds after its leader has changed, "so that
 // it can be kept alive".
-TEST(LeasesTest, ALeaseCanBeKeptAliveAfterANewLeaderHasCome) {
-  Cluster cluster(3, [](Config& config) { config.mode = Mode::kRaft; });
+TEST_P(LeasesTest, ALeaseCanBeKeptAliveAfterANewLeaderHasCome) {
+  Cluster cluster(3, UseRaft);
   cluster.Run(2 * kSecond);
   const auto ask = [&](const etcd::Request& request) {
     const size_t before = cluster.replies(0).size();
@@ -73,8 +79,8 @@ TEST(LeasesTest, ALeaseCanBeKeptAliveAfterANewLeaderHasCome) {
 
 // The same five seconds. What an earlier leader wanted to write to end leases is handed to
 // the next one, which writes it at once.
-TEST(LeasesTest, AnEarlierLeaderEndsNoLeasesThroughTheNextOne) {
-  Cluster cluster(3, [](Config& config) { config.mode = Mode::kRaft; });
+TEST_P(LeasesTest, AnEarlierLeaderEndsNoLeasesThroughTheNextOne) {
+  Cluster cluster(3, UseRaft);
   cluster.Run(2 * kSecond);
   const int old = LeaderOf(cluster);
   ASSERT_GE(old, 0);
@@ -109,7 +115,7 @@ TEST(LeasesTest, AnEarlierLeaderEndsNoLeasesThroughTheNextOne) {
 // next, the old request reaches it before its own one to extend the leases has a place.
 void OutliveATimeWithoutLeader(Mode mode, int restarted) {
   SCOPED_TRACE(restarted);
-  Cluster cluster(4, [mode](Config& config) { config.mode = mode; });
+  Cluster cluster(4, [mode](Config& config) { UseMode(mode, config); });
   cluster.Run(2 * kSecond);
   for (int node = 0; node < 4; ++node) cluster.Step(node, LetLead{NodeId(3)});
   cluster.Run(10 * kSecond);
@@ -138,7 +144,7 @@ void OutliveATimeWithoutLeader(Mode mode, int restarted) {
   EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
 }
 
-TEST(LeasesTest, AnEarlierLeadersRequestDoesNotOvertakeTheExtension) {
+TEST_P(LeasesTest, AnEarlierLeadersRequestDoesNotOvertakeTheExtension) {
   for (int restarted = 0; restarted < 3; ++restarted) {
     OutliveATimeWithoutLeader(Mode::kRaft, restarted);
     OutliveATimeWithoutLeader(Mode::kOrdered, restarted);
@@ -149,7 +155,7 @@ TEST(LeasesTest, AnEarlierLeadersRequestDoesNotOvertakeTheExtension) {
 // wait meanwhile, as they do for a process that is stopped.
 void OutliveAStandstill(Mode mode, Duration standstill) {
   SCOPED_TRACE(standstill / kSecond);
-  Cluster cluster(4, [mode](Config& config) { config.mode = mode; });
+  Cluster cluster(4, [mode](Config& config) { UseMode(mode, config); });
   cluster.Run(2 * kSecond);
   for (int node = 0; node < 4; ++node) cluster.Step(node, LetLead{NodeId(3)});
   cluster.Run(10 * kSecond);
@@ -168,16 +174,16 @@ void OutliveAStandstill(Mode mode, Duration standstill) {
   EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
 }
 
-TEST(LeasesTest, ALeaderThatIsCutOffEndsNone) {
+TEST_P(LeasesTest, ALeaderThatIsCutOffEndsNone) {
   for (Duration time = 4 * kSecond; time <= 20 * kSecond; time += 2 * kSecond) {
     OutliveAStandstill(Mode::kRaft, time);
     OutliveAStandstill(Mode::kOrdered, time);
   }
 }
 
-TEST(LeasesTest, TheyEndWhereEachWriteIsSlow) {
+TEST_P(LeasesTest, TheyEndWhereEachWriteIsSlow) {
   Cluster cluster(1, [](Config& config) {
-    config.mode = Mode::kRaft;
+    UseRaft(config);
     config.raft.election_timeout = 500 * kMillisecond;
   });
   cluster.Run(10 * kSecond);
@@ -193,7 +199,7 @@ TEST(LeasesTest, TheyEndWhereEachWriteIsSlow) {
 }
 
 void GrantTheFirstLeaseLate(Mode mode) {
-  Cluster cluster(4, [mode](Config& config) { config.mode = mode; });
+  Cluster cluster(4, [mode](Config& config) { UseMode(mode, config); });
   cluster.Run(2 * kSecond);
   for (int node = 0; node < 4; ++node) cluster.Step(node, LetLead{NodeId(3)});
   cluster.Run(10 * kSecond);
@@ -204,7 +210,7 @@ void GrantTheFirstLeaseLate(Mode mode) {
   EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
 }
 
-TEST(LeasesTest, TheFirstLeaseUnderAnOldLeaderEndsOnTime) {
+TEST_P(LeasesTest, TheFirstLeaseUnderAnOldLeaderEndsOnTime) {
   GrantTheFirstLeaseLate(Mode::kRaft);
   GrantTheFirstLeaseLate(Mode::kOrdered);
 }

@@ -16,6 +16,7 @@
 #include "core/replica.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
@@ -23,12 +24,17 @@ namespace {
 
 using ::distdb::testing::ChangingCluster;
 using ::distdb::testing::Cluster;
+using ::distdb::testing::TestedFormat;
+using ::distdb::testing::UseRaft;
+
+using MachinesTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(MachinesTest, kFirstEntryFormat, kLatestEntryFormat);
 
 // The leader tells a node with an old copy of its folder that it has less than it had
 // said. The first of these DENIED are lost or late, and the node's session opens before one
 // comes.
-TEST(MachinesTest, WhoIsToldLateThatItsDiskIsOldIsStillLetInAgain) {
-  Cluster cluster(3, [](Config& config) { config.mode = Mode::kRaft; });
+TEST_P(MachinesTest, WhoIsToldLateThatItsDiskIsOldIsStillLetInAgain) {
+  Cluster cluster(3, UseRaft);
   const auto put = [&](int node) {
     cluster.Put(node, "name", "alice");
     cluster.Run(kSecond);
@@ -61,9 +67,9 @@ TEST(MachinesTest, WhoIsToldLateThatItsDiskIsOldIsStillLetInAgain) {
 }
 
 // `members remove` of the node that leads works, as it hands over. `replace --yes` does not.
-TEST(MachinesTest, AnotherMachineTakesThePlaceOfTheOneThatLeads) {
+TEST_P(MachinesTest, AnotherMachineTakesThePlaceOfTheOneThatLeads) {
   for (const bool leads : {false, true}) {
-    ChangingCluster group(Mode::kRaft, 4);
+    ChangingCluster group(Mode::kRaft, 4, TestedFormat());
     Cluster& cluster = group.cluster();
     cluster.Run();
     const int leader = group.Leader();
@@ -90,8 +96,9 @@ TEST(MachinesTest, AnotherMachineTakesThePlaceOfTheOneThatLeads) {
 // A machine comes when the largest number of the first list has gone, is sent a snapshot of
 // before the first change, and starts again. From then on it has another session of that
 // number than all others: a snapshot writes as many as its own files name.
-TEST(MachinesTest, AMachineThatHasComeLaterKnowsAllSessionsAlsoAfterARestart) {
-  ChangingCluster group(Mode::kRaft, 4);
+TEST_P(MachinesTest,
+       AMachineThatHasComeLaterKnowsAllSessionsAlsoAfterARestart) {
+  ChangingCluster group(Mode::kRaft, 4, TestedFormat());
   Cluster& cluster = group.cluster();
   cluster.Run();
   for (int round = 0; round < 2; ++round) {
@@ -182,8 +189,8 @@ class OldMachine {
   std::unique_ptr<Replica> replica_;
 };
 
-TEST(MachinesTest, AReplacedMachineAndTheNewOneHaveOneVote) {
-  ChangingCluster group(Mode::kRaft, 5);
+TEST_P(MachinesTest, AReplacedMachineAndTheNewOneHaveOneVote) {
+  ChangingCluster group(Mode::kRaft, 5, TestedFormat());
   Cluster& cluster = group.cluster();
   cluster.Run();
   ASSERT_TRUE(group.CanWrite(0));
@@ -251,9 +258,9 @@ TEST(MachinesTest, AReplacedMachineAndTheNewOneHaveOneVote) {
 }
 
 // A leader that is to go always wants the same node to lead next, also where that cannot.
-TEST(MachinesTest, WhoIsToGoHandsOverToOneThatCanLead) {
+TEST_P(MachinesTest, WhoIsToGoHandsOverToOneThatCanLead) {
   for (const bool is_full : {false, true}) {
-    ChangingCluster group(Mode::kRaft, 4);
+    ChangingCluster group(Mode::kRaft, 4, TestedFormat());
     Cluster& cluster = group.cluster();
     cluster.Run();
     ASSERT_TRUE(group.CanWrite(0));

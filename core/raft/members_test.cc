@@ -10,6 +10,7 @@
 #include "core/event.h"
 #include "core/modes.h"
 #include "core/testing/changing_cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
@@ -17,9 +18,14 @@ namespace {
 
 using ::distdb::testing::ChangingCluster;
 using ::distdb::testing::Cluster;
+using ::distdb::testing::TestedFormat;
+using ::distdb::testing::UseRaft;
 
-TEST(MembersTest, OneNodeBecomesThreeAndThenFive) {
-  ChangingCluster group(Mode::kRaft, 1);
+using MembersTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(MembersTest, kFirstEntryFormat, kLatestEntryFormat);
+
+TEST_P(MembersTest, OneNodeBecomesThreeAndThenFive) {
+  ChangingCluster group(Mode::kRaft, 1, TestedFormat());
   Cluster& cluster = group.cluster();
   for (int i = 0; i < 40; ++i) {
     ASSERT_TRUE(group.CanWrite(0, absl::StrCat("k", i)));
@@ -41,9 +47,9 @@ TEST(MembersTest, OneNodeBecomesThreeAndThenFive) {
   EXPECT_FALSE(group.CanWrite(4)) << "two of five decide nothing";
 }
 
-TEST(MembersTest, AMachineComesThoughWritesNeverPause) {
+TEST_P(MembersTest, AMachineComesThoughWritesNeverPause) {
   for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
-    ChangingCluster group(mode, mode == Mode::kRaft ? 1 : 4);
+    ChangingCluster group(mode, mode == Mode::kRaft ? 1 : 4, TestedFormat());
     Cluster& cluster = group.cluster();
     cluster.Run(2 * kSecond);
     group.Add(0, 5);
@@ -56,8 +62,8 @@ TEST(MembersTest, AMachineComesThoughWritesNeverPause) {
   }
 }
 
-TEST(MembersTest, WhoNeverComesHoldsNobodyUp) {
-  ChangingCluster group(Mode::kRaft, 3);
+TEST_P(MembersTest, WhoNeverComesHoldsNobodyUp) {
+  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
   group.Add(0, 3);
   group.cluster().Run();
   EXPECT_FALSE(group.ListOf(0).voters.Contains(NodeId(3)));
@@ -68,8 +74,8 @@ TEST(MembersTest, WhoNeverComesHoldsNobodyUp) {
   EXPECT_EQ(group.ListOf(1).All(), NodeSet::FirstN(3));
 }
 
-TEST(MembersTest, ALeaderHandsOverBeforeItGoes) {
-  ChangingCluster group(Mode::kRaft, 3);
+TEST_P(MembersTest, ALeaderHandsOverBeforeItGoes) {
+  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
   Cluster& cluster = group.cluster();
   cluster.Run();
   const int leader = group.Leader();
@@ -86,8 +92,8 @@ TEST(MembersTest, ALeaderHandsOverBeforeItGoes) {
   EXPECT_TRUE(group.CanWrite(next));
 }
 
-TEST(MembersTest, WhoIsWantedLeadsAtOnce) {
-  ChangingCluster group(Mode::kRaft, 3);
+TEST_P(MembersTest, WhoIsWantedLeadsAtOnce) {
+  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
   Cluster& cluster = group.cluster();
   cluster.Run();
   for (int round = 0; round < 6; ++round) {
@@ -99,8 +105,8 @@ TEST(MembersTest, WhoIsWantedLeadsAtOnce) {
   }
 }
 
-TEST(MembersTest, AnotherMachineTakesThePlaceOfADeadOne) {
-  ChangingCluster group(Mode::kRaft, 3);
+TEST_P(MembersTest, AnotherMachineTakesThePlaceOfADeadOne) {
+  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Stop(2);
@@ -114,8 +120,8 @@ TEST(MembersTest, AnotherMachineTakesThePlaceOfADeadOne) {
   EXPECT_TRUE(group.CanWrite(2));
 }
 
-TEST(MembersTest, TheListIsThereAfterRestartsAndSnapshots) {
-  ChangingCluster group(Mode::kRaft, 3);
+TEST_P(MembersTest, TheListIsThereAfterRestartsAndSnapshots) {
+  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
   Cluster& cluster = group.cluster();
   cluster.Run();
   group.Add(0, 3);
@@ -132,8 +138,8 @@ TEST(MembersTest, TheListIsThereAfterRestartsAndSnapshots) {
   }
 }
 
-TEST(MembersTest, WhoComesBeforeItIsAddedBeginsNoClusterOfItsOwn) {
-  ChangingCluster group(Mode::kRaft, 3);
+TEST_P(MembersTest, WhoComesBeforeItIsAddedBeginsNoClusterOfItsOwn) {
+  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
   Cluster& cluster = group.cluster();
   group.Start(3);
   cluster.Run();
@@ -145,9 +151,9 @@ TEST(MembersTest, WhoComesBeforeItIsAddedBeginsNoClusterOfItsOwn) {
   EXPECT_EQ(group.ListOf(3).voters, NodeSet::FirstN(4));
 }
 
-TEST(MembersTest, WhoIsWantedLeadsThoughMessagesTakeLongerThanItsTimeOut) {
+TEST_P(MembersTest, WhoIsWantedLeadsThoughMessagesTakeLongerThanItsTimeOut) {
   for (const int halves : {1, 2, 3}) {
-    Cluster cluster(2, [](Config& config) { config.mode = Mode::kRaft; });
+    Cluster cluster(2, UseRaft);
     const Duration delay = halves * cluster.config(0).raft.election_timeout / 2;
     std::deque<std::pair<Time, testing::InFlight>> late;
     cluster.DropWhere([&](const testing::InFlight& sent) {

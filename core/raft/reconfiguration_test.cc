@@ -8,9 +8,12 @@
 #include "core/raft/component_test_util.h"
 #include "core/raft/messages.h"
 #include "core/testing/changing_cluster.h"
+#include "core/testing/formats.h"
 
 namespace distdb::raft {
 namespace {
+
+using ::distdb::testing::TestedFormat;
 
 using RaftReconfigurationTest = ComponentTest;
 
@@ -26,8 +29,11 @@ TEST_F(RaftReconfigurationTest, ATransferWaitsForTheLogAndTimesOut) {
   EXPECT_FALSE(reconfiguration_.IsTransferring());
 }
 
-TEST_F(RaftReconfigurationTest, LeadersThatRetireInTurnReachEveryVoter) {
-  testing::ChangingCluster group(Mode::kRaft, 5);
+using RaftHandoverTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(RaftHandoverTest, kFirstEntryFormat, kLatestEntryFormat);
+
+TEST_P(RaftHandoverTest, LeadersThatRetireInTurnReachEveryVoter) {
+  testing::ChangingCluster group(Mode::kRaft, 5, TestedFormat());
   group.cluster().Run(3 * kSecond);
   NodeSet leaders;
   for (int turn = 0; turn < 5 * 5; ++turn) {
@@ -39,8 +45,8 @@ TEST_F(RaftReconfigurationTest, LeadersThatRetireInTurnReachEveryVoter) {
   EXPECT_EQ(leaders, NodeSet::FirstN(5));
 }
 
-TEST_F(RaftReconfigurationTest, TheOnlyVoterHasNobodyToHandOverTo) {
-  testing::ChangingCluster group(Mode::kRaft, 1);
+TEST_P(RaftHandoverTest, TheOnlyVoterHasNobodyToHandOverTo) {
+  testing::ChangingCluster group(Mode::kRaft, 1, TestedFormat());
   group.cluster().Run(3 * kSecond);
   const Members first{.voters = NodeSet::FirstN(1),
                       .machines = {{NodeId(0), {"a"}}}};

@@ -4,7 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/raft/engine.h"
+#include "core/store/value_factory.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
@@ -12,6 +14,7 @@ namespace {
 
 using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
+using ::distdb::testing::UseRaft;
 
 bool IsOfTransfer(const Message& message) {
   return message.kind == MessageKind::kSnapshot ||
@@ -20,11 +23,11 @@ bool IsOfTransfer(const Message& message) {
 
 // Three nodes that keep next to nothing for one that is away: node 2. Another
 // one, which is not the leader, is up.
-class RaftTransferTest : public ::testing::Test {
+class RaftTransferTest : public testing::FormatTest {
  protected:
   RaftTransferTest()
       : cluster_(3, [](Config& config) {
-          config.mode = Mode::kRaft;
+          UseRaft(config);
           config.snapshot_log_bytes = 2'000;
           config.snapshot_chunk_bytes = 300;
           config.retained_memory_bytes_max = 1'000;
@@ -60,8 +63,9 @@ class RaftTransferTest : public ::testing::Test {
   Cluster cluster_;
   std::vector<InFlight> sent_;
 };
+DISTDB_TEST_IN_FORMATS(RaftTransferTest, kFirstEntryFormat, kLatestEntryFormat);
 
-TEST_F(RaftTransferTest, ANodeFarBehindGetsASnapshotAndWhatFollows) {
+TEST_P(RaftTransferTest, ANodeFarBehindGetsASnapshotAndWhatFollows) {
   Write(100, "second");
   EXPECT_GT(EngineOf(0).log().base(), 20u);
   cluster_.Restart(2);
@@ -72,7 +76,7 @@ TEST_F(RaftTransferTest, ANodeFarBehindGetsASnapshotAndWhatFollows) {
   ExpectAllAlike();
 }
 
-TEST_F(RaftTransferTest, WritesGoOnHoweverLongANodeIsAway) {
+TEST_P(RaftTransferTest, WritesGoOnHoweverLongANodeIsAway) {
   for (int i = 0; i < 30; ++i) Write(10, std::string(100, 'v'));
   for (const Reply& reply : cluster_.replies(0)) {
     EXPECT_TRUE(reply.status.ok()) << reply.status;
@@ -80,7 +84,7 @@ TEST_F(RaftTransferTest, WritesGoOnHoweverLongANodeIsAway) {
   EXPECT_LT(EngineOf(0).log().bytes(), 10'000u);
 }
 
-TEST_F(RaftTransferTest, WhatWasInstalledIsThereAfterARestart) {
+TEST_P(RaftTransferTest, WhatWasInstalledIsThereAfterARestart) {
   Write(100, "second");
   cluster_.Restart(2);
   cluster_.Run();
@@ -93,7 +97,7 @@ TEST_F(RaftTransferTest, WhatWasInstalledIsThereAfterARestart) {
 
 // The store is larger than all that is kept of the log. So the next snapshot is far away,
 // and nothing could be forgotten if this one were sent in vain.
-TEST_F(RaftTransferTest, ASnapshotArrivesWhileWritesGoOn) {
+TEST_P(RaftTransferTest, ASnapshotArrivesWhileWritesGoOn) {
   Write(100, std::string(300, 'v'));
   while (EngineOf(0).log().bytes() < 10'000) Write(1, std::string(300, 'v'));
   cluster_.Restart(2);
@@ -105,7 +109,7 @@ TEST_F(RaftTransferTest, ASnapshotArrivesWhileWritesGoOn) {
   EXPECT_GT(EngineOf(2).applied() + 5, EngineOf(0).applied());
 }
 
-TEST_F(RaftTransferTest, AtWhateverPartANodeCrashesItBeginsAnew) {
+TEST_P(RaftTransferTest, AtWhateverPartANodeCrashesItBeginsAnew) {
   Write(60, "second");
   cluster_.Restart(2);
   for (size_t parts = 1; parts < 40; ++parts) {
@@ -122,7 +126,33 @@ TEST_F(RaftTransferTest, AtWhateverPartANodeCrashesItBeginsAnew) {
   ExpectAllAlike();
 }
 
-TEST_F(RaftTransferTest, AnotherLeaderGoesOn) {
+TEST_P(RaftTransferTest, ASlowLinkDoesNotRestartTheTransfer) {
+  for (int key = 0; key < 30; ++key) {
+    cluster_.Put(0, absl::StrCat("key", key),
+                 absl::StrCat(key, std::string(kStoredBytesMin, 'v')));
+    cluster_.Run(kSecond);
+  }
+  std::vector<InFlight> delayed;
+  int headers = 0;
+  cluster_.DropWhere([&](const InFlight& sent) {
+    const MessageKind kind = sent.message.kind;
+    headers += kind == MessageKind::kSnapshot;
+    if (kind != MessageKind::kPart && kind != MessageKind::kValues)
+      return false;
+    delayed.push_back(sent);
+    return true;
+  });
+  cluster_.Restart(2);
+  for (int round = 0; round < 100; ++round) {
+    cluster_.Run(4 * cluster_.config(2).resend_interval);
+    for (const InFlight& sent : std::exchange(delayed, {}))
+      cluster_.network().push_back(sent);
+  }
+  ExpectAllAlike();
+  EXPECT_EQ(headers, 1);
+}
+
+TEST_P(RaftTransferTest, AnotherLeaderGoesOn) {
   Write(100, "second");
   cluster_.Restart(2);
   while (sent_.size() < 3 && cluster_.DeliverOne()) {
@@ -136,7 +166,7 @@ TEST_F(RaftTransferTest, AnotherLeaderGoesOn) {
 }
 
 // It is sent again in time, and no other before it has come.
-TEST_F(RaftTransferTest, ALostFirstPartMakesNoStorm) {
+TEST_P(RaftTransferTest, ALostFirstPartMakesNoStorm) {
   Write(100, "second");
   bool is_lossy = true;
   cluster_.DropWhere([&](const InFlight& sent) {
@@ -154,7 +184,7 @@ TEST_F(RaftTransferTest, ALostFirstPartMakesNoStorm) {
   ExpectAllAlike();
 }
 
-TEST_F(RaftTransferTest, PartsThatOvertakeEachOtherCostNoTime) {
+TEST_P(RaftTransferTest, PartsThatOvertakeEachOtherCostNoTime) {
   Write(100, "second");
   // All parts that fly at one time arrive in the reverse order.
   std::vector<InFlight> held;
@@ -177,11 +207,11 @@ TEST_F(RaftTransferTest, PartsThatOvertakeEachOtherCostNoTime) {
 }
 
 // Of five nodes that keep next to nothing, 3 and 4 are away.
-class TransferToSeveralTest : public ::testing::Test {
+class TransferToSeveralTest : public testing::FormatTest {
  protected:
   TransferToSeveralTest()
       : cluster_(5, [](Config& config) {
-          config.mode = Mode::kRaft;
+          UseRaft(config);
           config.snapshot_log_bytes = 2'000;
           config.snapshot_chunk_bytes = 300;
           config.retained_memory_bytes_max = 1'000;
@@ -206,9 +236,11 @@ class TransferToSeveralTest : public ::testing::Test {
 
   Cluster cluster_;
 };
+DISTDB_TEST_IN_FORMATS(TransferToSeveralTest, kFirstEntryFormat,
+                       kLatestEntryFormat);
 
 // Its own snapshot was on its way as it began to hear nothing.
-TEST_F(TransferToSeveralTest, ANodeThatHearsNothingHoldsNobodyUp) {
+TEST_P(TransferToSeveralTest, ANodeThatHearsNothingHoldsNobodyUp) {
   bool is_deaf = false;
   cluster_.DropWhere([&](const InFlight& sent) {
     const bool drops = is_deaf && sent.to == 4;
@@ -225,7 +257,7 @@ TEST_F(TransferToSeveralTest, ANodeThatHearsNothingHoldsNobodyUp) {
 }
 
 // It has a new one, which is too small: there is nothing on it that could go.
-TEST_F(TransferToSeveralTest, ANodeWhoseDiskIsFullHoldsNobodyUp) {
+TEST_P(TransferToSeveralTest, ANodeWhoseDiskIsFullHoldsNobodyUp) {
   size_t parts = 0;
   cluster_.DropWhere([&](const InFlight& sent) {
     if (sent.to == 4 && sent.message.kind == MessageKind::kPart) {
@@ -247,7 +279,7 @@ TEST_F(TransferToSeveralTest, ANodeWhoseDiskIsFullHoldsNobodyUp) {
 }
 
 // The room that is left is for an own one, which lets the log be cut.
-TEST_F(RaftTransferTest, AFullDiskIsFreedBeforeItTakesASnapshot) {
+TEST_P(RaftTransferTest, AFullDiskIsFreedBeforeItTakesASnapshot) {
   Write(100, "second");
   cluster_.FillDisk(2);
   cluster_.Restart(2);
@@ -266,7 +298,7 @@ TEST_F(RaftTransferTest, AFullDiskIsFreedBeforeItTakesASnapshot) {
   ExpectAllAlike();
 }
 
-TEST_F(RaftTransferTest, AnOlderSnapshotChangesNothing) {
+TEST_P(RaftTransferTest, AnOlderSnapshotChangesNothing) {
   Write(100, "second");
   cluster_.Restart(2);
   cluster_.Run();
@@ -281,7 +313,7 @@ TEST_F(RaftTransferTest, AnOlderSnapshotChangesNothing) {
   EXPECT_EQ(cluster_.Get(2, "key4"), "third");
 }
 
-TEST_F(RaftTransferTest, APartThatIsNoneIsRefused) {
+TEST_P(RaftTransferTest, APartThatIsNoneIsRefused) {
   Write(100, "second");
   cluster_.DropWhere([this](const InFlight& sent) {
     if (sent.message.kind == MessageKind::kPart && sent_.empty()) {

@@ -46,11 +46,12 @@ class ChangingCluster::Key final : public Signer {
   const std::string name_;
 };
 
-ChangingCluster::ChangingCluster(Mode mode, int members)
+ChangingCluster::ChangingCluster(Mode mode, int members, uint32_t entry_format)
     : mode_(mode),
       first_members_(members),
-      cluster_(kNumbers, [this, mode, members](Config& config) {
+      cluster_(kNumbers, [&](Config& config) {
         config.mode = mode;
+        config.entry_format = entry_format;
         config.snapshot_log_bytes = 3'000;
         config.snapshot_chunk_bytes = 100;  // So that they take a while.
         config.retained_memory_bytes_max = 2'000;
@@ -90,9 +91,8 @@ void ChangingCluster::Observe(int node, int added) {
   Bring(node, added, Arrival::kObserves);
 }
 
-void ChangingCluster::Upgrade(int node) {
-  Ask(node,
-      ListWithFormat(NamedList(node), NodeId(node), LatestEntryFormat(mode_)));
+void ChangingCluster::Upgrade(int node, uint32_t entry_format) {
+  Ask(node, ListWithFormat(NamedList(node), NodeId(node), entry_format));
 }
 
 void ChangingCluster::SetGrant(int node, const std::string& name,

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/config.h"
+#include "core/entry_format.h"
 #include "core/members.h"
 #include "core/next_members.h"
 #include "core/replicator.h"
@@ -24,7 +25,8 @@ class ChangingCluster {
   static constexpr int kNumbers = 6;
 
   // The first `members` are there from the beginning.
-  ChangingCluster(Mode mode, int members);
+  ChangingCluster(Mode mode, int members,
+                  uint32_t entry_format = kFirstEntryFormat);
   ~ChangingCluster();
 
   Cluster& cluster() { return cluster_; }
@@ -41,7 +43,7 @@ class ChangingCluster {
   void Observe(int node, int added);
   void Remove(int node, int removed);
   void Replace(int node, int replaced);
-  void Upgrade(int node);
+  void Upgrade(int node, uint32_t entry_format = kLatestEntryFormat);
   void SetGrant(int node, const std::string& name,
                 const std::optional<Grant>& grant);
 
