@@ -149,7 +149,7 @@ constexpr FlagRow<Flags> kFlags[] = {
      &Fill<Switch, &Flags::run, &RunOptions::tamper>, kShape,
      &Print<&Flags::run, &RunOptions::tamper>},
     {"protocol", "1|2",
-     "ordered: the protocol version; by default half the seeds use each",
+     "ordered: the protocol version; by default five seeds in six use 2",
      &Fill<Number<1, 2>, &Flags::run, &RunOptions::protocol>, kShape,
      &Print<&Flags::run, &RunOptions::protocol>},
     {"grants", "", "ordered: protocol 2, with endpoints, grants and quotas",

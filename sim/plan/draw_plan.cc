@@ -28,6 +28,7 @@ class PlanDrawer : private Drawer {
     DrawTimes();
     if (options_.etcd) DrawEtcdTimes();
     DrawHours();
+    DrawRaftFormat();
     const bool has_grants = DrawProtocol();
     if (options_.changes) {
       DrawChanges(*this, !LiarsOf(options_, /*f=*/0).has_value());
@@ -317,13 +318,35 @@ class PlanDrawer : private Drawer {
     }
   }
 
-  // Returns whether the run has grants.
+  // Two thirds of the seeds run the format that `init` creates.
+  void DrawRaftFormat() {
+    if (plan.config.mode != Mode::kRaft || !plan.corners) return;
+    // In 36ths, by `etcd` and `changes`. DrawEtcdTimes and DrawStoredValues add the rest.
+    constexpr uint64_t kShares[2][2] = {{21, 24}, {16, 20}};
+    if (Choose(Decision::kProtocol, 36, 9) >=
+        36 - kShares[options_.etcd][options_.changes])
+      plan.config.entry_format = kEntryFormat4;
+  }
+
+  // The same for mode ordered. Returns whether the run has grants.
   bool DrawProtocol() {
     if (plan.config.mode != Mode::kOrdered) return false;
     const int drawn =
         plan.corners ? 1 + static_cast<int>(Choose(Decision::kProtocol, 2)) : 1;
-    if (!options_.grants && options_.protocol.value_or(drawn) == 1)
-      return false;
+    if (!options_.grants && options_.protocol.value_or(drawn) == 1) {
+      // Unless flags ask for protocol 1, two thirds of this half run format 4 as well.
+      if (options_.protocol.has_value() || !plan.corners ||
+          Choose(Decision::kProtocol, 3, 9) == 0)
+        return false;
+      plan.config.entry_format = kEntryFormat4;
+    } else {
+      DrawFormatOfProtocol2();
+    }
+    return options_.grants ||
+           (options_.changes && Choose(Decision::kProtocol, 2, 3) == 1);
+  }
+
+  void DrawFormatOfProtocol2() {
     const bool has_format3 = Choose(Decision::kProtocol, 3, 4) == 2;
     if (options_.changes && Choose(Decision::kProtocol, 3, 1) == 2) {
       if (has_format3) plan.config.entry_format = kEntryFormat3;
@@ -332,8 +355,6 @@ class PlanDrawer : private Drawer {
     } else {
       plan.config.entry_format = has_format3 ? kEntryFormat3 : kEntryFormat4;
     }
-    return options_.grants ||
-           (options_.changes && Choose(Decision::kProtocol, 2, 3) == 1);
   }
 
   // Timeouts reach their longest backoff, and the timers of minutes fire.

@@ -67,6 +67,42 @@ TEST(DrawPlanTest, NewMachinesLieWhereTheClusterSurvivesIt) {
   }
 }
 
+// How many of 600 seeds start in each entry format.
+std::map<uint32_t, int> CountFormats(const RunOptions& options) {
+  std::map<uint32_t, int> seeds;
+  for (uint64_t seed = 0; seed < 600; ++seed)
+    ++seeds[PlanOfSeed(seed, options).config.entry_format];
+  return seeds;
+}
+
+TEST(DrawPlanTest, TwoThirdsOfTheSeedsRunTheLatestEntryFormat) {
+  for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
+    for (const bool etcd : {false, true}) {
+      for (const bool changes : {false, true}) {
+        RunOptions options;
+        options.mode = mode;
+        options.etcd = etcd;
+        options.changes = changes;
+        std::map<uint32_t, int> seeds = CountFormats(options);
+        // Another sixth of these upgrades to it.
+        const bool upgrades = mode == Mode::kOrdered && changes;
+        EXPECT_NEAR(seeds[kLatestEntryFormat], upgrades ? 333 : 400, 40)
+            << etcd << changes;
+        EXPECT_GT(seeds[kFirstEntryFormat], 30) << etcd << changes;
+      }
+    }
+  }
+}
+
+TEST(DrawPlanTest, AGivenProtocolHoldsForEverySeed) {
+  RunOptions options;
+  options.mode = Mode::kOrdered;
+  options.protocol = 1;
+  EXPECT_EQ(CountFormats(options)[kFirstEntryFormat], 600);
+  options.protocol = 2;
+  EXPECT_EQ(CountFormats(options)[kFirstEntryFormat], 0);
+}
+
 TEST(DrawPlanTest, WhatIsGivenIsNotDrawn) {
   RunOptions options;
   options.mode = Mode::kBracha;
