@@ -15,4 +15,8 @@ std::set<std::string> ScenarioFiles(const std::string& folder) {
   return paths;
 }
 
+bool HasGoldenTranscript(const std::string& path) {
+  return std::filesystem::path(path).parent_path().filename() != "mutants";
+}
+
 }  // namespace distdb::sim

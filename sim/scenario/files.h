@@ -13,6 +13,10 @@ namespace distdb::sim {
 // must be one.
 std::set<std::string> ScenarioFiles(const std::string& folder);
 
+// Whether a golden transcript belongs beside this scenario. The shrunk ones in a
+// folder named `mutants` have none: only their verdict matters.
+bool HasGoldenTranscript(const std::string& path);
+
 }  // namespace distdb::sim
 
 #endif  // DISTDB_SIM_SCENARIO_FILES_H_

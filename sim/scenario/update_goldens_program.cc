@@ -1,4 +1,4 @@
-// Rewrites the golden transcripts of all scenarios in the source tree, or in
+// Rewrites the golden transcripts of the scenarios in the source tree, or in
 // the folder that is given. Look at what `git diff` then shows: only someone
 // who understands why the runs differ commits it.
 
@@ -33,6 +33,7 @@ int main(int argc, char** argv) {
     return 2;
   }
   for (const std::string& path : ScenarioFiles(folder.string())) {
+    if (!distdb::sim::HasGoldenTranscript(path)) continue;
     const auto scenario = LoadScenario(path);
     if (!scenario.ok()) {
       std::fprintf(stderr, "%s\n",

@@ -1,11 +1,11 @@
 #!/bin/bash
-# From `fuzz --mutant=NAME` to a scenario with its golden transcript, by commands
-# alone, for the planted bugs that are named, or for all:
+# From `fuzz --mutant=NAME` to a scenario, by commands alone,
+# for the planted bugs that are named, or for all:
 #
 #   ./bazelw run //sim/shrink:mutants_to_scenarios -- [--dir=DIR] [MUTANT…]
 #
-# writes testdata/scenarios/mutants/MUTANT.textproto, or into DIR, and the
-# transcript beside it. The run comes from a scenario that somebody wrote and that
+# writes testdata/scenarios/mutants/MUTANT.textproto, or into DIR.
+# The run comes from a scenario that somebody wrote and that
 # shows the bug, or else from a seed. What is there already is written anew. A row
 # per bug goes to standard output, then how many events were left; exit code 1 if
 # one was not found.
@@ -98,8 +98,7 @@ fi
 
 self=$(realpath -- "${BASH_SOURCE[0]}")
 sim=$PWD/$1
-update_goldens=$PWD/$2
-shift 2
+shift
 dir=${BUILD_WORKSPACE_DIRECTORY:-.}/testdata/scenarios/mutants
 if [[ ${1:-} == --dir=* ]]; then
   dir=$(cd "${BUILD_WORKING_DIRECTORY:-.}" && realpath -- "${1#--dir=}")
@@ -125,7 +124,6 @@ rows=$(mktemp)
 trap 'rm -f "$rows"' EXIT
 xargs -d '\n' -P "$(nproc)" -I {} "$self" --one "$sim" "$dir" {} <<<"$wanted" |
   tee "$rows"
-"$update_goldens" "$dir" >/dev/null
 sed 's/.* decisive=\([0-9]*\) .*/\1/' "$rows" | sort -n |
   awk -v mutants="$(wc -l <<<"$wanted")" '{ left[NR - 1] = $1 }
     END { printf "mutants=%d shrunk=%d median=%d max=%d\n",

@@ -1,28 +1,26 @@
 #!/bin/bash
-# From `fuzz --mutant=NAME` to a scenario with a golden transcript, by commands
-# alone.
+# From `fuzz --mutant=NAME` to a scenario, by commands alone.
 set -euo pipefail
 script=$1
 sim=$2
-update_goldens=$3
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 unset BUILD_WORKING_DIRECTORY BUILD_WORKSPACE_DIRECTORY
 
-"$script" "$sim" "$update_goldens" "--dir=$dir" not_fifo reply_too_early \
+"$script" "$sim" "--dir=$dir" not_fifo reply_too_early \
   >"$dir/table"
 cat "$dir/table"
 [[ $(grep -c '^mutant=[a-z_]* property=[A-Za-z]* events=[0-9]* decisive=' "$dir/table") == 2 ]]
 tail -1 "$dir/table" | grep -q '^mutants=2 shrunk=2 median='
 for name in not_fifo reply_too_early; do
   grep -q "^mutant: \"$name\"" "$dir/$name.textproto"
-  tail -1 "$dir/$name.transcript" | grep -q 'expected=met$'
+  "$sim" replay "$dir/$name.textproto" | tail -1 | grep -q 'expected=met$'
 done
 
 refuses() {
   local words=$1 status=0
   shift
-  "$script" "$sim" "$update_goldens" "$@" 2>"$dir/stderr" || status=$?
+  "$script" "$sim" "$@" 2>"$dir/stderr" || status=$?
   [[ $status == 2 ]]
   grep -q "$words" "$dir/stderr"
 }
