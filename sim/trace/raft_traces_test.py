@@ -2,7 +2,6 @@
 """spec/TraceRaft.tla allows what the simulator's runs do, and refuses those of planted bugs."""
 
 import functools
-import re
 import sys
 import unittest
 
@@ -12,18 +11,18 @@ import validate  # pylint: disable=wrong-import-position
 
 fuzz = functools.partial(traces.fuzz, 'raft')
 
-# By how many seeds a run of each is refused. Of the others nothing is in a trace, or seldom.
+# The mutants that trace validation must catch. Of the others nothing is in a trace, or seldom.
 SEEN = {
-    'raft_counts_old_terms': 60,
-    'raft_cuts_without_conflict': 60,
-    'raft_leader_cuts': 60,
-    'raft_majority_low': 60,
-    'raft_match_not_durable': 60,
-    'raft_restart_forgets_vote': 150,
-    'raft_vote_cleared': 60,
-    'raft_vote_not_durable': 60,
-    'raft_votes_for_any_log': 60,
-    'raft_written_by_index': 60,
+    'raft_counts_old_terms',
+    'raft_cuts_without_conflict',
+    'raft_leader_cuts',
+    'raft_majority_low',
+    'raft_match_not_durable',
+    'raft_restart_forgets_vote',
+    'raft_vote_cleared',
+    'raft_vote_not_durable',
+    'raft_votes_for_any_log',
+    'raft_written_by_index',
 }
 
 
@@ -37,12 +36,7 @@ class RaftTracesTest(traces.ValidatorTest):
         self.assertGreater(events, 10_000)
 
     def test_planted_bugs_are_refused(self) -> None:
-        paths = []
-        for mutant, seeds in SEEN.items():
-            paths += fuzz(self.scratch / mutant, seeds, f'--mutant={mutant}')
-        told: list[str] = []
-        validate.check(paths, told.append, refusals_shown=100_000, mode='raft')
-        self.assertEqual(set(re.findall(r'/(raft_\w+)/seed-', '\n'.join(told))), set(SEEN))
+        self.assert_catches('raft', SEEN, batches=(60, 90, 350))
 
     def test_a_trace_of_the_other_mode_is_told_apart(self) -> None:
         paths = fuzz(self.scratch, 20)

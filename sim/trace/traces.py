@@ -1,9 +1,11 @@
 """What the tests of traces share. They run in the runfiles of the workspace."""
 
+import re
 import subprocess
 import sys
 import tempfile
 import unittest
+from collections.abc import Iterable
 from pathlib import Path
 
 sys.path.insert(0, 'spec')
@@ -29,3 +31,20 @@ class ValidatorTest(unittest.TestCase):
         scratch = tempfile.TemporaryDirectory()
         self.addCleanup(scratch.cleanup)
         self.scratch = Path(scratch.name)
+
+    def assert_catches(self, mode: str, mutants: Iterable[str], batches: Iterable[int]) -> None:
+        """A trace of each mutant is refused. Only the uncaught ones run the next batch of seeds."""
+        left = set(mutants)
+        first = 1
+        for seeds in batches:
+            paths = []
+            for mutant in sorted(left):
+                folder = self.scratch / f'{mutant}.{first}'
+                paths += fuzz(mode, folder, seeds, f'--mutant={mutant}', first_seed=first)
+            told: list[str] = []
+            validate.check(paths, told.append, refusals_shown=100_000, mode=mode)
+            left -= set(re.findall(r'/(\w+)\.\d+/seed-', '\n'.join(told)))
+            if not left:
+                return
+            first += seeds
+        self.fail(f'never refused: {sorted(left)}')
