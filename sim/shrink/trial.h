@@ -48,8 +48,6 @@ class Trial {
   bool is_exhausted() const { return exhausted_; }
   uint64_t runs() const { return runs_; }
   Property property() const { return property_; }
-  // Whether the planted bug, or the unsafe quorums, are what is to blame.
-  bool has_control() const { return has_control_; }
 
  private:
   bool ShowsWithItsSeed(const Scenario& scenario);
@@ -69,6 +67,7 @@ class Trial {
   uint64_t other_seeds_ = 0;
   uint64_t last_seed_ = 0;
   bool exhausted_ = false;
+  // Whether the planted bug, or the unsafe quorums, are what is to blame.
   bool has_control_ = false;
   bool keeps_budget_ = false;
 };

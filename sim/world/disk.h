@@ -111,9 +111,6 @@ class Disk {
   const Record* Find(Token token) const;
   // The record at `found` as the node reads it. Not set: its bytes say something else.
   std::optional<Record> ReadBack(const Record* found) const;
-  bool ReadsBack(const Record* found) const {
-    return ReadBack(found).has_value();
-  }
   // Null without bytes.
   ValueLog* value_log() const { return bytes_.get(); }
   // After Recover: kept(), as the node reads it.
