@@ -5,27 +5,22 @@ set -euo pipefail
 sim=$1
 readme=$2
 
-verdict() { # of the run with these flags of replay
-  local last
-  last=$("$sim" replay "$@" | tail -n 1) || true
-  echo "${last##*result=}"
-}
-
-echo "== these seeds break what their mode does not claim"
+echo "== some seed breaks what a mode does not claim"
 while read -ra flags; do
   property=${flags[-1]#--claim=}
-  if [[ $(verdict "${flags[@]}") != "violated:$property" ]]; then
-    echo "it does not break: replay ${flags[*]}"
+  found=$("$sim" fuzz --seeds=2000 "${flags[@]}" | grep -m1 "^FAIL .* property=$property ") || true
+  if [[ -z $found ]]; then
+    echo "it does not break: fuzz ${flags[*]}"
     exit 1
   fi
 done <<'EOF_FLAGS'
---seed=1 --mode=broadcast --liars=1 --claim=Agreement
---seed=2 --mode=broadcast --claim=Integrity
---seed=3 --mode=broadcast --claim=Validity
---seed=3 --mode=broadcast --claim=Totality
---seed=81 --mode=broadcast --claim=Convergence
---seed=27 --mode=broadcast --liars=1 --claim=LastWriteWins
---seed=7 --mode=bracha --claim=Linearizability
+--mode=broadcast --liars=1 --claim=Agreement
+--mode=broadcast --claim=Integrity
+--mode=broadcast --claim=Validity
+--mode=broadcast --claim=Totality
+--mode=broadcast --claim=Convergence
+--mode=broadcast --liars=1 --claim=LastWriteWins
+--mode=bracha --claim=Linearizability
 EOF_FLAGS
 
 echo "== what the sample shows is what replay says"

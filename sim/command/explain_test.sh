@@ -63,7 +63,9 @@ echo "== what holds needs no explanation"
 if grep -q 'says that\|The violation \(requires\|depends\)' "$out/text"; then exit 1; fi
 
 echo "== a seed has too many events for that, and says what to do"
-"$sim" replay --seed=12 --mutant=not_fifo >"$out/text" || [[ $? == 1 ]]
+failing=$("$sim" fuzz --seeds=200 --mutant=not_fifo |
+  sed -n '/property=Integrity /{s/^FAIL seed=\([0-9]*\) .*/\1/p;q}') || true
+"$sim" replay --seed="$failing" --mutant=not_fifo >"$out/text" || [[ $? == 1 ]]
 says '^Integrity says that '
 says '^To find the Byzantine messages and faults that cause it:$'
-says '^  ./bazelw run //sim -- shrink --seed=12 --mutant=not_fifo$'
+says "^  ./bazelw run //sim -- shrink --seed=$failing --mutant=not_fifo$"

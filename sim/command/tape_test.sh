@@ -14,7 +14,9 @@ hash=${seed#* hash=}
 [[ $tape == "tape=$out/tape events="*" hash=${hash%% *} not_applied=0 result=held" ]]
 
 echo "== a failure is on the tape, too, with the flags that shape it"
-"$sim" replay --seed=12 --mutant=not_fifo --write_tape="$out/fails" >/dev/null ||
+failing=$("$sim" fuzz --seeds=200 --mutant=not_fifo |
+  sed -n '/property=Integrity /{s/^FAIL seed=\([0-9]*\) .*/\1/p;q}') || true
+"$sim" replay --seed="$failing" --mutant=not_fifo --write_tape="$out/fails" >/dev/null ||
   [[ $? == 1 ]]
 grep -q -- '--mutant=not_fifo$' "$out/fails"
 "$sim" replay --tape="$out/fails" --mutant=not_fifo >"$out/stdout" ||

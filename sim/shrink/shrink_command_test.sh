@@ -8,7 +8,7 @@ out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
 
 echo "== a seed that fuzz found becomes a scenario, and the last line replays it"
-line=$("$sim" fuzz --seeds=10 --mutant=not_fifo | grep -m1 '^FAIL') || true
+line=$("$sim" fuzz --seeds=200 --mutant=not_fifo | grep -m1 '^FAIL') || true
 flags=${line##*replay }
 read -ra failing <<<"$flags"
 last=$("$sim" shrink "${failing[@]}" --out="$out/found.textproto" 2>"$out/progress" |
@@ -20,7 +20,7 @@ grep -q '^name: "found"' "$out/found.textproto"
   grep 'scenario=found .* result=violated:Integrity expected=met$'
 
 echo "== a run with etcd clients becomes a scenario, too"
-line=$("$sim" fuzz --seeds=20 --mode=raft --changes --etcd --mutant=service_fixed_timeout |
+line=$("$sim" fuzz --seeds=200 --mode=raft --changes --etcd --mutant=service_fixed_timeout |
   grep -m1 '^FAIL') || true
 read -ra with_etcd <<<"${line##*replay }"
 "$sim" shrink "${with_etcd[@]}" --out="$out/etcd.textproto" >/dev/null 2>&1

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "gtest/gtest.h"
 #include "sim/choice/choice.h"
 #include "sim/mutants/registry.h"
@@ -22,7 +23,7 @@
 namespace distdb::sim {
 namespace {
 
-// The first seeds that break the mutant's property first; any others would do.
+// A mutant, and the seed at which the search for its failure starts.
 struct Case {
   const char* mutant;
   uint64_t seed;
@@ -41,6 +42,19 @@ std::optional<Failure> WriteDown(const std::string& mutant, uint64_t seed) {
   std::optional<Failure> failure = WriteDown(&driver, options);
   PlantMutant("");
   return failure;
+}
+
+// The first run from `first` on that violates a property: `wanted`, if that is given.
+std::optional<Failure> FindFailure(const std::string& mutant, uint64_t first,
+                                   absl::string_view wanted = "") {
+  for (uint64_t seed = first; seed < first + 500; ++seed) {
+    std::optional<Failure> failure = WriteDown(mutant, seed);
+    if (failure.has_value() &&
+        (wanted.empty() ||
+         PropertyName(failure->run.violation->property) == wanted))
+      return failure;
+  }
+  return std::nullopt;
 }
 
 bool Breaks(const Scenario& scenario, Property property) {
@@ -78,10 +92,10 @@ TEST(ShrinkTest, LeavesAFewEventsEachOfWhichIsNeeded) {
   std::vector<uint64_t> decisive;
   for (const auto& [mutant, seed] : kCases) {
     SCOPED_TRACE(mutant);
-    const std::optional<Failure> failure = WriteDown(mutant, seed);
+    const std::optional<Failure> failure =
+        FindFailure(mutant, seed, FindMutant(mutant)->property);
     ASSERT_TRUE(failure.has_value());
     const Property property = failure->run.violation->property;
-    EXPECT_EQ(PropertyName(property), FindMutant(mutant)->property);
     Scenario start = failure->scenario;
     start.name = mutant;
     const absl::StatusOr<Shrunk> shrunk =
@@ -129,7 +143,7 @@ TEST(ShrinkTest, LiesArriveAsTheyDid) {
   constexpr Case kLies[] = {
       {"echo_quorum_low", 11}, {"echo_quorum_low", 52}, {"support_low", 42}};
   for (const auto& [mutant, seed] : kLies) {
-    const std::optional<Failure> failure = WriteDown(mutant, seed);
+    const std::optional<Failure> failure = FindFailure(mutant, seed);
     ASSERT_TRUE(failure.has_value()) << mutant << " " << seed;
     EXPECT_TRUE(Breaks(failure->scenario, failure->run.violation->property))
         << mutant << " " << seed;
@@ -163,7 +177,7 @@ TEST(ShrinkTest, AnFsyncMayNotGrowIntoTheCauseOfALivenessViolation) {
 }
 
 TEST(ShrinkTest, InterruptedItHasTheBestSoFar) {
-  const std::optional<Failure> failure = WriteDown("not_fifo", 12);
+  const std::optional<Failure> failure = FindFailure("not_fifo", 12);
   ASSERT_TRUE(failure.has_value());
   Scenario start = failure->scenario;
   start.name = "cut";
@@ -180,7 +194,7 @@ TEST(ShrinkTest, InterruptedItHasTheBestSoFar) {
 }
 
 TEST(ShrinkTest, InterruptedTooEarlyItSaysThatNothingIsKept) {
-  const std::optional<Failure> failure = WriteDown("not_fifo", 12);
+  const std::optional<Failure> failure = FindFailure("not_fifo", 12);
   ASSERT_TRUE(failure.has_value());
   EXPECT_FALSE(IsTooLong(failure->scenario));
   const Property property = failure->run.violation->property;
