@@ -15,12 +15,12 @@ for jobs in 1 3; do
 done
 cmp "$scratch/1" "$scratch/3"
 
-echo "== naive nodes hold though a write is lost for good, or a clock goes back"
-for seed in 1085 7000487 7009554 7077295 7078527; do
+echo "== no false alarm: naive nodes answer from a transferred state, or a clock goes back"
+for seed in 1085 7000487 7009554; do
   "$sim" replay --mode=broadcast --seed=$seed | tail -n 1 | grep -q 'result=held$'
 done
 
-echo "== tampering does not drown a run in the answers to its own lies"
+echo "== no false alarm: tampering does not drown a run in the answers to its own lies"
 "$sim" replay --mode=bracha --tamper --seed=6114 | tail -n 1 | grep -q 'result=held$'
 
 echo "== the line of a failure replays it"

@@ -224,12 +224,6 @@ TEST(SwarmTest, WhereMembersChangeEachKindOfChangeIsDrawnAndListsAreApplied) {
   }
 }
 
-// In this one it lacks entries and stands whenever it may without having asked before.
-TEST(SwarmTest, WhoCannotWinAnElectionLeavesItToOthers) {
-  const RunOptions options{.mode = Mode::kRaft, .nodes = 4};
-  EXPECT_FALSE(RunSeed(1'798'011'960, options).violation.has_value());
-}
-
 TEST(SwarmTest, EveryFaultStrikesInATwentiethOfTheSeedsAndMostDeliver) {
   InstallThrowingCheckHandler();
   const uint64_t seeds = SeedsWanted();

@@ -262,9 +262,9 @@ constexpr absl::string_view kWithoutScenario[] = {
     "ordered_sum_not_compared", "ordered_takes_twice", "ordered_time_runs_away",
     "ordered_votes_for_void_log", "ordered_behind_list",
     "ordered_end_on_one_word", "ordered_change_left_out",
-    "ordered_end_makes_way", "ordered_seals_to_listeners",
-    "ordered_old_key_counts", "raft_change_untended",
-    "ordered_locks_outlive_log", "ordered_drops_first_log", "ordered_any_life"};
+    "ordered_seals_to_listeners", "ordered_old_key_counts",
+    "raft_change_untended", "ordered_locks_outlive_log",
+    "ordered_drops_first_log", "ordered_any_life"};
 
 TEST(PlantedBugTest, EachHasAScenarioThatShowsWhatItBreaks) {
   ASSERT_FALSE(AllMutants().empty()) << MutantNames();

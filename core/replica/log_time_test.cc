@@ -1,0 +1,30 @@
+// The log time that a node reports before its log clock has started.
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+
+#include "core/replica/timekeeper.h"
+#include "core/store/store.h"
+#include "core/types.h"
+
+namespace distdb {
+namespace {
+
+TEST(LogTimeTest, DoesNotJumpAtTheFirstTickHoweverOldTheLastEntryIs) {
+  for (const Duration age : {kMillisecond, 10 * kSecond, 3600 * kSecond}) {
+    Store store;
+    Timekeeper time(4, 1, store);
+    const WallTime now(100 * kSecond + age);
+    time.Tick(Time(1), now);
+    for (const int voter : {1, 2, 3})
+      time.NotePeerClock(NodeId(voter), now, WallTime(0));
+    store.LetTimeGoOn(100'000, {});
+    const int64_t before = time.LogTime();
+    time.AdvanceLogClock(/*is_leader=*/false, /*has_reconfigured=*/false);
+    EXPECT_EQ(before, time.LogTime()) << age;
+  }
+}
+
+}  // namespace
+}  // namespace distdb
