@@ -206,7 +206,11 @@ absl::Status WriteRoster(const std::string& path, uint64_t cluster_id,
 absl::StatusOr<SavedRoster> ReadRoster(const std::string& path,
                                        uint64_t cluster_id) {
   if (access(path.c_str(), R_OK) != 0) {
-    if (errno == ENOENT) return SavedRoster();
+    if (errno == ENOENT) {
+      std::error_code absent;
+      if (!std::filesystem::is_symlink(path, absent)) return SavedRoster();
+      return BadMembersFile(path, "is a link to a file that does not exist");
+    }
     return absl::PermissionDeniedError(
         absl::StrCat(path, ": ", std::strerror(errno),
                      "; make it readable by the user that runs distdb"));

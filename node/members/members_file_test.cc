@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <string>
 #include <utility>
 
@@ -131,6 +132,12 @@ TEST_F(MembersFileTest, AnotherClustersRecordStopsOnlyANodeWithoutALog) {
                 ::testing::HasSubstr("members.current belongs to cluster 8"));
     EXPECT_TRUE(Start(/*has_log=*/true).ok());
   }
+}
+
+TEST_F(MembersFileTest, ADanglingLinkIsNotTakenForAnAbsentFile) {
+  std::filesystem::create_symlink("unmounted", Path(kConfirmedMembers));
+  EXPECT_THAT(Start(/*has_log=*/false).status().ToString(),
+              ::testing::HasSubstr("is a link to a file that does not exist"));
 }
 
 TEST_F(MembersFileTest, ASoleFounderThatHasLeftDoesNotFoundAgain) {
