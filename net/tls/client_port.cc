@@ -219,7 +219,7 @@ absl::Status TakeCertificatesOf(const ClientTls& tls, const std::string& path,
       SSL_VERIFY_PEER | (are_required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0);
   if (authorities == nullptr || !VerifyPeersWith(*tls, path, mode)) {
     sk_X509_NAME_pop_free(authorities, &X509_NAME_free);
-    return BadFile(path, "PEM certificate");
+    return BadFile(path, "PEM certificate, or a malformed one");
   }
   SSL_CTX_set_client_CA_list(tls.get(), authorities);
   // Without the names, a client presents whichever certificate it has.

@@ -42,10 +42,12 @@ bool PermitsRole(X509* certificate, uint32_t role) {
   return (X509_get_extended_key_usage(certificate) & (role | XKU_ANYEKU)) != 0;
 }
 
-// The trust anchors of one peer's verification. The certificate store owns them.
+// The trust anchors that one peer's verification has used. It owns no certificate.
 struct AnchorSearch {
   std::set<const X509*> tried;   // Including the current attempt.
   std::set<const X509*> failed;  // In earlier attempts.
+  // The highest of the peer's intermediates in the last attempt, if any.
+  X509* last_intermediate = nullptr;
 };
 
 int AnchorSearchIndex() {
@@ -100,18 +102,22 @@ bool VerifyOnce(X509_STORE_CTX* store, AnchorSearch& search) {
   X509_STORE_CTX_set_ex_data(store, AnchorSearchIndex(), &search);
   const bool is_valid = X509_verify_cert(store) == 1;
   X509_STORE_CTX_set_ex_data(store, AnchorSearchIndex(), nullptr);
+  const int top = X509_STORE_CTX_get_num_untrusted(store) - 1;
+  search.last_intermediate =
+      top > 0 ? sk_X509_value(X509_STORE_CTX_get0_chain(store), top) : nullptr;
   return is_valid;
 }
 
 // A context verifies only once, so this uses a copy, and hands `store` the chain that is valid.
-bool VerifyAgain(X509_STORE_CTX* store, AnchorSearch& search) {
+bool VerifyAgain(X509_STORE_CTX* store, STACK_OF(X509) * intermediates,
+                 AnchorSearch& search) {
   const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> copy(
       X509_STORE_CTX_new(), &X509_STORE_CTX_free);
   const int ssl = SSL_get_ex_data_X509_STORE_CTX_idx();
   if (copy == nullptr ||
       X509_STORE_CTX_init(copy.get(), X509_STORE_CTX_get0_store(store),
                           X509_STORE_CTX_get0_cert(store),
-                          X509_STORE_CTX_get0_untrusted(store)) != 1 ||
+                          intermediates) != 1 ||
       X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(copy.get()),
                              X509_STORE_CTX_get0_param(store)) != 1 ||
       X509_STORE_CTX_set_ex_data(copy.get(), ssl,
@@ -127,15 +133,28 @@ bool VerifyAgain(X509_STORE_CTX* store, AnchorSearch& search) {
 }
 
 // OpenSSL judges only the first chain that it builds. Each further attempt here excludes another
-// anchor, so the CA file bounds their number. A failure reports the error of the first chain.
+// anchor, or else one of the peer's intermediates. A failure reports the error of the first chain.
 int VerifyWithAnyAnchor(X509_STORE_CTX* store, void* /*argument*/) {
   AnchorSearch search;
   ERR_set_mark();
   bool is_valid = VerifyOnce(store, search);
-  while (!is_valid && search.failed != search.tried) {
-    search.failed = search.tried;
-    is_valid = VerifyAgain(store, search);
+  STACK_OF(X509)* const intermediates =
+      sk_X509_dup(X509_STORE_CTX_get0_untrusted(store));
+  // The CA file bounds the anchors, and this the work that a peer can cause.
+  constexpr int kExcludedMax = 4;
+  for (int excluded = 0; !is_valid && intermediates != nullptr;) {
+    if (search.failed != search.tried) {
+      search.failed = search.tried;
+    } else if (++excluded <= kExcludedMax &&
+               sk_X509_delete_ptr(intermediates, search.last_intermediate) !=
+                   nullptr) {
+      search = {};
+    } else {
+      break;
+    }
+    is_valid = VerifyAgain(store, intermediates, search);
   }
+  sk_X509_free(intermediates);
   ERR_pop_to_mark();
   return is_valid ? 1 : 0;
 }

@@ -4,7 +4,7 @@
 //   * Each certificate of a CA file is a trust anchor, also an intermediate CA.
 //   * Among trusted CAs of one name, the issuer is the one whose key has made the signature.
 //   * A peer is accepted if any trust anchor gives it a valid chain. So an expired or restricted
-//     copy of a CA in the file does no harm.
+//     copy of a CA does no harm, in the file or among the peer's own intermediates.
 //   * An extended key usage must include the peer's role or anyExtendedKeyUsage. The key usage of
 //     the peer's own certificate is ignored.
 //   * A session is resumed only until a certificate of its chain expires.

@@ -320,6 +320,18 @@ class OwnFilesTest(unittest.TestCase):
         wait_for('the certificate', partial(self.is_trusted_by_commands, 'issuer'))
         self.assertEqual(self.get_by_command('all'), 'v\n')
 
+    def test_a_client_may_also_send_a_cross_signed_intermediate(self) -> None:
+        self.start()
+        self.sign('foreign', IS_CA, ca='')
+        self.sign('issuer', IS_CA)
+        shutil.copy(self.pki / 'issuer.key', self.pki / 'crossed.key')
+        self.sign('crossed', IS_CA, ca='foreign', subject='issuer')
+        for chain in (['crossed', 'issuer'], ['issuer', 'crossed'], ['crossed', 'foreign'],
+                      ['crossed', 'foreign', 'issuer']):
+            self.sign('below', ca='issuer')
+            self.bundle('below', 'below', *chain)
+            self.assertEqual(self.admits('below'), 'issuer' in chain, chain)
+
     def test_a_client_is_served_if_the_names_of_the_cas_exceed_a_handshake(self) -> None:
         others = [f'other-{number}' for number in range(12)]
         for name in others:
