@@ -8,9 +8,9 @@
 namespace distdb {
 
 DescriptorBudget::DescriptorBudget(size_t total) : total_(total) {
-  // One use alone gets three quarters, or all but 512.
+  // One use alone gets at least three quarters.
   for (Account& account : accounts_)
-    account.reserve = std::min<size_t>(total / 16, 128);
+    account.reserve = std::min(total / 4, kOtherReservesMax) / 4;
   // Every connection to the HTTP port begins as a short one.
   Of(DescriptorUse::kShortHttp).reserve *= 2;
 }
@@ -29,9 +29,10 @@ size_t DescriptorBudget::Available(DescriptorUse use) const {
 
 bool DescriptorBudget::Admits(DescriptorUse use, size_t count) {
   if (count <= Available(use)) return true;
-  Of(use).is_in_demand = true;
-  for (Account& account : accounts_)
-    account.is_in_demand |= account.used > account.reserve;
+  for (Account& account : accounts_) {
+    if (&account == &Of(use) || account.used > account.reserve)
+      account.demand += count;
+  }
   return false;
 }
 

@@ -49,6 +49,9 @@ class DescriptorBudget {
     size_t count_ = 0;
   };
 
+  // The most that the reserves of the other uses keep from one.
+  static constexpr size_t kOtherReservesMax = 512;
+
   explicit DescriptorBudget(size_t total);
   DescriptorBudget(const DescriptorBudget&) = delete;
   DescriptorBudget& operator=(const DescriptorBudget&) = delete;
@@ -63,9 +66,9 @@ class DescriptorBudget {
 
   // Whether `count` are available. If not, that counts as a refusal.
   bool Admits(DescriptorUse use, size_t count);
-  // Whether a client was refused since the last call, whom the descriptors of `use` would help.
-  bool TakeDemandFor(DescriptorUse use) {
-    return std::exchange(Of(use).is_in_demand, false);
+  // How many were refused since the last call, to clients whom the descriptors of `use` would help.
+  size_t TakeDemandFor(DescriptorUse use) {
+    return std::exchange(Of(use).demand, 0);
   }
 
   // Called after each change of a share, and must not change one. Null: nobody is called.
@@ -77,7 +80,7 @@ class DescriptorBudget {
   struct Account {
     size_t reserve = 0;
     size_t used = 0;
-    bool is_in_demand = false;
+    size_t demand = 0;
 
     size_t UnusedReserve() const { return used < reserve ? reserve - used : 0; }
   };

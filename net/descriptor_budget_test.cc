@@ -39,15 +39,15 @@ TEST(DescriptorBudgetTest, OnlyARefusalDemandsDescriptorsAndOnlyThoseThatHelp) {
   const Share grpc(&budget, kHttp2, budget.ReserveOf(kHttp2));
   const Share watches(&budget, kLongHttp, budget.Available(kLongHttp));
   const Share redis(&budget, kRedis, budget.Available(kRedis));
-  EXPECT_FALSE(budget.TakeDemandFor(kLongHttp));
+  EXPECT_EQ(budget.TakeDemandFor(kLongHttp), 0u);
   EXPECT_FALSE(budget.Admits(kRedis, 1));
-  EXPECT_FALSE(budget.TakeDemandFor(kHttp2));
-  EXPECT_TRUE(budget.TakeDemandFor(kLongHttp));
-  EXPECT_FALSE(budget.TakeDemandFor(kLongHttp));
+  EXPECT_EQ(budget.TakeDemandFor(kHttp2), 0u);
+  EXPECT_EQ(budget.TakeDemandFor(kLongHttp), 1u);
+  EXPECT_EQ(budget.TakeDemandFor(kLongHttp), 0u);
 
   Share newcomer(&budget, kShortHttp, 1);
   EXPECT_FALSE(newcomer.TryMoveTo(kHttp2));
-  EXPECT_TRUE(budget.TakeDemandFor(kHttp2));
+  EXPECT_EQ(budget.TakeDemandFor(kHttp2), 1u);
   EXPECT_EQ(budget.Available(kShortHttp), budget.ReserveOf(kShortHttp) - 1);
 }
 

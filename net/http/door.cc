@@ -137,8 +137,9 @@ bool HttpDoor::Guest::Watch(const UniqueFd& socket, Interest* now,
 void HttpDoor::Guest::LookAgainLater(Duration after) {
   next_look_ =
       loop_.AddTimer(loop_.now() + after, [this, taken = taken_bytes_] {
-        const bool goes_on = inside_.is_open() &&
-                             (taken_bytes_ > taken || !Has(inside_, POLLHUP));
+        const bool goes_on =
+            inside_.is_open() && (taken_bytes_ > taken ||
+                                  !Has(inside_, POLLHUP) || !door_.IsCrowded());
         if (!goes_on) return door_.Leave(id_);
         LookAgainLater(door_.patience_);
       });

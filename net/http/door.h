@@ -7,7 +7,7 @@
 //
 // A client has kPatience for these bytes and the handshake. After that, whoever got the socket
 // hangs up on clients that stand still. The door then still sends what was said to them, and
-// hangs up, too, on one that takes nothing of it for kPatience.
+// hangs up, too, on one that takes nothing of it for kPatience, if the port is crowded.
 //
 // A new connection takes its descriptors as a short request, for which the budget has a reserve. A
 // client that comes while less than half of that is left has only kCrowdedPatience. While none is
@@ -17,6 +17,7 @@
 #ifndef DISTDB_NET_HTTP_DOOR_H_
 #define DISTDB_NET_HTTP_DOOR_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -70,7 +71,8 @@ class HttpDoor {
   }
   bool IsCrowded() const {
     return budget_.Available(DescriptorUse::kShortHttp) <
-           budget_.ReserveOf(DescriptorUse::kShortHttp) / 2;
+           std::max(budget_.ReserveOf(DescriptorUse::kShortHttp) / 2,
+                    DescriptorsPerClient());
   }
   // Whether all that was said inside has left.
   bool IsIdle() const;

@@ -172,11 +172,17 @@ TEST_F(HttpDoorTest, LittleIsHeldForAClientWhoReadsSlowly) {
   EXPECT_LE(held, 64u * 1024);
 }
 
-TEST_F(HttpDoorTest, WhatWasSaidBeforeAHangUpStillArrives) {
-  Open();
+TEST_F(HttpDoorTest, WhatWasSaidBeforeAHangUpStillArrivesAfterAPause) {
+  Open(/*descriptors=*/256, kSecond);
   const std::unique_ptr<Stream> client = Enter();
   const size_t said = SayAllThatFits(inside_[0]);
   inside_.clear();
+  // Each of these is dropped after the door's patience.
+  for (int i = 0; i < 3; ++i) {
+    const UniqueFd silent = Connect();
+    char byte = 0;
+    ASSERT_TRUE(Turn([&] { return ReadSome(silent, &byte, 1)->closed; }));
+  }
   size_t heard = 0;
   EXPECT_TRUE(Turn([&] {
     char bytes[16 * 1024];

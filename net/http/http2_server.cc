@@ -558,6 +558,8 @@ void Http2Server::Connection::Say(int32_t stream, std::string part,
   if (std::exchange(call->missing, bytes_after) == 0)
     call->out.Append({prefix, sizeof(prefix)});
   call->out.Append(std::move(part));
+  if (call->out.size() > kLongBacklogBytes)
+    CountUnsent(*call, call->out.size());
   if (call->has_begun) return Resume(stream, *call);
   Respond(stream, *call,
           {{":status", "200"}, {"content-type", "application/grpc"}},
@@ -708,9 +710,11 @@ void Http2Server::ResetStalled(Duration timeout) {
     connection->ResetStalled(timeout);
 }
 
-void Http2Server::CloseStalled(Duration timeout) {
-  std::erase_if(connections_, [timeout](const auto& each) {
-    if (!each.second->IsStalled(timeout)) return false;
+void Http2Server::CloseStalled(size_t count, Duration timeout) {
+  if (count == 0) return;
+  std::erase_if(connections_, [&](const auto& each) {
+    if (count == 0 || !each.second->IsStalled(timeout)) return false;
+    --count;
     each.second->Close();
     return true;
   });

@@ -107,20 +107,20 @@ class Http2Server final : public HttpReplies {
   // Sends a gRPC message, or a line in the answer to a POST.
   void Say(GrpcId id, std::string message) override;
   // Begins or continues a message, of which `bytes_after` are still to come. Unlike what Say
-  // sends, it counts in unsent_bytes() while the call goes on.
+  // sends, it counts in unsent_bytes() however small the backlog is.
   void SayPart(GrpcId id, std::string part, size_t bytes_after);
   // So much of what was said has not left yet.
   size_t Unread(GrpcId id) const override;
   // Ends the call behind what was said.
   void Finish(GrpcId id, const absl::Status& status);
 
-  // The memory of answers that are still being sent, of finished calls and of SayPart.
+  // The memory of answers that are still being sent. See kLongBacklogBytes.
   size_t unsent_bytes() const { return unsent_bytes_; }
   // Frees that memory: resets those calls of which the client has read nothing for `timeout`.
   void ResetStalled(Duration timeout);
-  // Frees descriptors: closes the connections on which nothing has moved for `timeout`, unless they
-  // wait for the server, as a quiet watch does.
-  void CloseStalled(Duration timeout);
+  // Frees descriptors: closes up to `count` connections on which nothing has moved for `timeout`,
+  // unless they wait for the server, as a quiet watch does.
+  void CloseStalled(size_t count, Duration timeout);
 
   // Tells all clients to begin no more calls on these connections.
   void SayGoodbye();

@@ -541,6 +541,23 @@ TEST_P(Http2ServerTest, ALargeResponseDelaysNoOtherOnItsConnection) {
   EXPECT_LT(client->At(large).body.size(), kBytes / 4);
 }
 
+TEST_P(Http2ServerTest, TheBacklogOfAPausedWatchCountsAndCanBeReset) {
+  const auto client = Connect();
+  client->SetStreamWindow(0);
+  for (const bool is_grpc : {true, false}) {
+    const GrpcId before = last_;
+    const int32_t watch =
+        is_grpc ? client->Call("/a") : client->Request("POST", "/watch");
+    if (is_grpc) client->Say(watch, "more", /*is_last=*/false);
+    ASSERT_TRUE(Turn([&] { return client->Go() && last_ != before; }));
+    grpc_->Say(last_, std::string(200'000, 'x'));
+    EXPECT_GE(grpc_->unsent_bytes(), 200'000u);
+    grpc_->ResetStalled(0);
+    EXPECT_EQ(grpc_->unsent_bytes(), 0u);
+    EXPECT_TRUE(Ends(*client, watch));
+  }
+}
+
 TEST_P(Http2ServerTest, APageThatIsNotReadDelaysNoOther) {
   const auto client = Connect();
   client->SetStreamWindow(0);
@@ -592,9 +609,11 @@ TEST_P(Http2ServerTest, OnlyAConnectionThatAwaitsNothingLosesItsDescriptor) {
     return mute->Go() && watcher->Go() && calls_.size() == 2 && !posts_.empty();
   }));
   const size_t before = budget_.Available(DescriptorUse::kHttp2);
-  grpc_->CloseStalled(kPatience);
+  grpc_->CloseStalled(/*count=*/3, kPatience);
   EXPECT_EQ(budget_.Available(DescriptorUse::kHttp2), before);
-  grpc_->CloseStalled(0);
+  grpc_->CloseStalled(/*count=*/1, 0);
+  EXPECT_EQ(budget_.Available(DescriptorUse::kHttp2), before + 1);
+  grpc_->CloseStalled(/*count=*/3, 0);
   EXPECT_EQ(budget_.Available(DescriptorUse::kHttp2), before + 2);
   EXPECT_EQ(CodeOfACall(*watcher), 0);
 }

@@ -76,6 +76,8 @@ struct Exchange {
   bool is_large = false;      // It has a share of the budget, or waits for one.
   std::optional<HttpAnswer> answer;  // The body stays here while it is sent.
   bool was_handed_over = false;
+  bool may_pause =
+      false;  // Its answer is large, and is sent without a timeout.
   bool is_suspended = false;
   std::unique_ptr<StreamWriter> stream;
   std::unique_ptr<StreamWriter>
@@ -121,7 +123,7 @@ class Server final : public HttpServer, private FdHandler {
   size_t Unread(HttpId id) const override;
   size_t UnsentBytes() const override;
   void ResetStalled(Duration timeout) override;
-  void CloseStalled(DescriptorUse use, Duration timeout) override;
+  void CloseStalled(DescriptorUse use, size_t count, Duration timeout) override;
   void Flush() override {
     if (std::exchange(has_resumed_, false)) Run();
   }
@@ -158,6 +160,8 @@ class Server final : public HttpServer, private FdHandler {
   }
   MHD_Result HandOver(Exchange& exchange);
   void Resume(Exchange& exchange);
+  // Only the library knows whether a whole answer has stalled, so this gives it its timeout back.
+  void ForbidPauses(Exchange& exchange);
 
   EventLoop& loop_;
   const Handler handler_;
@@ -188,9 +192,12 @@ MHD_Result OnRequest(void* server, MHD_Connection* connection, const char* url,
                                                  version, piece, seen);
 }
 
-void OnCompleted(void* server, MHD_Connection* /*connection*/, void** seen,
-                 MHD_RequestTerminationCode /*how*/) {
+void OnCompleted(void* server, MHD_Connection* connection, void** seen,
+                 MHD_RequestTerminationCode how) {
   if (*seen == nullptr) return;
+  if (how == MHD_REQUEST_TERMINATED_COMPLETED_OK &&
+      static_cast<Exchange*>(*seen)->may_pause)
+    SetTimeout(connection, HttpServer::kPatienceSeconds);
   static_cast<Server*>(server)->OnCompleted(static_cast<Exchange*>(*seen));
   *seen = nullptr;
 }
@@ -440,7 +447,11 @@ MHD_Result Server::HandOver(Exchange& exchange) {
     SetTimeout(exchange.connection, kPatienceSeconds);
     posts_->OnPost(exchange.id, std::move(exchange.post));
   }
-  if (exchange.answer.has_value()) return Send(exchange);
+  if (exchange.answer.has_value()) {
+    exchange.may_pause = exchange.answer->body.size() > kLongBacklogBytes;
+    if (exchange.may_pause) SetTimeout(exchange.connection, 0);
+    return Send(exchange);
+  }
   if (exchange.stream != nullptr) return BeginStream(exchange);
   exchange.is_suspended = true;
   MHD_suspend_connection(exchange.connection);
@@ -537,8 +548,15 @@ size_t Server::UnsentBytes() const {
   return bytes;
 }
 
+void Server::ForbidPauses(Exchange& exchange) {
+  if (!std::exchange(exchange.may_pause, false)) return;
+  SetTimeout(exchange.connection, kPatienceSeconds);
+  has_resumed_ = true;
+}
+
 void Server::ResetStalled(Duration timeout) {
   for (const auto& [id, exchange] : exchanges_) {
+    ForbidPauses(*exchange);
     if (exchange->Backlog() == 0 || !exchange->stream->IsStalled(timeout))
       continue;
     log_(
@@ -548,11 +566,15 @@ void Server::ResetStalled(Duration timeout) {
   }
 }
 
-void Server::CloseStalled(DescriptorUse use, Duration timeout) {
+void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout) {
   for (const auto& [id, exchange] : exchanges_) {
-    if (exchange->is_long == (use == DescriptorUse::kLongHttp) &&
-        exchange->stream != nullptr && exchange->stream->IsStalled(timeout))
-      Abort(id);
+    if (count == 0) return;
+    if (exchange->is_long != (use == DescriptorUse::kLongHttp)) continue;
+    ForbidPauses(*exchange);
+    if (exchange->stream == nullptr || !exchange->stream->IsStalled(timeout))
+      continue;
+    Abort(id);
+    --count;
   }
 }
 

@@ -22,7 +22,7 @@
 //     gets 503, and an HTTP/2 connection may not stay. While the port is crowded, an HTTP/1
 //     connection ends with its answer;
 //   - a connection that is idle for kPatienceSeconds is closed, unless it waits for an answer or
-//     is sent a stream. A stream that is not read stays until ResetStalled or CloseStalled;
+//     is sent a stream or a large answer. Unread, these stay until ResetStalled or CloseStalled;
 //   - a body beyond HttpPosts::BodyBytesMax is answered with 413, at once where the
 //     request says how long it is; none of it is kept;
 //   - large bodies share kBodiesMax times that, and wait for it (upload_budget.h);
@@ -76,9 +76,8 @@ struct HttpPost {
   std::string timeout;     // Grpc-Timeout
 };
 
-// A long answer (HttpPosts::IsLong) with more unread bytes is treated as any other: they count as
-// unsent.
-inline constexpr size_t kLongBacklogBytes = 4 * 1024 * 1024;
+// Up to so many unread bytes of a watch do not count as unsent, and so are not worth a reset.
+inline constexpr size_t kLongBacklogBytes = 64 * 1024;
 
 // Names a POST that is under way; never used again.
 using HttpId = uint64_t;
@@ -156,10 +155,11 @@ class HttpServer : public HttpReplies {
 
   // The memory of answers that are still being sent. See kLongBacklogBytes.
   virtual size_t UnsentBytes() const = 0;
-  // Frees that memory: aborts those streams whose clients have read nothing for `timeout`.
+  // Frees that memory: aborts those answers whose clients have read nothing for `timeout`.
   virtual void ResetStalled(Duration timeout) = 0;
-  // Frees descriptors of `use`, which is kShortHttp or kLongHttp, in the same way.
-  virtual void CloseStalled(DescriptorUse use, Duration timeout) = 0;
+  // Frees descriptors of kShortHttp or kLongHttp: aborts up to `count` such answers.
+  virtual void CloseStalled(DescriptorUse use, size_t count,
+                            Duration timeout) = 0;
 
   // Lets the answers of this turn leave.
   virtual void Flush() = 0;

@@ -233,17 +233,17 @@ TEST_P(HttpServerTest, OnlyAStalledStreamLosesItsMemoryOrItsDescriptors) {
     ended_.clear();
     const std::unique_ptr<Stream> paused = Say(Post("/watch", ""));
     ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
-    server_->Say(posts_[0].first, std::string(8 * kLongBacklogBytes, 'x'));
+    server_->Say(posts_[0].first, std::string(512 * kLongBacklogBytes, 'x'));
     Hear(paused, "xxx");
     server_->ResetStalled(kPatience);
-    server_->CloseStalled(DescriptorUse::kLongHttp, kPatience);
-    server_->CloseStalled(DescriptorUse::kShortHttp, 0);
+    server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, kPatience);
+    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/2, 0);
     server_->Flush();
     EXPECT_GT(server_->UnsentBytes(), 0u);
     if (lacks_memory) {
       server_->ResetStalled(0);
     } else {
-      server_->CloseStalled(DescriptorUse::kLongHttp, 0);
+      server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, 0);
     }
     ASSERT_TRUE(Turn([&] { return server_->UnsentBytes() == 0; }));
     EXPECT_THAT(ended_, ::testing::ElementsAre(posts_[0].first));

@@ -5,6 +5,7 @@ import base64
 import functools
 import re
 import signal
+import socket
 import subprocess
 import unittest
 
@@ -35,6 +36,31 @@ class RecoveryTest(unittest.TestCase):
         wait_for('the endpoints', lambda: all(
             cluster.redis(node)('DEL', 'k') for node in cluster.endpoints))
         return cluster
+
+    def test_paused_watchers_yield_the_memory_that_writes_need(self) -> None:
+        servers = self.enterContext(Distdb(DISTDB))
+        servers.end(0)
+        servers.start(0, '--memory_max=64MiB')
+        servers.wait_for(0)
+        watch = b'{"create_request": {"key": "aw=="}}'
+        for _ in range(100):
+            client = self.enterContext(socket.socket())
+            client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)  # Small buffers.
+            client.settimeout(PATIENCE)
+            client.connect(('127.0.0.1', servers.ports[0]))
+            client.sendall(b'POST /v3/watch HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s'
+                           % (len(watch), watch))
+            self.assertIn(b' 200 ', client.recv(100))
+
+        def put() -> bool:
+            return run(servers, 0, 'put', 'k', 'v' * 30_000).returncode == 0
+
+        def has_reset_them() -> bool:
+            put()
+            return 'stopped reading' in servers.log(0).read_text()
+
+        wait_for('the reset', has_reset_them)
+        wait_for('a write', put)
 
     def test_a_change_at_the_start_waits_for_the_endpoints_of_init(self) -> None:
         cluster = self.enterContext(EndpointCluster(DISTDB, endpoints=2))

@@ -136,6 +136,11 @@ EtcdGateway::~EtcdGateway() {
   for (const auto& [id, call] : calls_) loop_.Cancel(call.retry);
 }
 
+bool EtcdGateway::HasRetries() const {
+  return std::ranges::any_of(
+      calls_, [](const auto& each) { return each.second.retry != TimerId(); });
+}
+
 std::optional<HttpAnswer> EtcdGateway::AnswerGet(absl::string_view path) {
   if (!MethodOf(path).empty()) {
     return JsonAnswer(
@@ -176,9 +181,10 @@ void EtcdGateway::Start(HttpId id, const EtcdMethod& method,
   if (loop_.now() < retries_until) {
     retry = [this, id, &method, post, retries_until] {
       const Time next = loop_.now() + kRetryPause;
-      if (next >= retries_until) return false;
+      if (is_stopping_ || next >= retries_until) return false;
       calls_[id].retry =
           loop_.AddTimer(next, [this, id, &method, post, retries_until] {
+            calls_[id].retry = {};
             Start(id, method, post, retries_until);
           });
       return true;

@@ -31,6 +31,10 @@ class EtcdGateway : public HttpPosts {
   // Before the first request.
   void SetReplies(HttpReplies* http) { http_ = http; }
 
+  // For a node that stops: the next refusal of each request is its answer.
+  void StopRetrying() { is_stopping_ = true; }
+  bool HasRetries() const;
+
   // GET /version, or a hint to use POST. Not set for other paths.
   static std::optional<HttpAnswer> AnswerGet(absl::string_view path);
 
@@ -55,6 +59,7 @@ class EtcdGateway : public HttpPosts {
   EtcdApi& api_;
   EventLoop& loop_;
   HttpReplies* http_ = nullptr;
+  bool is_stopping_ = false;
   std::map<HttpId, Call> calls_;
 };
 

@@ -138,16 +138,22 @@ void HttpPort::Reclaim() {
   constexpr Duration kStall = HttpServer::kPatienceSeconds * kSecond;
   reclaim_timer_ = loop_.AddTimer(loop_.now() + kSecond, [this] { Reclaim(); });
   Http2Server& http2 = etcd_grpc_->server();
-  if (etcd_->service().AwaitsRoom()) {
+  if (etcd_->service().AwaitsRoom() || CrowdsOutWrites()) {
     http_->ResetStalled(kStall);
     http2.ResetStalled(kStall);
   }
   for (const DescriptorUse use :
        {DescriptorUse::kShortHttp, DescriptorUse::kLongHttp}) {
-    if (descriptors_.TakeDemandFor(use)) http_->CloseStalled(use, kStall);
+    http_->CloseStalled(use, descriptors_.TakeDemandFor(use), kStall);
   }
-  if (descriptors_.TakeDemandFor(DescriptorUse::kHttp2))
-    http2.CloseStalled(kStall);
+  http2.CloseStalled(descriptors_.TakeDemandFor(DescriptorUse::kHttp2), kStall);
+}
+
+bool HttpPort::CrowdsOutWrites() const {
+  if (backend_.IsLoading()) return false;
+  const uint64_t percent = backend_.MemoryMax() / 100;
+  return local_.memory().used() >= kMemoryScarcePercent * percent &&
+         UnsentBytes() >= percent;
 }
 
 EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
@@ -182,10 +188,7 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   etcd.has_leader = [this] { return backend_.CanMakeProgress(); };
   etcd.has_data = [this] { return HasItsData(local_.replica()); };
   etcd.has_grants = [this] { return local_.replica().grants() != nullptr; };
-  etcd.has_room = [this] {
-    return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes() <=
-           backend_.MemoryMax() / 4;
-  };
+  etcd.has_room = [this] { return UnsentBytes() <= backend_.MemoryMax() / 4; };
   etcd.log = ClientLog();
   return etcd;
 }
@@ -268,6 +271,8 @@ void HttpPort::LogAddress() {
 
 void HttpPort::SendClientsAway(absl::string_view why) {
   etcd_->EndLongCalls(why);
+  etcd_json_->StopRetrying();
+  etcd_json_http2_->StopRetrying();
   etcd_grpc_->server().SayGoodbye();
 }
 

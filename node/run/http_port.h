@@ -72,7 +72,8 @@ class HttpPort {
   const std::string& url() const { return url_; }
   bool IsIdle() const {
     return etcd_->service().IsIdle() && http_->IsIdle() &&
-           etcd_grpc_->server().IsIdle();
+           etcd_grpc_->server().IsIdle() && !etcd_json_->HasRetries() &&
+           !etcd_json_http2_->HasRetries();
   }
 
   void Flush() { http_->Flush(); }
@@ -97,6 +98,11 @@ class HttpPort {
   void TakeHttp2(Http2Connection connection);
   // Once a second, takes from stalled clients the memory or descriptors that others lack.
   void Reclaim();
+  size_t UnsentBytes() const {
+    return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes();
+  }
+  // Whether unsent responses take memory that this node is about to lack for writes.
+  bool CrowdsOutWrites() const;
   // The reporter's view, and what only this port knows.
   NodeView ViewForMetrics();
   EtcdStatus StatusForEtcd() const;

@@ -65,12 +65,15 @@ RespServerOptions RedisPortOptions(const NodeConfig& config,
                  uint64_t{server.all_clients_bytes_max});
   server.client_bytes_max =
       std::min(server.client_bytes_max, server.all_clients_bytes_max);
-  // Without an HTTP port there is nobody to share with, or to keep reserves for.
-  if (!config.http_address().empty()) server.descriptors = descriptors;
-  server.clients_max = std::min(
-      server.clients_max, server.descriptors == nullptr
-                              ? descriptors->total()
-                              : descriptors->MaxOf(DescriptorUse::kRedis));
+  size_t available = descriptors->total();
+  if (!config.http_address().empty()) {
+    server.descriptors = descriptors;
+    // Idle Redis clients are never closed, so they leave the full reserves even under a low limit.
+    available = std::max(
+        available - std::min(available, DescriptorBudget::kOtherReservesMax),
+        descriptors->ReserveOf(DescriptorUse::kRedis));
+  }
+  server.clients_max = std::min(server.clients_max, available);
   server.users = UsersOf(config);
   if (config.has_clients_per_address_max()) {
     server.per_address_max = config.clients_per_address_max();

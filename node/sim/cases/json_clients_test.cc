@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <signal.h>
 
 #include <list>
 #include <string>
@@ -66,17 +67,41 @@ TEST(JsonClientsTest, APausedReaderKeepsItsResponseWhileMemoryIsPlentiful) {
   EXPECT_TRUE(absl::StrContains(watch.Hear("enp6"), "enp6"));
 }
 
-TEST(JsonClientsTest, PausedReadersYieldTheMemoryThatAnotherWaitsFor) {
-  TestCluster cluster(1, absl::StrCat(kHttp, "memory_max: 67108864"), RAFT);
+TEST(JsonClientsTest, APausedReaderKeepsAResponseThatIsNotStreamed) {
+  TestCluster cluster(1, kHttp, BRACHA);
   const Endpoint http = HttpEndpoint(cluster.Told(1));
   Fill(http);
-  std::list<HttpPoster> paused;
-  while (paused.size() < 20)
-    paused.emplace_back(http, "/v3/kv/range", kAllKeys);
-  EXPECT_TRUE(Eventually(
-      [&] { return absl::StrContains(cluster.Told(1), "stopped reading"); }));
-  EXPECT_TRUE(absl::StrContains(
-      HttpPoster(http, "/v3/kv/range", kAllKeys).Hear(), "enp6"));
+  HttpPoster range(http, "/v3/kv/range", kAllKeys);
+  PassVirtualTime(25 * kSecond);
+  EXPECT_TRUE(absl::StrContains(range.Hear(), "enp6"));
+}
+
+TEST(JsonClientsTest, PausedReadersYieldTheMemoryThatAnotherWaitsFor) {
+  for (const ReplicationMode mode : {RAFT, BRACHA}) {
+    TestCluster cluster(1, absl::StrCat(kHttp, "memory_max: 67108864"), mode);
+    const Endpoint http = HttpEndpoint(cluster.Told(1));
+    Fill(http);
+    // Each holds one value in raft, and all in bracha.
+    std::list<HttpPoster> paused;
+    while (paused.size() < (mode == RAFT ? 24 : 3))
+      paused.emplace_back(http, "/v3/kv/range", kAllKeys);
+    PassVirtualTime(kSecond);
+    EXPECT_TRUE(absl::StrContains(
+        HttpPoster(http, "/v3/kv/range", kAllKeys).Hear(), "enp6"));
+    PassVirtualTime(2 * kSecond);
+    EXPECT_FALSE(absl::StrContains(paused.front().Hear(), "enp6"));
+  }
+}
+
+TEST(JsonClientsTest, ANodeThatStopsAnswersTheCallsThatWaitForAQuorum) {
+  TestCluster cluster(3, kHttp, RAFT);
+  cluster.Kill(2);
+  cluster.Kill(3);
+  PassVirtualTime(3 * kSecond);
+  HttpPoster grant(HttpEndpoint(cluster.Told(1)), "/v3/lease/grant", kLease);
+  PassVirtualTime(kSecond);
+  cluster->Signal(1, SIGTERM);
+  EXPECT_THAT(grant.Hear(), StartsWith("HTTP/1.1 503"));
 }
 
 TEST(JsonClientsTest, CallsForALeaseWaitForAQuorumAndOthersAreRefusedAtOnce) {
