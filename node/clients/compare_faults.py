@@ -53,7 +53,7 @@ def by_grpc(address: str, request: Request, needs_leader: bool = False) -> str:
             method.request(**request.fields).SerializeToString(),
             metadata=[('hasleader', 'true')] if needs_leader else [])
         try:
-            pool.submit(lambda: next(call)).result(PATIENCE)
+            pool.submit(call.__next__).result(PATIENCE)
             return 'OK'
         except TimeoutError:
             return SILENT
