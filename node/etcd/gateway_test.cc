@@ -407,7 +407,9 @@ TEST_F(EtcdGatewayTest, AnEmptyNodeDoesNotAssumeThatThereIsNoHistory) {
   has_data_ = false;
   EXPECT_EQ(CodeOf(Post("/v3/kv/range", kPut)), 503);
   EXPECT_EQ(CodeOf(Post("/v3/kv/put", kPut)), 503);
-  EXPECT_EQ(CodeOf(Post("/v3/lease/grant", "{}")), 503);
+  const HttpId grant = Post({.path = "/v3/lease/grant", .timeout = "300m"});
+  while (!http_.answers.contains(grant)) loop_->RunOnce(kSecond);
+  EXPECT_EQ(CodeOf(grant), 503);
   EXPECT_EQ(CodeOf(Post("/v3/watch", kWatch)), 503);
   EXPECT_THAT(asked_, IsEmpty());
 }
