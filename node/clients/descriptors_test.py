@@ -62,10 +62,10 @@ class DescriptorsTest(unittest.TestCase):
         for number in range(80):  # More than a segment of the log.
             self.assertEqual(self.call(b'SET', b'%d' % number, VALUE), b'+OK')
 
-    def test_idle_connections_yield_to_a_client_of_another_port(self):
+    def test_idle_connections_yield_to_a_client_of_another_kind(self):
         self.fill_with('http2')
-        self.fill_with('redis')
-        wait_until(lambda: self.admits('redis'), 'a descriptor is taken back')
+        self.fill_with('watch')
+        wait_until(lambda: self.admits('watch'), 'a descriptor is taken back')
 
     def test_the_log_goes_on_after_no_descriptor_was_free(self):
         for number in range(80):

@@ -37,20 +37,35 @@ class RecoveryTest(unittest.TestCase):
             cluster.redis(node)('DEL', 'k') for node in cluster.endpoints))
         return cluster
 
-    def test_paused_watchers_yield_the_memory_that_writes_need(self) -> None:
-        servers = self.enterContext(Distdb(DISTDB))
+    def start_small(self, mode: str) -> Distdb:
+        servers = self.enterContext(Distdb(DISTDB, mode=mode))
         servers.end(0)
         servers.start(0, '--memory_max=64MiB')
         servers.wait_for(0)
-        watch = b'{"create_request": {"key": "aw=="}}'
+        return servers
+
+    def post_and_pause(self, servers: Distdb, method: bytes, body: bytes) -> None:
+        client = self.enterContext(socket.socket())
+        client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)  # Small buffers.
+        client.settimeout(PATIENCE)
+        client.connect(('127.0.0.1', servers.ports[0]))
+        client.sendall(b'POST /v3/%s HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s'
+                       % (method, len(body), body))
+        self.assertIn(b' 200 ', client.recv(100))
+
+    def test_unread_ranges_in_bracha_yield_the_memory_that_writes_need(self) -> None:
+        servers = self.start_small('bracha')
+        for key in range(40):
+            run(servers, 0, 'put', str(key), 'v' * 100_000).check_returncode()
+        for _ in range(14):
+            self.post_and_pause(servers, b'kv/range', b'{"key": "AA==", "range_end": "AA=="}')
+        wait_for('full memory', lambda: run(servers, 0, 'put', 'k', 'v').returncode != 0)
+        wait_for('a write', lambda: run(servers, 0, 'put', 'k', 'v').returncode == 0)
+
+    def test_paused_watchers_yield_the_memory_that_writes_need(self) -> None:
+        servers = self.start_small('raft')
         for _ in range(100):
-            client = self.enterContext(socket.socket())
-            client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)  # Small buffers.
-            client.settimeout(PATIENCE)
-            client.connect(('127.0.0.1', servers.ports[0]))
-            client.sendall(b'POST /v3/watch HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s'
-                           % (len(watch), watch))
-            self.assertIn(b' 200 ', client.recv(100))
+            self.post_and_pause(servers, b'watch', b'{"create_request": {"key": "aw=="}}')
 
         def put() -> bool:
             return run(servers, 0, 'put', 'k', 'v' * 30_000).returncode == 0

@@ -77,20 +77,17 @@ TEST(JsonClientsTest, APausedReaderKeepsAResponseThatIsNotStreamed) {
 }
 
 TEST(JsonClientsTest, PausedReadersYieldTheMemoryThatAnotherWaitsFor) {
-  for (const ReplicationMode mode : {RAFT, BRACHA}) {
-    TestCluster cluster(1, absl::StrCat(kHttp, "memory_max: 67108864"), mode);
-    const Endpoint http = HttpEndpoint(cluster.Told(1));
-    Fill(http);
-    // Each holds one value in raft, and all in bracha.
-    std::list<HttpPoster> paused;
-    while (paused.size() < (mode == RAFT ? 24 : 3))
-      paused.emplace_back(http, "/v3/kv/range", kAllKeys);
-    PassVirtualTime(kSecond);
-    EXPECT_TRUE(absl::StrContains(
-        HttpPoster(http, "/v3/kv/range", kAllKeys).Hear(), "enp6"));
-    PassVirtualTime(2 * kSecond);
-    EXPECT_FALSE(absl::StrContains(paused.front().Hear(), "enp6"));
-  }
+  TestCluster cluster(1, absl::StrCat(kHttp, "memory_max: 67108864"), RAFT);
+  const Endpoint http = HttpEndpoint(cluster.Told(1));
+  Fill(http);
+  std::list<HttpPoster> paused;
+  while (paused.size() < 24)
+    paused.emplace_back(http, "/v3/kv/range", kAllKeys);
+  PassVirtualTime(kSecond);
+  EXPECT_TRUE(absl::StrContains(
+      HttpPoster(http, "/v3/kv/range", kAllKeys).Hear(), "enp6"));
+  PassVirtualTime(2 * kSecond);
+  EXPECT_FALSE(absl::StrContains(paused.front().Hear(), "enp6"));
 }
 
 TEST(JsonClientsTest, ANodeThatStopsAnswersTheCallsThatWaitForAQuorum) {
