@@ -168,13 +168,23 @@ void TrueReplies::OnStep(Time, NodeId id, const Event& event,
       node.reads.emplace(request->request, request->command);
     }
   }
+  size_t forgotten = effects.forgotten;
+  const auto forget_until = [&](const auto& is_kept) {
+    for (; forgotten > 0 && !node.open.empty() && !is_kept(node.open.front());
+         --forgotten) {
+      node.awaited.erase({node.open.front().request, node.open.front().number});
+      node.open.pop_front();
+    }
+  };
   for (const Proposal& proposal : effects.proposed) {
+    // One step can drop the writes that have timed out, and then propose those behind them.
+    if (forgotten > 0) ReadBatch(proposal.payload.bytes(), batch_);
+    forget_until([this](const AskedWrite& write) {
+      return IsAtEnd({}) || IsAt({}, write) || IsTogetherAt({}, write);
+    });
     NoteProposal(node, proposal);
   }
-  for (size_t i = 0; i < effects.forgotten && !node.open.empty(); ++i) {
-    node.awaited.erase({node.open.front().request, node.open.front().number});
-    node.open.pop_front();
-  }
+  forget_until([](const AskedWrite&) { return false; });
   effects.ForEachNew([&](const Delivery& delivery) {
     Deliver(node, delivery, delivery.instance.origin == id);
   });

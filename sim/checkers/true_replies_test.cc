@@ -173,6 +173,20 @@ TEST_F(TrueRepliesTest, AKeyIsComparedAgainOnceItsWriteIsDelivered) {
   EXPECT_NE(Answer(1, Written(1, 0)), "");
 }
 
+TEST_F(TrueRepliesTest, AStepMayForgetWritesBeforeAndAfterItsProposal) {
+  Ask(1, distdb::Write{{Put("a", "1")}});
+  Ask(2, distdb::Write{{Put("a", "2")}});
+  Ask(3, distdb::Write{{Put("a", "3")}});
+  Effects effects;
+  effects.forgotten = 2;
+  effects.proposed.push_back(
+      {{Epoch(1), kNode, Seq(1)}, BatchOf({Put("a", "2")}, 10)});
+  checker_.OnStep(Time(1), kNode, Tick(), effects);
+  Deliver(kNode, 1, {Put("a", "2")}, 10);
+  EXPECT_EQ(Answer(2, Written(1)), "");
+  EXPECT_NE(Answer(1, Written(1)), "");
+}
+
 TEST_F(TrueRepliesTest, WritesThatWaitMayAllBeRefused) {
   Ask(1, distdb::Write{{Put("a", "1")}});
   Ask(2, distdb::Write{{Put("a", "2")}});
