@@ -4,6 +4,7 @@ import http.client
 import itertools
 import json
 import socket
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, NamedTuple
@@ -113,8 +114,16 @@ def restart_alone(servers: Servers) -> None:
 
 def fill(servers: Servers) -> None:
     puts = (Request('put', 'kv/put', {'key': b'%060000d' % i}) for i in itertools.count())
-    wait_until(lambda: by_json(servers.address, next(puts)) == 'RESOURCE_EXHAUSTED',
-               f'{servers.name} is full', patience=300)
+    accepted_at = time.monotonic()
+
+    def stays_full() -> bool:
+        """After its first refusals, distdb makes room by compacting its history."""
+        nonlocal accepted_at
+        if by_json(servers.address, next(puts)) != 'RESOURCE_EXHAUSTED':
+            accepted_at = time.monotonic()
+        return time.monotonic() > accepted_at + PATIENCE
+
+    wait_until(stays_full, f'{servers.name} is full', patience=300)
 
 
 FAULTS: dict[str, Callable[[Servers], None]] = {
