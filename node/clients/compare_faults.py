@@ -28,12 +28,14 @@ class Request(NamedTuple):
     fields: dict[str, Any]
 
 
+# Larger than the puts that fill a cluster, since distdb admits whatever still fits.
+PUT = {'key': b'a' * 65_000, 'value': bytes(200_000)}
 REQUESTS = {
     'range': Request('range', 'kv/range', {'key': b'a'}),
     'serializable range': Request('range', 'kv/range', {'key': b'a', 'serializable': True}),
-    'put': Request('put', 'kv/put', {'key': b'a'}),
+    'put': Request('put', 'kv/put', PUT),
     'delete': Request('delete', 'kv/deleterange', {'key': b'b'}),
-    'txn': Request('txn', 'kv/txn', {'success': [{'request_put': {'key': b'a'}}]}),
+    'txn': Request('txn', 'kv/txn', {'success': [{'request_put': PUT}]}),
     'grant': Request('grant', 'lease/grant', {'TTL': 600}),
     'keep-alive': Request('keep_alive', 'lease/keepalive', {'ID': 7}),
     'time to live': Request('time_to_live', 'lease/timetolive', {'ID': 7}),
