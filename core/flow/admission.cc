@@ -1,0 +1,243 @@
+#include "core/flow/admission.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/answer.h"
+#include "core/check.h"
+#include "core/service/command_bytes.h"
+
+namespace distdb::flow {
+namespace {
+
+// What a write costs beside its keys and values.
+constexpr size_t kWriteOverheadBytes = 64;
+constexpr size_t kUrgentWindowBytes = 256 * 1024;
+// A connection with at most this much waiting may use the reserve of a full queue.
+constexpr size_t kModestBytes = 64 * 1024;
+constexpr Duration kRatePeriod = 500 * kMillisecond;
+constexpr Duration kOverloadShownFor = 5 * kSecond;
+
+Duration TargetLatency(const Config& config) {
+  // In mode ordered, a node broadcasts a write that has taken half a timeout.
+  return config.raft.election_timeout / (config.mode == Mode::kOrdered ? 5 : 2);
+}
+
+absl::Status GivenUp() {
+  return absl::ResourceExhaustedError(
+      "the client left while the write was queued, so it was not applied");
+}
+
+}  // namespace
+
+Admission::Admission(const Config& config, size_t queued_bytes_max)
+    : self_(config.self),
+      request_timeout_(config.request_timeout),
+      queued_bytes_max_(queued_bytes_max),
+      // The replica would refuse more.
+      window_(TargetLatency(config), config.waiting_bytes_max / 2) {}
+
+bool Admission::HasRoom(const Lane& lane, size_t bytes) const {
+  const bool is_urgent = &lane == &urgent_;
+  const size_t window = is_urgent ? kUrgentWindowBytes : window_.bytes();
+  const size_t used = lane.bytes_in_flight + (is_urgent ? 0 : timed_out_bytes_);
+  // A write may be larger than the window.
+  return used + bytes <= window || used <= window / 2;
+}
+
+bool Admission::HasMemory(const Lane& lane, const WaitingWrite& write) const {
+  const size_t reserve = queued_bytes_max_ / 8;
+  const bool is_modest =
+      lane.queue.BytesOf(write.connection) + write.bytes <= kModestBytes;
+  return lane.queue.bytes() + write.bytes <=
+         (&lane == &urgent_ ? reserve : queued_bytes_max_) +
+             (is_modest ? reserve : 0);
+}
+
+Time Admission::DeadlineOf(const WaitingWrite& write) const {
+  const Time came = write.request.came;
+  return (write.has_deadline ? came : std::max(came, progress_at_)) +
+         TimeoutOf(write);
+}
+
+Time Admission::ExpiryOf(const WaitingWrite& write) const {
+  const Duration needed = 2 * std::max(latency_, window_.allowed_latency());
+  return DeadlineOf(write) - std::min(needed, TimeoutOf(write) / 3);
+}
+
+bool Admission::WouldMissDeadline(const WaitingWrite& write) const {
+  // A single period may have been one of slow start, or of an election.
+  if (!write.has_deadline || !backlog_.has_value() || backlog_->rates[1] == 0)
+    return false;
+  const double rate = std::max(backlog_->rates[0], backlog_->rates[1]);
+  // A connection that has been refused offers too much. A long queue would only add latency.
+  const Duration wait_max = ordinary_.queue.IsMarked(write.connection)
+                                ? TimeoutOf(write) / 4
+                                : ExpiryOf(write) - write.request.came;
+  return static_cast<double>(
+             ordinary_.queue.BytesAhead(write.connection, write.bytes)) >
+         rate * static_cast<double>(wait_max);
+}
+
+void Admission::Add(Request write, const Sender& sender, Time now) {
+  write.came = now;
+  const size_t bytes = BytesWritten(write.command) + kWriteOverheadBytes;
+  Lane& lane = sender.is_urgent ? urgent_ : ordinary_;
+  if (lane.queue.empty() && HasRoom(lane, bytes))
+    return Admit(lane, std::move(write), bytes);
+  WaitingWrite waiting{std::move(write), sender.connection, bytes,
+                       sender.has_deadline};
+  if (!HasMemory(lane, waiting) ||
+      (!sender.is_urgent && WouldMissDeadline(waiting)))
+    return Shed(lane, waiting, now);
+  const Time expiry = ExpiryOf(waiting);
+  lane.queue.Add(std::move(waiting), expiry);
+}
+
+void Admission::Admit(Lane& lane, Request write, size_t bytes) {
+  const bool is_new =
+      in_flight_
+          .insert({{write.client, write.request}, {bytes, &lane == &urgent_}})
+          .second;
+  DISTDB_CHECK(is_new, "writes in flight have distinct ids");
+  lane.bytes_in_flight += bytes;
+  admitted_.push_back(std::move(write));
+}
+
+void Admission::Refuse(const WaitingWrite& write, const absl::Status& why) {
+  refused_.push_back(Answer(write.request.client, write.request.request, why));
+}
+
+void Admission::Shed(Lane& lane, const WaitingWrite& write, Time now) {
+  ++refusals_;
+  lane.queue.Mark(write.connection);
+  const bool is_stalled =
+      progress_at_ <= write.request.came && now > write.request.came;
+  Refuse(write, absl::ResourceExhaustedError(
+                    is_stalled ? "earlier writes at this node have not "
+                                 "committed, so this one was "
+                                 "not applied; retry, or use another node"
+                               : "too many requests: the cluster is "
+                                 "overloaded, so the write was "
+                                 "not applied; retry later"));
+}
+
+void Admission::Cancel(const WriteId& id) {
+  for (Lane* const lane : {&urgent_, &ordinary_}) {
+    if (lane->queue.Contains(id)) Refuse(lane->queue.Remove(id), GivenUp());
+  }
+}
+
+void Admission::Abandon(uint64_t connection, Time now) {
+  FairQueue& queue = ordinary_.queue;
+  const WaitingWrite* write = queue.FirstOf(connection);
+  if (write == nullptr || now - write->request.came < window_.allowed_latency())
+    return;
+  for (; write != nullptr; write = queue.FirstOf(connection))
+    Refuse(queue.Remove(write->id()), GivenUp());
+}
+
+void Admission::RefuseAll(const absl::Status& why) {
+  for (Lane* const lane : {&urgent_, &ordinary_}) {
+    while (!lane->queue.empty()) Refuse(lane->queue.Pop(), why);
+  }
+}
+
+void Admission::NoteAnswered(const Reply& reply, Time now) {
+  const WriteId id{reply.client, reply.request};
+  const auto found = in_flight_.find(id);
+  if (found == in_flight_.end()) return;
+  const auto [bytes, is_urgent] = found->second;
+  in_flight_.erase(found);
+  (is_urgent ? urgent_ : ordinary_).bytes_in_flight -= bytes;
+  // Its result may still be an error, such as an exceeded quota.
+  const bool has_committed = reply.token.seq != Seq(0);
+  const bool has_timed_out =
+      !has_committed && absl::IsDeadlineExceeded(reply.status);
+  if (has_timed_out) {
+    timed_out_bytes_ += bytes;
+    timed_out_until_ = now + request_timeout_;
+  } else if (has_committed) {
+    progress_at_ = now;
+    if (backlog_.has_value() && !is_urgent) backlog_->period_bytes += bytes;
+    if (timed_.has_value()) timed_->round.own_bytes += bytes;
+  }
+  if (!timed_.has_value() || timed_->id != id) return;
+  timed_->is_answered = true;
+  timed_->round.write_bytes = bytes;
+  timed_->round.latency = now - timed_->admitted_at;
+  const bool is_late =
+      has_timed_out && timed_->round.latency > window_.allowed_latency();
+  if (!has_committed && !is_late) timed_.reset();
+}
+
+void Admission::NoteApplied(const Delivery& delivery) {
+  if (delivery.instance.origin == self_) {
+    timed_out_bytes_ = 0;
+  } else if (timed_.has_value()) {
+    timed_->round.other_bytes += delivery.payload.size();
+  }
+}
+
+void Admission::EndRound(int members, Time now) {
+  timed_->round.members = members;
+  latency_ = timed_->round.latency;
+  window_.NoteRound(timed_->round, now);
+  timed_.reset();
+  if (!backlog_.has_value()) backlog_ = Backlog{.period_start = now};
+  const Duration period = now - backlog_->period_start;
+  if (period < kRatePeriod) return;
+  const double rate =
+      static_cast<double>(backlog_->period_bytes) / static_cast<double>(period);
+  backlog_ = Backlog{.period_start = now, .rates = {rate, backlog_->rates[0]}};
+  if (rate > 0 && backlog_->rates[1] > 0)
+    overloaded_until_ = now + kOverloadShownFor;
+}
+
+void Admission::Serve(Lane& lane, Time now) {
+  FairQueue& queue = lane.queue;
+  while (queue.NextExpiry() <= now) {
+    const WaitingWrite& write = queue.FirstToExpire();
+    if (const Time expiry = ExpiryOf(write); expiry > now) {
+      queue.SetExpiry(write.id(), expiry);
+    } else {
+      Shed(lane, queue.Remove(write.id()), now);
+    }
+  }
+  while (CanAdmit(lane)) {
+    WaitingWrite write = queue.Pop();
+    // The timeout at the replica is what remains. 0 would stand for the default.
+    write.request.timeout = std::max<Duration>(DeadlineOf(write) - now, 1);
+    Admit(lane, std::move(write.request), write.bytes);
+  }
+}
+
+std::vector<Request> Admission::TakeAdmitted(Time now,
+                                             const ReplicaState& replica) {
+  // The round ends only here, so that it includes the rest of the timed write's batch.
+  if (timed_.has_value() && timed_->is_answered) EndRound(replica.members, now);
+  if (!replica.has_writes || now >= timed_out_until_) timed_out_bytes_ = 0;
+  Serve(urgent_, now);
+  Serve(ordinary_, now);
+  if (ordinary_.queue.empty()) backlog_.reset();
+  if (!timed_.has_value() && !admitted_.empty()) {
+    timed_ =
+        TimedWrite{.id = {admitted_.back().client, admitted_.back().request},
+                   .admitted_at = now};
+  }
+  return std::exchange(admitted_, {});
+}
+
+Time Admission::NextDeadline() const {
+  if (!admitted_.empty() || !refused_.empty() || CanAdmit(urgent_) ||
+      CanAdmit(ordinary_))
+    return Time(0);
+  return std::min({urgent_.queue.NextExpiry(), ordinary_.queue.NextExpiry(),
+                   timed_out_bytes_ > 0 ? timed_out_until_ : kNever});
+}
+
+}  // namespace distdb::flow

@@ -1,0 +1,130 @@
+// Admission: decides when a client's write goes to the replica, and refuses what it cannot serve in
+// time. README.md explains the design.
+//
+//   Add ─► FairQueue ─► TakeAdmitted ─► the replica ─► NoteAnswered
+//              └──────► TakeRefused
+//
+// Invariants: each write leaves exactly once, admitted or refused. A refused write has had no
+// effect. The ordinary writes of one connection are admitted in order.
+
+#ifndef DISTDB_CORE_FLOW_ADMISSION_H_
+#define DISTDB_CORE_FLOW_ADMISSION_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/status.h"
+#include "core/command.h"
+#include "core/config.h"
+#include "core/effects.h"
+#include "core/event.h"
+#include "core/flow/congestion_window.h"
+#include "core/flow/fair_queue.h"
+#include "core/flow/sender.h"
+#include "core/types.h"
+
+namespace distdb::flow {
+
+class Admission {
+ public:
+  // `queued_bytes_max` bounds the writes that wait.
+  Admission(const Config& config, size_t queued_bytes_max);
+
+  void Add(Request write, const Sender& sender, Time now);
+  // Refuses the write if it still waits.
+  void Cancel(const WriteId& id);
+  // The connection's client has left. If it has left at once, it wants its writes all the same.
+  void Abandon(uint64_t connection, Time now);
+  // Refuses all that wait.
+  void RefuseAll(const absl::Status& why);
+
+  // Every reply to a client, and every write that the replica applies.
+  void NoteAnswered(const Reply& reply, Time now);
+  void NoteApplied(const Delivery& delivery);
+
+  struct ReplicaState {
+    bool has_writes = false;  // MemoryUse::waiting_writes is not 0.
+    int members = 1;
+  };
+  // To be called in each event-loop iteration, and by NextDeadline.
+  std::vector<Request> TakeAdmitted(Time now, const ReplicaState& replica);
+  std::vector<Reply> TakeRefused() { return std::exchange(refused_, {}); }
+  Time NextDeadline() const;
+
+  // Whether writes have recently queued for a second or more, while others committed.
+  bool IsOverloaded(Time now) const { return now < overloaded_until_; }
+  size_t queued_writes() const {
+    return ordinary_.queue.size() + urgent_.queue.size();
+  }
+  size_t window_bytes() const { return window_.bytes(); }
+  uint64_t refusals() const { return refusals_; }
+
+ private:
+  struct Lane {
+    FairQueue queue;
+    size_t bytes_in_flight = 0;
+  };
+  struct InFlight {
+    size_t bytes = 0;
+    bool is_urgent = false;
+  };
+  struct TimedWrite {
+    WriteId id;
+    Time admitted_at;
+    bool is_answered = false;
+    CongestionWindow::Round round;
+  };
+  // The progress since the ordinary queue was last empty.
+  struct Backlog {
+    Time period_start;
+    size_t period_bytes = 0;
+    std::array<double, 2> rates =
+        {};  // Of the last two periods, in bytes per nanosecond.
+  };
+
+  bool HasRoom(const Lane& lane, size_t bytes) const;
+  bool CanAdmit(const Lane& lane) const {
+    return !lane.queue.empty() && HasRoom(lane, lane.queue.Next().bytes);
+  }
+  bool HasMemory(const Lane& lane, const WaitingWrite& write) const;
+  bool WouldMissDeadline(const WaitingWrite& write) const;
+  Duration TimeoutOf(const WaitingWrite& write) const {
+    return write.request.TimeoutOr(request_timeout_);
+  }
+  Time DeadlineOf(const WaitingWrite& write) const;
+  // After this, too little time is left to commit the write.
+  Time ExpiryOf(const WaitingWrite& write) const;
+  void Admit(Lane& lane, Request write, size_t bytes);
+  void Refuse(const WaitingWrite& write, const absl::Status& why);
+  void Shed(Lane& lane, const WaitingWrite& write, Time now);
+  void Serve(Lane& lane, Time now);
+  void EndRound(int members, Time now);
+
+  const NodeId self_;
+  const Duration request_timeout_;
+  const size_t queued_bytes_max_;
+  CongestionWindow window_;
+  Lane ordinary_;
+  Lane urgent_;
+  absl::flat_hash_map<WriteId, InFlight> in_flight_;
+  // Writes that have timed out still occupy the cluster, until the replica moves on.
+  size_t timed_out_bytes_ = 0;
+  Time timed_out_until_;
+  std::optional<TimedWrite> timed_;
+  Duration latency_ = 0;  // Of the last round.
+  Time progress_at_;
+  std::optional<Backlog> backlog_;
+  Time overloaded_until_;
+  uint64_t refusals_ = 0;
+  std::vector<Request> admitted_;
+  std::vector<Reply> refused_;
+};
+
+}  // namespace distdb::flow
+
+#endif  // DISTDB_CORE_FLOW_ADMISSION_H_

@@ -1,0 +1,75 @@
+#include "core/flow/congestion_window.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "core/check.h"
+#include "core/types.h"
+
+namespace distdb::flow {
+namespace {
+
+// An unused window is given up after so many allowed latencies: other nodes may need the capacity.
+constexpr int kUnusedLatencies = 10;
+constexpr int kLateRoundsToShrink = 2;
+
+// Whether all nodes seem to be down to their smallest window, or to a single write.
+bool IsNearlyIdle(const CongestionWindow::Round& round) {
+  constexpr size_t kIdleBytesMax = 256 * 1024;
+  const size_t least = std::max(CongestionWindow::kBytesMin, round.write_bytes);
+  return round.own_bytes < 2 * least &&
+         round.other_bytes <=
+             std::min(static_cast<size_t>(round.members) * least,
+                      kIdleBytesMax);
+}
+
+}  // namespace
+
+CongestionWindow::CongestionWindow(Duration target, size_t bytes_max)
+    : target_(target),
+      bytes_max_(std::max(bytes_max, kBytesMin)),
+      bytes_(std::min(kInitialBytes, bytes_max_)) {}
+
+size_t CongestionWindow::Scaled(const Round& round, double factor_max) const {
+  const double factor =
+      static_cast<double>(allowed_) /
+      static_cast<double>(std::max<Duration>(round.latency, 1));
+  return static_cast<size_t>(static_cast<double>(round.own_bytes) *
+                             std::min(factor, factor_max));
+}
+
+void CongestionWindow::NoteRound(const Round& round, Time now) {
+  const Duration if_idle = std::max(target_, 2 * round.latency + target_ / 4);
+  if (!has_measured_ || if_idle < allowed_ ||
+      (late_rounds_ == kLateRoundsToShrink && round.latency > allowed_ &&
+       IsNearlyIdle(round)))
+    allowed_ = if_idle;
+  has_measured_ = true;
+  if (round.latency <= allowed_) {
+    late_rounds_ = 0;
+    Grow(round, now);
+  } else {
+    late_rounds_ = std::min(late_rounds_ + 1, kLateRoundsToShrink);
+    if (late_rounds_ == kLateRoundsToShrink) Shrink(round);
+  }
+  bytes_ = std::clamp(bytes_, kBytesMin, bytes_max_);
+  DISTDB_CHECK(allowed_ >= target_, "the target is always allowed");
+}
+
+void CongestionWindow::Grow(const Round& round, Time now) {
+  // The constant makes the windows of competing nodes converge.
+  const size_t confirmed = Scaled(round, /*factor_max=*/2) + kBytesMin / 2;
+  if (confirmed < bytes_ && now < used_at_ + kUnusedLatencies * allowed_)
+    return;
+  bytes_ = std::max(confirmed, std::min(bytes_, kInitialBytes));
+  used_at_ = now;
+}
+
+void CongestionWindow::Shrink(const Round& round) {
+  // These shares add up to less than the whole, so all windows shrink while all nodes are late.
+  const size_t share =
+      round.other_bytes / static_cast<size_t>(round.members + 1);
+  bytes_ = std::max(share, std::min(bytes_, Scaled(round, /*factor_max=*/0.8)));
+}
+
+}  // namespace distdb::flow

@@ -1,0 +1,62 @@
+// CongestionWindow: how many bytes of its clients' writes a node may have in flight.
+//
+// It is delay-based, so it needs no knowledge of whether links, disks or processors are the
+// bottleneck. The caller times one write after another, and each is a *round*. After a timely round
+// the window grows to what the measured rate delivers within the allowed latency, and at most
+// doubles. After two late rounds in a row it shrinks likewise. A single one may be a hiccup.
+//
+// The allowed latency is the target, or about twice the latency of the idle cluster if that is more.
+// Any quick round lowers it. It rises only if writes are late although all nodes together have next
+// to nothing in flight. Otherwise each node would take the others' queue for the idle latency.
+//
+// A node whose writes take longer than the others' would be crowded out. So a window never shrinks
+// below the node's share of what the whole cluster has committed in the round.
+
+#ifndef DISTDB_CORE_FLOW_CONGESTION_WINDOW_H_
+#define DISTDB_CORE_FLOW_CONGESTION_WINDOW_H_
+
+#include <cstddef>
+
+#include "core/types.h"
+
+namespace distdb::flow {
+
+class CongestionWindow {
+ public:
+  static constexpr size_t kBytesMin = 8 * 1024;
+  static constexpr size_t kInitialBytes = 32 * 1024;
+
+  struct Round {
+    Duration latency = 0;    // Of the timed write.
+    size_t write_bytes = 0;  // Its size.
+    size_t own_bytes =
+        0;  // Of this node's writes that were answered, it included.
+    size_t other_bytes = 0;  // Of other nodes' writes that were applied.
+    int members = 1;
+  };
+
+  CongestionWindow(Duration target, size_t bytes_max);
+
+  size_t bytes() const { return bytes_; }
+  Duration allowed_latency() const { return allowed_; }
+
+  void NoteRound(const Round& round, Time now);
+
+ private:
+  // What the round's rate delivers within the allowed latency, up to `factor_max` times its bytes.
+  size_t Scaled(const Round& round, double factor_max) const;
+  void Grow(const Round& round, Time now);
+  void Shrink(const Round& round);
+
+  const Duration target_;
+  const size_t bytes_max_;
+  size_t bytes_;
+  Duration allowed_ = target_;
+  bool has_measured_ = false;
+  int late_rounds_ = 0;  // In a row.
+  Time used_at_;         // When a round last confirmed the whole window.
+};
+
+}  // namespace distdb::flow
+
+#endif  // DISTDB_CORE_FLOW_CONGESTION_WINDOW_H_

@@ -1,0 +1,99 @@
+#include "core/flow/fair_queue.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <utility>
+
+#include "core/check.h"
+#include "core/types.h"
+
+namespace distdb::flow {
+
+size_t FairQueue::BytesOf(uint64_t connection) const {
+  const auto found = connections_.find(connection);
+  return found == connections_.end() ? 0 : found->second.bytes;
+}
+
+size_t FairQueue::BytesAhead(uint64_t connection, size_t bytes) const {
+  const size_t own = BytesOf(connection);
+  const size_t others = connections_.size() - (own > 0 ? 1 : 0);
+  return std::min(bytes_, own + (own + bytes) * others);
+}
+
+const WaitingWrite* FairQueue::FirstOf(uint64_t connection) const {
+  const auto found = connections_.find(connection);
+  return found == connections_.end() ? nullptr
+                                     : &found->second.entries.front().write;
+}
+
+bool FairQueue::IsMarked(uint64_t connection) const {
+  const auto found = connections_.find(connection);
+  return found != connections_.end() && found->second.is_marked;
+}
+
+void FairQueue::Mark(uint64_t connection) {
+  const auto found = connections_.find(connection);
+  if (found != connections_.end()) found->second.is_marked = true;
+}
+
+void FairQueue::SetExpiry(const WriteId& id, Time at) {
+  Entry& entry = *writes_.at(id);
+  timers_.erase(entry.timer);
+  entry.timer = timers_.emplace_hint(timers_.end(), at, id);
+}
+
+void FairQueue::Schedule(uint64_t number, Connection& connection) {
+  const uint64_t at =
+      connection.served_at + connection.entries.front().write.bytes;
+  connection.turn = turns_.emplace(std::max(at, virtual_time_), number);
+  DISTDB_CHECK(turns_.size() == connections_.size(),
+               "each connection has one turn");
+}
+
+void FairQueue::Add(WaitingWrite write, Time expires_at) {
+  const WriteId id = write.id();
+  const uint64_t number = write.connection;
+  Connection& connection = connections_[number];
+  connection.bytes += write.bytes;
+  bytes_ += write.bytes;
+  connection.entries.push_back(
+      {std::move(write), timers_.emplace_hint(timers_.end(), expires_at, id)});
+  const bool is_new =
+      writes_.emplace(id, std::prev(connection.entries.end())).second;
+  DISTDB_CHECK(is_new, "waiting writes have distinct ids");
+  if (connection.entries.size() > 1) return;
+  connection.served_at = virtual_time_;
+  Schedule(number, connection);
+}
+
+WaitingWrite FairQueue::Pop() {
+  const auto [at, number] = *turns_.begin();
+  connections_.at(number).served_at = virtual_time_ = at;
+  return Remove(Next().id());
+}
+
+WaitingWrite FairQueue::Remove(const WriteId& id) {
+  DISTDB_CHECK(Contains(id), "only a waiting write is removed");
+  const auto entry = writes_.extract(id).mapped();
+  WaitingWrite write = std::move(entry->write);
+  Connection& connection = connections_.at(write.connection);
+  const bool was_first = entry == connection.entries.begin();
+  timers_.erase(entry->timer);
+  connection.entries.erase(entry);
+  connection.bytes -= write.bytes;
+  bytes_ -= write.bytes;
+  if (!was_first) return write;
+  if (connection.entries.empty()) {
+    turns_.erase(connection.turn);
+    connections_.erase(write.connection);
+  } else if (connection.turn->first !=
+             connection.served_at + connection.entries.front().write.bytes) {
+    turns_.erase(connection.turn);
+    Schedule(write.connection, connection);
+  }
+  return write;
+}
+
+}  // namespace distdb::flow

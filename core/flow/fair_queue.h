@@ -1,0 +1,93 @@
+// FairQueue: writes that wait for admission. Each connection's writes keep their order, and the
+// connections share the bytes equally (self-clocked fair queueing).
+//
+// Invariant: each connection here has a write, and exactly one turn in `turns_`.
+
+#ifndef DISTDB_CORE_FLOW_FAIR_QUEUE_H_
+#define DISTDB_CORE_FLOW_FAIR_QUEUE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "core/event.h"
+#include "core/types.h"
+
+namespace distdb::flow {
+
+using WriteId = std::pair<ClientId, RequestId>;
+
+struct WaitingWrite {
+  WriteId id() const { return {request.client, request.request}; }
+
+  Request request;
+  uint64_t connection = 0;
+  size_t bytes = 0;
+  bool has_deadline = false;
+};
+
+class FairQueue {
+ public:
+  bool empty() const { return writes_.empty(); }
+  size_t size() const { return writes_.size(); }
+  size_t bytes() const { return bytes_; }
+  size_t BytesOf(uint64_t connection) const;
+  // How much would leave before a new write of this size, at most, if no other connection joins.
+  size_t BytesAhead(uint64_t connection, size_t bytes) const;
+  bool Contains(const WriteId& id) const { return writes_.contains(id); }
+
+  // The write whose turn it is. Requires !empty().
+  const WaitingWrite& Next() const { return *FirstOf(turns_.begin()->second); }
+  // Null if the connection has none.
+  const WaitingWrite* FirstOf(uint64_t connection) const;
+
+  // Each write has a timer. FirstToExpire requires !empty().
+  Time NextExpiry() const { return empty() ? kNever : timers_.begin()->first; }
+  const WaitingWrite& FirstToExpire() const {
+    return writes_.at(timers_.begin()->second)->write;
+  }
+  void SetExpiry(const WriteId& id, Time at);
+
+  void Add(WaitingWrite write, Time expires_at);
+  // Removes Next(), and ends its connection's turn.
+  WaitingWrite Pop();
+  // Removes a write at no cost to its connection.
+  WaitingWrite Remove(const WriteId& id);
+
+  // A mark that lasts until the connection has no write here.
+  bool IsMarked(uint64_t connection) const;
+  void Mark(uint64_t connection);
+
+ private:
+  using Timers = std::multimap<Time, WriteId>;
+  // Connections, by the virtual time at which their first write is served.
+  using Turns = std::multimap<uint64_t, uint64_t>;
+  struct Entry {
+    WaitingWrite write;
+    Timers::iterator timer;
+  };
+  struct Connection {
+    std::list<Entry> entries;
+    size_t bytes = 0;
+    uint64_t served_at = 0;  // In virtual time.
+    Turns::iterator turn;
+    bool is_marked = false;
+  };
+
+  void Schedule(uint64_t number, Connection& connection);
+
+  std::map<uint64_t, Connection> connections_;
+  absl::flat_hash_map<WriteId, std::list<Entry>::iterator> writes_;
+  Turns turns_;
+  Timers timers_;
+  uint64_t virtual_time_ =
+      0;  // The bytes that a busy connection has been served.
+  size_t bytes_ = 0;
+};
+
+}  // namespace distdb::flow
+
+#endif  // DISTDB_CORE_FLOW_FAIR_QUEUE_H_

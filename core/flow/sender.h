@@ -1,0 +1,21 @@
+// Sender: what admission control (admission.h) must know about the client of a write.
+
+#ifndef DISTDB_CORE_FLOW_SENDER_H_
+#define DISTDB_CORE_FLOW_SENDER_H_
+
+#include <cstdint>
+
+namespace distdb::flow {
+
+struct Sender {
+  uint64_t connection = 0;
+  // A lease renewal or an operator's command. It overtakes the other writes that wait.
+  bool is_urgent = false;
+  // The client gives up after the request's timeout. Otherwise the write waits for as long as
+  // other writes keep committing.
+  bool has_deadline = false;
+};
+
+}  // namespace distdb::flow
+
+#endif  // DISTDB_CORE_FLOW_SENDER_H_
