@@ -121,22 +121,38 @@ void Link::CountInto(PeerStats* stats) {
   stats_ = stats;
 }
 
-bool Link::Queue(absl::string_view message, bool has_payload) {
+uint64_t Link::ArrivedBytes() const {
+  const uint64_t written = outbox_.written();
+  // With TLS some more bytes are on their way than are written here.
+  return written -
+         std::min<uint64_t>(UnacknowledgedBytes(stream_->socket()), written);
+}
+
+bool Link::IsInTransit(const Message& message) {
+  if (!flow::IsBulk(message) || !in_transit_.Contains(message)) return false;
+  // It may have arrived since the last look, and its receiver may have dropped it.
+  in_transit_.KeepLast(outbox_.BulkBytesAfter(ArrivedBytes()));
+  return in_transit_.Contains(message);
+}
+
+bool Link::Queue(const Message& message, absl::string_view encoded) {
   DISTDB_CHECK(is_up(), "messages are sent on a link that is up");
-  if (!HasRoom(message.size(), has_payload)) return false;
-  outbox_.Add(message, has_payload);
+  const bool is_bulk = flow::IsBulk(message);
+  if (!HasRoom(encoded.size(), is_bulk)) return false;
+  outbox_.Add(encoded, is_bulk);
+  if (is_bulk) in_transit_.Add(message, encoded.size());
   return true;
 }
 
 void Link::QueueRecords(const AddressRecords& records) {
   DISTDB_CHECK(state_ >= State::kIntroducing, "hands are shaken first");
-  if (FitsFrame(records) && HasRoom(1, /*has_payload=*/false)) {
+  if (FitsFrame(records) && HasRoom(1, /*is_bulk=*/false)) {
     outbox_.Add(records);
   }
 }
 
 void Link::QueueNeighbours(const Neighbours& neighbours) {
-  if (takes_parts_ && HasRoom(1, /*has_payload=*/false)) {
+  if (takes_parts_ && HasRoom(1, /*is_bulk=*/false)) {
     outbox_.Add(neighbours);
   }
 }
@@ -288,7 +304,7 @@ std::optional<Link::Failure> Link::HandleFrame(Frame frame) {
     stats_->vitals = std::move(ping->vitals);
     owner_->OnVitals(this);
     // A peer that asks and does not read the answers goes without.
-    if (HasRoom(1, /*has_payload=*/false)) outbox_.Add(Pong{ping->nonce});
+    if (HasRoom(1, /*is_bulk=*/false)) outbox_.Add(Pong{ping->nonce});
   } else if (const auto* pong = std::get_if<Pong>(&frame)) {
     if (pong->nonce == ping_nonce_ && ping_sent_ != kNever) {
       stats_->round_trip = EventLoop::ReadClock() - ping_sent_;
@@ -370,7 +386,7 @@ std::optional<Link::Failure> Link::HandleTimer() {
   // Where its queue was full, the other side has left the answer out.
   const bool may_ping =
       ping_sent_ == kNever || now - ping_sent_ >= options_.frame_timeout;
-  if (may_ping && HasRoom(1, /*has_payload=*/false)) {
+  if (may_ping && HasRoom(1, /*is_bulk=*/false)) {
     ping_sent_ = EventLoop::ReadClock();
     outbox_.Add(Ping{++ping_nonce_, owner_->OwnVitals()});
   }
@@ -389,10 +405,8 @@ void Link::LookAfter(Duration wait) {
 void Link::Look() {
   look_at_ = kNever;
   if (!write_error_.ok()) return;  // The owner is about to be told.
-  const uint64_t written = outbox_.written();
-  // With TLS some more bytes are on their way than are written here.
-  arrived_ = written - std::min<uint64_t>(
-                           UnacknowledgedBytes(stream_->socket()), written);
+  arrived_ = ArrivedBytes();
+  in_transit_.KeepLast(outbox_.BulkBytesAfter(arrived_));
   const bool waits = outbox_.waiting_bytes() > 0;
   pace_.Note(loop_->now(), arrived_, waits && always_waited_);
   always_waited_ = waits;

@@ -32,6 +32,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/flow/in_transit.h"
 #include "core/message.h"
 #include "core/types.h"
 #include "net/codec/frame.h"
@@ -109,14 +110,16 @@ class Link : public FdHandler {
 
   // Whether the queue takes a message of so many bytes. A single one it always
   // takes. Payloads never take the room of what is short.
-  bool HasRoom(size_t bytes, bool has_payload) const {
-    const size_t queued = has_payload ? queued_bytes() : outbox_.short_bytes();
+  bool HasRoom(size_t bytes, bool is_bulk) const {
+    const size_t queued = is_bulk ? queued_bytes() : outbox_.short_bytes();
     return queued == 0 || queued + bytes <= options_.queue_bytes_max;
   }
 
-  // Queues a message as AppendMessage encodes it. False when the queue is full
-  // and it was dropped. Requires is_up().
-  bool Queue(absl::string_view message, bool has_payload);
+  // Whether an identical bulk message has been queued, and has not arrived yet.
+  bool IsInTransit(const Message& message);
+  // Queues a message, `encoded` by AppendMessage. False when the queue is full
+  // and it was dropped. Requires is_up() and !IsInTransit(message).
+  bool Queue(const Message& message, absl::string_view encoded);
 
   // Queues address records, also on a link that introduces; drops them where
   // the queue is full or they are no valid frame. Requires that a handshake has come.
@@ -158,6 +161,8 @@ class Link : public FdHandler {
 
   bool HasUnhandled() const { return handled_ < batch_.size(); }
 
+  // Of what was written, by the acknowledgements of TCP.
+  uint64_t ArrivedBytes() const;
   // Looks how far the payloads are, and goes on with those that wait.
   void Look();
   void LookAfter(Duration wait);
@@ -187,6 +192,7 @@ class Link : public FdHandler {
   bool takes_parts_ = false;  // The other side.
   std::string parts_;         // Of a frame that has come in part.
   Outbox outbox_;
+  flow::InTransit in_transit_;
   Pace pace_;
   bool socket_is_full_ = false;
   // Where payloads ended in what is written, and when that was seen; the oldest that

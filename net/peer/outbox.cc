@@ -22,14 +22,13 @@ constexpr size_t kPartBytes = 16 * 1024;
 
 }  // namespace
 
-void Outbox::Add(absl::string_view message, bool has_payload) {
-  const bool waits =
-      has_payload &&
-      (!waiting_.empty() || short_bytes() + message.size() > kShortBytes);
+void Outbox::Add(absl::string_view message, bool is_bulk) {
+  const bool waits = is_bulk && (!waiting_.empty() ||
+                                 short_bytes() + message.size() > kShortBytes);
   if (!waits) {
     if (batch_.size() + message.size() > kBatchBytes) CloseBatch();
     batch_.append(message.data(), message.size());
-    batch_has_payload_ |= has_payload;
+    batch_has_payload_ |= is_bulk;
     return;
   }
   const bool joins = joinable_ && waiting_.size() > (cut_ > 0 ? 1 : 0) &&
@@ -54,6 +53,11 @@ void Outbox::AddLarge(const Frame& frame) {
 void Outbox::Fill(size_t bytes) {
   CloseBatch();
   while (line_.size() < bytes && !waiting_.empty()) MoveOne();
+}
+
+size_t Outbox::BulkBytesAfter(uint64_t arrived) const {
+  return waiting_bytes_ + (batch_has_payload_ ? batch_.size() : 0) +
+         (payload_end_ - std::min(payload_end_, arrived));
 }
 
 void Outbox::AppendToLine(absl::string_view frame) {

@@ -28,7 +28,7 @@ class Outbox {
   void CutPayloads() { cuts_ = true; }
 
   // A message as AppendMessage encodes it.
-  void Add(absl::string_view message, bool has_payload);
+  void Add(absl::string_view message, bool is_bulk);
   // Behind all that is in the line.
   void Add(const Frame& frame);
   // With the payloads, behind all that wait.
@@ -50,6 +50,8 @@ class Outbox {
   // payload ends that was in it.
   uint64_t written() const { return lined_ - line_.size(); }
   uint64_t payload_end() const { return payload_end_; }
+  // At most so many bytes of payloads are here or in the network, if `arrived` of written() have.
+  size_t BulkBytesAfter(uint64_t arrived) const;
 
  private:
   void AppendToLine(absl::string_view frame);

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/check.h"
+#include "core/flow/in_transit.h"
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/types.h"
@@ -225,17 +226,17 @@ void Mesh::Send(NodeSet to, const Message& message) {
   }
   // To encode a payload takes long: not for queues that will not take it.
   if (!(to & relayed_).empty()) SendByWayOfOthers(to & relayed_, message);
-  const bool has_payload = message.payload.size() > 0;
+  const bool is_bulk = flow::IsBulk(message);
   NodeSet takers;
   for (const NodeId node : to) {
     Peer& peer = PeerOf(node);
     if (relayed_.Contains(node)) continue;
     if (!up_.Contains(node)) {
       ++peer.stats.dropped_down;
-    } else if (peer.link->HasRoom(message.payload.size(), has_payload)) {
-      takers.Insert(node);
-    } else {
+    } else if (!peer.link->HasRoom(message.payload.size(), is_bulk)) {
       ++peer.stats.dropped_full;
+    } else if (!peer.link->IsInTransit(message)) {
+      takers.Insert(node);
     }
   }
   if (takers.empty()) return;
@@ -243,7 +244,7 @@ void Mesh::Send(NodeSet to, const Message& message) {
   AppendMessage(message, encoded_);
   for (const NodeId node : takers) {
     Peer& peer = PeerOf(node);
-    if (peer.link->Queue(encoded_, has_payload)) {
+    if (peer.link->Queue(message, encoded_)) {
       ++peer.stats.messages_out;
     } else {
       ++peer.stats.dropped_full;
@@ -252,7 +253,7 @@ void Mesh::Send(NodeSet to, const Message& message) {
 }
 
 void Mesh::SendByWayOfOthers(NodeSet to, const Message& message) {
-  Relayed relayed{.has_payload = message.payload.size() > 0};
+  Relayed relayed{.has_payload = flow::IsBulk(message)};
   AppendMessage(message, relayed.messages);
   for (const NodeId node : to) {
     const Route& route = *PeerOf(node).route;

@@ -35,8 +35,9 @@
 //
 // Sending never blocks and never waits. Send queues; Flush, at the end of a
 // loop turn, writes everything that the turn had for a peer in as few frames
-// and writes as possible. What has no payload overtakes payloads, which leave as the
-// network takes them. A queue holds at most queue_bytes_max: beyond, and while a link
+// and writes as possible. Control messages overtake bulk ones, which leave as the network
+// takes them, and only once while they are in transit (core/flow/in_transit.h).
+// A queue holds at most queue_bytes_max: beyond, and while a link
 // is down, messages are dropped and counted. That is fine, because core resends from
 // its state.
 //
