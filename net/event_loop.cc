@@ -70,7 +70,8 @@ absl::Status EventLoop::Add(int fd, Interest interest, FdHandler* handler) {
   if (epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) != 0) {
     return absl::ErrnoToStatus(errno, "epoll_ctl");
   }
-  registration = {handler, interest, generation};
+  registration = {handler, interest, generation, handler->ServesClients(),
+                  ++client_calls_};
   if (++next_generation_ == 0) next_generation_ = 1;
   return absl::OkStatus();
 }
@@ -121,7 +122,7 @@ void EventLoop::RunOnce(Duration max_wait) {
   now_ = ReadClock();
   // Interrupted by a signal, a turn has no ready descriptors.
   DISTDB_CHECK(count >= 0 || errno == EINTR, "epoll_wait has what it needs");
-  for (int i = 0; i < count; ++i) Dispatch(ready_[static_cast<size_t>(i)]);
+  DispatchReady(static_cast<size_t>(std::max(count, 0)));
   RunTimers();
   RunPosted();
 }
@@ -153,6 +154,36 @@ void EventLoop::Dispatch(const epoll_event& event) {
   // Removed, or replaced, by a callback earlier in this turn.
   if (registration.generation != generation) return;
   registration.handler->OnReady(FromEpoll(event.events));
+}
+
+void EventLoop::DispatchReady(size_t count) {
+  const auto registration_of =
+      [this](const epoll_event& event) -> Registration& {
+    return registrations_[static_cast<uint32_t>(event.data.u64)];
+  };
+  auto clients_end = ready_.begin();
+  for (size_t i = 0; i < count; ++i) {
+    if (ready_[i].data.u64 != 0 && registration_of(ready_[i]).serves_clients) {
+      *clients_end++ = ready_[i];
+    } else {
+      Dispatch(ready_[i]);
+    }
+  }
+  if (std::exchange(has_deferred_clients_, false)) {
+    std::sort(ready_.begin(), clients_end,
+              [&](const epoll_event& a, const epoll_event& b) {
+                return registration_of(a).last_call <
+                       registration_of(b).last_call;
+              });
+  }
+  if (clients_end == ready_.begin()) return;
+  const Time until = ReadClock() + kClientTime;
+  for (auto next = ready_.begin();
+       next != clients_end && !has_deferred_clients_;) {
+    registration_of(*next).last_call = ++client_calls_;
+    Dispatch(*next++);
+    has_deferred_clients_ = next != clients_end && ReadClock() >= until;
+  }
 }
 
 void EventLoop::RunTimers() {

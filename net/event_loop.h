@@ -21,6 +21,9 @@
 // Level-triggered: a handler may leave bytes unread and is called again in the
 // next turn, so that none can starve the others.
 //
+// Clients' descriptors come after all others, and together get kClientTime of a turn. Those that are
+// left over come first in the next turn. So overload delays clients, and not votes or heartbeats.
+//
 // During a turn any callback may add, change or remove any descriptor or timer,
 // its own included:
 //   - after Remove(fd) the handler is not called again, also when its event of
@@ -65,6 +68,8 @@ class FdHandler {
   virtual ~FdHandler() = default;
   // At least one of the two is set.
   virtual void OnReady(Interest ready) = 0;
+  // Asked once, by EventLoop::Add.
+  virtual bool ServesClients() const { return false; }
 };
 
 // Names a timer; default-constructed, none.
@@ -77,6 +82,8 @@ struct TimerId {
 
 class EventLoop {
  public:
+  static constexpr Duration kClientTime = 5 * kMillisecond;
+
   // An error when the system has no descriptors left.
   static absl::StatusOr<std::unique_ptr<EventLoop>> Create();
 
@@ -98,6 +105,9 @@ class EventLoop {
   // Waits at most `max_wait` (negative: as long as it takes; 0: not at all).
   void RunOnce(Duration max_wait);
 
+  // Whether the last turn has left clients waiting for lack of time.
+  bool has_deferred_clients() const { return has_deferred_clients_; }
+
   // The monotonic clock, as of the beginning of this turn.
   Time now() const { return now_; }
   // The monotonic clock itself.
@@ -109,12 +119,15 @@ class EventLoop {
     Interest interest;
     // Tells apart registrations of one descriptor number.
     uint32_t generation = 0;
+    bool serves_clients = false;
+    uint64_t last_call = 0;  // Its number among the calls of clients' handlers.
   };
 
   EventLoop(UniqueFd epoll, UniqueFd wake);
 
   int WaitMillis(Duration max_wait) const;
   void Dispatch(const epoll_event& event);
+  void DispatchReady(size_t count);
   void RunTimers();
   void RunPosted();
 
@@ -124,6 +137,8 @@ class EventLoop {
   std::vector<Registration> registrations_;  // By descriptor.
   uint32_t next_generation_ = 1;
   std::vector<epoll_event> ready_;
+  uint64_t client_calls_ = 0;
+  bool has_deferred_clients_ = false;
   std::map<TimerId, std::function<void()>> timers_;
   uint64_t next_timer_ = 1;
   std::mutex posted_mutex_;

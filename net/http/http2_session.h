@@ -118,6 +118,7 @@ class Http2Session final : private FdHandler {
 
   bool CreateSession();
   void OnReady(Interest ready) override;
+  bool ServesClients() const override { return true; }
   // False: the connection is over.
   bool Read();
   bool Write();

@@ -161,6 +161,7 @@ class Session : public FdHandler {
   const Pipeline::Counts& counts() const { return pipeline_.counts(); }
 
   void OnReady(Interest ready) override;
+  bool ServesClients() const override { return true; }
 
  private:
   void Read();
