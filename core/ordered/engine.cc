@@ -188,9 +188,7 @@ void Engine::HandleMessage(NodeId from, const Message& message,
         // Part of a log changes nothing, and Advance is slow in a view change.
         if (fetcher_.target() != nullptr) return;
       } else if (normal_case_.HandleOrder(from, message, effects) &&
-                 node_.configuration.IsVoter() &&
                  node_.log.commit_index() >= awaited_commit_) {
-        // Only a voter may wait for the leader, because only a voter can depose it.
         RestartCatchUpTimer();
       }
       break;
@@ -381,6 +379,7 @@ void Engine::HandleRoundTrip(NodeId peer, Duration time) {
 }
 
 void Engine::HandleTransit(const Transit& transit) {
+  if (fetcher_.IsLeaderSending()) leader_sent_at_ = node_.now;
   node_.peers.NoteTransit(transit);
 }
 
@@ -665,7 +664,15 @@ void Engine::UpdateTimers() {
 
 Time Engine::CatchUpAt() const {
   if (certificates_.is_refounded() || !is_behind_) return kNever;
-  return behind_since_ + node_.CatchUpInterval();
+  const Duration interval = node_.CatchUpInterval();
+  const Time usual = behind_since_ + interval;
+  if (fetcher_.target() != nullptr || transfer_.IsActive()) return usual;
+  // Votes overtake entries. A Byzantine leader may only claim to send them, so the wait is bounded.
+  const Time arrival =
+      fetcher_.IsLeaderSending() ? kNever : leader_sent_at_ + interval;
+  return std::max(
+      usual,
+      std::min(arrival, behind_since_ + node_.config.raft.election_timeout));
 }
 
 Time Engine::ReadRoundAt() const {

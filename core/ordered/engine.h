@@ -151,7 +151,8 @@ class Engine final : public Replicator {
             proposer_, read_fallback_, certificates_, readmission_,
             attestations_, transfer_, fetcher_, checkpoints_, view_changer_,
             reconfiguration_, has_ticked_, retransmit_at_, retransmit_interval_,
-            is_behind_, behind_since_, awaited_commit_, barrier_read_);
+            is_behind_, behind_since_, awaited_commit_, leader_sent_at_,
+            barrier_read_);
   }
 
  private:
@@ -231,6 +232,7 @@ class Engine final : public Replicator {
   Time behind_since_;
   // Known to be committed by then. Until it is here, the leader's entries gain it no more time.
   Index awaited_commit_ = 0;
+  Time leader_sent_at_;  // When the leader's link last had entries in transit.
   uint64_t barrier_read_ = 0;  // The ticket of the read in a tick's barrier.
 };
 

@@ -541,8 +541,13 @@ LogFetcher::Failure LogFetcher::Drain(Effects& effects) {
     }
     auto next = received.extract(received.begin());
     const Index index = next.key();
-    if (index <= draft_.last() || !AppendToDraft(std::move(next.mapped())))
-      continue;
+    if (index <= draft_.last()) continue;
+    if (!AppendToDraft(std::move(next.mapped()))) {
+      if (!fetch_.is_guessed || fetch_.expected.IsProven()) continue;
+      // The guess may be wrong, and a fetch that replaces this one would make it again.
+      DropGuess(effects);
+      return Failure::kNone;
+    }
     if (is_trusted) {
       if (AwaitsDigests(effects)) return Failure::kNone;
       continue;
@@ -600,7 +605,7 @@ void LogFetcher::ContinueOrFinish(Effects& effects) {
   has_draft_ = false;
   if (!node_.configuration.IsVoter() && !node_.log.Has(head)) {
     bypasses_until_ = node_.now + kBypassTime;
-    is_due_ = true;
+    NoteVote();
   }
   normal_case_.Merge(std::exchange(draft_, {}), target.commit_index, effects);
   // A gap remains before the buffered entries. The leader can close a small one at once.

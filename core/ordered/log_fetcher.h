@@ -100,7 +100,14 @@ class LogFetcher {
   // Fetches what f + 1 votes or the leader's seal show to be missing, if anything.
   void FetchMissing(Effects& effects);
   // The same without waiting for the leader, while this node bypasses it.
-  void NoteVote() { is_due_ = node_.now < bypasses_until_; }
+  void NoteVote() {
+    is_due_ = node_.now < bypasses_until_ && !IsLeaderSending();
+  }
+  // Whether the leader says that entries are in transit, and none before them is known to be lost.
+  bool IsLeaderSending() const {
+    return node_.peers.WayTo(node_.InstalledLeader()).brings() &&
+           normal_case_.buffered().size() == 0 && !node_.views.is_abandoned();
+  }
   Time NextDeadline() const { return is_due_ ? node_.now : kNever; }
   void Tick(Effects& effects);
   // Asks the voters to name their committed logs at equal indexes, if they are ahead.

@@ -13,6 +13,15 @@ constexpr uint32_t kDoubledMax = 5;
 constexpr Duration kHolds = 20;
 constexpr Duration kEasedAfter = 120;
 
+// How long a write may wait behind so many bytes. A saturated cluster keeps a short queue
+// (core/flow/README.md), which gets more time. Both rates are fixed, so the leader cannot lower them.
+Duration TimeFor(uint64_t bytes, Duration patience) {
+  constexpr Duration kBytesPerPatience = 256 * 1024;
+  const auto queued =
+      static_cast<Duration>(std::min<uint64_t>(bytes, kBytesPerPatience / 2));
+  return std::max(Way::TimeFor(bytes), queued * (patience / kBytesPerPatience));
+}
+
 }  // namespace
 
 void Pace::NoteWritten(Time now, uint64_t record) {
@@ -48,7 +57,7 @@ void Pace::NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
   origin.seq = Seq(0);
   const Duration allowed = std::max(patience / 25, 4 * usual) << doubled_;
   const Duration took =
-      now - origin.sent_at - Way::TimeFor(bytes_ - origin.bytes);
+      now - origin.sent_at - TimeFor(bytes_ - origin.bytes, patience);
   // Two hiccups depose nobody.
   const Duration more = std::clamp(took - allowed, -allowed, patience / 2);
   origin.debt = std::clamp<Duration>(origin.debt + more, 0, 2 * patience);

@@ -103,8 +103,13 @@ void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
                    .With(node_.InstalledLeader())
                    .Without(node_.self());
   // A joining machine does not know the leader.
-  if (broadcast || to.empty() || node_.configuration.IsJoining())
+  if (to.empty() || node_.configuration.IsJoining()) {
     to = node_.others();
+  } else if (broadcast) {
+    // In protocol 2, only voters hold writes.
+    to = node_.HasProtocol2() && proposal.IsWrite() ? node_.OtherVoters()
+                                                    : node_.others();
+  }
   effects.send.push_back(
       {to, Tell(sequence::Propose{node_.view(), proposal.life},
                 proposal.instance, std::move(proposal.payload))});
@@ -245,7 +250,8 @@ Time Proposer::RetryAt() const {
   if (!queue_.IsWaiting() && monitor_.forwarded().empty()) return kNever;
   Time next = queue_.sent_at() + queue_.retry_interval();
   if (const Time at = BroadcastAt(); at > queue_.sent_at()) {
-    next = std::min(next, at);
+    // The proposals may be on their way back, as entries.
+    next = node_.peers.WayTo(node_.leader()).brings() ? at : std::min(next, at);
   }
   if (node_.IsLeading() || !node_.peers.WayTo(node_.leader()).sends()) {
     return next;
@@ -265,6 +271,7 @@ void Proposer::BroadcastRenewals(Effects& effects) {
   queue_.Retry(
       broadcast_seq_, std::bind_front(&Proposer::Sign, this),
       [&](Seq seq, const Payload& payload) {
+        if (seq > last_renewal_) return;
         broadcast_seq_ = seq;
         effects.send.push_back(
             {to, Tell(sequence::Propose{node_.view(), queue_.session()},
