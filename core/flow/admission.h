@@ -34,6 +34,7 @@ class Admission {
  public:
   // `queued_bytes_max` bounds the writes that wait.
   Admission(const Config& config, size_t queued_bytes_max);
+  void set_queued_bytes_max(size_t bytes) { queued_bytes_max_ = bytes; }
 
   void Add(Request write, const Sender& sender, Time now);
   // Refuses the write if it still waits.
@@ -107,7 +108,7 @@ class Admission {
 
   const NodeId self_;
   const Duration request_timeout_;
-  const size_t queued_bytes_max_;
+  size_t queued_bytes_max_;
   CongestionWindow window_;
   Lane ordinary_;
   Lane urgent_;

@@ -39,7 +39,7 @@ bool OnlyReads(const Request& request) {
 Service::Service(const Options& options, Host* host)
     : options_(options),
       host_(*host),
-      steps_(host, options.queued_bytes_max),
+      steps_(host),
       scans_(host, options.slice_bytes),
       mvcc_(host, &steps_, &scans_, options.request_bytes_max),
       plain_(host, &steps_),
@@ -243,14 +243,16 @@ bool Service::IsStillPermitted(StreamId stream, const User& user) const {
                      [&](const auto& each) { return permits(each.second); });
 }
 
-void Service::End(StreamId stream) {
+Steps::CommandIds Service::End(StreamId stream) {
   waiting_.erase(stream);
   deferred_.erase(stream);
   requiring_leader_.erase(stream);
-  if (!locks_.IsEnqueuing(stream)) steps_.Cancel(stream);
+  Steps::CommandIds unanswered;
+  if (!locks_.IsEnqueuing(stream)) unanswered = steps_.Cancel(stream);
   scans_.End(stream);
   watches_.End(stream);
   locks_.End(stream);
+  return unanswered;
 }
 
 void Service::OnReply(Reply reply) { steps_.HandleReply(reply); }

@@ -44,8 +44,6 @@ struct Options {
   Duration progress_interval = 600 * kSecond;
   // False: the operator has set Config::request_timeout, which then always holds.
   bool honours_deadlines = true;
-  // Of writes that wait for the replica.
-  size_t queued_bytes_max = 64 * 1024 * 1024;
   // The work of large reads in one Tick (scans.h).
   size_t slice_bytes = 256 * 1024;
 };
@@ -77,8 +75,9 @@ class Service {
   // Whether the user, as it is now, may make the stream's open watches, or its lock or election
   // call. If not, the host must end the stream.
   bool IsStillPermitted(StreamId stream, const User& user) const;
-  // Must follow for each stream, however it has ended.
-  void End(StreamId stream);
+  // Must follow for each stream, however it has ended. Returns the commands that nobody waits
+  // for any more. The host may refuse those that it still holds.
+  Steps::CommandIds End(StreamId stream);
 
   // --- From and to the replica ---
 
@@ -87,6 +86,9 @@ class Service {
   }
   // Each needs exactly one OnReply.
   std::vector<distdb::Request> TakeCommands() { return steps_.TakeCommands(); }
+  StreamId StreamOf(RequestId command) const {
+    return steps_.StreamOf(command);
+  }
   void OnReply(Reply reply);
   // `keys`: those that it has changed, if NeedsKeys.
   void OnDelivered(const Delivery& delivery,

@@ -132,18 +132,15 @@ TEST_F(ServiceTest, ATransactionCannotMultiplyTheStore) {
       98u);
 }
 
-TEST_F(ServiceTest, LargeWritesWaitForTheReplicaAndKeepAlivesPassThem) {
-  for (StreamId stream = 1; stream <= 20; ++stream)
-    service_.Handle(stream, {},
-                    etcd::Put{"a", std::string(kValueBytesMax, 'x')});
-  service_.Handle(21, {}, etcd::LeaseKeepAlive{7});
-  service_.End(20);
-  const std::vector<distdb::Request> first = service_.TakeCommands();
-  EXPECT_EQ(first.size(), Steps::kSubmittedBytesMax / kValueBytesMax + 1);
-  for (const auto& command : first) Commit(command);
-  EXPECT_EQ(responses_[21].size(), 1u);
-  Pass();
-  EXPECT_EQ(LineageOf(*store_.Find("a")).version, 19u);
+TEST_F(ServiceTest, AnEndedStreamNamesItsUnansweredCommands) {
+  service_.Handle(1, {}, etcd::Put{"a"});
+  service_.Handle(2, {}, etcd::Put{"b"});
+  const std::vector<distdb::Request> commands = service_.TakeCommands();
+  EXPECT_EQ(service_.StreamOf(commands.at(1).request), 2u);
+  Commit(commands[0]);
+  EXPECT_TRUE(service_.End(1).empty());
+  EXPECT_EQ(service_.End(2),
+            (Steps::CommandIds{{commands[1].client, commands[1].request}}));
 }
 
 TEST_F(ServiceTest, ARevokeCannotDeleteAKeyThatIsAttachedConcurrently) {

@@ -7,8 +7,6 @@
 #include <utility>
 
 #include "core/check.h"
-#include "core/knob.h"
-#include "core/service/command_bytes.h"
 
 namespace distdb::service {
 
@@ -28,32 +26,15 @@ void Steps::Run(uint64_t id, Reply& reply) {
 
 void Steps::Execute(const Context& context, Command command, OnReply then) {
   const uint64_t id = Add({context.stream, host_.Now(), std::move(then)});
-  const size_t bytes = BytesWritten(command);
-  distdb::Request request{.client = ClientId(kFirstClient + id),
-                          .request = RequestId(id),
-                          .command = std::move(command),
-                          .timeout = context.timeout};
-  if (bytes <= Lowered(Knob::kSmallWriteBytes, kSmallWriteBytes))
-    return commands_.push_back(std::move(request));
-  queued_.push_back(std::move(request));
-  queued_bytes_ += bytes;
-  SubmitWrites();
+  commands_.push_back({.client = ClientId(kFirstClient + id),
+                       .request = RequestId(id),
+                       .command = std::move(command),
+                       .timeout = context.timeout});
 }
 
-void Steps::SubmitWrites() {
-  while (!queued_.empty() && (submitted_bytes_ < Lowered(Knob::kSubmittedBytes,
-                                                         kSubmittedBytesMax) ||
-                              queued_bytes_ > queued_bytes_max_)) {
-    distdb::Request& next = queued_.front();
-    const size_t bytes = BytesWritten(next.command);
-    queued_bytes_ -= bytes;
-    if (steps_.contains(next.request.value())) {
-      submitted_[next.request] = bytes;
-      submitted_bytes_ += bytes;
-      commands_.push_back(std::move(next));
-    }
-    queued_.pop_front();
-  }
+StreamId Steps::StreamOf(RequestId command) const {
+  const auto step = steps_.find(command.value());
+  return step == steps_.end() ? 0 : step->second.stream;
 }
 
 void Steps::Yield(StreamId stream, std::function<void()> then, Duration pause) {
@@ -73,12 +54,7 @@ void Steps::AwaitRoom(StreamId stream, std::function<void()> then) {
       Add({stream, kNever, [then = std::move(then)](Reply&) { then(); }}));
 }
 
-void Steps::HandleReply(Reply& reply) {
-  const auto write = submitted_.extract(reply.request);
-  if (!write.empty()) submitted_bytes_ -= write.mapped();
-  SubmitWrites();
-  Run(reply.request.value(), reply);
-}
+void Steps::HandleReply(Reply& reply) { Run(reply.request.value(), reply); }
 
 void Steps::Tick() {
   Reply none;
@@ -93,13 +69,17 @@ void Steps::Tick() {
   serves_waiter_ = false;
 }
 
-void Steps::Cancel(StreamId stream) {
+Steps::CommandIds Steps::Cancel(StreamId stream) {
+  CommandIds unanswered;
   auto at = of_stream_.lower_bound({stream, 0});
   while (at != of_stream_.end() && at->first == stream) {
-    steps_.erase(at->second);
+    if (steps_.extract(at->second).mapped().sent_at != kNever)
+      unanswered.emplace_back(ClientId(kFirstClient + at->second),
+                              RequestId(at->second));
     awaiting_room_.erase(at->second);
     at = of_stream_.erase(at);
   }
+  return unanswered;
 }
 
 Time Steps::NextDeadline() const {

@@ -2,14 +2,13 @@
 // of the replica, for the next tick, or for memory.
 //
 // A continuation runs at most once, and never after its stream was cancelled.
-// The replica bounds the commands that wait, and the transports the streams.
+// Admission control bounds the commands that wait, and the transports the streams.
 
 #ifndef DISTDB_CORE_SERVICE_STEPS_H_
 #define DISTDB_CORE_SERVICE_STEPS_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -48,15 +47,9 @@ class Steps {
   // Commands carry client ids from this one on.
   static constexpr uint64_t kFirstClient = uint64_t{1} << 63;
 
-  // Larger writes wait while so many of their bytes are at the replica, which would
-  // refuse them. Beyond `queued_bytes_max` they go to it all the same.
-  static constexpr size_t kSmallWriteBytes = 256;
-  static constexpr size_t kSubmittedBytesMax = 8 * 1024 * 1024;
-
   using OnReply = std::function<void(Reply& reply)>;
 
-  Steps(Host* host, size_t queued_bytes_max)
-      : host_(*host), queued_bytes_max_(queued_bytes_max) {}
+  explicit Steps(Host* host) : host_(*host) {}
 
   // Sends a command to the replica. `then` also gets errors.
   void Execute(const Context& context, Command command, OnReply then);
@@ -73,8 +66,12 @@ class Steps {
   std::vector<distdb::Request> TakeCommands() {
     return std::exchange(commands_, {});
   }
-  // Drops the stream's continuations. Its commands may still take effect.
-  void Cancel(StreamId stream);
+  // The stream that waits for this command, or 0.
+  StreamId StreamOf(RequestId command) const;
+  // Drops the stream's continuations, and returns its unanswered commands, which may still take
+  // effect.
+  using CommandIds = std::vector<std::pair<ClientId, RequestId>>;
+  CommandIds Cancel(StreamId stream);
 
   // When Tick or TakeCommands has work.
   Time NextDeadline() const;
@@ -95,18 +92,12 @@ class Steps {
 
   uint64_t Add(Step step);
   void Run(uint64_t id, Reply& reply);
-  void SubmitWrites();
 
   Host& host_;
-  const size_t queued_bytes_max_;
   uint64_t last_id_ = 0;
   std::map<uint64_t, Step> steps_;
   std::set<std::pair<StreamId, uint64_t>> of_stream_;
   std::vector<distdb::Request> commands_;
-  std::deque<distdb::Request> queued_;
-  size_t queued_bytes_ = 0;
-  std::map<RequestId, size_t> submitted_;
-  size_t submitted_bytes_ = 0;
   std::multimap<Time, uint64_t> yielded_;
   std::set<uint64_t> awaiting_room_;
   bool serves_waiter_ = false;

@@ -674,6 +674,11 @@ Http2Server::Connection* Http2Server::ConnectionOf(GrpcId id) const {
   return found == connections_.end() ? nullptr : found->second.get();
 }
 
+uint64_t Http2Server::ConnectionKey(GrpcId id) const {
+  // Apart from the keys of HTTP/1.
+  return uint64_t{1} << 62 | id >> kStreamBits;
+}
+
 void Http2Server::Answer(HttpId id, HttpAnswer answer) {
   Connection* const connection = ConnectionOf(id);
   if (connection != nullptr) connection->Answer(StreamOf(id), answer);

@@ -111,6 +111,7 @@ class Http2Server final : public HttpReplies {
   void SayPart(GrpcId id, std::string part, size_t bytes_after);
   // So much of what was said has not left yet.
   size_t Unread(GrpcId id) const override;
+  uint64_t ConnectionKey(GrpcId id) const override;
   // Ends the call behind what was said.
   void Finish(GrpcId id, const absl::Status& status);
 

@@ -131,6 +131,8 @@ class HttpReplies {
   virtual void Abort(HttpId id) = 0;
   // The bytes of a stream that have not been sent yet.
   virtual size_t Unread(HttpId id) const = 0;
+  // Equal for the requests that share a connection at one time, and below 2^63.
+  virtual uint64_t ConnectionKey(HttpId id) const { return id; }
 };
 
 class HttpServer : public HttpReplies {

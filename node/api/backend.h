@@ -52,6 +52,9 @@ class Backend {
   virtual void Execute(ClientId client, RequestId request, Command command,
                        const User* user) = 0;
 
+  // The client has left. Its writes that overload has kept waiting are refused.
+  virtual void Abandon(ClientId /*client*/) {}
+
   // Whether a Transaction may be executed (core/transaction.h); always the same.
   virtual bool MayTransact() const = 0;
 

@@ -19,6 +19,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "core/service/command_bytes.h"
 #include "node/api/network.h"
 #include "node/backup/etcd_converter.h"
 #include "node/etcd/messages.h"
@@ -50,6 +51,11 @@ bool IsOperatorsCall(absl::string_view name) {
   return name == "maintenance/snapshot" ||
          name == "maintenance/transfer-leadership" ||
          name == "cluster/member/remove";
+}
+
+bool IsUrgent(const EtcdMethod& method) {
+  return IsKeepAlive(method) || method.name == "kv/compaction" ||
+         absl::StartsWith(method.name, "auth/");
 }
 
 // Whether a node may answer it without a quorum.
@@ -88,7 +94,7 @@ EtcdApi::StreamId EtcdApi::Open(const EtcdMethod& method, EtcdCaller caller,
                                 std::unique_ptr<EtcdReply> reply) {
   const StreamId id = ++last_id_;
   const Stream& stream =
-      streams_[id] = {&method, std::move(caller), std::move(reply)};
+      streams_[id] = {&method, std::move(caller), std::move(reply), Now()};
   if (!IsWatch(method) || stream.caller.has_one_request) ++counts_[method.name];
   if (options_.requires_certificate && stream.caller.common_name.empty()) {
     Finish(
@@ -410,11 +416,32 @@ size_t EtcdApi::Unread(StreamId id) const {
   return found == streams_.end() ? 0 : found->second.reply->Unread();
 }
 
+void EtcdApi::Submit(Request command) {
+  // Apart from the connections of Redis clients.
+  flow::Sender sender{.connection = service::Steps::kFirstClient};
+  const Stream* const stream = IsWrite(command.command)
+                                   ? Find(service_.StreamOf(command.request))
+                                   : nullptr;
+  if (stream != nullptr) {
+    const Duration timeout = stream->caller.timeout;
+    sender.connection += stream->caller.connection;
+    sender.is_urgent = IsUrgent(*stream->method);
+    sender.has_deadline = timeout > 0;
+    // Its upload may have waited for memory.
+    if (timeout > 0 && command.timeout == timeout)
+      command.timeout =
+          std::max<Duration>(stream->opened_at + timeout - Now(), 1);
+  }
+  options_.submit(std::move(command), sender);
+}
+
 void EtcdApi::Tick() {
-  for (const StreamId id : std::exchange(finished_, {})) service_.End(id);
+  for (const StreamId id : std::exchange(finished_, {})) {
+    for (const auto& [client, request] : service_.End(id))
+      options_.cancel(client, request);
+  }
   service_.Tick();
-  for (Request& command : service_.TakeCommands())
-    options_.submit(std::move(command));
+  for (Request& command : service_.TakeCommands()) Submit(std::move(command));
   // A snapshot that ends is erased.
   for (auto at = snapshots_.begin(); at != snapshots_.end();)
     SendSnapshot((at++)->first);

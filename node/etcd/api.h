@@ -24,6 +24,7 @@
 #include "absl/strings/string_view.h"
 #include "core/entry_format.h"
 #include "core/event.h"
+#include "core/flow/sender.h"
 #include "core/service/host.h"
 #include "core/service/service.h"
 #include "core/types.h"
@@ -53,6 +54,7 @@ struct EtcdCaller {
   Duration timeout = 0;  // 0: the client has no deadline.
   // The transport carries one request per call, so a watch is the whole call.
   bool has_one_request = false;
+  uint64_t connection = 0;  // See HttpReplies::ConnectionKey.
 };
 
 // Where the responses of one call go. It must not call EtcdApi.
@@ -91,7 +93,10 @@ class EtcdApi : private service::Host {
     service::Options service;
     EtcdAdmin::Options admin;
     // Hands a command to the replica. Its reply goes to service().OnReply.
-    std::function<void(Request)> submit;
+    std::function<void(Request, const flow::Sender&)> submit;
+    // Refuses a command that has not reached the replica yet.
+    std::function<void(ClientId, RequestId)> cancel = [](ClientId, RequestId) {
+    };
     std::function<Time()> clock = EventLoop::ReadClock;
     std::function<uint64_t()> term;
     // See service::Host.
@@ -146,6 +151,7 @@ class EtcdApi : private service::Host {
     const EtcdMethod* method = nullptr;
     EtcdCaller caller;
     std::unique_ptr<EtcdReply> reply;
+    Time opened_at;
     uint64_t requests = 0;
     uint64_t responses = 0;
     int prefetches = 0;  // That are under way.
@@ -155,6 +161,7 @@ class EtcdApi : private service::Host {
   };
 
   Stream* Find(StreamId id);
+  void Submit(Request command);
   // Finds the request's user, and dispatches it.
   void Identify(StreamId id, EtcdMessage& request, bool has_caught_up);
   absl::Status Dispatch(StreamId id, const User* user, EtcdMessage& request);

@@ -198,7 +198,8 @@ void EtcdGateway::Start(HttpId id, const EtcdMethod& method,
        .address = post.address,
        .requires_leader = post.has_leader == "true",
        .timeout = ParseGrpcTimeout(post.timeout),
-       .has_one_request = true},
+       .has_one_request = true,
+       .connection = http_->ConnectionKey(id)},
       std::make_unique<JsonReply>(http_, id, &method, std::move(retry)));
   const std::unique_ptr<EtcdMessage> request = NewMessage(method.request);
   const absl::Status status =

@@ -146,7 +146,8 @@ void EtcdGrpc::OnCall(GrpcId id, GrpcCall call) {
                  .common_name = std::move(call.client),
                  .address = std::move(call.address),
                  .requires_leader = call.needs_leader,
-                 .timeout = call.timeout},
+                 .timeout = call.timeout,
+                 .connection = server_.ConnectionKey(id)},
                 std::make_unique<Responder>(this, id));
   if (const auto open = calls_.find(id); open != calls_.end())
     open->second.stream = stream;

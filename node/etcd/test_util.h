@@ -55,7 +55,7 @@ class EtcdTestNode : private Backend {
     options.admin.await = [](const auto& holds, const auto& then) {
       then(holds());
     };
-    options.submit = [this](Request request) {
+    options.submit = [this](Request request, const flow::Sender&) {
       asked_.push_back(std::move(request));
     };
     options.format = [] { return kFirstEntryFormat; };

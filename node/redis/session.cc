@@ -153,6 +153,9 @@ void Session::Read() {
   }
   // A client may send its last request, end its side, and read the answers.
   input_ended_ = read->closed;
+  // Only an answer would show whether it still reads, and this one has waited for its only one.
+  if (input_ended_ && backlog_.empty() && pipeline_.AwaitsOnlyOneWrite())
+    context_.backend->Abandon(id());
   bytes_in_ += read->bytes;
   const absl::string_view bytes(buffer, read->bytes);
   if (discarding_) {

@@ -22,6 +22,7 @@
 #include "node/redis/commands/history_commands.h"
 #include "node/redis/script/runner.h"
 #include "node/run/expiry_times.h"
+#include "node/run/port_options.h"
 #include "node/status/http_answers.h"
 #include "node/status/status_text.h"
 
@@ -37,16 +38,30 @@ bool HasEtcdAccount(const Command& write) {
 
 }  // namespace
 
+ClientBackend::ClientBackend(const Uses& uses)
+    : config_(uses.config),
+      loop_(uses.loop),
+      local_(uses.local),
+      peers_(uses.peers),
+      members_(uses.members),
+      users_(uses.users),
+      request_gate_(uses.request_gate),
+      backups_(uses.backups),
+      reporter_(uses.reporter),
+      stats_(uses.stats),
+      admission_(CoreConfig(config_, /*digester=*/nullptr),
+                 RequestMemory(config_)) {}
+
 void ClientBackend::Execute(ClientId client, RequestId request, Command command,
                             const User* user) {
   Request asked{client, request, std::move(command)};
   // Scripts run after a linearizable read of their own, and several users' may share a write.
   if (IsWrite(asked.command) && client != ScriptRunner::kSelf)
     asked.account = users_.AccountOf(user);
-  Submit(std::move(asked));
+  Submit(std::move(asked), {.connection = client.value()});
 }
 
-void ClientBackend::Submit(Request asked) {
+void ClientBackend::Submit(Request asked, flow::Sender sender) {
   const ClientId client = asked.client;
   const RequestId request = asked.request;
   Command& command = asked.command;
@@ -64,8 +79,10 @@ void ClientBackend::Submit(Request asked) {
     if (service::Service::Owns(client) && !HasEtcdAccount(command) &&
         users_.MustConfirm(/*user=*/nullptr))
       asked.account = Account();
-    if (NeedsAuthBarrier(asked)) return auth_.Hold(std::move(asked), users_);
-    return write_gate_.Add(std::move(asked), loop_.now());
+    sender.has_deadline |= config_.has_request_timeout_ms();
+    // The default memory_max changes with the members.
+    admission_.set_queued_bytes_max(RequestMemory(config_));
+    return admission_.Add(std::move(asked), sender, loop_.now());
   }
   if (IsStaleRead(command)) {
     if (absl::Status may = request_gate_.CheckStaleRead(); !may.ok())
@@ -146,10 +163,40 @@ bool ClientBackend::HasWritesUnderWay() const {
   return local_.replica().Memory().waiting_writes > 0;
 }
 
+Time ClientBackend::NextDeadline() const {
+  return std::min(
+      {admission_.NextDeadline(), write_gate_.OpensAt(HasWritesUnderWay()),
+       peers_.quorum().RefusesAt(),
+       admission_.queued_writes() > 0 ? peers_.quorum().HopelessAt() : kNever});
+}
+
+void ClientBackend::AdmitWrites() {
+  const Time now = loop_.now();
+  if (const size_t queued = admission_.queued_writes(); queued > 0) {
+    // The writes in flight will make no room, and the clients should learn why.
+    const absl::Status replica = local_.replica().replicator().Admission();
+    if (now >= peers_.quorum().HopelessAt())
+      admission_.RefuseAll(peers_.quorum().Refusal(Write()));
+    if (absl::IsUnavailable(replica)) admission_.RefuseAll(replica);
+    stats_.writes_dropped += queued - admission_.queued_writes();
+  }
+  for (Request& write : admission_.TakeAdmitted(
+           now, {HasWritesUnderWay(), local_.replica().Members().size()})) {
+    if (NeedsAuthBarrier(write)) {
+      auth_.Hold(std::move(write), users_);
+    } else {
+      write_gate_.Add(std::move(write), now);
+    }
+  }
+  for (Reply& reply : admission_.TakeRefused())
+    refused_.push_back(std::move(reply));
+}
+
 void ClientBackend::PassWrites() {
   const Time now = loop_.now();
   peers_.quorum().SetNeeded(NodesNeeded(local_.replica(), peers_.links().Up()),
                             local_.replica().Voters().size());
+  AdmitWrites();
   for (Request& request : write_gate_.Open(now, HasWritesUnderWay())) {
     peers_.quorum().Add(std::move(request), now);
   }

@@ -2,7 +2,7 @@
 //
 // It refuses what this node cannot serve, and passes the rest to the replica:
 //
-//   write ─► RequestGate ─► AuthBarrier ─► WriteGate ─► QuorumGate ─► Driver
+//   write ─► RequestGate ─► flow::Admission ─► AuthBarrier ─► WriteGate ─► QuorumGate ─► Driver
 //
 // Invariant: a request that it refuses has had no effect, and its reply is never
 // given from within Execute or Submit.
@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/command.h"
+#include "core/flow/admission.h"
 #include "core/service/messages.h"
 #include "core/store/arrivals.h"
 #include "core/store/store.h"
@@ -56,26 +57,24 @@ class ClientBackend final : public Backend {
     const Reporter& reporter;
     ClusterStats& stats;
   };
-  explicit ClientBackend(const Uses& uses)
-      : config_(uses.config),
-        loop_(uses.loop),
-        local_(uses.local),
-        peers_(uses.peers),
-        members_(uses.members),
-        users_(uses.users),
-        request_gate_(uses.request_gate),
-        backups_(uses.backups),
-        reporter_(uses.reporter),
-        stats_(uses.stats) {}
+  explicit ClientBackend(const Uses& uses);
 
   // Like Execute, for a request that may have its own timeout.
-  void Submit(Request asked);
-  // Hands the replica the writes that have waited long enough for a batch.
-  void PassWrites();
-  Time NextDeadline() const {
-    return std::min(write_gate_.OpensAt(HasWritesUnderWay()),
-                    peers_.quorum().RefusesAt());
+  void Submit(Request asked, flow::Sender sender = {});
+  // Refuses a write that still waits for admission.
+  void Cancel(ClientId client, RequestId request) {
+    admission_.Cancel({client, request});
   }
+  // Hands the replica the writes that are admitted, and have waited long enough for a batch.
+  void PassWrites();
+  Time NextDeadline() const;
+  void NoteAnswered(const Reply& reply) {
+    admission_.NoteAnswered(reply, loop_.now());
+  }
+  void NoteApplied(const Delivery& delivery) {
+    admission_.NoteApplied(delivery);
+  }
+  const flow::Admission& admission() const { return admission_; }
   std::vector<Reply> TakeRefused() { return std::exchange(refused_, {}); }
   // Whether a leader is known, a quorum is connected, and the disk responds.
   bool CanMakeProgress() const;
@@ -83,6 +82,9 @@ class ClientBackend final : public Backend {
   // Backend.
   void Execute(ClientId client, RequestId request, Command command,
                const User* user) override;
+  void Abandon(ClientId client) override {
+    admission_.Abandon(client.value(), loop_.now());
+  }
   bool MayTransact() const override;
   uint64_t MemoryMax() const override { return config_.memory_max(); }
   Duration ClockCorrection() const override;
@@ -147,6 +149,7 @@ class ClientBackend final : public Backend {
 
  private:
   bool HasWritesUnderWay() const;
+  void AdmitWrites();
   // Whether the read needs the confirmation of other nodes.
   bool IsForALeader(const Command& read) const;
   // Whether every member has connected, with a release that keeps MVCC history.
@@ -167,6 +170,7 @@ class ClientBackend final : public Backend {
   Backups& backups_;
   const Reporter& reporter_;
   ClusterStats& stats_;
+  flow::Admission admission_;
   WriteGate write_gate_;
   std::vector<Reply> refused_;
   AuthBarrier auth_{std::bind_front(&ClientBackend::PassHeld, this)};

@@ -25,6 +25,7 @@
 #include "node/config/config.h"
 #include "node/members/finder.h"
 #include "node/run/driver.h"
+#include "node/run/port_options.h"
 #include "node/status/etcd_metrics.h"
 #include "node/status/http_answers.h"
 #include "node/status/status_text.h"
@@ -35,11 +36,6 @@ namespace {
 // A change of the members takes some round trips, and sometimes an election.
 constexpr Duration kAwaitInterval = 20 * kMillisecond;
 constexpr Duration kAwaitMax = 5 * kSecond;
-
-// For etcd requests that are being received, and again for those that wait.
-size_t RequestMemory(const NodeConfig& config) {
-  return std::max<size_t>(config.memory_max() / 8, size_t{64} * 1024 * 1024);
-}
 
 // Under grants: this node, and the other endpoints of its grant.
 std::optional<NodeSet> TrustedByClients(const LocalReplica& local) {
@@ -172,13 +168,13 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
                       config_.value_bytes_max() + kEtcdExtraBytes,
                   .progress_interval =
                       config_.watch_progress_interval_ms() * kMillisecond,
-                  .honours_deadlines = !config_.has_request_timeout_ms(),
-                  .queued_bytes_max = RequestMemory(config_)},
+                  .honours_deadlines = !config_.has_request_timeout_ms()},
       .admin = {.backend = &backend_, .member = config_.node_id()}};
   etcd.admin.status = [this] { return StatusForEtcd(); };
   etcd.admin.disarm = [this] { local_.memory().Disarm(); };
   etcd.admin.await = std::bind_front(&HttpPort::Await, this);
   etcd.submit = std::bind_front(&ClientBackend::Submit, &backend_);
+  etcd.cancel = std::bind_front(&ClientBackend::Cancel, &backend_);
   etcd.term = [this] {
     const auto leads = local_.replica().replicator().Leads();
     return leads.has_value() ? leads->term : 0;

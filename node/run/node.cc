@@ -175,6 +175,7 @@ absl::Status Node::OpenServer() {
       RespServer::Create(std::move(server), loop_.get(), &backend_);
   if (!clients.ok()) return clients.status();
   clients_ = *std::move(clients);
+  reporter_.SetAdmission(&backend_.admission());
   reporter_.SetRedis(clients_.get());
   return absl::OkStatus();
 }
@@ -277,7 +278,7 @@ absl::Status Node::Run() {
                  /*is_last=*/request_gate_.drains_since().has_value());
     clients_->Flush();
     if (http_ != nullptr) http_->Flush();
-    reporter_.NoteIteration(loop_->now(), EventLoop::ReadClock());
+    reporter_.NoteIteration(*loop_);
     if (!members_.status().ok()) {
       narrator_.Error("gone", members_.status().message());
       local_.driver().AnswerWhoWaits();
@@ -434,6 +435,7 @@ void Node::OnPeerDown(NodeId peer) {
   members_.NotePeersChanged();
   peers_.Forget(peer);
   local_.memory().Forget(peer);
+  reporter_.NoteLink(peer, /*is_congested=*/false);
   local_.driver().Handle(PeerDown{peer});
 }
 
@@ -452,6 +454,7 @@ void Node::OnRoundTrip(NodeId peer, Duration time) {
 }
 
 void Node::OnTransit(NodeId peer, bool there, bool here) {
+  reporter_.NoteLink(peer, there || here);
   local_.driver().Handle(Transit{peer, there, here});
 }
 
@@ -533,6 +536,7 @@ void Node::Send(const Envelope& envelope) {
 void Node::OnDelivered(const Delivery& delivery) {
   tail_.NoteProgress();
   RefreshUsers();
+  backend_.NoteApplied(delivery);
   backups_.NoteDelivered(delivery);
   narrator_.Delivered(delivery);
   const bool has_subscribers = clients_ != nullptr &&
@@ -618,6 +622,7 @@ void Node::OnDisk(const std::string& why) {
 void Node::Answer(Reply reply) {
   static_assert(UserDirectory::kClient != MemoryCare::kClient);
   if (!local_.is_loading()) local_.memory().NoteAnswered(reply);
+  backend_.NoteAnswered(reply);
   // Stale reads are refused meanwhile, so a quorum has confirmed this.
   if (tail_.users() != nullptr && reply.status.ok()) {
     tail_.NoteProgress();

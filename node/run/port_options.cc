@@ -14,6 +14,10 @@
 
 namespace distdb {
 
+size_t RequestMemory(const NodeConfig& config) {
+  return std::max<size_t>(config.memory_max() / 8, size_t{64} * 1024 * 1024);
+}
+
 PeerLinksOptions PeerPortOptions(const NodeConfig& config,
                                  const Replica& replica) {
   PeerLinksOptions options;

@@ -1,7 +1,9 @@
-// The settings of the peer port and the Redis port, as far as the configuration decides them.
+// The settings of the ports, as far as the configuration decides them.
 
 #ifndef DISTDB_NODE_RUN_PORT_OPTIONS_H_
 #define DISTDB_NODE_RUN_PORT_OPTIONS_H_
+
+#include <cstddef>
 
 #include "core/replica.h"
 #include "net/descriptor_budget.h"
@@ -10,6 +12,9 @@
 #include "node/redis/server.h"
 
 namespace distdb {
+
+// For etcd requests that are being received, and again for writes that wait for admission.
+size_t RequestMemory(const NodeConfig& config);
 
 // `replica` outlives the port.
 PeerLinksOptions PeerPortOptions(const NodeConfig& config,

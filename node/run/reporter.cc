@@ -46,6 +46,17 @@ std::string ClientAddressOf(const NodeConfig& config, NodeId node) {
 
 }  // namespace
 
+void Reporter::NoteIteration(const EventLoop& loop) {
+  const Time now = EventLoop::ReadClock();
+  iterations_.Add(loop.now(), now);
+  bottleneck_.NoteIteration(
+      {.began = loop.now(),
+       .ended = now,
+       .syncing_since = local_.driver().syncing_since(),
+       .has_deferred_clients = loop.has_deferred_clients(),
+       .has_backlog = admission_->IsOverloaded(now)});
+}
+
 NodeView Reporter::ViewWhileLoading() const {
   NodeView view;
   view.loading = local_.progress().Percent();
@@ -110,6 +121,10 @@ NodeView Reporter::View() const {
   view.driver = local_.driver().stats();
   view.cluster = stats_;
   view.writes_pending = local_.driver().writes_pending();
+  view.bottleneck = bottleneck_.resource();
+  view.writes_queued = admission_->queued_writes();
+  view.writes_shed = admission_->refusals();
+  view.write_window_bytes = admission_->window_bytes();
   view.iterations = iterations_;
   view.clients = clients_->Stats();
   view.commands_per_second = command_rate_.Look(now, view.clients.commands);

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "absl/time/time.h"
+#include "core/flow/admission.h"
 #include "core/node_set.h"
 #include "core/types.h"
 #include "net/event_loop.h"
@@ -19,6 +20,7 @@
 #include "node/run/read_probe.h"
 #include "node/run/request_gate.h"
 #include "node/run/unconfirmed_tail.h"
+#include "node/status/bottleneck.h"
 #include "node/status/cluster_stats.h"
 #include "node/status/command_rate.h"
 #include "node/status/iteration_times.h"
@@ -49,14 +51,20 @@ class Reporter {
         tail_(uses.tail),
         stats_(uses.stats) {}
 
-  // The front ends are built later, since they serve the reports. The first one
+  // The front ends are built later, since they serve the reports. The first two
   // must be set before View is called.
+  void SetAdmission(const flow::Admission* admission) {
+    admission_ = admission;
+  }
   void SetRedis(const RespServer* server) { clients_ = server; }
   void SetEtcd(const EtcdApi* api) { etcd_ = api; }
   // In modes with a leader.
   void SetProbe(const ReadProbe* probe) { probe_ = probe; }
   void NoteCertificate(absl::Time ends) { certificate_ends_ = ends; }
-  void NoteIteration(Time began, Time ended) { iterations_.Add(began, ended); }
+  void NoteIteration(const EventLoop& loop);
+  void NoteLink(NodeId peer, bool is_congested) {
+    bottleneck_.NoteLink(peer, is_congested);
+  }
   NodeView View() const;
 
  private:
@@ -73,6 +81,8 @@ class Reporter {
   const ClusterStats& stats_;
   const Time started_ = EventLoop::ReadClock();
   IterationTimes iterations_;
+  Bottleneck bottleneck_;
+  const flow::Admission* admission_ = nullptr;
   std::optional<absl::Time> certificate_ends_;
   const ReadProbe* probe_ = nullptr;
   const RespServer* clients_ = nullptr;

@@ -44,7 +44,6 @@ class WriteGate {
     bytes_ += BytesWritten(request.command);
     if (bytes_ >= kBytesMax) wait_until_ = now;
     last_came_ = now;
-    request.came = now;
     waiting_.push_back(std::move(request));
   }
 

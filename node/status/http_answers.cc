@@ -28,6 +28,7 @@
 #include "node/api/histogram.h"
 #include "node/api/token.h"
 #include "node/monitoring/page.h"
+#include "node/status/bottleneck.h"
 #include "node/status/etcd_metrics.h"
 #include "node/status/instance_times.h"
 #include "node/status/metrics_writer.h"
@@ -102,6 +103,16 @@ void AddPeers(const NodeView& view, MetricsWriter& metrics) {
     if (!behind[i].has_value()) continue;
     metrics.Sample(static_cast<double>(*behind[i]),
                    absl::StrCat("node=\"", i + 1, "\""));
+  }
+}
+
+void AddOverload(const NodeView& view, MetricsWriter& metrics) {
+  metrics.Family(
+      "distdb_overloaded", "gauge",
+      "Whether writes queue at this node for lack of that resource.");
+  for (const absl::string_view resource : Bottleneck::kResources) {
+    metrics.Sample(resource == view.bottleneck ? 1 : 0,
+                   absl::StrCat("resource=\"", resource, "\""));
   }
 }
 
@@ -271,6 +282,7 @@ std::string MetricsText(const NodeView& view, const ProcessUse& process) {
                 view.nodes_needed);
   AddStatusFields(view, metrics);
   AddPeers(view, metrics);
+  AddOverload(view, metrics);
   AddGrants(view, metrics);
   if (view.leadership.has_value()) {
     const bool leads = view.leadership->leader == view.self;

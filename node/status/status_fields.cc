@@ -284,6 +284,24 @@ constexpr StatusField kFields[] = {
      Brief::kUnlessZero},
     {"filling_bytes", "Progress of the state transfer, in bytes.",
      [](View view) -> StatusValue { return FillingBytes(view); }},
+    {"overloaded",
+     "While writes queue at this node, the bottleneck: cpu, disk, network or "
+     "peers.",
+     [](View view) -> StatusValue {
+       if (view.bottleneck.empty()) return std::nullopt;
+       return view.bottleneck;
+     }},
+    {"writes_queued", "Writes that wait for admission.",
+     [](View view) -> StatusValue { return view.writes_queued; },
+     InfoSection::kNone, Brief::kUnlessZero, "distdb_writes_queued"},
+    {"writes_shed",
+     "Writes that were refused because they could not be admitted in time.",
+     [](View view) -> StatusValue { return view.writes_shed; },
+     InfoSection::kNone, Brief::kUnlessZero, "distdb_writes_shed_total"},
+    {"write_window_bytes",
+     "How many bytes of writes this node may have in flight.",
+     [](View view) -> StatusValue { return view.write_window_bytes; },
+     InfoSection::kNone, Brief::kOmitted, "distdb_write_window_bytes"},
     {"memory_used", "Heap memory in use, in bytes.",
      [](View view) -> StatusValue { return view.memory_used; },
      InfoSection::kNone, Brief::kOmitted, "distdb_memory_used_bytes"},

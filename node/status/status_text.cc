@@ -601,6 +601,9 @@ std::string StatusText(const NodeView& view) {
   if (view.fails_reads && HealthOf(view).WritesGoOn() && !KnowsNoLeader(view) &&
       !view.Own().is_filling)
     alarms += "; linearizable reads at this node do not complete";
+  if (!view.bottleneck.empty())
+    absl::StrAppend(&alarms, "; overloaded (bottleneck: ", view.bottleneck,
+                    "), so writes wait or are refused");
   if (view.keys_corrected > 0) {
     absl::StrAppend(&alarms, "; ", KeysCorrected(view.keys_corrected));
   }

@@ -143,6 +143,11 @@ struct NodeView {
   DriverStats driver;
   ClusterStats cluster;
   size_t writes_pending = 0;
+  // Of admission control (core/flow/README.md).
+  absl::string_view bottleneck;  // See bottleneck.h.
+  size_t writes_queued = 0;
+  uint64_t writes_shed = 0;
+  size_t write_window_bytes = 0;
   // These two are set only for /metrics.
   const GrpcStats* grpc = nullptr;
   bool reaches_leader = false;  // And a quorum: see core/service/health.h.
