@@ -110,6 +110,15 @@ class Network:
             if far and not self.has_netem:
                 self.add_wire(machine, line)
 
+    def lose(self, percent: float) -> None:
+        """Drops packets at their receivers for good. Needs nftables, but neither netem nor vde."""
+        for machine in range(self.machines):
+            run(f'ip -n m{machine} link set line gso_max_segs 1')  # Or whole batches are lost.
+            run(f'ip netns exec m{machine} nft add table ip loss ; '
+                'add chain ip loss input { type filter hook input priority 0 ; } ; '
+                'add rule ip loss input iifname line '
+                f'numgen random mod 10000 < {percent * 100:.0f} drop')
+
     def add_wire(self, machine: int, line: Line) -> None:
         """Each packet passes two of these: that of its sender, and that of its receiver."""
         run(f'ip link add far{machine} type bridge')

@@ -4,6 +4,7 @@ tests it with the operations of a typical cluster.
 
   ./bazelw run //node/clients:kubernetes [-- --nodes=3 --faults --programs=DIR]
   ./bazelw run //node/clients:kubernetes -- --mode=ordered --nodes=4 --liar
+  ./bazelw run //node/clients:kubernetes -- --mode=ordered --overload=10
 
 Needs openssl, and a directory with kube-apiserver, kube-controller-manager and kube-scheduler.
 Without --programs, micromamba installs them once, in ~/.cache/distdb-kubernetes. Everything listens
@@ -11,6 +12,10 @@ on 127.0.0.1 and is removed at the end. With --faults, one node after the other 
 restarted between the steps. With --liar, the last node is Byzantine, and the API servers use the
 others; between the steps it becomes the leader and runs its next attack. --etcd=PROGRAM tests etcd
 instead of distdb, and --urls tests servers that are already running. Exits with 1 if a step fails.
+
+With --overload, the only step after the elections is that the controller manager and the scheduler
+keep their leader leases, while another client offers that multiple of the capacity. The cluster and
+the load are those of node/benchmark/overload.py, with 15 kB and 25 Mbit/s. That needs root and Go.
 """
 
 import argparse
@@ -21,10 +26,12 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 from etcd_servers import Distdb, Etcd, Faults, Tricks
 from kubernetes_api import PROGRAMS, Api, ApiError, ControlPlane, Json, until
+from kubernetes_overload import Overload
 
 INSTALLED = Path.home() / '.cache/distdb-kubernetes'
 DEFAULT = '/api/v1/namespaces/default'
@@ -71,9 +78,13 @@ class Steps:
         self.workers = workers
         self.api = Api(0)
 
-    def all(self) -> Iterator[tuple[str, Callable[[], None]]]:
+    def all(self, overload: Overload | None = None) -> Iterator[tuple[str, Callable[[], None]]]:
         yield 'the API server starts', self.start
         yield 'controllers and scheduler win their elections', self.lead
+        if overload:
+            yield ('both keep their leases under overload',
+                   partial(overload.check, self.plane, self.api))
+            return
         yield 'a Node registers', self.join
         yield '40 pods are created and scheduled', self.deploy
         yield 'the Deployment scales down to 5 pods', self.scale
@@ -300,13 +311,13 @@ def run_step(name: str, step: Callable[[], None]) -> bool:
 
 
 def run_steps(options: argparse.Namespace, programs: Path, urls: list[str],
-              troubles: list[Faults | Tricks]) -> int:
+              troubles: list[Faults | Tricks], overload: Overload | None = None) -> int:
     """1 if one fails."""
     flags = [f'--etcd-compaction-interval={COMPACTION}s', f'--event-ttl={EVENTS_LAST}s']
     results = []
     plane = ControlPlane(programs, urls, [*flags, *options.flag])
     with plane:
-        for name, step in Steps(plane, options.things, options.workers).all():
+        for name, step in Steps(plane, options.things, options.workers).all(overload):
             results.append(run_step(name, step))
             if results == [False]:
                 break  # Without an API server nothing else works.
@@ -321,7 +332,8 @@ def main() -> int:
     parser.add_argument('--programs', type=Path, help='directory with the Kubernetes binaries')
     parser.add_argument('--distdb', default='node/distdb', help='path of the distdb binary')
     parser.add_argument('--nodes', type=int, default=3, help='number of distdb or etcd nodes')
-    parser.add_argument('--mode', default='raft', help='mode of distdb: raft or ordered')
+    parser.add_argument('--mode', default='raft', choices=('raft', 'ordered'),
+                        help='mode of distdb')
     parser.add_argument('--liar', action='store_true', help='make the last node Byzantine')
     parser.add_argument('--etcd', help='test this etcd binary instead of distdb')
     parser.add_argument('--urls', help='comma-separated URLs of servers that are already running')
@@ -330,13 +342,25 @@ def main() -> int:
     parser.add_argument('--faults', action='store_true', help='inject faults between the steps')
     parser.add_argument('--things', type=int, default=300, help='number of custom resources')
     parser.add_argument('--workers', type=int, default=5, help='number of threads that create them')
+    parser.add_argument('--overload', type=float, metavar='MULTIPLE',
+                        help='test the leader leases under this multiple of the capacity')
+    parser.add_argument('--seconds', type=float, default=45, help='duration of the overload')
     options = parser.parse_args()
+    if options.overload and (options.urls or options.faults or options.liar or options.nodes != 3):
+        parser.error('--overload starts its own cluster: omit --urls, --faults, --liar and --nodes')
     if options.faults and options.urls:
         parser.error('--faults cannot be used with --urls: it needs nodes started by this command')
     if options.liar and options.mode != 'ordered':
         parser.error('--liar needs --mode=ordered')
 
     programs = find_programs(options.programs)
+    if options.overload:
+        system = 'etcd' if options.etcd else options.mode
+        overload = Overload(options.etcd or options.distdb, system, options.overload,
+                            options.seconds)
+        options.flag += overload.flags
+        with overload.cluster as cluster:
+            return run_steps(options, programs, cluster.client_urls, [], overload)
     if options.urls:
         return run_steps(options, programs, options.urls.split(','), [])
     with (Etcd(options.etcd, options.nodes) if options.etcd else
