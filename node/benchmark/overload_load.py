@@ -112,4 +112,6 @@ class Load(Timeline):
         clients = 4
         for _ in range(4):
             self.offer(clients=clients)
-            clients = min(1024, max(clients, round(self.run(1.25)['ok'] / 2)))
+            rate = self.run(1.25)['ok']
+            # A large put alone can take that long, and too few clients would leave links idle.
+            clients = round(min(1024, max(clients, rate / 2, min(16, 1.5 * rate))))
