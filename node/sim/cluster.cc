@@ -323,7 +323,7 @@ std::vector<Node*> Cluster::Nodes(
     const std::function<bool(const Node&)>& fits) {
   std::vector<Node*> found;
   for (Node& node : nodes_) {
-    if (!node.is_leaving && (fits == nullptr || fits(node)))
+    if (!node.is_leaving && !node.is_lost && (fits == nullptr || fits(node)))
       found.push_back(&node);
   }
   return found;

@@ -50,8 +50,9 @@ struct Node {
   bool serves = false;  // Under grants, only endpoints do.
   bool is_byzantine = false;
   bool is_leaving = false;  // A command may have removed or replaced it.
-  int holds = 0;            // It is not started while there are any.
-  bool may_fail = false;    // A fault gives its process a cause to exit.
+  bool is_lost = false;   // It stays down, or its disk stays full, to the end.
+  int holds = 0;          // It is not started while there are any.
+  bool may_fail = false;  // A fault gives its process a cause to exit.
   bool is_told_to_stop = false;
   bool has_had_stuck_disk = false;  // A full or a hung one.
   bool is_corrupted = false;        // If it refuses its log, that is removed.
@@ -103,7 +104,7 @@ class Cluster {
   const std::deque<Node>& all() const { return nodes_; }
   // Null if the process is none of them.
   const Node* Find(const host::Process& process) const;
-  // The nodes that are not leaving, and for which `fits` holds.
+  // The nodes that are neither leaving nor lost, and for which `fits` holds.
   std::vector<Node*> Nodes(
       const std::function<bool(const Node&)>& fits = nullptr);
   // One of them, or null.

@@ -20,23 +20,9 @@ constexpr Duration kCallTimeout = 10 * kSecond;
 
 Time Now() { return host::Host::Current()->now(); }
 
-bool AwaitReady(int fd, int16_t events, Time deadline) {
-  pollfd one{.fd = fd, .events = events};
-  return Now() < deadline &&
-         poll(&one, 1,
-              static_cast<int>((deadline - Now()) / kMillisecond) + 1) > 0;
-}
-
 RespValue ErrorReply(absl::string_view word, const absl::Status& why) {
   return {.type = RespType::kError,
           .text = absl::StrCat(word, " ", why.message())};
-}
-
-// etcd reports a timeout as Unavailable.
-absl::Status EtcdError(int code, absl::string_view why) {
-  return absl::StrContains(why, "timed out")
-             ? absl::DeadlineExceededError(why)
-             : absl::Status(static_cast<absl::StatusCode>(code), why);
 }
 
 int NumberAfter(const std::string& text, const std::string& mark) {
@@ -46,6 +32,20 @@ int NumberAfter(const std::string& text, const std::string& mark) {
 }
 
 }  // namespace
+
+bool AwaitReady(int fd, int16_t events, Time deadline) {
+  pollfd one{.fd = fd, .events = events};
+  return Now() < deadline &&
+         poll(&one, 1,
+              static_cast<int>((deadline - Now()) / kMillisecond) + 1) > 0;
+}
+
+// etcd reports a timeout as Unavailable.
+absl::Status EtcdError(int code, absl::string_view why) {
+  return absl::StrContains(why, "timed out")
+             ? absl::DeadlineExceededError(why)
+             : absl::Status(static_cast<absl::StatusCode>(code), why);
+}
 
 absl::Status StatusOf(const RespValue& reply) {
   if (reply.type != RespType::kError) return absl::OkStatus();
@@ -134,6 +134,11 @@ absl::Status EtcdConnection::Call(absl::string_view name,
 
 absl::Status EtcdConnection::Open(absl::string_view name,
                                   const EtcdMessage& request) {
+  const absl::Status authenticated = Token().status();
+  return authenticated.ok() ? Send(name, request) : authenticated;
+}
+
+absl::StatusOr<std::string> EtcdConnection::Token() {
   if (token_.empty() && !access_.password.empty()) {
     etcdserverpb::AuthenticateRequest credentials;
     credentials.set_name(access_.user);
@@ -144,7 +149,7 @@ absl::Status EtcdConnection::Open(absl::string_view name,
     if (!status.ok()) return absl::UnauthenticatedError(status.message());
     token_ = response.token();
   }
-  return Send(name, request);
+  return token_;
 }
 
 absl::Status EtcdConnection::Send(absl::string_view name,

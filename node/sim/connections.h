@@ -30,7 +30,11 @@ inline bool MayTakeEffect(const absl::Status& status) {
 }
 // Of a reply of Redis, in the same terms.
 absl::Status StatusOf(const RespValue& reply);
+// The same for a status of gRPC.
+absl::Status EtcdError(int code, absl::string_view why);
 
+// Whether the socket has one of these events of `poll` before the deadline.
+bool AwaitReady(int fd, int16_t events, Time deadline);
 absl::StatusOr<std::unique_ptr<Stream>> Dial(const Endpoint& endpoint,
                                              const ClientTls& tls);
 
@@ -61,6 +65,8 @@ class EtcdConnection {
   // The same in two steps. Next can be repeated for a stream, and then has `patience`.
   absl::Status Open(absl::string_view name, const EtcdMessage& request);
   absl::Status Next(EtcdMessage* response, Duration patience);
+  // Authenticates, unless it has a token already. Without a password the token is empty.
+  absl::StatusOr<std::string> Token();
   void Close() { Break().IgnoreError(); }
   // The HTTP status of a page, or 0. Requires HTTP/1.
   int Get(absl::string_view path, std::string* body = nullptr);

@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/modes.h"
 #include "net/socket.h"
 #include "node/sim/connections.h"
 #include "node/sim/program.h"
@@ -56,7 +57,7 @@ void Faults::Start() {
     injectors_.push_back(
         &host_.Spawn(host_.self().machine, "fault", [this, &action] {
           host_.Sleep(std::max<Duration>(action.at - host_.now(), 0));
-          Inject(action);
+          Inject(action, action.act == Act::kByzantine ? byzantine_ : nullptr);
           return 0;
         }));
   }
@@ -86,11 +87,21 @@ void Faults::Tell(const Action& action, const Node& node,
                        : ", until " + TimeText(host_.now() + action.length)));
 }
 
-void Faults::Inject(Action action) {
-  Node& node =
-      action.act == Act::kByzantine ? *byzantine_ : *cluster_.Pick(action.dice);
+void Faults::Inject(Action action, Node* target) {
+  Node& node = target != nullptr ? *target : *cluster_.Pick(action.dice);
   host::Machine& machine = node.machine;
   switch (action.act) {
+    case Act::kBurst:  // The clients follow the plan.
+      story_.Count(action.act);
+      return story_.Tell("fault",
+                         absl::StrCat("clients offer ", action.load_factor,
+                                      " times the capacity, until ",
+                                      TimeText(action.at + action.length)));
+    case Act::kLostQuorum:
+      return LoseQuorum(action);
+    case Act::kStaysDown:
+    case Act::kStaysFull:
+      return LoseVoter(action);
     case Act::kPause:
       if (!node.is_up()) return;
       if (action.dice.OneIn(2)) {
@@ -219,6 +230,40 @@ void Faults::Blackout(const Action& action) {
   }
   host_.Sleep(action.length);
   for (Node* const node : nodes) node->machine.has_power = true;
+}
+
+// Just enough voters are paused, cut off or killed that the others are no quorum.
+void Faults::LoseQuorum(Action& action) {
+  std::vector<Node*> voters = cluster_.Nodes(&Node::votes);
+  const Act how =
+      action.dice.OneOf({Act::kPause, Act::kIsolation, Act::kCrash});
+  std::vector<const host::Process*> parts;
+  while (std::ssize(voters) >= RowOf(plan_.mode).nodes_needed(plan_.voters)) {
+    Node* const node = voters[action.dice.Below(voters.size())];
+    std::erase(voters, node);
+    parts.push_back(&host_.Spawn(host_.self().machine, "fault", [&, node] {
+      Inject({how, action.at, action.length, action.dice}, node);
+      return 0;
+    }));
+  }
+  story_.Count(action.act);
+  for (const host::Process* const part : parts) host_.AwaitEnd(*part);
+}
+
+void Faults::LoseVoter(Action& action) {
+  Node& node = *cluster_.Pick(action.dice, &Node::votes);
+  node.is_lost = true;
+  if (action.act == Act::kStaysFull) {
+    node.has_had_stuck_disk = true;
+    ++node.machine.disk.faults().fills;
+    return Tell(action, node, "has a full disk, to the end");
+  }
+  ++node.holds;
+  const bool is_silent = action.dice.OneIn(2);
+  Tell(action, node,
+       is_silent ? "has no power, to the end"
+                 : "is killed, and down to the end");
+  is_silent ? host_.CutPower(node.machine) : host_.Kill(*node.process);
 }
 
 void Faults::CutLinks(Action& action, const Node& node) {

@@ -31,14 +31,15 @@ class Faults {
   // Before the nodes' first links. A Byzantine node stays so for ever.
   void ChooseByzantine();
   void Start();
-  // Returns when all other faults have ended.
+  // Returns when all transient faults have ended.
   void AwaitHealing();
 
  private:
   bool HasWrites() const {
     return workload_ != nullptr && workload_->has_written();
   }
-  void Inject(Action action);
+  // Without a target it picks a node.
+  void Inject(Action action, Node* target);
   void Tell(const Action& action, const Node& node, absl::string_view what);
   void StartTwin(const Node& node);
   // It ends its links again and again, so each of them has many handshakes.
@@ -47,6 +48,8 @@ class Faults {
   void HoldDown(Node& node, absl::FunctionRef<void()> meanwhile);
   void Stop(Action& action, Node& node);
   void Blackout(const Action& action);
+  void LoseQuorum(Action& action);
+  void LoseVoter(Action& action);
   void CutLinks(Action& action, const Node& node);
   void BreakDisk(Action& action, Node& node);
   void Corrupt(Action& action, Node& node);

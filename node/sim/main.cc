@@ -50,6 +50,7 @@ merge FILE.json… [--json=FILE] [--junit=FILE] [--report=FILE.html]
                        merges a campaign's shards
 
 The seed draws all that --mode=ordered|raft|bracha|broadcast and --nodes=N leave open.
+--overload gives every seed slow machines and open-loop clients, which one in eight has anyway.
 --mutant=NAME enables a deliberate bug, in a program that node/sim/mutants/build.py has built.
 )";
 constexpr absl::string_view kFlags[] = {
@@ -58,6 +59,8 @@ constexpr absl::string_view kFlags[] = {
     "out",  "mode",   "nodes",      "mutant", "help"};
 constexpr uint64_t kRepeatedOneIn = 50;
 constexpr uint64_t kShrinkEventsMax = 30'000'000;
+
+bool overload = false;
 
 int Refuse(absl::string_view why) {
   absl::FPrintF(stderr, "sim: %s\n", why);
@@ -113,7 +116,7 @@ class Commands {
         flags_, [this](uint64_t seed, const sim::RunOptions& options) {
           sim::SeedDriver driver(seed);
           sim::Chooser chooser(&driver);
-          const Plan plan = DrawPlan(chooser, options);
+          const Plan plan = DrawPlan(chooser, options, overload);
           sim::RunResult result = RunApart(plan);
           if (seed % kRepeatedOneIn == 0)
             CheckRepeats(result, RunApart(plan, /*shifts_addresses=*/true));
@@ -203,7 +206,7 @@ class Commands {
 
   Plan PlanOf(sim::Driver* driver, sim::Tape* record = nullptr) const {
     sim::Chooser chooser(driver, record);
-    return DrawPlan(chooser, flags_.run);
+    return DrawPlan(chooser, flags_.run, overload);
   }
 
   sim::RunResult RunApart(const Plan& plan,
@@ -215,7 +218,8 @@ class Commands {
   const Scratch root_{fs::absolute(TemporaryDirectory())};
 };
 
-int Main(const std::vector<std::string>& arguments) {
+int Main(std::vector<std::string> arguments) {
+  overload = std::erase(arguments, "--overload") > 0;
   for (absl::string_view word : arguments) {
     if (absl::ConsumePrefix(&word, "--") &&
         std::ranges::find(kFlags, word.substr(0, word.find('='))) ==

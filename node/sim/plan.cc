@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/entry_format.h"
 #include "core/modes.h"
@@ -24,6 +25,9 @@ constexpr uint64_t kAnyAnswer = uint64_t{1} << 32;
 constexpr uint64_t kActionsMax = 40;
 constexpr uint64_t kClientsMax = 5;
 constexpr Duration kActiveTime = 12 * kSecond;
+constexpr uint64_t kLoadOneIn = 8;
+// Under load the faults begin later, when the cluster has a leader.
+constexpr Duration kWarmUp = 6 * kSecond;
 
 // Asks for the settings one after the other. The first choice is the simplest.
 class Settings {
@@ -226,8 +230,76 @@ void DrawActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
     const Duration length =
         dice.Within(dice.OneOf<Duration>({100, 2'000, 7'000}) * kMillisecond);
     plan.actions.push_back({act, at, length, dice});
-    if (!plan.actions.back().is_late())
-      plan.heals_at = std::max(plan.heals_at, at + length);
+  }
+}
+
+// Few large puts on slow machines keep a run cheap.
+void DrawLoad(Settings& draw, Plan& plan) {
+  using enum LoadPlan::Resource;
+  plan.load = {
+      .capacity = draw.OneOf({20, 20, 40}),
+      .bottleneck = draw.OneOf({kLink, kLink, kDisk, kCpu}),
+      .shares_link = draw.Below(2) == 0,
+      .value_bytes = draw.OneOf<size_t>({15'000, 15'000, 8'000, 40'000}),
+      .deadline = draw.OneOf({5 * kSecond, 2 * kSecond}),
+      .attempts = draw.OneOf({1, 2, 2, 3})};
+  if (plan.voters + plan.endpoints == 1 && plan.load.bottleneck == kLink)
+    plan.load.bottleneck = kDisk;
+  // Linux grows a send buffer up to 4 MiB.
+  plan.network.buffer_bytes = draw.OneOf<size_t>({4 << 20, 512 << 10});
+  plan.network.queue_time = draw.OneOf<Duration>({10, 30}) * kMillisecond;
+  // Nothing else may take much of the capacity, which would then be unknown.
+  plan.settings.erase("snapshot_log_bytes");
+  plan.settings.erase("record_file");
+  plan.settings.erase("record_bytes");
+  plan.settings["segment_bytes"] = "1048576";
+  plan.value_bytes_max = 0;
+  plan.has_small_quota = plan.is_grown = false;
+  std::erase_if(plan.clients, [](const ClientPlan& each) {
+    return each.kind == ClientPlan::Kind::kRedisExplorer ||
+           each.kind == ClientPlan::Kind::kEtcdExplorer;
+  });
+  for (ClientPlan& client : plan.clients) client.pause_max = 3 * kSecond;
+}
+
+// A run has only bursts, or also the other faults of load, or also the ordinary transient faults.
+void DrawLoadActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
+  const uint64_t severity = draw.Below(3);
+  std::erase_if(plan.actions, [&](const Action& each) {
+    return severity < 2 || !each.is_fault() || UsesTolerance(each.act);
+  });
+  std::vector<Act> acts{Act::kBurst};
+  if (severity > 0) acts.push_back(Act::kLostQuorum);
+  if (severity > 0 && ToleratesAFault(plan))
+    acts.insert(acts.end(),
+                static_cast<size_t>(RowOf(plan.mode).faults_max(plan.voters)),
+                Act::kStaysDown);
+  for (size_t i = 0; i < acts.size(); ++i) {
+    const uint64_t answer = chooser.Choose(
+        {.decision = Decision::kClusterAction, .occurrence = kActionsMax + i},
+        kAnyAnswer);
+    Dice dice(answer);
+    if (answer == 0 || (dice.OneIn(3) && severity > 0)) continue;
+    Action action{acts[i], Time(dice.Within(kActiveTime / 2)), 0,
+                  dice.For("fault")};
+    if (action.act == Act::kBurst) {
+      action.load_factor = dice.OneOf({2, 3, 5, 10});
+      action.length =
+          3 * kSecond + dice.Within(40 * kSecond / action.load_factor);
+    } else if (action.act == Act::kLostQuorum) {
+      action.length = kSecond + dice.Within(9 * kSecond);
+    } else if (dice.OneIn(3)) {
+      action.act = Act::kStaysFull;
+    }
+    plan.actions.push_back(action);
+  }
+  for (Action& action : plan.actions) action.at = action.at + kWarmUp;
+}
+
+void Schedule(Plan& plan) {
+  for (const Action& action : plan.actions) {
+    if (!action.is_late())
+      plan.heals_at = std::max(plan.heals_at, action.at + action.length);
   }
   std::ranges::stable_sort(plan.actions, {}, [](const Action& each) {
     return std::pair(each.is_late() ? each.act : Act(), each.at);
@@ -237,31 +309,69 @@ void DrawActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
 }  // namespace
 
 std::vector<absl::string_view> ActNames() {
-  return {"crash",          "crash at a call",
-          "power failure",  "restart",
-          "pause",          "isolation",
-          "cut link",       "reset connections",
-          "clock jump",     "full disk",
-          "hung disk",      "failed fsync",
-          "full memory",    "stranger",
-          "impostor",       "lost disk",
-          "corrupted log",  "Byzantine node",
-          "status",         "lead",
-          "members add",    "members replace",
-          "members remove", "upgrade",
-          "grant",          "backup",
-          "undo",           "compaction",
-          "renewal",        "move",
-          "revocation",     "reload",
-          "bystander",      "lone survivor",
-          "restore",        "killed command"};
+  return {"crash",
+          "crash at a call",
+          "power failure",
+          "restart",
+          "pause",
+          "isolation",
+          "cut link",
+          "reset connections",
+          "clock jump",
+          "full disk",
+          "hung disk",
+          "failed fsync",
+          "full memory",
+          "stranger",
+          "impostor",
+          "lost disk",
+          "corrupted log",
+          "Byzantine node",
+          "status",
+          "lead",
+          "members add",
+          "members replace",
+          "members remove",
+          "upgrade",
+          "grant",
+          "backup",
+          "undo",
+          "compaction",
+          "renewal",
+          "move",
+          "revocation",
+          "reload",
+          "bystander",
+          "lone survivor",
+          "restore",
+          "killed command",
+          "burst",
+          "lost quorum",
+          "node stays down",
+          "disk stays full"};
 }
 
 bool Plan::Has(Act act) const {
   return std::ranges::find(actions, act, &Action::act) != actions.end();
 }
 
-Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
+bool Plan::has_only_bursts() const {
+  return std::ranges::count(actions, Act::kBurst, &Action::act) ==
+         std::ssize(actions);
+}
+
+Duration Plan::PutInterval(Time now) const {
+  for (const Action& each : actions) {
+    if (each.act == Act::kBurst && each.at <= now &&
+        now < each.at + each.length)
+      return kSecond / load.capacity / each.load_factor;
+  }
+  // This stays below the capacity even if every put takes all its attempts.
+  return kSecond / load.capacity * (load.attempts + 1);
+}
+
+Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options,
+              bool overload) {
   Plan plan{.heals_at = Time(kActiveTime)};
   Settings draw(&chooser);
   DrawCluster(draw, options, plan);
@@ -271,6 +381,11 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
   DrawActions(chooser, draw, plan);
   plan.is_grown = draw.Below(3) == 1 && plan.has_log() && plan.voters > 1 &&
                   plan.endpoints == 0;
+  if (draw.Below(kLoadOneIn) == 1 || overload) {
+    DrawLoad(draw, plan);
+    DrawLoadActions(chooser, draw, plan);
+  }
+  Schedule(plan);
   return plan;
 }
 
@@ -298,8 +413,21 @@ std::string Describe(const Plan& plan) {
   for (const ClientPlan& client : plan.clients)
     absl::StrAppend(&text, " ", kClients[static_cast<size_t>(client.kind)],
                     ";");
-  absl::StrAppend(&text, " ", plan.keys, " keys\nfaults and procedures:",
-                  plan.actions.empty() ? " none\n" : "\n");
+  absl::StrAppend(&text, " ", plan.keys, " keys\n");
+  if (plan.has_load()) {
+    constexpr const char* kResources[] = {"links", "disks", "CPUs"};
+    const LoadPlan& load = plan.load;
+    absl::StrAppendFormat(
+        &text,
+        "load: the %s allow %d puts of %d bytes a second; %s; attempts=%d, "
+        "deadline_ms=%d\n",
+        kResources[static_cast<size_t>(load.bottleneck)], load.capacity,
+        load.value_bytes,
+        load.shares_link ? "one shared link" : "one link for each node",
+        load.attempts, load.deadline / kMillisecond);
+  }
+  absl::StrAppend(
+      &text, "faults and procedures:", plan.actions.empty() ? " none\n" : "\n");
   for (const Action& action : plan.actions) {
     absl::StrAppend(
         &text,

@@ -64,18 +64,24 @@ enum class Act : uint8_t {
   kSurvivor,
   kRestore,
   kKilledCommand,  // It is only counted.
+  // The faults that only runs under load have.
+  kBurst,
+  kLostQuorum,
+  kStaysDown,
+  kStaysFull,
 };
 // By Act.
 std::vector<absl::string_view> ActNames();
 
 struct Action {
-  bool is_fault() const { return act < Act::kStatus; }
-  bool is_late() const { return act >= Act::kReload; }
+  bool is_fault() const { return act < Act::kStatus || act >= Act::kBurst; }
+  bool is_late() const { return act >= Act::kReload && !is_fault(); }
 
   Act act = Act::kCrash;
   Time at;
   Duration length = 0;
-  Dice dice{0};  // For all else.
+  Dice dice{0};         // For all else.
+  int load_factor = 0;  // Of a burst: it offers this multiple of the capacity.
 };
 
 enum class Transport : uint8_t { kGrpc, kJson, kJsonOverHttp2 };
@@ -98,6 +104,21 @@ struct ClientPlan {
   Dice dice{0};
 };
 
+// Open-loop clients, on machines of limited speed.
+struct LoadPlan {
+  enum class Resource : uint8_t { kLink, kDisk, kCpu };
+
+  static constexpr Duration kBackoffMax = 200 * kMillisecond;
+
+  int capacity =
+      0;  // The puts per second that the bottleneck allows. 0: there is no load.
+  Resource bottleneck = Resource::kLink;
+  bool shares_link = false;  // Otherwise each machine has its own.
+  size_t value_bytes = 0;
+  Duration deadline = 0;  // Of each attempt.
+  int attempts = 1;
+};
+
 struct Plan {
   enum class Layout : uint8_t {
     kLoopback,
@@ -117,6 +138,10 @@ struct Plan {
   bool has_tls() const { return layout >= Layout::kTlsHosts || adds_tls; }
   int founders() const { return voters - (is_grown ? 1 : 0); }
   bool Has(Act act) const;
+  bool has_load() const { return load.capacity > 0; }
+  bool has_only_bursts() const;
+  // The time between two puts of the load.
+  Duration PutInterval(Time now) const;
 
   Mode mode = Mode::kOrdered;
   int voters = 1;
@@ -140,12 +165,14 @@ struct Plan {
   uint32_t keys = 1;
   size_t value_bytes_max = 0;
   std::vector<ClientPlan> clients;
+  LoadPlan load;
   std::vector<Action> actions;  // By time, and then the late ones by kind.
   Time heals_at;                // All faults have ended by then.
 };
 
 // Of `options` it heeds the mode and the number of nodes.
-Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options);
+Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options,
+              bool overload);
 
 // A few lines for people.
 std::string Describe(const Plan& plan);

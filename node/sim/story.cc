@@ -17,7 +17,10 @@ const OwnProperties& Own() {
                                  sim::AddPropertyNamed("Isolation"),
                                  sim::AddPropertyNamed("OnlyGrantsWrite"),
                                  sim::AddPropertyNamed("Authenticity"),
-                                 sim::AddPropertyNamed("Durability")};
+                                 sim::AddPropertyNamed("Durability"),
+                                 sim::AddPropertyNamed("LoadRecovers"),
+                                 sim::AddPropertyNamed("StableUnderLoad"),
+                                 sim::AddPropertyNamed("BoundedTraffic")};
   return own;
 }
 
@@ -28,7 +31,8 @@ std::vector<Property> AllChecked() {
       kConvergence,        kLiveness,        kCrash,          kHang,
       kNondeterminism,     Own().readiness,  Own().commands,  Own().revocation,
       Own().whole_restore, Own().locks,      Own().isolation, Own().grants,
-      Own().authenticity,  Own().durability, kNoEarlyExpiry};
+      Own().authenticity,  Own().durability, kNoEarlyExpiry,  Own().recovery,
+      Own().stability,     Own().traffic};
 }
 
 void Story::Tell(absl::string_view who, absl::string_view what) {

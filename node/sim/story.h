@@ -30,6 +30,9 @@ struct OwnProperties {
   Property grants;
   Property authenticity;
   Property durability;
+  Property recovery;  // A load that the cluster can carry is soon served again.
+  Property stability;  // Overload alone costs no leader and no lease.
+  Property traffic;    // Bytes sent per byte committed are bounded.
 };
 const OwnProperties& Own();
 std::vector<Property> AllChecked();

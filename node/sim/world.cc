@@ -24,6 +24,7 @@
 #include "node/sim/cluster.h"
 #include "node/sim/connections.h"
 #include "node/sim/faults.h"
+#include "node/sim/load.h"
 #include "node/sim/operator.h"
 #include "node/sim/program.h"
 #include "node/sim/restoration.h"
@@ -104,10 +105,15 @@ class World {
     cluster_.Create();
     faults_.ChooseByzantine();
     if (plan_.is_grown) operator_.Add(/*votes=*/true);
+    if (plan_.has_load()) {
+      for (const Node* const node : cluster_.Nodes()) AwaitService(*node);
+      load_.Start();
+    }
     faults_.Start();
     workload_.Start();
     operator_.RunProcedures(/*has_healed=*/false);
     faults_.AwaitHealing();
+    if (plan_.has_load()) load_.AwaitRecoveryAndCheck();
     workload_.Stop();
     for (const Node* const node :
          cluster_.Nodes([](const Node& each) { return !each.is_byzantine; }))
@@ -205,6 +211,7 @@ class World {
   Cluster next_cluster_{"new", next_plan_, &host_, &story_};
   Operator operator_{plan_, &cluster_, &host_, &story_};
   Workload workload_{plan_, &cluster_, &host_, &story_};
+  Load load_{plan_, &cluster_, &host_, &story_};
   Faults faults_{plan_, &workload_, &cluster_, &host_, &story_};
   std::optional<Authenticity> authenticity_;
 };

@@ -98,6 +98,10 @@ class Host {
   void Close(int fd) { Close(self(), fd); }
   // Before a write or sync: the process may die or stall here.
   void CountCall();
+  // The calling thread is busy with bytes that it sends, receives or stores.
+  void Compute(size_t bytes) {
+    Sleep(self().machine.cpu_byte_time * static_cast<Duration>(bytes));
+  }
   void Print(int fd, absl::string_view text);
 
  private:

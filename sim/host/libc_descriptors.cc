@@ -7,6 +7,7 @@
 #include <linux/sockios.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -57,6 +58,15 @@ Time DeadlineOf(Host& host, int milliseconds) {
   return milliseconds < 0 ? kNever
                           : host.self().machine.After(
                                 host.now(), milliseconds * kMillisecond);
+}
+
+// Takes the CPU time for what send or recv has transferred. A peer's bytes stand for the work of
+// replication, so a client's cost far less.
+ssize_t Transferred(Host& host, const Socket& socket, ssize_t result) {
+  if (result > 0)
+    host.Compute(
+        static_cast<size_t>(socket.uplink() != nullptr ? result : result / 32));
+  return Result(result);
 }
 
 }  // namespace
@@ -132,6 +142,8 @@ int getpeername(int fd, sockaddr* address, socklen_t* size) noexcept {
 int setsockopt(int fd, int level, int name, const void* value,
                socklen_t size) noexcept {
   DISTDB_SIMULATED_FD(setsockopt, fd, level, name, value, size);
+  if (level == IPPROTO_TCP && name == TCP_NOTSENT_LOWAT)
+    host->Find<Socket>(fd)->LimitUnsent(*static_cast<const uint32_t*>(value));
   return 0;
 }
 
@@ -152,8 +164,10 @@ int shutdown(int fd, int how) noexcept {
 ssize_t send(int fd, const void* bytes, size_t size, int flags) {
   DISTDB_SIMULATED_FD(send, fd, bytes, size, flags);
   host->CountCall();
-  return Result(host->network().Send(host->Find<Socket>(fd),
-                                     {static_cast<const char*>(bytes), size}));
+  const auto own = host->Find<Socket>(fd);
+  return Transferred(
+      *host, *own,
+      host->network().Send(own, {static_cast<const char*>(bytes), size}));
 }
 
 ssize_t sendmsg(int fd, const msghdr* message, int flags) {
@@ -184,9 +198,10 @@ ssize_t recv(int fd, void* to, size_t size, int flags) {
     datagrams->received.pop_front();
     return static_cast<ssize_t>(size);
   }
-  return Result(host->network().Receive(*host->Find<Socket>(fd),
-                                        static_cast<char*>(to), size,
-                                        (flags & MSG_PEEK) != 0));
+  const auto own = host->Find<Socket>(fd);
+  return Transferred(*host, *own,
+                     host->network().Receive(*own, static_cast<char*>(to), size,
+                                             (flags & MSG_PEEK) != 0));
 }
 
 int getifaddrs(ifaddrs** list) noexcept {
@@ -296,8 +311,10 @@ int ioctl(int fd, unsigned long request, ...) noexcept {
   int* const argument = va_arg(rest, int*);
   va_end(rest);
   DISTDB_SIMULATED_FD(ioctl, fd, request, argument);
-  if (request != SIOCOUTQ) return Result(-ENOTTY);
-  *argument = static_cast<int>(host->Find<Socket>(fd)->unacknowledged_bytes());
+  if (request != SIOCOUTQ && request != SIOCOUTQNSD) return Result(-ENOTTY);
+  const Socket& own = *host->Find<Socket>(fd);
+  *argument = static_cast<int>(request == SIOCOUTQ ? own.unacknowledged_bytes()
+                                                   : own.unsent_bytes());
   return 0;
 }
 

@@ -198,8 +198,10 @@ ssize_t preadv2(int fd, const iovec* to, int count, off_t offset, int flags) {
 ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
   DISTDB_SIMULATED(pwrite, fd, bytes, size, offset);
   host->CountCall();
+  host->Compute(size);
   if (const int error = CheckRoom(*host, fd, offset + static_cast<off_t>(size)))
     return Result(error);
+  host->self().machine.disk_queue.Add(host->now(), size);
   host->self().machine.disk.NoteWrite(fd, static_cast<uint64_t>(offset),
                                       {static_cast<const char*>(bytes), size});
   return DISTDB_REAL(pwrite)(fd, bytes, size, offset);
@@ -228,6 +230,7 @@ int fsync(int fd) {
   Disk& disk = host->self().machine.disk;
   const uint64_t round = disk.BeginSync();
   host->Sleep(50 * kMicrosecond +
+              host->self().machine.disk_queue.Backlog(host->now()) +
               host->self().noise.Within(host->options().sync_time_max));
   Hang(*host, disk.faults().hangs_until);
   host->CountCall();

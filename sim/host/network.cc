@@ -16,7 +16,10 @@ namespace {
 constexpr Duration kRetransmitMin = 200 * kMillisecond;
 constexpr Duration kRetransmitMax = 3 * kSecond;
 constexpr Duration kConnectionTimeout = 120 * kSecond;
-constexpr size_t kBurstBytes = 16 << 10;  // On a slow network.
+constexpr size_t kPacketBytes = 1'500;
+constexpr size_t kSegmentBytesMax = 64 << 10;
+// On a slow link, the packets of this much time travel as one segment.
+constexpr Duration kSegmentTime = 5 * kMillisecond;
 constexpr uint16_t kFirstEphemeralPort = 32'768;
 constexpr uint16_t kEphemeralPorts = 28'000;
 
@@ -26,10 +29,27 @@ Duration NextBackoff(Duration backoff) {
   return std::min(2 * backoff, kRetransmitMax);
 }
 
+// What the link carries in that time, but at least one packet.
+size_t BytesIn(Duration time, const Throttle& link) {
+  if (link.byte_time() == 0) return SIZE_MAX;
+  return std::max(kPacketBytes, static_cast<size_t>(time / link.byte_time()));
+}
+
 }  // namespace
 
+Throttle* Socket::uplink() const {
+  const Machine& own = owner().machine;
+  const Machine& other = peer_->owner().machine;
+  return &own == &other || other.uplink == nullptr ? nullptr : own.uplink.get();
+}
+
+// As on Linux, it wakes its writer at half of the low-water mark.
+bool Socket::IsWritable() const {
+  return is_connected() && Room() > 0 && 2 * unsent_bytes_ < unsent_bytes_max_;
+}
+
 size_t Socket::Room() const {
-  const size_t used = in_flight_bytes_ + peer_->received_.size();
+  const size_t used = unacknowledged_bytes() + peer_->received_.size();
   return buffer_bytes_ - std::min(buffer_bytes_, used);
 }
 
@@ -39,7 +59,7 @@ uint32_t Socket::Events() const {
   if (!received_.empty() || !backlog_.empty()) events |= EPOLLIN;
   if (has_received_fin_) events |= EPOLLIN | EPOLLRDHUP;
   if (has_received_fin_ && has_sent_fin_) events |= EPOLLHUP;
-  if (is_connected() && Room() > 0) events |= EPOLLOUT;
+  if (IsWritable()) events |= EPOLLOUT;
   return events;
 }
 
@@ -149,30 +169,68 @@ void Network::Pair(const SocketPtr& a, const SocketPtr& b) const {
 ssize_t Network::Send(const SocketPtr& socket, absl::string_view bytes) {
   if (socket->error_ != 0) return -socket->error_;
   if (socket->has_sent_fin_) return -EPIPE;
-  if (!socket->is_connected() || socket->Room() == 0) return -EAGAIN;
+  if (!socket->is_connected() || socket->Room() == 0 ||
+      socket->unsent_bytes_ >= socket->unsent_bytes_max_)
+    return -EAGAIN;
   if (bytes.empty()) return 0;
   bytes = bytes.substr(0, socket->Room());
-  hash_ = Dice(hash_ + static_cast<uint64_t>(scheduler_.now().value())).Next() ^
-          std::hash<std::string_view>()({bytes.data(), bytes.size()});
   const size_t first = options_.splits && socket->noise_.OneIn(8)
                            ? socket->noise_.Below(bytes.size())
                            : 0;
-  if (first > 0)
-    Transmit(socket, {.bytes = std::string(bytes.substr(0, first))});
-  const size_t step = byte_time_ == 0 ? bytes.size() : kBurstBytes;
-  for (size_t at = first; at < bytes.size(); at += step)
-    Transmit(socket, {.bytes = std::string(bytes.substr(at, step))});
-  bytes_sent_ += socket->is_paired() ? 0 : bytes.size();
-  return static_cast<ssize_t>(bytes.size());
+  const size_t step =
+      std::min(kSegmentBytesMax, BytesIn(kSegmentTime, LinkOf(*socket)));
+  size_t taken = 0;
+  while (taken < bytes.size() &&
+         socket->unsent_bytes_ < socket->unsent_bytes_max_) {
+    const absl::string_view part = bytes.substr(
+        taken, taken < first ? std::min(step, first - taken) : step);
+    Queue(socket, {.bytes = std::string(part)});
+    taken += part.size();
+  }
+  hash_ = Dice(hash_ + static_cast<uint64_t>(scheduler_.now().value())).Next() ^
+          std::hash<std::string_view>()({bytes.data(), taken});
+  bytes_sent_ += socket->is_paired() ? 0 : taken;
+  return static_cast<ssize_t>(taken);
+}
+
+Throttle& Network::LinkOf(const Socket& from) {
+  Throttle* const uplink = from.uplink();
+  return uplink != nullptr ? *uplink : shared_link_;
+}
+
+void Network::Queue(const SocketPtr& from, Socket::Segment segment) {
+  if (from->is_paired()) return Transmit(from, std::move(segment));
+  from->unsent_bytes_ += segment.bytes.size();
+  from->unsent_.push_back(std::move(segment));
+  Flush(from);
+}
+
+void Network::Flush(const SocketPtr& from) {
+  const bool was_writable = from->IsWritable();
+  const size_t congestion_window = BytesIn(
+      options_.latency + options_.jitter + options_.queue_time, LinkOf(*from));
+  for (; !from->unsent_.empty(); from->unsent_.pop_front()) {
+    Socket::Segment& next = from->unsent_.front();
+    const size_t unread =
+        from->in_flight_bytes_ + from->peer_->received_.size();
+    if (!next.bytes.empty() && (from->in_flight_bytes_ >= congestion_window ||
+                                unread >= from->buffer_bytes_ / 2))
+      break;
+    from->unsent_bytes_ -= next.bytes.size();
+    Transmit(from, std::move(next));
+  }
+  if (!was_writable && from->IsWritable()) Signal(*from);
 }
 
 void Network::Transmit(const SocketPtr& from, Socket::Segment segment) {
   const bool is_pair = from->is_paired();
   segment.arrives_at = scheduler_.now();
   if (!is_pair) {
-    busy_until_ = std::max(busy_until_, scheduler_.now()) +
-                  byte_time_ * std::ssize(segment.bytes);
-    segment.arrives_at = busy_until_ + Latency(*from);
+    const Time now = scheduler_.now();
+    Throttle& link = LinkOf(*from);
+    link.Add(now, segment.bytes.size());
+    segment.arrives_at = now + link.Backlog(now) + Latency(*from);
+    uplink_bytes_ += from->uplink() == nullptr ? 0 : segment.bytes.size();
   }
   from->in_flight_bytes_ += segment.bytes.size();
   from->in_flight_.push_back(std::move(segment));
@@ -209,9 +267,11 @@ void Network::Deliver(const SocketPtr& from, Duration backoff) {
     }
   }
   Signal(to);
-  if (segments.empty()) return;
-  scheduler_.At(segments.front().arrives_at,
-                [this, from] { Deliver(from, kRetransmitMin); });
+  if (!segments.empty()) {
+    scheduler_.At(segments.front().arrives_at,
+                  [this, from] { Deliver(from, kRetransmitMin); });
+  }
+  Flush(from);
 }
 
 ssize_t Network::Receive(Socket& socket, char* to, size_t size, bool peeks) {
@@ -223,13 +283,14 @@ ssize_t Network::Receive(Socket& socket, char* to, size_t size, bool peeks) {
   if (peeks) return static_cast<ssize_t>(size);
   if (socket.peer_->Room() == 0) Signal(*socket.peer_);
   socket.received_.erase(0, size);
+  Flush(socket.peer_);
   return static_cast<ssize_t>(size);
 }
 
 void Network::ShutDown(const SocketPtr& socket) {
   if (!socket->is_connected()) return StopListening(socket);
   if (std::exchange(socket->has_sent_fin_, true)) return;
-  Transmit(socket, {.kind = Socket::Segment::Kind::kFin});
+  Queue(socket, {.kind = Socket::Segment::Kind::kFin});
   Signal(*socket);
 }
 
@@ -237,6 +298,7 @@ void Network::Close(const SocketPtr& socket) {
   socket->is_closed_ = true;
   if (!socket->is_connected()) return StopListening(socket);
   if (!socket->owner().machine.has_power) {
+    socket->unsent_.clear();
     socket->in_flight_.clear();
     // Its keepalive finds that out.
     scheduler_.At(scheduler_.now() + kConnectionTimeout,
@@ -244,6 +306,7 @@ void Network::Close(const SocketPtr& socket) {
   } else if (socket->received_.empty()) {
     ShutDown(socket);
   } else {
+    socket->unsent_.clear();
     Transmit(socket, {.kind = Socket::Segment::Kind::kReset});
   }
 }

@@ -2,6 +2,8 @@
 //
 // A connection has a latency and a bounded buffer, and may split what is sent. Across a cut, or to
 // a machine without power, data are retransmitted until they arrive or the connection times out.
+// Bytes stay unsent in their socket while the receive window, which is half of the buffer, or the
+// congestion window of a slow link is full.
 // All machines share one loopback address, as the containers of a pod do.
 //
 // The functions return what the system call of their name does, with a negative errno on failure.
@@ -25,6 +27,7 @@
 #include "sim/host/dice.h"
 #include "sim/host/process.h"
 #include "sim/host/scheduler.h"
+#include "sim/host/throttle.h"
 
 namespace distdb::host {
 
@@ -45,7 +48,16 @@ class Socket final : public Description {
   bool is_connected() const { return peer_ != nullptr; }
   bool is_paired() const { return remote_ == Address(); }  // By socketpair.
   int error() const { return error_; }
-  size_t unacknowledged_bytes() const { return in_flight_bytes_; }
+  size_t unacknowledged_bytes() const {
+    return unsent_bytes_ + in_flight_bytes_;
+  }
+  size_t unsent_bytes() const { return unsent_bytes_; }
+  // TCP_NOTSENT_LOWAT.
+  void LimitUnsent(size_t bytes) {
+    unsent_bytes_max_ = bytes == 0 ? SIZE_MAX : bytes;
+  }
+  // Its machine's, if the connection uses that, or null. Requires a connection.
+  Throttle* uplink() const;
 
  private:
   friend class Network;
@@ -58,11 +70,15 @@ class Socket final : public Description {
   };
 
   size_t Room() const;
+  bool IsWritable() const;
 
   Address local_;
   Address remote_;
   std::shared_ptr<Socket> peer_;
   std::deque<std::shared_ptr<Socket>> backlog_;
+  std::deque<Segment> unsent_;
+  size_t unsent_bytes_ = 0;
+  size_t unsent_bytes_max_ = SIZE_MAX;
   std::deque<Segment> in_flight_;  // To the peer.
   size_t in_flight_bytes_ = 0;
   size_t buffer_bytes_ = 0;
@@ -90,6 +106,8 @@ class Network {
     Duration jitter = 0;
     size_t buffer_bytes = 256 << 10;
     bool splits = false;  // Whether what is sent at once may arrive in parts.
+    // How much of a slow link's queue one connection's congestion window fills.
+    Duration queue_time = 10 * kMillisecond;
   };
 
   // The scheduler and the machines outlive it.
@@ -123,10 +141,12 @@ class Network {
   // Breaks the machine's connections with `other`, or all of them, at both ends.
   void Reset(const Machine& machine, const Machine* other = nullptr);
 
-  // From now on all connections share one link, on which each byte takes this long.
-  void SlowDown(Duration byte_time) { byte_time_ = byte_time; }
+  // From now on all connections without an uplink share one link, on which each byte takes this long.
+  void SlowDown(Duration byte_time) { shared_link_ = Throttle(byte_time); }
 
   uint64_t bytes_sent() const { return bytes_sent_; }
+  // Those that have passed an uplink.
+  uint64_t uplink_bytes() const { return uplink_bytes_; }
   // Of all that was sent, and when.
   uint64_t hash() const { return hash_; }
 
@@ -137,6 +157,10 @@ class Network {
   void Signal(Description& socket);
   void Fail(Socket& socket, int error);
   void TryConnect(const SocketPtr& socket, Duration backoff);
+  Throttle& LinkOf(const Socket& from);
+  void Queue(const SocketPtr& from, Socket::Segment segment);
+  // Transmits what the windows have room for.
+  void Flush(const SocketPtr& from);
   void Transmit(const SocketPtr& from, Socket::Segment segment);
   void Deliver(const SocketPtr& from, Duration backoff);
 
@@ -152,8 +176,8 @@ class Network {
   std::map<std::pair<uint32_t, Address>, uint64_t>
       connections_;  // So far, by their ends.
   uint16_t last_port_ = 0;
-  Duration byte_time_ = 0;
-  Time busy_until_{0};
+  Throttle shared_link_;
+  uint64_t uplink_bytes_ = 0;
   uint64_t bytes_sent_ = 0;
   uint64_t hash_ = 0;
 };

@@ -16,6 +16,7 @@
 #include "core/types.h"
 #include "sim/host/dice.h"
 #include "sim/host/disk.h"
+#include "sim/host/throttle.h"
 
 namespace distdb::host {
 
@@ -41,6 +42,11 @@ struct Machine {
       8 << 20;  // What the allocator reports to its processes.
   uint64_t open_files_max = 20'000;  // What getrlimit reports.
   Disk disk;
+  Throttle disk_queue{
+      0};  // A sync waits for the bytes that were written before it.
+  // It carries what is sent to other machines that have an uplink, which may be the same one.
+  std::shared_ptr<Throttle> uplink;
+  Duration cpu_byte_time = 0;  // See Host::Compute.
 };
 
 struct Process;
