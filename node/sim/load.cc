@@ -22,6 +22,10 @@ constexpr uint64_t kIdleBytesPerSecond = 2'000;
 // How often a payload may be sent for each node: in the log, against censorship, and once again.
 constexpr uint64_t kCopiesMax = 3;
 
+NodeConfig ConfigOf(const Cluster& cluster) {
+  return LoadNodeConfig(cluster.all().front().dir + "/node.textproto").value();
+}
+
 }  // namespace
 
 void Load::Start() {
@@ -116,7 +120,7 @@ void Load::HoldLease(const Node& node) {
         "a client of ", node.name(), " has lost its lease, last renewed at ",
         TimeText(renewed_at));
     story_.Tell("load", loss);
-    absl::StrAppend(&disruptions_, "\n", loss);
+    absl::StrAppend(&lost_leases_, "\n", loss);
   }
 }
 
@@ -124,7 +128,7 @@ void Load::BeforeStep(const Replica& replica, const Event& /*event*/) {
   const Leadership now = replica.replicator().Leads().value_or(Leadership());
   if (!now.leader.has_value() || now.term <= term_) return;
   if (std::exchange(term_, now.term) == 0) return;
-  absl::StrAppend(&disruptions_, "\nnode ", now.leader->value() + 1,
+  absl::StrAppend(&leader_changes_, "\nnode ", now.leader->value() + 1,
                   " became the leader at ", TimeText(host_.now()));
 }
 
@@ -142,8 +146,7 @@ PutCounts Load::Between(Time from, Time to) const {
 }
 
 Duration Load::RecoveryBound() const {
-  const NodeConfig config =
-      LoadNodeConfig(cluster_.all().front().dir + "/node.textproto").value();
+  const NodeConfig config = ConfigOf(cluster_);
   const Config core = CoreConfig(config, /*digester=*/nullptr);
   // The clients' own retries prolong a burst.
   const Duration drained =
@@ -170,6 +173,16 @@ std::string Load::FindUnserved(Time from, Time to) const {
 }
 
 void Load::AwaitRecoveryAndCheck() {
+  for (const Action& burst : plan_.actions) {
+    if (burst.act != Act::kBurst) continue;
+    const Time from = burst.at + kSecond;
+    const Duration seconds = burst.length / kSecond - 1;
+    const PutCounts puts = Between(from, from + seconds * kSecond);
+    story_.Tell("load", absl::StrFormat(
+                            "the burst was served at %d%% of the capacity: %s",
+                            100 * puts.served / seconds / plan_.load.capacity,
+                            puts.Text()));
+  }
   const Time healed_at = host_.now();
   const Duration bound = RecoveryBound();
   Time from((healed_at.value() / kSecond) * kSecond);
@@ -187,12 +200,24 @@ void Load::AwaitRecoveryAndCheck() {
   if (unserved.empty())
     story_.Tell("load",
                 "has recovered within " + TimeText(Time(from - healed_at)));
-  if (plan_.has_log() && plan_.has_only_bursts())
-    Expect(Own().stability, disruptions_.empty(),
-           "overload was the only fault, but:" + disruptions_);
+  if (plan_.has_log() && plan_.has_only_bursts()) CheckStability();
   CheckTraffic();
   for (host::Process* const process : processes_) host_.Kill(*process);
   ObserveSteps(nullptr);
+}
+
+void Load::CheckStability() {
+  const Config core = CoreConfig(ConfigOf(cluster_), /*digester=*/nullptr);
+  if (core.raft.election_timeout < plan_.StableElectionTimeout()) {
+    story_.Tell("load",
+                "leader changes are not checked: these machines need an "
+                "election timeout of " +
+                    TimeText(Time(plan_.StableElectionTimeout())));
+    leader_changes_.clear();
+  }
+  Expect(Own().stability, leader_changes_.empty() && lost_leases_.empty(),
+         absl::StrCat("overload was the only fault, but:", leader_changes_,
+                      lost_leases_));
 }
 
 void Load::CheckTraffic() {

@@ -45,6 +45,7 @@ class Load final : private StepObserver {
   Duration RecoveryBound() const;
   // Describes the clients that were not served between these times. Empty if all were.
   std::string FindUnserved(Time from, Time to) const;
+  void CheckStability();
   void CheckTraffic();
   // Adds what was offered and served to the violation.
   void Expect(Property property, bool holds, absl::string_view otherwise);
@@ -60,8 +61,9 @@ class Load final : private StepObserver {
       committed_;  // With their positions.
   uint64_t committed_bytes_ = 0;
   uint64_t term_ = 0;  // The highest that has had a leader.
-  std::string
-      disruptions_;  // Leader changes and lost leases, one on each line.
+  // Each has one line for each event.
+  std::string leader_changes_;
+  std::string lost_leases_;
 };
 
 }  // namespace distdb::node_sim

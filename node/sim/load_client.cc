@@ -50,7 +50,7 @@ PutCounts LoadClient::Between(Time from, Time to) const {
 }
 
 void LoadClient::Run() {
-  due_.emplace(host_.now() + index_ * plan_.PutInterval(host_.now()), 1);
+  due_.emplace(plan_.TimeOfPut(host_.now(), index_), 1);
   while (true) {
     if (node_->is_lost) {
       Disconnect();
@@ -74,7 +74,7 @@ void LoadClient::SendDue() {
   while (due_.begin()->first <= host_.now()) {
     const auto [at, number] = *due_.begin();
     due_.erase(due_.begin());
-    if (number == 1) due_.emplace(at + clients_ * plan_.PutInterval(at), 1);
+    if (number == 1) due_.emplace(plan_.TimeOfPut(at, clients_), 1);
     ++(number == 1 ? counts().offered : counts().retried);
     const Duration left = at + load_.deadline - host_.now();
     if (pipeline_ == nullptr || left <= 0) {

@@ -128,7 +128,10 @@ class Commands {
     const Plan plan = PlanOf(answers.NewDriver(flags_.run).get());
     absl::PrintF("%s", Describe(plan));
     // This run shows which operations matter.
-    const sim::RunResult other = RunApart(plan, /*shifts_addresses=*/true);
+    const sim::RunResult other =
+        plan.has_load() && !flags_.check
+            ? sim::RunResult()
+            : RunApart(plan, /*shifts_addresses=*/true);
     sim::RunResult result =
         RunHere(plan, Scratch(root_.path()).path(),
                 {stdout, other.violation.value_or(sim::Violation()).what});

@@ -245,9 +245,14 @@ void DrawLoad(Settings& draw, Plan& plan) {
       .attempts = draw.OneOf({1, 2, 2, 3})};
   if (plan.voters + plan.endpoints == 1 && plan.load.bottleneck == kLink)
     plan.load.bottleneck = kDisk;
+  if (plan.load.value_bytes > 15'000) plan.load.capacity = 20;
   // Linux grows a send buffer up to 4 MiB.
   plan.network.buffer_bytes = draw.OneOf<size_t>({4 << 20, 512 << 10});
   plan.network.queue_time = draw.OneOf<Duration>({10, 30}) * kMillisecond;
+  if (draw.Below(3) != 1) {
+    plan.settings["election_timeout_ms"] = absl::StrCat(
+        std::max<Duration>(plan.StableElectionTimeout() / kMillisecond, 500));
+  }
   // Nothing else may take much of the capacity, which would then be unknown.
   plan.settings.erase("snapshot_log_bytes");
   plan.settings.erase("record_file");
@@ -360,14 +365,25 @@ bool Plan::has_only_bursts() const {
          std::ssize(actions);
 }
 
-Duration Plan::PutInterval(Time now) const {
-  for (const Action& each : actions) {
-    if (each.act == Act::kBurst && each.at <= now &&
-        now < each.at + each.length)
-      return kSecond / load.capacity / each.load_factor;
+Time Plan::TimeOfPut(Time from, int later) const {
+  const auto burst = std::ranges::find(actions, Act::kBurst, &Action::act);
+  const Duration interval = kSecond / load.capacity;
+  for (; later > 0; --later) {
+    const bool bursts = burst != actions.end() && burst->at <= from &&
+                        from < burst->at + burst->length;
+    // The steady load stays below the capacity even if every put takes all its attempts.
+    from = from + (bursts ? interval / burst->load_factor
+                          : interval * (load.attempts + 1));
   }
-  // This stays below the capacity even if every put takes all its attempts.
-  return kSecond / load.capacity * (load.attempts + 1);
+  return from;
+}
+
+// In one timeout the leader has to commit 256 KiB, and two puts of each node.
+Duration Plan::StableElectionTimeout() const {
+  const int puts =
+      std::max(static_cast<int>((256 << 10) / load.value_bytes) + 1,
+               2 * (voters + endpoints));
+  return puts * kSecond / load.capacity;
 }
 
 Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options,

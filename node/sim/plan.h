@@ -140,8 +140,10 @@ struct Plan {
   bool Has(Act act) const;
   bool has_load() const { return load.capacity > 0; }
   bool has_only_bursts() const;
-  // The time between two puts of the load.
-  Duration PutInterval(Time now) const;
+  // When the load offers the put that comes `later` puts after the one at `from`.
+  Time TimeOfPut(Time from, int later) const;
+  // With a shorter election timeout, a saturated leader cannot be told from a slow Byzantine one.
+  Duration StableElectionTimeout() const;
 
   Mode mode = Mode::kOrdered;
   int voters = 1;

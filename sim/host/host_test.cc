@@ -3,8 +3,11 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <linux/sockios.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -91,6 +94,34 @@ TEST_P(ContractTest, AFullBufferHoldsUpTheSenderAndLosesNothing) {
     EXPECT_EQ(unread, 0);
     EXPECT_EQ(send(server, "a", 1, 0), 1) << "the other direction stays open";
     EXPECT_NE(Await(client, POLLIN) & POLLIN, 0);
+  });
+}
+
+TEST_P(ContractTest, TheLowWaterMarkBoundsUnsentBytes) {
+  Check([] {
+    Listener listener;
+    const int client = listener.Connect();
+    const int server = listener.Accept();
+    const int mark = 8 << 10;
+    setsockopt(client, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &mark, sizeof(mark));
+    std::string buffer(4 << 10, 'x');
+    ssize_t unread = 0;
+    while (Await(client, POLLOUT, /*milliseconds=*/300) != 0) {
+      for (ssize_t sent = 0;
+           (sent = send(client, buffer.data(), buffer.size(), 0)) > 0;)
+        unread += sent;
+    }
+    int unsent = 0;
+    int unacknowledged = 0;
+    ioctl(client, SIOCOUTQ, &unacknowledged);
+    ioctl(client, SIOCOUTQNSD, &unsent);
+    EXPECT_GE(unsent, mark / 2);
+    EXPECT_LE(unsent, mark + (64 << 10));
+    EXPECT_GE(unacknowledged, unsent);
+    while (unread > 0 && Await(server, POLLIN) != 0)
+      unread -= recv(server, buffer.data(), buffer.size(), 0);
+    EXPECT_EQ(unread, 0);
+    EXPECT_EQ(Await(client, POLLOUT), POLLOUT);
   });
 }
 
@@ -300,6 +331,44 @@ TEST(HostTest, APausedProcessDoesNotRunAndAnAbortEndsItAlone) {
     host.AwaitEnd(process);
     EXPECT_EQ(process.status, kAborted);
     EXPECT_EQ(process.output, "last words\n");
+  }));
+}
+
+TEST(HostTest, ASlowUplinkQueuesBulkDataInItsSocket) {
+  Host host({});
+  EXPECT_TRUE(host.Run([&] {
+    Machine& other = host.AddMachine("other");
+    host.self().machine.uplink = other.uplink =
+        std::make_shared<Throttle>(10 * kMicrosecond);
+    Listener listener;
+    std::string bytes(100'000, 'x');
+    host.Spawn(other, "sender", [&] {
+      send(listener.Connect(), bytes.data(), bytes.size(), 0);
+      send(listener.Connect(), "a", 1, 0);
+      return 0;
+    });
+    const int bulk = listener.Accept();
+    Await(listener.Accept(), POLLIN);
+    EXPECT_LT(host.now().value(), 50 * kMillisecond);
+    while (Await(bulk, POLLIN) != 0 &&
+           recv(bulk, bytes.data(), bytes.size(), 0) > 0)
+      continue;
+    EXPECT_EQ(host.now().value() / (100 * kMillisecond), 10);
+    EXPECT_EQ(host.network().uplink_bytes(), bytes.size() + 1);
+  }));
+}
+
+TEST(HostTest, AWriteWaitsForASlowCpuAndItsSyncForASlowDisk) {
+  Host host({});
+  EXPECT_TRUE(host.Run([&] {
+    host.self().machine.cpu_byte_time = kSecond;
+    host.self().machine.disk_queue = Throttle(10 * kSecond);
+    const int fd =
+        open((::testing::TempDir() + "/slow").c_str(), O_RDWR | O_CREAT, 0600);
+    EXPECT_EQ(pwrite(fd, "abc", 3, 0), 3);
+    EXPECT_EQ(host.now().value() / kSecond, 3);
+    EXPECT_EQ(fsync(fd), 0);
+    EXPECT_EQ(host.now().value() / kSecond, 33);
   }));
 }
 

@@ -60,6 +60,11 @@ void DrawName(Host& host, char* pattern) {
   });
 }
 
+bool IsZeros(absl::string_view data) {
+  return data.empty() ||
+         (data[0] == '\0' && absl::StartsWith(data, data.substr(1)));
+}
+
 void Hang(Host& host, const Time& until) {
   while (host.now() < until)
     host.Sleep(std::min(until - host.now(), 100 * kMillisecond));
@@ -198,12 +203,14 @@ ssize_t preadv2(int fd, const iovec* to, int count, off_t offset, int flags) {
 ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
   DISTDB_SIMULATED(pwrite, fd, bytes, size, offset);
   host->CountCall();
-  host->Compute(size);
+  // Preallocation is free. It is sized for real machines, which are far faster than throttled ones.
+  const absl::string_view data(static_cast<const char*>(bytes), size);
+  const size_t cost = IsZeros(data) ? 0 : size;
+  host->Compute(cost);
   if (const int error = CheckRoom(*host, fd, offset + static_cast<off_t>(size)))
     return Result(error);
-  host->self().machine.disk_queue.Add(host->now(), size);
-  host->self().machine.disk.NoteWrite(fd, static_cast<uint64_t>(offset),
-                                      {static_cast<const char*>(bytes), size});
+  host->self().machine.disk_queue.Add(host->now(), cost);
+  host->self().machine.disk.NoteWrite(fd, static_cast<uint64_t>(offset), data);
   return DISTDB_REAL(pwrite)(fd, bytes, size, offset);
 }
 
