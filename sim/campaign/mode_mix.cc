@@ -40,8 +40,9 @@ ModeMix::ModeMix(const RunOptions& options) {
         }
         variant.changes = changes;
         variant.etcd = etcd;
-        const bool may_tamper =
-            row.survives_liars && MayHaveByzantineNodes(variant);
+        if (options.overload && !AllowsOverload(variant)) continue;
+        const bool may_tamper = !options.overload && row.survives_liars &&
+                                MayHaveByzantineNodes(variant);
         variant.tamper = options.tamper && may_tamper;
         variants_.insert(variants_.end(), etcd ? 1 : kWeightWithoutEtcd,
                          variant);

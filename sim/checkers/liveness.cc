@@ -8,6 +8,7 @@
 #include "core/service/service.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/must_succeed.h"
+#include "sim/plan/overload.h"
 
 namespace distdb::sim {
 namespace {
@@ -25,8 +26,10 @@ void Liveness::OnStep(Time at, NodeId node, const Event& event,
                       const Effects&) {
   const Request* request = std::get_if<Request>(&event);
   if (request == nullptr || !population().correct.Contains(node)) return;
-  // The clients of the etcd service retry by themselves (etcd_guarantees.h).
-  const bool is_retried = !service::Service::Owns(request->client);
+  // The clients of the etcd service retry by themselves (etcd_guarantees.h), and so do
+  // those of world/open_loop.h.
+  const bool is_retried = !service::Service::Owns(request->client) &&
+                          request->client != kOpenLoopClient;
   waiting_[{node, request->request}] = {
       healed_ && is_retried && MustSucceed(request->command, mode_), at,
       KindOf(request->command), request->TimeoutOr(timeout_)};

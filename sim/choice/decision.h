@@ -367,6 +367,7 @@ enum class Decision : uint16_t {
   kKnob = 434,
   kRealLinks = 435,
   kTamperers = 436,
+  kOverload = 437,
 
   // Of the simulator of whole nodes (node/sim/plan.cc).
   kClusterSetting = 500,

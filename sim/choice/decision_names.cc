@@ -313,6 +313,7 @@ constexpr Named kNames[] = {
     {Decision::kKnob, "knob"},
     {Decision::kRealLinks, "real_links"},
     {Decision::kTamperers, "tamperers"},
+    {Decision::kOverload, "overload"},
     {Decision::kClusterSetting, "cluster_setting"},
     {Decision::kClusterAction, "cluster_action"},
     {Decision::kClusterClient, "cluster_client"},

@@ -140,6 +140,12 @@ constexpr FlagRule kRules[] = {
        return flags.run.grants && flags.run.protocol == 1;
      },
      "--grants requires protocol 2; omit --protocol"},
+    {[](const Flags& flags) {
+       return flags.run.overload && !AllowsOverload(flags.run);
+     },
+     "--overload requires a built-in mode and generates its own faults; omit "
+     "--liars, --tamper, --changes, --grants, --etcd, --writes, --hours, "
+     "--corners and --schedule"},
     {&OverwritesResults,
      "--json, --junit, --report: one would overwrite other results; use a "
      "separate file for each"},

@@ -155,6 +155,9 @@ constexpr FlagRow<Flags> kFlags[] = {
     {"grants", "", "ordered: protocol 2, with endpoints, grants and quotas",
      &Fill<Switch, &Flags::run, &RunOptions::grants>, kShape,
      &Print<&Flags::run, &RunOptions::grants>},
+    {"overload", "", "open-loop clients overload slow links, disks and CPUs",
+     &Fill<Switch, &Flags::run, &RunOptions::overload>, kShape,
+     &Print<&Flags::run, &RunOptions::overload>},
     {"corners", "false",
      "raft, ordered: disable corner cases, such as minimal limits,\n"
      "loss of one message kind and hour-long runs",

@@ -122,7 +122,9 @@ namespace distdb::sim {
     "`distdb members` is killed between two steps")                            \
   X(kOutlivedRestart, "message past restart",                                  \
     "a message is delivered after its receiver has restarted")                 \
-  X(kHours, "long run", "the faults last for an hour or more")
+  X(kHours, "long run", "the faults last for an hour or more")                 \
+  X(kOverload, "overload",                                                     \
+    "open-loop clients load links, disks and event loops of limited speed")
 // clang-format on
 
 enum class FaultName : uint8_t {

@@ -9,6 +9,7 @@
 #include "core/modes.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/changes.h"
+#include "sim/plan/overload.h"
 #include "sim/plan/run_options.h"
 
 namespace distdb::sim {
@@ -55,8 +56,9 @@ std::string PerMille(uint32_t per_mille) {
 
 // Who is in the liveness phase, and who is not.
 std::string DescribeCore(const Plan& plan) {
-  static constexpr const char* kHows[] = {"down", "partitioned", "cannot send",
-                                          "cannot receive", "only one link"};
+  static constexpr const char* kHows[] = {"down",          "partitioned",
+                                          "cannot send",   "cannot receive",
+                                          "only one link", "full disk"};
   std::string text =
       absl::StrCat("liveness phase: core ", Describe(plan.Correct()));
   for (const LeftOut& out : plan.left_out) {
@@ -92,6 +94,26 @@ std::string DescribeLoad(const Load& load) {
   if (load.interval == 0) return "";
   return absl::StrCat(", and one every ", DescribeTime(load.interval),
                       " once the faults end");
+}
+
+std::string DescribeOverload(const Plan& plan) {
+  const Overload& overload = plan.overload;
+  if (!overload.IsOn()) return "";
+  return absl::StrCat(
+      "capacity: a write of ", overload.value_bytes, " bytes every ",
+      DescribeTime(TimePerWrite(plan)), "; a byte takes ",
+      DescribeTime(overload.link_byte_time),
+      overload.shared_uplink ? " on the shared uplink, " : " on an uplink, ",
+      DescribeTime(overload.disk_byte_time), " on a disk and ",
+      DescribeTime(overload.loop_byte_time),
+      " in an event loop\nopen-loop clients at ", Describe(OriginsOf(plan)),
+      ": ", overload.steady_percent, "% of the capacity",
+      overload.burst_time == 0
+          ? ""
+          : absl::StrCat(", a burst of ", overload.burst_percent, "% for ",
+                         DescribeTime(overload.burst_time)),
+      ", retries ", overload.retries, "; to be served within ",
+      DescribeTime(RecoveryBound(plan)), " after the faults end\n");
 }
 
 std::string DescribeNetwork(const Plan& plan, const ActionCounts& counts) {
@@ -288,10 +310,10 @@ std::string DescribePlan(const Plan& plan) {
       DescribeAdversaries(plan), DescribeCorners(plan), DescribeCore(plan),
       "clients: ", counts.requests, " requests", DescribeLoad(plan.load),
       "; Byzantine nodes: ", counts.lies, " planned actions; faults end at ",
-      DescribeTime(plan.heal_at.value()), "\n", DescribeNetwork(plan, counts),
-      DescribeDisk(plan, counts), DescribeCrashes(plan, counts),
-      DescribeClocks(plan, counts), DescribePauses(plan, counts),
-      DescribeRareEvents(plan));
+      DescribeTime(plan.heal_at.value()), "\n", DescribeOverload(plan),
+      DescribeNetwork(plan, counts), DescribeDisk(plan, counts),
+      DescribeCrashes(plan, counts), DescribeClocks(plan, counts),
+      DescribePauses(plan, counts), DescribeRareEvents(plan));
 }
 
 }  // namespace distdb::sim

@@ -22,6 +22,7 @@ class PlanDrawer : private Drawer {
 
   Plan Draw() {
     DrawCluster();
+    if (DrawOverload(*this, options_)) return std::move(plan);
     DrawWhoFails();
     DrawNewNodes();
     DrawShares();

@@ -109,6 +109,7 @@ struct LeftOut {
     kDeaf,    // Nothing that it is sent arrives.
     // Its links are cut but for that to the first node of the core: a bridge.
     kOneLink,
+    kFullDisk,  // Its disk takes no more.
   };
   NodeId node;
   How how = How::kDown;

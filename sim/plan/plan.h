@@ -38,6 +38,25 @@ struct Load {
   Duration at_least = 0;
 };
 
+// Resources of limited speed, which the healing does not lift, and open-loop clients that load
+// them (world/open_loop.h). overload.h derives the capacity.
+struct Overload {
+  uint32_t value_bytes = 0;  // Of each write. 0: none of this applies.
+  // What one byte takes on an uplink, in an fsync, and in an event loop.
+  Duration link_byte_time = 0;
+  Duration disk_byte_time = 0;
+  Duration loop_byte_time = 0;
+  bool shared_uplink = false;  // Otherwise each node has its own.
+  bool one_origin = false;     // Otherwise clients use all correct nodes.
+  uint32_t retries = 0;
+  // The clients' rates, in percent of the capacity. The burst ends with the healing.
+  uint32_t steady_percent = 33;
+  uint32_t burst_percent = 200;
+  Duration burst_time = 0;
+
+  bool IsOn() const { return value_bytes > 0; }
+};
+
 // What the Byzantine nodes of a scenario of mode ordered do; see scenario.proto.
 enum class Attack : uint8_t {
   kNone,
@@ -82,6 +101,7 @@ struct Plan {
   // refused after the healing does so until it succeeds; 0: never.
   Duration ask_again_after = 0;
   Load load;
+  Overload overload;
   // The seed of the etcd clients (world/etcd_clients.h); 0: there are none.
   uint64_t etcd_clients = 0;
   std::vector<Rule> rules;

@@ -24,6 +24,15 @@ absl::string_view ScheduleName(Schedule schedule) {
   return "?";
 }
 
+bool AllowsOverload(const RunOptions& options) {
+  // The cost of a write is known only for the built-in modes.
+  return options.mode <= Mode::kOrdered && options.corners &&
+         options.schedule == Schedule::kSwarm &&
+         LiarsOf(options, /*f=*/1).value_or(0) == 0 && !options.tamper &&
+         !options.changes && !options.grants && !options.etcd &&
+         !options.writes.has_value() && !options.hours.has_value();
+}
+
 std::optional<int> LiarsOf(const RunOptions& options, int f) {
   if (!options.liars_above_f.has_value()) return options.liars;
   return f + *options.liars_above_f;

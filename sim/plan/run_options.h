@@ -63,7 +63,12 @@ struct RunOptions {
   std::optional<int> protocol;
   // Protocol 2, and the operator changes grants and members.
   bool grants = false;
+  // Every run has Plan::overload, and not only a few. Requires AllowsOverload.
+  bool overload = false;
 };
+
+// Whether a run with Plan::overload can have all that the options ask for.
+bool AllowsOverload(const RunOptions& options);
 
 // How many liars the options give a cluster that survives `f`; nothing: drawn.
 std::optional<int> LiarsOf(const RunOptions& options, int f);

@@ -173,6 +173,19 @@ constexpr OfPlan kChance[] = {
     Chance<&Plan::corners>("corners", kSwitch),
 };
 
+constexpr OfPlan kOverload[] = {
+    Chance<&Plan::overload, &Overload::value_bytes>("value_bytes"),
+    Chance<&Plan::overload, &Overload::link_byte_time>("link_byte_time", kTime),
+    Chance<&Plan::overload, &Overload::disk_byte_time>("disk_byte_time", kTime),
+    Chance<&Plan::overload, &Overload::loop_byte_time>("loop_byte_time", kTime),
+    Chance<&Plan::overload, &Overload::shared_uplink>("shared_uplink", kSwitch),
+    Chance<&Plan::overload, &Overload::one_origin>("one_origin", kSwitch),
+    Chance<&Plan::overload, &Overload::retries>("retries"),
+    Chance<&Plan::overload, &Overload::steady_percent>("steady_percent"),
+    Chance<&Plan::overload, &Overload::burst_percent>("burst_percent"),
+    Chance<&Plan::overload, &Overload::burst_time>("burst_time", kTime),
+};
+
 // A row for each element of the array `kArray`.
 template <auto kArray, size_t... kIndex>
 std::vector<OfPlan> RowsOf(auto name_of, std::index_sequence<kIndex...>) {
@@ -204,6 +217,7 @@ std::vector<OfPlan> AdversaryRows(std::integer_sequence<uint8_t, kIndex...>) {
 }  // namespace
 
 absl::Span<const Setting<Plan>> ChanceSettings() { return kChance; }
+absl::Span<const Setting<Plan>> OverloadSettings() { return kOverload; }
 
 absl::Span<const Setting<Plan>> KnobSettings() {
   static const auto& rows = *new auto(

@@ -45,6 +45,8 @@ absl::Span<const Setting<Config>> ConfigSettings();
 absl::Span<const Setting<Plan>> EndingSettings();
 // How hard the random faults are: what `chance` has.
 absl::Span<const Setting<Plan>> ChanceSettings();
+// What `overload` has.
+absl::Span<const Setting<Plan>> OverloadSettings();
 // Files name these rows in strings, and leave out those that are 0.
 absl::Span<const Setting<Plan>> KnobSettings();
 absl::Span<const Setting<Plan>> RareEventSettings();

@@ -262,6 +262,7 @@ TEST(SwarmTest, EveryFaultStrikesInATwentiethOfTheSeedsAndMostDeliver) {
     // And a flipped bit needs scrubs, and that few others fail.
     const uint64_t often = fault == FaultName::kFullShare    ? 1'000
                            : fault == FaultName::kMemoryFlip ? 200
+                           : fault == FaultName::kOverload   ? 100
                                                              : 20;
     EXPECT_GE(struck[i] * often, seeds) << FaultNameText(fault);
   }

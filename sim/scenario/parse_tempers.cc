@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "sim/observe/describe.h"
+#include "sim/plan/settings.h"
 #include "sim/scenario/reader.h"
 
 namespace distdb::sim {
@@ -101,6 +103,24 @@ void ReadLeftOut(const Place& place, const scenario::Scenario& text,
   }
 }
 
+void ReadOverload(const Place& place, Reader& reader) {
+  ReadSettings(place, OverloadSettings(), reader, reader.plan());
+  const Overload& overload = reader.plan().overload;
+  const auto check = [&](const char* field, int64_t value, int64_t least,
+                         int64_t most, const char* unit = "") {
+    if (!reader.ok() || (value >= least && value <= most)) return;
+    reader.Fail(place.Error(field, absl::StrCat("set `", field, "` from ",
+                                                least, " to ", most, unit)));
+  };
+  check("value_bytes", overload.value_bytes, 1'000, kValueBytesMax);
+  check("link_byte_time", overload.link_byte_time, 0, kMillisecond, "ns");
+  check("disk_byte_time", overload.disk_byte_time, 0, kMillisecond, "ns");
+  check("loop_byte_time", overload.loop_byte_time, 0, kMillisecond, "ns");
+  check("retries", overload.retries, 0, 10);
+  check("steady_percent", overload.steady_percent, 1, 100);
+  check("burst_percent", overload.burst_percent, 1, 10'000);
+}
+
 }  // namespace
 
 void ReadTempers(const Place& place, const scenario::Scenario& text,
@@ -119,6 +139,7 @@ void ReadTempers(const Place& place, const scenario::Scenario& text,
   ReadClocks(place, text, reader);
   ReadLoops(place, text, reader);
   ReadLeftOut(place, text, reader);
+  if (text.has_overload()) ReadOverload(place.Child("overload"), reader);
 }
 
 }  // namespace distdb::sim

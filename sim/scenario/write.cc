@@ -157,8 +157,8 @@ void AddImprovisation(const Scenario& scenario, Fields& fields) {
 }
 
 void AddLeftOut(const Plan& plan, Fields& fields) {
-  static constexpr absl::string_view kHows[] = {"DOWN", "CUT_OFF", "MUTE",
-                                                "DEAF", "ONE_LINK"};
+  static constexpr absl::string_view kHows[] = {
+      "DOWN", "CUT_OFF", "MUTE", "DEAF", "ONE_LINK", "FULL_DISK"};
   for (const LeftOut& out : plan.left_out) {
     Fields left_out;
     left_out.Node("node", out.node);
@@ -270,6 +270,12 @@ void WriteCluster(Writer& writer) {
   if (!limits.empty()) head.Message("limits", limits);
   AddNamed("knob", KnobSettings(), plan, head);
   AddChance(scenario, head);
+  if (plan.overload.IsOn()) {
+    Fields overload;
+    AddSettings(scenario::Overload::descriptor(), OverloadSettings(), plan,
+                empty, overload);
+    head.Message("overload", overload);
+  }
   if (plan.later.has_value()) {
     Fields later;
     AddSettings(scenario::Later::descriptor(), ConfigSettings(), *plan.later,

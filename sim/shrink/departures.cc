@@ -54,6 +54,12 @@ std::vector<Departure> DeparturesOf(const Plan& plan, bool has_seed) {
   calm.adversaries = AdversarySet();
   std::vector<Departure> departures;
   AddSettings("the knob ", KnobSettings(), plan, calm, departures);
+  if (plan.overload.burst_time > 0)
+    departures.push_back(
+        {"the clients' burst", [](Plan& to) { to.overload.burst_time = 0; }});
+  if (plan.overload.retries > 0)
+    departures.push_back(
+        {"the clients' `retries`", [](Plan& to) { to.overload.retries = 0; }});
   if (!has_seed) return departures;
   AddSettings("the rare event ", RareEventSettings(), plan, calm, departures);
   AddSettings("the setting ", ChanceSettings(), plan, calm, departures);

@@ -30,6 +30,8 @@ std::string IntentOf(const Scenario& scenario, const Violation& violation) {
 // Replaces the seed's random faults by a list of those that matter, if that is short.
 bool SpellOut(Scenario& scenario, Trial& trial, const ShrinkLimits& limits) {
   constexpr size_t kReadableMax = 25;
+  // Its delays come from queues, which no list of faults can replace.
+  if (scenario.plan.overload.IsOn()) return false;
   trial.LimitEvents(limits.events / 5);
   std::optional<Failure> listed = WriteDown(scenario);
   if (!listed.has_value() || !trial.Shows(listed->scenario)) return false;

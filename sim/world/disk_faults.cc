@@ -59,6 +59,15 @@ Duration DiskFaults::FsyncTime(NodeId node, const Disk& disk, Token covered) {
     time += run_.Draw(AboutLast(Decision::kFsyncTime, node, disk),
                       plan.fsync_jitter);
   }
+  if (run_.plan.overload.IsOn()) {
+    const absl::Span<const Record> records = disk.records();
+    for (auto it = records.rbegin();
+         it != records.rend() && it->token > disk.durable(); ++it) {
+      if (it->token > covered) continue;
+      time += static_cast<Duration>(it->payload.size()) *
+              run_.plan.overload.disk_byte_time;
+    }
+  }
   // Of the slow ones that it covers, the last to end decides.
   std::map<Token, const SlowFsync*>& slow =
       processes_[node.value()].slow_fsyncs;

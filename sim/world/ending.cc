@@ -24,7 +24,7 @@ bool Ending::Look() {
   }
   const bool has_lingered = settled_since_.has_value() &&
                             run_.now() - *settled_since_ >= run_.plan.linger;
-  Time last = clients_.last_success();
+  Time last = std::max(clients_.last_success(), run_.last_offer);
   // Then a node that was away may need seconds for each instance.
   if (!CatchesUpSoon(run_.plan)) last = std::max(last, run_.last_delivery);
   const Duration in_vain = run_.now() - last;

@@ -65,6 +65,7 @@ void Nodes::Handle(NodeId node, Host& host, const Event& event) {
   }
   if (machines_.may_change())
     machines_.NoteStep({node}, host.replica->replicator());
+  if (run_.plan.overload.IsOn()) turns_.Charge(node, event, effects_);
   turns_.BeginStep(node);
   CarryOut(node, host);
 }

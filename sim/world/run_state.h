@@ -64,6 +64,7 @@ struct RunState {
   bool healed = false;       // Since Plan::heal_at.
   bool values_fail = false;  // See ValueDamage::Scope.
   Time last_delivery;        // By any node.
+  Time last_offer;           // By the open-loop clients.
 };
 
 }  // namespace distdb::sim

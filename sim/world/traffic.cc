@@ -1,5 +1,6 @@
 #include "sim/world/traffic.h"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,6 +16,8 @@ Traffic::Traffic(RunState* run, const Channels* channels, DelayPicker* picker)
       network_(&run->plan, run->chooser, &run->faults),
       transits_(run) {
   network_.SetDelayPicker(picker);
+  if (run->plan.overload.IsOn())
+    queues_ = std::make_unique<LinkQueues>(run, channels, &messages_);
 }
 
 uint32_t Traffic::DigestClass(const Message& message) {
@@ -120,8 +123,25 @@ void Traffic::SendWithFaults(Transmission& transmission, uint64_t channel,
 
 void Traffic::Send(NodeId from, NodeSet to, Slot slot, bool lie) {
   Occasion sending;
-  for (const NodeId receiver : to) SendTo(from, receiver, slot, lie, sending);
+  for (const NodeId receiver : to) {
+    if (queues_ == nullptr || lie || channels_.Of(from, receiver) == 0 ||
+        partitions_.IsCut(from, receiver)) {
+      SendTo(from, receiver, slot, lie, sending);
+    } else if (!queues_->Add(from, receiver, slot)) {
+      Tell({.fate = Fate::kLost, .from = from, .to = receiver},
+           messages_[slot]);
+    }
+  }
   if (eavesdropper_ && !lie) eavesdropper_(to, messages_[slot]);
+}
+
+void Traffic::ServeUplink(NodeId uplink) {
+  queues_->Serve(uplink, [this](NodeId from, NodeId to, Slot slot) {
+    const uint64_t before = last_transit_;
+    Occasion sending;
+    SendTo(from, to, slot, /*lie=*/false, sending);
+    return last_transit_ == before ? 0 : last_transit_;
+  });
 }
 
 void Traffic::Corrupt(const Transmission& transmission, Slot slot) {
@@ -147,6 +167,7 @@ NodeId Traffic::Arrive(uint64_t place, Receive& received) {
   if (run_.plan.messages_outlive_restarts && Outlives(place)) return kNobody;
   const Copy& copy = under_way_[place];
   received.from = copy.transmission.from;
+  if (queues_ != nullptr) queues_->NoteArrival(copy.transmission);
   if (run_.plan.wire) {
     messages_.PassOnce(copy.message, [](const Message& message) {
       return FromFrame(ToFrame(message));

@@ -20,6 +20,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,7 @@
 #include "sim/plan/action.h"
 #include "sim/world/arrival_order.h"
 #include "sim/world/channels.h"
+#include "sim/world/link_queues.h"
 #include "sim/world/message_slab.h"
 #include "sim/world/network.h"
 #include "sim/world/partitions.h"
@@ -56,6 +58,10 @@ class Traffic {
   }
 
   Transits& transits() { return transits_; }
+  // Null without Plan::overload. With it, what replicas send waits there first.
+  LinkQueues* queues() { return queues_.get(); }
+  // A kUplink has come up.
+  void ServeUplink(NodeId uplink);
 
   // What is under way lies here, and what waits to be sent.
   MessageSlab& messages() { return messages_; }
@@ -122,6 +128,7 @@ class Traffic {
   Transits transits_;
   Partitions partitions_;
   MessageSlab messages_;
+  std::unique_ptr<LinkQueues> queues_;
   std::vector<Copy> under_way_;
   std::vector<uint64_t> free_places_;
   std::vector<uint64_t> stale_;  // Places that wait for a new channel.

@@ -44,7 +44,12 @@ class Transits {
     if (link.is_watched) {
       run_.agenda.Push(link.until, Agenda::Kind::kTransit, from, to);
     }
-    return std::exchange(link.told, link.is_watched) != link.told;
+    return Set(from, to, link.is_watched);
+  }
+  // The same for a caller that knows what is in transit.
+  bool Set(NodeId from, NodeId to, bool has_payloads) {
+    return std::exchange(links_[IndexOf(from, to)].told, has_payloads) !=
+           has_payloads;
   }
 
   // What `node` is told about `peer`.

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "sim/plan/action.h"
+#include "sim/world/message_size.h"
 
 namespace distdb::sim {
 namespace {
@@ -13,7 +14,7 @@ bool NodesMayWait(const Plan& plan) {
   const auto is_pause = [](const Action& action) {
     return std::holds_alternative<Pause>(action.body);
   };
-  return plan.network.by_priority ||
+  return plan.network.by_priority || plan.overload.IsOn() ||
          std::any_of(plan.step_time.begin(), plan.step_time.end(), is_slow) ||
          std::any_of(plan.actions.begin(), plan.actions.end(), is_pause);
 }
@@ -50,6 +51,8 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kCommand:
     case Kind::kRelink:
     case Kind::kEtcdService:
+    case Kind::kTransitNews:
+    case Kind::kOfferedWrite:
       return entry.node;
     case Kind::kCrash:
     case Kind::kOldMachine:
@@ -63,6 +66,8 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kTransit:
     case Kind::kOperator:
     case Kind::kEtcdClient:
+    case Kind::kUplink:
+    case Kind::kOffer:
       return kNobody;
   }
   return kNobody;
@@ -90,12 +95,22 @@ std::optional<Agenda::Entry> Turns::Next(NodeId node) {
   return std::nullopt;
 }
 
-void Turns::MakeBusy(NodeId node) {
-  const Duration time = run_.plan.step_time[node.value()];
+void Turns::MakeBusy(NodeId node, Duration time) {
   bool& busy = lines_[node.value()].busy;
   if (busy || time <= 0) return;
   busy = true;
   run_.agenda.Push(run_.now() + time, Agenda::Kind::kTurn, node);
+}
+
+void Turns::Charge(NodeId node, const Event& event, const Effects& effects) {
+  // At a real node's speed, even the largest batch takes no longer.
+  constexpr Duration kStepTimeMax = 100 * kMillisecond;
+  const Receive* const receive = std::get_if<Receive>(&event);
+  size_t bytes = receive == nullptr ? 0 : MessageSize(receive->message);
+  for (const Proposal& proposal : effects.proposed)
+    bytes += proposal.payload.size();
+  MakeBusy(node, std::min(kStepTimeMax, static_cast<Duration>(bytes) *
+                                            run_.plan.overload.loop_byte_time));
 }
 
 void Turns::GoOn(NodeId node) {

@@ -37,8 +37,11 @@ class Turns {
   void EndPause(NodeId node) { lines_[node.value()].paused = false; }
   // `node` has begun a step, which may keep it busy.
   void BeginStep(NodeId node) {
-    if (may_wait_ && !run_.healed) MakeBusy(node);
+    if (may_wait_ && !run_.healed)
+      MakeBusy(node, run_.plan.step_time[node.value()]);
   }
+  // With Plan::overload, so do the bytes that the step receives or proposes.
+  void Charge(NodeId node, const Event& event, const Effects& effects);
   void EndStep(NodeId node) { lines_[node.value()].busy = false; }
   // `node` goes on with what waits, unless it is busy and so will anyway.
   void GoOn(NodeId node);
@@ -52,7 +55,7 @@ class Turns {
     bool IsStopped() const { return paused || busy; }
   };
 
-  void MakeBusy(NodeId node);
+  void MakeBusy(NodeId node, Duration time);
   // Whose handling of it takes time; nobody's if nothing must wait for it.
   NodeId HandlerOf(const Agenda::Entry& entry) const;
 

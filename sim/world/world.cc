@@ -10,6 +10,7 @@
 #include "sim/checkers/claims.h"
 #include "sim/world/check_handler.h"
 #include "sim/world/etcd_workload.h"
+#include "sim/world/open_loop.h"
 
 namespace distdb::sim {
 namespace {
@@ -96,6 +97,10 @@ void World::Run() {
     AddStateChecker(etcd_.get());
   }
   if (HasProbes(run_.plan)) AddChecker(&probes_);
+  if (run_.plan.overload.IsOn() && !run_.plan.Correct().empty()) {
+    open_loop_ = std::make_unique<OpenLoop>(&run_, traffic_.queues());
+    AddChecker(open_loop_.get());
+  }
   try {
     if (run_.plan.heal_at != kNever) {
       run_.agenda.Push(run_.plan.heal_at, Kind::kHeal);
@@ -191,9 +196,17 @@ void World::Handle(const Entry& entry) {
     case Kind::kTurn:
       return TakeTurn(entry.node);
     case Kind::kTransit:
-      if (!traffic_.transits().Look(entry.node, entry.other)) return;
-      TellTransit(entry.node, entry.other);
-      return TellTransit(entry.other, entry.node);
+      return LookAtTransit(entry.node, entry.other);
+    case Kind::kTransitNews:
+      return TellTransit(entry.node, entry.other);
+    case Kind::kUplink:
+      return traffic_.ServeUplink(entry.node);
+    case Kind::kOffer:
+      return open_loop_->Offer();
+    case Kind::kOfferedWrite:
+      if (std::optional<Request> write = open_loop_->Take(entry.number))
+        nodes_.Step(entry.node, *std::move(write));
+      return;
     case Kind::kOperator:
       return GoOnWithChanges();
     case Kind::kCommand:
@@ -237,13 +250,25 @@ void World::TellPeerUp(NodeId node, NodeId peer) {
     machines_.Announce(EndOf(peer, node), EndOf(node, peer));
   }
   Step(EndOf(node, peer), PeerUp{peer});
-  if (!run_.plan.network.tells_transit) return;
+  if (!run_.plan.network.tells_transit && !run_.plan.overload.IsOn()) return;
   const std::vector<Duration>& delay = run_.plan.network.link_delay;
   const auto link = [&](NodeId from, NodeId to) {
     return delay[from.value() * static_cast<size_t>(run_.plan.nodes()) +
                  to.value()];
   };
   Step(EndOf(node, peer), RoundTrip{peer, link(node, peer) + link(peer, node)});
+}
+
+void World::LookAtTransit(NodeId from, NodeId to) {
+  Transits& transits = traffic_.transits();
+  if (LinkQueues* const queues = traffic_.queues()) {
+    if (!transits.Set(from, to, queues->HasBulkInTransit(from, to))) return;
+    run_.agenda.Push(run_.now(), Kind::kTransitNews, from, to);
+    run_.agenda.Push(run_.now(), Kind::kTransitNews, to, from);
+  } else if (transits.Look(from, to)) {
+    TellTransit(from, to);
+    TellTransit(to, from);
+  }
 }
 
 void World::TellTransit(NodeId node, NodeId peer) {
@@ -357,7 +382,11 @@ void World::Heal() {
   run_.healed = true;
   if (run_.now() >= Time(3'600 * kSecond)) run_.Count(FaultName::kHours);
   traffic_.Heal();
-  for (const NodeId node : replicas) {
+  NodeSet with_room = replicas;
+  for (const LeftOut& out : run_.plan.left_out) {
+    if (out.how == LeftOut::How::kFullDisk) with_room.Erase(out.node);
+  }
+  for (const NodeId node : with_room) {
     nodes_.Apply(FullDisk{.node = node, .begins = false});
   }
   // What waits came before the healing, and promises no more than that.
@@ -390,6 +419,8 @@ void World::LeaveOut(const LeftOut& out) {
       return SetPartition({.side = alone, .one_way = true});
     case LeftOut::How::kDeaf:
       return SetPartition({.side = all.Without(out.node), .one_way = true});
+    case LeftOut::How::kFullDisk:
+      return nodes_.Apply(FullDisk{.node = out.node});
     case LeftOut::How::kOneLink:
       run_.Count(FaultName::kBridge);
       return SetPartition(

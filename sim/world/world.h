@@ -67,6 +67,7 @@
 namespace distdb::sim {
 
 class EtcdWorkload;
+class OpenLoop;
 
 class World {
  public:
@@ -129,6 +130,7 @@ class World {
   void TellPeerUp(NodeId node, NodeId peer);
   void TellClocks();
   bool HasByzantineLeader() const;  // At any correct node.
+  void LookAtTransit(NodeId from, NodeId to);
   void TellTransit(NodeId node, NodeId peer);
   void Disconnect(NodeId node, NodeId peer, uint64_t channel);
   // A node starts and calls its peers.
@@ -174,8 +176,9 @@ class World {
   OldMachines old_machines_;
   Operator operator_;
   Nodes nodes_;
-  std::unique_ptr<EtcdWorkload> etcd_;  // Null without Plan::etcd_clients.
-  NodeSet without_files_;               // They start once they have them.
+  std::unique_ptr<EtcdWorkload> etcd_;   // Null without Plan::etcd_clients.
+  std::unique_ptr<OpenLoop> open_loop_;  // Null without Plan::overload.
+  NodeSet without_files_;                // They start once they have them.
   std::map<NodeId, std::vector<Retry>> retries_;
   uint64_t failed_attempts_ = 0;
   // What has arrived. It keeps its memory.
