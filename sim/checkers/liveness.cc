@@ -44,8 +44,10 @@ void Liveness::OnReply(Time at, NodeId node, const Reply& reply) {
   const auto found = waiting_.find({node, reply.request});
   if (found == waiting_.end()) return;
   const Duration timeout = found->second.timeout;
+  const Duration turn =
+      kTurn + (reply.client == kOpenLoopClient ? kStepTimeMax : 0);
   if (healed_ &&
-      at - found->second.since > timeout + timeout / kDriftShare + kTurn) {
+      at - found->second.since > timeout + timeout / kDriftShare + turn) {
     Report({.property = Property::kLiveness,
             .at = at,
             .nodes = NodeSet::Of(node),

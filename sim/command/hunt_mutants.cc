@@ -98,6 +98,7 @@ RunOptions OptionsFor(const MutantInfo& mutant, RunOptions options) {
   options.changes |= needs("changes");
   options.etcd |= needs("etcd");
   options.grants |= needs("grants");
+  options.overload |= needs("overload");
   if (needs("protocol1")) options.protocol = 1;
   if (needs("protocol2")) options.protocol = 2;
   return options;

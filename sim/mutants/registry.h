@@ -23,7 +23,7 @@ struct MutantInfo {
   absl::string_view what;
   // In which it is; empty: in more than one, or in the one that is drawn mostly.
   absl::string_view mode;
-  // The flags without which it does not show: any of "changes etcd grants protocol1 protocol2".
+  // The flags without which it does not show: see `needs:` in README.md.
   absl::string_view needs;
   // What it takes to show it, if that is drawn too seldom; else empty.
   absl::string_view elusive;

@@ -90,6 +90,18 @@ limits {
   scrub_interval: "50ms"
   forget_interval: "30ms"
 }
+overload {
+  value_bytes: 2000
+  link_byte_time: "3us"
+  disk_byte_time: "2us"
+  loop_byte_time: "1us"
+  shared_uplink: true
+  one_origin: true
+  retries: 2
+  steady_percent: 20
+  burst_percent: 500
+  burst_time: "50ms"
+}
 later {
   window: 2
   retained_memory_bytes: 3

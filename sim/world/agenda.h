@@ -49,11 +49,12 @@ class Agenda {
     kRelink,      // node updates its links; number: 1 for its old machine
     kOldMachine,  // of node has a deadline
     kEtcdClient,  // number: which
-    kEtcdService,   // of node
-    kUplink,        // of node is free
-    kTransitNews,   // node learns what is in transit to and from other
-    kOffer,         // the open-loop clients send their next write
-    kOfferedWrite,  // reaches node; number: which, as OpenLoop counts
+    kEtcdService,  // of node
+    kUplink,       // of node is free
+    kTransitNews,  // node learns what is in transit to and from other
+    kOffer,        // the open-loop clients send their next write
+    kOfferedWrite,  // or its cancellation reaches node; number: as OpenLoop counts
+    kAdmit,         // node admits or refuses the writes that wait
   };
 
   // Small, because many are under way: it names what is large.

@@ -44,7 +44,8 @@ bool LinkQueues::Add(NodeId from, NodeId to, Slot slot) {
   Link& link = LinkOf(from, to);
   const Message& message = messages_[slot];
   const auto bytes = static_cast<int64_t>(MessageSize(message));
-  const bool is_bulk = message.payload.size() > 0;
+  const bool is_bulk = flow::IsBulk(message);
+  if (is_bulk && link.in_transit.Contains(message)) return false;
   if (link.queued_bytes + bytes > (is_bulk ? 1 : 2) * kQueueBytesMax) {
     run_.Count(FaultName::kFullLink);
     return false;
@@ -59,6 +60,8 @@ bool LinkQueues::Add(NodeId from, NodeId to, Slot slot) {
                   .queued_at = run_.now(),
                   .is_bulk = is_bulk});
   if (is_bulk) {
+    link.in_transit.Add(message, static_cast<size_t>(bytes));
+    link.bulk_bytes += static_cast<size_t>(bytes);
     run_.agenda.Push(run_.now() + Transits::kMoment, Agenda::Kind::kTransit,
                      from, to);
   }
@@ -129,8 +132,11 @@ void LinkQueues::NoteArrival(const Transmission& transmission) {
 
 void LinkQueues::Release(NodeId from, NodeId to, const Item& item) {
   messages_.Drop(item.slot);
-  if (item.is_bulk)
-    run_.agenda.Push(run_.now(), Agenda::Kind::kTransit, from, to);
+  if (!item.is_bulk) return;
+  Link& link = LinkOf(from, to);
+  link.bulk_bytes -= static_cast<size_t>(item.bytes);
+  link.in_transit.KeepLast(link.bulk_bytes);
+  run_.agenda.Push(run_.now(), Agenda::Kind::kTransit, from, to);
 }
 
 bool LinkQueues::HasBulkInTransit(NodeId from, NodeId to) {

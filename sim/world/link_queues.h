@@ -3,7 +3,8 @@
 // The links of a sender share its uplink, or all links share one, and take turns on it. Urgent
 // messages overtake bulk ones, also between the parts of a large one. A link stalls while its
 // receiver has a socket buffer of messages yet to handle, so a paused or busy node pushes back.
-// A full queue drops new messages, and a closed channel drops its queue.
+// A link drops a message if its queue is full, or if an identical bulk message is in transit
+// (core/flow/in_transit.h). A closed channel drops its queue.
 
 #ifndef DISTDB_SIM_WORLD_LINK_QUEUES_H_
 #define DISTDB_SIM_WORLD_LINK_QUEUES_H_
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "core/flow/in_transit.h"
 #include "core/types.h"
 #include "sim/observe/observer.h"
 #include "sim/world/channels.h"
@@ -57,6 +59,8 @@ class LinkQueues {
     std::deque<Item> departed;
     int64_t queued_bytes = 0;
     int64_t departed_bytes = 0;
+    flow::InTransit in_transit;
+    size_t bulk_bytes = 0;  // Queued or departed.
   };
   struct Uplink {
     bool is_busy = false;  // A kUplink is on the agenda.

@@ -29,8 +29,13 @@ void OpenLoop::Offer() {
   const auto oldest = [&] {
     return pending_.empty() ? now : pending_.begin()->second.sent_at;
   };
-  while (now - oldest() > timeout)
-    Fail(pending_.extract(pending_.begin()).mapped(), "no response in time");
+  while (now - oldest() > timeout) {
+    const auto [id, attempt] = *pending_.begin();
+    pending_.erase(id);
+    run_.agenda.Push(now, Agenda::Kind::kOfferedWrite, attempt.node, NodeId(),
+                     id.value() - kFirstOpenLoopRequest.value());
+    Fail(attempt, "no response in time");
+  }
   const bool is_late = served_since_ - plan.heal_at > RecoveryBound(plan);
   if (is_late || oldest() - served_since_ > timeout) return Stop();
 

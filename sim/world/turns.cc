@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "sim/plan/action.h"
+#include "sim/plan/overload.h"
 #include "sim/world/message_size.h"
 
 namespace distdb::sim {
@@ -53,6 +54,7 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kEtcdService:
     case Kind::kTransitNews:
     case Kind::kOfferedWrite:
+    case Kind::kAdmit:
       return entry.node;
     case Kind::kCrash:
     case Kind::kOldMachine:
@@ -103,8 +105,6 @@ void Turns::MakeBusy(NodeId node, Duration time) {
 }
 
 void Turns::Charge(NodeId node, const Event& event, const Effects& effects) {
-  // At a real node's speed, even the largest batch takes no longer.
-  constexpr Duration kStepTimeMax = 100 * kMillisecond;
   const Receive* const receive = std::get_if<Receive>(&event);
   size_t bytes = receive == nullptr ? 0 : MessageSize(receive->message);
   for (const Proposal& proposal : effects.proposed)

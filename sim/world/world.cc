@@ -8,6 +8,7 @@
 
 #include "core/check.h"
 #include "sim/checkers/claims.h"
+#include "sim/world/admissions.h"
 #include "sim/world/check_handler.h"
 #include "sim/world/etcd_workload.h"
 #include "sim/world/open_loop.h"
@@ -100,6 +101,9 @@ void World::Run() {
   if (run_.plan.overload.IsOn() && !run_.plan.Correct().empty()) {
     open_loop_ = std::make_unique<OpenLoop>(&run_, traffic_.queues());
     AddChecker(open_loop_.get());
+    admissions_ =
+        std::make_unique<Admissions>(&run_, &nodes_, open_loop_.get());
+    AddChecker(admissions_.get());
   }
   try {
     if (run_.plan.heal_at != kNever) {
@@ -204,9 +208,9 @@ void World::Handle(const Entry& entry) {
     case Kind::kOffer:
       return open_loop_->Offer();
     case Kind::kOfferedWrite:
-      if (std::optional<Request> write = open_loop_->Take(entry.number))
-        nodes_.Step(entry.node, *std::move(write));
-      return;
+      return admissions_->Receive(entry.node, entry.number);
+    case Kind::kAdmit:
+      return admissions_->Admit(entry.node);
     case Kind::kOperator:
       return GoOnWithChanges();
     case Kind::kCommand:

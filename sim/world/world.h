@@ -66,6 +66,7 @@
 
 namespace distdb::sim {
 
+class Admissions;
 class EtcdWorkload;
 class OpenLoop;
 
@@ -176,9 +177,10 @@ class World {
   OldMachines old_machines_;
   Operator operator_;
   Nodes nodes_;
-  std::unique_ptr<EtcdWorkload> etcd_;   // Null without Plan::etcd_clients.
-  std::unique_ptr<OpenLoop> open_loop_;  // Null without Plan::overload.
-  NodeSet without_files_;                // They start once they have them.
+  std::unique_ptr<EtcdWorkload> etcd_;      // Null without Plan::etcd_clients.
+  std::unique_ptr<OpenLoop> open_loop_;     // Null without Plan::overload.
+  std::unique_ptr<Admissions> admissions_;  // The same.
+  NodeSet without_files_;                   // They start once they have them.
   std::map<NodeId, std::vector<Retry>> retries_;
   uint64_t failed_attempts_ = 0;
   // What has arrived. It keeps its memory.

@@ -1,0 +1,61 @@
+#include "sim/world/admissions.h"
+
+#include <optional>
+#include <utility>
+
+#include "core/replica.h"
+#include "sim/plan/overload.h"
+
+namespace distdb::sim {
+
+void Admissions::OnRecovered(Time, NodeId node, const Recovered&) {
+  processes_.erase(node);
+  processes_.emplace(node, nodes_.replica(node)->config());
+}
+
+void Admissions::Receive(NodeId node, uint64_t number) {
+  if (nodes_.replica(node) == nullptr) return;
+  flow::Admission& admission = processes_.at(node).admission;
+  if (std::optional<Request> write = clients_.Take(number)) {
+    admission.Add(*std::move(write), {.has_deadline = true}, run_.now());
+  } else {
+    admission.Cancel({kOpenLoopClient, kFirstOpenLoopRequest + number});
+  }
+  Schedule(node, run_.now());
+}
+
+void Admissions::Admit(NodeId node) {
+  const Replica* const replica = nodes_.replica(node);
+  auto& [admission, admit_at] = processes_.at(node);
+  if (replica == nullptr || run_.now() < admit_at) return;
+  admit_at = kNever;
+  for (Request& write : admission.TakeAdmitted(
+           run_.now(), {.has_writes = replica->Memory().waiting_writes > 0,
+                       .members = replica->Members().size()}))
+    nodes_.Step(node, std::move(write));
+  for (const Reply& refusal : admission.TakeRefused())
+    clients_.OnReply(run_.now(), node, refusal);
+  Schedule(node, admission.NextDeadline());
+}
+
+void Admissions::OnReply(Time at, NodeId node, const Reply& reply) {
+  processes_.at(node).admission.NoteAnswered(reply, at);
+  Schedule(node, at);
+}
+
+void Admissions::OnStep(Time at, NodeId node, const Event&,
+                        const Effects& effects) {
+  flow::Admission& admission = processes_.at(node).admission;
+  effects.ForEachNew(
+      [&](const Delivery& delivery) { admission.NoteApplied(delivery); });
+  Schedule(node, at);
+}
+
+void Admissions::Schedule(NodeId node, Time at) {
+  Time& admit_at = processes_.at(node).admit_at;
+  if (at >= admit_at) return;
+  admit_at = at;
+  run_.agenda.Push(at, Agenda::Kind::kAdmit, node);
+}
+
+}  // namespace distdb::sim
