@@ -8,6 +8,7 @@
 #include "core/service/service.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/must_succeed.h"
+#include "sim/plan/overload.h"
 
 namespace distdb::sim {
 namespace {
@@ -25,8 +26,10 @@ void Liveness::OnStep(Time at, NodeId node, const Event& event,
                       const Effects&) {
   const Request* request = std::get_if<Request>(&event);
   if (request == nullptr || !population().correct.Contains(node)) return;
-  // The clients of the etcd service retry by themselves (etcd_guarantees.h).
-  const bool is_retried = !service::Service::Owns(request->client);
+  // The clients of the etcd service retry by themselves (etcd_guarantees.h), and so do
+  // those of world/open_loop.h.
+  const bool is_retried = !service::Service::Owns(request->client) &&
+                          request->client != kOpenLoopClient;
   waiting_[{node, request->request}] = {
       healed_ && is_retried && MustSucceed(request->command, mode_), at,
       KindOf(request->command), request->TimeoutOr(timeout_)};
@@ -41,8 +44,10 @@ void Liveness::OnReply(Time at, NodeId node, const Reply& reply) {
   const auto found = waiting_.find({node, reply.request});
   if (found == waiting_.end()) return;
   const Duration timeout = found->second.timeout;
+  const Duration turn =
+      kTurn + (reply.client == kOpenLoopClient ? kStepTimeMax : 0);
   if (healed_ &&
-      at - found->second.since > timeout + timeout / kDriftShare + kTurn) {
+      at - found->second.since > timeout + timeout / kDriftShare + turn) {
     Report({.property = Property::kLiveness,
             .at = at,
             .nodes = NodeSet::Of(node),
