@@ -56,11 +56,9 @@ The seed draws all that --mode=ordered|raft|bracha|broadcast and --nodes=N leave
 constexpr absl::string_view kFlags[] = {
     "seed", "seeds",  "first_seed", "time",   "jobs", "shard",
     "json", "resume", "junit",      "report", "tape", "check",
-    "out",  "mode",   "nodes",      "mutant", "help"};
+    "out",  "mode",   "nodes",      "mutant", "help", "overload"};
 constexpr uint64_t kRepeatedOneIn = 50;
 constexpr uint64_t kShrinkEventsMax = 30'000'000;
-
-bool overload = false;
 
 int Refuse(absl::string_view why) {
   absl::FPrintF(stderr, "sim: %s\n", why);
@@ -116,7 +114,7 @@ class Commands {
         flags_, [this](uint64_t seed, const sim::RunOptions& options) {
           sim::SeedDriver driver(seed);
           sim::Chooser chooser(&driver);
-          const Plan plan = DrawPlan(chooser, options, overload);
+          const Plan plan = DrawPlan(chooser, options);
           sim::RunResult result = RunApart(plan);
           if (seed % kRepeatedOneIn == 0)
             CheckRepeats(result, RunApart(plan, /*shifts_addresses=*/true));
@@ -127,7 +125,7 @@ class Commands {
   int Replay(const sim::Answers& answers) const {
     const Plan plan = PlanOf(answers.NewDriver(flags_.run).get());
     absl::PrintF("%s", Describe(plan));
-    // This run shows which operations matter.
+    // This run shows which operations matter. Under load it is not worth its time.
     const sim::RunResult other =
         plan.has_load() && !flags_.check
             ? sim::RunResult()
@@ -209,7 +207,7 @@ class Commands {
 
   Plan PlanOf(sim::Driver* driver, sim::Tape* record = nullptr) const {
     sim::Chooser chooser(driver, record);
-    return DrawPlan(chooser, flags_.run, overload);
+    return DrawPlan(chooser, flags_.run);
   }
 
   sim::RunResult RunApart(const Plan& plan,
@@ -221,8 +219,7 @@ class Commands {
   const Scratch root_{fs::absolute(TemporaryDirectory())};
 };
 
-int Main(std::vector<std::string> arguments) {
-  overload = std::erase(arguments, "--overload") > 0;
+int Main(const std::vector<std::string>& arguments) {
   for (absl::string_view word : arguments) {
     if (absl::ConsumePrefix(&word, "--") &&
         std::ranges::find(kFlags, word.substr(0, word.find('='))) ==

@@ -386,8 +386,7 @@ Duration Plan::StableElectionTimeout() const {
   return puts * kSecond / load.capacity;
 }
 
-Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options,
-              bool overload) {
+Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
   Plan plan{.heals_at = Time(kActiveTime)};
   Settings draw(&chooser);
   DrawCluster(draw, options, plan);
@@ -397,7 +396,7 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options,
   DrawActions(chooser, draw, plan);
   plan.is_grown = draw.Below(3) == 1 && plan.has_log() && plan.voters > 1 &&
                   plan.endpoints == 0;
-  if (draw.Below(kLoadOneIn) == 1 || overload) {
+  if (draw.Below(kLoadOneIn) == 1 || options.overload) {
     DrawLoad(draw, plan);
     DrawLoadActions(chooser, draw, plan);
   }

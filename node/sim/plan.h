@@ -172,9 +172,8 @@ struct Plan {
   Time heals_at;                // All faults have ended by then.
 };
 
-// Of `options` it heeds the mode and the number of nodes.
-Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options,
-              bool overload);
+// Of `options` it heeds the mode, the number of nodes and `overload`.
+Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options);
 
 // A few lines for people.
 std::string Describe(const Plan& plan);
