@@ -50,12 +50,13 @@ merge FILE.json… [--json=FILE] [--junit=FILE] [--report=FILE.html]
                        merges a campaign's shards
 
 The seed draws all that --mode=ordered|raft|bracha|broadcast and --nodes=N leave open.
+--overload gives every seed slow machines and open-loop clients, which one in eight has anyway.
 --mutant=NAME enables a deliberate bug, in a program that node/sim/mutants/build.py has built.
 )";
 constexpr absl::string_view kFlags[] = {
     "seed", "seeds",  "first_seed", "time",   "jobs", "shard",
     "json", "resume", "junit",      "report", "tape", "check",
-    "out",  "mode",   "nodes",      "mutant", "help"};
+    "out",  "mode",   "nodes",      "mutant", "help", "overload"};
 constexpr uint64_t kRepeatedOneIn = 50;
 constexpr uint64_t kShrinkEventsMax = 30'000'000;
 
@@ -124,8 +125,11 @@ class Commands {
   int Replay(const sim::Answers& answers) const {
     const Plan plan = PlanOf(answers.NewDriver(flags_.run).get());
     absl::PrintF("%s", Describe(plan));
-    // This run shows which operations matter.
-    const sim::RunResult other = RunApart(plan, /*shifts_addresses=*/true);
+    // This run shows which operations matter. Under load it is not worth its time.
+    const sim::RunResult other =
+        plan.has_load() && !flags_.check
+            ? sim::RunResult()
+            : RunApart(plan, /*shifts_addresses=*/true);
     sim::RunResult result =
         RunHere(plan, Scratch(root_.path()).path(),
                 {stdout, other.violation.value_or(sim::Violation()).what});

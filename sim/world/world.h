@@ -66,7 +66,9 @@
 
 namespace distdb::sim {
 
+class Admissions;
 class EtcdWorkload;
+class OpenLoop;
 
 class World {
  public:
@@ -129,6 +131,7 @@ class World {
   void TellPeerUp(NodeId node, NodeId peer);
   void TellClocks();
   bool HasByzantineLeader() const;  // At any correct node.
+  void LookAtTransit(NodeId from, NodeId to);
   void TellTransit(NodeId node, NodeId peer);
   void Disconnect(NodeId node, NodeId peer, uint64_t channel);
   // A node starts and calls its peers.
@@ -174,8 +177,10 @@ class World {
   OldMachines old_machines_;
   Operator operator_;
   Nodes nodes_;
-  std::unique_ptr<EtcdWorkload> etcd_;  // Null without Plan::etcd_clients.
-  NodeSet without_files_;               // They start once they have them.
+  std::unique_ptr<EtcdWorkload> etcd_;      // Null without Plan::etcd_clients.
+  std::unique_ptr<OpenLoop> open_loop_;     // Null without Plan::overload.
+  std::unique_ptr<Admissions> admissions_;  // The same.
+  NodeSet without_files_;                   // They start once they have them.
   std::map<NodeId, std::vector<Retry>> retries_;
   uint64_t failed_attempts_ = 0;
   // What has arrived. It keeps its memory.
