@@ -18,7 +18,7 @@ namespace distdb::sim {
 inline constexpr RequestId kFirstOpenLoopRequest{1'200'000'000};
 inline constexpr ClientId kOpenLoopClient{1'000};
 
-// The longest that a step keeps an event loop busy. A real node needs no more for its largest batch.
+// The longest that a step keeps an event loop busy. A real node needs less for any batch.
 inline constexpr Duration kStepTimeMax = 100 * kMillisecond;
 
 // The nodes to which the clients send.
