@@ -16,10 +16,10 @@ namespace distdb {
 namespace {
 
 // A pipe whose reading end is registered, and what is done when it is ready.
-class Pipe : public FdHandler {
+class Pipe final : public FdHandler {
  public:
-  Pipe(EventLoop* loop, std::function<void()> on_ready)
-      : loop_(loop), on_ready_(std::move(on_ready)) {
+  Pipe(EventLoop* loop, std::function<void()> on_ready, bool is_client = false)
+      : loop_(loop), on_ready_(std::move(on_ready)), is_client_(is_client) {
     int fds[2];
     EXPECT_EQ(pipe2(fds, O_NONBLOCK | O_CLOEXEC), 0);
     read_end_ = UniqueFd(fds[0]);
@@ -41,6 +41,7 @@ class Pipe : public FdHandler {
   int fd() const { return read_end_.get(); }
   int calls() const { return calls_; }
 
+  bool ServesClients() const override { return is_client_; }
   void OnReady(Interest ready) override {
     EXPECT_TRUE(ready.read);
     ++calls_;
@@ -50,6 +51,7 @@ class Pipe : public FdHandler {
  private:
   EventLoop* loop_;
   std::function<void()> on_ready_;
+  const bool is_client_;
   UniqueFd read_end_;
   UniqueFd write_end_;
   int calls_ = 0;
@@ -73,6 +75,25 @@ TEST(EventLoopTest, CallsAgainWhileSomethingIsLeftToRead) {
   pipe.Read();
   loop->RunOnce(0);
   EXPECT_EQ(pipe.calls(), 2);
+}
+
+TEST(EventLoopTest, CostlyClientsTakeTurnsAndNeverDelayAPeerByMoreThanOne) {
+  const auto loop = NewLoop();
+  const auto compute = [] {
+    const Time until = EventLoop::ReadClock() + EventLoop::kClientTime;
+    while (EventLoop::ReadClock() < until) std::this_thread::yield();
+  };
+  std::vector<std::unique_ptr<Pipe>> clients(5);
+  for (auto& client : clients) {
+    client = std::make_unique<Pipe>(loop.get(), compute, /*is_client=*/true);
+    client->Write();
+  }
+  Pipe peer(loop.get(), [] {});
+  peer.Write();
+  for (int i = 0; i < 10; ++i) loop->RunOnce(0);
+  EXPECT_TRUE(loop->has_deferred_clients());
+  EXPECT_EQ(peer.calls(), 10);
+  for (const auto& client : clients) EXPECT_EQ(client->calls(), 2);
 }
 
 TEST(EventLoopTest, InterestCanBeTakenBackAndGivenAgain) {

@@ -17,14 +17,15 @@ namespace {
 // What a write costs beside its keys and values.
 constexpr size_t kWriteOverheadBytes = 64;
 constexpr size_t kUrgentWindowBytes = 256 * 1024;
-// A connection with at most this much waiting may use the reserve of a full queue.
+// A connection with less than this waiting may use the reserve of a full queue.
 constexpr size_t kModestBytes = 64 * 1024;
 constexpr Duration kRatePeriod = 500 * kMillisecond;
 constexpr Duration kOverloadShownFor = 5 * kSecond;
 
 Duration TargetLatency(const Config& config) {
-  // In mode ordered, a node broadcasts a write that has taken half a timeout.
-  return config.raft.election_timeout / (config.mode == Mode::kOrdered ? 5 : 2);
+  // In mode ordered, a node broadcasts a write that has taken half a timeout. In any mode a longer
+  // queue overflows the network's buffers, and heartbeats then wait for TCP's retransmissions.
+  return config.raft.election_timeout / 5;
 }
 
 absl::Status GivenUp() {
@@ -51,8 +52,7 @@ bool Admission::HasRoom(const Lane& lane, size_t bytes) const {
 
 bool Admission::HasMemory(const Lane& lane, const WaitingWrite& write) const {
   const size_t reserve = queued_bytes_max_ / 8;
-  const bool is_modest =
-      lane.queue.BytesOf(write.connection) + write.bytes <= kModestBytes;
+  const bool is_modest = lane.queue.BytesOf(write.connection) < kModestBytes;
   return lane.queue.bytes() + write.bytes <=
          (&lane == &urgent_ ? reserve : queued_bytes_max_) +
              (is_modest ? reserve : 0);
@@ -65,6 +65,7 @@ Time Admission::DeadlineOf(const WaitingWrite& write) const {
 }
 
 Time Admission::ExpiryOf(const WaitingWrite& write) const {
+  if (!write.has_deadline) return DeadlineOf(write);
   const Duration needed = 2 * std::max(latency_, window_.allowed_latency());
   return DeadlineOf(write) - std::min(needed, TimeoutOf(write) / 3);
 }

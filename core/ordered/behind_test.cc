@@ -154,6 +154,16 @@ TEST_P(BehindCheckpointsTest, AttestationsThatOvertakeEntriesStartNoTransfer) {
 }
 
 // Node 0 gets a question late, and answers it to the next process of the far node. Node 2 lies.
+TEST_P(BehindTest, VotesThatOvertakeEntriesInTransitStartNoFetch) {
+  cluster_.Step(kFar, Transit{.peer = NodeId(1), .from_peer = true});
+  delay_ = 300 * kMillisecond;
+  delays_only_entries_ = true;
+  Write(2 * kSecond);
+  Wait(kSecond);
+  EXPECT_EQ(asks_, 0);
+  EXPECT_EQ(cluster_.Get(kFar, "key"), absl::StrCat(writes_));
+}
+
 TEST_P(BehindTest, ItTakesNoAnswerThatAnEarlierProcessHasAskedFor) {
   const Request read{ClientId(2), RequestId(1), distdb::Get{.key = "key"}};
   uint64_t ticket = 0;

@@ -196,6 +196,13 @@ TEST_F(StarvedEndpointTest, LatePongsCostNoAnswer) {
   EXPECT_EQ(CountAnswers([] {}), 2 * kSeconds);
 }
 
+TEST_F(StarvedEndpointTest, AFalseClaimThatEntriesAreInTransitCostsNoAnswer) {
+  cluster_.Step(kEndpoint,
+                Transit{.peer = NodeId(kFirstLeader), .from_peer = true});
+  EXPECT_EQ(CountAnswers([] {}), 2 * kSeconds);
+  EXPECT_EQ(CountAnswers([this] { OrderNoOp(kEndpoint); }), 2 * kSeconds);
+}
+
 TEST_F(StarvedEndpointTest, OnlyTheFirstWriteWaitsForATimer) {
   const Write write{{{.kind = MutationKind::kPut, .key = "k"}}};
   ASSERT_TRUE(cluster_.Call(kEndpoint, write, kSecond).status.ok());

@@ -72,6 +72,25 @@ TEST_F(LeaderMonitorTest, ASlowLeaderStaysSuspectedWhileNoWorkIsPending) {
   EXPECT_FALSE(monitor_.Suspects());
 }
 
+TEST_F(LeaderMonitorTest, OnlyAShortQueueThatDrainsAtAFixedRateExcusesALeader) {
+  const auto is_slow = [this](size_t bytes, Duration latency) {
+    Pace pace(1);
+    for (uint64_t seq = 1; seq <= 100; ++seq) {
+      const Entry write{0,
+                        1,
+                        {Epoch(1), NodeId(0), Seq(seq)},
+                        Payload(std::string(bytes, 'v'))};
+      pace.NoteSent(node_.now, write.instance, write.life);
+      Pass(latency);
+      pace.NoteApplied(node_.now, write, kMillisecond, monitor_.Timeout());
+    }
+    return pace.IsSlow(node_.now);
+  };
+  EXPECT_FALSE(is_slow(100'000, 150 * kMillisecond));
+  EXPECT_TRUE(is_slow(10'000, 150 * kMillisecond));
+  EXPECT_TRUE(is_slow(500'000, 400 * kMillisecond));
+}
+
 TEST_F(LeaderMonitorTest, AViewThatIsNotInstalledIsNotRestarted) {
   node_.views.Enter(2);
   monitor_.RestartView();

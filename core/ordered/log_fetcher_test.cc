@@ -319,7 +319,8 @@ TEST_F(LogFetcherTest, APeerAnswersOnlyWhatItKnowsAndMayVouchFor) {
   EXPECT_EQ(answer({.index = 6}, {}), 0u);
 }
 
-TEST_F(FetchLimitsTest, ASourceKeepsItsTurnIfItsAnswerDoesNotFitTheGuess) {
+TEST_F(FetchLimitsTest,
+       AnAnswerThatDoesNotFitEndsTheGuessAtOnceAndNotItsSourcesTurn) {
   UseFormat4();
   for (uint32_t i = 1; i <= 40; ++i) log_.Append(Opening(i), /*record=*/0);
   fetcher_.FetchCommitted({50, Digest()}, NodeId(1), effects_);
@@ -328,10 +329,8 @@ TEST_F(FetchLimitsTest, ASourceKeepsItsTurnIfItsAnswerDoesNotFitTheGuess) {
   fetcher_.Retry(effects_);  // It is too early.
   fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(1), 41, ask.number),
                        effects_);
-  Pass(kSecond);
-  fetcher_.Retry(effects_);
   EXPECT_EQ(fetcher_.source(), NodeId(1));
-  EXPECT_EQ(TakeSent<Ask>().back().after, 0u);
+  EXPECT_EQ(TakeSent<Ask>().at(0).after, 0u);
 }
 
 TEST_F(LogFetcherTest, VotesOfAnotherViewStartNoFetch) {

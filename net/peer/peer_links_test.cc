@@ -68,6 +68,42 @@ TEST_F(PeerLinksTest, MessagesArriveInOrderAndWhole) {
   }));
 }
 
+TEST_F(PeerLinksTest, AVoteOvertakesEntriesAndASignedHeadDoesNot) {
+  StartAll(2);
+  std::vector<Message> sent = {SendOf(1, 500'000), SendOf(2, 96),
+                               SendOf(3, 32)};
+  sent[0].kind = MessageKind::kOrder;
+  sent[1].kind = MessageKind::kSeal;
+  sent[2].kind = MessageKind::kAccept;
+  for (const Message& each : sent)
+    nodes_[0].links->Send(NodeSet::Of(NodeId(1)), each);
+  ASSERT_TRUE(
+      RunUntil([&] { return nodes_[1].observer.messages.size() == 3; }));
+  EXPECT_EQ(nodes_[1].observer.Received(),
+            (std::vector{sent[2], sent[0], sent[1]}));
+}
+
+TEST_F(PeerLinksTest, AMessageIsSentAgainOnlyAfterItHasArrived) {
+  StartAll(2);
+  for (const size_t bytes : {100, 500'000}) {
+    const Message first = SendOf(1, bytes);
+    Message other = first;
+    other.payload = Payload(std::string(bytes - 1, 'p') + "q");
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      for (Node& node : nodes_) node.observer.messages.clear();
+      for (const Message& each : {first, first, SendOf(1, bytes), other})
+        nodes_[0].links->Send(NodeSet::Of(NodeId(1)), each);
+      ASSERT_TRUE(
+          RunUntil([&] { return nodes_[1].observer.messages.size() >= 2; }));
+      EXPECT_EQ(nodes_[1].observer.Received(), (std::vector{first, other}));
+      // The answer carries TCP's acknowledgement.
+      nodes_[1].links->Send(NodeSet::Of(NodeId(0)), Vote(1));
+      ASSERT_TRUE(
+          RunUntil([&] { return !nodes_[0].observer.messages.empty(); }));
+    }
+  }
+}
+
 TEST_F(PeerLinksTest, WhatATurnSendsLeavesInOneFrame) {
   StartAll(2);
   // The pings of a new link are done.

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/flow/in_transit.h"
 #include "core/message.h"
 #include "gtest/gtest.h"
 #include "net/codec/frame.h"
@@ -46,10 +47,10 @@ inline Message SendOf(uint64_t seq, size_t bytes) {
   return send;
 }
 
-// What has no payload overtakes payloads; within both kinds the order stays.
+// Control messages overtake bulk ones; within both kinds the order stays.
 inline std::vector<Message> ShortFirst(std::vector<Message> messages) {
   std::stable_partition(messages.begin(), messages.end(),
-                        [](const Message& m) { return m.payload.size() == 0; });
+                        [](const Message& m) { return !flow::IsBulk(m); });
   return messages;
 }
 

@@ -97,3 +97,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a mean fsync latency above 100 ms"
+      - alert: DistdbOverloaded
+        expr: avg_over_time(distdb_overloaded[5m]) > 0.3
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded; its bottleneck: {{ $labels.resource }}"

@@ -158,3 +158,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: distdb, grant: kube}
             exp_annotations: {summary: "the grant kube has used over 90% of its quota"}
+  - interval: 1m
+    input_series:
+      - {series: 'distdb_overloaded{instance="a", resource="network"}', values: "0x5 1 0x3 1x10"}
+      - {series: 'distdb_overloaded{instance="a", resource="cpu"}', values: "0x20"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: DistdbOverloaded, exp_alerts: []}
+      - eval_time: 16m
+        alertname: DistdbOverloaded
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, resource: network}
+            exp_annotations: {summary: "a is overloaded; its bottleneck: network"}

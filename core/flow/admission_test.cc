@@ -1,0 +1,253 @@
+#include "core/flow/admission.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/answer.h"
+
+namespace distdb::flow {
+namespace {
+
+constexpr int kNodes = 4;
+constexpr size_t kQueueBytes = 32 << 20;
+constexpr Duration kTarget = 100 * kMillisecond;
+
+struct Client {
+  int node = 0;
+  size_t bytes = 10'000;
+  int per_second = 0;
+  Sender sender = {.connection = 1, .has_deadline = true};
+
+  struct Tally {
+    int served = 0;
+    int refused = 0;
+    int late = 0;
+    Duration longest = 0;
+  } tally;
+  RequestId last_admitted;
+};
+
+// The cluster is one FIFO queue of limited speed, followed by a fixed delay.
+class AdmissionTest : public ::testing::Test {
+ protected:
+  AdmissionTest() {
+    for (uint32_t node = 0; node < kNodes; ++node)
+      nodes_.emplace_back(Config{.self = NodeId(node), .mode = Mode::kOrdered},
+                          kQueueBytes);
+  }
+
+  WriteId Send(size_t number) {
+    const Client& client = clients_[number];
+    const WriteId id{ClientId(number), RequestId(++requests_)};
+    const Write write{{{.kind = MutationKind::kPut,
+                        .value = std::string(client.bytes, 'v')}}};
+    nodes_[client.node].Add({id.first, id.second, write, Time(), 5 * kSecond},
+                            client.sender, now_);
+    return id;
+  }
+
+  // The tallies are of this time alone.
+  void Run(Duration time) {
+    for (Client& client : clients_) client.tally = {};
+    longest_in_flight_ = 0;
+    for (int64_t ms = 0; ms < time / kMillisecond; ++ms) {
+      now_ = now_ + kMillisecond;
+      for (; !flying_.empty() && flying_.begin()->first <= now_;
+           flying_.erase(flying_.begin()))
+        Commit(flying_.begin()->second);
+      for (size_t i = 0; i < clients_.size(); ++i) {
+        const int rate = clients_[i].per_second;
+        for (int64_t n = ms * rate / 1000; n < (ms + 1) * rate / 1000; ++n)
+          Send(i);
+      }
+      for (Admission& node : nodes_) Poll(node);
+    }
+  }
+
+  void Poll(Admission& node) {
+    for (Request& write : node.TakeAdmitted(now_, {!flying_.empty(), kNodes})) {
+      Client& client = clients_[write.client.value()];
+      EXPECT_LT(std::exchange(client.last_admitted, write.request),
+                write.request);
+      free_at_ = std::max(free_at_, now_) +
+                 static_cast<Duration>(client.bytes) * time_per_byte_;
+      const Time done = free_at_ + delay_;
+      client.tally.late += done > now_ + write.timeout ? 1 : 0;
+      longest_in_flight_ = std::max(longest_in_flight_, done - now_);
+      flying_.emplace(done, std::move(write));
+    }
+    for (const Reply& reply : node.TakeRefused()) {
+      EXPECT_TRUE(absl::IsResourceExhausted(reply.status));
+      ++clients_[reply.client.value()].tally.refused;
+    }
+    EXPECT_GT(node.NextDeadline(), now_);
+  }
+
+  void Commit(const Request& write) {
+    Client& client = clients_[write.client.value()];
+    const NodeId origin(client.node);
+    const Delivery delivery{.instance = {Epoch(1), origin},
+                            .payload = Payload(std::string(client.bytes, 'v'))};
+    for (Admission& node : nodes_) node.NoteApplied(delivery);
+    Reply reply = Answer(write.client, write.request, absl::OkStatus());
+    reply.token = {origin, Seq(1)};
+    nodes_[client.node].NoteAnswered(reply, now_);
+    ++client.tally.served;
+    client.tally.longest = std::max(client.tally.longest, now_ - write.came);
+  }
+
+  void OfferAtEachNode(int per_second) {
+    clients_.resize(kNodes);
+    for (int node = 0; node < kNodes; ++node) {
+      clients_[node].node = node;
+      clients_[node].per_second = per_second;
+    }
+  }
+  int Sum(int Client::Tally::*count) const {
+    int sum = 0;
+    for (const Client& client : clients_) sum += client.tally.*count;
+    return sum;
+  }
+
+  Duration time_per_byte_ = 500;  // 200 writes of the default size in a second.
+  Duration delay_ = 2 * kMillisecond;
+  std::deque<Admission> nodes_;
+  std::vector<Client> clients_;
+  std::multimap<Time, Request> flying_;
+  Time now_{kSecond};
+  Time free_at_;
+  Duration longest_in_flight_ = 0;
+  uint64_t requests_ = 0;
+};
+
+TEST_F(AdmissionTest, ABurstIsServedAtTheCapacityWithAShortQueueInTheCluster) {
+  for (const int multiple : {2, 10}) {
+    OfferAtEachNode(50 * multiple);
+    Run(30 * kSecond);
+    EXPECT_GT(Sum(&Client::Tally::served), 30 * 190);
+    EXPECT_EQ(Sum(&Client::Tally::late), 0);
+    EXPECT_LT(longest_in_flight_, 2 * kTarget);
+    for (const Client& client : clients_)
+      EXPECT_GT(client.tally.served, 30 * 25);
+    EXPECT_TRUE(nodes_[0].IsOverloaded(now_));
+
+    OfferAtEachNode(25);
+    Run(4 * kSecond);
+    Run(6 * kSecond);
+    EXPECT_EQ(Sum(&Client::Tally::refused), 0);
+    EXPECT_LT(clients_[0].tally.longest, kTarget);
+    EXPECT_FALSE(nodes_[0].IsOverloaded(now_));
+  }
+}
+
+TEST_F(AdmissionTest, AWriteThatWouldMissItsDeadlineIsRefusedAtOnce) {
+  clients_ = {{.per_second = 1000}};
+  Run(3 * kSecond);
+  Send(0);
+  EXPECT_EQ(nodes_[0].TakeRefused().size(), 1u);
+}
+
+TEST_F(AdmissionTest, ABulkLoadSeesNoErrorIfItMeetsItsDeadlineOrHasNone) {
+  for (const auto& [has_deadline, writes] :
+       {std::pair(true, 900), {false, 3000}}) {
+    clients_ = {{.sender = {.has_deadline = has_deadline}}};
+    for (int i = 0; i < writes; ++i) Send(0);
+    Run(20 * kSecond);
+    EXPECT_EQ(clients_[0].tally.served, writes);
+    EXPECT_EQ(clients_[0].tally.late, 0);
+  }
+}
+
+TEST_F(AdmissionTest, AGreedyConnectionThatFillsTheQueueStarvesNobody) {
+  clients_ = {
+      {.per_second = 2000, .sender = {.connection = 1}},
+      {.bytes = 30,
+       .per_second = 100,
+       .sender = {.connection = 1, .is_urgent = true}},
+      {.per_second = 20, .sender = {.connection = 2, .has_deadline = true}},
+      {.bytes = 200'000, .per_second = 1, .sender = {.connection = 3}},
+      {.node = 1, .per_second = 20}};
+  Run(20 * kSecond);
+  EXPECT_GT(clients_[0].tally.refused, 0);
+  EXPECT_LE(nodes_[0].queued_writes() * clients_[0].bytes, kQueueBytes / 8 * 9);
+  for (size_t i = 1; i < clients_.size(); ++i) {
+    EXPECT_EQ(clients_[i].tally.refused, 0) << i;
+    EXPECT_LT(clients_[i].tally.longest, 5 * kTarget) << i;
+  }
+}
+
+TEST_F(AdmissionTest, LatencyWithoutAQueueCostsNoThroughput) {
+  OfferAtEachNode(35);
+  for (const int ms : {150, 2, 400, 2, 120}) {
+    delay_ = ms * kMillisecond;
+    Run(30 * kSecond);
+    Run(10 * kSecond);
+    EXPECT_EQ(Sum(&Client::Tally::refused), 0) << ms;
+    for (const Client& client : clients_)
+      EXPECT_LT(client.tally.longest, delay_ + kTarget) << ms;
+  }
+}
+
+TEST_F(AdmissionTest,
+       NodesThatJoinAnOverloadDoNotTakeItsQueueForTheIdleLatency) {
+  OfferAtEachNode(1);
+  for (Client& client : clients_) {
+    Run(10 * kSecond);
+    EXPECT_LT(longest_in_flight_, 2 * kTarget);
+    client.per_second = 400;
+  }
+}
+
+TEST_F(AdmissionTest, AStallRefusesWhatWaitsAndLeavesLittleInFlight) {
+  clients_ = {{.per_second = 60},
+              {.per_second = 40, .sender = {.connection = 2}}};
+  Run(kSecond);
+  free_at_ = now_ + 20 * kSecond;
+  Run(19 * kSecond);
+  EXPECT_LT(flying_.size(), 10u);
+  EXPECT_GT(clients_[1].tally.refused, 13 * 40);
+  Run(8 * kSecond);
+  Run(kSecond);
+  EXPECT_LT(clients_[0].tally.longest, kTarget);
+}
+
+TEST_F(AdmissionTest, AWriteThatTimedOutKeepsItsRoomUntilTheReplicaMovesOn) {
+  clients_ = {{.bytes = 100'000}};
+  Admission& node = nodes_[0];
+  const WriteId first = Send(0);
+  Send(0);
+  EXPECT_EQ(node.TakeAdmitted(now_, {}).size(), 1u);
+  node.NoteAnswered(
+      Answer(first.first, first.second, absl::DeadlineExceededError("")), now_);
+  EXPECT_TRUE(node.TakeAdmitted(now_, {.has_writes = true}).empty());
+  EXPECT_EQ(node.TakeAdmitted(now_, {.has_writes = false}).size(), 1u);
+}
+
+TEST_F(AdmissionTest, OnlyTheWaitingWritesOfAClientThatGaveUpAreDropped) {
+  clients_ = {{.bytes = 100'000}};
+  for (int i = 0; i < 10; ++i) nodes_[0].Cancel(Send(0));
+  Run(kSecond);
+  EXPECT_EQ(clients_[0].tally.served, 1);
+  EXPECT_EQ(clients_[0].tally.refused, 9);
+
+  for (const Duration waited : {Duration{0}, kSecond}) {
+    for (int i = 0; i < 60; ++i) Send(0);
+    Run(waited);
+    nodes_[0].Abandon(/*connection=*/1, now_);
+    Run(5 * kSecond);
+    EXPECT_EQ(clients_[0].tally.refused > 30, waited > 0);
+    EXPECT_EQ(clients_[0].tally.served == 60, waited == 0);
+  }
+}
+
+}  // namespace
+}  // namespace distdb::flow
