@@ -112,7 +112,7 @@ class Admission {
   CongestionWindow window_;
   Lane ordinary_;
   Lane urgent_;
-  absl::flat_hash_map<WriteId, InFlight> in_flight_;
+  absl::flat_hash_map<WriteId, InFlight> in_flight_;  // not iterated
   // Writes that have timed out still occupy the cluster, until the replica moves on.
   size_t timed_out_bytes_ = 0;
   Time timed_out_until_;

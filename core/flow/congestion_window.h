@@ -5,7 +5,7 @@
 // the window grows to what the measured rate delivers within the allowed latency, and at most
 // doubles. After two late rounds in a row it shrinks likewise. A single one may be a hiccup.
 //
-// The allowed latency is the target, or about twice the latency of the idle cluster if that is more.
+// The allowed latency is the target, or about twice the idle cluster's latency if that is more.
 // Any quick round lowers it. It rises only if writes are late although all nodes together have next
 // to nothing in flight. Otherwise each node would take the others' queue for the idle latency.
 //

@@ -69,6 +69,7 @@ class FairQueue {
     WaitingWrite write;
     Timers::iterator timer;
   };
+  using Position = std::list<Entry>::iterator;
   struct Connection {
     std::list<Entry> entries;
     size_t bytes = 0;
@@ -80,7 +81,7 @@ class FairQueue {
   void Schedule(uint64_t number, Connection& connection);
 
   std::map<uint64_t, Connection> connections_;
-  absl::flat_hash_map<WriteId, std::list<Entry>::iterator> writes_;
+  absl::flat_hash_map<WriteId, Position> writes_;  // not iterated
   Turns turns_;
   Timers timers_;
   uint64_t virtual_time_ =

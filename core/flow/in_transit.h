@@ -44,7 +44,7 @@ class InTransit {
   };
 
   std::deque<Queued> queued_;
-  absl::flat_hash_set<const Message*, Hash, Equal> index_;
+  absl::flat_hash_set<const Message*, Hash, Equal> index_;  // not iterated
   size_t bytes_ = 0;
 };
 

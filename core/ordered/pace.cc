@@ -14,7 +14,7 @@ constexpr Duration kHolds = 20;
 constexpr Duration kEasedAfter = 120;
 
 // How long a write may wait behind so many bytes. A saturated cluster keeps a short queue
-// (core/flow/README.md), which gets more time. Both rates are fixed, so the leader cannot lower them.
+// (core/flow/README.md), which gets more time. Both rates are fixed, so no leader can lower them.
 Duration TimeFor(uint64_t bytes, Duration patience) {
   constexpr Duration kBytesPerPatience = 256 * 1024;
   const auto queued =

@@ -35,6 +35,10 @@ constexpr absl::string_view kUploadStalled =
     "the upload stalled while others were waiting; the request was not "
     "applied, retry";
 
+constexpr absl::string_view kOverloaded =
+    "too many requests: this node is overloaded, so the request was not "
+    "applied; retry later";
+
 // As gRPC has the text of a status in a header.
 std::string Escaped(absl::string_view text) {
   std::string escaped;
@@ -78,7 +82,8 @@ struct Call {
   Upload upload = Upload::kNone;
   size_t withheld = 0;  // Received bytes that have not reopened its window.
   bool is_gzip = false;
-  int ignored = 0;  // Messages since its client stopped reading.
+  Duration timeout = 0;  // Of a gRPC call. 0: it has none.
+  int ignored = 0;       // Messages since its client stopped reading.
   ChunkQueue out;
   size_t missing = 0;       // Of the message that `out` ends in.
   size_t unsent_bytes = 0;  // Its share of Http2Server::unsent_bytes.
@@ -209,6 +214,16 @@ class Http2Server::Connection final : private Http2Session::Handler {
     if (server_.uploads_.Reserve(IdOf(stream), bytes))
       OnBudget(stream, /*admitted=*/true);
   }
+  // Whether earlier uploads of this connection show that it would wait too long for memory.
+  bool ShedsUpload(const Call& call) {
+    const auto oldest = std::ranges::find_if(calls_, [](const auto& each) {
+      return each.second.upload == Call::Upload::kWaits;
+    });
+    const Time now = server_.loop_.now();
+    return oldest != calls_.end() &&
+           session_.input_delay().Sheds(now - oldest->second.progress_at,
+                                        call.timeout, now);
+  }
   // Hands over the next message. False: there is none, or the call has ended.
   bool TakeMessage(int32_t stream, Call& call);
   void Refuse(int32_t stream, const absl::Status& status);
@@ -328,9 +343,15 @@ void Http2Server::Connection::Route(int32_t stream, Call& call) {
 
 void Http2Server::Connection::StartGrpc(int32_t stream, Call& call) {
   const std::unique_ptr<Http2Headers> headers = std::move(call.headers);
+  GrpcCall about = headers->ToGrpcCall();
+  const Time now = server_.loop_.now();
+  const Duration delay = session_.input_delay().At(now);
+  if (session_.input_delay().Sheds(delay, about.timeout, now))
+    return Refuse(stream, absl::UnavailableError(kOverloaded));
+  call.timeout = about.timeout;
+  if (about.timeout > 0) about.timeout -= delay;
   call.is_known = true;
   call.is_gzip = headers->IsGzip();
-  GrpcCall about = headers->ToGrpcCall();
   about.is_encrypted = IsEncrypted();
   about.client = client_;
   about.address = address_;
@@ -457,6 +478,7 @@ bool Http2Server::Connection::TakeMessage(int32_t stream, Call& call) {
     if (length > UploadBudget::kSmallBytes &&
         (call.upload == Call::Upload::kNone ||
          call.upload == Call::Upload::kComplete)) {
+      if (ShedsUpload(call)) return refuse(absl::UnavailableError(kOverloaded));
       ReserveUpload(stream, call, length);
     }
     return false;

@@ -6,9 +6,11 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <chrono>
 #include <fstream>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -84,6 +86,7 @@ class Http2ServerTest : public ::testing::TestWithParam<Speech>,
   void OnMessage(GrpcId id, std::string message) override {
     last_ = id;
     const bool is_last = message != "more";
+    std::this_thread::sleep_for(std::chrono::nanoseconds(message_cost_));
     grpc_->Say(id, std::string(message));
     if (is_last) grpc_->Finish(id, absl::OkStatus());
   }
@@ -147,6 +150,7 @@ class Http2ServerTest : public ::testing::TestWithParam<Speech>,
   }
 
   DescriptorBudget budget_{256};
+  Duration message_cost_ = 0;
   int pages_ = 0;
   std::vector<HttpPost> posts_;
   std::vector<HttpId> ended_;
@@ -159,6 +163,32 @@ class Http2ServerTest : public ::testing::TestWithParam<Speech>,
   uint16_t port_ = 0;
   ClientTls trusts_;
 };
+
+TEST_P(Http2ServerTest, RefusesOnlyCallsWhoseDeadlinePassesInTheSocket) {
+  const auto client = Connect();
+  ASSERT_EQ(CodeOfACall(*client), 0);
+  message_cost_ = 2 * kMillisecond;
+  const std::string message =
+      std::string("\0\0\0\x10\0", 5) + std::string(4096, 'x');
+  std::vector<int32_t> calls;
+  for (int i = 0; i < 600; ++i) {
+    calls.push_back(
+        client->Request("POST", "/a", message,
+                        {{"content-type", "application/grpc"},
+                         {"grpc-timeout", i % 2 == 0 ? "" : "50m"}}));
+    client->Go();
+  }
+  int refused = 0;
+  for (size_t i = 0; i < calls.size(); ++i) {
+    ASSERT_TRUE(Ends(*client, calls[i]));
+    if (client->At(calls[i]).code == 0) continue;
+    ++refused;
+    EXPECT_EQ(i % 2, 1u);
+    EXPECT_THAT(client->At(calls[i]).why, HasSubstr("too many requests"));
+  }
+  EXPECT_GT(refused, 0);
+  EXPECT_EQ(calls_.size() + refused, 1 + calls.size());
+}
 
 TEST_P(Http2ServerTest, AnswersCallsOfOneConnectionSideBySide) {
   const auto client = Connect();

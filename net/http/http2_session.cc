@@ -3,6 +3,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/types.h>
 
@@ -66,8 +67,10 @@ struct Http2Session::Callbacks {
   static int OnFrame(nghttp2_session* /*session*/, const nghttp2_frame* frame,
                      void* own) {
     const nghttp2_frame_hd& head = frame->hd;
-    if (head.type != NGHTTP2_HEADERS && head.type != NGHTTP2_DATA) return 0;
     Http2Session& self = *static_cast<Http2Session*>(own);
+    if (head.type == NGHTTP2_PING && (head.flags & NGHTTP2_FLAG_ACK) != 0)
+      self.input_delay_.NotePong(self.loop_.now());
+    if (head.type != NGHTTP2_HEADERS && head.type != NGHTTP2_DATA) return 0;
     // The library accepts streams until GOAWAY has left, although the client will repeat them.
     if (self.last_stream_.has_value() && head.stream_id > *self.last_stream_) {
       self.Unmute();
@@ -173,17 +176,23 @@ void Http2Session::OnReady(Interest ready) {
 
 bool Http2Session::Read() {
   char bytes[kReadBytes];
+  size_t total = 0;
   // TLS returns one record at a time.
-  for (size_t total = 0; total < kReadBytes || wire_->has_buffered();) {
+  while (total < kReadBytes || wire_->has_buffered()) {
     const absl::StatusOr<Transfer> read = wire_->Read(bytes, sizeof(bytes));
     if (!read.ok() || read->closed ||
         nghttp2_session_mem_recv(
             session_, reinterpret_cast<const uint8_t*>(bytes), read->bytes) < 0)
       return false;
+    total += read->bytes;
     // Only TLS negotiates the protocol.
     if (read->bytes == 0 || !wire_->speaks_http2()) break;
-    total += read->bytes;
   }
+  // A small read has emptied the socket, which saves the system call.
+  int unread = 0;
+  if (total >= kReadBytes / 8) ioctl(wire_->socket().get(), FIONREAD, &unread);
+  if (input_delay_.NoteRead(/*has_more=*/unread > 0, loop_.now()))
+    nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr);
   return true;
 }
 

@@ -23,6 +23,7 @@
 #include "absl/types/span.h"
 #include "net/codec/byte_queue.h"
 #include "net/event_loop.h"
+#include "net/http/input_delay.h"
 #include "net/stream.h"
 
 struct nghttp2_session;
@@ -108,6 +109,7 @@ class Http2Session final : private FdHandler {
   void WriteSoon();
 
   const Stream& wire() const { return *wire_; }
+  InputDelay& input_delay() { return input_delay_; }
   // Whether the client's flow control stops this stream in particular.
   bool IsBlocked(int32_t stream) const;
   // Whether all that may leave has left.
@@ -132,6 +134,7 @@ class Http2Session final : private FdHandler {
   Interest wants_{.read = true};
   nghttp2_session* session_ = nullptr;
   std::optional<int32_t> last_stream_;  // That GOAWAY names.
+  InputDelay input_delay_;
   ByteQueue out_;
   TimerId soon_;
 };

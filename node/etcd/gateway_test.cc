@@ -282,6 +282,24 @@ TEST_F(EtcdGatewayTest, AWatchWhoseClientHasGoneDoesNotBeginWithTheHistory) {
   EXPECT_EQ(api_->Requests().back().second, 2u) << "each is counted once";
 }
 
+TEST_F(EtcdGatewayTest, AdmissionLearnsAWritesUrgencyDeadlineAndCancellation) {
+  keeps_history_ = true;
+  store_.BeginHistory(1);
+  Post("/v3/lease/keepalive", R"({"ID":"7"})");
+  const flow::Sender renewal = last_sender_;
+  EXPECT_TRUE(renewal.is_urgent);
+  EXPECT_FALSE(renewal.has_deadline);
+  const HttpId put = Post(
+      {.path = "/v3/kv/put", .body = R"({"key":"YQ=="})", .timeout = "3S"});
+  EXPECT_FALSE(last_sender_.is_urgent);
+  EXPECT_TRUE(last_sender_.has_deadline);
+  EXPECT_NE(last_sender_.connection, renewal.connection);
+  const RequestId request = asked_.back().request;
+  gateway_->OnEnd(put);
+  api_->Tick();
+  EXPECT_EQ(cancelled_, std::vector{request});
+}
+
 TEST_F(EtcdGatewayTest, NobodyHearsThatALeaseIsOverBeforeItHasEnded) {
   keeps_history_ = true;
   store_.BeginHistory(1);

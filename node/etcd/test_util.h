@@ -55,8 +55,12 @@ class EtcdTestNode : private Backend {
     options.admin.await = [](const auto& holds, const auto& then) {
       then(holds());
     };
-    options.submit = [this](Request request, const flow::Sender&) {
+    options.submit = [this](Request request, const flow::Sender& sender) {
       asked_.push_back(std::move(request));
+      last_sender_ = sender;
+    };
+    options.cancel = [this](ClientId, RequestId id) {
+      cancelled_.push_back(id);
     };
     options.format = [] { return kFirstEntryFormat; };
     options.term = [] { return 0; };
@@ -98,6 +102,8 @@ class EtcdTestNode : private Backend {
   UserSource* user_source_ = nullptr;
   EtcdStatus status_;
   std::vector<Request> asked_;
+  flow::Sender last_sender_;
+  std::vector<RequestId> cancelled_;
   FakeHttp http_;
   std::unique_ptr<EventLoop> loop_ = EventLoop::Create().value();
   std::unique_ptr<EtcdApi> api_;
