@@ -17,6 +17,7 @@
 namespace distdb {
 
 // X(enumerator, name, least value)
+// small_write_bytes and submitted_bytes have no effect. Released scenarios may name them.
 // clang-format off
 #define DISTDB_KNOB_LIST(X)                                \
   X(kBroadcastChunkPayloads, "broadcast_chunk_payloads", 1) \

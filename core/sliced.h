@@ -39,6 +39,7 @@ struct Frame {
 
   std::coroutine_handle<> handle;
   Frame* callee = nullptr;
+  std::exception_ptr failure;  // In the simulator, a failed check throws.
 };
 
 template <typename T>
@@ -65,7 +66,7 @@ class [[nodiscard]] Sliced {
     Sliced get_return_object() { return Sliced(this); }
     std::suspend_never initial_suspend() noexcept { return {}; }
     std::suspend_always final_suspend() noexcept { return {}; }
-    void unhandled_exception() { std::terminate(); }
+    void unhandled_exception() { this->failure = std::current_exception(); }
   };
 
   bool await_ready() const { return done(); }
@@ -94,7 +95,11 @@ class [[nodiscard]] Sliced {
     if (promise_ != nullptr) promise_->handle.destroy();
   }
 
-  bool done() const { return promise_ == nullptr || promise_->handle.done(); }
+  bool done() const {
+    if (promise_ == nullptr) return true;
+    if (promise_->failure != nullptr) std::rethrow_exception(promise_->failure);
+    return promise_->handle.done();
+  }
   void Resume() {
     DISTDB_CHECK(!done(), "only unfinished work is resumed");
     promise_->Resume();

@@ -21,7 +21,7 @@
 // Level-triggered: a handler may leave bytes unread and is called again in the
 // next turn, so that none can starve the others.
 //
-// Clients' descriptors come after all others, and together get kClientTime of a turn. Those that are
+// Clients' descriptors come after all others, and share kClientTime of a turn. Those that are
 // left over come first in the next turn. So overload delays clients, and not votes or heartbeats.
 //
 // During a turn any callback may add, change or remove any descriptor or timer,
