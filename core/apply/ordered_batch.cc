@@ -23,6 +23,11 @@ int64_t MillisecondsOf(const BatchView& batch) {
              : 0;
 }
 
+void SetEntryTime(int64_t time, Store& store) {
+  if (store.history() != nullptr)
+    store.history()->SetEntryTime(std::max(time, store.time()));
+}
+
 // It may have been set before the first grant, or under a larger quota.
 void LimitRetention(const Grants& grants, KeyHistory& history) {
   uint64_t ceiling = KeyHistory::kBytesMax;
@@ -39,6 +44,7 @@ Sliced<> ApplyTick(const ExpiryTick& tick, int64_t clock,
                    Slicer& slicer, Applied& applied) {
   store.NoteTick(configuration, clock, version);
   const int64_t reached = store.voter_clocks().ReachedBy(tick.quorum);
+  SetEntryTime(reached, store);  // No single voter dates an expiry.
   applied.expired = reached > store.time() ? store.LetTimeGoOn(reached, version)
                                            : store.RemoveExpired(version);
   if (store.leases() == nullptr) co_return;
@@ -86,6 +92,9 @@ Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,
   Applied applied;
   Version version{Timestamp(position), instance.origin, instance.seq, 0};
   store.BeginBatch(version);
+  // Where each entry moves the store's time, no change in a snapshot is later than that.
+  if (configuration == nullptr) SetEntryTime(store.time(), store);
+  SetEntryTime(MillisecondsOf(batch), store);
   // A voter may have planted users before the first grant.
   if (configuration != nullptr && configuration->grants.has_value() &&
       !store.auth().empty())

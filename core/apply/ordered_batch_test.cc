@@ -5,12 +5,15 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <map>
+#include <random>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "core/etcd/apply.h"
+#include "core/etcd/undo.h"
 #include "core/store/entries_codec.h"
 
 namespace distdb {
@@ -162,6 +165,75 @@ TEST_F(OrderedBatchTest, WhatAddsNothingSucceedsAboveTheQuota) {
   EXPECT_TRUE(Succeeds(kA, etcd::Put{"a/lock", "", 1}));
   EXPECT_TRUE(Succeeds(kA, etcd::LeaseRevoke{1}));
   EXPECT_EQ(store_.BytesUsedBy("a"), 0u);
+}
+
+class RevisionTimeTest : public OrderedBatchTest {
+ protected:
+  Revision WriteAt(int64_t second,
+                   Operation operation = etcd::AsOperation(etcd::Put{"k"})) {
+    BatchBuilder builder;
+    builder.Add(Transaction{.operations = {std::move(operation)}});
+    const std::string batch = builder.Build(Timestamp(second * kSecond));
+    ++index_;
+    ApplyInOrder({Epoch(1), NodeId(0), Seq(index_)}, index_,
+                 *DecodeOrderedBatch(batch), kValueBytesMax, store_,
+                 etcd::AnswerKeys::kNone, kEntryFormat4,
+                 has_ticks_ ? &configuration_ : nullptr);
+    return store_.history()->now();
+  }
+  std::pair<Revision, Revision> At(int64_t second) const {
+    const auto [low, high] =
+        etcd::RevisionsAt(second * 1'000, has_ticks_, store_);
+    return {low, high};
+  }
+
+  bool has_ticks_ = true;
+};
+
+TEST_F(RevisionTimeTest, ItIsExactAcrossOutagesAndNeverWrongAfterASnapshot) {
+  std::minstd_rand random;
+  for (int round = 0; round < 200; ++round) {
+    SCOPED_TRACE(round);
+    has_ticks_ = round % 2 == 0;
+    store_ = Store();
+    WriteAt(1);
+    std::map<int64_t, Revision> truth;
+    for (int64_t second = 2; second < 1'500;
+         second += random() % 5 == 0 ? 200 : 9) {
+      if (has_ticks_ && second > 2 && random() % 2 == 0) {
+        TickAt(static_cast<int>(random() % 4), second);
+      } else {
+        if (second > 2) truth[second - 1] = store_.history()->now();
+        truth[second] = WriteAt(second);
+      }
+    }
+    for (const auto& [second, revision] : truth)
+      ASSERT_EQ(At(second), std::pair(revision, revision));
+    LoadCheckpoint();
+    const Revision last = WriteAt(2'000);
+    EXPECT_EQ(At(2'000), std::pair(last, last));
+    for (const auto& [second, revision] : truth) {
+      ASSERT_LE(At(second).first, revision);
+      ASSERT_GE(At(second).second, revision);
+    }
+  }
+}
+
+TEST_F(RevisionTimeTest, OriginsThatDisagreeLeaveTwoCandidates) {
+  WriteAt(1);
+  const Revision before = WriteAt(2);
+  WriteAt(900);
+  const Revision after = WriteAt(20);
+  EXPECT_EQ(At(30), std::pair(before, after));
+}
+
+TEST_F(RevisionTimeTest, NoRevisionStandsForATimeBeforeFlushAll) {
+  WriteAt(1);
+  WriteAt(2);
+  const Revision flushed = WriteAt(10, {.kind = OperationKind::kFlush});
+  WriteAt(20);
+  EXPECT_LT(At(5).first, store_.history()->compacted());
+  EXPECT_EQ(At(15), std::pair(flushed, flushed));
 }
 
 }  // namespace

@@ -241,6 +241,21 @@ UndoStep::State StateAfter(const Answer& answer, const std::string& key,
              : UndoStep::State::kConflict;
 }
 
+KeyHistory::Bounds RevisionsAt(int64_t time, bool has_ticks,
+                               const Store& store) {
+  const KeyHistory& history = *store.history();
+  if (time >= history.timed_since() || (!has_ticks && time >= store.time()))
+    return history.RevisionsAt(time);
+  // Marks cannot tell an outage from an idle period that ends with a write.
+  const auto& marks = history.marks();
+  const auto next =
+      std::ranges::upper_bound(marks, time, {}, &KeyHistory::Mark::time);
+  // A mark may have the time of an old tick, and so include later writes.
+  const int back = has_ticks ? 2 : 1;
+  return {.low = next - marks.begin() < back ? 0 : (next - back)->revision,
+          .high = next == marks.end() ? history.now() : next->revision};
+}
+
 KeyRange RangeOfPrefix(const std::string& prefix) {
   const std::string end = EndOfPrefix(prefix);
   return {prefix, end.empty() ? std::string(1, '\0') : end};

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "core/etcd/request.h"
+#include "core/store/history.h"
 #include "core/store/lineage.h"
 #include "core/store/store.h"
 #include "core/store/user.h"
@@ -96,6 +97,12 @@ UndoStep::State StateAfter(const Answer& answer, const std::string& key,
 
 // All keys that begin with `prefix`.
 KeyRange RangeOfPrefix(const std::string& prefix);
+
+// The candidates for the revision that was current at `time` of the log clock. They are equal if
+// this replica knows it. A candidate below compacted() stands for any such revision. `has_ticks`:
+// only the ticks of voters move the store's time. Requires a history.
+KeyHistory::Bounds RevisionsAt(int64_t time, bool has_ticks,
+                               const Store& store);
 
 }  // namespace distdb::etcd
 

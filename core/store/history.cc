@@ -7,6 +7,7 @@
 #include "core/check.h"
 #include "core/knob.h"
 #include "core/log/crc32c.h"
+#include "core/store/clocks.h"
 #include "core/store/entry_codec.h"
 #include "core/store/entry_record.h"
 
@@ -133,6 +134,7 @@ uint64_t KeyHistory::SetLast(absl::string_view key, uint64_t number) {
 
 void KeyHistory::Add(Change change) {
   const uint64_t number = end();
+  change.time = entry_time_;
   change.previous = SetLast(change.key, number);
   if (change.previous != 0) {
     Amend(change.previous, [&](Change& earlier) {
@@ -187,7 +189,7 @@ void KeyHistory::Delete(absl::string_view key, Version before) {
 void KeyHistory::Clear() {
   // Whoever has heard of all up to now lacks the next one, which nobody can tell.
   now_ += is_open_ ? 1 : 2;
-  Compact(now_);
+  CompactAll();
   intact_ = now_;
   is_open_ = true;
 }
@@ -195,13 +197,14 @@ void KeyHistory::Clear() {
 void KeyHistory::GoOnFrom(Revision revision) {
   if (revision <= now_) return;
   now_ = revision;
-  Compact(now_);
+  CompactAll();
   intact_ = now_;
   is_open_ = false;
 }
 
 void KeyHistory::SkipRevision() {
-  Compact(++now_);
+  ++now_;
+  CompactAll();
   is_open_ = false;
 }
 
@@ -300,8 +303,7 @@ Revision KeyHistory::FirstNeeded() const {
   if (pins_ == nullptr) return compacted_;
   for (auto pin = pins_->lower_bound(intact_);
        pin != pins_->end() && pin->first < compacted_; ++pin) {
-    if (compacted_offset_ - OffsetOf(pin->first) <= pin->second)
-      return pin->first;
+    if (CompactedBytesFrom(pin->first) <= pin->second) return pin->first;
   }
   return compacted_;
 }
@@ -339,6 +341,29 @@ void KeyHistory::Compact(Revision revision) {
   while (marks_.size() > 1 && marks_[1].revision <= compacted_) {
     marks_.pop_front();
   }
+}
+
+void KeyHistory::CompactAll() {
+  Compact(now_);
+  timed_since_ = std::max(timed_since_, entry_time_);
+}
+
+void KeyHistory::SetEntryTime(int64_t time) {
+  if (timed_since_ == INT64_MAX) timed_since_ = time;
+  entry_time_ = time;
+}
+
+KeyHistory::Bounds KeyHistory::RevisionsAt(int64_t time) const {
+  Bounds bounds{.low = now_};
+  for (const Change& change : changes_) {
+    if (change.revision < compacted_) continue;
+    if (change.time > time)
+      bounds.low = std::min(bounds.low, change.revision - 1);
+    if (change.time <= time - kClocksApartMax / kMillisecond)
+      bounds.high = change.revision;
+  }
+  bounds.high = std::max(bounds.low, bounds.high);
+  return bounds;
 }
 
 void KeyHistory::NoteTime(int64_t time) {

@@ -13,7 +13,7 @@
 //   a at r5, r6: "1"; at r7: "2"
 //
 // It is the same at all nodes: a function of the writes alone, but for what is yet to be
-// freed behind a compaction, and forced().
+// freed behind a compaction, forced(), and the times of changes, which no snapshot has.
 //
 // Memory may rot, so a change has checksums, as an entry has (entry_record.h). Who is given a
 // change may rely on all of it but the value, and calls CheckValue before reading that.
@@ -72,6 +72,8 @@ class KeyHistory {
     uint64_t offset =
         0;  // The bytes of all earlier changes, freed ones included.
     uint64_t snapshot_offset = 0;  // The most that those take in a snapshot.
+    int64_t time =
+        0;  // Of its log entry, in milliseconds. 0: before timed_since().
 
     void CheckValue() const;
     // A key that came and went in one write: nobody has seen it.
@@ -142,6 +144,18 @@ class KeyHistory {
   size_t RoomKeeping(Revision revision) const;
   const std::deque<Mark>& marks() const { return marks_; }
 
+  // The next changes get this time. In mode ordered it is their origin's, so it may go back.
+  void SetEntryTime(int64_t time);
+  // RevisionsAt knows no earlier time. This is INT64_MAX until an entry is applied.
+  int64_t timed_since() const { return timed_since_; }
+  struct Bounds {
+    Revision low = 0;
+    Revision high = 0;
+  };
+  // `low` precedes the first change after `time`, and may be compacted. `high` is larger only if a
+  // later change is older than `time` by more than clocks differ. It visits all changes.
+  Bounds RevisionsAt(int64_t time) const;
+
   // The time of the log has gone on, before the next write.
   void NoteTime(int64_t time);
   // The same where `time` may be long ago, so that it says nothing of the current revision.
@@ -180,6 +194,10 @@ class KeyHistory {
   // local, and holds at most `bytes_max`. Clear and GoOnFrom ignore it: see intact().
   std::shared_ptr<const void> Pin(Revision revision,
                                   size_t bytes_max = kBytesWanted) const;
+  // What such a pin holds. Requires intact() <= revision <= compacted().
+  size_t CompactedBytesFrom(Revision revision) const {
+    return compacted_offset_ - OffsetOf(revision);
+  }
 
   // How many more keys [start, end) has now than at `revision`.
   int64_t GrowthSince(Revision revision, absl::string_view start,
@@ -255,6 +273,8 @@ class KeyHistory {
   void Count(uint64_t number);
   void NoteGrowth(uint64_t number, int delta);
   void CompactBySize(Revision revision);
+  // For a current revision that has no change to tell its time.
+  void CompactAll();
 
   Revision now_ = 0;
   Revision compacted_ = 0;
@@ -272,6 +292,8 @@ class KeyHistory {
   uint64_t paced_offset_ = 0;  // end_offset_ at the last FreeLongValues.
   HistoryRetention retention_;
   Revision forced_ = 0;
+  int64_t entry_time_ = 0;
+  int64_t timed_since_ = INT64_MAX;
   mutable std::shared_ptr<std::multimap<Revision, size_t>> pins_;
   std::deque<Mark> marks_;  // One a minute, where something has changed.
 };

@@ -255,7 +255,7 @@ class UndoTest(unittest.TestCase):
         self.undo(0, '--prefix=a', f'--to_revision={revision}', '--yes')
         self.assertEqual(self.read('a'), {'a': 'v' * 300_000})
 
-    def test_a_time_stands_for_a_revision(self) -> None:
+    def test_a_time_needs_a_history_and_a_preview(self) -> None:
         self.start()
         self.assertIn('no MVCC history', self.undo(2, '--prefix=', '--to_time=2020-01-01 10:00')[1])
         self.put('a', 'x')
@@ -264,11 +264,19 @@ class UndoTest(unittest.TestCase):
                       self.undo(2, '--prefix=', '--to_time=2020-01-01 10:00')[1])
         self.assertIn('without --yes first',
                       self.undo(2, '--prefix=', '--to_time=2020-01-01 10:00', '--yes')[1])
-        lines, notes = self.undo(0, '--prefix=a', '--to_time='
-                                 + datetime.datetime.now(datetime.UTC).isoformat())
-        revision = re.findall(r'with a known time before that is (\d+), at 20', notes)[0]
-        self.assertEqual(lines, self.undo(0, '--prefix=a', f'--to_revision={revision}')[0])
-        self.assertEqual(len(lines), 1)
+
+    def test_a_time_in_an_outage_keeps_all_earlier_writes(self) -> None:
+        for mode in 'raft', 'ordered':
+            with self.subTest(mode):
+                self.start(mode)
+                good = max(self.put(key, 'good') for key in ('a/1', 'a/2', 'a/3'))
+                self.servers.end(0, signal.SIGKILL)
+                time = datetime.datetime.now(datetime.UTC).isoformat()
+                self.servers.start_all()
+                self.put('a/1', 'bad')
+                lines, notes = self.undo(0, '--prefix=a/', f'--to_time={time}')
+                self.assertIn(f' was {good}.', notes)
+                self.assertEqual(lines, ['restore\ta/1'])
 
     def test_the_user_must_read_and_write_the_whole_prefix(self) -> None:
         self.start()

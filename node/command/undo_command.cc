@@ -25,7 +25,6 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "core/etcd/undo.h"
-#include "core/store/history.h"
 #include "net/resp/reply_parser.h"
 #include "node/command/command_line.h"
 #include "node/command/database_client.h"
@@ -188,7 +187,7 @@ void PrintUndoNote(const std::string& line) {
   std::fprintf(stderr, "%s\n", line.c_str());
 }
 
-// The history records a time at most once a minute, so this says which it has found.
+// OutOfRange: the node cannot tell.
 absl::StatusOr<Revision> RevisionAt(DatabaseClient& client,
                                     const std::string& prefix,
                                     absl::Time time) {
@@ -199,29 +198,23 @@ absl::StatusOr<Revision> RevisionAt(DatabaseClient& client,
   if (!answer.ok()) return answer.status();
   const std::vector<RespValue>& parts = answer->elements;
   if (parts.size() != 2 && parts.size() != 4) return UnexpectedUndoReply();
-  const auto describe = [&](size_t i) {
-    return absl::StrCat(
-        parts[i].integer, ", at ",
-        absl::FormatTime(absl::RFC3339_sec,
-                         absl::FromUnixMillis(parts[i + 1].integer),
-                         absl::LocalTimeZone()));
-  };
-  PrintUndoNote(absl::StrCat(
-      "The last revision with a known time before that is ", describe(0),
-      parts.size() == 4 ? ". The next is " + describe(2) : "", "."));
-  // An outage leaves the same record as an idle period that ends with a write.
-  if (absl::ToUnixMillis(time) - KeyHistory::kMinute > parts[1].integer) {
-    PrintUndoNote(absl::StrCat(
-        "Note: if the cluster was down or ran an earlier release after "
-        "revision ",
-        parts[0].integer,
-        ", the writes that followed it may be older than --to_time. To keep "
-        "them, pass ",
-        parts.size() == 4 ? absl::StrCat("--to_revision=", parts[2].integer)
-                          : "a later --to_revision",
-        "."));
+  const auto revision = static_cast<Revision>(parts[0].integer);
+  // An older release knows only one time a minute.
+  if (parts[1].integer != absl::ToUnixMillis(time)) {
+    const absl::StatusOr<UndoReply> now = AskUndoPage(
+        client, {.prefix = prefix, .to = revision}, "", /*applies=*/false);
+    if (!now.ok()) return now.status();
+    const Revision next = parts.size() == 4
+                              ? static_cast<Revision>(parts[2].integer)
+                              : now->revision;
+    if (next != revision)
+      return absl::OutOfRangeError(WhyTimeIsAmbiguous(revision, next));
   }
-  return static_cast<Revision>(parts[0].integer);
+  PrintUndoNote(absl::StrCat(
+      "The revision at ",
+      absl::FormatTime(absl::RFC3339_sec, time, absl::LocalTimeZone()), " was ",
+      revision, "."));
+  return revision;
 }
 
 // Adds up the replies to QUOTAS or SIZE, which must come in the order of the pages.
@@ -408,8 +401,8 @@ int RunUndo(const std::vector<std::string>& /*arguments*/) {
   if (undo->to == 0) {
     if (absl::GetFlag(FLAGS_yes) && undo->from == 0) {
       return Fail(kExitBadUsage,
-                  "--to_time may also undo the writes of the minute before it; "
-                  "run the command without --yes first, to see them");
+                  "--to_time relies on the clocks of the nodes; "
+                  "run the command without --yes first, to see what it undoes");
     }
     const absl::StatusOr<Revision> to = RevisionAt(
         *client, undo->prefix, *ParseTimeFlag(absl::GetFlag(FLAGS_to_time)));

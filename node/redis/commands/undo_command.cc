@@ -53,18 +53,15 @@ std::string PinUndoRevisions(const etcd::Undo& undo, Backend& backend) {
   return "";
 }
 
-void AppendRevisionsAround(int64_t time, const Backend& backend,
-                           std::string& reply) {
+void AppendRevisionAt(int64_t time, const Backend& backend,
+                      std::string& reply) {
   const KeyHistory* const history = backend.store()->history();
   if (history == nullptr)
     return AppendError(absl::StrCat(kBadRevisionError, kNoHistoryYet), reply);
-  const int64_t ahead = backend.ExpiriesAhead();
-  const auto& marks = history->marks();
-  const auto next = std::partition_point(
-      marks.begin(), marks.end(),
-      [&](const KeyHistory::Mark& mark) { return mark.time - ahead <= time; });
-  if (next == marks.begin() ||
-      std::prev(next)->revision < history->compacted()) {
+  const auto [low, high] =
+      etcd::RevisionsAt(std::min(time, INT64_MAX / 2) + backend.ExpiriesAhead(),
+                        backend.ExpiresByVotes(), *backend.store());
+  if (low < history->compacted()) {
     return AppendError(
         absl::StrCat(kBadRevisionError,
                      "the history has no revision of that time; pass a later "
@@ -72,12 +69,12 @@ void AppendRevisionsAround(int64_t time, const Backend& backend,
                      history->compacted(), " to ", history->now()),
         reply);
   }
-  const auto end = next == marks.end() ? next : std::next(next);
-  AppendArrayHeader(next == marks.end() ? 2 : 4, reply);
-  for (auto mark = std::prev(next); mark != end; ++mark) {
-    AppendInteger(static_cast<int64_t>(mark->revision), reply);
-    AppendInteger(mark->time - ahead, reply);
-  }
+  if (low != high)
+    return AppendError(
+        absl::StrCat(kBadRevisionError, WhyTimeIsAmbiguous(low, high)), reply);
+  AppendArrayHeader(2, reply);
+  AppendInteger(static_cast<int64_t>(low), reply);
+  AppendInteger(time, reply);
 }
 
 // It counts as a read of many keys even where it writes: that keeps it out of MULTI, which
@@ -108,7 +105,7 @@ class UndoTask : public Task {
     }
     if (part == kWrites) return Settle(from.results);
     if (mode_ != UndoMode::kTime) return Plan(requests);
-    AppendRevisionsAround(static_cast<int64_t>(undo_.to), backend_, reply());
+    AppendRevisionAt(static_cast<int64_t>(undo_.to), backend_, reply());
     Finish();
   }
 
@@ -235,6 +232,14 @@ std::string WhyNoRoom(const etcd::UndoBytes& added,
                "; raise `distdb retention --max_size`");
   }
   return "";
+}
+
+std::string WhyTimeIsAmbiguous(Revision low, Revision high) {
+  return absl::StrCat(
+      "the times that this node knows cannot tell which revision from ", low,
+      " to ", high,
+      " was current then; compare the previews of --to_revision=", low,
+      " and --to_revision=", high, ", or ask another node with --addr");
 }
 
 TaskPtr ParseUndo(CommandArguments& arguments, const CommandContext& context) {

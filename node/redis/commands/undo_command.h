@@ -12,8 +12,9 @@
 // With SIZE, six numbers follow in place of the keys: what the page adds to the memory, the history
 // and the usage of the prefix's grant, and then the room for each. QUOTAS continues that reply with
 // each grant that the page charges: its name, its UndoCharge, and the rest of its quota.
-// TIME replies with the last revision whose time is recorded up to then, and that time. The next
-// such pair follows, if there is one.
+// TIME replies with the revision that was current then, and that time, or with an error that names
+// the candidates. Earlier releases reply with the last revision whose time is recorded up to then,
+// that recorded time, and the next such pair if there is one.
 //
 // Each page follows a linearizable read, and its writes are one revision. Any page may be repeated
 // at any node. Each pins to_revision at its node, and none is applied that would compact it.
@@ -43,6 +44,8 @@ inline constexpr absl::string_view kBadRevisionError = "BADREVISION ";
 // Names the limit to raise; empty if all fits.
 std::string WhyNoRoom(const etcd::UndoBytes& added,
                       const etcd::UndoBytes& room);
+
+std::string WhyTimeIsAmbiguous(Revision low, Revision high);
 
 TaskPtr ParseUndo(CommandArguments& arguments, const CommandContext& context);
 
