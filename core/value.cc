@@ -75,6 +75,12 @@ std::string ValueReader::ReadStored(const Value& value) {
     return bytes;
   }
   damaged_ = value;
+  if (value.LacksDescriptor()) {
+    status_ = absl::UnavailableError(
+        "this node has no free file descriptor to read a value; retry, use "
+        "another node, or raise the limit on open files");
+    return {};
+  }
   status_ = absl::UnavailableError(
       "a value is damaged on this node's disk; use another node, or retry once "
       "this one has fetched it from its peers. If none has it, overwrite it");

@@ -40,6 +40,8 @@ class Value {
    public:
     // Blocks on the disk. False if the bytes cannot be read, or fail their checksum.
     virtual bool Read(Shared& value, std::string& to) = 0;
+    // Whether the last Read failed only because no file descriptor was free.
+    virtual bool LacksDescriptor() const { return false; }
     // The last handle is gone.
     virtual void Release(Shared& value) = 0;
     // The replica cannot go on without a value that Read has just refused. Does not return.
@@ -76,6 +78,8 @@ class Value {
   size_t size() const { return shared_->size; }
   uint32_t crc() const { return shared_->crc; }
   bool Read(std::string& to) const;
+  // Requires that Read has just failed. If true, the value is not damaged.
+  bool LacksDescriptor() const { return shared_->source->LacksDescriptor(); }
 
   Shared* shared() const { return shared_; }
 
@@ -205,7 +209,7 @@ class ValueReader {
                              : std::string(value.inline_bytes());
   }
   bool ok() const { return status_.ok(); }
-  // Unavailable for a damaged value, or ResourceExhausted beyond kBytesMax.
+  // Unavailable for a value that cannot be read, or ResourceExhausted beyond kBytesMax.
   const absl::Status& status() const { return status_; }
   const Value& damaged() const { return damaged_; }
 

@@ -235,6 +235,12 @@ bool ValueSegments::Read(Value::Shared& value, std::string& to) {
   Segment& segment = SegmentAt(value.position);
   absl::Status status = ReadFrom(segment, value, to);
   if (status.ok()) return true;
+  if (absl::IsResourceExhausted(status)) {
+    // No descriptor was free. The file is intact, and the next Review resumes the cleaning.
+    last_failure_ = std::move(status);
+    StopCleaning();
+    return false;
+  }
   NoteDamaged(segment, value, std::move(status));
   return false;
 }
@@ -252,8 +258,6 @@ void ValueSegments::NoteDamaged(Segment& segment, Value::Shared& value,
   const uint64_t number = segment.header.number;
   last_failure_ = absl::Status(
       why.code(), absl::StrCat(files_.PathOf(number), ": ", why.message()));
-  // No descriptor was free. The file is intact, and Damaged tries the value again.
-  if (absl::IsResourceExhausted(why)) return;
   if (!std::exchange(segment.is_corrupted, true))
     failures_.push_back({number, std::move(why)});
 }

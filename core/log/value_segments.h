@@ -108,6 +108,9 @@ class ValueSegments final : public Value::Source {
   };
 
   bool Read(Value::Shared& value, std::string& to) override;
+  bool LacksDescriptor() const override {
+    return absl::IsResourceExhausted(last_failure_);
+  }
   void Release(Value::Shared& value) override;
   void Exit() override;
 

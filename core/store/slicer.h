@@ -29,10 +29,11 @@ class Slicer {
 
   // --- For the owner of the work ---
 
-  // Unless it `awaits_repairs`, a damaged value ends the process.
+  // Unless it `awaits_repairs`, a damaged value ends the process. A descriptor is always awaited.
   void BeginSlice(bool awaits_repairs) {
     budget_ = SliceBytes();
     awaits_repairs_ = awaits_repairs;
+    awaits_descriptors_ = true;
     awaited_ = Value();
   }
   // The damaged value for which the work has paused, if any.
@@ -44,6 +45,7 @@ class Slicer {
   T Finish(Sliced<T> work) {
     while (!work.done()) {
       BeginSlice(/*awaits_repairs=*/false);
+      awaits_descriptors_ = false;  // Nothing else runs that could free one.
       work.Resume();
     }
     return work.Take();
@@ -68,7 +70,7 @@ class Slicer {
   Awaiter Pause() const { return {{}, budget_ > 0}; }
   // `damaged` could not be read. Afterwards it is worth another try.
   Awaiter AwaitRepair(const Value& damaged) {
-    if (awaits_repairs_) {
+    if (awaits_repairs_ || (awaits_descriptors_ && damaged.LacksDescriptor())) {
       awaited_ = damaged;
     } else {
       ValueView(damaged).MustRead();
@@ -87,6 +89,7 @@ class Slicer {
  private:
   size_t budget_ = SliceBytes();
   bool awaits_repairs_ = false;
+  bool awaits_descriptors_ = false;
   Value awaited_;
   std::vector<Value> read_;
 };

@@ -72,7 +72,8 @@ class DescriptorsTest(unittest.TestCase):
             self.assertEqual(self.call(b'SET', b'%d' % number, VALUE), b'+OK')
         pid = self.node.processes[0].pid
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (3, LIMIT))
-        self.assertTrue(self.call(b'GET', b'first').startswith(b'-UNAVAILABLE'))
+        for words in (b'GET', b'first'), (b'APPEND', b'first', b'x'):
+            self.assertRegex(self.call(*words), b'^-UNAVAILABLE .*no free file descriptor')
         wait_until(lambda: self.call(b'SET', b'last', VALUE) != b'+OK', 'the log needs a file')
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (LIMIT, LIMIT))
         wait_until(lambda: self.call(b'SET', b'last', b'again') == b'+OK', 'writes resume')
@@ -80,6 +81,7 @@ class DescriptorsTest(unittest.TestCase):
         log = self.node.log(0).read_text()
         self.assertIn('raise the limit on open files', log)
         self.assertNotIn('Check the disk', log)
+        self.assertNotIn('cannot be read', log)
 
 
 if __name__ == '__main__':
