@@ -107,15 +107,14 @@ struct Refusal {
 // A transaction can read a state between two of its writes, which no revision has. This is how a
 // range in that state differs from the revision before the transaction.
 struct Overlay {
-  // The transaction had made so many changes in the MVCC history. Their keys count as deleted,
-  // unless they are in `written`.
+  // The transaction had made so many changes in the MVCC history. Their keys are as it has left
+  // them in the end, since a valid transaction changes no key twice.
   uint64_t changes = 0;
-  std::vector<KeyValue> written;  // In ascending order of keys.
-  int64_t count = 0;              // All keys of the range.
+  int64_t count = 0;  // All keys of the range.
 
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(changes, written, count);
+    archive(changes, count);
   }
 };
 

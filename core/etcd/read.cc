@@ -64,30 +64,19 @@ void VisitOverlaid(const KeyRange& keys, Revision revision,
   const uint64_t later = history.FirstOf(revision + 1) + overlay.changes;
   const uint64_t later_offset =
       later < history.end() ? history.At(later).offset : UINT64_MAX;
-  auto next =
-      std::ranges::lower_bound(overlay.written, keys.key, {}, &KeyValue::key);
-  const auto has_next = [&] {
-    return next != overlay.written.end() && !keys.IsBefore(next->key);
-  };
-  const auto visit_next = [&] {
-    const KeyValueView kv{next->key, next->value, next->lineage};
-    ++next;
-    return visit(kv.key, &kv, [] {});
-  };
-  bool goes_on = true;
   VisitAt(keys, revision, store,
           [&](absl::string_view key, const KeyValueView* kv, auto check) {
-            while (goes_on && has_next() && next->key < key)
-              goes_on = visit_next();
-            if (!goes_on) return false;
-            if (has_next() && next->key == key) return goes_on = visit_next();
             const KeyHistory::Change* const change =
                 history.FirstAfter(key, revision);
-            const bool is_deleted =
-                change != nullptr && change->offset < later_offset;
-            return goes_on = visit(key, is_deleted ? nullptr : kv, check);
+            if (change == nullptr || change->offset >= later_offset)
+              return visit(key, kv, check);
+            if (change->deletes) return visit(key, nullptr, [] {});
+            bool goes_on = true;
+            VisitAt(
+                {change->key, ""}, change->revision, store,
+                [&](auto... written) { return goes_on = visit(written...); });
+            return goes_on;
           });
-  while (goes_on && has_next()) goes_on = visit_next();
 }
 
 void SortByValue(bool descends, std::vector<KeyValueView>& kvs,

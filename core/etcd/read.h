@@ -76,7 +76,7 @@ class RangeCursor {
 
   // Returns the next keys, which may be none, and subtracts the work from `budget`. It stops
   // when that is used up. Requires that the history is intact from revision() on. All calls
-  // pass the same `overlay`, to which the result may refer.
+  // pass the same `overlay`.
   std::vector<KeyValueView> Next(const Store& store, size_t& budget,
                                  const std::optional<Overlay>& overlay = {});
 

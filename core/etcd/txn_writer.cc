@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -188,26 +187,10 @@ DeferredRange TxnWriter::Defer(Range range, bool is_previous) {
   return deferred;
 }
 
-Overlay TxnWriter::OverlayOf(const Range& range) {
+Overlay TxnWriter::OverlayOf(const Range& range) const {
   const KeyHistory& history = *store_.history();
-  Overlay overlay{.changes = history.end() - history.FirstOf(before_ + 1),
-                  .count = Count(range.keys, history.now(), store_)};
-  std::set<absl::string_view> keys;
-  for (size_t i = 0; i < running_; ++i) {
-    const auto* const put = std::get_if<Put>(&branches_->operations[i]->is);
-    if (put != nullptr && range.keys.Contains(put->key)) keys.insert(put->key);
-  }
-  const bool needs_values = !BeforeSorting(range).keys_only;
-  for (const absl::string_view key : keys) {
-    const EntryPtr entry = store_.entries().Find(key);
-    if (entry == nullptr || copied_bytes_ > ValueReader::kBytesMax) continue;
-    const ValueView value = needs_values ? entry->value : ValueView();
-    const size_t bytes = Slicer::kKeyBytes + key.size() + value.size();
-    slicer_.Spend(bytes);
-    copied_bytes_ += bytes;
-    overlay.written.push_back(Copy({key, value, LineageOf(*entry)}, reader_));
-  }
-  return overlay;
+  return {.changes = history.end() - history.FirstOf(before_ + 1),
+          .count = Count(range.keys, history.now(), store_)};
 }
 
 Revision TxnWriter::RevisionOf(const KeyRange& keys, bool is_previous) const {
@@ -226,9 +209,9 @@ void TxnWriter::Complete(Answer& answer) {
   if (!reader_.ok()) {
     answer.is = LacksResponse(reader_.status());
   } else if (copied_bytes_ > ValueReader::kBytesMax) {
-    answer.is = LacksResponse(absl::ResourceExhaustedError(absl::StrCat(
-        "it reads more than ", ValueReader::kBytesMax >> 20,
-        " MiB of its own writes between them; read after the last write")));
+    answer.is = LacksResponse(absl::ResourceExhaustedError(
+        absl::StrCat("it reads more than ", ValueReader::kBytesMax >> 20,
+                     " MiB at once; read them with a range of its own")));
   } else {
     answer.deferred = std::move(deferred_);
   }

@@ -58,7 +58,7 @@ class TxnWriter {
   DeferredRange Defer(Range range, bool is_previous);
   // A revision at which `keys` are as they are now, or 0 if there is none.
   Revision RevisionOf(const KeyRange& keys, bool is_previous) const;
-  Overlay OverlayOf(const Range& range);
+  Overlay OverlayOf(const Range& range) const;
 
   const Version& version_;
   AnswerKeys keys_;

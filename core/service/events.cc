@@ -37,13 +37,12 @@ WatchEvent CopyEvent(const KeyHistory::Change& change, bool prev_kv,
   return event;
 }
 
-std::shared_ptr<const void> PinWithEvents(const KeyHistory& history,
-                                          Revision oldest, Revision written) {
+size_t PinnedBytesMax(const KeyHistory& history, Revision written) {
   const uint64_t first = history.FirstOf(written);
   const uint64_t end = history.FirstOf(written + 1);
   const size_t bytes =
       first == end ? 0 : history.At(end - 1).offset - history.At(first).offset;
-  return history.Pin(oldest, KeyHistory::kBytesWanted + bytes);
+  return KeyHistory::kBytesWanted + bytes;
 }
 
 }  // namespace distdb::service

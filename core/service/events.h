@@ -4,7 +4,6 @@
 #define DISTDB_CORE_SERVICE_EVENTS_H_
 
 #include <cstddef>
-#include <memory>
 
 #include "core/service/messages.h"
 #include "core/store/history.h"
@@ -30,10 +29,9 @@ EventView ViewEvent(const KeyHistory::Change& change, bool prev_kv,
 WatchEvent CopyEvent(const KeyHistory::Change& change, bool prev_kv,
                      const Store& store, ValueReader& reader);
 
-// Keeps the history from `oldest` on through a compaction. Unlike other changes, those of
-// `written` do not count towards the limit of the pin, so a write of any size can be reported.
-std::shared_ptr<const void> PinWithEvents(const KeyHistory& history,
-                                          Revision oldest, Revision written);
+// How much compacted history a response about the revision `written` may pin. That revision's
+// own changes do not count, so a write of any size can be reported.
+size_t PinnedBytesMax(const KeyHistory& history, Revision written);
 
 }  // namespace distdb::service
 

@@ -11,6 +11,7 @@
 #include "core/etcd/refusals.h"
 #include "core/knob.h"
 #include "core/service/events.h"
+#include "core/service/stall.h"
 
 namespace distdb::service {
 namespace {
@@ -80,7 +81,8 @@ void Scans::StartTxn(StreamId stream, const etcd::Txn& txn, size_t bytes_max) {
         oldest = std::min(oldest, static_cast<Revision>(revision));
     }
   }
-  scan.pin = host_.store().history()->Pin(oldest);
+  scan.pinned_bytes_max = KeyHistory::kBytesWanted;
+  Pin(scan, oldest);
 }
 
 void Scans::StartAnswer(StreamId stream, etcd::Answer answer) {
@@ -90,10 +92,10 @@ void Scans::StartAnswer(StreamId stream, etcd::Answer answer) {
   Scan& scan = Start(stream, Phase::kMeasuring, answer.revision);
   scan.next.outline = std::make_shared<Outline>(
       Outline{.is = std::move(answer.is), .has_written = true});
+  scan.pinned_bytes_max =
+      PinnedBytesMax(*host_.store().history(), scan.revision);
   for (etcd::DeferredRange& range : answer.deferred)
     AddRange(scan, std::move(range));
-  scan.pin =
-      PinWithEvents(*host_.store().history(), scan.oldest, scan.revision);
 }
 
 void Scans::StartHash(StreamId stream, int64_t revision) {
@@ -124,7 +126,19 @@ void Scans::AddRange(Scan& scan, etcd::DeferredRange range) const {
   scan.ranges.push_back({.range = std::move(range),
                          .cursor = cursor,
                          .sorted = std::move(sorted)});
-  scan.pin = host_.store().history()->Pin(scan.oldest);
+  Pin(scan, scan.oldest);
+}
+
+void Scans::Pin(Scan& scan, Revision oldest) const {
+  scan.pin = host_.store().history()->Pin(
+      oldest,
+      scan.pinned_bytes_max == SIZE_MAX ? KeyHistory::kBytesWanted : SIZE_MAX);
+}
+
+bool Scans::Waits(StreamId stream) const {
+  const Scan& scan = scans_.at(stream);
+  return (!scan.hurries && host_.Unread(stream) > slice_bytes_) ||
+         queued_.contains(stream) || (!has_room_ && IsLarge(scan));
 }
 
 void Scans::End(StreamId stream) {
@@ -290,7 +304,11 @@ void Scans::FailOvertaken() {
         scan.fails_at, now + Lowered(Knob::kScanPinNanoseconds, kPinTime));
     const bool is_pinned =
         history != nullptr && scan.oldest >= history->intact();
-    if (now < scan.fails_at || (is_pinned && !host_.IsShortOfSpace())) continue;
+    scan.hurries = is_pinned && history->CompactedBytesFrom(scan.oldest) >
+                                    scan.pinned_bytes_max;
+    const bool lacks_space =
+        host_.IsShortOfSpace() || (scan.hurries && !host_.HasRoom());
+    if (now < scan.fails_at || (is_pinned && !lacks_space)) continue;
     Fail(stream, WasCompacted());
     End(stream);
   }

@@ -12,6 +12,9 @@
 // only by kPinTime if the host is short of space. It fails with Unavailable after that, or when
 // FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC message
 // by then sees that message cut off.
+//
+// The response to a transaction or a write does not lose its pin to further compactions. It stops
+// waiting for its client instead, and fails only if the host has no room for the rest of it.
 
 #ifndef DISTDB_CORE_SERVICE_SCANS_H_
 #define DISTDB_CORE_SERVICE_SCANS_H_
@@ -43,19 +46,15 @@ class Scans {
  public:
   static constexpr Duration kPinTime = 30 * kSecond;
   // While other scans hold more than so many slices for sorting, one that needs more than a slice
-  // drops its keys, and queues to begin again.
+  // drops its keys, and queues to begin again. Meanwhile stalled clients lose their sorted keys.
   static constexpr size_t kSortedSlicesMax = 256;
-  // While any is queued, a scan that holds sorted keys fails if its client stalls for so long.
-  static constexpr Duration kStallTime = 10 * kSecond;
 
   // `host` outlives it.
   Scans(Host* host, size_t slice_bytes)
       : host_(*host),
         slice_bytes_(slice_bytes),
-        turns_(host, slice_bytes, [this](StreamId stream) {
-          return queued_.contains(stream) ||
-                 (!has_room_ && IsLarge(scans_.at(stream)));
-        }) {}
+        turns_(host, /*unread_max=*/SIZE_MAX,
+               [this](StreamId stream) { return Waits(stream); }) {}
   Scans(const Scans&) = delete;
   Scans& operator=(const Scans&) = delete;
 
@@ -111,6 +110,9 @@ class Scans {
     size_t bytes_max = SIZE_MAX;
     Revision oldest = 0;  // That it reads.
     std::shared_ptr<const void> pin;
+    // If the pin itself has no limit: beyond so many compacted bytes, the scan hurries.
+    size_t pinned_bytes_max = SIZE_MAX;
+    bool hurries = false;  // It does not wait for its client.
     // Of the store when it started.
     Revision revision = 0;
     Revision compacted = 0;
@@ -125,6 +127,8 @@ class Scans {
 
   Scan& Start(StreamId stream, Phase phase, Revision revision);
   void AddRange(Scan& scan, etcd::DeferredRange range) const;
+  void Pin(Scan& scan, Revision oldest) const;
+  bool Waits(StreamId stream) const;
   // These take one slice. The last two return whether the scan is complete.
   absl::Status Compare(Scan& scan, size_t& budget);
   absl::Status Measure(StreamId stream, Scan& scan, size_t& budget);

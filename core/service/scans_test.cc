@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/fields.h"
+#include "core/service/stall.h"
 #include "core/service/test_util.h"
 #include "core/service/validate.h"
 #include "gtest/gtest.h"
@@ -216,7 +217,6 @@ TEST_F(ScansTest, EachOperationOfARandomTxnSeesTheWritesBeforeItAlone) {
       const std::string first = key();
       const etcd::Operation choices[] = {
           {etcd::Put{.key = first, .value = key(), .prev_kv = true}},
-          // As in etcd, only an open range may delete what the same Txn puts.
           {etcd::DeleteRange{{first, random() % 4 == 0 ? open : first + "5"},
                              true}},
           {etcd::Range{.keys = {random() % 2 == 0 ? "k" : first, "l"},
@@ -303,7 +303,7 @@ TEST_F(ScansTest, ATxnThatHasBegunToAnswerIsNotRefusedForOtherSorts) {
   FillSortMemory();
   slow_.erase(kTxn);
   Pass();
-  Pass(Scans::kStallTime);
+  Pass(kStallTime);
   EXPECT_TRUE(IsComplete(kTxn)) << errors_[kTxn];
 }
 
@@ -311,7 +311,7 @@ TEST_F(ScansTest, AStalledSortLosesItsMemoryOnlyToOneThatWaits) {
   const StreamId queued = FillSortMemory();
   EXPECT_GT(queued, 20u);
   service_.End(queued);
-  Pass(10 * Scans::kStallTime);
+  Pass(10 * kStallTime);
   EXPECT_TRUE(errors_.empty());
   last_stream_ = queued;
   Read read{

@@ -20,14 +20,16 @@ class ColdValuesTest : public ::testing::Test, public TestNode {
     bool Read(Value::Shared& value, std::string& to) override {
       ++reads;
       to.assign(value.size, 'v');
-      return !is_damaged;
+      return !is_damaged && !lacks_descriptor;
     }
+    bool LacksDescriptor() const override { return lacks_descriptor; }
     void Release(Value::Shared&) override {}
     void Exit() override { ADD_FAILURE() << "a client has ended the node"; }
     virtual ~Disk() = default;
 
     int reads = 0;
     bool is_damaged = false;
+    bool lacks_descriptor = false;
   };
 
   ColdValuesTest() {
@@ -228,6 +230,40 @@ TEST_F(ManyColdValuesTest, ATxnReadsThemBetweenItsWrites) {
   EXPECT_EQ(sizes_[Ask(call)].size(), kKeys);
 }
 
+TEST_F(ManyColdValuesTest, ATxnRereadsThemAsItsOwnPuts) {
+  Transact call;
+  for (size_t i = 0; i < kKeys; ++i)
+    call.txn.success.push_back(
+        {etcd::Put{.key = KeyOf(i), .ignore_value = true}});
+  call.txn.success.push_back({etcd::Range{all_}});
+  call.txn.success.push_back({etcd::Put{"m/z"}});
+  EXPECT_EQ(sizes_[Ask(call)].size(), kKeys);
+}
+
+TEST_F(ManyColdValuesTest,
+       APausedTxnOrDeleteSurvivesTheirCompactionIfItFitsInMemory) {
+  const etcd::KeyRange few{"x", "y"};
+  for (const bool fits : {true, false}) {
+    for (const char* key : {"x1", "x2", "x3"}) Put(key, 1 << 20);
+    const std::set<StreamId> paused =
+        slow_ = {last_stream_ + 1, last_stream_ + 2};
+    Ask(Transact{{.success = {{etcd::Range{few}}}}});
+    Ask(etcd::DeleteRange{.keys = few, .prev_kv = true});
+    for (size_t i = 0; i < kKeys; ++i) Put(KeyOf(i), kValueBytes);
+    Do(etcd::Compact{static_cast<int64_t>(Do(etcd::Put{"other"}).revision)});
+    has_room_ = fits;
+    for (int i = 0; i < 3; ++i) {
+      while (store_.IsFreeing()) store_.FreeCleared();
+      Pass(Scans::kPinTime);
+    }
+    EXPECT_EQ(store_.history()->intact(), store_.history()->compacted());
+    for (const StreamId stream : paused) {
+      EXPECT_EQ(errors_[stream].ok(), fits);
+      EXPECT_EQ(sizes_[stream].size(), fits ? 3u : 0u);
+    }
+  }
+}
+
 TEST_F(ManyColdValuesTest, ATxnOverwritesThemAndGetsTheirPreviousValues) {
   Transact call;
   for (size_t i = 0; i < kKeys; ++i)
@@ -282,6 +318,18 @@ TEST_F(ColdValuesTest, ComparedValuesAreKeptForPeersThatCannotReadTheirs) {
   ASSERT_EQ(read.size(), 2u);
   EXPECT_EQ(read[0].shared(), first.shared());
   EXPECT_EQ(read[1].shared(), second.shared());
+}
+
+TEST_F(ColdValuesTest, AWriteAwaitsADescriptorEvenWithoutPeers) {
+  disk_.lacks_descriptor = true;
+  Slicer slicer;
+  slicer.BeginSlice(/*awaits_repairs=*/false);
+  std::string bytes;
+  Sliced<> work = slicer.Read(store_.Find("k/1")->value.stored(), bytes);
+  EXPECT_TRUE(slicer.awaited().has_value());
+  disk_.lacks_descriptor = false;
+  work.Resume();
+  EXPECT_TRUE(work.done());
 }
 
 TEST_F(ColdValuesTest, NoResponseHoldsMoreOfTheLogThanItsLimit) {

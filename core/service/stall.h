@@ -1,0 +1,16 @@
+// When a client counts as stalled. It then loses the memory, descriptor or slot that it holds, but
+// only if another client lacks one.
+
+#ifndef DISTDB_CORE_SERVICE_STALL_H_
+#define DISTDB_CORE_SERVICE_STALL_H_
+
+#include "core/types.h"
+
+namespace distdb::service {
+
+// It has read nothing for so long.
+inline constexpr Duration kStallTime = 10 * kSecond;
+
+}  // namespace distdb::service
+
+#endif  // DISTDB_CORE_SERVICE_STALL_H_
