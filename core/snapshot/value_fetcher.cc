@@ -55,12 +55,15 @@ void ValueFetcher::Start(NodeId source, uint64_t index,
 
 Duration ValueFetcher::TimeFor(size_t bytes) const {
   constexpr double kMax = 1e17;  // Sums of these do not overflow.
-  // A Raft leader is trusted, and the only source. Giving it up would just repeat the transfer.
-  if (config_.mode == Mode::kRaft) return static_cast<Duration>(kMax);
   const double mebibytes = static_cast<double>(bytes) / (1 << 20);
   return static_cast<Duration>(std::min(
       kMax,
       mebibytes * static_cast<double>(retry_) * (kRetriesPerMiB << failures_)));
+}
+
+Time ValueFetcher::FailsAt() const {
+  // A Raft leader is trusted, and the only source. Giving it up would just repeat the transfer.
+  return config_.mode == Mode::kRaft ? kNever : requested_at_ + patience_;
 }
 
 void ValueFetcher::Cancel() {
@@ -109,8 +112,7 @@ void ValueFetcher::NoteTransit(const Transit& transit) {
 
 Time ValueFetcher::NextDeadline() const {
   if (!IsActive()) return kNever;
-  if (!wanted_.empty())
-    return std::max(now_, std::min(resend_at_, requested_at_ + patience_));
+  if (!wanted_.empty()) return std::max(now_, std::min(resend_at_, FailsAt()));
   return phase_ == Phase::kFetching && !unsynced_.empty() ? kNever : now_;
 }
 
@@ -123,7 +125,7 @@ void ValueFetcher::Tick(const Store& store, Effects& effects) {
     if (walk_.Next(store, keep)) phase_ = Phase::kFetching;
   } else if (wanted_.empty()) {
     Advance(effects);
-  } else if (now_ >= requested_at_ + patience_) {
+  } else if (now_ >= FailsAt()) {
     failures_ = std::min(failures_ + 1, kDoublingsMax);
     Fail();
   } else if (in_transit_.Contains(source_)) {

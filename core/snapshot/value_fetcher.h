@@ -113,6 +113,8 @@ class ValueFetcher {
   void Advance(Effects& effects);
   void Request(Effects& effects);
   Duration TimeFor(size_t bytes) const;
+  // When it gives up the source, unless the requested values have arrived.
+  Time FailsAt() const;
   void Fail();
   void Hold(const Value& value);
   void Forget();
