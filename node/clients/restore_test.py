@@ -3,6 +3,7 @@
 
 import base64
 import contextlib
+import itertools
 import json
 import os
 import random
@@ -60,7 +61,7 @@ def run(servers, *words, env=None):
                           capture_output=True, text=True, check=False, timeout=PATIENCE)
 
 
-def run_until(servers, budget, *words):
+def run_until(servers, budget, *words, alter=lambda data: data):
     """Kills the command once it has exchanged so many bytes. Returns whether it got that far."""
     with contextlib.ExitStack() as stack:
         listener = stack.enter_context(socket.create_server(('127.0.0.1', 0)))
@@ -78,7 +79,7 @@ def run_until(servers, budget, *words):
                 elif link in peers and budget > 0:
                     data = link.recv(budget)
                     budget -= len(data)
-                    peers[link].sendall(data)
+                    peers[link].sendall(alter(data))
                     if not data:
                         del peers[peers.pop(link)]
         return budget == 0
@@ -155,6 +156,15 @@ class RestoreTest(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         for node in range(len(servers.ports)):
             servers.wait_for(node)
+
+    def test_a_write_that_times_out_is_repeated(self):
+        file = self.backup()
+        servers = self.enterContext(Distdb(DISTDB))
+        self.assertEqual(redis(servers, 0, 'SET other v'), '+OK')
+        replies = itertools.cycle((b'-TIMEOUT late\r\n', b'+OK\r\n'))
+        run_until(servers, 4 * KEYS * len(VALUE), 'restore', file, '--force',
+                  alter=lambda data: next(replies) if data == b'+OK\r\n' else data)
+        self.assertEqual(redis(servers, 0, 'DBSIZE'), f':{KEYS + 2}')
 
     def test_a_killed_restore_shows_all_keys_or_none(self):
         for mode, nodes, has_history in ('ordered', 4, True), ('raft', 3, False):

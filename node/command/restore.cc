@@ -16,6 +16,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "core/command.h"
 #include "core/entry_format.h"
@@ -44,13 +46,18 @@ constexpr timespec kTryAgainAfter{0, 100 * kMillisecond};
 constexpr Revision kFarAbove = 1'000'000'000;
 constexpr size_t kLeasesAtOnce = 1'000;
 
-// Again and again while the node has too much in flight.
+// Again and again while the node has too much in flight. A node gives the writes of --force only
+// the usual timeout, which one leader change can exceed.
 absl::Status Insist(const std::function<absl::Status()>& write,
                     const ReportLine& report) {
+  const absl::Time deadline =
+      absl::Now() + absl::Milliseconds(kRestoreTimeout / kMillisecond);
   for (int tries = 1;; ++tries) {
     absl::Status status = write();
     const bool may_pass =
         absl::StartsWith(status.message(), "TRYAGAIN") ||
+        (absl::StartsWith(status.message(), "TIMEOUT") &&
+         absl::Now() < deadline) ||
         (absl::StartsWith(status.message(), "OOM") && tries < kTriesWhenFull);
     if (!may_pass || tries == kTriesMax) {
       return status;
