@@ -57,10 +57,6 @@ class DescriptorBudget {
   DescriptorBudget& operator=(const DescriptorBudget&) = delete;
 
   size_t total() const { return total_; }
-  // What `use` gets while it is the only one.
-  size_t MaxOf(DescriptorUse use) const {
-    return DescriptorBudget(total_).Available(use);
-  }
   size_t Available(DescriptorUse use) const;
   size_t ReserveOf(DescriptorUse use) const { return Of(use).reserve; }
 

@@ -126,8 +126,8 @@ class Http2Server::Connection final : private Http2Session::Handler {
   void Answer(int32_t stream, const HttpAnswer& answer);
   void Abort(int32_t stream) { session_.Abort(stream); }
   void ReleaseGrpc();
-  void ResetStalled(Duration timeout);
-  void RefuseStalledUploads();
+  void ResetStalled(size_t& bytes, Duration timeout);
+  void RefuseStalledUploads(const Partial& partial);
   bool IsStalled(Duration timeout) const;
   void Close() { session_.Close(); }
   void OnBudget(int32_t stream, bool admitted);
@@ -175,6 +175,9 @@ class Http2Server::Connection final : private Http2Session::Handler {
     const auto found = calls_.find(stream);
     return found == calls_.end() ? nullptr : &found->second;
   }
+  Partial& PartialOf(const Call& call) {
+    return call.kind == Call::Kind::kPost ? server_.bodies_ : server_.messages_;
+  }
   // Its headers have come.
   void Route(int32_t stream, Call& call);
   void StartGrpc(int32_t stream, Call& call);
@@ -203,6 +206,9 @@ class Http2Server::Connection final : private Http2Session::Handler {
 
   // Acts on what `in` has gained, and reopens the window unless the call must wait.
   void TakeInput(int32_t stream, Call& call);
+  // An upload may only be waiting for its turn on the connection. So for a while the bytes of the
+  // others count as its progress.
+  void ShareProgress(size_t bytes);
   void CheckBody(int32_t stream, Call& call);
   void ReserveUpload(int32_t stream, Call& call, size_t bytes) {
     call.upload = Call::Upload::kWaits;
@@ -216,7 +222,7 @@ class Http2Server::Connection final : private Http2Session::Handler {
   void GiveBack(int32_t stream, Call& call) {
     if (std::exchange(call.upload, Call::Upload::kNone) != Call::Upload::kNone)
       server_.uploads_.Release(IdOf(stream));
-    server_.held_bytes_ -= call.in.size();
+    PartialOf(call).bytes -= call.in.size();
     std::string().swap(call.in);
   }
 
@@ -239,6 +245,8 @@ class Http2Server::Connection final : private Http2Session::Handler {
   std::set<int32_t> pages_;             // Requests that wait for their turn.
   size_t page_bytes_ = 0;               // Unsent.
   Time sent_at_ = server_.loop_.now();  // When a response last made progress.
+  size_t unshared_bytes_ = 0;
+  Time shared_at_;
   TimerId end_timer_;
 };
 
@@ -374,7 +382,10 @@ void Http2Server::Connection::CheckBody(int32_t stream, Call& call) {
         server_.posts_->Refusal(
             400,
             "the body is longer than its Content-Length; correct that header"));
-  if (call.in.size() > UploadBudget::kSmallBytes &&
+  // The earlier a large body queues, the less of it arrives while it waits.
+  if (!call.in.empty() &&
+      call.headers->ContentLength().value_or(call.in.size()) >
+          UploadBudget::kSmallBytes &&
       call.upload == Call::Upload::kNone)
     ReserveUpload(stream, call, expected);
 }
@@ -386,7 +397,7 @@ void Http2Server::Connection::HandOverPost(int32_t stream, Call& call) {
         server_.posts_->Refusal(
             400, "the body is shorter than its Content-Length; send it again"));
   HttpPost post = std::exchange(call.headers, nullptr)->ToPost();
-  server_.held_bytes_ -= call.in.size();
+  PartialOf(call).bytes -= call.in.size();
   post.body = std::exchange(call.in, {});
   post.is_encrypted = IsEncrypted();
   post.client = client_;
@@ -412,10 +423,24 @@ void Http2Server::Connection::OnData(int32_t stream, absl::string_view bytes) {
   // Further requests do not excuse a client from reading.
   if (call->out.empty()) call->progress_at = server_.loop_.now();
   call->withheld += bytes.size();
-  server_.held_bytes_ += bytes.size();
+  PartialOf(*call).bytes += bytes.size();
   if (call->upload == Call::Upload::kAdmitted)
     server_.uploads_.NoteProgress(IdOf(stream), bytes.size());
   TakeInput(stream, *call);
+  if (call->upload != Call::Upload::kNone) ShareProgress(bytes.size());
+}
+
+void Http2Server::Connection::ShareProgress(size_t bytes) {
+  const Time now = server_.loop_.now();
+  unshared_bytes_ += bytes;
+  if (now < shared_at_ + UploadBudget::kCheckInterval) return;
+  shared_at_ = now;
+  for (const auto& [stream, call] : calls_) {
+    if (call.upload == Call::Upload::kAdmitted &&
+        now < call.progress_at + HttpDoor::kPatience)
+      server_.uploads_.NoteProgress(IdOf(stream), unshared_bytes_);
+  }
+  unshared_bytes_ = 0;
 }
 
 void Http2Server::Connection::TakeInput(int32_t stream, Call& call) {
@@ -424,7 +449,7 @@ void Http2Server::Connection::TakeInput(int32_t stream, Call& call) {
   while (call.is_known && TakeMessage(stream, call)) {
   }
   if (!call.in.empty() && call.upload != Call::Upload::kAdmitted &&
-      !server_.MakeRoomForInput() && !call.is_finished) {
+      !server_.MakeRoomForInput(PartialOf(call)) && !call.is_finished) {
     Refuse(stream,
            absl::UnavailableError("too many concurrent large messages; "
                                   "the request was not applied, retry"));
@@ -463,7 +488,7 @@ bool Http2Server::Connection::TakeMessage(int32_t stream, Call& call) {
   }
   std::string message = call.in.substr(kPrefixBytes, length);
   call.in.erase(0, kPrefixBytes + length);
-  server_.held_bytes_ -= kPrefixBytes + length;
+  PartialOf(call).bytes -= kPrefixBytes + length;
   if (call.upload != Call::Upload::kNone) {
     call.upload = Call::Upload::kComplete;
     call.in.shrink_to_fit();
@@ -494,13 +519,14 @@ void Http2Server::Connection::OnBudget(int32_t stream, bool admitted) {
 }
 
 // UploadBudget does the same for the large ones.
-void Http2Server::Connection::RefuseStalledUploads() {
+void Http2Server::Connection::RefuseStalledUploads(const Partial& partial) {
   const Time since = server_.loop_.now() -
                      UploadBudget::kChecksMax * UploadBudget::kCheckInterval;
   for (const auto& [stream, call] : calls_) {
     const bool is_large = call.upload == Call::Upload::kWaits ||
                           call.upload == Call::Upload::kAdmitted;
-    if (!call.in.empty() && !is_large && call.progress_at <= since)
+    if (&PartialOf(call) == &partial && !call.in.empty() && !is_large &&
+        call.progress_at <= since)
       Refuse(stream, absl::UnavailableError(kUploadStalled));
   }
 }
@@ -609,9 +635,9 @@ void Http2Server::Connection::Answer(int32_t stream, const HttpAnswer& answer) {
       /*has_body=*/!call->out.empty());
 }
 
-void Http2Server::Connection::ResetStalled(Duration timeout) {
+void Http2Server::Connection::ResetStalled(size_t& bytes, Duration timeout) {
   const Time since = server_.loop_.now() - timeout;
-  for (auto at = calls_.begin(); at != calls_.end();) {
+  for (auto at = calls_.begin(); at != calls_.end() && bytes > 0;) {
     // On a slow link a call may only be waiting for its turn.
     if (at->second.unsent_bytes == 0 || at->second.progress_at > since ||
         (sent_at_ > since && !session_.IsBlocked(at->first))) {
@@ -621,6 +647,7 @@ void Http2Server::Connection::ResetStalled(Duration timeout) {
     server_.log_(
         "a client stopped reading large responses while others were waiting "
         "for memory, so its calls were reset");
+    bytes -= std::min(bytes, at->second.unsent_bytes);
     // The reset may never leave, so the memory is freed here.
     session_.Reset(at->first);
     // Clients report that reset with this code.
@@ -705,9 +732,9 @@ void Http2Server::Abort(HttpId id) {
   if (connection != nullptr) connection->Abort(StreamOf(id));
 }
 
-void Http2Server::ResetStalled(Duration timeout) {
+void Http2Server::ResetStalled(size_t bytes, Duration timeout) {
   for (const auto& [number, connection] : connections_)
-    connection->ResetStalled(timeout);
+    connection->ResetStalled(bytes, timeout);
 }
 
 void Http2Server::CloseStalled(size_t count, Duration timeout) {
@@ -720,14 +747,14 @@ void Http2Server::CloseStalled(size_t count, Duration timeout) {
   });
 }
 
-bool Http2Server::MakeRoomForInput() {
-  const size_t limit = partial_bytes_max_ + kMessagesMax * message_bytes_max_;
-  if (held_bytes_ > limit && loop_.now() >= next_sweep_) {
-    next_sweep_ = loop_.now() + UploadBudget::kCheckInterval;
+bool Http2Server::MakeRoomForInput(Partial& partial) {
+  const size_t limit = partial.bytes_max + kMessagesMax * message_bytes_max_;
+  if (partial.bytes > limit && loop_.now() >= partial.next_sweep) {
+    partial.next_sweep = loop_.now() + UploadBudget::kCheckInterval;
     for (const auto& [number, connection] : connections_)
-      connection->RefuseStalledUploads();
+      connection->RefuseStalledUploads(partial);
   }
-  return held_bytes_ <= limit;
+  return partial.bytes <= limit;
 }
 
 void Http2Server::SayGoodbye() {

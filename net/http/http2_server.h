@@ -18,8 +18,8 @@
 //   - a call with a longer message than `message_bytes_max` ends with RESOURCE_EXHAUSTED,
 //     also after gzip, and a POST with a longer body gets 413;
 //   - large messages share kMessagesMax times as much, and wait for that by flow control
-//     (upload_budget.h). Other partial messages have a limit too. At that, the stalled ones are
-//     refused, and new ones only if that is not enough;
+//     (upload_budget.h). What arrives meanwhile has one limit for gRPC and one for POSTs. At that,
+//     the stalled ones are refused, and new ones only if that is not enough;
 //   - one with more than kHeaderBytesMax of headers is reset;
 //   - so is one that sends kIgnoredMax messages while it leaves kUnreadBytesMax unread.
 //     Whoever sends without being asked must pace itself by Unread.
@@ -97,7 +97,10 @@ class Http2Server final : public HttpReplies {
     log_ = std::move(log);
   }
 
-  void set_partial_bytes_max(size_t bytes) { partial_bytes_max_ = bytes; }
+  void SetPartialBytesMax(size_t of_messages, size_t of_bodies) {
+    messages_.bytes_max = of_messages;
+    bodies_.bytes_max = of_bodies;
+  }
 
   // For a POST.
   void Answer(HttpId id, HttpAnswer answer) override;
@@ -116,8 +119,9 @@ class Http2Server final : public HttpReplies {
 
   // The memory of answers that are still being sent. See kLongBacklogBytes.
   size_t unsent_bytes() const { return unsent_bytes_; }
-  // Frees that memory: resets those calls of which the client has read nothing for `timeout`.
-  void ResetStalled(Duration timeout);
+  // Frees that memory: resets calls of which the client has read nothing for `timeout`, until they
+  // add up to `bytes`.
+  void ResetStalled(size_t bytes, Duration timeout);
   // Frees descriptors: closes up to `count` connections on which nothing has moved for `timeout`,
   // unless they wait for the server, as a quiet watch does.
   void CloseStalled(size_t count, Duration timeout);
@@ -129,10 +133,16 @@ class Http2Server final : public HttpReplies {
 
  private:
   class Connection;
+  // Requests of one kind that have not come whole.
+  struct Partial {
+    size_t bytes = 0;
+    size_t bytes_max = 64 * 1024 * 1024;
+    Time next_sweep;  // For stalled ones.
+  };
 
   Connection* ConnectionOf(GrpcId id) const;
-  // Whether the partial messages are within their limit, once stalled ones have been refused.
-  bool MakeRoomForInput();
+  // Whether they are within their limit, once stalled ones have been refused.
+  bool MakeRoomForInput(Partial& partial);
 
   EventLoop& loop_;
   GrpcCalls* calls_;
@@ -144,9 +154,8 @@ class Http2Server final : public HttpReplies {
   bool holds_grpc_ = false;
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   UploadBudget uploads_;
-  size_t partial_bytes_max_ = 64 * 1024 * 1024;
-  size_t held_bytes_ = 0;  // Of messages that have not come whole.
-  Time next_sweep_;        // For stalled ones among them.
+  Partial messages_;
+  Partial bodies_;
   size_t unsent_bytes_ = 0;
   uint64_t last_connection_ = 0;
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;

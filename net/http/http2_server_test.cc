@@ -292,12 +292,12 @@ TEST_P(Http2ServerTest, AnAnswerCountsUntilItIsSentResetOrAbandoned) {
         [&] { return !client->Go() || !client->At(call).messages.empty(); }));
     grpc_->Say(last_, std::string(1'000'000, 'x'));
     grpc_->Finish(last_, absl::OkStatus());
-    grpc_->ResetStalled(kPatience);
+    grpc_->ResetStalled(SIZE_MAX, kPatience);
     EXPECT_GE(grpc_->unsent_bytes(), 1'000'000u);
     return call;
   };
   const int32_t reset = stall();
-  grpc_->ResetStalled(0);
+  grpc_->ResetStalled(SIZE_MAX, 0);
   EXPECT_EQ(grpc_->unsent_bytes(), 0u);
   ASSERT_TRUE(Ends(*client, reset));
   EXPECT_NE(client->At(reset).code, 0);
@@ -505,7 +505,9 @@ TEST_P(Http2ServerTest, WatchesLeaveRoomForConnectionsAndBothForHealthChecks) {
   constexpr absl::string_view kWatch =
       "POST /watch HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n";
   std::vector<UniqueFd> watches;
-  while (watches.size() < budget_.MaxOf(DescriptorUse::kLongHttp)) {
+  while (
+      watches.size() <
+      DescriptorBudget(budget_.total()).Available(DescriptorUse::kLongHttp)) {
     watches.push_back(http1(kWatch));
     ASSERT_TRUE(Turn([&] { return posts_.size() == watches.size(); }));
   }
@@ -552,7 +554,7 @@ TEST_P(Http2ServerTest, TheBacklogOfAPausedWatchCountsAndCanBeReset) {
     ASSERT_TRUE(Turn([&] { return client->Go() && last_ != before; }));
     grpc_->Say(last_, std::string(200'000, 'x'));
     EXPECT_GE(grpc_->unsent_bytes(), 200'000u);
-    grpc_->ResetStalled(0);
+    grpc_->ResetStalled(SIZE_MAX, 0);
     EXPECT_EQ(grpc_->unsent_bytes(), 0u);
     EXPECT_TRUE(Ends(*client, watch));
   }
@@ -620,7 +622,7 @@ TEST_P(Http2ServerTest, OnlyAConnectionThatAwaitsNothingLosesItsDescriptor) {
 
 TEST_P(Http2ServerTest, StalledSmallUploadsYieldTheirMemoryToOthers) {
   constexpr size_t kBytes = 60'000;
-  grpc_->set_partial_bytes_max(0);
+  grpc_->SetPartialBytesMax(0, 0);
   const auto stalled = Connect();
   for (size_t held = 0; held <= Http2Server::kMessagesMax * kMessageMax;
        held += kBytes) {
@@ -632,10 +634,68 @@ TEST_P(Http2ServerTest, StalledSmallUploadsYieldTheirMemoryToOthers) {
   const auto client = Connect();
   const std::string body(kBytes, 'x');
   EXPECT_TRUE(Turn([&] {
-    return stalled->Go() &&
-           StatusOf(*client, client->Request("POST", "/echo", body)) == "201" &&
-           gone_.size() > 100;
+    // One alone may fit into what the stalled calls have left.
+    const int32_t calls[] = {client->Call("/a"), client->Call("/a"),
+                             client->Call("/a")};
+    for (const int32_t call : calls) client->Say(call, body, /*is_last=*/true);
+    bool are_served = true;
+    for (const int32_t call : calls)
+      are_served &= Ends(*client, call) && client->At(call).code == 0;
+    return stalled->Go() && are_served && stalled->At(1).code.has_value();
   }));
+}
+
+TEST_P(Http2ServerTest, LargePostsQueueBeyondTheLimitOfGrpcAndLeaveItFree) {
+  constexpr size_t kPosts = 500;
+  grpc_->SetPartialBytesMax(0, kPosts * UploadBudget::kSmallBytes);
+  const auto client = Connect();
+  for (size_t i = 0; i < kPosts; ++i)
+    client->Request("POST", "/echo", std::string(140'000, 'x'),
+                    {{"content-length", "140000"}});
+  const int32_t call = client->Call("/a");
+  client->Say(call, std::string(60'000, 'x'), /*is_last=*/true);
+  for (int32_t post = 1; post < call; post += 2)
+    ASSERT_EQ(StatusOf(*client, post), "201");
+  ASSERT_TRUE(Ends(*client, call));
+  EXPECT_EQ(client->At(call).code, 0);
+}
+
+TEST_P(Http2ServerTest,
+       AnUploadThatWaitsForItsTurnOnABusyConnectionHasNotStalled) {
+  const auto busy = Connect();
+  const auto stalled = Connect();
+  const auto begin = [](GrpcTestClient& client) {
+    const int32_t call = client.Call("/a");
+    client.Say(call, std::string(kMessageMax, 'x'), /*is_last=*/true);
+    client.KeepBack(call, kMessageMax - 100);
+    return call;
+  };
+  const int32_t patient = begin(*busy);
+  const int32_t moving = begin(*busy);
+  ASSERT_EQ(CodeOfACall(*busy), 0);
+  for (size_t i = 0; i < Http2Server::kMessagesMax; ++i) begin(*stalled);
+  ASSERT_TRUE(Turn([&, start = loop_->now()] {
+    // 40 kB a second, which lasts for longer than kPatience.
+    const auto sent =
+        static_cast<size_t>((loop_->now() - start) / kMillisecond * 40);
+    busy->KeepBack(moving, kMessageMax - 100 - sent);
+    return busy->Go() && stalled->Go() && !gone_.empty();
+  }));
+  busy->KeepBack(patient, 0);
+  ASSERT_TRUE(Ends(*busy, patient));
+  EXPECT_EQ(busy->At(patient).code, 0);
+}
+
+TEST_P(Http2ServerTest, NoMoreStalledCallsAreResetThanTheMemoryRequires) {
+  const auto client = Connect();
+  client->SetStreamWindow(0);
+  for (size_t i = 0; i < 3; ++i) {
+    client->Request("POST", "/range");
+    ASSERT_TRUE(Turn([&] { return client->Go() && posts_.size() > i; }));
+    grpc_->Say(last_, std::string(200'000, 'x'));
+  }
+  grpc_->ResetStalled(300'000, 0);
+  EXPECT_EQ(ended_.size(), 2u);
 }
 
 TEST(GrpcTimeoutTest, ReadsEachUnitAndNeverOverflows) {

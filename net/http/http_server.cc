@@ -122,7 +122,7 @@ class Server final : public HttpServer, private FdHandler {
   void Abort(HttpId id) override;
   size_t Unread(HttpId id) const override;
   size_t UnsentBytes() const override;
-  void ResetStalled(Duration timeout) override;
+  size_t ResetStalled(size_t bytes, Duration timeout) override;
   void CloseStalled(DescriptorUse use, size_t count, Duration timeout) override;
   void Flush() override {
     if (std::exchange(has_resumed_, false)) Run();
@@ -554,16 +554,19 @@ void Server::ForbidPauses(Exchange& exchange) {
   has_resumed_ = true;
 }
 
-void Server::ResetStalled(Duration timeout) {
+size_t Server::ResetStalled(size_t bytes, Duration timeout) {
   for (const auto& [id, exchange] : exchanges_) {
+    if (bytes == 0) break;
     ForbidPauses(*exchange);
     if (exchange->Backlog() == 0 || !exchange->stream->IsStalled(timeout))
       continue;
     log_(
         "a client stopped reading a large response while others were waiting "
         "for memory, so its connection was closed");
+    bytes -= std::min(bytes, exchange->Backlog());
     Abort(id);
   }
+  return bytes;
 }
 
 void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout) {

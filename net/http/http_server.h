@@ -155,8 +155,9 @@ class HttpServer : public HttpReplies {
 
   // The memory of answers that are still being sent. See kLongBacklogBytes.
   virtual size_t UnsentBytes() const = 0;
-  // Frees that memory: aborts those answers whose clients have read nothing for `timeout`.
-  virtual void ResetStalled(Duration timeout) = 0;
+  // Frees that memory: aborts answers whose clients have read nothing for `timeout`, until they add
+  // up to `bytes`. Returns what is still missing.
+  virtual size_t ResetStalled(size_t bytes, Duration timeout) = 0;
   // Frees descriptors of kShortHttp or kLongHttp: aborts up to `count` such answers.
   virtual void CloseStalled(DescriptorUse use, size_t count,
                             Duration timeout) = 0;

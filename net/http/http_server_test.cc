@@ -126,7 +126,7 @@ class HttpServerTest : public ::testing::TestWithParam<Speech>,
 
   // How many connections fit.
   size_t Places(DescriptorUse use) const {
-    return budget_.MaxOf(use) /
+    return DescriptorBudget(budget_.total()).Available(use) /
            (GetParam() == Speech::kTls ? HttpDoor::kTlsDescriptors : 1);
   }
 
@@ -235,13 +235,13 @@ TEST_P(HttpServerTest, OnlyAStalledStreamLosesItsMemoryOrItsDescriptors) {
     ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
     server_->Say(posts_[0].first, std::string(512 * kLongBacklogBytes, 'x'));
     Hear(paused, "xxx");
-    server_->ResetStalled(kPatience);
+    server_->ResetStalled(SIZE_MAX, kPatience);
     server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, kPatience);
     server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/2, 0);
     server_->Flush();
     EXPECT_GT(server_->UnsentBytes(), 0u);
     if (lacks_memory) {
-      server_->ResetStalled(0);
+      server_->ResetStalled(SIZE_MAX, 0);
     } else {
       server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, 0);
     }
@@ -259,8 +259,10 @@ TEST_P(HttpServerTest, AConnectionThatEndsReturnsAllItsDescriptors) {
   }
   for (const DescriptorUse use :
        {DescriptorUse::kShortHttp, DescriptorUse::kLongHttp})
-    EXPECT_TRUE(
-        Turn([&] { return budget_.Available(use) == budget_.MaxOf(use); }));
+    EXPECT_TRUE(Turn([&] {
+      return budget_.Available(use) ==
+             DescriptorBudget(budget_.total()).Available(use);
+    }));
 }
 
 TEST_P(HttpServerTest, AnAbortedStreamLacksItsLastChunk) {

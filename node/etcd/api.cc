@@ -19,6 +19,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "core/service/stall.h"
 #include "node/api/network.h"
 #include "node/backup/etcd_converter.h"
 #include "node/etcd/messages.h"
@@ -36,7 +37,6 @@ constexpr size_t kPauseBytes = 1024 * 1024;
 // of all values, and how often the event loop polls their threads.
 constexpr size_t kConvertersMax = 2;
 constexpr Duration kConverterPoll = 2 * kMillisecond;
-constexpr Duration kSnapshotStall = 10 * kSecond;
 
 bool IsWatch(const EtcdMethod& method) { return method.name == "watch"; }
 bool IsKeepAlive(const EtcdMethod& method) {
@@ -453,7 +453,7 @@ absl::Status EtcdApi::BeginSnapshot(StreamId id) {
 bool EtcdApi::EndStalledSnapshot() {
   const auto stalled =
       std::ranges::find_if(snapshots_, [this](const auto& each) {
-        return each.second.IsStalledSince(Now() - kSnapshotStall);
+        return each.second.IsStalledSince(Now() - service::kStallTime);
       });
   if (stalled == snapshots_.end()) return false;
   Finish(stalled->first,

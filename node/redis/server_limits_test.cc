@@ -305,8 +305,9 @@ TEST_F(RespServerTest, ClientsShareTheirDescriptorsWithOtherPorts) {
   grpc.ShrinkTo(0);
   Connection later = Connect();
   EXPECT_EQ(Call(later, {"PING"}), "+PONG");
-  EXPECT_EQ(budget.Available(DescriptorUse::kRedis),
-            budget.MaxOf(DescriptorUse::kRedis) - 2);
+  EXPECT_EQ(
+      budget.Available(DescriptorUse::kRedis),
+      DescriptorBudget(budget.total()).Available(DescriptorUse::kRedis) - 2);
   server_.reset();
 }
 

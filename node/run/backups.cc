@@ -23,6 +23,21 @@ bool Backups::HasCheckedClientFor(const Store& copy) const {
   return copy.auth() == checked;
 }
 
+absl::Status Backups::MakeRoom() {
+  constexpr size_t kBackupsMax = 4;
+  if (backups_.size() < kBackupsMax) return absl::OkStatus();
+  // Nothing else says that a client has abandoned its backup.
+  const auto oldest = std::ranges::min_element(
+      backups_, {}, [](const auto& each) { return each.second.read_at; });
+  if (loop_.now() < oldest->second.read_at + stall_time_) {
+    return absl::UnavailableError(absl::StrCat(
+        "this node is sending ", kBackupsMax,
+        " backups already; retry when one has ended, or use another node"));
+  }
+  backups_.erase(oldest);
+  return absl::OkStatus();
+}
+
 absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
                                              BackupDetail detail) {
   if (!HasItsData(local_.replica())) {
@@ -38,14 +53,7 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
   if (!reads_copy && local_.replica().store().is_restoring())
     return RestoreInProgress();
   if (begins) {
-    // Nothing says that a client has abandoned its backup.
-    constexpr size_t kBackupsMax = 4;
-    if (backups_.size() == kBackupsMax) {
-      backups_.erase(std::min_element(
-          backups_.begin(), backups_.end(), [](const auto& a, const auto& b) {
-            return a.second.read_at < b.second.read_at;
-          }));
-    }
+    if (absl::Status room = MakeRoom(); !room.ok()) return room;
     session = ++backup_number_;
     RunningBackup& added = backups_[session];
     if (const size_t entries = tail_.CountEntries(); entries > 0) {
@@ -84,8 +92,8 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
   if (backup == backups_.end()) {
     return absl::NotFoundError(
         absl::StrCat("backup ", session,
-                     " is not in progress: it has ended, or newer backups on "
-                     "this node have displaced it; start it again"));
+                     " is not in progress: it has ended, or it stalled and "
+                     "another took its place; start it again"));
   }
   backup->second.read_at = loop_.now();
   absl::StatusOr<BackupSession::Page> page =

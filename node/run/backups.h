@@ -13,8 +13,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/effects.h"
+#include "core/service/stall.h"
 #include "core/store/store.h"
 #include "core/types.h"
 #include "net/event_loop.h"
@@ -44,6 +46,8 @@ class Backups {
         loop_(loop),
         narrator_(*narrator) {}
 
+  void set_stall_time(Duration time) { stall_time_ = time; }
+
   // See Backend::Backup.
   absl::StatusOr<BackupPage> NextPage(uint64_t session, BackupDetail detail);
 
@@ -59,6 +63,8 @@ class Backups {
  private:
   // Whether the client was checked against the users of `copy`.
   bool HasCheckedClientFor(const Store& copy) const;
+  // For one more backup. If all slots are taken, it ends one whose client has stalled.
+  absl::Status MakeRoom();
   // As entries of a page.
   std::string LocalUsers() const;
 
@@ -78,6 +84,7 @@ class Backups {
   Narrator& narrator_;
   std::map<uint64_t, RunningBackup> backups_;
   std::map<uint64_t, std::string> signatures_;
+  Duration stall_time_ = service::kStallTime;
   uint64_t backup_number_ = 0;
 };
 

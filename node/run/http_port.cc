@@ -16,6 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "core/command.h"
 #include "core/replica/health.h"
+#include "core/service/stall.h"
 #include "net/event_loop.h"
 #include "net/http/http2_server.h"
 #include "net/socket.h"
@@ -107,7 +108,10 @@ absl::Status HttpPort::Open(const ClientTls& tls) {
   Http2Server& http2 = etcd_grpc_->server();
   http2.ServeHttp(pages, etcd_json_http2_.get());
   etcd_json_http2_->SetReplies(&http2);
-  http2.set_partial_bytes_max(RequestMemory(config_));
+  // HTTP/1.1 queues a body on each connection, and TLS moves those clients to HTTP/2 unasked.
+  http2.SetPartialBytesMax(
+      RequestMemory(config_),
+      std::max<size_t>(RequestMemory(config_), config_.memory_max() / 2));
   http2.SetLog(ClientLog());
   Reclaim();
   const std::string there = ToString(address);
@@ -135,25 +139,33 @@ void HttpPort::TakeHttp2(Http2Connection connection) {
 }
 
 void HttpPort::Reclaim() {
-  constexpr Duration kStall = HttpServer::kPatienceSeconds * kSecond;
+  using service::kStallTime;
   reclaim_timer_ = loop_.AddTimer(loop_.now() + kSecond, [this] { Reclaim(); });
   Http2Server& http2 = etcd_grpc_->server();
-  if (etcd_->service().AwaitsRoom() || CrowdsOutWrites()) {
-    http_->ResetStalled(kStall);
-    http2.ResetStalled(kStall);
-  }
+  if (const size_t bytes = BytesToReclaim(); bytes > 0)
+    http2.ResetStalled(http_->ResetStalled(bytes, kStallTime), kStallTime);
   for (const DescriptorUse use :
        {DescriptorUse::kShortHttp, DescriptorUse::kLongHttp}) {
-    http_->CloseStalled(use, descriptors_.TakeDemandFor(use), kStall);
+    http_->CloseStalled(use, descriptors_.TakeDemandFor(use), kStallTime);
   }
-  http2.CloseStalled(descriptors_.TakeDemandFor(DescriptorUse::kHttp2), kStall);
+  http2.CloseStalled(descriptors_.TakeDemandFor(DescriptorUse::kHttp2),
+                     kStallTime);
 }
 
-bool HttpPort::CrowdsOutWrites() const {
-  if (backend_.IsLoading()) return false;
-  const uint64_t percent = backend_.MemoryMax() / 100;
-  return local_.memory().used() >= kMemoryScarcePercent * percent &&
-         UnsentBytes() >= percent;
+size_t HttpPort::BytesToReclaim() const {
+  if (backend_.IsLoading()) return 0;
+  const size_t percent = backend_.MemoryMax() / 100;
+  // With a margin, so that the others can work until the next call.
+  const auto excess = [percent](size_t bytes, size_t limit) {
+    return bytes < limit ? 0 : bytes - limit + 5 * percent;
+  };
+  const size_t for_reads = etcd_->service().AwaitsRoom()
+                               ? excess(UnsentBytes(), UnsentBytesMax())
+                               : 0;
+  const size_t for_writes =
+      excess(local_.memory().used(), kMemoryScarcePercent * percent);
+  return for_writes > for_reads && UnsentBytes() >= percent ? for_writes
+                                                            : for_reads;
 }
 
 EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
@@ -188,7 +200,7 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   etcd.has_leader = [this] { return backend_.CanMakeProgress(); };
   etcd.has_data = [this] { return HasItsData(local_.replica()); };
   etcd.has_grants = [this] { return local_.replica().grants() != nullptr; };
-  etcd.has_room = [this] { return UnsentBytes() <= backend_.MemoryMax() / 4; };
+  etcd.has_room = [this] { return UnsentBytes() <= UnsentBytesMax(); };
   etcd.log = ClientLog();
   return etcd;
 }

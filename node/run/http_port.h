@@ -101,8 +101,9 @@ class HttpPort {
   size_t UnsentBytes() const {
     return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes();
   }
-  // Whether unsent responses take memory that this node is about to lack for writes.
-  bool CrowdsOutWrites() const;
+  size_t UnsentBytesMax() const { return backend_.MemoryMax() / 4; }
+  // How much of the memory of unsent responses is needed for waiting reads, or soon for writes.
+  size_t BytesToReclaim() const;
   // The reporter's view, and what only this port knows.
   NodeView ViewForMetrics();
   EtcdStatus StatusForEtcd() const;
