@@ -43,11 +43,11 @@ seed=60472696
 known=$("$sim" fuzz --mode=ordered --protocol=1 --first_seed=$seed --seeds=1)
 claimed=$("$sim" replay --mode=ordered --protocol=1 --seed=$seed --claim=FetchBound) || true
 if [[ $known != *'known limit in 1: FetchBound'* && $claimed == *'result=held' ]]; then
-  echo "WARNING: seed $seed is stale; take one that a campaign lists for the known limit FetchBound"
-else
-  [[ $known == *'known limit in 1: FetchBound in ordered'*'--claim=FetchBound'*' failed=0 '* ]]
-  [[ $claimed == *'result=violated:FetchBound' ]]
+  echo "seed $seed is stale; take one that a campaign lists for the known limit FetchBound" >&2
+  exit 1
 fi
+[[ $known == *'known limit in 1: FetchBound in ordered'*'--claim=FetchBound'*' failed=0 '* ]]
+[[ $claimed == *'result=violated:FetchBound' ]]
 
 echo "== a transcript shows what the adversary changed"
 for seed in {1..50}; do

@@ -63,12 +63,14 @@ class OverloadDrawer {
 
   void DrawClients() {
     Overload& overload = plan_.overload;
-    overload.value_bytes = OneOf({2'000u, 4'000u, 8'000u});
+    overload.value_bytes = OneOf({4'000u, 8'000u, 16'000u});
     overload.one_origin = Below(4) == 3;
     overload.retries = OneOf({0u, 1u, 1u, 2u});
-    // Sizes shrink with the speeds: a snapshot's chunk holds up no fsync for long, and the
-    // window may hold only about ten seconds of writes.
+    // Sizes shrink with the speeds: a snapshot's chunk and a fetch take under a second,
+    // and the window may hold only about ten seconds of writes.
     plan_.config.snapshot_chunk_bytes = overload.value_bytes;
+    if (plan_.config.mode == Mode::kOrdered)
+      plan_.config.ordered.fetch_bytes = size_t{8} * overload.value_bytes;
     if (Below(2) == 1)
       plan_.config.window_bytes_max = size_t{256} * overload.value_bytes;
     draw_.active = kWarmUp + 6 * kSecond;
