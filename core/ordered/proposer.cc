@@ -24,6 +24,26 @@ namespace {
 // What an origin may add to an overload: to the leader's links, or by a broadcast.
 size_t BurstBytes(const Config& config) { return config.window_bytes_max / 32; }
 
+// It backs off with the timeout, or a congested cluster would broadcast every write, and so stay
+// congested. The cap is for an origin that reaches the leader only through the others.
+Duration BroadcastDelay(const Config& config, const LeaderMonitor& monitor) {
+  return std::min(monitor.Timeout() / 2, 2 * config.raft.election_timeout);
+}
+
+// Keeps the proposals from effects.send[first] on off the links that still carry earlier data.
+void SpareBusyLinks(const NodeState& node, ptrdiff_t first, Effects& effects) {
+  const auto begin = effects.send.begin() + first;
+  for (auto each = begin; each != effects.send.end(); ++each) {
+    if (each->message.kind != MessageKind::kPropose) continue;
+    each->to = each->to.Where(
+        [&](NodeId peer) { return !node.peers.WayTo(peer).sends(); });
+  }
+  effects.send.erase(
+      std::remove_if(begin, effects.send.end(),
+                     [](const Envelope& each) { return each.to.empty(); }),
+      effects.send.end());
+}
+
 std::string WithStamp(absl::string_view batch, WallTime time) {
   if (IsWellFormedTick(batch))
     return std::string(batch);  // It has the time before its barrier.
@@ -109,6 +129,10 @@ void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
     // In protocol 2, only voters hold writes.
     to = node_.HasProtocol2() && proposal.IsWrite() ? node_.OtherVoters()
                                                     : node_.others();
+    const Session& ordered = node_.log.entries().SessionOf(node_.self());
+    if (node_.views.IsNormal() && proposal.IsWrite() && to.size() > 1 &&
+        ordered.life == proposal.life && ordered.seq >= proposal.instance.seq)
+      to.Erase(node_.leader());
   }
   effects.send.push_back(
       {to, Tell(sequence::Propose{node_.view(), proposal.life},
@@ -238,7 +262,7 @@ void Proposer::HandleProposal(NodeId from, View view, const Entry& proposal,
 
 Time Proposer::BroadcastAt() const {
   return monitor_.ProposalPendingSince() +
-         node_.config.raft.election_timeout / 2;
+         BroadcastDelay(node_.config, monitor_);
 }
 
 Time Proposer::NextDeadline() const {
@@ -283,10 +307,16 @@ void Proposer::Tick(Effects& effects) {
   if (!renewals_.empty() && node_.now >= renewals_.front().second)
     BroadcastRenewals(effects);
   if (node_.now < RetryAt()) return;
-  queue_.SetRetryInterval(std::clamp(2 * queue_.retry_interval(),
-                                     node_.RetryInterval(),
+  const bool broadcast = node_.now >= BroadcastAt();
+  const bool is_first_broadcast = broadcast && queue_.sent_at() < BroadcastAt();
+  const Duration interval =
+      std::max(queue_.retry_interval(),
+               broadcast ? BroadcastDelay(node_.config, monitor_) : 0);
+  queue_.SetRetryInterval(std::clamp(2 * interval, node_.RetryInterval(),
                                      node_.config.resend_interval_max));
-  Retry(/*broadcast=*/node_.now >= BroadcastAt(), effects);
+  const ptrdiff_t first = std::ssize(effects.send);
+  Retry(broadcast, effects);
+  if (!is_first_broadcast) SpareBusyLinks(node_, first, effects);
 }
 
 // A broadcast includes ordered proposals: the others may not have got them. But they time only

@@ -137,6 +137,51 @@ TEST_F(OpenSessionsTest, AnOrderedWriteIsForwardedOnlyDuringAViewChange) {
   EXPECT_EQ(TakeSent<sequence::Propose>().size(), 1u);
 }
 
+class CongestionTest : public OpenSessionsTest {
+ protected:
+  CongestionTest() { UseFormat4(); }
+  // To whom the proposer sends something after so much more time.
+  NodeSet ReceiversAfter(Duration time) {
+    effects_.send.clear();
+    Pass(time);
+    proposer_.Tick(effects_);
+    NodeSet receivers;
+    for (const Envelope& sent : effects_.send) receivers = receivers | sent.to;
+    return receivers;
+  }
+
+  const Duration timeout_ = node_.config.raft.election_timeout;
+};
+
+TEST_F(CongestionTest, OnlyTheFirstBroadcastUsesABusyLink) {
+  Propose();
+  node_.peers.NoteTransit({.peer = NodeId(2), .to_peer = true});
+  EXPECT_EQ(ReceiversAfter(timeout_ / 2), node_.others());
+  EXPECT_EQ(ReceiversAfter(timeout_), node_.others().Without(NodeId(2)));
+  node_.peers.NoteTransit({.peer = NodeId(2)});
+  EXPECT_EQ(ReceiversAfter(2 * timeout_), node_.others());
+}
+
+TEST_F(CongestionTest, ABroadcastIsNotRepeatedWithinATimeout) {
+  Propose();
+  EXPECT_EQ(ReceiversAfter(timeout_ / 2), node_.others());
+  EXPECT_EQ(ReceiversAfter(timeout_ - 1), NodeSet());
+  EXPECT_EQ(ReceiversAfter(1), node_.others());
+}
+
+TEST_F(CongestionTest, ABroadcastSparesTheLeaderThatHasOrderedTheWrite) {
+  log_.Append(OwnWrite(), /*record=*/0);
+  EXPECT_EQ(ReceiversAfter(timeout_ / 2),
+            node_.others().Without(node_.leader()));
+}
+
+TEST_F(CongestionTest, TheBroadcastBacksOffForAtMostTwoElectionTimeouts) {
+  for (int i = 0; i < 6; ++i) monitor_.BackOff();
+  Propose();
+  EXPECT_EQ(ReceiversAfter(2 * timeout_ - 1), NodeSet::Of(node_.leader()));
+  EXPECT_EQ(ReceiversAfter(1), node_.others());
+}
+
 TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
   UseFormat4();
   const Entry write = OwnWrite();
@@ -213,6 +258,14 @@ TEST_F(RenewalTest, IsBroadcastAgainBehindLargeWrites) {
   proposer_.Retry(/*broadcast=*/true, effects_);
   ASSERT_EQ(effects_.send.size(), 3u);
   for (const Envelope& sent : effects_.send) EXPECT_EQ(sent.to, node_.others());
+}
+
+TEST_F(RenewalTest, IsBroadcastToTheLeaderOfAViewThatHasNotBegun) {
+  UseFormat4();
+  ProposeRenewal();
+  node_.views.Enter(2);
+  TickAfterHalfATimeout();
+  EXPECT_EQ(effects_.send.front().to, node_.others());
 }
 
 TEST_F(RenewalTest, IsNotBroadcastIfOnlyTheLeaderCouldHearIt) {

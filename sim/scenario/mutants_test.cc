@@ -82,8 +82,6 @@ constexpr Case kCases[] = {
      "violated:Totality"},
     {"ordered_read_errors_are_retried", "ordered_read_errors_end_checkpoint",
      "violated:Totality"},
-    {"ordered_renewal_during_view_change", "ordered_renewal_skips_next_leader",
-     "violated:NotCensored"},
     {"ordered_old_request", "ordered_old_request_counts",
      "violated:QuorumEvidence"},
     {"ordered_request_before_first_session",
