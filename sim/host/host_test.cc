@@ -118,6 +118,10 @@ TEST_P(ContractTest, TheLowWaterMarkBoundsUnsentBytes) {
     EXPECT_GE(unsent, mark / 2);
     EXPECT_LE(unsent, mark + (64 << 10));
     EXPECT_GE(unacknowledged, unsent);
+    int arrived = 0;
+    ioctl(server, FIONREAD, &arrived);
+    EXPECT_GE(arrived, unread - unacknowledged);
+    EXPECT_LE(arrived, unread - unsent);
     while (unread > 0 && Await(server, POLLIN) != 0)
       unread -= recv(server, buffer.data(), buffer.size(), 0);
     EXPECT_EQ(unread, 0);

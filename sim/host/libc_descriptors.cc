@@ -311,11 +311,20 @@ int ioctl(int fd, unsigned long request, ...) noexcept {
   int* const argument = va_arg(rest, int*);
   va_end(rest);
   DISTDB_SIMULATED_FD(ioctl, fd, request, argument);
-  if (request != SIOCOUTQ && request != SIOCOUTQNSD) return Result(-ENOTTY);
-  const Socket& own = *host->Find<Socket>(fd);
-  *argument = static_cast<int>(request == SIOCOUTQ ? own.unacknowledged_bytes()
-                                                   : own.unsent_bytes());
-  return 0;
+  const auto own = host->Find<Socket>(fd);
+  switch (request) {
+    case FIONREAD:
+      *argument = static_cast<int>(own->unread_bytes());
+      return 0;
+    case SIOCOUTQ:
+      *argument = static_cast<int>(own->unacknowledged_bytes());
+      return 0;
+    case SIOCOUTQNSD:
+      *argument = static_cast<int>(own->unsent_bytes());
+      return 0;
+    default:
+      return Result(-ENOTTY);
+  }
 }
 
 int epoll_create1(int flags) noexcept {

@@ -52,6 +52,7 @@ class Socket final : public Description {
     return unsent_bytes_ + in_flight_bytes_;
   }
   size_t unsent_bytes() const { return unsent_bytes_; }
+  size_t unread_bytes() const { return received_.size(); }
   // TCP_NOTSENT_LOWAT.
   void LimitUnsent(size_t bytes) {
     unsent_bytes_max_ = bytes == 0 ? SIZE_MAX : bytes;
