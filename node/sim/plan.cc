@@ -396,7 +396,7 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
   DrawActions(chooser, draw, plan);
   plan.is_grown = draw.Below(3) == 1 && plan.has_log() && plan.voters > 1 &&
                   plan.endpoints == 0;
-  if (draw.Below(kLoadOneIn) == 1 || options.overload) {
+  if (draw.Below(kLoadOneIn) == 4 || options.overload) {
     DrawLoad(draw, plan);
     DrawLoadActions(chooser, draw, plan);
   }
