@@ -153,7 +153,7 @@ Duration Load::RecoveryBound() const {
       plan_.load.attempts * (plan_.load.deadline + LoadPlan::kBackoffMax) +
       core.request_timeout;
   if (plan_.has_only_bursts()) return drained;
-  // A dead link is noticed and replaced. Then three elections, whose timeouts double, find a leader.
+  // A dead link is noticed and replaced. Then come three elections, whose timeouts double.
   return drained +
          (config.idle_timeout_ms() + config.handshake_timeout_ms()) *
              kMillisecond +

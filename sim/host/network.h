@@ -142,7 +142,7 @@ class Network {
   // Breaks the machine's connections with `other`, or all of them, at both ends.
   void Reset(const Machine& machine, const Machine* other = nullptr);
 
-  // From now on all connections without an uplink share one link, on which each byte takes this long.
+  // From now on connections without an uplink share one link, where each byte takes this long.
   void SlowDown(Duration byte_time) { shared_link_ = Throttle(byte_time); }
 
   uint64_t bytes_sent() const { return bytes_sent_; }
