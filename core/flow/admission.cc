@@ -30,7 +30,8 @@ Duration TargetLatency(const Config& config) {
 
 absl::Status GivenUp() {
   return absl::ResourceExhaustedError(
-      "the client left while the write was queued, so it was not applied");
+      "the client left or lost its rights while the write was queued, so it "
+      "was not applied");
 }
 
 }  // namespace
@@ -133,11 +134,10 @@ void Admission::Cancel(const WriteId& id) {
   }
 }
 
-void Admission::Abandon(uint64_t connection, Time now) {
+void Admission::Abandon(uint64_t connection, Time arrived_by) {
   FairQueue& queue = ordinary_.queue;
   const WaitingWrite* write = queue.FirstOf(connection);
-  if (write == nullptr || now - write->request.came < window_.allowed_latency())
-    return;
+  if (write == nullptr || write->request.came > arrived_by) return;
   for (; write != nullptr; write = queue.FirstOf(connection))
     Refuse(queue.Remove(write->id()), GivenUp());
 }

@@ -39,8 +39,8 @@ class Admission {
   void Add(Request write, const Sender& sender, Time now);
   // Refuses the write if it still waits.
   void Cancel(const WriteId& id);
-  // The connection's client has left. If it has left at once, it wants its writes all the same.
-  void Abandon(uint64_t connection, Time now);
+  // Refuses the connection's waiting writes, if the first of them had arrived by that time.
+  void Abandon(uint64_t connection, Time arrived_by);
   // Refuses all that wait.
   void RefuseAll(const absl::Status& why);
 
@@ -59,6 +59,10 @@ class Admission {
 
   // Whether writes have recently queued for a second or more, while others committed.
   bool IsOverloaded(Time now) const { return now < overloaded_until_; }
+  // Whether clients that can be slowed down should add no more writes.
+  bool IsHalfFull() const {
+    return ordinary_.queue.bytes() > queued_bytes_max_ / 2;
+  }
   size_t queued_writes() const {
     return ordinary_.queue.size() + urgent_.queue.size();
   }

@@ -185,6 +185,19 @@ TEST_F(AdmissionTest, AGreedyConnectionThatFillsTheQueueStarvesNobody) {
   }
 }
 
+TEST_F(AdmissionTest, ManyConnectionsOfSmallWritesDoNotStarveLargeWrites) {
+  clients_ = {{.bytes = 500'000, .sender = {.connection = 0}}};
+  for (uint64_t connection = 1; connection <= 100; ++connection)
+    clients_.push_back({.bytes = 1000,
+                        .per_second = 30,
+                        .sender = {.connection = connection}});
+  Run(kSecond);
+  for (int i = 0; i < 3; ++i) Send(0);
+  Run(4 * kSecond);
+  EXPECT_EQ(clients_[0].tally.served, 3);
+  EXPECT_GT(clients_[1].tally.served, 50);
+}
+
 TEST_F(AdmissionTest, LatencyWithoutAQueueCostsNoThroughput) {
   OfferAtEachNode(35);
   for (const int ms : {150, 2, 400, 2, 120}) {
@@ -242,7 +255,7 @@ TEST_F(AdmissionTest, OnlyTheWaitingWritesOfAClientThatGaveUpAreDropped) {
   for (const Duration waited : {Duration{0}, kSecond}) {
     for (int i = 0; i < 60; ++i) Send(0);
     Run(waited);
-    nodes_[0].Abandon(/*connection=*/1, now_);
+    nodes_[0].Abandon(/*connection=*/1, now_ - kTarget);
     Run(5 * kSecond);
     EXPECT_EQ(clients_[0].tally.refused > 30, waited > 0);
     EXPECT_EQ(clients_[0].tally.served == 60, waited == 0);

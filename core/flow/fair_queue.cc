@@ -22,6 +22,13 @@ size_t FairQueue::BytesAhead(uint64_t connection, size_t bytes) const {
   return std::min(bytes_, own + (own + bytes) * others);
 }
 
+const WaitingWrite& FairQueue::Next() const {
+  const WaitingWrite& oldest = *FirstOf(by_age_.front());
+  return overtaking_bytes_ >= 2 * oldest.bytes
+             ? oldest
+             : *FirstOf(turns_.begin()->second);
+}
+
 const WaitingWrite* FairQueue::FirstOf(uint64_t connection) const {
   const auto found = connections_.find(connection);
   return found == connections_.end() ? nullptr
@@ -48,8 +55,9 @@ void FairQueue::Schedule(uint64_t number, Connection& connection) {
   const uint64_t at =
       connection.served_at + connection.entries.front().write.bytes;
   connection.turn = turns_.emplace(std::max(at, virtual_time_), number);
-  DISTDB_CHECK(turns_.size() == connections_.size(),
-               "each connection has one turn");
+  DISTDB_CHECK(
+      turns_.size() == connections_.size() && by_age_.size() == turns_.size(),
+      "each connection has one turn");
 }
 
 void FairQueue::Add(WaitingWrite write, Time expires_at) {
@@ -65,13 +73,18 @@ void FairQueue::Add(WaitingWrite write, Time expires_at) {
   DISTDB_CHECK(is_new, "waiting writes have distinct ids");
   if (connection.entries.size() > 1) return;
   connection.served_at = virtual_time_;
+  connection.age = by_age_.insert(by_age_.end(), number);
   Schedule(number, connection);
 }
 
 WaitingWrite FairQueue::Pop() {
-  const auto [at, number] = *turns_.begin();
-  connections_.at(number).served_at = virtual_time_ = at;
-  return Remove(Next().id());
+  const WaitingWrite& next = Next();
+  Connection& connection = connections_.at(next.connection);
+  connection.served_at = virtual_time_ = turns_.begin()->first;
+  overtaking_bytes_ =
+      connection.age == by_age_.begin() ? 0 : overtaking_bytes_ + next.bytes;
+  by_age_.splice(by_age_.end(), by_age_, connection.age);
+  return Remove(next.id());
 }
 
 WaitingWrite FairQueue::Remove(const WriteId& id) {
@@ -86,6 +99,8 @@ WaitingWrite FairQueue::Remove(const WriteId& id) {
   bytes_ -= write.bytes;
   if (!was_first) return write;
   if (connection.entries.empty()) {
+    if (connection.age == by_age_.begin()) overtaking_bytes_ = 0;
+    by_age_.erase(connection.age);
     turns_.erase(connection.turn);
     connections_.erase(write.connection);
   } else if (connection.turn->first !=

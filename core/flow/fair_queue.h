@@ -1,7 +1,10 @@
 // FairQueue: writes that wait for admission. Each connection's writes keep their order, and the
 // connections share the bytes equally (self-clocked fair queueing).
 //
-// Invariant: each connection here has a write, and exactly one turn in `turns_`.
+// By that rule alone, a large write would wait until each other connection has sent as much. So the
+// connection that has waited longest is overtaken by at most twice the size of its write.
+//
+// Invariant: each connection here has a write, and exactly one place in `turns_` and `by_age_`.
 
 #ifndef DISTDB_CORE_FLOW_FAIR_QUEUE_H_
 #define DISTDB_CORE_FLOW_FAIR_QUEUE_H_
@@ -35,12 +38,12 @@ class FairQueue {
   size_t size() const { return writes_.size(); }
   size_t bytes() const { return bytes_; }
   size_t BytesOf(uint64_t connection) const;
-  // How much would leave before a new write of this size, at most, if no other connection joins.
+  // About how much would leave before a new write of this size, if no other connection joins.
   size_t BytesAhead(uint64_t connection, size_t bytes) const;
   bool Contains(const WriteId& id) const { return writes_.contains(id); }
 
   // The write whose turn it is. Requires !empty().
-  const WaitingWrite& Next() const { return *FirstOf(turns_.begin()->second); }
+  const WaitingWrite& Next() const;
   // Null if the connection has none.
   const WaitingWrite* FirstOf(uint64_t connection) const;
 
@@ -75,6 +78,7 @@ class FairQueue {
     size_t bytes = 0;
     uint64_t served_at = 0;  // In virtual time.
     Turns::iterator turn;
+    std::list<uint64_t>::iterator age;
     bool is_marked = false;
   };
 
@@ -83,6 +87,10 @@ class FairQueue {
   std::map<uint64_t, Connection> connections_;
   absl::flat_hash_map<WriteId, Position> writes_;  // not iterated
   Turns turns_;
+  std::list<uint64_t>
+      by_age_;  // Connections, by when they joined or were last served.
+  size_t overtaking_bytes_ =
+      0;  // Served since the first of these became the first.
   Timers timers_;
   uint64_t virtual_time_ =
       0;  // The bytes that a busy connection has been served.

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -52,8 +53,18 @@ class Backend {
   virtual void Execute(ClientId client, RequestId request, Command command,
                        const User* user) = 0;
 
-  // The client has left. Its writes that overload has kept waiting are refused.
-  virtual void Abandon(ClientId /*client*/) {}
+  // Like Execute without a user, but under overload the write uses the share of `owner`.
+  virtual void ExecuteFor(ClientId /*owner*/, ClientId client,
+                          RequestId request, Command write) {
+    Execute(client, request, std::move(write), /*user=*/nullptr);
+  }
+
+  // Overload can keep writes waiting. Cancel refuses one that still waits. Abandon refuses all of
+  // the client's, if the first has waited at least that long.
+  virtual void Cancel(ClientId /*client*/, RequestId /*request*/) {}
+  virtual void Abandon(ClientId /*client*/, Duration /*waited*/) {}
+  // Whether so many wait that each client should start only one at a time.
+  virtual bool IsBacklogged() const { return false; }
 
   // Whether a Transaction may be executed (core/transaction.h); always the same.
   virtual bool MayTransact() const = 0;

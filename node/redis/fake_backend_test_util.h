@@ -39,6 +39,10 @@ class FakeBackend : public Backend {
     pending.push_back({client, request, std::move(command)});
     pending_max = std::max(pending_max, pending.size());
   }
+  void Abandon(ClientId /*client*/, Duration waited) override {
+    abandons_after = std::min(abandons_after, waited);
+  }
+  bool IsBacklogged() const override { return is_backlogged; }
   bool MayTransact() const override { return transacts; }
   Arrivals* arrivals() override { return &key_arrivals; }
   size_t KeyCount() const override { return map.size(); }
@@ -72,6 +76,8 @@ class FakeBackend : public Backend {
 
   std::deque<Pending> pending;
   size_t pending_max = 0;
+  Duration abandons_after = kNever.value();
+  bool is_backlogged = false;
   std::map<std::string, std::string> map;
   absl::Status status;  // Of every reply.
   // As in mode raft; to be set before the server starts.

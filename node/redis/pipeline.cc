@@ -93,7 +93,7 @@ bool Pipeline::AwaitsOnlyOneWrite() const {
 }
 
 bool Pipeline::WriteMayStart(size_t unsent) const {
-  if (writes_.empty() || write_bytes_in_flight_ >= kWriteBytesInFlightMax) {
+  if (writes_.empty() || write_bytes_in_flight_ >= write_bytes_max_) {
     return false;
   }
   const uint64_t serial = writes_.front();

@@ -90,6 +90,10 @@ class Pipeline {
   // `bytes`: what the request takes until it starts.
   void Add(TaskPtr task, size_t bytes);
 
+  void set_one_write_at_a_time(bool is_on) {
+    write_bytes_max_ = is_on ? 1 : kWriteBytesInFlightMax;
+  }
+
   // Starts what may start while the client has `unsent` bytes of answers to
   // take.
   void Start(size_t unsent, std::vector<BackendRequest>& requests);
@@ -152,6 +156,7 @@ class Pipeline {
   size_t request_bytes_ = 0;
   size_t answer_bytes_ = 0;
   size_t write_bytes_in_flight_ = 0;
+  size_t write_bytes_max_ = kWriteBytesInFlightMax;
   size_t reads_in_flight_ = 0;  // With the writes that tell values.
   size_t reads_alone_in_flight_ = 0;
   // What the next answer to a read may well take.

@@ -307,7 +307,7 @@ void Server::Flush() {
 }
 
 void Server::Close(const Session& session) {
-  backend_->Abandon(session.id());
+  session.AbandonWrites();
   AddCounts(session, stats_);
   admission_.Leave(session.id(), session.network());
   sessions_.erase(session.id());

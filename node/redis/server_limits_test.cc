@@ -293,6 +293,45 @@ TEST_F(RespServerTest, BeyondTheLimitTheNewestClientIsToldAndClosed) {
   EXPECT_EQ(Call(d, {"PING"}), "+PONG");
 }
 
+TEST_F(RespServerTest, APipelineStartsOneWriteAtATimeWhileTheNodeIsBacklogged) {
+  StartServer();
+  Connection client = Connect();
+  for (const bool is_backlogged : {true, false}) {
+    backend_.is_backlogged = is_backlogged;
+    Send(client, "SET a 1\r\nSET b 2\r\nSET c 3\r\n");
+    for (int i = 0; i < 3; ++i) EXPECT_EQ(Read(client), "+OK");
+    EXPECT_EQ(backend_.pending_max, is_backlogged ? 1u : 3u);
+  }
+}
+
+TEST_F(RespServerTest,
+       AClosedPipelineKeepsItsQueuedWritesLongerThanASingleWrite) {
+  StartServer();
+  answers_ = false;
+  Connection pipelined = Connect();
+  Send(pipelined, "SET a 1\r\nSET b 2\r\nSET c 3\r\n");
+  pipelined = {};
+  ASSERT_TRUE(RunUntil([&] { return backend_.pending.size() == 3; }));
+  backend_.AnswerOne(*server_);
+  Settle();
+  backend_.AnswerOne(*server_);
+  ASSERT_TRUE(RunUntil([&] { return backend_.abandons_after < kPatience; }));
+  EXPECT_GT(backend_.abandons_after, kSecond);
+
+  Connection single = Connect();
+  Send(single, "SET d 4\r\n");
+  single = {};
+  EXPECT_TRUE(RunUntil([&] { return backend_.abandons_after < kSecond; }));
+}
+
+TEST_F(RespServerTest, AClientThatLosesRightsLosesItsQueuedWrites) {
+  StartServer();
+  Connection client = Connect();
+  EXPECT_EQ(Call(client, {"PING"}), "+PONG");
+  server_->SetUsers(Users(std::vector<User>{{.name = "ann"}}));
+  EXPECT_EQ(backend_.abandons_after, 0);
+}
+
 TEST_F(RespServerTest, ClientsShareTheirDescriptorsWithOtherPorts) {
   DescriptorBudget budget(16);
   DescriptorBudget::Share grpc(&budget, DescriptorUse::kHttp2,

@@ -151,11 +151,11 @@ void Session::Read() {
     broken_ = true;
     return;
   }
-  // A client may send its last request, end its side, and read the answers.
+  // A client may send its last request, end its side, and read the answers. Only an answer would
+  // show whether it still reads, and none is sent before that of a single write.
+  if (read->closed && backlog_.empty() && pipeline_.AwaitsOnlyOneWrite())
+    AbandonWrites();
   input_ended_ = read->closed;
-  // Only an answer would show whether it still reads, and this one has waited for its only one.
-  if (input_ended_ && backlog_.empty() && pipeline_.AwaitsOnlyOneWrite())
-    context_.backend->Abandon(id());
   bytes_in_ += read->bytes;
   const absl::string_view bytes(buffer, read->bytes);
   if (discarding_) {
@@ -169,11 +169,21 @@ void Session::Read() {
   }
 }
 
+// A client that never meant to wait for replies closes sooner, and still wants its writes.
+void Session::AbandonWrites() const {
+  constexpr Duration kShortestTimeout = 100 * kMillisecond;
+  constexpr Duration kShortestPipelineTimeout = 2 * kSecond;
+  const bool is_single = !input_ended_ && pipeline_.AwaitsOnlyOneWrite();
+  context_.backend->Abandon(
+      id(), is_single ? kShortestTimeout : kShortestPipelineTimeout);
+}
+
 void Session::Pump() {
   if (broken_) return;
   size_t backlog_bytes = kBacklogBytesPerTurn;
   do {
     ParseRequests(backlog_bytes);
+    pipeline_.set_one_write_at_a_time(context_.backend->IsBacklogged());
     if (is_fetched_ == nullptr) pipeline_.Start(output_.size(), requests_);
     if (AwaitsDisk()) return TakeAnswers();
     for (auto& [id, command, job, prefetched] : requests_) {
@@ -318,6 +328,7 @@ bool Session::RenewUser(bool was_open) {
                                       : KeepsRights(*before, *after);
   // These were checked against the old rights. The backend checks a write again.
   broken_ |= !has_kept_rights_ && !pipeline_.AwaitsOnlyOneWrite();
+  if (!has_kept_rights_) context_.backend->Abandon(id(), /*waited=*/0);
   return !broken_;
 }
 

@@ -129,6 +129,9 @@ class Session : public FdHandler {
   // no answer since `since`.
   bool GiveUpWhenStuck(Time since);
 
+  // The connection has ended. Drops its queued writes if the client seems to have timed out.
+  void AbandonWrites() const;
+
   // Nothing more will be read, answered or written.
   bool finished() const;
   // Every request that has come is answered, and the answers are sent.

@@ -20,7 +20,6 @@
 #include "core/store/batch.h"
 #include "core/store/clocks.h"
 #include "node/redis/commands/history_commands.h"
-#include "node/redis/script/runner.h"
 #include "node/run/expiry_times.h"
 #include "node/run/port_options.h"
 #include "node/status/http_answers.h"
@@ -28,6 +27,9 @@
 
 namespace distdb {
 namespace {
+
+// A node that shuts down admits queued writes for this long, so it can still answer them.
+constexpr Duration kDrainAdmits = 2 * kSecond;
 
 // Without one, an etcd client is a configured user, or is anonymous in entry format 1.
 bool HasEtcdAccount(const Command& write) {
@@ -55,9 +57,7 @@ ClientBackend::ClientBackend(const Uses& uses)
 void ClientBackend::Execute(ClientId client, RequestId request, Command command,
                             const User* user) {
   Request asked{client, request, std::move(command)};
-  // Scripts run after a linearizable read of their own, and several users' may share a write.
-  if (IsWrite(asked.command) && client != ScriptRunner::kSelf)
-    asked.account = users_.AccountOf(user);
+  if (IsWrite(asked.command)) asked.account = users_.AccountOf(user);
   Submit(std::move(asked), {.connection = client.value()});
 }
 
@@ -178,11 +178,18 @@ void ClientBackend::AdmitWrites() {
     if (now >= peers_.quorum().HopelessAt())
       admission_.RefuseAll(peers_.quorum().Refusal(Write()));
     if (absl::IsUnavailable(replica)) admission_.RefuseAll(replica);
+    if (now - kDrainAdmits >= request_gate_.drains_since().value_or(kNever))
+      admission_.RefuseAll(request_gate_.CheckAny());
     stats_.writes_dropped += queued - admission_.queued_writes();
   }
   for (Request& write : admission_.TakeAdmitted(
            now, {HasWritesUnderWay(), local_.replica().Members().size()})) {
-    if (NeedsAuthBarrier(write)) {
+    // The log cannot check this write, and its user may have lost the right while it was queued.
+    if (write.came < users_.revoked_at() &&
+        service::Service::Owns(write.client) &&
+        !HasEtcdAccount(write.command)) {
+      RefuseHeld(write, UsersHaveChanged());
+    } else if (NeedsAuthBarrier(write)) {
       auth_.Hold(std::move(write), users_);
     } else {
       write_gate_.Add(std::move(write), now);

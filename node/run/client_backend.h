@@ -61,10 +61,6 @@ class ClientBackend final : public Backend {
 
   // Like Execute, for a request that may have its own timeout.
   void Submit(Request asked, flow::Sender sender = {});
-  // Refuses a write that still waits for admission.
-  void Cancel(ClientId client, RequestId request) {
-    admission_.Cancel({client, request});
-  }
   // Hands the replica the writes that are admitted, and have waited long enough for a batch.
   void PassWrites();
   Time NextDeadline() const;
@@ -82,9 +78,17 @@ class ClientBackend final : public Backend {
   // Backend.
   void Execute(ClientId client, RequestId request, Command command,
                const User* user) override;
-  void Abandon(ClientId client) override {
-    admission_.Abandon(client.value(), loop_.now());
+  void ExecuteFor(ClientId owner, ClientId client, RequestId request,
+                  Command write) override {
+    Submit({client, request, std::move(write)}, {.connection = owner.value()});
   }
+  void Cancel(ClientId client, RequestId request) override {
+    admission_.Cancel({client, request});
+  }
+  void Abandon(ClientId client, Duration waited) override {
+    admission_.Abandon(client.value(), loop_.now() - waited);
+  }
+  bool IsBacklogged() const override { return admission_.IsHalfFull(); }
   bool MayTransact() const override;
   uint64_t MemoryMax() const override { return config_.memory_max(); }
   Duration ClockCorrection() const override;

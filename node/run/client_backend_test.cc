@@ -2,7 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+#include <string>
+#include <vector>
+
 #include "absl/status/status.h"
+#include "core/apply/authorize.h"
+#include "core/service/steps.h"
 #include "node/run/component_test_util.h"
 
 namespace distdb {
@@ -17,6 +23,36 @@ TEST_F(ClientBackendTest, WritesOnlyBetweenLoadingAndDraining) {
   request_gate_.BeginDrain(loop_->now());
   EXPECT_TRUE(absl::IsUnavailable(Put("late")));
   EXPECT_EQ(backend_.KeyCount(), 1u);
+}
+
+TEST_F(ClientBackendTest,
+       AQueuedEtcdWriteWithoutAnAccountDoesNotOutliveARevocation) {
+  Load();
+  for (uint64_t i = 1; i <= 2; ++i) {
+    backend_.Submit({ClientId(service::Steps::kFirstClient), RequestId(i),
+                     Write{{Mutation{MutationKind::kPut, std::to_string(i),
+                                     std::string(100'000, 'v')}}}});
+  }
+  Turn();
+  users_.SetConfigured(Users(std::vector<User>{{.name = "ann"}}));
+  while (backend_.admission().queued_writes() > 0) Turn();
+  const std::vector<Reply> refused = backend_.TakeRefused();
+  ASSERT_EQ(refused.size(), 1u);
+  EXPECT_EQ(refused[0].status, UsersHaveChanged());
+  EXPECT_EQ(backend_.KeyCount(), 1u);
+}
+
+TEST_F(ClientBackendTest, RefusesQueuedWritesBeforeItsDrainEnds) {
+  Load();
+  const Write write{
+      {Mutation{MutationKind::kPut, "k", std::string(100'000, 'v')}}};
+  for (uint64_t i = 1; i <= 3; ++i)
+    backend_.Execute(ClientId(1), RequestId(i), write, /*user=*/nullptr);
+  request_gate_.BeginDrain(loop_->now() - 3 * kSecond);
+  backend_.PassWrites();
+  const std::vector<Reply> refused = backend_.TakeRefused();
+  ASSERT_EQ(refused.size(), 2u);
+  EXPECT_TRUE(absl::IsUnavailable(refused[0].status));
 }
 
 }  // namespace

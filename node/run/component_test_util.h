@@ -69,6 +69,12 @@ class NodeComponentTest : public ::testing::Test,
     }
   }
 
+  void Turn() {
+    loop_->RunOnce(kMillisecond);
+    backend_.PassWrites();
+    ASSERT_TRUE(local_.driver().FinishTurn().ok());
+  }
+
   TempDir dir_;
   DescriptorBudget descriptors_{512};
   NodeConfig config_ = OneNode();
@@ -77,7 +83,8 @@ class NodeComponentTest : public ::testing::Test,
   OwnAddresses own_;
   ClusterStats stats_;
   UserDirectory users_{{.table = []() -> const AuthTable* { return nullptr; },
-                        .may_lag = [] { return false; }},
+                        .may_lag = [] { return false; },
+                        .on_change = [](const Users&) {}},
                        loop_.get()};
   LocalReplica local_{config_, loop_.get(), &narrator_};
   Peers peers_{config_, loop_.get(), &narrator_};
@@ -106,15 +113,10 @@ class NodeComponentTest : public ::testing::Test,
     return config;
   }
 
-  void Turn() {
-    loop_->RunOnce(kMillisecond);
-    backend_.PassWrites();
-    ASSERT_TRUE(local_.driver().FinishTurn().ok());
-  }
-
   void StartSync() override { local_.StartSync(); }
   void Answer(Reply reply) override {
     if (!local_.is_loading()) local_.memory().NoteAnswered(reply);
+    backend_.NoteAnswered(reply);
     replies_.push_back(std::move(reply));
   }
   void OnDelivered(const Delivery& delivery) override {

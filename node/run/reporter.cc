@@ -54,7 +54,8 @@ void Reporter::NoteIteration(const EventLoop& loop) {
        .ended = now,
        .syncing_since = local_.driver().syncing_since(),
        .has_deferred_clients = loop.has_deferred_clients(),
-       .has_backlog = admission_->IsOverloaded(now)});
+       .has_backlog = admission_->IsOverloaded(now),
+       .has_queued_writes = admission_->queued_writes() > 0});
 }
 
 NodeView Reporter::ViewWhileLoading() const {

@@ -48,7 +48,8 @@ void UserDirectory::Rebuild() {
   for (const User& user : all) hashes.insert(user.password);
   std::erase_if(matched_,
                 [&](const auto& each) { return !hashes.contains(each.first); });
-  users_ = Users(std::move(all));
+  const Users before = std::exchange(users_, Users(std::move(all)));
+  if (!users_.KeepRightsOf(before)) revoked_at_ = loop_.now();
   options_.on_change(users_);
 }
 

@@ -27,6 +27,7 @@ class Bottleneck {
     Time syncing_since = kNever;
     bool has_deferred_clients = false;
     bool has_backlog = false;  // See flow::Admission::IsOverloaded.
+    bool has_queued_writes = false;
   };
 
   // Whether bulk data is queued on the link to `peer`, in either direction.
@@ -56,7 +57,7 @@ class Bottleneck {
     // A backlog is reported for some seconds after its end, and keeps its cause.
     if (!iteration.has_backlog && !defers) {
       resource_ = "";
-    } else if (resource_.empty() || kResources[most] != kResources.back()) {
+    } else if (resource_.empty() || iteration.has_queued_writes || defers) {
       resource_ = kResources[most];
     }
     period_start_ = now;

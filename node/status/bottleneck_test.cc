@@ -32,6 +32,23 @@ TEST(BottleneckTest, IsWhatABackloggedNodeHasWaitedForMost) {
   EXPECT_EQ(ResourceAfter(backlog, kMillisecond), "peers");
 }
 
+TEST(BottleneckTest, ChangesOnlyWhileWritesAreQueued) {
+  Bottleneck bottleneck;
+  Time now;
+  const auto after_a_period = [&](bool is_congested, bool has_queued_writes) {
+    now = now + Bottleneck::kPeriod;
+    bottleneck.NoteLink(NodeId(1), is_congested);
+    bottleneck.NoteIteration({.began = now,
+                              .ended = now,
+                              .has_backlog = true,
+                              .has_queued_writes = has_queued_writes});
+    return bottleneck.resource();
+  };
+  EXPECT_EQ(after_a_period(true, true), "network");
+  EXPECT_EQ(after_a_period(false, false), "network");
+  EXPECT_EQ(after_a_period(false, true), "peers");
+}
+
 TEST(BottleneckTest, ABusyNodeIsOverloadedOnlyIfClientsWait) {
   EXPECT_EQ(ResourceAfter({}, 49 * kMillisecond), "");
   EXPECT_EQ(ResourceAfter({.has_deferred_clients = true}, 49 * kMillisecond),

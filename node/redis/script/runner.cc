@@ -53,6 +53,16 @@ void ScriptRunner::Add(ClientId client, RequestId request,
   GoLater();
 }
 
+void ScriptRunner::DropUnless(absl::FunctionRef<bool(ClientId)> stays) {
+  const auto leaves = [&](const Waiting& each) { return !stays(each.client); };
+  std::erase_if(waiting_, leaves);
+  for (auto& [request, flight] : flights_) {
+    if (std::erase_if(flight.group.jobs, leaves) == 0) continue;
+    flight.is_cancelled = true;
+    backend_->Cancel(kSelf, RequestId(request));
+  }
+}
+
 void ScriptRunner::OnReply(Reply reply) {
   replies_.push_back(std::move(reply));
   GoLater();
@@ -210,9 +220,10 @@ void ScriptRunner::Run(Group group) {
   }
   busy_.insert(group.keys.begin(), group.keys.end());
   const uint64_t request = ++last_request_;
+  const ClientId owner = group.jobs.front().client;
   flights_.emplace(request, Flight{std::move(group), began});
-  backend_->Execute(kSelf, RequestId(request), space.Commit(),
-                    /*user=*/nullptr);
+  // It has no user: scripts run after a linearizable read, and several users' may share a write.
+  backend_->ExecuteFor(owner, kSelf, RequestId(request), space.Commit());
 }
 
 void ScriptRunner::HandleCommitted(Flight flight, const Reply& reply) {
@@ -235,7 +246,8 @@ void ScriptRunner::HandleCommitted(Flight flight, const Reply& reply) {
   }
   Free(group.keys, now);
   const bool is_too_large = absl::IsInvalidArgument(reply.status);
-  if (reply.status.ok() || (is_too_large && group.jobs.size() > 1)) {
+  if (reply.status.ok() || (is_too_large && group.jobs.size() > 1) ||
+      (flight.is_cancelled && absl::IsResourceExhausted(reply.status))) {
     for (Waiting& each : group.jobs) each.alone |= is_too_large;
     return RunAgain(std::move(group));
   }

@@ -58,11 +58,8 @@ class ScriptRunner {
   ~ScriptRunner();
 
   void Add(ClientId client, RequestId request, std::shared_ptr<ScriptJob> job);
-  // Drops the waiting jobs of all other clients, without an answer.
-  void DropUnless(absl::FunctionRef<bool(ClientId)> stays) {
-    std::erase_if(waiting_,
-                  [&](const Waiting& each) { return !stays(each.client); });
-  }
+  // Drops the jobs of all other clients without an answer, and their writes that are still queued.
+  void DropUnless(absl::FunctionRef<bool(ClientId)> stays);
   // The answer to a request of kSelf.
   void OnReply(Reply reply);
 
@@ -88,6 +85,7 @@ class ScriptRunner {
   struct Flight {
     Group group;
     Time began;
+    bool is_cancelled = false;
   };
 
   static Keys KeysOf(const Waiting& waiting);

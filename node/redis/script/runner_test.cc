@@ -37,6 +37,14 @@ class OneStore : public Backend {
     EXPECT_EQ(client, ScriptRunner::kSelf);
     asked.push_back({request, std::move(command)});
   }
+  void ExecuteFor(ClientId owner, ClientId client, RequestId request,
+                  Command write) override {
+    owners.push_back(owner);
+    Backend::ExecuteFor(owner, client, request, std::move(write));
+  }
+  void Cancel(ClientId /*client*/, RequestId request) override {
+    cancelled.push_back(request);
+  }
   bool MayTransact() const override { return true; }
   const Store* store() const override { return &store_; }
   int64_t LogTime() const override { return 1000; }
@@ -81,6 +89,8 @@ class OneStore : public Backend {
   }
 
   std::deque<std::pair<RequestId, Command>> asked;
+  std::vector<ClientId> owners;
+  std::vector<RequestId> cancelled;
   int transactions = 0;
 
  private:
@@ -170,6 +180,20 @@ TEST_F(RunnerTest, JobsOfOneKeyAreDoneInOrderInOneTransaction) {
   EXPECT_EQ(store_.Read("k"), "100");
   EXPECT_EQ(store_.Read("other"), "1");
   EXPECT_EQ(store_.transactions, 2);
+}
+
+TEST_F(RunnerTest, AQueuedWriteIsMadeAgainWithoutTheJobsOfARevokedClient) {
+  runner_.Add(ClientId(2), RequestId(100), std::make_shared<Count>("k"));
+  Add(std::make_shared<Count>("k"));
+  Next();
+  AnswerOne();
+  ASSERT_TRUE(IsWrite(Next()));
+  runner_.DropUnless([](ClientId client) { return client == ClientId(1); });
+  ASSERT_EQ(store_.cancelled, std::vector{store_.asked.front().first});
+  Refuse(absl::ResourceExhaustedError(""));
+  Finish();
+  EXPECT_EQ(store_.Read("k"), "1");
+  EXPECT_EQ(store_.owners, (std::vector{ClientId(2), ClientId(1)}));
 }
 
 TEST_F(RunnerTest, AJobRunsAgainWhereAnotherWriteWasFirst) {
