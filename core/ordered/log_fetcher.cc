@@ -36,6 +36,11 @@ constexpr Index kGuessedMin = 32;
 // The leader is bypassed for this long after the last entry that it has not sent.
 constexpr Duration kBypassTime = 10 * kSecond;
 
+// Whether one answer could bring it again.
+bool IsShort(const Draft& draft, const Config& config) {
+  return draft.BytesAfter(draft.fork.index) <= config.ordered.fetch_bytes;
+}
+
 // A log that f + 1 voters name, and that this node lacks.
 struct NamedLog {
   Place head;
@@ -143,12 +148,21 @@ void LogFetcher::Cancel() {
 
 void LogFetcher::SetAside() {
   // False entries must not pile up from view to view. Protocol 1 has no such bound.
-  const bool may_keep = fetch_.expected.IsProven() || !node_.HasProtocol2();
+  const bool may_keep = fetch_.expected.IsProven() || !node_.HasProtocol2() ||
+                        IsShort(draft_, node_.config);
   if (is_active_ && may_keep && draft_.last() > interrupted_.last())
     interrupted_ = draft_;
 }
 
+bool LogFetcher::IsReceivingCommitted() const {
+  return is_active_ && (!has_stalled() || draft_.last() > fetch_.asked_after) &&
+         draft_.last() <
+             std::min(node_.KnownCommitIndex(), fetch_.target.head.index) &&
+         node_.peers.IsAnswering(fetch_.source, fetch_.asked_at, node_.now);
+}
+
 void LogFetcher::NoteViewEntered() {
+  if (IsReceivingCommitted()) return;
   SetAside();
   Cancel();
   timeout_ = 0;
@@ -170,6 +184,10 @@ NodeId LogFetcher::NextAfter(NodeId source) const {
 }
 
 void LogFetcher::Fetch(const Target& target, NodeId source, Effects& effects) {
+  if (!IsReceivingCommitted()) Start(target, source, effects);
+}
+
+void LogFetcher::Start(const Target& target, NodeId source, Effects& effects) {
   DISTDB_CHECK(target.commit_index <= target.head.index,
                "the committed part lies within the log");
   SetAside();
@@ -238,6 +256,7 @@ void LogFetcher::DropUnproven() {
 }
 
 void LogFetcher::DropGuess(Effects& effects) {
+  if (IsShort(interrupted_, node_.config)) interrupted_ = {};
   DropUnproven();
   Request(effects);
 }
@@ -246,7 +265,7 @@ void LogFetcher::FetchCommitted(const Place& head, NodeId source,
                                 Effects& effects) {
   const View view = node_.installed_view();
   if (!IsFetching(head))
-    return Fetch({view, head, head.index}, source, effects);
+    return Start({view, head, head.index}, source, effects);
   if (IsFetching(view)) fetch_.target.commit_index = head.index;
 }
 
@@ -343,7 +362,8 @@ LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
   DISTDB_CHECK(is_active_ && has_draft_, "only a running fetch is retried");
   const bool is_committed =
       fetch_.target.commit_index == fetch_.target.head.index;
-  if (IsFetching(node_.installed_view()) && !is_committed) {
+  if (IsFetching(node_.installed_view()) && !is_committed &&
+      !IsReceivingCommitted()) {
     const std::vector<NamedLog> logs = NamedLogs(node_);
     const NamedLog* const log = FindCommitted(logs, node_.log.commit_index());
     if (log != nullptr) {
@@ -404,7 +424,8 @@ LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
   if (fetch_.expected.IsProven()) {
     fetch_.received.clear();
   } else if (!fetch_.received.empty() || !draft_.items.empty()) {
-    // What the failed source has sent may be false.
+    // What the failed source has sent may be false. That of a slow one is still a good guess.
+    if (is_stalling) SetAside();
     DropUnproven();
   }
   if (draft_.items.empty()) GuessPrefix();

@@ -15,7 +15,8 @@
 // Of the f + 1 voters that name a log, it asks the one that has delayed it least. So a Byzantine
 // one causes no more delay than a correct one has, and one fetch.
 //
-// A long fetch may outlast every view. So the next one starts with its committed entries.
+// A long fetch may outlast every view. So the next one starts with its committed entries, and waits
+// while more of them are in transit. On a slow link, useless answers would otherwise pile up.
 //
 // Invariant: there is at most one fetch, and it has a draft.
 
@@ -93,9 +94,10 @@ class LogFetcher {
   // A view may start with one of these logs, and no other correct node have it.
   const std::deque<Draft>& endorsed() const { return endorsed_; }
 
-  // Replaces the fetch in progress, and asks `source` first.
+  // Replaces the fetch in progress, and asks `source` first. Does nothing while that fetch is
+  // receiving committed entries, which any log needs.
   void Fetch(const Target& target, NodeId source, Effects& effects);
-  // The same for a log that is committed up to its head.
+  // Replaces it in any case, for a log that is committed up to its head.
   void FetchCommitted(const Place& head, NodeId source, Effects& effects);
   // Fetches what f + 1 votes or the leader's seal show to be missing, if anything.
   void FetchMissing(Effects& effects);
@@ -171,8 +173,10 @@ class LogFetcher {
 
   NodeId NextAfter(NodeId source) const;
   NodeId SourceAmong(NodeSet voters) const;
+  bool IsReceivingCommitted() const;
   Index ProvenIndex();
   void AskForCertificate(NodeId peer, Effects& effects) const;
+  void Start(const Target& target, NodeId source, Effects& effects);
   void StartDraft(Index fork);
   void SetAside();
   bool Resume();

@@ -107,6 +107,36 @@ TEST_F(LogFetcherTest,
   EXPECT_TRUE(log_.Has(head));
 }
 
+// Node 1 has sent the first of two committed entries, and says that more is in transit.
+class SlowAnswerTest : public ComponentTest {
+ protected:
+  SlowAnswerTest() : ComponentTest({.entry_format = kEntryFormat4}) {
+    for (const int peer : {1, 2}) node_.peers.NoteCommitIndex(NodeId(peer), 2);
+    node_.peers.NoteTransit({.peer = NodeId(1), .from_peer = true});
+    fetcher_.FetchCommitted(head_, NodeId(1), effects_);
+    request_ = TakeSent<Ask>().at(0).number;
+    fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(1), 1, request_), effects_);
+  }
+
+  const Place head_ = After(After(Head(), Opening(1)), Opening(2));
+  uint32_t request_ = 0;
+};
+
+TEST_F(SlowAnswerTest, IsNotRequestedAgainForEachNewView) {
+  fetcher_.NoteViewEntered();
+  fetcher_.Fetch({2, After(head_, Opening(3))}, NodeId(2), effects_);
+  EXPECT_TRUE(TakeSent<Ask>().empty());
+  fetcher_.HandleEntry(NodeId(1), OrderOf(Opening(2), 2, request_), effects_);
+  EXPECT_TRUE(log_.Has(head_));
+}
+
+TEST_F(SlowAnswerTest, IsContinuedByTheNextSource) {
+  Pass(kSecond);
+  fetcher_.Retry(effects_);
+  EXPECT_EQ(fetcher_.source(), NodeId(2));
+  EXPECT_EQ(TakeSent<Ask>().back().after, 1u);
+}
+
 // In protocol 2, with one entry in each answer.
 class LongFetchTest : public ComponentTest {
  protected:
@@ -157,7 +187,7 @@ TEST_F(LongFetchTest, GoesOnAfterAViewChangeWithTheProvenEntries) {
   EXPECT_TRUE(log_.Has(head_));
 }
 
-TEST_F(LongFetchTest, KeepsNoUnprovenEntry) {
+TEST_F(LongFetchTest, KeepsNoUnprovenEntriesBeyondOneAnswer) {
   ChangeView();
   EXPECT_EQ(AnswerWithEntry(NodeId(2)), 1u);
 }
