@@ -21,6 +21,8 @@ constexpr size_t kUrgentWindowBytes = 256 * 1024;
 constexpr size_t kModestBytes = 64 * 1024;
 constexpr Duration kRatePeriod = 500 * kMillisecond;
 constexpr Duration kOverloadShownFor = 5 * kSecond;
+// A write that has timed out may never be applied here, so it keeps its room only this long.
+constexpr int kTimeoutsUntilLost = 8;
 
 Duration TargetLatency(const Config& config) {
   // In mode ordered, a node broadcasts a write that has taken half a timeout. In any mode a longer
@@ -161,9 +163,10 @@ void Admission::NoteAnswered(const Reply& reply, Time now) {
       !has_committed && absl::IsDeadlineExceeded(reply.status);
   if (has_timed_out) {
     timed_out_bytes_ += bytes;
-    timed_out_until_ = now + request_timeout_;
+    timed_out_until_ = now + kTimeoutsUntilLost * request_timeout_;
   } else if (has_committed) {
     progress_at_ = now;
+    timed_out_bytes_ = 0;  // Writes commit in order.
     if (backlog_.has_value() && !is_urgent) backlog_->period_bytes += bytes;
     if (timed_.has_value()) timed_->round.own_bytes += bytes;
   }
@@ -178,7 +181,7 @@ void Admission::NoteAnswered(const Reply& reply, Time now) {
 
 void Admission::NoteApplied(const Delivery& delivery) {
   if (delivery.instance.origin == self_) {
-    timed_out_bytes_ = 0;
+    timed_out_bytes_ -= std::min(timed_out_bytes_, delivery.payload.size());
   } else if (timed_.has_value()) {
     timed_->round.other_bytes += delivery.payload.size();
   }

@@ -242,6 +242,10 @@ TEST_F(AdmissionTest, AWriteThatTimedOutKeepsItsRoomUntilTheReplicaMovesOn) {
   node.NoteAnswered(
       Answer(first.first, first.second, absl::DeadlineExceededError("")), now_);
   EXPECT_TRUE(node.TakeAdmitted(now_, {.has_writes = true}).empty());
+  node.NoteApplied(
+      {.payload = Payload(std::string("an earlier, small write"))});
+  EXPECT_TRUE(
+      node.TakeAdmitted(now_ + 3 * kSecond, {.has_writes = true}).empty());
   EXPECT_EQ(node.TakeAdmitted(now_, {.has_writes = false}).size(), 1u);
 }
 

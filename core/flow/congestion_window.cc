@@ -26,9 +26,7 @@ bool IsNearlyIdle(const CongestionWindow::Round& round) {
 }  // namespace
 
 CongestionWindow::CongestionWindow(Duration target, size_t bytes_max)
-    : target_(target),
-      bytes_max_(std::max(bytes_max, kBytesMin)),
-      bytes_(std::min(kInitialBytes, bytes_max_)) {}
+    : target_(target), bytes_max_(std::max(bytes_max, kBytesMin)) {}
 
 size_t CongestionWindow::Scaled(const Round& round, double factor_max) const {
   const double factor =
@@ -40,10 +38,14 @@ size_t CongestionWindow::Scaled(const Round& round, double factor_max) const {
 
 void CongestionWindow::NoteRound(const Round& round, Time now) {
   const Duration if_idle = std::max(target_, 2 * round.latency + target_ / 4);
-  if (!has_measured_ || if_idle < allowed_ ||
-      (late_rounds_ == kLateRoundsToShrink && round.latency > allowed_ &&
-       IsNearlyIdle(round)))
+  if (!has_measured_ || if_idle < allowed_) {
     allowed_ = if_idle;
+  } else if (late_rounds_ == kLateRoundsToShrink && round.latency > allowed_ &&
+             IsNearlyIdle(round)) {
+    // Even one write of each node may be a queue, which must not double.
+    allowed_ =
+        round.other_bytes < kBytesMin ? if_idle : round.latency + target_ / 4;
+  }
   has_measured_ = true;
   if (round.latency <= allowed_) {
     late_rounds_ = 0;
@@ -61,7 +63,7 @@ void CongestionWindow::Grow(const Round& round, Time now) {
   const size_t confirmed = Scaled(round, /*factor_max=*/2) + kBytesMin / 2;
   if (confirmed < bytes_ && now < used_at_ + kUnusedLatencies * allowed_)
     return;
-  bytes_ = std::max(confirmed, std::min(bytes_, kInitialBytes));
+  bytes_ = confirmed;
   used_at_ = now;
 }
 

@@ -23,8 +23,7 @@ namespace distdb::flow {
 
 class CongestionWindow {
  public:
-  static constexpr size_t kBytesMin = 8 * 1024;
-  static constexpr size_t kInitialBytes = 32 * 1024;
+  static constexpr size_t kBytesMin = 4 * 1024;
 
   struct Round {
     Duration latency = 0;    // Of the timed write.
@@ -50,7 +49,7 @@ class CongestionWindow {
 
   const Duration target_;
   const size_t bytes_max_;
-  size_t bytes_;
+  size_t bytes_ = kBytesMin;
   Duration allowed_ = target_;
   bool has_measured_ = false;
   int late_rounds_ = 0;  // In a row.

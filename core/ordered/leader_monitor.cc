@@ -91,19 +91,26 @@ bool LeaderMonitor::IsWorkPending() const {
   return entered.size() + 1 >= node_.quorums().most;
 }
 
-Time LeaderMonitor::TimeoutAt() const {
-  if (!is_timer_running_) return kNever;
-  const Duration least = node_.config.raft.election_timeout;
+Time LeaderMonitor::TimerStart() const {
   Time since = waiting_since_;
   if (views_.IsNormal()) {
     const Time censored = CensoredSince();
     since = std::min(since, std::max(censored, installed_at_));
   }
+  return since;
+}
+
+Time LeaderMonitor::TimeoutAt() const {
+  return is_timer_running_ ? TimerStart() + TimeoutWith(pace_.SyncAt(node_.now))
+                           : kNever;
+}
+
+Duration LeaderMonitor::TimeoutWith(Duration sync) const {
+  const Duration least = node_.config.raft.election_timeout;
   // Where disks are slow, a view change only adds to the delay. But a node whose
   // own disk hangs must still help to depose a faulty leader.
-  const Duration syncs =
-      std::min(kSyncsAllowed * pace_.SyncAt(node_.now), kSlowDiskMax * least);
-  return since + std::max(Timeout(), syncs);
+  const Duration syncs = std::min(kSyncsAllowed * sync, kSlowDiskMax * least);
+  return std::max(Timeout(), syncs);
 }
 
 Time LeaderMonitor::NextDeadline() const {
@@ -211,8 +218,12 @@ void LeaderMonitor::MaybeWithdraw(Effects& effects) {
   const NodeId leader = node_.leader();
   const bool is_there =
       leader == node_.self() ? node_.IsLeading() : node_.peers.IsUp(leader);
+  // In a busy cluster, work is always pending. Rare hiccups must not add up to a view change.
+  const bool is_timely = views_.IsNormal() && backoff_ == 0 &&
+                         is_timer_running_ &&
+                         node_.now < TimerStart() + Timeout() / 2;
   if (!is_there || views_.is_abandoned() || MustViewEnd() || IsTransferring() ||
-      IsWorkPending() || IsLeaderSlow() || StallsClock()) {
+      (IsWorkPending() && !is_timely) || IsLeaderSlow() || StallsClock()) {
     return;
   }
   suspected_view_ = 0;

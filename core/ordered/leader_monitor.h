@@ -20,8 +20,8 @@
 // its suspicion to the first such request, and so choose another leader.
 //
 // Suspicion alone promises nothing: the node keeps voting, and withdraws it once
-// the cause is gone and no work is pending. EndView and Abandon are final for the
-// view, and Abandon also ends the node's votes in it.
+// the cause is gone and no work is pending, or under load once the backoff has ended.
+// EndView and Abandon are final for the view, and Abandon also ends the node's votes in it.
 //
 // The node leaves the view when a quorum suspects the leader, or when f + 1 nodes
 // are in later views. So f Byzantine nodes cannot force a view change.
@@ -59,8 +59,11 @@ class LeaderMonitor {
     Seq seq;
     Payload payload;
     Time since;
+    Time sent_at;  // When this node last passed it on to the leader.
 
-    void Fields(auto& archive) { archive(session, seq, payload, since); }
+    void Fields(auto& archive) {
+      archive(session, seq, payload, since, sent_at);
+    }
   };
 
   LeaderMonitor(const NodeState& node, const ViewChangeMessages& messages,
@@ -80,6 +83,8 @@ class LeaderMonitor {
   Time installed_at() const { return installed_at_; }
   Time waiting_since() const { return waiting_since_; }
   Duration Timeout() const;
+  // The same, or more while the local disk is slow.
+  Duration ExtendedTimeout() const { return TimeoutWith(pace_.sync()); }
   // A round trip and an fsync, measured so that `leader` cannot inflate them.
   Duration UsualLatency(NodeId leader) const;
   // Since when the oldest own or forwarded proposal is pending, or kNever.
@@ -128,6 +133,9 @@ class LeaderMonitor {
   // The leader must order these as if they were this node's own: one per origin.
   const std::map<NodeId, Forwarded>& forwarded() const { return forwarded_; }
   void Watch(const Entry& proposal);
+  void NoteForwarded(NodeId origin) {
+    forwarded_.at(origin).sent_at = node_.now;
+  }
   void UnwatchOrdered();
   void UnwatchAll() { forwarded_.clear(); }
 
@@ -153,6 +161,8 @@ class LeaderMonitor {
   void EndTransferIfDone();
   void JoinTransfer();
   bool IsWorkPending() const;
+  Duration TimeoutWith(Duration sync) const;
+  Time TimerStart() const;
   Time TimeoutAt() const;
   Time ClockStalledAt() const {
     return node_.HasProtocol2() ? kNever : node_.times.OverdueAt(installed_at_);

@@ -27,6 +27,20 @@ TEST_F(LeaderMonitorTest, SuspectsOnlyWhileWorkIsPending) {
   EXPECT_FALSE(monitor_.Suspects());
 }
 
+TEST_F(LeaderMonitorTest, UnderLoadASuspicionEndsWithTheBackoff) {
+  AcceptEntries(1);
+  monitor_.UpdateTimer();
+  Pass(monitor_.Timeout());
+  monitor_.Tick(effects_);
+  for (int i = 0; i < 100; ++i) {
+    EXPECT_TRUE(monitor_.Suspects());
+    Pass(100 * kMillisecond);
+    monitor_.NoteCommit();
+    monitor_.MaybeWithdraw(effects_);
+  }
+  EXPECT_FALSE(monitor_.Suspects());
+}
+
 TEST_F(LeaderMonitorTest, CommitsDoNotExcuseCensorship) {
   monitor_.Watch(Opening(9));
   monitor_.UpdateTimer();

@@ -24,10 +24,19 @@ namespace {
 // What an origin may add to an overload: to the leader's links, or by a broadcast.
 size_t BurstBytes(const Config& config) { return config.window_bytes_max / 32; }
 
+// Whether a delay may be due to queues. The leader can fake that, so it extends no timeout.
+bool SeemsCongested(const NodeState& node) {
+  const Way& way = node.peers.WayTo(node.leader());
+  return way.sends() || way.brings() ||
+         node.log.last_index() > node.log.commit_index();
+}
+
 // It backs off with the timeout, or a congested cluster would broadcast every write, and so stay
 // congested. The cap is for an origin that reaches the leader only through the others.
-Duration BroadcastDelay(const Config& config, const LeaderMonitor& monitor) {
-  return std::min(monitor.Timeout() / 2, 2 * config.raft.election_timeout);
+Duration BroadcastDelay(const NodeState& node, const LeaderMonitor& monitor) {
+  return SeemsCongested(node) ? monitor.ExtendedTimeout() / 2
+                              : std::min(monitor.Timeout() / 2,
+                                         2 * node.config.raft.election_timeout);
 }
 
 // Keeps the proposals from effects.send[first] on off the links that still carry earlier data.
@@ -211,9 +220,31 @@ void Proposer::AdvanceHeld(Effects& effects) {
         held_.NextOf(origin, node_.log.AppliedSession(origin));
     if (!next.has_value()) continue;
     monitor_.Watch(*next);
-    monitor_.pace().NoteSent(node_.now, next->instance, next->life);
-    if (!IsOrdered(*next)) Submit(*next, /*broadcast=*/false, effects);
+    if (IsOrdered(*next) ||
+        node_.now >= ForwardAt(monitor_.forwarded().at(origin)))
+      Forward(origin, effects);
   }
+}
+
+// The origin's own copy is probably on its way to the leader, which still gets half a timeout.
+Time Proposer::ForwardAt(const LeaderMonitor::Forwarded& watched) const {
+  const Time since = std::max(watched.since, monitor_.installed_at());
+  if (watched.sent_at >= since) return kNever;
+  if (!SeemsCongested(node_)) return since;
+  return since + BroadcastDelay(node_, monitor_) -
+         node_.config.raft.election_timeout / 2;
+}
+
+void Proposer::Forward(NodeId origin, Effects& effects) {
+  const LeaderMonitor::Forwarded& watched = monitor_.forwarded().at(origin);
+  const Entry proposal{.life = watched.session,
+                       .instance = {node_.config.epoch, origin, watched.seq},
+                       .payload = watched.payload};
+  if (watched.sent_at < watched.since)
+    monitor_.pace().NoteSent(node_.now, proposal.instance, proposal.life);
+  monitor_.NoteForwarded(origin);
+  if (!node_.HasProtocol2() || !IsOrdered(proposal))
+    Submit(proposal, /*broadcast=*/false, effects);
 }
 
 bool Proposer::Verify(NodeId from, View view, const Entry& proposal,
@@ -255,19 +286,22 @@ void Proposer::HandleProposal(NodeId from, View view, const Entry& proposal,
   // By opening ever new sessions, an origin could stop the timer of a write that blocks a tick.
   if (watched != nullptr && node_.HasProtocol2()) return;
   monitor_.Watch(proposal);
+  monitor_.NoteForwarded(id.origin);
   if (from == node_.leader()) return;
   monitor_.pace().NoteSent(node_.now, id, proposal.life);
   Submit(proposal, /*broadcast=*/false, effects);
 }
 
 Time Proposer::BroadcastAt() const {
-  return monitor_.ProposalPendingSince() +
-         BroadcastDelay(node_.config, monitor_);
+  return monitor_.ProposalPendingSince() + BroadcastDelay(node_, monitor_);
 }
 
 Time Proposer::NextDeadline() const {
-  return std::min(RetryAt(),
-                  renewals_.empty() ? kNever : renewals_.front().second);
+  Time next = std::min(RetryAt(),
+                       renewals_.empty() ? kNever : renewals_.front().second);
+  for (const auto& [origin, each] : monitor_.forwarded())
+    next = std::min(next, ForwardAt(each));
+  return next;
 }
 
 Time Proposer::RetryAt() const {
@@ -306,12 +340,14 @@ void Proposer::BroadcastRenewals(Effects& effects) {
 void Proposer::Tick(Effects& effects) {
   if (!renewals_.empty() && node_.now >= renewals_.front().second)
     BroadcastRenewals(effects);
+  for (const auto& [origin, each] : monitor_.forwarded()) {
+    if (node_.now >= ForwardAt(each)) Forward(origin, effects);
+  }
   if (node_.now < RetryAt()) return;
   const bool broadcast = node_.now >= BroadcastAt();
   const bool is_first_broadcast = broadcast && queue_.sent_at() < BroadcastAt();
-  const Duration interval =
-      std::max(queue_.retry_interval(),
-               broadcast ? BroadcastDelay(node_.config, monitor_) : 0);
+  const Duration interval = std::max(
+      queue_.retry_interval(), broadcast ? BroadcastDelay(node_, monitor_) : 0);
   queue_.SetRetryInterval(std::clamp(2 * interval, node_.RetryInterval(),
                                      node_.config.resend_interval_max));
   const ptrdiff_t first = std::ssize(effects.send);
@@ -327,16 +363,17 @@ void Proposer::RetryOwn(bool broadcast, Effects& effects) {
   const Seq ordered = node_.views.IsNormal() && session.life == queue_.session()
                           ? session.seq
                           : Seq(0);
+  const size_t burst = SeemsCongested(node_) ? 0 : BurstBytes(node_.config);
   size_t bytes = 0;
-  queue_.Retry(
-      broadcast ? Seq(0) : ordered, std::bind_front(&Proposer::Sign, this),
-      [&](Seq seq, const Payload& payload) {
-        const bool to_all = broadcast && (bytes <= BurstBytes(node_.config) ||
-                                          seq <= last_renewal_);
-        bytes += payload.size();
-        if (to_all || seq > ordered)
-          Submit(OwnEntry(seq, payload), to_all, effects);
-      });
+  queue_.Retry(broadcast ? Seq(0) : ordered,
+               std::bind_front(&Proposer::Sign, this),
+               [&](Seq seq, const Payload& payload) {
+                 const bool to_all =
+                     broadcast && (bytes <= burst || seq <= last_renewal_);
+                 bytes += payload.size();
+                 if (to_all || seq > ordered)
+                   Submit(OwnEntry(seq, payload), to_all, effects);
+               });
 }
 
 void Proposer::Retry(bool broadcast, Effects& effects) {
@@ -350,11 +387,8 @@ void Proposer::Retry(bool broadcast, Effects& effects) {
     Submit(OwnEntry(Seq(0), Opening()), broadcast, effects);
   }
   for (const auto& [origin, each] : monitor_.forwarded()) {
-    const Entry proposal{.life = each.session,
-                         .instance = {node_.config.epoch, origin, each.seq},
-                         .payload = each.payload};
-    if (!node_.HasProtocol2() || !IsOrdered(proposal))
-      Submit(proposal, /*broadcast=*/false, effects);
+    const Time first = ForwardAt(each);
+    if (first == kNever || node_.now >= first) Forward(origin, effects);
   }
 }
 

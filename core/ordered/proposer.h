@@ -6,6 +6,9 @@
 // timer, so the leader orders the proposal or is deposed. This cannot frame a
 // correct leader: only a signed proposal that is next in its session is watched.
 //
+// Broadcasts and forwards multiply the traffic. So while the timeout is backed off and the cluster
+// seems congested, each of them waits for about half of that timeout.
+//
 // A node that finds the leader slow (pace.h) broadcasts at once, so that nodes
 // without clients can measure the leader too.
 //
@@ -78,6 +81,8 @@ class Proposer {
   std::string Sign(Seq seq, absl::string_view body) const;
   Time BroadcastAt() const;
   Time RetryAt() const;
+  Time ForwardAt(const LeaderMonitor::Forwarded& watched) const;
+  void Forward(NodeId origin, Effects& effects);
   bool IsOrdered(const Entry& proposal) const;
   bool Verify(NodeId from, View view, const Entry& proposal,
               Effects& effects) const;

@@ -182,6 +182,29 @@ TEST_F(CongestionTest, TheBroadcastBacksOffForAtMostTwoElectionTimeouts) {
   EXPECT_EQ(ReceiversAfter(1), node_.others());
 }
 
+TEST_F(CongestionTest,
+       OnlyTheOldestWriteIsBroadcastAfterHalfOfTheBackedOffTimeout) {
+  for (int i = 0; i < 4; ++i) monitor_.BackOff();
+  node_.peers.NoteTransit({.peer = node_.leader(), .from_peer = true});
+  Propose();
+  Propose();
+  EXPECT_EQ(ReceiversAfter(8 * timeout_ - 1), NodeSet());
+  EXPECT_EQ(ReceiversAfter(1), node_.others());
+  EXPECT_EQ(effects_.send.back().to, NodeSet::Of(node_.leader()));
+}
+
+TEST_F(CongestionTest, ADelayedForwardLeavesTheLeaderHalfATimeout) {
+  monitor_.BackOff();
+  node_.peers.NoteTransit({.peer = node_.leader(), .from_peer = true});
+  held_.Add({0, 1, {Epoch(1), NodeId(3), Seq(1)}, Opening(1).payload});
+  proposer_.AdvanceHeld(effects_);
+  monitor_.UpdateTimer();
+  EXPECT_TRUE(TakeSent<sequence::Propose>().empty());
+  EXPECT_EQ(ReceiversAfter(proposer_.NextDeadline() - node_.now),
+            NodeSet::Of(node_.leader()));
+  EXPECT_EQ(monitor_.NextDeadline(), node_.now + monitor_.Timeout() / 2);
+}
+
 TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
   UseFormat4();
   const Entry write = OwnWrite();
