@@ -23,6 +23,9 @@ constexpr Duration kTimeoutMax = 60 * kSecond;
 // A commit may take this many local fsyncs, up to this many election timeouts.
 constexpr int kSyncsAllowed = 4;
 constexpr int kSlowDiskMax = 30;
+// It may wait for this many large entries, up to this many election timeouts.
+constexpr int kEntriesAllowed = 3;
+constexpr int kLargeEntriesMax = 4;
 // The operator has this many election timeouts to tell all nodes of a transfer.
 constexpr int kTransferTimeouts = 4;
 // The timeout is shortened to no less than this many usual latencies.
@@ -110,7 +113,9 @@ Duration LeaderMonitor::TimeoutWith(Duration sync) const {
   // Where disks are slow, a view change only adds to the delay. But a node whose
   // own disk hangs must still help to depose a faulty leader.
   const Duration syncs = std::min(kSyncsAllowed * sync, kSlowDiskMax * least);
-  return std::max(Timeout(), syncs);
+  const Duration entries =
+      std::min(kEntriesAllowed * pace_.EntryTime(), kLargeEntriesMax * least);
+  return std::max({Timeout(), syncs, entries});
 }
 
 Time LeaderMonitor::NextDeadline() const {

@@ -4,7 +4,7 @@
 // A voter suspects the leader of its view, and broadcasts GIVE_UP, when
 //   1. work has been pending for Timeout() without a commit, or one proposal has
 //      been pending that long while others commit (censorship), or a quorum has
-//      waited that long for the view to start; a slow local disk extends this;
+//      waited that long for the view to start; a slow local disk or large entries extend this;
 //   2. the link to the leader closes, or is down as the view is entered;
 //   3. the leader equivocates or orders an invalid entry, or a committed log
 //      supersedes its log (Abandon); or it proposes an unsafe initial log;
@@ -83,7 +83,7 @@ class LeaderMonitor {
   Time installed_at() const { return installed_at_; }
   Time waiting_since() const { return waiting_since_; }
   Duration Timeout() const;
-  // The same, or more while the local disk is slow.
+  // The same, or more while the local disk is slow or entries are large.
   Duration ExtendedTimeout() const { return TimeoutWith(pace_.sync()); }
   // A round trip and an fsync, measured so that `leader` cannot inflate them.
   Duration UsualLatency(NodeId leader) const;

@@ -102,7 +102,23 @@ TEST_F(LeaderMonitorTest, OnlyAShortQueueThatDrainsAtAFixedRateExcusesALeader) {
   };
   EXPECT_FALSE(is_slow(100'000, 150 * kMillisecond));
   EXPECT_TRUE(is_slow(10'000, 150 * kMillisecond));
-  EXPECT_TRUE(is_slow(500'000, 400 * kMillisecond));
+  EXPECT_TRUE(is_slow(300'000, 400 * kMillisecond));
+}
+
+TEST_F(LeaderMonitorTest, OnlyRecentLargeEntriesThatEarnTimeExtendTheTimeout) {
+  const Duration timeout = monitor_.Timeout();
+  const auto timeout_after = [&](size_t bytes, bool earns_time) {
+    monitor_.pace().NoteApplied(node_.now,
+                                {.payload = Payload(std::string(bytes, 'v'))},
+                                kMillisecond, timeout, earns_time);
+    return monitor_.ExtendedTimeout();
+  };
+  EXPECT_EQ(timeout_after(100'000, true), timeout);
+  EXPECT_EQ(timeout_after(2'000'000, false), timeout);
+  EXPECT_EQ(timeout_after(2'000'000, true), 4 * timeout);
+  EXPECT_EQ(timeout_after(100, true), 4 * timeout);
+  Pass(10 * kSecond);
+  EXPECT_EQ(timeout_after(100, true), timeout);
 }
 
 TEST_F(LeaderMonitorTest, AViewThatIsNotInstalledIsNotRestarted) {

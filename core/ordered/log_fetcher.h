@@ -85,6 +85,8 @@ class LogFetcher {
   const Draft& draft() const { return draft_; }
   // Whether a correct node has checked the timestamps and the length of that log.
   bool IsTargetTrusted() const;
+  // Whether committed entries, which any log needs, are in transit from the source.
+  bool IsReceivingCommitted() const;
 
   // The draft that leads from the local log to `head`, or null.
   const Draft* DraftOf(const Place& head) const;
@@ -94,8 +96,7 @@ class LogFetcher {
   // A view may start with one of these logs, and no other correct node have it.
   const std::deque<Draft>& endorsed() const { return endorsed_; }
 
-  // Replaces the fetch in progress, and asks `source` first. Does nothing while that fetch is
-  // receiving committed entries, which any log needs.
+  // Replaces the fetch in progress, and asks `source` first. Does nothing if IsReceivingCommitted.
   void Fetch(const Target& target, NodeId source, Effects& effects);
   // Replaces it in any case, for a log that is committed up to its head.
   void FetchCommitted(const Place& head, NodeId source, Effects& effects);
@@ -173,7 +174,6 @@ class LogFetcher {
 
   NodeId NextAfter(NodeId source) const;
   NodeId SourceAmong(NodeSet voters) const;
-  bool IsReceivingCommitted() const;
   Index ProvenIndex();
   void AskForCertificate(NodeId peer, Effects& effects) const;
   void Start(const Target& target, NodeId source, Effects& effects);

@@ -39,7 +39,8 @@ std::optional<LogSelector::Selection> LogSelector::Select(
     forged_.push_back(head);
   }
 
-  if (fetcher_.IsFetching(node_.view())) return std::nullopt;
+  if (fetcher_.IsFetching(node_.view()) || fetcher_.IsReceivingCommitted())
+    return std::nullopt;
   const size_t evidence = 2 * witnesses.size() + (is_strict ? 0 : 1);
   if (std::exchange(evidence_, evidence) != evidence) fetched_.clear();
   for (const auto& [head, holder] : candidates) {

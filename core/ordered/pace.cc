@@ -13,13 +13,17 @@ constexpr uint32_t kDoubledMax = 5;
 constexpr Duration kHolds = 20;
 constexpr Duration kEasedAfter = 120;
 
+// The leader sends each byte to several nodes.
+Duration TimeToReplicate(uint64_t bytes) { return 4 * Way::TimeFor(bytes); }
+
 // How long a write may wait behind so many bytes. A saturated cluster keeps a short queue
 // (core/flow/README.md), which gets more time. Both rates are fixed, so no leader can lower them.
 Duration TimeFor(uint64_t bytes, Duration patience) {
   constexpr Duration kBytesPerPatience = 256 * 1024;
   const auto queued =
       static_cast<Duration>(std::min<uint64_t>(bytes, kBytesPerPatience / 2));
-  return std::max(Way::TimeFor(bytes), queued * (patience / kBytesPerPatience));
+  return std::max(TimeToReplicate(bytes),
+                  queued * (patience / kBytesPerPatience));
 }
 
 }  // namespace
@@ -48,6 +52,11 @@ void Pace::NoteSent(Time now, const InstanceId& id, uint32_t life) {
 void Pace::NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
                        Duration patience, bool earns_time) {
   if (earns_time) bytes_ += entry.payload.size();
+  const uint64_t size = earns_time ? entry.payload.size() : 0;
+  if (size >= largest_ || now >= largest_at_ + kHolds * patience) {
+    largest_ = size;
+    largest_at_ = now;
+  }
   Origin& origin = origins_[entry.instance.origin.value()];
   if (entry.life > origin.life) origin.seq = Seq(0);  // It will never come.
   if (origin.seq == Seq(0) || entry.life != origin.life ||
@@ -68,6 +77,8 @@ void Pace::NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
     needed_at_ = now;
   }
 }
+
+Duration Pace::EntryTime() const { return TimeToReplicate(largest_); }
 
 void Pace::NoteNewLeader(Time now) {
   if (IsSlow(now)) {

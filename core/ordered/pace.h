@@ -48,13 +48,15 @@ class Pace {
                    Duration patience, bool earns_time = true);
   void NoteNewLeader(Time now);
 
+  // How long the largest recent entry may take to replicate, at a fixed rate.
+  Duration EntryTime() const;
   bool IsSlow(Time now) const { return now < slow_until_; }
 
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(InPlace{origins_}, bytes_, record_, written_at_, sync_, slow_until_,
-            doubled_, needed_at_);
+            doubled_, needed_at_, largest_, largest_at_);
   }
 
  private:
@@ -80,6 +82,8 @@ class Pace {
   Time slow_until_;
   uint32_t doubled_ = 0;
   Time needed_at_;  // When a write last needed the last doubling.
+  uint64_t largest_ = 0;
+  Time largest_at_;
 };
 
 }  // namespace distdb::ordered
