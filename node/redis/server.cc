@@ -74,6 +74,9 @@ class Server : public RespServer, public Session::Owner {
   absl::Status Start();
 
   void SetUsers(Users users) override;
+  bool IsConnected(ClientId client) const override {
+    return sessions_.contains(client);
+  }
   void SetTls(ClientTls tls) override { options_.tls = std::move(tls); }
   void OnReply(Reply reply) override;
   void DisconnectSubscribers() override;

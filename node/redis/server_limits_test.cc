@@ -312,11 +312,13 @@ TEST_F(RespServerTest,
   Send(pipelined, "SET a 1\r\nSET b 2\r\nSET c 3\r\n");
   pipelined = {};
   ASSERT_TRUE(RunUntil([&] { return backend_.pending.size() == 3; }));
+  Settle();
   backend_.AnswerOne(*server_);
   Settle();
   backend_.AnswerOne(*server_);
   ASSERT_TRUE(RunUntil([&] { return backend_.abandons_after < kPatience; }));
-  EXPECT_GT(backend_.abandons_after, kSecond);
+  EXPECT_GT(backend_.abandons_after, 2 * kSecond)
+      << "the wait counts up to the close";
 
   Connection single = Connect();
   Send(single, "SET d 4\r\n");

@@ -156,6 +156,7 @@ void Session::Read() {
   if (read->closed && backlog_.empty() && pipeline_.AwaitsOnlyOneWrite())
     AbandonWrites();
   input_ended_ = read->closed;
+  if (input_ended_) input_ended_at_ = loop_->now();
   bytes_in_ += read->bytes;
   const absl::string_view bytes(buffer, read->bytes);
   if (discarding_) {
@@ -174,8 +175,11 @@ void Session::AbandonWrites() const {
   constexpr Duration kShortestTimeout = 100 * kMillisecond;
   constexpr Duration kShortestPipelineTimeout = 2 * kSecond;
   const bool is_single = !input_ended_ && pipeline_.AwaitsOnlyOneWrite();
-  context_.backend->Abandon(
-      id(), is_single ? kShortestTimeout : kShortestPipelineTimeout);
+  const Duration since_close =
+      input_ended_ ? loop_->now() - input_ended_at_ : 0;
+  context_.backend->Abandon(id(), is_single
+                                      ? kShortestTimeout
+                                      : kShortestPipelineTimeout + since_close);
 }
 
 void Session::Pump() {

@@ -233,6 +233,7 @@ class Session : public FdHandler {
   TimerId linger_timer_;
   // The client has ended its side.
   bool input_ended_ = false;
+  Time input_ended_at_;
   bool broken_ = false;
   bool socket_is_full_ = false;
   Time stalled_since_ = kNever;

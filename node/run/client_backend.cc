@@ -20,6 +20,7 @@
 #include "core/store/batch.h"
 #include "core/store/clocks.h"
 #include "node/redis/commands/history_commands.h"
+#include "node/redis/script/runner.h"
 #include "node/run/expiry_times.h"
 #include "node/run/port_options.h"
 #include "node/status/http_answers.h"
@@ -111,6 +112,19 @@ void ClientBackend::AppendValuesOf(const Command& command,
   }
 }
 
+bool ClientBackend::MayOutliveRights(const Request& write) const {
+  // Any busy node queues writes briefly. Those are concurrent with the change, like ones in flight.
+  constexpr Duration kBriefWait = 200 * kMillisecond;
+  if (write.came >= std::min(users_.revoked_at(), loop_.now() - kBriefWait) ||
+      write.account.has_value())
+    return false;
+  if (service::Service::Owns(write.client))
+    return !HasEtcdAccount(write.command);
+  // Sessions and scripts withdraw their own writes.
+  return write.client != ScriptRunner::kSelf &&
+         !redis_->IsConnected(write.client);
+}
+
 bool ClientBackend::NeedsAuthBarrier(const Request& write) const {
   // A Redis client's writes keep their order.
   if (!service::Service::Owns(write.client) && auth_.HoldsAnyOf(write.client))
@@ -184,10 +198,7 @@ void ClientBackend::AdmitWrites() {
   }
   for (Request& write : admission_.TakeAdmitted(
            now, {HasWritesUnderWay(), local_.replica().Members().size()})) {
-    // The log cannot check this write, and its user may have lost the right while it was queued.
-    if (write.came < users_.revoked_at() &&
-        service::Service::Owns(write.client) &&
-        !HasEtcdAccount(write.command)) {
+    if (MayOutliveRights(write)) {
       RefuseHeld(write, UsersHaveChanged());
     } else if (NeedsAuthBarrier(write)) {
       auth_.Hold(std::move(write), users_);

@@ -29,6 +29,7 @@
 #include "net/event_loop.h"
 #include "node/api/backend.h"
 #include "node/config/config.h"
+#include "node/redis/server.h"
 #include "node/run/auth_barrier.h"
 #include "node/run/backups.h"
 #include "node/run/local_replica.h"
@@ -58,6 +59,7 @@ class ClientBackend final : public Backend {
     ClusterStats& stats;
   };
   explicit ClientBackend(const Uses& uses);
+  void SetRedis(const RespServer* redis) { redis_ = redis; }
 
   // Like Execute, for a request that may have its own timeout.
   void Submit(Request asked, flow::Sender sender = {});
@@ -158,6 +160,8 @@ class ClientBackend final : public Backend {
   bool IsForALeader(const Command& read) const;
   // Whether every member has connected, with a release that keeps MVCC history.
   bool AllKnowHistory() const;
+  // Whether its user may have lost the right while it was queued, and nothing else would notice.
+  bool MayOutliveRights(const Request& write) const;
   bool NeedsAuthBarrier(const Request& write) const;
   // Checks the account of a write that has waited for `read`.
   void PassHeld(Request write, const absl::Status& read);
@@ -174,6 +178,7 @@ class ClientBackend final : public Backend {
   Backups& backups_;
   const Reporter& reporter_;
   ClusterStats& stats_;
+  const RespServer* redis_ = nullptr;
   flow::Admission admission_;
   WriteGate write_gate_;
   std::vector<Reply> refused_;

@@ -26,19 +26,26 @@ TEST_F(ClientBackendTest, WritesOnlyBetweenLoadingAndDraining) {
 }
 
 TEST_F(ClientBackendTest,
-       AQueuedEtcdWriteWithoutAnAccountDoesNotOutliveARevocation) {
+       AQueuedWriteThatNobodyElseChecksDoesNotOutliveARevocation) {
   Load();
-  for (uint64_t i = 1; i <= 2; ++i) {
-    backend_.Submit({ClientId(service::Steps::kFirstClient), RequestId(i),
-                     Write{{Mutation{MutationKind::kPut, std::to_string(i),
+  // The first is admitted at once. The others are of a Redis client that has left, and of etcd's.
+  for (const uint64_t client :
+       {uint64_t{1}, uint64_t{2}, service::Steps::kFirstClient}) {
+    backend_.Submit({ClientId(client), RequestId(1),
+                     Write{{Mutation{MutationKind::kPut, std::to_string(client),
                                      std::string(100'000, 'v')}}}});
   }
-  Turn();
+  const Time long_after = loop_->now() + 300 * kMillisecond;
+  while (loop_->now() < long_after) loop_->RunOnce(kMillisecond);
   users_.SetConfigured(Users(std::vector<User>{{.name = "ann"}}));
-  while (backend_.admission().queued_writes() > 0) Turn();
-  const std::vector<Reply> refused = backend_.TakeRefused();
-  ASSERT_EQ(refused.size(), 1u);
-  EXPECT_EQ(refused[0].status, UsersHaveChanged());
+  while (backend_.admission().queued_writes() > 0) {
+    Turn();
+    for (const Reply& refusal : backend_.TakeRefused()) {
+      EXPECT_EQ(refusal.status, UsersHaveChanged());
+      backend_.NoteAnswered(refusal);
+    }
+  }
+  EXPECT_EQ(stats_.writes_dropped, 2u);
   EXPECT_EQ(backend_.KeyCount(), 1u);
 }
 

@@ -40,6 +40,7 @@ class NodeComponentTest : public ::testing::Test,
     redis_ =
         RespServer::Create(std::move(server), loop_.get(), &backend_).value();
     reporter_.SetRedis(redis_.get());
+    backend_.SetRedis(redis_.get());
   }
 
   // Ends the loading phase, and waits for the node to lead.

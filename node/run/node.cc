@@ -177,6 +177,7 @@ absl::Status Node::OpenServer() {
   clients_ = *std::move(clients);
   reporter_.SetAdmission(&backend_.admission());
   reporter_.SetRedis(clients_.get());
+  backend_.SetRedis(clients_.get());
   return absl::OkStatus();
 }
 

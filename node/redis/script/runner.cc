@@ -220,7 +220,11 @@ void ScriptRunner::Run(Group group) {
   }
   busy_.insert(group.keys.begin(), group.keys.end());
   const uint64_t request = ++last_request_;
-  const ClientId owner = group.jobs.front().client;
+  // A write of several clients must not be abandoned with one of them.
+  ClientId owner = group.jobs.front().client;
+  for (const Waiting& each : group.jobs) {
+    if (each.client != owner) owner = kSelf;
+  }
   flights_.emplace(request, Flight{std::move(group), began});
   // It has no user: scripts run after a linearizable read, and several users' may share a write.
   backend_->ExecuteFor(owner, kSelf, RequestId(request), space.Commit());

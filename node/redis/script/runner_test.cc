@@ -193,7 +193,7 @@ TEST_F(RunnerTest, AQueuedWriteIsMadeAgainWithoutTheJobsOfARevokedClient) {
   Refuse(absl::ResourceExhaustedError(""));
   Finish();
   EXPECT_EQ(store_.Read("k"), "1");
-  EXPECT_EQ(store_.owners, (std::vector{ClientId(2), ClientId(1)}));
+  EXPECT_EQ(store_.owners, (std::vector{ScriptRunner::kSelf, ClientId(1)}));
 }
 
 TEST_F(RunnerTest, AJobRunsAgainWhereAnotherWriteWasFirst) {
