@@ -1,6 +1,7 @@
 """Servers of etcd's API that end with the block: etcd itself, or a cluster of distdb."""
 
 import itertools
+import re
 import shutil
 import subprocess
 import time
@@ -165,22 +166,24 @@ class Faults:
 
 def rolling_upgrade(servers: Distdb, program: str) -> Iterator[str]:
     """Restarts one node after the other with `program`, and then switches the entry format."""
-    def switch() -> subprocess.CompletedProcess[str]:
-        return subprocess.run([program, 'upgrade', f'--dir={servers.data}',
+    def run(command: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([program, command, f'--dir={servers.data}',
                                f'--addr=127.0.0.1:{servers.base}'],
                               capture_output=True, text=True, timeout=2 * PATIENCE)
 
+    # The earlier release may have the latest format already.
+    had = re.findall(r'entry_format: *(\d+)', run('status').stdout)
     servers.program = program
     for node in range(len(servers.ports)):
-        early = switch()
-        if early.returncode == 0:
+        early = run('upgrade')
+        if early.returncode == 0 and had != re.findall(r'has entry format (\d+)', early.stderr):
             raise SystemExit(f'the format was switched before node {node + 1} was upgraded')
-        yield f'the format switch was refused ({early.stderr.strip()})'
+        yield f'the format was not switched ({early.stderr.strip()})'
         servers.end(node)
         servers.start(node)
         servers.wait_for(node)
         yield f'node {node + 1} was upgraded'
-    done = switch()
+    done = run('upgrade')
     if done.returncode != 0:
         raise SystemExit(done.stderr)
     yield 'the entry format was switched'
