@@ -48,8 +48,8 @@ ABSL_FLAG(bool, escaped, false,
           "entry per line.");
 
 ABSL_FLAG(absl::optional<distdb::Size>, max_size, absl::nullopt,
-          "The size limit of the MVCC history, such as 4GiB; 0 means half of "
-          "the smallest memory_max.");
+          "The size limit of the MVCC history, such as 4GiB; 0 restores the "
+          "default.");
 ABSL_FLAG(absl::optional<absl::Duration>, max_age, absl::nullopt,
           "Compact MVCC history older than this, such as 30m or 72h.");
 ABSL_FLAG(absl::optional<absl::Duration>, expires_in, absl::nullopt,
