@@ -19,6 +19,8 @@ bool IsBulk(const Message& message) {
     case MessageKind::kSafe:
     case MessageKind::kBegun:
       return message.payload.size() > kControlBytesMax;
+    case MessageKind::kAppend:
+      return true;  // An empty entry that overtook others would look like a gap in the log.
     default:
       return message.payload.size() > 0;
   }

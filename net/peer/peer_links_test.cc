@@ -68,19 +68,20 @@ TEST_F(PeerLinksTest, MessagesArriveInOrderAndWhole) {
   }));
 }
 
-TEST_F(PeerLinksTest, AVoteOvertakesEntriesAndASignedHeadDoesNot) {
+TEST_F(PeerLinksTest, AVoteOvertakesEntriesButNoSignedHeadOrEmptyEntryDoes) {
   StartAll(2);
-  std::vector<Message> sent = {SendOf(1, 500'000), SendOf(2, 96),
-                               SendOf(3, 32)};
+  std::vector<Message> sent = {SendOf(1, 500'000), SendOf(2, 96), SendOf(3, 32),
+                               Vote(4)};
   sent[0].kind = MessageKind::kOrder;
   sent[1].kind = MessageKind::kSeal;
   sent[2].kind = MessageKind::kAccept;
+  sent[3].kind = MessageKind::kAppend;
   for (const Message& each : sent)
     nodes_[0].links->Send(NodeSet::Of(NodeId(1)), each);
   ASSERT_TRUE(
-      RunUntil([&] { return nodes_[1].observer.messages.size() == 3; }));
+      RunUntil([&] { return nodes_[1].observer.messages.size() == 4; }));
   EXPECT_EQ(nodes_[1].observer.Received(),
-            (std::vector{sent[2], sent[0], sent[1]}));
+            (std::vector{sent[2], sent[0], sent[1], sent[3]}));
 }
 
 TEST_F(PeerLinksTest, AMessageIsSentAgainOnlyAfterItHasArrived) {
