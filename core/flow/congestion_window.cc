@@ -43,8 +43,7 @@ void CongestionWindow::NoteRound(const Round& round, Time now) {
   } else if (late_rounds_ == kLateRoundsToShrink && round.latency > allowed_ &&
              IsNearlyIdle(round)) {
     // Even one write of each node may be a queue, which must not double.
-    allowed_ =
-        round.other_bytes < kBytesMin ? if_idle : round.latency + target_ / 4;
+    allowed_ = round.other_bytes < kBytesMin ? if_idle : round.latency * 5 / 4;
   }
   has_measured_ = true;
   if (round.latency <= allowed_) {
@@ -59,8 +58,12 @@ void CongestionWindow::NoteRound(const Round& round, Time now) {
 }
 
 void CongestionWindow::Grow(const Round& round, Time now) {
+  // Small steps must add up until the window fits another write.
+  Round used = round;
+  if (round.own_bytes + round.write_bytes > bytes_)
+    used.own_bytes = std::max(round.own_bytes, bytes_);
   // The constant makes the windows of competing nodes converge.
-  const size_t confirmed = Scaled(round, /*factor_max=*/2) + kBytesMin / 2;
+  const size_t confirmed = Scaled(used, /*factor_max=*/2) + kBytesMin / 2;
   if (confirmed < bytes_ && now < used_at_ + kUnusedLatencies * allowed_)
     return;
   bytes_ = confirmed;

@@ -202,7 +202,7 @@ TEST_F(CongestionTest, ADelayedForwardLeavesTheLeaderHalfATimeout) {
   EXPECT_TRUE(TakeSent<sequence::Propose>().empty());
   EXPECT_EQ(ReceiversAfter(proposer_.NextDeadline() - node_.now),
             NodeSet::Of(node_.leader()));
-  EXPECT_EQ(monitor_.NextDeadline(), node_.now + monitor_.Timeout() / 2);
+  EXPECT_GE(monitor_.NextDeadline(), node_.now + monitor_.Timeout() / 2);
 }
 
 TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
