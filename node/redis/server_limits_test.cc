@@ -304,8 +304,7 @@ TEST_F(RespServerTest, APipelineStartsOneWriteAtATimeWhileTheNodeIsBacklogged) {
   }
 }
 
-TEST_F(RespServerTest,
-       AClosedPipelineKeepsItsQueuedWritesLongerThanASingleWrite) {
+TEST_F(RespServerTest, OnlyTheWaitBeforeItsCloseShowsThatAClientHasGivenUp) {
   StartServer();
   answers_ = false;
   Connection pipelined = Connect();
@@ -317,13 +316,12 @@ TEST_F(RespServerTest,
   Settle();
   backend_.AnswerOne(*server_);
   ASSERT_TRUE(RunUntil([&] { return backend_.abandons_after < kPatience; }));
-  EXPECT_GT(backend_.abandons_after, 2 * kSecond)
-      << "the wait counts up to the close";
+  const Duration noticed_late = backend_.abandons_after;
 
   Connection single = Connect();
   Send(single, "SET d 4\r\n");
   single = {};
-  EXPECT_TRUE(RunUntil([&] { return backend_.abandons_after < kSecond; }));
+  EXPECT_TRUE(RunUntil([&] { return backend_.abandons_after < noticed_late; }));
 }
 
 TEST_F(RespServerTest, AClientThatLosesRightsLosesItsQueuedWrites) {

@@ -173,13 +173,9 @@ void Session::Read() {
 // A client that never meant to wait for replies closes sooner, and still wants its writes.
 void Session::AbandonWrites() const {
   constexpr Duration kShortestTimeout = 100 * kMillisecond;
-  constexpr Duration kShortestPipelineTimeout = 2 * kSecond;
-  const bool is_single = !input_ended_ && pipeline_.AwaitsOnlyOneWrite();
   const Duration since_close =
       input_ended_ ? loop_->now() - input_ended_at_ : 0;
-  context_.backend->Abandon(id(), is_single
-                                      ? kShortestTimeout
-                                      : kShortestPipelineTimeout + since_close);
+  context_.backend->Abandon(id(), kShortestTimeout + since_close);
 }
 
 void Session::Pump() {
