@@ -230,7 +230,8 @@ void Proposer::AdvanceHeld(Effects& effects) {
 Time Proposer::ForwardAt(const LeaderMonitor::Forwarded& watched) const {
   const Time since = std::max(watched.since, monitor_.installed_at());
   if (watched.sent_at >= since) return kNever;
-  if (!SeemsCongested(node_)) return since;
+  if (node_.IsLeading() || !node_.HasProtocol2() || !SeemsCongested(node_))
+    return since;
   return since + BroadcastDelay(node_, monitor_) -
          node_.config.raft.election_timeout / 2;
 }

@@ -32,7 +32,7 @@ failures() {
     mode=(--mode=raft)
     ;;
   ordered_* | membership_believes_one_* | membership_places_*) mode=(--mode=ordered) ;;
-  flow_*) mode=(--mode=ordered --overload) ;;
+  flow_*) mode=(--mode=raft --overload) ;;
   membership_*) mode=(--mode=raft) ;;
   service_cut_off_* | service_waits_for_*) mode=(--mode=ordered --etcd) ;;
   service_*) mode=(--mode=raft --etcd) ;;
