@@ -17,12 +17,12 @@ constexpr Duration kPause = 100 * kMillisecond;
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Acceptor>> Acceptor::Create(UniqueFd listener,
-                                                           EventLoop* loop,
-                                                           Callback callback,
-                                                           int per_turn) {
+absl::StatusOr<std::unique_ptr<Acceptor>> Acceptor::Create(
+    UniqueFd listener, EventLoop* loop, Callback callback, int per_turn,
+    bool serves_clients) {
   std::unique_ptr<Acceptor> acceptor(
       new Acceptor(std::move(listener), loop, std::move(callback), per_turn));
+  acceptor->serves_clients_ = serves_clients;
   const absl::Status added =
       loop->Add(acceptor->listener_.get(), {.read = true}, acceptor.get());
   if (!added.ok()) {

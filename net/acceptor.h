@@ -23,16 +23,18 @@ class Acceptor : public FdHandler {
  public:
   using Callback = std::function<void(UniqueFd connection)>;
 
-  // `loop` outlives the acceptor, which `callback` must not destroy.
+  // `loop` outlives the acceptor, which `callback` must not destroy. If it `serves_clients`, it takes
+  // turns with them, so a connection that has closed earlier frees its place first.
   static absl::StatusOr<std::unique_ptr<Acceptor>> Create(
       UniqueFd listener, EventLoop* loop, Callback callback,
-      int per_turn = kAcceptsPerTurn);
+      int per_turn = kAcceptsPerTurn, bool serves_clients = false);
   ~Acceptor() override;
 
   // While it is full, connections wait to be taken.
   void SetFull(bool full);
 
   void OnReady(Interest ready) override;
+  bool ServesClients() const override { return serves_clients_; }
 
  private:
   Acceptor(UniqueFd listener, EventLoop* loop, Callback callback, int per_turn)
@@ -48,6 +50,7 @@ class Acceptor : public FdHandler {
   EventLoop* loop_;
   Callback callback_;
   int per_turn_;
+  bool serves_clients_ = false;
   bool is_full_ = false;
   bool pauses_ = false;
   TimerId resume_;

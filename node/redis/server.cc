@@ -148,7 +148,8 @@ absl::Status Server::Start() {
   absl::StatusOr<std::unique_ptr<Acceptor>> acceptor = Acceptor::Create(
       std::move(options_.listener), loop_,
       [this](UniqueFd socket) { Accept(std::move(socket)); },
-      options_.tls == nullptr ? kAcceptsPerTurn : kTlsAcceptsPerTurn);
+      options_.tls == nullptr ? kAcceptsPerTurn : kTlsAcceptsPerTurn,
+      /*serves_clients=*/true);
   if (!acceptor.ok()) return acceptor.status();
   acceptor_ = *std::move(acceptor);
   SweepLater();

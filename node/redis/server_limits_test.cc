@@ -332,6 +332,16 @@ TEST_F(RespServerTest, AClientThatLosesRightsLosesItsQueuedWrites) {
   EXPECT_EQ(backend_.abandons_after, 0);
 }
 
+TEST_F(RespServerTest, AClientAtTheLimitCanCloseAndReconnectAtOnce) {
+  RespServerOptions options;
+  options.clients_max = 1;
+  StartServer(std::move(options));
+  for (int i = 0; i < 3; ++i) {
+    Connection client = Connect();
+    EXPECT_EQ(Call(client, {"PING"}), "+PONG");
+  }
+}
+
 TEST_F(RespServerTest, ClientsShareTheirDescriptorsWithOtherPorts) {
   DescriptorBudget budget(16);
   DescriptorBudget::Share grpc(&budget, DescriptorUse::kHttp2,
