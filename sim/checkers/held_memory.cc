@@ -42,8 +42,10 @@ void HeldMemory::NoteSnapshots(Node& node, const Event& event,
       node.snapshot_bytes = node.applied_bytes = 0;
     if (record.kind == RecordKind::kSnapshotEnd)
       node.snapshot_end = record.token;
-    if (IsOfSnapshot(record.kind))
-      node.snapshot_bytes += sizeof(Record) + record.payload.size();
+    if (!IsOfSnapshot(record.kind)) continue;
+    node.snapshot_bytes += sizeof(Record) + record.payload.size();
+    // On a slow disk, the run may end first.
+    interval_ = std::max(interval_, node.applied_bytes);
   }
 }
 

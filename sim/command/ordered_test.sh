@@ -30,6 +30,10 @@ echo "== no false alarm: an uncommitted window at rest, and a vote that a checkp
 "$sim" replay --mode=ordered --seed=939 | tail -1
 "$sim" replay --mode=ordered --protocol=1 --etcd --seed=22003335 | tail -1
 
+echo "== no false alarm: a run ends during a slow checkpoint, and a sort waits for a slow reader"
+"$sim" replay --mode=ordered --etcd --seed=60532157 | tail -1
+"$sim" replay --mode=ordered --changes --etcd --seed=60536135 | tail -1
+
 echo "== no false alarm: the checkers know who owns a restored lease"
 "$sim" replay --mode=ordered --changes --tamper --seed=24011054 | tail -1
 

@@ -201,8 +201,8 @@ TEST(DrawPlanTest, RunsAreLargerThanUsualInAShareOfTheSeeds) {
        0.02, 0.05},
       {"small chunks",
        [](const Plan& plan) {
-         return plan.config.snapshot_chunk_bytes <
-                Config().snapshot_chunk_bytes;
+         return !plan.overload.IsOn() && plan.config.snapshot_chunk_bytes <
+                                             Config().snapshot_chunk_bytes;
        },
        0.2, 0.3},
       {"keys that begin with others",

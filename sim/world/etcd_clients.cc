@@ -84,6 +84,18 @@ class Connected : public EtcdClient {
   Time wakes_at_;
 };
 
+bool Sorts(const service::Request& request) {
+  if (const auto* const read = std::get_if<service::Read>(&request))
+    return !etcd::IsInKeyOrder(read->range);
+  const auto sorts = [](const etcd::Operation& each) {
+    const auto* const range = std::get_if<etcd::Range>(&each.is);
+    return range != nullptr && !etcd::IsInKeyOrder(*range);
+  };
+  const auto* const call = std::get_if<service::Transact>(&request);
+  return call != nullptr && (std::ranges::any_of(call->txn.success, sorts) ||
+                             std::ranges::any_of(call->txn.failure, sorts));
+}
+
 // Sends one request after the other, each to any node.
 class Requester : public Connected {
  public:
@@ -135,7 +147,9 @@ class Requester : public Connected {
       const bool is_arriving = now() < stream_->busy_until + 100 * kMillisecond;
       if (cluster_.running_since[call_.node] <= call_.sent_at &&
           !endpoint().IsOverloaded() && !endpoint().AwaitsRepair() &&
-          !is_arriving)
+          !is_arriving &&
+          !(Sorts(call_.request) &&
+            endpoint().slow_read_until() > call_.sent_at))
         cluster_.guarantees.Abandon(now(), call_);
     } else if (!absl::IsCancelled(stream_->error)) {
       if (cluster_.endpoints.contains(call_.node) && endpoint().HasGrants())

@@ -135,6 +135,7 @@ void EtcdEndpoint::Respond(service::StreamId id, service::Response response) {
       ranges.push_back({{}, part->answer.more, part->answer.count});
     std::ranges::move(part->answer.kvs, std::back_inserter(ranges.back().kvs));
     stream->busy_until = Now() + stream->part_time;
+    if (stream->part_time > kMillisecond) slow_read_until_ = stream->busy_until;
     if (!part->IsLast()) return;
     if (part->outline == nullptr) {
       response.is = std::move(ranges.back());

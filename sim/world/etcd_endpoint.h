@@ -42,6 +42,9 @@ class EtcdEndpoint final : private service::Host {
   // learns at `peers_known_at` that all members can keep an MVCC history.
   EtcdEndpoint(RunState* run, const Replica* replica, Time peers_known_at);
 
+  // Until then a slow client was reading a range, which may have held the memory for sorting.
+  Time slow_read_until() const { return slow_read_until_; }
+
   // These reach the service in the node's next turn, which a pause delays.
   void Open(const std::shared_ptr<EtcdStream>& stream, bool requires_leader);
   void Send(const EtcdStream& stream, const service::Caller& caller,
@@ -95,6 +98,7 @@ class EtcdEndpoint final : private service::Host {
   const Time peers_known_at_;
   uint64_t draws_ = 0;
   Time turn_at_ = kNever;
+  Time slow_read_until_;
   std::vector<std::function<void()>> inbox_;
   std::map<service::StreamId, std::shared_ptr<EtcdStream>> streams_;
   service::Service service_;
