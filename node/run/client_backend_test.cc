@@ -35,6 +35,7 @@ TEST_F(ClientBackendTest,
                      Write{{Mutation{MutationKind::kPut, std::to_string(client),
                                      std::string(100'000, 'v')}}}});
   }
+  backend_.PassWrites();
   const Time long_after = loop_->now() + 300 * kMillisecond;
   while (loop_->now() < long_after) loop_->RunOnce(kMillisecond);
   users_.SetConfigured(Users(std::vector<User>{{.name = "ann"}}));

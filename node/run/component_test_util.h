@@ -41,6 +41,7 @@ class NodeComponentTest : public ::testing::Test,
         RespServer::Create(std::move(server), loop_.get(), &backend_).value();
     reporter_.SetRedis(redis_.get());
     backend_.SetRedis(redis_.get());
+    reporter_.SetAdmission(&backend_.admission());
   }
 
   // Ends the loading phase, and waits for the node to lead.

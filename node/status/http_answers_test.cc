@@ -227,6 +227,7 @@ TEST(HttpAnswersTest, EachFieldOfTheStatusIsExplained) {
   view.auth_enabled = false;
   view.disk_free_bytes = 1;
   view.certificate_ends.emplace();
+  view.bottleneck = "cpu";
   view.etcd_requests = {{"range", 2}};
   view.faults = {{NodeId(3), FaultKind::kForgedSend, 2}};
   view.mode = Mode::kOrdered;

@@ -187,7 +187,7 @@ TEST_F(RunnerTest, AQueuedWriteIsMadeAgainWithoutTheJobsOfARevokedClient) {
   Add(std::make_shared<Count>("k"));
   Next();
   AnswerOne();
-  ASSERT_TRUE(IsWrite(Next()));
+  ASSERT_TRUE(std::holds_alternative<Transaction>(Next()));
   runner_.DropUnless([](ClientId client) { return client == ClientId(1); });
   ASSERT_EQ(store_.cancelled, std::vector{store_.asked.front().first});
   Refuse(absl::ResourceExhaustedError(""));
