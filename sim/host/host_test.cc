@@ -302,6 +302,27 @@ TEST(HostTest, ACutDelaysDataAndAPowerFailureIsSilent) {
   }));
 }
 
+TEST(HostTest, ASenderThatWaitsForRoomIsResetAfterAPowerFailure) {
+  Host host({});
+  EXPECT_TRUE(host.Run([&] {
+    Machine& other = host.AddMachine("other");
+    std::optional<Listener> listener;
+    host.Spawn(other, "deaf", [&] {
+      listener.emplace(other.address).Accept();
+      host.Sleep(1'000 * kSecond);
+      return 0;
+    });
+    host.Sleep(kSecond);
+    const int fd = listener->Connect();
+    const std::string bytes(1 << 20, 'x');
+    send(fd, bytes.data(), bytes.size(), MSG_DONTWAIT);
+    host.Sleep(kSecond);
+    host.CutPower(other);
+    other.has_power = true;
+    EXPECT_NE(Await(fd, POLLIN, 5'000), 0);
+  }));
+}
+
 TEST(HostTest, APowerFailureKeepsWhatWasSyncedAndAnyPartOfTheRest) {
   const std::string path = ::testing::TempDir() + "file";
   std::set<std::string> outcomes;

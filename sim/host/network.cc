@@ -300,6 +300,9 @@ void Network::Close(const SocketPtr& socket) {
   if (!socket->owner().machine.has_power) {
     socket->unsent_.clear();
     socket->in_flight_.clear();
+    // A peer that waits for room probes the window, and is reset once the machine is back.
+    socket->received_.clear();
+    Flush(socket->peer_);
     // Its keepalive finds that out.
     scheduler_.At(scheduler_.now() + kConnectionTimeout,
                   [this, peer = socket->peer_] { Fail(*peer, ETIMEDOUT); });
