@@ -23,8 +23,8 @@ class Acceptor : public FdHandler {
  public:
   using Callback = std::function<void(UniqueFd connection)>;
 
-  // `loop` outlives the acceptor, which `callback` must not destroy. If it `serves_clients`, it takes
-  // turns with them, so a connection that has closed earlier frees its place first.
+  // `loop` outlives the acceptor, which `callback` must not destroy. If it `serves_clients`, it
+  // takes turns with them, so a connection that has closed earlier frees its place first.
   static absl::StatusOr<std::unique_ptr<Acceptor>> Create(
       UniqueFd listener, EventLoop* loop, Callback callback,
       int per_turn = kAcceptsPerTurn, bool serves_clients = false);
