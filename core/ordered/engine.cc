@@ -481,6 +481,8 @@ void Engine::CompleteReconfiguration(Effects& effects) {
     node_.peers.ForgetCommitIndex(changed);
   }
   StartConfiguration(effects);
+  // A download may have begun on the word of fewer voters than can now be Byzantine.
+  if (transfer_.IsActive() && !transfer_.IsWriting()) transfer_.Cancel();
   // A new machine starts from this one.
   checkpoints_.TakeHere();
 }
