@@ -71,7 +71,7 @@ TEST_F(PeerLinksTest, MessagesArriveInOrderAndWhole) {
 TEST_F(PeerLinksTest, AVoteOvertakesEntriesButNoSignedHeadOrEmptyEntryDoes) {
   StartAll(2);
   std::vector<Message> sent = {SendOf(1, 500'000), SendOf(2, 96), SendOf(3, 32),
-                               Vote(4)};
+                               SendOf(4, 0)};
   sent[0].kind = MessageKind::kOrder;
   sent[1].kind = MessageKind::kSeal;
   sent[2].kind = MessageKind::kAccept;
