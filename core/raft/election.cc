@@ -121,6 +121,9 @@ void Election::HandlePreVote(NodeId from, const PreVote& request,
   } else if (hard_.IsAdmitted() && request.term > node_.term() &&
              !HasWorkingLeader() &&
              log_.IsUpToDate(request.last_term, request.last)) {
+    // Its vote would never leave, and each futile election postpones those of better candidates.
+    if (node_.wal.journal().full() && !node_.wal.IsBallotDurable())
+      return node_.Send(to, Denied(), effects);
     YieldTo(from);
     return node_.Send(to, PreVoted{request.term, request.asked_at}, effects);
   }

@@ -20,6 +20,13 @@ TEST_F(ElectionTest, AWorkingLeaderIsNotDisrupted) {
   EXPECT_EQ(node_.term(), 1u);
 }
 
+TEST_F(ElectionTest, ANodeWithNoRoomForItsVoteGrantsNoPreVote) {
+  election_.HandleVote(NodeId(1), {.term = 2}, effects_);
+  node_.wal.snapshots().Refuse(effects_.persist.back().token, node_.now);
+  election_.HandlePreVote(NodeId(1), {.term = 3}, effects_);
+  EXPECT_TRUE(TakeSent<PreVoted>().empty());
+}
+
 TEST_F(ElectionTest, TheOwnVoteCountsOnceItIsDurable) {
   election_.HandleTimeout(effects_);
   election_.HandlePreVoted(NodeId(1), {.term = 2}, effects_);
