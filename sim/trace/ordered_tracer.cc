@@ -169,6 +169,15 @@ void OrderedTracer::OnStep(Time, NodeId node, const Event& event,
   WriteState(node);
 }
 
+// A node may crash while it sends, before the step that would report the message.
+void OrderedTracer::OnTransmission(Time, const Transmission& transmission,
+                                   const Message& message) {
+  const NodeId from = transmission.from;
+  if (transmission.fate == Fate::kSent && message.kind == MessageKind::kLeft &&
+      !faulty_.Contains(from) && replicas_->replica(from) != nullptr)
+    WriteViewChange(from, message);
+}
+
 void OrderedTracer::OnStart(Time, NodeId node,
                             absl::Span<const Record> records) {
   processes_[node.value()] = {};

@@ -27,8 +27,9 @@ class OrderedTracer final : public Tracer {
  public:
   OrderedTracer(const Plan& plan, std::string run);
 
-  bool WatchesTransmissions() const override { return false; }
   void OnBegin(const Replicas& replicas) override { replicas_ = &replicas; }
+  void OnTransmission(Time at, const Transmission& transmission,
+                      const Message& message) override;
   void OnStep(Time at, NodeId node, const Event& event,
               const Effects& effects) override;
   void OnStart(Time at, NodeId node, absl::Span<const Record> records) override;
