@@ -239,9 +239,12 @@ class EtcdAlertsTest(unittest.TestCase):
 
         # Its link stays up, so the request is proposed, and waits.
         cluster.processes[other.number].send_signal(signal.SIGSTOP)
-        code = node.call('/etcdserverpb.KV/DeleteRange', field(1, b'key'), timeout=0.5)
-        spelling = {'DEADLINE_EXCEEDED': 'DeadlineExceeded', 'UNAVAILABLE': 'Unavailable'}[code]
-        wait_for('that code', lambda: node.handled('DeleteRange', spelling) == 1)
+        code = node.call('/etcdserverpb.KV/DeleteRange', field(1, b'key'), timeout=2)
+        # Both ends have that timer, so the node's response may cross the client's reset.
+        counted = {'DEADLINE_EXCEEDED': ('DeadlineExceeded', 'Unavailable'),
+                   'UNAVAILABLE': ('Unavailable',)}[code]
+        wait_for(f'the count of {code}',
+                 lambda: sum(node.handled('DeleteRange', each) for each in counted) == 1)
         wait_for('a failed proposal', lambda: node.sample('etcd_server_proposals_failed_total'))
         wait_for('no leader', lambda: '\netcd_server_has_leader 0\n' in node.metrics())
 
