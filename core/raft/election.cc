@@ -122,7 +122,7 @@ void Election::HandlePreVote(NodeId from, const PreVote& request,
              !HasWorkingLeader() &&
              log_.IsUpToDate(request.last_term, request.last)) {
     // Its vote would never leave, and each futile election postpones those of better candidates.
-    if (node_.wal.journal().full() && !node_.wal.IsBallotDurable())
+    if (!CanPersist() && !node_.wal.IsBallotDurable())
       return node_.Send(to, Denied(), effects);
     YieldTo(from);
     return node_.Send(to, PreVoted{request.term, request.asked_at}, effects);

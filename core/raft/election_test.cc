@@ -27,6 +27,13 @@ TEST_F(ElectionTest, ANodeWithNoRoomForItsVoteGrantsNoPreVote) {
   EXPECT_TRUE(TakeSent<PreVoted>().empty());
 }
 
+TEST_F(ElectionTest, ANodeWhoseVoteWaitsForAHungDiskGrantsNoPreVote) {
+  election_.HandleVote(NodeId(1), {.term = 2}, effects_);
+  node_.now = node_.now + 600 * kSecond;
+  election_.HandlePreVote(NodeId(1), {.term = 3}, effects_);
+  EXPECT_TRUE(TakeSent<PreVoted>().empty());
+}
+
 TEST_F(ElectionTest, TheOwnVoteCountsOnceItIsDurable) {
   election_.HandleTimeout(effects_);
   election_.HandlePreVoted(NodeId(1), {.term = 2}, effects_);
