@@ -32,8 +32,7 @@ Duration TargetLatency(const Config& config) {
 
 absl::Status GivenUp() {
   return absl::ResourceExhaustedError(
-      "the client left or lost its rights while the write was queued, so it "
-      "was not applied");
+      "the write was cancelled while it was queued, so it was not applied");
 }
 
 }  // namespace
@@ -94,7 +93,7 @@ void Admission::Add(Request write, const Sender& sender, Time now) {
   if (lane.queue.empty() && HasRoom(lane, bytes))
     return Admit(lane, std::move(write), bytes);
   WaitingWrite waiting{std::move(write), sender.connection, bytes,
-                       sender.has_deadline};
+                       sender.has_deadline, sender.user};
   if (!HasMemory(lane, waiting) ||
       (!sender.is_urgent && WouldMissDeadline(waiting)))
     return Shed(lane, waiting, now);
@@ -142,6 +141,17 @@ void Admission::Abandon(uint64_t connection, Time arrived_by) {
   if (write == nullptr || write->request.came > arrived_by) return;
   for (; write != nullptr; write = queue.FirstOf(connection))
     Refuse(queue.Remove(write->id()), GivenUp());
+}
+
+void Admission::RefuseWritesOf(const std::set<std::string>& users,
+                               const absl::Status& why) {
+  const auto is_theirs = [&](const WaitingWrite& write) {
+    return write.user.has_value() && users.contains(*write.user);
+  };
+  for (Lane* const lane : {&urgent_, &ordinary_}) {
+    for (const WriteId& id : lane->queue.Select(is_theirs))
+      Refuse(lane->queue.Remove(id), why);
+  }
 }
 
 void Admission::RefuseAll(const absl::Status& why) {

@@ -14,6 +14,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -41,6 +43,8 @@ class Admission {
   void Cancel(const WriteId& id);
   // Refuses the connection's waiting writes, if the first of them had arrived by that time.
   void Abandon(uint64_t connection, Time arrived_by);
+  void RefuseWritesOf(const std::set<std::string>& users,
+                      const absl::Status& why);
   // Refuses all that wait.
   void RefuseAll(const absl::Status& why);
 

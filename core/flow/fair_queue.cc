@@ -45,6 +45,17 @@ void FairQueue::Mark(uint64_t connection) {
   if (found != connections_.end()) found->second.is_marked = true;
 }
 
+std::vector<WriteId> FairQueue::Select(
+    absl::FunctionRef<bool(const WaitingWrite&)> matches) const {
+  std::vector<WriteId> selected;
+  for (const auto& [number, connection] : connections_) {
+    for (const Entry& entry : connection.entries) {
+      if (matches(entry.write)) selected.push_back(entry.write.id());
+    }
+  }
+  return selected;
+}
+
 void FairQueue::SetExpiry(const WriteId& id, Time at) {
   Entry& entry = *writes_.at(id);
   timers_.erase(entry.timer);

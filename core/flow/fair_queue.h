@@ -13,9 +13,13 @@
 #include <cstdint>
 #include <list>
 #include <map>
+#include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "core/event.h"
 #include "core/types.h"
 
@@ -30,6 +34,7 @@ struct WaitingWrite {
   uint64_t connection = 0;
   size_t bytes = 0;
   bool has_deadline = false;
+  std::optional<std::string> user;
 };
 
 class FairQueue {
@@ -46,6 +51,8 @@ class FairQueue {
   const WaitingWrite& Next() const;
   // Null if the connection has none.
   const WaitingWrite* FirstOf(uint64_t connection) const;
+  std::vector<WriteId> Select(
+      absl::FunctionRef<bool(const WaitingWrite&)> matches) const;
 
   // Each write has a timer. FirstToExpire requires !empty().
   Time NextExpiry() const { return empty() ? kNever : timers_.begin()->first; }

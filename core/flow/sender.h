@@ -4,6 +4,8 @@
 #define DISTDB_CORE_FLOW_SENDER_H_
 
 #include <cstdint>
+#include <optional>
+#include <string>
 
 namespace distdb::flow {
 
@@ -14,6 +16,8 @@ struct Sender {
   // The client gives up after the request's timeout. Otherwise the write waits for as long as
   // other writes keep committing.
   bool has_deadline = false;
+  // Whose rights it needs; empty for an anonymous client. The node's own writes have none.
+  std::optional<std::string> user;
 };
 
 }  // namespace distdb::flow

@@ -96,13 +96,16 @@ const User* Users::Find(const User& earlier) const {
   return nullptr;
 }
 
-bool Users::KeepRightsOf(const Users& earlier) const {
-  if (empty() || earlier.empty()) return empty();
-  return std::all_of(earlier.users_.begin(), earlier.users_.end(),
-                     [this](const User& before) {
-                       const User* const after = Find(before);
-                       return after != nullptr && KeepsRights(before, *after);
-                     });
+std::set<std::string> Users::RevokedSince(const Users& earlier) const {
+  std::set<std::string> names;
+  if (empty()) return names;
+  if (earlier.empty()) names.emplace();
+  for (const User& before : earlier.users_) {
+    const User* const after = Find(before);
+    if (after == nullptr || !KeepsRights(before, *after))
+      names.insert(before.name);
+  }
+  return names;
 }
 
 }  // namespace distdb

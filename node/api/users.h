@@ -9,6 +9,7 @@
 #define DISTDB_NODE_API_USERS_H_
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -51,8 +52,9 @@ class Users {
   // same password; else null.
   const User* Find(const User& earlier) const;
 
-  // Whether no client loses a right if these take the place of `earlier`.
-  bool KeepRightsOf(const Users& earlier) const;
+  // Who loses a right or a password if these take the place of `earlier`. The empty name stands
+  // for anonymous clients.
+  std::set<std::string> RevokedSince(const Users& earlier) const;
 
   friend bool operator==(const Users&, const Users&) = default;
 

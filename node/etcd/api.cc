@@ -204,6 +204,7 @@ absl::Status EtcdApi::Dispatch(StreamId id, const User* user,
                                EtcdMessage& request) {
   Stream& stream = *Find(id);
   stream.is_dispatched = true;
+  stream.user_name = user == nullptr ? "" : user->name;
   if (user != nullptr && stream.user == nullptr &&
       (IsLongCall(stream.method->name) || IsSnapshot(*stream.method)))
     stream.user = std::make_unique<User>(*user);
@@ -427,6 +428,7 @@ void EtcdApi::Submit(Request command) {
     sender.connection += stream->caller.connection;
     sender.is_urgent = IsUrgent(*stream->method);
     sender.has_deadline = timeout > 0;
+    sender.user = stream->user_name;
     // Its upload may have waited for memory.
     if (timeout > 0 && command.timeout == timeout)
       command.timeout =

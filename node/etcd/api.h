@@ -157,6 +157,7 @@ class EtcdApi : private service::Host {
     int prefetches = 0;  // That are under way.
     bool is_half_closed = false;
     bool is_dispatched = false;
+    std::string user_name;  // Of its last request; empty if that was anonymous.
     std::unique_ptr<const User> user;  // Who has made a long call.
   };
 

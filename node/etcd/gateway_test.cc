@@ -293,6 +293,7 @@ TEST_F(EtcdGatewayTest, AdmissionLearnsAWritesUrgencyDeadlineAndCancellation) {
       {.path = "/v3/kv/put", .body = R"({"key":"YQ=="})", .timeout = "3S"});
   EXPECT_FALSE(last_sender_.is_urgent);
   EXPECT_TRUE(last_sender_.has_deadline);
+  EXPECT_EQ(last_sender_.user, "");
   EXPECT_NE(last_sender_.connection, renewal.connection);
   const RequestId request = asked_.back().request;
   gateway_->OnEnd(put);

@@ -295,7 +295,6 @@ class Answering : public RespServer {
   }
 
   void SetUsers(Users /*users*/) override {}
-  bool IsConnected(ClientId /*client*/) const override { return true; }
   void SetTls(ClientTls /*tls*/) override {}
   void OnReply(Reply reply) override {
     pipeline_.HandleReply(std::move(reply), requests_);

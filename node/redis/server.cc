@@ -74,9 +74,6 @@ class Server : public RespServer, public Session::Owner {
   absl::Status Start();
 
   void SetUsers(Users users) override;
-  bool IsConnected(ClientId client) const override {
-    return sessions_.contains(client);
-  }
   void SetTls(ClientTls tls) override { options_.tls = std::move(tls); }
   void OnReply(Reply reply) override;
   void DisconnectSubscribers() override;
@@ -241,7 +238,7 @@ void Server::SetUsers(Users users) {
     if (!session->RenewUser(/*was_open=*/users.empty())) active_.push_back(id);
     NoteStanding(*session);
   }
-  if (options_.users.KeepRightsOf(users)) return;
+  if (options_.users.RevokedSince(users).empty()) return;
   scripts_.DropUnless([this](ClientId client) {
     const auto found = sessions_.find(client);
     return found != sessions_.end() && found->second->has_kept_rights();

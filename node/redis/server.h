@@ -144,8 +144,6 @@ class RespServer {
   // a client of a user that there is no more, or that has another password, is closed. So is one
   // that loses rights while it waits for more than a write.
   virtual void SetUsers(Users users) = 0;
-
-  virtual bool IsConnected(ClientId client) const = 0;
   // For new connections. Requires that there was one before.
   virtual void SetTls(ClientTls tls) = 0;
 

@@ -324,14 +324,6 @@ TEST_F(RespServerTest, OnlyTheWaitBeforeItsCloseShowsThatAClientHasGivenUp) {
   EXPECT_TRUE(RunUntil([&] { return backend_.abandons_after < noticed_late; }));
 }
 
-TEST_F(RespServerTest, AClientThatLosesRightsLosesItsQueuedWrites) {
-  StartServer();
-  Connection client = Connect();
-  EXPECT_EQ(Call(client, {"PING"}), "+PONG");
-  server_->SetUsers(Users(std::vector<User>{{.name = "ann"}}));
-  EXPECT_EQ(backend_.abandons_after, 0);
-}
-
 TEST_F(RespServerTest, AClientAtTheLimitCanCloseAndReconnectAtOnce) {
   RespServerOptions options;
   options.clients_max = 1;

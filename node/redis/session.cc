@@ -87,7 +87,7 @@ absl::Status Session::Start() {
 
 bool Session::finished() const {
   if (broken_) return true;
-  const bool lingers = discarding_ && !input_ended_;
+  const bool lingers = discarding_ && !input_ended();
   return !parsing_ && pipeline_.empty() && output_.empty() && !lingers;
 }
 
@@ -138,7 +138,7 @@ void Session::OnReady(Interest ready) {
 }
 
 void Session::Read() {
-  if (input_ended_ || (!parsing_ && !discarding_)) {
+  if (input_ended() || (!parsing_ && !discarding_)) {
     // Nothing is waited for, so this is a connection that both sides have
     // ended, or that the network has.
     broken_ = true;
@@ -155,8 +155,7 @@ void Session::Read() {
   // show whether it still reads, and none is sent before that of a single write.
   if (read->closed && backlog_.empty() && pipeline_.AwaitsOnlyOneWrite())
     AbandonWrites();
-  input_ended_ = read->closed;
-  if (input_ended_) input_ended_at_ = loop_->now();
+  if (read->closed) input_ended_at_ = loop_->now();
   bytes_in_ += read->bytes;
   const absl::string_view bytes(buffer, read->bytes);
   if (discarding_) {
@@ -174,7 +173,7 @@ void Session::Read() {
 void Session::AbandonWrites() const {
   constexpr Duration kShortestTimeout = 100 * kMillisecond;
   const Duration since_close =
-      input_ended_ ? loop_->now() - input_ended_at_ : 0;
+      input_ended() ? loop_->now() - input_ended_at_ : 0;
   context_.backend->Abandon(id(), kShortestTimeout + since_close);
 }
 
@@ -243,7 +242,7 @@ void Session::ParseRequests(size_t& bytes_max) {
       Add(**std::move(arguments));
     } else if (backlog_.empty()) {
       parser_is_hungry_ = true;
-      parsing_ = !input_ended_;
+      parsing_ = !input_ended();
       return;
     } else {
       if (bytes_max == 0) return;
@@ -328,7 +327,6 @@ bool Session::RenewUser(bool was_open) {
                                       : KeepsRights(*before, *after);
   // These were checked against the old rights. The backend checks a write again.
   broken_ |= !has_kept_rights_ && !pipeline_.AwaitsOnlyOneWrite();
-  if (!has_kept_rights_) context_.backend->Abandon(id(), /*waited=*/0);
   return !broken_;
 }
 
@@ -389,7 +387,7 @@ bool Session::GiveUpWhenStuck(Time since) {
   Update();
   if (CanGoOn()) PumpLater();
   // What strangers hold is no matter of memory; they are ended otherwise.
-  if (!parsing_ || input_ended_ || is_stranger() || MayRead() ||
+  if (!parsing_ || input_ended() || is_stranger() || MayRead() ||
       stalled_since_ > since) {
     return false;
   }
@@ -410,7 +408,7 @@ bool Session::CanGoOn() const {
   if (!requests_.empty() || pipeline_.CanStart(output_.size()) || MayTakeHeld())
     return true;
   return parsing_ && HasRoom() &&
-         (!parser_is_hungry_ || !backlog_.empty() || input_ended_);
+         (!parser_is_hungry_ || !backlog_.empty() || input_ended());
 }
 
 bool Session::HasRoom() const {
@@ -429,7 +427,7 @@ bool Session::HasMemory() const {
 }
 
 bool Session::MayRead() const {
-  if (input_ended_ || !parsing_) return discarding_ && !input_ended_;
+  if (input_ended() || !parsing_) return discarding_ && !input_ended();
   if (is_stranger()) return parser_is_hungry_ && HasRoom();
   // What comes is used at once, or there is memory to keep it.
   return (backlog_.empty() && HasRoom()) || HasMemory();

@@ -167,6 +167,8 @@ class Session : public FdHandler {
   bool ServesClients() const override { return true; }
 
  private:
+  // Whether the client has ended its side.
+  bool input_ended() const { return input_ended_at_ != kNever; }
   void Read();
   // Parses, starts and finishes what can be, and leaves room for others.
   void Pump();
@@ -231,9 +233,7 @@ class Session : public FdHandler {
   bool discarding_ = false;
   size_t discarded_bytes_ = 0;
   TimerId linger_timer_;
-  // The client has ended its side.
-  bool input_ended_ = false;
-  Time input_ended_at_;
+  Time input_ended_at_ = kNever;
   bool broken_ = false;
   bool socket_is_full_ = false;
   Time stalled_since_ = kNever;

@@ -20,7 +20,6 @@
 #include "core/store/batch.h"
 #include "core/store/clocks.h"
 #include "node/redis/commands/history_commands.h"
-#include "node/redis/script/runner.h"
 #include "node/run/expiry_times.h"
 #include "node/run/port_options.h"
 #include "node/status/http_answers.h"
@@ -59,7 +58,9 @@ void ClientBackend::Execute(ClientId client, RequestId request, Command command,
                             const User* user) {
   Request asked{client, request, std::move(command)};
   if (IsWrite(asked.command)) asked.account = users_.AccountOf(user);
-  Submit(std::move(asked), {.connection = client.value()});
+  Submit(std::move(asked),
+         {.connection = client.value(),
+          .user = user == nullptr ? std::string() : user->name});
 }
 
 void ClientBackend::Submit(Request asked, flow::Sender sender) {
@@ -112,17 +113,11 @@ void ClientBackend::AppendValuesOf(const Command& command,
   }
 }
 
-bool ClientBackend::MayOutliveRights(const Request& write) const {
-  // Any busy node queues writes briefly. Those are concurrent with the change, like ones in flight.
-  constexpr Duration kBriefWait = 200 * kMillisecond;
-  if (write.came >= std::min(users_.revoked_at(), loop_.now() - kBriefWait) ||
-      write.account.has_value())
-    return false;
-  if (service::Service::Owns(write.client))
-    return !HasEtcdAccount(write.command);
-  // Sessions and scripts withdraw their own writes.
-  return write.client != ScriptRunner::kSelf &&
-         !redis_->IsConnected(write.client);
+void ClientBackend::RefuseQueuedWritesOf(const std::set<std::string>& users) {
+  if (users.empty()) return;
+  const size_t queued = admission_.queued_writes();
+  admission_.RefuseWritesOf(users, UsersHaveChanged());
+  stats_.writes_dropped += queued - admission_.queued_writes();
 }
 
 bool ClientBackend::NeedsAuthBarrier(const Request& write) const {
@@ -198,9 +193,7 @@ void ClientBackend::AdmitWrites() {
   }
   for (Request& write : admission_.TakeAdmitted(
            now, {HasWritesUnderWay(), local_.replica().Members().size()})) {
-    if (MayOutliveRights(write)) {
-      RefuseHeld(write, UsersHaveChanged());
-    } else if (NeedsAuthBarrier(write)) {
+    if (NeedsAuthBarrier(write)) {
       auth_.Hold(std::move(write), users_);
     } else {
       write_gate_.Add(std::move(write), now);

@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,7 +30,6 @@
 #include "net/event_loop.h"
 #include "node/api/backend.h"
 #include "node/config/config.h"
-#include "node/redis/server.h"
 #include "node/run/auth_barrier.h"
 #include "node/run/backups.h"
 #include "node/run/local_replica.h"
@@ -59,10 +59,11 @@ class ClientBackend final : public Backend {
     ClusterStats& stats;
   };
   explicit ClientBackend(const Uses& uses);
-  void SetRedis(const RespServer* redis) { redis_ = redis; }
 
   // Like Execute, for a request that may have its own timeout.
   void Submit(Request asked, flow::Sender sender = {});
+  // These have lost rights since their writes were checked.
+  void RefuseQueuedWritesOf(const std::set<std::string>& users);
   // Hands the replica the writes that are admitted, and have waited long enough for a batch.
   void PassWrites();
   Time NextDeadline() const;
@@ -160,8 +161,6 @@ class ClientBackend final : public Backend {
   bool IsForALeader(const Command& read) const;
   // Whether every member has connected, with a release that keeps MVCC history.
   bool AllKnowHistory() const;
-  // Whether its user may have lost the right while it was queued, and nothing else would notice.
-  bool MayOutliveRights(const Request& write) const;
   bool NeedsAuthBarrier(const Request& write) const;
   // Checks the account of a write that has waited for `read`.
   void PassHeld(Request write, const absl::Status& read);
@@ -178,7 +177,6 @@ class ClientBackend final : public Backend {
   Backups& backups_;
   const Reporter& reporter_;
   ClusterStats& stats_;
-  const RespServer* redis_ = nullptr;
   flow::Admission admission_;
   WriteGate write_gate_;
   std::vector<Reply> refused_;

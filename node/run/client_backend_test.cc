@@ -8,7 +8,6 @@
 
 #include "absl/status/status.h"
 #include "core/apply/authorize.h"
-#include "core/service/steps.h"
 #include "node/run/component_test_util.h"
 
 namespace distdb {
@@ -25,29 +24,28 @@ TEST_F(ClientBackendTest, WritesOnlyBetweenLoadingAndDraining) {
   EXPECT_EQ(backend_.KeyCount(), 1u);
 }
 
-TEST_F(ClientBackendTest,
-       AQueuedWriteThatNobodyElseChecksDoesNotOutliveARevocation) {
+TEST_F(ClientBackendTest, ARevocationRefusesOnlyTheQueuedWritesOfItsUsers) {
   Load();
-  // The first is admitted at once. The others are of a Redis client that has left, and of etcd's.
-  for (const uint64_t client :
-       {uint64_t{1}, uint64_t{2}, service::Steps::kFirstClient}) {
-    backend_.Submit({ClientId(client), RequestId(1),
-                     Write{{Mutation{MutationKind::kPut, std::to_string(client),
-                                     std::string(100'000, 'v')}}}});
-  }
-  backend_.PassWrites();
-  const Time long_after = loop_->now() + 300 * kMillisecond;
-  while (loop_->now() < long_after) loop_->RunOnce(kMillisecond);
-  users_.SetConfigured(Users(std::vector<User>{{.name = "ann"}}));
-  while (backend_.admission().queued_writes() > 0) {
-    Turn();
-    for (const Reply& refusal : backend_.TakeRefused()) {
-      EXPECT_EQ(refusal.status, UsersHaveChanged());
-      backend_.NoteAnswered(refusal);
-    }
-  }
-  EXPECT_EQ(stats_.writes_dropped, 2u);
-  EXPECT_EQ(backend_.KeyCount(), 1u);
+  const User ann{.name = "ann"};
+  const User bob{.name = "bob"};
+  const Write write{
+      {Mutation{MutationKind::kPut, "k", std::string(100'000, 'v')}}};
+  // The first is admitted at once.
+  const std::vector<const User*> writers = {&ann, nullptr, &ann, &bob};
+  for (size_t i = 0; i < writers.size(); ++i)
+    backend_.Execute(ClientId(1 + i), RequestId(1), write, writers[i]);
+  const auto expect_refusal = [this](const std::vector<User>& users,
+                                     ClientId client) {
+    users_.SetConfigured(Users(users));
+    backend_.PassWrites();
+    const std::vector<Reply> refused = backend_.TakeRefused();
+    ASSERT_EQ(refused.size(), 1u);
+    EXPECT_EQ(refused[0].client, client);
+    EXPECT_EQ(refused[0].status, UsersHaveChanged());
+  };
+  expect_refusal({ann, bob}, ClientId(2));
+  expect_refusal({ann}, ClientId(4));
+  EXPECT_EQ(backend_.admission().queued_writes(), 1u);
 }
 
 TEST_F(ClientBackendTest, RefusesQueuedWritesBeforeItsDrainEnds) {

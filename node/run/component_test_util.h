@@ -40,7 +40,6 @@ class NodeComponentTest : public ::testing::Test,
     redis_ =
         RespServer::Create(std::move(server), loop_.get(), &backend_).value();
     reporter_.SetRedis(redis_.get());
-    backend_.SetRedis(redis_.get());
     reporter_.SetAdmission(&backend_.admission());
   }
 
@@ -84,10 +83,14 @@ class NodeComponentTest : public ::testing::Test,
   const std::unique_ptr<EventLoop> loop_ = EventLoop::Create().value();
   OwnAddresses own_;
   ClusterStats stats_;
-  UserDirectory users_{{.table = []() -> const AuthTable* { return nullptr; },
-                        .may_lag = [] { return false; },
-                        .on_change = [](const Users&) {}},
-                       loop_.get()};
+  UserDirectory users_{
+      {.table = []() -> const AuthTable* { return nullptr; },
+       .may_lag = [] { return false; },
+       .on_change =
+           [this](const Users& now, const Users& before) {
+             backend_.RefuseQueuedWritesOf(now.RevokedSince(before));
+           }},
+      loop_.get()};
   LocalReplica local_{config_, loop_.get(), &narrator_};
   Peers peers_{config_, loop_.get(), &narrator_};
   MemberLinks members_{&config_, nullptr,     &local_,

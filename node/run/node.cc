@@ -152,7 +152,8 @@ UserDirectory::Options Node::UserOptions() {
     return !local_.is_starting() && backend_.CanMakeProgress();
   };
   users.submit = [this](Request read) { backend_.Submit(std::move(read)); };
-  users.on_change = [this](const Users& now) {
+  users.on_change = [this](const Users& now, const Users& before) {
+    backend_.RefuseQueuedWritesOf(now.RevokedSince(before));
     if (etcd_ != nullptr) etcd_->SetUsers(now);
     clients_->SetUsers(now);
   };
@@ -177,7 +178,6 @@ absl::Status Node::OpenServer() {
   clients_ = *std::move(clients);
   reporter_.SetAdmission(&backend_.admission());
   reporter_.SetRedis(clients_.get());
-  backend_.SetRedis(clients_.get());
   return absl::OkStatus();
 }
 

@@ -49,8 +49,7 @@ void UserDirectory::Rebuild() {
   std::erase_if(matched_,
                 [&](const auto& each) { return !hashes.contains(each.first); });
   const Users before = std::exchange(users_, Users(std::move(all)));
-  if (!users_.KeepRightsOf(before)) revoked_at_ = loop_.now();
-  options_.on_change(users_);
+  options_.on_change(users_, before);
 }
 
 std::optional<Account> UserDirectory::AccountOf(const User* user) const {

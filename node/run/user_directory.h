@@ -47,7 +47,7 @@ class UserDirectory final : public UserSource {
     std::function<bool()> has_quorum;
     // Hands a read to the replica. Its reply goes to OnReply.
     std::function<void(Request)> submit;
-    std::function<void(const Users&)> on_change;
+    std::function<void(const Users& now, const Users& before)> on_change;
   };
 
   // `loop` outlives it.
@@ -57,8 +57,6 @@ class UserDirectory final : public UserSource {
         users_(options_.configured) {}
 
   const Users& users() const { return users_; }
-  // When a user last lost a right.
-  Time revoked_at() const { return revoked_at_; }
   // For a Redis client of this user, which is null if it is anonymous. Nothing: its permissions
   // cannot depend on the replicated users.
   std::optional<Account> AccountOf(const User* user) const;
@@ -97,7 +95,6 @@ class UserDirectory final : public UserSource {
   Options options_;
   EventLoop& loop_;
   Users users_;
-  Time revoked_at_;
   // The table's revision and switch, as of users_.
   std::pair<uint64_t, bool> seen_;
   uint64_t last_read_ = 0;
